@@ -7,7 +7,7 @@ import { WglSearch } from './engines/wgl/wgl.ts';
 import { isLinearizableByBruteForce } from './testing/brute-force.ts';
 import { defined } from './assert.ts';
 import { Table } from './history/table.ts';
-import { generateHistory, mulberry32, type GenerateOptions } from './testing/generate.ts';
+import { generateRegisterHistory, mulberry32, type GenerateOptions } from './testing/generate.ts';
 import { propertyTestRuns } from './testing/runs.ts';
 
 const RUNS = propertyTestRuns(4_000);
@@ -25,7 +25,7 @@ function operationsOf(events: readonly HistoryEvent[]): readonly Operation[] {
  * histories non-linearizable in arbitrary ways.
  */
 function generateCorrupted(options: GenerateOptions, changes: number): readonly Operation[] {
-  const operations = [...operationsOf(generateHistory(options))];
+  const operations = [...operationsOf(generateRegisterHistory(options))];
   const random = mulberry32(options.seed + 1);
   for (let i = 0; i < changes; i++) {
     const certain = operations.filter(
@@ -150,7 +150,7 @@ describe.each(['register', 'cas-register', 'kv'] as const)('%s', (name) => {
       fc.property(fc.integer({ min: 0, max: 1_000_000_000 }), (seed) => {
         const plant = { kind: 'stale-read', at: 0.5 } as const;
         const operations = operationsOf(
-          generateHistory({
+          generateRegisterHistory({
             seed,
             model: name,
             operations: 14,

@@ -5,7 +5,7 @@ import { rowsToIds } from './evidence/stuck.ts';
 import type { Operation } from './history/history.ts';
 import type { Model } from './models/model.ts';
 import { Cursor, NEVER, Table, type Columns } from './history/table.ts';
-import { NULL } from './history/values.ts';
+import { NULL_VALUE_ID } from './history/values.ts';
 import { combine, type Budget, type EngineName, type KeyVerdict, type Verdict } from './verdict.ts';
 
 /** An operation that is invalid for the model. */
@@ -49,8 +49,8 @@ export function* unlikeOperations(columns: Columns): Generator<Operation> {
   for (let row = 0; row < size; row++) {
     const given = input[row] as number;
     const result = output[row] as number;
-    if (given >= NULL && result >= NULL) {
-      const values = (given === NULL ? 1 : 0) + (result === NULL ? 2 : 0);
+    if (given >= NULL_VALUE_ID && result >= NULL_VALUE_ID) {
+      const values = (given === NULL_VALUE_ID ? 1 : 0) + (result === NULL_VALUE_ID ? 2 : 0);
       const outcome = (returns[row] === NEVER ? 4 : 0) + (applied[row] === 0 ? 8 : 0);
       const shape = 16 * (f[row] as number) + outcome + values;
       if (isSeen[shape] === 1) continue;

@@ -10,7 +10,7 @@ export const WRITE_STEP_NAMES: readonly Json[] = ['w', 'write', 'append'];
 const TXN_STEP_NAMES: readonly Json[] = [...READ_STEP_NAMES, ...WRITE_STEP_NAMES];
 
 /** Whether a value lists the steps of a transaction. An empty list does not count. */
-export function isSteps(value: Json | undefined): value is readonly RecordedTxnStep[] {
+export function isTxnStepList(value: Json | undefined): value is readonly RecordedTxnStep[] {
   return value !== undefined && isArray(value) && value.length > 0 && value.every(isTxnStep);
 }
 
@@ -35,9 +35,12 @@ export function isReadStep([verb]: RecordedTxnStep): boolean {
  * @returns `invoked` itself if the completion adds nothing
  */
 export function resolveRequestedSteps(invoked: Json, completed: Json, isCommitted: boolean): Json {
-  if (!isSteps(completed)) return invoked;
+  if (!isTxnStepList(completed)) return invoked;
   const isEmpty = invoked === null || (isArray(invoked) && invoked.length === 0);
-  if (!isEmpty && (isCommitted || !isSteps(invoked) || !completionAddsWrite(invoked, completed))) {
+  if (
+    !isEmpty &&
+    (isCommitted || !isTxnStepList(invoked) || !completionAddsWrite(invoked, completed))
+  ) {
     return invoked;
   }
   return completed.map(([verb, key, value = null]) => [

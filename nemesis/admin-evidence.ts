@@ -1,5 +1,5 @@
 import { plural } from '../src/lib/text.ts';
-import type { AdminRequest } from '../src/contracts/cluster.ts';
+import type { AdminOperationRecord } from '../src/contracts/cluster.ts';
 import { formatDuration } from '../src/lib/duration.ts';
 
 export const SEE_NODE_LOGS_HINT = 'see the node logs and the node statuses in cluster.jsonl';
@@ -10,7 +10,7 @@ export const SEE_NODE_LOGS_HINT = 'see the node logs and the node statuses in cl
  * @param describeGoal - returns the expected result, given the nodes in the request
  */
 export function checkRequestsSucceeded(
-  requests: readonly AdminRequest[],
+  requests: readonly AdminOperationRecord[],
   describeGoal: (nodes: string) => string,
 ): string | undefined {
   for (const { asked, outcome, attempts, startedNs, endedNs } of requests) {
@@ -24,7 +24,7 @@ export function checkRequestsSucceeded(
   return undefined;
 }
 
-export function requestedNodes(requested: AdminRequest['asked']): readonly string[] {
+export function requestedNodes(requested: AdminOperationRecord['asked']): readonly string[] {
   return [requested].flat().map((name) => (typeof name === 'string' ? name : JSON.stringify(name)));
 }
 
@@ -32,7 +32,11 @@ export function requestedNodes(requested: AdminRequest['asked']): readonly strin
  * @param what - the requested action: `vote` or `lead`
  * @param done - the text for a successful request
  */
-export function describeAdminOutcome(request: AdminRequest, what: string, done: string): string {
+export function describeAdminOutcome(
+  request: AdminOperationRecord,
+  what: string,
+  done: string,
+): string {
   const { asked: requested, outcome, startedNs, endedNs } = request;
   const names = requestedNodes(requested).join(', ');
   return outcome.type === 'done'

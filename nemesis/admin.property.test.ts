@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { systemClock } from '../src/harness/system-clock.ts';
-import type { AdminOutcome, AdminRequest, Cluster } from '../src/contracts/cluster.ts';
+import type { AdminOutcome, AdminOperationRecord, Cluster } from '../src/contracts/cluster.ts';
 import { nodeId, type NodeId } from '../src/contracts/names.ts';
 import type { ClusterView, Nemesis, ResolvedFault } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
@@ -142,7 +142,7 @@ test('to-follower transfers leadership to a follower, and round visits every vot
 /** Creates a fake cluster whose membership changes end with the given outcomes. */
 function cluster(outcomes: readonly AdminOutcome['type'][]) {
   const requested: (readonly NodeId[])[] = [];
-  const change = async (voters: readonly NodeId[]): Promise<AdminRequest> => {
+  const change = async (voters: readonly NodeId[]): Promise<AdminOperationRecord> => {
     const type = outcomes[requested.length] ?? 'done';
     requested.push(voters);
     const outcome = type === 'done' ? { type } : { type, error: 'not now' };

@@ -1,18 +1,18 @@
-import type { Evidence } from '../src/contracts/evidence.ts';
+import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { INCREASE_LOAD_HINT, checkVictimsHadLoad } from './evidence.ts';
 import { readInteger } from './fault-value.ts';
-import { linkNemesis } from './link-nemesis.ts';
+import { makeLinkDegradingNemesis } from './link-nemesis.ts';
 
 const BYTES_PER_KIB = 1024;
 /** Per second. This is enough for heartbeats but not for the log entries of busy clients. */
-const DRAWN_BANDWIDTH_KIB = { min: 8, max: 64 };
+const RANDOM_BANDWIDTH_RANGE_KIB = { min: 8, max: 64 };
 /** The range that a schedule file may specify, in bytes per second. */
-const BANDWIDTH_LIMITS = { min: BYTES_PER_KIB, max: 1024 ** 3 };
+const ALLOWED_BANDWIDTH_RANGE = { min: BYTES_PER_KIB, max: 1024 ** 3 };
 
 /** Evidence that the links throttled traffic while a victim had an operation in flight. */
-const trafficThrottled: Evidence = {
+const trafficThrottled: EvidenceRequirement = {
   name: 'bandwidth-spent',
   service: 'slow',
   describeMissing: (fault) =>
@@ -24,7 +24,7 @@ const trafficThrottled: Evidence = {
 };
 
 /** Limits the bandwidth of the victims' links, so that heartbeats queue behind log entries. */
-export const bandwidth: Nemesis = linkNemesis({
+export const bandwidth: Nemesis = makeLinkDegradingNemesis({
   kind: 'bandwidth',
   requires: 'bandwidth',
   about: 'limits the links of nodes to 8 to 64 KiB/s',
@@ -32,9 +32,11 @@ export const bandwidth: Nemesis = linkNemesis({
   evidence: trafficThrottled,
   draw: (random) => ({
     bytesPerSecond:
-      random.integer(DRAWN_BANDWIDTH_KIB.min, DRAWN_BANDWIDTH_KIB.max) * BYTES_PER_KIB,
+      random.integer(RANDOM_BANDWIDTH_RANGE_KIB.min, RANDOM_BANDWIDTH_RANGE_KIB.max) *
+      BYTES_PER_KIB,
   }),
-  read: (value) => readInteger('bandwidth', value, { name: 'bytesPerSecond', ...BANDWIDTH_LIMITS }),
+  read: (value) =>
+    readInteger('bandwidth', value, { name: 'bytesPerSecond', ...ALLOWED_BANDWIDTH_RANGE }),
   async apply(control, links, bytesPerSecond) {
     const fault = await control.throttle?.(links, bytesPerSecond);
     return defined(fault, 'the bandwidth fault requires links that support throttling');

@@ -1,12 +1,12 @@
-import type { Evidence } from '../src/contracts/evidence.ts';
-import type { ObservationMoment } from '../src/contracts/machine.ts';
+import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
+import type { ObservationFaultPhase } from '../src/contracts/machine.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { formatDuration, SECOND } from '../src/lib/duration.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { lastObservation, checkEveryVictim } from './evidence.ts';
-import { type FaultValue, readInteger, requireVictims } from './fault-value.ts';
-import { nodeShapes } from './node-shapes.ts';
+import { lastObservation, findMissingVictimEvidence } from './evidence.ts';
+import { type FaultParameters, readInteger, requireVictims } from './fault-value.ts';
+import { makeVictimSelectionShapes } from './node-shapes.ts';
 
 /** Clock jumps range from an operator's mistake (10 s) to a dead clock battery (30 days). */
 const CLOCK_JUMP_RANGE_S = { min: 10, max: 30 * 24 * 3600 };
@@ -17,16 +17,16 @@ const CLOCK_JUMP_NS_MAX = 10 * 365 * 24 * 3600 * SECOND;
 const CLOCK_TOLERANCE_NS = 3 * SECOND;
 
 /** Evidence that each victim's clock moved by the requested offset and was restored by the heal. */
-const clockJumped: Evidence = {
+const clockJumped: EvidenceRequirement = {
   name: 'clock-jumped',
   service: 'kept',
   describeMissing: (fault) =>
-    checkEveryVictim(fault, (node) => {
+    findMissingVictimEvidence(fault, (node) => {
       const requestedNs = readClockJumpNs(fault.value);
-      const aheadNs = (moment: ObservationMoment): number | null | undefined =>
+      const aheadNs = (moment: ObservationFaultPhase): number | null | undefined =>
         lastObservation(fault, 'clock', node, moment)?.aheadNs;
       const beforeNs = aheadNs('before');
-      const wrong = (moment: ObservationMoment, expectedNs: number): string | undefined => {
+      const wrong = (moment: ObservationFaultPhase, expectedNs: number): string | undefined => {
         const found = aheadNs(moment);
         if (typeof beforeNs !== 'number' || typeof found !== 'number') {
           return 'it could not be read';
@@ -62,7 +62,7 @@ export const clock: Nemesis = {
   requires: 'clocks',
   about: 'shifts wall clocks forward or back by 10 s to 30 days',
   band: { label: 'clock', light: '#a16207', dark: '#fde047' },
-  shapes: nodeShapes({
+  shapes: makeVictimSelectionShapes({
     evidence: [clockJumped],
     valueForVictims: (victims, _nodes, random) => ({
       nodes: victims,
@@ -88,7 +88,7 @@ function randomClockJump(random: Random): number {
   return random.pick([1, -1]) * seconds * SECOND;
 }
 
-function readClockJumpNs(value: FaultValue): number {
+function readClockJumpNs(value: FaultParameters): number {
   const within = (min: number, max: number): number =>
     readInteger(clock.kind, value, { name: 'aheadNs', min, max });
   // A shorter jump would be indistinguishable from the measurement error.

@@ -1,19 +1,19 @@
-import type { Evidence, InjectedFault } from '../src/contracts/evidence.ts';
+import type { EvidenceRequirement, InjectedFault } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { formatDuration } from '../src/lib/duration.ts';
-import { lastObservation, INCREASE_LOAD_HINT, checkEveryVictim } from './evidence.ts';
-import { type FaultValue, readInteger, requireVictims } from './fault-value.ts';
-import { nodeShapes } from './node-shapes.ts';
+import { lastObservation, INCREASE_LOAD_HINT, findMissingVictimEvidence } from './evidence.ts';
+import { type FaultParameters, readInteger, requireVictims } from './fault-value.ts';
+import { makeVictimSelectionShapes } from './node-shapes.ts';
 
 const CPU_LIMIT_PERCENT_RANGE = { min: 2, max: 10 };
 
 /** Evidence that the CPU limit throttled every victim's process. */
-const cpuThrottled: Evidence = {
+const cpuThrottled: EvidenceRequirement = {
   name: 'cpu-throttled',
   service: 'slow',
   describeMissing: (fault) =>
-    checkEveryVictim(fault, (node) =>
+    findMissingVictimEvidence(fault, (node) =>
       measureThrottledNs(fault, node) > 0
         ? undefined
         : `expected ${node} to be throttled, but it stayed below its CPU limit; ${INCREASE_LOAD_HINT}`,
@@ -40,7 +40,7 @@ export const cpu: Nemesis = {
   requires: 'resources',
   about: 'limits nodes to 2 to 10 % of one CPU core',
   band: { label: 'cpu', light: '#155e75', dark: '#67e8f9' },
-  shapes: nodeShapes({
+  shapes: makeVictimSelectionShapes({
     evidence: [cpuThrottled],
     valueForVictims: (victims, _nodes, random) => ({
       nodes: victims,
@@ -56,6 +56,6 @@ export const cpu: Nemesis = {
   validateFault: ({ value }) => void readCpuLimitPercent(value),
 };
 
-function readCpuLimitPercent(value: FaultValue): number {
+function readCpuLimitPercent(value: FaultParameters): number {
   return readInteger(cpu.kind, value, { name: 'percent', min: 1, max: 100 });
 }

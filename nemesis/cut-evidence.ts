@@ -1,13 +1,17 @@
-import type { Evidence, FaultContext, InjectedFault } from '../src/contracts/evidence.ts';
+import type {
+  EvidenceRequirement,
+  EvidenceCheckContext,
+  InjectedFault,
+} from '../src/contracts/evidence.ts';
 import { formatDuration } from '../src/lib/duration.ts';
-import { serveNoClients, mayGoUnnoticedByClients, describeNoEffect } from './evidence.ts';
+import { areAllNonServingNodes, mayGoUnnoticedByClients, describeNoEffect } from './evidence.ts';
 import { getField } from './fault-value.ts';
 
 /** After this many election timeouts, both sides of a partition must have tried to cross it. */
-const ELECTION_TIMEOUTS_UNTIL_TRAFFIC = 2;
+const TRAFFIC_WAIT_ELECTION_TIMEOUTS = 2;
 
 /** Evidence that clients sent requests to both sides of a partition, so both were tested. */
-const bothSides: Evidence = {
+const bothSides: EvidenceRequirement = {
   name: 'both-sides',
   describeMissing: (fault) => findSideWithoutRequests(fault)?.explanation,
 };
@@ -18,7 +22,7 @@ const bothSides: Evidence = {
  * without forwarding any. The mere fact that another node responded proves nothing, since a healthy
  * follower forwards to its leader.
  */
-export const cutOffSide: Evidence = {
+export const cutOffSide: EvidenceRequirement = {
   name: 'cut-off-side',
   service: 'gone',
   isOfCut: true,
@@ -27,7 +31,7 @@ export const cutOffSide: Evidence = {
     // No request went to the victims, so none can have been affected. `bothSides` reports that
     // case.
     if (findSideWithoutRequests(fault)?.isVictimSide === true)
-      return checkHeldTraffic(fault, context, true);
+      return checkCutBlockedTraffic(fault, context, true);
     const { fail, info, leaked = 0, delayed = 0 } = fault.victimOperations;
     if (leaked > 0) {
       return (
@@ -36,7 +40,7 @@ export const cutOffSide: Evidence = {
         'nodes bypass their links'
       );
     }
-    const missing = checkHeldTraffic(fault, context, true);
+    const missing = checkCutBlockedTraffic(fault, context, true);
     if (missing !== undefined) return missing;
     return fail + info + delayed > 0 ||
       (mayGoUnnoticedByClients(fault) && fault.links !== undefined)
@@ -50,11 +54,11 @@ export const cutOffSide: Evidence = {
  * Evidence that the cut links held traffic without forwarding any. Used for shapes that leave every
  * node a path to a quorum, where clients need not be affected.
  */
-export const linksCut: Evidence = {
+export const linksCut: EvidenceRequirement = {
   name: 'links-cut',
   isOfCut: true,
   implies: [bothSides],
-  describeMissing: (fault, context) => checkHeldTraffic(fault, context, false),
+  describeMissing: (fault, context) => checkCutBlockedTraffic(fault, context, false),
   describeObserved: describeCutLinks,
 };
 
@@ -63,9 +67,9 @@ export const linksCut: Evidence = {
  *
  * @param isBothWays - whether nodes on both sides are expected to send
  */
-function checkHeldTraffic(
+function checkCutBlockedTraffic(
   { links, startedNs, healedNs }: InjectedFault,
-  { isScheduled, electionTimeoutNsMax }: FaultContext,
+  { isScheduled, electionTimeoutNsMax }: EvidenceCheckContext,
   isBothWays: boolean,
 ): string | undefined {
   if (links === undefined) return undefined;
@@ -81,7 +85,7 @@ function checkHeldTraffic(
   if (heldBytes === 0 && !isScheduled) {
     return `expected the cut links to hold traffic, but they held nothing: ${hint}`;
   }
-  if (healedNs - startedNs < ELECTION_TIMEOUTS_UNTIL_TRAFFIC * electionTimeoutNsMax)
+  if (healedNs - startedNs < TRAFFIC_WAIT_ELECTION_TIMEOUTS * electionTimeoutNsMax)
     return undefined;
   if (!isBothWays || (from > 0 && to > 0)) return undefined;
   return (
@@ -101,16 +105,18 @@ function findSideWithoutRequests(
   const partly = partialPartitionSides(fault);
   if (partly !== undefined) {
     const idleSide = partly.find(
-      (side) => !serveNoClients(fault, side) && !side.some((node) => fault.asked?.includes(node)),
+      (side) =>
+        !areAllNonServingNodes(fault, side) && !side.some((node) => fault.asked?.includes(node)),
     );
     if (idleSide === undefined) return undefined;
     return { isVictimSide: false, explanation: explanation(idleSide.join(', ')) };
   }
   const { ok, fail, info, delayed = 0 } = victimOperations;
   const isVictimSide =
-    victims.length > 0 && ok + fail + info + delayed === 0 && !serveNoClients(fault);
+    victims.length > 0 && ok + fail + info + delayed === 0 && !areAllNonServingNodes(fault);
   const others = (fault.voters ?? []).filter((node) => !victims.includes(node));
-  if (!isVictimSide && (otherOperations !== 0 || serveNoClients(fault, others))) return undefined;
+  if (!isVictimSide && (otherOperations !== 0 || areAllNonServingNodes(fault, others)))
+    return undefined;
   return {
     isVictimSide,
     explanation: explanation(isVictimSide ? victims.join(', ') : 'the other nodes'),

@@ -1,20 +1,20 @@
-import type { Evidence } from '../src/contracts/evidence.ts';
+import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { Nemesis, NemesisShape } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import {
   diskObservations,
   SEE_DISK_LOGS_HINT,
   describeDiskObservations,
-  checkEveryVictim,
+  findMissingVictimEvidence,
 } from './evidence.ts';
 import { requireVictims } from './fault-value.ts';
-import { inNodeOrder, largestMinoritySize } from './node-shapes.ts';
+import { sortInClusterOrder, largestMinoritySize } from './node-shapes.ts';
 
 /** Evidence that every victim restarted on damaged data and refused to start or is serving. */
-const damageEncountered: Evidence = {
+const damageEncountered: EvidenceRequirement = {
   name: 'damage-met',
   describeMissing: (fault, { word }) =>
-    checkEveryVictim(
+    findMissingVictimEvidence(
       fault,
       (node) => {
         const observation = diskObservations(fault, 'damage', node).at(-1);
@@ -58,9 +58,9 @@ export const damage: Nemesis = {
   about: 'corrupts the files of stopped nodes, which must then refuse to start or repair them',
   band: { label: 'damage', light: '#57534e', dark: '#d6d3d1' },
   shapes: [
-    makeDamageShape('bit-flip', 'one synced byte is corrupted'),
-    makeDamageShape('missing-file', 'a log file is deleted'),
-    makeDamageShape('snapshot', 'one byte of a snapshot is corrupted'),
+    makeDataCorruptionShape('bit-flip', 'one synced byte is corrupted'),
+    makeDataCorruptionShape('missing-file', 'a log file is deleted'),
+    makeDataCorruptionShape('snapshot', 'one byte of a snapshot is corrupted'),
   ],
   async inject(cluster, fault, shape) {
     const control = defined(cluster.damage, "the damage fault requires access to the nodes' files");
@@ -69,7 +69,7 @@ export const damage: Nemesis = {
   healAll: async (cluster) => cluster.damage?.healAll(),
 };
 
-function makeDamageShape(shape: string, about: string): NemesisShape {
+function makeDataCorruptionShape(shape: string, about: string): NemesisShape {
   return {
     shape,
     about: `${about}, on a random minority of nodes`,
@@ -78,7 +78,7 @@ function makeDamageShape(shape: string, about: string): NemesisShape {
     evidence: [damageEncountered],
     resolve({ voters }, random) {
       const count = random.integer(1, Math.max(1, largestMinoritySize(voters.length)));
-      const victims = inNodeOrder(voters, random.shuffle(voters).slice(0, count));
+      const victims = sortInClusterOrder(voters, random.shuffle(voters).slice(0, count));
       return { victims, leader: undefined, value: { nodes: victims } };
     },
     valueForVictims: (victims) => ({ nodes: victims }),

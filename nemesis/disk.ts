@@ -1,5 +1,5 @@
-import type { DiskFailure } from '../src/contracts/cluster.ts';
-import type { Evidence, InjectedFault } from '../src/contracts/evidence.ts';
+import type { DiskFailureMode } from '../src/contracts/cluster.ts';
+import type { EvidenceRequirement, InjectedFault } from '../src/contracts/evidence.ts';
 import type { Nemesis, NemesisShape, ResolvedFault } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { formatDuration, SECOND } from '../src/lib/duration.ts';
@@ -7,10 +7,10 @@ import {
   diskObservations,
   SEE_DISK_LOGS_HINT,
   describeDiskObservations,
-  checkEveryVictim,
+  findMissingVictimEvidence,
 } from './evidence.ts';
-import { type FaultValue, readInteger, requireVictims } from './fault-value.ts';
-import { nodeShapes } from './node-shapes.ts';
+import { type FaultParameters, readInteger, requireVictims } from './fault-value.ts';
+import { makeVictimSelectionShapes } from './node-shapes.ts';
 
 /** At this rate each fsync takes 50 to 200 ms, which a store that batches writes can survive. */
 const SLOW_DISK_IOPS_RANGE = { min: 5, max: 20 };
@@ -18,23 +18,23 @@ const SLOW_DISK_IOPS_RANGE = { min: 5, max: 20 };
 const SLOW_DISK_IOPS_MAX = 10_000;
 
 /** Evidence that test writes on every victim failed during the fault and succeeded afterwards. */
-const writesFailed: Evidence = {
+const writesFailed: EvidenceRequirement = {
   name: 'disk-refused',
   describeMissing: (fault) =>
-    checkTestWrites(fault, (node, { error }) =>
+    checkDiskProbeWrites(fault, (node, { error }) =>
       error === null
         ? `expected writes to the disk of ${node} to fail, but they succeeded`
         : undefined,
     ),
   isObservedBeforeHeal: () => true,
-  describeObserved: describeTestWrites,
+  describeObserved: describeDiskProbeWrites,
 };
 
 /** Evidence that test writes on every victim were slow during the fault and succeeded later. */
-const diskSlowed: Evidence = {
+const diskSlowed: EvidenceRequirement = {
   name: 'disk-slowed',
   describeMissing: (fault) =>
-    checkTestWrites(fault, (node, { error, tookNs }, isHealed) => {
+    checkDiskProbeWrites(fault, (node, { error, tookNs }, isHealed) => {
       if (error !== null) {
         return `expected writes to the disk of ${node} to be slow, but they failed (${error})`;
       }
@@ -45,7 +45,7 @@ const diskSlowed: Evidence = {
             formatDuration(tookNs);
     }),
   isObservedBeforeHeal: () => true,
-  describeObserved: describeTestWrites,
+  describeObserved: describeDiskProbeWrites,
 };
 
 type DiskWriteObservation = ReturnType<typeof diskObservations<'write'>>[number];
@@ -55,11 +55,11 @@ type DiskWriteObservation = ReturnType<typeof diskObservations<'write'>>[number]
  *
  * @param missing - checks the write during the fault; `isHealed` is whether a later write succeeded
  */
-function checkTestWrites(
+function checkDiskProbeWrites(
   fault: InjectedFault,
   missing: (node: string, inForce: DiskWriteObservation, isHealed: boolean) => string | undefined,
 ): string | undefined {
-  return checkEveryVictim(
+  return findMissingVictimEvidence(
     fault,
     (node) => {
       const writes = diskObservations(fault, 'write', node);
@@ -80,7 +80,7 @@ function checkTestWrites(
   );
 }
 
-function describeTestWrites(fault: InjectedFault): readonly string[] {
+function describeDiskProbeWrites(fault: InjectedFault): readonly string[] {
   return describeDiskObservations(fault, 'write', ({ isHealed, error, tookNs }) => {
     if (isHealed) return undefined;
     return error === null
@@ -119,9 +119,9 @@ export const disk: Nemesis = {
 };
 
 /** A leader with a failing disk may or may not step down, so no shape requires an election. */
-function makeDiskShapes(type: DiskFailure['type'], about: string): NemesisShape[] {
+function makeDiskShapes(type: DiskFailureMode['type'], about: string): NemesisShape[] {
   const { min, max } = SLOW_DISK_IOPS_RANGE;
-  const shapes = nodeShapes({
+  const shapes = makeVictimSelectionShapes({
     evidence: [type === 'slow' ? diskSlowed : writesFailed],
     valueForVictims: (nodes, _all, random) =>
       type === 'slow' ? { nodes, writesPerSecond: random.integer(min, max) } : { nodes },
@@ -133,13 +133,13 @@ function makeDiskShapes(type: DiskFailure['type'], about: string): NemesisShape[
   });
 }
 
-function readDiskFailure({ value }: ResolvedFault, shape: string): DiskFailure {
+function readDiskFailure({ value }: ResolvedFault, shape: string): DiskFailureMode {
   const found = (['full', 'read-only', 'slow'] as const).find((type) => shape.startsWith(type));
   const type = defined(found, `unknown disk fault shape: ${shape}`);
   return type === 'slow' ? { type, writesPerSecond: readWritesPerSecond(value) } : { type };
 }
 
-function readWritesPerSecond(value: FaultValue): number {
+function readWritesPerSecond(value: FaultParameters): number {
   const field = { name: 'writesPerSecond', min: 1, max: SLOW_DISK_IOPS_MAX };
   return readInteger(disk.kind, value, field);
 }

@@ -1,6 +1,6 @@
 import type { DiskObservation } from '../src/contracts/cluster.ts';
-import type { Evidence, InjectedFault } from '../src/contracts/evidence.ts';
-import type { ObservationMoment, NodeObservation } from '../src/contracts/machine.ts';
+import type { EvidenceRequirement, InjectedFault } from '../src/contracts/evidence.ts';
+import type { ObservationFaultPhase, NodeObservation } from '../src/contracts/machine.ts';
 import { selectServingNodes } from '../src/lib/roles.ts';
 
 /** The hint for a fault that had no effect because the load was too low. */
@@ -8,7 +8,7 @@ export const INCREASE_LOAD_HINT = 'use a higher --rate or more clients (--concur
 export const LONGER_INTERVAL_HINT = 'use a longer --nemesis-interval';
 
 /** Evidence that a node other than the victims became leader in a higher term. */
-export const election: Evidence = {
+export const election: EvidenceRequirement = {
   name: 'election',
   isElection: true,
   describeMissing: (fault) =>
@@ -20,7 +20,7 @@ export const election: Evidence = {
 };
 
 /** Returns whether all given nodes (by default the victims) have roles that serve no clients. */
-export function serveNoClients(
+export function areAllNonServingNodes(
   { roles, victims }: InjectedFault,
   nodes: readonly string[] = victims,
 ): boolean {
@@ -29,13 +29,13 @@ export function serveNoClients(
 
 /** Returns whether a fault on the victims' links may be invisible to clients. */
 export function mayGoUnnoticedByClients(fault: InjectedFault): boolean {
-  return fault.answersAlone === true || serveNoClients(fault);
+  return fault.answersAlone === true || areAllNonServingNodes(fault);
 }
 
 /** Returns whether a request to the victims failed or timed out, or they serve no clients. */
 export function hasFailedOperations(fault: InjectedFault): boolean {
   const { fail, info } = fault.victimOperations;
-  return fail + info > 0 || serveNoClients(fault);
+  return fail + info > 0 || areAllNonServingNodes(fault);
 }
 
 /** Returns the message for a fault that affected none of the operations sent to its victims. */
@@ -54,7 +54,7 @@ export function describeNoEffect(
 /** Returns a message if the victims serve clients but had no operation during the fault. */
 export function checkVictimsHadLoad(fault: InjectedFault): string | undefined {
   const { ok, fail, info, delayed = 0 } = fault.victimOperations;
-  return ok + fail + info + delayed > 0 || serveNoClients(fault)
+  return ok + fail + info + delayed > 0 || areAllNonServingNodes(fault)
     ? undefined
     : 'expected an operation in flight on the victims, but there was none: use more clients (--concurrency) than nodes';
 }
@@ -64,7 +64,7 @@ export function checkVictimsHadLoad(fault: InjectedFault): string | undefined {
  *
  * @param see - a hint on where to find the cause
  */
-export function checkEveryVictim(
+export function findMissingVictimEvidence(
   { victims }: InjectedFault,
   missing: (node: string) => string | undefined,
   see: string = 'see "seen" in cluster.jsonl and the node logs',
@@ -79,7 +79,7 @@ export function lastObservation<T extends NodeObservation['type']>(
   { seen = [] }: InjectedFault,
   type: T,
   node: string,
-  moment?: ObservationMoment,
+  moment?: ObservationFaultPhase,
 ): UnionMember<NodeObservation, T> | undefined {
   return seen.findLast(
     (observation): observation is UnionMember<NodeObservation, T> =>

@@ -1,4 +1,4 @@
-import type { Evidence } from '../src/contracts/evidence.ts';
+import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { Nemesis, NemesisShape, ResolvedFault } from '../src/contracts/nemesis.ts';
 import { assert, defined } from '../src/lib/assert.ts';
 import { getField } from './fault-value.ts';
@@ -6,7 +6,7 @@ import { getField } from './fault-value.ts';
 const SCRIPT_SEED_MAX = 2 ** 31 - 1;
 
 /** Evidence that the script exited with 0 for both `start` and `heal`. Its output is recorded. */
-const hookOutput: Evidence = {
+const hookOutput: EvidenceRequirement = {
   name: 'hook-output',
   describeMissing({ hook = [] }) {
     const failedSteps = ['start', 'heal'].filter(

@@ -9,7 +9,7 @@ import { UserError } from '../src/lib/user-error.ts';
  * different groups in both directions, ignoring nodes in no group; `{"links":["n1->n2"]}` lists
  * each directed link.
  */
-export type FaultValue = ResolvedFault['value'];
+export type FaultParameters = ResolvedFault['value'];
 
 type NodeGroups = readonly (readonly NodeId[])[];
 
@@ -18,7 +18,7 @@ type NodeGroups = readonly (readonly NodeId[])[];
  *
  * @throws UserError (`usage`, GONG-E131) if the value is malformed or inconsistent
  */
-export function readAffectedLinks(kind: string, value: FaultValue): readonly Link[] {
+export function readAffectedLinks(kind: string, value: FaultParameters): readonly Link[] {
   const [groups, links] = [getField(value, 'groups'), getField(value, 'links')];
   const example = '{"groups":[["n1"],["n2","n3"]]}';
   const malformed = (why: string) => invalidValueError('GONG-E131', kind, { value, why, example });
@@ -63,7 +63,7 @@ interface IntegerField {
  *
  * @throws UserError (`usage`, GONG-E133) if the field is missing, not an integer or out of range
  */
-export function readInteger(kind: string, value: FaultValue, field: IntegerField): number {
+export function readInteger(kind: string, value: FaultParameters, field: IntegerField): number {
   const { name, min, max } = field;
   const found = getField(value, name);
   if (typeof found === 'number' && Number.isInteger(found) && found >= min && found <= max) {
@@ -82,7 +82,7 @@ export function readInteger(kind: string, value: FaultValue, field: IntegerField
  *
  * @throws UserError (`usage`, GONG-E134) if the field is missing or malformed
  */
-export function readNodes(kind: string, value: FaultValue, name: string): readonly NodeId[] {
+export function readNodes(kind: string, value: FaultParameters, name: string): readonly NodeId[] {
   const found = parseDistinctNodes(getField(value, name));
   if (found !== undefined) return found;
   const why = `"${name}" must be a list of distinct nodes`;
@@ -94,7 +94,7 @@ export function readNodes(kind: string, value: FaultValue, name: string): readon
  *
  * @throws UserError (`usage`, GONG-E134)
  */
-export function readNodeLists(kind: string, value: FaultValue, name: string): NodeGroups {
+export function readNodeLists(kind: string, value: FaultParameters, name: string): NodeGroups {
   const field = getField(value, name);
   const lists = isList(field) ? field.map(parseDistinctNodes) : [];
   const found = lists.filter((list) => list !== undefined);
@@ -104,7 +104,7 @@ export function readNodeLists(kind: string, value: FaultValue, name: string): No
   throw invalidValueError('GONG-E134', kind, { value, why, example });
 }
 
-export function getField(value: FaultValue, name: string): FaultValue | undefined {
+export function getField(value: FaultParameters, name: string): FaultParameters | undefined {
   return typeof value === 'object' && value !== null && !isList(value) ? value[name] : undefined;
 }
 
@@ -130,7 +130,7 @@ export function requireVictims(
 export function readClusterLinks(
   cluster: Cluster,
   kind: string,
-  value: FaultValue,
+  value: FaultParameters,
 ): readonly Link[] {
   const links = readAffectedLinks(kind, value);
   const ends = links.flatMap(({ from, to }) => [from, to]);
@@ -150,7 +150,7 @@ export function requireKnownNodes(
 }
 
 /** Returns the links between the groups, or an error message if the groups are malformed. */
-function parseGroupsToLinks(groups: FaultValue): readonly Link[] | string {
+function parseGroupsToLinks(groups: FaultParameters): readonly Link[] | string {
   const lists = isList(groups) ? groups.map(parseNodeNames) : [];
   const named = lists.filter((list) => list !== undefined);
   if (named.length === 0 || named.length < lists.length)
@@ -162,7 +162,7 @@ function parseGroupsToLinks(groups: FaultValue): readonly Link[] | string {
 }
 
 /** Returns the listed links, or an error message if the list is malformed. */
-function parseLinks(links: FaultValue | undefined): readonly Link[] | string {
+function parseLinks(links: FaultParameters | undefined): readonly Link[] | string {
   const texts = parseNodeNames(links);
   if (texts === undefined) return '"links" must be a list such as ["n1->n2","n2->n1"]';
   if (texts.length === 0) return '"links" is empty';
@@ -180,7 +180,7 @@ function parseLink(text: string): Link | undefined {
   return { from: nodeId(from), to: nodeId(to) };
 }
 
-function parseNodeNames(value: FaultValue | undefined): readonly NodeId[] | undefined {
+function parseNodeNames(value: FaultParameters | undefined): readonly NodeId[] | undefined {
   if (!isList(value)) return undefined;
   const names = value.flatMap((name) =>
     typeof name === 'string' && name !== '' ? [nodeId(name)] : [],
@@ -189,21 +189,21 @@ function parseNodeNames(value: FaultValue | undefined): readonly NodeId[] | unde
 }
 
 /** Returns undefined unless the value is a non-empty list of distinct names. */
-function parseDistinctNodes(value: FaultValue | undefined): readonly NodeId[] | undefined {
+function parseDistinctNodes(value: FaultParameters | undefined): readonly NodeId[] | undefined {
   const names = parseNodeNames(value);
   return names !== undefined && names.length > 0 && new Set(names).size === names.length
     ? names
     : undefined;
 }
 
-function isList(value: FaultValue | undefined): value is readonly FaultValue[] {
+function isList(value: FaultParameters | undefined): value is readonly FaultParameters[] {
   return Array.isArray(value);
 }
 
 function invalidValueError(
   code: string,
   kind: string,
-  about: { readonly value: FaultValue; readonly why: string; readonly example: string },
+  about: { readonly value: FaultParameters; readonly why: string; readonly example: string },
 ): UserError {
   return new UserError({
     kind: 'usage',

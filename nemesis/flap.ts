@@ -1,8 +1,8 @@
-import type { Evidence } from '../src/contracts/evidence.ts';
+import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { MILLISECOND, SECOND } from '../src/lib/duration.ts';
 import { readInteger } from './fault-value.ts';
-import { linkNemesis } from './link-nemesis.ts';
+import { makeLinkDegradingNemesis } from './link-nemesis.ts';
 
 /** Each interval is shorter than an election timeout, so nodes lose contact often but briefly. */
 const FLAP_INTERVAL_RANGE_MS = { min: 50, max: 200 };
@@ -10,7 +10,7 @@ const FLAP_INTERVAL_RANGE_MS = { min: 50, max: 200 };
 const FLAP_INTERVAL_LIMITS_NS = { min: MILLISECOND, max: 60 * SECOND };
 
 /** Evidence that the links held traffic while cut and forwarded traffic between cuts. */
-const linksFlapped: Evidence = {
+const linksFlapped: EvidenceRequirement = {
   name: 'links-flapped',
   service: 'slow',
   describeMissing({ links }) {
@@ -33,7 +33,7 @@ const linksFlapped: Evidence = {
 };
 
 /** Cuts and heals the victims' links several times per second, like a loose cable. */
-export const flap: Nemesis = linkNemesis({
+export const flap: Nemesis = makeLinkDegradingNemesis({
   kind: 'flap',
   requires: 'links',
   about: 'cuts and heals links between nodes every 50 to 200 ms',

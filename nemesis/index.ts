@@ -1,4 +1,4 @@
-import type { Evidence } from '../src/contracts/evidence.ts';
+import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { bandwidth } from './bandwidth.ts';
 import { clock } from './clock.ts';
@@ -30,7 +30,7 @@ export const nemeses: ReadonlyMap<string, Nemesis> = new Map(
 );
 
 /** All kinds of fault evidence, by the names used in cluster.jsonl. */
-export const evidence: ReadonlyMap<string, Evidence> = new Map(
+export const evidence: ReadonlyMap<string, EvidenceRequirement> = new Map(
   [...nemeses.values()]
     .flatMap((nemesis) => [...nemesis.shapes, nemesis.buildShapeFromName?.('') ?? []].flat())
     .flatMap((shape) => shape.evidence)

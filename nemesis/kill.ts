@@ -1,15 +1,15 @@
 import type { ProcessControl } from '../src/contracts/cluster.ts';
-import type { Evidence } from '../src/contracts/evidence.ts';
+import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { NodeId } from '../src/contracts/names.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { awaitAllSettled } from '../src/lib/await-all-settled.ts';
 import { defined } from '../src/lib/assert.ts';
 import { describeNoEffect, hasFailedOperations } from './evidence.ts';
 import { requireVictims } from './fault-value.ts';
-import { nodeShapes } from './node-shapes.ts';
+import { makeVictimSelectionShapes } from './node-shapes.ts';
 
 /** Evidence that every victim has a new process after the heal and that clients saw failures. */
-export const newProcess: Evidence = {
+export const newProcess: EvidenceRequirement = {
   name: 'new-process',
   service: 'gone',
   describeMissing(fault) {
@@ -38,7 +38,7 @@ export const kill: Nemesis = {
   requires: 'processes',
   about: 'kills processes (SIGKILL) and restarts them with the same data',
   band: { label: 'kill', light: '#b91c1c', dark: '#f87171' },
-  shapes: nodeShapes({ evidence: [newProcess], deposesLeader: true }),
+  shapes: makeVictimSelectionShapes({ evidence: [newProcess], deposesLeader: true }),
   async inject(cluster, fault) {
     const processes = defined(cluster.processes, 'the kill fault requires process control');
     const victims = requireVictims(cluster, kill.kind, fault);

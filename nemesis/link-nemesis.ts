@@ -1,24 +1,24 @@
 import type { Clock } from '../src/contracts/clock.ts';
 import type { LinkControl } from '../src/contracts/cluster.ts';
-import type { Evidence } from '../src/contracts/evidence.ts';
+import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { Link } from '../src/contracts/names.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
 import {
-  type FaultValue,
+  type FaultParameters,
   groupsIsolatingNodes,
   readClusterLinks,
   readAffectedLinks,
 } from './fault-value.ts';
-import { nodeShapes } from './node-shapes.ts';
+import { makeVictimSelectionShapes } from './node-shapes.ts';
 
 interface LinkNemesisDefinition<T> extends Pick<Nemesis, 'kind' | 'requires' | 'about' | 'band'> {
-  readonly evidence: Evidence;
+  readonly evidence: EvidenceRequirement;
   /** Draws the fields of the fault's value other than its links. */
   readonly draw: (random: Random) => Readonly<Record<string, number>>;
   /** Reads those fields, and throws if they are invalid. */
-  readonly read: (value: FaultValue) => T;
+  readonly read: (value: FaultParameters) => T;
   readonly apply: (
     control: LinkControl,
     links: readonly Link[],
@@ -28,12 +28,12 @@ interface LinkNemesisDefinition<T> extends Pick<Nemesis, 'kind' | 'requires' | '
 }
 
 /** Creates a nemesis that degrades all links of its victims without deposing a leader. */
-export function linkNemesis<T>(definition: LinkNemesisDefinition<T>): Nemesis {
+export function makeLinkDegradingNemesis<T>(definition: LinkNemesisDefinition<T>): Nemesis {
   const { evidence, draw, read, apply, ...named } = definition;
   const { kind } = named;
   return {
     ...named,
-    shapes: nodeShapes({
+    shapes: makeVictimSelectionShapes({
       evidence: [evidence],
       nodesMin: 2,
       valueForVictims: (victims, nodes, random) => ({

@@ -1,15 +1,15 @@
-import type { Evidence } from '../src/contracts/evidence.ts';
+import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { INCREASE_LOAD_HINT, checkVictimsHadLoad } from './evidence.ts';
 import { readInteger } from './fault-value.ts';
-import { linkNemesis } from './link-nemesis.ts';
+import { makeLinkDegradingNemesis } from './link-nemesis.ts';
 
 /** Loss above 25 % acts like a partition, because TCP doubles its timeout on every loss. */
 const LOSS_PERCENT_RANGE = { min: 5, max: 25 };
 
 /** Evidence that the links dropped packets while a victim had an operation in flight. */
-const packetsLost: Evidence = {
+const packetsLost: EvidenceRequirement = {
   name: 'packets-lost',
   service: 'slow',
   describeMissing: (fault) =>
@@ -24,7 +24,7 @@ const packetsLost: Evidence = {
  * Drops packets on the victims' links. TCP retransmits them, so messages arrive late rather than
  * never, and followers may suspect a healthy leader.
  */
-export const loss: Nemesis = linkNemesis({
+export const loss: Nemesis = makeLinkDegradingNemesis({
   kind: 'loss',
   requires: 'loss',
   about: 'drops 5 to 25 % of the packets between nodes',

@@ -1,5 +1,5 @@
-import type { AdminRequest } from '../src/contracts/cluster.ts';
-import type { Evidence } from '../src/contracts/evidence.ts';
+import type { AdminOperationRecord } from '../src/contracts/cluster.ts';
+import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { NodeId } from '../src/contracts/names.ts';
 import type {
   ClusterView,
@@ -11,13 +11,13 @@ import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { election, LONGER_INTERVAL_HINT } from './evidence.ts';
 import {
-  type FaultValue,
+  type FaultParameters,
   getField,
   readNodeLists,
   readNodes,
   requireKnownNodes,
 } from './fault-value.ts';
-import { excludeNodes, inNodeOrder, largestMinoritySize } from './node-shapes.ts';
+import { excludeNodes, sortInClusterOrder, largestMinoritySize } from './node-shapes.ts';
 import {
   requestedNodes,
   SEE_NODE_LOGS_HINT,
@@ -31,7 +31,7 @@ type Voters = readonly NodeId[];
 const REPLACED_VOTERS_MAX = 2;
 
 /** Evidence that the requested voters took effect and stayed, and that added nodes caught up. */
-const membersChanged: Evidence = {
+const membersChanged: EvidenceRequirement = {
   name: 'members-changed',
   service: 'kept',
   describeMissing({ requests = [], members }, { isScheduled }) {
@@ -82,9 +82,11 @@ const MEMBERSHIP_FAULT_SHAPES: readonly NemesisShape[] = [
     sparesMin: 1,
     evidence: [membersChanged],
     resolve(view, random) {
-      const from = votersToChangeFrom(view, 1);
+      const from = chooseStartingVoters(view, 1);
       const [joins] = random.shuffle(excludeNodes(view.nodes, from));
-      return joins === undefined ? undefined : makeChangeFault(view, [from, [...from, joins]]);
+      return joins === undefined
+        ? undefined
+        : makeMembershipChangeFault(view, [from, [...from, joins]]);
     },
   },
   {
@@ -96,7 +98,7 @@ const MEMBERSHIP_FAULT_SHAPES: readonly NemesisShape[] = [
     resolve: (view, random) =>
       view.voters.length < 2
         ? undefined
-        : makeChangeFault(view, [excludeNodes(view.voters, [random.pick(view.voters)])]),
+        : makeMembershipChangeFault(view, [excludeNodes(view.voters, [random.pick(view.voters)])]),
   },
   {
     shape: 'remove-leader',
@@ -107,7 +109,7 @@ const MEMBERSHIP_FAULT_SHAPES: readonly NemesisShape[] = [
     resolve(view) {
       const { leader, voters } = view;
       if (leader === undefined || !voters.includes(leader) || voters.length < 2) return undefined;
-      return { ...makeChangeFault(view, [excludeNodes(voters, [leader])]), leader };
+      return { ...makeMembershipChangeFault(view, [excludeNodes(voters, [leader])]), leader };
     },
   },
   {
@@ -118,8 +120,8 @@ const MEMBERSHIP_FAULT_SHAPES: readonly NemesisShape[] = [
     sparesMin: 1,
     evidence: [membersChanged],
     resolve(view, random) {
-      const from = votersToChangeFrom(view, 1);
-      return makeChangeFault(view, [from, replaceVoters(view.nodes, from, 1, random)]);
+      const from = chooseStartingVoters(view, 1);
+      return makeMembershipChangeFault(view, [from, replaceVoters(view.nodes, from, 1, random)]);
     },
   },
   {
@@ -132,13 +134,13 @@ const MEMBERSHIP_FAULT_SHAPES: readonly NemesisShape[] = [
     resolve(view, random) {
       const { nodes, voters } = view;
       if (random.pick([true, false])) {
-        const from = votersToChangeFrom(view, REPLACED_VOTERS_MAX);
+        const from = chooseStartingVoters(view, REPLACED_VOTERS_MAX);
         const to = replaceVoters(nodes, from, REPLACED_VOTERS_MAX, random);
-        return makeChangeFault(view, [from, to]);
+        return makeMembershipChangeFault(view, [from, to]);
       }
       const count = Math.max(1, largestMinoritySize(voters.length));
       const removed = random.shuffle(voters).slice(0, count);
-      return makeChangeFault(view, [excludeNodes(voters, removed), nodes]);
+      return makeMembershipChangeFault(view, [excludeNodes(voters, removed), nodes]);
     },
   },
 ];
@@ -160,8 +162,8 @@ export const membership: Nemesis = {
   async inject(cluster, fault) {
     const control = defined(cluster.membership, 'the membership fault requires membership control');
     const { changes, heal } = readMembershipChanges(fault.value);
-    requireKnownNodes(cluster, membership.kind, readNamedNodes(fault.value));
-    const requests: AdminRequest[] = [];
+    requireKnownNodes(cluster, membership.kind, readNodesInChanges(fault.value));
+    const requests: AdminOperationRecord[] = [];
     for (const voters of changes) {
       const request = await control.changeVoters(voters);
       requests.push(request);
@@ -183,7 +185,7 @@ export const membership: Nemesis = {
     throw new Error(`the initial configuration was not restored: ${outcome.error}`);
   },
   validateFault: ({ value }) => void readMembershipChanges(value),
-  referencedNodes: ({ value }) => readNamedNodes(value),
+  referencedNodes: ({ value }) => readNodesInChanges(value),
 };
 
 /**
@@ -192,7 +194,7 @@ export const membership: Nemesis = {
  *
  * @throws UserError (`usage`, GONG-E134)
  */
-function readMembershipChanges(value: FaultValue): {
+function readMembershipChanges(value: FaultParameters): {
   readonly changes: readonly Voters[];
   readonly heal: Voters | undefined;
 } {
@@ -203,13 +205,16 @@ function readMembershipChanges(value: FaultValue): {
   };
 }
 
-function readNamedNodes(value: FaultValue): readonly NodeId[] {
+function readNodesInChanges(value: FaultParameters): readonly NodeId[] {
   const { changes, heal = [] } = readMembershipChanges(value);
   return [...new Set([...changes.flat(), ...heal])];
 }
 
 /** Returns the current voters, or the initial voters if fewer than `count` nodes are spare. */
-function votersToChangeFrom({ nodes, voters, first = voters }: ClusterView, count: number): Voters {
+function chooseStartingVoters(
+  { nodes, voters, first = voters }: ClusterView,
+  count: number,
+): Voters {
   return nodes.length - voters.length >= count ? voters : first;
 }
 
@@ -223,9 +228,9 @@ function replaceVoters(nodes: Voters, from: Voters, countMax: number, random: Ra
 }
 
 /** @param steps - the successive sets of voters; steps that change nothing are dropped */
-function makeChangeFault(view: ClusterView, steps: readonly Voters[]): ResolvedFault {
+function makeMembershipChangeFault(view: ClusterView, steps: readonly Voters[]): ResolvedFault {
   const { nodes, voters, first = voters } = view;
-  const all = [voters, ...steps.map((step) => inNodeOrder(nodes, step))];
+  const all = [voters, ...steps.map((step) => sortInClusterOrder(nodes, step))];
   const changes = all.slice(1).filter((step, i) => !haveSameMembers(step, all[i] ?? []));
   const victims = nodes.filter((node) =>
     all.some((one) => one.includes(node) !== all[0]?.includes(node)),

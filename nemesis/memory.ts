@@ -1,9 +1,9 @@
-import type { Evidence } from '../src/contracts/evidence.ts';
+import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
-import { lastObservation, INCREASE_LOAD_HINT, checkEveryVictim } from './evidence.ts';
-import { type FaultValue, readInteger, requireVictims } from './fault-value.ts';
-import { nodeShapes } from './node-shapes.ts';
+import { lastObservation, INCREASE_LOAD_HINT, findMissingVictimEvidence } from './evidence.ts';
+import { type FaultParameters, readInteger, requireVictims } from './fault-value.ts';
+import { makeVictimSelectionShapes } from './node-shapes.ts';
 
 const BYTES_PER_KIB = 1024;
 /** A busy node exceeds this much spare memory within seconds. */
@@ -18,7 +18,7 @@ const CGROUP_CHARGE_BATCH_BYTES = 2 ** 18;
  * Evidence that at least one victim hit its memory limit and that every victim runs after the heal.
  * One is enough, because the other nodes become idle once too many are OOM-killed.
  */
-const memoryLimitReached: Evidence = {
+const memoryLimitReached: EvidenceRequirement = {
   name: 'memory-short',
   service: 'slow',
   describeMissing(fault) {
@@ -34,7 +34,7 @@ const memoryLimitReached: Evidence = {
       const who = victims.length === 1 ? victims.join('') : `one of ${victims.join(', ')}`;
       return `expected ${who} to reach its memory limit, but none did: ${INCREASE_LOAD_HINT}`;
     }
-    return checkEveryVictim(fault, (node) => {
+    return findMissingVictimEvidence(fault, (node) => {
       const isOver = lastObservation(fault, 'shortage', node, 'healed') !== undefined;
       const isDown = processes.some((one) => one.node === node && one.pidAfter === null);
       return isOver && isDown
@@ -64,7 +64,7 @@ export const memory: Nemesis = {
   requires: 'resources',
   about: 'limits nodes to 0.5 to 1 MiB above their current memory use, which may OOM-kill them',
   band: { label: 'memory', light: '#86198f', dark: '#f0abfc' },
-  shapes: nodeShapes({
+  shapes: makeVictimSelectionShapes({
     evidence: [memoryLimitReached],
     valueForVictims: (victims, _nodes, random) => ({
       nodes: victims,
@@ -75,13 +75,13 @@ export const memory: Nemesis = {
   async inject(cluster, fault) {
     const resources = defined(cluster.resources, 'the memory fault requires resource control');
     const victims = requireVictims(cluster, memory.kind, fault);
-    return resources.limitMemory(victims, readSpareBytes(fault.value));
+    return resources.limitMemory(victims, readMemoryHeadroomBytes(fault.value));
   },
   healAll: async (cluster) => cluster.resources?.healAll(),
-  validateFault: ({ value }) => void readSpareBytes(value),
+  validateFault: ({ value }) => void readMemoryHeadroomBytes(value),
 };
 
-function readSpareBytes(value: FaultValue): number {
+function readMemoryHeadroomBytes(value: FaultParameters): number {
   const field = { name: 'spareBytes', min: 0, max: SPARE_MEMORY_BYTES_MAX };
   return readInteger(memory.kind, value, field);
 }

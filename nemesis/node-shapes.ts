@@ -1,4 +1,4 @@
-import type { Evidence } from '../src/contracts/evidence.ts';
+import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { ClusterView, NemesisShape } from '../src/contracts/nemesis.ts';
 import type { NodeId } from '../src/contracts/names.ts';
 import type { Random } from '../src/lib/prng.ts';
@@ -14,7 +14,7 @@ export function largestMinoritySize(nodes: number): number {
 }
 
 /** Sorts `some` in the order of `nodes`, so that equivalent faults have equal values. */
-export function inNodeOrder(nodes: readonly NodeId[], some: readonly NodeId[]): NodeId[] {
+export function sortInClusterOrder(nodes: readonly NodeId[], some: readonly NodeId[]): NodeId[] {
   return nodes.filter((node) => some.includes(node));
 }
 
@@ -24,7 +24,7 @@ export function excludeNodes(nodes: readonly NodeId[], some: readonly NodeId[]):
 
 /** The properties of a fault kind that uses the standard victim selections. */
 interface NodeShapesOptions {
-  readonly evidence: readonly Evidence[];
+  readonly evidence: readonly EvidenceRequirement[];
   /** Whether a leader that is hit must be replaced. Such a fault lasts until the election. */
   readonly deposesLeader?: boolean;
   /** The smallest cluster that the fault kind supports; by default one node. */
@@ -44,23 +44,23 @@ interface VictimSelection {
 }
 
 /** @param count - returns the number of victims for a number of voters */
-export function randomVoters(count: (voters: number) => number): VictimChooser {
+export function makeRandomVoterChooser(count: (voters: number) => number): VictimChooser {
   return ({ voters }, random) => random.shuffle(voters).slice(0, count(voters.length));
 }
 
 const VICTIM_SELECTIONS: readonly VictimSelection[] = [
-  { shape: 'one', about: 'one random node', nodesMin: 1, choose: randomVoters(() => 1) },
+  { shape: 'one', about: 'one random node', nodesMin: 1, choose: makeRandomVoterChooser(() => 1) },
   {
     shape: 'minority',
     about: 'a random minority of nodes',
     nodesMin: 3,
-    choose: randomVoters(largestMinoritySize),
+    choose: makeRandomVoterChooser(largestMinoritySize),
   },
   {
     shape: 'majority',
     about: 'a random majority of nodes, so the rest has no quorum',
     nodesMin: 3,
-    choose: randomVoters(quorumSize),
+    choose: makeRandomVoterChooser(quorumSize),
   },
   { shape: 'all', about: 'every node', nodesMin: 2, choose: ({ voters }) => voters },
 ];
@@ -87,7 +87,7 @@ const FOLLOWER_SELECTION: VictimSelection = {
  * can require an election: without a quorum no node is elected before the heal, and a random victim
  * may be a follower.
  */
-export function nodeShapes(options: NodeShapesOptions): readonly NemesisShape[] {
+export function makeVictimSelectionShapes(options: NodeShapesOptions): readonly NemesisShape[] {
   const { evidence, deposesLeader = false, nodesMin = 1 } = options;
   const { valueForVictims = (victims) => ({ nodes: victims }) } = options;
   const leader: VictimSelection = {
@@ -113,7 +113,7 @@ export function nodeShapes(options: NodeShapesOptions): readonly NemesisShape[] 
       resolve(view, random) {
         const chosen = choice.choose(view, random);
         if (chosen === undefined) return undefined;
-        const victims = inNodeOrder(view.voters, chosen);
+        const victims = sortInClusterOrder(view.voters, chosen);
         const value = valueForVictims(victims, view.nodes, random);
         return { victims, leader: isLeader ? view.leader : undefined, value };
       },

@@ -13,11 +13,11 @@ import {
 } from './fault-value.ts';
 import {
   excludeNodes,
-  inNodeOrder,
+  sortInClusterOrder,
   largestMinoritySize,
   pickFollower,
   quorumSize,
-  randomVoters,
+  makeRandomVoterChooser,
   type VictimChooser,
 } from './node-shapes.ts';
 
@@ -42,14 +42,14 @@ const ISOLATING_PARTITIONS: readonly IsolatingPartition[] = [
     shape: 'minority',
     about: 'isolates each node of a random minority',
     isolatesEach: true,
-    choose: randomVoters(largestMinoritySize),
+    choose: makeRandomVoterChooser(largestMinoritySize),
   },
   {
     shape: 'majority',
     about: 'isolates each node of a random majority, so no quorum remains',
     isolatesEach: true,
     // The remaining nodes have no quorum either, but only the isolated nodes count as victims.
-    choose: randomVoters(quorumSize),
+    choose: makeRandomVoterChooser(quorumSize),
   },
   {
     shape: 'halves',
@@ -85,7 +85,7 @@ function makeIsolatingShape(definition: IsolatingPartition): NemesisShape {
   const valueForVictims = (victims: readonly NodeId[], nodes: readonly NodeId[]) => ({
     groups: isolatesEach
       ? groupsIsolatingNodes(nodes, victims)
-      : [inNodeOrder(nodes, victims), excludeNodes(nodes, victims)],
+      : [sortInClusterOrder(nodes, victims), excludeNodes(nodes, victims)],
   });
   return {
     ...named,
@@ -96,7 +96,7 @@ function makeIsolatingShape(definition: IsolatingPartition): NemesisShape {
     resolve(view, random) {
       const chosen = choose(view, random);
       if (chosen === undefined) return undefined;
-      const victims = inNodeOrder(view.nodes, chosen);
+      const victims = sortInClusterOrder(view.nodes, chosen);
       const leader = hitsLeader ? view.leader : undefined;
       return { victims, leader, value: valueForVictims(victims, view.nodes) };
     },
@@ -133,7 +133,7 @@ const PARTIAL_PARTITIONS: readonly NemesisShape[] = [
       const [bridge] = random.shuffle(voters.filter((node) => node !== leader));
       const ends = voters.filter((node) => node !== bridge);
       const half = random.shuffle(ends).slice(Math.floor(ends.length / 2));
-      const groups = [inNodeOrder(ends, half), excludeNodes(ends, half)];
+      const groups = [sortInClusterOrder(ends, half), excludeNodes(ends, half)];
       const value = { groups, bridge: defined(bridge, 'no voter can serve as the bridge') };
       return { victims: ends, leader: undefined, value };
     },

@@ -1,13 +1,13 @@
-import type { Evidence } from '../src/contracts/evidence.ts';
+import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { awaitAllSettled } from '../src/lib/await-all-settled.ts';
 import { defined } from '../src/lib/assert.ts';
-import { serveNoClients, describeNoEffect } from './evidence.ts';
+import { areAllNonServingNodes, describeNoEffect } from './evidence.ts';
 import { requireVictims } from './fault-value.ts';
-import { nodeShapes } from './node-shapes.ts';
+import { makeVictimSelectionShapes } from './node-shapes.ts';
 
 /** Evidence that the paused nodes sent no response and that a request was affected. */
-const processesPaused: Evidence = {
+const processesPaused: EvidenceRequirement = {
   name: 'stopped',
   service: 'gone',
   describeMissing(fault) {
@@ -18,7 +18,7 @@ const processesPaused: Evidence = {
         'paused processes are not the ones that serve requests, see pid in cluster.jsonl'
       );
     }
-    return fail + info + delayed > 0 || serveNoClients(fault)
+    return fail + info + delayed > 0 || areAllNonServingNodes(fault)
       ? undefined
       : describeNoEffect('fail, time out or wait until the node resumed', fault);
   },
@@ -33,7 +33,7 @@ export const pause: Nemesis = {
   requires: 'processes',
   about: 'pauses processes (SIGSTOP) and resumes them',
   band: { label: 'pause', light: '#7e22ce', dark: '#c084fc' },
-  shapes: nodeShapes({ evidence: [processesPaused], deposesLeader: true }),
+  shapes: makeVictimSelectionShapes({ evidence: [processesPaused], deposesLeader: true }),
   async inject(cluster, fault) {
     const processes = defined(cluster.processes, 'the pause fault requires process control');
     const victims = requireVictims(cluster, pause.kind, fault);

@@ -1,21 +1,21 @@
-import type { Evidence } from '../src/contracts/evidence.ts';
+import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import {
   diskObservations,
   SEE_DISK_LOGS_HINT,
   describeDiskObservations,
-  checkEveryVictim,
+  findMissingVictimEvidence,
 } from './evidence.ts';
 import { requireVictims } from './fault-value.ts';
 import { newProcess } from './kill.ts';
-import { nodeShapes } from './node-shapes.ts';
+import { makeVictimSelectionShapes } from './node-shapes.ts';
 
 /** Evidence that every victim kept its synced data and lost its unsynced data. */
-const unsyncedDataLost: Evidence = {
+const unsyncedDataLost: EvidenceRequirement = {
   name: 'unsynced-lost',
   describeMissing: (fault) =>
-    checkEveryVictim(
+    findMissingVictimEvidence(
       fault,
       (node) => {
         const observation = diskObservations(fault, 'power-failure', node).at(-1);
@@ -50,7 +50,10 @@ export const power: Nemesis = {
   requires: 'disks',
   about: 'power failure: kills processes and discards unsynced data',
   band: { label: 'power', light: '#9d174d', dark: '#f9a8d4' },
-  shapes: nodeShapes({ evidence: [newProcess, unsyncedDataLost], deposesLeader: true }),
+  shapes: makeVictimSelectionShapes({
+    evidence: [newProcess, unsyncedDataLost],
+    deposesLeader: true,
+  }),
   async inject(cluster, fault) {
     const disks = defined(cluster.disks, 'the power fault requires disk control');
     return disks.failPower(requireVictims(cluster, power.kind, fault));

@@ -1,15 +1,15 @@
-import type { Evidence } from '../src/contracts/evidence.ts';
+import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { MILLISECOND, SECOND } from '../src/lib/duration.ts';
 import { readInteger } from './fault-value.ts';
-import { linkNemesis } from './link-nemesis.ts';
+import { makeLinkDegradingNemesis } from './link-nemesis.ts';
 
 const RESET_INTERVAL_RANGE_MS = { min: 200, max: 500 };
 /** The range that a schedule file may specify. */
 const RESET_INTERVAL_LIMITS_NS = { min: MILLISECOND, max: 60 * SECOND };
 
 /** Evidence that connections were reset and that nodes reconnected before the fault ended. */
-const connectionsReset: Evidence = {
+const connectionsReset: EvidenceRequirement = {
   name: 'connections-reset',
   service: 'slow',
   describeMissing({ links }) {
@@ -32,7 +32,7 @@ const connectionsReset: Evidence = {
 };
 
 /** Repeatedly resets the victims' peer connections (RST), which loses the data in flight. */
-export const reset: Nemesis = linkNemesis({
+export const reset: Nemesis = makeLinkDegradingNemesis({
   kind: 'reset',
   requires: 'links',
   about: 'resets the connections between nodes (RST) every 200 to 500 ms',

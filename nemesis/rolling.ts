@@ -1,11 +1,11 @@
-import type { Evidence, InjectedFault } from '../src/contracts/evidence.ts';
+import type { EvidenceRequirement, InjectedFault } from '../src/contracts/evidence.ts';
 import type { RestartKind } from '../src/contracts/machine.ts';
 import type { NodeId } from '../src/contracts/names.ts';
 import type { Nemesis, NemesisShape } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { formatDuration } from '../src/lib/duration.ts';
-import { lastObservation, checkEveryVictim } from './evidence.ts';
-import { type FaultValue, readNodes, requireKnownNodes } from './fault-value.ts';
+import { lastObservation, findMissingVictimEvidence } from './evidence.ts';
+import { type FaultParameters, readNodes, requireKnownNodes } from './fault-value.ts';
 
 /** Returns a message unless the node was restarted and is serving again. */
 function checkRestart(fault: InjectedFault, node: string): string | undefined {
@@ -23,11 +23,11 @@ function checkRestart(fault: InjectedFault, node: string): string | undefined {
 }
 
 /** Evidence that the victims were restarted one at a time and the cluster stayed available. */
-const restartedInTurn: Evidence = {
+const restartedInTurn: EvidenceRequirement = {
   name: 'restarted-in-turn',
   service: 'slow',
   describeMissing(fault) {
-    const missing = checkEveryVictim(fault, (node) => checkRestart(fault, node));
+    const missing = findMissingVictimEvidence(fault, (node) => checkRestart(fault, node));
     if (missing !== undefined) return missing;
     const { ok, fail, info } = fault.victimOperations;
     if (ok > 0) return undefined;
@@ -50,11 +50,14 @@ const restartedInTurn: Evidence = {
 };
 
 /** Evidence that every victim now serves with a different version, as far as it reports one. */
-const versionChanged: Evidence = {
+const versionChanged: EvidenceRequirement = {
   name: 'version-changed',
   service: 'slow',
   describeMissing: (fault) =>
-    checkEveryVictim(fault, (node) => checkRestart(fault, node) ?? checkVersionChange(fault, node)),
+    findMissingVictimEvidence(
+      fault,
+      (node) => checkRestart(fault, node) ?? checkVersionChange(fault, node),
+    ),
   describeObserved: (fault) => [
     ...fault.victims.flatMap((node) => {
       const version = lastObservation(fault, 'restart', node)?.version;
@@ -139,6 +142,6 @@ function versionChangeShape(shape: 'upgrade' | 'downgrade', about: string): Neme
   };
 }
 
-function readRestartOrder(value: FaultValue): readonly NodeId[] {
+function readRestartOrder(value: FaultParameters): readonly NodeId[] {
   return readNodes(rolling.kind, value, 'order');
 }

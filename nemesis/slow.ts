@@ -1,10 +1,10 @@
 import type { LinkDelay } from '../src/contracts/cluster.ts';
-import type { Evidence } from '../src/contracts/evidence.ts';
+import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { MILLISECOND, SECOND } from '../src/lib/duration.ts';
 import { mayGoUnnoticedByClients } from './evidence.ts';
-import { type FaultValue, readInteger } from './fault-value.ts';
-import { linkNemesis } from './link-nemesis.ts';
+import { type FaultParameters, readInteger } from './fault-value.ts';
+import { makeLinkDegradingNemesis } from './link-nemesis.ts';
 
 /** A delayed round trip stays below a one-second election timeout, so it deposes no leader. */
 const LINK_DELAY_RANGE_MS = { min: 50, max: 200 };
@@ -12,7 +12,7 @@ const LINK_DELAY_RANGE_MS = { min: 50, max: 200 };
 const LINK_DELAY_NS_MAX = 60 * SECOND;
 
 /** Evidence that the links delayed traffic and that an operation on a victim was slowed. */
-const trafficDelayed: Evidence = {
+const trafficDelayed: EvidenceRequirement = {
   name: 'slowed',
   service: 'slow',
   describeMissing(fault) {
@@ -42,7 +42,7 @@ const trafficDelayed: Evidence = {
  * Delays traffic on the victims' links in both directions. The jitter is at most half the delay, so
  * a round trip takes at least the delay, which identifies the affected operations.
  */
-export const slow: Nemesis = linkNemesis({
+export const slow: Nemesis = makeLinkDegradingNemesis({
   kind: 'slow',
   requires: 'links',
   about: 'delays traffic between nodes by 50 to 200 ms, with jitter',
@@ -57,7 +57,7 @@ export const slow: Nemesis = linkNemesis({
   apply: (control, links, delay) => control.delayTraffic(links, delay),
 });
 
-function readLinkDelay(value: FaultValue): LinkDelay {
+function readLinkDelay(value: FaultParameters): LinkDelay {
   const max = LINK_DELAY_NS_MAX;
   const delayNs = readInteger(slow.kind, value, { name: 'delayNs', min: 1, max });
   const half = Math.floor(delayNs / 2);

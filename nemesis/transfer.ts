@@ -1,9 +1,9 @@
-import type { AdminRequest } from '../src/contracts/cluster.ts';
-import type { Evidence } from '../src/contracts/evidence.ts';
+import type { AdminOperationRecord } from '../src/contracts/cluster.ts';
+import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { Nemesis, NemesisShape } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { readNodes, requireKnownNodes } from './fault-value.ts';
-import { inNodeOrder, type VictimChooser } from './node-shapes.ts';
+import { sortInClusterOrder, type VictimChooser } from './node-shapes.ts';
 import {
   requestedNodes,
   SEE_NODE_LOGS_HINT,
@@ -12,7 +12,7 @@ import {
 } from './admin-evidence.ts';
 
 /** Evidence that each target became leader in turn, each in a higher term. */
-const targetBecameLeader: Evidence = {
+const targetBecameLeader: EvidenceRequirement = {
   name: 'led-by-target',
   service: 'kept',
   describeMissing({ requests = [] }, { isScheduled }) {
@@ -65,7 +65,7 @@ export const transfer: Nemesis = {
   async inject(cluster, { value }) {
     const control = defined(cluster.leadership, 'the transfer fault requires leadership control');
     const targets = readNodes(transfer.kind, value, 'to');
-    const requests: AdminRequest[] = [];
+    const requests: AdminOperationRecord[] = [];
     for (const to of requireKnownNodes(cluster, transfer.kind, targets)) {
       requests.push(await control.transfer(to));
     }
@@ -88,7 +88,9 @@ function makeTransferShape(shape: string, about: string, choose: VictimChooser):
     valueForVictims: (victims) => ({ to: victims }),
     resolve(view, random) {
       const to = choose(view, random);
-      return to && { victims: inNodeOrder(view.voters, to), leader: undefined, value: { to } };
+      return (
+        to && { victims: sortInClusterOrder(view.voters, to), leader: undefined, value: { to } }
+      );
     },
   };
 }

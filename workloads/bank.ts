@@ -3,7 +3,7 @@ import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEY_COUNT_SETTING, READ_SHARE_SETTING } from './keys.ts';
 import { settingValue } from './settings.ts';
-import { TXNS_PER_GROUP_SETTING, keyGroupWorkload, type MicroOp } from './transactions.ts';
+import { TXNS_PER_GROUP_SETTING, makeKeyGroupWorkload, type MicroOp } from './transactions.ts';
 
 const ACCOUNT_COUNT_SETTING: WorkloadSetting = {
   name: 'accounts',
@@ -30,7 +30,7 @@ const INITIAL_BALANCE_SETTING: WorkloadSetting = {
  * A transfer expects the current balances of its two accounts, so it does no harm if it is applied
  * late or twice. The first transaction opens all accounts at once.
  */
-export const bank: Workload = keyGroupWorkload({
+export const bank: Workload = makeKeyGroupWorkload({
   name: 'bank',
   about: 'transfers between bank accounts in transactions, and reads of all accounts at once',
   finds: 'a changing total or negative balances, from partial, lost or duplicated transfers',

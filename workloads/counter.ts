@@ -1,7 +1,7 @@
 import type { Invocation } from '../src/contracts/client.ts';
 import type { Workload } from '../src/contracts/workload.ts';
-import { mixTwo } from './generator/mix.ts';
-import { KEY_COUNT_SETTING, keyedGenerator, READ_SHARE_SETTING } from './keys.ts';
+import { mixTwoOperationKinds } from './generator/mix.ts';
+import { KEY_COUNT_SETTING, makeIndependentKeyGenerator, READ_SHARE_SETTING } from './keys.ts';
 import { readInvocation, finalRead } from './register-keys.ts';
 import { settingValue } from './settings.ts';
 
@@ -27,11 +27,11 @@ export const counter: Workload = {
   finalReadsFor: finalRead,
   generator(options, random) {
     const readShare = settingValue(options, READ_SHARE_SETTING);
-    return keyedGenerator(options, random, {
+    return makeIndependentKeyGenerator(options, random, {
       source: (key) => {
         const by = random.pick(INCREMENT_AMOUNTS);
         const increment = (): Invocation => ({ f: 'incr', key, value: by });
-        return mixTwo(readShare, () => readInvocation(key), increment, random);
+        return mixTwoOperationKinds(readShare, () => readInvocation(key), increment, random);
       },
       finalReadsFor: finalRead,
     });

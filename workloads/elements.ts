@@ -1,8 +1,8 @@
 import type { Invocation } from '../src/contracts/client.ts';
 import type { Workload, WorkloadSetting } from '../src/contracts/workload.ts';
 import { limitOperations } from './generator/base.ts';
-import { mixTwo } from './generator/mix.ts';
-import { KEY_COUNT_SETTING, keyedGenerator, READ_SHARE_SETTING } from './keys.ts';
+import { mixTwoOperationKinds } from './generator/mix.ts';
+import { KEY_COUNT_SETTING, makeIndependentKeyGenerator, READ_SHARE_SETTING } from './keys.ts';
 import { settingValue } from './settings.ts';
 
 export const COLLECTION_SIZE_SETTING: WorkloadSetting = {
@@ -14,7 +14,7 @@ export const COLLECTION_SIZE_SETTING: WorkloadSetting = {
   isWhole: true,
 };
 
-interface GrowingWorkloadSpec extends Pick<Workload, 'name' | 'about' | 'finds' | 'model'> {
+interface GrowOnlyWorkloadSpec extends Pick<Workload, 'name' | 'about' | 'finds' | 'model'> {
   /** The function that adds an element. */
   readonly put: string;
   /** The function that returns all elements. */
@@ -26,7 +26,7 @@ interface GrowingWorkloadSpec extends Pick<Workload, 'name' | 'about' | 'finds' 
  * collection, so each collection is replaced after a limited number of elements to keep the history
  * size linear.
  */
-export function growingWorkload({ put, read, ...named }: GrowingWorkloadSpec): Workload {
+export function makeGrowOnlyWorkload({ put, read, ...named }: GrowOnlyWorkloadSpec): Workload {
   const readAll = (key: string): Invocation => ({ f: read, key, value: null });
   const finalReadsFor = (key: string): readonly Invocation[] => [readAll(key)];
   return {
@@ -44,11 +44,11 @@ export function growingWorkload({ put, read, ...named }: GrowingWorkloadSpec): W
       const operations = Math.ceil(
         settingValue(options, COLLECTION_SIZE_SETTING) / (1 - readShare),
       );
-      return keyedGenerator(options, random, {
+      return makeIndependentKeyGenerator(options, random, {
         source: (key) => {
           let next = 0;
           const add = (): Invocation => ({ f: put, key, value: next++ });
-          const all = mixTwo(readShare, () => readAll(key), add, random);
+          const all = mixTwoOperationKinds(readShare, () => readAll(key), add, random);
           return limitOperations(operations, all);
         },
         finalReadsFor,
@@ -58,7 +58,7 @@ export function growingWorkload({ put, read, ...named }: GrowingWorkloadSpec): W
 }
 
 /** Appends to lists. A read returns the entire list, which reveals the order of the appends. */
-export const append: Workload = growingWorkload({
+export const append: Workload = makeGrowOnlyWorkload({
   name: 'append',
   about: 'appends to lists and reads each list in full',
   finds: 'lost, duplicated or reordered elements, stale reads',
@@ -67,7 +67,7 @@ export const append: Workload = growingWorkload({
   read: 'read',
 });
 
-export const set: Workload = growingWorkload({
+export const set: Workload = makeGrowOnlyWorkload({
   name: 'set',
   about: 'adds elements to sets and reads each set in full',
   finds: 'lost or spurious elements, stale reads',

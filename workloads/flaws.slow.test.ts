@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { decideHistory } from '../src/sim/search/verdict.ts';
+import { checkHistoryLinearizability } from '../src/sim/search/verdict.ts';
 import { defined } from '../src/lib/assert.ts';
 import { SECOND } from '../src/lib/duration.ts';
 import { workloads } from './index.ts';
@@ -20,7 +20,7 @@ test('only churn finds a store that forgets old writes, because others soon stop
     const workload = defined(workloads.get(name), 'a workload');
     // Use ten new keys per second, like a run with thousands of operations per second.
     const options = { seed: 'forgotten', workload, flaw: 'forgotten', keyOps: 20 };
-    const { valid } = decideHistory(
+    const { valid } = checkHistoryLinearizability(
       name,
       await recordInMemoryHistory({ ...options, durationNs: 20 * SECOND }),
     );
@@ -39,7 +39,7 @@ describe.each(BY_KEY)('the $name workload', (workload) => {
         workload,
         lossRate,
       });
-      const verdict = decideHistory(name, events);
+      const verdict = checkHistoryLinearizability(name, events);
       expect(verdict.illegal?.sentence).toBeUndefined();
       expect(verdict).toMatchObject({ valid: true, undecided: [] });
       expect(verdict.operations).toBeGreaterThan(300);
@@ -55,7 +55,9 @@ describe.each(BY_KEY)('the $name workload', (workload) => {
       // Most kubernetes flaws appear early, and its histories take longer to check.
       const seconds = name !== 'kubernetes' || flaw === 'lease-outlived' ? 20 : 4;
       const options = { seed, workload, flaw, durationNs: seconds * SECOND };
-      found.push(decideHistory(name, await recordInMemoryHistory(options)).valid === false);
+      found.push(
+        checkHistoryLinearizability(name, await recordInMemoryHistory(options)).valid === false,
+      );
     }
     expect(found).toEqual(seeds.map(() => true));
   });

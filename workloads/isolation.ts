@@ -49,7 +49,7 @@ interface IsolationWorkloadSpec extends Pick<Workload, 'name' | 'about' | 'finds
 }
 
 /** Transactions of random length that read and write random active keys. */
-const RANDOM_TXN_PATTERN: Pick<IsolationWorkloadSpec, 'settings' | 'draw'> = {
+const RANDOM_TXN_WORKLOAD_BASE: Pick<IsolationWorkloadSpec, 'settings' | 'draw'> = {
   settings: [READ_SHARE_SETTING, KEY_COUNT_SETTING, TXN_LENGTH_SETTING],
   draw: (options, random) =>
     Array.from({ length: random.integer(1, settingValue(options, TXN_LENGTH_SETTING)) }, () => ({
@@ -62,7 +62,7 @@ const RANDOM_TXN_PATTERN: Pick<IsolationWorkloadSpec, 'settings' | 'draw'> = {
  * Creates a workload of multi-key transactions. No value is written twice to a key, so a read
  * identifies the transaction that it saw. Every written key is read at the end.
  */
-function isolationWorkload({ draw, settings, ...named }: IsolationWorkloadSpec): Workload {
+function makeIsolationWorkload({ draw, settings, ...named }: IsolationWorkloadSpec): Workload {
   const writeKind = named.model === 'list-append' ? 'append' : 'w';
   return {
     ...named,
@@ -73,7 +73,7 @@ function isolationWorkload({ draw, settings, ...named }: IsolationWorkloadSpec):
     effects: (_, { value }) => microOpsOf(value).map(effectOfMicroOp),
     finalReadsFor: (key) => [readAllKeysTxn([key])],
     generator(options, random): Generator {
-      const keys = new ActiveKeys(writeKind, options);
+      const keys = new RotatingKeyTxnBuilder(writeKind, options);
       return {
         next: () => ({ type: 'invoke', invocation: keys.buildTransaction(draw(options, random)) }),
         finalReads: () => keys.finalReads(),
@@ -100,7 +100,7 @@ interface ActiveKey {
 }
 
 /** Maps slots to keys, assigns the written values, and replaces exhausted keys. */
-class ActiveKeys {
+class RotatingKeyTxnBuilder {
   readonly #writeKind: string;
   readonly #options: WorkloadOptions;
   readonly #bySlot = new Map<number, ActiveKey>();
@@ -139,21 +139,21 @@ class ActiveKeys {
 }
 
 /** A read returns an entire list and so reveals the order of all appends to it. */
-export const listAppend: Workload = isolationWorkload({
+export const listAppend: Workload = makeIsolationWorkload({
   name: 'list-append',
   about: 'transactions that append to several lists and read them',
   finds: 'isolation anomalies: dirty reads, lost updates, read skew, write skew, stale reads',
   model: 'list-append',
-  ...RANDOM_TXN_PATTERN,
+  ...RANDOM_TXN_WORKLOAD_BASE,
 });
 
 /** A write hides the one before it, so the checker has to infer the order of writes. */
-export const rwTransactions: Workload = isolationWorkload({
+export const rwTransactions: Workload = makeIsolationWorkload({
   name: 'rw-transactions',
   about: 'transactions that read and overwrite several registers',
   finds: 'isolation anomalies, mainly lost updates, in stores that cannot append',
   model: 'rw-transactions',
-  ...RANDOM_TXN_PATTERN,
+  ...RANDOM_TXN_WORKLOAD_BASE,
 });
 
 const KEYS_PER_READ_SETTING: WorkloadSetting = {
@@ -167,7 +167,7 @@ const KEYS_PER_READ_SETTING: WorkloadSetting = {
  * Writers append to one key, and readers read all active keys. In a long fork two readers see two
  * writes in opposite orders, which snapshot isolation forbids.
  */
-export const longFork: Workload = isolationWorkload({
+export const longFork: Workload = makeIsolationWorkload({
   name: 'long-fork',
   about: 'transactions that append to one list, and others that read all lists at once',
   finds: 'readers that disagree on the order of independent writes',
@@ -195,7 +195,7 @@ const PAIR_COUNT_SETTING: WorkloadSetting = {
  * Each transaction reads both keys of a pair and appends to one. In a write skew two of them write
  * different keys and neither sees the other: snapshot isolation allows it, serializability does not.
  */
-export const writeSkew: Workload = isolationWorkload({
+export const writeSkew: Workload = makeIsolationWorkload({
   name: 'write-skew',
   about: 'transactions that read a pair of lists and append to one of them',
   finds: "two transactions that both commit though neither saw the other's write",

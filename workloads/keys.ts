@@ -5,7 +5,7 @@ import type {
   WorkloadOptions,
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
-import { KeyRotation } from './generator/key-rotation.ts';
+import { RotatingKeyOperationSource } from './generator/key-rotation.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { settingValue } from './settings.ts';
 
@@ -50,14 +50,14 @@ export interface KeyedWorkloadOptions {
  * violations: hot keys, which all clients use at once, and cold keys, which live for seconds and so
  * span a fault.
  */
-export function keyedGenerator(
+export function makeIndependentKeyGenerator(
   options: WorkloadOptions,
   random: Random,
   keyed: KeyedWorkloadOptions,
 ): Generator {
   const { source, finalReadsFor, finalKeys = FINAL_READ_KEY_COUNT, finished } = keyed;
   const keys = keyed.keys ?? settingValue(options, KEY_COUNT_SETTING);
-  const rotation = new KeyRotation(
+  const rotation = new RotatingKeyOperationSource(
     {
       weights: Array.from({ length: keys }, (_, i) => 1 / (i + 1) ** 2),
       keyOps: options.keyOps,

@@ -2,14 +2,14 @@ import type { Json } from '../checker/index.ts';
 import type { Completion, Invocation } from '../src/contracts/client.ts';
 import type {
   NextOperationRequest,
-  Draw,
+  GeneratorDecision,
   OperationSource,
   Workload,
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
 import { invokeInstruction } from './generator/base.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { KEY_COUNT_SETTING, keyedGenerator } from './keys.ts';
+import { KEY_COUNT_SETTING, makeIndependentKeyGenerator } from './keys.ts';
 import { settingValue } from './settings.ts';
 
 const NAMESPACE_COUNT_SETTING: WorkloadSetting = {
@@ -35,7 +35,7 @@ const LEASE_TTL_SECONDS = 2;
 /** The fractions of all operations. The remainder are writes. */
 const OPERATION_FRACTIONS = { list: 0.1, lease: 0.12, watch: 0.25 };
 /** The fractions of writes that use a possibly stale cache, delete, or attach a lease. */
-const WRITE_KIND_FRACTIONS = { cached: 0.3, deleting: 0.25, leased: 0.6 };
+const WRITE_VARIANT_PROBABILITIES = { cached: 0.3, deleting: 0.25, leased: 0.6 };
 
 /**
  * Models how Kubernetes uses etcd. Each history key is a namespace. Each client is a controller
@@ -64,7 +64,7 @@ export const kubernetes: Workload = {
     const sources = new Map<string, NamespaceOperationSource>();
     const keys = settingValue(options, NAMESPACE_COUNT_SETTING);
     const keyOps = Math.min(options.keyOps, OPS_PER_NAMESPACE_MAX);
-    return keyedGenerator({ ...options, keyOps }, random, {
+    return makeIndependentKeyGenerator({ ...options, keyOps }, random, {
       keys,
       finalKeys: 2 * keys,
       source(key) {
@@ -132,7 +132,7 @@ class NamespaceOperationSource implements OperationSource {
     this.#random = random;
   }
 
-  next({ client, process }: NextOperationRequest): Draw {
+  next({ client, process }: NextOperationRequest): GeneratorDecision {
     this.#clientByProcess.set(process, client);
     return invokeInstruction({ ...this.#drawOperation(client), key: this.#key });
   }
@@ -194,7 +194,8 @@ class NamespaceOperationSource implements OperationSource {
       const value = { after: informer.revision, until: this.#last };
       if (value.until > value.after) return { f: 'watch', value };
     }
-    const isCached = informer !== undefined && this.#random.float() < WRITE_KIND_FRACTIONS.cached;
+    const isCached =
+      informer !== undefined && this.#random.float() < WRITE_VARIANT_PROBABILITIES.cached;
     return this.#drawWriteOperation(isCached ? informer.cache : this.#newest);
   }
 
@@ -210,11 +211,11 @@ class NamespaceOperationSource implements OperationSource {
   #drawWriteOperation(cache: ObjectCache): Invocation {
     const name = this.#random.pick(this.#names);
     const { mod = 0, value: known = null } = cache.get(name) ?? {};
-    if (known !== null && this.#random.float() < WRITE_KIND_FRACTIONS.deleting) {
+    if (known !== null && this.#random.float() < WRITE_VARIANT_PROBABILITIES.deleting) {
       return { f: 'delete', value: { name, mod } };
     }
     const lease =
-      this.#random.float() < WRITE_KIND_FRACTIONS.leased ? this.#leases.at(-1) : undefined;
+      this.#random.float() < WRITE_VARIANT_PROBABILITIES.leased ? this.#leases.at(-1) : undefined;
     const put = { name, value: ++this.#written, ...lease };
     return known === null ? { f: 'create', value: put } : { f: 'update', value: { ...put, mod } };
   }

@@ -9,8 +9,8 @@ import type {
 import { limitConcurrency, limitOperations } from './generator/base.ts';
 import { mixByWeight, type WeightedOperation } from './generator/mix.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { KEY_COUNT_SETTING, keyedGenerator, READ_SHARE_SETTING } from './keys.ts';
-import { singleValueEffects, ValueGenerator } from './register-keys.ts';
+import { KEY_COUNT_SETTING, makeIndependentKeyGenerator, READ_SHARE_SETTING } from './keys.ts';
+import { makeRegisterEffectsExtractor, ValueGenerator } from './register-keys.ts';
 import { settingValue } from './settings.ts';
 
 /** The fractions of the mutations on keys without appends. */
@@ -47,11 +47,11 @@ export const kv: Workload = {
   mutations: ['put', 'delete', 'cas', 'append'],
   settings: [READ_SHARE_SETTING, KEY_COUNT_SETTING, APPEND_KEY_SHARE_SETTING],
   // The value after an append is unknown, and a read cannot identify which delete it saw.
-  effects: singleValueEffects({ read: 'get', write: 'put' }),
+  effects: makeRegisterEffectsExtractor({ read: 'get', write: 'put' }),
   finalReadsFor: (key) => [getInvocation(key)],
   generator(options, random) {
     const appendedShare = settingValue(options, APPEND_KEY_SHARE_SETTING);
-    return keyedGenerator(options, random, {
+    return makeIndependentKeyGenerator(options, random, {
       source: (key) => {
         const isAppended = random.float() < appendedShare;
         const all = keyOperationSource(key, isAppended, options, random);

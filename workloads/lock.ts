@@ -2,17 +2,17 @@ import type { Json } from '../checker/index.ts';
 import type { Completion, Invocation } from '../src/contracts/client.ts';
 import type {
   NextOperationRequest,
-  Draw,
+  GeneratorDecision,
   OperationSource,
   Workload,
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
-import { DONE, invokeInstruction } from './generator/base.ts';
+import { SOURCE_DONE_INSTRUCTION, invokeInstruction } from './generator/base.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { KEY_COUNT_SETTING, keyedGenerator } from './keys.ts';
+import { KEY_COUNT_SETTING, makeIndependentKeyGenerator } from './keys.ts';
 import { settingValue } from './settings.ts';
 
-const EXPIRING_LOCKS_SETTING: WorkloadSetting = {
+const EXPIRING_LOCK_SHARE_SETTING: WorkloadSetting = {
   name: 'expiringShare',
   what: 'the fraction of locks that expire; the others are held until released',
   fallback: 0.5,
@@ -55,13 +55,13 @@ export const lock: Workload = {
   model: 'lease-lock',
   functions: ['acquire', 'renew', 'release'],
   mutations: ['acquire', 'renew', 'release'],
-  settings: [EXPIRING_LOCKS_SETTING, LEASE_MS_SETTING, KEY_COUNT_SETTING],
+  settings: [EXPIRING_LOCK_SHARE_SETTING, LEASE_MS_SETTING, KEY_COUNT_SETTING],
   finalReadsFor: (key) => [{ f: 'acquire', key, value: null }],
   generator(options, random) {
-    const share = settingValue(options, EXPIRING_LOCKS_SETTING);
+    const share = settingValue(options, EXPIRING_LOCK_SHARE_SETTING);
     const leaseMs = settingValue(options, LEASE_MS_SETTING);
     const leases = new Map<string, number | null>();
-    return keyedGenerator(options, random, {
+    return makeIndependentKeyGenerator(options, random, {
       source: (key) => {
         const lease = random.float() < share ? leaseMs : null;
         leases.set(key, lease);
@@ -93,8 +93,8 @@ class LockOperationSource implements OperationSource {
     this.#random = random;
   }
 
-  next({ client, process }: NextOperationRequest): Draw {
-    if (this.#isLockOrphaned()) return DONE;
+  next({ client, process }: NextOperationRequest): GeneratorDecision {
+    if (this.#isLockOrphaned()) return SOURCE_DONE_INSTRUCTION;
     this.#clientByProcess.set(process, client);
     const token = this.#held.get(client);
     const draw = this.#random.float();
@@ -134,15 +134,15 @@ class LockOperationSource implements OperationSource {
     );
   }
 
-  #acquire(): Draw {
+  #acquire(): GeneratorDecision {
     return invokeInstruction({ f: 'acquire', key: this.#key, value: this.#lease });
   }
 
-  #renew(token: number): Draw {
+  #renew(token: number): GeneratorDecision {
     return invokeInstruction({ f: 'renew', key: this.#key, value: [token, this.#lease] });
   }
 
-  #release(token: number): Draw {
+  #release(token: number): GeneratorDecision {
     return invokeInstruction({ f: 'release', key: this.#key, value: token });
   }
 }

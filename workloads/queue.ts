@@ -1,8 +1,8 @@
 import type { Invocation } from '../src/contracts/client.ts';
 import type { OperationSource, Workload, WorkloadSetting } from '../src/contracts/workload.ts';
-import { mixTwo } from './generator/mix.ts';
+import { mixTwoOperationKinds } from './generator/mix.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { KEY_COUNT_SETTING, keyedGenerator } from './keys.ts';
+import { KEY_COUNT_SETTING, makeIndependentKeyGenerator } from './keys.ts';
 import { settingValue } from './settings.ts';
 
 /** The number of queues that are drained at the end, through every node. */
@@ -40,7 +40,7 @@ export const queue: Workload = {
   generator(options, random) {
     const enqueueShare = settingValue(options, ENQUEUE_SHARE_SETTING);
     const lengths = new Map<string, { most: number }>();
-    return keyedGenerator(options, random, {
+    return makeIndependentKeyGenerator(options, random, {
       source: (key) => {
         const queueLength = { most: 0 };
         lengths.set(key, queueLength);
@@ -70,7 +70,7 @@ function queueOperationSource(
     return { f: 'enqueue', key, value: next++ };
   };
   return {
-    ...mixTwo(enqueueShare, enqueue, () => dequeueInvocation(key), random),
+    ...mixTwoOperationKinds(enqueueShare, enqueue, () => dequeueInvocation(key), random),
     onCompletion(_, invocation, completion) {
       if (invocation.key !== key) return;
       const isTaken =

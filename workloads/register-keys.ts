@@ -40,13 +40,13 @@ export class ValueGenerator {
 }
 
 /** Returns the value that a write or an applied CAS wrote, or that a read returned. */
-export const registerEffects: EffectsExtractor = singleValueEffects({
+export const registerEffects: EffectsExtractor = makeRegisterEffectsExtractor({
   read: 'read',
   write: 'write',
 });
 
 /** Like `registerEffects`, for a workload with other names for its read and write functions. */
-export function singleValueEffects({
+export function makeRegisterEffectsExtractor({
   read,
   write,
 }: Record<'read' | 'write', string>): EffectsExtractor {

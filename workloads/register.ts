@@ -1,9 +1,9 @@
 import type { Invocation } from '../src/contracts/client.ts';
 import type { OperationSource, Workload } from '../src/contracts/workload.ts';
-import { mixByWeight, mixTwo } from './generator/mix.ts';
+import { mixByWeight, mixTwoOperationKinds } from './generator/mix.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { KEY_COUNT_SETTING, keyedGenerator, READ_SHARE_SETTING } from './keys.ts';
+import { KEY_COUNT_SETTING, makeIndependentKeyGenerator, READ_SHARE_SETTING } from './keys.ts';
 import { ValueGenerator, readInvocation, finalRead, registerEffects } from './register-keys.ts';
 import { settingValue } from './settings.ts';
 
@@ -40,7 +40,7 @@ export const register: Workload = {
         random,
       );
     };
-    return keyedGenerator(options, random, { source, finalReadsFor: finalRead });
+    return makeIndependentKeyGenerator(options, random, { source, finalReadsFor: finalRead });
   },
 };
 
@@ -64,9 +64,9 @@ export const rwRegister: Workload = {
     const source = (key: string): OperationSource => {
       const values = new ValueGenerator(options, random);
       const write = (): Invocation => ({ f: 'write', key, value: values.draw() });
-      return mixTwo(readShare, () => readInvocation(key), write, random);
+      return mixTwoOperationKinds(readShare, () => readInvocation(key), write, random);
     };
-    return keyedGenerator(options, random, { source, finalReadsFor: finalRead });
+    return makeIndependentKeyGenerator(options, random, { source, finalReadsFor: finalRead });
   },
 };
 

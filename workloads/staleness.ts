@@ -1,6 +1,11 @@
 import type { Json } from '../checker/index.ts';
 import type { Completion, Invocation } from '../src/contracts/client.ts';
-import type { NextOperationRequest, Draw, Generator, Workload } from '../src/contracts/workload.ts';
+import type {
+  NextOperationRequest,
+  GeneratorDecision,
+  Generator,
+  Workload,
+} from '../src/contracts/workload.ts';
 import { invokeInstruction } from './generator/base.ts';
 import { SECOND } from '../src/lib/duration.ts';
 import type { Random } from '../src/lib/prng.ts';
@@ -57,7 +62,7 @@ class StalenessGenerator implements Generator {
     return `k${this.#counters - 1}`;
   }
 
-  next({ client, nowNs }: NextOperationRequest): Draw {
+  next({ client, nowNs }: NextOperationRequest): GeneratorDecision {
     const isAlone = this.#concurrency === 1 && this.#random.float() < 0.5;
     if (client === this.#writer && !isAlone)
       return invokeInstruction(this.#incrementByCas(this.#value));

@@ -8,8 +8,8 @@ import type {
 } from '../src/contracts/workload.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { limitOperations } from './generator/base.ts';
-import { mixTwo } from './generator/mix.ts';
-import { keyedGenerator, READ_SHARE_SETTING } from './keys.ts';
+import { mixTwoOperationKinds } from './generator/mix.ts';
+import { makeIndependentKeyGenerator, READ_SHARE_SETTING } from './keys.ts';
 import { settingValue } from './settings.ts';
 
 export const TXNS_PER_GROUP_SETTING: WorkloadSetting = {
@@ -41,7 +41,7 @@ function groupKeyNames(count: number): readonly string[] {
 }
 
 /** Draws the mutating transactions on one key group, based on its last known values. */
-export interface KeyGroup {
+export interface KeyGroupTxnGenerator {
   draw(): readonly MicroOp[];
   /** Called with the result of each applied transaction. */
   recordResult(parts: readonly MicroOp[]): void;
@@ -59,11 +59,11 @@ interface KeyGroupWorkloadSpec extends Pick<
     letters: readonly string[],
     options: WorkloadOptions,
     random: Random,
-  ) => KeyGroup;
+  ) => KeyGroupTxnGenerator;
 }
 
 /** Creates a workload of transactions on independent key groups. A read covers a whole group. */
-export function keyGroupWorkload(pattern: KeyGroupWorkloadSpec): Workload {
+export function makeKeyGroupWorkload(pattern: KeyGroupWorkloadSpec): Workload {
   const { size, effectValue, createGroup, ...named } = pattern;
   return {
     ...named,
@@ -83,11 +83,11 @@ export function keyGroupWorkload(pattern: KeyGroupWorkloadSpec): Workload {
     generator(options, random) {
       const letters = groupKeyNames(settingValue(options, size));
       const readAll = (key: string): Invocation => txnInvocation(key, letters.map(readMicroOp));
-      return keyedGenerator(options, random, {
+      return makeIndependentKeyGenerator(options, random, {
         source: (key) => {
           const group = createGroup(letters, options, random);
           const change = (): Invocation => txnInvocation(key, group.draw());
-          const all = mixTwo(
+          const all = mixTwoOperationKinds(
             settingValue(options, READ_SHARE_SETTING),
             () => readAll(key),
             change,

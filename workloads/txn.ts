@@ -5,8 +5,8 @@ import { KEY_COUNT_SETTING, READ_SHARE_SETTING } from './keys.ts';
 import { ValueGenerator } from './register-keys.ts';
 import {
   TXNS_PER_GROUP_SETTING,
-  type KeyGroup,
-  keyGroupWorkload,
+  type KeyGroupTxnGenerator,
+  makeKeyGroupWorkload,
   type MicroOp,
   readMicroOp,
 } from './transactions.ts';
@@ -30,7 +30,7 @@ const DELETE_FRACTION = 0.1;
  * one object of the history. Operations carry the group's name as their key, and letters name the
  * keys inside. Groups are independent, like single keys in other workloads.
  */
-export const txn: Workload = keyGroupWorkload({
+export const txn: Workload = makeKeyGroupWorkload({
   name: 'txn',
   about: 'transactions that compare, read and write several keys at once',
   finds: 'partial, lost or duplicated transactions, comparisons against stale state',
@@ -40,7 +40,11 @@ export const txn: Workload = keyGroupWorkload({
   createGroup,
 });
 
-function createGroup(group: readonly string[], options: WorkloadOptions, random: Random): KeyGroup {
+function createGroup(
+  group: readonly string[],
+  options: WorkloadOptions,
+  random: Random,
+): KeyGroupTxnGenerator {
   const values = new ValueGenerator(options, random);
   /** The latest known value of each key. */
   const latest = new Map<string, Json>();

@@ -1,5 +1,5 @@
 import type { Json } from '../history/history.ts';
-import { ABSENT, type Columns } from '../history/table.ts';
+import { NO_KEY_OR_NODE, type Columns } from '../history/table.ts';
 
 /** A count of elements, with the first few as examples. */
 export interface SomeElements {
@@ -24,8 +24,8 @@ export class ElementCounter {
     if (times <= 0) return;
     this.#count += times;
     if (this.#first.length === EXAMPLE_ELEMENTS_MAX) return;
-    const key = columns.key[0] ?? ABSENT;
-    const name = key === ABSENT ? null : (columns.keys[key] ?? null);
+    const key = columns.key[0] ?? NO_KEY_OR_NODE;
+    const name = key === NO_KEY_OR_NODE ? null : (columns.keys[key] ?? null);
     this.#first.push({ key: name, element: columns.values.value(id) });
   }
 

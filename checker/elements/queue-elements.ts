@@ -1,7 +1,7 @@
 import { sliceColumns, type GroupedColumns } from '../history/by-key.ts';
 import { DenseIdMap } from '../engines/numbering.ts';
 import { NEVER, type Columns } from '../history/table.ts';
-import { NULL } from '../history/values.ts';
+import { NULL_VALUE_ID } from '../history/values.ts';
 import { ElementCounter, type SomeElements } from './element-count.ts';
 
 /** The fate of queue elements, counted per queue and summed over all keys. */
@@ -57,7 +57,7 @@ function countQueueElements(
 ): void {
   const { size, f, input, output, return: returns, invoke } = queue;
   const put = queue.functions.indexOf('enqueue');
-  const numbers = new DenseIdMap([input, output], NULL);
+  const numbers = new DenseIdMap([input, output], NULL_VALUE_ID);
   const ids: number[] = [];
   const numberOf = (id: number): number => {
     const number = numbers.add(id);
@@ -70,7 +70,7 @@ function countQueueElements(
   for (let row = 0; row < size; row++) {
     if (f[row] === put) continue;
     if (returns[row] === NEVER) crashedTakes++;
-    else if (output[row] === NULL) lastEmpty = invoke[row] as number;
+    else if (output[row] === NULL_VALUE_ID) lastEmpty = invoke[row] as number;
   }
   const attempts = new Int32Array(size);
   const acknowledged = new Int32Array(size);
@@ -90,7 +90,7 @@ function countQueueElements(
       count(acknowledged, at);
       sum.acknowledged++;
       if (end < lastEmpty) count(settled, at);
-    } else if (end !== NEVER && output[row] !== NULL) {
+    } else if (end !== NEVER && output[row] !== NULL_VALUE_ID) {
       count(takes, numberOf(output[row] as number));
     }
   }

@@ -1,7 +1,7 @@
 import { sliceColumns, type GroupedColumns } from '../history/by-key.ts';
 import { NONE, DenseIdMap } from '../engines/numbering.ts';
 import { NEVER, type Columns } from '../history/table.ts';
-import { NULL } from '../history/values.ts';
+import { NULL_VALUE_ID } from '../history/values.ts';
 import { ElementCounter, type SomeElements } from './element-count.ts';
 
 /** Latency quantiles, in nanoseconds. */
@@ -137,7 +137,7 @@ function collectObservations(set: Columns): readonly ElementObservations[] {
     results.add(output[row] as number);
   }
   const elementsOf = (id: number): Int32Array => values.elements(id) ?? new Int32Array(0);
-  const numbers = new DenseIdMap([input, ...Array.from(results, elementsOf)], NULL);
+  const numbers = new DenseIdMap([input, ...Array.from(results, elementsOf)], NULL_VALUE_ID);
   const traces: ElementObservations[] = [];
   const getTrace = (id: number): ElementObservations => {
     const known = traces[numbers.add(id)];
@@ -172,7 +172,7 @@ function collectObservations(set: Columns): readonly ElementObservations[] {
     const before = reads[first - 1] ?? NONE;
     const last = reads[next - 1] as number;
     for (const id of elementsOf(result)) {
-      if (id === NULL) continue;
+      if (id === NULL_VALUE_ID) continue;
       const trace = getTrace(id);
       if (trace.lastSeen !== before) trace.lastMissed = before;
       trace.lastSeen = last;

@@ -12,7 +12,7 @@ const EVENTS_PER_DEADLINE_CHECK = 1 << 16;
  * An object whose sequence of states is known in advance. Every legal order applies mutations of
  * the classes in `steps`, in that order. Only the choice of an operation within each class is free.
  */
-export interface StateChain {
+export interface KnownStateSequence {
   /** The class of each mutation, or NONE for a read. Mutations of one class are interchangeable. */
   readonly classOf: Int32Array;
   readonly classes: number;
@@ -53,7 +53,7 @@ export interface StateChain {
  */
 export function* walkStateChain(
   table: Table,
-  chain: StateChain,
+  chain: KnownStateSequence,
   budget: Budget,
   refutingRank: (rank: number, position: number) => number,
 ): Generator<Slice, Decision> {
@@ -78,7 +78,7 @@ export function* walkStateChain(
 
 class StateChainWalker {
   readonly #returns: Int32Array;
-  readonly #chain: StateChain;
+  readonly #chain: KnownStateSequence;
   readonly #isLinearized: Uint8Array;
   readonly #order: Int32Array;
   #linearizedCount = 0;
@@ -95,7 +95,7 @@ class StateChainWalker {
   readonly #next: Int32Array;
   readonly #right: Int32Array;
 
-  constructor(table: Table, chain: StateChain) {
+  constructor(table: Table, chain: KnownStateSequence) {
     this.#returns = table.return;
     this.#chain = chain;
     this.#isLinearized = new Uint8Array(table.size);

@@ -1,11 +1,11 @@
 import { NEVER, type Table } from '../history/table.ts';
-import { walkStateChain, type StateChain } from './chain.ts';
+import { walkStateChain, type KnownStateSequence } from './chain.ts';
 import type { Decision, Engine } from './decision.ts';
 import { NONE } from './numbering.ts';
 import { unknownDecision, fitsMemoryBudget, refutationFromConflict } from './wgl/slots.ts';
 
 /** The class of mutations whose result does not reveal their position in the order. */
-const UNPOSITIONED_ADD_CLASS = 0;
+const UNKNOWN_ORDER_ADD_CLASS = 0;
 
 /**
  * Decides counter histories in linear time if overlapping adds always add the same amount. This
@@ -81,7 +81,7 @@ function areOverlappingAddsEqual(table: Table, amounts: Float64Array): boolean {
   return true;
 }
 
-function buildSumChain(table: Table, amounts: Float64Array): StateChain {
+function buildSumChain(table: Table, amounts: Float64Array): KnownStateSequence {
   const { columns, size } = table;
   const classes = new Map<number, number>();
   const classOf = new Int32Array(size).fill(NONE);
@@ -117,13 +117,13 @@ function buildSumChain(table: Table, amounts: Float64Array): StateChain {
 function buildSumChainWithIncr(
   table: Table,
   amounts: Float64Array,
-): StateChain | { readonly conflict: readonly number[] } {
+): KnownStateSequence | { readonly conflict: readonly number[] } {
   const { columns, size: rows } = table;
   const size = amounts.find((amount) => amount !== 0) ?? 0;
   const stepCount = amounts.reduce((count, amount) => count + (amount === 0 ? 0 : 1), 0);
   const classOf = new Int32Array(rows).fill(NONE);
   const expectedState = new Float64Array(rows).fill(NaN);
-  const steps = new Int32Array(stepCount).fill(UNPOSITIONED_ADD_CLASS);
+  const steps = new Int32Array(stepCount).fill(UNKNOWN_ORDER_ADD_CLASS);
   /** The row of the `incr` that returned each sum. */
   const incrOfSum = new Int32Array(stepCount).fill(NONE);
   const add = columns.functions.indexOf('add');
@@ -137,7 +137,7 @@ function buildSumChainWithIncr(
       expectedState[row] = returnedSum;
       continue;
     }
-    classOf[row] = returnsSum ? classes++ : UNPOSITIONED_ADD_CLASS;
+    classOf[row] = returnsSum ? classes++ : UNKNOWN_ORDER_ADD_CLASS;
     if (!returnsSum) continue;
     const step = returnedSum / size - 1;
     const other = incrOfSum[step];
@@ -158,7 +158,7 @@ function buildSumChainWithIncr(
  */
 function findRefutingRank(
   table: Table,
-  { classOf, steps }: StateChain,
+  { classOf, steps }: KnownStateSequence,
   rank: number,
   position: number,
 ): number {
@@ -167,7 +167,7 @@ function findRefutingRank(
   for (let row = 0; row < table.size; row++) {
     const returned = table.return[row] as number;
     const mutationClass = classOf[row] as number;
-    if (returned === NEVER || mutationClass <= UNPOSITIONED_ADD_CLASS) continue;
+    if (returned === NEVER || mutationClass <= UNKNOWN_ORDER_ADD_CLASS) continue;
     const isPending = (table.invoke[row] as number) < rank;
     if (isPending || isNeeded.has(mutationClass)) byRank = Math.max(byRank, returned);
   }

@@ -1,5 +1,5 @@
 import { NEVER, type Table } from '../history/table.ts';
-import { NULL } from '../history/values.ts';
+import { NULL_VALUE_ID } from '../history/values.ts';
 import { NONE, DenseIdMap } from './numbering.ts';
 
 /** The inserted elements and the read results of a set or list history, numbered densely. */
@@ -31,7 +31,7 @@ export function indexCollection(table: Table, put: string): CollectionIndex {
   const { size, columns } = table;
   const { values, input, output } = columns;
   const putNumber = columns.functions.indexOf(put);
-  const numbers = new DenseIdMap([columns.input], NULL);
+  const numbers = new DenseIdMap([columns.input], NULL_VALUE_ID);
   const elementOf = new Int32Array(size).fill(NONE);
   const resultOf = new Int32Array(size).fill(NONE);
   const firstPut: number[] = [];

@@ -1,5 +1,5 @@
 import type { Table } from '../history/table.ts';
-import { NULL } from '../history/values.ts';
+import { NULL_VALUE_ID } from '../history/values.ts';
 import type { Decision, Engine } from './decision.ts';
 import { DenseIdMap } from './numbering.ts';
 import { rowsCompletedBefore } from './wgl/problem.ts';
@@ -24,7 +24,7 @@ export const idsEngine: Engine = {
 function decideUniqueIds(table: Table): Decision {
   const { events, completed } = table;
   const { output } = table.columns;
-  const numbers = new DenseIdMap([output], NULL);
+  const numbers = new DenseIdMap([output], NULL_VALUE_ID);
   const givenTo = new Int32Array(completed);
   // In completion order, the first duplicate id ends the shortest non-linearizable prefix.
   for (let rank = 0; rank < events.length; rank++) {

@@ -1,6 +1,6 @@
 import type { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
-import { walkStateChain, type StateChain } from './chain.ts';
+import { walkStateChain, type KnownStateSequence } from './chain.ts';
 import type { Decision, Engine } from './decision.ts';
 import { indexCollection, type CollectionIndex, type CollectionReadResult } from './elements.ts';
 import { NONE } from './numbering.ts';
@@ -107,12 +107,16 @@ function decideUniqueAppends(table: Table, contents: CollectionIndex, final: Int
   // The read returned an element whose append was not yet invoked.
   if (elementOf[before] === NONE) return refutationFromConflict(table, [before]);
   // A read returned an element that was appended later, but not the element of this earlier append.
-  const read = firstReadAfterSlot(table, contents, slot[after] as number);
+  const read = findFirstReadCoveringSlot(table, contents, slot[after] as number);
   return refutationFromConflict(table, [before, read]);
 }
 
 /** Returns the first read to complete among those that returned at least `slot` / 2 elements. */
-function firstReadAfterSlot(table: Table, { results }: CollectionIndex, slot: number): number {
+function findFirstReadCoveringSlot(
+  table: Table,
+  { results }: CollectionIndex,
+  slot: number,
+): number {
   let first = NONE;
   for (const { ids, firstToReturn } of results) {
     if (2 * ids.length < slot) continue;
@@ -123,7 +127,11 @@ function firstReadAfterSlot(table: Table, { results }: CollectionIndex, slot: nu
 }
 
 /** Builds the chain whose steps append the elements of `final`, and whose states are lengths. */
-function buildLengthChain(table: Table, contents: CollectionIndex, final: Int32Array): StateChain {
+function buildLengthChain(
+  table: Table,
+  contents: CollectionIndex,
+  final: Int32Array,
+): KnownStateSequence {
   const { elements, elementOf, resultOf, results } = contents;
   const expectedState = new Float64Array(table.size);
   for (let row = 0; row < table.size; row++) {

@@ -5,7 +5,7 @@ import { MinimumHeap } from './minimum-heap.ts';
 import { NONE } from './numbering.ts';
 import type { Slice } from './run.ts';
 import { fitsMemoryBudget, unknownDecision } from './wgl/slots.ts';
-import { splitIntoLockSessions, findSessionOverlap, type LockSessions } from './sessions.ts';
+import { splitIntoLockSessions, findSessionOverlap, type LockHoldIntervals } from './sessions.ts';
 
 /**
  * Decides lock histories. It supports every history of a lock without owners (`mutex`). For locks
@@ -117,7 +117,7 @@ function* decideMutex(table: Table, budget: Budget): Generator<Slice, Decision> 
 /** Decides locks with owners. `sessions.ts` has the proof. */
 function* decideOwnedLock(
   table: Table,
-  sessions: LockSessions,
+  sessions: LockHoldIntervals,
   budget: Budget,
 ): Generator<Slice, Decision> {
   if (!fitsMemoryBudget(table, budget, MEMORY_BYTES_PER_ROW)) return unknownDecision('memory');

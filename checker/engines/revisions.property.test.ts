@@ -8,7 +8,7 @@ import { mulberry32 } from '../testing/generate.ts';
 import { INJECTABLE_BUG_NAMES, namespaceSimulation } from '../testing/namespace.ts';
 import { propertyTestRuns } from '../testing/runs.ts';
 import { simulate } from '../testing/simulate.ts';
-import { counterexampleHistory, forgetOutcome } from '../testing/weaken.ts';
+import { counterexampleHistory, weakenOperation } from '../testing/weaken.ts';
 
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 const OPTIONS = { model: 'kubernetes', processes: 3, crashRate: 0.1 };
@@ -22,7 +22,7 @@ test('histories of a correct Kubernetes store are accepted despite lost response
     const random = mulberry32(seed);
     const values = seed % 3 === 0 ? { values: 2 } : {};
     const operations = simulate({ ...OPTIONS, ...values, seed, operations: 50 }).flatMap((one) =>
-      random() < (seed % 4) / 5 ? forgetOutcome(one, kubernetes) : [one],
+      random() < (seed % 4) / 5 ? weakenOperation(one, kubernetes) : [one],
     );
     const verdict = checkKey(operations, kubernetes, UNLIMITED);
     const wrong =

@@ -6,7 +6,7 @@ import { kubernetes } from '../models/kubernetes/index.ts';
 import {
   findRuleViolations,
   OperationLedger,
-  type RecordedFacts,
+  type TimedOperationFacts,
 } from '../models/kubernetes/ledger.ts';
 import type { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
@@ -31,7 +31,7 @@ export const revisionsEngine: Engine = {
 
 function* decideByRevisionRules(table: Table, budget: Budget): Generator<Slice, Decision> {
   const all = table.operations().map(extractFacts);
-  const rowOf = ({ call }: RecordedFacts): number =>
+  const rowOf = ({ call }: TimedOperationFacts): number =>
     defined(table.rowOf(call.id), 'an operation id is missing from the operation table');
   let steps = 0;
   function* isOutOfTime(): Generator<Slice, boolean> {
@@ -66,7 +66,10 @@ function* decideByRevisionRules(table: Table, budget: Budget): Generator<Slice, 
  * SAFETY: the order respects real time regardless of the responses, because no operation is sorted
  * under a lower revision than an operation that completed before its invocation.
  */
-function sortByRevision(table: Table, all: readonly RecordedFacts[]): readonly RecordedFacts[] {
+function sortByRevision(
+  table: Table,
+  all: readonly TimedOperationFacts[],
+): readonly TimedOperationFacts[] {
   const sortKeys = all.map((one) => ({ one, revision: one.revision ?? 0, rank: 0 }));
   let newest = 0;
   for (const [rank, event] of table.events.entries()) {
@@ -92,8 +95,8 @@ function sortByRevision(table: Table, all: readonly RecordedFacts[]): readonly R
  */
 function collectConflictingOps(
   { statements, unexplained }: RuleViolation,
-  all: readonly RecordedFacts[],
-): readonly RecordedFacts[] {
+  all: readonly TimedOperationFacts[],
+): readonly TimedOperationFacts[] {
   const involved = new Set(statements.map(([operation]) => operation));
   const named = all.filter((one) => involved.has(one));
   if (unexplained === undefined) return named;

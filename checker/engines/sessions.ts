@@ -1,6 +1,6 @@
 import { NEVER, type Table } from '../history/table.ts';
 import { NONE, DenseIdMap } from './numbering.ts';
-import { BestRefutation } from './queues/pairs.ts';
+import { BestRefutationTracker } from './queues/pairs.ts';
 
 /*
  * Decides locks with owners in linear time, if every crashed operation is the last of its process.
@@ -34,8 +34,8 @@ import { BestRefutation } from './queues/pairs.ts';
  * invoked after the previous one returned. So every linearization point lies within its operation's
  * interval, and the points ascend.
  */
-export interface LockSessions {
-  readonly refutation: BestRefutation;
+export interface LockHoldIntervals {
+  readonly refutation: BestRefutationTracker;
   readonly isFenced: boolean;
   /**
    * The first acquire of each session (a period in which one process holds the lock).
@@ -52,7 +52,10 @@ export interface LockSessions {
  * Splits a lock history into sessions. Returns undefined if a process continues after a crash, has
  * overlapping operations, or has an id that is not a 32-bit integer.
  */
-export function splitIntoLockSessions(table: Table, isFenced: boolean): LockSessions | undefined {
+export function splitIntoLockSessions(
+  table: Table,
+  isFenced: boolean,
+): LockHoldIntervals | undefined {
   const { columns, size, invoke, return: returns } = table;
   const processes = numberProcesses(columns.process);
   if (processes === undefined) return undefined;
@@ -64,7 +67,7 @@ export function splitIntoLockSessions(table: Table, isFenced: boolean): LockSess
   const releaseInvoke = new Int32Array(size).fill(NEVER);
   const nextRow = new Int32Array(size).fill(NONE);
   const first = new Int32Array(size);
-  const refutation = new BestRefutation();
+  const refutation = new BestRefutationTracker();
   let count = 0;
   for (let row = 0; row < size; row++) {
     const process = processes.get(columns.process[row] as number);
@@ -94,7 +97,7 @@ export function splitIntoLockSessions(table: Table, isFenced: boolean): LockSess
 }
 
 /** Sorts the sessions, and reports the first two that overlap or whose tokens do not increase. */
-export function findSessionOverlap(table: Table, sessions: LockSessions): void {
+export function findSessionOverlap(table: Table, sessions: LockHoldIntervals): void {
   const { first, releaseInvoke, refutation, isFenced } = sessions;
   const { events, return: returns, columns } = table;
   const isFirst = new Uint8Array(table.size);

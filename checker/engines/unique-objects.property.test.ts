@@ -5,7 +5,7 @@ import { MODELS, verifyWitness } from '../index.ts';
 import type { Model } from '../models/model.ts';
 import { mulberry32 } from '../testing/generate.ts';
 import { propertyTestRuns } from '../testing/runs.ts';
-import { generateObjectHistory, type ObjectKind } from '../testing/unique-objects.ts';
+import { generateObjectHistory, type ContainerOrLockKind } from '../testing/unique-objects.ts';
 import { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
 import { bagEngine } from './queues/bag.ts';
@@ -23,7 +23,7 @@ const LONGER_RUNS = propertyTestRuns(800);
 /** The number of configurations after which the general search gives up. */
 const SEARCH_STEPS = 2_000;
 
-const CASES: readonly (readonly [ObjectKind, string, Engine])[] = [
+const CASES: readonly (readonly [ContainerOrLockKind, string, Engine])[] = [
   ['queue', 'queue', queueEngine],
   ['bag', 'unordered-queue', bagEngine],
   ['stack', 'stack', stackEngine],
@@ -40,7 +40,7 @@ function decide(engine: Engine, table: Table, model: Model): Decision | undefine
 }
 
 /** Decides by trying all orders. This oracle shares no code with the engines or models. */
-function isLinearizable(kind: ObjectKind, operations: readonly Operation[]): boolean {
+function isLinearizable(kind: ContainerOrLockKind, operations: readonly Operation[]): boolean {
   const dead = new Set<string>();
   const canFinish = (state: Json, open: readonly Operation[]): boolean => {
     if (open.every(({ outcome }) => outcome === 'info')) return true;
@@ -58,7 +58,7 @@ function isLinearizable(kind: ObjectKind, operations: readonly Operation[]): boo
 }
 
 /** Returns every state that the operation can lead to. */
-function nextStates(kind: ObjectKind, state: Json, operation: Operation): readonly Json[] {
+function nextStates(kind: ContainerOrLockKind, state: Json, operation: Operation): readonly Json[] {
   const { f, input, output, outcome, process } = operation;
   const elements = state as readonly Json[];
   const [first, second] = elements;
@@ -98,7 +98,7 @@ function nextStates(kind: ObjectKind, state: Json, operation: Operation): readon
   }
 }
 
-function smallHistory(kind: ObjectKind, seed: number): readonly Operation[] {
+function smallHistory(kind: ContainerOrLockKind, seed: number): readonly Operation[] {
   const random = mulberry32(seed ^ 0x5eed);
   const pick = <T>(...choices: readonly T[]): T =>
     defined(choices[Math.floor(random() * choices.length)], 'a choice');
@@ -114,7 +114,7 @@ function smallHistory(kind: ObjectKind, seed: number): readonly Operation[] {
 }
 
 /** Generates a longer history with few processes, which the general search can still decide. */
-function longerHistory(kind: ObjectKind, seed: number): readonly Operation[] {
+function longerHistory(kind: ContainerOrLockKind, seed: number): readonly Operation[] {
   const random = mulberry32(seed ^ 0x10e6);
   return generateObjectHistory({
     seed: seed + 1_000_000,

@@ -1,6 +1,6 @@
 import type { Table } from '../history/table.ts';
 import { NONE, DenseIdMap } from './numbering.ts';
-import { NO_VALUE_ID, type RowEffects } from './wgl/problem.ts';
+import { NO_VALUE_ID, type RegisterEffectsByRow } from './wgl/problem.ts';
 
 /** The predecessor of a cluster whose writer is an unconditional write rather than a CAS. */
 export const NO_PREDECESSOR_CLUSTER = -2;
@@ -42,7 +42,7 @@ export interface ValueClusters {
  */
 export function buildValueClusters(
   table: Table,
-  overwrites: RowEffects,
+  overwrites: RegisterEffectsByRow,
   initial: number,
 ): ValueClusters | undefined {
   const writers = indexValueWriters(overwrites, initial);
@@ -83,7 +83,10 @@ interface ValueWriterIndex {
 }
 
 /** Assigns a cluster to each mutation. Returns undefined if more than half repeat a value. */
-function indexValueWriters(overwrites: RowEffects, initial: number): ValueWriterIndex | undefined {
+function indexValueWriters(
+  overwrites: RegisterEffectsByRow,
+  initial: number,
+): ValueWriterIndex | undefined {
   const { produces, isReadOnly } = overwrites;
   const size = produces.length;
   // Reads and mutations are mixed at random, so subtracting is faster than branching.

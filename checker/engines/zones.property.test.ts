@@ -7,7 +7,7 @@ import { MODELS } from '../models/index.ts';
 import type { Model } from '../models/model.ts';
 import { Table } from '../history/table.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
-import { generateHistory, mulberry32 } from '../testing/generate.ts';
+import { generateRegisterHistory, mulberry32 } from '../testing/generate.ts';
 import { propertyTestRuns } from '../testing/runs.ts';
 import type { Decision, NotLinearizable } from './decision.ts';
 import { compileSearchProblem } from './wgl/problem.ts';
@@ -60,7 +60,7 @@ function simulateRegisterHistory(shape: HistoryShape): readonly Operation[] {
   const random = mulberry32(seed);
   const readRate = [0.2, 0.4, 0.6][Math.floor(random() * 3)] ?? 0.5;
   const kind = name === 'register' ? name : 'cas-register';
-  const result = pair(generateHistory({ ...shape, model: kind, readRate }));
+  const result = pair(generateRegisterHistory({ ...shape, model: kind, readRate }));
   if (!result.ok) throw new Error(result.error.message);
   const operations = result.history.operations.map((each) => ({
     ...each,
@@ -276,7 +276,7 @@ test.each(['cas-register', 'kv'] as const)(
     fc.assert(
       fc.property(shapes(name, 4, 8), fc.integer({ min: 4, max: 9 }), (shape, values) => {
         const options = { ...shape, model: name, values, isCasObserved: true, readRate: 0.5 };
-        const result = pair(generateHistory(options));
+        const result = pair(generateRegisterHistory(options));
         if (!result.ok) throw new Error(result.error.message);
         const random = mulberry32(shape.seed);
         const operations = corruptResults(result.history.operations, shape.damages, random);

@@ -1,7 +1,7 @@
 import { NONE } from '../engines/numbering.ts';
 import type { Json } from '../history/history.ts';
 import type { Table } from '../history/table.ts';
-import type { StateGraph } from './state-graph.ts';
+import type { StateTransitionCache } from './state-graph.ts';
 
 /**
  * A point in a history at which the object has the same state in every possible execution. The
@@ -49,7 +49,7 @@ interface ExecutionConfiguration {
  */
 export class ConfigurationTracker {
   readonly #table: Table;
-  readonly #states: StateGraph;
+  readonly #states: StateTransitionCache;
   /** The row of the pending operation for each bit, or undefined if the bit is free. */
   readonly #slots: (number | undefined)[] = [];
   /** Bit sets of the pending reads and the pending blind writes. */
@@ -60,7 +60,7 @@ export class ConfigurationTracker {
   readonly #supply = new Map<number, number>();
   #all: readonly ExecutionConfiguration[] = [{ state: 0, placed: 0, open: 0 }];
 
-  constructor(table: Table, states: StateGraph) {
+  constructor(table: Table, states: StateTransitionCache) {
     this.#table = table;
     this.#states = states;
   }
@@ -92,7 +92,7 @@ export class ConfigurationTracker {
    * Starts at a rank, assuming that any enumerated state is possible and that any pending operation
    * may have taken effect. Returns false if too many operations are pending.
    */
-  startMidHistory(rank: number): boolean {
+  startTrackingAtRank(rank: number): boolean {
     const { invoke, return: returns, size } = this.#table;
     for (let row = 0; row < size && (invoke[row] as number) < rank; row++) {
       if ((returns[row] as number) >= rank && !this.trackInvocation(row)) return false;

@@ -6,15 +6,15 @@ import { MODELS } from '../models/index.ts';
 import type { Model } from '../models/model.ts';
 import { casRegister, register } from '../models/register.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
-import { generateHistory, mulberry32 } from '../testing/generate.ts';
+import { generateRegisterHistory, mulberry32 } from '../testing/generate.ts';
 import { propertyTestRuns } from '../testing/runs.ts';
 import { Table } from '../history/table.ts';
 import { generateStaleReadHistory } from '../testing/lagging.ts';
 import { simulate, type SimulateOptions } from '../testing/simulate.ts';
-import { counterexampleHistory, forgetOutcome } from '../testing/weaken.ts';
+import { counterexampleHistory, weakenOperation } from '../testing/weaken.ts';
 import type { Counterexample } from '../verdict.ts';
 import { suffixAfterCut, suffixWithOverlappingWrite } from './cut-suffix.ts';
-import { StateGraph } from './state-graph.ts';
+import { StateTransitionCache } from './state-graph.ts';
 import { WorkBudget } from './work-budget.ts';
 import { findKnownStateCuts } from './trace-cuts.ts';
 
@@ -66,7 +66,7 @@ function isProofOf(
   const weakened = history.flatMap((operation) =>
     strong.has(operation.id) || operation.outcome === 'info'
       ? [operation]
-      : forgetOutcome(operation, model),
+      : weakenOperation(operation, model),
   );
   return checkKey(weakened, model, UNLIMITED).valid === false;
 }
@@ -130,7 +130,7 @@ describe.each(TESTED_MODELS.map((model) => [model.name, model] as const))(
         const rest = operations.flatMap((operation) => {
           if (operation.outcome === 'info' || random() < 0.6) return [operation];
           weakened++;
-          return forgetOutcome(operation, model);
+          return weakenOperation(operation, model);
         });
         expect(isLegal(rest, model)).toBe(true);
       }
@@ -146,7 +146,7 @@ describe.each(TESTED_MODELS.map((model) => [model.name, model] as const))(
         const last = Math.floor(table.events.length * random());
         const first = seed % 2 === 0 ? 0 : Math.floor(last * random());
         const effort = WorkBudget.forCounterexample(UNLIMITED, 1e6);
-        const states = new StateGraph(table, model);
+        const states = new StateTransitionCache(table, model);
         for (const found of runToEnd(findKnownStateCuts(table, states, { first, last }, effort))) {
           for (const begin of [suffixAfterCut, suffixWithOverlappingWrite]) {
             const rest = begin(found, table, model, table.events.length - 1);
@@ -156,7 +156,7 @@ describe.each(TESTED_MODELS.map((model) => [model.name, model] as const))(
             const operations = rest.table
               .operations()
               .flatMap((operation, row) =>
-                rest.isWeak(row) ? forgetOutcome(operation, model) : [operation],
+                rest.isWeak(row) ? weakenOperation(operation, model) : [operation],
               );
             expect(isLegal(operations, model), `seed ${seed}, rank ${found.rank}`).toBe(true);
           }
@@ -198,7 +198,7 @@ test('a stale read among unique writes has a counterexample of at most 12 operat
     [5_000, 3],
   ] as const) {
     for (let seed = 1; seed <= seeds; seed++) {
-      const events = generateHistory({
+      const events = generateRegisterHistory({
         seed,
         model: 'register',
         operations,
@@ -234,7 +234,7 @@ test('histories of lagging replicas have minimal counterexamples, even with cras
 });
 
 test('a counterexample is not reported as minimal if the budget ran out immediately', () => {
-  const events = generateHistory({
+  const events = generateRegisterHistory({
     seed: 2,
     model: 'register',
     operations: 300,

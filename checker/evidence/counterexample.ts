@@ -8,7 +8,7 @@ import {
   type CounterexampleCandidate,
   type CounterexampleResult,
 } from './minimization.ts';
-import { listMinimizerInputSources, type ViolationFacts } from './starting-points.ts';
+import { listMinimizerInputSources, type CounterexampleSearchHints } from './starting-points.ts';
 
 /** Larger counterexamples are unreadable and are not reported. */
 const MINIMAL_RESULT_OPS_MAX = 2_000;
@@ -27,7 +27,7 @@ const ATTEMPT_BUDGET_SHARE = 0.5;
 export function* findCounterexample(
   table: Table,
   model: Model,
-  known: ViolationFacts,
+  known: CounterexampleSearchHints,
   effort: WorkBudget,
 ): Generator<Slice, CounterexampleResult | undefined> {
   let best: CounterexampleCandidate | undefined;

@@ -69,7 +69,7 @@ export function suffixWithOverlappingWrite(
   return buildHistoryAfterCut(cut, table, last, { synthetic, weakRows: others, until });
 }
 
-interface SuffixOptions {
+interface HistoryAfterCutOptions {
   readonly synthetic: readonly FirstOperation[];
   readonly weakRows: ReadonlySet<number>;
   /** The completion position of the last synthetic operation. By default it precedes all others. */
@@ -80,7 +80,7 @@ function buildHistoryAfterCut(
   cut: KnownStateCut,
   table: Table,
   last: number,
-  { synthetic, weakRows, until }: SuffixOptions,
+  { synthetic, weakRows, until }: HistoryAfterCutOptions,
 ): HistoryAfterCut {
   const rows = [...cut.open, ...cut.maybe];
   for (let rank = cut.rank; rank <= last; rank++) {

@@ -1,7 +1,7 @@
 import type { Operation } from '../history/history.ts';
 import { kubernetes } from '../models/kubernetes/index.ts';
 import type { Model } from '../models/model.ts';
-import { show } from '../models/register.ts';
+import { formatTruncatedValue } from '../models/register.ts';
 import { Table } from '../history/table.ts';
 import type { Counterexample, Stuck } from '../verdict.ts';
 import { describeStateAtCut, formatKeySuffix, Phrases, type Source } from './phrases.ts';
@@ -79,8 +79,8 @@ export function sentenceOf(
 export function staleSentence(stale: StaleRead, source?: Source): string {
   const { read, value, overwrittenBy, newerValue } = stale;
   const phrases = new Phrases(source);
-  const returned = value === null ? 'found no value' : `returned ${show(value)}`;
-  const newerText = newerValue === null ? 'a deletion' : show(newerValue);
+  const returned = value === null ? 'found no value' : `returned ${formatTruncatedValue(value)}`;
+  const newerText = newerValue === null ? 'a deletion' : formatTruncatedValue(newerValue);
   return (
     `${phrases.named(read)} ${returned}, but ${newerText} had been acknowledged ` +
     `${phrases.completedBy(overwrittenBy)}${phrases.earlier(overwrittenBy, read)}`

@@ -2,7 +2,7 @@ import type { Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
 import { failedRowsOfKey } from '../history/failed.ts';
 import { asOpen } from './weakening.ts';
-import { ABSENT, Cursor, type Columns, type Table } from '../history/table.ts';
+import { NO_KEY_OR_NODE, Cursor, type Columns, type Table } from '../history/table.ts';
 
 /**
  * The complete history of an object. A counterexample omits irrelevant operations, so universal
@@ -45,7 +45,7 @@ export class FullKeyHistory {
     const { refused } = this.#columns;
     if (refused === undefined) return found;
     const cursor = new Cursor(refused);
-    for (const row of failedRowsOfKey(refused, this.#columns.key[0] ?? ABSENT)) {
+    for (const row of failedRowsOfKey(refused, this.#columns.key[0] ?? NO_KEY_OR_NODE)) {
       const at = refused.invoke[row] as number;
       if (at < from) continue;
       if (at >= until) break;

@@ -1,6 +1,6 @@
 import type { Json, Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
-import { truncateText, show } from '../models/register.ts';
+import { truncateText, formatTruncatedValue } from '../models/register.ts';
 import { processNameOf } from '../history/process-names.ts';
 import type { Columns } from '../history/table.ts';
 
@@ -9,7 +9,7 @@ export type Source = Pick<Columns, 'processNames' | 'furtherProcesses' | 'linesF
   Partial<Pick<Columns, 'size' | 'invokeTime' | 'returnTime'>>;
 
 /** The time of the synthetic operations that establish the initial state. */
-const AT_HISTORY_START = 'at the start of the history';
+const HISTORY_START_PHRASE = 'at the start of the history';
 
 /** The locks whose state descriptions contain `process 4`, to be replaced by the process name. */
 const LOCKS_WITH_OWNERS: readonly (string | undefined)[] = ['reentrant-mutex', 'fenced-lock'];
@@ -43,14 +43,14 @@ export class Phrases {
 
   /** Formats the invocation: `by process 4 at 31.180 s on n2`. */
   begunBy({ process, invoke, invokeTime, node }: Operation): string {
-    if (invoke < 0) return AT_HISTORY_START;
+    if (invoke < 0) return HISTORY_START_PHRASE;
     return `by ${this.process(process)} ${this.#formatTimePhrase(invoke, invokeTime)}${formatNodeSuffix(node)}`;
   }
 
   /** Formats the completion: `at 31.180 s by process 2 on n3`. */
   completedBy(operation: Operation): string {
     const { process, node, returnTime } = operation;
-    if (operation.return < 0) return AT_HISTORY_START;
+    if (operation.return < 0) return HISTORY_START_PHRASE;
     return `${this.#formatTimePhrase(operation.return, returnTime)} by ${this.process(process)}${formatNodeSuffix(node)}`;
   }
 
@@ -61,7 +61,7 @@ export class Phrases {
 
   /** Formats the interval of an operation: `31.180 s to 31.207 s`, or `line 7 to line 9`. */
   span(operation: Operation): string {
-    if (operation.return < 0) return AT_HISTORY_START;
+    if (operation.return < 0) return HISTORY_START_PHRASE;
     return `${this.#formatEventTime(operation.invoke, operation.invokeTime)} to ${this.completion(operation)}`;
   }
 
@@ -76,11 +76,13 @@ export class Phrases {
   /** Formats the result: `returned 3`, or `of 5 was acknowledged at 1.002 s`. */
   result(operation: Operation): string {
     const until = this.#formatTimePhrase(operation.return, operation.returnTime);
-    if (['read', 'get', 'watch'].includes(operation.f)) return `returned ${show(operation.output)}`;
-    if (!operation.applied) return `of ${show(operation.input)} found a different value ${until}`;
+    if (['read', 'get', 'watch'].includes(operation.f))
+      return `returned ${formatTruncatedValue(operation.output)}`;
+    if (!operation.applied)
+      return `of ${formatTruncatedValue(operation.input)} found a different value ${until}`;
     return operation.input === null
       ? `was acknowledged ${until}`
-      : `of ${show(operation.input)} was acknowledged ${until}`;
+      : `of ${formatTruncatedValue(operation.input)} was acknowledged ${until}`;
   }
 
   /** Substitutes process names into the model's description of a state or a rejection. */
@@ -90,7 +92,7 @@ export class Phrases {
   }
 
   #formatTimePhrase(position: number, time: number): string {
-    if (position < 0) return AT_HISTORY_START;
+    if (position < 0) return HISTORY_START_PHRASE;
     return `${this.#lines === undefined ? 'at' : 'in'} ${this.#formatEventTime(position, time)}`;
   }
 

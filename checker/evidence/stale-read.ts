@@ -1,6 +1,10 @@
 import { defined } from '../assert.ts';
 import { NONE, DenseIdMap } from '../engines/numbering.ts';
-import { NO_VALUE_ID, collectRowEffects, type RowEffects } from '../engines/wgl/problem.ts';
+import {
+  NO_VALUE_ID,
+  collectRowEffects,
+  type RegisterEffectsByRow,
+} from '../engines/wgl/problem.ts';
 import type { Json, Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
 import { NEVER, Table } from '../history/table.ts';
@@ -102,7 +106,7 @@ interface ValueLifetimes {
 
 function indexValueLifetimes(
   table: Table,
-  overwrites: RowEffects,
+  overwrites: RegisterEffectsByRow,
   initial: number,
 ): ValueLifetimes {
   const { requires, produces, isReadOnly } = overwrites;
@@ -139,7 +143,7 @@ function indexValueLifetimes(
 /** Returns the stale reads in completion order, each with the mutation that overwrote its value. */
 function findStaleRows(
   table: Table,
-  { isReadOnly }: RowEffects,
+  { isReadOnly }: RegisterEffectsByRow,
   lifetimes: ValueLifetimes,
 ): readonly (readonly [read: number, by: number])[] {
   const { events, invoke, return: returns } = table;

@@ -7,7 +7,7 @@ import type { Model } from '../models/model.ts';
 import type { Table } from '../history/table.ts';
 import { suffixAfterCut, suffixWithOverlappingWrite } from './cut-suffix.ts';
 import type { KnownStateCut } from './configurations.ts';
-import { StateGraph } from './state-graph.ts';
+import { StateTransitionCache } from './state-graph.ts';
 import type { WorkBudget } from './work-budget.ts';
 import type { StaleRead } from './stale-read.ts';
 import { findKnownStateCuts } from './trace-cuts.ts';
@@ -24,7 +24,7 @@ const CUT_SEARCH_BUDGET_SHARE = 0.4;
 const PREFERRED_CUT_DISTANCE_MAX = 200;
 
 /** The known facts about a violation, which guide the search for a counterexample. */
-export interface ViolationFacts extends Pick<NotLinearizable, 'conflict'> {
+export interface CounterexampleSearchHints extends Pick<NotLinearizable, 'conflict'> {
   /** The rank of a completion that ends a non-linearizable prefix. */
   readonly byRank: number;
   /** The stale read, if the violation is one. */
@@ -52,7 +52,7 @@ export interface MinimizerInput {
   };
 }
 
-export type MinimizerInputSource = (
+export type MinimizerInputGenerator = (
   effort: WorkBudget,
 ) => Generator<Slice, Iterable<MinimizerInput>>;
 
@@ -68,11 +68,11 @@ export type MinimizerInputSource = (
 export function listMinimizerInputSources(
   table: Table,
   model: Model,
-  known: ViolationFacts,
-): readonly MinimizerInputSource[] {
+  known: CounterexampleSearchHints,
+): readonly MinimizerInputGenerator[] {
   const { conflict, stale, byRank } = known;
-  const states = new StateGraph(table, model);
-  const stages: MinimizerInputSource[] = [];
+  const states = new StateTransitionCache(table, model);
+  const stages: MinimizerInputGenerator[] = [];
   const fromWhole = (pool: (whole: WeakenedHistory) => number[], isKnown: boolean): void => {
     stages.push(function* (effort) {
       effort.spend(table.size);
@@ -105,7 +105,7 @@ function* minimizerInputsAfterCuts(
   cuts: readonly KnownStateCut[],
   table: Table,
   model: Model,
-  { byRank, wanted }: ViolationFacts,
+  { byRank, wanted }: CounterexampleSearchHints,
 ): Generator<MinimizerInput> {
   const isMatch = ({ rank, state }: KnownStateCut): boolean =>
     wanted !== undefined && byRank - rank < PREFERRED_CUT_DISTANCE_MAX && sameJson(state, wanted);

@@ -5,7 +5,7 @@ import { REJECTED, type Model } from '../models/model.ts';
 import { Cursor, type Table } from '../history/table.ts';
 
 /** Numbers the states of an object and caches their transitions. State 0 is the initial state. */
-export class StateGraph {
+export class StateTransitionCache {
   readonly #table: Table;
   readonly #model: Model;
   readonly #cursor: Cursor;

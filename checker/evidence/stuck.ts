@@ -7,7 +7,7 @@ import { WglSearch } from '../engines/wgl/wgl.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { sameJson } from '../history/json.ts';
 import { REJECTED, type Model } from '../models/model.ts';
-import { show } from '../models/register.ts';
+import { formatTruncatedValue } from '../models/register.ts';
 import { createReplay } from '../models/replay.ts';
 import { Cursor, type Table } from '../history/table.ts';
 import { SHOWN_LINEARIZED_OPS_MAX, type Budget, type Candidate, type Stuck } from '../verdict.ts';
@@ -124,7 +124,7 @@ function* sampleFinalStates(
     yield 'running';
   }
   const states: Json[] = [];
-  for (const order of search.finalStateOrders) {
+  for (const order of search.sampleOrdersByFinalState) {
     const linearization = { table: prefix, rows: operationsToRows(problem, order) };
     const replayed = yield* within(withGrace(budget), replayLinearization(linearization, model));
     if (replayed !== undefined) states.push(replayed.result);
@@ -231,8 +231,8 @@ function explainUnwrittenValue(
     { until: table.columns.return[row] as number },
   );
   return failed.length > 0
-    ? formatOnlyFailedWriters(failed, phrases, show(required))
-    : `no write of ${show(required)} had been invoked by then`;
+    ? formatOnlyFailedWriters(failed, phrases, formatTruncatedValue(required))
+    : `no write of ${formatTruncatedValue(required)} had been invoked by then`;
 }
 
 /** Returns the state after a legal order. */

@@ -2,7 +2,7 @@ import type { Slice } from '../engines/run.ts';
 import type { Table } from '../history/table.ts';
 import { ConfigurationTracker, type KnownStateCut } from './configurations.ts';
 import type { WorkBudget } from './work-budget.ts';
-import type { StateGraph } from './state-graph.ts';
+import type { StateTransitionCache } from './state-graph.ts';
 
 /** The maximum number of cuts to keep. The latest are kept. */
 const RETAINED_CUTS_MAX = 64;
@@ -27,7 +27,7 @@ export interface RankRange {
  */
 export function* findKnownStateCuts(
   table: Table,
-  states: StateGraph,
+  states: StateTransitionCache,
   { first, last }: RankRange,
   effort: WorkBudget,
 ): Generator<Slice, readonly KnownStateCut[]> {
@@ -35,7 +35,7 @@ export function* findKnownStateCuts(
   const isStarted =
     first === 0 ||
     (states.enumerateStates(ENUMERATED_STATES_MAX, ENUMERATED_EFFECTS_MAX) &&
-      tracker.startMidHistory(first));
+      tracker.startTrackingAtRank(first));
   effort.spend(states.takeAccruedCost());
   const cuts: KnownStateCut[] = [];
   if (!isStarted) return cuts;

@@ -1,5 +1,9 @@
 import { NONE, DenseIdMap } from '../engines/numbering.ts';
-import { NO_VALUE_ID, collectRowEffects, type RowEffects } from '../engines/wgl/problem.ts';
+import {
+  NO_VALUE_ID,
+  collectRowEffects,
+  type RegisterEffectsByRow,
+} from '../engines/wgl/problem.ts';
 import type { Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
 import { Cursor, NEVER, Table } from '../history/table.ts';
@@ -15,7 +19,7 @@ export class WeakenedHistory {
   readonly table: Table;
   readonly model: Model;
   /** The value that each row requires and produces, unless an effect depends on the state. */
-  readonly overwrites: RowEffects | undefined;
+  readonly overwrites: RegisterEffectsByRow | undefined;
   readonly #isReadOnly: Uint8Array;
   /** Scratch space that marks the rows selected during one call. */
   readonly #isTaken: Uint8Array;
@@ -25,7 +29,7 @@ export class WeakenedHistory {
     this.table = table;
     this.model = model;
     this.overwrites = collectRowEffects(table, model);
-    this.#isReadOnly = this.overwrites?.isReadOnly ?? readOnlyRows(table, model);
+    this.#isReadOnly = this.overwrites?.isReadOnly ?? computeReadOnlyFlags(table, model);
     this.#isTaken = new Uint8Array(table.size);
   }
 
@@ -97,7 +101,7 @@ export class WeakenedHistory {
    * are added transitively. `findRelevantCrashed` in engines/wgl/problem.ts has the proof.
    */
   #relevantRegisterWrites(strong: readonly number[], end: number): number[] {
-    const { requires, forbids, produces, isReadOnly } = this.overwrites as RowEffects;
+    const { requires, forbids, produces, isReadOnly } = this.overwrites as RegisterEffectsByRow;
     const { invoke, size } = this.table;
     const required = new Set<number>();
     const forbidden = new Set<number>();
@@ -164,7 +168,7 @@ function indexValueProducers(produces: Int32Array): ValueProducerIndex {
   return { numbers, first, next };
 }
 
-function readOnlyRows(table: Table, model: Model): Uint8Array {
+function computeReadOnlyFlags(table: Table, model: Model): Uint8Array {
   const cursor = new Cursor(table.columns);
   const isReadOnly = new Uint8Array(table.size);
   for (let row = 0; row < table.size; row++) {

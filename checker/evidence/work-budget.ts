@@ -18,8 +18,8 @@ const TIME_SLICES_PER_CHECK_MAX = 60;
  * The work budgets for a small and a large history. A large history was either decided quickly or
  * has already used much time.
  */
-const SMALL_HISTORY_BUDGET = 1_200_000;
-const LARGE_HISTORY_BUDGET = 1_000_000;
+const SMALL_HISTORY_WORK_UNITS = 1_200_000;
+const LARGE_HISTORY_WORK_UNITS = 1_000_000;
 /**
  * The work budget for locating the first violation: a base amount plus an amount per row, because
  * the prefixes to decide may be as long as the whole history.
@@ -47,7 +47,7 @@ export class WorkBudget {
 
   /** Returns the budget for `rows` operations. Evidence must cost little more than the verdict. */
   static forCounterexample(budget: Budget, rows: number): WorkBudget {
-    const work = rows < LARGE_HISTORY_OPS_MIN ? SMALL_HISTORY_BUDGET : LARGE_HISTORY_BUDGET;
+    const work = rows < LARGE_HISTORY_OPS_MIN ? SMALL_HISTORY_WORK_UNITS : LARGE_HISTORY_WORK_UNITS;
     return new WorkBudget(budget, work + COST_PER_OPERATION * rows, TIME_SLICES_PER_CHECK_MAX);
   }
 

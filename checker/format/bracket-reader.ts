@@ -2,7 +2,7 @@ import { assertNever, defined } from '../assert.ts';
 import type { Json } from '../history/history.ts';
 import {
   EntryError,
-  type Entries,
+  type EntryBatchResult,
   type Entry,
   type EntryReader,
   type InputError,
@@ -33,7 +33,7 @@ type LexerState =
   | 'unreadable';
 
 /** A syntax error with its position, thrown to stop reading. */
-class PositionedError extends Error {
+class PositionedSyntaxError extends Error {
   readonly error: InputError;
 
   constructor(message: string, { line, column }: Position) {
@@ -94,7 +94,7 @@ export class BracketedEntryReader implements EntryReader {
     this.#lineBegin = 0;
   }
 
-  push(text: string): Entries {
+  push(text: string): EntryBatchResult {
     this.#text = text;
     this.#at = 0;
     this.#from = 0;
@@ -102,7 +102,7 @@ export class BracketedEntryReader implements EntryReader {
     try {
       this.#scanChunk(entries);
     } catch (error) {
-      if (!(error instanceof PositionedError)) throw error;
+      if (!(error instanceof PositionedSyntaxError)) throw error;
       return { entries, error: error.error };
     }
     this.#lineBegin -= text.length;
@@ -111,10 +111,10 @@ export class BracketedEntryReader implements EntryReader {
     this.#buffered += text.slice(this.#from);
     if (this.#buffered.length <= LINE_BYTES_MAX) return { entries };
     const message = `an entry is longer than ${LINE_BYTES_MAX} characters, expected one operation`;
-    return { entries, error: new PositionedError(message, this.#begin).error };
+    return { entries, error: new PositionedSyntaxError(message, this.#begin).error };
   }
 
-  end(): Entries {
+  end(): EntryBatchResult {
     const end = this.#currentPosition();
     // The end of the file also ends an atom.
     const last = this.push('\n');
@@ -123,7 +123,7 @@ export class BracketedEntryReader implements EntryReader {
     const isOpen =
       this.#begin !== undefined || this.#state !== 'value' || this.#close !== undefined;
     if (!isOpen && this.#second !== undefined) {
-      const { error } = new PositionedError(TRAILING_TEXT_MESSAGE, this.#second);
+      const { error } = new PositionedSyntaxError(TRAILING_TEXT_MESSAGE, this.#second);
       return { ...last, error, flaw: 'joined' };
     }
     if (!isOpen) return last;
@@ -131,7 +131,7 @@ export class BracketedEntryReader implements EntryReader {
       this.#begin === undefined
         ? `the input ends before the closing "${this.#close}"`
         : 'the input ends before the end of this entry';
-    const { error } = new PositionedError(message, this.#begin ?? end);
+    const { error } = new PositionedSyntaxError(message, this.#begin ?? end);
     // An entry that began in an earlier line, or after another entry, may have swallowed whole entries.
     const isTorn =
       this.#begin === undefined ||
@@ -282,7 +282,7 @@ export class BracketedEntryReader implements EntryReader {
 
   #beginEntry(): void {
     const position = this.#currentPosition();
-    if (this.#isOver) throw new PositionedError(TRAILING_TEXT_MESSAGE, position);
+    if (this.#isOver) throw new PositionedSyntaxError(TRAILING_TEXT_MESSAGE, position);
     this.#begin = position;
     this.#from = this.#at;
     this.#missing = 1;
@@ -305,7 +305,7 @@ export class BracketedEntryReader implements EntryReader {
     }
     if (this.#begin !== undefined) this.#endEntry(this.#at, entries);
     if (character !== this.#close) {
-      throw new PositionedError(`unmatched "${character}"`, this.#currentPosition());
+      throw new PositionedSyntaxError(`unmatched "${character}"`, this.#currentPosition());
     }
     this.#close = undefined;
     this.#isOver = true;
@@ -329,7 +329,7 @@ export class BracketedEntryReader implements EntryReader {
       entries.push({ value, ...begin });
     } catch (error) {
       if (!(error instanceof EntryError)) throw error;
-      throw new PositionedError(error.message, positionAtOffset(text, error.at, begin));
+      throw new PositionedSyntaxError(error.message, positionAtOffset(text, error.at, begin));
     }
   }
 

@@ -47,7 +47,7 @@ export function toColumnError(error: ReadError | undefined): ColumnError | undef
   return { ...error, type: error.code === undefined ? 'line' : 'history' };
 }
 
-export interface FinishOptions {
+export interface ColumnFinalizeOptions {
   /** Supplies notes on the operations whose value was changed by their completion. */
   readonly completions: Completions | undefined;
   /** Forces this event order, even if the other order contradicts it. */
@@ -58,7 +58,7 @@ export interface FinishOptions {
 export function finishColumnReading(
   reader: HistoryReader,
   pairing: ColumnPairing,
-  { completions, order }: FinishOptions,
+  { completions, order }: ColumnFinalizeOptions,
   isWhole?: boolean,
 ): ColumnResult {
   const { error: cause, history } = reader.endInColumns(isWhole);

@@ -58,7 +58,8 @@ interface CalendarDate {
 
 function parseDay(before: string, after: string, order: DateOrder): CalendarDate | undefined {
   const first = YEAR_FIRST_PATTERN.exec(before);
-  if (first !== null) return validateDay(Number(first[1]), Number(first[2]), Number(first[3]));
+  if (first !== null)
+    return toValidCalendarDate(Number(first[1]), Number(first[2]), Number(first[3]));
   const last = YEAR_LAST_PATTERN.exec(before);
   if (last !== null) {
     const [, a, sign, b, year] = last;
@@ -66,7 +67,12 @@ function parseDay(before: string, after: string, order: DateOrder): CalendarDate
     const isUnambiguous = sign === '.' || Number(a) > 12 || Number(b) > 12;
     const isDayFirst = sign === '.' || Number(a) > 12 || (Number(b) <= 12 && order === 'day-first');
     const [day, month] = isDayFirst ? [a, b] : [b, a];
-    return validateDay(fullYear(year ?? ''), Number(month), Number(day), !isUnambiguous && a !== b);
+    return toValidCalendarDate(
+      fullYear(year ?? ''),
+      Number(month),
+      Number(day),
+      !isUnambiguous && a !== b,
+    );
   }
   return parseDayWithMonthName(before, after);
 }
@@ -83,15 +89,15 @@ function parseDayWithMonthName(before: string, after: string): CalendarDate | un
   const [a = '', b = year ?? ''] = numbers;
   if (month === undefined || a === '' || b === '') return undefined;
   return a.length === 4
-    ? validateDay(Number(a), month, Number(b))
-    : validateDay(fullYear(b), month, Number(a));
+    ? toValidCalendarDate(Number(a), month, Number(b))
+    : toValidCalendarDate(fullYear(b), month, Number(a));
 }
 
 function fullYear(text: string): number {
   return text.length === 2 ? 2000 + Number(text) : Number(text);
 }
 
-function validateDay(
+function toValidCalendarDate(
   year: number,
   month: number,
   day: number,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Json } from '../history/history.ts';
 import { BracketedEntryReader } from './bracket-reader.ts';
 import { parseEdn } from './edn/edn-value.ts';
-import { readAs } from './testing/read-as.ts';
+import { parseHistoryInFormat } from './testing/read-as.ts';
 
 test.each<[string, Json]>([
   ['0x2c7b84de', 746_292_446],
@@ -96,7 +96,7 @@ test.each([
   const text = withError(error);
   for (const all of [text, `[${text}]`, text.replaceAll('\n', ' ')]) {
     for (const offsets of [[], Array.from({ length: all.length }, (_, i) => i)]) {
-      const read = readAs('edn', all, {}, offsets);
+      const read = parseHistoryInFormat('edn', all, {}, offsets);
       expect(read.error).toBeUndefined();
       expect(read.events.map(({ type }) => type)).toEqual(['invoke', 'fail', 'invoke']);
     }

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Json } from '../history/history.ts';
 import { BracketedEntryReader } from './bracket-reader.ts';
-import type { Entries } from './entries.ts';
+import type { EntryBatchResult } from './entries.ts';
 import { parseEdn } from './edn/edn-value.ts';
 
 test.each<[string, Json]>([
@@ -64,7 +64,7 @@ test.each([
 });
 
 /** Reads the text in chunks that end at the given offsets. */
-function read(text: string, offsets: readonly number[] = []): Entries {
+function read(text: string, offsets: readonly number[] = []): EntryBatchResult {
   const reader = new BracketedEntryReader(parseEdn);
   const ends = [...offsets.map((offset) => offset % (text.length + 1)), text.length];
   ends.sort((a, b) => a - b);

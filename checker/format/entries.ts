@@ -18,7 +18,7 @@ export interface Entry extends Position {
   readonly value: Json;
 }
 
-export interface Entries {
+export interface EntryBatchResult {
   /** The entries that this call completed, in order, including those before an error. */
   readonly entries: readonly Entry[];
   /** The first error. No more input may be pushed after it. */
@@ -32,8 +32,8 @@ export interface Entries {
 
 /** Splits text into entries. The text arrives in chunks that may end anywhere. */
 export interface EntryReader {
-  push(text: string): Entries;
-  end(): Entries;
+  push(text: string): EntryBatchResult;
+  end(): EntryBatchResult;
   /** Human-readable notes on skipped input. */
   readonly remarks: readonly string[];
   /** Whether the reader is between two entries. */

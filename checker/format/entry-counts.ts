@@ -1,5 +1,5 @@
 /** What the reader found out about the keys of a file. */
-export interface KeyFindings {
+export interface KeyDetectionResult {
   /** The values were recognized as [key value] pairs. */
   readonly hasDetectedPairs: boolean;
   /** All values are pairs, without any sign that they hold a key. */
@@ -9,7 +9,7 @@ export interface KeyFindings {
 }
 
 /** Counts the entries that could only be read with an assumption, for the notes to the user. */
-export class EntryCounts {
+export class ParseAssumptionCounter {
   withKey = 0;
   withoutKey = 0;
   readsWithoutValue = 0;
@@ -26,7 +26,11 @@ export class EntryCounts {
     else this.withoutKey++;
   }
 
-  describeAssumptions({ hasDetectedPairs, hasAmbiguousPairs, keyField }: KeyFindings): string[] {
+  describeAssumptions({
+    hasDetectedPairs,
+    hasAmbiguousPairs,
+    keyField,
+  }: KeyDetectionResult): string[] {
     const { withKey, withoutKey, readsWithoutValue, unknownReads, withoutEnd, withError } = this;
     return [
       unknownReads > 0 &&

@@ -39,7 +39,7 @@ export function parseProcessName(name: string): string | number {
 }
 
 /** Returns an error message if a CAS output could be the observed value or a success code. */
-export function checkCasOutput({ f, output = null, applied }: Fields): string | undefined {
+export function checkCasOutputAmbiguity({ f, output = null, applied }: Fields): string | undefined {
   if (f !== 'cas' || typeof applied === 'boolean') return undefined;
   const isAmbiguous =
     typeof output === 'number' || (typeof output === 'string' && eventTypeOf(output) !== 'ok');

@@ -1,8 +1,13 @@
 import type { ColumnPairing } from '../history/column-pairing.ts';
 import { finishColumnReading, toColumnError } from './column-result.ts';
-import type { ColumnError, ColumnReader, ColumnResult, FinishOptions } from './column-result.ts';
+import type {
+  ColumnError,
+  ColumnReader,
+  ColumnResult,
+  ColumnFinalizeOptions,
+} from './column-result.ts';
 import type { HistoryReader } from './history-reader.ts';
-import { UNKNOWN } from './json/json-bytes.ts';
+import { NEEDS_GENERAL_PARSER } from './json/json-bytes.ts';
 import { LINE_BYTES_MAX, PartialLine } from './json/jsonl.ts';
 
 const NEWLINE = 0x0a;
@@ -14,10 +19,10 @@ export type FastPathParser = (bytes: Uint8Array, start: number) => number;
  * Offers each line to a fast-path parser and falls back to the general reader, which defines the
  * meaning of the format and reports all errors.
  */
-export class FastPathLines implements ColumnReader {
+export class FastPathLineReader implements ColumnReader {
   readonly #reader: HistoryReader;
   readonly #pairing: ColumnPairing;
-  readonly #options: FinishOptions;
+  readonly #options: ColumnFinalizeOptions;
   readonly #parseLine: FastPathParser;
   readonly #partial = new PartialLine();
 
@@ -25,7 +30,7 @@ export class FastPathLines implements ColumnReader {
   constructor(
     reader: HistoryReader,
     pairing: ColumnPairing,
-    options: FinishOptions,
+    options: ColumnFinalizeOptions,
     parseLine: FastPathParser,
   ) {
     this.#reader = reader;
@@ -70,8 +75,9 @@ export class FastPathLines implements ColumnReader {
   #parseLines(bytes: Uint8Array, start: number, end: number): ColumnError | undefined {
     const isEnded = bytes[end - 1] === NEWLINE;
     for (let at = start; at < end;) {
-      let next = isEnded && this.#reader.isBetween ? this.#parseLine(bytes, at) : UNKNOWN;
-      if (next === UNKNOWN) {
+      let next =
+        isEnded && this.#reader.isBetween ? this.#parseLine(bytes, at) : NEEDS_GENERAL_PARSER;
+      if (next === NEEDS_GENERAL_PARSER) {
         next = isEnded ? bytes.indexOf(NEWLINE, at) + 1 : end;
         const error = toColumnError(this.#reader.push(bytes.subarray(at, next)));
         if (error !== undefined) return error;

@@ -66,7 +66,8 @@ const FIELD_BY_NORMALIZED_NAME: ReadonlyMap<string, FieldName> = new Map(
 /** Outcome fields, accepted with any values: ignoring one would turn failures into successes. */
 const OUTCOME_FIELD_NAMES = ['status', 'outcome', 'statuscode', 'httpstatus'];
 /** Matches field names that are not key aliases but may still identify an object. */
-const KEY_LIKE_NAME = /key|object|register|account|item|resource|entity|record|row|path|topic|^id$/;
+const KEY_LIKE_NAME_PATTERN =
+  /key|object|register|account|item|resource|entity|record|row|path|topic|^id$/;
 
 /** Boolean fields, each with the value that denies the success of an operation. */
 export const SUCCESS_FLAG_FIELDS: readonly (readonly [field: FieldName, denial: boolean])[] = [
@@ -96,7 +97,7 @@ export interface SampledColumn {
  * Maps a file's field names to canonical names: first by the user's mapping, then by canonical
  * names in any spelling, then by common aliases. A field is ignored if a better match exists.
  */
-export class FieldNames {
+export class FieldNameResolver {
   readonly #mapped: ReadonlyMap<string, FieldName>;
   /** Fields that contain a mapped field. Their own names are not matched against aliases. */
   readonly #containers = new Set<string>();
@@ -166,7 +167,7 @@ export class FieldNames {
   get keyLikeNames(): readonly string[] {
     if (this.#taken.has('key')) return [];
     return [...this.#known].flatMap(([name, ours]) =>
-      ours === undefined && KEY_LIKE_NAME.test(normalizeName(name)) ? [name] : [],
+      ours === undefined && KEY_LIKE_NAME_PATTERN.test(normalizeName(name)) ? [name] : [],
     );
   }
 
@@ -217,7 +218,7 @@ const SEMANTIC_FIELDS: readonly (FieldName | undefined)[] = [
 
 /** Returns the canonical field for a name, or undefined if it cannot affect the operation. */
 export function findSemanticField(name: string): FieldName | undefined {
-  const meaning = new FieldNames().canonicalName(name);
+  const meaning = new FieldNameResolver().canonicalName(name);
   return SEMANTIC_FIELDS.includes(meaning) ? meaning : undefined;
 }
 

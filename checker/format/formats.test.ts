@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { detectFormat, type FormatName } from './formats.ts';
 import type { Mapping } from './mapping.ts';
-import { readAs } from './testing/read-as.ts';
+import { parseHistoryInFormat } from './testing/read-as.ts';
 
 test.each<[FormatName | undefined, string]>([
   ['jsonl', '{"index":0,"time":1,"type":"invoke","process":0,"f":"read","value":null}\n'],
@@ -35,7 +35,7 @@ test("history.txt and Jepsen logs have one event per line, and other loggers' li
   at somewhere
 :nemesis\t:info\t:start\t{"n1" #{"n2"}}
 `;
-  const read = readAs('txt', lines, { nil: 'absent' });
+  const read = parseHistoryInFormat('txt', lines, { nil: 'absent' });
   expect(read.error).toBeUndefined();
   expect(read.lines).toEqual([1, 2, 3, 4, 6]);
   expect(read.events[2]).toMatchObject({ type: 'fail', value: [1, 'a b'], error: ':precondition' });
@@ -43,11 +43,19 @@ test("history.txt and Jepsen logs have one event per line, and other loggers' li
   const logged = lines
     .split('\n')
     .map((line) => `INFO  jepsen.util - ${line}\nWARN  jepsen.core - 3\t:invoke\n`);
-  const ofLog = readAs('log', logged.join(''), { nil: 'absent' });
+  const ofLog = parseHistoryInFormat('log', logged.join(''), { nil: 'absent' });
   expect(ofLog.events).toEqual(read.events);
-  expect(readAs('txt', '0\t:invoke\t:read\n').error).toMatchObject({ line: 1, column: 16 });
-  expect(readAs('txt', '0\t:invoke\t:read\t[1\n').error).toMatchObject({ line: 1, column: 17 });
-  expect(readAs('txt', 'nonsense').error?.message).toContain('expected PROCESS :TYPE :F VALUE');
+  expect(parseHistoryInFormat('txt', '0\t:invoke\t:read\n').error).toMatchObject({
+    line: 1,
+    column: 16,
+  });
+  expect(parseHistoryInFormat('txt', '0\t:invoke\t:read\t[1\n').error).toMatchObject({
+    line: 1,
+    column: 17,
+  });
+  expect(parseHistoryInFormat('txt', 'nonsense').error?.message).toContain(
+    'expected PROCESS :TYPE :F VALUE',
+  );
 });
 
 test('extra fields at the end of a Jepsen log line are not part of the value', () => {
@@ -56,7 +64,7 @@ INFO  jepsen.util - 4 \t:invoke :read \tnil \t:hint 0
 INFO  jepsen.util - 6 \t:ok :write \t38 \t:hint 2
 INFO  jepsen.util - 4 \t:ok :read \t38 \t:hint 2
 `;
-  const { events, error, remarks } = readAs('log', log);
+  const { events, error, remarks } = parseHistoryInFormat('log', log);
   expect({ error, remarks }).toEqual({ error: undefined, remarks: [] });
   expect(events.map(({ type, value }) => [type, value])).toEqual([
     ['invoke', 38],
@@ -68,8 +76,11 @@ INFO  jepsen.util - 4 \t:ok :read \t38 \t:hint 2
 
 test('a read without a value is dropped if nil means unknown, and is an error otherwise', () => {
   const text = '{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read}\n';
-  expect(readAs('edn', text)).toMatchObject({ events: [{}, { type: 'fail' }], error: undefined });
-  expect(readAs('edn', text, { nil: 'absent' }).error).toMatchObject({ line: 2 });
+  expect(parseHistoryInFormat('edn', text)).toMatchObject({
+    events: [{}, { type: 'fail' }],
+    error: undefined,
+  });
+  expect(parseHistoryInFormat('edn', text, { nil: 'absent' }).error).toMatchObject({ line: 2 });
 });
 
 const TABLE = `process, type, f, key, value, start, end
@@ -80,7 +91,7 @@ a,ok,cas,x,"[1,3]",2026-01-01T00:00:00.000006Z,2026-01-01T00:00:00.000007Z
 `;
 
 test('CSV rows with start and end become events in time order', () => {
-  const { events, lines, error } = readAs('csv', TABLE);
+  const { events, lines, error } = parseHistoryInFormat('csv', TABLE);
   expect(error).toBeUndefined();
   expect(
     events.map(({ time, type, process, f, value }) => [time, type, process, f, value]),
@@ -99,7 +110,7 @@ test('CSV rows with start and end become events in time order', () => {
 
 test('an operation that starts at the timestamp at which another ends is concurrent with it', () => {
   const rows = 'f,value,start,end\nwrite,1,0,5\nread,,5,9\n';
-  expect(readAs('csv', rows).events.map(({ f, type }) => `${f} ${type}`)).toEqual([
+  expect(parseHistoryInFormat('csv', rows).events.map(({ f, type }) => `${f} ${type}`)).toEqual([
     'write invoke',
     'read invoke',
     'write ok',
@@ -131,7 +142,7 @@ test.each([
     'the file mixes events with operations that have a start and an end',
   ],
 ])('the CSV reader rejects %j and reports the line', (text, line, message) => {
-  expect(readAs('csv', text).error).toMatchObject({ line, message });
+  expect(parseHistoryInFormat('csv', text).error).toMatchObject({ line, message });
 });
 
 test('JSON objects may be concatenated or in an array, and may span lines', () => {
@@ -142,24 +153,30 @@ test('JSON objects may be concatenated or in an array, and may span lines', () =
     JSON.stringify(all, undefined, 2),
     all.map((each) => JSON.stringify(each, undefined, 1)).join('\n'),
   ];
-  const read = texts.map((text) => readAs('json', text));
+  const read = texts.map((text) => parseHistoryInFormat('json', text));
   for (const { error, events } of read) {
     expect(error).toBeUndefined();
     expect(events).toHaveLength(2);
     expect(events[1]).toMatchObject({ process: 0, type: 'ok', key: 'x', value: { a: [1] } });
   }
   expect(read[1]?.lines).toEqual([2, 13]);
-  expect(readAs('json', '{"f": "read" "x": 1}').error?.message).toContain('invalid JSON');
-  expect(readAs('json', `${'['.repeat(400)}1`).error?.message).toContain('the input ends before');
+  expect(parseHistoryInFormat('json', '{"f": "read" "x": 1}').error?.message).toContain(
+    'invalid JSON',
+  );
+  expect(parseHistoryInFormat('json', `${'['.repeat(400)}1`).error?.message).toContain(
+    'the input ends before',
+  );
   const deep = `{"f":"read","value":${'['.repeat(10_000)}${']'.repeat(10_000)}}`;
-  expect(readAs('json', deep).error?.message).toContain('nested more than 256 levels deep');
+  expect(parseHistoryInFormat('json', deep).error?.message).toContain(
+    'nested more than 256 levels deep',
+  );
 });
 
 test('integers too large for a double stay distinct', () => {
   const write = (value: string, process: number): string =>
     `{"process":${process},"type":"invoke","f":"write","value":${value}}`;
   const [a, b, c] = ['9007199254740992', '9007199254740993', `1${'0'.repeat(400)}`].map(write);
-  const values = readAs('json', `${a}${b}${c}`).events.map(({ value }) => value);
+  const values = parseHistoryInFormat('json', `${a}${b}${c}`).events.map(({ value }) => value);
   expect(new Set(values).size).toBe(3);
 });
 
@@ -171,19 +188,24 @@ test('a mapping translates field, function and type names and sets the time unit
     timeUnit: 'ms',
   };
   const text = `{"client":1,"type":"done","request":{"op":"SET","arg":5},"at":1.5,"until":2}`;
-  const { events, error } = readAs('json', text, { mapping });
+  const { events, error } = parseHistoryInFormat('json', text, { mapping });
   expect(error).toBeUndefined();
   expect(events).toMatchObject([
     { time: 0, type: 'invoke', process: 1, f: 'write', value: 5 },
     { time: 500_000, type: 'ok', f: 'write', value: 5 },
   ]);
   const table = 'client,type,request.op,request.arg,at,until\n1,done,SET,5,1.5,2\n';
-  expect(readAs('csv', table, { mapping }).events).toEqual(events);
+  expect(parseHistoryInFormat('csv', table, { mapping }).events).toEqual(events);
 });
 
 test('invalid UTF-8 is reported with its line number', () => {
   const bytes = new TextEncoder().encode('{:process 0 :type :invoke\n:f :read}\n{:process "é"}\n');
   bytes[bytes.lastIndexOf(0xc3)] = 0xff;
-  expect(readAs('edn', bytes).error).toMatchObject({ line: 3, message: 'the line is not UTF-8' });
-  expect(readAs('edn', bytes.subarray(0, -4), {}, [3, 50]).error).toMatchObject({ line: 3 });
+  expect(parseHistoryInFormat('edn', bytes).error).toMatchObject({
+    line: 3,
+    message: 'the line is not UTF-8',
+  });
+  expect(parseHistoryInFormat('edn', bytes.subarray(0, -4), {}, [3, 50]).error).toMatchObject({
+    line: 3,
+  });
 });

@@ -1,5 +1,5 @@
 import { BracketedEntryReader } from './bracket-reader.ts';
-import type { DecimalSign } from './csv/cells.ts';
+import type { DecimalSeparator } from './csv/cells.ts';
 import { CsvReader } from './csv/csv-reader.ts';
 import { parseEdnOperation } from './edn/edn-operation.ts';
 import type { EntryReader } from './entries.ts';
@@ -16,8 +16,8 @@ import type { EntryInterpreter } from './interpreter.ts';
 import { parseJson } from './json/json-value.ts';
 import { LineReader } from './line-reader.ts';
 import type { Mapping } from './mapping.ts';
-import { OperationInterpreter, type OperationOptions } from './operations.ts';
-import { detectTableShape, looksLikeTable } from './csv/table-shape.ts';
+import { OperationInterpreter, type OperationParseOptions } from './operations.ts';
+import { detectTableShape, detectTableByStructure } from './csv/table-shape.ts';
 
 /** The name of a supported history file format. */
 export type FormatName = 'jsonl' | 'etcd' | 'json' | 'edn' | 'txt' | 'log' | 'csv';
@@ -104,7 +104,7 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
       nil: 'absent',
       fits: (head) =>
         !OPERATION_LINE_PATTERN.test(head) &&
-        (detectTableShape(head) ?? looksLikeTable(head)) !== undefined,
+        (detectTableShape(head) ?? detectTableByStructure(head)) !== undefined,
       entries: (mapping) => new CsvReader({ mapping }),
     },
   ],
@@ -136,9 +136,9 @@ export function toldNil(head: string): 'absent' | undefined {
 }
 
 /** Options that resolve what a file's format leaves ambiguous. */
-export interface ReadOptions extends Partial<OperationOptions> {
+export interface ReadOptions extends Partial<OperationParseOptions> {
   /** The decimal separator of a CSV file. Detected by default. */
-  readonly decimal?: DecimalSign;
+  readonly decimal?: DecimalSeparator;
   /** The order to use if timestamps contradict the line order. Detected by default. */
   readonly order?: EventOrder;
   /**

@@ -1,9 +1,9 @@
 import type { HistoryError, HistoryErrorCode, LineOfEvent } from '../history/history-error.ts';
 import type { HistoryEvent } from '../history/history.ts';
-import type { Entries, Entry, EntryReader, InputError, Position } from './entries.ts';
+import type { EntryBatchResult, Entry, EntryReader, InputError, Position } from './entries.ts';
 import type { TimeOriginAndUnit } from './timestamps.ts';
-import type { Emit, EntryInterpreter } from './interpreter.ts';
-import type { IntervalHistory } from './intervals.ts';
+import type { ParsedEventCallback, EntryInterpreter } from './interpreter.ts';
+import type { ColumnHistoryWithLines } from './intervals.ts';
 import type { HistoryValueShape } from './shape.ts';
 import { concatBytes } from './text-encoding.ts';
 
@@ -160,7 +160,7 @@ export class HistoryReader {
   /** Like `end`, but returns a fully buffered history as columns instead of using the sink. */
   endInColumns(isWhole?: boolean): {
     readonly error?: ReadError | undefined;
-    readonly history?: IntervalHistory | undefined;
+    readonly history?: ColumnHistoryWithLines | undefined;
   } {
     const error = this.#flushFinalEntries(isWhole);
     if (error !== undefined) return { error };
@@ -171,7 +171,7 @@ export class HistoryReader {
   }
 
   #flushFinalEntries(isWhole: boolean = true): ReadError | undefined {
-    const last: Entries = isWhole ? this.#entries.end() : { entries: [] };
+    const last: EntryBatchResult = isWhole ? this.#entries.end() : { entries: [] };
     const error =
       this.#acceptEntries({ entries: last.entries }) ??
       (isWhole ? this.#flushBufferedEntries() : this.#finishSampling()) ??
@@ -186,7 +186,7 @@ export class HistoryReader {
   }
 
   /** Logs of transactions may be torn or joined. Gong's own logs may be torn. */
-  #acceptsTornOrJoinedEnd({ flaw }: Entries): boolean {
+  #acceptsTornOrJoinedEnd({ flaw }: EntryBatchResult): boolean {
     const isOfTransactions = this.shape?.isTransactional === true && this.#lines.length > 0;
     this.#isTorn = flaw === 'torn' && (isOfTransactions || this.#isNativeFormat);
     return this.#isTorn || (flaw === 'joined' && isOfTransactions);
@@ -222,7 +222,7 @@ export class HistoryReader {
     return { line: this.#line, column: 1, message: 'the line is not UTF-8' };
   }
 
-  #acceptEntries({ entries, error }: Entries): ReadError | undefined {
+  #acceptEntries({ entries, error }: EntryBatchResult): ReadError | undefined {
     if (this.#first === undefined) {
       const wrong = this.#bufferUntilShapeKnown(entries);
       return wrong ?? (error && (this.#flushBufferedEntries() ?? error));
@@ -275,7 +275,7 @@ export class HistoryReader {
 
   readonly #lineOf: LineOfEvent = (position) => this.#lines.at(position);
 
-  readonly #emit: Emit = (event, { line, column }: Position) => {
+  readonly #emit: ParsedEventCallback = (event, { line, column }: Position) => {
     if (this.#error !== undefined) return;
     const index = this.#lines.length;
     const error = this.#sink.add({ ...event, index, time: event.time ?? index }, this.#lineOf);

@@ -1,7 +1,7 @@
 import type { HistoryEvent } from '../history/history.ts';
 import type { Entry, Position } from './entries.ts';
 import type { TimeOriginAndUnit } from './timestamps.ts';
-import type { IntervalHistory } from './intervals.ts';
+import type { ColumnHistoryWithLines } from './intervals.ts';
 import type { HistoryValueShape } from './shape.ts';
 
 /** An event as parsed from a file. Its time is undefined if the file has no timestamps. */
@@ -10,12 +10,12 @@ export type ParsedEvent = Omit<HistoryEvent, 'index' | 'time'> & {
 };
 
 /** Receives an event and its position in the file. */
-export type Emit = (event: ParsedEvent, location: Position) => void;
+export type ParsedEventCallback = (event: ParsedEvent, location: Position) => void;
 
 /** Converts the entries of one file into events. */
 export interface EntryInterpreter {
   /** Interprets one entry. Returns an error message if the entry is invalid. */
-  take(entry: Entry, emit: Emit): string | undefined;
+  take(entry: Entry, emit: ParsedEventCallback): string | undefined;
   /** Called once, first, with a sample of entries from which to infer fields and time units. */
   learn?(entries: readonly Entry[]): void;
   /** Inspects an entry before `take` to infer the shape. Returns true once that is decided. */
@@ -28,9 +28,9 @@ export interface EntryInterpreter {
   /** Validates the input as a whole after the last entry. Returns an error message, if any. */
   check?(): string | undefined;
   /** Emits the events that could only be produced after the last entry. */
-  end(emit: Emit): void;
+  end(emit: ParsedEventCallback): void;
   /** A cheaper `end` that returns columns; undefined if impossible, as after an emitted event. */
-  columns?(): IntervalHistory | undefined;
+  columns?(): ColumnHistoryWithLines | undefined;
   /** Whether any event has a timestamp. Defaults to true. */
   readonly hasTimes?: boolean;
   /** The origin and unit of the timestamps; undefined if they are not comparable across files. */

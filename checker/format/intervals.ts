@@ -8,14 +8,20 @@ import type { HistoryEvent, Json } from '../history/history.ts';
 import { listOf } from '../history/json.ts';
 import { FAILED_OPERATION_MARK, separateFailedOps } from '../history/failed.ts';
 import type { FurtherProcesses } from '../history/process-names.ts';
-import { ABSENT, allocateColumns, NameTable, NEVER, type Columns } from '../history/table.ts';
+import {
+  NO_KEY_OR_NODE,
+  allocateColumns,
+  NameTable,
+  NEVER,
+  type Columns,
+} from '../history/table.ts';
 import { eventsByTime } from '../history/time-order.ts';
-import { NULL, Values } from '../history/values.ts';
+import { NULL_VALUE_ID, Values } from '../history/values.ts';
 import type { Position } from './entries.ts';
 import { NUMERIC_FIELDS, type EventMetadata } from './entry-fields.ts';
 import type { Timestamp } from './timestamps.ts';
-import type { Emit } from './interpreter.ts';
-import { formatProcessName, ProcessNumbers } from './process-numbers.ts';
+import type { ParsedEventCallback } from './interpreter.ts';
+import { formatProcessName, ProcessNumberAllocator } from './process-numbers.ts';
 
 /** An operation recorded as one entry with a start and an end time. */
 export interface OperationInterval<Time = Timestamp> {
@@ -34,7 +40,7 @@ export interface OperationInterval<Time = Timestamp> {
 }
 
 /** A history read from entries with start and end times. */
-export interface IntervalHistory extends ColumnHistory {
+export interface ColumnHistoryWithLines extends ColumnHistory {
   /** The 1-based line of each event, indexed by position. */
   readonly lines: Int32Array;
 }
@@ -85,16 +91,16 @@ export class IntervalStore {
   hasSplitClients = false;
   readonly #applied = new IntegerColumn(APPLIED_UNSET);
   // The following columns hold ids from `values`.
-  readonly #source = new IntegerColumn(NULL);
+  readonly #source = new IntegerColumn(NULL_VALUE_ID);
   readonly #f = new IntegerColumn();
-  readonly #key = new IntegerColumn(NULL);
-  readonly #input = new IntegerColumn(NULL);
-  readonly #output = new IntegerColumn(NULL);
-  readonly #node = new IntegerColumn(NULL);
-  readonly #servedBy = new IntegerColumn(NULL);
-  readonly #error = new IntegerColumn(NULL);
+  readonly #key = new IntegerColumn(NULL_VALUE_ID);
+  readonly #input = new IntegerColumn(NULL_VALUE_ID);
+  readonly #output = new IntegerColumn(NULL_VALUE_ID);
+  readonly #node = new IntegerColumn(NULL_VALUE_ID);
+  readonly #servedBy = new IntegerColumn(NULL_VALUE_ID);
+  readonly #error = new IntegerColumn(NULL_VALUE_ID);
   /** The ids of arrays with the fields in `NUMERIC_FIELDS`. */
-  readonly #numbers = new IntegerColumn(NULL);
+  readonly #numbers = new IntegerColumn(NULL_VALUE_ID);
   readonly #line = new IntegerColumn(1);
   readonly #column = new IntegerColumn(1);
 
@@ -156,14 +162,14 @@ export class IntervalStore {
   }
 
   /** Emits the events of all operations in time order. */
-  emitEvents(nsPerUnit: number, emit: Emit): void {
+  emitEvents(nsPerUnit: number, emit: ParsedEventCallback): void {
     const { values } = this;
     const events = this.#sortEventsByTime();
     const { processes, furtherProcesses } = this.#assignProcessNumbers(events);
     this.hasSplitClients = furtherProcesses.of.some((its, i) => its !== furtherProcesses.from + i);
     const timeOf = this.#createEventTimeLookup(events, nsPerUnit);
     const text = (id: number): string | undefined =>
-      id === NULL ? undefined : (values.value(id) as string);
+      id === NULL_VALUE_ID ? undefined : (values.value(id) as string);
     for (const event of events) {
       const row = event >>> 1;
       const [key, node] = [text(this.#key.get(row)), text(this.#node.get(row))];
@@ -187,7 +193,7 @@ export class IntervalStore {
   }
 
   /** Returns the history that `emitEvents` would produce, as columns. Nothing may be added afterwards. */
-  toColumns(nsPerUnit: number): IntervalHistory {
+  toColumns(nsPerUnit: number): ColumnHistoryWithLines {
     const events = this.#sortEventsByTime();
     const { processes, ...names } = this.#assignProcessNumbers(events);
     const timeOf = this.#createEventTimeLookup(events, nsPerUnit);
@@ -196,7 +202,7 @@ export class IntervalStore {
     const keyOf = new NameNumberCache(keys);
     const nodeOf = new NameNumberCache(nodes);
     const numberOf = (names: NameNumberCache, text: number): number =>
-      text === NULL ? ABSENT : names.number(text, this.values);
+      text === NULL_VALUE_ID ? NO_KEY_OR_NODE : names.number(text, this.values);
     const columns: Columns = {
       ...allocateColumns(this.#size, this.#isShared),
       functions: functions.texts,
@@ -205,11 +211,11 @@ export class IntervalStore {
       values: this.values,
       ...names,
     };
-    columns.output.fill(NULL);
+    columns.output.fill(NULL_VALUE_ID);
     columns.applied.fill(1);
     columns.return.fill(NEVER);
     columns.returnTime.fill(Infinity);
-    columns.servedBy.fill(ABSENT);
+    columns.servedBy.fill(NO_KEY_OR_NODE);
     const lines = new Int32Array(events.length);
     /** Maps each stored row to its row in the result. */
     const resultRows = new Int32Array(this.#size);
@@ -272,8 +278,8 @@ export class IntervalStore {
 
   #sortEventsByTime(): Int32Array {
     const count = 2 * this.#size;
-    const fractions = this.#rest.hasNonZeroValue ? this.#rest.viewOfFirst(count) : undefined;
-    return eventsByTime(this.#whole.viewOfFirst(count), fractions);
+    const fractions = this.#rest.hasNonZeroValue ? this.#rest.viewLeadingRows(count) : undefined;
+    return eventsByTime(this.#whole.viewLeadingRows(count), fractions);
   }
 
   /** The earliest start time, which is the origin of the times in `toColumns`. */
@@ -323,9 +329,9 @@ const ANONYMOUS_CLIENT = 0;
 /** Allocates process numbers to the clients of a file, one for each overlapping operation. */
 class ProcessAllocator {
   readonly #values: Values;
-  readonly #numbers = new ProcessNumbers();
+  readonly #numbers = new ProcessNumberAllocator();
   /** Maps the value id of a client's name to its number, from 1. */
-  readonly #known = new Map<number, number>([[NULL, ANONYMOUS_CLIENT]]);
+  readonly #known = new Map<number, number>([[NULL_VALUE_ID, ANONYMOUS_CLIENT]]);
   /** The primary process of each client. */
   readonly #primary = [0];
   readonly #isBusy = [false];
@@ -365,7 +371,7 @@ class ProcessAllocator {
   }
 
   get extraProcesses(): FurtherProcesses {
-    return { from: this.#from ?? 0, of: this.#primaryByProcess.viewOfFirst(this.#count) };
+    return { from: this.#from ?? 0, of: this.#primaryByProcess.viewLeadingRows(this.#count) };
   }
 
   /** Allocates an extra process, which shares the name of `namesake` if that is given. */

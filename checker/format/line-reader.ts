@@ -1,5 +1,5 @@
 import type { Json } from '../history/history.ts';
-import { EntryError, type Entries, type Entry, type EntryReader } from './entries.ts';
+import { EntryError, type EntryBatchResult, type Entry, type EntryReader } from './entries.ts';
 import { LINE_BYTES_MAX } from './json/jsonl.ts';
 
 /** Reads a file with at most one entry per line. */
@@ -28,7 +28,7 @@ export class LineReader implements EntryReader {
     this.#line++;
   }
 
-  push(text: string): Entries {
+  push(text: string): EntryBatchResult {
     const entries: Entry[] = [];
     let begin = 0;
     for (let end = text.indexOf('\n'); end >= 0; end = text.indexOf('\n', begin)) {
@@ -52,7 +52,7 @@ export class LineReader implements EntryReader {
     return { entries, error: { line: this.#line, column: 1, message } };
   }
 
-  end(): Entries {
+  end(): EntryBatchResult {
     return this.#rest === '' ? { entries: [] } : this.push('\n');
   }
 }

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import type { ReadOptions } from './formats.ts';
-import { readAs } from './testing/read-as.ts';
+import { parseHistoryInFormat } from './testing/read-as.ts';
 
-const read = (text: string, options: ReadOptions = {}) => readAs('edn', text, options);
+const read = (text: string, options: ReadOptions = {}) =>
+  parseHistoryInFormat('edn', text, options);
 
 const READ = `{:process 0, :type :invoke, :f :read, :value nil, :time 5, :index 7}
 {:process 0, :type :ok, :f :read, :value nil, :time 9}`;

@@ -1,11 +1,11 @@
 import type { EventType, HistoryEvent, Json } from '../history/history.ts';
 import { canonicalJson, sameJson, type Fields } from '../history/json.ts';
 import { ANONYMOUS_PROCESS_NAME } from '../history/process-names.ts';
-import { isSteps, resolveRequestedSteps } from '../steps.ts';
+import { isTxnStepList, resolveRequestedSteps } from '../steps.ts';
 import type { DateOrder } from './dates.ts';
-import { EntryCounts } from './entry-counts.ts';
+import { ParseAssumptionCounter } from './entry-counts.ts';
 import {
-  checkCasOutput,
+  checkCasOutputAmbiguity,
   extractMetadata,
   extractNodeField,
   isErrorFieldSet,
@@ -16,15 +16,15 @@ import {
   valueForEventType,
 } from './entry-fields.ts';
 import { EntryError, formatValue, type Entry } from './entries.ts';
-import { FieldNames, SUCCESS_FLAG_FIELDS } from './field-names.ts';
+import { FieldNameResolver, SUCCESS_FLAG_FIELDS } from './field-names.ts';
 import { NULLARY_FUNCTIONS, CONDITIONAL_FUNCTIONS, READ_FUNCTIONS } from './functions.ts';
 import { compareTimestamps, lacksEndTime, TimestampParser } from './timestamps.ts';
 import type { TimeOriginAndUnit, TimeUnit } from './timestamps.ts';
-import type { Emit, EntryInterpreter, ParsedEvent } from './interpreter.ts';
-import { IntervalStore, type IntervalHistory } from './intervals.ts';
+import type { ParsedEventCallback, EntryInterpreter, ParsedEvent } from './interpreter.ts';
+import { IntervalStore, type ColumnHistoryWithLines } from './intervals.ts';
 import { KeyNameAssigner } from './key-names.ts';
 import type { Mapping } from './mapping.ts';
-import { ProcessNumbers } from './process-numbers.ts';
+import { ProcessNumberAllocator } from './process-numbers.ts';
 import {
   ValueShapeDetector,
   parseTuple,
@@ -34,7 +34,7 @@ import {
 import { EntryNameTranslator } from './translation.ts';
 import { parseBoolean } from './csv/booleans.ts';
 
-export interface OperationOptions extends ShapeOptions {
+export interface OperationParseOptions extends ShapeOptions {
   /** The meaning of a read of nil: the key was absent, or the result is unknown (as in Knossos). */
   readonly nil: 'absent' | 'unknown';
   /** Whether a completed read without a value field means "absent". By default it is an error. */
@@ -56,7 +56,7 @@ export interface InterpreterOptions {
    * - `fields`: the names of fields and functions must be recognized.
    * - A function: the entry reader has renamed the fields, and returns what it recognized.
    */
-  readonly fields: 'exact' | 'own' | 'fields' | (() => FieldNames);
+  readonly fields: 'exact' | 'own' | 'fields' | (() => FieldNameResolver);
   /** Allocates the columns in shared memory, for use by other threads. Defaults to false. */
   readonly isShared?: boolean;
 }
@@ -77,12 +77,12 @@ type KeyedValue = { readonly key: string | undefined; readonly value: Json };
  * compare-and-set had no effect and reveals nothing about the current value.
  */
 export class OperationInterpreter implements EntryInterpreter {
-  readonly #options: OperationOptions;
+  readonly #options: OperationParseOptions;
   /** Undefined if the format fixes the field names and the time unit. */
   readonly learn?: (entries: readonly Entry[]) => void;
   readonly #translation: EntryNameTranslator;
-  readonly #names: () => FieldNames | undefined;
-  readonly processes: ProcessNumbers = new ProcessNumbers();
+  readonly #names: () => FieldNameResolver | undefined;
+  readonly processes: ProcessNumberAllocator = new ProcessNumberAllocator();
   readonly keys: KeyNameAssigner = new KeyNameAssigner();
   readonly instants: TimestampParser;
   /** The keys whose initial value has been written. */
@@ -100,13 +100,14 @@ export class OperationInterpreter implements EntryInterpreter {
   readonly #invoked = new Set<Json | undefined>(['txn']);
   /** The `index` of the last event. NaN once an event has no index, or none above the previous one. */
   #index = -Infinity;
-  readonly counts: EntryCounts = new EntryCounts();
+  readonly counts: ParseAssumptionCounter = new ParseAssumptionCounter();
 
-  constructor(options: OperationOptions, { fields, isShared }: InterpreterOptions) {
+  constructor(options: OperationParseOptions, { fields, isShared }: InterpreterOptions) {
     this.#options = options;
     this.intervals = new IntervalStore(isShared);
     const { mapping, timeUnit = mapping?.timeUnit, dates } = options;
-    const names = fields === 'fields' || fields === 'own' ? new FieldNames(mapping) : undefined;
+    const names =
+      fields === 'fields' || fields === 'own' ? new FieldNameResolver(mapping) : undefined;
     this.#names = typeof fields === 'function' ? fields : () => names;
     this.#isNativeFormat = fields === 'own';
     const source = typeof fields === 'function' ? 'renamed' : fields;
@@ -181,7 +182,7 @@ export class OperationInterpreter implements EntryInterpreter {
   #checkResult(fields: OperationFields): string | undefined {
     const { f, value, output } = fields;
     const { nil, isMissingValueNil = false } = this.#options;
-    if (value !== undefined || output !== undefined) return checkCasOutput(fields);
+    if (value !== undefined || output !== undefined) return checkCasOutputAmbiguity(fields);
     if (!READ_FUNCTIONS.includes(f) || nil !== 'absent') return undefined;
     if (isMissingValueNil || this.#translation.resultField !== undefined) {
       this.counts.readsWithoutValue++;
@@ -224,7 +225,7 @@ export class OperationInterpreter implements EntryInterpreter {
     this.instants.inferFormat(times, declared ?? (isOwn ? 'ns' : undefined));
   }
 
-  take(entry: Entry, emit: Emit): string | undefined {
+  take(entry: Entry, emit: ParsedEventCallback): string | undefined {
     const { value } = entry;
     if (!isObject(value)) {
       return `${formatValue(value)} is not an operation, expected process, type, f and value`;
@@ -289,7 +290,10 @@ export class OperationInterpreter implements EntryInterpreter {
     if (type === 'invoke') this.#invoked.add(f);
     const isOfClient =
       type !== 'info' || start !== undefined || f === undefined || this.#invoked.has(f);
-    if (process === 'nemesis' || !(isOfClient || isSteps(valueForEventType('info', fields)))) {
+    if (
+      process === 'nemesis' ||
+      !(isOfClient || isTxnStepList(valueForEventType('info', fields)))
+    ) {
       return { ...fields, process: 'nemesis', f: typeof f === 'string' ? f : 'fault' };
     }
     const name = process !== null && typeof process === 'object' ? canonicalJson(process) : process;
@@ -297,7 +301,11 @@ export class OperationInterpreter implements EntryInterpreter {
   }
 
   /** An entry of a history without invocations stands for both events. */
-  #interpretLoneCompletion(fields: OperationFields, entry: Entry, emit: Emit): string | undefined {
+  #interpretLoneCompletion(
+    fields: OperationFields,
+    entry: Entry,
+    emit: ParsedEventCallback,
+  ): string | undefined {
     if (fields['type'] === 'invoke') {
       return 'this transaction has an invocation but earlier ones do not, expected invocations for all transactions or for none';
     }
@@ -320,21 +328,25 @@ export class OperationInterpreter implements EntryInterpreter {
     );
   }
 
-  end(emit: Emit): void {
+  end(emit: ParsedEventCallback): void {
     this.intervals.emitEvents(this.instants.nsPerUnit, (event, location) => {
       if (event.type === 'invoke') this.#emitInitialWrite(event, (first) => emit(first, location));
       emit(event, location);
     });
   }
 
-  columns(): IntervalHistory | undefined {
+  columns(): ColumnHistoryWithLines | undefined {
     const hasInitial = (this.#options.initial ?? null) !== null;
     return this.intervals.size === 0 || hasInitial
       ? undefined
       : this.intervals.toColumns(this.instants.nsPerUnit);
   }
 
-  #interpretEvent(fields: OperationFields, entry: Entry, emit: Emit): string | undefined {
+  #interpretEvent(
+    fields: OperationFields,
+    entry: Entry,
+    emit: ParsedEventCallback,
+  ): string | undefined {
     const { f } = fields;
     const declared = EVENT_TYPE_NAMES.find((one) => one === fields['type']);
     // Jepsen's formats record an observed CAS mismatch as `fail` with `applied` false.

@@ -6,7 +6,7 @@ import { canonicalJson } from '../history/json.ts';
  * number unless it is already taken. A process that continues after an indeterminate operation gets
  * a new number, because that operation may still be running.
  */
-export class ProcessNumbers {
+export class ProcessNumberAllocator {
   /** The assigned numbers, by the canonical JSON of the original name. */
   readonly #numbers = new Map<string, number>();
   readonly #assigned = new Set<number>();

@@ -1,6 +1,6 @@
 import type { Json } from '../history/history.ts';
 import { isArray, type Fields } from '../history/json.ts';
-import { isReadStep, isSteps, type RecordedTxnStep } from '../steps.ts';
+import { isReadStep, isTxnStepList, type RecordedTxnStep } from '../steps.ts';
 import { NULLARY_FUNCTIONS, READ_FUNCTIONS } from './functions.ts';
 
 /** The structure of a history's values. */
@@ -77,13 +77,13 @@ export class ValueShapeDetector {
     const isRequest = type === 'invoke' || start !== undefined;
     if (isRequest) this.#hasInvocations ??= true;
     const recorded = (type === 'invoke' ? input : (output ?? input)) ?? value;
-    const pair = isSteps(recorded) ? undefined : parseTuple(recorded, f);
-    if (key !== null || isSteps(recorded)) this.#isIndependent ??= false;
-    else if (isSteps(pair?.value)) this.#isIndependent ??= true;
+    const pair = isTxnStepList(recorded) ? undefined : parseTuple(recorded, f);
+    if (key !== null || isTxnStepList(recorded)) this.#isIndependent ??= false;
+    else if (isTxnStepList(pair?.value)) this.#isIndependent ??= true;
     else if (isRequest)
       this.#observeRequest(f, input ?? value, type === 'invoke' || input !== undefined);
     const inner = this.#isIndependent === false || pair === undefined ? recorded : pair.value;
-    if (isSteps(inner)) {
+    if (isTxnStepList(inner)) {
       this.#hasInvocations ??= false;
       this.#observeTxnSteps(f, inner, type !== 'invoke');
     } else if (isRequest || type === 'ok') {

@@ -30,7 +30,7 @@ export function isMeaningChangingField(name: string): boolean {
 }
 
 /** The name of a field that the strict reader would ignore, although it may change the operation. */
-export function findIgnoredField(fields: Fields): string | undefined {
+export function findIgnoredSemanticField(fields: Fields): string | undefined {
   const { type, process, applied } = fields;
   if (type === 'fail' && applied === false) return 'applied';
   if (process === 'nemesis' || (type !== 'invoke' && type !== 'ok')) return undefined;
@@ -48,7 +48,7 @@ export function isStrictJsonl(head: string, options: ShapeOptions): boolean {
   for (const line of head.split('\n')) {
     const fields = tryParseJsonLine(line);
     if (fields === undefined) continue;
-    if (findIgnoredField(fields) !== undefined) return false;
+    if (findIgnoredSemanticField(fields) !== undefined) return false;
     if (isFirst && !isNativeEvent(fields)) return false;
     isFirst = false;
     hasClients ||= fields['process'] !== 'nemesis';

@@ -5,7 +5,7 @@ export type TextEncoding = 'utf-8' | 'utf-16le' | 'utf-16be';
 const ENCODING_SNIFF_BYTES = 4;
 /** A UTF-8 lead byte without continuation, emitted to mark a truncated character. */
 const TRUNCATED_UTF8_LEAD_BYTE = 0xef;
-const NOTHING_PENDING = -1;
+const NO_PENDING_CODE_UNIT = -1;
 
 /**
  * Detects the encoding from the byte-order mark or else from zero bytes: every history format
@@ -35,8 +35,8 @@ export class PlainText {
   /** The bytes buffered until the encoding is known. */
   #head: Uint8Array = new Uint8Array(0);
   /** The pending first byte of a code unit, and the pending high surrogate. */
-  #byte = NOTHING_PENDING;
-  #high = NOTHING_PENDING;
+  #byte = NO_PENDING_CODE_UNIT;
+  #high = NO_PENDING_CODE_UNIT;
 
   /** Returns the characters that this chunk completes. The result may alias the chunk. */
   push(chunk: Uint8Array): Uint8Array {
@@ -52,9 +52,9 @@ export class PlainText {
   /** Ends the input and returns the remaining bytes. */
   end(): Uint8Array {
     if (this.#encoding === undefined) return this.#detectAndTranscode(this.#head);
-    const isCut = this.#byte !== NOTHING_PENDING || this.#high !== NOTHING_PENDING;
-    this.#byte = NOTHING_PENDING;
-    this.#high = NOTHING_PENDING;
+    const isCut = this.#byte !== NO_PENDING_CODE_UNIT || this.#high !== NO_PENDING_CODE_UNIT;
+    this.#byte = NO_PENDING_CODE_UNIT;
+    this.#high = NO_PENDING_CODE_UNIT;
     return isCut ? Uint8Array.of(TRUNCATED_UTF8_LEAD_BYTE) : new Uint8Array(0);
   }
 
@@ -73,12 +73,12 @@ export class PlainText {
     let end = 0;
     let first = this.#byte;
     for (const byte of chunk) {
-      if (first === NOTHING_PENDING) {
+      if (first === NO_PENDING_CODE_UNIT) {
         first = byte;
         continue;
       }
       end = this.#writeCodeUnit(isLittle ? first | (byte << 8) : (first << 8) | byte, plain, end);
-      first = NOTHING_PENDING;
+      first = NO_PENDING_CODE_UNIT;
     }
     this.#byte = first;
     return plain.subarray(0, end);
@@ -87,9 +87,9 @@ export class PlainText {
   /** Encodes one UTF-16 code unit and returns the next output offset. */
   #writeCodeUnit(codeUnit: number, plain: Uint8Array, start: number): number {
     let at = start;
-    if (this.#high !== NOTHING_PENDING) {
+    if (this.#high !== NO_PENDING_CODE_UNIT) {
       const high = this.#high;
-      this.#high = NOTHING_PENDING;
+      this.#high = NO_PENDING_CODE_UNIT;
       if (codeUnit >= 0xdc00 && codeUnit < 0xe000) {
         const character = 0x10000 + ((high - 0xd800) << 10) + (codeUnit - 0xdc00);
         plain[at++] = 0xf0 | (character >>> 18);

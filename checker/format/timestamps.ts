@@ -55,7 +55,7 @@ const UNIX_TIME_RANGE_PER_UNIT = [
 ];
 
 /** A parsed time before the origin is subtracted. */
-interface AbsoluteTime {
+interface RawParsedTime {
   readonly whole: bigint;
   readonly rest: number;
   readonly isNumber: boolean;
@@ -188,7 +188,7 @@ export class TimestampParser {
     return (whole + rest) * this.nsPerUnit;
   }
 
-  #parseAbsoluteTime(value: Json | undefined): AbsoluteTime | undefined {
+  #parseAbsoluteTime(value: Json | undefined): RawParsedTime | undefined {
     if (typeof value !== 'string' && typeof value !== 'number') return undefined;
     const text = String(value).trim();
     const number = parseDecimal(text);
@@ -216,7 +216,7 @@ export class TimestampParser {
     const day = last - (last % NS_PER_DAY);
     const near = [day + clock, day + NS_PER_DAY + clock, day - NS_PER_DAY + clock];
     const its = near.find(
-      (each) => each - last < MIDNIGHT_JUMP_NS_MIN && last - each < MIDNIGHT_JUMP_NS_MIN,
+      (each) => each - last < MIDNIGHT_ROLLOVER_NS_MIN && last - each < MIDNIGHT_ROLLOVER_NS_MIN,
     );
     this.#lastClock = its ?? clock;
     this.#passesMidnight ||= this.#lastClock !== clock;
@@ -251,7 +251,7 @@ const DATE_ORDER_KNOWN = 'learnt';
 const NS_PER_SECOND = 1_000_000_000n;
 
 const NS_PER_DAY = 86_400n * NS_PER_SECOND;
-const MIDNIGHT_JUMP_NS_MIN = 18n * 3600n * NS_PER_SECOND;
+const MIDNIGHT_ROLLOVER_NS_MIN = 18n * 3600n * NS_PER_SECOND;
 /** Larger numbers are stored relative to the first one, because a double would lose precision. */
 const EXACT_TIMESTAMP_MAX = 10n ** 15n;
 
@@ -274,7 +274,7 @@ export function lacksEndTime(start: Json | undefined, end: Json | undefined): bo
 }
 
 /** Parses a decimal number with optional fraction and exponent, keeping the integer part exact. */
-function parseDecimal(text: string): Omit<AbsoluteTime, 'isNumber'> | undefined {
+function parseDecimal(text: string): Omit<RawParsedTime, 'isNumber'> | undefined {
   const match = DECIMAL_NUMBER_PATTERN.exec(text);
   if (match === null) return undefined;
   const [, sign, before = '', after = '', exponent = '0'] = match;
@@ -291,7 +291,7 @@ function parseDecimal(text: string): Omit<AbsoluteTime, 'isNumber'> | undefined 
     : { whole: -BigInt(whole) - 1n, rest: 1 - rest };
 }
 
-function parseDuration(text: string): Omit<AbsoluteTime, 'isNumber'> {
+function parseDuration(text: string): Omit<RawParsedTime, 'isNumber'> {
   let whole = 0n;
   let rest = 0;
   for (const [, digits = '0', part = '', unit = 's'] of text.matchAll(DURATION_PART_PATTERN)) {

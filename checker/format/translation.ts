@@ -1,8 +1,8 @@
 import type { Json } from '../history/history.ts';
 import { isArray, type Fields } from '../history/json.ts';
 import { VOCABULARY } from '../models/vocabulary.ts';
-import { isReadStep, isSteps } from '../steps.ts';
-import { FieldNames, CORE_OPERATION_FIELDS, type FieldName } from './field-names.ts';
+import { isReadStep, isTxnStepList } from '../steps.ts';
+import { FieldNameResolver, CORE_OPERATION_FIELDS, type FieldName } from './field-names.ts';
 import { NULLARY_FUNCTIONS } from './functions.ts';
 import type { Mapping } from './mapping.ts';
 import { normalizeName } from './normalize-name.ts';
@@ -24,7 +24,7 @@ const FUNCTION_BY_ALIAS: ReadonlyMap<string, string> = new Map([
 export class EntryNameTranslator {
   readonly #mapping: Mapping;
   /** Undefined if the format allows only Gong's field names. */
-  readonly #names: FieldNames | undefined;
+  readonly #names: FieldNameResolver | undefined;
   /** The mapped fields that are looked up by path. */
   readonly #paths: readonly (readonly [ours: FieldName, path: string])[];
   readonly #found = new Set<string>();
@@ -44,10 +44,10 @@ export class EntryNameTranslator {
   constructor(
     mapping: Mapping = {},
     source: 'exact' | 'own' | 'fields' | 'renamed',
-    names?: FieldNames,
+    names?: FieldNameResolver,
   ) {
     this.#mapping = mapping;
-    this.#names = source === 'renamed' ? new FieldNames() : names;
+    this.#names = source === 'renamed' ? new FieldNameResolver() : names;
     this.#hasExactFunctions = source === 'exact' || source === 'own';
     this.#isValueFixed = source === 'own' || mapping.fields?.['value'] !== undefined;
     const fields = Object.entries(source === 'renamed' ? {} : (mapping.fields ?? {}));
@@ -85,7 +85,7 @@ export class EntryNameTranslator {
   inferFields(entries: readonly Fields[]): void {
     this.#inferFieldNames(entries);
     const named = entries.map((entry) => this.translate(entry));
-    const hasSteps = named.some(({ value }) => isSteps(value));
+    const hasSteps = named.some(({ value }) => isTxnStepList(value));
     if (!this.#isValueFixed && !hasSteps) return;
     const isHiding = (ours: FieldName, isUsed: (fields: Fields) => boolean): boolean =>
       !this.#isFieldMapped(ours) && named.some(isUsed);
@@ -104,7 +104,8 @@ export class EntryNameTranslator {
   #outputShadowsResult(fields: Fields): boolean {
     const { value, output } = fields;
     if (output === undefined || this.#isFieldMapped('output')) return false;
-    if (isSteps(value)) return !isSteps(output) && (!isArray(output) || hasResultInValue(fields));
+    if (isTxnStepList(value))
+      return !isTxnStepList(output) && (!isArray(output) || hasResultInValue(fields));
     return this.#isValueFixed && (hasResultInValue(fields) || output === this.#status);
   }
 
@@ -198,11 +199,12 @@ function hasArgumentInValue({ type, start, f, process, value }: Fields): boolean
 
 function hasResultInValue({ type = 'ok', f, value }: Fields): boolean {
   if (type !== 'ok') return false;
-  if (isSteps(value)) return value.some((step) => isReadStep(step) && isFieldPopulated(step[2]));
+  if (isTxnStepList(value))
+    return value.some((step) => isReadStep(step) && isFieldPopulated(step[2]));
   return (
     NULLARY_FUNCTIONS.some((name) => name === f) &&
     isFieldPopulated(value) &&
-    !isKeyWithoutValue(value)
+    !isTupleWithNullValue(value)
   );
 }
 
@@ -217,7 +219,7 @@ function findConstantOutput(entries: readonly Fields[]): Json | undefined {
   return isShared && status !== true && completions.some(isOfWrite) ? status : undefined;
 }
 
-function isKeyWithoutValue(value: Json | undefined): boolean {
+function isTupleWithNullValue(value: Json | undefined): boolean {
   return parseTuple(value ?? null)?.value === null;
 }
 

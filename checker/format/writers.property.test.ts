@@ -6,7 +6,7 @@ import { simulateEvents } from '../testing/simulate.ts';
 import { toldNil, type FormatName } from './formats.ts';
 import { parseJson } from './json/json-value.ts';
 import { writeJsonlLine } from './json/jsonl.ts';
-import { readAs } from './testing/read-as.ts';
+import { parseHistoryInFormat } from './testing/read-as.ts';
 import { WRITERS, type WritableFormat } from './writers.ts';
 
 const text = fc.string({ unit: 'binary', maxLength: 6 });
@@ -71,7 +71,11 @@ function serialize(format: WritableFormat, events: readonly HistoryEvent[]): str
 
 function readBack(format: FormatName, written_: string): string {
   const nil = toldNil(written_);
-  const { events, error } = readAs(format, written_, nil === undefined ? {} : { nil });
+  const { events, error } = parseHistoryInFormat(
+    format,
+    written_,
+    nil === undefined ? {} : { nil },
+  );
   expect(error).toBeUndefined();
   return events.map(writeJsonlLine).join('');
 }
@@ -91,7 +95,7 @@ test.each<WritableFormat>(['edn', 'csv', 'jsonl'])(
 test('the history.txt writer preserves operations and reports the information it drops', () => {
   const events = simulateEvents({ seed: 5, model: 'cas-register', operations: 60, processes: 4 });
   const txt = serialize('txt', events);
-  const read = readAs('txt', txt, { nil: 'absent' }).events;
+  const read = parseHistoryInFormat('txt', txt, { nil: 'absent' }).events;
   const essentials = (each: HistoryEvent): Json => [each.process, each.type, each.f, each.value];
   expect(read.map(essentials)).toEqual(events.map(essentials));
   const writer = WRITERS.get('txt')?.();

@@ -1,6 +1,6 @@
 import type { HistoryEvent, Json } from '../history/history.ts';
 import { writeEdn, writeEdnLine, writeKeyword } from './edn/edn-writer.ts';
-import { parseCellName, parseCellValue } from './csv/cells.ts';
+import { parseNameCell, parseCellValue } from './csv/cells.ts';
 import { NIL_IS_ABSENT_COMMENT } from './formats.ts';
 import { READ_FUNCTIONS, WRITE_FUNCTIONS } from './functions.ts';
 import { writeJsonlLine } from './json/jsonl.ts';
@@ -53,7 +53,7 @@ function formatCsvRow(event: HistoryEvent): string {
     const its = event[column];
     if (its === undefined) return '';
     return typeof its === 'string'
-      ? quoteCsvText(escapeAmbiguousText(its, parseCellName))
+      ? quoteCsvText(escapeAmbiguousText(its, parseNameCell))
       : String(its);
   });
   return `${fields.join(',')}\n`;

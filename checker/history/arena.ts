@@ -22,10 +22,10 @@ const ENTRY_SIZE_MAX = 0x7fff_ffff / ENTRY_KIND_COUNT;
  * insertion order. Entries are packed into one array and indexed by an open-addressing hash table.
  * Equality is decided by a full comparison, never by the hash alone.
  */
-export class Arena {
+export class SequenceInterner {
   readonly #isShared: boolean;
   /** Read-only entries from a snapshot. This arena's own entries are numbered after them. */
-  readonly #base: Arena | undefined;
+  readonly #base: SequenceInterner | undefined;
   readonly #baseCount: number;
   #count = 0;
   #words: Int32Array;
@@ -36,7 +36,7 @@ export class Arena {
   #table: Int32Array;
 
   /** @param isShared - whether snapshots share memory with other threads instead of being copied */
-  constructor(isShared: boolean, base?: Arena) {
+  constructor(isShared: boolean, base?: SequenceInterner) {
     this.#isShared = isShared;
     this.#base = base;
     this.#baseCount = base?.count ?? 0;
@@ -46,14 +46,14 @@ export class Arena {
   }
 
   /** Creates an arena on top of a snapshot, whose memory it never writes. */
-  static from(snapshot: ArenaSnapshot): Arena {
-    const base = new Arena(false);
+  static from(snapshot: ArenaSnapshot): SequenceInterner {
+    const base = new SequenceInterner(false);
     base.#count = snapshot.starts.length;
     base.#words = snapshot.words;
     base.#used = snapshot.words.length;
     base.#starts = snapshot.starts;
     base.#table = snapshot.table;
-    return new Arena(false, base);
+    return new SequenceInterner(false, base);
   }
 
   /** @throws CheckerBug if the arena was created from a snapshot; post the original instead */
@@ -111,7 +111,7 @@ export class Arena {
   }
 
   /** Like `entry`, for bytes. */
-  byteEntry(kind: number, source: Uint8Array, begin: number, end: number): number {
+  internBytes(kind: number, source: Uint8Array, begin: number, end: number): number {
     const hash = hashOfBytes(kind, source, begin, end);
     const base = this.#base;
     const known = base === undefined ? -1 : base.#findByteEntry(hash, kind, source, begin, end);

@@ -3,12 +3,12 @@ import { groupByKey, rowsByKey, sliceColumns } from './by-key.ts';
 import { HistoryScanner } from '../format/json/scan.ts';
 import { writeJsonlLine } from '../format/json/jsonl.ts';
 import { Table, pickColumns, type Columns } from './table.ts';
-import { generateHistory } from '../testing/generate.ts';
+import { generateRegisterHistory } from '../testing/generate.ts';
 
 function scan(options: { keys: number; seed?: number; isShared?: boolean }): Columns {
   const { keys, seed = 1, isShared = false } = options;
   const sizes = { operations: 300, processes: 9, crashRate: 0.1 };
-  const events = generateHistory({ seed, model: 'cas-register', keys, ...sizes });
+  const events = generateRegisterHistory({ seed, model: 'cas-register', keys, ...sizes });
   const scanner = new HistoryScanner({ isShared });
   scanner.push(new TextEncoder().encode(events.map(writeJsonlLine).join('')));
   const result = scanner.finish();

@@ -1,5 +1,5 @@
 import type { Operation } from './history.ts';
-import { ABSENT, allocateBuffer, Cursor, NameTable, type Columns } from './table.ts';
+import { NO_KEY_OR_NODE, allocateBuffer, Cursor, NameTable, type Columns } from './table.ts';
 
 /** A history whose rows are grouped by key. */
 export interface GroupedColumns {
@@ -64,7 +64,7 @@ export function withKeys(columns: Columns, keyOf: (operation: Operation) => stri
       return keys.number(keyOf(its.at(row)));
     } catch {
       // Failed operations were not validated against the model, so `keyOf` may throw.
-      return ABSENT;
+      return NO_KEY_OR_NODE;
     }
   };
   const refusedKey = Int32Array.from({ length: refused.size }, (_, row) => numberOf(row));
@@ -98,7 +98,7 @@ function computeKeyOrder(columns: Columns): { starts: Int32Array; targets: Int32
   const counts = new Int32Array(keys.length + 1);
   let parts = 0;
   for (let row = 0; row < size; row++) {
-    const number = (key[row] as number) - ABSENT;
+    const number = (key[row] as number) - NO_KEY_OR_NODE;
     if (partOf[number] === -1) partOf[number] = parts++;
     const part = partOf[number] as number;
     counts[part] = (counts[part] as number) + 1;
@@ -110,7 +110,7 @@ function computeKeyOrder(columns: Columns): { starts: Int32Array; targets: Int32
   const next = starts.slice();
   const targets = new Int32Array(size);
   for (let row = 0; row < size; row++) {
-    const part = partOf[(key[row] as number) - ABSENT] as number;
+    const part = partOf[(key[row] as number) - NO_KEY_OR_NODE] as number;
     const target = next[part] as number;
     next[part] = target + 1;
     targets[row] = target;
@@ -153,7 +153,7 @@ export function allocateLike({ buffer, byteLength }: ArrayBufferView): ArrayBuff
 export function firstRowOfEachKey({ size, key, keys }: Columns): Int32Array {
   const starts = new Int32Array(keys.length + 2);
   for (let row = 0; row < size; row++) {
-    const after = (key[row] as number) - ABSENT + 1;
+    const after = (key[row] as number) - NO_KEY_OR_NODE + 1;
     starts[after] = (starts[after] as number) + 1;
   }
   for (let i = 1; i < starts.length; i++) {

@@ -9,9 +9,9 @@ import type { HistoryEvent, Json } from './history.ts';
 import { FAILED_OPERATION_MARK, separateFailedOps } from './failed.ts';
 import { resolveRequestedSteps } from '../steps.ts';
 import { sliceColumns } from './by-key.ts';
-import { ABSENT, allocateColumns, NameTable, NEVER } from './table.ts';
+import { NO_KEY_OR_NODE, allocateColumns, NameTable, NEVER } from './table.ts';
 import type { ArrayColumnName, ColumnArrays, Columns } from './table.ts';
-import { NULL, Values } from './values.ts';
+import { NULL_VALUE_ID, Values } from './values.ts';
 
 /** A history stored in columns. */
 export interface ColumnHistory {
@@ -139,7 +139,7 @@ export class ColumnPairing {
     const rows = this.#rows;
     rows.f[row] = f;
     rows.input[row] = input;
-    rows.output[row] = NULL;
+    rows.output[row] = NULL_VALUE_ID;
     rows.applied[row] = 1;
     rows.invoke[row] = this.#position++;
     rows.return[row] = NEVER;
@@ -148,7 +148,7 @@ export class ColumnPairing {
     rows.returnTime[row] = Infinity;
     rows.key[row] = key;
     rows.node[row] = node;
-    rows.servedBy[row] = ABSENT;
+    rows.servedBy[row] = NO_KEY_OR_NODE;
     this.#setProcessState(process, row + 1);
     return ACCEPTED;
   }
@@ -240,9 +240,10 @@ export class ColumnPairing {
     const { type, time } = event;
     const applied = event.applied === false ? 0 : 1;
     const f = this.functionNumber(this.values.id(event.f));
-    const key = event.key === undefined ? ABSENT : this.keyNumber(this.values.id(event.key));
+    const key =
+      event.key === undefined ? NO_KEY_OR_NODE : this.keyNumber(this.values.id(event.key));
     const node = (name: string | undefined): number =>
-      name === undefined ? ABSENT : this.nodeNumber(this.values.id(name));
+      name === undefined ? NO_KEY_OR_NODE : this.nodeNumber(this.values.id(name));
     switch (type) {
       case 'invoke':
         return this.invoke(process, f, key, this.values.id(event.value), node(event.node), time);
@@ -261,12 +262,13 @@ export class ColumnPairing {
 
   /** Only a transaction needs the value of a `fail` or an `info`. */
   #internTxnSteps({ f, value }: HistoryEvent): number {
-    return f === 'txn' ? this.values.id(value) : NULL;
+    return f === 'txn' ? this.values.id(value) : NULL_VALUE_ID;
   }
 
   /** See `resolveRequestedSteps`. @param value - the id of the value of the completion */
   #copyTxnStepsToInput(row: number, value: number, isCommitted: boolean): void {
-    if (value >= NULL || this.#functions.texts[this.#rows.f[row] as number] !== 'txn') return;
+    if (value >= NULL_VALUE_ID || this.#functions.texts[this.#rows.f[row] as number] !== 'txn')
+      return;
     const { values } = this;
     const input = this.#rows.input[row] as number;
     if (value === input || (isCommitted && (values.elements(input)?.length ?? 0) > 0)) return;
@@ -292,7 +294,9 @@ export class ColumnPairing {
     const state = this.#getProcessState(process);
     if (state <= PROCESS_STATE_IDLE) return REJECTED_NO_INVOCATION;
     if (this.#rows.f[state - 1] !== f) return REJECTED_WRONG_FUNCTION;
-    return key === ABSENT || this.#rows.key[state - 1] === key ? ACCEPTED : REJECTED_WRONG_KEY;
+    return key === NO_KEY_OR_NODE || this.#rows.key[state - 1] === key
+      ? ACCEPTED
+      : REJECTED_WRONG_KEY;
   }
 
   #buildHistoryError(

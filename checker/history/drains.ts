@@ -1,5 +1,5 @@
-import { ABSENT, NEVER, pickColumns, Table, type Columns } from './table.ts';
-import { NULL } from './values.ts';
+import { NO_KEY_OR_NODE, NEVER, pickColumns, Table, type Columns } from './table.ts';
+import { NULL_VALUE_ID } from './values.ts';
 
 /** A history in which every drain has been replaced by dequeues. */
 export interface Undrained {
@@ -55,7 +55,8 @@ function findMalformedDrain(columns: Columns, drain: number): MalformedDrain | u
   const { f, output, values, size, invoke } = columns;
   for (let row = 0; row < size; row++) {
     const answer = output[row] as number;
-    if (f[row] !== drain || answer === NULL || values.elements(answer) !== undefined) continue;
+    if (f[row] !== drain || answer === NULL_VALUE_ID || values.elements(answer) !== undefined)
+      continue;
     const found = JSON.stringify(values.value(answer)).slice(0, 80);
     const message = `drain returned ${found}, expected an array of the dequeued elements`;
     return { type: 'malformed', position: invoke[row] as number, message };
@@ -72,7 +73,7 @@ function findOverlappingDrains(columns: Columns, drain: number): Uint8Array {
   const before = new Int32Array(size);
   for (const event of new Table(columns).events) {
     const row = event >>> 1;
-    const queue = (key[row] as number) - ABSENT;
+    const queue = (key[row] as number) - NO_KEY_OR_NODE;
     const count = (counts[queue] as number) + 1;
     counts[queue] = count;
     if (f[row] !== drain) continue;
@@ -90,12 +91,12 @@ function countDequeues(columns: Columns, drain: number): Int32Array {
   /** The number of enqueues per queue, reset to 0 by the first crashed drain. */
   const puts = new Int32Array(keys.length + 1);
   for (let row = 0; row < size; row++) {
-    const queue = (key[row] as number) - ABSENT;
+    const queue = (key[row] as number) - NO_KEY_OR_NODE;
     if (f[row] === put) puts[queue] = (puts[queue] as number) + 1;
   }
   for (let row = 0; row < size; row++) {
     if (f[row] !== drain) continue;
-    const queue = (key[row] as number) - ABSENT;
+    const queue = (key[row] as number) - NO_KEY_OR_NODE;
     if (columns.return[row] === NEVER) {
       dequeues[row] = puts[queue] as number;
       puts[queue] = 0;
@@ -109,7 +110,7 @@ function countDequeues(columns: Columns, drain: number): Int32Array {
 /** Returns the ids of the elements that a drain returned. */
 function drainedElements({ output, values }: Columns, row: number): Int32Array {
   const elements = values.elements(output[row] as number);
-  return elements?.filter((id) => id !== NULL) ?? new Int32Array(0);
+  return elements?.filter((id) => id !== NULL_VALUE_ID) ?? new Int32Array(0);
 }
 
 interface DrainExpansion {
@@ -170,8 +171,8 @@ function expandDrains(columns: Columns, expansion: DrainExpansion, startOf: Int3
       taken = Int32Array.from(drainedElements(columns, row));
     }
     const isLast = i === (dequeues[row] as number) - 1;
-    picked.input[at] = NULL;
-    picked.output[at] = taken[i] ?? NULL;
+    picked.input[at] = NULL_VALUE_ID;
+    picked.output[at] = taken[i] ?? NULL_VALUE_ID;
     if (ended === NEVER || isOverlapping[row] === 1) {
       picked.invoke[at] = began + i;
       if (ended !== NEVER) picked.return[at] = ended + i;

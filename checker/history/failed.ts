@@ -1,6 +1,6 @@
 import { lowerBound } from '../lower-bound.ts';
 import { sliceColumns, firstRowOfEachKey } from './by-key.ts';
-import { ABSENT, NameTable, NEVER, type Columns } from './table.ts';
+import { NO_KEY_OR_NODE, NameTable, NEVER, type Columns } from './table.ts';
 
 /** Marks a failed operation in the `return` column. */
 export const FAILED_OPERATION_MARK: number = -1;
@@ -37,16 +37,16 @@ export function separateFailedOps(columns: Columns): Columns {
   }
   const split = { front: others.subarray(0, count), behind: failed.subarray(0, refused) };
   const { input, output, invoke, node, servedBy, process, invokeTime, returnTime } = columns;
-  splitUint16Column(f, split);
-  splitUint8Column(columns.applied, split);
+  partitionUint16Column(f, split);
+  partitionUint8Column(columns.applied, split);
   for (const column of [input, output, invoke, returns, key, node, servedBy])
-    splitInt32Column(column, split);
-  for (const column of [process, invokeTime, returnTime]) splitFloat64Column(column, split);
+    partitionInt32Column(column, split);
+  for (const column of [process, invokeTime, returnTime]) partitionFloat64Column(column, split);
   const names = new NameTable();
-  const numbers = new Int32Array(functions.length).fill(ABSENT);
+  const numbers = new Int32Array(functions.length).fill(NO_KEY_OR_NODE);
   for (let row = 0; row < count; row++) {
     const old = f[row] as number;
-    if (numbers[old] === ABSENT) numbers[old] = names.number(functions[old] as string);
+    if (numbers[old] === NO_KEY_OR_NODE) numbers[old] = names.number(functions[old] as string);
     f[row] = numbers[old] as number;
   }
   return {
@@ -73,7 +73,7 @@ function sortRowsByKey(columns: Columns): Int32Array {
   const next = firstRowOfEachKey(columns);
   const rows = new Int32Array(size);
   for (let row = 0; row < size; row++) {
-    const number = (key[row] as number) - ABSENT;
+    const number = (key[row] as number) - NO_KEY_OR_NODE;
     const place = next[number] as number;
     next[number] = place + 1;
     rows[place] = row;
@@ -81,7 +81,7 @@ function sortRowsByKey(columns: Columns): Int32Array {
   return rows;
 }
 
-interface RowSplit {
+interface KeptAndFailedRows {
   /** The rows that move to the front, ascending. */
   readonly front: Int32Array;
   /** The rows that follow them, ascending. */
@@ -90,28 +90,28 @@ interface RowSplit {
 
 // There is one function per array type, so that each loop stays monomorphic.
 
-function splitInt32Column(column: Int32Array, { front, behind }: RowSplit): void {
+function partitionInt32Column(column: Int32Array, { front, behind }: KeptAndFailedRows): void {
   const moved = new Int32Array(behind.length);
   for (let i = 0; i < behind.length; i++) moved[i] = column[behind[i] as number] as number;
   for (let i = 0; i < front.length; i++) column[i] = column[front[i] as number] as number;
   column.set(moved, front.length);
 }
 
-function splitFloat64Column(column: Float64Array, { front, behind }: RowSplit): void {
+function partitionFloat64Column(column: Float64Array, { front, behind }: KeptAndFailedRows): void {
   const moved = new Float64Array(behind.length);
   for (let i = 0; i < behind.length; i++) moved[i] = column[behind[i] as number] as number;
   for (let i = 0; i < front.length; i++) column[i] = column[front[i] as number] as number;
   column.set(moved, front.length);
 }
 
-function splitUint16Column(column: Uint16Array, { front, behind }: RowSplit): void {
+function partitionUint16Column(column: Uint16Array, { front, behind }: KeptAndFailedRows): void {
   const moved = new Uint16Array(behind.length);
   for (let i = 0; i < behind.length; i++) moved[i] = column[behind[i] as number] as number;
   for (let i = 0; i < front.length; i++) column[i] = column[front[i] as number] as number;
   column.set(moved, front.length);
 }
 
-function splitUint8Column(column: Uint8Array, { front, behind }: RowSplit): void {
+function partitionUint8Column(column: Uint8Array, { front, behind }: KeptAndFailedRows): void {
   const moved = new Uint8Array(behind.length);
   for (let i = 0; i < behind.length; i++) moved[i] = column[behind[i] as number] as number;
   for (let i = 0; i < front.length; i++) column[i] = column[front[i] as number] as number;

@@ -45,7 +45,7 @@ export class DoubleColumn {
   }
 
   /** The view must not be written to. */
-  viewOfFirst(count: number): Float64Array {
+  viewLeadingRows(count: number): Float64Array {
     if (count > this.#all.length) this.#grow(count);
     return this.#all.subarray(0, count);
   }

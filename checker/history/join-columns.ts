@@ -1,7 +1,7 @@
 import { ANONYMOUS_PROCESS_NAME, processNameOf } from './process-names.ts';
-import { ABSENT, allocateColumns, NameTable, NEVER } from './table.ts';
+import { NO_KEY_OR_NODE, allocateColumns, NameTable, NEVER } from './table.ts';
 import type { Columns, SharedDictionaries } from './table.ts';
-import { NULL, Values } from './values.ts';
+import { NULL_VALUE_ID, Values } from './values.ts';
 
 /** One of several logs to merge into a history. */
 export interface LogToJoin {
@@ -67,7 +67,7 @@ function concatenateLogs(
   for (const { columns, events, offsetNs, name, from = before } of logs) {
     const idOf = createIdTranslator(common.values, columns.values);
     const nameOf = (names: NameTable, texts: readonly string[], number: number): number =>
-      number === ABSENT ? ABSENT : names.number(texts[number] as string);
+      number === NO_KEY_OR_NODE ? NO_KEY_OR_NODE : names.number(texts[number] as string);
     const processOf = (process: number): number => {
       const client = processNameOf(columns, process) ?? `process ${process}`;
       const qualified = `${client} of ${name}`;
@@ -101,7 +101,7 @@ function createIdTranslator(values: Values, theirs: Values): (id: number) => num
   const known = new Map<number, number>();
   return (id) => {
     // Small integers and null have the same id in every store.
-    if (id >= NULL) return id;
+    if (id >= NULL_VALUE_ID) return id;
     const its = known.get(id) ?? values.id(theirs.value(id));
     known.set(id, its);
     return its;

@@ -1,6 +1,6 @@
 import { allocateLike, permuteRows, firstRowOfEachKey } from './by-key.ts';
 import type { HistoryEvent } from './history.ts';
-import { ABSENT, NEVER, type Columns } from './table.ts';
+import { NO_KEY_OR_NODE, NEVER, type Columns } from './table.ts';
 import { eventsByTime } from './time-order.ts';
 
 /** The parts of a history that depend on the event order. */
@@ -87,7 +87,7 @@ function computeTimeOrder(
       invoke: new Int32Array(allocateLike(columns.invoke)),
       return: new Int32Array(allocateLike(columns.return)).fill(NEVER),
       next: isByKey ? firstRowOfEachKey(columns) : new Int32Array(1),
-      groupOf: isByKey ? (row) => (columns.key[row] as number) - ABSENT : () => 0,
+      groupOf: isByKey ? (row) => (columns.key[row] as number) - NO_KEY_OR_NODE : () => 0,
     };
   });
   const times = new Float64Array(2 * rows);

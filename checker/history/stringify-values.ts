@@ -2,7 +2,7 @@ import { allocateLike } from './by-key.ts';
 import type { Json } from './history.ts';
 import { isArray } from './json.ts';
 import type { Columns } from './table.ts';
-import { NULL } from './values.ts';
+import { NULL_VALUE_ID } from './values.ts';
 
 /** Converts every number and boolean in a value to a string: `7` becomes `"7"`. */
 export function plainTexts(value: Json): Json {
@@ -25,7 +25,7 @@ export function withPlainTexts(columns: Columns): Columns {
     const all = new Int32Array(allocateLike(ids));
     for (let row = 0; row < ids.length; row++) {
       const id = ids[row] as number;
-      all[row] = id === NULL ? NULL : idOf(id);
+      all[row] = id === NULL_VALUE_ID ? NULL_VALUE_ID : idOf(id);
     }
     return all;
   };

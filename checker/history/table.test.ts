@@ -2,13 +2,13 @@ import { expect, test } from 'vitest';
 import { defined } from '../assert.ts';
 import { pair, type Operation } from './history.ts';
 import { columnsFrom, NEVER, snapshotOf, Table } from './table.ts';
-import { generateHistory, mulberry32 } from '../testing/generate.ts';
+import { generateRegisterHistory, mulberry32 } from '../testing/generate.ts';
 
 const operations = operationsOf(60);
 
 function operationsOf(count: number): readonly Operation[] {
   const options = { seed: 1, model: 'register', processes: 5, crashRate: 0.1 } as const;
-  const result = pair(generateHistory({ ...options, operations: count }));
+  const result = pair(generateRegisterHistory({ ...options, operations: count }));
   if (!result.ok) throw new Error(result.error.message);
   return result.history.operations;
 }

@@ -1,12 +1,12 @@
 import type { FurtherProcesses } from './process-names.ts';
 import { assert } from '../assert.ts';
 import type { Operation } from './history.ts';
-import { NULL, Values, type ValuesSnapshot } from './values.ts';
+import { NULL_VALUE_ID, Values, type ValuesSnapshot } from './values.ts';
 
 /** The position of a missing completion. It is larger than any real position. */
 export const NEVER = 0x7fff_ffff;
 /** The number of a missing key or node. */
-export const ABSENT = -1;
+export const NO_KEY_OR_NODE = -1;
 
 /**
  * Operations in a columnar layout, one row each, ordered by invocation. Large histories use it to
@@ -77,7 +77,7 @@ function buildColumns(operations: readonly Operation[], shared: SharedDictionari
   const size = operations.length;
   const functions = new NameTable();
   const name = (names: NameTable, text: string | undefined): number =>
-    text === undefined ? ABSENT : names.number(text);
+    text === undefined ? NO_KEY_OR_NODE : names.number(text);
   return {
     size,
     f: Uint16Array.from(operations, (each) => functions.number(each.f)),
@@ -244,9 +244,9 @@ export class Table {
         if (!isWeak(rows[i] as number)) continue;
         picked.return[i] = NEVER;
         picked.returnTime[i] = Infinity;
-        picked.output[i] = NULL;
+        picked.output[i] = NULL_VALUE_ID;
         picked.applied[i] = 1;
-        picked.servedBy[i] = ABSENT;
+        picked.servedBy[i] = NO_KEY_OR_NODE;
       }
     }
     return new Table(picked);
@@ -367,7 +367,7 @@ export class Cursor implements Operation {
 }
 
 function lookUpName(names: readonly string[], number: number | undefined): string | undefined {
-  return number === undefined || number === ABSENT ? undefined : names[number];
+  return number === undefined || number === NO_KEY_OR_NODE ? undefined : names[number];
 }
 
 /** Returns the events sorted by position: 2·row for an invocation, 2·row+1 for a completion. */

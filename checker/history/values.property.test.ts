@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { Json } from './history.ts';
 import { canonicalJson, isArray } from './json.ts';
 import { propertyTestRuns } from '../testing/runs.ts';
-import { NULL, Values } from './values.ts';
+import { NULL_VALUE_ID, Values } from './values.ts';
 
 /** Generates JSON values, often from a small pool so that equal values occur. */
 const { json } = fc.letrec<{ json: Json }>((tie) => ({
@@ -92,16 +92,18 @@ test.each([false, true])(
 test('small integers are their own value ids, and null has the id -1', () => {
   const values = new Values();
   expect([0, 1, 2 ** 30 - 1, -0].map((each) => values.id(each))).toEqual([0, 1, 2 ** 30 - 1, 0]);
-  expect(values.id(null)).toBe(NULL);
+  expect(values.id(null)).toBe(NULL_VALUE_ID);
   for (const other of [2 ** 30, -1, 0.5, '', 'a', false, [], {}]) {
-    expect(values.id(other)).toBeLessThan(NULL);
+    expect(values.id(other)).toBeLessThan(NULL_VALUE_ID);
   }
 });
 
 test('Values.elements returns the element ids of an array and undefined for other values', () => {
   const values = new Values();
   const id = values.id([3, null, 'a', [1, 2]]);
-  expect(values.elements(id)).toEqual(Int32Array.of(3, NULL, values.id('a'), values.id([1, 2])));
+  expect(values.elements(id)).toEqual(
+    Int32Array.of(3, NULL_VALUE_ID, values.id('a'), values.id([1, 2])),
+  );
   expect(values.elements(values.id([]))).toEqual(new Int32Array(0));
   for (const other of [3, null, 'a', true, { 0: 1 }]) {
     expect(values.elements(values.id(other))).toBeUndefined();

@@ -1,10 +1,10 @@
-import { Arena, type ArenaSnapshot } from './arena.ts';
+import { SequenceInterner, type ArenaSnapshot } from './arena.ts';
 import { CheckerBug } from '../assert.ts';
 import type { Json } from './history.ts';
 import { isArray } from './json.ts';
 
 /** The id of `null`. */
-export const NULL = -1;
+export const NULL_VALUE_ID = -1;
 
 /** Integers from 0 to this limit are their own ids. */
 const INLINE_INTEGER_MAX = 0x3fff_ffff;
@@ -39,7 +39,7 @@ export type ValuesSnapshot = ArenaSnapshot;
  * takes 400 KB. Values are decoded on demand.
  */
 export class Values {
-  readonly #arena: Arena;
+  readonly #arena: SequenceInterner;
   /** Caches decoded values, because engines request the same ones repeatedly. */
   readonly #decoded: (Json | undefined)[] = [];
   readonly #textIds = new Map<string, number>();
@@ -50,13 +50,13 @@ export class Values {
   #bytes = new Uint8Array(256);
 
   /** @param isShared - whether snapshots share memory with other threads, rather than copying it */
-  constructor(isShared: boolean = false, arena: Arena = new Arena(isShared)) {
+  constructor(isShared: boolean = false, arena: SequenceInterner = new SequenceInterner(isShared)) {
     this.#arena = arena;
   }
 
   /** Restores a store without copying shared memory. Later additions are private to it. */
   static from(snapshot: ValuesSnapshot): Values {
-    return new Values(false, Arena.from(snapshot));
+    return new Values(false, SequenceInterner.from(snapshot));
   }
 
   snapshot(): ValuesSnapshot {
@@ -64,7 +64,7 @@ export class Values {
   }
 
   id(value: Json): number {
-    if (value === null) return NULL;
+    if (value === null) return NULL_VALUE_ID;
     if (typeof value === 'number') return this.number(value);
     if (typeof value === 'string') return this.#internString(value);
     if (typeof value === 'boolean') return this.boolean(value);
@@ -73,7 +73,7 @@ export class Values {
 
   value(id: number): Json {
     if (id >= 0) return id;
-    if (id === NULL) return null;
+    if (id === NULL_VALUE_ID) return null;
     const index = -2 - id;
     const known = this.#decoded[index];
     if (known !== undefined) return known;
@@ -87,7 +87,7 @@ export class Values {
 
   /** Returns a read-only view of an array's element ids; undefined for any other value. */
   elements(id: number): Int32Array | undefined {
-    if (id >= NULL) return undefined;
+    if (id >= NULL_VALUE_ID) return undefined;
     const index = -2 - id;
     return this.#arena.kind(index) === ENTRY_KIND_ARRAY ? this.#arena.words(index) : undefined;
   }
@@ -105,7 +105,7 @@ export class Values {
 
   /** Returns the id of the ASCII string in the byte range; `end` is exclusive. */
   ascii(bytes: Uint8Array, start: number, end: number): number {
-    return -2 - this.#arena.byteEntry(ENTRY_KIND_STRING, bytes, start, end);
+    return -2 - this.#arena.internBytes(ENTRY_KIND_STRING, bytes, start, end);
   }
 
   /** Starts a possibly nested array. Call `element` for each id, then `endArray(marker)`. */
@@ -165,7 +165,7 @@ export class Values {
     }
     if (this.#bytes.length < 3 * value.length) this.#bytes = new Uint8Array(3 * value.length);
     const { written } = encoder.encodeInto(value, this.#bytes);
-    return this.#arena.byteEntry(ENTRY_KIND_STRING, this.#bytes, 0, written);
+    return this.#arena.internBytes(ENTRY_KIND_STRING, this.#bytes, 0, written);
   }
 
   #decodeEntry(index: number): Json {

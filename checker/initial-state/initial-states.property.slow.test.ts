@@ -5,7 +5,7 @@ import {
   INITIAL_STATE_CASES,
   simulateFromInitialState,
   setupOperations,
-  setupForState,
+  operationsToReachState,
 } from '../testing/initial-state-histories.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
 import { propertyTestRuns } from '../testing/runs.ts';
@@ -31,7 +31,10 @@ describe.each(INITIAL_STATE_CASES)('$model', (kind) => {
         const taken = operations.filter(({ input, output }) => input === null && output !== null);
         fc.pre(!BOUNDED_COLLECTIONS.includes(kind.model) || taken.length <= 4);
         const expected = kind.states.some((state) =>
-          isLinearizableByBruteForce([...setupForState(model, state), ...operations], kind.model),
+          isLinearizableByBruteForce(
+            [...operationsToReachState(model, state), ...operations],
+            kind.model,
+          ),
         );
         const setups = model.begins?.any(operations) ?? [];
         expect(setups.length).toBeGreaterThan(0);

@@ -1,6 +1,11 @@
 import type { GroupedColumns } from '../history/by-key.ts';
 import type { Operation } from '../history/history.ts';
-import { ABSENT, allocateColumns, type ArrayColumnName, type Columns } from '../history/table.ts';
+import {
+  NO_KEY_OR_NODE,
+  allocateColumns,
+  type ArrayColumnName,
+  type Columns,
+} from '../history/table.ts';
 import type { Beginning } from './setup.ts';
 
 /**
@@ -85,8 +90,8 @@ export function beginParts(
   for (const name of ['invoke', 'return', 'process', 'invokeTime', 'returnTime'] as const) {
     fillColumn(name, (operation) => operation[name]);
   }
-  fillColumn('key', (_, part) => columns.key[starts[part] as number] ?? ABSENT);
-  fillColumn('node', () => ABSENT);
-  fillColumn('servedBy', () => ABSENT);
+  fillColumn('key', (_, part) => columns.key[starts[part] as number] ?? NO_KEY_OR_NODE);
+  fillColumn('node', () => NO_KEY_OR_NODE);
+  fillColumn('servedBy', () => NO_KEY_OR_NODE);
   return { columns: combined, starts: newStarts };
 }

@@ -8,7 +8,7 @@ import {
   validateUnconditional,
   formatKeySuffix,
   truncateText,
-  show,
+  formatTruncatedValue,
 } from './register.ts';
 import { describeCall } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
@@ -87,7 +87,7 @@ function bankModel(name: string, least: number): Model {
     describeState(state) {
       const { holds, total: sum = null } = fieldsOf(state);
       if (holds !== undefined) return describeCells(holds);
-      return sum === null ? 'unknown balances' : `a total of ${show(sum)}`;
+      return sum === null ? 'unknown balances' : `a total of ${formatTruncatedValue(sum)}`;
     },
     explainRejection: (state, operation) => explainRejection(state, operation, least),
   };
@@ -95,7 +95,8 @@ function bankModel(name: string, least: number): Model {
 
 /** Formats an operation, as in `transfer of k1 5 from a to b`. */
 function describeOperation(operation: Operation): string {
-  if (operation.f === 'read') return describeCall(operation, show(operation.output));
+  if (operation.f === 'read')
+    return describeCall(operation, formatTruncatedValue(operation.output));
   const transfer = parseTransfer(operation.input);
   if (transfer === undefined) return describeCall(operation);
   const { from, to, amount } = transfer;
@@ -105,14 +106,14 @@ function describeOperation(operation: Operation): string {
 
 function validateTransfer(operation: Operation): string | undefined {
   if (parseTransfer(operation.input) !== undefined) return validateUnconditional(operation);
-  return `transfer has value ${show(operation.input)}, expected {from, to, amount} with a non-negative integer amount`;
+  return `transfer has value ${formatTruncatedValue(operation.input)}, expected {from, to, amount} with a non-negative integer amount`;
 }
 
 function validateRead(operation: Operation): string | undefined {
   const { output, outcome } = operation;
   return outcome === 'info' || parseBankRead(output) !== undefined
     ? validateUnconditional(operation)
-    : `read returned ${show(output)}, expected the integer balance of each account, or their sum`;
+    : `read returned ${formatTruncatedValue(output)}, expected the integer balance of each account, or their sum`;
 }
 
 function parseTransfer(input: Json): Transfer | undefined {
@@ -199,7 +200,7 @@ function explainRejection(
     const held = readCell(listOf(holds), from);
     const isThere = held !== null && readCell(listOf(holds), to) !== null;
     return isThere
-      ? `account ${show(from)} held only ${show(held)}`
+      ? `account ${formatTruncatedValue(from)} held only ${formatTruncatedValue(held)}`
       : 'an account of the transfer does not exist';
   }
   if (outcome === 'info') return 'the result of the operation is unknown';
@@ -207,12 +208,12 @@ function explainRejection(
   const sum = sumBalances(observed);
   const expected = holds === undefined ? total : sumBalances(listOf(holds));
   if (expected !== null && expected !== sum) {
-    return `the operation read a total of ${sum}, but the accounts hold ${show(expected)}`;
+    return `the operation read a total of ${sum}, but the accounts hold ${formatTruncatedValue(expected)}`;
   }
   const isNegative =
     typeof observed !== 'number' && observed.some((each) => Number(listOf(each)[1]) < least);
   if (isNegative) return 'the operation read a negative balance';
   return holds === undefined
     ? 'the balances read imply an earlier overdraft, or omit an account of an earlier transfer'
-    : `the operation returned ${show(output)}, but the accounts held ${describeCells(holds)}`;
+    : `the operation returned ${formatTruncatedValue(output)}, but the accounts held ${describeCells(holds)}`;
 }

@@ -1,7 +1,7 @@
 import type { Json } from '../history/history.ts';
 import { listOf, sameJson } from '../history/json.ts';
 import { lowerBoundByJson } from './elements.ts';
-import { show } from './register.ts';
+import { formatTruncatedValue } from './register.ts';
 
 /*
  * The state of a multi-register is a list of [key, value] cells, sorted by the keys' canonical JSON
@@ -24,7 +24,9 @@ export function writeCell(cells: readonly Json[], key: Json, value: Json): reado
 
 /** Formats cells for display, as in `"a" = 1, "b" = 2`. */
 export function describeCells(state: Json): string {
-  const texts = listOf(state).map((each) => `${show(cellKey(each))} = ${show(cellValue(each))}`);
+  const texts = listOf(state).map(
+    (each) => `${formatTruncatedValue(cellKey(each))} = ${formatTruncatedValue(cellValue(each))}`,
+  );
   return texts.length === 0 ? 'all absent' : texts.join(', ');
 }
 

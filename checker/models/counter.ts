@@ -1,7 +1,7 @@
 import { counterInitialStates } from '../initial-state/counters.ts';
 import type { Operation } from '../history/history.ts';
 import { REJECTED, type Model } from './model.ts';
-import { declareFunctions, validateUnconditional, show } from './register.ts';
+import { declareFunctions, validateUnconditional, formatTruncatedValue } from './register.ts';
 import { describeCall } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
@@ -19,12 +19,13 @@ function counterModel(name: 'counter' | 'grow-counter', about: string): Model {
   const validate = (operation: Operation): string | undefined => {
     const { f, input, output, outcome } = operation;
     if (f !== 'read') {
-      if (!Number.isSafeInteger(input)) return `${f} has value ${show(input)}, expected an integer`;
+      if (!Number.isSafeInteger(input))
+        return `${f} has value ${formatTruncatedValue(input)}, expected an integer`;
       if (isGrowing && Number(input) < 0)
-        return `${f} of ${show(input)}, but ${name} never decreases`;
+        return `${f} of ${formatTruncatedValue(input)}, but ${name} never decreases`;
     }
     if (f !== 'add' && outcome === 'ok' && !Number.isSafeInteger(output)) {
-      return `${f} returned ${show(output)}, expected an integer`;
+      return `${f} returned ${formatTruncatedValue(output)}, expected an integer`;
     }
     return f === 'read' ? undefined : validateUnconditional(operation);
   };
@@ -52,12 +53,15 @@ function counterModel(name: 'counter' | 'grow-counter', about: string): Model {
       return `add ${Number(input)}${result}`;
     },
     describe: (operation) =>
-      describeCall(operation, operation.f === 'add' ? undefined : show(operation.output)),
-    describeState: show,
+      describeCall(
+        operation,
+        operation.f === 'add' ? undefined : formatTruncatedValue(operation.output),
+      ),
+    describeState: formatTruncatedValue,
     explainRejection: (state, { f, input, output, outcome }) => {
       if (outcome === 'info') return 'the result of the operation is unknown';
       const sum = f === 'incr' ? Number(state) + Number(input) : state;
-      return `the operation returned ${show(output)}, but the sum is ${show(sum)}`;
+      return `the operation returned ${formatTruncatedValue(output)}, but the sum is ${formatTruncatedValue(sum)}`;
     },
   };
 }

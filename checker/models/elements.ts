@@ -1,6 +1,6 @@
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, isArray, sameJson } from '../history/json.ts';
-import { validateUnconditional, show } from './register.ts';
+import { validateUnconditional, formatTruncatedValue } from './register.ts';
 import { lowerBound } from '../lower-bound.ts';
 
 /** Validates an insertion. Null means "empty" and is therefore not a valid element. */
@@ -14,7 +14,7 @@ export function validateInsertion(operation: Operation): string | undefined {
 export function validateCollectionRead(operation: Operation): string | undefined {
   const { f, outcome, output } = operation;
   if (outcome === 'info' || output === null || isArray(output)) return undefined;
-  return `${f} returned ${show(output)}, expected an array`;
+  return `${f} returned ${formatTruncatedValue(output)}, expected an array`;
 }
 
 /** Returns the lower bound of an element in an array that is sorted by canonical JSON. */

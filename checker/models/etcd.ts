@@ -10,7 +10,7 @@ import {
 } from '../history/json.ts';
 import type { Model } from './model.ts';
 import { modelOf, type Call, type Outcome, type OwnModel } from './own-model.ts';
-import { show, unknownFunctionMessage } from './register.ts';
+import { formatTruncatedValue, unknownFunctionMessage } from './register.ts';
 import { formatCount } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
@@ -74,11 +74,11 @@ function validateOperation({ f, input }: Operation): string | undefined {
     return unknownFunctionMessage('etcd', etcdDefinition.functions, { f });
   const { start, do: done, else: otherwise } = fieldsOf(input);
   if (f === 'range' && typeof start !== 'string') {
-    return `range has value ${show(input)}, expected {start, end, limit}`;
+    return `range has value ${formatTruncatedValue(input)}, expected {start, end, limit}`;
   }
   const isTransaction = isArray(done ?? null) && isArray(otherwise ?? null);
   return f === 'txn' && !isTransaction
-    ? `txn has value ${show(input)}, expected {if, do, else}`
+    ? `txn has value ${formatTruncatedValue(input)}, expected {if, do, else}`
     : undefined;
 }
 
@@ -87,17 +87,17 @@ function applyRequest(store: EtcdState, { f, input }: Call): Outcome<EtcdState> 
   if (f === 'txn') return applyTransaction(store, fieldsOf(input));
   if (f === 'range') {
     const response = { revision, ...readRange(store, fieldsOf(input)) };
-    return { state: store, output: matchesResponse(response) };
+    return { state: store, output: createResponseMatcher(response) };
   }
   const others = leases.filter((lease) => !sameJson(lease, input));
   if (f === 'grant') {
     const state = { ...store, leases: [...others, input].toSorted(compareJson) };
-    return { state, output: matchesResponse({ revision }) };
+    return { state, output: createResponseMatcher({ revision }) };
   }
   const remaining = Object.entries(store.keys).filter(([, entry]) => !sameJson(entry[3], input));
   const next = revision + (remaining.length === Object.keys(store.keys).length ? 0 : 1);
   const state = { revision: next, keys: Object.fromEntries(remaining), leases: others };
-  return { state, output: matchesResponse({ revision: next }) };
+  return { state, output: createResponseMatcher({ revision: next }) };
 }
 
 function compareJson(a: Json, b: Json): number {
@@ -126,7 +126,7 @@ function applyTransaction(store: EtcdState, input: Fields): Outcome<EtcdState> {
     return {};
   });
   const state = revision === store.revision ? store : { ...store, revision, keys };
-  return { state, output: matchesResponse({ revision, failure, results }) };
+  return { state, output: createResponseMatcher({ revision, failure, results }) };
 }
 
 function conditionHolds({ keys }: EtcdState, { key, mod, version, value }: Fields): boolean {
@@ -156,7 +156,7 @@ function readRange({ keys }: EtcdState, range: Fields): Fields {
 }
 
 /** Returns a predicate that accepts the expected response or any subset of its fields. */
-function matchesResponse(expected: Json): (actual: Json) => boolean {
+function createResponseMatcher(expected: Json): (actual: Json) => boolean {
   return (actual) => containsResponse(expected, actual);
 }
 

@@ -13,7 +13,7 @@ import {
   validateUnconditional,
   validateWrite,
   serializeEffect,
-  show,
+  formatTruncatedValue,
   showState,
   applyRegisterEffect,
   declareFunctions,
@@ -35,7 +35,7 @@ export const kv: Model = {
     append: (operation) =>
       typeof operation.input === 'string'
         ? validateUnconditional(operation)
-        : `append has value ${show(operation.input)}, expected a string`,
+        : `append has value ${formatTruncatedValue(operation.input)}, expected a string`,
   }),
   about: 'one key of a key-value store: get, put, delete, compare-and-set and string append',
   words: [
@@ -74,7 +74,7 @@ export const kv: Model = {
     const effect = operationEffect(operation);
     if (effect !== undefined) return explainRejectedEffect(state, operation, effect);
     return operation.f === 'get'
-      ? `the operation returned ${show(operation.output)}, but the state is ${showState(state)}`
+      ? `the operation returned ${formatTruncatedValue(operation.output)}, but the state is ${showState(state)}`
       : `cannot append to ${showState(state)}`;
   },
 };

@@ -8,7 +8,7 @@ import {
   isFailedCondition,
   validateCas,
   serializeEffect,
-  show,
+  formatTruncatedValue,
   showState,
   applyRegisterEffect,
   declareFunctions,
@@ -45,18 +45,18 @@ export const laggingRegister: Model = {
   effectKey: (operation) =>
     operation.f === 'cas'
       ? serializeEffect(casEffect(operation))
-      : `read ${operation.outcome} ${show(operation.output)}`,
+      : `read ${operation.outcome} ${formatTruncatedValue(operation.output)}`,
   describe: describeOperation,
   describeState: showState,
   explainRejection(state, operation) {
     if (operation.f === 'cas') return explainRejectedEffect(state, operation, casEffect(operation));
-    return `the operation returned ${show(operation.output)}, but the value was at most ${showState(state)}`;
+    return `the operation returned ${formatTruncatedValue(operation.output)}, but the value was at most ${showState(state)}`;
   },
 };
 
 function validateRead({ output, outcome }: Operation): string | undefined {
   if (outcome === 'info' || output === null || Number.isSafeInteger(output)) return undefined;
-  return `read returned ${show(output)}, expected an integer or null`;
+  return `read returned ${formatTruncatedValue(output)}, expected an integer or null`;
 }
 
 function validateIncrement(operation: Operation): string | undefined {
@@ -64,7 +64,7 @@ function validateIncrement(operation: Operation): string | undefined {
   if (malformed !== undefined) return malformed;
   const [from, to] = parseCasArguments(operation.input) ?? [null, null];
   if (Number.isSafeInteger(to) && to === Number(from) + 1) return undefined;
-  return `cas has value ${show(operation.input)}, expected an increment [n, n + 1]`;
+  return `cas has value ${formatTruncatedValue(operation.input)}, expected an increment [n, n + 1]`;
 }
 
 function hasEverHeldValue(state: Json, value: Json): boolean {

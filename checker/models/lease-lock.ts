@@ -1,7 +1,7 @@
 import type { Json, Operation } from '../history/history.ts';
 import { isArray, listOf } from '../history/json.ts';
 import { REJECTED, type Model } from './model.ts';
-import { declareFunctions, show } from './register.ts';
+import { declareFunctions, formatTruncatedValue } from './register.ts';
 import { describeCall } from './describe.ts';
 import { isFencingToken, validateGrantedToken } from './locks.ts';
 import { unappliedExample, exampleOperation } from './example-operation.ts';
@@ -79,7 +79,10 @@ export const leaseLock: Model = {
   describe(operation) {
     const { f, outcome, applied, output } = operation;
     if (outcome === 'ok' && !applied) return describeCall(operation, 'refused');
-    return describeCall(operation, f === 'acquire' ? `token ${show(output)}` : undefined);
+    return describeCall(
+      operation,
+      f === 'acquire' ? `token ${formatTruncatedValue(output)}` : undefined,
+    );
   },
   describeState(state) {
     const { holder, last } = parseLockState(state);
@@ -90,17 +93,18 @@ export const leaseLock: Model = {
     const { holder, last } = parseLockState(state);
     const isHeld = `the lock is ${describeHolder(holder)}`;
     if (!applied) return `the operation was refused, but ${isHeld}`;
-    if (f !== 'acquire') return `the operation used token ${show(tokenOf(input))}, but ${isHeld}`;
+    if (f !== 'acquire')
+      return `the operation used token ${formatTruncatedValue(tokenOf(input))}, but ${isHeld}`;
     if (holder?.mayExpire === false) return isHeld;
-    return `the operation returned token ${show(output)}, but token ${last} had already been issued`;
+    return `the operation returned token ${formatTruncatedValue(output)}, but token ${last} had already been issued`;
   },
 };
 
 function validateTokenArgument({ f, input }: Operation): string | undefined {
   if (f === 'renew' && listOf(input).length !== 2)
-    return `renew has value ${show(input)}, expected [token, time]`;
+    return `renew has value ${formatTruncatedValue(input)}, expected [token, time]`;
   if (isFencingToken(tokenOf(input))) return undefined;
-  return `${f} has value ${show(input)}, expected a non-negative integer token`;
+  return `${f} has value ${formatTruncatedValue(input)}, expected a non-negative integer token`;
 }
 
 /** Returns the token argument of a release or a renewal. */

@@ -3,7 +3,7 @@ import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, listOf, sameJson } from '../history/json.ts';
 import { validateInsertion, validateCollectionRead } from './elements.ts';
 import { REJECTED, type Model, type Replay } from './model.ts';
-import { declareFunctions, show } from './register.ts';
+import { declareFunctions, formatTruncatedValue } from './register.ts';
 import { formatCount, describeCall, showElements } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
@@ -47,12 +47,14 @@ export const appendList: Model = {
     );
     if (at < 0) {
       const missing = formatCount(elements.length - seen.length, 'element');
-      return `the operation did not return the last ${missing}, starting with ${show(elements[seen.length] ?? null)}`;
+      return `the operation did not return the last ${missing}, starting with ${formatTruncatedValue(elements[seen.length] ?? null)}`;
     }
     const instead = elements[at];
     return (
-      `the operation returned ${show(seen[at] ?? null)} at position ${at}, where ` +
-      (instead === undefined ? 'the list had ended' : `${show(instead)} had been appended`)
+      `the operation returned ${formatTruncatedValue(seen[at] ?? null)} at position ${at}, where ` +
+      (instead === undefined
+        ? 'the list had ended'
+        : `${formatTruncatedValue(instead)} had been appended`)
     );
   },
 };

@@ -6,7 +6,7 @@ import {
 import type { Json, Operation } from '../history/history.ts';
 import { isArray } from '../history/json.ts';
 import { REJECTED, type Model } from './model.ts';
-import { declareFunctions, validateUnconditional, show } from './register.ts';
+import { declareFunctions, validateUnconditional, formatTruncatedValue } from './register.ts';
 import { describeCall } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
@@ -100,7 +100,7 @@ export const fencedLock: Model = {
   describe: (operation) =>
     describeCall(
       operation,
-      operation.f === 'acquire' ? `token ${show(operation.output)}` : undefined,
+      operation.f === 'acquire' ? `token ${formatTruncatedValue(operation.output)}` : undefined,
     ),
   describeState(state) {
     const { owner, value: last } = parseLockState(state, -1);
@@ -110,7 +110,7 @@ export const fencedLock: Model = {
   explainRejection(state, { f, output }) {
     const { owner, value: last } = parseLockState(state, -1);
     if (f === 'release' || owner !== null) return describeLockOwner(owner);
-    return `the operation returned token ${show(output)}, but token ${last} had already been issued`;
+    return `the operation returned token ${formatTruncatedValue(output)}, but token ${last} had already been issued`;
   },
 };
 
@@ -120,7 +120,7 @@ export function isFencingToken(value: Json): boolean {
 
 export function validateGrantedToken({ outcome, output }: Operation): string | undefined {
   if (outcome === 'info' || isFencingToken(output)) return undefined;
-  return `acquire returned ${show(output)}, expected a non-negative integer token`;
+  return `acquire returned ${formatTruncatedValue(output)}, expected a non-negative integer token`;
 }
 
 /** Parses a state [owner, number]. `otherwise` is the number for a null state. */

@@ -6,7 +6,7 @@ import { REJECTED, type Model } from './model.ts';
 import {
   validateUnconditional,
   formatKeySuffix,
-  show,
+  formatTruncatedValue,
   showState,
   declareFunctions,
 } from './register.ts';
@@ -74,7 +74,7 @@ function createMultiRegister(isZeroAbsent: boolean): Model {
     },
     describe(operation) {
       if (operation.outcome === 'info') return describeCall(operation);
-      return `txn${formatKeySuffix(operation)} ${show(operation.output)}`;
+      return `txn${formatKeySuffix(operation)} ${formatTruncatedValue(operation.output)}`;
     },
     describeState: describeCells,
     explainRejection(state, operation) {
@@ -83,7 +83,7 @@ function createMultiRegister(isZeroAbsent: boolean): Model {
         const found = readCell(registers, key);
         if (isWrite) registers = writeCell(registers, key, value);
         else if (!fits(found, value)) {
-          return `the transaction read ${show(value)} for ${show(key)}, but that key is ${showState(found)}`;
+          return `the transaction read ${formatTruncatedValue(value)} for ${formatTruncatedValue(key)}, but that key is ${showState(found)}`;
         }
       }
       return 'the model accepts the transaction';
@@ -95,7 +95,7 @@ function validateTransaction(operation: Operation): string | undefined {
   const { input, output, outcome } = operation;
   const requested = parseMicroOpList(input);
   if (requested === undefined) {
-    return `txn has value ${show(input)}, expected a list of ["read" or "write", key, value]`;
+    return `txn has value ${formatTruncatedValue(input)}, expected a list of ["read" or "write", key, value]`;
   }
   if (requested.some(({ isWrite, value }) => isWrite && value === null)) {
     return 'txn must not write null, which means absent';
@@ -108,7 +108,7 @@ function validateTransaction(operation: Operation): string | undefined {
       return sameJson(other.key, key) && (!isWrite || sameJson(other.value, value));
     };
     if (done?.length !== requested.length || !requested.every(isSame)) {
-      return `txn ${show(input)} completed as ${show(output)}, which has different steps`;
+      return `txn ${formatTruncatedValue(input)} completed as ${formatTruncatedValue(output)}, which has different steps`;
     }
   }
   return validateUnconditional(operation);

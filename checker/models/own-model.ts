@@ -1,7 +1,7 @@
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, sameJson } from '../history/json.ts';
 import { REJECTED, type Model } from './model.ts';
-import { formatKeySuffix, show, unknownFunctionMessage } from './register.ts';
+import { formatKeySuffix, formatTruncatedValue, unknownFunctionMessage } from './register.ts';
 import { serializeValue } from './value-text.ts';
 import { describeCall } from './describe.ts';
 
@@ -77,7 +77,7 @@ export class ModelFault extends Error {
 }
 
 function formatOperation({ f, input }: Operation): string {
-  return input === null ? f : `${f} ${show(input)}`;
+  return input === null ? f : `${f} ${formatTruncatedValue(input)}`;
 }
 
 /** Notified around each call into a custom model, so that a watchdog can detect a hang. */
@@ -145,7 +145,7 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_OP_W
   };
   const describeOne = (state: Json): string =>
     own.describe === undefined
-      ? show(states.toDisplayValue(state))
+      ? formatTruncatedValue(states.toDisplayValue(state))
       : own.describe(states.decode(state));
   const initial = states.encode(own.initial);
   return {
@@ -176,7 +176,7 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_OP_W
         throw new ModelFault(`keyOf returns ${serializeValue(key)}, expected a string`, operation);
       },
     }),
-    describe: (operation) => describeCall(operation, show(operation.output)),
+    describe: (operation) => describeCall(operation, formatTruncatedValue(operation.output)),
     ...(own.hash === undefined ? {} : { reportState: (state) => states.toDisplayValue(state) }),
     describeState: (state) =>
       isDeterministic ? describeOne(state) : possibleStates(state).map(describeOne).join(' or '),
@@ -185,11 +185,11 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_OP_W
         outcomes(states.decode(each), operation),
       );
       const answered = results.map(({ output }) =>
-        typeof output === 'function' ? 'a different value' : show(output ?? null),
+        typeof output === 'function' ? 'a different value' : formatTruncatedValue(output ?? null),
       );
       return results.length === 0
         ? `the model does not allow the operation in this state${formatKeySuffix(operation)}`
-        : `the operation returned ${show(operation.output)}, expected ${[...new Set(answered)].join(' or ')}`;
+        : `the operation returned ${formatTruncatedValue(operation.output)}, expected ${[...new Set(answered)].join(' or ')}`;
     },
   };
 }

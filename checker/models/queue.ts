@@ -3,7 +3,7 @@ import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, listOf, sameJson } from '../history/json.ts';
 import { validateInsertion, lowerBoundByJson, sortElements, JsonMultiset } from './elements.ts';
 import { REJECTED, type Model, type Replay } from './model.ts';
-import { declareFunctions, validateUnconditional, show } from './register.ts';
+import { declareFunctions, validateUnconditional, formatTruncatedValue } from './register.ts';
 import { formatCount, describeCall, showElements } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
@@ -60,7 +60,7 @@ export const unorderedQueue: Model = {
     if (operation.outcome === 'info') return 'the queue is empty';
     return operation.output === null
       ? `the operation returned empty, but the queue held ${formatCount(elements.length, 'element')}`
-      : `the operation returned ${show(operation.output)}, which was not in the queue (${showElements(state)})`;
+      : `the operation returned ${formatTruncatedValue(operation.output)}, which was not in the queue (${showElements(state)})`;
   },
 };
 
@@ -100,7 +100,10 @@ function queueModelBase(name: string, put: string, take: string) {
     },
     describe(operation: Operation): string {
       if (operation.f === put) return describeCall(operation);
-      return describeCall(operation, operation.output === null ? 'empty' : show(operation.output));
+      return describeCall(
+        operation,
+        operation.output === null ? 'empty' : formatTruncatedValue(operation.output),
+      );
     },
     describeState: showElements,
   } satisfies Partial<Model>;
@@ -126,8 +129,10 @@ function explainWrongRemoval(
     return `the operation returned empty, but the collection held ${formatCount(elements.length, 'element')}`;
   const next = elements.at(which === 'oldest' ? 0 : -1);
   const instead =
-    next === undefined ? 'the collection was empty' : `the ${which} was ${show(next)}`;
-  return `the operation returned ${show(output)}, but ${instead}`;
+    next === undefined
+      ? 'the collection was empty'
+      : `the ${which} was ${formatTruncatedValue(next)}`;
+  return `the operation returned ${formatTruncatedValue(output)}, but ${instead}`;
 }
 
 class QueueOrStackReplay implements Replay {

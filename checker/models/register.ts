@@ -115,7 +115,8 @@ export function validateUnconditional({ f, applied }: Operation): string | undef
 
 export function validateCas(operation: Operation): string | undefined {
   const pair = parseCasArguments(operation.input);
-  if (pair === undefined) return `cas has value ${show(operation.input)}, expected [from, to]`;
+  if (pair === undefined)
+    return `cas has value ${formatTruncatedValue(operation.input)}, expected [from, to]`;
   return pair[1] === null ? 'cas must not write null, which means absent' : undefined;
 }
 
@@ -139,11 +140,12 @@ export function describeOperation(operation: Operation): string {
     const [from, to] = parseCasArguments(input) ?? [null, null];
     const end =
       outcome === 'info' ? ' (outcome unknown)' : operation.applied ? '' : ' (value differed)';
-    return `cas${of} ${show(from)} → ${show(to)}${end}`;
+    return `cas${of} ${formatTruncatedValue(from)} → ${formatTruncatedValue(to)}${end}`;
   }
   const unknown = outcome === 'info' ? ' (outcome unknown)' : '';
-  if (f === 'read' || f === 'get') return `${f}${of}${unknown || ` → ${show(output)}`}`;
-  const argument = input === null ? '' : ` ${show(input)}`;
+  if (f === 'read' || f === 'get')
+    return `${f}${of}${unknown || ` → ${formatTruncatedValue(output)}`}`;
+  const argument = input === null ? '' : ` ${formatTruncatedValue(input)}`;
   return `${f}${of}${argument}${unknown}${operation.applied ? '' : ' (found it absent)'}`;
 }
 
@@ -153,10 +155,10 @@ export function explainRejectedEffect(
   effect: Overwrite,
 ): string {
   if (effect.forbids !== undefined && sameJson(state, effect.forbids)) {
-    return `the cas reported a value other than ${show(effect.forbids)}, but the state is that value`;
+    return `the cas reported a value other than ${formatTruncatedValue(effect.forbids)}, but the state is that value`;
   }
   const did = operation.f === 'cas' ? 'expects' : 'returned';
-  return `the operation ${did} ${show(effect.requires ?? null)}, but the state is ${showState(state)}`;
+  return `the operation ${did} ${formatTruncatedValue(effect.requires ?? null)}, but the state is ${showState(state)}`;
 }
 
 /** Formats the key as a suffix such as ` of k17`; empty if the operation has no key. */
@@ -170,11 +172,11 @@ export function truncateText(text: string): string {
 }
 
 /** Formats a value for display, truncated to 80 characters. */
-export function show(value: Json): string {
+export function formatTruncatedValue(value: Json): string {
   if (value === null) return 'null (absent)';
   return truncateText(JSON.stringify(value));
 }
 
 export function showState(state: Json): string {
-  return state === null ? 'absent' : show(state);
+  return state === null ? 'absent' : formatTruncatedValue(state);
 }

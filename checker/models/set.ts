@@ -9,7 +9,7 @@ import {
   JsonMultiset,
 } from './elements.ts';
 import { REJECTED, type Model, type Replay } from './model.ts';
-import { declareFunctions, show } from './register.ts';
+import { declareFunctions, formatTruncatedValue } from './register.ts';
 import { formatCount, describeCall, showElements } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
@@ -53,7 +53,8 @@ function explainReadMismatch(elements: readonly Json[], seen: readonly Json[]): 
   const times = new JsonMultiset();
   for (const element of seen) times.set(element, times.get(element) + 1);
   const twice = seen.find((element) => times.get(element) > 1);
-  if (twice !== undefined) return `the operation returned ${show(twice)} more than once`;
+  if (twice !== undefined)
+    return `the operation returned ${formatTruncatedValue(twice)} more than once`;
   const missing = elements.filter((element) => times.get(element) === 0);
   for (const element of elements) times.set(element, 0);
   const extra = seen.filter((element) => times.get(element) > 0);
@@ -68,7 +69,7 @@ function explainReadMismatch(elements: readonly Json[], seen: readonly Json[]): 
 function summarizeElements(elements: readonly Json[]): string {
   const [first] = elements;
   const rest = elements.length - 1;
-  return `${show(first ?? null)}${rest > 0 ? ` and ${formatCount(rest, 'other')}` : ''}`;
+  return `${formatTruncatedValue(first ?? null)}${rest > 0 ? ` and ${formatCount(rest, 'other')}` : ''}`;
 }
 
 class GrowOnlySetReplay implements Replay {

@@ -7,7 +7,7 @@ import {
   declareFunctions,
   isFailedCondition,
   formatKeySuffix,
-  show,
+  formatTruncatedValue,
   showState,
 } from './register.ts';
 import { describeCall } from './describe.ts';
@@ -82,7 +82,7 @@ export const txnKv: Model = {
     if (operation.outcome === 'info') return describeCall(operation);
     const found = isFailedCondition(operation) ? ' (comparison failed)' : '';
     const value = isFailedCondition(operation) ? operation.input : operation.output;
-    return `txn${formatKeySuffix(operation)} ${show(value)}${found}`;
+    return `txn${formatKeySuffix(operation)} ${formatTruncatedValue(value)}${found}`;
   },
   describeState: describeCells,
   explainRejection(state, operation) {
@@ -93,7 +93,7 @@ export const txnKv: Model = {
         if (isFailedCondition(operation)) return 'the model accepts the transaction';
         const did = part.kind === 'if' ? 'expects' : 'read';
         const found = showState(readCell(cells, part.key));
-        return `the transaction ${did} ${show(part.value)} for ${show(part.key)}, but that key is ${found}`;
+        return `the transaction ${did} ${formatTruncatedValue(part.value)} for ${formatTruncatedValue(part.key)}, but that key is ${found}`;
       }
       cells = applyStep(cells, part);
     }
@@ -107,7 +107,7 @@ function validateTransaction(operation: Operation): string | undefined {
   const { input, output, outcome } = operation;
   const requested = parseStepList(input);
   if (requested === undefined) {
-    return `txn has value ${show(input)}, expected a list of ["${TXN_STEP_KINDS.join('" or "')}", key, value]`;
+    return `txn has value ${formatTruncatedValue(input)}, expected a list of ["${TXN_STEP_KINDS.join('" or "')}", key, value]`;
   }
   const firstChange = requested.findIndex(({ kind }) => kind !== 'if');
   if (firstChange >= 0 && requested.slice(firstChange).some(({ kind }) => kind === 'if')) {
@@ -130,7 +130,7 @@ function validateTransaction(operation: Operation): string | undefined {
   };
   return done?.length === requested.length && requested.every(isSame)
     ? undefined
-    : `txn ${show(input)} completed as ${show(output)}, which has different steps`;
+    : `txn ${formatTruncatedValue(input)} completed as ${formatTruncatedValue(output)}, which has different steps`;
 }
 
 /** Returns a transaction's steps. Its reads have values only if it was applied. */

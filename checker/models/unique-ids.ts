@@ -2,7 +2,7 @@ import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, listOf } from '../history/json.ts';
 import { insertIfAbsent, sortElements, JsonMultiset } from './elements.ts';
 import { REJECTED, type Model, type Replay } from './model.ts';
-import { declareFunctions, validateUnconditional, show } from './register.ts';
+import { declareFunctions, validateUnconditional, formatTruncatedValue } from './register.ts';
 import { formatCount, describeCall } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
@@ -29,10 +29,10 @@ export const uniqueIds: Model = {
   // In either order, two calls are both accepted unless they return the same id.
   commutes: () => true,
   replay: () => new UniqueIdsReplay(),
-  describe: (operation) => describeCall(operation, show(operation.output)),
+  describe: (operation) => describeCall(operation, formatTruncatedValue(operation.output)),
   describeState: (state) => `${formatCount(listOf(state).length, 'id')} issued`,
   explainRejection: (_, { output }) =>
-    `the operation returned the id ${show(output)}, which had already been issued`,
+    `the operation returned the id ${formatTruncatedValue(output)}, which had already been issued`,
 };
 
 class UniqueIdsReplay implements Replay {

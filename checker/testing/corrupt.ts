@@ -28,7 +28,7 @@ const WRITERS_BY_READER: Readonly<Record<string, readonly string[]>> = {
 /** The locks whose acquires return a fencing token. */
 const FENCING_LOCK_MODELS = ['fenced-lock', 'lease-lock'];
 /** The opposite of each function of a lock without tokens. */
-const OPPOSITE_FUNCTION: Readonly<Record<string, string>> = {
+const OPPOSITE_LOCK_FUNCTION: Readonly<Record<string, string>> = {
   acquire: 'release',
   release: 'acquire',
 };
@@ -62,7 +62,9 @@ function corruptOneOperation(operations: Operation[], model: string, random: () 
     return;
   }
   const kind = random();
-  const opposite = FENCING_LOCK_MODELS.includes(model) ? undefined : OPPOSITE_FUNCTION[chosen.f];
+  const opposite = FENCING_LOCK_MODELS.includes(model)
+    ? undefined
+    : OPPOSITE_LOCK_FUNCTION[chosen.f];
   // An unapplied operation has no result to corrupt, so its `applied` flag is flipped instead.
   const isFlipped = CONDITIONAL_FUNCTIONS.includes(chosen.f) || !chosen.applied;
   if (kind < 0.1) {

@@ -1,6 +1,6 @@
 import { writeJsonlLine } from '../format/json/jsonl.ts';
 import type { HistoryEvent } from '../history/history.ts';
-import { generateHistory, type GenerateOptions } from './generate.ts';
+import { generateRegisterHistory, type GenerateOptions } from './generate.ts';
 import { operationsToEvents, simulate, type SimulateOptions } from './simulate.ts';
 
 /** A history that is stored under `testdata/`, with its expected verdict. */
@@ -32,7 +32,7 @@ const REGISTER_FIXTURES: readonly (readonly [
 ];
 
 /** The other models, each with a seed for which two corrupted results are a violation. */
-const OTHER_MODEL_FIXTURES: readonly (readonly [string, number, Partial<SimulateOptions>])[] = [
+const NON_REGISTER_FIXTURES: readonly (readonly [string, number, Partial<SimulateOptions>])[] = [
   ['set', 1, {}],
   ['grow-counter', 2, {}],
   ['counter', 12, {}],
@@ -60,9 +60,9 @@ export const HISTORY_FIXTURES: readonly HistoryFixture[] = [
     file: `${model}-${suffix}`,
     valid: options.plant === undefined,
     model,
-    events: () => generateHistory({ ...small, ...options, model }),
+    events: () => generateRegisterHistory({ ...small, ...options, model }),
   })),
-  ...OTHER_MODEL_FIXTURES.flatMap(([model, seed, options]) =>
+  ...NON_REGISTER_FIXTURES.flatMap(([model, seed, options]) =>
     [0, 2].map((changes) => {
       const all = { operations: 45, processes: 4, crashRate: 0.05, ...options };
       return {

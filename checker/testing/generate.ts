@@ -47,14 +47,16 @@ export interface ClientCall {
   answer?: CallResponse | undefined;
 }
 
-export type EventFields = Omit<CallResponse, 'type'> & { readonly type: HistoryEvent['type'] };
+export type EventOutcomeFields = Omit<CallResponse, 'type'> & {
+  readonly type: HistoryEvent['type'];
+};
 
 /** The system that simulated clients call. It also records their events. */
 interface SimulatedSystem<Call> {
   invoke(process: number): Call;
   /** Sets the call's `answer`, unless the call is blocked. */
   takeEffect(call: Call): void;
-  complete(call: Call, completion: EventFields): void;
+  complete(call: Call, completion: EventOutcomeFields): void;
   /** If true, every crash is recorded. Otherwise some invocations have no completion event. */
   readonly recordsAllCrashes?: boolean;
   /** Does background work, such as replication, after each step of a client. */
@@ -113,7 +115,7 @@ interface PendingCall extends ClientCall {
 }
 
 /** Simulates clients of a correct register. */
-export function generateHistory(options: GenerateOptions): readonly HistoryEvent[] {
+export function generateRegisterHistory(options: GenerateOptions): readonly HistoryEvent[] {
   return new RegisterSimulation(options).generateEvents();
 }
 
@@ -223,7 +225,7 @@ class RegisterSimulation implements SimulatedSystem<PendingCall> {
     return this.#isPlanted;
   }
 
-  complete(call: PendingCall, completion: EventFields): void {
+  complete(call: PendingCall, completion: EventOutcomeFields): void {
     if (call.version !== undefined && completion.type !== 'info') {
       call.version.return = this.#events.length;
     }
@@ -232,7 +234,7 @@ class RegisterSimulation implements SimulatedSystem<PendingCall> {
 
   #recordEvent(
     { process, f, store: { key } }: PendingCall,
-    { type, value, applied }: EventFields,
+    { type, value, applied }: EventOutcomeFields,
   ): void {
     this.#time += 1_000 + this.#randomIntBelow(2_000_000);
     this.#events.push({

@@ -21,7 +21,7 @@ export interface InitialStateCase {
   readonly operations?: number;
 }
 
-const NO_ARGUMENT = [null];
+const NULL_ONLY_INPUTS = [null];
 const SAMPLE_NUMBERS = [1, 2, 3];
 /** The ids of the initial processes and of their replacements after crashes. */
 const PROCESS_IDS = [0, 1, 2, 3, 4, 5, 6, 7, 8];
@@ -56,11 +56,11 @@ const read = (key: string, value: Json): Json => ['read', key, value];
 const write = (key: string, value: Json): Json => ['write', key, value];
 const compare = (key: string, value: Json): Json => ['if', key, value];
 
-const LOCK_CALLS = ['acquire', 'release'].map((f) => ({ f, inputs: NO_ARGUMENT }));
+const LOCK_CALLS = ['acquire', 'release'].map((f) => ({ f, inputs: NULL_ONLY_INPUTS }));
 
 const QUEUE_CALLS = [
   { f: 'enqueue', inputs: [1, 2] },
-  { f: 'dequeue', inputs: NO_ARGUMENT, outputs: [1, 2, null] },
+  { f: 'dequeue', inputs: NULL_ONLY_INPUTS, outputs: [1, 2, null] },
 ];
 
 /** The models that support an initial state, each with calls over a small set of values. */
@@ -68,7 +68,7 @@ export const INITIAL_STATE_CASES: readonly InitialStateCase[] = [
   {
     model: 'register',
     calls: [
-      { f: 'read', inputs: NO_ARGUMENT, outputs: [null, ...SAMPLE_NUMBERS] },
+      { f: 'read', inputs: NULL_ONLY_INPUTS, outputs: [null, ...SAMPLE_NUMBERS] },
       { f: 'write', inputs: SAMPLE_NUMBERS },
     ],
     states: [null, ...SAMPLE_NUMBERS, 9],
@@ -76,7 +76,7 @@ export const INITIAL_STATE_CASES: readonly InitialStateCase[] = [
   {
     model: 'cas-register',
     calls: [
-      { f: 'read', inputs: NO_ARGUMENT, outputs: [null, ...SAMPLE_NUMBERS] },
+      { f: 'read', inputs: NULL_ONLY_INPUTS, outputs: [null, ...SAMPLE_NUMBERS] },
       { f: 'write', inputs: [1, 2] },
       { f: 'cas', inputs: [[null, 1], ...allOrderedPairs([1, 2, 3])], isConditional: true },
     ],
@@ -85,10 +85,14 @@ export const INITIAL_STATE_CASES: readonly InitialStateCase[] = [
   {
     model: 'kv',
     calls: [
-      { f: 'get', inputs: NO_ARGUMENT, outputs: [null, ...SAMPLE_STRINGS, 'aab', 'abab', 'aaab'] },
+      {
+        f: 'get',
+        inputs: NULL_ONLY_INPUTS,
+        outputs: [null, ...SAMPLE_STRINGS, 'aab', 'abab', 'aaab'],
+      },
       { f: 'put', inputs: ['a', 'b', ''] },
       { f: 'append', inputs: ['a', 'b', 'ab'] },
-      { f: 'delete', inputs: NO_ARGUMENT, isConditional: true },
+      { f: 'delete', inputs: NULL_ONLY_INPUTS, isConditional: true },
       {
         f: 'cas',
         inputs: [
@@ -106,7 +110,7 @@ export const INITIAL_STATE_CASES: readonly InitialStateCase[] = [
     model: 'set',
     calls: [
       { f: 'add', inputs: SAMPLE_NUMBERS },
-      { f: 'read', inputs: NO_ARGUMENT, outputs: [null, ...SAMPLE_NUMBER_SUBSETS] },
+      { f: 'read', inputs: NULL_ONLY_INPUTS, outputs: [null, ...SAMPLE_NUMBER_SUBSETS] },
     ],
     states: SAMPLE_NUMBER_SUBSETS,
   },
@@ -114,7 +118,7 @@ export const INITIAL_STATE_CASES: readonly InitialStateCase[] = [
     model: 'append-list',
     calls: [
       { f: 'append', inputs: [1, 2] },
-      { f: 'read', inputs: NO_ARGUMENT, outputs: SAMPLE_LISTS },
+      { f: 'read', inputs: NULL_ONLY_INPUTS, outputs: SAMPLE_LISTS },
     ],
     states: SAMPLE_LISTS,
   },
@@ -123,7 +127,7 @@ export const INITIAL_STATE_CASES: readonly InitialStateCase[] = [
     calls: [
       { f: 'add', inputs: [-1, 1, 2] },
       { f: 'incr', inputs: [1, 2], outputs: [-3, -2, -1, 0, 1, 2, 3, 4, 5] },
-      { f: 'read', inputs: NO_ARGUMENT, outputs: [-3, -2, -1, 0, 1, 2, 3, 4, 5] },
+      { f: 'read', inputs: NULL_ONLY_INPUTS, outputs: [-3, -2, -1, 0, 1, 2, 3, 4, 5] },
     ],
     states: Array.from({ length: 31 }, (_, i) => i - 15),
   },
@@ -131,7 +135,7 @@ export const INITIAL_STATE_CASES: readonly InitialStateCase[] = [
     model: 'grow-counter',
     calls: [
       { f: 'add', inputs: [0, 1, 2] },
-      { f: 'read', inputs: NO_ARGUMENT, outputs: [0, 1, 2, 3, 4, 5] },
+      { f: 'read', inputs: NULL_ONLY_INPUTS, outputs: [0, 1, 2, 3, 4, 5] },
     ],
     states: [0, 1, 2, 3, 4, 5],
   },
@@ -141,7 +145,7 @@ export const INITIAL_STATE_CASES: readonly InitialStateCase[] = [
     model: 'stack',
     calls: [
       { f: 'push', inputs: [1, 2] },
-      { f: 'pop', inputs: NO_ARGUMENT, outputs: [1, 2, null] },
+      { f: 'pop', inputs: NULL_ONLY_INPUTS, outputs: [1, 2, null] },
     ],
     states: SAMPLE_LISTS,
     operations: 7,
@@ -151,8 +155,8 @@ export const INITIAL_STATE_CASES: readonly InitialStateCase[] = [
   {
     model: 'fenced-lock',
     calls: [
-      { f: 'acquire', inputs: NO_ARGUMENT, outputs: [0, 1, 2, 3, 4] },
-      { f: 'release', inputs: NO_ARGUMENT },
+      { f: 'acquire', inputs: NULL_ONLY_INPUTS, outputs: [0, 1, 2, 3, 4] },
+      { f: 'release', inputs: NULL_ONLY_INPUTS },
     ],
     states: [-1, 0, 1, ...heldLockStates([0, 1, 2])],
   },
@@ -210,7 +214,7 @@ export function simulateFromInitialState(
   const pick = <T>(from: readonly T[]): T => pickRandom(random, from);
   const isRight = random() < 0.5;
   let state = model.initial;
-  for (const operation of setupForState(model, pick(kind.states))) {
+  for (const operation of operationsToReachState(model, pick(kind.states))) {
     const next = model.step(state, operation);
     if (next !== REJECTED) state = next;
   }
@@ -293,7 +297,7 @@ export function simulateFromInitialState(
 }
 
 /** Returns the operations that take a new object to `state`. */
-export function setupForState(model: Model, state: Json): readonly Operation[] {
+export function operationsToReachState(model: Model, state: Json): readonly Operation[] {
   const initialState = model.begins?.at(state, () => []);
   if (typeof initialState !== 'object')
     throw new Error(`the model cannot start in this state: ${initialState}`);

@@ -2,7 +2,7 @@ import { defined } from '../assert.ts';
 import type { HistoryEvent, Json } from '../history/history.ts';
 import {
   type ClientCall,
-  type EventFields,
+  type EventOutcomeFields,
   mulberry32,
   pickRandom,
   runClients,
@@ -52,7 +52,7 @@ export function generateStaleReadHistory(options: StaleReadSimOptions): StaleRea
   const rates = [0.1, 0.01];
   let written = 0;
 
-  const record = ({ process, f }: ClientCall, { type, value }: EventFields): void => {
+  const record = ({ process, f }: ClientCall, { type, value }: EventOutcomeFields): void => {
     const index = events.length;
     events.push({ index, time: index * 1_000_000, type, process, f, value });
   };

@@ -91,7 +91,7 @@ function registerSimulation(readF: string, functions: readonly string[]): Object
 }
 
 /** Simulates a container that removes the element at the index that `at` chooses. */
-function containerSimulation(
+function makeQueueOrStackSimulation(
   put: string,
   take: string,
   at: (length: number, turn: number) => number,
@@ -325,7 +325,7 @@ function generateConditionalTxn(draw: CallGeneratorContext): SimulatedCall {
   return { f: 'txn', value: [...comparisons, ...rest] };
 }
 
-function collectionSimulation(f: 'add' | 'append'): ObjectSimulation {
+function makeSetOrListSimulation(f: 'add' | 'append'): ObjectSimulation {
   const createObject = (): ReferenceObject => {
     const inside: Json[] = [];
     const added = new Set<Json>();
@@ -355,19 +355,19 @@ export function simulationForModel(model: string, hasAppends: boolean): ObjectSi
     case 'kv':
       return registerSimulation('get', ['put', hasAppends ? 'append' : 'cas', 'delete']);
     case 'set':
-      return collectionSimulation('add');
+      return makeSetOrListSimulation('add');
     case 'append-list':
-      return collectionSimulation('append');
+      return makeSetOrListSimulation('append');
     case 'counter':
       return { createObject: createCounter, generateCall: drawCounterCall(-3) };
     case 'grow-counter':
       return { createObject: createCounter, generateCall: drawCounterCall(0) };
     case 'queue':
-      return containerSimulation('enqueue', 'dequeue', () => 0);
+      return makeQueueOrStackSimulation('enqueue', 'dequeue', () => 0);
     case 'stack':
-      return containerSimulation('push', 'pop', (length) => length - 1);
+      return makeQueueOrStackSimulation('push', 'pop', (length) => length - 1);
     case 'unordered-queue':
-      return containerSimulation('enqueue', 'dequeue', (length, turn) => turn % length);
+      return makeQueueOrStackSimulation('enqueue', 'dequeue', (length, turn) => turn % length);
     case 'mutex':
     case 'reentrant-mutex':
     case 'fenced-lock':

@@ -253,7 +253,7 @@ function applyLeaseOperation(lease: LeaseState, operation: Operation): readonly 
 
 type MicroOps = readonly (readonly [f: string, key: string, value: Json])[];
 
-function serializeCells(cells: Record<string, Json>): string {
+function serializeKeyValues(cells: Record<string, Json>): string {
   const sorted = Object.entries(cells).toSorted(([a], [b]) => (a < b ? -1 : 1));
   return JSON.stringify(Object.fromEntries(sorted));
 }
@@ -275,7 +275,7 @@ function applyConditionalTxn(state: Json, operation: Operation): readonly Json[]
     const isRead = verb === 'read' && outcome === 'ok';
     if (isRead && !jsonEquals(cells[key] ?? null, results[at]?.[2] ?? null)) return [];
   }
-  return [serializeCells(cells)];
+  return [serializeKeyValues(cells)];
 }
 
 function applyTransaction(state: Json, operation: Operation): readonly Json[] {
@@ -288,5 +288,5 @@ function applyTransaction(state: Json, operation: Operation): readonly Json[] {
     // A key that was never written may be read as null or as 0.
     else if (outcome === 'ok' && !(key in cells) && value !== null && value !== 0) return [];
   }
-  return [serializeCells(cells)];
+  return [serializeKeyValues(cells)];
 }

@@ -1,7 +1,7 @@
 import { pair, type HistoryEvent, type Json, type Operation } from '../history/history.ts';
 import { corruptHistory } from './corrupt.ts';
 import { mulberry32, runClients } from './generate.ts';
-import type { ClientCall, EventFields, WorkloadOptions } from './generate.ts';
+import type { ClientCall, EventOutcomeFields, WorkloadOptions } from './generate.ts';
 import { simulationForModel, type ObjectSimulation } from './objects.ts';
 
 export interface SimulateOptions extends WorkloadOptions {
@@ -40,7 +40,10 @@ export function simulateEvents(options: SimulateOptions): readonly HistoryEvent[
   };
   const recent = (): Json => recentValues[below(4)] ?? null;
   const context = { random, values, below, recent, readRate };
-  const record = ({ process, f }: ClientCall, { type, value, applied }: EventFields): void => {
+  const record = (
+    { process, f }: ClientCall,
+    { type, value, applied }: EventOutcomeFields,
+  ): void => {
     const index = events.length;
     const event = { index, time: index * 1_000_000, type, process, f, value };
     events.push(applied === undefined ? event : { ...event, applied });

@@ -4,14 +4,14 @@ import type { Structure } from '../models/model.ts';
 import { mulberry32 } from './generate.ts';
 
 /** The object types that this generator supports. */
-export type ObjectKind = Extract<
+export type ContainerOrLockKind = Extract<
   Structure,
   'queue' | 'bag' | 'stack' | 'mutex' | 'reentrant-mutex' | 'fenced-lock'
 >;
 
 export interface ObjectHistoryOptions {
   readonly seed: number;
-  readonly kind: ObjectKind;
+  readonly kind: ContainerOrLockKind;
   readonly operations: number;
   readonly processes: number;
   /** The fraction of operations that crash. */
@@ -39,7 +39,7 @@ export function generateObjectHistory(options: ObjectHistoryOptions): readonly O
   return corruptResults(result.history.operations, options, below);
 }
 
-function isLock(kind: ObjectKind): boolean {
+function isLock(kind: ContainerOrLockKind): boolean {
   return kind !== 'queue' && kind !== 'bag' && kind !== 'stack';
 }
 
@@ -107,7 +107,7 @@ function simulateObjectEvents(
   return events;
 }
 
-function putOrTakeFunctionName(kind: ObjectKind, isPut: boolean): string {
+function putOrTakeFunctionName(kind: ContainerOrLockKind, isPut: boolean): string {
   if (isLock(kind)) return isPut ? 'acquire' : 'release';
   if (kind === 'stack') return isPut ? 'push' : 'pop';
   return isPut ? 'enqueue' : 'dequeue';

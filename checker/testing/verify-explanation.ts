@@ -37,9 +37,9 @@ const parseValue = (text: string): Json =>
   text === 'null (absent)' ? null : (JSON.parse(text) as Json);
 
 const INVOKED_BY_PATTERN = String.raw`by process (\d+) at (\d+\.\d{3}) s`;
-const COMPLETED_AT = String.raw`at (\d+\.\d{3}) s by process (\d+)`;
+const COMPLETED_AT_PATTERN = String.raw`at (\d+\.\d{3}) s by process (\d+)`;
 const KEY_SUFFIX_PATTERN = String.raw`(?: of key \S+)?`;
-const OPERATION = String.raw`(\w+)${KEY_SUFFIX_PATTERN} ${INVOKED_BY_PATTERN}`;
+const OPERATION_PATTERN = String.raw`(\w+)${KEY_SUFFIX_PATTERN} ${INVOKED_BY_PATTERN}`;
 const TIME_GAP_PATTERN = String.raw`(?: \((\d+(?:\.\d+)?) (ms|s) earlier\))?`;
 const DIRTY_READ_CAUSES_TEXT = ': either a dirty read, or a timeout that was recorded as a failure';
 const FIRST_FAILED_OP_PATTERN = String.raw`(?:\((the first )?${INVOKED_BY_PATTERN}\))`;
@@ -55,9 +55,9 @@ function matchesStatedTimeGap(
 }
 
 /** The start of an explanation: an operation and the value that it observed. */
-const OBSERVATION_PATTERN = String.raw`${OPERATION} (?:(found no value)|(returned element|returned) (.+?)|(?:of (.+?) )?was acknowledged at (\d+\.\d{3}) s and expected (.+?))`;
+const OBSERVATION_PATTERN = String.raw`${OPERATION_PATTERN} (?:(found no value)|(returned element|returned) (.+?)|(?:of (.+?) )?was acknowledged at (\d+\.\d{3}) s and expected (.+?))`;
 
-interface ObservingOperation {
+interface OperationWithObservedValue {
   readonly it: RecordedOp;
   readonly value: Json;
 }
@@ -65,7 +65,7 @@ interface ObservingOperation {
 function parseObservation(
   ops: readonly RecordedOp[],
   groups: RegexCaptureGroups,
-): ObservingOperation {
+): OperationWithObservedValue {
   const [f, process, time, absent, verb, value] = groups;
   const it = findInvoked(ops, f, process, time);
   const [, , , , , , input, end, expected] = groups;
@@ -81,7 +81,7 @@ function parseObservation(
     verb === 'returned element' ? containsElement(it.output, actual) : same(it.output, actual);
   return { it, value: requireStatedResult(isTrue, actual) };
 }
-const OBSERVATION_GROUP_COUNT = 9;
+const OBSERVATION_CAPTURE_COUNT = 9;
 
 function requireStatedResult<T>(isTrue: boolean, value: T): T {
   if (!isTrue) throw new Error('the operation did not return the stated result');
@@ -122,7 +122,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
     `${OBSERVATION_PATTERN}, but (?:${PRIOR_STATE_PATTERN}, and )?no (?:deletion|\\w+ of .+?) had been invoked (by then|since)`,
     (groups, ops) => {
       const { it, value } = parseObservation(ops, groups);
-      const [left, when] = skip(groups, OBSERVATION_GROUP_COUNT);
+      const [left, when] = skip(groups, OBSERVATION_CAPTURE_COUNT);
       const makers = ops.filter((each) => each.begin < it.end && same(writtenValueOf(each), value));
       if (when === 'by then') return makers.length === 0;
       // "Since" has no stated time, so check that all writes were invoked before this operation and
@@ -143,7 +143,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
       const others = ops.filter((each) => mayHaveApplied(each) && matches(each));
       return (
         others.length === 0 &&
-        verifyFailedOpsClause(ops, skip(groups, OBSERVATION_GROUP_COUNT), matches)
+        verifyFailedOpsClause(ops, skip(groups, OBSERVATION_CAPTURE_COUNT), matches)
       );
     },
   ],
@@ -152,7 +152,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
     `${OBSERVATION_PATTERN}, but ${PRIOR_STATE_PATTERN}, and since then only ${FAILED_OPS_PATTERN} had \\w+ (?:.+?) ${FIRST_FAILED_OP_PATTERN}${DIRTY_READ_CAUSES_TEXT}`,
     (groups, ops) => {
       const { it, value } = parseObservation(ops, groups);
-      const [, , process, time] = skip(groups, OBSERVATION_GROUP_COUNT);
+      const [, , process, time] = skip(groups, OBSERVATION_CAPTURE_COUNT);
       const first = ops.find(
         (each) => each.begin === millisecond(time) && each.process === Number(process),
       );
@@ -170,12 +170,12 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
   [
     'overwritten value',
     `${OBSERVATION_PATTERN}, but (?:(a deletion|.+?) had been (acknowledged|read)|(the value had been ` +
-      `found absent)) ${COMPLETED_AT}${TIME_GAP_PATTERN}(?:; (.+?) had already been observed by (\\d+\\.\\d{3}) s, in ` +
+      `found absent)) ${COMPLETED_AT_PATTERN}${TIME_GAP_PATTERN}(?:; (.+?) had already been observed by (\\d+\\.\\d{3}) s, in ` +
       'a response to process (\\d+))?',
     (groups, ops) => {
       const { it, value } = parseObservation(ops, groups);
-      const [what, how, absent, time, process, gap, unit] = skip(groups, OBSERVATION_GROUP_COUNT);
-      const [there, thereTime, thereProcess] = skip(groups, OBSERVATION_GROUP_COUNT + 7);
+      const [what, how, absent, time, process, gap, unit] = skip(groups, OBSERVATION_CAPTURE_COUNT);
+      const [there, thereTime, thereProcess] = skip(groups, OBSERVATION_CAPTURE_COUNT + 7);
       const other = findCompleted(ops, time, process);
       const newer = absent !== '' || what === 'a deletion' ? null : parseValue(what);
       const isTrue =
@@ -198,7 +198,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
   ],
   [
     'double CAS',
-    `${OPERATION} of (.+?) was acknowledged at (\\d+\\.\\d{3}) s, and ${OPERATION} of (.+?) was ` +
+    `${OPERATION_PATTERN} of (.+?) was acknowledged at (\\d+\\.\\d{3}) s, and ${OPERATION_PATTERN} of (.+?) was ` +
       'acknowledged at (\\d+\\.\\d{3}) s: both expected (.+?), but the register was in that state only ' +
       `once(?: since ${PRIOR_STATE_PATTERN})?`,
     (groups, ops) => {
@@ -222,12 +222,12 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
   ],
   [
     'duplicate take',
-    `(\\w+)${KEY_SUFFIX_PATTERN} returned (.+?) (${COMPLETED_AT}(?: and ${COMPLETED_AT})*), but (\\w+) of that value had been ` +
+    `(\\w+)${KEY_SUFFIX_PATTERN} returned (.+?) (${COMPLETED_AT_PATTERN}(?: and ${COMPLETED_AT_PATTERN})*), but (\\w+) of that value had been ` +
       `invoked only (once|\\d+ times)${EXCLUDED_FAILURES_PATTERN}`,
     (groups, ops) => {
       const [take, text, takers] = groups;
       const value = parseValue(text);
-      const takes = [...takers.matchAll(new RegExp(COMPLETED_AT, 'g'))].map(
+      const takes = [...takers.matchAll(new RegExp(COMPLETED_AT_PATTERN, 'g'))].map(
         ([, time = '', process = '']) => findCompleted(ops, time, process),
       );
       const [put, times, beside] = skip(groups, 7);
@@ -244,7 +244,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
   ],
   [
     'false empty',
-    `${OPERATION} found no element, but (\\w+) of (.+?) had been acknowledged ${COMPLETED_AT}${TIME_GAP_PATTERN}, and ` +
+    `${OPERATION_PATTERN} found no element, but (\\w+) of (.+?) had been acknowledged ${COMPLETED_AT_PATTERN}${TIME_GAP_PATTERN}, and ` +
       '(no other \\w+ can have removed that value by then|the only other \\w+ invoked by then ' +
       'did not return that value|none of the (\\d+) other \\w+ invoked by then returned that ' +
       `value|only ${FAILED_OPS_PATTERN} can have removed that value by then ${FIRST_FAILED_OP_PATTERN})`,
@@ -280,8 +280,8 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
   ],
   [
     'reordered values',
-    `${OPERATION} returned (.+?), but (\\w+) of (.+?) had been acknowledged ${COMPLETED_AT}, before \\w+ of ` +
-      `(.+?) was invoked, and \\w+ returned the older value only later, ${COMPLETED_AT}`,
+    `${OPERATION_PATTERN} returned (.+?), but (\\w+) of (.+?) had been acknowledged ${COMPLETED_AT_PATTERN}, before \\w+ of ` +
+      `(.+?) was invoked, and \\w+ returned the older value only later, ${COMPLETED_AT_PATTERN}`,
     (groups, ops) => {
       const [f, p, t, first, put, second, time, process, again, lateTime, lateProcess] = groups;
       const soon = findInvoked(ops, f, p, t);
@@ -303,7 +303,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
   ],
   [
     'skipped value',
-    `${OPERATION} returned (.+?), but (\\w+) of (.+?) had been acknowledged ${COMPLETED_AT}, before \\w+ of ` +
+    `${OPERATION_PATTERN} returned (.+?), but (\\w+) of (.+?) had been acknowledged ${COMPLETED_AT_PATTERN}, before \\w+ of ` +
       '(.+?) was invoked, and the older value had not been dequeued(?:: all other dequeues ' +
       'invoked by then \\((\\d+)\\) returned different values)?',
     (groups, ops) => {
@@ -327,7 +327,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
   ],
   [
     'duplicate element',
-    `${OPERATION} returned element (.+?) twice, but (\\w+) of that value had been invoked only once${EXCLUDED_FAILURES_PATTERN}`,
+    `${OPERATION_PATTERN} returned element (.+?) twice, but (\\w+) of that value had been invoked only once${EXCLUDED_FAILURES_PATTERN}`,
     (groups, ops) => {
       const [f, p, t, text, put, beside] = groups;
       const read = findInvoked(ops, f, p, t);
@@ -346,8 +346,8 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
   ],
   [
     'lost element',
-    `${OPERATION} did not return element (.+?), but (?:(\\w+) of that value had been ` +
-      `acknowledged|that value had been read) ${COMPLETED_AT}${TIME_GAP_PATTERN}`,
+    `${OPERATION_PATTERN} did not return element (.+?), but (?:(\\w+) of that value had been ` +
+      `acknowledged|that value had been read) ${COMPLETED_AT_PATTERN}${TIME_GAP_PATTERN}`,
     (groups, ops) => {
       const [f, p, t, text, put, time, process, gap, unit] = groups;
       const read = findInvoked(ops, f, p, t);
@@ -367,8 +367,8 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
   ],
   [
     'sum too low',
-    `${OPERATION} returned (-?\\d+), but (\\d+) additions? totalling (\\d+) had been acknowledged ` +
-      `earlier, the last ${COMPLETED_AT}(?:, and this operation added (\\d+))?`,
+    `${OPERATION_PATTERN} returned (-?\\d+), but (\\d+) additions? totalling (\\d+) had been acknowledged ` +
+      `earlier, the last ${COMPLETED_AT_PATTERN}(?:, and this operation added (\\d+))?`,
     (groups, ops) => {
       const [f, p, t, output, count, all, time, process, own] = groups;
       const it = findInvoked(ops, f, p, t);
@@ -389,7 +389,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
   ],
   [
     'sum too high',
-    `${OPERATION} returned (-?\\d+), but (?:no addition|only (\\d+) additions? totalling (\\d+)) ` +
+    `${OPERATION_PATTERN} returned (-?\\d+), but (?:no addition|only (\\d+) additions? totalling (\\d+)) ` +
       `had been invoked by then${EXCLUDED_FAILURES_PATTERN}`,
     (groups, ops) => {
       const [f, p, t, output, count, most, beside] = groups;
@@ -409,12 +409,12 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
   ],
   [
     'duplicate sum',
-    `${OPERATION} returned (-?\\d+), and so did ${OPERATION}: one increment was lost`,
+    `${OPERATION_PATTERN} returned (-?\\d+), and so did ${OPERATION_PATTERN}: one increment was lost`,
     returnedSameNumber,
   ],
   [
     'two lock holders',
-    `${OPERATION} succeeded, and so did ${OPERATION}, but (?:no release had been invoked|only ` +
+    `${OPERATION_PATTERN} succeeded, and so did ${OPERATION_PATTERN}, but (?:no release had been invoked|only ` +
       `${FAILED_OPS_PATTERN} had been invoked ${FIRST_FAILED_OP_PATTERN})`,
     (groups, ops) => {
       const [f1, p1, t1, f2, p2, t2, ...failedGroups] = groups;
@@ -434,7 +434,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
   ],
   [
     'release without acquire',
-    `${OPERATION} was acknowledged, but (?:no acquire had been invoked by then|only ${FAILED_OPS_PATTERN} had ` +
+    `${OPERATION_PATTERN} was acknowledged, but (?:no acquire had been invoked by then|only ${FAILED_OPS_PATTERN} had ` +
       `been invoked by then ${FIRST_FAILED_OP_PATTERN})`,
     (groups, ops) => {
       const [f, p, t, ...failedGroups] = groups;
@@ -451,7 +451,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
   ],
   [
     'acquire while held',
-    `${OPERATION} succeeded, but earlier operations had left the lock held(?: by process ` +
+    `${OPERATION_PATTERN} succeeded, but earlier operations had left the lock held(?: by process ` +
       `(\\d+))?.*?, and (?:no release had been invoked since|only ${FAILED_OPS_PATTERN} had been invoked ` +
       `since ${FIRST_FAILED_OP_PATTERN})`,
     (groups, ops) => {
@@ -479,13 +479,17 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
   ],
   [
     'duplicate token',
-    `${OPERATION} returned token (\\d+), and so did ${OPERATION}`,
+    `${OPERATION_PATTERN} returned token (\\d+), and so did ${OPERATION_PATTERN}`,
     returnedSameNumber,
   ],
-  ['duplicate id', `${OPERATION} returned (\\d+), and so did ${OPERATION}`, returnedSameNumber],
+  [
+    'duplicate id',
+    `${OPERATION_PATTERN} returned (\\d+), and so did ${OPERATION_PATTERN}`,
+    returnedSameNumber,
+  ],
   [
     'decreasing token',
-    `${OPERATION} returned token (\\d+), but token (\\d+) had been granted ${COMPLETED_AT}${TIME_GAP_PATTERN}: fencing ` +
+    `${OPERATION_PATTERN} returned token (\\d+), but token (\\d+) had been granted ${COMPLETED_AT_PATTERN}${TIME_GAP_PATTERN}: fencing ` +
       'tokens must increase',
     (groups, ops) => {
       const [f, p, t, token, before, time, process, gap, unit] = groups;
@@ -500,10 +504,10 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
       );
     },
   ],
-  ['rejected in the prior state', `${OPERATION}: .+; ${PRIOR_STATE_PATTERN}`, didComplete],
+  ['rejected in the prior state', `${OPERATION_PATTERN}: .+; ${PRIOR_STATE_PATTERN}`, didComplete],
   [
     'aborted read',
-    `${OPERATION} read (.+?) from (.+?), which only ${FAILED_OPS_PATTERN} had written ${FIRST_FAILED_OP_PATTERN}${DIRTY_READ_CAUSES_TEXT}`,
+    `${OPERATION_PATTERN} read (.+?) from (.+?), which only ${FAILED_OPS_PATTERN} had written ${FIRST_FAILED_OP_PATTERN}${DIRTY_READ_CAUSES_TEXT}`,
     (groups, ops) => {
       const [f, p, t, value, key, ...failedGroups] = groups;
       const it = findInvoked(ops, f, p, t);
@@ -519,8 +523,8 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
   ],
   [
     'wrong bank total',
-    `${OPERATION} returned a total of (-?\\d+), but the total must be (-?\\d+)(?:, as in the read ` +
-      `completed ${COMPLETED_AT})?`,
+    `${OPERATION_PATTERN} returned a total of (-?\\d+), but the total must be (-?\\d+)(?:, as in the read ` +
+      `completed ${COMPLETED_AT_PATTERN})?`,
     (groups, ops) => {
       const [f, p, t, all, expected, time, process] = groups;
       const isKnown =
@@ -530,7 +534,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
   ],
   [
     'overdrawn account',
-    `${OPERATION} returned the balance (-\\d+) for account (.+?), but overdrafts are not allowed`,
+    `${OPERATION_PATTERN} returned the balance (-\\d+) for account (.+?), but overdrafts are not allowed`,
     (groups, ops) => {
       const [f, p, t, balance, account] = groups;
       return balancesReadBy(findInvoked(ops, f, p, t)).get(accountOf(account)) === Number(balance);
@@ -538,8 +542,8 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
   ],
   [
     'new or missing account',
-    `${OPERATION} (returned|did not return) account (.+?), which is (?:missing from|present in) ` +
-      `(?:the initial balances|the read completed ${COMPLETED_AT})`,
+    `${OPERATION_PATTERN} (returned|did not return) account (.+?), which is (?:missing from|present in) ` +
+      `(?:the initial balances|the read completed ${COMPLETED_AT_PATTERN})`,
     (groups, ops) => {
       const [f, p, t, verb, account, time, process] = groups;
       const name = accountOf(account);
@@ -551,7 +555,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
   ],
   [
     'wrong transaction total',
-    `${OPERATION} read .+, but (?:the \\d+ accounts? must total \\d+: .*|no transaction writes ` +
+    `${OPERATION_PATTERN} read .+, but (?:the \\d+ accounts? must total \\d+: .*|no transaction writes ` +
       'that value to that key)',
     didComplete,
   ],
@@ -579,7 +583,7 @@ const EXPLANATION_MATCHERS = EXPLANATION_FORMS.map(([name, pattern, check]) => (
 /** Verifies the node names in an explanation and removes them. Throws if one is wrong. */
 function verifyAndStripNodeNames(text: string, ops: readonly RecordedOp[]): string {
   const pattern = new RegExp(
-    `(${INVOKED_BY_PATTERN}|${COMPLETED_AT}) on (\\w+)(?: \\(served by (\\w+)\\))?`,
+    `(${INVOKED_BY_PATTERN}|${COMPLETED_AT_PATTERN}) on (\\w+)(?: \\(served by (\\w+)\\))?`,
     'g',
   );
   return text.replaceAll(pattern, (_, ...groups: readonly (string | undefined)[]) => {

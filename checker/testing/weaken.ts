@@ -4,7 +4,7 @@ import type { Model } from '../models/model.ts';
 import type { Counterexample } from '../verdict.ts';
 
 /** Weakens an operation: a read is dropped, and a mutation gets an unknown outcome. */
-export function forgetOutcome(operation: Operation, model: Model): readonly Operation[] {
+export function weakenOperation(operation: Operation, model: Model): readonly Operation[] {
   return model.isReadOnly(operation) ? [] : [asOpen(operation)];
 }
 
@@ -19,6 +19,6 @@ export function counterexampleHistory(
   also?: number,
 ): readonly Operation[] {
   return operations.flatMap(({ operation, isWeak }) =>
-    isWeak || operation.id === also ? forgetOutcome(operation, model) : [operation],
+    isWeak || operation.id === also ? weakenOperation(operation, model) : [operation],
   );
 }

@@ -21,7 +21,7 @@ export interface Anomaly {
 }
 
 /** The evidence for an anomaly that is not a cycle. */
-export type AnomalyEvidence = Pick<Anomaly, 'transactions' | 'sentences' | 'reasons'>;
+export type NonCycleAnomalyEvidence = Pick<Anomaly, 'transactions' | 'sentences' | 'reasons'>;
 
 /** Returns true if the level forbids the anomaly. */
 export function violatesLevel(anomaly: Anomaly, level: Level): boolean {

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import type { TransactionHistory } from './history.ts';
 import { type Level, LEVELS } from './levels.ts';
-import { decideIsolation, type IsolationOptions, type IsolationResult } from './result.ts';
+import { judgeIsolationInSlices, type IsolationOptions, type IsolationResult } from './result.ts';
 import { WorkMeter, runTask } from './task.ts';
 import { simulateDatabase } from './testing/database.ts';
 import { generateSerialHistory, seededIntGenerator } from './testing/draw-history.ts';
 import {
   buildHistory,
-  KEY_TYPES,
-  parseTransactions,
-  type SmallStep,
+  STORED_OBJECT_TYPES,
+  parseTransactionShorthand,
+  type SmallMicroOp,
   type SmallTransaction,
 } from './testing/small-history.ts';
 
@@ -20,7 +20,10 @@ function decide(
   { slicesMax = Infinity, ...options }: IsolationOptions & { readonly slicesMax?: number } = {},
 ): IsolationResult & { readonly slices: number } {
   let slices = 0;
-  const task = decideIsolation(history, level, { ...options, isOver: () => slices >= slicesMax });
+  const task = judgeIsolationInSlices(history, level, {
+    ...options,
+    isOver: () => slices >= slicesMax,
+  });
   for (; ; slices++) {
     const step = task.next();
     if (step.done !== true) continue;
@@ -33,7 +36,7 @@ function range<T>(length: number, make: (index: number) => T): T[] {
   return Array.from({ length }, (_, i) => make(i));
 }
 
-function concurrent(all: readonly (readonly SmallStep[])[]): readonly SmallTransaction[] {
+function concurrent(all: readonly (readonly SmallMicroOp[])[]): readonly SmallTransaction[] {
   return all.map((steps, i) => ({
     process: i,
     steps,
@@ -53,20 +56,20 @@ function ring(length: number): readonly SmallTransaction[] {
   );
 }
 
-test.each(KEY_TYPES)(
+test.each(STORED_OBJECT_TYPES)(
   '%s: the isolation checker decides a small history even if the budget has already ended',
   (objects) => {
-    const history = buildHistory(parseTransactions(['ax1', 'ax2', 'rx1']), objects);
+    const history = buildHistory(parseTransactionShorthand(['ax1', 'ax2', 'rx1']), objects);
     const result = decide(history, 'strict-serializable', { slicesMax: 0 });
     expect(result).toMatchObject({ valid: false, strongest: ['strong-session-serializable'] });
     expect(result.unknownReasons).toBeUndefined();
   },
 );
 
-test.each(KEY_TYPES)(
+test.each(STORED_OBJECT_TYPES)(
   '%s: a cancelled isolation check ends promptly and reports only proven verdicts',
   (objects) => {
-    const aborted = parseTransactions(['!az1', 'rz1']).map((txn) => ({
+    const aborted = parseTransactionShorthand(['!az1', 'rz1']).map((txn) => ({
       ...txn,
       process: txn.process + 1e6,
       invoke: txn.invoke - 10,
@@ -120,16 +123,16 @@ test('an isolation level is unknown if its search needs more than memoryBytesMax
 });
 
 test.each([
-  ['many keys', (side: number, i: number): SmallStep => ['append', `${side}-${i}`, 1]],
-  ['one key', (side: number, i: number): SmallStep => ['append', `${side}-29999`, i]],
+  ['many keys', (side: number, i: number): SmallMicroOp => ['append', `${side}-${i}`, 1]],
+  ['one key', (side: number, i: number): SmallMicroOp => ['append', `${side}-29999`, i]],
 ])(
   'checking two transactions with 30,000 appends to %s takes linear work and yields regularly',
   (_, append) => {
-    const sides = range(2, (side): readonly SmallStep[] => [
+    const sides = range(2, (side): readonly SmallMicroOp[] => [
       ...range(30_000, (i) => append(side, i)),
       ['r', `${1 - side}-29999`, []],
     ]);
-    for (const objects of KEY_TYPES) {
+    for (const objects of STORED_OBJECT_TYPES) {
       const { anomalies, slices } = decide(
         buildHistory(concurrent(sides), objects),
         'serializable',
@@ -143,8 +146,8 @@ test.each([
 
 test('an anomaly whose proof chains 4,000 write orders has a short description', () => {
   const depth = 4000;
-  const write = (key: string, value: number): SmallStep => ['append', key, value];
-  const read = (key: string): SmallStep => ['r', key, [1]];
+  const write = (key: string, value: number): SmallMicroOp => ['append', key, value];
+  const read = (key: string): SmallMicroOp => ['r', key, [1]];
   // The second write to each key follows the first, so it also follows the reader of the first.
   const firsts = range(depth + 1, (i) => [write(`k${i}`, 1), read(`k${i - 1}`)]);
   const seconds = range(depth, (i) => [

@@ -36,7 +36,7 @@ export class IsolationBudget {
   }
 
   /** Runs a task. Returns its result, or undefined if the budget ends first. */
-  *runTask<T>(task: Task<T>): Task<T | undefined> {
+  *runWithinBudget<T>(task: Task<T>): Task<T | undefined> {
     for (let grace = SLICES_AFTER_CANCEL_MAX; grace > 0; grace -= Number(this.isOver)) {
       const step = task.next();
       if (step.done === true) return step.value;

@@ -1,25 +1,25 @@
 import type { Json } from '../history/history.ts';
 import { canonicalJson } from '../history/json.ts';
-import { NULL, type Values } from '../history/values.ts';
+import { NULL_VALUE_ID, type Values } from '../history/values.ts';
 import {
-  APPEND,
+  WRITE_VERSION_MARKER,
   COMMITTED,
   CRASHED,
-  NEVER_COMPLETED,
+  NEVER_COMPLETED_POSITION,
   UNKNOWN_READ_VERSION,
   type TransactionHistory,
 } from './history.ts';
 import {
-  MICRO_OP_APPEND,
+  MICRO_OP_APPEND_INDEX,
   isRead,
   SCALAR_LENGTH_MARKER,
-  type StepBuffer,
-  MICRO_OP_WRITE_SHORT,
+  type MicroOpBuffer,
+  MICRO_OP_W_INDEX,
 } from './step-buffer.ts';
 import { VersionStore } from './versions.ts';
 
 /** A transaction history that can also decode its original keys and values. */
-export interface RecordedTransactions extends TransactionHistory {
+export interface DecodableTransactionHistory extends TransactionHistory {
   /** Decodes the value ids of the history, and encodes further values. */
   readonly values: Values;
   readonly keyAt: (key: number) => Json;
@@ -28,7 +28,7 @@ export interface RecordedTransactions extends TransactionHistory {
 }
 
 /** Builds a columnar transaction history for both readers, so that they agree on its meaning. */
-export class TransactionBuilder {
+export class TransactionHistoryBuilder {
   readonly #values: Values;
   readonly #columns = {
     invoke: new GrowableInt32Array(),
@@ -58,7 +58,7 @@ export class TransactionBuilder {
   invoke(position: number, process: number, line: number): number {
     const columns = this.#columns;
     columns.invoke.push(position);
-    columns.complete.push(NEVER_COMPLETED);
+    columns.complete.push(NEVER_COMPLETED_POSITION);
     columns.outcome.push(CRASHED);
     columns.process.push(process);
     columns.line.push(line);
@@ -71,7 +71,12 @@ export class TransactionBuilder {
    * Sets the outcome and the operations of a transaction. Read results and the position are used
    * only if it committed. Returns an error message if the operations are invalid.
    */
-  complete(row: number, outcome: number, position: number, steps: StepBuffer): string | undefined {
+  complete(
+    row: number,
+    outcome: number,
+    position: number,
+    steps: MicroOpBuffer,
+  ): string | undefined {
     const { begin, complete, detail, end, key, version } = this.#columns;
     this.#columns.outcome.set(row, outcome);
     if (outcome === COMMITTED) complete.set(row, position);
@@ -99,11 +104,11 @@ export class TransactionBuilder {
   }
 
   /** Returns the history. Call it once, after `complete` was called for every transaction. */
-  finish(events: number, nameOfProcess: (process: number) => string): RecordedTransactions {
+  finish(events: number, nameOfProcess: (process: number) => string): DecodableTransactionHistory {
     const columns = this.#columns;
     const values = this.#values;
     const keys = [...this.#keys.keys()];
-    const keyAt = (key: number): Json => values.value(keys[key] ?? NULL);
+    const keyAt = (key: number): Json => values.value(keys[key] ?? NULL_VALUE_ID);
     return {
       hasRegisters: this.hasRegisters === true,
       size: columns.invoke.length,
@@ -131,12 +136,12 @@ export class TransactionBuilder {
   }
 
   #addWrite(verb: number, value: number): string | undefined {
-    const isAppend = verb === MICRO_OP_APPEND;
-    if ((this.hasRegisters ??= !isAppend) === isAppend) return MIXED_TYPES_MESSAGE;
-    if (!isAppend && value === NULL)
+    const isAppend = verb === MICRO_OP_APPEND_INDEX;
+    if ((this.hasRegisters ??= !isAppend) === isAppend) return MIXED_LIST_REGISTER_MESSAGE;
+    if (!isAppend && value === NULL_VALUE_ID)
       return 'a write has no value (nil is reserved for absent keys)';
-    this.#hasElleWrites ||= isAppend || verb === MICRO_OP_WRITE_SHORT;
-    this.#columns.version.push(APPEND);
+    this.#hasElleWrites ||= isAppend || verb === MICRO_OP_W_INDEX;
+    this.#columns.version.push(WRITE_VERSION_MARKER);
     this.#columns.detail.push(this.#appended.push(value) - 1);
     return undefined;
   }
@@ -144,10 +149,10 @@ export class TransactionBuilder {
   #addRead(key: number, value: number, length: number, elements: number[]): string | undefined {
     const { detail, version } = this.#columns;
     if (length !== SCALAR_LENGTH_MARKER) {
-      if ((this.hasRegisters ??= false)) return MIXED_TYPES_MESSAGE;
+      if ((this.hasRegisters ??= false)) return MIXED_LIST_REGISTER_MESSAGE;
       version.push(this.#versions.intern(key, elements, value, length));
       detail.push(length);
-    } else if (value === NULL) {
+    } else if (value === NULL_VALUE_ID) {
       version.push(this.#versions.intern(key, elements, 0, 0));
       detail.push(0);
     } else if ((this.hasRegisters ??= true)) {
@@ -165,7 +170,7 @@ export class TransactionBuilder {
   }
 }
 
-const MIXED_TYPES_MESSAGE = 'the history mixes lists and registers';
+const MIXED_LIST_REGISTER_MESSAGE = 'the history mixes lists and registers';
 
 /** Formats a value. A string is quoted only if it would otherwise look like another value. */
 function formatValue(value: Json): string {

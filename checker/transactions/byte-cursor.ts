@@ -1,4 +1,4 @@
-import { NULL, type Values } from '../history/values.ts';
+import { NULL_VALUE_ID, type Values } from '../history/values.ts';
 
 /** The result for a token that the cursor does not support. No value id is this large. */
 export const UNSUPPORTED_TOKEN_ID = 0x7fff_ffff;
@@ -39,7 +39,7 @@ export class ByteCursor {
     this.#literals = [isEdn ? 'nil' : 'null', 'true', 'false'].map((token) =>
       encoder.encode(token),
     );
-    this.#literalIds = [NULL, values.boolean(true), values.boolean(false)];
+    this.#literalIds = [NULL_VALUE_ID, values.boolean(true), values.boolean(false)];
   }
 
   /** Encodes a name as a token: a keyword in EDN, a string in JSON. */
@@ -66,13 +66,13 @@ export class ByteCursor {
     return -1;
   }
 
-  consumeOpening(bracket: number): boolean {
+  consumeOpeningBracket(bracket: number): boolean {
     if (this.bytes[this.at] !== bracket) return false;
     this.at = this.#offsetAfterSpaces(this.at + 1);
     return true;
   }
 
-  consumeClosing(bracket: number): boolean {
+  consumeClosingBracket(bracket: number): boolean {
     const at = this.#offsetAfterSpaces(this.at);
     if (this.bytes[at] !== bracket) return false;
     this.at = at + 1;
@@ -126,7 +126,7 @@ export class ByteCursor {
     const { bytes } = this;
     const separator = this.#isEdn ? SPACE : COMMA;
     let count = offset;
-    if (this.consumeClosing(CLOSE_LIST)) return count;
+    if (this.consumeClosingBracket(CLOSE_LIST)) return count;
     // Fast path: most bytes of a history are small integers in lists, which are their own ids.
     let begin = this.at;
     for (let at = begin, number = 0; ; at++) {
@@ -144,7 +144,7 @@ export class ByteCursor {
       const id = this.readScalar();
       if (id === UNSUPPORTED_TOKEN_ID) return -1;
       ids[count++] = id;
-      if (this.consumeClosing(CLOSE_LIST)) return count;
+      if (this.consumeClosingBracket(CLOSE_LIST)) return count;
     } while (this.consumeSeparator());
     return -1;
   }

@@ -1,11 +1,15 @@
 import { expect, test } from 'vitest';
 import type { Level } from './levels.ts';
-import { parseAndCheckHistory, toJsonLines, parseTransactions } from './testing/small-history.ts';
+import {
+  parseAndCheckHistory,
+  toJsonLines,
+  parseTransactionShorthand,
+} from './testing/small-history.ts';
 import { verifyCycle } from './verify-cycle.ts';
 
 interface Case {
   readonly name: string;
-  /** Concurrent transactions of different processes, in the notation of `parseTransactions`. */
+  /** Concurrent transactions of different processes, in the notation of `parseTransactionShorthand`. */
   readonly transactions: readonly string[];
   readonly anomalies: readonly string[];
   readonly strongest: readonly Level[];
@@ -156,7 +160,7 @@ const CASES: readonly Case[] = [
 test.each(CASES)(
   'the isolation checker finds the expected anomalies for $name',
   ({ transactions, anomalies, strongest }) => {
-    const text = toJsonLines(parseTransactions(transactions, { isConcurrent: true }));
+    const text = toJsonLines(parseTransactionShorthand(transactions, { isConcurrent: true }));
     const { history, verdict } = parseAndCheckHistory(text);
     expect(verdict.anomalies.map(({ name }) => name)).toEqual(anomalies);
     expect(verdict.strongest).toEqual(strongest);
@@ -168,7 +172,7 @@ test.each(CASES)(
 
 test('a stale read violates strict serializability but not serializability', () => {
   const { verdict } = parseAndCheckHistory(
-    toJsonLines(parseTransactions(['ax1', 'ax2', 'rx1', 'rx1,2'])),
+    toJsonLines(parseTransactionShorthand(['ax1', 'ax2', 'rx1', 'rx1,2'])),
   );
   expect(verdict.strongest).toEqual(['strong-session-serializable']);
   expect(verdict.anomalies).toEqual([
@@ -199,7 +203,7 @@ test.each([
     ],
   },
 ])('the isolation checker detects the session anomaly $name', ({ name, transactions }) => {
-  const plain = parseTransactions(transactions.map(({ text }) => text));
+  const plain = parseTransactionShorthand(transactions.map(({ text }) => text));
   const small = plain.map((each, i) => ({ ...each, process: transactions[i]?.process ?? 0 }));
   const { verdict } = parseAndCheckHistory(toJsonLines(small));
   expect(verdict.anomalies.map((each) => each.name)).toContain(name);
@@ -210,7 +214,7 @@ test.each([
 });
 
 test('the cycle verifier rejects edges that the history does not support', () => {
-  const text = toJsonLines(parseTransactions(['ax1 ry', 'ay1 rx'], { isConcurrent: true }));
+  const text = toJsonLines(parseTransactionShorthand(['ax1 ry', 'ay1 rx'], { isConcurrent: true }));
   const { history, verdict } = parseAndCheckHistory(text);
   const [first, second] = verdict.anomalies[0]?.cycle ?? [];
   if (first === undefined || second === undefined)
@@ -227,13 +231,13 @@ test('the cycle verifier rejects edges that the history does not support', () =>
 test('a key with 20,000 unread appends is checked without a quadratic blowup', () => {
   const appends = Array.from({ length: 20_000 }, (_, i) => `ax${i + 1}`);
   const { verdict } = parseAndCheckHistory(
-    toJsonLines(parseTransactions(['rx', ...appends], { isConcurrent: true })),
+    toJsonLines(parseTransactionShorthand(['rx', ...appends], { isConcurrent: true })),
   );
   expect(verdict.strongest).toEqual(['strict-serializable']);
 });
 
 test('session order continues across a crashed transaction of the same process', () => {
-  const small = parseTransactions(['ax1', '?ay1', 'rx ry1']).map((each) => ({
+  const small = parseTransactionShorthand(['ax1', '?ay1', 'rx ry1']).map((each) => ({
     ...each,
     process: 1,
   }));

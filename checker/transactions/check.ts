@@ -38,17 +38,17 @@ export function checkTransactions(
   history: TransactionHistory,
   options: TransactionOptions = {},
 ): TransactionVerdict | RepeatedValueError {
-  return runTask(decideTransactions(history, new IsolationBudget(options), options.wanted));
+  return runTask(checkTransactionsInSlices(history, new IsolationBudget(options), options.wanted));
 }
 
 /** Like `checkTransactions`, but yields regularly. */
-export function* decideTransactions(
+export function* checkTransactionsInSlices(
   history: TransactionHistory,
   budget: IsolationBudget,
   wanted: Level | undefined,
 ): Task<TransactionVerdict | RepeatedValueError> {
   const findings = new IsolationFindings();
-  const error = yield* budget.runTask(
+  const error = yield* budget.runWithinBudget(
     runIsolationCheck({ history, meter: new WorkMeter(), budget, findings }, wanted),
   );
   if (error !== undefined) return error;

@@ -1,4 +1,4 @@
-import { SESSION } from './edges.ts';
+import { SESSION_EDGE } from './edges.ts';
 import { START_TO_COMMIT_EDGE, type Graph } from './graph.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from './task.ts';
 
@@ -17,7 +17,7 @@ export function* mergeSessionEdges<T extends CycleEdge>(
   const links: T[] = [];
   yield* meter.forEach(cycle.length, 1, (i) => {
     const link = cycle[i] as T;
-    if (link.kind !== SESSION || cycle.at(i - 1)?.kind !== SESSION) links.push(link);
+    if (link.kind !== SESSION_EDGE || cycle.at(i - 1)?.kind !== SESSION_EDGE) links.push(link);
   });
   yield* meter.forEach(links.length, 1, (i) => {
     const link = links[i] as T;
@@ -89,7 +89,7 @@ class BreadthFirstCycleSearch {
       // Edges that lead to no other transaction have length 0, so `reached` grows during this loop.
       for (let i = 0; i < reached.length; i++) {
         const edges = this.#relaxOutgoingEdges(reached[i] as number, frontier);
-        if (this.#meter.spend(HEAVY_STEP_COST + edges)) yield;
+        if (this.#meter.chargeSteps(HEAVY_STEP_COST + edges)) yield;
       }
       // No node that is reached later can shorten the cycle.
       if (this.#search[start] === search && this.#distance[start] === distance + 1) {
@@ -135,7 +135,7 @@ class BreadthFirstCycleSearch {
     let to = start >> shift;
     let node = start;
     do {
-      if (this.#meter.spend(HEAVY_STEP_COST)) yield;
+      if (this.#meter.chargeSteps(HEAVY_STEP_COST)) yield;
       const type = kind[this.#edge[node] as number] as number;
       node = this.#before[node] as number;
       const from = node >> shift;

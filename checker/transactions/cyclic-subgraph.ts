@@ -1,6 +1,6 @@
-import { DependencyEdges, READ_WRITE, REAL_TIME, SESSION } from './edges.ts';
+import { DependencyEdges, READ_WRITE, REAL_TIME_EDGE, SESSION_EDGE } from './edges.ts';
 import { findStrongComponents, buildGraph } from './graph.ts';
-import { NEVER_COMPLETED, NO_PROCESS, type TransactionHistory } from './history.ts';
+import { NEVER_COMPLETED_POSITION, NO_PROCESS, type TransactionHistory } from './history.ts';
 import { DATA_DEPENDENCY_EDGES } from './levels.ts';
 import { type WorkMeter, type Task } from './task.ts';
 
@@ -19,7 +19,8 @@ export function* extractCyclicSubgraph(
   edges: DependencyEdges,
   meter: WorkMeter,
 ): Task<CyclicSubgraph | undefined> {
-  const all = DATA_DEPENDENCY_EDGES | REAL_TIME | (needsSessionEdges(history) ? SESSION : 0);
+  const all =
+    DATA_DEPENDENCY_EDGES | REAL_TIME_EDGE | (needsSessionEdges(history) ? SESSION_EDGE : 0);
   const component = yield* findStrongComponents(yield* buildGraph(edges, all, meter), meter);
   const members = new Int32Array(component.length);
   for (let i = 0; i < edges.transactions; i++) {
@@ -35,7 +36,7 @@ export function* extractCyclicSubgraph(
   if (rows.length === 0) return undefined;
   const core = new DependencyEdges(rows.length);
   for (let i = edges.transactions; i < edges.size; i++) {
-    if (isInside(i)) numbers[i] = core.addJunction();
+    if (isInside(i)) numbers[i] = core.addAuxiliaryNode();
   }
   const { from, to, kind } = edges.columns();
   yield* meter.forEach(from.length, 2, (i) => {
@@ -59,7 +60,7 @@ function needsSessionEdges(history: TransactionHistory): boolean {
     const group = process[i] as number;
     if (group === NO_PROCESS) continue;
     if ((ends[group] ?? -1) > (invoke[i] as number)) return true;
-    if (complete[i] !== NEVER_COMPLETED) ends[group] = complete[i] as number;
+    if (complete[i] !== NEVER_COMPLETED_POSITION) ends[group] = complete[i] as number;
   }
   return false;
 }
@@ -79,14 +80,14 @@ export function* findCycleStarts(
    * The entry of a junction is the earliest completion among its successors. `addAntiDependencies`
    * adds the outgoing edges of its junctions first.
    */
-  const ends = new Int32Array(edges.size).fill(NEVER_COMPLETED);
+  const ends = new Int32Array(edges.size).fill(NEVER_COMPLETED_POSITION);
   for (let i = 0; i < rows.length; i++) ends[i] = complete[rows[i] as number] as number;
   const lags = new Float64Array(rows.length).fill(-Infinity);
   const suspects: number[] = [];
   yield* meter.forEach(from.length, 2, (i) => {
     const source = from[i] as number;
     const end = ends[to[i] as number] as number;
-    if (kind[i] === REAL_TIME || (ends[source] as number) < end) return;
+    if (kind[i] === REAL_TIME_EDGE || (ends[source] as number) < end) return;
     if (source >= rows.length) {
       ends[source] = end;
       return;

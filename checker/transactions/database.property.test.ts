@@ -2,9 +2,11 @@ import { expect, test } from 'vitest';
 import { propertyTestRuns } from '../testing/runs.ts';
 import { impliesLevel, LEVELS } from './levels.ts';
 import { checkSimulatedDatabase } from './testing/cross-check.ts';
-import { KEY_TYPES } from './testing/small-history.ts';
+import { STORED_OBJECT_TYPES } from './testing/small-history.ts';
 
-const CASES = KEY_TYPES.flatMap((objects) => LEVELS.map((level) => [objects, level] as const));
+const CASES = STORED_OBJECT_TYPES.flatMap((objects) =>
+  LEVELS.map((level) => [objects, level] as const),
+);
 
 test.each(CASES)(
   '%s: a simulated database that provides %s is never reported to violate that level',

@@ -70,9 +70,9 @@ export function* decideLevels(
   }
   function* decideStrongerLevels(): Task {
     for (const level of levels) {
-      if (cycles === undefined || !(yield* cycles.addExample(level))) onAcyclic(level);
+      if (cycles === undefined || !(yield* cycles.reportExampleCycle(level))) onAcyclic(level);
     }
-    if (cycles !== undefined) yield* cycles.addExamplesOfOtherClasses();
+    if (cycles !== undefined) yield* cycles.reportRemainingCycleClasses();
     yield* searchWithStepLimit(others.filter(isStronger));
   }
 

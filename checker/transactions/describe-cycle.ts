@@ -1,6 +1,6 @@
 import { assertNever } from '../assert.ts';
 import type { Anomaly, Step } from './anomaly.ts';
-import { describeUnknownOutcome, describeKey } from './describe.ts';
+import { describeCrashedWriterCaveat, describeKey } from './describe.ts';
 import { CRASHED, type TransactionHistory } from './history.ts';
 import { leastSevereCycleClass, textbookAnomalyName, rotateToAntiDependency } from './names.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from './task.ts';
@@ -38,7 +38,7 @@ export function* describeCycle(
   const unexplained = new Set<string>();
   for (const each of cycles) {
     for (const step of each) {
-      if (meter.spend(HEAVY_STEP_COST)) yield;
+      if (meter.chargeSteps(HEAVY_STEP_COST)) yield;
       if (!('otherwise' in step) || step.otherwise === undefined || cycles.has(step.otherwise))
         continue;
       cycles.add(step.otherwise);
@@ -66,7 +66,7 @@ export function* describeCycle(
       : undefined;
   // Read uncommitted allows reads of aborted appends, which are not part of any order.
   const doubtful = name === 'G0' && cycle.find(({ from }) => history.outcome[from] === CRASHED);
-  if (doubtful) reasons.push(describeUnknownOutcome(nameOf(doubtful.from)));
+  if (doubtful) reasons.push(describeCrashedWriterCaveat(nameOf(doubtful.from)));
   return {
     name,
     knownAs,

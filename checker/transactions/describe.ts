@@ -1,11 +1,11 @@
-import type { AnomalyEvidence } from './anomaly.ts';
+import type { NonCycleAnomalyEvidence } from './anomaly.ts';
 import {
   ABORTED,
-  APPEND,
+  WRITE_VERSION_MARKER,
   COMMITTED,
   NO_PROCESS,
   type TransactionHistory,
-  valueAt,
+  writtenOrLastReadValue,
 } from './history.ts';
 
 /** Longer lists and transactions are abbreviated in the middle. */
@@ -39,13 +39,13 @@ export function describeKey({ nameOfKey }: TransactionHistory, key: number): str
 function describeOperation(history: TransactionHistory, row: number): string {
   const { hasRegisters = false, key, nameOfKey, version } = history;
   const name = nameOfKey(key[row] as number);
-  if (version[row] !== APPEND) return `r ${name} ${describeRead(history, row)}`;
+  if (version[row] !== WRITE_VERSION_MARKER) return `r ${name} ${describeRead(history, row)}`;
   return `${hasRegisters ? 'w' : 'append'} ${name} ${describeValue(history, row)}`;
 }
 
 /** Formats the value that an operation wrote, or the last value that it read. */
 export function describeValue(history: TransactionHistory, row: number): string {
-  const value = valueAt(history, row);
+  const value = writtenOrLastReadValue(history, row);
   return value === undefined ? 'nil' : history.nameOfValue(value);
 }
 
@@ -75,7 +75,7 @@ export function describeConflictingReads(
   owner: Int32Array,
   [first, second]: readonly [number, number],
   why: string,
-): AnomalyEvidence {
+): NonCycleAnomalyEvidence {
   const transactions = [...new Set([owner[first] as number, owner[second] as number])];
   const key = describeKey(history, history.key[first] as number);
   const [one, other] = [first, second].map((row) => describeRead(history, row));
@@ -91,7 +91,7 @@ export function describeConflictingReads(
  *
  * @param subject - the name of a crashed transaction whose append was read
  */
-export function describeUnknownOutcome(subject: string): string {
+export function describeCrashedWriterCaveat(subject: string): string {
   return (
     `the outcome of ${subject} is unknown. If it aborted, a transaction read aborted data (G1a), ` +
     'which also violates read-committed'

@@ -7,9 +7,9 @@ export const WRITE_READ = 2;
 /** The earlier transaction read a version that the later one overwrote: an anti-dependency. */
 export const READ_WRITE = 4;
 /** The same process ran both transactions, one after the other. */
-export const SESSION = 8;
+export const SESSION_EDGE = 8;
 /** The earlier transaction completed before the later one was invoked. */
-export const REAL_TIME = 16;
+export const REAL_TIME_EDGE = 16;
 
 /**
  * The edge list of a dependency graph. Its nodes are transactions, followed by *junctions*:
@@ -63,7 +63,7 @@ export class DependencyEdges {
     const upTo = this.size;
     const from = upTo + 2 * last + 1;
     yield* meter.forEach(2 * writers.length, 2, (i) => {
-      const junction = this.addJunction();
+      const junction = this.addAuxiliaryNode();
       this.add(junction, writers[i <= last ? i : from - junction] as number, READ_WRITE);
       if (i % writers.length > 0) this.add(junction, junction - 1, READ_WRITE);
     });
@@ -79,7 +79,7 @@ export class DependencyEdges {
     });
   }
 
-  addJunction(): number {
+  addAuxiliaryNode(): number {
     return this.size++;
   }
 

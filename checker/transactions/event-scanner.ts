@@ -1,9 +1,9 @@
 import { findSemanticField } from '../format/field-names.ts';
 import type { Json } from '../history/history.ts';
 import { fieldsOf } from '../history/json.ts';
-import { NULL, type Values } from '../history/values.ts';
+import { NULL_VALUE_ID, type Values } from '../history/values.ts';
 import { ByteCursor, UNSUPPORTED_TOKEN_ID } from './byte-cursor.ts';
-import { isRead, SCALAR_LENGTH_MARKER, StepBuffer, MICRO_OP_NAMES } from './step-buffer.ts';
+import { isRead, SCALAR_LENGTH_MARKER, MicroOpBuffer, MICRO_OP_NAMES } from './step-buffer.ts';
 
 /** Indexes into `EVENT_TYPE_NAMES`. */
 export const EVENT_TYPE_INVOKE = 0;
@@ -14,7 +14,7 @@ const EVENT_TYPE_NAMES = ['invoke', 'ok', 'fail', 'info'];
 const EVENT_FIELD_NAMES = ['type', 'process', 'f', 'value', 'time', 'applied'];
 const [TYPE, PROCESS, F, VALUE, TIME, APPLIED] = [0, 1, 2, 3, 4, 5];
 /** EDN has no field aliases, but the general reader also interprets these names. */
-const GENERAL_READER_EDN_FIELDS = ['key', 'input', 'output', 'start', 'end'];
+const FALLBACK_EDN_FIELD_NAMES = ['key', 'input', 'output', 'start', 'end'];
 /** The maximum number of fields. Duplicates are detected with one bit per field. */
 const EVENT_FIELDS_MAX = 30;
 
@@ -29,12 +29,12 @@ const JEPSEN_OP_TAG_BYTES = new TextEncoder().encode('#jepsen.history.Op');
 export class EventScanner {
   type: number = EVENT_TYPE_INVOKE;
   /** The value id of the process, or NULL if the event names none. */
-  process: number = NULL;
+  process: number = NULL_VALUE_ID;
   isApplied = true;
   /** The time as billions and remainder, exact even for Unix nanoseconds, or -1 if absent. */
   timeBillions = -1;
   timeRest = 0;
-  steps: StepBuffer = new StepBuffer();
+  steps: MicroOpBuffer = new MicroOpBuffer();
   readonly #values: Values;
   readonly #cursor: ByteCursor;
   readonly #isEdn: boolean;
@@ -67,7 +67,7 @@ export class EventScanner {
     cursor.bytes = bytes;
     cursor.at = start;
     if (this.#isEdn) cursor.skipPrefix(JEPSEN_OP_TAG_BYTES);
-    if (!cursor.consumeOpening(OPEN_MAP)) return -1;
+    if (!cursor.consumeOpeningBracket(OPEN_MAP)) return -1;
     this.#resetEventFields();
     let seen = 0;
     for (let i = 0; ; i++) {
@@ -79,7 +79,7 @@ export class EventScanner {
       this.#order[i] = field;
       seen |= 1 << field;
       if (!this.#scanField(field)) return -1;
-      if (cursor.consumeClosing(CLOSE_MAP)) break;
+      if (cursor.consumeClosingBracket(CLOSE_MAP)) break;
       if (!cursor.consumeSeparator()) return -1;
     }
     cursor.skipLineEnd();
@@ -103,7 +103,7 @@ export class EventScanner {
 
   #resetEventFields(): void {
     this.type = -1;
-    this.process = NULL;
+    this.process = NULL_VALUE_ID;
     this.isApplied = true;
     this.timeBillions = -1;
     this.timeRest = 0;
@@ -114,7 +114,7 @@ export class EventScanner {
   #registerField(name: string): boolean {
     if (this.#names.includes(name)) return true;
     if (
-      this.#isEdn ? GENERAL_READER_EDN_FIELDS.includes(name) : findSemanticField(name) !== undefined
+      this.#isEdn ? FALLBACK_EDN_FIELD_NAMES.includes(name) : findSemanticField(name) !== undefined
     ) {
       return false;
     }
@@ -147,9 +147,9 @@ export class EventScanner {
       case F:
         return cursor.consumeToken(this.#txn);
       case VALUE:
-        return cursor.consumeOpening(OPEN_LIST)
+        return cursor.consumeOpeningBracket(OPEN_LIST)
           ? this.#scanMicroOperations()
-          : cursor.readScalar() === NULL;
+          : cursor.readScalar() === NULL_VALUE_ID;
       case TIME:
         if (!cursor.readLongInteger()) return false;
         this.timeBillions = cursor.billions;
@@ -168,13 +168,13 @@ export class EventScanner {
   #scanMicroOperations(): boolean {
     const cursor = this.#cursor;
     const { steps } = this;
-    if (cursor.consumeClosing(CLOSE_LIST)) return true;
+    if (cursor.consumeClosingBracket(CLOSE_LIST)) return true;
     do {
-      const verb = cursor.consumeOpening(OPEN_LIST) ? cursor.consumeOneOf(this.#verbs) : -1;
+      const verb = cursor.consumeOpeningBracket(OPEN_LIST) ? cursor.consumeOneOf(this.#verbs) : -1;
       if (verb < 0 || !cursor.consumeSeparator()) return false;
       const key = cursor.readScalar();
       if (key === UNSUPPORTED_TOKEN_ID || !cursor.consumeSeparator()) return false;
-      if (isRead(verb) && cursor.consumeOpening(OPEN_LIST)) {
+      if (isRead(verb) && cursor.consumeOpeningBracket(OPEN_LIST)) {
         const offset = steps.elementsUsed;
         steps.elementsUsed = cursor.readScalarList(steps.elements, offset);
         if (steps.elementsUsed < 0) return false;
@@ -184,8 +184,8 @@ export class EventScanner {
         if (value === UNSUPPORTED_TOKEN_ID) return false;
         steps.add(verb, key, value, SCALAR_LENGTH_MARKER);
       }
-      if (!cursor.consumeClosing(CLOSE_LIST)) return false;
-      if (cursor.consumeClosing(CLOSE_LIST)) return true;
+      if (!cursor.consumeClosingBracket(CLOSE_LIST)) return false;
+      if (cursor.consumeClosingBracket(CLOSE_LIST)) return true;
     } while (cursor.consumeSeparator());
     return false;
   }

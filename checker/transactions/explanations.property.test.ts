@@ -8,25 +8,25 @@ import { verifyAnomalyStatements, STATEMENT_TEMPLATES } from './testing/fact-che
 import {
   buildHistory,
   toJsonLines,
-  KEY_TYPES,
-  type KeyType,
-  type HistoryAssumptions,
-  parseTransactions,
-  type SmallStep,
+  STORED_OBJECT_TYPES,
+  type StoredObjectType,
+  type InitialStateAndTiming,
+  parseTransactionShorthand,
+  type SmallMicroOp,
   type SmallTransaction,
 } from './testing/small-history.ts';
 
 interface Case {
   readonly small: readonly SmallTransaction[];
-  readonly setting: HistoryAssumptions;
+  readonly setting: InitialStateAndTiming;
 }
 
 const parseConcurrent = (text: string) =>
-  parseTransactions(text.split(' | '), { isConcurrent: true });
+  parseTransactionShorthand(text.split(' | '), { isConcurrent: true });
 
 function findAnomalies(
   { small, setting }: Case,
-  objects: KeyType,
+  objects: StoredObjectType,
   seed = 8,
 ): readonly ReportedAnomaly[] {
   const level = LEVELS[seed % LEVELS.length] ?? 'serializable';
@@ -37,8 +37,8 @@ function findAnomalies(
 
 /** Renames the key x to 1, which is also a value. */
 function withNumberKey({ small, setting }: Case): Case {
-  const rename = (step: SmallStep): SmallStep =>
-    step[1] === 'x' ? (step.with(1, '1') as unknown as SmallStep) : step;
+  const rename = (step: SmallMicroOp): SmallMicroOp =>
+    step[1] === 'x' ? (step.with(1, '1') as unknown as SmallMicroOp) : step;
   return {
     small: small.map((txn) => ({ ...txn, steps: txn.steps.map(rename) })),
     setting: { ...setting, initial: { ...setting.initial, 1: setting.initial?.['x'] ?? [] } },
@@ -65,7 +65,7 @@ function longProofs(): readonly Case[] {
 
 test('every statement in an anomaly explanation is true, and every form of statement is covered', () => {
   const seen = new Set<string>();
-  const check = (drawn: Case, objects: KeyType, seed: number): void => {
+  const check = (drawn: Case, objects: StoredObjectType, seed: number): void => {
     for (const anomaly of findAnomalies(drawn, objects, seed)) {
       try {
         for (const form of verifyAnomalyStatements(anomaly, drawn.small, objects, drawn.setting))
@@ -78,7 +78,7 @@ test('every statement in an anomaly explanation is true, and every form of state
   };
   for (let seed = 0; seed < propertyTestRuns(16_000, 8); seed++) {
     const drawn = drawAnyCase(seed);
-    for (const objects of KEY_TYPES) check(drawn, objects, seed);
+    for (const objects of STORED_OBJECT_TYPES) check(drawn, objects, seed);
   }
   for (const drawn of longProofs()) check(drawn, 'registers', 4);
   expect(STATEMENT_TEMPLATES.filter((form) => !seen.has(form))).toEqual([]);

@@ -1,16 +1,16 @@
 import { parseEdn } from '../format/edn/edn-value.ts';
 import { EntryError } from '../format/entries.ts';
 import { parseJson } from '../format/json/json-value.ts';
-import { NULL, Values } from '../history/values.ts';
-import { type RecordedTransactions, TransactionBuilder } from './builder.ts';
+import { NULL_VALUE_ID, Values } from '../history/values.ts';
+import { type DecodableTransactionHistory, TransactionHistoryBuilder } from './builder.ts';
 import {
   EventScanner,
   EVENT_TYPE_INFO,
   EVENT_TYPE_INVOKE,
   EVENT_TYPE_OK,
 } from './event-scanner.ts';
-import { ABORTED, COMMITTED, CRASHED, NEVER_COMPLETED, NO_PROCESS } from './history.ts';
-import { StepBuffer } from './step-buffer.ts';
+import { ABORTED, COMMITTED, CRASHED, NEVER_COMPLETED_POSITION, NO_PROCESS } from './history.ts';
+import { MicroOpBuffer } from './step-buffer.ts';
 
 const LINE_BYTES_MAX = 64 << 20;
 const NEWLINE = 0x0a;
@@ -20,7 +20,7 @@ interface ClientReadState {
   /** The row of the client's pending transaction, or -1. */
   row: number;
   /** The operations of the pending transaction. */
-  steps: StepBuffer | undefined;
+  steps: MicroOpBuffer | undefined;
 }
 
 /**
@@ -31,7 +31,7 @@ interface ClientReadState {
  */
 export class FastTransactionReader {
   readonly #values = new Values();
-  readonly #builder = new TransactionBuilder(this.#values);
+  readonly #builder = new TransactionHistoryBuilder(this.#values);
   readonly #nemesis = this.#values.id('nemesis');
   readonly #decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
   /** Created at the first event, which reveals whether the file is JSON or EDN. */
@@ -47,7 +47,7 @@ export class FastTransactionReader {
   /** The clients, keyed by the value id of their process. */
   readonly #clients = new Map<number, ClientReadState>();
   readonly #names: string[] = [];
-  readonly #spareSteps: StepBuffer[] = [];
+  readonly #spareSteps: MicroOpBuffer[] = [];
 
   /** Reads a chunk, which the caller may reuse afterwards. Returns false to decline the input. */
   push(chunk: Uint8Array): boolean {
@@ -61,17 +61,17 @@ export class FastTransactionReader {
   }
 
   /** Returns the history, or undefined to decline the input. Call it once, after the last chunk. */
-  finish(): RecordedTransactions | undefined {
+  finish(): DecodableTransactionHistory | undefined {
     return this.#completePartialLine(Uint8Array.of(NEWLINE))
       ? this.finishCompleteLines()
       : undefined;
   }
 
   /** Like `finish`, for the complete lines so far. Pending transactions have an unknown outcome. */
-  finishCompleteLines(): RecordedTransactions | undefined {
+  finishCompleteLines(): DecodableTransactionHistory | undefined {
     for (const { row, steps } of this.#clients.values()) {
       if (steps === undefined) continue;
-      if (this.#builder.complete(row, CRASHED, NEVER_COMPLETED, steps) !== undefined)
+      if (this.#builder.complete(row, CRASHED, NEVER_COMPLETED_POSITION, steps) !== undefined)
         return undefined;
     }
     return this.#builder.finish(this.#events, (session) => this.#names[session] ?? '');
@@ -133,7 +133,7 @@ export class FastTransactionReader {
     if (type === EVENT_TYPE_INVOKE) {
       client.row = this.#builder.invoke(position, client.session, this.#line);
       client.steps = steps;
-      event.steps = this.#spareSteps.pop() ?? new StepBuffer();
+      event.steps = this.#spareSteps.pop() ?? new MicroOpBuffer();
       return invoked === undefined;
     }
     if (invoked === undefined) return false;
@@ -165,10 +165,10 @@ export class FastTransactionReader {
   #addClient(id: number): ClientReadState | undefined {
     const name = this.#values.value(id);
     const isSupported =
-      typeof name === 'string' ? /^[a-z][\w.-]*$/i.test(name) : id === NULL || id >= 0;
+      typeof name === 'string' ? /^[a-z][\w.-]*$/i.test(name) : id === NULL_VALUE_ID || id >= 0;
     if (!isSupported) return undefined;
     const text = typeof name === 'string' ? name : String(id);
-    const session = id === NULL ? NO_PROCESS : this.#names.push(text) - 1;
+    const session = id === NULL_VALUE_ID ? NO_PROCESS : this.#names.push(text) - 1;
     const client = { session, row: -1, steps: undefined };
     this.#clients.set(id, client);
     return client;

@@ -3,7 +3,7 @@ import type { CheckContext } from './context.ts';
 import { type CyclicSubgraph, findCycleStarts } from './cyclic-subgraph.ts';
 import { type CycleEdge, findShortestCycle, mergeSessionEdges } from './cycles.ts';
 import { describeCycle } from './describe-cycle.ts';
-import { READ_WRITE, REAL_TIME, SESSION } from './edges.ts';
+import { READ_WRITE, REAL_TIME_EDGE, SESSION_EDGE } from './edges.ts';
 import { findStrongComponents, type Graph, buildGraph, buildSnapshotGraph } from './graph.ts';
 import { type Level, ISOLATION_LEVEL_RULES } from './levels.ts';
 import { textbookAnomalyName } from './names.ts';
@@ -64,7 +64,7 @@ export class CycleFinder {
    * Like `findForbiddenCycle`, but reuses a cycle that violates a weaker level as the example. Call
    * it for the weakest level first. Returns true if the level forbids a cycle.
    */
-  *addExample(level: Level): Task<boolean> {
+  *reportExampleCycle(level: Level): Task<boolean> {
     if (this.#examples.some((cycle) => violatesLevel(cycle, level))) {
       const replaced = this.#checked.get(level);
       if (replaced !== undefined) this.#context.findings.remove(replaced.anomaly);
@@ -76,12 +76,16 @@ export class CycleFinder {
   }
 
   /** Adds an example of each remaining class of cycle. No verdict depends on these examples. */
-  *addExamplesOfOtherClasses(): Task {
+  *reportRemainingCycleClasses(): Task {
     const { edges } = ISOLATION_LEVEL_RULES.serializable;
     yield* this.#searchWithEdgeKinds('', edges);
-    yield* this.#searchWithEdgeKinds('-process', edges | SESSION, edges);
+    yield* this.#searchWithEdgeKinds('-process', edges | SESSION_EDGE, edges);
     if (this.#context.history.lacksRealTime === true) return;
-    yield* this.#searchWithEdgeKinds('-realtime', edges | SESSION | REAL_TIME, edges | SESSION);
+    yield* this.#searchWithEdgeKinds(
+      '-realtime',
+      edges | SESSION_EDGE | REAL_TIME_EDGE,
+      edges | SESSION_EDGE,
+    );
   }
 
   /** @param fewer - the edge kinds of the previous call. A new cycle needs another kind. */
@@ -166,7 +170,7 @@ export class CycleFinder {
     );
     const steps: Step[] = [];
     for (let i = 0; i < links.length; i++) {
-      if (meter.spend(4 * HEAVY_STEP_COST)) yield;
+      if (meter.chargeSteps(4 * HEAVY_STEP_COST)) yield;
       const { from, to, kind } = links[(first + i) % links.length] as CycleEdge;
       steps.push(yield* this.#stepOf({ from: rows[from] as number, to: rows[to] as number, kind }));
     }

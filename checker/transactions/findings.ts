@@ -1,7 +1,7 @@
 import {
   type Anomaly,
   compareAnomalyExamples,
-  type AnomalyEvidence,
+  type NonCycleAnomalyEvidence,
   severityRank,
   violatesLevel,
 } from './anomaly.ts';
@@ -30,7 +30,11 @@ export class IsolationFindings {
    *
    * @param describe - called only for the first anomaly of a name, or for a more severe one
    */
-  countAnomaly(name: string, levels: readonly Level[], describe: () => AnomalyEvidence): void {
+  countAnomaly(
+    name: string,
+    levels: readonly Level[],
+    describe: () => NonCycleAnomalyEvidence,
+  ): void {
     const known = this.#counted.get(name);
     const count = (known?.count ?? 0) + 1;
     if (known !== undefined && severityRank(known.example) <= severityRank({ refutes: levels })) {

@@ -1,11 +1,11 @@
 import type { ReadColumns } from '../format/column-result.ts';
 import { NO_SESSION, SessionAssigner } from '../sessions.ts';
-import { ABSENT, type Columns, NEVER } from '../history/table.ts';
-import { NULL } from '../history/values.ts';
-import { type RecordedTransactions, TransactionBuilder } from './builder.ts';
+import { NO_KEY_OR_NODE, type Columns, NEVER } from '../history/table.ts';
+import { NULL_VALUE_ID } from '../history/values.ts';
+import { type DecodableTransactionHistory, TransactionHistoryBuilder } from './builder.ts';
 import { ABORTED, COMMITTED, CRASHED, NO_PROCESS } from './history.ts';
 import type { TransactionError } from './reader.ts';
-import { MICRO_OP_APPEND, isRead, StepBuffer } from './step-buffer.ts';
+import { MICRO_OP_APPEND_INDEX, isRead, MicroOpBuffer } from './step-buffer.ts';
 
 /** A reference to an operation, in the columns of either the possible or the failed operations. */
 interface OperationRef {
@@ -19,13 +19,13 @@ export function transactionsOf(
     /** For merged logs: returns the file of the event at a position. */
     readonly fileOf?: (position: number) => string;
   },
-): RecordedTransactions | (TransactionError & { readonly hasLists: boolean }) {
+): DecodableTransactionHistory | (TransactionError & { readonly hasLists: boolean }) {
   const { columns: all, lines, fileOf } = read;
   const { values } = all;
-  const sources = sortByInvocation(all);
-  const builder = new TransactionBuilder(values);
+  const sources = listOperationsByInvocation(all);
+  const builder = new TransactionHistoryBuilder(values);
   const sessions = new SessionAssigner(all);
-  const steps = new StepBuffer();
+  const steps = new MicroOpBuffer();
   const lineOf = (position: number): number => lines?.[position] ?? position + 1;
   builder.hasRegisters = isRegisterWorkload(sources, steps);
   let events = 0;
@@ -78,7 +78,7 @@ function outcomeOf({ columns, row }: OperationRef, all: Columns): number {
 }
 
 /** Returns all operations, including failed ones, in invocation order. */
-function sortByInvocation(all: Columns): readonly OperationRef[] {
+function listOperationsByInvocation(all: Columns): readonly OperationRef[] {
   const sources: OperationRef[] = [];
   for (const columns of all.refused === undefined ? [all] : [all, all.refused]) {
     for (let row = 0; row < columns.size; row++) sources.push({ columns, row });
@@ -89,14 +89,14 @@ function sortByInvocation(all: Columns): readonly OperationRef[] {
 /** Infers the key type from the first write. Reads cannot show it: a register may hold a list. */
 function isRegisterWorkload(
   sources: readonly OperationRef[],
-  steps: StepBuffer,
+  steps: MicroOpBuffer,
 ): boolean | undefined {
   for (const { columns, row } of sources) {
     for (const id of [columns.output[row], columns.input[row]]) {
       steps.decode(columns.values, id as number, true);
       for (let i = 0; i < steps.used; i += 4) {
         const verb = steps.numbers[i] as number;
-        if (!isRead(verb)) return verb !== MICRO_OP_APPEND;
+        if (!isRead(verb)) return verb !== MICRO_OP_APPEND_INDEX;
       }
     }
   }
@@ -107,7 +107,7 @@ function isRegisterWorkload(
 function decodeMicroOperations(
   { columns, row }: OperationRef,
   outcome: number,
-  steps: StepBuffer,
+  steps: MicroOpBuffer,
   hasRegisters: boolean,
 ): string | undefined {
   const { values } = columns;
@@ -116,10 +116,11 @@ function decodeMicroOperations(
   const input = columns.input[row] as number;
   const message = steps.decode(values, hasResults ? output : input, hasRegisters);
   if (message !== undefined) return message;
-  if (outcome === COMMITTED && !hasResults && input === NULL) {
+  if (outcome === COMMITTED && !hasResults && input === NULL_VALUE_ID) {
     return 'a committed transaction has no list of operations';
   }
-  const name = columns.key[row] === ABSENT ? undefined : columns.keys[columns.key[row] as number];
+  const name =
+    columns.key[row] === NO_KEY_OR_NODE ? undefined : columns.keys[columns.key[row] as number];
   for (let i = 0; i < steps.used; i += 4) {
     if (outcome === COMMITTED && !hasResults && isRead(steps.numbers[i] as number)) {
       return 'a committed transaction lacks the results of its reads';

@@ -6,7 +6,7 @@ export const CRASHED = 1;
 export const ABORTED = 2;
 
 /** The completion position of a transaction that never completed. */
-export const NEVER_COMPLETED = 0x7fff_ffff;
+export const NEVER_COMPLETED_POSITION = 0x7fff_ffff;
 /** The version of a read whose result is unknown. */
 export const UNKNOWN_READ_VERSION = -1;
 /** The process number of a transaction that names no process. */
@@ -46,7 +46,7 @@ export interface TransactionHistory {
   /** The number of events. `invoke` and `complete` hold event positions. */
   readonly events: number;
   readonly invoke: Int32Array;
-  /** The completion position of each transaction, or NEVER_COMPLETED if it is unknown. */
+  /** The completion position of each transaction, or NEVER_COMPLETED_POSITION if it is unknown. */
   readonly complete: Int32Array;
   /** The outcome of each transaction: COMMITTED, CRASHED or ABORTED. */
   readonly outcome: Int32Array;
@@ -74,12 +74,15 @@ export interface TransactionHistory {
 }
 
 /** The `version` of an operation that appends or writes. */
-export const APPEND = -2;
+export const WRITE_VERSION_MARKER = -2;
 
 /** Returns the value that an operation wrote, or the last value that it read, if any. */
-export function valueAt(history: TransactionHistory, row: number): number | undefined {
+export function writtenOrLastReadValue(
+  history: TransactionHistory,
+  row: number,
+): number | undefined {
   const [version, detail] = [history.version[row] as number, history.detail[row] as number];
-  if (version === APPEND) return history.appended[detail];
+  if (version === WRITE_VERSION_MARKER) return history.appended[detail];
   return version === UNKNOWN_READ_VERSION || detail === 0
     ? undefined
     : history.versions[version]?.values[detail - 1];

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { propertyTestRuns } from '../testing/runs.ts';
 import { LEVELS } from './levels.ts';
 import { compareWithBruteForce } from './testing/cross-check.ts';
-import { KEY_TYPES } from './testing/small-history.ts';
+import { STORED_OBJECT_TYPES } from './testing/small-history.ts';
 
-test.each(KEY_TYPES)(
+test.each(STORED_OBJECT_TYPES)(
   '%s: the verdict for every isolation level agrees with a brute-force search over orders and schedules',
   (objects) => {
     const strongest = compareWithBruteForce(objects, propertyTestRuns(5000, 8));

@@ -1,4 +1,4 @@
-import { READ_WRITE, REAL_TIME, SESSION, WRITE_READ, WRITE_WRITE } from './edges.ts';
+import { READ_WRITE, REAL_TIME_EDGE, SESSION_EDGE, WRITE_READ, WRITE_WRITE } from './edges.ts';
 
 /** The isolation levels. Each is listed after the levels that it implies. */
 export const LEVELS = [
@@ -49,26 +49,26 @@ export const ISOLATION_LEVEL_RULES: Readonly<Record<Level, IsolationLevelRule>> 
   },
   'strong-session-snapshot-isolation': {
     includes: ['snapshot-isolation'],
-    edges: DATA_DEPENDENCY_EDGES | SESSION,
+    edges: DATA_DEPENDENCY_EDGES | SESSION_EDGE,
     usesSnapshots: true,
   },
   'strong-session-serializable': {
     includes: ['serializable', 'strong-session-snapshot-isolation'],
-    edges: DATA_DEPENDENCY_EDGES | SESSION,
+    edges: DATA_DEPENDENCY_EDGES | SESSION_EDGE,
   },
   'strong-snapshot-isolation': {
     includes: ['strong-session-snapshot-isolation'],
-    edges: DATA_DEPENDENCY_EDGES | SESSION | REAL_TIME,
+    edges: DATA_DEPENDENCY_EDGES | SESSION_EDGE | REAL_TIME_EDGE,
     usesSnapshots: true,
   },
   'strict-serializable': {
     includes: ['strong-session-serializable', 'strong-snapshot-isolation'],
-    edges: DATA_DEPENDENCY_EDGES | SESSION | REAL_TIME,
+    edges: DATA_DEPENDENCY_EDGES | SESSION_EDGE | REAL_TIME_EDGE,
   },
 };
 
 export function needsRealTime(level: Level): boolean {
-  return (ISOLATION_LEVEL_RULES[level].edges & REAL_TIME) !== 0;
+  return (ISOLATION_LEVEL_RULES[level].edges & REAL_TIME_EDGE) !== 0;
 }
 
 /** Returns true if `level` equals or implies `weaker`. */

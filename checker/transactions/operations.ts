@@ -24,7 +24,7 @@ export function* forEachOperation(
     return transaction < size;
   };
   while (visitBatch()) {
-    if (meter.spend(cost * OPERATIONS_PER_YIELD_CHECK)) yield;
+    if (meter.chargeSteps(cost * OPERATIONS_PER_YIELD_CHECK)) yield;
   }
 }
 

@@ -1,5 +1,5 @@
 import type { CycleEdge } from './cycles.ts';
-import { READ_WRITE, REAL_TIME, SESSION, WRITE_READ, WRITE_WRITE } from './edges.ts';
+import { READ_WRITE, REAL_TIME_EDGE, SESSION_EDGE, WRITE_READ, WRITE_WRITE } from './edges.ts';
 import type { Graph } from './graph.ts';
 import type { CycleClass } from './names.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from './task.ts';
@@ -14,7 +14,7 @@ export interface CyclePattern {
   readonly end: number;
 }
 
-const WW_OR_TIME_EDGES = WRITE_WRITE | SESSION | REAL_TIME;
+const WW_OR_TIME_EDGES = WRITE_WRITE | SESSION_EDGE | REAL_TIME_EDGE;
 const WW_WR_OR_TIME_EDGES = WW_OR_TIME_EDGES | WRITE_READ;
 
 /** Builds the automaton for the edge kinds `kinds` in order, followed by any number of `more`. */
@@ -69,7 +69,7 @@ const SECOND_ROUND_EDGES_MAX = 100_000;
 /** Limits all work of a round, including edges that leave the component and rejected cycles. */
 const SEARCH_ROUND_STEPS_MAX = 100_000_000;
 
-export interface PatternQuery {
+export interface CyclePatternQuery {
   readonly pattern: CyclePattern;
   /** The transactions from which to search first. */
   readonly suspects: readonly number[];
@@ -105,7 +105,7 @@ export class CyclePatternSearch {
     this.#transactions = transactions;
   }
 
-  *findMatchingCycle(query: PatternQuery): Task<readonly CycleEdge[] | undefined> {
+  *findMatchingCycle(query: CyclePatternQuery): Task<readonly CycleEdge[] | undefined> {
     const { pattern, suspects } = query;
     const nearby = Math.min(NEARBY_EDGES_MAX, EDGES_PER_SUSPECT * suspects.length);
     const all = suspects.length + this.#transactions;
@@ -115,7 +115,7 @@ export class CyclePatternSearch {
     ];
     for (const { starts, pathsMax, edgesMax } of rounds) {
       const seenFrom = new Int32Array(this.#graph.size * pattern.moves.length).fill(-1);
-      if (this.#meter.spend(seenFrom.length)) yield;
+      if (this.#meter.chargeSteps(seenFrom.length)) yield;
       const stepsMax = this.#meter.steps + SEARCH_ROUND_STEPS_MAX;
       const round = { ...query, pathsMax, edgesMax, stepsMax, seenFrom };
       this.#edgesExamined = 0;
@@ -138,7 +138,7 @@ export class CyclePatternSearch {
       if (this.#isRoundBudgetSpent(round)) break;
       const examinedBefore = this.#edgesExamined;
       const closed = this.#extendPathByOneEdge(paths, paths[i] as SearchPathNode, round);
-      if (this.#meter.spend(HEAVY_STEP_COST + this.#edgesExamined - examinedBefore)) yield;
+      if (this.#meter.chargeSteps(HEAVY_STEP_COST + this.#edgesExamined - examinedBefore)) yield;
       if (closed === undefined) continue;
       for (const path of closed) {
         const cycle = this.#pathToCycleEdges(path);
@@ -205,7 +205,7 @@ export class CyclePatternSearch {
   }
 }
 
-interface SearchRound extends PatternQuery {
+interface SearchRound extends CyclePatternQuery {
   readonly pathsMax: number;
   readonly edgesMax: number;
   readonly stepsMax: number;

@@ -13,7 +13,7 @@ export interface TransactionError {
   readonly file?: string;
 }
 
-type ReadResult =
+type HistoryParseResult =
   | { readonly ok: true; readonly history: TransactionHistory; readonly isTorn: boolean }
   | { readonly ok: false; readonly error: TransactionError };
 
@@ -47,10 +47,10 @@ export class TransactionReader {
   }
 
   /** Returns the history. Call it once, after the last chunk. */
-  finish(): ReadResult {
+  finish(): HistoryParseResult {
     const history = this.#fast?.finish();
     if (history === undefined) this.#fast = undefined;
-    const result: ReadResult =
+    const result: HistoryParseResult =
       history === undefined
         ? this.#readWithGeneralReader(true)
         : { ok: true, history, isTorn: false };
@@ -60,7 +60,7 @@ export class TransactionReader {
   }
 
   /** @param isComplete - false if more input may follow */
-  #readWithGeneralReader(isComplete: boolean): ReadResult {
+  #readWithGeneralReader(isComplete: boolean): HistoryParseResult {
     const decoder = new TextDecoder();
     let head = '';
     for (const chunk of this.#chunks) {

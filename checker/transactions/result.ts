@@ -1,7 +1,7 @@
 import { CheckerBug } from '../assert.ts';
 import { type Anomaly, violatesLevel, type Step } from './anomaly.ts';
 import { IsolationBudget, type TransactionOptions } from './budget.ts';
-import { decideTransactions } from './check.ts';
+import { checkTransactionsInSlices } from './check.ts';
 import { selectDescribedEdges } from './describe-cycle.ts';
 import { describeTransaction } from './describe.ts';
 import type { UnknownReason } from './findings.ts';
@@ -87,7 +87,7 @@ export function judgeIsolation(
   isolation: Level,
   options: IsolationOptions = {},
 ): IsolationResult | RepeatedValueError {
-  return runTask(decideIsolation(history, isolation, options));
+  return runTask(judgeIsolationInSlices(history, isolation, options));
 }
 
 /**
@@ -95,19 +95,19 @@ export function judgeIsolation(
  * `options.isOver` is polled after each slice. Once it returns true, the generator finishes within
  * a fixed number of slices, with the anomalies found so far and with undecided levels `unknown`.
  */
-export function* decideIsolation(
+export function* judgeIsolationInSlices(
   history: TransactionHistory,
   isolation: Level,
   options: IsolationOptions = {},
 ): Generator<void, IsolationResult | RepeatedValueError> {
   const { isVerified = true, onDecided, wanted = isolation } = options;
   const budget = new IsolationBudget(options);
-  const verdict = yield* decideTransactions(history, budget, wanted);
+  const verdict = yield* checkTransactionsInSlices(history, budget, wanted);
   if ('message' in verdict) return verdict;
   onDecided?.();
   // The replay only guards against checker bugs, so the anomalies stand if the budget cuts it
   // short.
-  if (isVerified) yield* budget.runTask(verifyAnomalyCycles(history, verdict.anomalies));
+  if (isVerified) yield* budget.runWithinBudget(verifyAnomalyCycles(history, verdict.anomalies));
   const { unknownReasons } = verdict;
   const levels = Object.fromEntries(
     LEVELS.map((level) => [level, verdict.levels[level] ?? 'unknown']),
@@ -130,7 +130,7 @@ export function* decideIsolation(
 function* verifyAnomalyCycles(history: TransactionHistory, anomalies: readonly Anomaly[]): Task {
   const verifier = new CycleVerifier(history, new WorkMeter());
   for (const { name, cycle = [] } of anomalies) {
-    if ((yield* verifier.verify(cycle)) === undefined) continue;
+    if ((yield* verifier.findInvalidEdge(cycle)) === undefined) continue;
     throw new CheckerBug(`the reported ${name} cycle failed verification against the history`);
   }
 }

@@ -5,14 +5,14 @@ import { type IsolationResult, judgeIsolation } from './result.ts';
 import { checkAgainstBruteForce } from './testing/cross-check.ts';
 import {
   buildHistory,
-  KEY_TYPES,
-  type HistoryAssumptions,
-  parseTransactions,
+  STORED_OBJECT_TYPES,
+  type InitialStateAndTiming,
+  parseTransactionShorthand,
 } from './testing/small-history.ts';
 import { findRepeatedWrite } from './writes.ts';
 
 const parseConcurrent = (text: string) =>
-  parseTransactions(text.split(' | '), { isConcurrent: true });
+  parseTransactionShorthand(text.split(' | '), { isConcurrent: true });
 
 function judge(history: TransactionHistory, level: Level = 'serializable'): IsolationResult {
   const result = judgeIsolation(history, level);
@@ -76,10 +76,10 @@ test.each([
   },
 );
 
-test.each(KEY_TYPES)(
+test.each(STORED_OBJECT_TYPES)(
   '%s: a write of the initial value is ambiguous only if it is read',
   (objects) => {
-    const setting: HistoryAssumptions = { initial: { x: [7] } };
+    const setting: InitialStateAndTiming = { initial: { x: [7] } };
     const read = buildHistory(parseConcurrent('rx7 | ax7'), objects, setting);
     expect(findRepeatedWrite(read)).toMatchObject({ kind: 'repeated-value', line: 2 });
     expect(judgeIsolation(read, 'serializable')).toEqual(findRepeatedWrite(read));
@@ -89,12 +89,12 @@ test.each(KEY_TYPES)(
   },
 );
 
-test.each(KEY_TYPES)(
+test.each(STORED_OBJECT_TYPES)(
   '%s: without real-time data, the strict levels are unknown unless a weaker level is violated',
   (objects) => {
     const check = (texts: readonly string[]): IsolationResult =>
       judge(
-        buildHistory(parseTransactions(texts), objects, { lacksRealTime: true }),
+        buildHistory(parseTransactionShorthand(texts), objects, { lacksRealTime: true }),
         'strict-serializable',
       );
     expect(check(['1:ax1', '2:rx'])).toMatchObject({

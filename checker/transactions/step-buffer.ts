@@ -1,22 +1,22 @@
 import { canonicalJson } from '../history/json.ts';
-import { NULL, type Values } from '../history/values.ts';
+import { NULL_VALUE_ID, type Values } from '../history/values.ts';
 
 /** The names of the micro-operations. A verb is an index into this list. */
 export const MICRO_OP_NAMES: readonly string[] = ['r', 'append', 'w', 'read', 'write'];
-const MICRO_OP_READ_SHORT = 0;
-export const MICRO_OP_APPEND = 1;
-export const MICRO_OP_WRITE_SHORT = 2;
-const MICRO_OP_READ_LONG = 3;
+const MICRO_OP_R_INDEX = 0;
+export const MICRO_OP_APPEND_INDEX = 1;
+export const MICRO_OP_W_INDEX = 2;
+const MICRO_OP_READ_INDEX = 3;
 
 /** The list length that marks an operation with a scalar value. */
 export const SCALAR_LENGTH_MARKER = -1;
 
 export function isRead(verb: number): boolean {
-  return verb === MICRO_OP_READ_SHORT || verb === MICRO_OP_READ_LONG;
+  return verb === MICRO_OP_R_INDEX || verb === MICRO_OP_READ_INDEX;
 }
 
 /** A reusable buffer for the micro-operations of one event. Keys and values are value ids. */
-export class StepBuffer {
+export class MicroOpBuffer {
   /**
    * Four numbers per operation: the verb, the key, and either a value and SCALAR_LENGTH_MARKER, or
    * the offset and length of a list in `elements`.
@@ -51,7 +51,7 @@ export class StepBuffer {
     this.clear();
     const steps = values.elements(id);
     if (steps === undefined)
-      return id === NULL ? undefined : 'a transaction has no list of operations';
+      return id === NULL_VALUE_ID ? undefined : 'a transaction has no list of operations';
     for (const step of steps) {
       const parts = values.elements(step);
       const name = values.value(parts?.[0] ?? step);
@@ -67,9 +67,9 @@ export class StepBuffer {
       if (key === undefined) return 'an operation in a transaction has no key';
       if (parts.length > 3)
         return 'an operation has more than three elements, expected [function, key, value]';
-      if (verb === MICRO_OP_APPEND && parts.length < 3) return 'an append has no value';
+      if (verb === MICRO_OP_APPEND_INDEX && parts.length < 3) return 'an append has no value';
       // `[:r x]` is short for `[:r x nil]`.
-      const value = parts[2] ?? NULL;
+      const value = parts[2] ?? NULL_VALUE_ID;
       const list = isRead(verb) && !hasRegisters ? values.elements(value) : undefined;
       if (list === undefined) this.add(verb, key, value, SCALAR_LENGTH_MARKER);
       else {
@@ -81,7 +81,7 @@ export class StepBuffer {
   }
 
   /** Returns true if both buffers have the same operations, ignoring the results of reads. */
-  hasSameRequest({ numbers, used }: StepBuffer): boolean {
+  hasSameRequest({ numbers, used }: MicroOpBuffer): boolean {
     if (used !== this.used) return false;
     for (let i = 0; i < used; i += 4) {
       const compared = isRead(numbers[i] as number) ? 2 : 3;

@@ -14,7 +14,7 @@ export class WorkMeter {
   #sliceEnd = WORK_STEPS_PER_YIELD;
 
   /** Adds to the step count. Returns true if a slice has ended, and the caller must then yield. */
-  spend(steps: number): boolean {
+  chargeSteps(steps: number): boolean {
     this.steps += steps;
     if (this.steps < this.#sliceEnd) return false;
     this.#sliceEnd = this.steps + WORK_STEPS_PER_YIELD;
@@ -25,7 +25,7 @@ export class WorkMeter {
   *forEach(count: number, cost: number, visit: (index: number) => void): Task {
     for (let index = 0; index < count;) {
       index = this.#visitSlice(index, count, cost, visit);
-      if (this.spend(0)) yield;
+      if (this.chargeSteps(0)) yield;
     }
   }
 

@@ -5,7 +5,7 @@ import { levelsByBruteForce } from './testing/brute-force.ts';
 import { generateSmallHistory } from './testing/draw-history.ts';
 import {
   toJsonLines,
-  KEY_TYPES,
+  STORED_OBJECT_TYPES,
   parseHistoryText,
   type SmallTransaction,
 } from './testing/small-history.ts';
@@ -23,7 +23,7 @@ function tieSessionTimes(all: readonly SmallTransaction[]): readonly SmallTransa
   });
 }
 
-test.each(KEY_TYPES)(
+test.each(STORED_OBJECT_TYPES)(
   '%s: session levels agree with brute force when a transaction starts as its predecessor ends',
   (objects) => {
     let brokenBySession = 0;

@@ -1,5 +1,5 @@
-import { type DependencyEdges, REAL_TIME, SESSION } from './edges.ts';
-import { NEVER_COMPLETED, NO_PROCESS, type TransactionHistory } from './history.ts';
+import { type DependencyEdges, REAL_TIME_EDGE, SESSION_EDGE } from './edges.ts';
+import { NEVER_COMPLETED_POSITION, NO_PROCESS, type TransactionHistory } from './history.ts';
 import type { WorkMeter, Task } from './task.ts';
 
 /** Adds the session edges, and the real-time edges if the history records real time. */
@@ -26,7 +26,7 @@ function* addRealTimeEdges(
   const ended = new Int32Array(events).fill(-1);
   for (let i = 0; i < size; i++) {
     const end = complete[i] as number;
-    if (happened[i] === 1 && end !== NEVER_COMPLETED) ended[end] = i;
+    if (happened[i] === 1 && end !== NEVER_COMPLETED_POSITION) ended[end] = i;
   }
   let junction = -1;
   let isPassed = true;
@@ -37,15 +37,15 @@ function* addRealTimeEdges(
       const before = ended[at] as number;
       if (before < 0) continue;
       if (isPassed) {
-        const next = edges.addJunction();
-        if (junction >= 0) edges.add(junction, next, REAL_TIME);
+        const next = edges.addAuxiliaryNode();
+        if (junction >= 0) edges.add(junction, next, REAL_TIME_EDGE);
         junction = next;
         isPassed = false;
       }
-      edges.add(before, junction, REAL_TIME);
+      edges.add(before, junction, REAL_TIME_EDGE);
     }
     if (junction < 0) return;
-    edges.add(junction, i, REAL_TIME);
+    edges.add(junction, i, REAL_TIME_EDGE);
     isPassed = true;
   });
 }
@@ -62,8 +62,8 @@ function* addSessionEdges(
     const session = process[i] as number;
     if (happened[i] === 0 || session === NO_PROCESS) return;
     const before = last.get(session);
-    if (before !== undefined) edges.add(before, i, SESSION);
+    if (before !== undefined) edges.add(before, i, SESSION_EDGE);
     // A crashed transaction may take effect after the later ones of its process.
-    if (complete[i] !== NEVER_COMPLETED) last.set(session, i);
+    if (complete[i] !== NEVER_COMPLETED_POSITION) last.set(session, i);
   });
 }

@@ -46,7 +46,7 @@ function* searchUnwrittenValues(
       else found.push({ value, hasTwin: writes.find(key, twinOf(value)) >= 0, isLeading });
       if (found.length === UNWRITTEN_VALUES_MAX) return found;
     }
-    if (meter.spend(1 + values.length)) yield;
+    if (meter.chargeSteps(1 + values.length)) yield;
   }
   return found;
 }

@@ -1,11 +1,11 @@
 import type { Step } from './anomaly.ts';
 import {
-  APPEND,
+  WRITE_VERSION_MARKER,
   COMMITTED,
   CRASHED,
   NO_PROCESS,
   type TransactionHistory,
-  valueAt,
+  writtenOrLastReadValue,
 } from './history.ts';
 import { forEachOperation } from './operations.ts';
 import { HEAVY_STEP_COST, WorkMeter, runTask, type Task } from './task.ts';
@@ -20,7 +20,7 @@ const UNSUPPORTED_EDGE_MARKER = 'untrue';
 
 /** Verifies a cycle against the history alone. Returns the first invalid edge, if any. */
 export function verifyCycle(history: TransactionHistory, cycle: Cycle): Step | undefined {
-  return runTask(new CycleVerifier(history, new WorkMeter()).verify(cycle));
+  return runTask(new CycleVerifier(history, new WorkMeter()).findInvalidEdge(cycle));
 }
 
 /** Verifies cycles against the history. It shares no index and no inference with the checker. */
@@ -44,7 +44,7 @@ export class CycleVerifier {
    * Returns the first invalid edge, if any. An edge may assume an order of two writes, and a cycle
    * under the opposite order discharges that assumption. An edge is valid if no assumption remains.
    */
-  *verify(cycle: Cycle): Task<Step | undefined> {
+  *findInvalidEdge(cycle: Cycle): Task<Step | undefined> {
     const cycles = yield* this.#orderCyclesByDependency(cycle);
     const assumed = new Map<Cycle, ReadonlySet<string>>();
     for (const steps of cycles) {
@@ -63,11 +63,11 @@ export class CycleVerifier {
               : (assumed.get(otherwise) ?? [UNSUPPORTED_EDGE_MARKER]);
           for (const order of open) {
             if (order !== opposite) all.add(order);
-            if (this.#meter.spend(HEAVY_STEP_COST)) yield;
+            if (this.#meter.chargeSteps(HEAVY_STEP_COST)) yield;
           }
         }
         if (steps === cycle && all.size > 0) return step;
-        if (this.#meter.spend(4 * HEAVY_STEP_COST)) yield;
+        if (this.#meter.chargeSteps(4 * HEAVY_STEP_COST)) yield;
       }
       assumed.set(steps, all);
     }
@@ -80,7 +80,7 @@ export class CycleVerifier {
     const entered = new Set([root]);
     const path = [{ cycle: root, next: 0 }];
     for (let top = path.at(-1); top !== undefined; top = path.at(-1)) {
-      if (this.#meter.spend(HEAVY_STEP_COST)) yield;
+      if (this.#meter.chargeSteps(HEAVY_STEP_COST)) yield;
       const step = top.cycle[top.next++];
       if (step === undefined) {
         ordered.push(top.cycle);
@@ -119,7 +119,9 @@ export class CycleVerifier {
   *#registerReadsSupportEdge(step: DataDependencyEdge): Task<boolean | 'if-ordered'> {
     const { from, to, key, before } = step;
     const findRead = (transaction: number): number | undefined =>
-      this.#findReadRows(transaction, key).find((row) => valueAt(this.#history, row) === before);
+      this.#findReadRows(transaction, key).find(
+        (row) => writtenOrLastReadValue(this.#history, row) === before,
+      );
     if (step.type === 'write-read') return findRead(to) !== undefined;
     if (step.type === 'read-write' && findRead(from) === undefined) return false;
     // The initial version comes first, and a transaction's write follows the versions that it has
@@ -173,7 +175,7 @@ export class CycleVerifier {
   }
 
   *#indexVersion(number: number): Task<ReadonlyMap<number, number>> {
-    if (this.#meter.spend(HEAVY_STEP_COST)) yield;
+    if (this.#meter.chargeSteps(HEAVY_STEP_COST)) yield;
     const known = this.#indexes.get(number);
     if (known !== undefined) return known;
     const values = this.#history.versions[number]?.values ?? [];
@@ -192,10 +194,10 @@ export class CycleVerifier {
     const writers = new Map<number, Map<number | undefined, number>>();
     yield* forEachOperation(this.#history, this.#meter, 2, (transaction, row) => {
       const key = keys[row] as number;
-      if (version[row] !== APPEND || !isIncluded(transaction, key)) return;
+      if (version[row] !== WRITE_VERSION_MARKER || !isIncluded(transaction, key)) return;
       this.#meter.steps += 2 * HEAVY_STEP_COST;
       const byValue = writers.get(key) ?? new Map<number | undefined, number>();
-      writers.set(key, byValue.set(valueAt(this.#history, row), transaction));
+      writers.set(key, byValue.set(writtenOrLastReadValue(this.#history, row), transaction));
     });
     return writers;
   }
@@ -205,11 +207,11 @@ export class CycleVerifier {
     const writers = yield* this.#findWriters((transaction) => outcome[transaction] === CRASHED);
     const seen = new Set<number>();
     for (const read of versions) {
-      if (this.#meter.spend(2)) yield;
+      if (this.#meter.chargeSteps(2)) yield;
       const byValue = writers.get(read.key);
       if (byValue === undefined) continue;
       for (const value of read.values) {
-        if (this.#meter.spend(2)) yield;
+        if (this.#meter.chargeSteps(2)) yield;
         const writer = byValue.get(value);
         if (writer !== undefined) seen.add(writer);
       }
@@ -221,7 +223,7 @@ export class CycleVerifier {
   #findWrite(transaction: number, key: number, value: number | undefined): number {
     const { version } = this.#history;
     const isWrite = (row: number): boolean =>
-      version[row] === APPEND && valueAt(this.#history, row) === value;
+      version[row] === WRITE_VERSION_MARKER && writtenOrLastReadValue(this.#history, row) === value;
     return this.#findRowsOnKey(transaction, key).find(isWrite) ?? -1;
   }
 

@@ -1,5 +1,9 @@
 import { describeKey, formatLocation } from './describe.ts';
-import { APPEND, type TransactionHistory, valueAt } from './history.ts';
+import {
+  WRITE_VERSION_MARKER,
+  type TransactionHistory,
+  writtenOrLastReadValue,
+} from './history.ts';
 import { forEachOperation } from './operations.ts';
 import type { TransactionError } from './reader.ts';
 import { HEAVY_STEP_COST, WorkMeter, runTask, type Task } from './task.ts';
@@ -48,7 +52,7 @@ export class WriteIndex {
     const begin = new Int32Array(keys + 1);
     yield* forEachOperation(history, meter, 1, (transaction, row) => {
       owner[row] = transaction;
-      if (version[row] !== APPEND) return;
+      if (version[row] !== WRITE_VERSION_MARKER) return;
       const at = (key[row] as number) + 1;
       begin[at] = (begin[at] as number) + 1;
     });
@@ -57,9 +61,9 @@ export class WriteIndex {
     const next = begin.slice();
     let error: RepeatedValueError | undefined;
     yield* forEachOperation(history, meter, 2, (_, row) => {
-      if (version[row] !== APPEND || error !== undefined) return;
+      if (version[row] !== WRITE_VERSION_MARKER || error !== undefined) return;
       const written = key[row] as number;
-      const slot = index.#findHashSlot(written, valueAt(history, row) as number);
+      const slot = index.#findHashSlot(written, writtenOrLastReadValue(history, row) as number);
       const other = (index.#slots[slot] as number) - 1;
       if (other >= 0) {
         const location = formatLocation(history, owner[other] as number);
@@ -102,7 +106,7 @@ export class WriteIndex {
       for (const value of state === 'unknown' ? [] : state) {
         const row = this.find(key, value);
         if (row >= 0) rewrites.add(row);
-        if (this.#meter.spend(HEAVY_STEP_COST)) yield;
+        if (this.#meter.chargeSteps(HEAVY_STEP_COST)) yield;
       }
     }
     for (const { key, values } of rewrites.size === 0 ? [] : versions) {
@@ -110,7 +114,7 @@ export class WriteIndex {
         const row = this.find(key, value);
         if (rewrites.has(row))
           return this.#repeatedValueError(row, 'although the initial state already contains it');
-        if (this.#meter.spend(HEAVY_STEP_COST)) yield;
+        if (this.#meter.chargeSteps(HEAVY_STEP_COST)) yield;
       }
     }
     return undefined;
@@ -120,7 +124,7 @@ export class WriteIndex {
     const { fileOf, hasRegisters = false, key, line, nameOfValue } = this.#history;
     const transaction = this.owner[row] as number;
     const [written, write] = hasRegisters ? ['written', 'write'] : ['appended', 'append'];
-    const value = nameOfValue(valueAt(this.#history, row) as number);
+    const value = nameOfValue(writtenOrLastReadValue(this.#history, row) as number);
     const message =
       `${value} is ${written} to ${describeKey(this.#history, key[row] as number)} ` +
       `${repetition}: each value may be ${written} to a key only once, so that a read ` +

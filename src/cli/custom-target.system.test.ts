@@ -4,8 +4,8 @@ import { chmodSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, expect, test, vi } from 'vitest';
-import { type PlantedFaults, startSmallStore } from '../targets/testing/small-store.ts';
-import { readManualFile } from '../dev/testing/manual.ts';
+import { type PlantedStoreBugs, startSmallStore } from '../targets/testing/small-store.ts';
+import { readNamedCodeBlock } from '../dev/testing/manual.ts';
 
 // The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 120_000 });
@@ -17,7 +17,7 @@ afterAll(() => cleanup.disposeAsync());
 const ROOT = path.resolve(import.meta.dirname, '../..');
 const ENTRY_POINT = path.join(ROOT, 'src/cli/gong.mjs');
 const STORE = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
-const EXAMPLE = readManualFile('my-target.ts');
+const EXAMPLE = readNamedCodeBlock('my-target.ts');
 
 /** Creates a temporary project directory with the given files. */
 function createProject(files: Readonly<Record<string, string>>) {
@@ -44,7 +44,7 @@ async function gong(directory: string, args: readonly string[]) {
   return { status: child.exitCode, stdout, stderr };
 }
 
-async function store(planted: PlantedFaults = {}) {
+async function store(planted: PlantedStoreBugs = {}) {
   const running = await startSmallStore(0, planted);
   cleanup.defer(() => running[Symbol.asyncDispose]());
   return running;
@@ -56,7 +56,7 @@ const RUN = ['--target', './my-target.ts', '--duration', '1s'];
  */
 const RUN_LONGER = RUN.with(3, '10s');
 /** A slow store keeps the CPU usage of long runs low. */
-const SLOW_STORE: PlantedFaults = { serviceMs: 20 };
+const SLOW_STORE: PlantedStoreBugs = { serviceMs: 20 };
 
 test.concurrent(
   'the example target file from the manual tests a running store from another directory',
@@ -78,7 +78,7 @@ test.concurrent(
     const program = `#!/bin/sh\nexec '${process.execPath}' '${STORE}' "\${1#*=}" '${JSON.stringify(SLOW_STORE)}'\n`;
     const directory = createProject({
       'my-target.ts': EXAMPLE,
-      'my-cluster.ts': readManualFile('my-cluster.ts'),
+      'my-cluster.ts': readNamedCodeBlock('my-cluster.ts'),
       'my-store': program,
     });
     const launched = ['--target', './my-cluster.ts'];

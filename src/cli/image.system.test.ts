@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import { describe, expect, test } from 'vitest';
 import { ensureImage } from '../clusters/docker/images/index.ts';
 import { RECIPES } from '../clusters/docker/images/recipes.ts';
-import { localEngine, hasEngine } from '../dev/testing/local-engine.ts';
+import { requireLocalDockerEngine, hasEngine } from '../dev/testing/local-engine.ts';
 import { formatImages, type ImagesJson } from './image.ts';
 
 const ENTRY_POINT = path.join(import.meta.dirname, 'gong.mjs');
@@ -67,7 +67,7 @@ test('the image table shows the tag, id, size and contents of each image', () =>
 
 describe.runIf(hasEngine)('with Docker', () => {
   test('an existing image is listed with its tag and digest and is not rebuilt', async () => {
-    const { tag, id } = await ensureImage(localEngine(), 'tools');
+    const { tag, id } = await ensureImage(requireLocalDockerEngine(), 'tools');
     const built = gong(['build', 'tools', '--json']);
     expect(built.status).toBe(0);
     const about = RECIPES.tools.about;

@@ -1,4 +1,4 @@
-import { connectEngine, type Engine } from '../clusters/docker/engine.ts';
+import { connectEngine, type DockerEngineConnection } from '../clusters/docker/engine.ts';
 import {
   ensureImage,
   findImage,
@@ -9,7 +9,7 @@ import {
 import { type ImageName, RECIPES } from '../clusters/docker/images/recipes.ts';
 import { formatTable } from '../report/text/table.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
-import { onSignals } from '../lib/processes/signals.ts';
+import { installShutdownHandlers } from '../lib/processes/signals.ts';
 import type { JsonFlag } from './run-args.ts';
 
 export interface ImageBuildFlags {
@@ -39,7 +39,7 @@ export async function runImageBuildCommand(
 ): Promise<ExitCode> {
   const wanted = names.length === 0 ? listImageNames() : [...new Set(names.map(parseImageName))];
   const engine = await connectEngine();
-  using signals = onSignals('no more images will be built');
+  using signals = installShutdownHandlers('no more images will be built');
   const made: Image[] = [];
   try {
     for (const name of wanted) {
@@ -73,7 +73,7 @@ function listImageNames(): readonly ImageName[] {
 }
 
 async function printImages(
-  engine: Engine,
+  engine: DockerEngineConnection,
   names: readonly ImageName[],
   images: readonly Image[],
   isJson: boolean,

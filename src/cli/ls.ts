@@ -73,7 +73,7 @@ const PLANTED_BUG_COLUMN: RunListColumn = {
 };
 
 /** On a terminal, settings get a separate line instead, because they rarely fit in a column. */
-const SETTINGS_COLUMN: RunListColumn = {
+const SETTING_OVERRIDES_COLUMN: RunListColumn = {
   title: 'set',
   cell: ({ set }) => set.join(' '),
   dropPriority: 0,
@@ -98,7 +98,7 @@ export function formatRunTable(
   const columns = [
     ...(runs.some(({ plantedBug }) => plantedBug !== null) ? [PLANTED_BUG_COLUMN] : []),
     ...RUN_LIST_COLUMNS,
-    ...(!isTerminal && runs.some(({ set }) => set.length > 0) ? [SETTINGS_COLUMN] : []),
+    ...(!isTerminal && runs.some(({ set }) => set.length > 0) ? [SETTING_OVERRIDES_COLUMN] : []),
     directoryColumn,
   ];
   const columnsMax = isTerminal ? (stream.columns ?? 80) : Infinity;

@@ -5,13 +5,13 @@
 import { EXIT } from '../lib/exit-codes.ts';
 import { formatStack } from '../lib/failure-message.ts';
 import { flushOutput, ignoreOutputErrors } from './flush.ts';
-import { printFailure } from '../report/text/print-failure.ts';
-import { userCodeExitError, recordIfFromUserCode } from '../targets/file/user-code.ts';
+import { printAndForwardError } from '../report/text/print-failure.ts';
+import { userCodeExitError, recordUncaughtUserCodeError } from '../targets/file/user-code.ts';
 
 function exitOnUncaughtError(error: unknown): void {
   // The run handles errors from a target file and shuts down cleanly.
-  if (recordIfFromUserCode(error)) return;
-  printFailure(error);
+  if (recordUncaughtUserCodeError(error)) return;
+  printAndForwardError(error);
   if (process.argv.includes('--verbose')) process.stderr.write(formatStack(error));
   process.exit(EXIT.bug);
 }
@@ -22,7 +22,7 @@ process.on('unhandledRejection', exitOnUncaughtError);
 process.on('exit', () => {
   const error = userCodeExitError();
   if (error === undefined) return;
-  printFailure(error);
+  printAndForwardError(error);
   process.exitCode = EXIT.usage;
 });
 

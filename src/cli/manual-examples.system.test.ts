@@ -16,7 +16,7 @@ import {
   type CodeBlock,
   readCodeBlocks,
   listManualPages,
-  readManualFile,
+  readNamedCodeBlock,
 } from '../dev/testing/manual.ts';
 
 // The timeouts allow for a busy machine.
@@ -200,12 +200,12 @@ test('every TypeScript example in the manual matches a type-checked file', () =>
     const text = readFileSync(path.join(ROOT, file), 'utf8')
       .replace("'../../index.ts'", "'gong/checker'")
       .replace("'../../models/examples/", "'./");
-    expect(readManualFile(name), file).toBe(text);
+    expect(readNamedCodeBlock(name), file).toBe(text);
   }
 });
 
 test('the example target file has at most 60 lines', () => {
-  expect(readManualFile('my-target.ts').trimEnd().split('\n').length).toBeLessThanOrEqual(60);
+  expect(readNamedCodeBlock('my-target.ts').trimEnd().split('\n').length).toBeLessThanOrEqual(60);
 });
 
 test('the checker examples print the documented output', async () => {

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, expect, test, vi } from 'vitest';
-import type { PlantedFaults } from '../targets/testing/small-store.ts';
+import type { PlantedStoreBugs } from '../targets/testing/small-store.ts';
 
 // The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 120_000 });
@@ -21,7 +21,7 @@ const EXAMPLE = readFileSync(path.join(ROOT, 'src/targets/testdata/my-target.ts'
  * Creates a project whose target file launches a store, and returns a function that runs `gong`
  * there.
  */
-function createProject(planted: PlantedFaults) {
+function createProject(planted: PlantedStoreBugs) {
   const directory = mkdtempSync(path.join(tmpdir(), 'gong-crashed-'));
   cleanup.defer(() => rmSync(directory, { recursive: true, force: true }));
   const command = `[${JSON.stringify(STORE)}, String(clientPort), ${JSON.stringify(JSON.stringify(planted))}]`;

@@ -7,14 +7,18 @@ import { addDefectArgs } from '../experiments/run/defect-args.ts';
 import type { DoctorFlags } from './doctor/doctor.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { exitCodeOf, formatStack, usageError } from '../lib/failure-message.ts';
-import { addHistoryCommands, type HelpValueLists, loadHelpValueLists } from './check/commands.ts';
+import {
+  addHistoryCommands,
+  type ValidNamesForHelp,
+  loadValidNamesForHelp,
+} from './check/commands.ts';
 import type { ImageBuildFlags } from './image.ts';
 import { addInitCommand } from './init/commands.ts';
 import type { ListFlags } from './ls.ts';
 import { addNightlyCommand } from './nightly/commands.ts';
-import { printFailure } from '../report/text/print-failure.ts';
+import { printAndForwardError } from '../report/text/print-failure.ts';
 import type { ReportFlags } from './report.ts';
-import type { PerformRun, RunHooks } from '../experiments/run/run.ts';
+import type { PerformRunFunction, RunHooks } from '../experiments/run/run.ts';
 import { DEFAULT_RUN_FLAGS } from '../experiments/run/defaults.ts';
 import type { RunFlags } from '../experiments/run/options.ts';
 import type { ServeFlags } from './serve.ts';
@@ -41,7 +45,7 @@ export async function runProgram(
   hooks: ProgramHooks = {},
 ): Promise<ExitCode> {
   let code: ExitCode = EXIT.pass;
-  const names = await loadHelpValueLists(argv);
+  const names = await loadValidNamesForHelp(argv);
   try {
     const args = await addDefectArgs(argv);
     const program = makeProgram(args, hooks, names, (exit) => (code = exit));
@@ -49,7 +53,7 @@ export async function runProgram(
     return code;
   } catch (error) {
     if (error instanceof CommanderError) return reportParserExit(error);
-    printFailure(error);
+    printAndForwardError(error);
     if (argv.includes('--verbose')) process.stderr.write(formatStack(error));
     return exitCodeOf(error);
   }
@@ -60,7 +64,7 @@ function reportParserExit(error: CommanderError): ExitCode {
   if (error.exitCode === 0) return EXIT.pass;
   // Without a command, commander prints the help and reports an error.
   if (error.code === 'commander.help') return EXIT.usage;
-  printFailure(
+  printAndForwardError(
     usageError({
       code: 'GONG-E061',
       what: error.message.replace(/^error: /, ''),
@@ -73,13 +77,13 @@ function reportParserExit(error: CommanderError): ExitCode {
 
 interface ProgramHooks extends RunHooks {
   /** Replaces `performRun` in `compare`, `sweep` and `stale --read-modes`. */
-  readonly perform?: PerformRun;
+  readonly perform?: PerformRunFunction;
 }
 
 function makeProgram(
   argv: readonly string[],
   hooks: ProgramHooks,
-  names: HelpValueLists | undefined,
+  names: ValidNamesForHelp | undefined,
   setExit: CommandContext['setExit'],
 ): Command {
   const program = new Command('gong')
@@ -106,9 +110,9 @@ function makeProgram(
   addCompareCommand(context);
   addSweepCommand(context);
   program.commandsGroup('View results:');
-  addResultCommands(context);
+  addStoredRunCommands(context);
   program.commandsGroup('List faults, workloads and targets:');
-  addListingCommands(context);
+  addCatalogCommands(context);
   program.commandsGroup('Set up:');
   addInitCommand(context);
   addSetupCommands(context);
@@ -284,7 +288,7 @@ function addSimCommand({ program, setExit }: CommandContext): void {
     });
 }
 
-function addResultCommands({ program, setExit }: CommandContext): void {
+function addStoredRunCommands({ program, setExit }: CommandContext): void {
   program
     .command('ls')
     .description('list stored runs, newest first')
@@ -319,7 +323,7 @@ function addResultCommands({ program, setExit }: CommandContext): void {
     });
 }
 
-function addListingCommands({ program, setExit }: CommandContext): void {
+function addCatalogCommands({ program, setExit }: CommandContext): void {
   program
     .command('nemeses')
     .description('list the fault kinds, or show the shapes and required evidence of one kind')

@@ -1,5 +1,5 @@
 import { Command, Option } from 'commander';
-import type { SeriesRequest } from '../experiments/compare/series.ts';
+import type { SeriesCommandLine } from '../experiments/compare/series.ts';
 import type { RunFlags } from '../experiments/run/options.ts';
 import type { ExitCode } from '../lib/exit-codes.ts';
 
@@ -14,7 +14,7 @@ export interface JsonFlag {
   readonly json?: boolean;
 }
 
-export interface CommandContext extends Pick<SeriesRequest, 'argv' | 'perform'> {
+export interface CommandContext extends Pick<SeriesCommandLine, 'argv' | 'perform'> {
   readonly program: Command;
   readonly run: Command;
   readonly setExit: (code: ExitCode) => void;
@@ -37,11 +37,11 @@ export function inheritRunOptions(
 }
 
 /** Returns the request of `gong compare` or `gong sweep`, with the arguments to pass on to its runs. */
-export function buildSeriesRequest<Flags extends SeriesRequest['flags']>(
+export function buildMultiRunRequest<Flags extends SeriesCommandLine['flags']>(
   { run, argv, perform }: CommandContext,
   command: Command,
   flags: Flags,
-): SeriesRequest<Flags> {
+): SeriesCommandLine<Flags> {
   const names = new Set(run.options.map(({ long }) => long));
   const runArgs = command.options.flatMap((option) => {
     const { long } = option;

@@ -4,7 +4,7 @@ import { serveRuns } from '../report/serve/server.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { usageError } from '../lib/failure-message.ts';
 import { parseIntegerFlag } from '../experiments/run/flag-values.ts';
-import { onSignals } from '../lib/processes/signals.ts';
+import { installShutdownHandlers } from '../lib/processes/signals.ts';
 
 export interface ServeFlags {
   readonly resultsDir: string;
@@ -23,7 +23,7 @@ export async function runServeCommand({ resultsDir, port }: ServeFlags): Promise
     });
   }
   await using server = await serveRuns(resultsDir, actualPort);
-  using signals = onSignals('stopping the server');
+  using signals = installShutdownHandlers('stopping the server');
   process.stdout.write(`${server.url}  serving the runs in ${resultsDir}; press Ctrl-C to stop\n`);
   if (!signals.signal.aborted) await once(signals.signal, 'abort');
   return EXIT.pass;

@@ -1,5 +1,5 @@
 import {
-  type ServerProgram,
+  type ServerPackageSpec,
   findInCatalog,
   DEFAULT_PROGRAMS,
   listVersions,
@@ -9,7 +9,7 @@ import { findProgram } from '../targets/install/find.ts';
 import { formatTable } from '../report/text/table.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { usageError } from '../lib/failure-message.ts';
-import { onSignals } from '../lib/processes/signals.ts';
+import { installShutdownHandlers } from '../lib/processes/signals.ts';
 import { TARGETS } from '../targets/index.ts';
 import type { JsonFlag } from './run-args.ts';
 
@@ -58,7 +58,7 @@ export async function runTargetFetchCommand(
     for (const program of programs) process.stdout.write(`${describeFetchPlan(program)}\n`);
     return EXIT.pass;
   }
-  using signals = onSignals('stopping the downloads');
+  using signals = installShutdownHandlers('stopping the downloads');
   const onProgress = (line: string): void => void process.stderr.write(`${line}\n`);
   try {
     for (const program of programs) {
@@ -71,7 +71,7 @@ export async function runTargetFetchCommand(
   return signals.exit ?? EXIT.pass;
 }
 
-function describeFetchPlan(program: ServerProgram): string {
+function describeFetchPlan(program: ServerPackageSpec): string {
   const { target, packages, suite } = program;
   const found = findProgram(program);
   if (found !== undefined) return `${target}: already installed at ${found.file}`;

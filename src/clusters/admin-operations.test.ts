@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { AdminOutcome, AdminRequest, Cluster } from '../contracts/cluster.ts';
+import type { AdminOutcome, AdminOperationRecord, Cluster } from '../contracts/cluster.ts';
 import { nodeId, type NodeId } from '../contracts/names.ts';
 import type { TargetAdmin } from '../contracts/target.ts';
 import { FakeStore } from '../harness/testing/fake-store.ts';
@@ -20,13 +20,13 @@ function setUpCluster(admin?: (store: FakeStore) => TargetAdmin, signal?: AbortS
     clock,
     signal: signal ?? new AbortController().signal,
   });
-  const change = (...voters: readonly string[]): Promise<AdminRequest> =>
+  const change = (...voters: readonly string[]): Promise<AdminOperationRecord> =>
     clock.drive(
       defined(cluster.membership, 'the target supports membership changes').changeVoters(
         names(...voters),
       ),
     );
-  const transfer = (to: string): Promise<AdminRequest> =>
+  const transfer = (to: string): Promise<AdminOperationRecord> =>
     clock.drive(
       defined(cluster.leadership, 'the target supports leadership transfers').transfer(nodeId(to)),
     );
@@ -36,7 +36,7 @@ function setUpCluster(admin?: (store: FakeStore) => TargetAdmin, signal?: AbortS
 test('a membership change is sent to the leader and is done once the new voters are observed', async () => {
   const { store, change, cluster } = setUpCluster();
   expect(cluster.membership?.first).toEqual(FIRST);
-  store.depose();
+  store.electNextLeader();
   expect(await change('n5', 'n2', 'n3', 'n4')).toMatchObject({
     asked: ['n5', 'n2', 'n3', 'n4'],
     outcome: { type: 'done' },
@@ -94,7 +94,7 @@ test('a later rejection does not replace the unknown outcome of an admin request
 
 test('a leadership transfer reports the terms of the new and the previous leader', async () => {
   const { store, transfer } = setUpCluster();
-  store.depose();
+  store.electNextLeader();
   expect(await transfer('n3')).toMatchObject({
     asked: 'n3',
     led: { term: 3, termBefore: 2 },

@@ -1,16 +1,16 @@
 import type {
   AdminOutcome,
-  AdminRequest,
+  AdminOperationRecord,
   Capability,
   Cluster,
-  Members,
+  MembershipConfig,
 } from '../contracts/cluster.ts';
 import type { NodeId } from '../contracts/names.ts';
 import type { Target } from '../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import {
   extendCluster,
-  type ExtensionOptions,
+  type FaultControlDependencies,
   PROBE_INTERVAL_NS,
   PROBE_TIMEOUT_NS,
   probeStatus,
@@ -23,7 +23,7 @@ const MEMBERSHIP_REQUEST_TIMEOUT_NS = 5 * SECOND;
 const TRANSFER_REQUEST_TIMEOUT_NS = 2 * SECOND;
 const RETRY_DELAY_NS = 100 * MILLISECOND;
 
-type AdminOperationsOptions = ExtensionOptions<'admin'>;
+type AdminOperationsOptions = FaultControlDependencies<'admin'>;
 
 /** Returns the admin capabilities (membership, leadership) that the target supports. */
 export function adminCapabilities({ admin }: Pick<Target, 'admin'>): readonly Capability[] {
@@ -59,8 +59,8 @@ interface Leader {
 }
 
 /** An admin request that is retried until its effect is observed. */
-interface AdminTask {
-  readonly requested: AdminRequest['asked'];
+interface RetriedAdminRequest {
+  readonly requested: AdminOperationRecord['asked'];
   readonly limitNs: number;
   /** Returns true once the cluster is in the requested state. */
   readonly isDone: (leader: Leader) => Promise<boolean>;
@@ -77,9 +77,9 @@ class AdminOperations {
     this.#options = options;
   }
 
-  changeMembership(voters: readonly NodeId[]): Promise<AdminRequest> {
+  changeMembership(voters: readonly NodeId[]): Promise<AdminOperationRecord> {
     const { admin } = this.#options.target;
-    let known: Members | undefined;
+    let known: MembershipConfig | undefined;
     return this.#retryUntilApplied({
       requested: voters,
       limitNs: MEMBERSHIP_CHANGE_NS_MAX,
@@ -98,9 +98,9 @@ class AdminOperations {
     });
   }
 
-  async transferLeadership(to: NodeId): Promise<AdminRequest> {
+  async transferLeadership(to: NodeId): Promise<AdminOperationRecord> {
     const { admin } = this.#options.target;
-    let led: AdminRequest['led'];
+    let led: AdminOperationRecord['led'];
     let termBefore: number | undefined;
     const request = await this.#retryUntilApplied({
       requested: to,
@@ -119,14 +119,19 @@ class AdminOperations {
   }
 
   /** Sends the request to the leader until it takes effect. Admin requests are idempotent. */
-  async #retryUntilApplied({ requested, limitNs, isDone, send }: AdminTask): Promise<AdminRequest> {
+  async #retryUntilApplied({
+    requested,
+    limitNs,
+    isDone,
+    send,
+  }: RetriedAdminRequest): Promise<AdminOperationRecord> {
     const { clock, signal } = this.#options;
     const startedNs = clock.now();
     const leftNs = (): number => startedNs + limitNs - clock.now();
     let outcome: AdminOutcome = { type: 'refused', error: 'no leader was available' };
     let attempts = 0;
     let notBeforeNs = startedNs;
-    const ended = (last: AdminOutcome): AdminRequest => {
+    const ended = (last: AdminOutcome): AdminOperationRecord => {
       return { asked: requested, outcome: last, attempts, startedNs, endedNs: clock.now() };
     };
     for (;;) {
@@ -150,7 +155,7 @@ class AdminOperations {
     }
   }
 
-  async fetchMembership(node: NodeId): Promise<Members | undefined> {
+  async fetchMembership(node: NodeId): Promise<MembershipConfig | undefined> {
     return this.#options.target.admin?.members?.(this.#cluster.url(node), PROBE_TIMEOUT_NS);
   }
 
@@ -174,7 +179,7 @@ function treatUnconfirmedAsUnknown(outcome: AdminOutcome): AdminOutcome {
     : outcome;
 }
 
-function isMembershipStable({ outgoing, isCommitted = true }: Members): boolean {
+function isMembershipStable({ outgoing, isCommitted = true }: MembershipConfig): boolean {
   return outgoing.length === 0 && isCommitted;
 }
 

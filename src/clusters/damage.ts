@@ -2,7 +2,7 @@ import type {
   Cluster,
   DamageControl,
   DamageObservation,
-  DiskFault,
+  ActiveDiskFault,
   FileControl,
   NodeFiles,
   ProcessControl,
@@ -15,7 +15,7 @@ import { defined } from '../lib/assert.ts';
 import { SECOND } from '../lib/duration.ts';
 import {
   extendCluster,
-  type ExtensionOptions,
+  type FaultControlDependencies,
   PROBE_INTERVAL_NS,
   probeStatus,
 } from './extend-cluster.ts';
@@ -29,7 +29,10 @@ const DATA_DAMAGE_KINDS: readonly DamageKind[] = [FALLBACK_DAMAGE_KIND, 'missing
 const BIT_FLIP_MASK = 0x10;
 
 /** Adds the data corruption fault, if the target supports it and node files are accessible. */
-export function withDataCorruption(cluster: Cluster, options: ExtensionOptions<'damage'>): Cluster {
+export function withDataCorruption(
+  cluster: Cluster,
+  options: FaultControlDependencies<'damage'>,
+): Cluster {
   const { files, processes } = cluster;
   if (options.target.damage === undefined || files === undefined || processes === undefined) {
     return cluster;
@@ -49,20 +52,20 @@ interface AppliedDamage {
   readonly damage: DataFileDamage;
 }
 
-type InjectorOptions = ExtensionOptions<'damage'> & {
+type DamageInjectorOptions = FaultControlDependencies<'damage'> & {
   readonly cluster: Cluster;
   readonly files: FileControl;
   readonly processes: ProcessControl;
 };
 
 class DataDamageInjector implements DamageControl {
-  readonly #options: InjectorOptions;
+  readonly #options: DamageInjectorOptions;
   readonly #damaged = new Map<NodeId, UndoDamage>();
   /** Nodes with damaged data. Their exits are expected and are not reported as crashes. */
   readonly #expectedToExit = new Set<NodeId>();
   readonly #listeners: ((exit: UnexpectedExit) => void)[] = [];
 
-  constructor(options: InjectorOptions) {
+  constructor(options: DamageInjectorOptions) {
     this.#options = options;
   }
 
@@ -75,7 +78,7 @@ class DataDamageInjector implements DamageControl {
     });
   }
 
-  async damage(nodes: readonly NodeId[], kind: string): Promise<DiskFault> {
+  async damage(nodes: readonly NodeId[], kind: string): Promise<ActiveDiskFault> {
     const wanted = defined(
       DATA_DAMAGE_KINDS.find((one) => one === kind),
       `unknown kind of damage: ${kind}`,

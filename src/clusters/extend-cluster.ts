@@ -7,7 +7,7 @@ export const PROBE_TIMEOUT_NS: number = 500 * MILLISECOND;
 export const PROBE_INTERVAL_NS: number = 20 * MILLISECOND;
 
 /** The dependencies of a fault control that works on any cluster, given these parts of a target. */
-export interface ExtensionOptions<Uses extends keyof Target> {
+export interface FaultControlDependencies<Uses extends keyof Target> {
   readonly target: Pick<Target, 'probe' | Uses>;
   readonly clock: Clock;
   /** Aborts the operation in progress. */

@@ -3,14 +3,14 @@ import type {
   RestartControl,
   RestartKind,
   RestartObservation,
-  ObservedFault,
+  ActiveObservedFault,
 } from '../contracts/machine.ts';
 import type { NodeId } from '../contracts/names.ts';
 import { defined } from '../lib/assert.ts';
 import { SECOND } from '../lib/duration.ts';
 import {
   extendCluster,
-  type ExtensionOptions,
+  type FaultControlDependencies,
   PROBE_INTERVAL_NS,
   probeStatus,
 } from './extend-cluster.ts';
@@ -19,7 +19,7 @@ const SHUTDOWN_GRACE_NS = 5 * SECOND;
 /** Time limit for all nodes to serve again. If it expires, the remaining restarts are skipped. */
 const RECOVERY_TIMEOUT_NS = 60 * SECOND;
 
-type RestartOptions = ExtensionOptions<'hasLeader' | 'roles'>;
+type RestartOptions = FaultControlDependencies<'hasLeader' | 'roles'>;
 
 /** Adds rolling restarts to a cluster whose nodes support graceful shutdown. */
 export function withRestarts(cluster: Cluster, options: RestartOptions): Cluster {
@@ -40,7 +40,7 @@ class Restarter implements RestartControl {
     this.#options = options;
   }
 
-  restartInOrder(nodes: readonly NodeId[], how: RestartKind): ObservedFault {
+  restartInOrder(nodes: readonly NodeId[], how: RestartKind): ActiveObservedFault {
     const seen: RestartObservation[] = [];
     const ended = new AbortController();
     const all = this.#restartAll({ nodes, how, seen, signal: ended.signal });

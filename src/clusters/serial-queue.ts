@@ -1,5 +1,5 @@
 /** Runs the actions of each key in call order, so that a kill after a start finds the process. */
-export class SerialQueue {
+export class KeyedSerialQueue {
   readonly #tails = new Map<string, Promise<unknown>>();
 
   run<T>(key: string, action: () => Promise<T>): Promise<T> {

@@ -8,7 +8,7 @@ export interface Invocation {
 }
 
 /** The node that served an operation and its state, if the target reports them. */
-export interface Served {
+export interface ServedByMetadata {
   readonly servedBy?: string;
   readonly term?: number;
   readonly appliedIndex?: number;
@@ -16,14 +16,14 @@ export interface Served {
 
 /** The outcome of an operation. An ambiguous outcome is a regular result, not an exception. */
 export type Completion =
-  | ({ readonly type: 'ok'; readonly value: Json; readonly applied?: boolean } & Served)
+  | ({ readonly type: 'ok'; readonly value: Json; readonly applied?: boolean } & ServedByMetadata)
   /** The operation certainly did not happen: it was never sent, or the response says so. */
-  | ({ readonly type: 'fail'; readonly error: string } & Served)
+  | ({ readonly type: 'fail'; readonly error: string } & ServedByMetadata)
   /**
    * The operation may have happened or may happen later: a timeout, reset, empty response or bare
    * 5xx.
    */
-  | ({ readonly type: 'info'; readonly error: string } & Served);
+  | ({ readonly type: 'info'; readonly error: string } & ServedByMetadata);
 
 /**
  * A logical client with one connection to one node. It runs one operation at a time and never

@@ -1,5 +1,10 @@
 import type { Json } from '../../checker/index.ts';
-import type { ClockControl, ResourceControl, RestartControl, VersionControl } from './machine.ts';
+import type {
+  ClockControl,
+  ResourceControl,
+  RestartControl,
+  NodeVersionSelector,
+} from './machine.ts';
 import type { Link, NodeId } from './names.ts';
 
 /** Kills, stops, pauses and starts the processes of nodes. */
@@ -93,7 +98,7 @@ export interface LinkControl {
 }
 
 /** The result of one invocation of a user's fault script. */
-export interface HookCall {
+export interface FaultScriptCallResult {
   /** The script's arguments: `start 4711` or `heal`. */
   readonly words: readonly string[];
   /** The exit code; undefined if a signal ended the script, as on a timeout. */
@@ -107,11 +112,11 @@ export interface HookCall {
 /** An active script fault. Disposal runs the script's `heal`, and rejects if that fails. */
 export interface ActiveScriptFault extends AsyncDisposable {
   /** The `start` call and, after disposal, the `heal` call. */
-  readonly calls: readonly HookCall[];
+  readonly calls: readonly FaultScriptCallResult[];
 }
 
 /** Injects faults with a user's script, by running `SCRIPT start SEED` and later `SCRIPT heal`. */
-export interface HookControl {
+export interface FaultScriptControl {
   /**
    * Runs the executable `script` with `start`, and resolves when it exits with 0.
    *
@@ -124,7 +129,7 @@ export interface HookControl {
 }
 
 /** The membership configuration of a cluster, as one node knows it. */
-export interface Members {
+export interface MembershipConfig {
   /** The voting members; during a change, those of the new configuration. */
   readonly voters: readonly NodeId[];
   /** During a change, the voters of the old configuration; otherwise empty. */
@@ -144,7 +149,7 @@ export type AdminOutcome =
   | { readonly type: 'unknown'; readonly error: string };
 
 /** An admin operation (a membership change or leadership transfer) and its outcome. */
-export interface AdminRequest {
+export interface AdminOperationRecord {
   /** The requested voters, such as `["n1","n2","n6"]`, or the requested leader, such as `"n3"`. */
   readonly asked: Json;
   /** For a leadership transfer, the terms of the new and the previous leader. */
@@ -158,7 +163,7 @@ export interface AdminRequest {
 
 /** A fault that consists of admin operations. Its disposal need not undo them. */
 export interface AdminFault extends AsyncDisposable {
-  readonly requests: readonly AdminRequest[];
+  readonly requests: readonly AdminOperationRecord[];
 }
 
 /** Reads and changes the membership of a running cluster. */
@@ -166,12 +171,12 @@ export interface MembershipControl {
   /** The initial voters. All other nodes are spares. */
   readonly first: readonly NodeId[];
   /** Returns the membership that a node reports, or undefined if it does not respond in time. */
-  readonly members: (node: NodeId) => Promise<Members | undefined>;
+  readonly members: (node: NodeId) => Promise<MembershipConfig | undefined>;
   /**
    * Asks the leader to make exactly these nodes the voters, retrying while that may help. Resolves
    * on completion or timeout, and never rejects because of the store.
    */
-  changeVoters(voters: readonly NodeId[]): Promise<AdminRequest>;
+  changeVoters(voters: readonly NodeId[]): Promise<AdminOperationRecord>;
 }
 
 /** Changes the leader of a running cluster. */
@@ -180,11 +185,11 @@ export interface LeadershipControl {
    * Transfers leadership to a node. Resolves when it leads or on timeout; store errors never
    * reject.
    */
-  transfer(to: NodeId): Promise<AdminRequest>;
+  transfer(to: NodeId): Promise<AdminOperationRecord>;
 }
 
 /** A way in which a disk fails writes. */
-export type DiskFailure =
+export type DiskFailureMode =
   /** The disk is full: writes fail with ENOSPC. */
   | { readonly type: 'full' }
   /** The disk is read-only: writes fail with EROFS. */
@@ -231,7 +236,7 @@ export interface DamageObservation {
 }
 
 /** An active disk fault. */
-export interface DiskFault extends AsyncDisposable {
+export interface ActiveDiskFault extends AsyncDisposable {
   /** The observations so far. Disposal adds more. */
   readonly looks: readonly DiskObservation[];
 }
@@ -242,12 +247,12 @@ export interface DiskFault extends AsyncDisposable {
  */
 export interface DiskControl {
   /** Makes the disks fail until disposal. Resolves once the failure is observable. */
-  injectFailure(nodes: readonly NodeId[], trouble: DiskFailure): Promise<DiskFault>;
+  injectFailure(nodes: readonly NodeId[], trouble: DiskFailureMode): Promise<ActiveDiskFault>;
   /**
    * Cuts the power of the nodes simultaneously, losing unsynced data. They stay down until
    * disposal.
    */
-  failPower(nodes: readonly NodeId[]): Promise<DiskFault>;
+  failPower(nodes: readonly NodeId[]): Promise<ActiveDiskFault>;
   healAll(): Promise<void>;
 }
 
@@ -282,7 +287,7 @@ export interface DamageControl {
    * or exited; such an exit is expected. Disposal repairs and restarts the nodes that refused to
    * start, so that they lose no acknowledged data.
    */
-  damage(nodes: readonly NodeId[], kind: string): Promise<DiskFault>;
+  damage(nodes: readonly NodeId[], kind: string): Promise<ActiveDiskFault>;
   healAll(): Promise<void>;
 }
 
@@ -311,7 +316,7 @@ export interface Cluster extends AsyncDisposable {
   url(node: NodeId): string;
   readonly processes?: ProcessControl;
   readonly links?: LinkControl;
-  readonly hooks?: HookControl;
+  readonly hooks?: FaultScriptControl;
   readonly membership?: MembershipControl;
   readonly leadership?: LeadershipControl;
   readonly disks?: DiskControl;
@@ -322,7 +327,7 @@ export interface Cluster extends AsyncDisposable {
   readonly resources?: ResourceControl;
   readonly restarts?: RestartControl;
   /** Version selection for `restarts`, in a run with two versions. */
-  readonly versions?: VersionControl;
+  readonly versions?: NodeVersionSelector;
   /** Registers a listener that is called at most once for each unexpected exit. */
   onUnexpectedExit(listener: (exit: UnexpectedExit) => void): void;
 }

@@ -5,7 +5,7 @@ import type { FaultRecord } from './fault-record.ts';
 export type InjectedFault = Extract<FaultRecord, { readonly outcome: 'injected' }>;
 
 /** The facts of a run that are needed to evaluate a fault's evidence. */
-export interface FaultContext {
+export interface EvidenceCheckContext {
   /** The `--nemesis` entry that requested the fault, such as `damage` or `damage:snapshot`. */
   readonly word: string | undefined;
   /** True if a schedule fixed the victims, so effects that involve the leader may be absent. */
@@ -18,14 +18,14 @@ export interface FaultContext {
  * An observable effect that proves a fault worked. Each nemesis shape lists its required evidence,
  * and a run that lacks some proves nothing (exit code 5).
  */
-export interface Evidence {
+export interface EvidenceRequirement {
   /** A stable id such as `packets-lost`, used in `cluster.jsonl` and in gate names. */
   readonly name: string;
   /**
    * Returns undefined if the evidence is present. Otherwise returns a message that starts with
    * "expected" and states what was expected, what was observed and what to change.
    */
-  describeMissing(fault: InjectedFault, context: FaultContext): string | undefined;
+  describeMissing(fault: InjectedFault, context: EvidenceCheckContext): string | undefined;
   /**
    * Whether the evidence is already visible before the heal; the fault stays active until it is. By
    * default, true if nothing is missing.
@@ -40,7 +40,7 @@ export interface Evidence {
    */
   readonly service?: 'gone' | 'kept' | 'slow';
   /** Further evidence that this evidence implies, each with its own gate. */
-  readonly implies?: readonly Evidence[];
+  readonly implies?: readonly EvidenceRequirement[];
   /** Set if the fault cuts links. Client operations on both sides are then checked for leaks. */
   readonly isOfCut?: true;
   /**

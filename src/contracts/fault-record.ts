@@ -1,6 +1,6 @@
 import type { Json } from '../../checker/index.ts';
 import type { RolesByNode } from '../lib/roles.ts';
-import type { AdminRequest, DiskObservation, HookCall } from './cluster.ts';
+import type { AdminOperationRecord, DiskObservation, FaultScriptCallResult } from './cluster.ts';
 import type { NodeObservation } from './machine.ts';
 
 /** An observed election: a node that is not a victim leads a higher term. */
@@ -56,14 +56,14 @@ export interface LinkEvidence {
   readonly connections?: number;
 }
 
-export interface ProcessEvidence {
+export interface PidChangeEvidence {
   readonly node: string;
   readonly pidBefore: number | null;
   readonly pidAfter: number | null;
 }
 
 /** The state of a newly added member at the end of the fault. */
-export interface JoinedNode {
+export interface NewMemberProgress {
   readonly node: string;
   /** The highest applied index that the node reported; null if it reported none. */
   readonly lastApplied: number | null;
@@ -76,7 +76,7 @@ export interface MembershipEvidence {
   readonly asked: readonly string[];
   /** The voters after the fault, with no change in progress; null if no node reported them. */
   readonly after: readonly string[] | null;
-  readonly joined: readonly JoinedNode[];
+  readonly joined: readonly NewMemberProgress[];
   /** The highest commit index of any node when the change completed; null if none was reported. */
   readonly committed: number | null;
 }
@@ -117,7 +117,7 @@ export type FaultRecord = FaultIdentity &
         /** The names of the `Evidence` that the fault was required to produce. */
         readonly required: readonly string[];
         readonly election: ElectionEvidence | null;
-        readonly processes: readonly ProcessEvidence[];
+        readonly processes: readonly PidChangeEvidence[];
         readonly victimOperations: VictimOperationCounts;
         /**
          * The number of operations in flight at non-victims during the fault. Absent if all nodes
@@ -129,11 +129,11 @@ export type FaultRecord = FaultIdentity &
         /** For a link fault, the traffic on the affected links. */
         readonly links?: LinkEvidence;
         /** For a script fault, each invocation of the script with its output. */
-        readonly hook?: readonly HookCall[];
+        readonly hook?: readonly FaultScriptCallResult[];
         /** The last observed voters when the injection began. */
         readonly voters?: readonly string[];
         /** For a membership change or leadership transfer, the admin requests that were sent. */
-        readonly requests?: readonly AdminRequest[];
+        readonly requests?: readonly AdminOperationRecord[];
         readonly members?: MembershipEvidence;
         /** For a disk fault, the observations of each disk during the fault and after the heal. */
         readonly disks?: readonly DiskObservation[];

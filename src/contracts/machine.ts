@@ -1,13 +1,13 @@
 import type { NodeId } from './names.ts';
 
 /** When an observation was made, relative to the fault. */
-export type ObservationMoment = 'before' | 'in-force' | 'healed';
+export type ObservationFaultPhase = 'before' | 'in-force' | 'healed';
 
 /** An observation of the wall clock that a node reports. */
 export interface ClockObservation {
   readonly type: 'clock';
   readonly node: NodeId;
-  readonly moment: ObservationMoment;
+  readonly moment: ObservationFaultPhase;
   /** The offset from this machine's clock, accurate to about a second; null without a response. */
   readonly aheadNs: number | null;
 }
@@ -16,7 +16,7 @@ export interface ClockObservation {
 export interface ResourceObservation {
   readonly type: 'shortage';
   readonly node: NodeId;
-  readonly moment: ObservationMoment;
+  readonly moment: ObservationFaultPhase;
   /** The time for which the process was runnable but throttled by its CPU quota. */
   readonly throttledNs: number;
   /** The memory remaining under the node's limit; null if there is no limit. */
@@ -53,7 +53,7 @@ export interface VersionObservation {
 }
 
 /** The two versions of a run with an upgrade or a downgrade. */
-export interface VersionChange {
+export interface UpgradeVersionPair {
   readonly older: string;
   readonly newer: string;
   /** The version that all nodes start with: `older` or `newer`. */
@@ -61,7 +61,7 @@ export interface VersionChange {
 }
 
 /** Selects the version of the program that a node runs. */
-export interface VersionControl {
+export interface NodeVersionSelector {
   /** Chooses the version for all later starts of the node. */
   selectVersion(node: NodeId, age: 'older' | 'newer'): Pick<VersionObservation, 'before' | 'after'>;
 }
@@ -73,7 +73,7 @@ export type RestartKind = 'stop' | 'kill' | 'upgrade' | 'downgrade';
 export type NodeObservation = ClockObservation | ResourceObservation | RestartObservation;
 
 /** An active fault with the observations of its victims. */
-export interface ObservedFault extends AsyncDisposable {
+export interface ActiveObservedFault extends AsyncDisposable {
   /** The observations so far. Each `probe` and the disposal add more. */
   readonly seen: readonly NodeObservation[];
   /** Samples the victims now. Omit it if the evidence needs no polling. */
@@ -88,20 +88,20 @@ export interface ClockControl {
    * Shifts the nodes' wall clocks by `aheadNs`, which may be negative, until disposal. Overlapping
    * jumps add up. Resolves when the shift is active.
    */
-  shiftClocks(nodes: readonly NodeId[], aheadNs: number): Promise<ObservedFault>;
+  shiftClocks(nodes: readonly NodeId[], aheadNs: number): Promise<ActiveObservedFault>;
   healAll(): Promise<void>;
 }
 
 /** Limits the CPU and memory of nodes. */
 export interface ResourceControl {
   /** Limits each node to a fraction of one core (at least 0.01) until disposal. */
-  limitCpu(nodes: readonly NodeId[], cores: number): Promise<ObservedFault>;
+  limitCpu(nodes: readonly NodeId[], cores: number): Promise<ActiveObservedFault>;
   /**
    * Limits each node to its essential memory plus `spareBytes` until disposal; a probe tightens the
    * limit if the node needs less. An out-of-memory kill is expected, and disposal restarts the
    * node.
    */
-  limitMemory(nodes: readonly NodeId[], spareBytes: number): Promise<ObservedFault>;
+  limitMemory(nodes: readonly NodeId[], spareBytes: number): Promise<ActiveObservedFault>;
   healAll(): Promise<void>;
 }
 
@@ -111,7 +111,7 @@ export interface RestartControl {
    * Starts restarting the nodes in order, each once all nodes serve again, and returns immediately.
    * Disposal stops the sequence after the current node.
    */
-  restartInOrder(nodes: readonly NodeId[], how: RestartKind): ObservedFault;
+  restartInOrder(nodes: readonly NodeId[], how: RestartKind): ActiveObservedFault;
   /** Starts every node that is down. */
   healAll(): Promise<void>;
 }

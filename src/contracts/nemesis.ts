@@ -3,7 +3,7 @@ import type { Random } from '../lib/prng.ts';
 import type { RolesByNode } from '../lib/roles.ts';
 import type { Clock } from './clock.ts';
 import type { Capability, Cluster } from './cluster.ts';
-import type { Evidence } from './evidence.ts';
+import type { EvidenceRequirement } from './evidence.ts';
 import type { Link, NodeId } from './names.ts';
 
 /** A planned fault whose victims are not yet chosen. The same seed gives the same plan. */
@@ -114,7 +114,7 @@ export interface NemesisShape {
   /** The minimum number of spare nodes for this shape. Default 0. */
   readonly sparesMin?: number;
   /** The evidence that must all be observed for the fault to count as effective. */
-  readonly evidence: readonly Evidence[];
+  readonly evidence: readonly EvidenceRequirement[];
   /**
    * Chooses the victims. Returns undefined if it cannot yet (no known leader); the caller retries.
    */

@@ -1,8 +1,8 @@
 import type { AnomalyKind, Weakness } from './anomaly.ts';
 import type { IsolationLevel, Json } from '../../checker/index.ts';
 import type { NodeRole } from '../lib/roles.ts';
-import type { Client, Invocation, Served } from './client.ts';
-import type { AdminOutcome, Members, NodeFiles } from './cluster.ts';
+import type { Client, Invocation, ServedByMetadata } from './client.ts';
+import type { AdminOutcome, MembershipConfig, NodeFiles } from './cluster.ts';
 import type { NodeId } from './names.ts';
 
 /** The parameters for starting one node of a target, including its addresses. */
@@ -137,7 +137,7 @@ export interface PromiseContext {
 }
 
 /** The arguments of `Target.readServerSettings`. */
-export interface ServerSettingsRequest {
+export interface ReadServerSettingsArgs {
   readonly endpoints: readonly string[];
   /** The settings that the user passed, without defaults. */
   readonly explicitSettings: Readonly<Record<string, string>>;
@@ -205,7 +205,7 @@ export interface TargetRequestBuilder {
  */
 export interface TargetAdmin {
   /** Returns the membership that a node knows; undefined on timeout. Node errors never reject. */
-  members?(url: string, timeoutNs: number): Promise<Members | undefined>;
+  members?(url: string, timeoutNs: number): Promise<MembershipConfig | undefined>;
   /**
    * Asks a node to make exactly these nodes the voters. `done` means that the change is complete or
    * that the cluster will complete it; no response means `unknown`.
@@ -223,10 +223,10 @@ export type DataFileDamage =
   | { readonly path: string; readonly isMissing: true };
 
 /** Read access to the data files of a stopped node. */
-export type StoredFiles = Pick<NodeFiles, 'list' | 'read'>;
+export type ReadOnlyNodeFiles = Pick<NodeFiles, 'list' | 'read'>;
 
 /** The isolation levels that a store's clients can request. */
-export interface TargetIsolation {
+export interface SupportedIsolationLevels {
   /** The setting that holds the level, and that `--isolation` sets: `postgres.isolation`. */
   readonly setting: string;
   /** The setting's values in the store's own terms, such as `read-committed`. */
@@ -292,11 +292,11 @@ export interface Target {
    *
    * @throws UserError when the servers cannot do what the run asks for; this is not retried
    */
-  readServerSettings?(request: ServerSettingsRequest): Promise<Readonly<Record<string, string>>>;
+  readServerSettings?(request: ReadServerSettingsArgs): Promise<Readonly<Record<string, string>>>;
   /** True if the clients support `ConnectOptions.inSessions`. */
   readonly hasSessions?: boolean;
   /** Absent if transactions always run at the promised isolation level. */
-  readonly isolation?: TargetIsolation;
+  readonly isolation?: SupportedIsolationLevels;
   /** Returns the number of nodes when `--nodes` is omitted. Default 5. */
   nodesDefault?(settings: Readonly<Record<string, string>>): number;
   /**
@@ -350,7 +350,7 @@ export interface Target {
    * Chooses damage that a node must detect. It avoids the most recent write, whose corruption is
    * indistinguishable from a torn write. Returns undefined if no suitable file exists.
    */
-  damage?(kind: DamageKind, files: StoredFiles): Promise<DataFileDamage | undefined>;
+  damage?(kind: DamageKind, files: ReadOnlyNodeFiles): Promise<DataFileDamage | undefined>;
 }
 
 /** A target that Gong can start. */
@@ -444,6 +444,6 @@ export interface ClientDefinition {
 
 /** The outcome of an operation, as returned by the client of a target file. */
 export type Answer =
-  | ({ readonly type: 'ok'; readonly value?: Json; readonly applied?: boolean } & Served)
-  | ({ readonly type: 'fail'; readonly error: string } & Served)
-  | ({ readonly type: 'info'; readonly error: string } & Served);
+  | ({ readonly type: 'ok'; readonly value?: Json; readonly applied?: boolean } & ServedByMetadata)
+  | ({ readonly type: 'fail'; readonly error: string } & ServedByMetadata)
+  | ({ readonly type: 'info'; readonly error: string } & ServedByMetadata);

@@ -35,7 +35,7 @@ export interface NextOperationRequest {
 }
 
 /** A generator's response to a client: invoke an operation, wait or stop. */
-export type Draw =
+export type GeneratorDecision =
   | { readonly type: 'invoke'; readonly invocation: Invocation }
   | {
       readonly type: 'wait';
@@ -52,7 +52,7 @@ export type Draw =
  * `invoke` result consumes anything, so a waiting client may poll freely.
  */
 export interface OperationSource {
-  next(request: NextOperationRequest): Draw;
+  next(request: NextOperationRequest): GeneratorDecision;
   /** Called once for every completion, including those of operations from other sources. */
   onCompletion?(process: number, invocation: Invocation, completion: Completion): void;
 }

@@ -5,7 +5,7 @@ import {
   checkFileName,
   checkImport,
   findBannedPatterns,
-  findRule,
+  findImportRuleForFile,
   type Import,
   LAYERS,
   IMPORT_RULES,
@@ -110,7 +110,7 @@ test('the repository root contains only the expected folders and files', () => {
 });
 
 test('every file has an import rule, and every import rule applies to a file', () => {
-  const applied = new Set(files.map((file) => findRule(file)?.path));
+  const applied = new Set(files.map((file) => findImportRuleForFile(file)?.path));
   expect(applied).toEqual(new Set(IMPORT_RULES.map((rule) => rule.path)));
 });
 

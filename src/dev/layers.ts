@@ -122,7 +122,7 @@ export interface Import {
 }
 
 const TEST_PATH_PATTERN = /\.test\.ts$|\/testing\/|\/testdata\//;
-const CHECKER_ENTRY_POINT =
+const CHECKER_ENTRY_POINT_PATTERN =
   /^checker\/(?:index|internal|linearizability|startup|transactions\/index)\.ts$/;
 /** The only product code that may import the planted defects of the reference node. */
 const ALLOWED_DEFECT_IMPORTERS = [
@@ -135,7 +135,7 @@ const ALLOWED_DEFECT_IMPORTERS = [
 const isBelow = (file: string, path: string): boolean =>
   file === path || file.startsWith(`${path}/`);
 
-export function findRule(file: string): ImportRule | undefined {
+export function findImportRuleForFile(file: string): ImportRule | undefined {
   return IMPORT_RULES.filter(({ path }) => isBelow(file, path)).toSorted(
     (a, b) => b.path.length - a.path.length,
   )[0];
@@ -143,7 +143,7 @@ export function findRule(file: string): ImportRule | undefined {
 
 /** Returns the reason why an import is forbidden. Test code and `src/dev` may import anything. */
 export function checkImport({ from, to, isType, isStarted }: Import): string | undefined {
-  const rule = findRule(from);
+  const rule = findImportRuleForFile(from);
   if (rule === undefined) return `${from} is in no layer`;
   if (isStarted === true || TEST_PATH_PATTERN.test(from) || isBelow(from, 'src/dev'))
     return undefined;
@@ -153,7 +153,7 @@ export function checkImport({ from, to, isType, isStarted }: Import): string | u
     return isAllowed === true ? undefined : `${from} is a core and imports ${to}`;
   }
   if (TEST_PATH_PATTERN.test(to)) return `${from} imports the test code ${to}`;
-  const imported = findRule(to);
+  const imported = findImportRuleForFile(to);
   if (imported === undefined) return `${to} is in no layer`;
   if (imported === rule) return undefined;
   if (from.startsWith('src/') && layerIndex(to) < layerIndex(from)) {
@@ -166,7 +166,7 @@ export function checkImport({ from, to, isType, isStarted }: Import): string | u
     ? ALLOWED_DEFECT_IMPORTERS.some((path) => isBelow(from, path))
     : rule.imports === undefined || [rule.path, ...rule.imports].some((path) => isBelow(to, path));
   if (!isAllowed) return `${from} imports ${to}, which the rule for ${rule.path} forbids`;
-  return imported.path === 'checker' && !CHECKER_ENTRY_POINT.test(to)
+  return imported.path === 'checker' && !CHECKER_ENTRY_POINT_PATTERN.test(to)
     ? `${from} imports ${to}, which is no entry point of the checker`
     : undefined;
 }
@@ -199,7 +199,7 @@ const PROJECT_BANNED_PATTERNS: readonly BannedCodePattern[] = [
 /** Returns the bans that a file violates. The bans for cores do not apply to comments. */
 export function findBannedPatterns(file: string, source: string): string[] {
   const code = source.replaceAll(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, '');
-  const isCore = findRule(file)?.isCore === true && !TEST_PATH_PATTERN.test(file);
+  const isCore = findImportRuleForFile(file)?.isCore === true && !TEST_PATH_PATTERN.test(file);
   return [
     ...(isCore ? CORE_BANNED_PATTERNS.filter(({ pattern }) => pattern.test(code)) : []),
     ...PROJECT_BANNED_PATTERNS.filter(({ pattern }) => pattern.test(source)),

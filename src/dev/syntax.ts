@@ -32,13 +32,13 @@ export function readSources(): readonly SourceFile[] {
     }));
 }
 
-export function isNode(value: unknown): value is SyntaxNode {
+export function isSyntaxNode(value: unknown): value is SyntaxNode {
   return typeof value === 'object' && value !== null && 'type' in value && 'start' in value;
 }
 
 /** Returns the nodes in one field of a node, which may hold a node, a list or nothing. */
 export function listChildNodes(node: SyntaxNode, field: string): readonly SyntaxNode[] {
-  return [node[field]].flat().filter(isNode);
+  return [node[field]].flat().filter(isSyntaxNode);
 }
 
 /** Visits the syntax tree of a source text, parents first. `visit` returns false to skip children. */
@@ -48,7 +48,7 @@ export function walkSource(
 ): void {
   const walk = (value: unknown, parent?: SyntaxNode): void => {
     if (Array.isArray(value)) for (const item of value) walk(item, parent);
-    else if (isNode(value) && visit(value, parent) !== false) {
+    else if (isSyntaxNode(value) && visit(value, parent) !== false) {
       for (const child of Object.values(value)) if (typeof child === 'object') walk(child, value);
     }
   };
@@ -56,7 +56,7 @@ export function walkSource(
 }
 
 /** Returns the text of a string, template or concatenation, with a placeholder for each value. */
-export function readString(node: SyntaxNode | undefined): string | undefined {
+export function renderStringExpression(node: SyntaxNode | undefined): string | undefined {
   if (node?.type === 'Literal')
     return typeof node['value'] === 'string' ? node['value'] : undefined;
   if (node?.type === 'TemplateLiteral') {
@@ -65,7 +65,9 @@ export function readString(node: SyntaxNode | undefined): string | undefined {
     return quasis.map(({ value }, i) => value.cooked + (values[i] ?? '')).join('');
   }
   if (node?.type !== 'BinaryExpression' || node['operator'] !== '+') return undefined;
-  const sides = ['left', 'right'].map((side) => readString(listChildNodes(node, side)[0]));
+  const sides = ['left', 'right'].map((side) =>
+    renderStringExpression(listChildNodes(node, side)[0]),
+  );
   return sides.every((text) => text === undefined)
     ? undefined
     : sides.map((text) => text ?? '…').join('');

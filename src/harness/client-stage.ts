@@ -4,7 +4,7 @@ import type { FaultRecord } from '../contracts/fault-record.ts';
 import { selectServingNodes } from '../lib/roles.ts';
 import type { ClusterEvent } from '../results/cluster-log.ts';
 import { type FaultInterval, PhaseTracker } from '../analysis/statistics/phase.ts';
-import { countUnsentOperations, type LoadReport } from '../analysis/statistics/load.ts';
+import { countUnsentOperations, type LoadGenerationStats } from '../analysis/statistics/load.ts';
 import {
   NEVER_SENT_ERROR_KIND,
   type OperationCounts,
@@ -18,20 +18,24 @@ import { StalenessTracker } from '../analysis/statistics/staleness.ts';
 import { KeyContentionCounter } from './contention.ts';
 import { VictimOperationCounter } from './faults/victim-operations.ts';
 import type { GateInput } from './gates/gates.ts';
-import { interpret } from './interpreter/interpreter.ts';
-import { closedLoop, openLoop, type OperationPacer } from './interpreter/pace.ts';
+import { runGeneratorOnClients } from './interpreter/interpreter.ts';
+import {
+  createClosedLoopPacer,
+  createOpenLoopPacer,
+  type OperationPacer,
+} from './interpreter/pace.ts';
 import type { ClientDependencies, OperationRecorder } from './interpreter/ports.ts';
-import { type ClientNodeChooser, createPlacement } from './interpreter/placement.ts';
+import { type ClientNodeChooser, createClientNodeChooser } from './interpreter/placement.ts';
 import { ProcessGroupCpuMeter } from '../lib/processes/group-cpu.ts';
 import { LoadMeter } from './load-meter.ts';
 import { NemesisRunner } from './faults/runner.ts';
-import type { Observer } from './observer.ts';
+import type { ClusterStatusPoller } from './observer.ts';
 import { FINAL_RECOVERY_NS } from './faults/plan.ts';
 import { ProgressMeter } from './progress.ts';
 import type { FinishedOperation, HistoryRecorder } from './recorder.ts';
 import type { RunTimeouts, RunOptions } from './run-options.ts';
 import { findShape } from './faults/selection.ts';
-import { TransactionContention } from './transaction-contention.ts';
+import { TransactionConflictDetector } from './transaction-contention.ts';
 
 const PROGRESS_INTERVAL_NS = 2_000_000_000;
 /** How long clients keep using a node after it was removed from the cluster. */
@@ -43,7 +47,7 @@ export interface WorkloadStageOptions {
   readonly options: RunOptions;
   readonly limits: RunTimeouts;
   readonly cluster: Cluster;
-  readonly observer: Observer;
+  readonly observer: ClusterStatusPoller;
   readonly generator: Generator;
   readonly recorder: HistoryRecorder;
   readonly ports: ClientDependencies;
@@ -63,7 +67,7 @@ export class WorkloadStage {
   readonly #victimOperations = new VictimOperationCounter();
   readonly #contention: KeyContentionCounter;
   /** Undefined unless the run is checked for an isolation level. */
-  readonly #transactions: TransactionContention | undefined;
+  readonly #transactions: TransactionConflictDetector | undefined;
   /** Measures read staleness. Undefined unless the workload writes version numbers. */
   readonly #staleness: StalenessTracker | undefined;
   readonly #nemesis: NemesisRunner;
@@ -87,9 +91,11 @@ export class WorkloadStage {
     this.#beganNs = clock.now();
     const isPaired = (): boolean =>
       context.options.seeksOverlap === true &&
-      !(this.#transactions?.hasOverlap ?? this.#contention.overlaps > 0);
+      !(this.#transactions?.hasOverlap ?? this.#contention.overlappingOperationCount > 0);
     this.#pace =
-      ratePerSecond === undefined ? closedLoop() : openLoop(clock, ratePerSecond, isPaired);
+      ratePerSecond === undefined
+        ? createClosedLoopPacer()
+        : createOpenLoopPacer(clock, ratePerSecond, isPaired);
     this.#load = new LoadMeter({
       ...load,
       pace: this.#pace,
@@ -99,7 +105,8 @@ export class WorkloadStage {
     this.#statistics = new RunStatistics({ startNs: this.#beganNs, phases: this.#phases });
     this.#tally = new OperationCounter(context.limits.operationNs);
     this.#contention = new KeyContentionCounter(workload);
-    this.#transactions = isolation === undefined ? undefined : new TransactionContention(workload);
+    this.#transactions =
+      isolation === undefined ? undefined : new TransactionConflictDetector(workload);
     this.#staleness = workload.countsUp === true ? new StalenessTracker() : undefined;
     this.#mutations = new Set(workload.mutations);
     this.#nemesis = this.#createNemesisRunner();
@@ -115,7 +122,7 @@ export class WorkloadStage {
     end.addEventListener('abort', () => this.#load.markEnd(clock.now()), { once: true });
     const faults = this.#nemesis.run(stop);
     let firstUnusedProcess = 0;
-    const clients = interpret({
+    const clients = runGeneratorOnClients({
       ...ports,
       recorder: this.#trackInFlight(ports.recorder),
       generator,
@@ -143,7 +150,7 @@ export class WorkloadStage {
     const { options, cluster, observer } = this.#context;
     const { roles } = observer.view();
     const nodes = selectServingNodes(cluster.nodes, roles);
-    return createPlacement({
+    return createClientNodeChooser({
       nodes,
       members: () => selectServingNodes(observer.voters, roles),
       leader: () => {
@@ -214,18 +221,18 @@ export class WorkloadStage {
   }
 
   /** Returns the input of the sanity gates. It is complete once the clients have stopped. */
-  gateInput(): GateInput {
+  buildSanityGateInput(): GateInput {
     const { cluster, options } = this.#context;
     const { workload, load, target, settings, okMin } = options;
-    const { overlaps, readsOfOthers } = this.#contention;
+    const { overlappingOperationCount: overlaps, readsOfOthers } = this.#contention;
     const isUnique = load.values === undefined;
-    const lengths = this.#statistics.phaseNs(this.#stageEndNs());
+    const lengths = this.#statistics.computePhaseDurations(this.#stageEndNs());
     return {
       functions: workload.functions,
       okCount: (f) => this.#statistics.count(f, 'ok'),
       lastError: (f) => this.#lastErrors.get(f),
       hasNodeLogs: cluster.processes !== undefined,
-      unappliedCount: (f) => this.#contention.countUnapplied(f),
+      unappliedCount: (f) => this.#contention.countNoEffectOperations(f),
       okMin,
       transactions: this.#transactions,
       contention:
@@ -289,7 +296,7 @@ export class WorkloadStage {
     return this.#endedNs ?? this.#context.options.clock.now();
   }
 
-  loadReport(): LoadReport {
+  loadReport(): LoadGenerationStats {
     return this.#load.report(this.#stageEndNs());
   }
 

@@ -60,16 +60,19 @@ function countContention(
 test('two operations on a key overlap if one starts before the other ends', () => {
   const first = { process: 0, f: 'read', from: 0, to: 10 };
   const second = { process: 1, f: 'read', from: 9, to: 20 };
-  expect(countRegisterContention(first, second).overlaps).toBe(1);
-  expect(countRegisterContention(first, { ...second, from: 10 }).overlaps).toBe(0);
-  expect(countRegisterContention(first, { ...second, key: 'other' }).overlaps).toBe(0);
+  expect(countRegisterContention(first, second).overlappingOperationCount).toBe(1);
+  expect(countRegisterContention(first, { ...second, from: 10 }).overlappingOperationCount).toBe(0);
+  expect(
+    countRegisterContention(first, { ...second, key: 'other' }).overlappingOperationCount,
+  ).toBe(0);
 });
 
 test('a client that continues under a new process id after a timeout does not overlap with itself', () => {
   const lost = { process: 0, f: 'write', input: 1, from: 0, to: 10, type: 'info' } as const;
-  expect(countRegisterContention(lost, { process: 10, f: 'read', from: 10, to: 20 }).overlaps).toBe(
-    0,
-  );
+  expect(
+    countRegisterContention(lost, { process: 10, f: 'read', from: 10, to: 20 })
+      .overlappingOperationCount,
+  ).toBe(0);
 });
 
 test('a read counts as contention if it returns a value that another process wrote', () => {
@@ -86,9 +89,9 @@ test('a CAS counts as a write only if it was applied', () => {
   const cas = { process: 0, f: 'cas', input: [1, 2], from: 0, to: 1 };
   const read = { process: 1, f: 'read', output: 2, from: 2, to: 3 };
   const applied = countRegisterContention(cas, read);
-  expect([applied.readsOfOthers, applied.countUnapplied('cas')]).toEqual([1, 0]);
+  expect([applied.readsOfOthers, applied.countNoEffectOperations('cas')]).toEqual([1, 0]);
   const refused = countRegisterContention({ ...cas, applied: false }, read);
-  expect([refused.readsOfOthers, refused.countUnapplied('cas')]).toEqual([0, 1]);
+  expect([refused.readsOfOthers, refused.countNoEffectOperations('cas')]).toEqual([0, 1]);
 });
 
 test("a queue or set read of another process's older write counts as contention", () => {

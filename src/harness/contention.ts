@@ -33,7 +33,7 @@ export class KeyContentionCounter {
   }
 
   /** The number of operations during which another process completed one on the same key. */
-  get overlaps(): number {
+  get overlappingOperationCount(): number {
     return this.#overlaps;
   }
 
@@ -46,7 +46,7 @@ export class KeyContentionCounter {
   }
 
   /** Returns how many `f` operations succeeded without effect, such as a CAS that did not match. */
-  countUnapplied(f: string): number {
+  countNoEffectOperations(f: string): number {
     return this.#unapplied.get(f) ?? 0;
   }
 
@@ -62,7 +62,7 @@ export class KeyContentionCounter {
     this.#keys.set(key, activity);
     if (this.#keys.size > TRACKED_KEYS_MAX) this.#keys.delete(this.#keys.keys().next().value ?? '');
     if (completion.type !== 'ok') return;
-    if (completion.applied === false) this.#unapplied.set(f, this.countUnapplied(f) + 1);
+    if (completion.applied === false) this.#unapplied.set(f, this.countNoEffectOperations(f) + 1);
     const effects = this.#effects?.(invocation, completion) ?? [];
     // `===` suffices, because unique written values are numbers or strings.
     const readsOtherProcess = ({ type, value }: ReadOrWriteEffect): boolean =>

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { HistoryEvent } from '../../checker/index.ts';
 import { nemeses } from '../../nemesis/index.ts';
 import { register } from '../../workloads/register.ts';
-import type { Violation } from '../analysis/judge/index.ts';
+import type { FirstLiveViolation } from '../analysis/judge/index.ts';
 import { defined } from '../lib/assert.ts';
 import { SECOND } from '../lib/duration.ts';
 import type { ClusterEvent } from '../results/cluster-log.ts';
@@ -17,7 +17,7 @@ import { executeRun } from './run.ts';
 import { FakeStore } from './testing/fake-store.ts';
 import { SimulatedClock } from './testing/simulated-clock.ts';
 
-const VIOLATION: Violation = { key: 'k1', sentence: 'planted', time: SECOND };
+const VIOLATION: FirstLiveViolation = { key: 'k1', sentence: 'planted', time: SECOND };
 
 let results: string;
 let paths: RunPaths;
@@ -32,7 +32,7 @@ afterEach(() => rmSync(results, { recursive: true, force: true }));
 function fakeJudge() {
   const violated = new AbortController();
   const finished: { readonly key: string; readonly line: number }[] = [];
-  let violation: Violation | undefined;
+  let violation: FirstLiveViolation | undefined;
   const judge: BackgroundChecker = {
     keyFinished: (key, line) => void finished.push({ key, line }),
     counts: { lines: 0, timeNs: 2 * SECOND, keysDecided: 0, keysInvalid: 0, keysOpen: 0 },
@@ -90,7 +90,12 @@ function stages(): readonly string[] {
 }
 
 function expectCleanedUp(store: FakeStore): void {
-  expect([store.isDisposed, store.cuts, store.down, store.openClients]).toEqual([true, 0, [], 0]);
+  expect([
+    store.isDisposed,
+    store.activePartitionCount,
+    store.downNodes,
+    store.openClients,
+  ]).toEqual([true, 0, [], 0]);
 }
 
 describe('a violation found by the background checker', () => {

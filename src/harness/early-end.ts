@@ -1,6 +1,6 @@
 import type { Clock } from '../contracts/clock.ts';
 import { type DiskBudget, waitForDiskLimit } from './disk-budget.ts';
-import type { EarlyEnd } from '../results/cluster-log.ts';
+import type { EarlyStopReason } from '../results/cluster-log.ts';
 import type { BackgroundChecker } from './run-options.ts';
 import { waitForAbort } from './interpreter/interpreter.ts';
 
@@ -9,21 +9,21 @@ interface EarlyEndOptions {
   readonly judge: BackgroundChecker | undefined;
   readonly disk: DiskBudget | undefined;
   /** Called once, when the run must end early. */
-  readonly onEnd: (end: EarlyEnd) => void;
+  readonly onEnd: (end: EarlyStopReason) => void;
 }
 
 /** Detects the conditions that end the workload early: a violation, or the disk limit. */
-export class EarlyEndWatch {
+export class EarlyStopMonitor {
   readonly #options: EarlyEndOptions;
   readonly #ended = new AbortController();
-  #end: EarlyEnd | undefined;
+  #end: EarlyStopReason | undefined;
 
   constructor(options: EarlyEndOptions) {
     this.#options = options;
   }
 
   /** The first reason to end the run early, if any. */
-  get reason(): EarlyEnd | undefined {
+  get reason(): EarlyStopReason | undefined {
     return this.#end;
   }
 
@@ -53,7 +53,7 @@ export class EarlyEndWatch {
     }
   }
 
-  #endRun(end: EarlyEnd): void {
+  #endRun(end: EarlyStopReason): void {
     if (this.#end !== undefined) return;
     this.#end = end;
     this.#options.onEnd(end);

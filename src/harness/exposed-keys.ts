@@ -16,7 +16,7 @@ interface KeyWriteStats {
   lastWriteNs: number;
 }
 
-export interface ExposedKeysOptions {
+export interface AtRiskKeyRetainerOptions {
   readonly mutations: readonly string[];
   readonly nowNs: () => number;
   readonly faults: () => readonly FaultInterval[];
@@ -28,15 +28,15 @@ export interface ExposedKeysOptions {
  * Retains the finished keys whose writes a fault may have lost, so that the final reads cover them.
  * Beyond the limits it releases the oldest ones.
  */
-export class FaultExposedKeys {
-  readonly #options: ExposedKeysOptions;
+export class AtRiskKeyRetainer {
+  readonly #options: AtRiskKeyRetainerOptions;
   readonly #active = new Map<string, KeyWriteStats>();
   /** Finished keys, oldest first, whose last write a new fault could still affect. */
   readonly #recent = new Set<KeyWriteStats>();
   readonly #exposed = new Set<KeyWriteStats>();
   #operations = 0;
 
-  constructor(options: ExposedKeysOptions) {
+  constructor(options: AtRiskKeyRetainerOptions) {
     this.#options = options;
   }
 

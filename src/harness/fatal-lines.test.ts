@@ -36,8 +36,8 @@ test('a fatal log line is reported once, even if it is colored, split across wri
 test('a fatal line that explains an exit is not reported a second time', () => {
   const { watch, log } = setUpWatch();
   log('PANIC: bad page\n');
-  expect(watch.takeCauseOfExit('n2')).toBeUndefined();
-  expect(watch.takeCauseOfExit('n1')).toBe('PANIC: bad page');
+  expect(watch.takeLogLineExplainingExit('n2')).toBeUndefined();
+  expect(watch.takeLogLineExplainingExit('n1')).toBe('PANIC: bad page');
   expect(watch.findUnexplainedLines([])).toEqual([]);
 });
 
@@ -50,7 +50,7 @@ test.each([
   const { watch, log } = setUpWatch();
   log(`${line}\n${'goroutine 7 [select]:\n'.repeat(5_000)}`);
   expect(watch.findUnexplainedLines([])).toEqual([]);
-  expect(watch.takeCauseOfExit('n1')).toBe(line);
+  expect(watch.takeLogLineExplainingExit('n1')).toBe(line);
 });
 
 test('a disk fault explains a fatal log line only on its victim and only around the time of the fault', async () => {

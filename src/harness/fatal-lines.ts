@@ -57,7 +57,7 @@ export class FatalLineWatch {
   }
 
   /** Removes and returns the log line that explains why a node just exited, if there is one. */
-  takeCauseOfExit(node: string): string | undefined {
+  takeLogLineExplainingExit(node: string): string | undefined {
     this.#pollNodeLogs();
     const sinceNs = this.#options.clock.now() - LOG_TO_EXIT_DELAY_NS_MAX;
     const recent = this.#lines.filter((line) => line.node === node && line.atNs >= sinceNs);
@@ -80,7 +80,7 @@ export class FatalLineWatch {
     for (const [node, follower] of this.#followers) {
       let fatal: string | undefined;
       let assertion: string | undefined;
-      for (const line of follower.newLines()) {
+      for (const line of follower.readAppendedLines()) {
         // `pattern.test` would resume after its last match if the pattern has the g flag.
         if (patterns.some((pattern) => line.search(pattern) >= 0)) fatal ??= line;
         else if (FAILED_ASSERTION_PATTERN.test(line)) assertion ??= line;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { nodeId } from '../contracts/names.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
-import { closedLoop, openLoop } from './interpreter/pace.ts';
+import { createClosedLoopPacer, createOpenLoopPacer } from './interpreter/pace.ts';
 import { LoadMeter } from './load-meter.ts';
 import type { FinishedOperation } from './recorder.ts';
 
@@ -21,7 +21,7 @@ function finished(intendedNs: number, invokedNs: number, completedNs: number): F
 }
 
 test('the load meter counts due and started operations until the clients stop', () => {
-  const pace = openLoop(clock, 10);
+  const pace = createOpenLoopPacer(clock, 10);
   const meter = new LoadMeter({ concurrency: 2, ratePerSecond: 10, pace, beganNs: 0 }, cpu);
   for (let i = 0; i < 6; i++) {
     const intendedNs = i * 100 * MILLISECOND;
@@ -45,7 +45,7 @@ test('the load meter counts due and started operations until the clients stop', 
 
 test('a closed loop reports no due, late or skipped operations', () => {
   const meter = new LoadMeter(
-    { concurrency: 1, ratePerSecond: undefined, pace: closedLoop(), beganNs: 0 },
+    { concurrency: 1, ratePerSecond: undefined, pace: createClosedLoopPacer(), beganNs: 0 },
     cpu,
   );
   meter.record(finished(5, 5, SECOND));
@@ -62,7 +62,7 @@ test('the load meter measures the CPU share of its own thread', () => {
   const meter = new LoadMeter({
     concurrency: 1,
     ratePerSecond: undefined,
-    pace: closedLoop(),
+    pace: createClosedLoopPacer(),
     beganNs: 0,
   });
   for (let spun = 0, sink = 0; spun < 5e6; spun++) sink += Math.sqrt(spun + sink);

@@ -1,4 +1,4 @@
-import type { LoadReport } from '../analysis/statistics/load.ts';
+import type { LoadGenerationStats } from '../analysis/statistics/load.ts';
 import { LatencyHistogram } from '../analysis/statistics/latency.ts';
 import type { OperationPacer } from './interpreter/pace.ts';
 import type { FinishedOperation } from './recorder.ts';
@@ -13,7 +13,7 @@ export interface LoadMeterOptions {
   readonly nodesCpuNs?: () => number | undefined;
 }
 
-type LoadAtEnd = Pick<LoadReport, 'due' | 'generatorCpuShare' | 'nodesCpuNs'> & {
+type FinalLoadSample = Pick<LoadGenerationStats, 'due' | 'generatorCpuShare' | 'nodesCpuNs'> & {
   readonly ns: number;
 };
 
@@ -26,7 +26,7 @@ export class LoadMeter {
   readonly #late = new LatencyHistogram();
   readonly #cpuShare: () => number;
   #busyNs = 0;
-  #ended: LoadAtEnd | undefined;
+  #ended: FinalLoadSample | undefined;
 
   constructor(options: LoadMeterOptions, cpuShare: () => number = createThreadCpuMeter()) {
     this.#options = options;
@@ -39,7 +39,7 @@ export class LoadMeter {
   }
 
   /** Marks the time after which no operation starts. Only the first call counts. */
-  markEnd(nowNs: number): LoadAtEnd {
+  markEnd(nowNs: number): FinalLoadSample {
     const { pace, nodesCpuNs } = this.#options;
     this.#ended ??= {
       ns: nowNs,
@@ -51,7 +51,7 @@ export class LoadMeter {
   }
 
   /** @param nowNs - the time at which the last operation ended */
-  report(nowNs: number): LoadReport {
+  report(nowNs: number): LoadGenerationStats {
     const { ns, due, generatorCpuShare, nodesCpuNs = null } = this.markEnd(nowNs);
     const { concurrency, ratePerSecond, beganNs } = this.#options;
     const started = this.#late.count;

@@ -6,7 +6,7 @@ import {
 } from '../analysis/anomalies/testing/simulated-run.ts';
 import { nodeId } from '../contracts/names.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
-import { FaultExposedKeys } from './exposed-keys.ts';
+import { AtRiskKeyRetainer } from './exposed-keys.ts';
 import { SuspectedLossKeys } from './loss-check.ts';
 
 /** The workload uses more than 32 new keys after this fault. */
@@ -126,14 +126,14 @@ test('a lost write does not prolong the wait for replicas to converge', async ()
 test('the keys suspected of a lost write are a bounded, even sample of the whole run', () => {
   const released: string[] = [];
   const suspects = new SuspectedLossKeys((key) => void released.push(key));
-  for (let i = 0; i < 1_000; i++) suspects.sampleKey(`k${i}`, 1);
+  for (let i = 0; i < 1_000; i++) suspects.retainOrReleaseKey(`k${i}`, 1);
   expect(suspects.keys).toEqual(Array.from({ length: 250 }, (_, i) => `k${4 * i}`));
   expect(new Set(released).size).toBe(750);
 });
 
 test('a long fault retains only the newest 1,000 keys for the final reads', () => {
   const released: string[] = [];
-  const keys = new FaultExposedKeys({
+  const keys = new AtRiskKeyRetainer({
     mutations: ['write'],
     nowNs: () => 60 * SECOND,
     faults: () => [{ fault: 0, name: 'kill', beganNs: 0, healedNs: null }],

@@ -6,11 +6,11 @@ import type { NodeId } from '../contracts/names.ts';
 import type { Workload } from '../contracts/workload.ts';
 import { awaitAllSettled } from '../lib/await-all-settled.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
-import { FaultExposedKeys, type ExposedKeysOptions } from './exposed-keys.ts';
+import { AtRiskKeyRetainer, type AtRiskKeyRetainerOptions } from './exposed-keys.ts';
 import { readFromEveryNode } from './interpreter/final-reads.ts';
 import type { ClientDependencies } from './interpreter/ports.ts';
 import type { FinishedOperation } from './recorder.ts';
-import { WriteLog } from './write-log.ts';
+import { MissedWriteDetector } from './write-log.ts';
 
 /** The checker holds the operations of retained keys in memory until the end of the run. */
 const RETAINED_KEYS_MAX = 256;
@@ -30,7 +30,7 @@ const DEQUEUES_PER_ROUND = 4;
 const CHECKER_SEARCH_BUDGET_NS = SECOND;
 const CHECKER_SEARCH_BYTES_MAX = 64 * 1024 ** 2;
 
-export interface LossCheckOptions extends Omit<ExposedKeysOptions, 'mutations'> {
+export interface LossCheckOptions extends Omit<AtRiskKeyRetainerOptions, 'mutations'> {
   readonly workload: Workload;
   /** Whether the run plans any fault. */
   readonly hasFaults: boolean;
@@ -38,7 +38,7 @@ export interface LossCheckOptions extends Omit<ExposedKeysOptions, 'mutations'> 
   readonly stopsOnViolation?: boolean;
 }
 
-export interface LossReadOptions extends ClientDependencies {
+export interface ExtraFinalReadOptions extends ClientDependencies {
   /** The nodes that have responded to the final reads of the workload. */
   readonly nodes: readonly NodeId[];
   /** How long a read that misses a write is repeated after the last progress. */
@@ -47,7 +47,7 @@ export interface LossReadOptions extends ClientDependencies {
 }
 
 /** A key whose final reads have all missed a write so far. */
-interface KeyWithMissingWrite {
+interface SuspectKeyRereadState {
   readonly read: Invocation;
   rounds: number;
   /** The values that the reads have returned, as JSON. */
@@ -60,13 +60,13 @@ interface KeyWithMissingWrite {
  * every node misses one of its writes.
  * Locks have no reads, and the workloads of transactions read all their keys themselves.
  */
-export class LostWriteCheck {
+export class LostWriteProber {
   readonly #options: LossCheckOptions;
   readonly #isQueue: boolean;
-  readonly #exposed: FaultExposedKeys | undefined;
-  readonly #writes: WriteLog | undefined;
+  readonly #exposed: AtRiskKeyRetainer | undefined;
+  readonly #writes: MissedWriteDetector | undefined;
   readonly #suspects = new SuspectedLossKeys((key) => this.#releaseKey(key));
-  readonly #missing = new Map<string, KeyWithMissingWrite>();
+  readonly #missing = new Map<string, SuspectKeyRereadState>();
   /** The longest time for which a write was missed that a final read then returned. */
   #stalenessNs = 0;
   /** When a repeated read last returned a new value. */
@@ -82,10 +82,10 @@ export class LostWriteCheck {
     this.#isQueue = model?.structure === 'queue';
     if (model === undefined || !hasClassificationRules(model)) return;
     if (model.functions.includes('acquire')) return;
-    if (!this.#isQueue) this.#writes = new WriteLog(model);
+    if (!this.#isQueue) this.#writes = new MissedWriteDetector(model);
     if (!hasFaults) return;
     const release = (key: string): void => this.#retireKey(key);
-    this.#exposed = new FaultExposedKeys({ ...options, mutations: workload.mutations, release });
+    this.#exposed = new AtRiskKeyRetainer({ ...options, mutations: workload.mutations, release });
   }
 
   record(operation: FinishedOperation): void {
@@ -108,7 +108,7 @@ export class LostWriteCheck {
   }
 
   /** Performs the additional reads. Must be called after the workload's final reads. */
-  async performExtraReads(options: LossReadOptions): Promise<void> {
+  async performExtraReads(options: ExtraFinalReadOptions): Promise<void> {
     if (options.nodes.length === 0) return;
     const { finalReadsFor } = this.#options.workload;
     const { clock } = options;
@@ -131,8 +131,8 @@ export class LostWriteCheck {
 
   #retireKey(key: string): void {
     const writes = this.#options.stopsOnViolation === true ? undefined : this.#writes;
-    if (writes?.stalenessNs(key) === undefined) this.#releaseKey(key);
-    else this.#suspects.sampleKey(key, writes.countWrites(key));
+    if (writes?.oldestMissedWriteAgeNs(key) === undefined) this.#releaseKey(key);
+    else this.#suspects.retainOrReleaseKey(key, writes.countWrites(key));
   }
 
   #releaseKey(key: string): void {
@@ -140,7 +140,10 @@ export class LostWriteCheck {
     this.#options.release(key);
   }
 
-  async #drainQueues(dequeues: readonly Invocation[], options: LossReadOptions): Promise<void> {
+  async #drainQueues(
+    dequeues: readonly Invocation[],
+    options: ExtraFinalReadOptions,
+  ): Promise<void> {
     for (let left = dequeues; left.length > 0 && !options.signal.aborted;) {
       this.#reads = [];
       const batch = left.flatMap((each) => Array.from({ length: DEQUEUES_PER_ROUND }, () => each));
@@ -153,7 +156,7 @@ export class LostWriteCheck {
   }
 
   /** @param settledNs - returns the time after which no missing write is expected to appear */
-  async #awaitConvergence(settledNs: () => number, options: LossReadOptions): Promise<void> {
+  async #awaitConvergence(settledNs: () => number, options: ExtraFinalReadOptions): Promise<void> {
     const { clock, convergeNs, signal } = options;
     await this.#updateMissingWrites(options);
     while (this.#missing.size > 0 && !signal.aborted) {
@@ -173,7 +176,7 @@ export class LostWriteCheck {
   }
 
   /** Evaluates the reads of the last round. A key without a successful read keeps its state. */
-  async #updateMissingWrites({ clock, signal }: LossReadOptions): Promise<void> {
+  async #updateMissingWrites({ clock, signal }: ExtraFinalReadOptions): Promise<void> {
     const byKey = Map.groupBy(this.#reads ?? [], ({ invocation }) => invocation.key ?? '');
     this.#reads = [];
     const writes = this.#writes;
@@ -198,12 +201,15 @@ export class LostWriteCheck {
         writes.record(first);
       } else {
         this.#missing.delete(key);
-        this.#stalenessNs = Math.max(this.#stalenessNs, writes.stalenessNs(key) ?? 0);
+        this.#stalenessNs = Math.max(this.#stalenessNs, writes.oldestMissedWriteAgeNs(key) ?? 0);
       }
     }
   }
 
-  async #readInParallel(reads: readonly Invocation[], options: LossReadOptions): Promise<void> {
+  async #readInParallel(
+    reads: readonly Invocation[],
+    options: ExtraFinalReadOptions,
+  ): Promise<void> {
     const shares = Map.groupBy(reads, (_, i) => i % READERS_PER_NODE);
     // A client takes a new process id after each read without a response.
     const ids = options.nodes.length * (Math.ceil(reads.length / READERS_PER_NODE) + 1);
@@ -220,8 +226,8 @@ export class LostWriteCheck {
 /** Runs `work` and aborts it at a deadline, which may be extended in the meantime. */
 async function runWithDeadline(
   limitNs: () => number,
-  options: LossReadOptions,
-  work: (options: LossReadOptions) => Promise<void>,
+  options: ExtraFinalReadOptions,
+  work: (options: ExtraFinalReadOptions) => Promise<void>,
 ): Promise<void> {
   const ended = new AbortController();
   const { clock } = options;
@@ -254,7 +260,7 @@ export class SuspectedLossKeys {
     return this.#retained.map(({ key }) => key);
   }
 
-  sampleKey(key: string, writes: number): void {
+  retainOrReleaseKey(key: string, writes: number): void {
     if (this.#offered++ % this.#stride !== 0) return this.#releaseKey(key);
     this.#retained.push({ key, writes });
     const total = this.#retained.reduce((sum, each) => sum + each.writes, 0);

@@ -1,22 +1,22 @@
 import type { Cluster, UnexpectedExit } from '../contracts/cluster.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
 import { nodeId } from '../contracts/names.ts';
-import { NODE_CRASHED, type NodeExit } from '../results/cluster-log.ts';
+import { NODE_CRASHED, type TimestampedNodeExit } from '../results/cluster-log.ts';
 import { nodeLogPath } from '../results/paths.ts';
 import { FatalLineWatch } from './fatal-lines.ts';
-import type { RunFiles } from './run-files.ts';
+import type { RunFileWriters } from './run-files.ts';
 import type { RunOptions } from './run-options.ts';
 
 export interface NodeExitContext {
   readonly options: Pick<RunOptions, 'clock' | 'target' | 'paths' | 'onNodeExit'>;
-  readonly files: RunFiles;
+  readonly files: RunFileWriters;
   /** Ends the run with an error. */
   readonly fail: (error: unknown) => void;
 }
 
 /** Records nodes that exit unexpectedly or log a fatal error, and decides which ones crashed. */
 export class NodeExitTracker {
-  readonly all: (UnexpectedExit & NodeExit)[] = [];
+  readonly all: (UnexpectedExit & TimestampedNodeExit)[] = [];
   readonly #context: NodeExitContext;
   /** The nodes that have responded to a probe at least once. */
   readonly #ready = new Set<string>();
@@ -56,7 +56,7 @@ export class NodeExitTracker {
     const { node, code, signal, explainedBy } = ended;
     const wasSeen = code !== null || signal !== null;
     const isFinding = this.#ready.has(node) && wasSeen && explainedBy === undefined;
-    const fatalLine = this.#fatalLines?.takeCauseOfExit(node);
+    const fatalLine = this.#fatalLines?.takeLogLineExplainingExit(node);
     this.#recordExit({
       ...ended,
       ...(isFinding ? { finding: NODE_CRASHED } : {}),
@@ -65,7 +65,7 @@ export class NodeExitTracker {
     });
   }
 
-  #recordExit(exit: UnexpectedExit & NodeExit): void {
+  #recordExit(exit: UnexpectedExit & TimestampedNodeExit): void {
     const { atNs, ...event } = exit;
     const { node, code, signal, isLoggedOnly = false } = exit;
     this.all.push(exit);

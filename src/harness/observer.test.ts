@@ -4,7 +4,7 @@ import type { NodeStatus, ProbeFailure } from '../contracts/target.ts';
 import { defined } from '../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import type { ClusterEvent } from '../results/cluster-log.ts';
-import { Observer } from './observer.ts';
+import { ClusterStatusPoller } from './observer.ts';
 import { FakeStore } from './testing/fake-store.ts';
 import { SimulatedClock } from './testing/simulated-clock.ts';
 
@@ -18,7 +18,7 @@ function setUpObserver() {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 3);
   const events: ClusterEvent[] = [];
-  const observer = new Observer({
+  const observer = new ClusterStatusPoller({
     clock,
     nodes: store.nodes,
     probe: async (node) => store.status(node),
@@ -95,7 +95,7 @@ test.each([
   async (_, isElected, terms) => {
     const nodes = [n1, n2, n3, nodeId('n4'), nodeId('n5')];
     let statuses: (NodeStatus | undefined)[] = nodes.map((node) => ({ id: `server-${node}` }));
-    const observer = new Observer({
+    const observer = new ClusterStatusPoller({
       clock: new SimulatedClock(),
       nodes,
       probe: async (node) => statuses[nodes.indexOf(node)],
@@ -147,7 +147,7 @@ test('the observer discards a leader once any node is seen in a higher term', as
 test('a late response to an older probe does not replace a newer status', async () => {
   const { clock, store } = setUpObserver();
   let isSlow = true;
-  const observer = new Observer({
+  const observer = new ClusterStatusPoller({
     clock,
     nodes: [n1],
     record: () => undefined,
@@ -169,7 +169,7 @@ test('a leaderless cluster is settled when every node responds', async () => {
   const clock = new SimulatedClock();
   const events: ClusterEvent[] = [];
   const refusing = new Set([n2]);
-  const observer = new Observer({
+  const observer = new ClusterStatusPoller({
     clock,
     nodes: [n1, n2],
     hasLeader: false,
@@ -195,7 +195,7 @@ test('a leaderless cluster is settled when every node responds', async () => {
 test('a cluster whose nodes report their leader is not settled while one node reports none', async () => {
   const clock = new SimulatedClock();
   const names = new Map([[n1, n1]]);
-  const observer = new Observer({
+  const observer = new ClusterStatusPoller({
     clock,
     nodes: [n1, n2],
     record: () => {},
@@ -220,7 +220,7 @@ function setUpWithSpare() {
   const store = new FakeStore(clock, 3, 1);
   const events: ClusterEvent[] = [];
   const { membership } = store.cluster();
-  const observer = new Observer({
+  const observer = new ClusterStatusPoller({
     clock,
     nodes: store.nodes,
     first: [n1, n2, n3],

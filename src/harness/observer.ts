@@ -1,5 +1,5 @@
 import type { Clock } from '../contracts/clock.ts';
-import type { Members } from '../contracts/cluster.ts';
+import type { MembershipConfig } from '../contracts/cluster.ts';
 import type { NodeId } from '../contracts/names.ts';
 import type { ClusterView } from '../contracts/nemesis.ts';
 import type { NodeStatus, ProbeFailure, Role } from '../contracts/target.ts';
@@ -22,7 +22,7 @@ export interface NodeRoleChange {
   readonly role: Role;
 }
 
-export interface ElectionQuery {
+export interface ElectionSearchCriteria {
   readonly sinceNs: number;
   readonly termBefore: number;
   readonly victims: readonly NodeId[];
@@ -37,7 +37,7 @@ interface NodeStatusSample {
   readonly failure: string | undefined;
 }
 
-export interface ObserverOptions {
+export interface ClusterStatusPollerOptions {
   readonly clock: Clock;
   readonly nodes: readonly NodeId[];
   /** Whether the cluster needs a leader to count as settled. True by default. */
@@ -47,7 +47,7 @@ export interface ObserverOptions {
   /** The initial voters; by default all nodes. */
   readonly first?: readonly NodeId[] | undefined;
   /** Requests the membership from the leader. If absent, the initial voters never change. */
-  readonly members?: ((node: NodeId) => Promise<Members | undefined>) | undefined;
+  readonly members?: ((node: NodeId) => Promise<MembershipConfig | undefined>) | undefined;
   /** Requests a node's status. Resolves to undefined on a timeout. */
   readonly probe: (
     node: NodeId,
@@ -60,17 +60,17 @@ export interface ObserverOptions {
 }
 
 /** Probes each node about five times per second and records changes of leadership. */
-export class Observer {
-  readonly #options: ObserverOptions;
+export class ClusterStatusPoller {
+  readonly #options: ClusterStatusPollerOptions;
   readonly #latest = new Map<NodeId, NodeStatusSample>();
   /** Maps the ids that nodes report for themselves and their leader to Gong's node names. */
   readonly #nodesById = new Map<string, NodeId>();
   #transitions: NodeRoleChange[] = [];
   #termMax = 0;
-  #members: Members | undefined;
+  #members: MembershipConfig | undefined;
   #voters: readonly NodeId[];
 
-  constructor(options: ObserverOptions) {
+  constructor(options: ClusterStatusPollerOptions) {
     this.#options = options;
     this.#voters = this.#sortNodes(options.first ?? options.nodes);
   }
@@ -99,7 +99,7 @@ export class Observer {
   }
 
   /** The latest membership that a leader reported, if any. */
-  get members(): Members | undefined {
+  get members(): MembershipConfig | undefined {
     return this.#members;
   }
 
@@ -168,7 +168,11 @@ export class Observer {
     return !this.#voters.some(isBehind);
   }
 
-  findElection({ sinceNs, termBefore, victims }: ElectionQuery): ElectionEvidence | undefined {
+  findElection({
+    sinceNs,
+    termBefore,
+    victims,
+  }: ElectionSearchCriteria): ElectionEvidence | undefined {
     const found = this.#transitions.find(
       ({ atNs, node, term, role }) =>
         role === 'leader' && atNs >= sinceNs && term > termBefore && !victims.includes(node),

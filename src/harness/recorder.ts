@@ -2,7 +2,7 @@ import type { Json } from '../../checker/index.ts';
 import type { Clock } from '../contracts/clock.ts';
 import type { Completion } from '../contracts/client.ts';
 import type {
-  IntendedOperation,
+  OperationToInvoke,
   OperationRecorder,
   StartedOperation,
 } from './interpreter/ports.ts';
@@ -45,7 +45,7 @@ export class HistoryRecorder implements OperationRecorder {
     return this.#index;
   }
 
-  invoke(operation: IntendedOperation): StartedOperation {
+  invoke(operation: OperationToInvoke): StartedOperation {
     const invokedNs = this.#clock.now();
     const { process, node, invocation, intendedNs = invokedNs } = operation;
     let line = `${this.#formatEventPrefix(invokedNs, 'invoke', operation)},"value":${stringifyValue(invocation.value)}`;
@@ -86,7 +86,7 @@ export class HistoryRecorder implements OperationRecorder {
   #formatEventPrefix(
     time: number,
     type: string,
-    { process, invocation: { f, key } }: IntendedOperation,
+    { process, invocation: { f, key } }: OperationToInvoke,
   ): string {
     const head = `{"index":${this.#index++},"time":${time},"type":"${type}","process":${process}`;
     const named = `${head},"f":${stringifyValue(f)}`;

@@ -1,12 +1,12 @@
-import { ClusterLog } from '../results/cluster-log.ts';
+import { ClusterEventLogWriter } from '../results/cluster-log.ts';
 import { LineWriter } from '../results/line-writer.ts';
 import type { RunPaths } from '../results/paths.ts';
 import { RunLog } from '../results/run-log.ts';
 
 /** The files that a run appends to. */
-export interface RunFiles extends Disposable {
+export interface RunFileWriters extends Disposable {
   readonly history: LineWriter;
-  readonly cluster: ClusterLog;
+  readonly cluster: ClusterEventLogWriter;
   readonly log: RunLog;
 }
 
@@ -15,10 +15,10 @@ export interface RunFiles extends Disposable {
  *
  * @param waitMs - how long history and cluster lines may stay buffered; see `LineWriter`
  */
-export function openRunFiles(paths: RunPaths, waitMs?: number): RunFiles {
+export function openRunFiles(paths: RunPaths, waitMs?: number): RunFileWriters {
   using opening = new DisposableStack();
   const log = opening.use(new RunLog(paths.runLog));
-  const cluster = opening.use(new ClusterLog(paths.cluster, waitMs));
+  const cluster = opening.use(new ClusterEventLogWriter(paths.cluster, waitMs));
   const history = opening.use(new LineWriter(paths.history, waitMs));
   const opened = opening.move();
   return { history, cluster, log, [Symbol.dispose]: () => opened.dispose() };

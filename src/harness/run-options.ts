@@ -3,12 +3,16 @@ import type { Cluster } from '../contracts/cluster.ts';
 import type { Nemesis, PlannedFault } from '../contracts/nemesis.ts';
 import type { Target } from '../contracts/target.ts';
 import type { Workload } from '../contracts/workload.ts';
-import type { LiveProgressCounts, Violation } from '../analysis/judge/index.ts';
+import type { LiveProgressCounts, FirstLiveViolation } from '../analysis/judge/index.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
-import type { EarlyEnd, GateFailure, NodeExit } from '../results/cluster-log.ts';
+import type {
+  EarlyStopReason,
+  SanityCheckFailure,
+  TimestampedNodeExit,
+} from '../results/cluster-log.ts';
 import type { RunPaths } from '../results/paths.ts';
-import type { LoadReport } from '../analysis/statistics/load.ts';
+import type { LoadGenerationStats } from '../analysis/statistics/load.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
 import type { DiskBudget } from './disk-budget.ts';
 import type { ReadRoutingMode } from './interpreter/placement.ts';
@@ -66,7 +70,7 @@ export interface BackgroundChecker {
   /** The checker's progress. Absent if the history can be checked only as a whole. */
   readonly counts?: LiveProgressCounts;
   /** The first violation found. Always undefined unless a violation should end the run. */
-  readonly violation: Violation | undefined;
+  readonly violation: FirstLiveViolation | undefined;
   /** Aborted when `violation` is set. */
   readonly violated: AbortSignal;
 }
@@ -117,7 +121,7 @@ export interface RunOptions {
   readonly onProgress?: (progress: RunProgress) => void;
   readonly progressIntervalNs?: number | undefined;
   /** Called as soon as a node exits unexpectedly, because a run that fails later has no result. */
-  readonly onNodeExit?: (exit: NodeExit) => void;
+  readonly onNodeExit?: (exit: TimestampedNodeExit) => void;
   /** Called at the start of each stage. If it throws, the stage fails. */
   readonly onStage?: (stage: HarnessStage) => void | Promise<void>;
   readonly limits?: Partial<RunTimeouts>;
@@ -134,14 +138,14 @@ export interface RunOptions {
 }
 
 /** The result of executing a run. It has no verdict: the history is checked separately. */
-export interface RunResult {
+export interface UncheckedRunResult {
   readonly interrupted: boolean;
   /** Why the run ended early without an error, if it did. */
-  readonly endedEarly: EarlyEnd | undefined;
+  readonly endedEarly: EarlyStopReason | undefined;
   /** The measurements and threshold results; undefined if the workload never started. */
   readonly statistics: RunStatisticsSnapshot | undefined;
   /** The achieved load, compared with the requested load. */
-  readonly load: LoadReport | undefined;
+  readonly load: LoadGenerationStats | undefined;
   /** The number of lines in the history. */
   readonly events: number;
   readonly faults: readonly FaultRecord[];
@@ -149,10 +153,10 @@ export interface RunResult {
    * The failed sanity gates. Any failure makes the run inconclusive (exit 5). Gates are not checked
    * if the run was interrupted or stopped at a violation.
    */
-  readonly gateFailures: readonly GateFailure[];
+  readonly gateFailures: readonly SanityCheckFailure[];
   readonly passedGates: readonly string[];
   /** The nodes that exited unexpectedly. An exit with a `finding` is a crash of the store. */
-  readonly unexpectedExits: readonly NodeExit[];
+  readonly unexpectedExits: readonly TimestampedNodeExit[];
   /** Whether every node responded and a leader was known after the last heal. */
   readonly settledAgain: boolean;
   /** The nodes that failed at least one final read. */

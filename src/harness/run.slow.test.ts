@@ -12,13 +12,13 @@ import { nodeId } from '../contracts/names.ts';
 import type { Nemesis } from '../contracts/nemesis.ts';
 import type { Target } from '../contracts/target.ts';
 import { SECOND } from '../lib/duration.ts';
-import type { ClusterEvent, NodeExit } from '../results/cluster-log.ts';
+import type { ClusterEvent, TimestampedNodeExit } from '../results/cluster-log.ts';
 import type { RunPaths } from '../results/paths.ts';
 import { createRunDir } from '../results/run-dir.ts';
 import type { StatsFile } from '../analysis/statistics/load.ts';
 import { planFaults } from './faults/plan.ts';
 import type { RunProgress } from './progress.ts';
-import type { RunOptions, RunResult, HarnessStage } from './run-options.ts';
+import type { RunOptions, UncheckedRunResult, HarnessStage } from './run-options.ts';
 import { executeRun } from './run.ts';
 import { parseThreshold } from './threshold.ts';
 import { FakeStore } from './testing/fake-store.ts';
@@ -67,8 +67,8 @@ function setUp(change: Partial<RunOptions> = {}, specs = 'partition,kill', secon
     signal: abort.signal,
     ...change,
   };
-  const go = (): Promise<RunResult> => clock.drive(executeRun(options));
-  const goWith = (members: Partial<Target>): Promise<RunResult> =>
+  const go = (): Promise<UncheckedRunResult> => clock.drive(executeRun(options));
+  const goWith = (members: Partial<Target>): Promise<UncheckedRunResult> =>
     clock.drive(executeRun({ ...options, target: { ...options.target, ...members } }));
   return { clock, store, abort, plan, go, goWith };
 }
@@ -82,7 +82,12 @@ const clusterLog = (): ClusterEvent[] => lines<ClusterEvent>(paths.cluster);
 
 /** Checks that the cluster is stopped, every fault healed and every client closed. */
 function expectCleanedUp(store: FakeStore): void {
-  expect([store.isDisposed, store.cuts, store.down, store.openClients]).toEqual([true, 0, [], 0]);
+  expect([
+    store.isDisposed,
+    store.activePartitionCount,
+    store.downNodes,
+    store.openClients,
+  ]).toEqual([true, 0, [], 0]);
 }
 
 describe('a run on nodes with different roles', () => {
@@ -409,7 +414,7 @@ describe('errors during a run', () => {
       expect(readFileSync(paths.runLog, 'utf8')).toContain(`thrown in ${stage}`);
       const hasCluster = stage !== 'up';
       expect(store.isDisposed).toBe(hasCluster);
-      expect([store.cuts, store.down, store.openClients]).toEqual([0, [], 0]);
+      expect([store.activePartitionCount, store.downNodes, store.openClients]).toEqual([0, [], 0]);
       const hasRun = STAGES.indexOf(stage) > STAGES.indexOf('run');
       expect(history().length > 1_000).toBe(hasRun);
       expect(clusterLog().filter(({ type }) => type === 'fault')).toHaveLength(hasRun ? 3 : 0);
@@ -500,7 +505,9 @@ describe('errors during a run', () => {
               };
             },
             traffic: (link) =>
-              store.cuts > 0 ? Promise.reject(gone('nobody answers')) : store.links.traffic(link),
+              store.activePartitionCount > 0
+                ? Promise.reject(gone('nobody answers'))
+                : store.links.traffic(link),
           },
         }),
       },
@@ -583,7 +590,7 @@ test('a node that crashes during a run without kill faults stays down', async ()
   const result = await go();
   expect(result.unexpectedExits).toMatchObject([{ node: 'n4', code: 1 }]);
   expect(result.settledAgain).toBe(false);
-  expect(store.down).toEqual(['n4']);
+  expect(store.downNodes).toEqual(['n4']);
 });
 
 describe('a node that exits unexpectedly', () => {
@@ -619,7 +626,7 @@ describe('a node that exits unexpectedly', () => {
     const start = store.processes.start.bind(store.processes);
     const crashed: string[] = [];
     store.processes.start = async (node) => {
-      const others = store.nodes.filter((one) => one !== node && !store.down.includes(one));
+      const others = store.nodes.filter((one) => one !== node && !store.downNodes.includes(one));
       for (const other of others.slice(0, 1 - crashed.length)) {
         crashed.push(other);
         store.crash(other);
@@ -661,7 +668,7 @@ describe('a node that exits unexpectedly', () => {
   });
 
   test('does not count as crashed if it never responded to a probe', async () => {
-    const exits: NodeExit[] = [];
+    const exits: TimestampedNodeExit[] = [];
     const { clock, store, go } = setUp({ onNodeExit: (exit) => exits.push(exit) });
     store.unresponsive.add(nodeId('n2'));
     void clock.sleep(SECOND / 10).then(() => store.crash(nodeId('n2')));
@@ -670,7 +677,7 @@ describe('a node that exits unexpectedly', () => {
   });
 
   test('counts as crashed if it had responded, even if other nodes never did', async () => {
-    const exits: NodeExit[] = [];
+    const exits: TimestampedNodeExit[] = [];
     const { clock, store, go } = setUp({ onNodeExit: (exit) => exits.push(exit) });
     store.unresponsive.add(nodeId('n2'));
     void clock.sleep(SECOND).then(() => store.crash(nodeId('n1')));
@@ -693,7 +700,7 @@ describe('an interrupted run', () => {
       const result = await go();
       expect(result).toMatchObject({ interrupted: true, gateFailures: [] });
       expect(store.isDisposed).toBe(stage !== 'up');
-      expect([store.cuts, store.down, store.openClients]).toEqual([0, [], 0]);
+      expect([store.activePartitionCount, store.downNodes, store.openClients]).toEqual([0, [], 0]);
       const hasRun = STAGES.indexOf(stage) > STAGES.indexOf('run');
       expect(result.statistics !== undefined).toBe(hasRun);
       expect(history().length > 1_000).toBe(hasRun);
@@ -704,7 +711,7 @@ describe('an interrupted run', () => {
     const { clock, store, plan, abort, go } = setUp();
     const inFault = (plan[0]?.atNs ?? 0) + 0.3 * SECOND;
     void clock.sleep(inFault).then(() => {
-      expect(store.cuts + store.down.length).toBe(1);
+      expect(store.activePartitionCount + store.downNodes.length).toBe(1);
       abort.abort();
     });
     const result = await go();

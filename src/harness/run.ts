@@ -5,31 +5,31 @@ import { unwrapSuppressedError } from '../lib/first-error.ts';
 import { makeRandom } from '../lib/prng.ts';
 import { assignRoles, selectServingNodes } from '../lib/roles.ts';
 import { UserError } from '../lib/user-error.ts';
-import type { ClusterEvent, EarlyEnd, GateFailure } from '../results/cluster-log.ts';
-import { describePlantedBug, PLANTED_BUG_EVENT } from '../results/planted-bug.ts';
+import type { ClusterEvent, EarlyStopReason, SanityCheckFailure } from '../results/cluster-log.ts';
+import { describePlantedBug, PLANTED_BUG_EVENT_NAME } from '../results/planted-bug.ts';
 import { writeSummaryCsv } from '../results/summary.ts';
 import { writeJson } from '../results/atomic-file.ts';
 import { measureRunStaleness } from '../analysis/staleness/files/run-staleness.ts';
 import type { StalenessReport } from '../analysis/staleness/report.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
 import { WorkloadStage } from './client-stage.ts';
-import { EarlyEndWatch } from './early-end.ts';
+import { EarlyStopMonitor } from './early-end.ts';
 import { FinishedKeyTracker } from './finished-keys.ts';
 import { checkGates } from './gates/gates.ts';
 import { listPassedGates } from './gates/applicable.ts';
-import { readFromEveryNode, type FinalReadResult } from './interpreter/final-reads.ts';
+import { readFromEveryNode, type NodeFinalReadSummary } from './interpreter/final-reads.ts';
 import type { ClientDependencies } from './interpreter/ports.ts';
-import { LostWriteCheck } from './loss-check.ts';
+import { LostWriteProber } from './loss-check.ts';
 import { NodeExitTracker } from './node-exits.ts';
-import { Observer } from './observer.ts';
+import { ClusterStatusPoller } from './observer.ts';
 import { healEverything } from './faults/final-heal.ts';
 import { HistoryRecorder } from './recorder.ts';
-import { openRunFiles, type RunFiles } from './run-files.ts';
+import { openRunFiles, type RunFileWriters } from './run-files.ts';
 import {
   DEFAULT_RUN_TIMEOUTS,
   type RunTimeouts,
   type RunOptions,
-  type RunResult,
+  type UncheckedRunResult,
   type HarnessStage,
 } from './run-options.ts';
 import { notSettledError } from './settle.ts';
@@ -45,7 +45,7 @@ import { usageError } from '../lib/failure-message.ts';
  *   fault does not take effect, GONG-E128 if healing fails, GONG-E041 if the run directory cannot
  *   be written; (`usage`): GONG-E024 for an unsupported fault; and any error of `up`
  */
-export async function executeRun(options: RunOptions): Promise<RunResult> {
+export async function executeRun(options: RunOptions): Promise<UncheckedRunResult> {
   const files = openRunFiles(options.paths, options.linesWaitMs);
   const session = new RunSession(options, files);
   try {
@@ -61,7 +61,7 @@ export async function executeRun(options: RunOptions): Promise<RunResult> {
 class RunSession {
   readonly #options: RunOptions;
   readonly #limits: RunTimeouts;
-  readonly #files: RunFiles;
+  readonly #files: RunFileWriters;
   readonly #recorder: HistoryRecorder;
   /** Resources are disposed in reverse order, so that faults heal before the cluster stops. */
   readonly #owned = new AsyncDisposableStack();
@@ -69,15 +69,15 @@ class RunSession {
   readonly #failed = new AbortController();
   /** Ends every wait after an error or Ctrl-C. */
   readonly #stop: AbortSignal;
-  readonly #early: EarlyEndWatch;
+  readonly #early: EarlyStopMonitor;
   readonly #keys: FinishedKeyTracker;
-  readonly #losses: LostWriteCheck;
+  readonly #losses: LostWriteProber;
   readonly #exits: NodeExitTracker;
   #clients: WorkloadStage | undefined;
   #firstUnusedProcess = 0;
   #isHealed = false;
 
-  constructor(options: RunOptions, files: RunFiles) {
+  constructor(options: RunOptions, files: RunFileWriters) {
     this.#options = options;
     this.#files = files;
     this.#limits = { ...DEFAULT_RUN_TIMEOUTS, ...options.limits };
@@ -92,7 +92,7 @@ class RunSession {
       },
     });
     const { workload, load, seed, judge, disk, clock } = options;
-    this.#losses = new LostWriteCheck({
+    this.#losses = new LostWriteProber({
       workload,
       hasFaults: options.plan.length > 0,
       stopsOnViolation: options.stopOnViolation === true,
@@ -104,14 +104,14 @@ class RunSession {
       workload.generator(load, makeRandom(seed).fork('workload')),
       (key) => this.#losses.finishKey(key),
     );
-    const onEnd = (end: EarlyEnd): void => files.log.appendEntry(`ends early: ${end.type}`);
-    this.#early = new EarlyEndWatch({ clock, judge, disk, onEnd });
+    const onEnd = (end: EarlyStopReason): void => files.log.appendEntry(`ends early: ${end.type}`);
+    this.#early = new EarlyStopMonitor({ clock, judge, disk, onEnd });
   }
 
-  async run(): Promise<RunResult> {
+  async run(): Promise<UncheckedRunResult> {
     const { signal } = this.#options;
     let settledAgain = false;
-    let finalAnswers: readonly FinalReadResult[] = [];
+    let finalAnswers: readonly NodeFinalReadSummary[] = [];
     this.#recordPlantedBug();
     const cluster = await this.#startCluster();
     if (cluster !== undefined) {
@@ -124,7 +124,7 @@ class RunSession {
     await this.#enterStage('down');
     await this.#owned.disposeAsync();
     this.#throwIfFailed();
-    const input = this.#clients?.gateInput();
+    const input = this.#clients?.buildSanityGateInput();
     // Gates are skipped after an interruption, and after a violation, which takes precedence.
     const isComplete = input !== undefined && !signal.aborted && !this.#hasFoundViolation;
     const isDiskSpent = this.#early.reason?.type === 'disk';
@@ -178,8 +178,8 @@ class RunSession {
     const { plantedBug: name, clock } = this.#options;
     if (name === undefined) return;
     this.#files.log.appendEntry(describePlantedBug(name));
-    this.#files.cluster.append({ time: clock.now(), type: PLANTED_BUG_EVENT, name });
-    this.#recorder.recordNemesisEvent(PLANTED_BUG_EVENT, name);
+    this.#files.cluster.append({ time: clock.now(), type: PLANTED_BUG_EVENT_NAME, name });
+    this.#recorder.recordNemesisEvent(PLANTED_BUG_EVENT_NAME, name);
   }
 
   /** Starts the cluster. Returns undefined if the run was interrupted meanwhile. */
@@ -208,10 +208,10 @@ class RunSession {
     return cluster;
   }
 
-  #startClusterObserver(cluster: Cluster): Observer {
+  #startClusterObserver(cluster: Cluster): ClusterStatusPoller {
     const { clock, target, isMeasuring } = this.#options;
     const { membership, spares = [] } = cluster;
-    const observer = new Observer({
+    const observer = new ClusterStatusPoller({
       clock,
       nodes: cluster.nodes,
       first: cluster.nodes.filter((node) => !spares.includes(node)),
@@ -239,7 +239,7 @@ class RunSession {
     });
   }
 
-  async #waitForStableCluster(cluster: Cluster, observer: Observer): Promise<void> {
+  async #waitForStableCluster(cluster: Cluster, observer: ClusterStatusPoller): Promise<void> {
     await this.#enterStage('settle');
     const { clock, paths, signal } = this.#options;
     const beganNs = clock.now();
@@ -253,7 +253,7 @@ class RunSession {
     throw notSettledError({ cluster, observer, paths, waitedNs, exits: this.#exits.all, notes });
   }
 
-  async #runClients(cluster: Cluster, observer: Observer): Promise<void> {
+  async #runClients(cluster: Cluster, observer: ClusterStatusPoller): Promise<void> {
     await this.#enterStage('run');
     if (this.#stop.aborted) return;
     this.#clients = new WorkloadStage({
@@ -289,7 +289,7 @@ class RunSession {
   }
 
   /** Heals all remaining faults, and returns whether the cluster settled within the time limit. */
-  async #healAndAwaitRecovery(cluster: Cluster, observer: Observer): Promise<boolean> {
+  async #healAndAwaitRecovery(cluster: Cluster, observer: ClusterStatusPoller): Promise<boolean> {
     await this.#enterStage('heal');
     await this.#healAllFaultsOnce(cluster);
     // After a violation no final reads follow, so there is no need to wait for the cluster.
@@ -323,8 +323,8 @@ class RunSession {
   /** Sends the final reads to every member. Non-members cannot serve them. */
   async #performFinalReads(
     cluster: Cluster,
-    observer: Observer,
-  ): Promise<readonly FinalReadResult[]> {
+    observer: ClusterStatusPoller,
+  ): Promise<readonly NodeFinalReadSummary[]> {
     if (this.#hasFoundViolation) return [];
     await this.#enterStage('final-reads');
     // The heal may have changed the membership since the last probe.
@@ -422,7 +422,7 @@ class RunSession {
   }
 
   async #saveRunResults(
-    gateFailures: readonly GateFailure[],
+    gateFailures: readonly SanityCheckFailure[],
     statistics: RunStatisticsSnapshot | undefined,
   ): Promise<void> {
     const { paths, clock, plantedBug } = this.#options;

@@ -4,7 +4,7 @@ import { formatDuration } from '../lib/duration.ts';
 import { UserError } from '../lib/user-error.ts';
 import { lastLines } from '../lib/log-tail.ts';
 import { nodeLogPath, type RunPaths } from '../results/paths.ts';
-import type { Observer } from './observer.ts';
+import type { ClusterStatusPoller } from './observer.ts';
 
 /**
  * Builds the error GONG-E033 for a cluster that does not settle. It lists the responding nodes and
@@ -12,7 +12,7 @@ import type { Observer } from './observer.ts';
  */
 export function notSettledError(options: {
   readonly cluster: Cluster;
-  readonly observer: Observer;
+  readonly observer: ClusterStatusPoller;
   readonly paths: RunPaths;
   readonly waitedNs: number;
   readonly exits: readonly UnexpectedExit[];

@@ -17,7 +17,7 @@ import { plural } from '../lib/text.ts';
 type StalenessMetric = Extract<Metric, { readonly type: 'staleness' }>;
 
 /** A measured value, or the reason why there is none. */
-export type Measurement = number | { readonly why: string };
+export type MetricValueOrReason = number | { readonly why: string };
 
 /** Evaluates a threshold. A threshold with nothing to measure fails. */
 export function evaluateThreshold(
@@ -48,7 +48,7 @@ export function evaluateStaleness(
 function measureStaleness(
   { name, statistic }: StalenessMetric,
   staleness: StalenessReport | undefined,
-): Measurement {
+): MetricValueOrReason {
   const [all] = staleness?.rows ?? [];
   const corrupt = staleness?.corrupt.length ?? 0;
   if (corrupt > 0) return { why: `${plural(corrupt, 'read')} returned a corrupt value` };
@@ -65,7 +65,7 @@ function measureStaleness(
 function buildThresholdResult(
   threshold: Threshold,
   name: string,
-  measured: Measurement,
+  measured: MetricValueOrReason,
 ): ThresholdResult {
   const { text, comparator, limit, unit } = threshold;
   if (typeof measured !== 'number') {
@@ -122,7 +122,7 @@ export function formatMetricName(metric: ClientMetric): string {
 export function measureMetric(
   metric: ClientMetric,
   statistics: RunStatisticsSnapshot,
-): Measurement {
+): MetricValueOrReason {
   switch (metric.type) {
     case 'latency':
       return measureLatency(metric.statistic, metric, statistics);
@@ -145,7 +145,7 @@ export function measureMetric(
   }
 }
 
-interface MetricScope {
+interface OperationAndPhaseFilter {
   readonly f: string;
   readonly phase?: Phase;
 }
@@ -162,9 +162,9 @@ const LATENCY_FIELDS: Readonly<Record<LatencyStatistic, keyof LatencySummary>> =
 
 function measureLatency(
   statistic: LatencyStatistic,
-  scope: MetricScope,
+  scope: OperationAndPhaseFilter,
   statistics: RunStatisticsSnapshot,
-): Measurement {
+): MetricValueOrReason {
   const rows = selectStatisticsRows(scope, statistics).filter(({ outcome }) => outcome === 'ok');
   const [first, ...others] = rows;
   if (first === undefined) return explainNoMeasurement('succeeded', scope, statistics);
@@ -179,7 +179,7 @@ function measureLatency(
     : Math.min(together.summary()[LATENCY_FIELDS[statistic]], maxNs);
 }
 
-function measureLongestOutage(f: string, statistics: RunStatisticsSnapshot): Measurement {
+function measureLongestOutage(f: string, statistics: RunStatisticsSnapshot): MetricValueOrReason {
   const { functions, unavailabilityWindows: windows } = statistics;
   let seen: UnavailabilitySnapshot | null | undefined;
   if (f === ANY_OPERATION_WILDCARD) seen = functions.length === 0 ? undefined : windows.all;
@@ -189,12 +189,15 @@ function measureLongestOutage(f: string, statistics: RunStatisticsSnapshot): Mea
 }
 
 /** Returns the rows of one phase, or of the whole run if no phase is given. */
-function selectStatisticsRows({ f, phase }: MetricScope, { rows, phases }: RunStatisticsSnapshot) {
+function selectStatisticsRows(
+  { f, phase }: OperationAndPhaseFilter,
+  { rows, phases }: RunStatisticsSnapshot,
+) {
   const all = phase === undefined ? rows : phases.filter((row) => row.phase === phase);
   return all.filter((row) => f === ANY_OPERATION_WILDCARD || row.f === f);
 }
 
-function countOperations(scope: MetricScope, statistics: RunStatisticsSnapshot) {
+function countOperations(scope: OperationAndPhaseFilter, statistics: RunStatisticsSnapshot) {
   let [ok, all] = [0, 0];
   for (const { outcome, latency } of selectStatisticsRows(scope, statistics)) {
     all += latency.count;
@@ -205,9 +208,9 @@ function countOperations(scope: MetricScope, statistics: RunStatisticsSnapshot) 
 
 function explainNoMeasurement(
   what: string,
-  { f, phase }: MetricScope,
+  { f, phase }: OperationAndPhaseFilter,
   { phaseNs }: RunStatisticsSnapshot,
-): Measurement {
+): MetricValueOrReason {
   if (phase !== undefined && phaseNs[phase] <= 0) {
     return { why: `the run spent no time in the ${phase} phase` };
   }

@@ -49,7 +49,7 @@ export interface Threshold {
 }
 
 /** A syntax or value error in a threshold. */
-export interface ThresholdProblem {
+export interface ThresholdParseProblem {
   readonly type: 'grammar' | 'function' | 'value';
   /** The position in the text, from 1. It is just past the end if something is missing there. */
   readonly position: number;
@@ -59,9 +59,9 @@ export interface ThresholdProblem {
   readonly expected: string;
 }
 
-export type ParsedThreshold =
+export type ThresholdParseResult =
   | { readonly ok: true; readonly threshold: Threshold }
-  | { readonly ok: false; readonly problem: ThresholdProblem };
+  | { readonly ok: false; readonly problem: ThresholdParseProblem };
 
 const METRIC_NAMES: readonly string[] = [
   ...LATENCY_STATISTICS,
@@ -83,7 +83,7 @@ const NAME_TOKEN_PATTERN = /[^\s(),<>=]+/y;
  *
  * @param functions - the operation types of the workload
  */
-export function parseThreshold(text: string, functions: readonly string[]): ParsedThreshold {
+export function parseThreshold(text: string, functions: readonly string[]): ThresholdParseResult {
   const reader = new Tokenizer(text);
   try {
     const metric = readMetric(reader, functions);
@@ -175,7 +175,7 @@ function readComparator(reader: Tokenizer): Comparator {
   throw reader.syntaxError('grammar', 'a comparison: <, <=, > or >=');
 }
 
-const LIMIT_FORMATS = {
+const LIMIT_FORMAT_HINTS_BY_UNIT = {
   ns: 'a duration with its unit (ns, us, ms, s, m, h), such as 50ms',
   ratio: 'a percentage, such as 99.9%',
   perSecond: 'a rate per second, such as 500/s',
@@ -185,19 +185,23 @@ const LIMIT_FORMATS = {
 function readLimit(
   reader: Tokenizer,
   comparator: Comparator,
-  unit: keyof typeof LIMIT_FORMATS,
+  unit: keyof typeof LIMIT_FORMAT_HINTS_BY_UNIT,
 ): number {
   // Read to the end, including line breaks, so that text after the limit is an error.
   const value = reader.consume(/\S.*/sy);
-  if (value === undefined) throw reader.syntaxError('grammar', LIMIT_FORMATS[unit]);
+  if (value === undefined) throw reader.syntaxError('grammar', LIMIT_FORMAT_HINTS_BY_UNIT[unit]);
   const limit = parseLimit(value.text.trim(), unit);
-  if (limit === undefined) throw reader.syntaxError('value', LIMIT_FORMATS[unit], value);
-  const bound = checkLimitRange(limit, comparator, unit);
+  if (limit === undefined)
+    throw reader.syntaxError('value', LIMIT_FORMAT_HINTS_BY_UNIT[unit], value);
+  const bound = explainTrivialLimit(limit, comparator, unit);
   if (bound !== undefined) throw reader.syntaxError('value', bound, value);
   return limit;
 }
 
-function parseLimit(text: string, unit: keyof typeof LIMIT_FORMATS): number | undefined {
+function parseLimit(
+  text: string,
+  unit: keyof typeof LIMIT_FORMAT_HINTS_BY_UNIT,
+): number | undefined {
   if (unit === 'ns') return parseDuration(text.replace(/(\d)\s+(?=[a-z])/, '$1'));
   if (unit === 'count') return /^\d{1,15}$/.test(text) ? Number(text) : undefined;
   const pattern = unit === 'ratio' ? /^(-?\d+(?:\.\d+)?)\s*%$/ : /^(-?\d+(?:\.\d+)?)\s*\/\s*s$/;
@@ -209,10 +213,10 @@ function parseLimit(text: string, unit: keyof typeof LIMIT_FORMATS): number | un
 }
 
 /** Describes the valid range if every run or no run would meet this limit. */
-function checkLimitRange(
+function explainTrivialLimit(
   limit: number,
   comparator: Comparator,
-  unit: keyof typeof LIMIT_FORMATS,
+  unit: keyof typeof LIMIT_FORMAT_HINTS_BY_UNIT,
 ): string | undefined {
   if (unit === 'count') {
     const isTrivial = limit === 0 && (comparator === '<' || comparator === '>=');
@@ -257,7 +261,7 @@ class Tokenizer {
 
   /** @param token - the unexpected token; by default the rest of the text */
   syntaxError(
-    type: ThresholdProblem['type'],
+    type: ThresholdParseProblem['type'],
     expected: string,
     token?: Token,
   ): ThresholdSyntaxError {
@@ -267,9 +271,9 @@ class Tokenizer {
 }
 
 class ThresholdSyntaxError extends Error {
-  readonly problem: ThresholdProblem;
+  readonly problem: ThresholdParseProblem;
 
-  constructor(problem: ThresholdProblem) {
+  constructor(problem: ThresholdParseProblem) {
     super(problem.expected);
     this.problem = problem;
   }

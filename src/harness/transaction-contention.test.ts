@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { listAppend } from '../../workloads/isolation.ts';
 import type { Json } from '../../checker/index.ts';
 import { checkGates } from './gates/gates.ts';
-import { TransactionContention } from './transaction-contention.ts';
+import { TransactionConflictDetector } from './transaction-contention.ts';
 
 const OVERLAP = 'transactions-overlap';
 const SEE = 'transactions-see-others';
@@ -69,7 +69,7 @@ test.each<[string, Done[], string[]]>([
     [OVERLAP, SEE],
   ],
 ])('the contention gates give the expected result for transactions that %s', (_, done, failed) => {
-  const transactions = new TransactionContention(listAppend);
+  const transactions = new TransactionConflictDetector(listAppend);
   for (const [process, invokedNs, value, type] of done) {
     transactions.record({
       process,

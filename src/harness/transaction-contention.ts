@@ -6,7 +6,7 @@ import type { FinishedOperation } from './recorder.ts';
 const TRACKED_KEYS_MAX = 10_000;
 
 /** Conflicts between committed transactions. Without any, all isolation levels look alike. */
-export interface TransactionConflicts {
+export interface ObservedConflictFlags {
   /** True if two transactions used a key concurrently and at least one of them wrote it. */
   readonly hasOverlap: boolean;
   /** True if a transaction read a value that another process had committed. */
@@ -27,7 +27,7 @@ interface KeyActivity {
 }
 
 /** Watches committed transactions until it has seen both kinds of conflict. */
-export class TransactionContention implements TransactionConflicts {
+export class TransactionConflictDetector implements ObservedConflictFlags {
   readonly #effects: Workload['effects'];
   readonly #keys = new Map<string, KeyActivity>();
   hasOverlap = false;

@@ -11,7 +11,7 @@ const ADDITIVE_OPERATIONS: ReadonlySet<string> = new Set(['add', 'append']);
 const WRITES_PER_COMPACTION = 256;
 
 /** Stores the mutations of keys that may get a final read, to detect a read that misses one. */
-export class WriteLog {
+export class MissedWriteDetector {
   readonly #model: Model;
   /** Only register keys can stay in use for the whole run, so only their logs are compacted. */
   readonly #isRegister: boolean;
@@ -50,11 +50,11 @@ export class WriteLog {
   }
 
   /** Returns the age of the oldest write that the key's last read missed, if it missed any. */
-  stalenessNs(key: string): number | undefined {
+  oldestMissedWriteAgeNs(key: string): number | undefined {
     const last = this.#lastReads.get(key);
     if (last === undefined) return undefined;
-    const read = toOperation(last);
-    const mutations = (this.#mutations.get(key) ?? []).map(toOperation);
+    const read = toCheckerOperation(last);
+    const mutations = (this.#mutations.get(key) ?? []).map(toCheckerOperation);
     if (!this.#modelCanParseAll([...mutations, read])) return undefined;
     const [oldest] = findWritesMissedByRead(read, mutations, this.#model);
     return oldest && read.invoke - oldest.return;
@@ -68,9 +68,9 @@ export class WriteLog {
   ): Promise<boolean> {
     const log = this.#mutations.get(key) ?? [];
     const mutations = this.#isRegister
-      ? toUnconditionalWrites(dropOverwrittenWrites(log).map(toOperation), this.#model)
-      : log.map(toOperation);
-    const operations = reads.map(toOperation);
+      ? toUnconditionalWrites(dropOverwrittenWrites(log).map(toCheckerOperation), this.#model)
+      : log.map(toCheckerOperation);
+    const operations = reads.map(toCheckerOperation);
     if (!this.#modelCanParseAll([...mutations, ...operations])) return Promise.resolve(false);
     return doAllReadsMissWrites(operations, mutations, this.#model, limits);
   }
@@ -96,7 +96,7 @@ function dropOverwrittenWrites(log: readonly FinishedOperation[]): FinishedOpera
 }
 
 /** Converts an operation for the checker, using timestamps as positions in the history. */
-function toOperation(finished: FinishedOperation): Operation {
+function toCheckerOperation(finished: FinishedOperation): Operation {
   const { process, node, invocation, completion, invokedNs, completedNs } = finished;
   const ok = completion.type === 'ok' ? completion : undefined;
   const returnTime = ok === undefined ? Infinity : completedNs;

@@ -182,7 +182,7 @@ export class ByteReader {
   }
 
   /** Reads a length-prefixed block without copying, for data that is decoded immediately. */
-  blockInPlace(): Uint8Array {
+  readLengthPrefixedView(): Uint8Array {
     const length = this.u32();
     const at = this.#consumeBytes(length);
     return this.#bytes.subarray(at, at + length);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { UserError } from './user-error.ts';
 import { EXIT, worstExit } from './exit-codes.ts';
-import { exitCodeOf, failureMessage } from './failure-message.ts';
+import { exitCodeOf, formatErrorForTerminal } from './failure-message.ts';
 
 test('worstExit follows the documented precedence, with a violation first', () => {
   const order = [1, 6, 70, 130, 143, 75, 64, 5, 2, 3, 4, 0] as const;
@@ -27,11 +27,11 @@ test('an error message shows the code, reason and fix but no stack trace', () =>
     fix: 'pass --base-port',
     log: 'n2.log',
   });
-  expect(failureMessage(error)).toBe(
+  expect(formatErrorForTerminal(error)).toBe(
     'GONG-E031  port 7101 is in use\n  why   pid 7\n  fix   pass --base-port\n  log   n2.log\n',
   );
-  expect(failureMessage(new TypeError('boom'))).toContain('TypeError: boom');
-  expect(failureMessage(new TypeError('boom'))).not.toMatch(/^\s+at /m);
+  expect(formatErrorForTerminal(new TypeError('boom'))).toContain('TypeError: boom');
+  expect(formatErrorForTerminal(new TypeError('boom'))).not.toMatch(/^\s+at /m);
 });
 
 test('control characters quoted from a file are escaped in an error message', () => {
@@ -42,7 +42,7 @@ test('control characters quoted from a file are escaped in an error message', ()
     why: 'one\ntwo',
     fix: 'three',
   });
-  expect(failureMessage(cause)).toBe(
+  expect(formatErrorForTerminal(cause)).toBe(
     'GONG-E102  a.jsonl:1: no JSON: "\\ufeff\\u001b[2J\\u0007"\n  why   one\ntwo\n  fix   three\n',
   );
 });

@@ -1,9 +1,9 @@
 import { escapeToOneLine } from './one-line.ts';
-import { UserError, type UserErrorParts } from './user-error.ts';
+import { UserError, type UserErrorOptions } from './user-error.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 
 /** Creates the error for invalid usage, configuration or input. */
-export function usageError(parts: Omit<UserErrorParts, 'kind'>): UserError {
+export function usageError(parts: Omit<UserErrorOptions, 'kind'>): UserError {
   return new UserError({ kind: 'usage', ...parts });
 }
 
@@ -19,7 +19,7 @@ export function exitCodeOf(error: unknown): ExitCode {
  *
  * @param log - the path of the log that contains the stack trace, if any
  */
-export function failureMessage(error: unknown, log?: string): string {
+export function formatErrorForTerminal(error: unknown, log?: string): string {
   if (error instanceof UserError) {
     const lines = [
       `${error.code}  ${error.message}`,
@@ -28,7 +28,7 @@ export function failureMessage(error: unknown, log?: string): string {
     ];
     const where = error.log ?? log;
     if (where !== undefined) lines.push(`  log   ${where}`);
-    return escapeLines(lines);
+    return escapeAndJoinLines(lines);
   }
   const message = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
   const lines = [
@@ -37,11 +37,11 @@ export function failureMessage(error: unknown, log?: string): string {
     '  fix   please report it with the command line and the stack trace (--verbose prints it)',
   ];
   if (log !== undefined) lines.push(`  log   ${log}`);
-  return escapeLines(lines);
+  return escapeAndJoinLines(lines);
 }
 
 /** Escapes control characters but keeps line breaks, because some reasons span several lines. */
-function escapeLines(lines: readonly string[]): string {
+function escapeAndJoinLines(lines: readonly string[]): string {
   return lines.join('\n').split('\n').map(escapeToOneLine).join('\n').concat('\n');
 }
 

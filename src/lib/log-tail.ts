@@ -57,7 +57,7 @@ export class LogFollower {
    * Yields the complete lines written since the last call, without colors. Very long lines are
    * split.
    */
-  *newLines(): Generator<string> {
+  *readAppendedLines(): Generator<string> {
     const length = statSync(this.#file, { throwIfNoEntry: false })?.size ?? 0;
     while (this.#position < length) {
       const read = (file: number) => readSync(file, this.#buffer, { position: this.#position });

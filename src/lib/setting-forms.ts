@@ -2,7 +2,7 @@ import { type DurationRange, parseDuration, parseDurationRange } from './duratio
 import { parseSize } from './size.ts';
 
 /** Describes and parses the valid values of a setting. */
-export interface Form<T> {
+export interface SettingValueParser<T> {
   /** A description with the bounds, for error messages: `a duration from 1s to 60s`. */
   readonly form: string;
   /** Returns undefined for a malformed or out-of-range value. */
@@ -10,22 +10,22 @@ export interface Form<T> {
 }
 
 /** Parses a duration to nanoseconds. */
-export function duration(min: string, max: string): Form<number> {
+export function durationParser(min: string, max: string): SettingValueParser<number> {
   return boundedNumberParser('a duration', parseDuration, min, max);
 }
 
 /** Parses a size to bytes. */
-export function byteSizeParser(min: string, max: string): Form<number> {
+export function byteSizeParser(min: string, max: string): SettingValueParser<number> {
   return boundedNumberParser('a size', parseSize, min, max);
 }
 
-export function integer(min: number, max: number): Form<number> {
+export function integerParser(min: number, max: number): SettingValueParser<number> {
   const parse = (text: string): number | undefined =>
     /^\d+$/.test(text) ? Number(text) : undefined;
   return boundedNumberParser('a whole number', parse, String(min), String(max));
 }
 
-export function durationRangeParser(min: string, max: string): Form<DurationRange> {
+export function durationRangeParser(min: string, max: string): SettingValueParser<DurationRange> {
   const low = parseDuration(min) ?? 0;
   const high = parseDuration(max) ?? Infinity;
   return {
@@ -37,7 +37,7 @@ export function durationRangeParser(min: string, max: string): Form<DurationRang
   };
 }
 
-export function choiceParser<T extends string>(choices: readonly T[]): Form<T> {
+export function choiceParser<T extends string>(choices: readonly T[]): SettingValueParser<T> {
   return {
     form: `one of ${choices.join(', ')}`,
     parse: (text) => choices.find((choice) => choice === text),
@@ -45,7 +45,7 @@ export function choiceParser<T extends string>(choices: readonly T[]): Form<T> {
 }
 
 /** Parses a ratio such as `500ppm` or `1%` to parts per million, from 0 to `max`. */
-export function partsPerMillion(max: number): Form<number> {
+export function partsPerMillionParser(max: number): SettingValueParser<number> {
   return {
     form: `a share such as 500ppm or 1%, up to ${max / 10_000}%`,
     parse(text) {
@@ -58,7 +58,7 @@ export function partsPerMillion(max: number): Form<number> {
 }
 
 /** Accepts exactly `true` and `false`. */
-export const TRUE_OR_FALSE: Form<boolean> = {
+export const BOOLEAN_PARSER: SettingValueParser<boolean> = {
   form: 'true or false',
   parse: (text) => (text === 'true' ? true : text === 'false' ? false : undefined),
 };
@@ -68,7 +68,7 @@ function boundedNumberParser(
   parse: (text: string) => number | undefined,
   min: string,
   max: string,
-): Form<number> {
+): SettingValueParser<number> {
   const low = parse(min) ?? 0;
   const high = parse(max) ?? Infinity;
   return {

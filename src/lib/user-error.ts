@@ -1,7 +1,7 @@
 /** The category of a user error, which determines the exit code. */
 export type UserErrorKind = 'usage' | 'infrastructure';
 
-export interface UserErrorParts {
+export interface UserErrorOptions {
   readonly kind: UserErrorKind;
   readonly code: string;
   readonly what: string;
@@ -27,7 +27,7 @@ export class UserError extends Error {
   /** The path of a log with more details, if there is one. */
   readonly log: string | undefined;
 
-  constructor(parts: UserErrorParts) {
+  constructor(parts: UserErrorOptions) {
     super(parts.what, { cause: parts.cause });
     this.kind = parts.kind;
     this.code = parts.code;

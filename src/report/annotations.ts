@@ -1,5 +1,9 @@
 import { plural } from '../lib/text.ts';
-import { describeEarlyStop, describeViolationSite, keyName } from './text/run-details.ts';
+import {
+  describeEarlyStop,
+  describeViolatingOperation,
+  formatKeyLabel,
+} from './text/run-details.ts';
 import { summarizeCrashes, describeNodeExit, hasCrashed } from './node-exit.ts';
 import { describeExpectationOutcome } from './known-failures.ts';
 import { truncate } from './markdown.ts';
@@ -47,8 +51,8 @@ function violationAnnotations({ verdict, outcome }: RunResults): readonly Annota
   }
   return findViolatingOperations(verdict).map((culprit): Annotation => {
     const key = `key: ${culprit.key ?? '(single object)'}`;
-    const message = [culprit.sentence, key, ...describeViolationSite(culprit)].join('\n');
-    return { level: 'error', title: `Not linearizable: ${keyName(culprit.key)}`, message };
+    const message = [culprit.sentence, key, ...describeViolatingOperation(culprit)].join('\n');
+    return { level: 'error', title: `Not linearizable: ${formatKeyLabel(culprit.key)}`, message };
   });
 }
 

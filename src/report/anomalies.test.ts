@@ -2,10 +2,10 @@ import { rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { findAnomalies } from './anomalies.ts';
 import { readRunRecord } from './record.ts';
-import { sampleRun } from './testing/sample-run.ts';
+import { createSampleRunDirectory } from './testing/sample-run.ts';
 
 test('anomalies of an older run are computed from its history, and classified as other without it', async () => {
-  using run = await sampleRun({ isStale: true });
+  using run = await createSampleRunDirectory({ isStale: true });
   const find = async () => findAnomalies(await readRunRecord(run.paths.root));
   expect(await find()).toMatchObject([{ kind: 'stale-or-lost', count: 1, excusedBy: 'promise' }]);
   rmSync(run.paths.history);
@@ -14,7 +14,7 @@ test('anomalies of an older run are computed from its history, and classified as
 
 test('stored anomalies are returned without reading the history', async () => {
   const anomalies = [{ kind: 'lost-write', count: 3, explanation: 'x', excusedBy: null }] as const;
-  using run = await sampleRun({ isStale: true, outcome: { anomalies } });
+  using run = await createSampleRunDirectory({ isStale: true, outcome: { anomalies } });
   rmSync(run.paths.history);
   expect(await findAnomalies(await readRunRecord(run.paths.root))).toEqual(anomalies);
 });

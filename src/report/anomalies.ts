@@ -1,12 +1,14 @@
 import { classifyRunViolations } from '../analysis/anomalies/classify.ts';
 import { summarizeViolations } from '../analysis/anomalies/excuses.ts';
-import { readDocumentedAnomalies, type FoundAnomaly } from '../results/anomalies.ts';
-import type { RunRecord } from './record.ts';
+import { readDocumentedAnomalies, type AnomalyKindTally } from '../results/anomalies.ts';
+import type { LoadedRunDirectory } from './record.ts';
 
-export type { FoundAnomaly };
+export type { AnomalyKindTally };
 
 /** Returns a run's violations by kind, most serious first, from its outcome or its history. */
-export async function findAnomalies(record: RunRecord): Promise<readonly FoundAnomaly[]> {
+export async function findAnomalies(
+  record: LoadedRunDirectory,
+): Promise<readonly AnomalyKindTally[]> {
   const { verdict, outcome, manifest, paths } = record;
   if (outcome?.anomalies !== undefined) return outcome.anomalies;
   const { hasWeakReads, weaknesses } = readDocumentedAnomalies(manifest);
@@ -16,7 +18,7 @@ export async function findAnomalies(record: RunRecord): Promise<readonly FoundAn
 }
 
 /** Returns the record with the anomalies in its outcome, where the report formats read them. */
-export async function addAnomalies(record: RunRecord): Promise<RunRecord> {
+export async function addAnomalies(record: LoadedRunDirectory): Promise<LoadedRunDirectory> {
   const { outcome } = record;
   if (outcome === undefined || outcome.anomalies !== undefined) return record;
   return { ...record, outcome: { ...outcome, anomalies: await findAnomalies(record) } };

@@ -36,7 +36,7 @@ export function parseSetFlags(argv: readonly string[]): readonly string[] {
 }
 
 /** Formats the value of an option in the manifest, or `?` if it is missing. */
-export function formatOption(config: Manifest['config'], name: string): string {
+export function formatManifestOptionValue(config: Manifest['config'], name: string): string {
   const value = config[name];
   if (value === undefined || value === null) return '?';
   return typeof value === 'string' ? value : JSON.stringify(value);

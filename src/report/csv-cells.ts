@@ -6,6 +6,6 @@ export function jsonCsvCell(value: Json): string {
 }
 
 /** Prefixes an apostrophe to text that a spreadsheet would treat as a formula. */
-export function textCell(value: string | null | undefined): string {
+export function escapeSpreadsheetFormula(value: string | null | undefined): string {
   return /^[=+\-@\t\r]/.test(value ?? '') ? `'${value}` : (value ?? '');
 }

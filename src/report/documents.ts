@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import { errorMessage } from '../lib/text.ts';
 import { UserError } from '../lib/user-error.ts';
 import type { RunPaths } from '../results/paths.ts';
-import type { LoadReport } from '../analysis/statistics/load.ts';
+import type { LoadGenerationStats } from '../analysis/statistics/load.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
 import type { JudgeVerdict } from '../results/verdict.ts';
 
@@ -32,21 +32,21 @@ const REQUIRED_STATISTICS_FIELDS = [
 ] as const;
 
 export function readVerdict({ verdict }: RunPaths): Promise<DocumentReadResult<JudgeVerdict>> {
-  return readDocument(verdict, REQUIRED_VERDICT_FIELDS, 'the history was not checked');
+  return tryReadRunJsonFile(verdict, REQUIRED_VERDICT_FIELDS, 'the history was not checked');
 }
 
 /** The contents of `stats.json`: the statistics and the load report. */
-export type StoredStatistics = RunStatisticsSnapshot & { readonly load?: LoadReport };
+export type StoredStatistics = RunStatisticsSnapshot & { readonly load?: LoadGenerationStats };
 
 export function readStatistics({ stats }: RunPaths): Promise<DocumentReadResult<StoredStatistics>> {
-  return readDocument(
+  return tryReadRunJsonFile(
     stats,
     REQUIRED_STATISTICS_FIELDS,
     'the clients never started, or the run was killed',
   );
 }
 
-async function readDocument<T>(
+async function tryReadRunJsonFile<T>(
   path: string,
   fields: readonly (keyof T & string)[],
   whyMissing: string,

@@ -13,26 +13,26 @@ import {
   failuresInOrder,
   type FaultWindow,
   type JudgeVerdict,
-  type ReportedFailure,
+  type NonLinearizableKeyReport,
   type ReportedOperation,
   type ReportedStaleRead,
 } from '../results/verdict.ts';
 import { renderExplanationFiles } from './failure/document.ts';
-import { explainHistoryFile } from './failure/files.ts';
+import { writeHistoryExplanation } from './failure/files.ts';
 import { MinimalHistory } from './failure/minimal-history.ts';
 import { buildTimeline } from './failure/timeline.ts';
 import { junitXml } from './junit.ts';
 import { truncate } from './markdown.ts';
 import { readHistoryForPage } from './html/history-pass.ts';
-import type { RunRecord } from './record.ts';
+import type { LoadedRunDirectory } from './record.ts';
 import { summaryMarkdown } from './summary.ts';
 import {
   generateRecordedHistory,
   victimsOf,
-  type RecordedEventPair,
-  type RecordedHistory,
+  type OperationOrFaultSpan,
+  type GeneratedHistoryFile,
 } from './testing/random-recording.ts';
-import { RecordedFacts } from './testing/recorded-facts.ts';
+import { ExplanationOracle } from './testing/recorded-facts.ts';
 import { timelineText } from './text/timeline.ts';
 import { explainVerdict, explainFailure } from './text/verdict.ts';
 
@@ -42,14 +42,14 @@ const directory = mkdtempSync(join(tmpdir(), 'gong-evidence-'));
 const paths = runPaths(directory);
 afterAll(() => rmSync(directory, { recursive: true }));
 
-function checkOperation(reported: ReportedOperation, facts: RecordedFacts): void {
+function checkOperation(reported: ReportedOperation, facts: ExplanationOracle): void {
   if (reported.id < 0) return;
   const recorded = facts.operationAtLine(reported.line);
   const { begin, end } = recorded;
   const ok = facts.okCompletionOf(recorded);
   expect(end?.type).not.toBe('fail');
-  facts.useKeyOrderOf(reported.input);
-  facts.useKeyOrderOf(reported.output);
+  facts.rememberJsonPropertyOrder(reported.input);
+  facts.rememberJsonPropertyOrder(reported.output);
   expect(reported).toMatchObject({
     f: begin.f,
     input: begin.value,
@@ -70,7 +70,7 @@ function checkOperation(reported: ReportedOperation, facts: RecordedFacts): void
 function checkFaults(
   reported: readonly FaultWindow[],
   { line }: ReportedOperation,
-  facts: RecordedFacts,
+  facts: ExplanationOracle,
 ): void {
   expect(reported).toMatchObject(
     facts.faultsDuring(facts.operationAtLine(line)).map(({ begin, end }) => ({
@@ -83,11 +83,11 @@ function checkFaults(
   );
 }
 
-function precedes(a: RecordedEventPair, b: RecordedEventPair): boolean {
+function precedes(a: OperationOrFaultSpan, b: OperationOrFaultSpan): boolean {
   return a.end?.type === 'ok' && a.end.index < b.begin.index;
 }
 
-function checkStaleRead(stale: ReportedStaleRead, facts: RecordedFacts): void {
+function checkStaleRead(stale: ReportedStaleRead, facts: ExplanationOracle): void {
   checkOperation(stale.read, facts);
   checkOperation(stale.overwrittenBy, facts);
   checkFaults(stale.duringFaults, stale.read, facts);
@@ -101,7 +101,7 @@ function checkStaleRead(stale: ReportedStaleRead, facts: RecordedFacts): void {
   expect(stale.staleByNs).toBe(facts.isTimed ? read.begin.time - (write.end?.time ?? 0) : null);
 }
 
-function checkFailure(failure: ReportedFailure, facts: RecordedFacts): void {
+function checkFailure(failure: NonLinearizableKeyReport, facts: ExplanationOracle): void {
   const { couldNotPlace, counterexample, stuck, staleReads } = failure;
   const concurrent = stuck.concurrent.map(({ operation }) => operation);
   const parts = counterexample?.operations ?? [];
@@ -131,7 +131,7 @@ function checkFailure(failure: ReportedFailure, facts: RecordedFacts): void {
   }
 }
 
-function checkCounts(verdict: JudgeVerdict, facts: RecordedFacts): void {
+function checkCounts(verdict: JudgeVerdict, facts: ExplanationOracle): void {
   const count = (type: string): number =>
     facts.recording.operations.filter(({ end }) => (end?.type ?? 'info') === type).length;
   const [completed, crashed, failed] = [count('ok'), count('info'), count('fail')];
@@ -144,8 +144,8 @@ const LISTED = /^(?: {4}|- | {2}cannot be linearized: )(.+? on n\d.*?line (\d+).
 const STALE = /^(.+): overwritten by (.+?)(?:, ([\d.]+ m?s) late)?$/;
 
 /** Checks the lines that list an operation, and returns their number. */
-function checkListedOperations(lines: readonly string[], facts: RecordedFacts): number {
-  const recordedIn = (text: string): RecordedEventPair =>
+function checkListedOperations(lines: readonly string[], facts: ExplanationOracle): number {
+  const recordedIn = (text: string): OperationOrFaultSpan =>
     facts.operationAtLine(/, line (\d+)/.exec(text)?.[1]);
   const listed = lines.flatMap((line) => LISTED.exec(line)?.[1] ?? []);
   for (const text of listed.filter((each) => /, line \d/.test(each))) {
@@ -170,8 +170,8 @@ function checkListedOperations(lines: readonly string[], facts: RecordedFacts): 
 
 function checkFaultLines(
   lines: readonly string[],
-  of: RecordedEventPair[],
-  facts: RecordedFacts,
+  of: OperationOrFaultSpan[],
+  facts: ExplanationOracle,
 ): void {
   const expected = of.flatMap((operation) => {
     const servedBy = facts.okCompletionOf(operation)?.servedBy;
@@ -186,7 +186,7 @@ function checkFaultLines(
   expect(stated).toEqual(expected);
 }
 
-function checkTerminal(verdict: JudgeVerdict, facts: RecordedFacts): void {
+function checkTerminal(verdict: JudgeVerdict, facts: ExplanationOracle): void {
   for (const failure of verdict.failures) {
     const lines = explainFailure(failure);
     expect(checkListedOperations(lines, facts)).toBeGreaterThan(0);
@@ -203,7 +203,7 @@ function checkTerminal(verdict: JudgeVerdict, facts: RecordedFacts): void {
 /**
  * Checks that bars follow the recorded event order and that only crashed operations are open-ended.
  */
-function checkTimeline(failure: ReportedFailure, facts: RecordedFacts): void {
+function checkTimeline(failure: NonLinearizableKeyReport, facts: ExplanationOracle): void {
   const operations = failure.counterexample?.operations ?? [];
   if (operations.length === 0) return;
   const timeline = buildTimeline(operations, failure.couldNotPlace.id);
@@ -225,7 +225,7 @@ function checkTimeline(failure: ReportedFailure, facts: RecordedFacts): void {
   expect(drawn).toEqual(events.toSorted((a, b) => a.index - b.index));
 }
 
-function checkDocument(verdict: JudgeVerdict, facts: RecordedFacts): void {
+function checkDocument(verdict: JudgeVerdict, facts: ExplanationOracle): void {
   const failures = failuresInOrder(verdict).map((failure) => ({ failure, histories: [] }));
   const [document] = renderExplanationFiles({ verdict, failures, stem: 'explain' });
   const sections = defined(document, 'it').text.replaceAll('\\', '').split('\n## ').slice(1);
@@ -253,11 +253,11 @@ function checkDocument(verdict: JudgeVerdict, facts: RecordedFacts): void {
  */
 async function checkMinimalHistories(
   verdict: JudgeVerdict,
-  { model, reading }: RecordedHistory,
+  { model, reading }: GeneratedHistoryFile,
   isReread: boolean,
 ): Promise<void> {
   if (isReread)
-    await explainHistoryFile(paths.history, verdict, { directory, stem: 'explain', reading });
+    await writeHistoryExplanation(paths.history, verdict, { directory, stem: 'explain', reading });
   for (const [i, { counterexample }] of failuresInOrder(verdict).entries()) {
     if (counterexample === null) continue;
     const file = join(directory, `explain-${i + 1}.jsonl`);
@@ -266,7 +266,7 @@ async function checkMinimalHistories(
   }
 }
 
-function checkRow(row: string, facts: RecordedFacts): void {
+function checkRow(row: string, facts: ExplanationOracle): void {
   const [description, , process, node, from, to, line, role] = row
     .slice(1, -1)
     .split('|')
@@ -284,7 +284,7 @@ function checkRow(row: string, facts: RecordedFacts): void {
   expect(role?.startsWith('completed')).toBe(ok !== undefined);
 }
 
-async function checkPage(verdict: JudgeVerdict, facts: RecordedFacts): Promise<void> {
+async function checkPage(verdict: JudgeVerdict, facts: ExplanationOracle): Promise<void> {
   const { violations, fateOfMissedWrite } = await readHistoryForPage(paths.history, verdict);
   for (const violation of violations) {
     const lastShown = Math.max(...violation.operations.map(({ begin, end }) => end ?? begin));
@@ -325,8 +325,8 @@ async function checkPage(verdict: JudgeVerdict, facts: RecordedFacts): Promise<v
   expect(fateOfMissedWrite?.startsWith('No operation')).toBe(!finder);
 }
 
-function checkSummaries(verdict: JudgeVerdict, facts: RecordedFacts): void {
-  const record: RunRecord = {
+function checkSummaries(verdict: JudgeVerdict, facts: ExplanationOracle): void {
+  const record: LoadedRunDirectory = {
     paths,
     verdict,
     faults: [],
@@ -365,8 +365,11 @@ function checkSummaries(verdict: JudgeVerdict, facts: RecordedFacts): void {
 }
 
 /** @returns the checked failures; none if the history is linearizable or malformed */
-async function checkReports(name: string, seed: number): Promise<readonly ReportedFailure[]> {
-  const facts = new RecordedFacts(generateRecordedHistory(name, seed));
+async function checkReports(
+  name: string,
+  seed: number,
+): Promise<readonly NonLinearizableKeyReport[]> {
+  const facts = new ExplanationOracle(generateRecordedHistory(name, seed));
   const { text, model, reading, style } = facts.recording;
   writeFileSync(paths.history, text);
   const judged = await judgeFile(paths.history, { model, reading, isHinting: false }).catch(

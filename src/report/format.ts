@@ -1,5 +1,5 @@
 import type { Json } from '../../checker/index.ts';
-import type { RunRecord } from './record.ts';
+import type { LoadedRunDirectory } from './record.ts';
 
 export interface ReportOptions {
   /** The largest history for which `ops.csv` is written; Infinity for no limit. */
@@ -11,10 +11,10 @@ export interface ReportOptions {
 }
 
 /** A report file derived from a run directory. Its bytes do not depend on the location. */
-export interface ReportFormat {
+export interface ReportFileWriter {
   readonly name: string;
   /** Returns whether the file should be written. Without this method, it always is. */
-  shouldWrite?(record: RunRecord, options: ReportOptions): boolean;
+  shouldWrite?(record: LoadedRunDirectory, options: ReportOptions): boolean;
   /** Returns the reason if the file is incomplete. @throws UserError GONG-E041 */
-  write(path: string, record: RunRecord, options: ReportOptions): Promise<string | void>;
+  write(path: string, record: LoadedRunDirectory, options: ReportOptions): Promise<string | void>;
 }

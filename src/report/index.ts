@@ -8,7 +8,7 @@ export { type ListedRun, buildReportJson, buildRunJson } from './json.ts';
 export { describeExpectations } from './known-failures.ts';
 export { listRuns, readListedRun, listRunDirectories } from './list.ts';
 export { OPS_CSV_HISTORY_BYTES_MAX, opsCsvSkippedNote } from './ops-csv-limit.ts';
-export { readRunRecord, type RunResults, type RunRecord } from './record.ts';
+export { readRunRecord, type RunResults, type LoadedRunDirectory } from './record.ts';
 export { explainVerdict } from './text/verdict.ts';
 export { listThresholdResults } from './thresholds.ts';
 export { writeReports } from './write.ts';

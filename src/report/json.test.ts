@@ -4,7 +4,7 @@ import { addAnomalies } from './anomalies.ts';
 import { buildReportJson } from './json.ts';
 import { listRuns } from './list.ts';
 import { readRunRecord } from './record.ts';
-import { sampleRun } from './testing/sample-run.ts';
+import { createSampleRunDirectory } from './testing/sample-run.ts';
 
 /** Lists each path of a JSON document with the types found there. */
 function listShape(value: unknown, jsonPath: string = '$'): readonly string[] {
@@ -21,7 +21,7 @@ function listShape(value: unknown, jsonPath: string = '$'): readonly string[] {
 }
 
 test('the fields and types of the --json documents match the golden file', async () => {
-  using run = await sampleRun({
+  using run = await createSampleRunDirectory({
     isStale: true,
     gateFailures: [{ gate: 'enough-cas', sentence: 'too few' }],
     thresholds: [{ text: 't', value: 1, shown: 's', limit: 2, unit: 'ns', kept: true }],

@@ -1,12 +1,17 @@
 import type { FaultRecord } from '../contracts/fault-record.ts';
-import type { FoundAnomaly } from '../results/anomalies.ts';
-import type { EarlyEnd, GateFailure, NodeExit, RunError } from '../results/cluster-log.ts';
-import type { AppliedExpectations } from '../results/expectations.ts';
+import type { AnomalyKindTally } from '../results/anomalies.ts';
+import type {
+  EarlyStopReason,
+  SanityCheckFailure,
+  TimestampedNodeExit,
+  HarnessErrorRecord,
+} from '../results/cluster-log.ts';
+import type { KnownViolationsReport } from '../results/expectations.ts';
 import type { TestedProgram } from '../results/program.ts';
-import type { LoadReport } from '../analysis/statistics/load.ts';
+import type { LoadGenerationStats } from '../analysis/statistics/load.ts';
 import type { RunStatisticsSnapshot, ThresholdResult } from '../analysis/statistics/snapshot.ts';
 import { exitCodeName } from './text/exit.ts';
-import type { RunResults, RunRecord } from './record.ts';
+import type { RunResults, LoadedRunDirectory } from './record.ts';
 import { listThresholdResults } from './thresholds.ts';
 import { markVacuousVerdictUnknown } from '../results/nothing-proved.ts';
 import type { JudgeVerdict } from '../results/verdict.ts';
@@ -28,7 +33,7 @@ export interface RunJson {
   readonly meaning: string | null;
   readonly interrupted: boolean;
   /** Null if the clients ran for the full duration. */
-  readonly endedEarly: EarlyEnd | null;
+  readonly endedEarly: EarlyStopReason | null;
   readonly directory: string;
   readonly seed: string | null;
   readonly target: string | null;
@@ -42,17 +47,17 @@ export interface RunJson {
   readonly verdict: JudgeVerdict | null;
   /** The contents of `stats.json`. */
   readonly statistics: RunStatisticsSnapshot | null;
-  readonly load: LoadReport | null;
+  readonly load: LoadGenerationStats | null;
   readonly thresholds: readonly ThresholdResult[];
   readonly faults: readonly FaultRecord[];
   readonly gatesKept: readonly string[];
-  readonly gateFailures: readonly GateFailure[];
+  readonly gateFailures: readonly SanityCheckFailure[];
   /** The nodes that exited unexpectedly. Crashes have `"finding": "node-crashed"`. */
-  readonly unexpectedExits: readonly NodeExit[];
-  readonly errors: readonly RunError[];
-  readonly expectations: AppliedExpectations | null;
+  readonly unexpectedExits: readonly TimestampedNodeExit[];
+  readonly errors: readonly HarnessErrorRecord[];
+  readonly expectations: KnownViolationsReport | null;
   /** The violations by kind, most serious first. Null if the run did not finish. */
-  readonly anomalies: readonly FoundAnomaly[] | null;
+  readonly anomalies: readonly AnomalyKindTally[] | null;
 }
 
 /** The output of `gong report --json`. */
@@ -126,7 +131,7 @@ export function buildRunJson(facts: RunResults, identity: RunIdentity): RunJson 
   };
 }
 
-export function buildReportJson(record: RunRecord, files: readonly string[]): ReportJson {
+export function buildReportJson(record: LoadedRunDirectory, files: readonly string[]): ReportJson {
   const { manifest, paths, missing } = record;
   const identity = {
     directory: paths.root,

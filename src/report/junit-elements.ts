@@ -9,10 +9,10 @@ export interface TestCase {
   readonly result:
     | { readonly type: 'passed' }
     | { readonly type: 'skipped'; readonly message: string }
-    | FailedResult;
+    | TestCaseFailure;
 }
 
-export interface FailedResult {
+export interface TestCaseFailure {
   /** `failure` means that a check failed, and `error` that it could not decide. */
   readonly type: 'failure' | 'error';
   readonly kind: string;

@@ -3,13 +3,17 @@ import { expect, test } from 'vitest';
 import { validateXML } from 'xmllint-wasm';
 import { NODE_CRASHED } from '../results/cluster-log.ts';
 import { junitXml } from './junit.ts';
-import { readRunRecord, type RunRecord } from './record.ts';
+import { readRunRecord, type LoadedRunDirectory } from './record.ts';
 import { validateJunit, SCHEMA_FILE_NAMES } from './testing/junit-schemas.ts';
-import { HOSTILE_TEXT, sampleRun, type SampleOptions } from './testing/sample-run.ts';
+import {
+  HOSTILE_TEXT,
+  createSampleRunDirectory,
+  type SampleOptions,
+} from './testing/sample-run.ts';
 import { serializeXmlDocument } from './xml.ts';
 
-async function recordOf(options: SampleOptions): Promise<RunRecord> {
-  using run = await sampleRun(options);
+async function recordOf(options: SampleOptions): Promise<LoadedRunDirectory> {
+  using run = await createSampleRunDirectory(options);
   return await readRunRecord(run.paths.root);
 }
 

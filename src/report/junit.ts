@@ -15,23 +15,23 @@ import {
   type TestCase,
   toXmlToken,
 } from './junit-elements.ts';
-import type { ReportFormat } from './format.ts';
+import type { ReportFileWriter } from './format.ts';
 import { writeAtomically } from '../results/atomic-file.ts';
 import { formatProgram } from '../results/program.ts';
-import type { RunRecord } from './record.ts';
-import { formatOption } from './command-line.ts';
+import type { LoadedRunDirectory } from './record.ts';
+import { formatManifestOptionValue } from './command-line.ts';
 import { listThresholdResults } from './thresholds.ts';
 import { serializeXmlDocument } from './xml.ts';
 import { type JudgeVerdict, findViolatingOperations } from '../results/verdict.ts';
-import { formatAnomaly, type RunIsolation } from '../results/run-isolation.ts';
+import { formatAnomaly, type RunIsolationResult } from '../results/run-isolation.ts';
 import { explainEdges, summarizeIsolation, formatTransactions } from './isolation/wording.ts';
-import { describeViolationSite, keyName } from './text/run-details.ts';
+import { describeViolatingOperation, formatKeyLabel } from './text/run-details.ts';
 
 /** Valid keys are grouped into test cases of this size, or larger if there are very many. */
 const VALID_KEYS_PER_CASE = 100;
 const VALID_KEY_CASES_MAX = 500;
 /** The maximum number of failed or undecided keys that get their own test case. */
-const SINGLE_KEY_CASES_MAX = 200;
+const PROBLEM_KEY_CASES_MAX = 200;
 
 function passedCase(name: string): TestCase {
   return { name, result: { type: 'passed' } };
@@ -49,7 +49,7 @@ function errorCase(name: string, kind: string, message: string, details?: string
   return { name, result: { type: 'error', kind, message, details } };
 }
 
-export const junit: ReportFormat = {
+export const junit: ReportFileWriter = {
   name: 'junit.xml',
   write: (path, record) => writeAtomically(path, junitXml(record)),
 };
@@ -60,7 +60,7 @@ export const junit: ReportFormat = {
  * GitHub actions also read. CI systems track suite and test case names over time, so they must not
  * change.
  */
-export function junitXml(record: RunRecord): string {
+export function junitXml(record: LoadedRunDirectory): string {
   const suites = [
     linearizabilitySuite(record),
     crashSuite(record),
@@ -76,7 +76,7 @@ export function junitXml(record: RunRecord): string {
   });
 }
 
-function linearizabilitySuite({ verdict, outcome }: RunRecord): Suite {
+function linearizabilitySuite({ verdict, outcome }: LoadedRunDirectory): Suite {
   const name = 'linearizable';
   if (verdict === undefined) return { name, seconds: 0, cases: [] };
   const isKnown = outcome?.expectations?.excuses === true;
@@ -84,18 +84,21 @@ function linearizabilitySuite({ verdict, outcome }: RunRecord): Suite {
     const cases = isolationCases(verdict.transactions, isKnown);
     return { name: 'isolation', seconds: verdict.elapsedNs / 1e9, cases };
   }
-  const culprits = findViolatingOperations(verdict).slice(0, SINGLE_KEY_CASES_MAX);
+  const culprits = findViolatingOperations(verdict).slice(0, PROBLEM_KEY_CASES_MAX);
   const failed = culprits.map((culprit) => {
     const { key, sentence } = culprit;
     const failure = verdict.failures.find((each) => each.key === key);
     const excuse = failure && findMatchingExpectation(outcome?.expectations, failure);
     if (excuse !== undefined) {
       return skippedCase(
-        keyName(key),
+        formatKeyLabel(key),
         `known until ${excuse.expires}: ${excuse.reason}; ${sentence}`,
       );
     }
-    return failedCase(keyName(key), name, sentence, [sentence, ...describeViolationSite(culprit)]);
+    return failedCase(formatKeyLabel(key), name, sentence, [
+      sentence,
+      ...describeViolatingOperation(culprit),
+    ]);
   });
   const unnamed = verdict.keys.invalid - failed.length;
   if (unnamed > 0) {
@@ -108,8 +111,12 @@ function linearizabilitySuite({ verdict, outcome }: RunRecord): Suite {
 }
 
 function undecidedCases({ unknown, keys }: JudgeVerdict): readonly TestCase[] {
-  const cases = unknown.slice(0, SINGLE_KEY_CASES_MAX).map(({ key, reason, operations }) => {
-    return errorCase(keyName(key), 'unknown', `not decided (${reason}), ${operations} operations`);
+  const cases = unknown.slice(0, PROBLEM_KEY_CASES_MAX).map(({ key, reason, operations }) => {
+    return errorCase(
+      formatKeyLabel(key),
+      'unknown',
+      `not decided (${reason}), ${operations} operations`,
+    );
   });
   const more = keys.unknown - cases.length;
   if (more <= 0) return cases;
@@ -132,7 +139,7 @@ function validKeyCases({ keys, completed, valid }: JudgeVerdict): readonly TestC
   return cases;
 }
 
-function crashSuite({ exits }: RunRecord): Suite {
+function crashSuite({ exits }: LoadedRunDirectory): Suite {
   const { listed, more } = summarizeCrashes(exits);
   const cases = listed.map(({ node, description, lastLines = [] }, i) => {
     const name = `node ${node} crashed (${i + 1})`;
@@ -143,20 +150,20 @@ function crashSuite({ exits }: RunRecord): Suite {
   return { name: 'nodes', seconds: 0, cases };
 }
 
-function sanityCheckSuite({ gateFailures, outcome }: RunRecord): Suite {
+function sanityCheckSuite({ gateFailures, outcome }: LoadedRunDirectory): Suite {
   const failed = gateFailures.map(({ gate, sentence }) => failedCase(gate, 'gate', sentence));
   const passed = (outcome?.gatesKept ?? []).map(passedCase);
   return { name: 'gates', seconds: 0, cases: [...failed, ...passed] };
 }
 
-function thresholdSuite({ statistics }: RunRecord): Suite {
+function thresholdSuite({ statistics }: LoadedRunDirectory): Suite {
   const cases = listThresholdResults(statistics).map(({ text, shown, kept }) =>
     kept ? passedCase(text) : failedCase(text, 'threshold', `${text}: ${shown}`),
   );
   return { name: 'thresholds', seconds: 0, cases };
 }
 
-function knownFailureSuite({ outcome }: RunRecord): Suite {
+function knownFailureSuite({ outcome }: LoadedRunDirectory): Suite {
   const { entries = [], file = '' } = outcome?.expectations ?? {};
   const cases = entries.map((entry) => {
     const name = describeExpectation(entry.expectation);
@@ -172,7 +179,13 @@ function knownFailureSuite({ outcome }: RunRecord): Suite {
 }
 
 /** Reports problems of the run itself as errors, which CI can treat as worth a retry. */
-function runErrorSuite({ outcome, exits, verdict, statistics, missing }: RunRecord): Suite {
+function runErrorSuite({
+  outcome,
+  exits,
+  verdict,
+  statistics,
+  missing,
+}: LoadedRunDirectory): Suite {
   // An exit that a user's fault script may have caused is not an error.
   const unexplained = exits.filter((exit) => !hasCrashed(exit) && exit.explainedBy === undefined);
   const cases = [
@@ -188,7 +201,7 @@ function runErrorSuite({ outcome, exits, verdict, statistics, missing }: RunReco
   return { name: 'run', seconds, cases };
 }
 
-function suiteAttributes({ manifest, outcome, verdict }: RunRecord): SuiteAttributes {
+function suiteAttributes({ manifest, outcome, verdict }: LoadedRunDirectory): SuiteAttributes {
   const packageName = ['gong', manifest?.target, manifest?.workload]
     .filter((part) => part !== undefined)
     .map((part) => toXmlToken(part))
@@ -202,7 +215,8 @@ function suiteAttributes({ manifest, outcome, verdict }: RunRecord): SuiteAttrib
     isolation: manifest?.isolation,
     'strongest-isolation': verdict?.transactions?.strongest.join(' ') || undefined,
     anomalies: outcome?.anomalies?.map(formatAnomalyCount).join(', ') || undefined,
-    nemesis: manifest === undefined ? undefined : formatOption(manifest.config, 'nemesis'),
+    nemesis:
+      manifest === undefined ? undefined : formatManifestOptionValue(manifest.config, 'nemesis'),
     gong: manifest?.gong,
     exit: outcome === undefined ? undefined : `${outcome.exit} ${exitCodeName(outcome.exit)}`,
   };
@@ -215,7 +229,7 @@ function suiteAttributes({ manifest, outcome, verdict }: RunRecord): SuiteAttrib
  *
  * @param isKnown - true if `--expect` excuses the violation
  */
-function isolationCases(result: RunIsolation, isKnown: boolean): readonly TestCase[] {
+function isolationCases(result: RunIsolationResult, isKnown: boolean): readonly TestCase[] {
   const { isolation, anomalies, valid } = result;
   const summary = summarizeIsolation(result);
   const found = anomalies.map((anomaly) => {

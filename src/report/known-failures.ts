@@ -1,18 +1,18 @@
 import { plural } from '../lib/text.ts';
 import { assertNever } from '../lib/assert.ts';
 import type {
-  AppliedExpectation,
-  AppliedExpectations,
-  Expectation,
+  KnownViolationResult,
+  KnownViolationsReport,
+  KnownViolationEntry,
 } from '../results/expectations.ts';
-import type { ReportedFailure } from '../results/verdict.ts';
+import type { NonLinearizableKeyReport } from '../results/verdict.ts';
 import type { RunResults } from './record.ts';
 
 /** Returns the entry that excuses a failed key, if all of the key's violations are known. */
 export function findMatchingExpectation(
-  applied: AppliedExpectations | null | undefined,
-  failure: ReportedFailure,
-): Expectation | undefined {
+  applied: KnownViolationsReport | null | undefined,
+  failure: NonLinearizableKeyReport,
+): KnownViolationEntry | undefined {
   if (applied?.excusedKeys?.includes(failure.key) === false) return undefined;
   return applied?.entries.find(({ expectation: { key, f, kinds }, outcome }) => {
     const isOfFunction = f === undefined || kinds !== undefined || f === failure.couldNotPlace.f;
@@ -22,7 +22,7 @@ export function findMatchingExpectation(
 
 /** Returns a warning if any entry lacks a list of anomaly kinds. */
 export function warnOfEntriesWithoutKinds(
-  entries: readonly Expectation[],
+  entries: readonly KnownViolationEntry[],
   file: string,
 ): readonly string[] {
   const { length } = entries.filter(({ kinds }) => kinds === undefined);
@@ -35,7 +35,7 @@ export function warnOfEntriesWithoutKinds(
 }
 
 /** Returns the lines of `describeExpectations` plus the warning about missing kinds. */
-export function listKnownFailures({ outcome }: RunResults): readonly string[] {
+export function formatKnownFailureLines({ outcome }: RunResults): readonly string[] {
   const applied = outcome?.expectations;
   if (!applied) return [];
   const entries = applied.entries.map(({ expectation }) => expectation);
@@ -43,7 +43,12 @@ export function listKnownFailures({ outcome }: RunResults): readonly string[] {
 }
 
 /** Formats an entry as `linearizable of raft/register: the reason`. */
-export function describeExpectation({ check, target, workload, ...rest }: Expectation): string {
+export function describeExpectation({
+  check,
+  target,
+  workload,
+  ...rest
+}: KnownViolationEntry): string {
   const only = [
     rest.kinds?.join(', '),
     rest.faults && `with the fault ${rest.faults.join(' or ')}`,
@@ -55,7 +60,7 @@ export function describeExpectation({ check, target, workload, ...rest }: Expect
 }
 
 /** Returns one line per applicable entry, in file order, and one line that counts the others. */
-export function describeExpectations(applied: AppliedExpectations): readonly string[] {
+export function describeExpectations(applied: KnownViolationsReport): readonly string[] {
   const { entries, others, file } = applied;
   const lines = entries.map((entry) => describeExpectationOutcome(entry, file));
   if (others > 0) {
@@ -64,7 +69,7 @@ export function describeExpectations(applied: AppliedExpectations): readonly str
   return lines;
 }
 
-export function describeExpectationOutcome(entry: AppliedExpectation, file: string): string {
+export function describeExpectationOutcome(entry: KnownViolationResult, file: string): string {
   const { expectation, outcome, isExpired, keys } = entry;
   const what = describeExpectation(expectation);
   const { expires } = expectation;

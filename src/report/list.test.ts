@@ -5,10 +5,10 @@ import { LatencyHistogram } from '../analysis/statistics/latency.ts';
 import { runPaths } from '../results/paths.ts';
 import { parseSetFlags } from './command-line.ts';
 import { listRuns } from './list.ts';
-import { sampleRun, SAMPLE_STATISTICS } from './testing/sample-run.ts';
+import { createSampleRunDirectory, SAMPLE_STATISTICS } from './testing/sample-run.ts';
 
 test('runs are listed newest first, despite partial, corrupt and unrelated directories', async () => {
-  using run = await sampleRun({ isStale: true });
+  using run = await createSampleRunDirectory({ isStale: true });
   const results = join(run.paths.root, '../..');
   const make = (name: string, files: Readonly<Record<string, string>>): void => {
     const directory = join(results, name);
@@ -49,7 +49,7 @@ test('runs are listed newest first, despite partial, corrupt and unrelated direc
 });
 
 test('the outcome is read from the last line of a long cluster log only', async () => {
-  using run = await sampleRun();
+  using run = await createSampleRunDirectory();
   const results = join(run.paths.root, '../..');
   const status = `${JSON.stringify({ time: 1, type: 'status', node: 'n'.repeat(1000) })}\n`;
   const outcome = `${JSON.stringify({ time: 2, type: 'outcome', exit: 5 })}\n`;
@@ -60,7 +60,7 @@ test('the outcome is read from the last line of a long cluster log only', async 
 });
 
 test('the listed p99 comes from the merged histogram of all ok operations', async () => {
-  using run = await sampleRun();
+  using run = await createSampleRunDirectory();
   const fast = new LatencyHistogram();
   for (let i = 0; i < 98; i++) fast.record(1e6);
   const slow = new LatencyHistogram();
@@ -77,7 +77,7 @@ test('the listed p99 comes from the merged histogram of all ok operations', asyn
 });
 
 test('a missing results directory lists no runs', async () => {
-  using run = await sampleRun();
+  using run = await createSampleRunDirectory();
   rmSync(runPaths(run.paths.root).root, { recursive: true });
   expect(await listRuns(join(run.paths.root, '../../nowhere'), 5)).toMatchObject({ total: 0 });
 });

@@ -80,7 +80,7 @@ export async function readListedRun(directory: string): Promise<ListedRun> {
     ...(verdict?.transactions && { isolation: verdict.transactions.isolation }),
     completed: verdict?.completed ?? null,
     exit: outcome?.exit ?? null,
-    meaning: formatExitMeaning(outcome),
+    meaning: formatRunOutcomeLabel(outcome),
     workload: manifest?.workload ?? null,
     target: manifest?.target ?? null,
     plantedBug: manifest?.plantedBug ?? null,
@@ -94,7 +94,7 @@ export async function readListedRun(directory: string): Promise<ListedRun> {
   };
 }
 
-function formatExitMeaning(outcome: RunOutcome | undefined): string {
+function formatRunOutcomeLabel(outcome: RunOutcome | undefined): string {
   if (outcome === undefined) return 'no end';
   if (outcome.exit === 0 && outcome.expectations?.excuses === true) return 'known';
   return exitCodeName(outcome.exit);

@@ -1,5 +1,5 @@
 import { formatTimestamp } from '../lib/duration.ts';
-import { NODE_CRASHED, type NodeExit } from '../results/cluster-log.ts';
+import { NODE_CRASHED, type TimestampedNodeExit } from '../results/cluster-log.ts';
 
 /** Only this many crashes show their log lines, because a crash loop would fill the screen. */
 const CRASHES_WITH_LOGS_MAX = 5;
@@ -7,11 +7,11 @@ const CRASHES_WITH_LOGS_MAX = 5;
 const LISTED_CRASHES_MAX = 20;
 
 /** Returns true if a node exited after it was ready and no fault explains the exit. */
-export function hasCrashed({ finding }: NodeExit): boolean {
+export function hasCrashed({ finding }: TimestampedNodeExit): boolean {
   return finding === NODE_CRASHED;
 }
 
-export function describeNodeExit(exit: NodeExit): string {
+export function describeNodeExit(exit: TimestampedNodeExit): string {
   const { node, atNs, signal, code, explainedBy, fatalLine, isLoggedOnly } = exit;
   const at = formatTimestamp(atNs);
   if (isLoggedOnly === true) return `node ${node} logged a fatal error at ${at}: ${fatalLine}`;
@@ -29,7 +29,7 @@ export interface CrashDescription {
   readonly lastLines: readonly string[] | undefined;
 }
 
-export function summarizeCrashes(exits: readonly NodeExit[]): {
+export function summarizeCrashes(exits: readonly TimestampedNodeExit[]): {
   readonly listed: readonly CrashDescription[];
   readonly more: number;
 } {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type HistoryEvent, writeJsonlLine } from '../../checker/index.ts';
 import { writeOpsCsv } from './ops-csv.ts';
-import { sampleRun } from './testing/sample-run.ts';
+import { createSampleRunDirectory } from './testing/sample-run.ts';
 
 let directory: string;
 beforeEach(() => {
@@ -21,7 +21,7 @@ async function csvOf(text: string): Promise<{ lines: string[]; problem: string |
 }
 
 test('ops.csv has one row per operation in completion order, with incomplete operations last', async () => {
-  using run = await sampleRun();
+  using run = await createSampleRunDirectory();
   const { lines, problem } = await csvOf(readFileSync(run.paths.history, 'utf8'));
   expect(problem).toBeUndefined();
   expect(lines).toEqual([

@@ -1,8 +1,8 @@
 import { stringify } from 'csv-stringify/sync';
 import type { HistoryEvent } from '../../checker/index.ts';
 import { streamAtomically } from '../results/atomic-file.ts';
-import { jsonCsvCell, textCell } from './csv-cells.ts';
-import type { ReportFormat } from './format.ts';
+import { jsonCsvCell, escapeSpreadsheetFormula } from './csv-cells.ts';
+import type { ReportFileWriter } from './format.ts';
 import { readHistoryChunks } from './history-chunks.ts';
 
 /** The columns of `ops.csv`. Times are nanoseconds since the start of the run. */
@@ -32,7 +32,7 @@ const COLUMNS = [
 
 type CsvRow = readonly (string | number)[];
 
-export const opsCsv: ReportFormat = {
+export const opsCsv: ReportFileWriter = {
   name: 'ops.csv',
   shouldWrite: ({ historyBytes }, { opsCsvHistoryBytesMax }) =>
     historyBytes !== undefined && historyBytes <= opsCsvHistoryBytesMax,
@@ -95,19 +95,19 @@ function buildOperationRow(invoke: HistoryEvent, completion: HistoryEvent | unde
   return [
     invoke.index + 1,
     invoke.process,
-    textCell(invoke.f),
-    textCell(invoke.key),
+    escapeSpreadsheetFormula(invoke.f),
+    escapeSpreadsheetFormula(invoke.key),
     jsonCsvCell(invoke.value),
     isOk ? jsonCsvCell(completion.value) : '',
     completion?.type ?? '',
     completion?.applied === undefined ? '' : String(completion.applied),
-    textCell(invoke.node),
-    textCell(completion?.servedBy),
+    escapeSpreadsheetFormula(invoke.node),
+    escapeSpreadsheetFormula(completion?.servedBy),
     completion?.term ?? '',
     intended,
     invoke.time,
     completion?.time ?? '',
     completion === undefined ? '' : completion.time - intended,
-    textCell(completion?.error),
+    escapeSpreadsheetFormula(completion?.error),
   ];
 }

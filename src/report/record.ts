@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { usageError } from '../lib/failure-message.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
 import {
-  type GateFailure,
-  type NodeExit,
+  type SanityCheckFailure,
+  type TimestampedNodeExit,
   readClusterLog,
   type RunOutcome,
 } from '../results/cluster-log.ts';
 import { type Manifest, readManifest } from '../results/manifest.ts';
 import { type RunPaths, runPaths } from '../results/paths.ts';
-import type { LoadReport } from '../analysis/statistics/load.ts';
+import type { LoadGenerationStats } from '../analysis/statistics/load.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
 import {
   readStatistics,
@@ -19,7 +19,7 @@ import {
   describeReadError,
   type StoredStatistics,
 } from './documents.ts';
-import { restoreRecordedOutcomes } from './recorded-outcomes.ts';
+import { repairLegacyVerdictOutcomes } from './recorded-outcomes.ts';
 import type { JudgeVerdict } from '../results/verdict.ts';
 import { formatDuration } from '../lib/duration.ts';
 
@@ -30,16 +30,16 @@ const LIVE_RUN_IDLE_MS_MAX = 60_000;
 export interface RunResults {
   readonly verdict: JudgeVerdict | undefined;
   readonly statistics: RunStatisticsSnapshot | undefined;
-  readonly load: LoadReport | undefined;
+  readonly load: LoadGenerationStats | undefined;
   readonly faults: readonly FaultRecord[];
-  readonly gateFailures: readonly GateFailure[];
-  readonly exits: readonly NodeExit[];
+  readonly gateFailures: readonly SanityCheckFailure[];
+  readonly exits: readonly TimestampedNodeExit[];
   /** Undefined if the run did not finish. */
   readonly outcome: RunOutcome | undefined;
 }
 
 /** All inputs of the reports except the history itself. */
-export interface RunRecord extends RunResults {
+export interface LoadedRunDirectory extends RunResults {
   readonly paths: RunPaths;
   readonly manifest: Manifest | undefined;
   /** The size of `history.jsonl`; undefined if it is missing. */
@@ -56,7 +56,7 @@ const SCHEDULE_FILE_NAME = 'schedule.json';
  *
  * @throws UserError (`usage`, GONG-E181) if the directory contains no run
  */
-export async function readRunRecord(directory: string): Promise<RunRecord> {
+export async function readRunRecord(directory: string): Promise<LoadedRunDirectory> {
   const paths = runPaths(directory);
   const missing: string[] = [];
   const { manifest: manifestPath, history, cluster } = paths;
@@ -98,8 +98,8 @@ export async function readRunRecord(directory: string): Promise<RunRecord> {
     paths,
     manifest,
     historyBytes,
-    verdict: verdict.document && (await restoreRecordedOutcomes(verdict.document, history)),
-    ...separateLoadReport(statistics.document),
+    verdict: verdict.document && (await repairLegacyVerdictOutcomes(verdict.document, history)),
+    ...splitStatisticsAndLoad(statistics.document),
     ...log,
     missing,
   };
@@ -110,7 +110,7 @@ export function wasHistoryRemoved({ history, verdict }: RunPaths): boolean {
   return !existsSync(history) && existsSync(verdict);
 }
 
-function separateLoadReport(
+function splitStatisticsAndLoad(
   stored: StoredStatistics | undefined,
 ): Pick<RunResults, 'statistics' | 'load'> {
   if (stored === undefined) return { statistics: undefined, load: undefined };
@@ -123,8 +123,8 @@ type ClusterLogRecords = Pick<RunResults, 'faults' | 'gateFailures' | 'exits' | 
 async function readClusterRecords(path: string, missing: string[]): Promise<ClusterLogRecords> {
   // Faults are keyed by number, because a run that fails while saving writes them twice.
   const faults = new Map<number, FaultRecord>();
-  const gates = new Map<string, GateFailure>();
-  const exits: NodeExit[] = [];
+  const gates = new Map<string, SanityCheckFailure>();
+  const exits: TimestampedNodeExit[] = [];
   let outcome: RunOutcome | undefined;
   try {
     for await (const event of readClusterLog(path)) {
@@ -151,10 +151,10 @@ async function readClusterRecords(path: string, missing: string[]): Promise<Clus
 }
 
 /** Returns the formatted time since the last write of a run in progress, or else undefined. */
-export async function timeSinceLastWrite({
+export async function formatLiveRunIdleTime({
   outcome,
   paths,
-}: RunRecord): Promise<string | undefined> {
+}: LoadedRunDirectory): Promise<string | undefined> {
   if (outcome !== undefined) return undefined;
   const files = [paths.history, paths.cluster, paths.manifest];
   const stats = await Promise.all(files.map((file) => stat(file).catch(() => undefined)));

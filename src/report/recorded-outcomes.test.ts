@@ -4,7 +4,7 @@ import { writeJsonlLine, type HistoryEvent, type Json } from '../../checker/inde
 import { judgeFile } from '../analysis/judge/index.ts';
 import type { JudgeVerdict, CounterexampleOperation } from '../results/verdict.ts';
 import { readRunRecord } from './record.ts';
-import { sampleRun, type SampleRun } from './testing/sample-run.ts';
+import { createSampleRunDirectory, type SampleRun } from './testing/sample-run.ts';
 import { explainVerdict } from './text/verdict.ts';
 
 /** The proof of this stale read does not need the result of the write. */
@@ -44,7 +44,7 @@ async function storeWithoutOutcomes({ paths }: SampleRun, text: string): Promise
 test.each(['ok', 'info', undefined] as const)(
   'a stored verdict gets the recorded outcome of a weak operation from the history (%s)',
   async (writeEnds) => {
-    using run = await sampleRun();
+    using run = await createSampleRunDirectory();
     const verdict = await storeWithoutOutcomes(run, historyText(writeEnds));
     expect(verdict.failures[0]?.counterexample?.operations[0]?.isWeak).toBe(true);
     expect((await readRunRecord(run.paths.root)).verdict).toEqual(verdict);
@@ -55,7 +55,7 @@ test.each(['ok', 'info', undefined] as const)(
 );
 
 test('without the history, a stored verdict makes no claim about a weak operation', async () => {
-  using run = await sampleRun();
+  using run = await createSampleRunDirectory();
   await storeWithoutOutcomes(run, historyText('ok'));
   rmSync(run.paths.history);
   const { verdict } = await readRunRecord(run.paths.root);

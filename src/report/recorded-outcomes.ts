@@ -11,7 +11,7 @@ import type { JudgeVerdict, CounterexampleOperation } from '../results/verdict.t
  *
  * @param history - path of the history of the run; it may be missing or damaged
  */
-export async function restoreRecordedOutcomes(
+export async function repairLegacyVerdictOutcomes(
   verdict: JudgeVerdict,
   history: string,
 ): Promise<JudgeVerdict> {

@@ -5,7 +5,7 @@ import {
 import type { StalenessReport } from '../analysis/staleness/report.ts';
 import { describeReadError } from './documents.ts';
 import { OPS_CSV_HISTORY_BYTES_MAX } from './ops-csv-limit.ts';
-import type { RunRecord } from './record.ts';
+import type { LoadedRunDirectory } from './record.ts';
 
 export interface StalenessMeasurement {
   /** Undefined if staleness was not measured. */
@@ -14,24 +14,27 @@ export interface StalenessMeasurement {
 }
 
 /** Several reports need the staleness, so it is cached per run. */
-const cache = new WeakMap<RunRecord, Promise<StalenessMeasurement>>();
+const cache = new WeakMap<LoadedRunDirectory, Promise<StalenessMeasurement>>();
 
 /**
  * Returns whether the reports of a run include staleness. Measuring it loads the whole history into
  * memory, so larger histories need an explicit `gong stale`.
  */
-export function shouldMeasureStaleness({ manifest, historyBytes = 0 }: RunRecord): boolean {
+export function shouldMeasureStaleness({
+  manifest,
+  historyBytes = 0,
+}: LoadedRunDirectory): boolean {
   const isSmall = historyBytes > 0 && historyBytes <= OPS_CSV_HISTORY_BYTES_MAX;
   return isSmall && manifest !== undefined && isStalenessMeasurable(manifest);
 }
 
-export function cachedRunStaleness(record: RunRecord): Promise<StalenessMeasurement> {
+export function cachedRunStaleness(record: LoadedRunDirectory): Promise<StalenessMeasurement> {
   const measuring = cache.get(record) ?? measureStaleness(record);
   cache.set(record, measuring);
   return measuring;
 }
 
-async function measureStaleness(record: RunRecord): Promise<StalenessMeasurement> {
+async function measureStaleness(record: LoadedRunDirectory): Promise<StalenessMeasurement> {
   const { manifest, paths } = record;
   if (manifest === undefined || !shouldMeasureStaleness(record)) return {};
   try {

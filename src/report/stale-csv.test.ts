@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readRunRecord } from './record.ts';
 import { writeStaleCsv } from './stale-csv.ts';
-import { sampleRun } from './testing/sample-run.ts';
+import { createSampleRunDirectory } from './testing/sample-run.ts';
 import { writeReports } from './write.ts';
 
 test('stale.csv has a row for each stale read with its node, proof line and fault', async () => {
-  using run = await sampleRun({ isStale: true });
+  using run = await createSampleRunDirectory({ isStale: true });
   await writeReports(await readRunRecord(run.paths.root), { opsCsvHistoryBytesMax: Infinity });
   const [header = '', row = '', ...others] = readFileSync(run.paths.staleCsv, 'utf8')
     .trimEnd()

@@ -5,8 +5,8 @@ import type {
   ReportedStaleRead,
   StalenessReport,
 } from '../analysis/staleness/report.ts';
-import { jsonCsvCell, textCell } from './csv-cells.ts';
-import type { ReportFormat } from './format.ts';
+import { jsonCsvCell, escapeSpreadsheetFormula } from './csv-cells.ts';
+import type { ReportFileWriter } from './format.ts';
 import { shouldMeasureStaleness, cachedRunStaleness } from './run-staleness.ts';
 
 /** The columns of `stale.csv`. Times are nanoseconds since the run started; lines count from 1. */
@@ -36,7 +36,7 @@ const COLUMNS = [
 
 const ROWS_PER_CHUNK = 10_000;
 
-export const staleCsv: ReportFormat = {
+export const staleCsv: ReportFileWriter = {
   name: 'stale.csv',
   // With a disk limit, files that can be generated later are skipped.
   shouldWrite: (record, { opsCsvHistoryBytesMax }) =>
@@ -77,13 +77,13 @@ function buildReadRow(
     read.atNs,
     stale?.lateNs ?? null,
     stale?.versionsBehind ?? null,
-    textCell(read.process),
-    textCell(read.node),
-    textCell(read.role),
+    escapeSpreadsheetFormula(read.process),
+    escapeSpreadsheetFormula(read.node),
+    escapeSpreadsheetFormula(read.role),
     read.term,
-    textCell(read.readMode),
-    textCell(read.faults.join(' ')),
-    textCell(read.key),
+    escapeSpreadsheetFormula(read.readMode),
+    escapeSpreadsheetFormula(read.faults.join(' ')),
+    escapeSpreadsheetFormula(read.key),
     jsonCsvCell(read.value),
     stale === undefined ? null : jsonCsvCell(stale.newerValue),
     stale?.newerLine ?? null,

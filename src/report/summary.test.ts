@@ -5,12 +5,16 @@ import { githubAnnotations } from './annotations.ts';
 import { StalenessTracker } from '../analysis/statistics/staleness.ts';
 import { NODE_CRASHED } from '../results/cluster-log.ts';
 import { codeBlock, escapeMarkdown, markdownTable } from './markdown.ts';
-import { readRunRecord, type RunRecord } from './record.ts';
+import { readRunRecord, type LoadedRunDirectory } from './record.ts';
 import { summaryMarkdown } from './summary.ts';
-import { HOSTILE_TEXT, type SampleOptions, sampleRun } from './testing/sample-run.ts';
+import {
+  HOSTILE_TEXT,
+  type SampleOptions,
+  createSampleRunDirectory,
+} from './testing/sample-run.ts';
 
-async function recordOf(options: SampleOptions): Promise<RunRecord> {
-  using run = await sampleRun(options);
+async function recordOf(options: SampleOptions): Promise<LoadedRunDirectory> {
+  using run = await createSampleRunDirectory(options);
   return await readRunRecord(run.paths.root);
 }
 

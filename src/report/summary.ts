@@ -1,28 +1,28 @@
 import { plural } from '../lib/text.ts';
 import { formatDuration, formatTimestamp } from '../lib/duration.ts';
 import type { StalenessReport } from '../analysis/staleness/report.ts';
-import { summarizeErrors } from '../analysis/statistics/operation-counts.ts';
+import { formatErrorSummary } from '../analysis/statistics/operation-counts.ts';
 import type { LatencyRow } from '../analysis/statistics/snapshot.ts';
 import { summarizeCrashes } from './node-exit.ts';
 import { describeFault, describeActiveFaults } from './text/faults.ts';
 import { describeAnomaly } from './text/anomalies.ts';
-import { listKnownFailures } from './known-failures.ts';
+import { formatKnownFailureLines } from './known-failures.ts';
 import { codeBlock, escapeMarkdown, markdownTable } from './markdown.ts';
 import { opsCsvSkippedNote } from './ops-csv-limit.ts';
-import type { ReportFormat } from './format.ts';
+import type { ReportFileWriter } from './format.ts';
 import { writeAtomically } from '../results/atomic-file.ts';
-import type { RunRecord } from './record.ts';
-import { formatRunCommand, formatOption, withoutDefectFlag } from './command-line.ts';
+import type { LoadedRunDirectory } from './record.ts';
+import { formatRunCommand, formatManifestOptionValue, withoutDefectFlag } from './command-line.ts';
 import { describePlantedBug } from '../results/planted-bug.ts';
 import { formatProgram } from '../results/program.ts';
 import { verdictHeadline } from '../results/verdict-headline.ts';
 import { cachedRunStaleness } from './run-staleness.ts';
-import { describeStaleReads, hasReadAnomalies } from './text/stale-reads.ts';
+import { formatStalenessReport, deviatesFromSingleCopy } from './text/stale-reads.ts';
 import { describeWorkloadStaleness } from './text/staleness.ts';
 import { describeThreshold, listThresholdResults } from './thresholds.ts';
 import { findViolatingOperations } from '../results/verdict.ts';
 import { isolationText } from './isolation/text.ts';
-import { describeRunExit, keyName, listProblems } from './text/run-details.ts';
+import { describeRunExit, formatKeyLabel, listRunErrorsAndWarnings } from './text/run-details.ts';
 
 /** These limits keep the summary readable and far below GitHub's limit of 1 MiB per step. */
 const LISTED_FAILURES_MAX = 10;
@@ -30,21 +30,24 @@ const LISTED_FAULTS_MAX = 100;
 const SECTION_ITEMS_MAX = 50;
 const TABLE_ROWS_MAX = 50;
 
-export const summary: ReportFormat = {
+export const summary: ReportFileWriter = {
   name: 'summary.md',
   write: async (path, record) =>
     writeAtomically(path, summaryMarkdown(record, (await cachedRunStaleness(record)).staleness)),
 };
 
 /** Formats a run as Markdown of bounded size for GitHub's job summary. */
-export function summaryMarkdown(record: RunRecord, measuredReads?: StalenessReport): string {
+export function summaryMarkdown(
+  record: LoadedRunDirectory,
+  measuredReads?: StalenessReport,
+): string {
   const thresholds = listThresholdResults(record.statistics).map(describeThreshold);
   const sections = [
     headlineSection(record),
     bulletSection('Violations by kind', (record.outcome?.anomalies ?? []).map(describeAnomaly)),
-    failuresSection(record),
+    formatViolationsSection(record),
     crashesSection(record),
-    bulletSection('Known failures', listKnownFailures(record), SECTION_ITEMS_MAX),
+    bulletSection('Known failures', formatKnownFailureLines(record), SECTION_ITEMS_MAX),
     sanityChecksSection(record),
     problemsSection(record),
     measurementsSection(record),
@@ -59,7 +62,7 @@ export function summaryMarkdown(record: RunRecord, measuredReads?: StalenessRepo
   return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
 }
 
-function headlineSection(record: RunRecord): readonly string[] {
+function headlineSection(record: LoadedRunDirectory): readonly string[] {
   const { verdict, outcome, manifest } = record;
   const items = verdict === undefined ? 'NO VERDICT' : verdictHeadline(verdict);
   const known = outcome?.expectations?.excuses === true ? ', known failure' : '';
@@ -71,7 +74,8 @@ function headlineSection(record: RunRecord): readonly string[] {
   if (manifest !== undefined) {
     const { target, cluster, nodes, workload, seed, config, startedAt, gong, node } = manifest;
     const where = cluster === 'docker' ? ' in containers' : '';
-    const option = (name: string): string => escapeMarkdown(formatOption(config, name));
+    const option = (name: string): string =>
+      escapeMarkdown(formatManifestOptionValue(config, name));
     lines.push(
       '',
       `${escapeMarkdown(workload)} on ${nodes} ${escapeMarkdown(target)} nodes${where} for ${option('duration')}, ` +
@@ -91,7 +95,7 @@ function headlineSection(record: RunRecord): readonly string[] {
   return lines;
 }
 
-function failuresSection({ verdict }: RunRecord): readonly string[] {
+function formatViolationsSection({ verdict }: LoadedRunDirectory): readonly string[] {
   if (verdict?.transactions !== undefined) {
     const text = isolationText(verdict.transactions).trimEnd();
     return ['## Isolation', '', ...codeBlock(text.split('\n'))];
@@ -102,7 +106,7 @@ function failuresSection({ verdict }: RunRecord): readonly string[] {
   for (const { key, operation, node, faults, sentence } of culprits) {
     lines.push(
       '',
-      `**${escapeMarkdown(keyName(key))}** on node ${escapeMarkdown(node ?? '?')}, ` +
+      `**${escapeMarkdown(formatKeyLabel(key))}** on node ${escapeMarkdown(node ?? '?')}, ` +
         `${escapeMarkdown(describeActiveFaults(faults))}:`,
       '',
       ...codeBlock([sentence, `${operation.description}, line ${operation.line} of history.jsonl`]),
@@ -115,7 +119,7 @@ function failuresSection({ verdict }: RunRecord): readonly string[] {
   return lines;
 }
 
-function crashesSection({ exits }: RunRecord): readonly string[] {
+function crashesSection({ exits }: LoadedRunDirectory): readonly string[] {
   const { listed, more } = summarizeCrashes(exits);
   if (listed.length === 0) return [];
   const lines = ['## Node crashes'];
@@ -129,7 +133,7 @@ function crashesSection({ exits }: RunRecord): readonly string[] {
   return lines;
 }
 
-function sanityChecksSection({ gateFailures, outcome }: RunRecord): readonly string[] {
+function sanityChecksSection({ gateFailures, outcome }: LoadedRunDirectory): readonly string[] {
   const passedCount = outcome?.gatesKept.length ?? 0;
   if (gateFailures.length === 0) {
     return passedCount === 0
@@ -143,21 +147,21 @@ function sanityChecksSection({ gateFailures, outcome }: RunRecord): readonly str
   ];
 }
 
-function problemsSection(record: RunRecord): readonly string[] {
+function problemsSection(record: LoadedRunDirectory): readonly string[] {
   const { verdict } = record;
-  const lines = listProblems(record);
+  const lines = listRunErrorsAndWarnings(record);
   for (const { key, reason } of verdict?.unknown.slice(0, SECTION_ITEMS_MAX) ?? []) {
-    lines.push(`${keyName(key)} was not decided (${reason})`);
+    lines.push(`${formatKeyLabel(key)} was not decided (${reason})`);
   }
   const more = (verdict?.unknown.length ?? 0) - SECTION_ITEMS_MAX;
   if (more > 0) lines.push(`… and ${more} more keys that were not decided`);
   return bulletSection('Other problems', lines, SECTION_ITEMS_MAX * 2);
 }
 
-function measurementsSection({ statistics, load }: RunRecord): readonly string[] {
+function measurementsSection({ statistics, load }: LoadedRunDirectory): readonly string[] {
   if (statistics === undefined) return [];
   const { operations, okPerSecond, unavailability } = statistics;
-  const errors = summarizeErrors(statistics.counts);
+  const errors = formatErrorSummary(statistics.counts);
   return [
     '## Measurements',
     '',
@@ -176,7 +180,7 @@ function measurementsSection({ statistics, load }: RunRecord): readonly string[]
 }
 
 /** Compares the requested and the achieved rate of an open-loop load. */
-function describeRequestedRate(load: RunRecord['load']): readonly string[] {
+function describeRequestedRate(load: LoadedRunDirectory['load']): readonly string[] {
   if (load === undefined || load.askedPerSecond === null) return [];
   const { askedPerSecond, startedPerSecond, neverStarted } = load;
   const short =
@@ -196,16 +200,16 @@ function formatLatencyRow({ f, outcome, perSecond, latency }: LatencyRow): reado
 
 /** Formats the staleness measured from the history, which works for any workload. */
 function staleReadsSection(report: StalenessReport): readonly string[] {
-  const { headline, header, rows, properties, worst } = describeStaleReads(report);
+  const { headline, header, rows, properties, worst } = formatStalenessReport(report);
   const title = ['## Stale reads', '', `${escapeMarkdown(headline)}.`];
-  if (rows.length === 0 || !hasReadAnomalies(report)) return title;
+  if (rows.length === 0 || !deviatesFromSingleCopy(report)) return title;
   const items = [...properties, ...worst].map((line) => `- ${escapeMarkdown(line)}`);
   const footer = 'All stale reads are listed in `stale.csv`.';
   return [...title, '', ...markdownTable(header, rows), '', ...items, '', footer];
 }
 
 /** Formats the staleness that the workload itself recorded. */
-function workloadStalenessSection({ statistics }: RunRecord): readonly string[] {
+function workloadStalenessSection({ statistics }: LoadedRunDirectory): readonly string[] {
   const items = describeWorkloadStaleness(statistics?.staleness ?? []).flatMap(
     ({ headline, header, rows }) => [
       '',
@@ -217,7 +221,11 @@ function workloadStalenessSection({ statistics }: RunRecord): readonly string[] 
   return items.length === 0 ? [] : ['## Stale reads', ...items];
 }
 
-function reproduceSection({ manifest, verdict, historyBytes }: RunRecord): readonly string[] {
+function reproduceSection({
+  manifest,
+  verdict,
+  historyBytes,
+}: LoadedRunDirectory): readonly string[] {
   const lines: string[] = [];
   if (manifest !== undefined) {
     const commands = [formatRunCommand(manifest)];

@@ -1,18 +1,18 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { addAnomalies } from './anomalies.ts';
-import type { ReportFormat, ReportOptions } from './format.ts';
+import type { ReportFileWriter, ReportOptions } from './format.ts';
 import { junit } from './junit.ts';
 import { opsCsv } from './ops-csv.ts';
 import { reportPage } from './html/index.ts';
-import { type RunRecord, wasHistoryRemoved } from './record.ts';
+import { type LoadedRunDirectory, wasHistoryRemoved } from './record.ts';
 import { staleCsv } from './stale-csv.ts';
 import { summary } from './summary.ts';
 import { writeFailureDirectory } from './failure/files.ts';
 import { writeSummaryCsv } from '../results/summary.ts';
 
 /** Regenerates `summary.csv`, for example for an interrupted or older run. */
-const summaryCsv: ReportFormat = {
+const summaryCsv: ReportFileWriter = {
   name: 'summary.csv',
   shouldWrite: ({ statistics }) => statistics !== undefined,
   async write(path, { statistics, manifest }) {
@@ -22,7 +22,14 @@ const summaryCsv: ReportFormat = {
 };
 
 /** The report files of a run directory, in the order of writing. */
-const FORMATS: readonly ReportFormat[] = [junit, summary, summaryCsv, staleCsv, opsCsv, reportPage];
+const FORMATS: readonly ReportFileWriter[] = [
+  junit,
+  summary,
+  summaryCsv,
+  staleCsv,
+  opsCsv,
+  reportPage,
+];
 
 export interface WrittenReports {
   readonly files: readonly string[];
@@ -32,7 +39,7 @@ export interface WrittenReports {
 
 /** @throws UserError (`infrastructure`, GONG-E041) */
 export async function writeReports(
-  stored: RunRecord,
+  stored: LoadedRunDirectory,
   options: ReportOptions,
 ): Promise<WrittenReports> {
   const record = await addAnomalies(stored);
@@ -50,7 +57,7 @@ export async function writeReports(
 
 /** Rewrites all reports of a run, including `failure/`, without a limit on the history size. */
 export async function regenerateReports(
-  record: RunRecord,
+  record: LoadedRunDirectory,
   options: Omit<ReportOptions, 'opsCsvHistoryBytesMax'>,
 ): Promise<WrittenReports & { readonly keepsReports: boolean }> {
   const { paths, verdict, historyBytes } = record;

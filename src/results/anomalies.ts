@@ -2,7 +2,7 @@ import type { AnomalyKind, Weakness } from '../contracts/anomaly.ts';
 import type { Manifest } from './manifest.ts';
 
 /** The violations of one kind in a run. A partly excused kind has two entries. */
-export interface FoundAnomaly {
+export interface AnomalyKindTally {
   readonly kind: AnomalyKind;
   readonly count: number;
   /** A description of one of the violations. */

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { open, rename, rm } from 'node:fs/promises';
-import { writeError } from './write-error.ts';
+import { makeFileWriteError } from './write-error.ts';
 
 /** Writes a file atomically and durably, through a synced temporary file. Throws GONG-E041. */
 export async function writeAtomically(path: string, text: string): Promise<void> {
@@ -28,7 +28,7 @@ export async function streamAtomically(
     await rename(temporary, path);
   } catch (cause) {
     await rm(temporary, { force: true }).catch(() => undefined);
-    throw writeError(path, cause, fix);
+    throw makeFileWriteError(path, cause, fix);
   }
 }
 

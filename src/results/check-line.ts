@@ -1,7 +1,7 @@
 import type { QueueElements, SetElements } from '../../checker/index.ts';
-import type { FoundAnomaly } from './anomalies.ts';
-import type { AppliedExpectations } from './expectations.ts';
-import type { HistoryInterpretation } from './interpretation.ts';
+import type { AnomalyKindTally } from './anomalies.ts';
+import type { KnownViolationsReport } from './expectations.ts';
+import type { HistoryCheckMode } from './interpretation.ts';
 import type { JudgeVerdict } from './verdict.ts';
 
 /** The schema version. It changes if a field is removed or changes meaning, not if one is added. */
@@ -17,7 +17,7 @@ export interface CheckJson extends Partial<Omit<JudgeVerdict, 'valid'>> {
   readonly valid: boolean | 'unknown' | null;
   readonly error?: string;
   /** How Gong interpreted the history. Absent if the file was not read completely. */
-  readonly interpretation?: HistoryInterpretation;
+  readonly interpretation?: HistoryCheckMode;
   /** Notes on how ambiguous input was read, and on flags that would change the verdict. */
   readonly remarks?: readonly string[];
   /**
@@ -29,7 +29,7 @@ export interface CheckJson extends Partial<Omit<JudgeVerdict, 'valid'>> {
    */
   readonly elements?: QueueElements | SetElements;
   /** The outcome of the `--expect` entries; absent without that flag. */
-  readonly expectations?: AppliedExpectations;
+  readonly expectations?: KnownViolationsReport;
   /** The violations by kind; absent without `--expect`. */
-  readonly anomalies?: readonly FoundAnomaly[];
+  readonly anomalies?: readonly AnomalyKindTally[];
 }

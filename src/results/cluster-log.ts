@@ -2,10 +2,10 @@ import { readFileSync } from 'node:fs';
 import type { Json } from '../../checker/index.ts';
 import type { FaultIdentity, FaultRecord } from '../contracts/fault-record.ts';
 import { usageError } from '../lib/failure-message.ts';
-import type { FoundAnomaly } from './anomalies.ts';
-import type { AppliedExpectations } from './expectations.ts';
+import type { AnomalyKindTally } from './anomalies.ts';
+import type { KnownViolationsReport } from './expectations.ts';
 import { LineWriter } from './line-writer.ts';
-import type { PLANTED_BUG_EVENT } from './planted-bug.ts';
+import type { PLANTED_BUG_EVENT_NAME } from './planted-bug.ts';
 import { readCompleteLines } from './complete-lines.ts';
 
 /** The status that a node reported. Fields that it did not report are null. */
@@ -19,7 +19,7 @@ export interface ObservedStatus {
 }
 
 /** A failed sanity check (gate), which means that the run proves too little. Causes exit code 5. */
-export interface GateFailure {
+export interface SanityCheckFailure {
   /** The gate's stable id, such as `fault-2-election` or `enough-cas`. */
   readonly gate: string;
   /** A message that states what was expected, what was observed and what to change. */
@@ -51,10 +51,10 @@ export interface NodeExitDetails {
 export const NODE_CRASHED = 'node-crashed' as const;
 
 /** An unexpected exit with its time, in nanoseconds since the run began. */
-export type NodeExit = NodeExitDetails & { readonly atNs: number };
+export type TimestampedNodeExit = NodeExitDetails & { readonly atNs: number };
 
 /** An error outside the system under test, as it was reported to the user. */
-export interface RunError {
+export interface HarnessErrorRecord {
   /** The error code, such as `GONG-E033`; `GONG-E070` for a bug in Gong. */
   readonly code: string;
   readonly what: string;
@@ -62,7 +62,7 @@ export interface RunError {
 }
 
 /** Why a run was stopped early without an error. */
-export type EarlyEnd = {
+export type EarlyStopReason = {
   /** The time of the stop, in nanoseconds since the run began. */
   readonly atNs: number;
 } & (
@@ -83,17 +83,17 @@ export interface RunOutcome {
   /** The exit code. */
   readonly exit: number;
   readonly interrupted: boolean;
-  readonly errors: readonly RunError[];
+  readonly errors: readonly HarnessErrorRecord[];
   /** The gates that passed. Each failed gate has its own event. */
   readonly gatesKept: readonly string[];
   /** The nodes that did not respond to every final read. */
   readonly silentNodes: readonly string[];
   /** Null if the clients ran for the full duration. */
-  readonly endedEarly: EarlyEnd | null;
+  readonly endedEarly: EarlyStopReason | null;
   /** The outcome of the `--expect` entries; null without that flag. */
-  readonly expectations: AppliedExpectations | null;
+  readonly expectations: KnownViolationsReport | null;
   /** The violations by kind. Absent in older runs: `findAnomalies` computes them. */
-  readonly anomalies?: readonly FoundAnomaly[];
+  readonly anomalies?: readonly AnomalyKindTally[];
 }
 
 /** One line of `cluster.jsonl`; `time` is nanoseconds since the run began. */
@@ -110,7 +110,7 @@ export type ClusterEvent = { readonly time: number } & (
       readonly learners: readonly string[];
     }
   /** The first event of a run whose nodes have a planted bug. */
-  | { readonly type: typeof PLANTED_BUG_EVENT; readonly name: string }
+  | { readonly type: typeof PLANTED_BUG_EVENT_NAME; readonly name: string }
   /** The run enters a stage. */
   | { readonly type: 'stage'; readonly stage: string }
   /** A fault's injection begins. Its `start` event in the history marks when it took effect. */
@@ -121,14 +121,14 @@ export type ClusterEvent = { readonly time: number } & (
     } & FaultIdentity)
   /** Written after the clients have stopped, when the fault's evidence is complete. */
   | ({ readonly type: 'fault' } & FaultRecord)
-  | ({ readonly type: 'gate' } & GateFailure)
+  | ({ readonly type: 'gate' } & SanityCheckFailure)
   | ({ readonly type: 'unexpected-exit' } & NodeExitDetails)
   /** The last event; absent if Gong did not finish the run. */
   | ({ readonly type: 'outcome' } & RunOutcome)
 );
 
 /** Appends to `cluster.jsonl`, in the order of the calls. */
-export class ClusterLog implements Disposable {
+export class ClusterEventLogWriter implements Disposable {
   readonly #writer: LineWriter;
 
   /** @param waitMs - the flush delay; see `LineWriter` */

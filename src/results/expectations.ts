@@ -1,7 +1,7 @@
 import type { AnomalyKind } from '../contracts/anomaly.ts';
 
 /** A known violation: one entry of the `--expect` file. */
-export interface Expectation {
+export interface KnownViolationEntry {
   readonly target: string;
   readonly workload: string;
   /** The check that is expected to fail. Gates and thresholds cannot be excused. */
@@ -24,24 +24,24 @@ export interface Expectation {
  * `not-seen`: the check was complete and found no match. `undecided`: no match in an incomplete
  * check.
  */
-export type ExpectationOutcome = 'seen' | 'expired' | 'not-seen' | 'undecided';
+export type KnownViolationStatus = 'seen' | 'expired' | 'not-seen' | 'undecided';
 
-export interface AppliedExpectation {
-  readonly expectation: Expectation;
-  readonly outcome: ExpectationOutcome;
+export interface KnownViolationResult {
+  readonly expectation: KnownViolationEntry;
+  readonly outcome: KnownViolationStatus;
   readonly isExpired: boolean;
   /** The number of invalid keys on which the entry covers a violation. */
   readonly keys: number;
 }
 
 /** The result of applying the `--expect` file to a run. */
-export interface AppliedExpectations {
+export interface KnownViolationsReport {
   /** The path as given on the command line. */
   readonly file: string;
   /** The date (UTC) against which expiry was evaluated. */
   readonly today: string;
   /** The entries for this target and workload, in file order. */
-  readonly entries: readonly AppliedExpectation[];
+  readonly entries: readonly KnownViolationResult[];
   /** The number of entries for other targets or workloads. */
   readonly others: number;
   /** True if there are violations and all of them are expected. */

@@ -4,20 +4,20 @@ import type { IsolationLevel } from '../../checker/index.ts';
  * How Gong interprets a history, decided before checking from the flags, the run's manifest or the
  * shape of the operations. `gong check --json` prints it.
  */
-export type HistoryInterpretation = ModelInterpretation | IsolationInterpretation;
+export type HistoryCheckMode = LinearizabilityCheckMode | IsolationCheckMode;
 
-interface InterpretationSource {
+interface CheckModeOrigin {
   readonly decidedBy: 'user' | 'run' | 'shape';
 }
 
-export interface ModelInterpretation extends InterpretationSource {
+export interface LinearizabilityCheckMode extends CheckModeOrigin {
   readonly type: 'linearizability';
   readonly model: string;
   /** Whether values are `[key, value]` pairs, as in Jepsen's independent workloads. */
   readonly isIndependent: boolean;
 }
 
-export interface IsolationInterpretation extends InterpretationSource {
+export interface IsolationCheckMode extends CheckModeOrigin {
   readonly type: 'isolation';
   readonly isolation: IsolationLevel;
   readonly objects: 'lists' | 'registers' | 'balances';

@@ -18,7 +18,7 @@ export class DocumentError extends Error {
 /**
  * Parses JSON (`jsonc` allows comments) into a tree with source positions. Throws `DocumentError`.
  */
-export function parseDocument(text: string, mode: 'json' | 'jsonc'): DocumentNode {
+export function parseJsonWithPositions(text: string, mode: 'json' | 'jsonc'): DocumentNode {
   try {
     return parse(text, { mode });
   } catch (error) {

@@ -1,6 +1,6 @@
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { assert } from '../lib/assert.ts';
-import { writeError } from './write-error.ts';
+import { makeFileWriteError } from './write-error.ts';
 
 const WRITE_BUFFER_CHARS = 64 * 1024;
 const FLUSH_DELAY_MS = 20;
@@ -33,7 +33,7 @@ export class LineWriter implements Disposable {
     try {
       this.#descriptor = openSync(path, 'a');
     } catch (cause) {
-      throw writeError(path, cause);
+      throw makeFileWriteError(path, cause);
     }
   }
 
@@ -59,7 +59,7 @@ export class LineWriter implements Disposable {
         written += writeSync(this.#descriptor, bytes, written);
       }
     } catch (cause) {
-      this.#failure = writeError(this.path, cause);
+      this.#failure = makeFileWriteError(this.path, cause);
       this.#throwStoredError();
     }
   }

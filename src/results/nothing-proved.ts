@@ -1,13 +1,13 @@
 import type { IsolationResult } from '../../checker/index.ts';
 
 /** The fields of a verdict that determine whether it proves anything. */
-export interface VerdictSummary {
+export interface ValidityAndCompletedCount {
   readonly valid: boolean | 'unknown' | null;
   readonly completed: number | null;
 }
 
 /** Whether the history is valid only because no operation completed. */
-export function isVacuouslyValid({ valid, completed }: VerdictSummary): boolean {
+export function isVacuouslyValid({ valid, completed }: ValidityAndCompletedCount): boolean {
   return valid === true && completed === 0;
 }
 
@@ -18,8 +18,10 @@ type IsolationLevelFields = Partial<Pick<IsolationResult, 'levels' | 'strongest'
  * become `unknown`, so that a script that tests `valid` does not pass.
  */
 export function markVacuousVerdictUnknown<
-  Verdict extends VerdictSummary &
-    IsolationLevelFields & { readonly transactions?: VerdictSummary & IsolationLevelFields },
+  Verdict extends ValidityAndCompletedCount &
+    IsolationLevelFields & {
+      readonly transactions?: ValidityAndCompletedCount & IsolationLevelFields;
+    },
 >(verdict: Verdict): Verdict {
   if (!isVacuouslyValid(verdict)) return verdict;
   const { levels, transactions } = verdict;

@@ -5,11 +5,11 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { systemErrorCode } from '../lib/text.ts';
 import { type RunPaths, runPaths } from './paths.ts';
 import { makeDirectories } from './make-directories.ts';
-import { writeError } from './write-error.ts';
+import { makeFileWriteError } from './write-error.ts';
 
 const UNIQUE_NAME_TRIES_MAX = 100;
 
-export interface RunDirRequest {
+export interface RunDirectoryOptions {
   /** The root of all run directories, usually `results`. */
   readonly resultsDir: string;
   /** `run` for a single run, or the name of the suite. */
@@ -26,12 +26,12 @@ export const SIM_SUITE_NAME = 'sim';
  * Creates `results/<suite>/<utc>-<seed>/logs/` and points `results/latest` at the run. A second run
  * with the same second and seed gets the suffix `-2`. Throws GONG-E041.
  */
-export async function createRunDir(request: RunDirRequest): Promise<RunPaths> {
+export async function createRunDir(request: RunDirectoryOptions): Promise<RunPaths> {
   const root = await createUniqueDirectory(request);
   try {
     await mkdir(join(root, 'logs'));
   } catch (cause) {
-    throw writeError(root, cause);
+    throw makeFileWriteError(root, cause);
   }
   await updateLatestLink(request.resultsDir, root);
   return runPaths(root);
@@ -44,7 +44,9 @@ export interface DiscardableRunDir extends RunPaths {
 }
 
 /** Like `createRunDir`, but the directory can be discarded. */
-export async function createDiscardableRunDir(request: RunDirRequest): Promise<DiscardableRunDir> {
+export async function createDiscardableRunDir(
+  request: RunDirectoryOptions,
+): Promise<DiscardableRunDir> {
   const { resultsDir, suite } = request;
   const latest = join(resultsDir, 'latest');
   const readLatest = (): Promise<string | undefined> => readlink(latest).catch(() => undefined);
@@ -68,7 +70,7 @@ export async function createDiscardableRunDir(request: RunDirRequest): Promise<D
 }
 
 /** Creates `results/sim/<utc>-<seed>/` without changing `results/latest`. Throws GONG-E041. */
-export async function createSimDir(request: Omit<RunDirRequest, 'suite'>): Promise<string> {
+export async function createSimDir(request: Omit<RunDirectoryOptions, 'suite'>): Promise<string> {
   return createUniqueDirectory({ ...request, suite: SIM_SUITE_NAME });
 }
 
@@ -80,7 +82,7 @@ export const COMPARE_SUITE_NAME = 'compare';
  * changing `results/latest`. Throws GONG-E041.
  */
 export async function createComparisonDir(
-  request: Omit<RunDirRequest, 'suite'>,
+  request: Omit<RunDirectoryOptions, 'suite'>,
   variants: readonly [string, string],
 ): Promise<{ readonly root: string; readonly folders: readonly [string, string] }> {
   const root = await createUniqueDirectory({ ...request, suite: COMPARE_SUITE_NAME });
@@ -98,7 +100,7 @@ async function createUniqueDirectory({
   suite,
   seed,
   startedAt,
-}: RunDirRequest): Promise<string> {
+}: RunDirectoryOptions): Promise<string> {
   const parent = join(resultsDir, toSafeFileName(suite));
   const name = `${formatUtcDirName(startedAt)}-${toSafeFileName(seed)}`;
   let root = join(parent, name);
@@ -111,7 +113,7 @@ async function createUniqueDirectory({
     }
     return root;
   } catch (cause) {
-    throw writeError(root, cause);
+    throw makeFileWriteError(root, cause);
   }
 }
 
@@ -135,7 +137,7 @@ async function updateLatestLink(resultsDir: string, root: string): Promise<void>
     await rename(temporary, latest);
   } catch (cause) {
     await rm(temporary, { force: true }).catch(() => undefined);
-    throw writeError(latest, cause);
+    throw makeFileWriteError(latest, cause);
   }
 }
 

@@ -1,6 +1,6 @@
 import type { IsolationResult, ReportedAnomaly } from '../../checker/index.ts';
 
-export interface RunIsolation extends IsolationResult {
+export interface RunIsolationResult extends IsolationResult {
   /**
    * The checking method. Bank balances can refute a level but not prove one, so with `balances` no
    * level is true and `strongest` is empty.

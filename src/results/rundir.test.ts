@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { type ClusterEvent, ClusterLog, readClusterLog } from './cluster-log.ts';
+import { type ClusterEvent, ClusterEventLogWriter, readClusterLog } from './cluster-log.ts';
 import { LineWriter } from './line-writer.ts';
 import {
   gitRevision,
@@ -165,7 +165,7 @@ async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
 test('reading a cluster log returns its events and skips a torn last line', async () => {
   const path = join(results, 'cluster.jsonl');
   {
-    using log = new ClusterLog(path);
+    using log = new ClusterEventLogWriter(path);
     for (const event of events) log.append(event);
   }
   appendFileSync(path, '{"time":4,"type":"unrea');

@@ -2,7 +2,7 @@ import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, test } from 'vitest';
 import type { FaultRecord } from '../contracts/fault-record.ts';
-import { servedVersions, annotateNodeVersions } from './served-versions.ts';
+import { findServingNodeVersions, annotateNodeVersions } from './served-versions.ts';
 import type { JudgeVerdict } from './verdict.ts';
 
 const changed = (node: string, after: string, atNs: number) =>
@@ -21,7 +21,7 @@ test.each([
   'an operation %s is attributed to the versions that its nodes ran at that time',
   (_, invokeTime, expected) => {
     const operation = { node: 'n1', servedBy: 'n2', invokeTime, returnTime: invokeTime + 10 };
-    const versions = servedVersions([operation, operation], history);
+    const versions = findServingNodeVersions([operation, operation], history);
     expect(versions.map(({ node, version }) => `${node} ${version}`)).toEqual(expected);
   },
 );

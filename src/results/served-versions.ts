@@ -1,11 +1,11 @@
 import type { HistoryEvent } from '../../checker/index.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
-import type { RunIsolation } from './run-isolation.ts';
-import type { JudgeVerdict, ReportedOperation, ServedVersion } from './verdict.ts';
+import type { RunIsolationResult } from './run-isolation.ts';
+import type { JudgeVerdict, ReportedOperation, NodeSoftwareVersion } from './verdict.ts';
 import { readCompleteLines } from './complete-lines.ts';
 
 /** The data that determines which version each node ran at any time. */
-export interface NodeVersionTimeline {
+export interface InitialVersionAndFaults {
   /** The version that all nodes started with. */
   readonly first: string;
   readonly faults: readonly FaultRecord[];
@@ -16,7 +16,7 @@ type ServedOperation = Pick<ReportedOperation, 'node' | 'servedBy' | 'invokeTime
 /** Annotates each violation and its explanation with the versions that served its operations. */
 export async function annotateNodeVersions(
   verdict: JudgeVerdict,
-  history: NodeVersionTimeline,
+  history: InitialVersionAndFaults,
   historyFile: string,
 ): Promise<JudgeVerdict> {
   if (verdict.transactions !== undefined) {
@@ -29,7 +29,7 @@ export async function annotateNodeVersions(
     violation: T,
     operations: readonly ServedOperation[],
   ): T => {
-    const versions = servedVersions(operations, history);
+    const versions = findServingNodeVersions(operations, history);
     return versions.length === 0
       ? violation
       : { ...violation, versions, sentence: `${formatVersions(versions)} ${violation.sentence}` };
@@ -47,10 +47,10 @@ export async function annotateNodeVersions(
 
 /** The version is the one that the node ran when the transaction was invoked. */
 async function labelTransactionVersions(
-  result: RunIsolation,
-  history: NodeVersionTimeline,
+  result: RunIsolationResult,
+  history: InitialVersionAndFaults,
   historyFile: string,
-): Promise<RunIsolation> {
+): Promise<RunIsolationResult> {
   const lines = new Set(result.anomalies.flatMap((anomaly) => anomaly.lines));
   const labels = new Map<number, string>();
   let number = 0;
@@ -59,7 +59,7 @@ async function labelTransactionVersions(
     if (!lines.has(++number)) continue;
     const { node, time }: Required<HistoryEvent> = JSON.parse(line);
     const requested = { node, servedBy: null, invokeTime: time, returnTime: null };
-    labels.set(number, ` ${formatVersions(servedVersions([requested], history))}`);
+    labels.set(number, ` ${formatVersions(findServingNodeVersions([requested], history))}`);
   }
   const anomalies = result.anomalies.map((anomaly) => ({
     ...anomaly,
@@ -70,7 +70,7 @@ async function labelTransactionVersions(
   return { ...result, anomalies };
 }
 
-function formatVersions(versions: readonly ServedVersion[]): string {
+function formatVersions(versions: readonly NodeSoftwareVersion[]): string {
   return `[${versions.map(({ node, version }) => `${node} ran ${version}`).join(', ')}]`;
 }
 
@@ -78,14 +78,14 @@ function formatVersions(versions: readonly ServedVersion[]): string {
  * Returns the versions of the nodes that received or served the operations; two for a node that
  * changed.
  */
-export function servedVersions(
+export function findServingNodeVersions(
   operations: readonly ServedOperation[],
-  { first, faults }: NodeVersionTimeline,
-): readonly ServedVersion[] {
+  { first, faults }: InitialVersionAndFaults,
+): readonly NodeSoftwareVersion[] {
   const changes = faults
     .flatMap((fault) => (fault.outcome === 'injected' ? (fault.seen ?? []) : []))
     .filter((observation) => observation.type === 'restart');
-  const found = new Map<string, ServedVersion>();
+  const found = new Map<string, NodeSoftwareVersion>();
   for (const { node: requested, servedBy, invokeTime, returnTime } of operations) {
     for (const node of [servedBy, requested].filter((one) => one !== null)) {
       for (const time of [invokeTime, returnTime].filter((one) => one !== null)) {

@@ -1,16 +1,16 @@
 import type { IsolationResult } from '../../checker/index.ts';
 import type { CHECK_SCHEMA_VERSION } from './check-line.ts';
-import type { IsolationInterpretation } from './interpretation.ts';
+import type { IsolationCheckMode } from './interpretation.ts';
 
 /**
  * One line of `gong check --json` for a transaction history. The common fields mean the same as for
  * other histories: transactions count as operations, and the history as one key.
  */
-export interface TransactionJson extends IsolationResult {
+export interface TransactionVerdictJson extends IsolationResult {
   readonly schema: typeof CHECK_SCHEMA_VERSION;
   readonly file: string;
   readonly model: 'transactions';
-  readonly interpretation?: IsolationInterpretation;
+  readonly interpretation?: IsolationCheckMode;
   readonly operations: number;
   readonly torn: boolean;
   /** Notes on skipped input and on how ambiguous input was interpreted. */

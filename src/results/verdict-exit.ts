@@ -1,5 +1,5 @@
-import type { AppliedExpectations } from './expectations.ts';
-import { isVacuouslyValid, type VerdictSummary } from './nothing-proved.ts';
+import type { KnownViolationsReport } from './expectations.ts';
+import { isVacuouslyValid, type ValidityAndCompletedCount } from './nothing-proved.ts';
 import type { JudgeVerdict } from './verdict.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 
@@ -9,8 +9,8 @@ import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
  * @param expectations - if `--expect` covers all violations, the rest of the verdict decides
  */
 export function exitCodeOfVerdict(
-  verdict: VerdictSummary & Pick<JudgeVerdict, 'keys'>,
-  expectations?: AppliedExpectations,
+  verdict: ValidityAndCompletedCount & Pick<JudgeVerdict, 'keys'>,
+  expectations?: KnownViolationsReport,
 ): ExitCode {
   if (verdict.valid === false) {
     if (expectations?.excuses !== true) return EXIT.violation;

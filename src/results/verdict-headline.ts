@@ -1,5 +1,5 @@
 import { MODELS } from '../../checker/linearizability.ts';
-import type { RunIsolation } from './run-isolation.ts';
+import type { RunIsolationResult } from './run-isolation.ts';
 import type { JudgeVerdict } from './verdict.ts';
 
 /** Returns the one-line headline of a verdict, such as `NOT LINEARIZABLE`. */
@@ -7,7 +7,7 @@ export function verdictHeadline(verdict: {
   readonly valid: boolean | 'unknown';
   readonly completed: number;
   readonly model: string;
-  readonly transactions?: RunIsolation;
+  readonly transactions?: RunIsolationResult;
 }): string {
   if (verdict.transactions !== undefined) return isolationHeadline(verdict, verdict.transactions);
   if (verdict.valid === false) return 'NOT LINEARIZABLE';
@@ -19,7 +19,7 @@ export function verdictHeadline(verdict: {
 
 function isolationHeadline(
   { valid, completed }: Pick<JudgeVerdict, 'valid' | 'completed'>,
-  { isolation, by }: RunIsolation,
+  { isolation, by }: RunIsolationResult,
 ): string {
   if (valid === false) return `ISOLATION BROKEN  ${isolation}`;
   if (valid === 'unknown') return `UNKNOWN  ${isolation}`;

@@ -1,6 +1,6 @@
 import type { EngineName, InstantForm, Json, UnknownReason } from '../../checker/index.ts';
-import type { NodeExit } from './cluster-log.ts';
-import type { RunIsolation } from './run-isolation.ts';
+import type { TimestampedNodeExit } from './cluster-log.ts';
+import type { RunIsolationResult } from './run-isolation.ts';
 
 /** The interval of the history during which a fault was active. */
 export interface FaultWindow {
@@ -55,7 +55,7 @@ export interface ReportedOperation {
 }
 
 /** The version that a node ran, as `--from` and `--to` name it. */
-export interface ServedVersion {
+export interface NodeSoftwareVersion {
   readonly node: string;
   readonly version: string;
 }
@@ -70,7 +70,7 @@ export interface ReportedStaleRead {
   /** The explanation of the stale read, derived only from the evidence. */
   readonly sentence: string;
   /** In a run with two versions, the versions that served the operations. */
-  readonly versions?: readonly ServedVersion[];
+  readonly versions?: readonly NodeSoftwareVersion[];
   /** The faults that were active during the read. */
   readonly duringFaults: readonly FaultWindow[];
 }
@@ -107,7 +107,7 @@ export interface ReportedCounterexample {
   readonly operations: readonly CounterexampleOperation[];
 }
 
-export interface ReportedFailure {
+export interface NonLinearizableKeyReport {
   readonly key: string | null;
   /** The engine that found the violation. */
   readonly engine: EngineName;
@@ -136,7 +136,7 @@ export interface ReportedFailure {
     }[];
   };
   /** In a run with two versions, the versions that served the operations. */
-  readonly versions?: readonly ServedVersion[];
+  readonly versions?: readonly NodeSoftwareVersion[];
   /** The faults that were active during `couldNotPlace`. */
   readonly duringFaults: readonly FaultWindow[];
   /** The decimals of a second, or the unit, needed to distinguish the timestamps. Default 3. */
@@ -170,12 +170,12 @@ export interface JudgeVerdict {
    * The nodes that crashed after becoming ready, in order. A crash fails the run but is not a
    * violation. Absent in older runs and if only a history was checked.
    */
-  readonly nodeCrashes?: readonly NodeExit[];
+  readonly nodeCrashes?: readonly TimestampedNodeExit[];
   /**
    * Set if the run is checked for isolation. `valid` then says whether the level holds, the history
    * counts as one key, and anomalies are listed here instead of in `failures`.
    */
-  readonly transactions?: RunIsolation;
+  readonly transactions?: RunIsolationResult;
   readonly schema: 1;
   /** The number of valid keys whose witness was verified: all, or none if verification was off. */
   readonly witnessesVerified: number;
@@ -191,7 +191,7 @@ export interface JudgeVerdict {
    * At most `REPORTED_FAILURES_MAX` invalid keys, ordered by the position of their violation: the earliest
    * ones, and always the key of `stale.worst`.
    */
-  readonly failures: readonly ReportedFailure[];
+  readonly failures: readonly NonLinearizableKeyReport[];
   /** The provably stale reads of all invalid keys. */
   readonly stale: { readonly total: number; readonly worst: ReportedStaleRead | null };
   readonly unknown: readonly {
@@ -225,14 +225,17 @@ export interface JudgeVerdict {
 export function failuresInOrder({
   failures,
   stale,
-}: Pick<JudgeVerdict, 'failures' | 'stale'>): readonly ReportedFailure[] {
+}: Pick<JudgeVerdict, 'failures' | 'stale'>): readonly NonLinearizableKeyReport[] {
   return [
-    ...failures.filter((failure) => isOnSameKey(failure, stale.worst)),
-    ...failures.filter((failure) => !isOnSameKey(failure, stale.worst)),
+    ...failures.filter((failure) => isStaleReadOnFailedKey(failure, stale.worst)),
+    ...failures.filter((failure) => !isStaleReadOnFailedKey(failure, stale.worst)),
   ];
 }
 
-function isOnSameKey(failure: ReportedFailure, stale: ReportedStaleRead | null): boolean {
+function isStaleReadOnFailedKey(
+  failure: NonLinearizableKeyReport,
+  stale: ReportedStaleRead | null,
+): boolean {
   return stale !== null && failure.key === stale.read.key;
 }
 
@@ -266,7 +269,7 @@ export interface ViolatingOperation {
 export function findViolatingOperations(verdict: JudgeVerdict): readonly ViolatingOperation[] {
   const { worst } = verdict.stale;
   return failuresInOrder(verdict).map((failure) => {
-    const stale = isOnSameKey(failure, worst) ? worst : null;
+    const stale = isStaleReadOnFailedKey(failure, worst) ? worst : null;
     const operation = stale?.read ?? failure.couldNotPlace;
     const { sentence, duringFaults: faults } = stale ?? failure;
     const node = operation.servedBy ?? operation.node;

@@ -18,7 +18,7 @@ const FIX_BY_ERROR_CODE: Readonly<Record<string, string>> = {
  * Returns GONG-E041 for a failed write. `fix` overrides the suggestion for files outside the
  * results.
  */
-export function writeError(path: string, cause: unknown, fix?: string): UserError {
+export function makeFileWriteError(path: string, cause: unknown, fix?: string): UserError {
   const code = systemErrorCode(cause) ?? '';
   return new UserError({
     kind: 'infrastructure',

@@ -1,9 +1,13 @@
-import type { AdminOutcome, AdminRequest, MembershipControl } from '../contracts/cluster.ts';
+import type {
+  AdminOutcome,
+  AdminOperationRecord,
+  MembershipControl,
+} from '../contracts/cluster.ts';
 import { assertNever } from '../lib/assert.ts';
 import { MILLISECOND } from '../lib/duration.ts';
 import type { NodeId } from '../raft/core/types.ts';
 import type { SimCluster } from './cluster.ts';
-import { hasHealthyMajority } from './faults/membership.ts';
+import { hasUndamagedDiskMajority } from './faults/membership.ts';
 import type { MembershipChangeReply } from './node.ts';
 import type { Simulation } from './simulation.ts';
 
@@ -43,7 +47,7 @@ async function requestMembershipChange(
   cluster: SimCluster,
   voters: readonly NodeId[],
   changeNumber: number,
-): Promise<AdminRequest> {
+): Promise<AdminOperationRecord> {
   const random = sim.forkRandom(`membership/${changeNumber}`);
   const { electionTimeout, requestTimeoutNs } = cluster.profile.node;
   const startedNs = sim.now();
@@ -51,7 +55,7 @@ async function requestMembershipChange(
   let outcome = NO_LEADER_OUTCOME;
   let attempts = 0;
   // Never request a configuration whose quorum depends on damaged disks.
-  while (hasHealthyMajority(cluster, voters) && sim.now() < endNs) {
+  while (hasUndamagedDiskMajority(cluster, voters) && sim.now() < endNs) {
     const { leader } = cluster;
     if (leader !== undefined) {
       attempts++;
@@ -84,14 +88,14 @@ export async function requestLeaderTransfer(
   sim: Simulation,
   cluster: SimCluster,
   to: NodeId,
-): Promise<AdminRequest> {
+): Promise<AdminOperationRecord> {
   const startedNs = sim.now();
   const endNs =
     startedNs + ADMIN_DEADLINE_ELECTION_TIMEOUTS * cluster.profile.node.electionTimeout.maxNs;
   let outcome = NO_LEADER_OUTCOME;
   let attempts = 0;
   let termBefore: number | undefined;
-  const ended = (last: AdminOutcome): AdminRequest => {
+  const ended = (last: AdminOutcome): AdminOperationRecord => {
     return { asked: to, outcome: last, attempts, startedNs, endedNs: sim.now() };
   };
   for (;;) {

@@ -7,22 +7,22 @@ import {
   type AttemptOutcome,
   outcomeToCompletion,
   SessionClient,
-  type SessionWriteId,
+  type SessionAndSequence,
 } from '../raft/client/session-client.ts';
-import type { StoreResponse, Consistency, Request } from '../raft/driver/requests.ts';
+import type { StoreResponse, ReadConsistencyLevel, Request } from '../raft/driver/requests.ts';
 import type { SimNode } from './node.ts';
 import type { RangeNs } from './profile.ts';
 import type { Simulation } from './simulation.ts';
 
 /** The options of a simulated client. See `ConnectOptions`. */
-export interface ClientRequestOptions {
+export interface ClientWorkloadOptions {
   readonly model: string;
   readonly inSessions: boolean;
   /** The fraction of reads that request lease consistency, from 0 (the default) to 1. */
   readonly leaseShare?: number;
 }
 
-export const REGISTER_CLIENT_OPTIONS: ClientRequestOptions = {
+export const REGISTER_CLIENT_OPTIONS: ClientWorkloadOptions = {
   model: 'cas-register',
   inSessions: false,
 };
@@ -40,11 +40,11 @@ export interface SimClientOptions {
 
 export function connectSimClient(
   options: SimClientOptions,
-  { model, inSessions, leaseShare = 0 }: ClientRequestOptions,
+  { model, inSessions, leaseShare = 0 }: ClientWorkloadOptions,
 ): Client {
   const { sim, sessionExpiryMs: expiryMs } = options;
   const choice = options.random.fork('read modes');
-  const consistency = (): Consistency =>
+  const consistency = (): ReadConsistencyLevel =>
     leaseShare > 0 && choice.float() < leaseShare ? 'lease' : 'linearizable';
   const toCall = (invocation: Invocation): Call =>
     defined(
@@ -69,10 +69,10 @@ export function connectSimClient(
 /** Sends a request to the first node, and each retry of it to the next node in turn. */
 function makeRoundRobinSender(
   options: SimClientOptions,
-  consistency: () => Consistency,
+  consistency: () => ReadConsistencyLevel,
 ): SingleRequestSender {
   const nodes = [options.node, ...options.others];
-  let last: SessionWriteId | undefined;
+  let last: SessionAndSequence | undefined;
   let tries = 0;
   return (call, stamp, deadlineNs) => {
     const isRetry =
@@ -93,8 +93,8 @@ function makeRoundRobinSender(
 
 function makeStoreRequest(
   call: Call,
-  stamp: SessionWriteId | undefined,
-  consistency: () => Consistency,
+  stamp: SessionAndSequence | undefined,
+  consistency: () => ReadConsistencyLevel,
 ): Request {
   if (call.type === 'read') return { ...call, consistency: consistency() };
   // A client uses a new sequence number only after it has received all earlier responses.

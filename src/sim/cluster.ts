@@ -17,17 +17,17 @@ import {
   NO_CONFIGURATION,
 } from '../raft/core/configuration.ts';
 import { decodeConfiguration } from '../raft/core/configuration-codec.ts';
-import type { Rules } from '../raft/core/rules.ts';
+import type { RaftSafetyRules } from '../raft/core/rules.ts';
 import { type Entry, type Envelope, nodeId, type NodeId } from '../raft/core/types.ts';
 import { parseSnapshotName } from '../raft/driver/snapshot-format.ts';
 import type { DriverStatus } from '../raft/driver/driver.ts';
-import { type ClientRequestOptions, connectSimClient, REGISTER_CLIENT_OPTIONS } from './client.ts';
+import { type ClientWorkloadOptions, connectSimClient, REGISTER_CLIENT_OPTIONS } from './client.ts';
 import { SimDisk } from './disk/disk.ts';
 import { describeDiskEvent, type DiskEvent } from './disk/events.ts';
 import { SimNetwork } from './network/network.ts';
 import { canVoteFromDisk } from './disk/newcomer-disk.ts';
 import { NodeClock } from './node-clock.ts';
-import { type MembershipChangeReply, type PlantedBugs, SimNode } from './node.ts';
+import { type MembershipChangeReply, type NonRaftPlantedBugs, SimNode } from './node.ts';
 import { type SimObserver, combineObservers } from './observer.ts';
 import type { SimProfile } from './profile.ts';
 import { hasSameMembers } from './same-members.ts';
@@ -40,8 +40,8 @@ export interface SimClusterOptions {
   /** The number of extra nodes that start empty and outside the cluster. Defaults to 0. */
   readonly spares?: number | undefined;
   readonly profile: SimProfile;
-  readonly rules: Rules;
-  readonly planted?: PlantedBugs | undefined;
+  readonly rules: RaftSafetyRules;
+  readonly planted?: NonRaftPlantedBugs | undefined;
   readonly observers: readonly SimObserver[];
 }
 
@@ -49,7 +49,7 @@ export interface SimClusterOptions {
  * A moment at which a fault can strike: the step in which a node is elected, grants its vote or, as
  * leader, appends a joint configuration, or just before a node reads a chunk of a snapshot.
  */
-export type FaultTrigger = 'elected' | 'voted' | 'changing-members' | 'snapshot-read';
+export type FaultTriggerEvent = 'elected' | 'voted' | 'changing-members' | 'snapshot-read';
 type TriggerListener = (node: NodeId, snapshotFile?: string) => void;
 
 /** A cluster of real Raft drivers in simulated time. A node that fails on its own is restarted. */
@@ -272,7 +272,7 @@ export class SimCluster implements Cluster {
   }
 
   /** `listener` runs before the step's output is processed. Returns a function that removes it. */
-  addTriggerListener(trigger: FaultTrigger, listener: TriggerListener): () => void {
+  addTriggerListener(trigger: FaultTriggerEvent, listener: TriggerListener): () => void {
     this.#listeners[trigger].add(listener);
     return () => void this.#listeners[trigger].delete(listener);
   }
@@ -300,7 +300,7 @@ export class SimCluster implements Cluster {
   connect(
     node: NodeId,
     stream: string = String(this.#clients++),
-    kind: ClientRequestOptions = REGISTER_CLIENT_OPTIONS,
+    kind: ClientWorkloadOptions = REGISTER_CLIENT_OPTIONS,
   ): Client {
     const random = this.#sim.forkRandom(`client/${stream}`);
     const latency = this.profile.clientLatency;

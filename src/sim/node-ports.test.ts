@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { nodeId } from '../raft/core/types.ts';
 import type { Disk, Network, Scheduler } from '../raft/driver/ports.ts';
 import {
-  type CrashMoment,
+  type CrashSideOfCall,
   makeCrashablePorts,
   PORT_CALLS,
   type PortCall,
@@ -82,7 +82,7 @@ async function call(
 }
 
 const cases = PORT_CALLS.flatMap((which) =>
-  (['before', 'after'] as const).map((moment): { which: PortCall; moment: CrashMoment } => ({
+  (['before', 'after'] as const).map((moment): { which: PortCall; moment: CrashSideOfCall } => ({
     which,
     moment,
   })),

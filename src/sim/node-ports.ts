@@ -27,7 +27,7 @@ export const RECOVERY_IO_CALLS: readonly PortCall[] = [
 ];
 
 /** Whether a process dies before a call takes effect, or between the effect and the return. */
-export type CrashMoment = 'before' | 'after';
+export type CrashSideOfCall = 'before' | 'after';
 
 /** Unwinds the stack of a simulated process that died. Only the simulator may catch it. */
 export class ProcessDied extends Error {

@@ -183,7 +183,7 @@ describe('a node that crashes at a port call', () => {
       await small.pass(SECOND);
       await write(small, 1);
       const sizes = async (): Promise<number> => {
-        const handle = small.cluster.node('n1').disk.openHandle();
+        const handle = small.cluster.node('n1').disk.attachNewProcess();
         return small.play(async () => {
           let sum = 0;
           for (const file of await handle.list()) sum += (await handle.read(file)).length;

@@ -1,14 +1,14 @@
 import { DecodeError } from '../lib/bytes.ts';
 import type { Random } from '../lib/prng.ts';
 import type { Configuration } from '../raft/core/configuration.ts';
-import type { Rules } from '../raft/core/rules.ts';
+import type { RaftSafetyRules } from '../raft/core/rules.ts';
 import type { NodeId } from '../raft/core/types.ts';
 import { Driver, type DriverOptions, type DriverStatus } from '../raft/driver/driver.ts';
-import type { ChangeResponse, MembershipChange } from '../raft/driver/membership.ts';
+import type { MembershipChangeResponse, MembershipChange } from '../raft/driver/membership.ts';
 import type { Disk, DriverObserver, Network, Scheduler } from '../raft/driver/ports.ts';
 import type { StoreResponse, Request } from '../raft/driver/requests.ts';
 import { WalDamage } from '../raft/driver/wal.ts';
-import type { StateRules } from '../raft/kv/state-rules.ts';
+import type { SessionAndLockRules } from '../raft/kv/state-rules.ts';
 import type { EnvironmentEventKind } from './coverage/names.ts';
 import type { SimDisk } from './disk/disk.ts';
 import type { Endpoint } from './network/link.ts';
@@ -23,7 +23,7 @@ import type { Simulation } from './simulation.ts';
 
 /** A node's response, or `lost` if the node died before responding. */
 export type NodeReply = StoreResponse | { readonly type: 'lost' };
-export type MembershipChangeReply = ChangeResponse | { readonly type: 'lost' };
+export type MembershipChangeReply = MembershipChangeResponse | { readonly type: 'lost' };
 
 /** The default timeout of a membership change, in election timeouts. */
 const MEMBERSHIP_DEADLINE_ELECTION_TIMEOUTS = 40;
@@ -33,19 +33,19 @@ export interface SimNodeOptions {
   readonly node: NodeId;
   /** The initial configuration, used when the disk is empty. */
   readonly configuration: Configuration;
-  readonly rules: Rules;
+  readonly rules: RaftSafetyRules;
   readonly profile: NodeProfile;
   readonly turnNs: number;
   readonly clock: NodeClock;
   readonly disk: SimDisk;
   readonly network: SimNetwork;
   readonly observer: Required<SimObserver>;
-  readonly planted?: PlantedBugs | undefined;
+  readonly planted?: NonRaftPlantedBugs | undefined;
 }
 
 /** The planted bugs that are not part of the Raft rules. */
-export interface PlantedBugs {
-  readonly stateRules?: StateRules;
+export interface NonRaftPlantedBugs {
+  readonly stateRules?: SessionAndLockRules;
   /** Wrappers between the node and its ports. */
   readonly wrapDisk?: ((disk: Disk) => Disk) | undefined;
   readonly wrapNetwork?: ((network: Network) => Network) | undefined;
@@ -317,7 +317,7 @@ export class SimNode implements Endpoint {
     const { changeTimeoutNs = MEMBERSHIP_DEADLINE_ELECTION_TIMEOUTS * electionTimeout.maxNs } =
       profile;
     const { stateRules, wrapDisk, wrapNetwork } = planted;
-    const disk = this.disk.openHandle();
+    const disk = this.disk.attachNewProcess();
     const peers: Network = { send: (to, bytes) => network.send(this.node, to, bytes) };
     const ports = makeCrashablePorts({
       incarnation: {
@@ -401,7 +401,7 @@ export class SimNode implements Endpoint {
   /** @throws ProcessDied if the process is dead or dies before the call */
   #checkCrashPoints(running: RunningProcess, call: PortCall): (() => void) | undefined {
     if (this.#running !== running) throw new ProcessDied();
-    const point = this.#crashPoints.countPortCall(call);
+    const point = this.#crashPoints.countDownToCrashPoint(call);
     if (point === undefined) return undefined;
     if (point.moment === 'after') return () => this.#crash(running, point, call);
     this.#crash(running, point, call);

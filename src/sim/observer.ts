@@ -1,4 +1,4 @@
-import type { ChangeResponse, MembershipChange } from '../raft/driver/membership.ts';
+import type { MembershipChangeResponse, MembershipChange } from '../raft/driver/membership.ts';
 import type { StoreResponse, Request } from '../raft/driver/requests.ts';
 import type { EnvironmentEventKind } from './coverage/names.ts';
 import type { PortCall } from './node-ports.ts';
@@ -54,7 +54,11 @@ export interface SimObserver {
   onClientResponse?(incarnation: Incarnation, request: number, answer: StoreResponse): void;
   /** Called when a membership change reaches a node. Changes and requests share one id sequence. */
   onMembershipRequest?(incarnation: Incarnation, request: number, change: MembershipChange): void;
-  onMembershipResponse?(incarnation: Incarnation, request: number, answer: ChangeResponse): void;
+  onMembershipResponse?(
+    incarnation: Incarnation,
+    request: number,
+    answer: MembershipChangeResponse,
+  ): void;
   onEnvironmentEvent?(what: EnvironmentEvent): void;
 }
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isRecoveryRejected, WalCrashTester } from './testing/wal-crash-tester.ts';
+import { doesRecoveryDetectDamage, WalCrashTester } from './testing/wal-crash-tester.ts';
 
 /** The cases that the seeds must each reach several times, or the test would prove little. */
 const REQUIRED_CASES = [
@@ -76,10 +76,12 @@ test('WAL recovery rejects a bit flip in a non-final batch unless the batch is n
     const tester = new WalCrashTester(seed);
     await tester.run(4);
     if (!(await tester.runWithBitFlip())) continue;
-    const wasRefused = await isRecoveryRejected(tester);
+    const wasRefused = await doesRecoveryDetectDamage(tester);
     counts[wasRefused ? 'refused' : 'whole'] += 1;
     // A second recovery must reach the same result.
-    expect(await isRecoveryRejected(tester), `seed ${seed}, second recovery`).toBe(wasRefused);
+    expect(await doesRecoveryDetectDamage(tester), `seed ${seed}, second recovery`).toBe(
+      wasRefused,
+    );
   }
   expect(counts.refused).toBeGreaterThan(200);
   // In these cases the flip hit a segment that a snapshot had made obsolete.
@@ -93,7 +95,7 @@ test('WAL recovery rejects a log with a missing segment unless no entry was lost
     await tester.run(5);
     await tester.recoverAndCheck();
     if (!(await tester.removeRandomSegment())) continue;
-    counts[(await isRecoveryRejected(tester)) ? 'refused' : 'whole'] += 1;
+    counts[(await doesRecoveryDetectDamage(tester)) ? 'refused' : 'whole'] += 1;
   }
   expect(counts.refused).toBeGreaterThan(200);
   // In these cases an earlier recovery had copied the segment's only batch.

@@ -17,7 +17,7 @@ async function open(
 ): Promise<{ found: number; persist: (index: number) => Promise<void> }> {
   const failed = Promise.withResolvers<never>();
   failed.promise.catch(() => {});
-  const { wal, restored } = await Wal.open(lone.disk.openHandle(), {
+  const { wal, restored } = await Wal.open(lone.disk.attachNewProcess(), {
     identity: { clusterId: 'c', node: nodeId(node) },
     fsync: 'always',
     salt: 7,
@@ -88,7 +88,7 @@ test('WAL recovery ignores a leftover segment that reappears after its removal',
     const { persist } = await open(lone);
     for (let i = 1; i <= 6; i++) await persist(i);
     lone.disk.onProcessKilled();
-    const handle = lone.disk.openHandle();
+    const handle = lone.disk.attachNewProcess();
     const numbers = (await handle.list()).flatMap((name) => parseSegmentName(name) ?? []);
     const last = Math.max(...numbers);
     const between = defined(
@@ -109,7 +109,7 @@ test('WAL recovery rejects an empty segment beyond the end of the log as evidenc
   await lone.runUntilDone(async () => {
     const { persist } = await open(lone);
     await persist(1);
-    const handle = lone.disk.openHandle();
+    const handle = lone.disk.attachNewProcess();
     handle.append(segmentName(9), new Uint8Array(0));
     await handle.syncDirectory();
     await expect(open(lone)).rejects.toThrow(WalDamage);

@@ -10,7 +10,7 @@ import type { Completion } from '../contracts/client.ts';
 import { systemClock } from '../harness/system-clock.ts';
 import { defined } from '../lib/assert.ts';
 import { SECOND } from '../lib/duration.ts';
-import { present } from '../dev/testing/present.ts';
+import { isTestDependencyAvailable } from '../dev/testing/present.ts';
 import { type EtcdTarget, makeEtcdTarget } from './etcd/index.ts';
 import { makeRaftTarget, type RaftTarget } from './raft/index.ts';
 
@@ -31,7 +31,7 @@ const ETCD: AdminTestCase = {
   target: makeEtcdTarget(),
   settings: { 'etcd.electionTimeout': '2s', 'etcd.heartbeatInterval': '50ms' },
 };
-const TARGETS = [RAFT, ...((await present('etcd')) ? [ETCD] : [])];
+const TARGETS = [RAFT, ...((await isTestDependencyAvailable('etcd')) ? [ETCD] : [])];
 const CONNECT = { readMode: 'linearizable', model: 'cas-register', inSessions: false };
 
 /** Launches three real local members and one spare node. */

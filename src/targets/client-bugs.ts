@@ -41,7 +41,7 @@ class ClientBugState {
   }
 
   /** Returns the read result that preceded the key's current value. */
-  findOverwrittenRead({ key = '' }: Invocation): OkCompletion | undefined {
+  findStaleReadResult({ key = '' }: Invocation): OkCompletion | undefined {
     const [old, ...newer] = this.#values.get(key) ?? [];
     return newer.length > 0 ? old : undefined;
   }
@@ -70,7 +70,7 @@ const readsStaleValues: ClientBug = {
   source: 'any store that reads from a lagging replica',
   fakeCompletion(invocation, state) {
     if (!READ_FUNCTIONS.has(invocation.f)) return undefined;
-    const old = state.findOverwrittenRead(invocation);
+    const old = state.findStaleReadResult(invocation);
     return old !== undefined && state.shouldFalsify(invocation.f) ? old : undefined;
   },
 };

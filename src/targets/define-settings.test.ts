@@ -1,12 +1,17 @@
 import { expect, test } from 'vitest';
-import { integer, byteSizeParser } from '../lib/setting-forms.ts';
+import { integerParser, byteSizeParser } from '../lib/setting-forms.ts';
 import { defineSettings } from './define-settings.ts';
 
 const { parse, resolve } = defineSettings<{ replicas: number; quotaBytes: number }>(
   'store',
   'GONG-E227',
   {
-    replicas: { type: integer(1, 9), default: '3', help: 'the replica count', format: String },
+    replicas: {
+      type: integerParser(1, 9),
+      default: '3',
+      help: 'the replica count',
+      format: String,
+    },
     quotaBytes: {
       name: 'quota',
       type: byteSizeParser('1KiB', '1GiB'),

@@ -1,5 +1,5 @@
 import { usageError } from '../lib/failure-message.ts';
-import type { Form } from '../lib/setting-forms.ts';
+import type { SettingValueParser } from '../lib/setting-forms.ts';
 
 /** Unparsed `--set` values by their full names, such as `etcd.quota`. */
 export type RawSettings = Readonly<Record<string, string>>;
@@ -7,7 +7,7 @@ export type RawSettings = Readonly<Record<string, string>>;
 export interface SettingDefinition<T> {
   /** The name after the target's prefix, if it differs from the property name. */
   readonly name?: string;
-  readonly type: Form<T>;
+  readonly type: SettingValueParser<T>;
   readonly default: string;
   /** A noun phrase that describes the setting in error messages. */
   readonly help: string;

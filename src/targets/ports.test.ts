@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { advertisedPeerHost, assignPorts, listConsecutivePorts } from '../clusters/local/ports.ts';
 import { nodeId } from '../contracts/names.ts';
 import type { LaunchRequest } from '../contracts/target.ts';
-import { consulLaunchSpec, type ConsulLaunch } from './consul/launch.ts';
+import { consulLaunchSpec, type ConsulWrapperConfig } from './consul/launch.ts';
 import { galeraNodeConfig } from './mariadb/galera.ts';
-import { zooKeeperNodeLaunch } from './zookeeper/launch.ts';
+import { buildWrapperConfig } from './zookeeper/launch.ts';
 
 const NODES = ['n1', 'n2', 'n3'].map(nodeId);
 const RANGE = listConsecutivePorts(20_000, NODES.length);
@@ -35,7 +35,7 @@ function makeRequests(hasLinks: boolean): readonly LaunchRequest[] {
 const LISTENERS: Readonly<Record<string, (request: LaunchRequest) => readonly string[]>> = {
   consul(request) {
     const spec = consulLaunchSpec(request, { program: PROGRAM, wrapper: ['node', 'wrapper'] });
-    const { args }: Pick<ConsulLaunch, 'args'> =
+    const { args }: Pick<ConsulWrapperConfig, 'args'> =
       request.common === undefined ? spec : JSON.parse(spec.args[1] ?? '');
     const flag = (name: string) => args.find((arg) => arg.startsWith(`-${name}=`))?.split('=')[1];
     return [
@@ -44,7 +44,7 @@ const LISTENERS: Readonly<Record<string, (request: LaunchRequest) => readonly st
     ];
   },
   zookeeper(request) {
-    const { files } = zooKeeperNodeLaunch(request, PROGRAM);
+    const { files } = buildWrapperConfig(request, PROGRAM);
     const [host] = files['hosts']?.[0]?.split(' ') ?? [];
     const member = files['zoo.cfg']?.find((line) => line.includes(`=${request.node}:`));
     return (member?.split(':').slice(1) ?? []).map((port) => `${host}:${port}`);

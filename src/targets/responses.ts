@@ -1,5 +1,5 @@
-import type { Served } from '../contracts/client.ts';
-import type { Members } from '../contracts/cluster.ts';
+import type { ServedByMetadata } from '../contracts/client.ts';
+import type { MembershipConfig } from '../contracts/cluster.ts';
 import { nodeId } from '../contracts/names.ts';
 
 /** An unvalidated JSON object. */
@@ -25,7 +25,11 @@ export function parseJsonObject(text: string): JsonObject | undefined {
 }
 
 /** Extracts the fields that identify the responding node, ignoring those of the wrong type. */
-export function parseRespondingNode({ servedBy, term, appliedIndex }: JsonObject): Served {
+export function parseRespondingNode({
+  servedBy,
+  term,
+  appliedIndex,
+}: JsonObject): ServedByMetadata {
   return {
     ...(typeof servedBy === 'string' && { servedBy }),
     ...(typeof term === 'number' && { term }),
@@ -34,7 +38,7 @@ export function parseRespondingNode({ servedBy, term, appliedIndex }: JsonObject
 }
 
 /** Returns undefined unless `voters`, `outgoing` and `learners` are all lists of node names. */
-export function parseMembers(fields: JsonObject): Members | undefined {
+export function parseMembers(fields: JsonObject): MembershipConfig | undefined {
   const [voters, outgoing, learners] = ['voters', 'outgoing', 'learners'].map((name) => {
     const list = fields[name];
     const isValid = Array.isArray(list) && list.every((one) => typeof one === 'string');

@@ -2,7 +2,7 @@ import type { LaunchRequest } from '../contracts/target.ts';
 import { assignRoles, type NodeRole } from '../lib/roles.ts';
 
 /** Returns the role name of each node in the cluster. @throws UserError like `assignRoles` */
-export function roleNames(
+export function mapNodesToRoleNames(
   roles: readonly NodeRole[] | undefined,
   { node, peers, initial }: LaunchRequest,
 ): Readonly<Record<string, string>> {

@@ -1,12 +1,12 @@
 import type { Invocation } from '../../src/contracts/client.ts';
-import type { Draw, OperationSource } from '../../src/contracts/workload.ts';
+import type { GeneratorDecision, OperationSource } from '../../src/contracts/workload.ts';
 
 /** Limits `source` to its first `count` operations. */
 export function limitOperations(count: number, source: OperationSource): OperationSource {
   let left = count;
   return {
-    next(request): Draw {
-      if (left <= 0) return DONE;
+    next(request): GeneratorDecision {
+      if (left <= 0) return SOURCE_DONE_INSTRUCTION;
       const draw = source.next(request);
       if (draw.type === 'invoke') left--;
       return draw;
@@ -34,9 +34,9 @@ export function limitConcurrency(operations: number, source: OperationSource): O
   };
 }
 
-type WaitInstruction = Extract<Draw, { type: 'wait' }>;
+type WaitInstruction = Extract<GeneratorDecision, { type: 'wait' }>;
 
-export const DONE: Draw = { type: 'done' };
+export const SOURCE_DONE_INSTRUCTION: GeneratorDecision = { type: 'done' };
 
 /** Makes the client wait until any operation completes. */
 export const WAIT_FOR_COMPLETION: WaitInstruction = {
@@ -46,7 +46,7 @@ export const WAIT_FOR_COMPLETION: WaitInstruction = {
 };
 
 /** Combines two waits into one that ends with the earlier of them. */
-export function earlierWait(a: WaitInstruction, b: WaitInstruction): WaitInstruction {
+export function mergeWaitInstructions(a: WaitInstruction, b: WaitInstruction): WaitInstruction {
   return {
     type: 'wait',
     untilNs: Math.min(a.untilNs, b.untilNs),
@@ -54,6 +54,6 @@ export function earlierWait(a: WaitInstruction, b: WaitInstruction): WaitInstruc
   };
 }
 
-export function invokeInstruction(invocation: Invocation): Draw {
+export function invokeInstruction(invocation: Invocation): GeneratorDecision {
   return { type: 'invoke', invocation };
 }

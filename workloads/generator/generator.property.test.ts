@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { OperationSource } from '../../src/contracts/workload.ts';
 import { makeRandom } from '../../src/lib/prng.ts';
 import { limitConcurrency, limitOperations } from './base.ts';
-import { KeyRotation } from './key-rotation.ts';
+import { RotatingKeyOperationSource } from './key-rotation.ts';
 import { mixByWeight, type WeightedOperation } from './mix.ts';
 import { type SimulatedOperation, simulateSource, type OperationTrace } from './testing/drive.ts';
 import { endlessSource } from './testing/waiting-sources.ts';
@@ -87,7 +87,7 @@ describe('key rotation', () => {
         perKey,
         endlessSource(() => ({ f: 'read', key, value: null })),
       );
-    return new KeyRotation(
+    return new RotatingKeyOperationSource(
       { weights: [4, 2, 1], keyOps, lastKeysMax: 6, source },
       makeRandom(seed),
     );
@@ -153,7 +153,7 @@ describe('key rotation', () => {
         endlessSource(() => ({ f: 'read', key, value: null })),
       );
     const options = { weights: [1, 1], keyOps: 30, lastKeysMax: 4, source };
-    const keys = new KeyRotation(options, makeRandom('completions'));
+    const keys = new RotatingKeyOperationSource(options, makeRandom('completions'));
     const trace = simulateSource(keys, { clients: 4, seed: 'x', max: 300 });
     expect(trace.operations.length).toBeGreaterThanOrEqual(300);
   });

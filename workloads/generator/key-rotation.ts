@@ -1,8 +1,12 @@
 import type { Completion, Invocation } from '../../src/contracts/client.ts';
-import type { NextOperationRequest, Draw, OperationSource } from '../../src/contracts/workload.ts';
+import type {
+  NextOperationRequest,
+  GeneratorDecision,
+  OperationSource,
+} from '../../src/contracts/workload.ts';
 import { assert, defined } from '../../src/lib/assert.ts';
 import type { Random } from '../../src/lib/prng.ts';
-import { DONE, earlierWait } from './base.ts';
+import { SOURCE_DONE_INSTRUCTION, mergeWaitInstructions } from './base.ts';
 import { pickWeighted, sum } from './weighted.ts';
 
 export interface KeyRotationOptions {
@@ -27,7 +31,7 @@ interface ActiveKey {
  * when its source ends. Checking one register is exponential in the worst case, so per-key
  * histories must stay short.
  */
-export class KeyRotation implements OperationSource {
+export class RotatingKeyOperationSource implements OperationSource {
   readonly #options: KeyRotationOptions;
   readonly #random: Random;
   readonly #totalWeight: number;
@@ -50,7 +54,7 @@ export class KeyRotation implements OperationSource {
     this.#isListening = this.#slots.some(({ source }) => source.onCompletion !== undefined);
   }
 
-  next(request: NextOperationRequest): Draw {
+  next(request: NextOperationRequest): GeneratorDecision {
     const first = pickWeighted(this.#options.weights, this.#totalWeight, this.#random);
     const draw = this.#drawFromSlot(first, request);
     if (draw.type !== 'wait') return draw;
@@ -59,7 +63,7 @@ export class KeyRotation implements OperationSource {
       if (slot === first) continue;
       const other = this.#drawFromSlot(slot, request);
       if (other.type !== 'wait') return other;
-      wait = earlierWait(wait, other);
+      wait = mergeWaitInstructions(wait, other);
     }
     return wait;
   }
@@ -83,8 +87,8 @@ export class KeyRotation implements OperationSource {
     return this.#finished.splice(0);
   }
 
-  #drawFromSlot(slot: number, request: NextOperationRequest): Draw {
-    if (this.#isDone) return DONE;
+  #drawFromSlot(slot: number, request: NextOperationRequest): GeneratorDecision {
+    if (this.#isDone) return SOURCE_DONE_INSTRUCTION;
     let active = defined(this.#slots[slot], 'the slot has no active key');
     let draw = active.source.next(request);
     if (draw.type === 'done') {

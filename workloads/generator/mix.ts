@@ -24,7 +24,7 @@ export function mixByWeight(
 }
 
 /** Returns an endless source that draws `share` of its operations from `first`. */
-export function mixTwo(
+export function mixTwoOperationKinds(
   share: number,
   first: () => Invocation,
   second: () => Invocation,

@@ -5,7 +5,7 @@ import { assignCrashedTakes, resolveEmptyTakes } from './crashed-takes.ts';
 import type { Decision, Engine } from '../decision.ts';
 import type { EmptyTakePoints } from './empties.ts';
 import { NONE } from '../numbering.ts';
-import { createQueueEngine, BestRefutation, type ValuePairs } from './pairs.ts';
+import { createQueueEngine, BestRefutationTracker, type PutTakePairHistory } from './pairs.ts';
 import type { Slice } from '../run.ts';
 import { unknownDecision } from '../wgl/slots.ts';
 
@@ -25,9 +25,9 @@ import { unknownDecision } from '../wgl/slots.ts';
 
 export const bagEngine: Engine = createQueueEngine('bag', decideBagHistory);
 
-function* decideBagHistory(pairs: ValuePairs, budget: Budget): Generator<Slice, Decision> {
+function* decideBagHistory(pairs: PutTakePairHistory, budget: Budget): Generator<Slice, Decision> {
   const need = new Int32Array(pairs.size).fill(NEVER);
-  const placed = resolveEmptyTakes(pairs, new BestRefutation());
+  const placed = resolveEmptyTakes(pairs, new BestRefutationTracker());
   if ('type' in placed) return placed;
   const isInTime = assignCrashedTakes(pairs, need, placed.rowAt);
   assert(
@@ -50,7 +50,7 @@ function* decideBagHistory(pairs: ValuePairs, budget: Budget): Generator<Slice, 
  *   the crashed takes at a point remove all values, and their assignment to values is irrelevant.
  */
 function buildLinearization(
-  pairs: ValuePairs,
+  pairs: PutTakePairHistory,
   need: Int32Array,
   { rowAt, nextRow }: EmptyTakePoints,
 ): Int32Array {

@@ -8,7 +8,7 @@ import {
   type EmptyTakePoints,
 } from './empties.ts';
 import { NONE } from '../numbering.ts';
-import type { ValuePairs, BestRefutation } from './pairs.ts';
+import type { PutTakePairHistory, BestRefutationTracker } from './pairs.ts';
 
 /*
  * Decides which values the crashed takes (dequeues or pops) removed.
@@ -56,7 +56,7 @@ import type { ValuePairs, BestRefutation } from './pairs.ts';
  */
 
 /** Returns, for each rank, the crashed takes invoked before it minus the values due by then. */
-function countSpareCrashedTakes(pairs: ValuePairs, need: Int32Array): Int32Array {
+function countSpareCrashedTakes(pairs: PutTakePairHistory, need: Int32Array): Int32Array {
   const { crashedTakes, table, size, takeRow } = pairs;
   const slack = new Int32Array(table.events.length + 1);
   for (let i = 0; i < crashedTakes.length; i++) {
@@ -82,7 +82,7 @@ function countSpareCrashedTakes(pairs: ValuePairs, need: Int32Array): Int32Array
  * @param need - the rank before which each value must be gone. Values with a completed take are
  *   ignored.
  */
-export function findCrashedTakeShortage(pairs: ValuePairs, need: Int32Array): number {
+export function findCrashedTakeShortage(pairs: PutTakePairHistory, need: Int32Array): number {
   return countSpareCrashedTakes(pairs, need).findIndex((slack) => slack < 0);
 }
 
@@ -94,8 +94,8 @@ export function findCrashedTakeShortage(pairs: ValuePairs, need: Int32Array): nu
  * @param refutation - the refutations found so far. If there is one, the best is returned.
  */
 export function resolveEmptyTakes(
-  pairs: ValuePairs,
-  refutation: BestRefutation,
+  pairs: PutTakePairHistory,
+  refutation: BestRefutationTracker,
 ): EmptyTakePoints | NotLinearizable {
   const counts = countValuesCertainlyPresent(pairs);
   const certain = linearizeEmptyTakes(pairs, counts);
@@ -120,7 +120,7 @@ export function resolveEmptyTakes(
  * Sets `counts` to nonzero at the points where the container cannot be empty, because it holds more
  * untaken values than crashed takes can have removed.
  */
-function markNonEmptyPoints(pairs: ValuePairs, counts: Int32Array): void {
+function markNonEmptyPoints(pairs: PutTakePairHistory, counts: Int32Array): void {
   const { crashedTakes, putReturn, takeRow, table, valueOf } = pairs;
   let inside = 0;
   let next = 0;
@@ -143,7 +143,7 @@ function markNonEmptyPoints(pairs: ValuePairs, counts: Int32Array): void {
  * @returns false, without assigning any, if too few crashed takes were invoked in time
  */
 export function assignCrashedTakes(
-  pairs: ValuePairs,
+  pairs: PutTakePairHistory,
   need: Int32Array,
   rowAt: Int32Array,
 ): boolean {
@@ -173,7 +173,7 @@ export function assignCrashedTakes(
 }
 
 /** Reverts the assignments of `assignCrashedTakes`. */
-export function unassignCrashedTakes(pairs: ValuePairs): void {
+export function unassignCrashedTakes(pairs: PutTakePairHistory): void {
   const { crashedTakes, takeInvoke, takeRow, valueOf } = pairs;
   for (const row of crashedTakes) {
     const value = valueOf[row] as number;

@@ -1,7 +1,7 @@
 import { NEVER } from '../../history/table.ts';
 import { NONE } from '../numbering.ts';
 import { sortUniqueRows } from '../wgl/slots.ts';
-import type { ValuePairs } from './pairs.ts';
+import type { PutTakePairHistory } from './pairs.ts';
 
 /*
  * Decides when a take (dequeue or pop) can have found the container empty.
@@ -39,7 +39,7 @@ import type { ValuePairs } from './pairs.ts';
  * Counts the values that are certainly in the container at each point. A value that no completed
  * take returned is not counted if a crashed take may have removed it.
  */
-export function countValuesCertainlyPresent(pairs: ValuePairs): Int32Array {
+export function countValuesCertainlyPresent(pairs: PutTakePairHistory): Int32Array {
   const { putReturn, takeInvoke, takeRow, crashedTakes } = pairs;
   const points = pairs.table.events.length;
   const counts = new Int32Array(points);
@@ -74,7 +74,7 @@ export interface EmptyTakePoints {
  * @returns the points or, if some takes have none, the row of the first of those takes to return
  */
 export function linearizeEmptyTakes(
-  pairs: ValuePairs,
+  pairs: PutTakePairHistory,
   counts: Int32Array,
 ): EmptyTakePoints | number {
   const { empties, table } = pairs;
@@ -82,7 +82,7 @@ export function linearizeEmptyTakes(
   const rowAt = new Int32Array(points).fill(NONE);
   const nextRow = new Int32Array(empties.length === 0 ? 0 : table.size).fill(NONE);
   if (empties.length === 0) return { rowAt, nextRow };
-  const nextOpen = nextOpenPoints(counts);
+  const nextOpen = indexNextPossiblyEmptyPoints(counts);
   let misplaced = NONE;
   let first = NEVER;
   for (let i = 0; i < empties.length; i++) {
@@ -101,7 +101,7 @@ export function linearizeEmptyTakes(
 }
 
 /** Returns, for each point, the first point from there on that is open, or NEVER. */
-function nextOpenPoints(counts: Int32Array): Int32Array {
+function indexNextPossiblyEmptyPoints(counts: Int32Array): Int32Array {
   const next = new Int32Array(counts.length);
   let found = NEVER;
   for (let point = counts.length - 1; point >= 0; point--) {
@@ -119,7 +119,7 @@ function nextOpenPoints(counts: Int32Array): Int32Array {
  * then. Each returned another value, but with an unknown outcome it could have taken this one.
  */
 export function buildEmptyTakeConflict(
-  pairs: ValuePairs,
+  pairs: PutTakePairHistory,
   row: number,
 ): { readonly byRank: number; readonly rows: readonly number[] } {
   const { putReturn, takeInvoke, takeRow, putRow, takeReturn, table } = pairs;
@@ -144,7 +144,7 @@ export function buildEmptyTakeConflict(
     point = takeInvoke[value] as number;
   }
   if (needsAllTakes) {
-    for (const taker of completedTakesBefore(pairs, end)) {
+    for (const taker of completedTakesInvokedBefore(pairs, end)) {
       rows.add(taker);
       byRank = Math.max(byRank, table.return[taker] as number);
     }
@@ -153,7 +153,10 @@ export function buildEmptyTakeConflict(
 }
 
 /** Returns the completed takes that were invoked before `rank`. */
-export function completedTakesBefore(pairs: ValuePairs, rank: number): readonly number[] {
+export function completedTakesInvokedBefore(
+  pairs: PutTakePairHistory,
+  rank: number,
+): readonly number[] {
   const { takeRow, empties, table } = pairs;
   const begins = (row: number): boolean =>
     row !== NONE && (table.invoke[row] as number) < rank && table.isCompleted(row);
@@ -166,7 +169,7 @@ export function completedTakesBefore(pairs: ValuePairs, rank: number): readonly 
  * returned first among those never taken.
  */
 function findLongestPresentValues(
-  pairs: ValuePairs,
+  pairs: PutTakePairHistory,
   end: number,
 ): { readonly taken: Int32Array; readonly untaken: number } {
   const { putReturn, takeInvoke, takeRow } = pairs;

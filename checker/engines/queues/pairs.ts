@@ -1,4 +1,4 @@
-import { NULL } from '../../history/values.ts';
+import { NULL_VALUE_ID } from '../../history/values.ts';
 import { NEVER, type Table } from '../../history/table.ts';
 import type { Budget } from '../../verdict.ts';
 import type { Decision, Engine, NotLinearizable } from '../decision.ts';
@@ -18,7 +18,7 @@ import { fitsMemoryBudget, unknownDecision } from '../wgl/slots.ts';
  * its value returns, and a take must take effect after the put of its value is invoked. So
  * putReturn ≤ takeReturn and putInvoke ≤ takeInvoke.
  */
-export interface ValuePairs {
+export interface PutTakePairHistory {
   readonly table: Table;
   /** The number of values. */
   readonly size: number;
@@ -39,13 +39,13 @@ export interface ValuePairs {
   readonly crashedTakes: Int32Array;
 }
 
-/** The memory in bytes per row that `ValuePairs` and the queue and bag engines use. */
+/** The memory in bytes per row that `PutTakePairHistory` and the queue and bag engines use. */
 const MEMORY_BYTES_PER_ROW = 110;
 
 /** Creates the engine for FIFO queues or for bags, which `decide` receives as pairs. */
 export function createQueueEngine(
   name: 'queue' | 'bag',
-  decide: (pairs: ValuePairs, budget: Budget) => Generator<Slice, Decision>,
+  decide: (pairs: PutTakePairHistory, budget: Budget) => Generator<Slice, Decision>,
 ): Engine {
   return {
     name,
@@ -72,7 +72,7 @@ export function pairPutsWithTakes(
   table: Table,
   put: string,
   take: string,
-): ValuePairs | NotLinearizable | undefined {
+): PutTakePairHistory | NotLinearizable | undefined {
   const { columns, size } = table;
   const { f, output } = columns;
   const putNumber = columns.functions.indexOf(put);
@@ -84,13 +84,13 @@ export function pairPutsWithTakes(
   const crashedTakes = new Int32Array(size);
   let emptyCount = 0;
   let crashedCount = 0;
-  const refutation = new BestRefutation();
+  const refutation = new BestRefutationTracker();
   for (let row = 0; row < size; row++) {
     if (f[row] !== takeNumber) continue;
     const returned = table.return[row] as number;
     const value = output[row] as number;
     if (returned === NEVER) crashedTakes[crashedCount++] = row;
-    else if (value === NULL) empties[emptyCount++] = row;
+    else if (value === NULL_VALUE_ID) empties[emptyCount++] = row;
     else {
       const number = numbers.get(value);
       const other = number === NONE ? NONE : (takeRow[number] as number);
@@ -110,7 +110,7 @@ export function pairPutsWithTakes(
 /** Numbers the values in the order of their puts. Returns undefined if a value is put twice. */
 function numberValuesByPut(table: Table, putNumber: number): DenseIdMap | undefined {
   const { f, input } = table.columns;
-  const numbers = new DenseIdMap([input], NULL);
+  const numbers = new DenseIdMap([input], NULL_VALUE_ID);
   for (let row = 0; row < table.size; row++) {
     if (f[row] !== putNumber) continue;
     const count = numbers.size;
@@ -124,9 +124,9 @@ function buildPutTakePairs(
   table: Table,
   putNumber: number,
   takes: Int32Array,
-  refutation: BestRefutation,
-  others: Pick<ValuePairs, 'empties' | 'crashedTakes'>,
-): ValuePairs | NotLinearizable {
+  refutation: BestRefutationTracker,
+  others: Pick<PutTakePairHistory, 'empties' | 'crashedTakes'>,
+): PutTakePairHistory | NotLinearizable {
   const { invoke, return: returns, size: rows } = table;
   const { f } = table.columns;
   const column = (): Int32Array => new Int32Array(takes.length);
@@ -178,7 +178,7 @@ function buildPutTakePairs(
 const READABLE_CONFLICT_OPS_MAX = 12;
 
 /** Keeps the best refutation offered: short conflicts first, then the shortest refuted prefix. */
-export class BestRefutation {
+export class BestRefutationTracker {
   #found: NotLinearizable | undefined;
   #byRank = Infinity;
   #isShort = false;

@@ -1,7 +1,7 @@
 import { NEVER } from '../../history/table.ts';
 import { RangeMinimumTree } from './minimum-tree.ts';
 import { NONE } from '../numbering.ts';
-import type { ValuePairs } from './pairs.ts';
+import type { PutTakePairHistory } from './pairs.ts';
 import type { Slice } from '../run.ts';
 import { IntervalTree } from './span-tree.ts';
 
@@ -39,7 +39,7 @@ import { IntervalTree } from './span-tree.ts';
  * operations have a point. The running time is O(n log n).
  */
 
-export interface ValueRemovalResult {
+export interface StackPeelingResult {
   /** The removed values, in order of removal. */
   readonly values: Int32Array;
   /** The linearization points of the put and the take of each removed value. */
@@ -57,9 +57,9 @@ const VALUES_PER_YIELD = 4_096;
  * take. Only the `chosen` values are considered, and each must be certainly inside at some point.
  */
 export function* removeUnblockedValues(
-  pairs: ValuePairs,
+  pairs: PutTakePairHistory,
   chosen: Int32Array,
-): Generator<Slice, ValueRemovalResult> {
+): Generator<Slice, StackPeelingResult> {
   const events = renumberEvents(pairs, chosen);
   const { rankOf, valueAt, endOf } = events;
   const cover = new RangeMinimumTree(events.inside);
@@ -112,7 +112,7 @@ interface SelectedValueEvents {
   readonly takeInvoke: Int32Array;
 }
 
-function renumberEvents(pairs: ValuePairs, chosen: Int32Array): SelectedValueEvents {
+function renumberEvents(pairs: PutTakePairHistory, chosen: Int32Array): SelectedValueEvents {
   const { putInvoke, putReturn, takeInvoke, takeReturn, table } = pairs;
   const ranks = table.events.length;
   const owner = new Int32Array(ranks).fill(NONE);

@@ -3,9 +3,9 @@ import { NEVER } from '../../history/table.ts';
 import type { Budget } from '../../verdict.ts';
 import { assignCrashedTakes, findCrashedTakeShortage, resolveEmptyTakes } from './crashed-takes.ts';
 import type { Decision, Engine } from '../decision.ts';
-import { completedTakesBefore, type EmptyTakePoints } from './empties.ts';
+import { completedTakesInvokedBefore, type EmptyTakePoints } from './empties.ts';
 import { NONE } from '../numbering.ts';
-import { createQueueEngine, BestRefutation, type ValuePairs } from './pairs.ts';
+import { createQueueEngine, BestRefutationTracker, type PutTakePairHistory } from './pairs.ts';
 import type { Slice } from '../run.ts';
 import { lastReturnRank, sortUniqueRows, unknownDecision } from '../wgl/slots.ts';
 
@@ -17,7 +17,7 @@ import { lastReturnRank, sortUniqueRows, unknownDecision } from '../wgl/slots.ts
  * Write a <₁ b if the put (enqueue) of a returned before the put of b was invoked, and a <₂ b if
  * the same holds for their takes (dequeues). A value without a take counts as taken at the end of
  * time, so a <₂ b for every taken a and every untaken b, and never the reverse. (Intervals are
- * tightened, see `ValuePairs`.)
+ * tightened, see `PutTakePairHistory`.)
  *
  * Claim: if no take found the queue empty, the history is linearizable iff there are no a and b
  * with a <₁ b <₂ a.
@@ -51,10 +51,13 @@ import { lastReturnRank, sortUniqueRows, unknownDecision } from '../wgl/slots.ts
 
 export const queueEngine: Engine = createQueueEngine('queue', decideQueueHistory);
 
-function* decideQueueHistory(pairs: ValuePairs, budget: Budget): Generator<Slice, Decision> {
+function* decideQueueHistory(
+  pairs: PutTakePairHistory,
+  budget: Budget,
+): Generator<Slice, Decision> {
   const need = computeTakeDeadlines(pairs);
   yield 'running';
-  const refutation = new BestRefutation();
+  const refutation = new BestRefutationTracker();
   findFifoViolation(pairs, need, refutation);
   const shortage = findCrashedTakeShortage(pairs, need);
   if (shortage !== NONE) reportCrashedTakeShortage(pairs, need, shortage, refutation);
@@ -71,7 +74,7 @@ function* decideQueueHistory(pairs: ValuePairs, budget: Budget): Generator<Slice
 }
 
 /** Returns, for each value, the earliest return of a take of a value that was put after it. */
-function computeTakeDeadlines(pairs: ValuePairs): Int32Array {
+function computeTakeDeadlines(pairs: PutTakePairHistory): Int32Array {
   const { putInvoke, putReturn, takeReturn, valueOf, table } = pairs;
   const need = new Int32Array(pairs.size).fill(NEVER);
   let least = NEVER;
@@ -85,7 +88,11 @@ function computeTakeDeadlines(pairs: ValuePairs): Int32Array {
 }
 
 /** Reports a FIFO violation: a value that was taken only after a newer value had been taken. */
-function findFifoViolation(pairs: ValuePairs, need: Int32Array, refutation: BestRefutation): void {
+function findFifoViolation(
+  pairs: PutTakePairHistory,
+  need: Int32Array,
+  refutation: BestRefutationTracker,
+): void {
   const { putRow, takeRow, takeInvoke, takeReturn } = pairs;
   let first = NONE;
   for (let value = 0; value < pairs.size; value++) {
@@ -108,13 +115,13 @@ function findFifoViolation(pairs: ValuePairs, need: Int32Array, refutation: Best
  * The conflict includes all completed takes invoked earlier, because each returned another value.
  */
 function reportCrashedTakeShortage(
-  pairs: ValuePairs,
+  pairs: PutTakePairHistory,
   need: Int32Array,
   shortage: number,
-  refutation: BestRefutation,
+  refutation: BestRefutationTracker,
 ): void {
   const { putRow, takeRow, table } = pairs;
-  const rows = new Set(completedTakesBefore(pairs, shortage));
+  const rows = new Set(completedTakesInvokedBefore(pairs, shortage));
   for (let value = 0; value < pairs.size; value++) {
     if (takeRow[value] !== NONE || (need[value] as number) > shortage) continue;
     rows.add(putRow[value] as number);
@@ -149,7 +156,7 @@ interface QueueValueOrder {
  *   point is not open, a contradiction. At the end, u may instead have been assigned a crashed
  *   take; then a has the same need, and so has a take too.
  */
-function orderValues(pairs: ValuePairs, { rowAt }: EmptyTakePoints): QueueValueOrder {
+function orderValues(pairs: PutTakePairHistory, { rowAt }: EmptyTakePoints): QueueValueOrder {
   const { putInvoke, putReturn, takeInvoke, takeReturn, valueOf, table, size } = pairs;
   const { events } = table;
   const end = events.length;
@@ -204,7 +211,7 @@ function orderValues(pairs: ValuePairs, { rowAt }: EmptyTakePoints): QueueValueO
   return { values, takenBy, points };
 }
 
-function buildLinearization(pairs: ValuePairs, empty: EmptyTakePoints): Int32Array {
+function buildLinearization(pairs: PutTakePairHistory, empty: EmptyTakePoints): Int32Array {
   const { putInvoke, takeInvoke, putRow, takeRow, table } = pairs;
   const { values, takenBy, points } = orderValues(pairs, empty);
   const order = new Int32Array(table.size);

@@ -8,11 +8,11 @@ import {
   unassignCrashedTakes,
 } from './crashed-takes.ts';
 import type { Decision, Engine } from '../decision.ts';
-import { completedTakesBefore, type EmptyTakePoints } from './empties.ts';
+import { completedTakesInvokedBefore, type EmptyTakePoints } from './empties.ts';
 import { RangeMinimumTree } from './minimum-tree.ts';
 import { NONE } from '../numbering.ts';
-import { pairPutsWithTakes, BestRefutation, type ValuePairs } from './pairs.ts';
-import { removeUnblockedValues, type ValueRemovalResult } from './peeling.ts';
+import { pairPutsWithTakes, BestRefutationTracker, type PutTakePairHistory } from './pairs.ts';
+import { removeUnblockedValues, type StackPeelingResult } from './peeling.ts';
 import { PredecessorBitSet } from './point-set.ts';
 import { within, type Slice } from '../run.ts';
 import {
@@ -43,7 +43,7 @@ import {
  * so the pairs are nested, as a stack requires.
  */
 
-/** The memory in bytes per row of `ValuePairs` and of this engine's trees and lists. */
+/** The memory in bytes per row of `PutTakePairHistory` and of this engine's trees and lists. */
 const MEMORY_BYTES_PER_ROW = 320;
 
 /** In a history with at least this many rows, the engine yields after every pass. */
@@ -61,10 +61,13 @@ export const stackEngine: Engine = {
   },
 };
 
-function* decideStackHistory(pairs: ValuePairs, budget: Budget): Generator<Slice, Decision> {
+function* decideStackHistory(
+  pairs: PutTakePairHistory,
+  budget: Budget,
+): Generator<Slice, Decision> {
   if (pairs.table.size * MEMORY_BYTES_PER_ROW > budget.memoryBytesMax)
     return unknownDecision('memory');
-  const empty = resolveEmptyTakes(pairs, new BestRefutation());
+  const empty = resolveEmptyTakes(pairs, new BestRefutationTracker());
   if ('type' in empty) return empty;
   yield 'running';
   const values = valuesCertainlyOnStack(pairs);
@@ -90,7 +93,10 @@ const CRASHED_POP_ASSIGNMENT_ATTEMPTS_MAX = 16;
  *
  * @returns `unknown` with the reason `engine` if neither succeeds
  */
-function* decideWithCrashedPops(pairs: ValuePairs, budget: Budget): Generator<Slice, Decision> {
+function* decideWithCrashedPops(
+  pairs: PutTakePairHistory,
+  budget: Budget,
+): Generator<Slice, Decision> {
   const { takeRow } = pairs;
   const taken = valuesCertainlyOnStack(pairs).filter((value) => takeRow[value] !== NONE);
   const stuck = (yield* within(budget, removeUnblockedValues(pairs, taken)))?.result.stuck;
@@ -100,12 +106,12 @@ function* decideWithCrashedPops(pairs: ValuePairs, budget: Budget): Generator<Sl
 }
 
 /** Decides a history whose completed pops have a legal order on their own. */
-function* assignCrashedPops(pairs: ValuePairs): Generator<Slice, Decision> {
+function* assignCrashedPops(pairs: PutTakePairHistory): Generator<Slice, Decision> {
   const need = computePopDeadlines(pairs);
   if (findCrashedTakeShortage(pairs, need) !== NONE) {
     return { type: 'not-linearizable', byRank: undefined, conflict: undefined };
   }
-  const empty = resolveEmptyTakes(pairs, new BestRefutation());
+  const empty = resolveEmptyTakes(pairs, new BestRefutationTracker());
   if ('type' in empty) return empty;
   for (let round = 0; round < CRASHED_POP_ASSIGNMENT_ATTEMPTS_MAX; round++) {
     const deadlines = need.slice();
@@ -125,7 +131,7 @@ function* assignCrashedPops(pairs: ValuePairs): Generator<Slice, Decision> {
  * remove those values in time. Returns false if there is no such value.
  */
 function* requirePopsOfBlockingValues(
-  pairs: ValuePairs,
+  pairs: PutTakePairHistory,
   stuck: Int32Array,
   need: Int32Array,
 ): Generator<Slice, boolean> {
@@ -146,7 +152,7 @@ function* requirePopsOfBlockingValues(
 }
 
 /** Returns, for each unpopped value, the earliest return of a pop of a value certainly below it. */
-function computePopDeadlines(pairs: ValuePairs): Int32Array {
+function computePopDeadlines(pairs: PutTakePairHistory): Int32Array {
   const { putInvoke, putReturn, takeInvoke, takeReturn, takeRow, table, valueOf } = pairs;
   const need = new Int32Array(pairs.size).fill(NEVER);
   const points = table.events.length;
@@ -167,7 +173,7 @@ function computePopDeadlines(pairs: ValuePairs): Int32Array {
   return need;
 }
 
-function valuesCertainlyOnStack({ putReturn, takeInvoke, size }: ValuePairs): Int32Array {
+function valuesCertainlyOnStack({ putReturn, takeInvoke, size }: PutTakePairHistory): Int32Array {
   const values = new Int32Array(size);
   let count = 0;
   for (let value = 0; value < size; value++) {
@@ -226,9 +232,9 @@ class LinearizationList {
 }
 
 function buildLinearization(
-  pairs: ValuePairs,
+  pairs: PutTakePairHistory,
   { rowAt, nextRow }: EmptyTakePoints,
-  peeled: ValueRemovalResult,
+  peeled: StackPeelingResult,
 ): Int32Array {
   const { putRow, takeRow, putReturn, takeInvoke, table } = pairs;
   const line = new LinearizationList(table.size, table.events.length);
@@ -263,7 +269,7 @@ function buildLinearization(
  * the values found so far. The last value of that prefix is necessary.
  */
 function* shrinkConflict(
-  pairs: ValuePairs,
+  pairs: PutTakePairHistory,
   stuck: Int32Array,
   budget: Budget,
 ): Generator<Slice, Decision> {
@@ -305,7 +311,7 @@ function* shrinkConflict(
   }
   // A value that was never taken also conflicts with all takes that could have taken it.
   if (values.some((value) => takeRow[value] === NONE)) {
-    for (const row of completedTakesBefore(pairs, latest)) rows.push(row);
+    for (const row of completedTakesInvokedBefore(pairs, latest)) rows.push(row);
   }
   return refutationFromConflict(table, sortUniqueRows(rows));
 }

@@ -1,4 +1,4 @@
-import { packCounters, type PackedCounterLayout } from './memo.ts';
+import { computePackedCounterLayout, type PackedCounterLayout } from './memo.ts';
 import { NONE } from '../numbering.ts';
 import type { SearchProblem } from './problem.ts';
 
@@ -53,7 +53,7 @@ export class CrashedOperationCounter {
     }
     this.#invoked = invoked.map((all) => Int32Array.from(all).toSorted());
     this.#usedOf = new Int32Array(invoked.length);
-    this.#packing = packCounters(invoked.map((all) => all.length));
+    this.#packing = computePackedCounterLayout(invoked.map((all) => all.length));
     this.used = new Int32Array(this.#packing.wordCount);
     this.guards = this.#packing.guards;
     this.#firstProducer = new Int32Array(this.runs === 0 ? 0 : (values?.states ?? 0)).fill(NONE);
@@ -67,12 +67,12 @@ export class CrashedOperationCounter {
   }
 
   /** Returns the first run of crashed CAS operations that produce a state, or NONE. */
-  firstRunProducing(state: number): number {
+  firstCasGroupProducing(state: number): number {
     return this.#firstProducer[state] as number;
   }
 
   /** Returns the next run of crashed CAS operations that produce the same state, or NONE. */
-  nextRunWithSameState(run: number): number {
+  nextCasGroupWithSameState(run: number): number {
     return this.#nextProducer[run] as number;
   }
 

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { arePackedCountsAtMost, ConfigurationCache, packCounters } from './memo.ts';
+import { arePackedCountsAtMost, ConfigurationCache, computePackedCounterLayout } from './memo.ts';
 
 test('arePackedCountsAtMost on packed counters agrees with comparing each counter separately', () => {
   let atMost = 0;
@@ -19,7 +19,7 @@ test('arePackedCountsAtMost on packed counters agrees with comparing each counte
           }),
         ),
       ({ maxima, a, more }) => {
-        const { wordCount, wordOf, increments, guards } = packCounters(maxima);
+        const { wordCount, wordOf, increments, guards } = computePackedCounterLayout(maxima);
         const b = a.map((each, i) => Math.min(maxima[i] ?? 0, Math.max(0, each + (more[i] ?? 0))));
         const pack = (numbers: readonly number[]): Int32Array => {
           const packed = new Int32Array(wordCount);
@@ -57,7 +57,7 @@ test('the search cache reports a hit only if an equal or dominating configuratio
         const key = new Int32Array(1);
         const constraints = new Int32Array(1);
         const used = new Int32Array(1);
-        const { guards } = packCounters([3]);
+        const { guards } = computePackedCounterLayout([3]);
         const memo = new ConfigurationCache({ key, constraints, used, guards }, bytesMax);
         const added: (readonly number[])[] = [];
         for (const [position, stepKey, stepConstraints, stepUsed] of steps) {

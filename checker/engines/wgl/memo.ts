@@ -34,8 +34,8 @@ export class ConfigurationCache {
   readonly #used: number;
   /** The size of an entry in words: `[next, hash, position, state, …key, …constraints, …used]`. */
   readonly #stride: number;
-  #young: CacheGeneration;
-  #old: CacheGeneration;
+  #young: CacheGenerationHashTable;
+  #old: CacheGenerationHashTable;
   #evicted = 0;
   #compared = 0;
 
@@ -47,8 +47,8 @@ export class ConfigurationCache {
     this.#used = configuration.used.length;
     this.#stride = ENTRY_HEADER_WORDS + this.#key + this.#constraintWords + this.#used;
     this.#bytesMax = Math.min(bytesMax, CACHE_BYTES_MAX);
-    this.#young = new CacheGeneration(this.#stride);
-    this.#old = new CacheGeneration(this.#stride);
+    this.#young = new CacheGenerationHashTable(this.#stride);
+    this.#old = new CacheGenerationHashTable(this.#stride);
   }
 
   get bytes(): number {
@@ -88,7 +88,7 @@ export class ConfigurationCache {
   }
 
   /** Returns an upper bound on the number of words compared since the last call. */
-  drainWorkCount(): number {
+  takeComparedWordCount(): number {
     const work = this.#compared * this.#stride;
     this.#compared = 0;
     return work;
@@ -105,7 +105,7 @@ export class ConfigurationCache {
    * negated offset of an entry that the configuration dominates, or else 0.
    */
   #findDominatingEntry(
-    generation: CacheGeneration,
+    generation: CacheGenerationHashTable,
     hash: number,
     position: number,
     state: number,
@@ -185,7 +185,7 @@ const CACHE_BYTES_MAX = 4 * GENERATION_BYTES_MAX;
 const INITIAL_CAPACITY = 16;
 
 /** A chained hash table whose entries are stored in one array. */
-class CacheGeneration {
+class CacheGenerationHashTable {
   readonly #stride: number;
   arena: Int32Array;
   entries = 0;
@@ -263,7 +263,7 @@ export interface PackedCounterLayout {
 }
 
 /** @param maxima - the maximum value of each counter */
-export function packCounters(maxima: readonly number[]): PackedCounterLayout {
+export function computePackedCounterLayout(maxima: readonly number[]): PackedCounterLayout {
   const wordOf = new Int32Array(maxima.length);
   const increments = new Int32Array(maxima.length);
   const guards: number[] = [];

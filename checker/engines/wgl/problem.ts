@@ -39,11 +39,11 @@ export interface SearchProblem {
   /** Data for pruning. Present only if no effect depends on the state (`Model.overwrite`). */
   readonly values: StateEffects | undefined;
   /** Present only if states are discovered during the search rather than known in advance. */
-  readonly space: StateSpace | undefined;
+  readonly space: DiscoveredStateStore | undefined;
 }
 
 /** The growing set of states that the search has discovered. */
-export interface StateSpace {
+export interface DiscoveredStateStore {
   /** The estimated memory use in bytes. */
   readonly bytes: number;
   /** The total size in bytes of the states passed to the model so far. */
@@ -68,7 +68,7 @@ export interface StateEffects {
 }
 
 /** The value id that each row requires, forbids and produces, or NO_VALUE_ID. */
-export interface RowEffects {
+export interface RegisterEffectsByRow {
   readonly requires: Int32Array;
   readonly forbids: Int32Array;
   readonly produces: Int32Array;
@@ -79,7 +79,7 @@ export interface RowEffects {
 export const NO_VALUE_ID = 0x7fff_ffff;
 
 /** Collects the effect of each row. Returns undefined if an effect depends on the state. */
-export function collectRowEffects(table: Table, model: Model): RowEffects | undefined {
+export function collectRowEffects(table: Table, model: Model): RegisterEffectsByRow | undefined {
   if (model.overwrite === undefined) return undefined;
   const { size, columns } = table;
   const { values } = columns;
@@ -130,7 +130,7 @@ export function* compileProblemInSlices(
  *   been retained if any operation forbade any value.
  * - The next mutation produces the same state regardless of the previous state.
  */
-function findRelevantCrashed(table: Table, overwrites: RowEffects): readonly number[] {
+function findRelevantCrashed(table: Table, overwrites: RegisterEffectsByRow): readonly number[] {
   const { requires, forbids, produces, isReadOnly } = overwrites;
   if (table.completed === table.size) return [];
   const required = new Set<number>();
@@ -173,7 +173,7 @@ function findRelevantCrashed(table: Table, overwrites: RowEffects): readonly num
 function* compileOverwriteModel(
   table: Table,
   model: Model,
-  overwrites: RowEffects,
+  overwrites: RegisterEffectsByRow,
 ): Generator<Slice, SearchProblem> {
   const { values } = table.columns;
   const completed = rowsCompletedBefore(table, NEVER);

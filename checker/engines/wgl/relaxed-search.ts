@@ -24,7 +24,7 @@ export class RelaxedSearch {
   readonly #memoryBytesMax: number;
   /** The state that each group of interchangeable crashed operations produces. */
   readonly #producedStates: Int32Array;
-  /** The counting mode of each group: UNCOUNTED, COUNTED_PER_STATE or COUNTED_PER_RUN. */
+  /** The counting mode of each group: UNCOUNTED, CRASHED_OPS_COUNTED_BY_STATE or CRASHED_OPS_COUNTED_BY_GROUP. */
   readonly #countingModes: Uint8Array;
   /** The states that still await a search of their own. Undefined until an order was found. */
   #pendingStates: number[] | undefined;
@@ -39,7 +39,7 @@ export class RelaxedSearch {
       problem.crashedRuns,
       ({ first }) => problem.values?.produces[first] ?? NONE,
     );
-    this.#countingModes = new Uint8Array(this.#producedStates.length).fill(UNCOUNTED);
+    this.#countingModes = new Uint8Array(this.#producedStates.length).fill(CRASHED_OPS_UNCOUNTED);
     this.#search = this.#startSearch(this.#countingModes);
   }
 
@@ -57,14 +57,15 @@ export class RelaxedSearch {
     const result = this.#search.runSteps(steps);
     if (result?.type !== 'overused') return result;
     this.#refineCountingModes(result.runs);
-    const isCounted = (_: number, run: number): boolean => this.#countingModes[run] !== UNCOUNTED;
+    const isCounted = (_: number, run: number): boolean =>
+      this.#countingModes[run] !== CRASHED_OPS_UNCOUNTED;
     this.#pendingStates ??= [...new Set(this.#producedStates.filter(isCounted))];
     const single = this.#pendingStates.shift();
     const countingModes =
       single === undefined
         ? this.#countingModes
         : this.#producedStates.map((produced) =>
-            produced === single ? COUNTED_PER_STATE : UNCOUNTED,
+            produced === single ? CRASHED_OPS_COUNTED_BY_STATE : CRASHED_OPS_UNCOUNTED,
           );
     this.#search = this.#startSearch(countingModes);
     return undefined;
@@ -74,13 +75,15 @@ export class RelaxedSearch {
     const together = new Set<number>();
     for (const run of overused) {
       const produced = this.#producedStates[run] as number;
-      if (this.#countingModes[run] === UNCOUNTED && !together.has(produced)) together.add(produced);
+      if (this.#countingModes[run] === CRASHED_OPS_UNCOUNTED && !together.has(produced))
+        together.add(produced);
       // Count the groups of one state separately only after every state has had its own search.
-      else if (this.#pendingStates?.length === 0) this.#countingModes[run] = COUNTED_PER_RUN;
+      else if (this.#pendingStates?.length === 0)
+        this.#countingModes[run] = CRASHED_OPS_COUNTED_BY_GROUP;
     }
     for (const [run, produced] of this.#producedStates.entries()) {
-      if (this.#countingModes[run] === UNCOUNTED && together.has(produced))
-        this.#countingModes[run] = COUNTED_PER_STATE;
+      if (this.#countingModes[run] === CRASHED_OPS_UNCOUNTED && together.has(produced))
+        this.#countingModes[run] = CRASHED_OPS_COUNTED_BY_STATE;
     }
   }
 
@@ -89,8 +92,8 @@ export class RelaxedSearch {
     const poolOfState = new Map<number, number>();
     let pools = 0;
     const numbers = Int32Array.from(this.#producedStates, (produced, run) => {
-      if (countingModes[run] === UNCOUNTED) return NONE;
-      if (countingModes[run] === COUNTED_PER_RUN) return pools++;
+      if (countingModes[run] === CRASHED_OPS_UNCOUNTED) return NONE;
+      if (countingModes[run] === CRASHED_OPS_COUNTED_BY_GROUP) return pools++;
       const known = poolOfState.get(produced);
       if (known !== undefined) return known;
       poolOfState.set(produced, pools);
@@ -100,6 +103,6 @@ export class RelaxedSearch {
   }
 }
 
-const UNCOUNTED = 0;
-const COUNTED_PER_STATE = 1;
-const COUNTED_PER_RUN = 2;
+const CRASHED_OPS_UNCOUNTED = 0;
+const CRASHED_OPS_COUNTED_BY_STATE = 1;
+const CRASHED_OPS_COUNTED_BY_GROUP = 2;

@@ -261,5 +261,5 @@ test('the search needs few steps to order many concurrent appends', () => {
   const search = new WglSearch(compileSearchProblem(Table.of(operations), kv));
   expect(search.runSteps(Infinity)?.type).toBe('linearizable');
   // 12 appends have 479,001,600 orders, but only 4,096 subsets.
-  expect(search.steps).toBeLessThan(50_000);
+  expect(search.visitedConfigurationCount).toBeLessThan(50_000);
 });

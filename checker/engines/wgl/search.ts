@@ -47,7 +47,7 @@ export function* decideBySearch(
   for (;;) {
     const result = search.runSteps(steps) ?? relaxed?.runSteps(steps);
     if (result !== undefined) return searchResultToDecision(problem, search, result);
-    if (isCounting && search.steps >= relaxAfterSteps)
+    if (isCounting && search.visitedConfigurationCount >= relaxAfterSteps)
       relaxed ??= new RelaxedSearch(problem, share);
     const bytes = search.bytes + (relaxed?.bytes ?? 0);
     const provenRank = provenPrefixEnd(problem, search);

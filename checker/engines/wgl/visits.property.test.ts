@@ -5,7 +5,11 @@ import { pair, type Json, type Operation } from '../../history/history.ts';
 import { MODELS } from '../../models/index.ts';
 import { Table } from '../../history/table.ts';
 import { isLinearizableByBruteForce } from '../../testing/brute-force.ts';
-import { generateHistory, mulberry32, type GenerateOptions } from '../../testing/generate.ts';
+import {
+  generateRegisterHistory,
+  mulberry32,
+  type GenerateOptions,
+} from '../../testing/generate.ts';
 import { propertyTestRuns } from '../../testing/runs.ts';
 import { compileSearchProblem, collectRowEffects } from './problem.ts';
 import { findWriteShortage, type RefutedPrefix } from './visits.ts';
@@ -34,7 +38,7 @@ const shapes = (
 
 /** Generates the history of a correct register, then corrupts some read results. */
 function generateCorruptedHistory({ damages, ...options }: HistoryShape): readonly Operation[] {
-  const result = pair(generateHistory(options));
+  const result = pair(generateRegisterHistory(options));
   if (!result.ok) throw new Error(result.error.message);
   const operations = [...result.history.operations];
   const random = mulberry32(options.seed);

@@ -1,6 +1,6 @@
 import { NEVER, type Table } from '../../history/table.ts';
 import { NONE, DenseIdMap } from '../numbering.ts';
-import { NO_VALUE_ID, type RowEffects } from './problem.ts';
+import { NO_VALUE_ID, type RegisterEffectsByRow } from './problem.ts';
 import { sortUniqueRows } from './slots.ts';
 
 /** The maximum size of a reported conflict. A larger one does not help to explain the violation. */
@@ -40,12 +40,12 @@ export interface RefutedPrefix {
  */
 export function findWriteShortage(
   table: Table,
-  overwrites: RowEffects,
+  overwrites: RegisterEffectsByRow,
   initial: number,
 ): RefutedPrefix | undefined {
   const { events, invoke, return: returns } = table;
   const { count, produced, required } = numberValues(table, overwrites, initial);
-  const later = new OverwriteIndex(table, overwrites, required);
+  const later = new OverwriteEvidenceIndex(table, overwrites, required);
   // The number of pending mutations and of crashed mutations that produce each value.
   const open = new Int32Array(count);
   const crashed = new Int32Array(count);
@@ -142,7 +142,11 @@ interface NumberedValues {
   readonly required: Int32Array;
 }
 
-function numberValues(table: Table, overwrites: RowEffects, initial: number): NumberedValues {
+function numberValues(
+  table: Table,
+  overwrites: RegisterEffectsByRow,
+  initial: number,
+): NumberedValues {
   const { size } = table;
   const { requires, produces, isReadOnly } = overwrites;
   const numbers = new DenseIdMap([produces, Int32Array.of(initial)], NO_VALUE_ID);
@@ -163,7 +167,7 @@ function numberValues(table: Table, overwrites: RowEffects, initial: number): Nu
 }
 
 /** Finds the first completion, from a given row on, that proves that a value was overwritten. */
-class OverwriteIndex {
+class OverwriteEvidenceIndex {
   /** The first completion of a mutation from each row on. The last entry is a sentinel. */
   readonly #mutation: Int32Array;
   /**
@@ -174,7 +178,11 @@ class OverwriteIndex {
   readonly #value: Int32Array;
   readonly #other: Int32Array;
 
-  constructor({ size, return: returns }: Table, { isReadOnly }: RowEffects, required: Int32Array) {
+  constructor(
+    { size, return: returns }: Table,
+    { isReadOnly }: RegisterEffectsByRow,
+    required: Int32Array,
+  ) {
     this.#mutation = new Int32Array(size + 1);
     this.#read = new Int32Array(size + 1);
     this.#value = new Int32Array(size + 1);

@@ -210,7 +210,7 @@ export class WglSearch {
   }
 
   /** The number of configurations visited. */
-  get steps(): number {
+  get visitedConfigurationCount(): number {
     return this.#steps;
   }
 
@@ -228,7 +228,7 @@ export class WglSearch {
    * Up to `REPORTED_FINAL_STATES_MAX` orders, each ending in a different state, of all completed
    * operations except the last to return, which was illegal after them.
    */
-  get finalStateOrders(): Iterable<readonly number[]> {
+  get sampleOrdersByFinalState(): Iterable<readonly number[]> {
     return this.#ends.values();
   }
 
@@ -310,7 +310,7 @@ export class WglSearch {
     }
     this.#computeCacheKey();
     const isNew = this.#memo.add(this.#position, this.#canonicalState(state));
-    this.#work += this.#memo.drainWorkCount();
+    this.#work += this.#memo.takeComparedWordCount();
     if (!isNew) return;
     if (this.#unplacedCount === 1) this.#recordFinalState(state);
     this.#recordDeepestPosition(blocked);
@@ -586,9 +586,9 @@ export class WglSearch {
     while (count > 0 && crashed.runs > 0) {
       const needed = found[--count] as number;
       for (
-        let run = crashed.firstRunProducing(needed);
+        let run = crashed.firstCasGroupProducing(needed);
         run !== NONE;
-        run = crashed.nextRunWithSameState(run)
+        run = crashed.nextCasGroupWithSameState(run)
       ) {
         const operation = crashed.nextUnusedOperation(run, firstReturn);
         const required = operation === NONE ? NONE : (requires[operation] as number);

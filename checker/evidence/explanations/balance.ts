@@ -1,6 +1,6 @@
 import { findBalanceViolation } from '../../engines/balances.ts';
 import { parseBankRead } from '../../models/bank.ts';
-import { show } from '../../models/register.ts';
+import { formatTruncatedValue } from '../../models/register.ts';
 import type { ExplanationContext } from '../explanation.ts';
 
 /** Explains a bank read with a wrong total, or with a missing, new or overdrawn account. */
@@ -23,9 +23,9 @@ export function explainBankViolation(context: ExplanationContext): string | unde
     const source = isInitial ? '' : `, as in ${reference}`;
     return `${readText} returned a total of ${finding.sum}, but the total must be ${finding.expected}${source}`;
   }
-  const account = show(finding.account);
+  const account = formatTruncatedValue(finding.account);
   if (finding.type === 'overdrawn') {
-    return `${readText} returned the balance ${show(finding.balance)} for account ${account}, but overdrafts are not allowed`;
+    return `${readText} returned the balance ${formatTruncatedValue(finding.balance)} for account ${account}, but overdrafts are not allowed`;
   }
   return finding.isNew
     ? `${readText} returned account ${account}, which is missing from ${reference}`

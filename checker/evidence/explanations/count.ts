@@ -1,5 +1,5 @@
 import type { Operation } from '../../history/history.ts';
-import { show } from '../../models/register.ts';
+import { formatTruncatedValue } from '../../models/register.ts';
 import { formatCount } from '../../models/describe.ts';
 import { formatFailedWritesSuffix } from '../failed-writes.ts';
 import type { ExplanationContext } from '../explanation.ts';
@@ -92,7 +92,7 @@ function explainDuplicateSum(
     const other = incrs.slice(i + 1).find(({ output }) => output === increment.output);
     if (other === undefined) continue;
     return (
-      `${phrases.named(increment)} returned ${show(increment.output)}, and so did ${phrases.named(other)}: one ` +
+      `${phrases.named(increment)} returned ${formatTruncatedValue(increment.output)}, and so did ${phrases.named(other)}: one ` +
       'increment was lost'
     );
   }

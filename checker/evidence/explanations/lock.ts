@@ -1,5 +1,5 @@
 import type { Operation } from '../../history/history.ts';
-import { show } from '../../models/register.ts';
+import { formatTruncatedValue } from '../../models/register.ts';
 import { describeStateAtCut, type Phrases } from '../phrases.ts';
 import { describeFailedWrites, formatFirstInvocation } from '../failed-writes.ts';
 import type { ExplanationContext } from '../explanation.ts';
@@ -77,14 +77,14 @@ function explainNonIncreasingTokens(
   for (const earlier of granted) {
     const same = granted.find(({ id, output }) => id > earlier.id && output === earlier.output);
     if (same !== undefined) {
-      return `${phrases.named(earlier)} returned token ${show(earlier.output)}, and so did ${phrases.named(same)}`;
+      return `${phrases.named(earlier)} returned token ${formatTruncatedValue(earlier.output)}, and so did ${phrases.named(same)}`;
     }
     const later = granted.find(
       ({ invoke, output }) => invoke > earlier.return && Number(output) < Number(earlier.output),
     );
     if (later === undefined) continue;
     return (
-      `${phrases.named(later)} returned token ${show(later.output)}, but token ${show(earlier.output)} ` +
+      `${phrases.named(later)} returned token ${formatTruncatedValue(later.output)}, but token ${formatTruncatedValue(earlier.output)} ` +
       `had been granted ${phrases.completedBy(earlier)}${phrases.earlier(earlier, later)}: fencing tokens must ` +
       'increase'
     );

@@ -3,7 +3,7 @@ import { canonicalJson, listOf, sameJson } from '../../history/json.ts';
 import { JsonMultiset } from '../../models/elements.ts';
 import { leaseLock } from '../../models/lease-lock.ts';
 import { multiRegister } from '../../models/multi-register.ts';
-import { show } from '../../models/register.ts';
+import { formatTruncatedValue } from '../../models/register.ts';
 import { txnKv } from '../../models/txn-kv.ts';
 import { explainBankViolation } from './balance.ts';
 import { explainCounterViolation } from './count.ts';
@@ -62,8 +62,8 @@ function explainQueueOrStackViolation(
     if (puts.length === 0) {
       const failed = findFailedInsertions(context, put, value, removal.return);
       return failed.length > 0
-        ? `${phrases.named(removal)} returned ${show(value)}, which ${formatOnlyFailedWriters(failed, phrases)}`
-        : `${phrases.named(removal)} returned ${show(value)}, but no ${put} of that value had been invoked by then`;
+        ? `${phrases.named(removal)} returned ${formatTruncatedValue(value)}, which ${formatOnlyFailedWriters(failed, phrases)}`
+        : `${phrases.named(removal)} returned ${formatTruncatedValue(value)}, but no ${put} of that value had been invoked by then`;
     }
     const same = takes.filter(({ output }) => sameJson(output, value));
     if (same.length > puts.length) {
@@ -71,7 +71,7 @@ function explainQueueOrStackViolation(
       const times = puts.length === 1 ? 'once' : `${puts.length} times`;
       const until = Math.max(...same.map((each) => each.return));
       return (
-        `${take}${formatKeySuffix(removal)} returned ${show(value)} ${completions}, but ${put} of that value ` +
+        `${take}${formatKeySuffix(removal)} returned ${formatTruncatedValue(value)} ${completions}, but ${put} of that value ` +
         'had been invoked only ' +
         `${times}${formatFailedWritesSuffix(findFailedInsertions(context, put, value, until), phrases)}`
       );
@@ -135,7 +135,7 @@ function explainWrongEmptyResult(
       ? others
       : `only ${describeFailedWrites(failed)} can have removed that value by then${formatFirstInvocation(failed, phrases)}`;
   return (
-    `${phrases.named(emptyRemoval)} found no element, but ${put} of ${show(insertion.input)} had been ` +
+    `${phrases.named(emptyRemoval)} found no element, but ${put} of ${formatTruncatedValue(insertion.input)} had been ` +
     `acknowledged ${phrases.completedBy(insertion)}${phrases.earlier(insertion, emptyRemoval)}, and ${removalClause}`
   );
 }
@@ -154,9 +154,9 @@ function explainFifoViolation(
     for (const [dequeue, newer] of pairs) {
       if (dequeue.return >= laterDequeue.invoke || older.return >= newer.invoke) continue;
       return (
-        `${phrases.named(dequeue)} returned ${show(dequeue.output)}, but enqueue of ${show(laterDequeue.output)} ` +
+        `${phrases.named(dequeue)} returned ${formatTruncatedValue(dequeue.output)}, but enqueue of ${formatTruncatedValue(laterDequeue.output)} ` +
         `had been acknowledged ${phrases.completedBy(older)}, before enqueue of ` +
-        `${show(dequeue.output)} was invoked, and dequeue returned the older value only later, ` +
+        `${formatTruncatedValue(dequeue.output)} was invoked, and dequeue returned the older value only later, ` +
         phrases.completedBy(laterDequeue)
       );
     }
@@ -187,8 +187,8 @@ function explainSkippedQueueElement(
     others++;
   }
   return (
-    `${phrases.named(dequeue)} returned ${show(dequeue.output)}, but enqueue of ${show(older.input)} had ` +
-    `been acknowledged ${phrases.completedBy(older)}, before enqueue of ${show(dequeue.output)} was ` +
+    `${phrases.named(dequeue)} returned ${formatTruncatedValue(dequeue.output)}, but enqueue of ${formatTruncatedValue(older.input)} had ` +
+    `been acknowledged ${phrases.completedBy(older)}, before enqueue of ${formatTruncatedValue(dequeue.output)} was ` +
     'invoked, and the older value had not been dequeued' +
     (others === 0
       ? ''
@@ -210,7 +210,7 @@ function explainSetOrListViolation(
       const isAgain = seen.get(element) > 0;
       seen.set(element, 1);
       if (puts > (isAgain ? 1 : 0)) continue;
-      const readOfElement = `${phrases.named(one)} returned element ${show(element)}`;
+      const readOfElement = `${phrases.named(one)} returned element ${formatTruncatedValue(element)}`;
       const failed = findFailedInsertions(context, put, element, one.return);
       if (puts === 0) {
         return failed.length > 0
@@ -238,7 +238,7 @@ function explainLostElement(
     const gap = phrases.earlier(before, read);
     if (before.f === put && seen.get(before.input) === 0) {
       return (
-        `${phrases.named(read)} did not return element ${show(before.input)}, but ${put} of that ` +
+        `${phrases.named(read)} did not return element ${formatTruncatedValue(before.input)}, but ${put} of that ` +
         `value had been acknowledged ${phrases.completedBy(before)}${gap}`
       );
     }
@@ -246,7 +246,7 @@ function explainLostElement(
     const missing = listOf(before.output).find((element) => seen.get(element) === 0);
     if (missing !== undefined) {
       return (
-        `${phrases.named(read)} did not return element ${show(missing)}, but that value had been ` +
+        `${phrases.named(read)} did not return element ${formatTruncatedValue(missing)}, but that value had been ` +
         `read ${phrases.completedBy(before)}${gap}`
       );
     }
@@ -258,5 +258,5 @@ function explainLostElement(
 function explainDuplicateId({ strong, phrases }: ExplanationContext): string | undefined {
   const [first, second, ...others] = strong;
   if (first === undefined || second === undefined || others.length > 0) return undefined;
-  return `${phrases.named(first)} returned ${show(first.output)}, and so did ${phrases.named(second)}`;
+  return `${phrases.named(first)} returned ${formatTruncatedValue(first.output)}, and so did ${phrases.named(second)}`;
 }

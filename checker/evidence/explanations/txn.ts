@@ -3,7 +3,7 @@ import { inferAccountInvariants, findAccountViolation } from '../../engines/tota
 import { listOf, sameJson } from '../../history/json.ts';
 import { formatCount } from '../../models/describe.ts';
 import { parseSteps } from '../../models/txn-kv.ts';
-import { show } from '../../models/register.ts';
+import { formatTruncatedValue } from '../../models/register.ts';
 import { formatOnlyFailedWriters } from '../failed-writes.ts';
 import type { ExplanationContext } from '../explanation.ts';
 
@@ -24,13 +24,16 @@ export function explainWrongTotal(context: ExplanationContext): string | undefin
         ),
       { until: txn.return },
     );
-    const observation = `${phrases.named(txn)} read ${show(value)} from ${show(key)}`;
+    const observation = `${phrases.named(txn)} read ${formatTruncatedValue(value)} from ${formatTruncatedValue(key)}`;
     return failed.length > 0
       ? `${observation}, which ${formatOnlyFailedWriters(failed, phrases)}`
       : `${observation}, but no transaction writes that value to that key`;
   }
   const found = parseSteps(txn)
-    .map(({ key, value }) => `${show(key)} ${value === null ? 'absent' : show(value)}`)
+    .map(
+      ({ key, value }) =>
+        `${formatTruncatedValue(key)} ${value === null ? 'absent' : formatTruncatedValue(value)}`,
+    )
     .join(', ');
   const seen = finding.sum === undefined ? found : `a total of ${finding.sum} (${found})`;
   return (
@@ -45,20 +48,25 @@ export function explainAbortedRead(context: ExplanationContext): string | undefi
   const [txn, ...others] = strong;
   if (txn === undefined || others.length > 0) return undefined;
   const until = txn.return;
-  for (const [key, value] of keyValuePairs(txn.output, ['read', 'r'])) {
+  for (const [key, value] of extractMicroOpKeyValues(txn.output, ['read', 'r'])) {
     if (value === null) continue;
     const isWriter = (each: Operation): boolean =>
-      keyValuePairs(each.input, ['write', 'w']).some((pair) => sameJson(pair, [key, value]));
+      extractMicroOpKeyValues(each.input, ['write', 'w']).some((pair) =>
+        sameJson(pair, [key, value]),
+      );
     const failed = history.failedOperations(isWriter, { until });
     if (failed.length === 0) continue;
     if (history.invokedBefore(until).some((each) => each.applied && isWriter(each))) continue;
-    return `${phrases.named(txn)} read ${show(value)} from ${show(key)}, which ${formatOnlyFailedWriters(failed, phrases)}`;
+    return `${phrases.named(txn)} read ${formatTruncatedValue(value)} from ${formatTruncatedValue(key)}, which ${formatOnlyFailedWriters(failed, phrases)}`;
   }
   return undefined;
 }
 
 /** Returns the [key, value] pairs of the micro-operations whose function is one of `functions`. */
-function keyValuePairs(microOps: Json, functions: readonly Json[]): (readonly [Json, Json])[] {
+function extractMicroOpKeyValues(
+  microOps: Json,
+  functions: readonly Json[],
+): (readonly [Json, Json])[] {
   return listOf(microOps).flatMap((microOp) => {
     const [f = null, key = null, value = null] = listOf(microOp);
     return functions.includes(f) ? [[key, value] as const] : [];

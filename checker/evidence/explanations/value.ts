@@ -1,7 +1,7 @@
 import type { Json, Operation } from '../../history/history.ts';
 import { sameJson } from '../../history/json.ts';
 import type { Overwrite } from '../../models/model.ts';
-import { show } from '../../models/register.ts';
+import { formatTruncatedValue } from '../../models/register.ts';
 import { describeStateAtCut, type Phrases } from '../phrases.ts';
 import { formatOnlyFailedWriters } from '../failed-writes.ts';
 import type { ExplanationContext } from '../explanation.ts';
@@ -71,11 +71,11 @@ function explainUnwrittenValue(
   if (failed.length > 0 && !isEver) {
     return `${observation}, ${value === null ? 'but' : 'which'} ${formatOnlyFailedWriters(failed, phrases, value === null ? 'it' : undefined)}`;
   }
-  const write = value === null ? 'deletion' : `write of ${show(value)}`;
+  const write = value === null ? 'deletion' : `write of ${formatTruncatedValue(value)}`;
   if (before === undefined) return `${observation}, but no ${write} had been invoked by then`;
   const priorState = describeStateAtCut(before.state, model, phrases);
   return failed.length > 0
-    ? `${observation}, but ${priorState}, and since then ${formatOnlyFailedWriters(failed, phrases, value === null ? 'it' : show(value))}`
+    ? `${observation}, but ${priorState}, and since then ${formatOnlyFailedWriters(failed, phrases, value === null ? 'it' : formatTruncatedValue(value))}`
     : `${observation}, but ${priorState}, and no ${write} had been invoked since`;
 }
 
@@ -109,13 +109,17 @@ function formatObservation(
   phrases: Phrases,
 ): string {
   if (effect.produces === undefined) {
-    return `${phrases.named(operation)} ${value === null ? 'found no value' : `returned ${show(value)}`}`;
+    return `${phrases.named(operation)} ${value === null ? 'found no value' : `returned ${formatTruncatedValue(value)}`}`;
   }
-  return `${phrases.named(operation)} ${phrases.result(operation)} and expected ${show(value)}`;
+  return `${phrases.named(operation)} ${phrases.result(operation)} and expected ${formatTruncatedValue(value)}`;
 }
 
 /** Returns true for a CAS that replaced a value that was the state only once. */
-function isCasFromUniqueValue({ effect }: OperationEffect, value: Json, times: number): boolean {
+function isCasReplacingOneTimeValue(
+  { effect }: OperationEffect,
+  value: Json,
+  times: number,
+): boolean {
   const isEnd = effect.produces !== undefined && !isDefinedAndEqual(effect.produces, value);
   return times === 1 && isEnd && isDefinedAndEqual(effect.requires, value);
 }
@@ -125,15 +129,17 @@ function explainTwoCasFromSameValue(
   { before, model, phrases }: ExplanationContext,
   { entry, value, times, certain }: ValueObservation,
 ): string | undefined {
-  if (!isCasFromUniqueValue(entry, value, times)) return undefined;
-  const other = certain.find((each) => each !== entry && isCasFromUniqueValue(each, value, times));
+  if (!isCasReplacingOneTimeValue(entry, value, times)) return undefined;
+  const other = certain.find(
+    (each) => each !== entry && isCasReplacingOneTimeValue(each, value, times),
+  );
   if (other === undefined) return undefined;
   const [firstCas, secondCas] = [other, entry].map(
     ({ operation }) => `${phrases.named(operation)} ${phrases.result(operation)}`,
   );
   const since =
     before === undefined ? '' : ` since ${describeStateAtCut(before.state, model, phrases)}`;
-  return `${firstCas}, and ${secondCas}: both expected ${show(value)}, but the register was in that state only once${since}`;
+  return `${firstCas}, and ${secondCas}: both expected ${formatTruncatedValue(value)}, but the register was in that state only once${since}`;
 }
 
 /**
@@ -171,15 +177,15 @@ function explainOverwrittenValue(
   if (isSeenFirst) over = seen.operation.return;
   const witness = firstToComplete(
     (each) =>
-      (each.operation.invoke > over || isCasFromUniqueValue(each, value, times)) &&
+      (each.operation.invoke > over || isCasReplacingOneTimeValue(each, value, times)) &&
       each.operation.return < entry.operation.invoke &&
       writesOrReadsOtherValue(each, value),
   );
   if (witness === undefined) return undefined;
   const gap = phrases.earlier(witness.operation, entry.operation);
   const before =
-    isSeenFirst && !isCasFromUniqueValue(witness, value, times)
-      ? `; ${show(value)} had already been observed by ${phrases.completion(seen.operation)}, in a ` +
+    isSeenFirst && !isCasReplacingOneTimeValue(witness, value, times)
+      ? `; ${formatTruncatedValue(value)} had already been observed by ${phrases.completion(seen.operation)}, in a ` +
         `response to ${phrases.process(seen.operation.process)}`
       : '';
   return `${formatObservation(entry, value, phrases)}, but ${formatOverwriteClause(witness, phrases)}${gap}${before}`;
@@ -195,9 +201,11 @@ function formatOverwriteClause({ operation, effect }: OperationEffect, phrases: 
   const { produces, requires = null } = effect;
   if (produces === undefined) {
     const was =
-      requires === null ? 'the value had been found absent' : `${show(requires)} had been read`;
+      requires === null
+        ? 'the value had been found absent'
+        : `${formatTruncatedValue(requires)} had been read`;
     return `${was} ${phrases.completedBy(operation)}`;
   }
-  const what = produces === null ? 'a deletion' : show(produces);
+  const what = produces === null ? 'a deletion' : formatTruncatedValue(produces);
   return `${what} had been acknowledged ${phrases.completedBy(operation)}`;
 }

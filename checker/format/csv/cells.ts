@@ -4,23 +4,23 @@ import { EntryError } from '../entries.ts';
 import { parseJson } from '../json/json-value.ts';
 import { parseLocalizedBoolean } from './booleans.ts';
 
-export type DecimalSign = '.' | ',';
+export type DecimalSeparator = '.' | ',';
 
 /** The spellings of null in programs and spreadsheets. */
-const NULL_SPELLINGS = /^(?:null|nil|none|undefined|nan|n\/a|#n\/a|<nil>|<null>|\\n)$/i;
+const NULL_SPELLING_PATTERN = /^(?:null|nil|none|undefined|nan|n\/a|#n\/a|<nil>|<null>|\\n)$/i;
 /** Matches a formula-like cell that is escaped with a leading apostrophe. */
-const ESCAPED_FORMULA = /^'+[=+\-@\t\r]/;
+const ESCAPED_FORMULA_PATTERN = /^'+[=+\-@\t\r]/;
 
 /**
  * Parses a CSV cell as JSON, or as a null, boolean, number or list in the notation of spreadsheets,
  * Python, Go or Clojure. Any other cell is returned as a trimmed string.
  */
-export function parseCellValue(cell: string, decimal: DecimalSign = '.'): Json {
+export function parseCellValue(cell: string, decimal: DecimalSeparator = '.'): Json {
   const text = cell.trim();
-  if (text === '' || NULL_SPELLINGS.test(text) || text === 'NA') return null;
+  if (text === '' || NULL_SPELLING_PATTERN.test(text) || text === 'NA') return null;
   const first = text.charCodeAt(0);
   // 39 is an apostrophe.
-  if (first === 39) return ESCAPED_FORMULA.test(text) ? text.slice(1) : text;
+  if (first === 39) return ESCAPED_FORMULA_PATTERN.test(text) ? text.slice(1) : text;
   const lower = text.length <= 5 ? text.toLowerCase() : '';
   if (lower === 'true' || lower === 'false') return lower === 'true';
   const localizedBoolean = parseLocalizedBoolean(text);
@@ -30,17 +30,17 @@ export function parseCellValue(cell: string, decimal: DecimalSign = '.'): Json {
 }
 
 /** Parses a cell that holds a name, as a bare or JSON string. Returns undefined for null. */
-export function parseCellName(cell: string): string | undefined {
+export function parseNameCell(cell: string): string | undefined {
   const text = cell.trim();
-  if (text === '' || NULL_SPELLINGS.test(text)) return undefined;
+  if (text === '' || NULL_SPELLING_PATTERN.test(text)) return undefined;
   const first = text.charCodeAt(0);
-  if (first === 39 && ESCAPED_FORMULA.test(text)) return text.slice(1);
+  if (first === 39 && ESCAPED_FORMULA_PATTERN.test(text)) return text.slice(1);
   const name = first === 34 && text.endsWith('"') ? tryParse(text, parseJson) : undefined;
   return typeof name === 'string' ? name : text;
 }
 
 /** Rewrites a localized number in JSON notation. Any other text is returned unchanged. */
-export function normalizeNumber(text: string, decimal: DecimalSign): string {
+export function normalizeNumber(text: string, decimal: DecimalSeparator): string {
   if (!/^[+-]?\d[\d.,]*(?:[eE][+-]?\d+)?$/.test(text)) return text;
   const thousands = decimal === '.' ? ',' : '.';
   const isGrouped = text.includes(thousands) && hasDigitGroups(text, thousands);
@@ -71,12 +71,12 @@ const CHARACTER_BY_ESCAPE: Readonly<Record<string, string>> = { n: '\n', r: '\r'
 
 const PYTHON_SET_CALL_PATTERN = /^(?:frozen)?set\((.*)\)$/s;
 /** Matches a Python set: braces around elements instead of key-value pairs. */
-const PYTHON_SET_LITERAL = /^\{((?:[^'"{}:]|'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")+)\}$/s;
+const PYTHON_SET_LITERAL_PATTERN = /^\{((?:[^'"{}:]|'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")+)\}$/s;
 
 function pythonToJson(printed: string): string {
   const text = printed
     .replace(PYTHON_SET_CALL_PATTERN, (_, inner: string) => inner || '[]')
-    .replace(PYTHON_SET_LITERAL, '[$1]');
+    .replace(PYTHON_SET_LITERAL_PATTERN, '[$1]');
   return text.replaceAll(PYTHON_TOKEN_PATTERN, (token, single?: string, double?: string) => {
     const inner = single ?? double;
     if (inner !== undefined) return JSON.stringify(unescapePython(inner));
@@ -109,13 +109,14 @@ function tryParse(text: string, parse: (text: string) => Json): Json | undefined
 }
 
 /** The detected decimal separator, or a number that makes it ambiguous. */
-export type DetectedSeparator = { readonly sign: DecimalSign } | { readonly ambiguous: string };
+export type DetectedDecimalSeparator =
+  { readonly sign: DecimalSeparator } | { readonly ambiguous: string };
 
 /** Detects the decimal separator from a file's numbers, falling back to `defaultSign`. */
 export function detectDecimalSeparator(
   cells: Iterable<string>,
-  defaultSign: DecimalSign,
-): DetectedSeparator {
+  defaultSign: DecimalSeparator,
+): DetectedDecimalSeparator {
   let open: string | undefined;
   let hasPlain = false;
   let hasLong = false;
@@ -139,6 +140,6 @@ export function detectDecimalSeparator(
   return hasPlain && !hasLong && sign !== defaultSign ? { ambiguous: open } : { sign };
 }
 
-function oppositeSeparator(sign: DecimalSign): DecimalSign {
+function oppositeSeparator(sign: DecimalSeparator): DecimalSeparator {
   return sign === '.' ? ',' : '.';
 }

@@ -1,7 +1,7 @@
 import type { Json } from '../../history/history.ts';
-import { parseCellName, normalizeNumber, parseCellValue, type DecimalSign } from './cells.ts';
-import type { Entries, Entry, EntryReader, InputError } from '../entries.ts';
-import { FieldNames, type FieldName } from '../field-names.ts';
+import { parseNameCell, normalizeNumber, parseCellValue, type DecimalSeparator } from './cells.ts';
+import type { EntryBatchResult, Entry, EntryReader, InputError } from '../entries.ts';
+import { FieldNameResolver, type FieldName } from '../field-names.ts';
 import type { Mapping } from '../mapping.ts';
 import { RowSplitter, type CsvCell, type CsvRow } from './rows.ts';
 import {
@@ -9,9 +9,9 @@ import {
   detectTableShape,
   isComment,
   isSkippedRow,
-  looksLikeTable,
+  detectTableByStructure,
   detectTableDecimal,
-  type TableShape,
+  type SeparatorAndHeader,
 } from './table-shape.ts';
 
 /** The columns that hold JSON values. All others hold names or timestamps. */
@@ -33,7 +33,7 @@ const HEADER_SAMPLE_CHARS = 1 << 15;
 export interface CsvOptions {
   readonly mapping?: Mapping | undefined;
   /** The decimal separator, for files in which it is ambiguous. */
-  readonly decimal?: DecimalSign | undefined;
+  readonly decimal?: DecimalSeparator | undefined;
 }
 
 /** The separators and column meanings of a CSV file. */
@@ -41,7 +41,7 @@ export interface TableLayout {
   readonly separator: string;
   /** The canonical field of each column; undefined for an ignored column. */
   readonly columns: readonly (FieldName | undefined)[];
-  readonly decimal: DecimalSign;
+  readonly decimal: DecimalSeparator;
 }
 
 /** Reads operations from a CSV file with any separator and a header row. */
@@ -51,11 +51,11 @@ export class CsvReader implements EntryReader {
   #head = '';
   #table: RowConverter | undefined;
   /** The column names, available once the header has been read. */
-  names: FieldNames;
+  names: FieldNameResolver;
 
   constructor(options: CsvOptions = {}) {
     this.#options = options;
-    this.names = new FieldNames(options.mapping);
+    this.names = new FieldNameResolver(options.mapping);
   }
 
   /** Undefined until the header has been read. */
@@ -81,25 +81,25 @@ export class CsvReader implements EntryReader {
     this.#table?.rows.skipLine();
   }
 
-  push(text: string): Entries {
+  push(text: string): EntryBatchResult {
     if (this.#table !== undefined) return this.#table.push(text);
     this.#head += text;
     return this.#head.length < HEADER_SAMPLE_CHARS ? { entries: [] } : this.#detectLayoutAndRead();
   }
 
-  end(): Entries {
+  end(): EntryBatchResult {
     if (this.#table !== undefined) return this.#table.end();
     const initial = this.#detectLayoutAndRead();
     if (initial.error !== undefined || this.#table === undefined) return initial;
-    const last: Entries = (this.#table as RowConverter).end();
+    const last: EntryBatchResult = (this.#table as RowConverter).end();
     return { ...last, entries: [...initial.entries, ...last.entries] };
   }
 
-  #detectLayoutAndRead(): Entries {
+  #detectLayoutAndRead(): EntryBatchResult {
     const head = this.#head;
     this.#head = '';
     const { mapping, decimal } = this.#options;
-    const shape = detectTableShape(head, mapping) ?? looksLikeTable(head);
+    const shape = detectTableShape(head, mapping) ?? detectTableByStructure(head);
     if (shape === undefined) {
       const error = errorAtLine(1, 'no table found, expected a header row with column names');
       return head.trim() === '' ? { entries: [] } : { entries: [], error };
@@ -119,10 +119,10 @@ export class CsvReader implements EntryReader {
 }
 
 function inferLayout(
-  { header, separator }: TableShape,
+  { header, separator }: SeparatorAndHeader,
   data: readonly CsvRow[],
-  names: FieldNames,
-  decimal: DecimalSign | undefined,
+  names: FieldNameResolver,
+  decimal: DecimalSeparator | undefined,
 ): TableLayout | InputError {
   const columns = identifyColumns(header, data, names);
   const headings = header.cells.map(({ text }) => text.trim());
@@ -155,7 +155,7 @@ class RowConverter {
   /** If every header cell is quoted, quotes do not make surrounding spaces significant. */
   readonly #areAllQuoted: boolean;
 
-  constructor({ header, titles }: TableShape, layout: TableLayout, rows: RowSplitter) {
+  constructor({ header, titles }: SeparatorAndHeader, layout: TableLayout, rows: RowSplitter) {
     this.titles = titles;
     this.layout = layout;
     this.rows = rows;
@@ -163,20 +163,20 @@ class RowConverter {
     this.#areAllQuoted = header.cells.every(({ isQuoted }) => isQuoted);
   }
 
-  push(text: string): Entries {
+  push(text: string): EntryBatchResult {
     const rows: CsvRow[] = [];
     const error = this.rows.push(text, rows);
     return this.toEntries(rows, error);
   }
 
-  end(): Entries {
+  end(): EntryBatchResult {
     const rows: CsvRow[] = [];
     const error = this.rows.end(rows);
     return this.toEntries(rows, error);
   }
 
   /** @param error - an error that follows these rows */
-  toEntries(rows: readonly CsvRow[], error: InputError | undefined): Entries {
+  toEntries(rows: readonly CsvRow[], error: InputError | undefined): EntryBatchResult {
     const entries: Entry[] = [];
     for (const row of rows) {
       if (isComment(row) && row.cells.length === this.layout.columns.length) this.commentedRows++;
@@ -225,11 +225,11 @@ class RowConverter {
 
   #parseCellValue(name: FieldName, { text, isQuoted }: CsvCell): Json | undefined {
     if (TIME_FIELDS.includes(name)) {
-      return parseCellName(text) === undefined
+      return parseNameCell(text) === undefined
         ? undefined
         : normalizeNumber(text.trim(), this.layout.decimal);
     }
-    if (!VALUE_FIELDS.includes(name)) return parseCellName(text);
+    if (!VALUE_FIELDS.includes(name)) return parseNameCell(text);
     const isAnswer = name === 'value' || name === 'output';
     if (text === '' && isQuoted && isAnswer) return null;
     const value = parseCellValue(text, this.layout.decimal);

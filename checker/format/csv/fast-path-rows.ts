@@ -1,17 +1,17 @@
 import { ACCEPTED, type ColumnPairing, type PairingResult } from '../../history/column-pairing.ts';
 import { IntegerColumn } from '../../history/growable-columns.ts';
 import type { Json } from '../../history/history.ts';
-import { ABSENT } from '../../history/table.ts';
-import { NULL, type Values } from '../../history/values.ts';
-import { parseCellName, parseCellValue } from './cells.ts';
+import { NO_KEY_OR_NODE } from '../../history/table.ts';
+import { NULL_VALUE_ID, type Values } from '../../history/values.ts';
+import { parseNameCell, parseCellValue } from './cells.ts';
 import type { TableLayout } from './csv-reader.ts';
 import { SUCCESS_FLAG_FIELDS, type FieldName } from '../field-names.ts';
 import type { CsvPipeline } from '../formats.ts';
 import { NULLARY_FUNCTIONS, CONDITIONAL_FUNCTIONS, READ_FUNCTIONS } from '../functions.ts';
 import { lacksEndTime } from '../timestamps.ts';
-import { UNKNOWN } from '../json/json-bytes.ts';
+import { NEEDS_GENERAL_PARSER } from '../json/json-bytes.ts';
 import { parseProcessName } from '../entry-fields.ts';
-import { FastPathTimes, decodeAsciiRange } from './fast-path-times.ts';
+import { FastPathTimestampParser, decodeAsciiRange } from './fast-path-times.ts';
 import { RowCellLocator } from './row-cells.ts';
 import { parseBoolean } from './booleans.ts';
 
@@ -26,7 +26,7 @@ const EXACT_DIGITS_MAX = 15;
 const EVENT_TYPE_NAMES: readonly (Json | undefined)[] = ['invoke', 'ok', 'fail', 'info'];
 const [INVOKE, OK, FAIL, INFO] = [0, 1, 2, 3];
 
-interface FunctionInfo {
+interface OperationFunctionTraits {
   /** The string id of the name. */
   readonly id: number;
   readonly isRead: boolean;
@@ -40,15 +40,15 @@ interface FunctionInfo {
  * The fast path for CSV rows with simple cells. It asks the general reader once for the meaning of
  * each distinct name, and accepts a row only if the general reader would give the same result.
  */
-export class FastPathRows {
+export class FastPathRowParser {
   readonly #pipeline: CsvPipeline;
   readonly #pairing: ColumnPairing;
   readonly #isNilKnown: boolean;
   readonly #values: Values;
   readonly #cells: RowCellLocator;
-  readonly #times: FastPathTimes;
+  readonly #times: FastPathTimestampParser;
   readonly #columns: ReturnType<typeof findColumnIndexes>;
-  readonly #functions: FunctionInfo[] = [];
+  readonly #functions: OperationFunctionTraits[] = [];
   /** Maps cells to indexes into `#functions`. */
   readonly #f: CellCache;
   /** Maps cells to indexes into `EVENT_TYPE_NAMES`. */
@@ -76,15 +76,15 @@ export class FastPathRows {
     this.#pairing = pairing;
     this.#isNilKnown = isNilKnown;
     this.#cells = new RowCellLocator(separator, columns.length);
-    this.#times = new FastPathTimes(operations.instants, decimal);
+    this.#times = new FastPathTimestampParser(operations.instants, decimal);
     this.#columns = findColumnIndexes(columns);
     const values = this.#columns.start < 0 ? pairing.values : operations.intervals.values;
     this.#values = values;
     this.#booleans = [values.boolean(false), values.boolean(true)];
     const named = (meaningOf: (name: string) => number): CellCache =>
       new CellCache(values, (text) => {
-        const name = parseCellName(text);
-        return name === undefined ? NULL : meaningOf(name);
+        const name = parseNameCell(text);
+        return name === undefined ? NULL_VALUE_ID : meaningOf(name);
       });
     this.#f = named((name) => this.#registerFunction(operations.translateNames({ f: name })['f']));
     this.#type = named((name) => {
@@ -104,13 +104,14 @@ export class FastPathRows {
   /** Parses one row. Returns the start of the next, or UNKNOWN without side effects. */
   parseRow(bytes: Uint8Array, start: number): number {
     const next = this.#cells.locateCells(bytes, start);
-    if (next === UNKNOWN || !this.#isCellEmpty(this.#columns.applied)) return UNKNOWN;
+    if (next === NEEDS_GENERAL_PARSER || !this.#isCellEmpty(this.#columns.applied))
+      return NEEDS_GENERAL_PARSER;
     for (const { column, isDenial } of this.#flags) {
-      if (this.#lookUpCell(isDenial, column, bytes) === 1) return UNKNOWN;
+      if (this.#lookUpCell(isDenial, column, bytes) === 1) return NEEDS_GENERAL_PARSER;
     }
     const isTaken =
       this.#columns.start < 0 ? this.#readEventRow(bytes) : this.#readIntervalRow(bytes);
-    return isTaken ? next : UNKNOWN;
+    return isTaken ? next : NEEDS_GENERAL_PARSER;
   }
 
   #readIntervalRow(bytes: Uint8Array): boolean {
@@ -129,17 +130,20 @@ export class FastPathRows {
       ({ whole: end, rest: endRest } = this.#times);
       if (end < start || (end === start && endRest < startRest)) return false;
       // A placeholder end time or an error makes the outcome indeterminate.
-      if (type === NULL && lacksEndTime(undefined, this.#cellText(columns.end, bytes)))
+      if (type === NULL_VALUE_ID && lacksEndTime(undefined, this.#cellText(columns.end, bytes)))
         return false;
-      if (type === NULL && !this.#isCellEmpty(columns.error)) return false;
+      if (type === NULL_VALUE_ID && !this.#isCellEmpty(columns.error)) return false;
     }
     const key = this.#lookUpCell(this.#key, columns.key, bytes);
     const value = this.#cellValueId(columns.value, bytes);
     const input = this.#cellValueId(columns.input, bytes);
     const answer = this.#cellValueId(columns.output, bytes);
-    const output = answer === NULL ? value : answer;
-    const isOk = type === OK || type === NULL;
-    if (isOk && (this.#isAmbiguousResult(f, output) || (f.isConditional && answer !== NULL)))
+    const output = answer === NULL_VALUE_ID ? value : answer;
+    const isOk = type === OK || type === NULL_VALUE_ID;
+    if (
+      isOk &&
+      (this.#isAmbiguousResult(f, output) || (f.isConditional && answer !== NULL_VALUE_ID))
+    )
       return false;
     operations.intervals.addFastPath({
       start,
@@ -150,13 +154,13 @@ export class FastPathRows {
       process: this.#processValueId(bytes),
       f: f.id,
       key,
-      input: input === NULL && !f.isNullary ? value : input,
+      input: input === NULL_VALUE_ID && !f.isNullary ? value : input,
       output,
       node: this.#lookUpCell(this.#name, columns.node, bytes),
       servedBy: this.#lookUpCell(this.#name, columns.servedBy, bytes),
       line: reader.line,
     });
-    operations.counts.countInvocation(key !== NULL);
+    operations.counts.countInvocation(key !== NULL_VALUE_ID);
     operations.hasTimes = true;
     reader.skipLine(false);
     return true;
@@ -168,26 +172,29 @@ export class FastPathRows {
     const columns = this.#columns;
     const its = this.#functions[this.#lookUpCell(this.#f, columns.f, bytes)];
     const type = this.#lookUpCell(this.#type, columns.type, bytes);
-    if (its === undefined || type === NEEDS_GENERAL_READER || type === NULL) return false;
+    if (its === undefined || type === NEEDS_GENERAL_READER || type === NULL_VALUE_ID) return false;
     const hasTime = columns.time >= 0;
     if (hasTime && !this.#readTime(columns.time, bytes)) return false;
     const time = hasTime ? operations.instants.toNs(this.#times) : pairing.position;
     const valueColumn = type === INVOKE ? columns.input : type === OK ? columns.output : -1;
     const own = this.#cellValueId(valueColumn, bytes);
-    const value = own === NULL ? this.#cellValueId(columns.value, bytes) : own;
+    const value = own === NULL_VALUE_ID ? this.#cellValueId(columns.value, bytes) : own;
     // The argument of a read may reveal the shape of the history.
-    if (type === INVOKE && its.isRead && value < NULL) return false;
-    if (type === OK && (this.#isAmbiguousResult(its, value) || (its.isConditional && own !== NULL)))
+    if (type === INVOKE && its.isRead && value < NULL_VALUE_ID) return false;
+    if (
+      type === OK &&
+      (this.#isAmbiguousResult(its, value) || (its.isConditional && own !== NULL_VALUE_ID))
+    )
       return false;
     const process = this.#processNumber(bytes);
     if (process === NEEDS_GENERAL_READER) return false;
     const named = this.#lookUpCell(this.#key, columns.key, bytes);
-    const key = named === NULL ? ABSENT : pairing.keyNumber(named);
+    const key = named === NULL_VALUE_ID ? NO_KEY_OR_NODE : pairing.keyNumber(named);
     const f = pairing.functionNumber(its.id);
     let step: PairingResult;
     if (type === INVOKE) {
       const node = this.#nodeNumber(columns.node, bytes);
-      step = pairing.invoke(process, f, key, its.isRead ? NULL : value, node, time);
+      step = pairing.invoke(process, f, key, its.isRead ? NULL_VALUE_ID : value, node, time);
     } else if (type === OK) {
       const servedBy = this.#nodeNumber(columns.servedBy, bytes);
       step = pairing.ok(process, f, key, value, 1, servedBy, time);
@@ -196,7 +203,7 @@ export class FastPathRows {
         type === FAIL ? pairing.fail(process, f, key, value) : pairing.info(process, f, key, value);
     }
     if (step !== ACCEPTED) return false;
-    if (type === INVOKE) operations.counts.countInvocation(key !== ABSENT);
+    if (type === INVOKE) operations.counts.countInvocation(key !== NO_KEY_OR_NODE);
     if (type === INFO) {
       operations.processes.retire(process);
       this.#processes.clear();
@@ -207,8 +214,9 @@ export class FastPathRows {
     return true;
   }
 
-  #isAmbiguousResult({ isRead, isConditional }: FunctionInfo, answer: number): boolean {
-    const isNil = isRead && answer === NULL && !(this.#isNilKnown && this.#columns.value >= 0);
+  #isAmbiguousResult({ isRead, isConditional }: OperationFunctionTraits, answer: number): boolean {
+    const isNil =
+      isRead && answer === NULL_VALUE_ID && !(this.#isNilKnown && this.#columns.value >= 0);
     return isNil || (isConditional && this.#booleans.includes(answer));
   }
 
@@ -230,7 +238,7 @@ export class FastPathRows {
 
   /** Returns NULL for an empty cell or a missing column. */
   #lookUpCell(meanings: CellCache, column: number, bytes: Uint8Array): number {
-    if (this.#isCellEmpty(column)) return NULL;
+    if (this.#isCellEmpty(column)) return NULL_VALUE_ID;
     const { begins, ends } = this.#cells;
     return meanings.lookUp(bytes, begins[column] as number, ends[column] as number);
   }
@@ -248,7 +256,7 @@ export class FastPathRows {
 
   /** Returns the value id of a cell, with shortcuts for integers and names such as `x12`. */
   #cellValueId(column: number, bytes: Uint8Array): number {
-    if (this.#isCellEmpty(column)) return NULL;
+    if (this.#isCellEmpty(column)) return NULL_VALUE_ID;
     const begin = this.#cells.begins[column] as number;
     const end = this.#cells.ends[column] as number;
     const integer = parseIntegerAt(bytes, begin, end);
@@ -260,7 +268,7 @@ export class FastPathRows {
 
   #processValueId(bytes: Uint8Array): number {
     const { process } = this.#columns;
-    if (this.#isCellEmpty(process)) return NULL;
+    if (this.#isCellEmpty(process)) return NULL_VALUE_ID;
     const { begins, ends } = this.#cells;
     const integer = parseIntegerAt(bytes, begins[process] as number, ends[process] as number);
     return integer === NEEDS_GENERAL_READER
@@ -284,7 +292,7 @@ export class FastPathRows {
 
   #nodeNumber(column: number, bytes: Uint8Array): number {
     const name = this.#lookUpCell(this.#name, column, bytes);
-    return name === NULL ? ABSENT : this.#pairing.nodeNumber(name);
+    return name === NULL_VALUE_ID ? NO_KEY_OR_NODE : this.#pairing.nodeNumber(name);
   }
 }
 

@@ -1,4 +1,4 @@
-import { parseCellName, normalizeNumber, type DecimalSign } from './cells.ts';
+import { parseNameCell, normalizeNumber, type DecimalSeparator } from './cells.ts';
 import { EntryError } from '../entries.ts';
 import { parseDigits } from '../json/json-bytes.ts';
 import type { TimestampParser } from '../timestamps.ts';
@@ -12,14 +12,14 @@ const LOW_ORDER_DIGITS = 9;
 const POWERS_OF_TEN = Float64Array.from({ length: FRACTION_DIGITS_MAX + 1 }, (_, i) => 10 ** i);
 
 /** Parses numeric timestamps directly from bytes, and all others by way of a string. */
-export class FastPathTimes {
+export class FastPathTimestampParser {
   readonly #instants: TimestampParser;
-  readonly #decimal: DecimalSign;
+  readonly #decimal: DecimalSeparator;
   /** The most recently parsed timestamp. */
   whole = 0;
   rest = 0;
 
-  constructor(instants: TimestampParser, decimal: DecimalSign) {
+  constructor(instants: TimestampParser, decimal: DecimalSeparator) {
     this.#instants = instants;
     this.#decimal = decimal;
   }
@@ -59,7 +59,7 @@ export class FastPathTimes {
 
   #parseTimestampText(bytes: Uint8Array, begin: number, end: number): boolean {
     const text = decodeAsciiRange(bytes, begin, end);
-    if (parseCellName(text) === undefined) return false;
+    if (parseNameCell(text) === undefined) return false;
     try {
       const instant = this.#instants.parse(normalizeNumber(text, this.#decimal));
       if (instant === undefined) return false;

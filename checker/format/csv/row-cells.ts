@@ -1,4 +1,4 @@
-import { UNKNOWN } from '../json/json-bytes.ts';
+import { NEEDS_GENERAL_PARSER } from '../json/json-bytes.ts';
 
 const NEWLINE = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
@@ -22,7 +22,7 @@ export class RowCellLocator {
     const byte = separator.charCodeAt(0);
     this.#separator = byte;
     this.#count = count;
-    this.#isPlain = IS_ALLOWED_IN_QUOTES.slice();
+    this.#isPlain = QUOTABLE_BYTE_TABLE.slice();
     this.#isPlain[byte] = 0;
     this.begins = new Int32Array(count);
     this.ends = new Int32Array(count);
@@ -36,13 +36,13 @@ export class RowCellLocator {
     for (let i = 0; i <= last; i++) {
       while (bytes[at] === SPACE) at++;
       // The row is a comment.
-      if (i === 0 && bytes[at] === ASCII_HASH_SIGN) return UNKNOWN;
+      if (i === 0 && bytes[at] === ASCII_HASH_SIGN) return NEEDS_GENERAL_PARSER;
       if (bytes[at] === ASCII_DOUBLE_QUOTE) {
         const begin = ++at;
-        while (IS_ALLOWED_IN_QUOTES[bytes[at] as number] === 1) at++;
+        while (QUOTABLE_BYTE_TABLE[bytes[at] as number] === 1) at++;
         // Spaces inside quotes may be significant.
         if (bytes[at] !== ASCII_DOUBLE_QUOTE || bytes[begin] === SPACE || bytes[at - 1] === SPACE)
-          return UNKNOWN;
+          return NEEDS_GENERAL_PARSER;
         this.begins[i] = begin;
         this.ends[i] = at++;
         while (bytes[at] === SPACE) at++;
@@ -53,13 +53,13 @@ export class RowCellLocator {
         while (end > (this.begins[i] as number) && bytes[end - 1] === SPACE) end--;
         this.ends[i] = end;
       }
-      if (i < last && bytes[at++] !== separator) return UNKNOWN;
+      if (i < last && bytes[at++] !== separator) return NEEDS_GENERAL_PARSER;
     }
     if (bytes[at] === CARRIAGE_RETURN) at++;
-    return bytes[at] === NEWLINE ? at + 1 : UNKNOWN;
+    return bytes[at] === NEWLINE ? at + 1 : NEEDS_GENERAL_PARSER;
   }
 }
 
-const IS_ALLOWED_IN_QUOTES = Uint8Array.from({ length: 256 }, (_, byte) =>
+const QUOTABLE_BYTE_TABLE = Uint8Array.from({ length: 256 }, (_, byte) =>
   byte >= SPACE && byte <= ASCII_TILDE && byte !== ASCII_DOUBLE_QUOTE ? 1 : 0,
 );

@@ -2,9 +2,9 @@ import { ColumnPairing } from '../../history/column-pairing.ts';
 import type { ColumnReader } from '../column-result.ts';
 import { completionsOf } from '../completions.ts';
 import { openCsvPipeline, type ReadOptions } from '../formats.ts';
-import { UNKNOWN } from '../json/json-bytes.ts';
-import { FastPathLines } from '../fast-path-lines.ts';
-import { FastPathRows } from './fast-path-rows.ts';
+import { NEEDS_GENERAL_PARSER } from '../json/json-bytes.ts';
+import { FastPathLineReader } from '../fast-path-lines.ts';
+import { FastPathRowParser } from './fast-path-rows.ts';
 import type { ScanOptions } from '../json/scan.ts';
 
 /**
@@ -24,16 +24,16 @@ export function openCsvColumns(
   const { reader, table, operations } = pipeline;
   // Both are set once the header has been read.
   let canUseFastPath: boolean | undefined;
-  let rows: FastPathRows | undefined;
-  return new FastPathLines(reader, pairing, { completions, order }, (bytes, at) => {
+  let rows: FastPathRowParser | undefined;
+  return new FastPathLineReader(reader, pairing, { completions, order }, (bytes, at) => {
     const { layout } = table;
-    if (layout === undefined) return UNKNOWN;
+    if (layout === undefined) return NEEDS_GENERAL_PARSER;
     canUseFastPath ??=
       operations.hasUnwrappedValues &&
       !operations.hasShadowedValueFields &&
       !operations.shape.isTransactional;
-    if (!canUseFastPath) return UNKNOWN;
-    rows ??= new FastPathRows(layout, pipeline, pairing, nil !== 'unknown');
+    if (!canUseFastPath) return NEEDS_GENERAL_PARSER;
+    rows ??= new FastPathRowParser(layout, pipeline, pairing, nil !== 'unknown');
     return rows.parseRow(bytes, at);
   });
 }

@@ -1,10 +1,14 @@
-import { detectDecimalSeparator, type DecimalSign, type DetectedSeparator } from './cells.ts';
-import { FieldNames, type FieldName } from '../field-names.ts';
+import {
+  detectDecimalSeparator,
+  type DecimalSeparator,
+  type DetectedDecimalSeparator,
+} from './cells.ts';
+import { FieldNameResolver, type FieldName } from '../field-names.ts';
 import type { Mapping } from '../mapping.ts';
 import { RowSplitter, type CsvCell, type CsvRow } from './rows.ts';
 
 /** The separator and header of a CSV file. */
-export interface TableShape {
+export interface SeparatorAndHeader {
   readonly separator: string;
   readonly header: CsvRow;
   /** The number of rows above the header that are neither comments nor empty. */
@@ -16,16 +20,16 @@ const CELL_SEPARATORS = [',', ';', '\t', '|'];
 const HEADER_SEARCH_ROWS = 60;
 const HEADER_SEARCH_CHARS = 1 << 15;
 /** Matches the row count that database clients print below a table. */
-const ROW_COUNT_FOOTER = /^\s*\(\d+ rows?\)\s*$/;
-const SEPARATOR_DIRECTIVE = /^\s*"?sep=(.)"?\s*$/i;
+const ROW_COUNT_FOOTER_PATTERN = /^\s*\(\d+ rows?\)\s*$/;
+const SEPARATOR_DIRECTIVE_PATTERN = /^\s*"?sep=(.)"?\s*$/i;
 
 /** Finds the separator and the header: the row with `f` and the most other known fields. */
-export function detectTableShape(head: string, mapping?: Mapping): TableShape | undefined {
-  let best: (TableShape & { readonly fields: number }) | undefined;
+export function detectTableShape(head: string, mapping?: Mapping): SeparatorAndHeader | undefined {
+  let best: (SeparatorAndHeader & { readonly fields: number }) | undefined;
   for (const separator of candidateSeparators(head)) {
     const rows = parseHeadRows(head, separator);
     for (const [i, header] of rows.entries()) {
-      const fields = countKnownFields(header, rows.slice(i + 1), new FieldNames(mapping));
+      const fields = countKnownFields(header, rows.slice(i + 1), new FieldNameResolver(mapping));
       if (fields < 2 || fields <= (best?.fields ?? 0)) continue;
       const titles = rows.slice(0, i).filter((row) => !isSkippedRow(row)).length;
       best = { separator, header, titles, fields };
@@ -35,7 +39,7 @@ export function detectTableShape(head: string, mapping?: Mapping): TableShape | 
 }
 
 /** Finds a table by its structure alone, even if no column is recognized. */
-export function looksLikeTable(head: string): TableShape | undefined {
+export function detectTableByStructure(head: string): SeparatorAndHeader | undefined {
   for (const separator of candidateSeparators(head)) {
     const [header, second] = parseHeadRows(head, separator).filter((row) => !isSkippedRow(row));
     const width = header?.cells.length ?? 0;
@@ -57,8 +61,8 @@ export function isSkippedRow({ cells }: CsvRow): boolean {
   if (isComment({ cells })) return true;
   // `sep=,` is split into two cells.
   const directive = `${first?.text}${cells.length === 2 ? ',' : ''}`;
-  if (cells.length <= 2 && SEPARATOR_DIRECTIVE.test(directive)) return true;
-  if (cells.length === 1 && ROW_COUNT_FOOTER.test(first?.text ?? '')) return true;
+  if (cells.length <= 2 && SEPARATOR_DIRECTIVE_PATTERN.test(directive)) return true;
+  if (cells.length === 1 && ROW_COUNT_FOOTER_PATTERN.test(first?.text ?? '')) return true;
   return cells.every(({ text }) => text.trim() === '') || isHeaderUnderline(cells);
 }
 
@@ -67,8 +71,8 @@ export function detectTableDecimal(
   rows: readonly CsvRow[],
   columns: readonly (FieldName | undefined)[],
   separator: string,
-): DetectedSeparator {
-  const defaultSign: DecimalSign = separator === ',' ? '.' : ',';
+): DetectedDecimalSeparator {
+  const defaultSign: DecimalSeparator = separator === ',' ? '.' : ',';
   const cellsOf = (names: readonly FieldName[]): readonly string[] =>
     rows.flatMap(({ cells }) =>
       cells.flatMap(({ text }, i) => {
@@ -89,7 +93,7 @@ function isHeaderUnderline(cells: readonly CsvCell[]): boolean {
 }
 
 function candidateSeparators(head: string): readonly string[] {
-  const [, declared] = SEPARATOR_DIRECTIVE.exec(head.split('\n', 1)[0] ?? '') ?? [];
+  const [, declared] = SEPARATOR_DIRECTIVE_PATTERN.exec(head.split('\n', 1)[0] ?? '') ?? [];
   return declared === undefined ? CELL_SEPARATORS : [declared];
 }
 
@@ -103,7 +107,11 @@ function parseHeadRows(head: string, separator: string): readonly CsvRow[] {
 }
 
 /** Counts the known fields that a row names; 0 unless one of them is the function. */
-function countKnownFields(header: CsvRow, rows: readonly CsvRow[], names: FieldNames): number {
+function countKnownFields(
+  header: CsvRow,
+  rows: readonly CsvRow[],
+  names: FieldNameResolver,
+): number {
   if (isSkippedRow(header) || header.cells.length < 2) return 0;
   const columns = identifyColumns(header, rows, names);
   return columns.includes('f') ? new Set(columns.filter((name) => name !== undefined)).size : 0;
@@ -113,7 +121,7 @@ function countKnownFields(header: CsvRow, rows: readonly CsvRow[], names: FieldN
 export function identifyColumns(
   header: CsvRow,
   rows: readonly CsvRow[],
-  names: FieldNames,
+  names: FieldNameResolver,
 ): readonly (FieldName | undefined)[] {
   const named = header.cells.map(({ text }, i) => ({
     name: text.trim(),

@@ -1,14 +1,14 @@
 import { ColumnPairing, ACCEPTED, type PairingResult } from '../../history/column-pairing.ts';
-import { ABSENT } from '../../history/table.ts';
-import { NULL } from '../../history/values.ts';
+import { NO_KEY_OR_NODE } from '../../history/table.ts';
+import { NULL_VALUE_ID } from '../../history/values.ts';
 import { BracketedEntryReader } from '../bracket-reader.ts';
 import type { ColumnReader } from '../column-result.ts';
 import { completionsOf } from '../completions.ts';
 import { parseEdnOperation } from './edn-operation.ts';
 import { HistoryReader } from '../history-reader.ts';
-import { UNKNOWN } from '../json/json-bytes.ts';
+import { NEEDS_GENERAL_PARSER } from '../json/json-bytes.ts';
 import { OperationInterpreter } from '../operations.ts';
-import { FastPathLines } from '../fast-path-lines.ts';
+import { FastPathLineReader } from '../fast-path-lines.ts';
 import type { ReadOptions } from '../formats.ts';
 import type { ScanOptions } from '../json/scan.ts';
 
@@ -36,7 +36,7 @@ const BYTE_CLASS_TABLE = Uint8Array.from({ length: 256 }, (_, byte) => {
 /** Integers up to this length are exact. Longer ones go to the general parser. */
 const EXACT_DIGITS_MAX = 15;
 /** Marks a value that the fast path cannot parse. It differs from every id. */
-const NO_VALUE = 0x7fff_ffff;
+const UNPARSED_VALUE_ID = 0x7fff_ffff;
 
 const EVENT_TYPE_BYTES = ['invoke', 'ok', 'fail', 'info'].map(encodeUtf8);
 const [INVOKE, OK, FAIL, INFO] = [0, 1, 2, 3];
@@ -74,8 +74,12 @@ export class EdnFastPath {
     const entries = new BracketedEntryReader(parseEdnOperation);
     this.#reader = new HistoryReader(entries, this.#operations, this.#pairing);
     const finishing = { completions, order: options.order };
-    this.columnReader = new FastPathLines(this.#reader, this.#pairing, finishing, (bytes, at) =>
-      this.#parseLine(bytes, at) ? bytes.indexOf(NEWLINE, at) + 1 : UNKNOWN,
+    this.columnReader = new FastPathLineReader(
+      this.#reader,
+      this.#pairing,
+      finishing,
+      (bytes, at) =>
+        this.#parseLine(bytes, at) ? bytes.indexOf(NEWLINE, at) + 1 : NEEDS_GENERAL_PARSER,
     );
     this.#isNilKnown = options.nil === 'absent';
     this.#hasInitial = (options.initial ?? null) !== null;
@@ -89,20 +93,20 @@ export class EdnFastPath {
     if (bytes[at] !== OPEN_BRACE || processes.hasRenumbered || shape.isTransactional) return false;
     at = skipWhitespace(bytes, at + 1);
     let seen = 0;
-    let type = UNKNOWN;
+    let type = NEEDS_GENERAL_PARSER;
     let process = 0;
     let time = pairing.position;
     let index = Number.NaN;
-    let f = NULL;
+    let f = NULL_VALUE_ID;
     let isRead = false;
-    let key = NULL;
+    let key = NULL_VALUE_ID;
     let isNumberKey = false;
-    let value = NULL;
+    let value = NULL_VALUE_ID;
     while (bytes[at] !== CLOSE_BRACE) {
       if (bytes[at] !== COLON) return false;
       const nameEnd = keywordEnd(bytes, at + 1);
       const field = matchToken(FIELD_NAME_BYTES, bytes, at + 1, nameEnd);
-      if (field === UNKNOWN || (seen & (1 << field)) !== 0) return false;
+      if (field === NEEDS_GENERAL_PARSER || (seen & (1 << field)) !== 0) return false;
       seen |= 1 << field;
       at = skipWhitespace(bytes, nameEnd);
       const begin = at;
@@ -111,7 +115,7 @@ export class EdnFastPath {
         at = keywordEnd(bytes, begin + 1);
         if (field === TYPE) type = matchToken(EVENT_TYPE_BYTES, bytes, begin + 1, at);
         else {
-          isRead = matchToken(READ_FUNCTION_BYTES, bytes, begin + 1, at) !== UNKNOWN;
+          isRead = matchToken(READ_FUNCTION_BYTES, bytes, begin + 1, at) !== NEEDS_GENERAL_PARSER;
           f = pairing.values.ascii(bytes, begin + 1, at);
         }
       } else if (field === VALUE && shape.isIndependent) {
@@ -120,20 +124,21 @@ export class EdnFastPath {
         const first = skipWhitespace(bytes, at + 1);
         key = this.#parseNameId(bytes, first);
         isNumberKey = isNumberAt(bytes, first);
-        if (key === NO_VALUE || BYTE_CLASS_TABLE[bytes[this.#end] as number] === 2) return false;
+        if (key === UNPARSED_VALUE_ID || BYTE_CLASS_TABLE[bytes[this.#end] as number] === 2)
+          return false;
         value = this.#parseSimpleValue(bytes, skipWhitespace(bytes, this.#end));
         at = skipWhitespace(bytes, this.#end);
-        if (value === NO_VALUE || bytes[at++] !== CLOSE_BRACKET) return false;
+        if (value === UNPARSED_VALUE_ID || bytes[at++] !== CLOSE_BRACKET) return false;
       } else if (field === KEY) {
         if (shape.isIndependent) return false;
         key = this.#parseNameId(bytes, at);
-        if (key === NO_VALUE) return false;
+        if (key === UNPARSED_VALUE_ID) return false;
         isNumberKey = isNumberAt(bytes, at);
         at = this.#end;
       } else {
         const its =
           field === VALUE ? this.#parseSimpleValue(bytes, at) : this.#parseInteger(bytes, at);
-        if (its === NO_VALUE) return false;
+        if (its === UNPARSED_VALUE_ID) return false;
         at = this.#end;
         if (field === VALUE) value = its;
         else if (field === PROCESS) process = its;
@@ -154,8 +159,8 @@ export class EdnFastPath {
       this.#hasTime = true;
       return false;
     }
-    if (key !== NULL && !this.#ownsPlainKeyName(key, isNumberKey)) return false;
-    const keyNumber = key === NULL ? ABSENT : pairing.keyNumber(key);
+    if (key !== NULL_VALUE_ID && !this.#ownsPlainKeyName(key, isNumberKey)) return false;
+    const keyNumber = key === NULL_VALUE_ID ? NO_KEY_OR_NODE : pairing.keyNumber(key);
     if (this.#hasInitial && !this.#initializedKeys.has(keyNumber)) {
       // The general reader now emits the initial write for this key.
       this.#initializedKeys.add(keyNumber);
@@ -191,23 +196,23 @@ export class EdnFastPath {
     const { type, process, isRead, keyNumber, value, time } = operation;
     const pairing = this.#pairing;
     const f = pairing.functionNumber(operation.f);
-    const isUnknown = type === OK && isRead && value === NULL && !this.#isNilKnown;
+    const isUnknown = type === OK && isRead && value === NULL_VALUE_ID && !this.#isNilKnown;
     let step: PairingResult;
     if (type === INVOKE) {
       // The argument of a read may reveal the shape of the history.
-      if (isRead && value !== NULL) return false;
-      step = pairing.invoke(process, f, keyNumber, value, ABSENT, time);
+      if (isRead && value !== NULL_VALUE_ID) return false;
+      step = pairing.invoke(process, f, keyNumber, value, NO_KEY_OR_NODE, time);
     } else if (type === FAIL || isUnknown) {
       step = pairing.fail(process, f, keyNumber, value);
     } else if (type === OK) {
-      step = pairing.ok(process, f, keyNumber, value, 1, ABSENT, time);
-    } else if (type === UNKNOWN) {
+      step = pairing.ok(process, f, keyNumber, value, 1, NO_KEY_OR_NODE, time);
+    } else if (type === NEEDS_GENERAL_PARSER) {
       return false;
     } else {
       step = pairing.info(process, f, keyNumber, value);
     }
     if (step !== ACCEPTED) return false;
-    if (type === INVOKE) this.#operations.counts.countInvocation(keyNumber !== ABSENT);
+    if (type === INVOKE) this.#operations.counts.countInvocation(keyNumber !== NO_KEY_OR_NODE);
     if (isUnknown) this.#operations.counts.unknownReads++;
     this.#operations.processes.reserve(process);
     if (type === INFO) this.#operations.processes.retire(process);
@@ -215,20 +220,23 @@ export class EdnFastPath {
     return true;
   }
 
-  /** Returns the string id of a keyword, string or integer, or NO_VALUE for anything else. */
+  /** Returns the string id of a keyword, string or integer, or UNPARSED_VALUE_ID for anything else. */
   #parseNameId(bytes: Uint8Array, start: number): number {
     const byte = bytes[start] as number;
     if (byte === ASCII_DOUBLE_QUOTE) return this.#parseString(bytes, start);
     const begin = byte === COLON ? start + 1 : start;
     this.#end = keywordEnd(bytes, begin);
-    if (byte !== COLON && this.#parseInteger(bytes, start) === NO_VALUE) return NO_VALUE;
-    return this.#end === begin ? NO_VALUE : this.#pairing.values.ascii(bytes, begin, this.#end);
+    if (byte !== COLON && this.#parseInteger(bytes, start) === UNPARSED_VALUE_ID)
+      return UNPARSED_VALUE_ID;
+    return this.#end === begin
+      ? UNPARSED_VALUE_ID
+      : this.#pairing.values.ascii(bytes, begin, this.#end);
   }
 
   #parseString(bytes: Uint8Array, start: number): number {
     let at = start + 1;
     while (BYTE_CLASS_TABLE[bytes[at] as number] !== 0) at++;
-    if (bytes[at] !== ASCII_DOUBLE_QUOTE) return NO_VALUE;
+    if (bytes[at] !== ASCII_DOUBLE_QUOTE) return UNPARSED_VALUE_ID;
     this.#end = at + 1;
     return this.#pairing.values.ascii(bytes, start + 1, at);
   }
@@ -244,7 +252,7 @@ export class EdnFastPath {
     }
     this.#end = at;
     const hasZero = bytes[first] === ASCII_ZERO && (at > first + 1 || first > start);
-    if (at === first || at > first + EXACT_DIGITS_MAX || hasZero) return NO_VALUE;
+    if (at === first || at > first + EXACT_DIGITS_MAX || hasZero) return UNPARSED_VALUE_ID;
     return first === start ? number : -number;
   }
 
@@ -258,10 +266,12 @@ export class EdnFastPath {
     if (byte === ASCII_LOWERCASE_N) {
       this.#end = start + 3;
       const isNil = bytes[start + 1] === 0x69 && bytes[start + 2] === 0x6c;
-      return isNil && BYTE_CLASS_TABLE[bytes[start + 3] as number] !== 2 ? NULL : NO_VALUE;
+      return isNil && BYTE_CLASS_TABLE[bytes[start + 3] as number] !== 2
+        ? NULL_VALUE_ID
+        : UNPARSED_VALUE_ID;
     }
     const number = this.#parseInteger(bytes, start);
-    return number === NO_VALUE ? NO_VALUE : values.number(number);
+    return number === UNPARSED_VALUE_ID ? UNPARSED_VALUE_ID : values.number(number);
   }
 
   #parseArray(bytes: Uint8Array, start: number): number {
@@ -270,10 +280,11 @@ export class EdnFastPath {
     let at = skipWhitespace(bytes, start + 1);
     while (bytes[at] !== CLOSE_BRACKET) {
       // Nested arrays and syntax errors go to the general parser.
-      const element = bytes[at] === OPEN_BRACKET ? NO_VALUE : this.#parseSimpleValue(bytes, at);
-      if (element === NO_VALUE || BYTE_CLASS_TABLE[bytes[this.#end] as number] === 2) {
+      const element =
+        bytes[at] === OPEN_BRACKET ? UNPARSED_VALUE_ID : this.#parseSimpleValue(bytes, at);
+      if (element === UNPARSED_VALUE_ID || BYTE_CLASS_TABLE[bytes[this.#end] as number] === 2) {
         values.abandonArrays();
-        return NO_VALUE;
+        return UNPARSED_VALUE_ID;
       }
       values.element(element);
       at = skipWhitespace(bytes, this.#end);
@@ -318,5 +329,5 @@ function matchToken(
     while (at < word.length && word[at] === bytes[start + at]) at++;
     if (at === word.length) return i;
   }
-  return UNKNOWN;
+  return NEEDS_GENERAL_PARSER;
 }

@@ -3,7 +3,7 @@ import { isExactAsDouble } from '../json/json-value.ts';
 
 /** Matches the common case: integers that a double represents exactly. */
 const SHORT_INTEGER_PATTERN = /^-?[1-9]\d{0,14}$/;
-const DECIMAL_INTEGER = /^[+-]?(?:0|[1-9]\d*)N?$/;
+const DECIMAL_INTEGER_PATTERN = /^[+-]?(?:0|[1-9]\d*)N?$/;
 const FLOAT_PATTERN = /^[+-]?\d+(?:\.\d*)?(?:[eE][+-]?\d+)?M?$/;
 /** Matches Clojure's hexadecimal, octal and radix (up to 36) notations. */
 const RADIX_INTEGER_PATTERN =
@@ -16,7 +16,7 @@ const RATIO_PATTERN = /^([+-]?\d+)\/(\d+)$/;
  */
 export function parseEdnNumber(word: string): Json | undefined {
   if (SHORT_INTEGER_PATTERN.test(word)) return Number(word);
-  if (DECIMAL_INTEGER.test(word)) return parseDecimal(word);
+  if (DECIMAL_INTEGER_PATTERN.test(word)) return parseDecimal(word);
   const [, sign, hex, octal, base, digits] = RADIX_INTEGER_PATTERN.exec(word) ?? [];
   if (hex !== undefined) return bigintToJson(BigInt(`0x${hex}`), sign);
   if (octal !== undefined) return bigintToJson(BigInt(`0o${octal}`), sign);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readAs } from '../testing/read-as.ts';
+import { parseHistoryInFormat } from '../testing/read-as.ts';
 
 test.each([
   [
@@ -25,7 +25,7 @@ test.each([
   ],
 ])('the EDN reader accepts operations written %s', (_, text) => {
   for (const places of [[], Array.from(text, (__, i) => i)]) {
-    const { events, error } = readAs('edn', text, {}, places);
+    const { events, error } = parseHistoryInFormat('edn', text, {}, places);
     expect(error).toBeUndefined();
     expect(events.map(({ process, type, f, value }) => [process, type, f, value])).toEqual([
       [1, 'invoke', 'write', 5],
@@ -38,7 +38,7 @@ test.each([
 
 test('operation vectors may have named processes and the nemesis', () => {
   const text = '["a" :invoke :write 5]\n[:nemesis :info :start [:n1]]\n["a" :info :write 5]';
-  const { events } = readAs('edn', text);
+  const { events } = parseHistoryInFormat('edn', text);
   expect(events.map(({ process }) => process)).toEqual([0, 'nemesis', 0]);
 });
 
@@ -48,7 +48,7 @@ test.each([
   ['[1 :invoke', 1, 'the input ends before the end of this entry'],
   ['[', 2, 'the input ends before the closing "]"'],
 ])('the malformed operation vector %s is rejected with its column', (text, column, message) => {
-  const { error } = readAs('edn', text);
+  const { error } = parseHistoryInFormat('edn', text);
   expect(error).toMatchObject({ line: 1, column });
   expect(error?.message).toContain(message);
 });

@@ -7,7 +7,7 @@ import { NESTING_DEPTH_MAX } from '../json/json-value.ts';
 
 /** The characters that end a number, symbol or keyword. */
 const DELIMITERS = ' \t\r\n\f\v,;"()[]{}\\';
-const IS_DELIMITER = Uint8Array.from({ length: 128 }, (_, code) =>
+const DELIMITER_TABLE = Uint8Array.from({ length: 128 }, (_, code) =>
   DELIMITERS.includes(String.fromCharCode(code)) ? 1 : 0,
 );
 /** Clojure's quoting prefixes, which the parser ignores. */
@@ -316,7 +316,7 @@ class EdnParser {
     for (;;) {
       const code = this.#text.charCodeAt(this.at);
       // The code is NaN past the end of the text.
-      if (!(code >= 128 || IS_DELIMITER[code] === 0)) break;
+      if (!(code >= 128 || DELIMITER_TABLE[code] === 0)) break;
       this.at++;
     }
     return this.#text.slice(begin, this.at);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../history/history.ts';
 import { detectFormat } from '../formats.ts';
-import { readAs, type ReadResult } from '../testing/read-as.ts';
+import { parseHistoryInFormat, type ReadResult } from '../testing/read-as.ts';
 
 const OPERATIONS = [
   '2\t:invoke\t:write\t17',
@@ -16,7 +16,7 @@ const PLAIN = '\u001B[0;39m';
 function read(text: string): ReadResult {
   const format = detectFormat(text);
   if (format === undefined) throw new Error('no format');
-  return readAs(format, text);
+  return parseHistoryInFormat(format, text);
 }
 
 function summarize(events: readonly HistoryEvent[]): unknown {
@@ -136,5 +136,5 @@ test.each([
   ],
   ['INFO  jepsen.ut - 0\t:invoke\t:write\t1\n', 'logged by "jepsen.util"'],
 ])('the corrupted log line %j is rejected', (text, message) => {
-  expect(readAs('log', text).error?.message).toContain(message);
+  expect(parseHistoryInFormat('log', text).error?.message).toContain(message);
 });

@@ -6,10 +6,10 @@ import { EntryError, formatValue } from '../entries.ts';
 const ANSI_ESCAPE_CHARACTER = '\u001B';
 const ANSI_COLOUR_PATTERN = new RegExp(`${ANSI_ESCAPE_CHARACTER}\\[[\\d;]*[A-Za-z]`, 'g');
 /** Matches the process and type. Files separate them by tabs, pasted logs by any whitespace. */
-const PROCESS_AND_TYPE = /^\s*(-?\d+|:[^\s:]+)\s+:([^\s:]+)\s+(?=\S)/;
+const PROCESS_AND_TYPE_PATTERN = /^\s*(-?\d+|:[^\s:]+)\s+:([^\s:]+)\s+(?=\S)/;
 /** Matches an operation without a logger prefix. */
 const UNPREFIXED_OP_PATTERN = /^\s*(?:-?\d+|:nemesis)\s+:(?:invoke|ok|fail|info)\s/;
-const STRING_LITERALS = /"(?:[^"\\]|\\.)*"/g;
+const STRING_LITERAL_PATTERN = /"(?:[^"\\]|\\.)*"/g;
 const OP_ANYWHERE_PATTERN = /(?:\d|:nemesis)\s+:(?:invoke|ok|fail|info)\s+:/;
 /**
  * Matches the name of the logger that prints operations. The layouts are ` %-5p %c - %m`
@@ -25,7 +25,7 @@ const ANY_LOGGER_PATTERN =
   /\bjepsen\.[\w.-]+(?:\s+-|:)\s|^\W*(?:INFO|WARN|ERROR)\b.*\sjepsen\.[\w.-]+\s/;
 /** Matches a line from a test that ran with `:logging-json?`. */
 const JSON_LOG_LINE_PATTERN = /^\s*\{.*"logger_name"\s*:\s*"jepsen\./;
-const LOG_TIMESTAMP = /(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)[.,](\d+)/;
+const LOG_TIMESTAMP_PATTERN = /(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)[.,](\d+)/;
 
 /**
  * Returns a parser for the lines of Jepsen's `history.txt`, as `prn-op` prints them: process, type,
@@ -39,7 +39,8 @@ export function createHistoryTxtParser(): (line: string) => Json | undefined {
     if (OP_LOGGER_PATTERN.test(line) && !UNPREFIXED_OP_PATTERN.test(line)) return logLine(line);
     // A continuation line is indented or does not look like an operation.
     const goesOn =
-      !UNPREFIXED_OP_PATTERN.test(line) && (/^\s/.test(line) || !PROCESS_AND_TYPE.test(line));
+      !UNPREFIXED_OP_PATTERN.test(line) &&
+      (/^\s/.test(line) || !PROCESS_AND_TYPE_PATTERN.test(line));
     if (line.trim() === '' || (hasError && goesOn)) return undefined;
     const operation = parseOperation(line, 0);
     hasError = operation['error'] !== undefined;
@@ -63,7 +64,7 @@ export function createJepsenLogParser(): (line: string) => Json | undefined {
     const begin =
       logger === null || UNPREFIXED_OP_PATTERN.test(line) ? 0 : logger.index + logger[0].length;
     if (!OP_MESSAGE_PATTERN.test(line.slice(begin).trimStart())) return undefined;
-    const [, day, time, fraction] = LOG_TIMESTAMP.exec(line.slice(0, begin)) ?? [];
+    const [, day, time, fraction] = LOG_TIMESTAMP_PATTERN.exec(line.slice(0, begin)) ?? [];
     const instant = day === undefined ? '' : `${day}T${time}.${fraction}Z`;
     // Threads may log out of timestamp order. The line order is authoritative.
     if (instant > latest) latest = instant;
@@ -101,7 +102,7 @@ function normalizeLine(line: string): string {
 
 function parseOperation(line: string, begin: number): Fields {
   const text = line.slice(begin);
-  const [before, who = '', type = ''] = PROCESS_AND_TYPE.exec(text) ?? [];
+  const [before, who = '', type = ''] = PROCESS_AND_TYPE_PATTERN.exec(text) ?? [];
   if (before === undefined) {
     const message = `${formatValue(text)} is not an operation, expected PROCESS :TYPE :F VALUE`;
     throw new EntryError(message, begin);
@@ -116,7 +117,7 @@ function parseOperation(line: string, begin: number): Fields {
   const rest = text.slice(f.end);
   if (
     OP_ANYWHERE_PATTERN.test(rest) &&
-    OP_ANYWHERE_PATTERN.test(rest.replaceAll(STRING_LITERALS, '""'))
+    OP_ANYWHERE_PATTERN.test(rest.replaceAll(STRING_LITERAL_PATTERN, '""'))
   ) {
     throw new EntryError('unexpected second operation in the line', begin + f.end);
   }

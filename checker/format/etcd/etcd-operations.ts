@@ -5,11 +5,11 @@ import {
   isHistoricalRead,
   isPresent,
   parseRequest,
-  revisionField,
+  toOptionalRevisionField,
   type EtcdRequest,
 } from './etcd-requests.ts';
 import { TimestampParser } from '../timestamps.ts';
-import type { Emit, EntryInterpreter } from '../interpreter.ts';
+import type { ParsedEventCallback, EntryInterpreter } from '../interpreter.ts';
 import { IntervalStore, type OperationInterval } from '../intervals.ts';
 
 /** The largest int64 as a double, which marks an unknown end time. */
@@ -74,7 +74,7 @@ export class EtcdOperationConverter implements EntryInterpreter {
     return undefined;
   }
 
-  end(emit: Emit): void {
+  end(emit: ParsedEventCallback): void {
     const store = new IntervalStore();
     for (const { start, end, ...interval } of this.#intervals) {
       const known = end === Infinity ? this.#last + 1 : end;
@@ -126,12 +126,12 @@ function errorMessageOf(output: Fields): string | undefined {
 /** Returns the known output of an operation that took effect without a response, if this is one. */
 function persistedOutputOf(output: Fields): Fields | undefined {
   const isTrue = (name: string): boolean => output[name] === true;
-  if (isTrue('Persisted')) return revisionField(output['PersistedRevision']);
+  if (isTrue('Persisted')) return toOptionalRevisionField(output['PersistedRevision']);
   const isPartial = isTrue('PartialResponse') || isTrue('ResultUnknown');
-  return isPartial ? revisionField(output['Revision']) : undefined;
+  return isPartial ? toOptionalRevisionField(output['Revision']) : undefined;
 }
 
 function hasResponse(output: Fields): boolean {
   const parts = ['Range', 'Txn', 'LeaseGrant', 'LeaseRevoke'].map((name) => output[name]);
-  return parts.some(isPresent) || 'revision' in revisionField(output['Revision']);
+  return parts.some(isPresent) || 'revision' in toOptionalRevisionField(output['Revision']);
 }

@@ -75,7 +75,7 @@ function parseCondition(condition: Json): Json {
     ExpectedVersion: version = 0,
     ExpectedValue: expected = '',
   } = fieldsOf(condition);
-  const value = parseValue(expected);
+  const value = parseValueOrHash(expected);
   if (value !== '') return { key, value };
   return version === 0 ? { key, mod } : { key, version };
 }
@@ -95,7 +95,7 @@ function parseTxnOperation(operation: Json): Fields {
     return { delete: end === null ? start : { start, end } };
   }
   const { Key: key = '', Value: value, LeaseID: lease = 0 } = fieldsOf(its['Put'] ?? operation);
-  return { put: { key, value: parseValue(value), ...(lease === 0 ? {} : { lease }) } };
+  return { put: { key, value: parseValueOrHash(value), ...(lease === 0 ? {} : { lease }) } };
 }
 
 function parseRange(range: Fields): Fields {
@@ -116,7 +116,7 @@ function prefixRangeEnd(prefix: string): string {
 /** Converts a successful response to the model's output, omitting fields that the layout lacks. */
 export function parseResponse(request: EtcdRequest, output: Fields): Fields {
   const { Range: range, Txn: txn } = output;
-  const revision = revisionField(output['Revision']);
+  const revision = toOptionalRevisionField(output['Revision']);
   const requested = fieldsOf(request.input);
   if (request.f === 'range' && isPresent(range)) {
     return isHistoricalRead(request, output)
@@ -138,7 +138,7 @@ export function isHistoricalRead({ at }: EtcdRequest, { Revision: revision }: Fi
 }
 
 /** etcd's revisions start at 1. A 0 means none, and -1 a possibly stale revision. */
-export function revisionField(revision: Json | undefined): Fields {
+export function toOptionalRevisionField(revision: Json | undefined): Fields {
   return typeof revision === 'number' && revision > 0 ? { revision } : {};
 }
 
@@ -159,12 +159,12 @@ function parseRangeResult(
   if (kvs === undefined) {
     if (value === undefined) return {};
     // The oldest layout returns one key's value, which is empty if the key is absent.
-    const [key = '', its] = [requested['start'], parseValue(value)];
+    const [key = '', its] = [requested['start'], parseValueOrHash(value)];
     return { kvs: its === '' ? [] : [{ key, value: its }] };
   }
   const pairs = listOf(kvs).map((each): Json => {
     const { Key: key = '', Value: held, ModRevision: mod, Version: version } = fieldsOf(each);
-    const its = parseValue(held);
+    const its = parseValueOrHash(held);
     return {
       key,
       ...(requested['only'] === 'keys' && its === '' ? {} : { value: its }),
@@ -180,7 +180,7 @@ function parseRangeResult(
  *
  * Source: toEtcdOperation and ToValueOrHash, tests/robustness/model
  */
-function parseValue(value: Json | undefined): Json {
+function parseValueOrHash(value: Json | undefined): Json {
   if (typeof value === 'string') return value;
   const { Value: text = '', Hash: hash = 0 } = fieldsOf(value);
   if (hash !== 0) return { hash };

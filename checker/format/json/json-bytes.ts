@@ -17,7 +17,7 @@ const CLOSE_BRACE = 0x7d;
 const ASCII_TILDE = 0x7e;
 
 /** The result with which the fast path defers to the general parser. */
-export const UNKNOWN = -1;
+export const NEEDS_GENERAL_PARSER = -1;
 
 /** 1 for each ASCII byte that needs no escape in a string. */
 export const UNESCAPED_BYTE_TABLE: Uint8Array = Uint8Array.from({ length: 256 }, (_, byte) =>
@@ -47,7 +47,9 @@ export function skipSpaces(bytes: Uint8Array, start: number): number {
 export function literalEnd(bytes: Uint8Array, at: number): number {
   const first = readInt32(bytes, at);
   if (first === 0x6c6c756e || first === 0x65757274) return at + 4; // null, true
-  return first === 0x736c6166 && bytes[at + 4] === ASCII_LOWERCASE_E ? at + 5 : UNKNOWN; // fals|e
+  return first === 0x736c6166 && bytes[at + 4] === ASCII_LOWERCASE_E
+    ? at + 5
+    : NEEDS_GENERAL_PARSER; // fals|e
 }
 
 /** Reads four bytes as a little-endian integer. */
@@ -77,25 +79,25 @@ export function valueEnd(
   if (byte === ASCII_DOUBLE_QUOTE) return stringEnd(bytes, start);
   if ((byte - ASCII_ZERO) >>> 0 <= 9 || byte === MINUS) return numberEnd(bytes, start, mustBeExact);
   if (byte !== OPEN_BRACKET && byte !== OPEN_BRACE) return literalEnd(bytes, start);
-  if (depth === 0) return UNKNOWN;
+  if (depth === 0) return NEEDS_GENERAL_PARSER;
   const close = byte === OPEN_BRACKET ? CLOSE_BRACKET : CLOSE_BRACE;
   let at = skipSpaces(bytes, start + 1);
   if (bytes[at] === close) return at + 1;
   for (;;) {
     if (close === CLOSE_BRACE) {
-      if (bytes[at] !== ASCII_DOUBLE_QUOTE) return UNKNOWN;
+      if (bytes[at] !== ASCII_DOUBLE_QUOTE) return NEEDS_GENERAL_PARSER;
       at = stringEnd(bytes, at);
-      if (at === UNKNOWN) return UNKNOWN;
+      if (at === NEEDS_GENERAL_PARSER) return NEEDS_GENERAL_PARSER;
       at = skipSpaces(bytes, at);
-      if (bytes[at] !== COLON) return UNKNOWN;
+      if (bytes[at] !== COLON) return NEEDS_GENERAL_PARSER;
       at = skipSpaces(bytes, at + 1);
     }
     at = valueEnd(bytes, at, depth - 1, mustBeExact);
-    if (at === UNKNOWN) return UNKNOWN;
+    if (at === NEEDS_GENERAL_PARSER) return NEEDS_GENERAL_PARSER;
     at = skipSpaces(bytes, at);
     const after = bytes[at++];
     if (after === close) return at;
-    if (after !== COMMA) return UNKNOWN;
+    if (after !== COMMA) return NEEDS_GENERAL_PARSER;
     at = skipSpaces(bytes, at);
   }
 }
@@ -106,13 +108,13 @@ function stringEnd(bytes: Uint8Array, start: number): number {
   for (;;) {
     while (UNESCAPED_BYTE_TABLE[bytes[at] as number] === 1) at++;
     if (bytes[at] === ASCII_DOUBLE_QUOTE) return at + 1;
-    if (bytes[at] !== BACKSLASH) return UNKNOWN;
+    if (bytes[at] !== BACKSLASH) return NEEDS_GENERAL_PARSER;
     const escaped = bytes[at + 1] as number;
     at += 2;
     if (ESCAPE_LETTER_TABLE[escaped] === 1) continue;
-    if (escaped !== ASCII_LOWERCASE_U) return UNKNOWN;
+    if (escaped !== ASCII_LOWERCASE_U) return NEEDS_GENERAL_PARSER;
     for (const end = at + 4; at < end; at++) {
-      if (HEX_DIGIT_TABLE[bytes[at] as number] !== 1) return UNKNOWN;
+      if (HEX_DIGIT_TABLE[bytes[at] as number] !== 1) return NEEDS_GENERAL_PARSER;
     }
   }
 }
@@ -120,17 +122,17 @@ function stringEnd(bytes: Uint8Array, start: number): number {
 function numberEnd(bytes: Uint8Array, start: number, mustBeExact: boolean): number {
   const first = bytes[start] === MINUS ? start + 1 : start;
   let at = digitsEnd(bytes, first);
-  if (at === first || (bytes[first] === ASCII_ZERO && at > first + 1)) return UNKNOWN;
+  if (at === first || (bytes[first] === ASCII_ZERO && at > first + 1)) return NEEDS_GENERAL_PARSER;
   if (bytes[at] === ASCII_DECIMAL_POINT) {
     const fraction = at + 1;
     at = digitsEnd(bytes, fraction);
-    if (at === fraction) return UNKNOWN;
+    if (at === fraction) return NEEDS_GENERAL_PARSER;
   }
   // Exponents are too rare to need a fast path.
-  if (((bytes[at] as number) | 0x20) === ASCII_LOWERCASE_E) return UNKNOWN;
+  if (((bytes[at] as number) | 0x20) === ASCII_LOWERCASE_E) return NEEDS_GENERAL_PARSER;
   if (!mustBeExact || at - first <= EXACT_DIGITS_MAX) return at;
   const source = String.fromCharCode(...bytes.subarray(start, Math.min(at, start + 100)));
-  return at < start + 100 && isExactAsDouble(Number(source), source) ? at : UNKNOWN;
+  return at < start + 100 && isExactAsDouble(Number(source), source) ? at : NEEDS_GENERAL_PARSER;
 }
 
 export function digitsEnd(bytes: Uint8Array, start: number): number {

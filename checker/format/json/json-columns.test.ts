@@ -1,12 +1,12 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { generateHistory } from '../../testing/generate.ts';
+import { generateRegisterHistory } from '../../testing/generate.ts';
 import { openColumns } from '../column-reader.ts';
 import { HistoryReader } from '../history-reader.ts';
 import type { ReadOptions } from '../formats.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 
-const EVENTS = generateHistory({
+const EVENTS = generateRegisterHistory({
   seed: 3,
   model: 'kv',
   operations: 1000,

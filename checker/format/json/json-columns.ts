@@ -1,12 +1,12 @@
 import { ColumnPairing, ACCEPTED } from '../../history/column-pairing.ts';
 import type { HistoryEvent } from '../../history/history.ts';
-import { NULL } from '../../history/values.ts';
+import { NULL_VALUE_ID } from '../../history/values.ts';
 import { BracketedEntryReader } from '../bracket-reader.ts';
 import type { ColumnReader } from '../column-result.ts';
 import { completionsOf } from '../completions.ts';
 import type { ReadOptions } from '../formats.ts';
 import { HistoryReader, type EventSink } from '../history-reader.ts';
-import { UNKNOWN } from './json-bytes.ts';
+import { NEEDS_GENERAL_PARSER } from './json-bytes.ts';
 import {
   FIELD_APPLIED,
   FIELD_FUNCTION,
@@ -25,7 +25,7 @@ import { isExactAsDouble, parseJson } from './json-value.ts';
 import { READ_FUNCTIONS } from '../functions.ts';
 import { OperationInterpreter } from '../operations.ts';
 import { unknownFieldBit, UnknownFieldNames } from './unknown-field-names.ts';
-import { FastPathLines } from '../fast-path-lines.ts';
+import { FastPathLineReader } from '../fast-path-lines.ts';
 import { BYTES_PER_OP_ESTIMATE, type ScanOptions } from './scan.ts';
 
 const REQUIRED_FIELDS_MASK = (FIELD_TYPE | FIELD_PROCESS | FIELD_FUNCTION) & 0xffff;
@@ -86,7 +86,7 @@ export class JsonFastPath {
     const entries = new BracketedEntryReader(parseJson);
     this.#reader = new HistoryReader(entries, this.#operations, { add }, format === 'jsonl');
     const finishing = { completions, order: options.order };
-    this.columnReader = new FastPathLines(this.#reader, pairing, finishing, (bytes, at) =>
+    this.columnReader = new FastPathLineReader(this.#reader, pairing, finishing, (bytes, at) =>
       this.#tryParseLine(bytes, at),
     );
     this.#line = new LineScanner(pairing.values, this.#others, false);
@@ -96,29 +96,30 @@ export class JsonFastPath {
   }
 
   #tryParseLine(bytes: Uint8Array, start: number): number {
-    if (!this.#operations.hasUnwrappedValues) return UNKNOWN;
+    if (!this.#operations.hasUnwrappedValues) return NEEDS_GENERAL_PARSER;
     if (this.#wasDeferred) this.#cacheGeneralReaderResult();
     const line = this.#line;
     const next = line.scan(bytes, start);
-    if (next === UNKNOWN) {
+    if (next === NEEDS_GENERAL_PARSER) {
       // The scan may have stopped inside an array.
       this.#pairing.values.abandonArrays();
-      return UNKNOWN;
+      return NEEDS_GENERAL_PARSER;
     }
     const isRead = this.#functions.get(line.f);
     const isPlain = (line.names & ~this.#plainNames) === 0;
-    if (isPlain && (line.seen & REQUIRED_FIELDS_MASK) !== REQUIRED_FIELDS_MASK) return UNKNOWN;
+    if (isPlain && (line.seen & REQUIRED_FIELDS_MASK) !== REQUIRED_FIELDS_MASK)
+      return NEEDS_GENERAL_PARSER;
     if (isRead === undefined || !isPlain || !this.#tryResolveFields(line)) {
       this.#wasDeferred = true;
       this.#deferredEvent = undefined;
-      return UNKNOWN;
+      return NEEDS_GENERAL_PARSER;
     }
-    return this.#tryAddEvent(isRead, bytes) ? next : UNKNOWN;
+    return this.#tryAddEvent(isRead, bytes) ? next : NEEDS_GENERAL_PARSER;
   }
 
   /** Resolves the process, key and time. Returns false if that needs the general reader. */
   #tryResolveFields(line: LineScanner): boolean {
-    if (line.processName !== NULL) {
+    if (line.processName !== NULL_VALUE_ID) {
       const process = this.#processes.get(line.processName);
       if (process === undefined) return false;
       line.process = process;
@@ -156,7 +157,7 @@ export class JsonFastPath {
     const { processes } = this.#operations;
     const { type, seen } = line;
     if (!hasTime(line)) line.time = this.#pairing.position;
-    if (line.processName === NULL) {
+    if (line.processName === NULL_VALUE_ID) {
       if (line.process < 0) return false;
       line.process = processes.numberFor(line.process);
     }
@@ -167,18 +168,19 @@ export class JsonFastPath {
         this.#seenKeys.add(line.key);
         return false;
       }
-      if (isRead) line.value = NULL;
+      if (isRead) line.value = NULL_VALUE_ID;
     } else if (type === EVENT_TYPE_OK) {
       // The general reader decides whether a missing value is an error.
       if (isRead && (seen & FIELD_VALUE & 0xffff) === 0) return false;
       // A boolean response may mean that the operation was not applied.
       if (this.#booleans.includes(line.value)) return false;
-      isUnknown = isRead && line.value === NULL && this.#isNilUnknown;
+      isUnknown = isRead && line.value === NULL_VALUE_ID && this.#isNilUnknown;
       if (isUnknown) line.type = EVENT_TYPE_FAIL;
     } else if ((seen & FIELD_APPLIED & 0xffff) !== 0) return false;
     if (addScannedEvent(this.#pairing, line, bytes) !== ACCEPTED) return false;
     this.#operations.trackEventIndex(line.index);
-    if (type === EVENT_TYPE_INVOKE) this.#operations.counts.countInvocation(line.key !== NULL);
+    if (type === EVENT_TYPE_INVOKE)
+      this.#operations.counts.countInvocation(line.key !== NULL_VALUE_ID);
     if (isUnknown) this.#operations.counts.unknownReads++;
     if (hasTime(line)) this.#operations.hasTimes = true;
     if (type === EVENT_TYPE_INFO) {
@@ -208,7 +210,7 @@ export class JsonFastPath {
     // Functions that need translation always go to the general reader.
     if (event.f !== values.value(line.f) || (line.names & ~this.#plainNames) !== 0) return;
     this.#functions.set(line.f, READ_FUNCTIONS.includes(event.f));
-    if (line.processName !== NULL && event.type !== 'info') {
+    if (line.processName !== NULL_VALUE_ID && event.type !== 'info') {
       this.#processes.set(line.processName, event.process);
       this.#processNames.set(event.process, line.processName);
     }

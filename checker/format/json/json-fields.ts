@@ -1,11 +1,11 @@
-import { readUint16, UNKNOWN, readInt32 } from './json-bytes.ts';
+import { readUint16, NEEDS_GENERAL_PARSER, readInt32 } from './json-bytes.ts';
 
 const ASCII_DOUBLE_QUOTE = 0x22;
 
 /** A field constant holds a presence bit (low 16 bits) and the length of its quoted name. */
 export const FIELD_PRESENCE_MASK: number = 0xffff;
 export const NAME_LENGTH_SHIFT = 16;
-export const FIELD_INDEX: number = 0x1 | (7 << NAME_LENGTH_SHIFT);
+export const INDEX_FIELD_CODE: number = 0x1 | (7 << NAME_LENGTH_SHIFT);
 export const FIELD_TIME: number = 0x2 | (6 << NAME_LENGTH_SHIFT);
 export const FIELD_TYPE: number = 0x4 | (6 << NAME_LENGTH_SHIFT);
 export const FIELD_PROCESS: number = 0x8 | (9 << NAME_LENGTH_SHIFT);
@@ -21,7 +21,7 @@ export const FIELD_TERM: number = 0x1000 | (6 << NAME_LENGTH_SHIFT);
 const FIELD_APPLIED_INDEX = 0x2000 | (14 << NAME_LENGTH_SHIFT);
 
 export const FIELD_CODE_BY_NAME: ReadonlyMap<string, number> = new Map([
-  ['index', FIELD_INDEX],
+  ['index', INDEX_FIELD_CODE],
   ['time', FIELD_TIME],
   ['type', FIELD_TYPE],
   ['process', FIELD_PROCESS],
@@ -45,51 +45,51 @@ export const EVENT_TYPE_OK = 1;
 export const EVENT_TYPE_FAIL = 2;
 export const EVENT_TYPE_INFO = 3;
 
-const IGNORED_FIELDS = FIELD_INTENDED_TIME | FIELD_ERROR | FIELD_TERM | FIELD_APPLIED_INDEX;
+const IGNORED_FIELDS_MASK = FIELD_INTENDED_TIME | FIELD_ERROR | FIELD_TERM | FIELD_APPLIED_INDEX;
 
 /** Whether a field is not stored in columns, so that its value is irrelevant. */
 export function isFieldIgnored(field: number): boolean {
-  return (field & IGNORED_FIELDS & FIELD_PRESENCE_MASK) !== 0;
+  return (field & IGNORED_FIELDS_MASK & FIELD_PRESENCE_MASK) !== 0;
 }
 
 /** Returns the field whose quoted name starts at `at`, comparing all of its bytes. */
 export function fieldCodeAt(bytes: Uint8Array, at: number): number {
-  if (bytes[at] !== ASCII_DOUBLE_QUOTE) return UNKNOWN;
+  if (bytes[at] !== ASCII_DOUBLE_QUOTE) return NEEDS_GENERAL_PARSER;
   if (readUint16(bytes, at + 1) === 0x2266) return FIELD_FUNCTION; // f"
   switch (readInt32(bytes, at + 1)) {
     case 0x65646e69: // inde|x"
-      return readUint16(bytes, at + 5) === 0x2278 ? FIELD_INDEX : UNKNOWN;
+      return readUint16(bytes, at + 5) === 0x2278 ? INDEX_FIELD_CODE : NEEDS_GENERAL_PARSER;
     case 0x656d6974: // time|"
-      return bytes[at + 5] === ASCII_DOUBLE_QUOTE ? FIELD_TIME : UNKNOWN;
+      return bytes[at + 5] === ASCII_DOUBLE_QUOTE ? FIELD_TIME : NEEDS_GENERAL_PARSER;
     case 0x65707974: // type|"
-      return bytes[at + 5] === ASCII_DOUBLE_QUOTE ? FIELD_TYPE : UNKNOWN;
+      return bytes[at + 5] === ASCII_DOUBLE_QUOTE ? FIELD_TYPE : NEEDS_GENERAL_PARSER;
     case 0x636f7270: // proc|ess"
-      return readInt32(bytes, at + 5) === 0x22737365 ? FIELD_PROCESS : UNKNOWN;
+      return readInt32(bytes, at + 5) === 0x22737365 ? FIELD_PROCESS : NEEDS_GENERAL_PARSER;
     case 0x2279656b: // key"
       return FIELD_KEY;
     case 0x756c6176: // valu|e"
-      return readUint16(bytes, at + 5) === 0x2265 ? FIELD_VALUE : UNKNOWN;
+      return readUint16(bytes, at + 5) === 0x2265 ? FIELD_VALUE : NEEDS_GENERAL_PARSER;
     case 0x65646f6e: // node|"
-      return bytes[at + 5] === ASCII_DOUBLE_QUOTE ? FIELD_NODE : UNKNOWN;
+      return bytes[at + 5] === ASCII_DOUBLE_QUOTE ? FIELD_NODE : NEEDS_GENERAL_PARSER;
     case 0x65746e69: // inte|nded|"
       return readInt32(bytes, at + 5) === 0x6465646e && bytes[at + 9] === ASCII_DOUBLE_QUOTE
         ? FIELD_INTENDED_TIME
-        : UNKNOWN;
+        : NEEDS_GENERAL_PARSER;
     case 0x6c707061: // appl|ied" or appl|iedI|ndex|"
       if (readInt32(bytes, at + 5) === 0x22646569) return FIELD_APPLIED;
       if (readInt32(bytes, at + 5) !== 0x49646569 || readInt32(bytes, at + 9) !== 0x7865646e)
-        return UNKNOWN;
-      return bytes[at + 13] === ASCII_DOUBLE_QUOTE ? FIELD_APPLIED_INDEX : UNKNOWN;
+        return NEEDS_GENERAL_PARSER;
+      return bytes[at + 13] === ASCII_DOUBLE_QUOTE ? FIELD_APPLIED_INDEX : NEEDS_GENERAL_PARSER;
     case 0x6f727265: // erro|r"
-      return readUint16(bytes, at + 5) === 0x2272 ? FIELD_ERROR : UNKNOWN;
+      return readUint16(bytes, at + 5) === 0x2272 ? FIELD_ERROR : NEEDS_GENERAL_PARSER;
     case 0x76726573: // serv|edBy|"
       return readInt32(bytes, at + 5) === 0x79426465 && bytes[at + 9] === ASCII_DOUBLE_QUOTE
         ? FIELD_SERVED_BY
-        : UNKNOWN;
+        : NEEDS_GENERAL_PARSER;
     case 0x6d726574: // term|"
-      return bytes[at + 5] === ASCII_DOUBLE_QUOTE ? FIELD_TERM : UNKNOWN;
+      return bytes[at + 5] === ASCII_DOUBLE_QUOTE ? FIELD_TERM : NEEDS_GENERAL_PARSER;
     default:
-      return UNKNOWN;
+      return NEEDS_GENERAL_PARSER;
   }
 }
 
@@ -99,12 +99,12 @@ export function eventTypeAt(bytes: Uint8Array, at: number): number {
     case 0x226b6f22: // "ok"
       return EVENT_TYPE_OK;
     case 0x766e6922: // "inv|oke"
-      return readInt32(bytes, at + 4) === 0x22656b6f ? EVENT_TYPE_INVOKE : UNKNOWN;
+      return readInt32(bytes, at + 4) === 0x22656b6f ? EVENT_TYPE_INVOKE : NEEDS_GENERAL_PARSER;
     case 0x69616622: // "fai|l"
-      return readUint16(bytes, at + 4) === 0x226c ? EVENT_TYPE_FAIL : UNKNOWN;
+      return readUint16(bytes, at + 4) === 0x226c ? EVENT_TYPE_FAIL : NEEDS_GENERAL_PARSER;
     case 0x666e6922: // "inf|o"
-      return readUint16(bytes, at + 4) === 0x226f ? EVENT_TYPE_INFO : UNKNOWN;
+      return readUint16(bytes, at + 4) === 0x226f ? EVENT_TYPE_INFO : NEEDS_GENERAL_PARSER;
     default:
-      return UNKNOWN;
+      return NEEDS_GENERAL_PARSER;
   }
 }

@@ -1,13 +1,13 @@
 import type { ColumnPairing, PairingResult } from '../../history/column-pairing.ts';
-import { ABSENT } from '../../history/table.ts';
-import { NULL, type Values } from '../../history/values.ts';
+import { NO_KEY_OR_NODE } from '../../history/table.ts';
+import { NULL_VALUE_ID, type Values } from '../../history/values.ts';
 import {
   skipSpaces,
   digitsEnd,
   UNESCAPED_BYTE_TABLE,
   literalEnd,
   parseDigits,
-  UNKNOWN,
+  NEEDS_GENERAL_PARSER,
   valueEnd,
 } from './json-bytes.ts';
 import {
@@ -16,7 +16,7 @@ import {
   FIELD_FUNCTION,
   EVENT_TYPE_FAIL,
   fieldCodeAt,
-  FIELD_INDEX,
+  INDEX_FIELD_CODE,
   EVENT_TYPE_INVOKE,
   isFieldIgnored,
   FIELD_KEY,
@@ -56,7 +56,7 @@ const INT32_DIGITS = 9;
 const EXACT_DIGITS_MAX = 15;
 const POWERS_OF_10 = Float64Array.from({ length: EXACT_DIGITS_MAX + 1 }, (_, i) => 10 ** i);
 /** The limit for the digits above the last nine, so that their product with 10⁹ is exact. */
-const TIMESTAMP_BILLIONS_MAX = 2 ** 53 / 5 ** 9;
+const TIMESTAMP_HIGH_PART_MAX = 2 ** 53 / 5 ** 9;
 
 /** Arrays nested more deeply go to the general parser. */
 const ARRAY_NESTING_MAX = 16;
@@ -106,14 +106,14 @@ export class LineScanner {
   type = 0;
   process = 0;
   /** The string id of the process if it is a name; otherwise NULL. */
-  processName: number = NULL;
+  processName: number = NULL_VALUE_ID;
   /** Value ids; NULL if the field is missing. */
-  f: number = NULL;
-  key: number = NULL;
+  f: number = NULL_VALUE_ID;
+  key: number = NULL_VALUE_ID;
   /** Whether the key is a number, or a string that could be mistaken for another JSON value. */
   isKeyAmbiguous = false;
-  value: number = NULL;
-  servedBy: number = NULL;
+  value: number = NULL_VALUE_ID;
+  servedBy: number = NULL_VALUE_ID;
   /** The byte range of the node's name, interned only for invocations; completions repeat it. */
   node = 0;
   nodeEnd = 0;
@@ -138,7 +138,7 @@ export class LineScanner {
     const others = this.#others;
     const isNativeFormat = this.#isNativeFormat;
     let at = start;
-    if (bytes[at] !== OPEN_BRACE) return UNKNOWN;
+    if (bytes[at] !== OPEN_BRACE) return NEEDS_GENERAL_PARSER;
     at = skipSpaces(bytes, at + 1);
     let seen = 0;
     let names = 0;
@@ -148,57 +148,57 @@ export class LineScanner {
     this.timeLow = 0;
     this.timeRest = 0;
     this.timeText = '';
-    this.processName = NULL;
+    this.processName = NULL_VALUE_ID;
     this.isKeyAmbiguous = false;
     this.node = 0;
     this.applied = 1;
-    let f = NULL;
-    let key = NULL;
-    let value = NULL;
-    let servedBy = NULL;
+    let f = NULL_VALUE_ID;
+    let key = NULL_VALUE_ID;
+    let value = NULL_VALUE_ID;
+    let servedBy = NULL_VALUE_ID;
     for (;;) {
       let field = fieldCodeAt(bytes, at);
-      if (field === UNKNOWN) {
+      if (field === NEEDS_GENERAL_PARSER) {
         const begin = at + 1;
-        if (bytes[at] !== ASCII_DOUBLE_QUOTE) return UNKNOWN;
+        if (bytes[at] !== ASCII_DOUBLE_QUOTE) return NEEDS_GENERAL_PARSER;
         do at++;
         while (UNESCAPED_BYTE_TABLE[bytes[at] as number] === 1);
-        if (bytes[at] !== ASCII_DOUBLE_QUOTE) return UNKNOWN;
+        if (bytes[at] !== ASCII_DOUBLE_QUOTE) return NEEDS_GENERAL_PARSER;
         const number = others.internName(bytes, begin, at);
-        if (number < 0) return UNKNOWN;
+        if (number < 0) return NEEDS_GENERAL_PARSER;
         const its = others.fields[number] as number;
         if (its === 0) names |= unknownFieldBit(number);
         else {
-          if ((seen & its & FIELD_PRESENCE_MASK) !== 0) return UNKNOWN;
+          if ((seen & its & FIELD_PRESENCE_MASK) !== 0) return NEEDS_GENERAL_PARSER;
           seen |= its & FIELD_PRESENCE_MASK;
           field = its;
         }
         at++;
       } else {
-        if ((seen & field & FIELD_PRESENCE_MASK) !== 0) return UNKNOWN;
+        if ((seen & field & FIELD_PRESENCE_MASK) !== 0) return NEEDS_GENERAL_PARSER;
         seen |= field & FIELD_PRESENCE_MASK;
         names |= field & FIELD_PRESENCE_MASK;
         at += field >>> NAME_LENGTH_SHIFT;
       }
       at = skipSpaces(bytes, at);
-      if (bytes[at] !== COLON) return UNKNOWN;
+      if (bytes[at] !== COLON) return NEEDS_GENERAL_PARSER;
       at = skipSpaces(bytes, at + 1);
 
-      if (field === UNKNOWN || (!isNativeFormat && isFieldIgnored(field))) {
+      if (field === NEEDS_GENERAL_PARSER || (!isNativeFormat && isFieldIgnored(field))) {
         at = valueEnd(bytes, at, ARRAY_NESTING_MAX, isNativeFormat);
-        if (at === UNKNOWN) return UNKNOWN;
+        if (at === NEEDS_GENERAL_PARSER) return NEEDS_GENERAL_PARSER;
       } else {
         // The value is parsed first and then checked against its field.
         const begin = at;
         const byte = bytes[at] as number;
         let kind = JSON_TYPE_NULL;
         let number = 0;
-        let id = NULL;
+        let id = NULL_VALUE_ID;
         if (byte === ASCII_DOUBLE_QUOTE) {
           kind = JSON_TYPE_STRING;
           do at++;
           while (UNESCAPED_BYTE_TABLE[bytes[at] as number] === 1);
-          if (bytes[at++] !== ASCII_DOUBLE_QUOTE) return UNKNOWN;
+          if (bytes[at++] !== ASCII_DOUBLE_QUOTE) return NEEDS_GENERAL_PARSER;
         } else if ((byte - ASCII_ZERO) >>> 0 <= 9 || byte === MINUS) {
           kind = JSON_TYPE_NUMBER;
           const first = byte === MINUS ? at + 1 : at;
@@ -218,29 +218,30 @@ export class LineScanner {
           }
           // The fast path rejects missing digits, a leading zero, and -0, which does not always
           // equal 0. Excess digits are rejected below, like any other unexpected byte.
-          if (at === first) return UNKNOWN;
-          if (bytes[first] === ASCII_ZERO && (at > first + 1 || byte === MINUS)) return UNKNOWN;
+          if (at === first) return NEEDS_GENERAL_PARSER;
+          if (bytes[first] === ASCII_ZERO && (at > first + 1 || byte === MINUS))
+            return NEEDS_GENERAL_PARSER;
           if (byte === MINUS) number = -number;
         } else if (byte === OPEN_BRACKET) {
           kind = JSON_TYPE_ARRAY;
           id = this.#parseArray(bytes, at, ARRAY_NESTING_MAX);
-          if (id === INVALID_ARRAY_ID) return UNKNOWN;
+          if (id === INVALID_ARRAY_ID) return NEEDS_GENERAL_PARSER;
           at = this.#end;
         } else {
           at = literalEnd(bytes, at);
-          if (at === UNKNOWN) return UNKNOWN;
+          if (at === NEEDS_GENERAL_PARSER) return NEEDS_GENERAL_PARSER;
           if (byte !== ASCII_LOWERCASE_N) kind = JSON_TYPE_BOOLEAN;
           else if (!isNativeFormat) this.nulls |= field & FIELD_PRESENCE_MASK;
         }
 
         switch (field) {
-          case FIELD_INDEX:
-            if (kind !== JSON_TYPE_NUMBER) return UNKNOWN;
+          case INDEX_FIELD_CODE:
+            if (kind !== JSON_TYPE_NUMBER) return NEEDS_GENERAL_PARSER;
             this.index = number;
             break;
           case FIELD_TIME:
             if (kind !== JSON_TYPE_NUMBER) {
-              if (isNativeFormat || kind !== JSON_TYPE_NULL) return UNKNOWN;
+              if (isNativeFormat || kind !== JSON_TYPE_NULL) return NEEDS_GENERAL_PARSER;
               break;
             }
             this.time = number;
@@ -249,22 +250,22 @@ export class LineScanner {
               ((bytes[at] as number) - ASCII_ZERO) >>> 0 <= 9
             ) {
               at = this.#parseLongTimestamp(bytes, begin);
-              if (at === UNKNOWN) return UNKNOWN;
+              if (at === NEEDS_GENERAL_PARSER) return NEEDS_GENERAL_PARSER;
             }
             break;
           case FIELD_TYPE:
-            if (kind !== JSON_TYPE_STRING) return UNKNOWN;
+            if (kind !== JSON_TYPE_STRING) return NEEDS_GENERAL_PARSER;
             this.type = eventTypeAt(bytes, begin);
-            if (this.type === UNKNOWN) return UNKNOWN;
+            if (this.type === NEEDS_GENERAL_PARSER) return NEEDS_GENERAL_PARSER;
             break;
           case FIELD_PROCESS:
             if (kind === JSON_TYPE_NUMBER) this.process = number;
             else if (kind === JSON_TYPE_STRING && !isNativeFormat) {
               this.processName = values.ascii(bytes, begin + 1, at - 1);
-            } else return UNKNOWN;
+            } else return NEEDS_GENERAL_PARSER;
             break;
           case FIELD_FUNCTION:
-            if (kind !== JSON_TYPE_STRING) return UNKNOWN;
+            if (kind !== JSON_TYPE_STRING) return NEEDS_GENERAL_PARSER;
             f = values.ascii(bytes, begin + 1, at - 1);
             break;
           case FIELD_VALUE:
@@ -280,27 +281,27 @@ export class LineScanner {
             } else if (kind === JSON_TYPE_NUMBER && !isNativeFormat) {
               key = values.number(number);
               this.isKeyAmbiguous = true;
-            } else if (isNativeFormat || kind !== JSON_TYPE_NULL) return UNKNOWN;
+            } else if (isNativeFormat || kind !== JSON_TYPE_NULL) return NEEDS_GENERAL_PARSER;
             break;
           case FIELD_NODE:
             if (kind === JSON_TYPE_STRING) {
               this.node = begin + 1;
               this.nodeEnd = at - 1;
-            } else if (isNativeFormat || kind !== JSON_TYPE_NULL) return UNKNOWN;
+            } else if (isNativeFormat || kind !== JSON_TYPE_NULL) return NEEDS_GENERAL_PARSER;
             break;
           case FIELD_SERVED_BY:
             if (kind === JSON_TYPE_STRING) servedBy = values.ascii(bytes, begin + 1, at - 1);
-            else if (isNativeFormat || kind !== JSON_TYPE_NULL) return UNKNOWN;
+            else if (isNativeFormat || kind !== JSON_TYPE_NULL) return NEEDS_GENERAL_PARSER;
             break;
           case FIELD_APPLIED:
             if (kind === JSON_TYPE_BOOLEAN) this.applied = byte === ASCII_LOWERCASE_T ? 1 : 0;
-            else if (isNativeFormat || kind !== JSON_TYPE_NULL) return UNKNOWN;
+            else if (isNativeFormat || kind !== JSON_TYPE_NULL) return NEEDS_GENERAL_PARSER;
             break;
           case FIELD_ERROR:
-            if (kind !== JSON_TYPE_STRING) return UNKNOWN;
+            if (kind !== JSON_TYPE_STRING) return NEEDS_GENERAL_PARSER;
             break;
           default:
-            if (kind !== JSON_TYPE_NUMBER) return UNKNOWN;
+            if (kind !== JSON_TYPE_NUMBER) return NEEDS_GENERAL_PARSER;
         }
       }
 
@@ -308,12 +309,12 @@ export class LineScanner {
       const after = bytes[at++];
       if (after === COMMA) at = skipSpaces(bytes, at);
       else if (after === CLOSE_BRACE) break;
-      else return UNKNOWN;
+      else return NEEDS_GENERAL_PARSER;
     }
     at = skipSpaces(bytes, at);
     if (!isNativeFormat && bytes[at] === COMMA) at = skipSpaces(bytes, at + 1);
     if (bytes[at] === CARRIAGE_RETURN) at++;
-    if (bytes[at] !== NEWLINE || at - start > LINE_BYTES_MAX) return UNKNOWN;
+    if (bytes[at] !== NEWLINE || at - start > LINE_BYTES_MAX) return NEEDS_GENERAL_PARSER;
     this.seen = seen;
     this.names = names;
     this.f = f;
@@ -326,10 +327,10 @@ export class LineScanner {
   /** Parses a time with a fraction or more than 15 digits. Returns its end, or UNKNOWN. */
   #parseLongTimestamp(bytes: Uint8Array, start: number): number {
     const point = digitsEnd(bytes, start);
-    if (point === start) return UNKNOWN;
+    if (point === start) return NEEDS_GENERAL_PARSER;
     if (bytes[point] !== ASCII_DECIMAL_POINT) {
       const high = parseDigits(bytes, start, point - INT32_DIGITS);
-      if (high >= TIMESTAMP_BILLIONS_MAX) return UNKNOWN;
+      if (high >= TIMESTAMP_HIGH_PART_MAX) return NEEDS_GENERAL_PARSER;
       const low = parseDigits(bytes, point - INT32_DIGITS, point);
       this.time = high * 1e9 + low;
       if (this.time > Number.MAX_SAFE_INTEGER) {
@@ -341,7 +342,7 @@ export class LineScanner {
     const end = digitsEnd(bytes, point + 1);
     const decimals = end - point - 1;
     if (decimals === 0 || decimals > EXACT_DIGITS_MAX || point - start > EXACT_DIGITS_MAX)
-      return UNKNOWN;
+      return NEEDS_GENERAL_PARSER;
     const unit = POWERS_OF_10[decimals] as number;
     const whole = parseDigits(bytes, start, point);
     const part = parseDigits(bytes, point + 1, end);
@@ -409,8 +410,8 @@ export class LineScanner {
       return id === INVALID_ARRAY_ID ? INVALID_ELEMENT_ID : id;
     }
     this.#end = literalEnd(bytes, start);
-    if (this.#end === UNKNOWN) return INVALID_ELEMENT_ID;
-    return byte === ASCII_LOWERCASE_N ? NULL : values.boolean(byte === ASCII_LOWERCASE_T);
+    if (this.#end === NEEDS_GENERAL_PARSER) return INVALID_ELEMENT_ID;
+    return byte === ASCII_LOWERCASE_N ? NULL_VALUE_ID : values.boolean(byte === ASCII_LOWERCASE_T);
   }
 }
 
@@ -423,14 +424,14 @@ export function addScannedEvent(
   const { type, process, value, time, node, servedBy } = line;
   // Names are numbered only now that the line is known to be an operation.
   const f = pairing.functionNumber(line.f);
-  const key = line.key === NULL ? ABSENT : pairing.keyNumber(line.key);
+  const key = line.key === NULL_VALUE_ID ? NO_KEY_OR_NODE : pairing.keyNumber(line.key);
   if (type === EVENT_TYPE_INVOKE) {
-    const name = node === 0 ? NULL : pairing.values.ascii(bytes, node, line.nodeEnd);
-    const on = name === NULL ? ABSENT : pairing.nodeNumber(name);
+    const name = node === 0 ? NULL_VALUE_ID : pairing.values.ascii(bytes, node, line.nodeEnd);
+    const on = name === NULL_VALUE_ID ? NO_KEY_OR_NODE : pairing.nodeNumber(name);
     return pairing.invoke(process, f, key, value, on, time);
   }
   if (type === EVENT_TYPE_OK) {
-    const by = servedBy === NULL ? ABSENT : pairing.nodeNumber(servedBy);
+    const by = servedBy === NULL_VALUE_ID ? NO_KEY_OR_NODE : pairing.nodeNumber(servedBy);
     return pairing.ok(process, f, key, value, line.applied, by, time);
   }
   return type === EVENT_TYPE_FAIL

@@ -23,7 +23,7 @@ export function parseJson(text: string): Json {
     if (exceedsDepth(value, NESTING_DEPTH_MAX)) {
       throw new EntryError(`values are nested more than ${NESTING_DEPTH_MAX} levels deep`, 0);
     }
-    return LONG_NUMBER_PATTERN.test(text) ? JSON.parse(text, inexactAsText) : value;
+    return LONG_NUMBER_PATTERN.test(text) ? JSON.parse(text, reviveInexactNumberAsString) : value;
   } catch (cause) {
     if (!(cause instanceof SyntaxError)) throw cause;
     const [, at = '0'] = /at position (\d+)/.exec(cause.message) ?? [];
@@ -31,7 +31,11 @@ export function parseJson(text: string): Json {
   }
 }
 
-function inexactAsText(_: string, value: unknown, context?: { readonly source?: string }): unknown {
+function reviveInexactNumberAsString(
+  _: string,
+  value: unknown,
+  context?: { readonly source?: string },
+): unknown {
   const source = context?.source ?? '';
   return typeof value === 'number' &&
     !(isExactAsDouble(value, source) && isShortestForm(value, source))

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { JsonlReader, LINE_BYTES_MAX, readJsonl, writeJsonlLine } from './jsonl.ts';
 import type { HistoryEvent } from '../../history/history.ts';
-import { generateHistory } from '../../testing/generate.ts';
+import { generateRegisterHistory } from '../../testing/generate.ts';
 
 const EVENT: HistoryEvent = {
   index: 0,
@@ -39,7 +39,9 @@ test('an event is written as one line with a fixed field order', () => {
 });
 
 test('written events are read back for any chunking, even within a character', async () => {
-  const history = [...generateHistory({ seed: 1, model: 'kv', operations: 5, processes: 2 })];
+  const history = [
+    ...generateRegisterHistory({ seed: 1, model: 'kv', operations: 5, processes: 2 }),
+  ];
   const all = [...history, { ...EVENT, index: history.length }];
   const whole = bytes(all.map(writeJsonlLine).join(''));
   await fc.assert(

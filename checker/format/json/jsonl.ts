@@ -202,14 +202,17 @@ export function toEvent(fields: Readonly<Record<string, Json | undefined>>): His
     return wrong('process', 'expected an integer or "nemesis"');
   if (typeof f !== 'string') return wrong('f', 'expected a string');
   if (value === undefined) return wrong('value', 'expected a JSON value (null for none)');
-  if (!isAbsentOr(key, 'string')) return wrong('key', 'expected a string if present');
-  if (!isAbsentOr(node, 'string')) return wrong('node', 'expected a string if present');
-  if (!isAbsentOr(intended, 'number')) return wrong('intended', 'expected a number if present');
-  if (!isAbsentOr(applied, 'boolean')) return wrong('applied', 'expected true or false if present');
-  if (!isAbsentOr(error, 'string')) return wrong('error', 'expected a string if present');
-  if (!isAbsentOr(servedBy, 'string')) return wrong('servedBy', 'expected a string if present');
-  if (!isAbsentOr(term, 'number')) return wrong('term', 'expected a number if present');
-  if (!isAbsentOr(appliedIndex, 'number'))
+  if (!isUndefinedOrOfType(key, 'string')) return wrong('key', 'expected a string if present');
+  if (!isUndefinedOrOfType(node, 'string')) return wrong('node', 'expected a string if present');
+  if (!isUndefinedOrOfType(intended, 'number'))
+    return wrong('intended', 'expected a number if present');
+  if (!isUndefinedOrOfType(applied, 'boolean'))
+    return wrong('applied', 'expected true or false if present');
+  if (!isUndefinedOrOfType(error, 'string')) return wrong('error', 'expected a string if present');
+  if (!isUndefinedOrOfType(servedBy, 'string'))
+    return wrong('servedBy', 'expected a string if present');
+  if (!isUndefinedOrOfType(term, 'number')) return wrong('term', 'expected a number if present');
+  if (!isUndefinedOrOfType(appliedIndex, 'number'))
     return wrong('appliedIndex', 'expected a number if present');
   // Assignment is several times faster than object spread, and live checking creates tens of
   // thousands of events per second.
@@ -235,7 +238,7 @@ interface TypeByTypeofName {
   readonly boolean: boolean;
 }
 
-function isAbsentOr<T extends keyof TypeByTypeofName>(
+function isUndefinedOrOfType<T extends keyof TypeByTypeofName>(
   value: Json | undefined,
   type: T,
 ): value is TypeByTypeofName[T] | undefined {

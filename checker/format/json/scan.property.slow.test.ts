@@ -4,7 +4,7 @@ import type { HistoryError } from '../../history/history-error.ts';
 import { Pairing, type Json, type Operation } from '../../history/history.ts';
 import { canonicalJson, isArray } from '../../history/json.ts';
 import { columnsOf, Cursor, type Columns } from '../../history/table.ts';
-import { generateHistory, mulberry32 } from '../../testing/generate.ts';
+import { generateRegisterHistory, mulberry32 } from '../../testing/generate.ts';
 import { propertyTestRuns } from '../../testing/runs.ts';
 import { JsonlReader, writeJsonlLine, type LineError } from './jsonl.ts';
 import { HistoryScanner } from './scan.ts';
@@ -348,7 +348,7 @@ test.each(['register', 'cas-register', 'kv'] as const)(
   (model) => {
     const random = mulberry32(7);
     const options = { seed: 7, model, operations: 6000, processes: 20, keys: 5, values: 9 };
-    const events = generateHistory({ ...options, crashRate: 0.05, hasAppends: true });
+    const events = generateRegisterHistory({ ...options, crashRate: 0.05, hasAppends: true });
     const bytes = new TextEncoder().encode(events.map(writeJsonlLine).join(''));
     expect(compareParsers(random, bytes)).toBe('ok');
   },

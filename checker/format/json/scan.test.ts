@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { generateHistory } from '../../testing/generate.ts';
+import { generateRegisterHistory } from '../../testing/generate.ts';
 import { LINE_BYTES_MAX, writeJsonlLine } from './jsonl.ts';
 import { HistoryScanner } from './scan.ts';
 
@@ -23,7 +23,7 @@ const OK = '{"index":1,"time":2,"type":"ok","process":0,"f":"read","value":null}
 test('typical recorder output takes the fast path', () => {
   for (const model of ['register', 'cas-register', 'kv'] as const) {
     const options = { seed: 1, model, operations: 500, processes: 5, keys: 3, crashRate: 0.02 };
-    const events = generateHistory({ ...options, hasAppends: true });
+    const events = generateRegisterHistory({ ...options, hasAppends: true });
     expect(countSlowLines(events.map(writeJsonlLine))).toBe(0);
   }
 });

@@ -1,11 +1,11 @@
 import { ColumnPairing, ACCEPTED, type ColumnHistory } from '../../history/column-pairing.ts';
 import type { HistoryError } from '../../history/history-error.ts';
 import type { Fields } from '../../history/json.ts';
-import { UNKNOWN } from './json-bytes.ts';
+import { NEEDS_GENERAL_PARSER } from './json-bytes.ts';
 import {
   FIELD_FUNCTION,
   EVENT_TYPE_FAIL,
-  FIELD_INDEX,
+  INDEX_FIELD_CODE,
   NATIVE_FIELD_BITS,
   FIELD_PROCESS,
   FIELD_TIME,
@@ -15,7 +15,7 @@ import {
 import { addScannedEvent, LineScanner } from './json-line.ts';
 import { LINE_BYTES_MAX, parseLine, PartialLine, type LineError } from './jsonl.ts';
 import { unknownFieldBit, UnknownFieldNames } from './unknown-field-names.ts';
-import { findIgnoredField, isMeaningChangingField } from '../strict-jsonl.ts';
+import { findIgnoredSemanticField, isMeaningChangingField } from '../strict-jsonl.ts';
 
 /** A malformed line, or an event that is inconsistent with the earlier events. */
 export type ScanError =
@@ -46,13 +46,14 @@ export type ScanResult =
 
 const NEWLINE = 0x0a;
 /** A shorter blank line counts as this long, which allows 32,768 of them in sequence. */
-const BLANK_LINE_CHARGED_BYTES_MIN = 256;
+const BLANK_LINE_COST_BYTES_MIN = 256;
 
 /** The size of two short lines. Overestimating is free, because untouched pages use no memory. */
 export const BYTES_PER_OP_ESTIMATE = 128;
 
 const REQUIRED_FIELDS_MASK =
-  (FIELD_INDEX | FIELD_TIME | FIELD_TYPE | FIELD_PROCESS | FIELD_FUNCTION | FIELD_VALUE) & 0xffff;
+  (INDEX_FIELD_CODE | FIELD_TIME | FIELD_TYPE | FIELD_PROCESS | FIELD_FUNCTION | FIELD_VALUE) &
+  0xffff;
 
 /**
  * A streaming parser from `history.jsonl` to columns, without an object per event. Use it for large
@@ -145,7 +146,7 @@ export class HistoryScanner {
     let at = start;
     while (at < end) {
       const next = this.#parseLineFastPath(bytes, at);
-      if (next !== UNKNOWN) {
+      if (next !== NEEDS_GENERAL_PARSER) {
         at = next;
         continue;
       }
@@ -174,7 +175,7 @@ export class HistoryScanner {
   #skipBlankLine(length: number): ScanError | undefined {
     const { position } = this.#pairing;
     const before = this.#blanks.at(-1) === position ? this.#blankBytes : 0;
-    this.#blankBytes = before + Math.max(length, BLANK_LINE_CHARGED_BYTES_MIN);
+    this.#blankBytes = before + Math.max(length, BLANK_LINE_COST_BYTES_MIN);
     this.#blanks.push(position);
     if (this.#blankBytes <= LINE_BYTES_MAX) return undefined;
     const message = 'too many consecutive blank lines, expected an event';
@@ -191,15 +192,19 @@ export class HistoryScanner {
     const pairing = this.#pairing;
     const line = this.#scanner;
     const next = line.scan(bytes, start);
-    if (next === UNKNOWN || (line.seen & REQUIRED_FIELDS_MASK) !== REQUIRED_FIELDS_MASK)
-      return UNKNOWN;
-    if (line.index !== pairing.position) return UNKNOWN;
-    if (this.#objection !== undefined && !this.#canIgnoreExtraFields(line)) return UNKNOWN;
-    return addScannedEvent(pairing, line, bytes) === ACCEPTED ? next : UNKNOWN;
+    if (
+      next === NEEDS_GENERAL_PARSER ||
+      (line.seen & REQUIRED_FIELDS_MASK) !== REQUIRED_FIELDS_MASK
+    )
+      return NEEDS_GENERAL_PARSER;
+    if (line.index !== pairing.position) return NEEDS_GENERAL_PARSER;
+    if (this.#objection !== undefined && !this.#canIgnoreExtraFields(line))
+      return NEEDS_GENERAL_PARSER;
+    return addScannedEvent(pairing, line, bytes) === ACCEPTED ? next : NEEDS_GENERAL_PARSER;
   }
 
   #rejectFieldAlias(fields: Fields): string | undefined {
-    const name = findIgnoredField(fields);
+    const name = findIgnoredSemanticField(fields);
     this.#isRefused = name !== undefined;
     return (
       name &&

@@ -270,17 +270,17 @@ function formatJsonLines(log: LogContent, formatObject = formatCompactObject): s
 }
 
 /** Draws numbers, or dates with this precision and style. */
-function numbersOrDates(
+function createTimeFormatPicker(
   unit: 'us' | 'ms',
   style: DateStyle,
 ): (dice: SeededRandom) => TimestampFormat {
   return (dice) => dice.pick([numericTimestamps(dice), dateTimestamps(dice, unit, style)]);
 }
 
-const PYTHON_TIMES = numbersOrDates('us', DATE_STYLES.python);
-const PYTHON_NAMES = [GONG_COLUMN_NAMES, SNAKE_CASE_NAMES];
-const JAVASCRIPT_TIMES = numbersOrDates('ms', DATE_STYLES.iso);
-const SPREADSHEET_NAMES = [GONG_COLUMN_NAMES, SPREADSHEET_HEADINGS];
+const PYTHON_TIME_FORMAT_PICKER = createTimeFormatPicker('us', DATE_STYLES.python);
+const PYTHON_COLUMN_NAME_SETS = [GONG_COLUMN_NAMES, SNAKE_CASE_NAMES];
+const JS_TIME_FORMAT_PICKER = createTimeFormatPicker('ms', DATE_STYLES.iso);
+const SPREADSHEET_COLUMN_NAME_SETS = [GONG_COLUMN_NAMES, SPREADSHEET_HEADINGS];
 const ENGLISH_EXCEL_DIALECT: CsvDialect = {
   end: '\r\n',
   cell: (value) => formatExcelCell(value, ['TRUE', 'FALSE'], '.'),
@@ -305,7 +305,7 @@ export const THIRD_PARTY_LOG_WRITERS: readonly ThirdPartyLogWriter[] = [
       const rows = operationRows(recording, times, dice);
       const dialect = { cell: plainCell, blank: dice.pick(['', ' ']) };
       const comment = dice.pick(['', '# second try, three clients\n']);
-      const names = dice.pick(SPREADSHEET_NAMES);
+      const names = dice.pick(SPREADSHEET_COLUMN_NAME_SETS);
       return `${comment}${formatCsvTable({ rows, names, times }, dialect)}\n`;
     },
   },
@@ -317,7 +317,7 @@ export const THIRD_PARTY_LOG_WRITERS: readonly ThirdPartyLogWriter[] = [
         spreadsheetTimestamps(),
         dateTimestamps(dice, 's', DATE_STYLES.excelEnglish),
       ]),
-    SPREADSHEET_NAMES,
+    SPREADSHEET_COLUMN_NAME_SETS,
     (log) => formatCsvTable(log, ENGLISH_EXCEL_DIALECT),
   ),
   defineWriter(
@@ -329,7 +329,7 @@ export const THIRD_PARTY_LOG_WRITERS: readonly ThirdPartyLogWriter[] = [
         dateTimestamps(dice, 's', DATE_STYLES.excelGerman),
         dateTimestamps(dice, 'ms', DATE_STYLES.excelGermanMillis),
       ]),
-    SPREADSHEET_NAMES,
+    SPREADSHEET_COLUMN_NAME_SETS,
     (log) => formatCsvTable(log, GERMAN_EXCEL_DIALECT),
   ),
   defineWriter(
@@ -338,20 +338,20 @@ export const THIRD_PARTY_LOG_WRITERS: readonly ThirdPartyLogWriter[] = [
     SPREADSHEET_HEADINGS,
     (log) => formatCsvTable(log, { ...ENGLISH_EXCEL_DIALECT, separator: '\t' }),
   ),
-  defineWriter("Python's csv module", PYTHON_TIMES, PYTHON_NAMES, (log) =>
+  defineWriter("Python's csv module", PYTHON_TIME_FORMAT_PICKER, PYTHON_COLUMN_NAME_SETS, (log) =>
     formatCsvTable(log, { end: '\r\n', cell: formatPythonCell }),
   ),
-  defineWriter('pandas', PYTHON_TIMES, PYTHON_NAMES, formatPandasCsv),
+  defineWriter('pandas', PYTHON_TIME_FORMAT_PICKER, PYTHON_COLUMN_NAME_SETS, formatPandasCsv),
   defineWriter(
     "Python's json, one object a line",
-    numbersOrDates('us', DATE_STYLES.pythonIso),
-    PYTHON_NAMES,
+    createTimeFormatPicker('us', DATE_STYLES.pythonIso),
+    PYTHON_COLUMN_NAME_SETS,
     (log) => formatJsonLines(log, formatSpacedObject),
   ),
   defineWriter(
     "Python's json, indented",
-    PYTHON_TIMES,
-    PYTHON_NAMES,
+    PYTHON_TIME_FORMAT_PICKER,
+    PYTHON_COLUMN_NAME_SETS,
     (log) => `[\n${formatRowsAsObjects(log, formatIndentedObject).join(',\n')}\n]`,
   ),
   defineWriter(
@@ -378,13 +378,13 @@ export const THIRD_PARTY_LOG_WRITERS: readonly ThirdPartyLogWriter[] = [
   ),
   defineWriter(
     'JavaScript, one object a line',
-    JAVASCRIPT_TIMES,
+    JS_TIME_FORMAT_PICKER,
     CAMEL_CASE_NAMES,
     formatJsonLines,
   ),
   defineWriter(
     'JavaScript, one array',
-    JAVASCRIPT_TIMES,
+    JS_TIME_FORMAT_PICKER,
     [CAMEL_CASE_NAMES, GONG_COLUMN_NAMES],
     (log) => `[${formatRowsAsObjects(log, formatCompactObject).join(',')}]`,
   ),

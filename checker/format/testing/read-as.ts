@@ -11,7 +11,7 @@ export interface ReadResult {
 }
 
 /** @param offsets - the chunk boundaries */
-export function readAs(
+export function parseHistoryInFormat(
   format: FormatName,
   text: string | Uint8Array,
   options: ReadOptions = {},

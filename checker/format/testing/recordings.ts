@@ -1,6 +1,6 @@
 import { defined } from '../../assert.ts';
 import type { HistoryEvent, Json } from '../../history/history.ts';
-import { generateHistory, mulberry32 } from '../../testing/generate.ts';
+import { generateRegisterHistory, mulberry32 } from '../../testing/generate.ts';
 import { simulateEvents } from '../../testing/simulate.ts';
 
 /** A seeded random source: the same seed gives the same file. */
@@ -104,7 +104,7 @@ export function generateRecording({
   const keys = KEYED_MODELS.includes(model) && dice.chance(0.7) ? 1 + dice.integerBelow(3) : 0;
   const simulated =
     keys > 0
-      ? generateHistory({ ...common, ...more, keys, model: model as 'kv' })
+      ? generateRegisterHistory({ ...common, ...more, keys, model: model as 'kv' })
       : simulateEvents({ ...common, ...more, model });
   const valueOf =
     OPAQUE_VALUE_MODELS.includes(model) || model === 'kv'

@@ -1,6 +1,6 @@
 import type { Json, Operation } from '../../history/history.ts';
 import { fieldsOf, isArray } from '../../history/json.ts';
-import { show, unknownFunctionMessage } from '../register.ts';
+import { formatTruncatedValue, unknownFunctionMessage } from '../register.ts';
 import { exampleOperation, unappliedExample, type Word } from '../example-operation.ts';
 
 /** The fields of an operation that the model uses. */
@@ -128,7 +128,7 @@ export function validateCall({ f, input, output, outcome, applied }: Call): stri
   }
   const [isInput, isOutput] = shape;
   if (!isInput(input)) {
-    return `${f} has value ${show(input)}, expected a value like ${JSON.stringify(example.input)}`;
+    return `${f} has value ${formatTruncatedValue(input)}, expected a value like ${JSON.stringify(example.input)}`;
   }
   if (outcome === 'info') return undefined;
   if (!applied && !isWrite(f))
@@ -137,5 +137,5 @@ export function validateCall({ f, input, output, outcome, applied }: Call): stri
   const expected = applied
     ? `a value like ${JSON.stringify(example.output)}`
     : '{revision, objects}';
-  return `${f} returned the value ${show(output)}, expected ${expected}`;
+  return `${f} returned the value ${formatTruncatedValue(output)}, expected ${expected}`;
 }

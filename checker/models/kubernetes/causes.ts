@@ -22,14 +22,14 @@ export class ChangeCauseIndex {
   }
 
   /** Whether some write may have created this version. */
-  explainsVersion(span: VersionSpan): boolean {
+  hasCauseForVersion(span: VersionSpan): boolean {
     return this.#markCauseUsed(
       this.#writes.get(span.name)?.find((one) => mayHaveWrittenVersion(one, span)),
     );
   }
 
   /** Whether a delete or a lease expiry may have removed an object by revision `goneAt`. */
-  explainsRemoval(present: VersionSpan, goneAt: number): boolean {
+  hasCauseForRemoval(present: VersionSpan, goneAt: number): boolean {
     if ((this.#removedBy.get(present) ?? Infinity) <= goneAt) return true;
     const isExplained = this.#markCauseUsed(this.#findRemovingOperation(present, goneAt));
     if (isExplained) this.#removedBy.set(present, goneAt);

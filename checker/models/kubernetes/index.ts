@@ -1,7 +1,7 @@
 import type { Json } from '../../history/history.ts';
 import { canonicalJson, listOf } from '../../history/json.ts';
 import { type Model, REJECTED } from '../model.ts';
-import { show } from '../register.ts';
+import { formatTruncatedValue } from '../register.ts';
 import { describeCall } from '../describe.ts';
 import { explainRuleViolation } from './violation.ts';
 import {
@@ -53,7 +53,10 @@ export const kubernetes: Model = {
   isReadOnly: isNoOp,
   effectKey: serializeCall,
   describe: (operation) =>
-    describeCall(operation, `${operation.applied ? '' : 'refused: '}${show(operation.output)}`),
+    describeCall(
+      operation,
+      `${operation.applied ? '' : 'refused: '}${formatTruncatedValue(operation.output)}`,
+    ),
   reportState: (state) => ({ revision: latestRevisionOf(state) }),
   describeState: (state) => `revision ${latestRevisionOf(state)}`,
   explainRejection(state, operation) {

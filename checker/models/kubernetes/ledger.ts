@@ -22,7 +22,7 @@ export class OperationLedger {
 }
 
 /** The facts of an operation from a history, which include its real-time interval. */
-export type RecordedFacts = CallFacts<Operation>;
+export type TimedOperationFacts = CallFacts<Operation>;
 
 /**
  * Checks operations in completion order and yields the result for each. It assumes only the
@@ -31,12 +31,12 @@ export type RecordedFacts = CallFacts<Operation>;
  * @param all - the whole history in invocation order; any operation may explain a change
  */
 export function* findRuleViolations(
-  checked: readonly RecordedFacts[],
-  all: readonly RecordedFacts[],
+  checked: readonly TimedOperationFacts[],
+  all: readonly TimedOperationFacts[],
 ): Generator<RuleViolation | undefined, void> {
   const completed = checked.filter(({ call }) => call.outcome === 'ok');
   const causes = new ChangeCauseIndex();
-  const others: RecordedFacts[] = [];
+  const others: TimedOperationFacts[] = [];
   let invoked = 0;
   for (const one of completed.toSorted((a, b) => a.call.return - b.call.return)) {
     for (let next = all[invoked]; next !== undefined; next = all[++invoked]) {

@@ -1,5 +1,5 @@
 import { sameJson } from '../../history/json.ts';
-import { show } from '../register.ts';
+import { formatTruncatedValue } from '../register.ts';
 import { type RuleViolation, type ExplanationClause, describeSpan } from './violation.ts';
 import type { WriteRequest } from './calls.ts';
 import type { ChangeCauseIndex } from './causes.ts';
@@ -65,7 +65,7 @@ function checkWatchOrder(one: CallFacts): RuleViolation | undefined {
     const wrong = (how: string): RuleViolation =>
       ruleViolation('ordered', [
         one,
-        `delivered the change of ${show(name)} in revision ${mod} ${how}`,
+        `delivered the change of ${formatTruncatedValue(name)} in revision ${mod} ${how}`,
       ]);
     if (mod <= after) return wrong(`although the watch began after revision ${after}`);
     if (lastOf.get(name) === mod) return wrong('twice');
@@ -84,7 +84,9 @@ function checkSelfConsistency(one: CallFacts): RuleViolation | undefined {
   if (early !== undefined) return ruleViolation('snapshot', describeSpan(one, early));
   if (call.f !== 'list') return undefined;
   const twice = spans.find((span) => spans.find(({ name }) => name === span.name) !== span);
-  return twice && ruleViolation('snapshot', [one, `found ${show(twice.name)} twice`]);
+  return (
+    twice && ruleViolation('snapshot', [one, `found ${formatTruncatedValue(twice.name)} twice`])
+  );
 }
 
 function checkRejectedWrite(one: CallFacts): RuleViolation | undefined {
@@ -109,7 +111,8 @@ function checkFreshness(one: CallFacts, earlier: readonly CallFacts[]): RuleViol
   // A write is the clearest evidence of what the response missed.
   const other = newer.find((each) => each.write !== undefined) ?? newer[0];
   if (other === undefined) return undefined;
-  const did = other.write === undefined ? 'seen' : `changed ${show(other.write.name)} in`;
+  const did =
+    other.write === undefined ? 'seen' : `changed ${formatTruncatedValue(other.write.name)} in`;
   return ruleViolation(
     other.revision === revision ? 'unique' : 'fresh',
     [one, `returned revision ${revision}`],
@@ -129,7 +132,7 @@ function checkWatchComplete(one: CallFacts, other: CallFacts): RuleViolation | u
       !watch.events.some((event) => event.mod === from && event.name === name),
   );
   if (missed === undefined) return undefined;
-  const text = `went from revision ${watch.after} to ${revision} without an event for ${show(missed.name)} in revision ${missed.from}`;
+  const text = `went from revision ${watch.after} to ${revision} without an event for ${formatTruncatedValue(missed.name)} in revision ${missed.from}`;
   return ruleViolation('complete', [one, text], describeSpan(other, missed));
 }
 
@@ -190,7 +193,7 @@ function isResultOfOwnWrite({ write }: CallFacts, { previous }: VersionSpan): bo
 
 function checkVersionCause(one: CallFacts, causes: ChangeCauseIndex): RuleViolation | undefined {
   const span = one.spans.find(
-    (each) => each.mod > 0 && !isResultOfOwnWrite(one, each) && !causes.explainsVersion(each),
+    (each) => each.mod > 0 && !isResultOfOwnWrite(one, each) && !causes.hasCauseForVersion(each),
   );
   if (span === undefined) return undefined;
   const because = 'no write invoked by then could have created that version';
@@ -207,7 +210,7 @@ function checkRemovalCause(
     if (gone.mod > 0 || isResultOfOwnWrite(other, gone)) continue;
     for (const present of one.spans) {
       if (present.mod === 0 || present.to >= gone.from || present.name !== gone.name) continue;
-      if (causes.explainsRemoval(present, gone.from)) continue;
+      if (causes.hasCauseForRemoval(present, gone.from)) continue;
       const because = 'no delete or lease expiry could have removed the object';
       const isOneEvent = one === other && gone.previous !== undefined;
       const before = isOneEvent ? [] : [describeSpan(one, present)];

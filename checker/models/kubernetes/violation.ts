@@ -1,4 +1,4 @@
-import { show } from '../register.ts';
+import { formatTruncatedValue } from '../register.ts';
 import type { CallFacts, VersionSpan } from './facts.ts';
 
 /** The guarantees that a Kubernetes informer relies on. Every explanation ends with one of them. */
@@ -43,9 +43,9 @@ export function explainRuleViolation(
 /** Describes the observation that one span of an operation represents. */
 export function describeSpan(subject: CallFacts, span: VersionSpan): ExplanationClause {
   const { name, from, to, mod, value, lease, previous, isReplaced = false } = span;
-  const object = show(name);
-  const leased = lease === undefined ? '' : ` with lease ${show(lease)}`;
-  const holding = `${object} = ${show(value ?? null)}${leased}`;
+  const object = formatTruncatedValue(name);
+  const leased = lease === undefined ? '' : ` with lease ${formatTruncatedValue(lease)}`;
+  const holding = `${object} = ${formatTruncatedValue(value ?? null)}${leased}`;
   const did = (what: string): ExplanationClause => [
     subject,
     subject.watch === undefined ? what : `reported that a client ${what}`,

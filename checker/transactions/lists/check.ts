@@ -6,10 +6,10 @@ import { describeCycle } from '../describe-cycle.ts';
 import { DependencyEdges } from '../edges.ts';
 import { CycleFinder, type EdgeCauseResolver } from '../find-cycles.ts';
 import { IsolationFindings } from '../findings.ts';
-import { ABORTED, CRASHED, valueAt } from '../history.ts';
+import { ABORTED, CRASHED, writtenOrLastReadValue } from '../history.ts';
 import { ISOLATION_LEVEL_RULES } from '../levels.ts';
 import { searchWriteOrder } from '../search/order-writes.ts';
-import type { WriteOrderProblem, Write } from '../search/problem.ts';
+import type { WriteOrderProblem, FinalWriteWithReaders } from '../search/problem.ts';
 import { buildRefutationProof } from '../search/proof.ts';
 import { HEAVY_STEP_COST, type Task } from '../task.ts';
 import { addTimeOrderEdges } from '../time.ts';
@@ -29,7 +29,7 @@ export function* inferListDependencies(
   yield* addListDependencies(context, orders, edges);
   yield* addTimeOrderEdges(history, orders.happened, edges, meter);
   const core = yield* extractCyclicSubgraph(history, edges, meter);
-  const problem = core && (yield* findUnorderedAppends(context, core, orders));
+  const problem = core && (yield* buildAppendOrderProblem(context, core, orders));
   const hasSeenCrashed = history.outcome.some(
     (recorded, i) => recorded === CRASHED && orders.happened[i] === 1,
   );
@@ -66,20 +66,25 @@ export function* inferListDependencies(
 }
 
 /** Builds the search problem for the keys with several unread appends in the cyclic subgraph. */
-function* findUnorderedAppends(
+function* buildAppendOrderProblem(
   { history, meter }: CheckContext,
   { edges, numbers, rows: transactions }: CyclicSubgraph,
   { owner, unread }: AppendOrders,
 ): Task<WriteOrderProblem | undefined> {
-  const groups: Write[][] = [];
+  const groups: FinalWriteWithReaders[][] = [];
   for (const [key, rows] of unread) {
-    const group: Write[] = [];
+    const group: FinalWriteWithReaders[] = [];
     for (const row of rows) {
-      if (meter.spend(HEAVY_STEP_COST)) yield;
+      if (meter.chargeSteps(HEAVY_STEP_COST)) yield;
       const writer = numbers[owner[row] as number] as number;
       if (writer < 0) continue;
       if (group.at(-1)?.writer === writer) group.pop();
-      group.push({ key, value: valueAt(history, row) as number, writer, readers: [] });
+      group.push({
+        key,
+        value: writtenOrLastReadValue(history, row) as number,
+        writer,
+        readers: [],
+      });
     }
     if (group.length > 1) groups.push(group);
   }

@@ -1,7 +1,12 @@
 import type { CheckContext } from '../context.ts';
-import { describeUnknownOutcome, describeKey, describeRead, describeValue } from '../describe.ts';
+import {
+  describeCrashedWriterCaveat,
+  describeKey,
+  describeRead,
+  describeValue,
+} from '../describe.ts';
 import { type DependencyEdges, READ_WRITE, WRITE_READ, WRITE_WRITE } from '../edges.ts';
-import { APPEND, CRASHED, type TransactionHistory } from '../history.ts';
+import { WRITE_VERSION_MARKER, CRASHED, type TransactionHistory } from '../history.ts';
 import { CONSISTENT_READ_LEVELS } from '../levels.ts';
 import { forEachOperation } from '../operations.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from '../task.ts';
@@ -75,7 +80,7 @@ class ListDependencyBuilder {
     const at = position[row] as number;
     const longest = this.#longestRead[key] as number;
     const most = longest < 0 ? -1 : (position[longest] as number);
-    if (this.#history.version[row] === APPEND) {
+    if (this.#history.version[row] === WRITE_VERSION_MARKER) {
       if (before < 0 && longest >= 0) this.#checkLostUpdate(key, longest);
       if (at >= 0 && at < most) this.#reportFutureRead(row);
       if (before >= 0) this.#checkAppendOrder(before, row);
@@ -101,7 +106,7 @@ class ListDependencyBuilder {
     const level = isCrashed ? 'read-committed' : 'read-uncommitted';
     this.#context.findings.countAnomaly('incompatible-order', [level], () => ({
       transactions: [transaction],
-      reasons: isCrashed ? [describeUnknownOutcome('T1')] : [],
+      reasons: isCrashed ? [describeCrashedWriterCaveat('T1')] : [],
       sentences: [
         `T1 appended ${this.#describeAppend(before)} and then ${this.#describeAppend(after)}, but reads show ` +
           (first < 0 ? 'only the second' : 'them in the opposite order'),
@@ -177,7 +182,7 @@ class ListDependencyBuilder {
       const last = end > (begin[key] as number) ? (owner[order[end - 1] as number] as number) : -1;
       const writers: number[] = [];
       for (const row of rows) {
-        if (this.#meter.spend(HEAVY_STEP_COST)) yield;
+        if (this.#meter.chargeSteps(HEAVY_STEP_COST)) yield;
         const writer = owner[row] as number;
         if (writer === writers.at(-1)) continue;
         writers.push(writer);

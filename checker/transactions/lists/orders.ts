@@ -1,6 +1,6 @@
 import type { CheckContext } from '../context.ts';
 import {
-  describeUnknownOutcome,
+  describeCrashedWriterCaveat,
   describeKey,
   describeList,
   describeRead,
@@ -49,7 +49,7 @@ class AppendOrderBuilder {
   readonly #aborted = new Map<number, { readonly at: number; readonly row: number }>();
   readonly #isBroken: Uint8Array;
   /** The initial states of the keys in `history.initial` that were read. */
-  readonly #initial = new Map<number, InitialState>();
+  readonly #initial = new Map<number, InitialListState>();
   /** The last version in which each append was found, to detect duplicates. */
   readonly #seenIn: Int32Array;
 
@@ -79,7 +79,7 @@ class AppendOrderBuilder {
       firstVersion[read] = version;
     });
     for (let i = 0; i < keys; i++) {
-      if (meter.spend(HEAVY_STEP_COST)) yield;
+      if (meter.chargeSteps(HEAVY_STEP_COST)) yield;
       this.#begin[i + 1] = this.#begin[i] as number;
       if (firstVersion[i] !== -1)
         yield* this.#orderAppendsOfKey(i, firstVersion[i] as number, nextVersion);
@@ -115,9 +115,9 @@ class AppendOrderBuilder {
       for (let at = first; at < values.length && scan.isValid; at += ELEMENTS_PER_YIELD_CHECK) {
         const end = Math.min(at + ELEMENTS_PER_YIELD_CHECK, values.length);
         this.#scanVersionElements(scan, at, end);
-        if (meter.spend(3 * (end - at))) yield;
+        if (meter.chargeSteps(3 * (end - at))) yield;
       }
-      if (meter.spend(HEAVY_STEP_COST)) yield;
+      if (meter.chargeSteps(HEAVY_STEP_COST)) yield;
       if (!scan.isValid) this.#isBroken[key] = 1;
       else scans.push(scan);
       if (scan.isValid && scan.rows.length > (longest?.rows.length ?? -1)) longest = scan;
@@ -126,7 +126,7 @@ class AppendOrderBuilder {
     const { rows } = longest;
     for (const scan of scans) {
       if (scan === longest) continue;
-      if (meter.spend(HEAVY_STEP_COST + scan.rows.length)) yield;
+      if (meter.chargeSteps(HEAVY_STEP_COST + scan.rows.length)) yield;
       const at = scan.rows.findIndex((row, i) => row !== rows[i]);
       if (at < 0) continue;
       this.#isBroken[key] = 1;
@@ -142,7 +142,7 @@ class AppendOrderBuilder {
   }
 
   /** An unknown initial state is inferred as the unwritten prefix of the first version. */
-  #findInitialState(key: number, version: number): InitialState {
+  #findInitialState(key: number, version: number): InitialListState {
     const given = this.#context.history.initial?.get(key) ?? [];
     const initial =
       given === 'unknown'
@@ -161,7 +161,7 @@ class AppendOrderBuilder {
   /** Returns true if a version agrees with the initial state. Short reads are reported later. */
   #startsWithInitialState(
     { key, values }: VersionScanState,
-    { values: initial, shownBy }: InitialState,
+    { values: initial, shownBy }: InitialListState,
   ): boolean {
     const common = Math.min(values.length, initial.length);
     this.#context.meter.steps += common;
@@ -262,7 +262,7 @@ class AppendOrderBuilder {
   }
 
   /** @param findRead - finds the read that does not start with the initial state */
-  #reportInitialMismatch({ values, shownBy }: InitialState, findRead: () => number): void {
+  #reportInitialMismatch({ values, shownBy }: InitialListState, findRead: () => number): void {
     const { findings, history } = this.#context;
     const { owner } = this.#writes;
     findings.countAnomaly('wrong-initial-state', ['read-uncommitted'], () => {
@@ -317,7 +317,7 @@ class AppendOrderBuilder {
       if (doubtful === undefined) return example;
       const transactions = [...example.transactions, owner[doubtful] as number];
       const subject = `T${transactions.length}, which appended ${describeValue(history, doubtful)},`;
-      return { ...example, transactions, reasons: [describeUnknownOutcome(subject)] };
+      return { ...example, transactions, reasons: [describeCrashedWriterCaveat(subject)] };
     });
   }
 }
@@ -330,13 +330,13 @@ const INVALID_ELEMENT_MESSAGES = {
   'duplicate-elements': 'twice, although it was appended only once',
 } as const;
 
-interface InitialState {
+interface InitialListState {
   readonly values: readonly number[];
   /** The version from which the state was inferred, if it was not given. */
   readonly shownBy?: number;
 }
 
-const EMPTY_INITIAL_STATE: InitialState = { values: [] };
+const EMPTY_INITIAL_STATE: InitialListState = { values: [] };
 
 /** The state of the scan of one version. */
 interface VersionScanState {

@@ -2,8 +2,8 @@ import { assert } from '../../assert.ts';
 import type { Step } from '../anomaly.ts';
 import type { CheckContext } from '../context.ts';
 import type { CycleEdge } from '../cycles.ts';
-import { READ_WRITE, REAL_TIME, SESSION, WRITE_READ } from '../edges.ts';
-import { APPEND, valueAt } from '../history.ts';
+import { READ_WRITE, REAL_TIME_EDGE, SESSION_EDGE, WRITE_READ } from '../edges.ts';
+import { WRITE_VERSION_MARKER, writtenOrLastReadValue } from '../history.ts';
 import { forEachOperationInTxn } from '../operations.ts';
 import type { Task } from '../task.ts';
 import type { AppendOrders } from './orders.ts';
@@ -15,10 +15,10 @@ export function* resolveListEdge(
   link: CycleEdge,
 ): Task<Step> {
   const { from, to, kind } = link;
-  if (kind === SESSION) return { type: 'session', from, to };
-  if (kind === REAL_TIME) return { type: 'real-time', from, to };
+  if (kind === SESSION_EDGE) return { type: 'session', from, to };
+  if (kind === REAL_TIME_EDGE) return { type: 'real-time', from, to };
   const { history } = context;
-  const valueOf = (row: number): number => valueAt(history, row) as number;
+  const valueOf = (row: number): number => writtenOrLastReadValue(history, row) as number;
   if (kind === WRITE_READ) {
     const append = yield* findAppendReadByTarget(context, orders, link);
     assert(append >= 0, 'no read causes this write-read dependency');
@@ -41,7 +41,7 @@ function* findAppendReadByTarget(
   let first = -1;
   yield* forEachOperationInTxn(history, to, meter, (row) => {
     const seen = position[row] as number;
-    if (history.version[row] === APPEND || seen <= 0) return;
+    if (history.version[row] === WRITE_VERSION_MARKER || seen <= 0) return;
     const append = order[(begin[history.key[row] as number] as number) + seen - 1] as number;
     if (owner[append] === from && (first < 0 || append < first)) first = append;
   });
@@ -60,19 +60,20 @@ function* findOverwritingAppend(
     position[append] === -1 ? Infinity : (position[append] as number);
   const lastRanks = new Map<number, number>();
   yield* forEachOperationInTxn(history, to, meter, (row) => {
-    if (version[row] !== APPEND) return;
+    if (version[row] !== WRITE_VERSION_MARKER) return;
     const written = key[row] as number;
     lastRanks.set(written, Math.max(rankOf(row), lastRanks.get(written) ?? -1));
   });
   let [first, second] = [-1, -1];
   yield* forEachOperationInTxn(history, from, meter, (row) => {
     const at = position[row] as number;
-    if (first >= 0 || at < 0 || (version[row] === APPEND) === (kind === READ_WRITE)) return;
+    if (first >= 0 || at < 0 || (version[row] === WRITE_VERSION_MARKER) === (kind === READ_WRITE))
+      return;
     if ((lastRanks.get(key[row] as number) ?? -1) >= at) first = row;
   });
   assert(first >= 0, `no pair of operations causes this dependency edge (kind ${kind})`);
   yield* forEachOperationInTxn(history, to, meter, (row) => {
-    if (second >= 0 || version[row] !== APPEND || key[row] !== key[first]) return;
+    if (second >= 0 || version[row] !== WRITE_VERSION_MARKER || key[row] !== key[first]) return;
     if (rankOf(row) >= (position[first] as number)) second = row;
   });
   return [first, second];

@@ -7,15 +7,15 @@ import { generateSerialHistory } from '../testing/draw-history.ts';
 import {
   parseAndCheckHistory,
   toJsonLines,
-  KEY_TYPES,
-  parseTransactions,
+  STORED_OBJECT_TYPES,
+  parseTransactionShorthand,
 } from '../testing/small-history.ts';
 import { verifyCycle } from '../verify-cycle.ts';
 
 const parseConcurrent = (texts: string) =>
-  parseTransactions(texts.split(' | '), { isConcurrent: true });
+  parseTransactionShorthand(texts.split(' | '), { isConcurrent: true });
 
-test.each(KEY_TYPES)(
+test.each(STORED_OBJECT_TYPES)(
   '%s: the isolation checker names each anomaly that read committed allows',
   (objects) => {
     const lostUpdate = 'ra aa1 | ra aa2 | ra1,2';
@@ -65,7 +65,7 @@ test.each([
 
 test('a stale read of a blind write is reported with the justification of the write order that the verifier needs', () => {
   const { history, verdict } = parseAndCheckHistory(
-    toJsonLines(parseTransactions(['wx1', 'wx2', 'rx1']), 'registers'),
+    toJsonLines(parseTransactionShorthand(['wx1', 'wx2', 'rx1']), 'registers'),
   );
   expect(verdict.anomalies).toMatchObject([
     {
@@ -85,7 +85,7 @@ test('a stale read of a blind write is reported with the justification of the wr
 
 test('a read skew over blind writes is reported as read skew although their order is unknown', () => {
   const [worst] = checkAgainstBruteForce(
-    parseTransactions(['wx1 wy1', 'wx2 wy2', 'rx1 ry2']),
+    parseTransactionShorthand(['wx1 wy1', 'wx2 wy2', 'rx1 ry2']),
     'registers',
   ).anomalies;
   expect(worst).toMatchObject({ name: 'G-single', knownAs: 'read skew' });

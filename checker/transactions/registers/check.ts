@@ -11,7 +11,7 @@ import { addTimeOrderEdges } from '../time.ts';
 import type { WriteIndex } from '../writes.ts';
 import { addRegisterDependencies } from './dependencies.ts';
 import { selectClearestProofs } from './examples.ts';
-import { replaySchedule } from './replay.ts';
+import { verifyScheduleByReplay } from './replay.ts';
 import { resolveRegisterEdge } from './steps.ts';
 
 /** If one of these levels is refuted without a search, a short one seeks its typical anomaly. */
@@ -48,7 +48,12 @@ export function* inferRegisterDependencies(
           findings.add(example);
         }
       } else {
-        const isReplayed = yield* replaySchedule(history, observed, ordered.schedule, meter);
+        const isReplayed = yield* verifyScheduleByReplay(
+          history,
+          observed,
+          ordered.schedule,
+          meter,
+        );
         assert(isReplayed, `the write order found for ${level} failed verification by replay`);
         findings.markSatisfied(level);
       }

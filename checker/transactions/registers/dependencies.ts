@@ -1,10 +1,16 @@
 import type { CheckContext } from '../context.ts';
 import { describeKey, describeConflictingReads, describeValue } from '../describe.ts';
 import { type DependencyEdges, WRITE_READ, WRITE_WRITE } from '../edges.ts';
-import { ABORTED, APPEND, COMMITTED, type TransactionHistory, valueAt } from '../history.ts';
+import {
+  ABORTED,
+  WRITE_VERSION_MARKER,
+  COMMITTED,
+  type TransactionHistory,
+  writtenOrLastReadValue,
+} from '../history.ts';
 import { type Level, CONSISTENT_READ_LEVELS } from '../levels.ts';
 import { forEachOperation } from '../operations.ts';
-import type { Write } from '../search/problem.ts';
+import type { FinalWriteWithReaders } from '../search/problem.ts';
 import { HEAVY_STEP_COST, type Task } from '../task.ts';
 import type { WriteIndex } from '../writes.ts';
 
@@ -13,7 +19,7 @@ export interface RegisterObservations {
   /** 1 for each transaction that took effect: it committed, or it crashed and a write was read. */
   readonly happened: Uint8Array;
   /** For each key: the last write of each transaction that took effect. */
-  readonly groups: readonly (readonly Write[])[];
+  readonly groups: readonly (readonly FinalWriteWithReaders[])[];
   /** Returns the given or inferred initial value of a key, or undefined for nil. */
   readonly initialValueOf: (key: number) => number | undefined;
 }
@@ -34,7 +40,7 @@ export function addRegisterDependencies(
 /** The writer of a register's initial version. */
 const INITIAL_VERSION_WRITER = -1;
 
-interface Version extends Write {
+interface Version extends FinalWriteWithReaders {
   readonly readers: number[];
   /** The readers that then wrote the key. */
   updaters: number[] | undefined;
@@ -106,7 +112,7 @@ class RegisterDependencyBuilder {
     yield* forEachOperation(history, meter, HEAVY_STEP_COST, (transaction, row) => {
       if (outcome[transaction] === COMMITTED) this.#visitOperation(transaction, row);
     });
-    const groups: (readonly Write[])[] = [];
+    const groups: (readonly FinalWriteWithReaders[])[] = [];
     for (let key = 0; key < keys; key++) groups.push(yield* this.#addAntiDependencies(key));
     return { happened: this.#happened, groups, initialValueOf: (key) => this.#initialValueOf(key) };
   }
@@ -123,7 +129,9 @@ class RegisterDependencyBuilder {
     const writer = owner[row] as number;
     const isFinal = index + 1 === begin[key + 1] || owner[rows[index + 1] as number] !== writer;
     this.#versionAt[row] = index;
-    this.#versions.push(createVersion(key, valueAt(this.#history, row) as number, writer, isFinal));
+    this.#versions.push(
+      createVersion(key, writtenOrLastReadValue(this.#history, row) as number, writer, isFinal),
+    );
   }
 
   #versionWrittenAt(row: number): Version {
@@ -131,13 +139,13 @@ class RegisterDependencyBuilder {
   }
 
   /** Adds the anti-dependencies of a key. Returns the writes whose order matters. */
-  *#addAntiDependencies(key: number): Task<readonly Write[]> {
+  *#addAntiDependencies(key: number): Task<readonly FinalWriteWithReaders[]> {
     const { meter } = this.#context;
     const { begin } = this.#writes;
     const group: Version[] = [];
     const writers: number[] = [];
     for (let i = begin[key] as number; i < (begin[key + 1] as number); i++) {
-      if (meter.spend(HEAVY_STEP_COST)) yield;
+      if (meter.chargeSteps(HEAVY_STEP_COST)) yield;
       const version = this.#versions[i] as Version;
       if (!version.isFinal || this.#happened[version.writer] === 0) continue;
       group.push(version);
@@ -146,12 +154,12 @@ class RegisterDependencyBuilder {
     const { initial } = this.#registers[key] as RegisterScanState;
     yield* this.#edges.addAntiDependencies(initial.readers, writers, meter);
     for (const { readers, updaters } of group) {
-      if (meter.spend(2)) yield;
+      if (meter.chargeSteps(2)) yield;
       // An updater is also a reader, but has no anti-dependency on itself.
       if (updaters && readers.length > 1)
         yield* this.#edges.addAntiDependencies(readers, updaters, meter);
     }
-    if (meter.spend(HEAVY_STEP_COST)) yield;
+    if (meter.chargeSteps(HEAVY_STEP_COST)) yield;
     return group;
   }
 
@@ -162,7 +170,7 @@ class RegisterDependencyBuilder {
       register.visitor = transaction;
       register.read = register.own = register.sources = undefined;
     }
-    if (this.#history.version[row] === APPEND) {
+    if (this.#history.version[row] === WRITE_VERSION_MARKER) {
       if (register.own === undefined && register.read !== undefined) {
         this.#recordReadModifyWrite(transaction, register.read);
       }
@@ -172,7 +180,7 @@ class RegisterDependencyBuilder {
       register.own = this.#versionWrittenAt(row);
       return;
     }
-    const value = valueAt(this.#history, row);
+    const value = writtenOrLastReadValue(this.#history, row);
     const write = value === undefined ? -1 : this.#writes.find(key, value);
     if (write > row && this.#writes.owner[write] === transaction) {
       this.#reportFutureRead(transaction, this.#versionWrittenAt(write));
@@ -208,7 +216,7 @@ class RegisterDependencyBuilder {
       );
       return;
     }
-    const isNil = valueAt(history, row) === undefined;
+    const isNil = writtenOrLastReadValue(history, row) === undefined;
     const name = isNil ? 'wrong-initial-state' : 'unwritten-element';
     this.#reportAnomaly(name, ['read-uncommitted'], [reader], () => {
       const read = `T1 read ${describeKey(history, initial.key)} as ${describeValue(history, row)}`;

@@ -28,8 +28,8 @@ export function* selectClearestProofs(
     all.push(anomaly);
     if (budget.isOver) break;
     const shouldInvert = !cycleMatchesAnomalyName(anomaly) && cycles <= INVERTED_PROOF_CYCLES_MAX;
-    for (const other of shouldInvert ? invertProof(steps) : []) {
-      if ((yield* verifier.verify(other)) !== undefined) continue;
+    for (const other of shouldInvert ? enumerateInvertedProofs(steps) : []) {
+      if ((yield* verifier.findInvalidEdge(other)) !== undefined) continue;
       all.push(yield* describeCycle(history, other, meter));
     }
     if (meter.steps > PROOF_SELECTION_STEPS_MAX) break;
@@ -48,7 +48,7 @@ function cycleMatchesAnomalyName({ name, cycle = [] }: Anomaly): boolean {
  * Yields the inverted proofs. Both orders of two writes create a cycle, so either cycle can be the
  * main one, with the other as its justification.
  */
-function* invertProof(cycle: readonly Step[]): Generator<readonly Step[]> {
+function* enumerateInvertedProofs(cycle: readonly Step[]): Generator<readonly Step[]> {
   for (const [i, step] of cycle.entries()) {
     if (!('otherwise' in step) || step.otherwise === undefined) continue;
     const otherwise = cycle.with(i, { ...step, otherwise: undefined });

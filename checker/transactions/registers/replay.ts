@@ -1,4 +1,9 @@
-import { APPEND, COMMITTED, type TransactionHistory, valueAt } from '../history.ts';
+import {
+  WRITE_VERSION_MARKER,
+  COMMITTED,
+  type TransactionHistory,
+  writtenOrLastReadValue,
+} from '../history.ts';
 import type { TopologicalSchedule } from '../search/schedule.ts';
 import type { WorkMeter, Task } from '../task.ts';
 import type { RegisterObservations } from './dependencies.ts';
@@ -9,7 +14,7 @@ const NO_ENTRY = -1;
  * Verifies a schedule by executing it. Each transaction must read the values that were committed
  * when it started, and no other transaction may write its keys until it commits.
  */
-export function* replaySchedule(
+export function* verifyScheduleByReplay(
   history: TransactionHistory,
   { happened, initialValueOf }: RegisterObservations,
   schedule: TopologicalSchedule,
@@ -22,7 +27,7 @@ export function* replaySchedule(
   const pending = new Int32Array(history.keys);
   const execute = (transaction: number, row: number): boolean => {
     const key = keys[row] as number;
-    if (version[row] === APPEND) {
+    if (version[row] === WRITE_VERSION_MARKER) {
       if (holder[key] !== NO_ENTRY && holder[key] !== transaction) return false;
       holder[key] = transaction;
       pending[key] = row;
@@ -31,23 +36,24 @@ export function* replaySchedule(
     if (outcome[transaction] !== COMMITTED) return true;
     const write = (holder[key] === transaction ? pending : committed)[key] as number;
     return (
-      valueAt(history, row) === (write === NO_ENTRY ? initialValueOf(key) : valueAt(history, write))
+      writtenOrLastReadValue(history, row) ===
+      (write === NO_ENTRY ? initialValueOf(key) : writtenOrLastReadValue(history, write))
     );
   };
   for (let position = 0; position < schedule.positionCount; position++) {
-    if (meter.spend(2)) yield;
+    if (meter.chargeSteps(2)) yield;
     const transaction = schedule.transactionAt(position);
     if (happened[transaction] !== 1) continue;
     const [first, last] = [begin[transaction] as number, end[transaction] as number];
-    if (schedule.beginOf(transaction) === position) {
+    if (schedule.startPositionOf(transaction) === position) {
       for (let row = first; row < last; row++) {
         if (!execute(transaction, row)) return false;
-        if (meter.spend(6)) yield;
+        if (meter.chargeSteps(6)) yield;
       }
     }
-    if (schedule.commitOf(transaction) !== position) continue;
+    if (schedule.commitPositionOf(transaction) !== position) continue;
     for (let row = first; row < last; row++) {
-      if (version[row] !== APPEND) continue;
+      if (version[row] !== WRITE_VERSION_MARKER) continue;
       committed[keys[row] as number] = row;
       holder[keys[row] as number] = NO_ENTRY;
     }

@@ -2,8 +2,8 @@ import { defined } from '../../assert.ts';
 import type { Step } from '../anomaly.ts';
 import type { CheckContext } from '../context.ts';
 import type { CycleEdge } from '../cycles.ts';
-import { READ_WRITE, REAL_TIME, SESSION, WRITE_READ } from '../edges.ts';
-import { APPEND, valueAt } from '../history.ts';
+import { READ_WRITE, REAL_TIME_EDGE, SESSION_EDGE, WRITE_READ } from '../edges.ts';
+import { WRITE_VERSION_MARKER, writtenOrLastReadValue } from '../history.ts';
 import { forEachOperationInTxn } from '../operations.ts';
 import type { Task } from '../task.ts';
 import type { WriteIndex } from '../writes.ts';
@@ -17,12 +17,12 @@ export function* resolveRegisterEdge(
   link: CycleEdge,
 ): Task<Step> {
   const { from, to, kind } = link;
-  if (kind === SESSION) return { type: 'session', from, to };
-  if (kind === REAL_TIME) return { type: 'real-time', from, to };
+  if (kind === SESSION_EDGE) return { type: 'session', from, to };
+  if (kind === REAL_TIME_EDGE) return { type: 'real-time', from, to };
   const { history, meter } = context;
   /** Returns the write whose value an operation wrote or read, or -1 if there is none. */
   const sourceOf = (row: number): number => {
-    const value = valueAt(history, row);
+    const value = writtenOrLastReadValue(history, row);
     return value === undefined ? -1 : writes.find(history.key[row] as number, value);
   };
   // For `to`: its last write to each key, and its first read of each write of another transaction.
@@ -38,9 +38,13 @@ export function* resolveRegisterEdge(
   let step: Step | undefined;
   yield* forEachOperationInTxn(history, from, meter, (row) => {
     const version = history.version[row] as number;
-    if (step !== undefined || (kind === READ_WRITE ? version < 0 : version !== APPEND)) return;
+    if (
+      step !== undefined ||
+      (kind === READ_WRITE ? version < 0 : version !== WRITE_VERSION_MARKER)
+    )
+      return;
     const key = history.key[row] as number;
-    const before = valueAt(history, row);
+    const before = writtenOrLastReadValue(history, row);
     const read = firstReads.get(sourceOf(row));
     if (kind === WRITE_READ) {
       if (read !== undefined)
@@ -50,7 +54,7 @@ export function* resolveRegisterEdge(
     const write = lastWrites.get(key);
     const isInitial = kind === READ_WRITE && before === initialValueOf(key);
     if (write === undefined || (!isInitial && (read ?? Infinity) > write)) return;
-    const after = valueAt(history, write) as number;
+    const after = writtenOrLastReadValue(history, write) as number;
     step =
       kind === READ_WRITE
         ? { type: 'read-write', from, to, key, before, after }

@@ -3,7 +3,12 @@ import type { IsolationBudget } from '../budget.ts';
 import type { UnknownReason } from '../findings.ts';
 import type { Level } from '../levels.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from '../task.ts';
-import type { WriteOrderClaim, Cycle, WriteOrderProblem, Write } from './problem.ts';
+import type {
+  WriteOrderClaim,
+  Cycle,
+  WriteOrderProblem,
+  FinalWriteWithReaders,
+} from './problem.ts';
 import { TopologicalSchedule } from './schedule.ts';
 
 export type WriteOrderResult =
@@ -49,9 +54,9 @@ export function* searchWriteOrder(
 }
 
 /** A write in the list of its key, which is sorted by commit. */
-interface WriteEntry {
-  readonly write: Write;
-  readonly list: WriteEntry[];
+interface CommitOrderedWrite {
+  readonly write: FinalWriteWithReaders;
+  readonly list: CommitOrderedWrite[];
   at: number;
   /** True if the entry is queued for comparison with its predecessor. */
   isWaiting: boolean;
@@ -67,13 +72,13 @@ class WriteOrderSearch {
   #firstStep = 0;
   #stepsMax: number;
   /** The entries of each transaction. */
-  readonly #entries: (WriteEntry[] | undefined)[] = [];
-  #waiting: WriteEntry[] = [];
+  readonly #entries: (CommitOrderedWrite[] | undefined)[] = [];
+  #waiting: CommitOrderedWrite[] = [];
   /** For each guess number: the guess, followed by the claims that depend on it. */
   readonly #dependents = new Map<number, Set<WriteOrderClaim>>();
   readonly #proofs: Cycle[] = [];
   /** The writes that appear in a proof of a violation. The search skips them. */
-  readonly #refutedWrites = new Set<Write>();
+  readonly #refutedWrites = new Set<FinalWriteWithReaders>();
   #guesses = 0;
 
   constructor(
@@ -97,13 +102,13 @@ class WriteOrderSearch {
     while (waiting.length > 0 && this.#proofs.length < COLLECTED_PROOFS_MAX) {
       reason = this.#exceededLimit();
       if (reason !== undefined) break;
-      const entry = waiting.at(-1) as WriteEntry;
+      const entry = waiting.at(-1) as CommitOrderedWrite;
       const obstacle = this.#conflictingPredecessor(entry);
       if (obstacle === undefined) {
         entry.isWaiting = false;
         waiting.pop();
       } else yield* this.#orderConflictingWrites(obstacle, entry.write);
-      if (this.#meter.spend(1)) yield;
+      if (this.#meter.chargeSteps(1)) yield;
     }
     if (this.#proofs.length > 0) return { type: 'refuted', cycles: this.#proofs };
     return reason ? { type: 'unknown', reason } : { type: 'found', schedule: this.#schedule };
@@ -111,17 +116,17 @@ class WriteOrderSearch {
 
   *#prepareWriteLists(): Task {
     const meter = this.#meter;
-    const byCommit = (a: Write, b: Write): number =>
-      this.#schedule.commitOf(a.writer) - this.#schedule.commitOf(b.writer);
+    const byCommit = (a: FinalWriteWithReaders, b: FinalWriteWithReaders): number =>
+      this.#schedule.commitPositionOf(a.writer) - this.#schedule.commitPositionOf(b.writer);
     yield* meter.forEach(this.#problem.edges.transactions, 1, () => this.#entries.push(undefined));
-    const waiting: WriteEntry[] = [];
+    const waiting: CommitOrderedWrite[] = [];
     for (const group of this.#problem.groups) {
-      if (meter.spend(1)) yield;
+      if (meter.chargeSteps(1)) yield;
       if (group.length < 2) continue;
       const sorted = yield* meter.sort(group, byCommit);
-      const list: WriteEntry[] = [];
+      const list: CommitOrderedWrite[] = [];
       yield* meter.forEach(sorted.length, HEAVY_STEP_COST, (at) => {
-        const entry = { write: sorted[at] as Write, list, at, isWaiting: false };
+        const entry = { write: sorted[at] as FinalWriteWithReaders, list, at, isWaiting: false };
         list.push(entry);
         (this.#entries[entry.write.writer] ??= []).push(entry);
         entry.isWaiting = this.#conflictingPredecessor(entry) !== undefined;
@@ -139,20 +144,24 @@ class WriteOrderSearch {
   }
 
   /** Returns the previous write to the key if the schedule does not separate it from this one. */
-  #conflictingPredecessor({ write, list, at }: WriteEntry): Write | undefined {
+  #conflictingPredecessor({
+    write,
+    list,
+    at,
+  }: CommitOrderedWrite): FinalWriteWithReaders | undefined {
     const before = at === 0 ? undefined : list[at - 1]?.write;
-    if (before === undefined || this.#schedule.separatesWrites(before, write)) return undefined;
+    if (before === undefined || this.#schedule.respectsWriteOrder(before, write)) return undefined;
     return this.#refutedWrites.has(before) || this.#refutedWrites.has(write) ? undefined : before;
   }
 
-  *#orderConflictingWrites(a: Write, b: Write): Task {
+  *#orderConflictingWrites(a: FinalWriteWithReaders, b: FinalWriteWithReaders): Task {
     const [first, second] =
       this.#rateRealTimeConflict(a, b) <= this.#rateRealTimeConflict(b, a) ? [a, b] : [b, a];
     const number = ++this.#guesses;
     const guesses = [number];
     const likely: WriteOrderClaim = { first, second, otherwise: undefined, guesses, references: 0 };
     for (const guess of [{ ...likely, first: second, second: first }, likely]) {
-      const cycle = yield* this.#schedule.findCycle(guess);
+      const cycle = yield* this.#schedule.findCycleClosedByClaim(guess);
       if (cycle === undefined) continue;
       const premises = yield* this.#collectGuesses(cycle);
       yield* this.#addForcedClaim(this.#oppositeOrderClaim(guess, cycle, premises));
@@ -164,7 +173,7 @@ class WriteOrderSearch {
   }
 
   /** Rates how much real time contradicts an order. Stale reads are likelier than swapped writes. */
-  #rateRealTimeConflict(first: Write, second: Write): number {
+  #rateRealTimeConflict(first: FinalWriteWithReaders, second: FinalWriteWithReaders): number {
     const { invoke, complete } = this.#problem;
     const isLater = (transaction: number): boolean =>
       (invoke[transaction] as number) > (complete[second.writer] as number);
@@ -178,7 +187,7 @@ class WriteOrderSearch {
   *#addForcedClaim(forced: WriteOrderClaim): Task {
     let claim = forced;
     while (this.#exceededLimit() === undefined) {
-      const cycle = yield* this.#schedule.findCycle(claim);
+      const cycle = yield* this.#schedule.findCycleClosedByClaim(claim);
       if (cycle === undefined) {
         yield* this.#addClaim(claim);
         return;
@@ -221,7 +230,7 @@ class WriteOrderSearch {
     const all = new Set<number>();
     for (const { claim } of cycle) {
       if (claim !== undefined) for (const number of claim.guesses) all.add(number);
-      if (this.#meter.spend(10 + 10 * (claim?.guesses.length ?? 0))) yield;
+      if (this.#meter.chargeSteps(10 + 10 * (claim?.guesses.length ?? 0))) yield;
     }
     return [...all].sort((a, b) => a - b);
   }
@@ -232,7 +241,7 @@ class WriteOrderSearch {
       this.#schedule.removeClaim(claim);
       this.#memory.adjustReferenceCount(claim, -1);
       for (const other of claim.guesses) this.#dependents.get(other)?.delete(claim);
-      if (this.#meter.spend(claim.guesses.length)) yield;
+      if (this.#meter.chargeSteps(claim.guesses.length)) yield;
     }
   }
 
@@ -247,19 +256,19 @@ class WriteOrderSearch {
     for (const transaction of transactions) {
       for (const entry of this.#entries[transaction] ?? []) {
         this.#resortWriteEntry(entry);
-        if (this.#meter.spend(1)) yield;
+        if (this.#meter.chargeSteps(1)) yield;
       }
     }
   }
 
   /** Moves an entry to its sorted position, and queues each entry that gets a new predecessor. */
-  #resortWriteEntry(entry: WriteEntry): void {
+  #resortWriteEntry(entry: CommitOrderedWrite): void {
     const { list, write } = entry;
-    const commit = this.#schedule.commitOf(write.writer);
+    const commit = this.#schedule.commitPositionOf(write.writer);
     this.#enqueueWriteEntry(list[entry.at + 1]);
     while (entry.at > 0) {
-      const before = list[entry.at - 1] as WriteEntry;
-      if (this.#schedule.commitOf(before.write.writer) < commit) break;
+      const before = list[entry.at - 1] as CommitOrderedWrite;
+      if (this.#schedule.commitPositionOf(before.write.writer) < commit) break;
       list[++before.at] = before;
       list[--entry.at] = entry;
       this.#meter.steps++;
@@ -268,7 +277,7 @@ class WriteOrderSearch {
     this.#enqueueWriteEntry(entry);
   }
 
-  #enqueueWriteEntry(entry: WriteEntry | undefined): void {
+  #enqueueWriteEntry(entry: CommitOrderedWrite | undefined): void {
     if (entry === undefined || entry.isWaiting) return;
     entry.isWaiting = true;
     this.#waiting.push(entry);

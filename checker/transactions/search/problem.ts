@@ -2,7 +2,7 @@ import type { CycleEdge } from '../cycles.ts';
 import type { DependencyEdges } from '../edges.ts';
 
 /** The last write of a transaction to a key. */
-export interface Write {
+export interface FinalWriteWithReaders {
   readonly key: number;
   readonly value: number;
   readonly writer: number;
@@ -15,7 +15,7 @@ export interface WriteOrderProblem {
   /** The dependencies that hold in every order. */
   readonly edges: DependencyEdges;
   /** The writes of each key. */
-  readonly groups: readonly (readonly Write[])[];
+  readonly groups: readonly (readonly FinalWriteWithReaders[])[];
   /** The start and end of each transaction, used only as a search heuristic. */
   readonly invoke: Int32Array;
   readonly complete: Int32Array;
@@ -23,8 +23,8 @@ export interface WriteOrderProblem {
 
 /** The claim that one write to a key took effect before another. */
 export interface WriteOrderClaim {
-  readonly first: Write;
-  readonly second: Write;
+  readonly first: FinalWriteWithReaders;
+  readonly second: FinalWriteWithReaders;
   /** The cycle that the opposite order would create, or undefined if the claim is a guess. */
   readonly otherwise: Cycle | undefined;
   /** The ascending numbers of the guesses that the claim depends on. A guess depends on itself. */

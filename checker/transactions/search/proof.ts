@@ -31,7 +31,7 @@ export function* buildRefutationProof(
   // The loop also visits the cycles that it adds to the map.
   for (const [cycle, target] of converted) {
     for (const link of yield* mergeSessionEdges(cycle, meter)) {
-      if (meter.spend(4 * HEAVY_STEP_COST)) yield;
+      if (meter.chargeSteps(4 * HEAVY_STEP_COST)) yield;
       const { kind, claim } = link;
       const [from, to] = [rows?.[link.from] ?? link.from, rows?.[link.to] ?? link.to];
       if (claim === undefined) {

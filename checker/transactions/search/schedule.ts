@@ -13,7 +13,7 @@ import type {
   EdgeWithOrderClaim,
   Cycle,
   WriteOrderProblem,
-  Write,
+  FinalWriteWithReaders,
 } from './problem.ts';
 
 /**
@@ -85,26 +85,26 @@ export class TopologicalSchedule {
     return (this.#nodeAt[position] as number) >> this.#shift;
   }
 
-  beginOf(transaction: number): number {
+  startPositionOf(transaction: number): number {
     return this.#position[transaction << this.#shift] as number;
   }
 
-  commitOf(transaction: number): number {
+  commitPositionOf(transaction: number): number {
     return this.#position[this.#commitNode(transaction)] as number;
   }
 
   /** Returns true if `second` starts after `first` commits and commits after its readers start. */
-  separatesWrites(first: Write, second: Write): boolean {
+  respectsWriteOrder(first: FinalWriteWithReaders, second: FinalWriteWithReaders): boolean {
     this.#meter.steps += 1 + first.readers.length;
-    const commit = this.commitOf(second.writer);
+    const commit = this.commitPositionOf(second.writer);
     return (
-      this.commitOf(first.writer) < this.beginOf(second.writer) &&
-      first.readers.every((reader) => this.beginOf(reader) <= commit)
+      this.commitPositionOf(first.writer) < this.startPositionOf(second.writer) &&
+      first.readers.every((reader) => this.startPositionOf(reader) <= commit)
     );
   }
 
   /** Returns the cycle that a claim would create, preferring one based on the oldest guesses. */
-  *findCycle(claim: WriteOrderClaim): Task<Cycle | undefined> {
+  *findCycleClosedByClaim(claim: WriteOrderClaim): Task<Cycle | undefined> {
     let best: Cycle | undefined;
     let guessLimit = Infinity;
     const { writer } = claim.second;
@@ -246,7 +246,7 @@ export class TopologicalSchedule {
           else this.#meter.steps++;
         }
       }
-      if (this.#meter.spend(0)) return true;
+      if (this.#meter.chargeSteps(0)) return true;
     }
     return false;
   }

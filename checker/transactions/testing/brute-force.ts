@@ -1,5 +1,10 @@
 import { type Level, LEVELS } from '../levels.ts';
-import type { KeyType, HistoryAssumptions, SmallStep, SmallTransaction } from './small-history.ts';
+import type {
+  StoredObjectType,
+  InitialStateAndTiming,
+  SmallMicroOp,
+  SmallTransaction,
+} from './small-history.ts';
 
 type ListsByKey = ReadonlyMap<string, readonly number[]>;
 
@@ -12,12 +17,12 @@ const SESSION_VARIANT_BY_LEVEL: Partial<Record<Level, Level>> = {
 /** Decides every level by trying all initial states, outcomes, orders and schedules. */
 export function levelsByBruteForce(
   all: readonly SmallTransaction[],
-  objects: KeyType,
-  setting: HistoryAssumptions = {},
+  objects: StoredObjectType,
+  setting: InitialStateAndTiming = {},
 ): Readonly<Partial<Record<Level, boolean>>> {
   const satisfied = new Set<Level>();
   for (const initial of enumerateInitialStates(all, objects, setting)) {
-    for (const decided of enumerateOutcomes(all)) {
+    for (const decided of enumerateCrashOutcomes(all)) {
       for (const level of levelsSatisfiedFrom(initial, decided, objects)) satisfied.add(level);
     }
   }
@@ -32,7 +37,7 @@ export function levelsByBruteForce(
 }
 
 /** Enumerates the outcomes: each crashed transaction committed (and stays `info`) or aborted. */
-function enumerateOutcomes(
+function enumerateCrashOutcomes(
   all: readonly SmallTransaction[],
 ): readonly (readonly SmallTransaction[])[] {
   let histories = [all];
@@ -47,8 +52,8 @@ function enumerateOutcomes(
 /** Enumerates the initial states. An unknown state is empty, or an unwritten prefix of a read. */
 function enumerateInitialStates(
   all: readonly SmallTransaction[],
-  objects: KeyType,
-  { initial = {} }: HistoryAssumptions,
+  objects: StoredObjectType,
+  { initial = {} }: InitialStateAndTiming,
 ): readonly ListsByKey[] {
   const written = valuesWrittenBy(all);
   const reads = all.flatMap(({ steps }) => steps).filter((step) => step[0] === 'r');
@@ -70,12 +75,12 @@ function enumerateInitialStates(
 function levelsSatisfiedFrom(
   initial: ListsByKey,
   recorded: readonly SmallTransaction[],
-  objects: KeyType,
+  objects: StoredObjectType,
 ): ReadonlySet<Level> {
   let isPossible = true;
   const all = recorded.map((transaction) => ({
     ...transaction,
-    steps: transaction.steps.map((step): SmallStep => {
+    steps: transaction.steps.map((step): SmallMicroOp => {
       if (step[0] === 'append' || transaction.outcome !== 'ok') return step;
       const [seen, state] = [visibleValues(step[2], objects), initial.get(step[1]) ?? []];
       if (state.every((value, i) => seen[i] === value))
@@ -119,7 +124,10 @@ function levelsSatisfiedFrom(
 }
 
 /** Returns the values that a read sees. A register shows only the last value written. */
-export function visibleValues(values: readonly number[], objects: KeyType): readonly number[] {
+export function visibleValues(
+  values: readonly number[],
+  objects: StoredObjectType,
+): readonly number[] {
   return objects === 'lists' ? values : values.slice(-1);
 }
 
@@ -192,7 +200,7 @@ function* permutations<T>(all: readonly T[]): Generator<readonly T[]> {
 function executeTransaction(
   { steps, outcome }: SmallTransaction,
   before: ListsByKey,
-  objects: KeyType,
+  objects: StoredObjectType,
 ): ListsByKey | undefined {
   const lists = new Map(before);
   const visible = (values: readonly number[]): string => visibleValues(values, objects).join();
@@ -204,7 +212,10 @@ function executeTransaction(
   return lists;
 }
 
-function isValidSerialOrder(order: readonly SmallTransaction[], objects: KeyType): boolean {
+function isValidSerialOrder(
+  order: readonly SmallTransaction[],
+  objects: StoredObjectType,
+): boolean {
   let lists: ListsByKey | undefined = new Map();
   for (const each of order) lists &&= executeTransaction(each, lists, objects);
   return lists !== undefined;
@@ -265,7 +276,7 @@ function satisfiesReadCommitted(order: readonly SmallTransaction[]): boolean {
 function hasSnapshotSchedule(
   all: readonly SmallTransaction[],
   isBefore: (a: SmallTransaction, b: SmallTransaction) => boolean,
-  objects: KeyType,
+  objects: StoredObjectType,
 ): boolean {
   const writes = ({ steps }: SmallTransaction): readonly string[] =>
     steps.flatMap(([f, key]) => (f === 'append' ? [key] : []));

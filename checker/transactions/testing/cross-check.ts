@@ -13,16 +13,16 @@ import {
 import {
   buildHistory,
   toJsonLines,
-  type KeyType,
-  type HistoryAssumptions,
+  type StoredObjectType,
+  type InitialStateAndTiming,
   type SmallTransaction,
 } from './small-history.ts';
 
 /** Checks a history, and throws if a reported cycle fails verification. */
 export function checkAndVerifyCycles(
   small: readonly SmallTransaction[],
-  objects: KeyType,
-  setting: HistoryAssumptions = {},
+  objects: StoredObjectType,
+  setting: InitialStateAndTiming = {},
   wanted: Level = 'strict-serializable',
 ): TransactionVerdict {
   const history = buildHistory(small, objects, setting);
@@ -39,8 +39,8 @@ export function checkAndVerifyCycles(
 /** Checks a history, and throws if the checker and brute force disagree on any level. */
 export function checkAgainstBruteForce(
   small: readonly SmallTransaction[],
-  objects: KeyType,
-  setting: HistoryAssumptions = {},
+  objects: StoredObjectType,
+  setting: InitialStateAndTiming = {},
   wanted?: Level,
 ): TransactionVerdict {
   const verdict = checkAndVerifyCycles(small, objects, setting, wanted);
@@ -61,7 +61,10 @@ export function generateRandomCase(seed: number): ReturnType<typeof addRandomIni
 }
 
 /** Compares random small histories with brute force. Returns the strongest levels that occurred. */
-export function compareWithBruteForce(objects: KeyType, histories: number): ReadonlySet<Level> {
+export function compareWithBruteForce(
+  objects: StoredObjectType,
+  histories: number,
+): ReadonlySet<Level> {
   const strongest = new Set<Level>();
   for (let seed = 0; seed < histories; seed++) {
     const { small, setting } = generateRandomCase(seed);
@@ -79,7 +82,7 @@ export function compareWithBruteForce(objects: KeyType, histories: number): Read
  */
 export function checkSimulatedDatabase(
   level: Level,
-  objects: KeyType,
+  objects: StoredObjectType,
   histories: number,
 ): ReadonlySet<Level> {
   const broken = new Set<Level>();

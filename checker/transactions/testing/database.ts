@@ -1,6 +1,6 @@
 import type { Level } from '../levels.ts';
 import { seededIntGenerator } from './draw-history.ts';
-import type { SmallStep, SmallTransaction } from './small-history.ts';
+import type { SmallMicroOp, SmallTransaction } from './small-history.ts';
 
 interface AppendedElement {
   readonly value: number;
@@ -14,12 +14,12 @@ interface ActiveTransaction {
   readonly invoke: number;
   /** The time of the transaction's snapshot, at levels that use snapshots. */
   readonly snapshot: number;
-  readonly steps: SmallStep[];
+  readonly steps: SmallMicroOp[];
   /** The number of operations that remain. */
   left: number;
 }
 
-interface SimulatedWorkload {
+interface DatabaseSimulationOptions {
   readonly seed: number;
   readonly transactions: number;
   readonly processes?: number;
@@ -36,7 +36,7 @@ interface SimulatedWorkload {
  */
 export function simulateDatabase(
   level: Level,
-  workload: SimulatedWorkload,
+  workload: DatabaseSimulationOptions,
 ): readonly SmallTransaction[] {
   const { seed, transactions, processes = 6, keys = 3, tail = Infinity, hasDelays } = workload;
   const below = seededIntGenerator(seed);

@@ -1,5 +1,5 @@
 import { mulberry32 } from '../../testing/generate.ts';
-import type { HistoryAssumptions, SmallStep, SmallTransaction } from './small-history.ts';
+import type { InitialStateAndTiming, SmallMicroOp, SmallTransaction } from './small-history.ts';
 
 /** Returns a seeded generator of integers below a limit. */
 export function seededIntGenerator(seed: number): (limit: number) => number {
@@ -37,7 +37,7 @@ export function generateSmallHistory(seed: number): readonly SmallTransaction[] 
   const ends: number[] = [];
   return plans.map((plan, i) => {
     const own: Record<string, number> = {};
-    const steps = plan.map(({ key, value }): SmallStep => {
+    const steps = plan.map(({ key, value }): SmallMicroOp => {
       const list = appends[key] ?? [];
       if (value !== undefined) {
         own[key] = list.indexOf(value) + 1;
@@ -77,7 +77,7 @@ export function generateDirtyReadHistory(seed: number): readonly SmallTransactio
   for (const { values } of lists) swapRandomPairs(values, below, below(2));
   return plans.map((plan, i) => ({
     process: i,
-    steps: plan.map(({ list: { key, values }, value }): SmallStep => {
+    steps: plan.map(({ list: { key, values }, value }): SmallMicroOp => {
       if (value !== undefined) return ['append', key, value];
       const seen = values.slice(0, below(values.length + 2));
       if (below(12) === 0) seen.splice(below(seen.length), 1);
@@ -103,7 +103,7 @@ export function generateUnreadAppends(seed: number): readonly SmallTransaction[]
     steps: [
       ['r', `k${(i + 1 + below(count - 1)) % count}`, []],
       ['append', `k${i}`, 1],
-      ...['x', 'y', 'z'].flatMap((key): SmallStep[] =>
+      ...['x', 'y', 'z'].flatMap((key): SmallMicroOp[] =>
         below(5) < 2 ? [['append', key, i + 1]] : [],
       ),
     ],
@@ -120,14 +120,14 @@ export function generateUnreadAppends(seed: number): readonly SmallTransaction[]
 export function addRandomInitialState(
   seed: number,
   plain: readonly SmallTransaction[],
-): { readonly small: readonly SmallTransaction[]; readonly setting: HistoryAssumptions } {
+): { readonly small: readonly SmallTransaction[]; readonly setting: InitialStateAndTiming } {
   const below = seededIntGenerator(~seed);
   const states = [[], [0], [0], [100, 101]];
   const drawState = (): readonly number[] => states[below(states.length)] ?? [];
   const actual = new Map(['x', 'y', 'z'].map((key) => [key, drawState()]));
   const small = plain.map((transaction) => ({
     ...transaction,
-    steps: transaction.steps.map((step): SmallStep => {
+    steps: transaction.steps.map((step): SmallMicroOp => {
       if (step[0] === 'append') return step;
       const state = actual.get(step[1]) ?? [];
       const wrong = [drawState(), state.slice(0, -1), [...state, 102]];
@@ -156,7 +156,7 @@ export function generateBlindWrites(seed: number): readonly SmallTransaction[] {
   const below = seededIntGenerator(seed);
   const lists = ['x', 'y', 'z'].map((key) => ({ key, values: [] as number[] }));
   return Array.from({ length: 5 + below(2) }, (_, i) => {
-    const steps = lists.flatMap(({ key, values }): SmallStep[] => {
+    const steps = lists.flatMap(({ key, values }): SmallMicroOp[] => {
       if (below(4) === 0) return [];
       if (values.length === 0 || below(2) === 0)
         return [['append', key, values.push(values.length + 1)]];
@@ -185,7 +185,7 @@ export function generateSerialHistory(
     if (client === undefined || client.free > now) continue;
     const outcome = below(30) === 0 ? 'info' : 'ok';
     const isApplied = outcome === 'ok' || below(2) === 0;
-    const steps = Array.from({ length: 1 + below(4) }, (): SmallStep => {
+    const steps = Array.from({ length: 1 + below(4) }, (): SmallMicroOp => {
       const key = `k${below(keys)}`;
       if (below(2) === 0) return ['r', key, registers.get(key) ?? []];
       values++;

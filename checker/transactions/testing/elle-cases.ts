@@ -3,13 +3,13 @@
 // are taken. Where Elle tests one function on values that nobody wrote, a writer is added.
 import type { Level } from '../levels.ts';
 import { checkAgainstBruteForce } from './cross-check.ts';
-import { type KeyType, parseTransactions } from './small-history.ts';
+import { type StoredObjectType, parseTransactionShorthand } from './small-history.ts';
 
 /** A history with Elle's verdict. */
 export interface ElleCase {
-  readonly objects: KeyType;
+  readonly objects: StoredObjectType;
   /**
-   * The history in the notation of `parseTransactions`. `|` separates concurrent transactions, and
+   * The history in the notation of `parseTransactionShorthand`. `|` separates concurrent transactions, and
    * `>` sequential ones.
    */
   readonly history: string;
@@ -106,7 +106,10 @@ const REGISTER_CASE_ROWS: readonly ElleCaseRow[] = [
   ['0:wx1 wy2 > 1:wx2 wy1 > 0:rx2 > 1:ry2', STRONG_SESSION_SI, 'G0', 'G-single-process'],
 ];
 
-function rowsToElleCases(objects: KeyType, rows: readonly ElleCaseRow[]): readonly ElleCase[] {
+function rowsToElleCases(
+  objects: StoredObjectType,
+  rows: readonly ElleCaseRow[],
+): readonly ElleCase[] {
   return rows.map(([history, level, elle, gong]) => ({ objects, history, level, elle, gong }));
 }
 
@@ -118,7 +121,9 @@ export const ELLE_CASES: readonly ElleCase[] = [
 /** Checks a case, and all its levels against brute force. Describes the error if there is one. */
 export function checkElleCase(elleCase: ElleCase): string | undefined {
   const { objects, history, level, elle, gong = elle } = elleCase;
-  const small = parseTransactions(history.split(/ [|>] /), { isConcurrent: history.includes('|') });
+  const small = parseTransactionShorthand(history.split(/ [|>] /), {
+    isConcurrent: history.includes('|'),
+  });
   const { anomalies, levels } = checkAgainstBruteForce(small, objects);
   const names = anomalies.map(({ name }) => name);
   const isRight =

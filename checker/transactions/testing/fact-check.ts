@@ -2,14 +2,14 @@ import { isDeepStrictEqual } from 'node:util';
 import { assert } from '../../assert.ts';
 import type { ReportedAnomaly } from '../result.ts';
 import { visibleValues } from './brute-force.ts';
-import type { KeyType, HistoryAssumptions, SmallTransaction } from './small-history.ts';
+import type { StoredObjectType, InitialStateAndTiming, SmallTransaction } from './small-history.ts';
 import {
   TEMPLATES_BY_ANOMALY,
   UNKNOWN_OUTCOME_TEMPLATES,
   EDGE_TEMPLATES,
   type PlaceholderValues,
   type StatementTemplate,
-  KeyFacts,
+  KeyAccessQueries,
   formatList,
   WRITE_ORDER_TEMPLATES,
   type AnomalyContext,
@@ -62,8 +62,8 @@ function templateToRegExp({ text }: StatementTemplate): RegExp {
 export function verifyAnomalyStatements(
   anomaly: ReportedAnomaly,
   all: readonly SmallTransaction[],
-  objects: KeyType,
-  setting: HistoryAssumptions,
+  objects: StoredObjectType,
+  setting: InitialStateAndTiming,
 ): readonly string[] {
   const events = all.flatMap((entry) => [{ at: entry.invoke, its: entry }, { at: entry.complete }]);
   const lines = events.toSorted((a, b) => a.at - b.at);
@@ -85,7 +85,7 @@ export function verifyAnomalyStatements(
 
 function describeTransaction(
   { process, steps, outcome }: SmallTransaction,
-  objects: KeyType,
+  objects: StoredObjectType,
 ): string {
   const operations = steps.map(([f, key, value]) => {
     if (f === 'append') return `${objects === 'lists' ? 'append' : 'w'} ${key} ${value}`;
@@ -154,7 +154,7 @@ class AnomalyFactChecker {
       `${shape} is not a ${knownAs}`,
     );
     // With several cycles, the anomaly is named after the mildest.
-    const expected = classifyEdgeTypes(types);
+    const expected = classifyCycleByEdgeTypes(types);
     assert(reasons.length > 0 || name === expected, `the cycle should be a ${expected}`);
   }
 
@@ -173,7 +173,7 @@ class AnomalyFactChecker {
       const previous = parts.at(i - 1)?.fields.u ?? fields.t;
       const isLinked = previous === fields.t && fields.t !== fields.u;
       assert(isLinked, `this edge does not continue the cycle: ${statements[i]}`);
-      const facts = new KeyFacts(this.#context, key ?? '');
+      const facts = new KeyAccessQueries(this.#context, key ?? '');
       assert(facts.transactionNamed(fields.t).outcome !== 'fail', `${fields.t} was aborted`);
       const order = `${key}: ${fields.a} < ${fields.b}`;
       this.#used.add(order);
@@ -203,7 +203,7 @@ class AnomalyFactChecker {
       if (match === null) continue;
       const fields = match.groups as PlaceholderValues;
       const key = match.groups?.['k']?.replace('key ', '') ?? null;
-      const facts = new KeyFacts(this.#context, key ?? '');
+      const facts = new KeyAccessQueries(this.#context, key ?? '');
       assert(form.holds(facts, fields, this.#context), `this statement is false: ${text}`);
       this.#forms.push(form.text);
       return { form, fields, key };
@@ -218,7 +218,7 @@ const TEXTBOOK_CYCLE_SHAPES: Readonly<Record<string, string>> = {
   'long fork': 'read-write write-read read-write write-read on 2 keys',
 };
 
-function classifyEdgeTypes(types: readonly string[]): string {
+function classifyCycleByEdgeTypes(types: readonly string[]): string {
   const missed = types.filter((type) => type === 'read-write').length;
   const isAdjacent = [...types, types[0]].join().includes('read-write,read-write');
   const names = [types.includes('write-read') ? 'G1c' : 'G0', 'G-single'];

@@ -4,21 +4,21 @@ import type { TransactionHistory } from '../history.ts';
 import { TransactionReader } from '../reader.ts';
 
 /** A micro-operation, such as `['append', 'x', 1]` or `['r', 'x', [1]]`. */
-export type SmallStep =
+export type SmallMicroOp =
   | readonly ['append', key: string, value: number]
   | readonly ['r', key: string, values: readonly number[]];
 
 export interface SmallTransaction {
   readonly process: number;
-  readonly steps: readonly SmallStep[];
+  readonly steps: readonly SmallMicroOp[];
   readonly outcome: 'ok' | 'info' | 'fail';
   /** The positions of the invocation and the completion. All event positions are distinct. */
   readonly invoke: number;
   readonly complete: number;
 }
 
-export const KEY_TYPES = ['lists', 'registers'] as const;
-export type KeyType = (typeof KEY_TYPES)[number];
+export const STORED_OBJECT_TYPES = ['lists', 'registers'] as const;
+export type StoredObjectType = (typeof STORED_OBJECT_TYPES)[number];
 
 /**
  * Formats the events as JSON lines. On registers, an append becomes a write and a read returns the
@@ -26,7 +26,7 @@ export type KeyType = (typeof KEY_TYPES)[number];
  */
 export function toJsonLines(
   transactions: readonly SmallTransaction[],
-  objects: KeyType = 'lists',
+  objects: StoredObjectType = 'lists',
 ): string {
   const events = transactions.flatMap(({ process, steps: ofLists, outcome, invoke, complete }) => {
     const steps = ofLists.map(([f, name, value]) => {
@@ -63,7 +63,7 @@ export function parseHistoryText(text: string | Uint8Array): TransactionHistory 
 }
 
 /** The facts about a history other than its transactions. */
-export interface HistoryAssumptions {
+export interface InitialStateAndTiming {
   /** The initial state of each key, by name. A register holds the last element of its list. */
   readonly initial?: Readonly<Record<string, readonly number[] | 'unknown'>>;
   readonly lacksRealTime?: boolean;
@@ -71,8 +71,8 @@ export interface HistoryAssumptions {
 
 export function buildHistory(
   transactions: readonly SmallTransaction[],
-  objects: KeyType,
-  { initial = {}, lacksRealTime = false }: HistoryAssumptions = {},
+  objects: StoredObjectType,
+  { initial = {}, lacksRealTime = false }: InitialStateAndTiming = {},
 ): TransactionHistory {
   const history = parseHistoryText(toJsonLines(transactions, objects));
   const states = new Map<number, readonly number[] | 'unknown'>();
@@ -99,7 +99,7 @@ export function parseAndCheckHistory(text: string | Uint8Array): CheckedHistory 
  * `ax1`, for register histories. By default, each transaction has its own process, and they run
  * sequentially unless `isConcurrent` is set.
  */
-export function parseTransactions(
+export function parseTransactionShorthand(
   texts: readonly string[],
   { isConcurrent = false }: { readonly isConcurrent?: boolean } = {},
 ): readonly SmallTransaction[] {
@@ -109,7 +109,7 @@ export function parseTransactions(
     steps: text
       .replace(/^(?:[!?]|\d+:)/, '')
       .split(' ')
-      .map((step): SmallStep => {
+      .map((step): SmallMicroOp => {
         const key = defined(step[1], 'a key');
         const values = step.slice(2) === '' ? [] : step.slice(2).split(',').map(Number);
         return !step.startsWith('r') ? ['append', key, values[0] ?? 0] : ['r', key, values];

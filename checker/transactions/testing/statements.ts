@@ -1,7 +1,7 @@
 // Every form of statement that an anomaly explanation can contain, with the facts that it asserts.
 // The facts are checked against the generated transactions, without any checker code.
 import { visibleValues } from './brute-force.ts';
-import type { KeyType, HistoryAssumptions, SmallTransaction } from './small-history.ts';
+import type { StoredObjectType, InitialStateAndTiming, SmallTransaction } from './small-history.ts';
 
 /** A write, or a read with a known result. A register read has at most one value. */
 interface KeyAccess {
@@ -10,7 +10,7 @@ interface KeyAccess {
 }
 
 /** The facts about one key, for the transactions T1, T2 and so on of one anomaly. */
-export class KeyFacts {
+export class KeyAccessQueries {
   readonly #context: AnomalyContext;
   readonly #key: string;
   readonly initial: readonly number[] | 'unknown';
@@ -29,7 +29,7 @@ export class KeyFacts {
   }
 
   /** Returns true if a transaction has accesses that match the patterns, in order. */
-  hasAccesses(name: string, ...patterns: readonly KeyAccessPredicate[]): boolean {
+  hasAccessSequence(name: string, ...patterns: readonly KeyAccessPredicate[]): boolean {
     let matched = 0;
     for (const access of this.#accessesOf(name)) {
       if (patterns[matched]?.(access) === true) matched++;
@@ -71,8 +71,8 @@ export interface AnomalyContext {
   readonly all: readonly SmallTransaction[];
   /** The transactions that the explanation calls T1, T2 and so on. */
   readonly named: readonly SmallTransaction[];
-  readonly objects: KeyType;
-  readonly setting: HistoryAssumptions;
+  readonly objects: StoredObjectType;
+  readonly setting: InitialStateAndTiming;
 }
 
 export function formatList(values: readonly number[]): string {
@@ -104,17 +104,21 @@ export type PlaceholderValues = Readonly<
 export interface StatementTemplate {
   /** `{t}` and `{u}` are transactions, `{k}` is the key, `{a}` and `{b}` are values, `{n}` is a number, and the others are lists. */
   readonly text: string;
-  readonly holds: (key: KeyFacts, fields: PlaceholderValues, context: AnomalyContext) => boolean;
+  readonly holds: (
+    key: KeyAccessQueries,
+    fields: PlaceholderValues,
+    context: AnomalyContext,
+  ) => boolean;
 }
 
 /** The form of the statement for an edge from `{t}` to `{u}`. */
 export interface EdgeStatementTemplate extends StatementTemplate {
   readonly type: string;
   /** For an edge that needs `{a}` written before `{b}`: whether the history proves that order. */
-  readonly isOrderShown?: (key: KeyFacts, fields: PlaceholderValues) => boolean;
+  readonly isOrderShown?: (key: KeyAccessQueries, fields: PlaceholderValues) => boolean;
 }
 
-function endedBefore(key: KeyFacts, { t, u }: PlaceholderValues): boolean {
+function endedBefore(key: KeyAccessQueries, { t, u }: PlaceholderValues): boolean {
   const first = key.transactionNamed(t);
   return first.outcome === 'ok' && first.complete < key.transactionNamed(u).invoke;
 }
@@ -135,12 +139,14 @@ export const EDGE_TEMPLATES: readonly EdgeStatementTemplate[] = [
   ...['appended', 'wrote'].map((verb): EdgeStatementTemplate => ({
     type: 'write-read',
     text: `{t} ${verb} {a} to {k}, and {u} read that value`,
-    holds: (key, { t, u, a }) => key.hasAccesses(t, wrote(a)) && key.hasAccesses(u, readWith(a)),
+    holds: (key, { t, u, a }) =>
+      key.hasAccessSequence(t, wrote(a)) && key.hasAccessSequence(u, readWith(a)),
   })),
   {
     type: 'write-write',
     text: '{t} appended {a} to {k} before {u} appended {b} to it',
-    holds: (key, { t, u, a, b }) => key.hasAccesses(t, wrote(a)) && key.hasAccesses(u, wrote(b)),
+    holds: (key, { t, u, a, b }) =>
+      key.hasAccessSequence(t, wrote(a)) && key.hasAccessSequence(u, wrote(b)),
     isOrderShown: (key, { a, b }) =>
       key
         .readResults()
@@ -149,21 +155,23 @@ export const EDGE_TEMPLATES: readonly EdgeStatementTemplate[] = [
   {
     type: 'write-write',
     text: '{t} wrote {a} to {k} before {u} wrote {b} to it',
-    holds: (key, { t, u, a, b }) => key.hasAccesses(t, wrote(a)) && key.hasAccesses(u, wrote(b)),
-    isOrderShown: (key, { u, a, b }) => key.hasAccesses(u, readAs(a), wrote(b)),
+    holds: (key, { t, u, a, b }) =>
+      key.hasAccessSequence(t, wrote(a)) && key.hasAccessSequence(u, wrote(b)),
+    isOrderShown: (key, { u, a, b }) => key.hasAccessSequence(u, readAs(a), wrote(b)),
   },
   {
     type: 'read-write',
     text: '{t} read {k} before {u} appended {b} to it',
     holds: (key, { t, u, b }) =>
-      key.readResults(t).some((list) => !list.includes(+b)) && key.hasAccesses(u, wrote(b)),
+      key.readResults(t).some((list) => !list.includes(+b)) && key.hasAccessSequence(u, wrote(b)),
   },
   {
     type: 'read-write',
     text: '{t} read {k} as {a} before {u} wrote {b} to it',
-    holds: (key, { t, u, a, b }) => key.hasAccesses(t, readAs(a)) && key.hasAccesses(u, wrote(b)),
+    holds: (key, { t, u, a, b }) =>
+      key.hasAccessSequence(t, readAs(a)) && key.hasAccessSequence(u, wrote(b)),
     isOrderShown: (key, { u, a, b }) =>
-      key.mayBeInitial(a) || key.hasAccesses(u, readAs(a), wrote(b)),
+      key.mayBeInitial(a) || key.hasAccessSequence(u, readAs(a), wrote(b)),
   },
 ];
 
@@ -191,7 +199,7 @@ const UNKNOWN_OUTCOME_TEXT =
 
 function isCrashedButObserved(
   name: string,
-  facts: KeyFacts,
+  facts: KeyAccessQueries,
   context: AnomalyContext,
   only?: string,
 ): boolean {
@@ -200,7 +208,7 @@ function isCrashedButObserved(
     ([f, key, value]) =>
       f === 'append' &&
       (only === undefined || value === +only) &&
-      new KeyFacts(context, key).readResults().flat().includes(value),
+      new KeyAccessQueries(context, key).readResults().flat().includes(value),
   );
   return outcome === 'info' && isSeen;
 }
@@ -223,7 +231,7 @@ function conflictingReadTemplates(
   differ: (
     a: readonly number[],
     b: readonly number[],
-    key: KeyFacts,
+    key: KeyAccessQueries,
     fields: PlaceholderValues,
   ) => boolean,
 ): readonly StatementTemplate[] {
@@ -240,12 +248,12 @@ function conflictingReadTemplates(
   }));
 }
 
-function unwrittenPrefix(values: readonly number[], key: KeyFacts): readonly number[] {
+function unwrittenPrefix(values: readonly number[], key: KeyAccessQueries): readonly number[] {
   const end = values.findIndex((value) => key.writtenValues().includes(value));
   return end < 0 ? values : values.slice(0, end);
 }
 
-const isAborted = (key: KeyFacts, name: string): boolean =>
+const isAborted = (key: KeyAccessQueries, name: string): boolean =>
   key.transactionNamed(name).outcome === 'fail';
 
 /** The statement forms of the anomalies that are not cycles, by anomaly name. */
@@ -254,14 +262,16 @@ export const TEMPLATES_BY_ANOMALY: Readonly<Record<string, readonly StatementTem
     {
       text: 'T1 read {a} in {k}, which T2 had appended, and T2 was aborted',
       holds: (key, { a }) =>
-        key.hasAccesses('T1', readWith(a)) &&
-        key.hasAccesses('T2', wrote(a)) &&
+        key.hasAccessSequence('T1', readWith(a)) &&
+        key.hasAccessSequence('T2', wrote(a)) &&
         isAborted(key, 'T2'),
     },
     {
       text: 'T1 read {k} as {a}, which T2 had written, and T2 was aborted',
       holds: (key, { a }) =>
-        key.hasAccesses('T1', readAs(a)) && key.hasAccesses('T2', wrote(a)) && isAborted(key, 'T2'),
+        key.hasAccessSequence('T1', readAs(a)) &&
+        key.hasAccessSequence('T2', wrote(a)) &&
+        isAborted(key, 'T2'),
     },
   ],
   G1b: [
@@ -274,24 +284,24 @@ export const TEMPLATES_BY_ANOMALY: Readonly<Record<string, readonly StatementTem
     {
       text: 'T1 read {k} as {a}, which T2 had written, and T2 then overwrote that value',
       holds: (key, { a }) =>
-        key.hasAccesses('T1', readAs(a)) && key.hasAccesses('T2', wrote(a), anyWrite),
+        key.hasAccessSequence('T1', readAs(a)) && key.hasAccessSequence('T2', wrote(a), anyWrite),
     },
   ],
   'dirty-update': [
     {
       text: 'T1 appended {b} to {k} after {a} and committed; T2 had appended {a} and was aborted',
       holds: (key, { a, b }) =>
-        key.hasAccesses('T1', wrote(b)) &&
+        key.hasAccessSequence('T1', wrote(b)) &&
         key.transactionNamed('T1').outcome === 'ok' &&
-        key.hasAccesses('T2', wrote(a)) &&
+        key.hasAccessSequence('T2', wrote(a)) &&
         isAborted(key, 'T2') &&
         key.readResults().some((list) => list.includes(+a) && list.indexOf(+a) < list.indexOf(+b)),
     },
     {
       text: 'T1 read {k} as {a}, updated it and committed; T2 had written that value and was aborted',
       holds: (key, { a }) =>
-        key.hasAccesses('T1', readAs(a), anyWrite) &&
-        key.hasAccesses('T2', wrote(a)) &&
+        key.hasAccessSequence('T1', readAs(a), anyWrite) &&
+        key.hasAccessSequence('T2', wrote(a)) &&
         isAborted(key, 'T2'),
     },
   ],
@@ -301,25 +311,25 @@ export const TEMPLATES_BY_ANOMALY: Readonly<Record<string, readonly StatementTem
       holds: (key) =>
         key.readResults('T1').some((list) => {
           const readSameList = read((entry) => entry.join() === list.join());
-          return ['T1', 'T2'].every((name) => key.hasAccesses(name, readSameList, anyWrite));
+          return ['T1', 'T2'].every((name) => key.hasAccessSequence(name, readSameList, anyWrite));
         }),
     },
     {
       text: 'T1 and T2 read {k} as {a}, and both then wrote to it',
       holds: (key, { a }) =>
-        ['T1', 'T2'].every((name) => key.hasAccesses(name, readAs(a), anyWrite)),
+        ['T1', 'T2'].every((name) => key.hasAccessSequence(name, readAs(a), anyWrite)),
     },
   ],
   internal: [
     {
       text: 'T1 read {a} in {k} before appending that value itself',
-      holds: (key, { a }) => key.hasAccesses('T1', readWith(a), wrote(a)),
+      holds: (key, { a }) => key.hasAccessSequence('T1', readWith(a), wrote(a)),
     },
     {
       text: 'T1 appended {a} to {k} and then read {l}, which does not end with {a}',
       holds(key, { a, l }) {
         const readOtherEnd = read((list) => formatList(list) === l && list.at(-1) !== +a);
-        return key.hasAccesses('T1', wrote(a), readOtherEnd);
+        return key.hasAccessSequence('T1', wrote(a), readOtherEnd);
       },
     },
     {
@@ -328,15 +338,15 @@ export const TEMPLATES_BY_ANOMALY: Readonly<Record<string, readonly StatementTem
     },
     {
       text: 'T1 read {k} as {a} before writing that value itself',
-      holds: (key, { a }) => key.hasAccesses('T1', readAs(a), wrote(a)),
+      holds: (key, { a }) => key.hasAccessSequence('T1', readAs(a), wrote(a)),
     },
     {
       text: 'T1 wrote {k} as {a}, and then read {k} as {b}',
-      holds: (key, { a, b }) => a !== b && key.hasAccesses('T1', wrote(a), readAs(b)),
+      holds: (key, { a, b }) => a !== b && key.hasAccessSequence('T1', wrote(a), readAs(b)),
     },
     {
       text: 'T1 read {k} as {a}, and then {k} as {b}',
-      holds: (key, { a, b }) => a !== b && key.hasAccesses('T1', readAs(a), readAs(b)),
+      holds: (key, { a, b }) => a !== b && key.hasAccessSequence('T1', readAs(a), readAs(b)),
     },
   ],
   'incompatible-order': [
@@ -349,13 +359,15 @@ export const TEMPLATES_BY_ANOMALY: Readonly<Record<string, readonly StatementTem
       text: 'T1 appended {a} to {k} and then {b} to {k}, but reads show only the second',
       holds(key, { a, b }) {
         const seen = key.readResults().flat();
-        return key.hasAccesses('T1', wrote(a), wrote(b)) && seen.includes(+b) && !seen.includes(+a);
+        return (
+          key.hasAccessSequence('T1', wrote(a), wrote(b)) && seen.includes(+b) && !seen.includes(+a)
+        );
       },
     },
     {
       text: 'T1 appended {a} to {k} and then {b} to {k}, but reads show them in the opposite order',
       holds: (key, { a, b }) =>
-        key.hasAccesses('T1', wrote(a), wrote(b)) &&
+        key.hasAccessSequence('T1', wrote(a), wrote(b)) &&
         key.readResults().some((list) => list.includes(+b) && list.indexOf(+b) < list.indexOf(+a)),
     },
   ],
@@ -371,12 +383,12 @@ export const TEMPLATES_BY_ANOMALY: Readonly<Record<string, readonly StatementTem
     {
       text: 'T1 read {a} in {k} although no transaction appended it',
       holds: (key, { a }) =>
-        key.hasAccesses('T1', readWith(a)) && !key.writtenValues().includes(+a),
+        key.hasAccessSequence('T1', readWith(a)) && !key.writtenValues().includes(+a),
     },
     {
       text: 'T1 read {k} as {a}, which no transaction wrote',
       holds: (key, { a }) =>
-        key.hasAccesses('T1', readAs(a)) &&
+        key.hasAccessSequence('T1', readAs(a)) &&
         !key.writtenValues().includes(+a) &&
         !key.mayBeInitial(a),
     },
@@ -385,7 +397,9 @@ export const TEMPLATES_BY_ANOMALY: Readonly<Record<string, readonly StatementTem
     {
       text: 'T1 read {k} as nil, but its initial value is {a}',
       holds: (key, { a }) =>
-        key.hasAccesses('T1', readAs('nil')) && key.initial !== 'unknown' && key.initial[0] === +a,
+        key.hasAccessSequence('T1', readAs('nil')) &&
+        key.initial !== 'unknown' &&
+        key.initial[0] === +a,
     },
     {
       text: 'T1 read {k} as {l}, which does not start with its initial state {i}',

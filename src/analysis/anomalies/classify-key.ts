@@ -13,8 +13,13 @@ import {
 } from './provenance.ts';
 import { findQueueViolations } from './queues.ts';
 import { findRegisterViolations, toUnconditionalWrites, isRegisterHistory } from './registers.ts';
-import { allowStaleReads, isLinearizable, isRead, type SearchLimits } from './relaxation.ts';
-import type { KeyEvidence, ClassificationRule } from './violation.ts';
+import {
+  backdateReadInvocations,
+  isLinearizable,
+  isRead,
+  type SearchLimits,
+} from './relaxation.ts';
+import type { KeyViolationCollector, ClassificationRule } from './violation.ts';
 
 const POSSIBLE_LOST_WRITE_MESSAGE =
   'is a final read and misses a write that may be lost: the run ended before it could repeat the read often enough';
@@ -59,14 +64,15 @@ export function toUnrelaxedModel(model: Model): Model {
  */
 export async function classifyKeyViolations(
   operations: readonly Operation[],
-  evidence: KeyEvidence,
+  evidence: KeyViolationCollector,
   limits: SearchLimits,
 ): Promise<void> {
   const { model } = evidence;
   const rules = ANOMALY_RULES_BY_MODEL.get(model.name);
-  if (rules === undefined) return evidence.addKeyViolation('other', null, 'is not linearizable');
+  if (rules === undefined)
+    return evidence.addUnattributedViolation('other', null, 'is not linearizable');
   const known = operations.filter((each) => each.outcome === 'ok' || !isRead(each));
-  const applyRules = async (to: KeyEvidence): Promise<readonly Operation[]> => {
+  const applyRules = async (to: KeyViolationCollector): Promise<readonly Operation[]> => {
     const left = rules.reduce<readonly Operation[]>((history, rule) => rule(history, to), known);
     if (!isRegisterHistory(left, model)) await findLostWrite(left, to, limits);
     return left;
@@ -74,7 +80,7 @@ export async function classifyKeyViolations(
   const rest = await applyRules(evidence);
   const finalRead = known.find((each) => evidence.isInFinalReads(each) && isRead(each));
   if (finalRead !== undefined && selectConclusiveFinalReads(known, evidence).length === 0) {
-    const strong = evidence.withStrongReads();
+    const strong = evidence.emptyCopyWithStrongReads();
     await applyRules(strong);
     if (strong.hasViolation('lost-write'))
       evidence.addViolation('other', finalRead, () => POSSIBLE_LOST_WRITE_MESSAGE);
@@ -85,9 +91,9 @@ export async function classifyKeyViolations(
 
   // Without conditional writes, stale reads can explain a read of any written value.
   const isUnconditional = isRegister && rest.every((each) => isReadOrBlindWrite(each, model));
-  const isOnlyStale = isUnconditional || (await decide(allowStaleReads(rest)));
+  const isOnlyStale = isUnconditional || (await decide(backdateReadInvocations(rest)));
   if (isOnlyStale === undefined) {
-    evidence.addKeyViolation(
+    evidence.addUnattributedViolation(
       'other',
       null,
       'has violations that could not be classified within the budget',
@@ -98,25 +104,32 @@ export async function classifyKeyViolations(
     );
     const read = rest.find(isRead);
     if (!isExplained && read !== undefined && (await decide(rest)) !== true) {
-      evidence.addKeyViolation(
+      evidence.addUnattributedViolation(
         'stale-or-lost',
         read.f,
         'is linearizable only if some reads are stale',
       );
     }
-  } else if (isRegister && (await decide(allowStaleReads(toUnconditionalWrites(rest, model))))) {
+  } else if (
+    isRegister &&
+    (await decide(backdateReadInvocations(toUnconditionalWrites(rest, model))))
+  ) {
     // An operation that missed a lost write is not counted again as a lost update.
     if (!evidence.hasViolation('lost-update') && !evidence.hasViolation('lost-write')) {
-      evidence.addKeyViolation(
+      evidence.addUnattributedViolation(
         'lost-update',
         'cas',
         'has a conditional update that missed a write',
       );
     }
   } else
-    evidence.addKeyViolation('other', null, 'has a violation that matches no known anomaly kind');
+    evidence.addUnattributedViolation(
+      'other',
+      null,
+      'has a violation that matches no known anomaly kind',
+    );
   if (evidence.violations.length === 0)
-    evidence.addKeyViolation('other', null, 'is not linearizable');
+    evidence.addUnattributedViolation('other', null, 'is not linearizable');
 }
 
 function isReadOrBlindWrite(operation: Operation, model: Model): boolean {
@@ -127,7 +140,7 @@ function isReadOrBlindWrite(operation: Operation, model: Model): boolean {
 /** Finds a lost write by search, for models whose rules cannot identify the missed write. */
 async function findLostWrite(
   operations: readonly Operation[],
-  evidence: KeyEvidence,
+  evidence: KeyViolationCollector,
   limits: SearchLimits,
 ): Promise<void> {
   const { model } = evidence;

@@ -17,21 +17,21 @@ import { type ClusterEvent, parseClusterLog } from '../../results/cluster-log.ts
 import type { RunPaths } from '../../results/paths.ts';
 import { findViolatingOperations, type JudgeVerdict } from '../../results/verdict.ts';
 import { classifyKeyViolations, toUnrelaxedModel } from './classify-key.ts';
-import type { InjectedFault } from './excuses.ts';
+import type { FaultKindAndShape } from './excuses.ts';
 import { makeLeaderKillPredicate } from './leader-kills.ts';
 import { isLinearizable, type SearchLimits } from './relaxation.ts';
 import { classifyIsolation, classifyTransactions } from './transactions.ts';
-import { KeyEvidence, type Violation } from './violation.ts';
+import { KeyViolationCollector, type ViolationGroup } from './violation.ts';
 
 export interface ClassifyOptions extends AnalysisLimits {
   /** Whether the target admits that its reads may be stale. */
   readonly hasWeakReads: boolean;
 }
 
-export interface Classification {
-  readonly violations: readonly Violation[];
+export interface RunViolationsAndFaults {
+  readonly violations: readonly ViolationGroup[];
   /** The run's faults, for excuses that require a certain fault. Empty if there is no violation. */
-  readonly faults: readonly InjectedFault[];
+  readonly faults: readonly FaultKindAndShape[];
 }
 
 /**
@@ -42,7 +42,7 @@ export async function classifyRunViolations(
   paths: Pick<RunPaths, 'history' | 'cluster'>,
   verdict: JudgeVerdict | undefined,
   options: ClassifyOptions,
-): Promise<Classification> {
+): Promise<RunViolationsAndFaults> {
   if (verdict?.valid !== false) return { violations: [], faults: [] };
   const events = await readClusterEvents(paths.cluster);
   const finalReads = events.find(
@@ -63,13 +63,13 @@ async function classifyHistory(
   path: string,
   verdict: JudgeVerdict,
   run: ClassifyOptions & { readonly finalReadsNs: number },
-): Promise<readonly Violation[]> {
+): Promise<readonly ViolationGroup[]> {
   const { transactions } = verdict;
   if (transactions?.by === 'balances') return classifyIsolation(transactions);
   const allowance = new AnalysisBudget(run);
   try {
     const { columns } = await readHistory(path, { onRead: () => allowance.throwIfExhausted() });
-    allowance.endReading();
+    allowance.recordReadTime();
     return transactions === undefined
       ? await classifyInvalidKeys(columns, verdict, run, allowance)
       : classifyTransactions(transactions, columns, run, allowance);
@@ -89,20 +89,28 @@ export async function classifyInvalidKeys(
   verdict: JudgeVerdict,
   run: { readonly hasWeakReads: boolean; readonly finalReadsNs: number },
   limits: SearchLimits,
-): Promise<readonly Violation[]> {
+): Promise<readonly ViolationGroup[]> {
   const model = MODELS.get(verdict.model);
   if (model === undefined) return makeUnclassifiedViolations(verdict, new Set());
   const named = new Set(verdict.failures.map(({ key }) => key));
   const undecided = new Set(verdict.unknown.map(({ key }) => key));
   let unnamed = verdict.keys.invalid - named.size;
-  const found = new Map<string | null, { rows: Int32Array; violations: readonly Violation[] }>();
+  const found = new Map<
+    string | null,
+    { rows: Int32Array; violations: readonly ViolationGroup[] }
+  >();
   const hasTime = async (): Promise<boolean> => {
     await yieldToEventLoop();
     return limits.leftNs > 0 && limits.signal?.aborted !== true;
   };
   const classify = async (key: string | null, rows: Int32Array, options = run): Promise<void> => {
     const failed = failedOperations(columns, rows);
-    const evidence = new KeyEvidence({ ...options, model: toUnrelaxedModel(model), key, failed });
+    const evidence = new KeyViolationCollector({
+      ...options,
+      model: toUnrelaxedModel(model),
+      key,
+      failed,
+    });
     await classifyKeyViolations(operationsInRows(columns, rows), evidence, limits);
     const violations = evidence.violations.filter(
       ({ kind }) =>
@@ -152,10 +160,10 @@ function failedOperations(columns: Columns, rows: Int32Array): readonly Operatio
 function makeUnclassifiedViolations(
   verdict: JudgeVerdict,
   classified: ReadonlySet<string | null>,
-): readonly Violation[] {
+): readonly ViolationGroup[] {
   const named = findViolatingOperations(verdict)
     .filter(({ key }) => !classified.has(key))
-    .map(({ key, operation: { f }, sentence }): Violation => {
+    .map(({ key, operation: { f }, sentence }): ViolationGroup => {
       return { kind: 'other', key, f, count: 1, explanation: sentence };
     });
   const count = verdict.keys.invalid - classified.size - named.length;

@@ -2,12 +2,12 @@ import type { Operation } from '../../../checker/index.ts';
 import { canonicalJson, listOf } from '../../../checker/internal.ts';
 import { selectConclusiveFinalReads } from './convergence.ts';
 import { isRead } from './relaxation.ts';
-import type { KeyEvidence } from './violation.ts';
+import type { KeyViolationCollector } from './violation.ts';
 
 /** Finds the duplicate, lost and missed elements of a set or a list whose elements are unique. */
 export function findCollectionViolations(
   operations: readonly Operation[],
-  evidence: KeyEvidence,
+  evidence: KeyViolationCollector,
 ): readonly Operation[] {
   const mutations = operations.filter((each) => !isRead(each));
   const adds = new Map(mutations.map((add) => [canonicalJson(add.input), add]));

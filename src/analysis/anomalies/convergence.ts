@@ -1,6 +1,6 @@
 import type { Model, Operation } from '../../../checker/index.ts';
 import { isLinearizable, isRead, type SearchLimits } from './relaxation.ts';
-import type { KeyEvidence } from './violation.ts';
+import type { KeyViolationCollector } from './violation.ts';
 
 /** A run sends a final read that misses a write at least this many times to each node. */
 export const FINAL_READ_ROUNDS_MIN = 5;
@@ -12,7 +12,7 @@ export const FINAL_READ_ROUNDS_MIN = 5;
  */
 export function selectConclusiveFinalReads(
   operations: readonly Operation[],
-  evidence: KeyEvidence,
+  evidence: KeyViolationCollector,
 ): readonly Operation[] {
   const reads = operations.filter((each) => evidence.isInFinalReads(each) && isRead(each));
   const byNode = Map.groupBy(reads, ({ node }) => node);

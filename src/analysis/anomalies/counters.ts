@@ -2,8 +2,8 @@ import type { Operation } from '../../../checker/index.ts';
 import { selectConclusiveFinalReads } from './convergence.ts';
 import { reportFailedWriteSeen, reportUnwrittenValue } from './provenance.ts';
 import { isRead } from './relaxation.ts';
-import { RunningMaximum } from './running-maximum.ts';
-import type { KeyEvidence } from './violation.ts';
+import { PrefixMaximumIndex } from './running-maximum.ts';
+import type { KeyViolationCollector } from './violation.ts';
 
 /**
  * Finds the violations of a counter whose increments all have the same step, so that each sum stands
@@ -11,7 +11,7 @@ import type { KeyEvidence } from './violation.ts';
  */
 export function findCounterViolations(
   operations: readonly Operation[],
-  evidence: KeyEvidence,
+  evidence: KeyViolationCollector,
 ): readonly Operation[] {
   const increments = operations.filter((each) => !isRead(each));
   const attempts = [...increments, ...evidence.failed].toSorted((a, b) => a.invoke - b.invoke);
@@ -51,8 +51,8 @@ export function findCounterViolations(
     evidence.addViolation('lost-write', finalReads[0], () => predicate, lost);
   }
 
-  const highest = new RunningMaximum(possible, (each) => each.return, countOf);
-  const highestLater = new RunningMaximum(possible, (each) => -each.return, countOf);
+  const highest = new PrefixMaximumIndex(possible, (each) => each.return, countOf);
+  const highestLater = new PrefixMaximumIndex(possible, (each) => -each.return, countOf);
   const bySum = new Map<number, Operation>();
   for (const operation of possible) {
     const count = countOf(operation);
@@ -89,7 +89,7 @@ export function findCounterViolations(
 /** Returns a function that counts the operations invoked before a given history position. */
 function makeInvocationCounter(operations: readonly Operation[]): (position: number) => number {
   const numbered = operations.map(({ invoke }, i) => ({ invoke, count: i + 1 }));
-  const latest = new RunningMaximum(
+  const latest = new PrefixMaximumIndex(
     numbered,
     ({ invoke }) => invoke,
     ({ count }) => count,

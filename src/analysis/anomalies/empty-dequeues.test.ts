@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { MODELS, type Operation } from '../../../checker/index.ts';
 import { defined } from '../../lib/assert.ts';
 import { classifyKeyViolations } from './classify-key.ts';
-import { KeyEvidence } from './violation.ts';
+import { KeyViolationCollector } from './violation.ts';
 
 /** Sequential operations: `+1` enqueues 1, `-1` dequeues it, and `-` finds the queue empty. */
 function makeHistory(steps: string): readonly Operation[] {
@@ -24,7 +24,7 @@ test.each([
 ])('an empty dequeue is stale only if the element is delivered later: %s', async (steps, kinds) => {
   const model = defined(MODELS.get('queue'), 'the model is unknown');
   const options = { key: 'k', failed: [], hasWeakReads: false, finalReadsNs: Infinity };
-  const evidence = new KeyEvidence({ model, ...options });
+  const evidence = new KeyViolationCollector({ model, ...options });
   const limits = { now: () => 0, leftNs: Infinity, memoryBytesMax: 2 ** 30 };
   await classifyKeyViolations(makeHistory(steps), evidence, limits);
   expect(evidence.violations.map(({ kind }) => kind)).toEqual(kinds);

@@ -1,16 +1,16 @@
 import { ANOMALY_KINDS, type AnomalyKind, type Weakness } from '../../contracts/anomaly.ts';
 import type { FaultIdentity } from '../../contracts/fault-record.ts';
-import type { FoundAnomaly } from '../../results/anomalies.ts';
-import type { AppliedExpectations, Expectation } from '../../results/expectations.ts';
+import type { AnomalyKindTally } from '../../results/anomalies.ts';
+import type { KnownViolationsReport, KnownViolationEntry } from '../../results/expectations.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import type { Violation } from './violation.ts';
+import type { ViolationGroup } from './violation.ts';
 
-export type InjectedFault = Pick<FaultIdentity, 'kind' | 'shape'>;
+export type FaultKindAndShape = Pick<FaultIdentity, 'kind' | 'shape'>;
 
 /** The facts of a run that determine whether an excuse applies to a violation. */
 export interface ExpectedViolationContext {
   readonly verdict: Pick<JudgeVerdict, 'failures' | 'transactions'> | undefined;
-  readonly faults: readonly InjectedFault[];
+  readonly faults: readonly FaultKindAndShape[];
 }
 
 /**
@@ -32,7 +32,7 @@ function allowsAnomalyKind(allowed: readonly AnomalyKind[], kind: AnomalyKind): 
 /** Whether one of the `wanted` faults (`kill`, or with a shape, `kill:all`) was injected. */
 export function wasFaultInjected(
   wanted: readonly string[] | undefined,
-  faults: readonly InjectedFault[],
+  faults: readonly FaultKindAndShape[],
 ): boolean {
   if (wanted === undefined) return true;
   return faults.some(
@@ -42,8 +42,8 @@ export function wasFaultInjected(
 
 /** Whether an `--expect` entry matches the violation, regardless of the entry's expiry date. */
 export function matchesExpectation(
-  entry: Expectation,
-  violation: Violation,
+  entry: KnownViolationEntry,
+  violation: ViolationGroup,
   { verdict, faults }: ExpectedViolationContext,
 ): boolean {
   const { key, f, kinds } = entry;
@@ -61,19 +61,19 @@ export function matchesExpectation(
 
 /** Sums the violations by kind and excuse, the most serious kind first. */
 export function summarizeViolations(
-  violations: readonly Violation[],
+  violations: readonly ViolationGroup[],
   context: ExpectedViolationContext & {
-    readonly expectations: AppliedExpectations | null | undefined;
+    readonly expectations: KnownViolationsReport | null | undefined;
     readonly weaknesses: readonly Weakness[];
   },
-): readonly FoundAnomaly[] {
+): readonly AnomalyKindTally[] {
   const entries = (context.expectations?.entries ?? [])
     .filter(({ isExpired }) => !isExpired)
     .map(({ expectation }) => expectation);
   const weaknesses = context.weaknesses.filter(({ faults }) =>
     wasFaultInjected(faults, context.faults),
   );
-  const sums = new Map<string, FoundAnomaly>();
+  const sums = new Map<string, AnomalyKindTally>();
   for (const violation of violations) {
     const { kind, count, explanation } = violation;
     const entry = entries.find((each) => matchesExpectation(each, violation, context));
@@ -94,7 +94,7 @@ export function summarizeViolations(
     };
     sums.set(id, { ...sum, count: sum.count + count });
   }
-  const rank = ({ kind, excusedBy }: FoundAnomaly): number =>
+  const rank = ({ kind, excusedBy }: AnomalyKindTally): number =>
     2 * ANOMALY_KINDS.indexOf(kind) + Number(excusedBy !== null);
   return [...sums.values()].toSorted((a, b) => rank(a) - rank(b));
 }

@@ -5,7 +5,7 @@ import { SECOND } from '../../lib/duration.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
 import { summarizeViolations } from './excuses.ts';
 import { makeLeaderKillPredicate } from './leader-kills.ts';
-import { KeyEvidence } from './violation.ts';
+import { KeyViolationCollector } from './violation.ts';
 
 type Fault = readonly [kind: string, victim: string, fromSeconds: number, toSeconds: number];
 
@@ -28,7 +28,7 @@ test.each<[string, boolean, ...Fault[]]>([
   ['after a kill during a partition', true, ['partition', 'n2', 1, 12], ['kill', 'n1', 7, 9]],
   ['after a kill and a pause', true, ['kill', 'n1', 1, 4], ['pause', 'n1', 7, 9]],
 ])('a deposed leader can explain a stale read %s: %s', (_, isExcused, ...faults) => {
-  const evidence = new KeyEvidence({
+  const evidence = new KeyViolationCollector({
     model: defined(MODELS.get('register'), 'the model is unknown'),
     key: 'k',
     failed: [],

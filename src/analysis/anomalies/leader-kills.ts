@@ -8,7 +8,7 @@ const NODE_KILLING_FAULTS: ReadonlySet<string> = new Set(['kill', 'power']);
 const STEP_DOWN_GRACE_NS = 2 * SECOND;
 
 /** Whether a fault had killed the leader before the operation, and no other fault explains a second leader. */
-export type FollowsLeaderKill = (
+export type AfterLeaderKillPredicate = (
   operation: Pick<Operation, 'invokeTime' | 'returnTime'>,
 ) => boolean;
 
@@ -16,7 +16,7 @@ export type FollowsLeaderKill = (
  * A killed leader serves no reads, so a known weakness of deposed leaders cannot explain a stale
  * read after the kill.
  */
-export function makeLeaderKillPredicate(events: readonly ClusterEvent[]): FollowsLeaderKill {
+export function makeLeaderKillPredicate(events: readonly ClusterEvent[]): AfterLeaderKillPredicate {
   const faults: { injectedNs: number; endNs: number; killsLeader: boolean }[] = [];
   const healedNs = new Map<number, number>();
   for (const event of events) {

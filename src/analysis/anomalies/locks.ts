@@ -1,7 +1,7 @@
 import type { Json, Operation } from '../../../checker/index.ts';
 import { listOf } from '../../../checker/internal.ts';
-import { RunningMaximum } from './running-maximum.ts';
-import type { KeyEvidence } from './violation.ts';
+import { PrefixMaximumIndex } from './running-maximum.ts';
+import type { KeyViolationCollector } from './violation.ts';
 
 /** An arbitrary lease duration: `lease-lock` only distinguishes expiring from permanent locks. */
 const DUMMY_LEASE_DURATION = 1;
@@ -9,7 +9,7 @@ const DUMMY_LEASE_DURATION = 1;
 /** Finds the grants of a `lease-lock` that overlap another grant or repeat its fencing token. */
 export function findLockViolations(
   operations: readonly Operation[],
-  evidence: KeyEvidence,
+  evidence: KeyViolationCollector,
 ): readonly Operation[] {
   const grants = operations.filter(
     ({ f, outcome, applied }) => f === 'acquire' && outcome === 'ok' && applied,
@@ -21,7 +21,7 @@ export function findLockViolations(
     const ending = endings.get(grant.output)?.find((each) => each.return > grant.invoke);
     return ending?.invoke ?? Infinity;
   };
-  const longest = new RunningMaximum(grants, (grant) => grant.return, heldUntil);
+  const longest = new PrefixMaximumIndex(grants, (grant) => grant.return, heldUntil);
   const byToken = new Map<Json, Operation>();
   for (const grant of grants) {
     const holder = longest.highestBefore(grant.return);

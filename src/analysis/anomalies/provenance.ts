@@ -1,7 +1,7 @@
 import type { Json, Operation } from '../../../checker/index.ts';
 import { canonicalJson, listOf } from '../../../checker/internal.ts';
 import { isRead, makeIndeterminate } from './relaxation.ts';
-import type { KeyEvidence, ClassificationRule } from './violation.ts';
+import type { KeyViolationCollector, ClassificationRule } from './violation.ts';
 
 /** Extracts the values that a model's operations write and observe, in a comparable form. */
 export interface ValueExtractor {
@@ -103,7 +103,7 @@ export const findDuplicateAppends: ClassificationRule = (operations, evidence) =
   });
 };
 
-export function reportUnwrittenValue(observer: Operation, evidence: KeyEvidence): void {
+export function reportUnwrittenValue(observer: Operation, evidence: KeyViolationCollector): void {
   evidence.addViolation(
     'value-never-written',
     observer,
@@ -111,7 +111,7 @@ export function reportUnwrittenValue(observer: Operation, evidence: KeyEvidence)
   );
 }
 
-export function reportFailedWriteSeen(observer: Operation, evidence: KeyEvidence): void {
+export function reportFailedWriteSeen(observer: Operation, evidence: KeyViolationCollector): void {
   evidence.addViolation(
     'failed-write-visible',
     observer,

@@ -1,12 +1,12 @@
 import type { Operation } from '../../../checker/index.ts';
 import { canonicalJson } from '../../../checker/internal.ts';
-import { RunningMaximum } from './running-maximum.ts';
-import type { KeyEvidence } from './violation.ts';
+import { PrefixMaximumIndex } from './running-maximum.ts';
+import type { KeyViolationCollector } from './violation.ts';
 
 /** Finds the duplicate and the lost elements of a queue whose elements are unique. */
 export function findQueueViolations(
   operations: readonly Operation[],
-  evidence: KeyEvidence,
+  evidence: KeyViolationCollector,
 ): readonly Operation[] {
   const enqueues = operations.filter(({ f }) => f === 'enqueue');
   const dequeues = operations.filter(({ f }) => f === 'dequeue');
@@ -44,14 +44,14 @@ export function findQueueViolations(
 function findStaleEmptyDequeues(
   operations: readonly Operation[],
   deliveries: ReadonlyMap<string, readonly Operation[]>,
-  evidence: KeyEvidence,
+  evidence: KeyViolationCollector,
 ): readonly Operation[] {
   const isEmpty = ({ f, outcome, output }: Operation): boolean =>
     f === 'dequeue' && outcome === 'ok' && output === null;
   const deliveredAt = (enqueue: Operation): number =>
     deliveries.get(elementOf(enqueue))?.[0]?.invoke ?? -1;
   const enqueues = operations.filter(({ f, outcome }) => f === 'enqueue' && outcome === 'ok');
-  const longestWaiting = new RunningMaximum(enqueues, (each) => each.return, deliveredAt);
+  const longestWaiting = new PrefixMaximumIndex(enqueues, (each) => each.return, deliveredAt);
   for (const dequeue of operations.filter(isEmpty)) {
     const missed = longestWaiting.highestBefore(dequeue.invoke);
     if (missed === undefined || deliveredAt(missed) < dequeue.return) continue;
@@ -79,7 +79,7 @@ function countLostElements(
   dequeues: readonly Operation[],
 ): number {
   const enqueuedAt = new Map(enqueues.map((each) => [elementOf(each), each.invoke]));
-  const earliestPassing = new RunningMaximum(
+  const earliestPassing = new PrefixMaximumIndex(
     dequeues.filter(({ outcome }) => outcome === 'ok'),
     (each) => -(enqueuedAt.get(elementOf(each)) ?? each.invoke),
     (each) => -each.return,

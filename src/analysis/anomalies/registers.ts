@@ -2,8 +2,8 @@ import type { Json, Model, Operation } from '../../../checker/index.ts';
 import { canonicalJson } from '../../../checker/internal.ts';
 import { selectConclusiveFinalReads } from './convergence.ts';
 import { isRead } from './relaxation.ts';
-import { RunningMaximum } from './running-maximum.ts';
-import type { KeyEvidence } from './violation.ts';
+import { PrefixMaximumIndex } from './running-maximum.ts';
+import type { KeyViolationCollector } from './violation.ts';
 
 interface WriteWithObservers {
   readonly operation: Operation;
@@ -45,12 +45,12 @@ export function toUnconditionalWrites(
 /** Finds register operations that missed a write, and classifies each missed write. */
 export function findRegisterViolations(
   operations: readonly Operation[],
-  evidence: KeyEvidence,
+  evidence: KeyViolationCollector,
 ): readonly Operation[] {
   const { writes, observations } = matchWritesToReads(operations, evidence.model);
   const byInvocation = ({ operation }: WriteWithObservers): number => operation.invoke;
-  const acknowledged = new RunningMaximum(writes, (w) => w.operation.return, byInvocation);
-  const visible = new RunningMaximum(writes, (w) => w.appliedBy, byInvocation);
+  const acknowledged = new PrefixMaximumIndex(writes, (w) => w.operation.return, byInvocation);
+  const visible = new PrefixMaximumIndex(writes, (w) => w.appliedBy, byInvocation);
   const lost = findLostWrites(writes, observations, evidence);
   const dirtyReads = new Set<Operation>();
   for (const { operation, appliedBy } of observations) {
@@ -78,7 +78,7 @@ export function findRegisterViolations(
 function isWriteRolledBack(
   write: WriteWithObservers,
   observer: Operation,
-  evidence: KeyEvidence,
+  evidence: KeyViolationCollector,
 ): boolean {
   if (write.operation.outcome === 'ok' || write.lastSeen > observer.return) return false;
   if (!isRead(observer)) return true;
@@ -94,7 +94,7 @@ function isWriteRolledBack(
 function findLostWrites(
   writes: readonly WriteWithObservers[],
   observations: readonly ValueObservation[],
-  evidence: KeyEvidence,
+  evidence: KeyViolationCollector,
 ): ReadonlySet<WriteWithObservers> {
   const observers = observations.map(({ operation }) => operation);
   const reads = new Set(selectConclusiveFinalReads(observers, evidence));
@@ -148,7 +148,7 @@ function matchWritesToReads(
   const writesOf = Map.groupBy(writes, ({ value }) => value);
   const observations = [...observersOf].flatMap(([value, observers]) => {
     // Of several writes of the value, assume the one that makes the observation least stale.
-    const sources = new RunningMaximum(
+    const sources = new PrefixMaximumIndex(
       writesOf.get(value) ?? [],
       (write) => write.operation.invoke,
       (write) => write.appliedBy,

@@ -35,7 +35,7 @@ export function makeIndeterminate(operation: Operation): Operation {
  * Lets every read take effect at any time before its completion. A history is linearizable in this
  * form if and only if stale reads are its only violations.
  */
-export function allowStaleReads(operations: readonly Operation[]): readonly Operation[] {
+export function backdateReadInvocations(operations: readonly Operation[]): readonly Operation[] {
   return operations.map((each) => (isRead(each) ? { ...each, invoke: -1 } : each));
 }
 

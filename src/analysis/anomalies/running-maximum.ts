@@ -1,7 +1,7 @@
 import { countValuesBelow } from '../../lib/binary-search.ts';
 
 /** Finds the highest-ranked item among all items before a given history position. */
-export class RunningMaximum<T> {
+export class PrefixMaximumIndex<T> {
   readonly #positions: number[] = [];
   readonly #items: T[] = [];
 

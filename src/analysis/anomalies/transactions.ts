@@ -13,7 +13,7 @@ import { canonicalJson, listOf } from '../../../checker/internal.ts';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import { formatAnomaly, forbiddenAnomalies } from '../../results/run-isolation.ts';
 import type { SearchLimits } from './relaxation.ts';
-import type { Violation } from './violation.ts';
+import type { ViolationGroup } from './violation.ts';
 
 /** Maps the anomaly names of Adya and Elle to Gong's anomaly kinds. */
 const KIND_BY_ANOMALY_NAME: ReadonlyMap<string, AnomalyKind> = new Map([
@@ -48,7 +48,7 @@ export function kindOfIsolationAnomaly({ name }: Pick<ReportedAnomaly, 'name'>):
 }
 
 /** Returns the anomalies that violate the run's level. All cycles of one name count once. */
-export function classifyIsolation(result: IsolationResult): readonly Violation[] {
+export function classifyIsolation(result: IsolationResult): readonly ViolationGroup[] {
   return forbiddenAnomalies(result).map((anomaly) => ({
     kind: kindOfIsolationAnomaly(anomaly),
     key: null,
@@ -72,7 +72,7 @@ export function classifyTransactions(
   columns: Columns,
   options: FinalReadOptions,
   limits: SearchLimits,
-): readonly Violation[] {
+): readonly ViolationGroup[] {
   const reported = classifyIsolation(result);
   const { lost, gone } = findLostWrites(columns, options);
   const [first] = lost;
@@ -80,7 +80,7 @@ export function classifyTransactions(
   const explanation =
     `the final reads of ${first.key} miss ${first.value}, ` +
     `which a committed transaction wrote (line ${first.id + 1})`;
-  const loss: Violation = {
+  const loss: ViolationGroup = {
     kind: 'lost-write',
     key: null,
     f: 'txn',
@@ -89,7 +89,8 @@ export function classifyTransactions(
   };
   const rest = recheckWithoutLostWrites(gone, columns, result, limits);
   if (rest === undefined) return [loss, ...reported];
-  const isIndependent = ({ kind }: Violation): boolean => KINDS_UNRELATED_TO_LOST_WRITES.has(kind);
+  const isIndependent = ({ kind }: ViolationGroup): boolean =>
+    KINDS_UNRELATED_TO_LOST_WRITES.has(kind);
   return [loss, ...reported.filter(isIndependent), ...rest.filter((each) => !isIndependent(each))];
 }
 
@@ -163,7 +164,7 @@ function recheckWithoutLostWrites(
   columns: Columns,
   { isolation }: IsolationResult,
   { now, leftNs, memoryBytesMax }: SearchLimits,
-): readonly Violation[] | undefined {
+): readonly ViolationGroup[] | undefined {
   const deadlineNs = now() + leftNs;
   const cursor = new Cursor(columns);
   const isAffected = (row: number): boolean =>

@@ -1,9 +1,9 @@
 import type { Model, Operation } from '../../../checker/index.ts';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
-import type { FollowsLeaderKill } from './leader-kills.ts';
+import type { AfterLeaderKillPredicate } from './leader-kills.ts';
 
 /** The violations of one kind that one operation type (`f`) observed on one key. */
-export interface Violation {
+export interface ViolationGroup {
   readonly kind: AnomalyKind;
   /** Null if the violation concerns no single key or the key is unknown. */
   readonly key: string | null;
@@ -16,24 +16,27 @@ export interface Violation {
   readonly followsLeaderKill?: true;
 }
 
-type KeyEvidenceOptions = Pick<KeyEvidence, 'model' | 'key' | 'failed' | 'hasWeakReads'> & {
+type KeyViolationCollectorOptions = Pick<
+  KeyViolationCollector,
+  'model' | 'key' | 'failed' | 'hasWeakReads'
+> & {
   /** The start of the final reads; Infinity if the run had none. */
   readonly finalReadsNs: number;
-  readonly followsLeaderKill?: FollowsLeaderKill;
+  readonly followsLeaderKill?: AfterLeaderKillPredicate;
 };
 
 /** The history of a key that is not linearizable, and the violations that were found in it so far. */
-export class KeyEvidence {
+export class KeyViolationCollector {
   readonly model: Model;
   readonly key: string | null;
   /** Mutations that the store reported as failed. */
   readonly failed: readonly Operation[];
   /** Whether the target admits that its reads may be stale. */
   readonly hasWeakReads: boolean;
-  readonly #options: KeyEvidenceOptions;
-  readonly #violations = new Map<string, Violation>();
+  readonly #options: KeyViolationCollectorOptions;
+  readonly #violations = new Map<string, ViolationGroup>();
 
-  constructor(options: KeyEvidenceOptions) {
+  constructor(options: KeyViolationCollectorOptions) {
     this.model = options.model;
     this.key = options.key;
     this.failed = options.failed;
@@ -41,13 +44,13 @@ export class KeyEvidence {
     this.#options = options;
   }
 
-  get violations(): readonly Violation[] {
+  get violations(): readonly ViolationGroup[] {
     return [...this.#violations.values()];
   }
 
   /** Returns empty evidence for the same key, in which no final read is assumed to be stale. */
-  withStrongReads(): KeyEvidence {
-    return new KeyEvidence({ ...this.#options, hasWeakReads: false });
+  emptyCopyWithStrongReads(): KeyViolationCollector {
+    return new KeyViolationCollector({ ...this.#options, hasWeakReads: false });
   }
 
   hasViolation(kind: AnomalyKind): boolean {
@@ -75,7 +78,7 @@ export class KeyEvidence {
   }
 
   /** Counts one violation that the search proved without naming an operation. */
-  addKeyViolation(kind: AnomalyKind, f: string | null, predicate: string): void {
+  addUnattributedViolation(kind: AnomalyKind, f: string | null, predicate: string): void {
     const subject = this.key === null ? 'the history' : `the history of ${this.key}`;
     this.#countViolation(kind, f, () => `${subject} ${predicate}`, 1);
   }
@@ -106,5 +109,5 @@ export class KeyEvidence {
  */
 export type ClassificationRule = (
   operations: readonly Operation[],
-  evidence: KeyEvidence,
+  evidence: KeyViolationCollector,
 ) => readonly Operation[];

@@ -8,7 +8,7 @@ import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import {
   readLeadingBytes,
-  openFile,
+  openDecompressedFile,
   byteSourceFromStream,
   type ByteSource,
 } from './byte-source.ts';
@@ -94,7 +94,7 @@ export async function* readArchivedFile({
 }
 
 async function isZip(archive: string): Promise<boolean> {
-  await using source = await openFile(archive);
+  await using source = await openDecompressedFile(archive);
   return detectArchiveKind(await readLeadingBytes(source)) === 'zip';
 }
 
@@ -163,7 +163,7 @@ async function* iterateZipFiles(archive: string): AsyncGenerator<ArchivedFile, v
 
 async function* iterateTarFiles(archive: string): AsyncGenerator<ArchivedFile, void, void> {
   const { extract } = await import('tar-stream');
-  // Unlike `openFile`, a stream gives every chunk its own buffer.
+  // Unlike `openDecompressedFile`, a stream gives every chunk its own buffer.
   await using source = await byteSourceFromStream(createReadStream(archive));
   const tar = extract();
   const piping = pipeline(

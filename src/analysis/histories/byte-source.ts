@@ -23,7 +23,7 @@ export interface ByteSource extends AsyncDisposable {
 }
 
 /** Opens a file or named pipe, decompressing gzip and Zstandard. Throws system errors. */
-export async function openFile(path: string): Promise<ByteSource> {
+export async function openDecompressedFile(path: string): Promise<ByteSource> {
   if (statSync(path).isFIFO()) return openFifo(path);
   const file = await open(path);
   let size: number | undefined;

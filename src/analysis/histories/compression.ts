@@ -37,7 +37,11 @@ export function detectArchiveKind(head: Uint8Array): 'zip' | 'tar' | undefined {
 }
 
 /** Unsupported compression formats, each with the command that decompresses it. */
-const UNSUPPORTED_FORMATS: readonly (readonly [magic: RegExp, name: string, command: string])[] = [
+const UNSUPPORTED_COMPRESSIONS: readonly (readonly [
+  magic: RegExp,
+  name: string,
+  command: string,
+])[] = [
   [/^fd377a585a00/, 'xz', 'xz -dc'],
   [/^425a683.(?:314159265359|177245385090)/, 'bzip2', 'bzip2 -dc'],
   [/^04224d18/, 'lz4', 'lz4 -dc'],
@@ -49,7 +53,7 @@ const UNSUPPORTED_FORMATS: readonly (readonly [magic: RegExp, name: string, comm
 /** Throws GONG-E274 for an unsupported compression format, a nested archive or a piped archive. */
 export function rejectUnsupportedFormat(path: string, head: Uint8Array, isArchived: boolean): void {
   const start = bytesToHex(head, 0, 10);
-  const other = UNSUPPORTED_FORMATS.find(([magic]) => magic.test(start));
+  const other = UNSUPPORTED_COMPRESSIONS.find(([magic]) => magic.test(start));
   if (other !== undefined) {
     const [, name, command] = other;
     throw archiveError(`${path} is compressed with ${name}`, {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { pair, type HistoryEvent } from '../../../checker/index.ts';
-import { generateHistory } from '../../../checker/testing/generate.ts';
-import type { EventStreamSummary } from './events.ts';
+import { generateRegisterHistory } from '../../../checker/testing/generate.ts';
+import type { EventStreamNotes } from './events.ts';
 import { sortEventsByTime } from './events-by-time.ts';
 
 async function sortEvents(
@@ -10,7 +10,7 @@ async function sortEvents(
 ): Promise<readonly HistoryEvent[]> {
   const source = async function* (): AsyncGenerator<
     readonly HistoryEvent[],
-    EventStreamSummary,
+    EventStreamNotes,
     void
   > {
     yield events.slice(0, 3);
@@ -31,7 +31,10 @@ function concatenateByProcess(events: readonly HistoryEvent[]): readonly History
 test('sorting concatenated logs by time restores the original event order', async () => {
   for (let seed = 0; seed < 20; seed++) {
     const options = { seed, model: 'register', operations: 20, processes: 3 } as const;
-    const events = generateHistory(options).map((event, index) => ({ ...event, time: 10 * index }));
+    const events = generateRegisterHistory(options).map((event, index) => ({
+      ...event,
+      time: 10 * index,
+    }));
     expect(await sortEvents(concatenateByProcess(events))).toEqual(events);
     expect(await sortEvents(concatenateByProcess(events), 'lines')).toEqual(
       concatenateByProcess(events),
@@ -41,7 +44,7 @@ test('sorting concatenated logs by time restores the original event order', asyn
 
 test('events with equal timestamps keep their order within each process', async () => {
   const options = { seed: 1, model: 'register', operations: 30, processes: 3 } as const;
-  const events = generateHistory(options).map((event, index) => ({
+  const events = generateRegisterHistory(options).map((event, index) => ({
     ...event,
     time: Math.floor(index / 7),
   }));

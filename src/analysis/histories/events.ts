@@ -21,7 +21,7 @@ import {
 import { openHistorySource } from './source.ts';
 
 /** The information that is available only after the complete history has been read. */
-export interface EventStreamSummary {
+export interface EventStreamNotes {
   /** Notes on skipped input and on how ambiguous input was interpreted. */
   readonly remarks: readonly string[];
 }
@@ -34,7 +34,7 @@ interface EventDecoder {
 }
 
 /** The events of a history in batches. */
-export type EventStream = AsyncGenerator<readonly HistoryEvent[], EventStreamSummary, void>;
+export type EventStream = AsyncGenerator<readonly HistoryEvent[], EventStreamNotes, void>;
 
 /**
  * Streams the events of a history in any supported format. Memory grows with the history only if
@@ -57,7 +57,9 @@ export async function* streamHistoryEvents(
     const chosen: HistoryReadSettings = isElle ? { nil: 'absent', ...reading } : reading;
     const { format, options } = resolveReadOptions(path, text, chosen);
     const isNative = format === 'jsonl' && canUseStrictReader(options);
-    const decoder = isNative ? makeNativeDecoder(path) : makeForeignDecoder(path, format, options);
+    const decoder = isNative
+      ? makeGongJsonlDecoder(path)
+      : makeForeignDecoder(path, format, options);
     const decode = (chunk: Uint8Array | undefined): readonly HistoryEvent[] =>
       reading.values === 'text'
         ? decoder.decode(chunk).map((event) => ({ ...event, value: plainTexts(event.value) }))
@@ -72,7 +74,7 @@ export async function* streamHistoryEvents(
 
 export async function collectEvents(
   stream: EventStream,
-): Promise<EventStreamSummary & { readonly events: readonly HistoryEvent[] }> {
+): Promise<EventStreamNotes & { readonly events: readonly HistoryEvent[] }> {
   const events: HistoryEvent[] = [];
   for (;;) {
     const step = await stream.next();
@@ -86,7 +88,7 @@ function makePairingValidator(): Matching<undefined> {
   return new Matching({ began: () => undefined, ended: () => undefined, nemesis: () => undefined });
 }
 
-function makeNativeDecoder(path: string): EventDecoder {
+function makeGongJsonlDecoder(path: string): EventDecoder {
   const reader = new JsonlReader();
   const validator = makePairingValidator();
   return {

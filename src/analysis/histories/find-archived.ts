@@ -6,7 +6,7 @@ import { UserError } from '../../lib/user-error.ts';
 import { iterateArchive, type ArchivedFile } from './archive.ts';
 import { byteSourceFromStream, FORMAT_SNIFF_BYTES } from './byte-source.ts';
 import {
-  singleClientError,
+  singleEtcdClientFileError,
   severalHistoriesError,
   type ArchivePath,
   type HistoryLocation,
@@ -51,7 +51,7 @@ export async function findHistoryInArchive({
     const report = findEtcdReportDirectory(wanted);
     const clients = [...listing.names].filter((name) => findEtcdReportDirectory(name) === report);
     if (report !== undefined && clients.length > 1)
-      throw singleClientError(named(wanted), named(report));
+      throw singleEtcdClientFileError(named(wanted), named(report));
     return found(wanted);
   }
   const names = [...listing.names].filter(

@@ -5,7 +5,7 @@ import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { afterAll, describe, expect, test } from 'vitest';
 import { findHistory } from './find-history.ts';
 import { readText } from './source.ts';
-import { type FileContents, buildTar, buildZip } from '../judge/testing/archives.ts';
+import { type ContentsByPath, buildTar, buildZip } from '../judge/testing/archives.ts';
 
 const root = mkdtempSync(path.join(tmpdir(), 'gong-find-'));
 afterAll(() => rmSync(root, { recursive: true }));
@@ -23,13 +23,13 @@ function writeTestFile(name: string, bytes: string | Uint8Array): string {
   return file;
 }
 
-function writeTestDirectory(name: string, files: FileContents): string {
+function writeTestDirectory(name: string, files: ContentsByPath): string {
   for (const [file, bytes] of Object.entries(files)) writeTestFile(path.join(name, file), bytes);
   return path.join(root, name);
 }
 
 /** The files of a Jepsen run directory. */
-const JEPSEN: FileContents = {
+const JEPSEN: ContentsByPath = {
   'history.edn': EDN,
   'history.txt': '0\t:invoke\t:write\t1\n',
   'jepsen.log': 'INFO  jepsen.util - 0\t:invoke\t:write\t1\n',
@@ -39,21 +39,21 @@ const JEPSEN: FileContents = {
   'independent/1/history.edn': EDN,
   'n1/db.log': 'ready\n',
 };
-const GONG: FileContents = {
+const GONG: ContentsByPath = {
   'manifest.json': '{"schema":1}',
   'history.jsonl': JSONL,
   'cluster.jsonl': '{"time":0,"type":"up"}\n',
   'ops.csv': CSV,
   'failure/k1.jsonl': JSONL,
 };
-const ETCD: FileContents = {
+const ETCD: ContentsByPath = {
   'client-1/operations.json': OPERATIONS,
   'client-1/watch.json': '{}',
   'client-2/operations.json': OPERATIONS,
   'server-n1/wal.json': '{}',
 };
 
-function prefixPaths(directory: string, files: FileContents): FileContents {
+function prefixPaths(directory: string, files: ContentsByPath): ContentsByPath {
   return Object.fromEntries(
     Object.entries(files).map(([name, text]) => [`${directory}/${name}`, text]),
   );
@@ -69,12 +69,12 @@ describe('findHistory on a directory', () => {
     ['test.jepsen', { 'test.jepsen': 'JEPSEN\0' }],
   ])('a run directory resolves to its %s', async (name, files) => {
     const there = Object.entries(files).filter(([, text]) => text !== undefined);
-    const run = writeTestDirectory(`run-${name}`, Object.fromEntries(there) as FileContents);
+    const run = writeTestDirectory(`run-${name}`, Object.fromEntries(there) as ContentsByPath);
     expect((await findHistory(run)).path).toBe(path.join(run, name));
     // A parent directory that contains only this run resolves to the same history.
     const outer = writeTestDirectory(
       `outer-${name}`,
-      prefixPaths('test/2026', Object.fromEntries(there) as FileContents),
+      prefixPaths('test/2026', Object.fromEntries(there) as ContentsByPath),
     );
     if (name === 'test.jepsen') return;
     expect((await findHistory(outer)).path).toBe(path.join(outer, 'test/2026', name));
@@ -119,7 +119,7 @@ describe('findHistory on a directory', () => {
 });
 
 /** Packs the same files into every kind of archive. */
-async function writeArchives(name: string, files: FileContents): Promise<readonly string[]> {
+async function writeArchives(name: string, files: ContentsByPath): Promise<readonly string[]> {
   const tar = await buildTar(files);
   return [
     writeTestFile(`${name}.zip`, buildZip(files)),
@@ -131,7 +131,7 @@ async function writeArchives(name: string, files: FileContents): Promise<readonl
 }
 
 describe('findHistory on an archive', () => {
-  test.each<[string, string, FileContents]>([
+  test.each<[string, string, ContentsByPath]>([
     ['a Jepsen run', 'store/1/history.edn', prefixPaths('store/1', JEPSEN)],
     ['a Gong run', 'results/1/history.jsonl', prefixPaths('results/1', GONG)],
     ['a history among other files', 'a/x.csv', { 'a/x.csv': CSV, 'a/y.json': '{}', 'z.txt': 'x' }],
@@ -208,12 +208,15 @@ describe('findHistory on an archive', () => {
 
   test('the error for an archive with many histories lists only the first ten', async () => {
     const names = Array.from({ length: 30 }, (_, i) => [`${i}.edn`, EDN.replace('1', String(i))]);
-    const archive = writeTestFile('many.zip', buildZip(Object.fromEntries(names) as FileContents));
+    const archive = writeTestFile(
+      'many.zip',
+      buildZip(Object.fromEntries(names) as ContentsByPath),
+    );
     const why = expect.stringMatching(/and 20 more$/);
     await expect(findHistory(archive)).rejects.toMatchObject({ code: 'GONG-E272', why });
   });
 
-  test.each<[string, FileContents, string, RegExp]>([
+  test.each<[string, ContentsByPath, string, RegExp]>([
     ['nothing', {}, 'GONG-E273', /is an empty archive/],
     ['no history', { 'a.json': '{}', 'b.txt': 'x' }, 'GONG-E273', /no history in/],
     ['another archive', { 'a.tgz': 'x' }, 'GONG-E273', /no history in/],

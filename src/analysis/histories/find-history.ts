@@ -2,11 +2,11 @@ import { existsSync, readdirSync, statSync, type Dirent } from 'node:fs';
 import path from 'node:path';
 import { usageError } from '../../lib/failure-message.ts';
 import type { UserError } from '../../lib/user-error.ts';
-import { readLeadingBytes, openFile, toReadError } from './byte-source.ts';
+import { readLeadingBytes, openDecompressedFile, toReadError } from './byte-source.ts';
 import { detectArchiveKind, ARCHIVE_SNIFF_BYTES } from './compression.ts';
 import { selectHistoryFile } from './run-names.ts';
 
-export const STANDARD_INPUT = '-';
+export const STDIN_PATH = '-';
 
 /** The location of the single history that a path refers to. */
 export interface HistoryLocation {
@@ -52,7 +52,7 @@ export async function findHistory(name: string): Promise<HistoryLocation> {
 }
 
 async function resolveHistoryPath(name: string): Promise<HistoryLocation> {
-  if (name === STANDARD_INPUT) return { path: name };
+  if (name === STDIN_PATH) return { path: name };
   const stats = statSync(name, { throwIfNoEntry: false });
   if (stats?.isDirectory() === true) return findInDirectory(name);
   if (stats?.isFile() === true && !(await isArchive(name))) return { path: name };
@@ -79,7 +79,7 @@ export async function parseArchivePath(name: string): Promise<ArchivePath | unde
 /** Returns false for an unreadable file; the later attempt to read it reports the error. */
 async function isArchive(file: string): Promise<boolean> {
   try {
-    await using source = await openFile(file);
+    await using source = await openDecompressedFile(file);
     const head = await readLeadingBytes(source);
     return detectArchiveKind(head.subarray(0, ARCHIVE_SNIFF_BYTES)) !== undefined;
   } catch {
@@ -192,7 +192,7 @@ function noHistoryError(directory: string): UserError {
 }
 
 /** Returns the error for one client's file, whose reads depend on the other clients' writes. */
-export function singleClientError(file: string, report: string): UserError {
+export function singleEtcdClientFileError(file: string, report: string): UserError {
   return usageError({
     code: 'GONG-E110',
     what: `${file} contains the operations of only one client`,

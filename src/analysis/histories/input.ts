@@ -8,7 +8,7 @@ import {
   readLeadingBytes,
   type ByteSource,
 } from './byte-source.ts';
-import { openHistorySource, STANDARD_INPUT, toReadError } from './source.ts';
+import { openHistorySource, STDIN_PATH, toReadError } from './source.ts';
 
 /** The limit for buffering a pipe whose first bytes show no transactions. */
 const PIPE_BUFFER_BYTES_MAX = 16 << 20;
@@ -17,7 +17,7 @@ const PIPE_BUFFER_BYTES_MAX = 16 << 20;
  * A file or pipe that can be reread from the start. A transaction history is reread if the fast
  * reader declines it, or if its shape changes the meaning of nil.
  */
-export class HistoryInput implements AsyncDisposable {
+export class RewindableHistoryInput implements AsyncDisposable {
   readonly path: string;
   /** The first bytes of the input, decoded as text. */
   readonly head: string;
@@ -49,13 +49,16 @@ export class HistoryInput implements AsyncDisposable {
    * @param onWait - receives the time spent waiting for the writer of a pipe
    * @throws UserError like `openHistorySource`; GONG-E101 if the file cannot be read
    */
-  static async open(path: string, onWait?: (waitedNs: number) => void): Promise<HistoryInput> {
+  static async open(
+    path: string,
+    onWait?: (waitedNs: number) => void,
+  ): Promise<RewindableHistoryInput> {
     const begin = performance.now();
     let source: ByteSource | undefined;
     try {
       source = await openHistorySource(path);
       const head = await readLeadingBytes(source, FORMAT_SNIFF_BYTES);
-      const input = new HistoryInput(path, source, head, onWait);
+      const input = new RewindableHistoryInput(path, source, head, onWait);
       input.#reportPipeWaitTime(begin);
       return input;
     } catch (cause) {
@@ -116,7 +119,7 @@ export class HistoryInput implements AsyncDisposable {
 
 /** Whether the path is standard input, a pipe or a device, which can be read only once. */
 export function isPipe(path: string): boolean {
-  if (path === STANDARD_INPUT) return true;
+  if (path === STDIN_PATH) return true;
   try {
     const found = statSync(path);
     return !found.isFile() && !found.isDirectory();

@@ -8,7 +8,7 @@ import {
 import { defined } from '../../lib/assert.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { UserError } from '../../lib/user-error.ts';
-import type { HistoryInput } from './input.ts';
+import type { RewindableHistoryInput } from './input.ts';
 import {
   type LoadedHistory,
   type ReadHistoryOptions,
@@ -30,7 +30,7 @@ export interface MergedHistory extends Pick<HistoryWithReadSettings, 'shape' | '
 }
 
 interface ClientLog {
-  readonly input: HistoryInput;
+  readonly input: RewindableHistoryInput;
   readonly name: string;
   readonly history: HistoryWithReadSettings;
 }
@@ -48,7 +48,7 @@ type LogReadOptions = Omit<ReadHistoryOptions, 'source'>;
  * @throws UserError like `readHistory`; GONG-E275 if the logs have no comparable timestamps
  */
 export async function readLogs(
-  inputs: readonly HistoryInput[],
+  inputs: readonly RewindableHistoryInput[],
   isByTime: boolean,
   options: LogReadOptions,
 ): Promise<MergedHistory> {
@@ -131,7 +131,7 @@ function locateEvent(
 }
 
 function readLog(
-  input: HistoryInput,
+  input: RewindableHistoryInput,
   options: LogReadOptions,
   more: HistoryReadSettings,
 ): Promise<HistoryWithReadSettings> {
@@ -140,7 +140,7 @@ function readLog(
 
 /** A write-only log alone may not reveal that values are key-value pairs. */
 async function readLogsWithSameShape(
-  inputs: readonly HistoryInput[],
+  inputs: readonly RewindableHistoryInput[],
   options: LogReadOptions,
 ): Promise<readonly ClientLog[]> {
   const names = shortenPaths(inputs.map(({ path }) => path));

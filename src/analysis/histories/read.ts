@@ -21,8 +21,8 @@ import {
   readLeadingBytes,
   toReadError,
 } from './byte-source.ts';
-import { listEtcdClientFiles, singleClientError } from './find-history.ts';
-import type { HistoryInput } from './input.ts';
+import { listEtcdClientFiles, singleEtcdClientFileError } from './find-history.ts';
+import type { RewindableHistoryInput } from './input.ts';
 import { openHistorySource } from './source.ts';
 
 /** A history read from a file, stored in columns that worker threads can share. */
@@ -118,7 +118,7 @@ export interface HistoryWithReadSettings extends LoadedHistory {
  * error.
  */
 export async function readHistoryWithFallback(
-  input: Pick<HistoryInput, 'path' | 'head' | 'source'>,
+  input: Pick<RewindableHistoryInput, 'path' | 'head' | 'source'>,
   options: Omit<ReadHistoryOptions, 'source'>,
 ): Promise<HistoryWithReadSettings> {
   const { path, head } = input;
@@ -184,7 +184,7 @@ function rejectSingleEtcdClientFile(path: string): void {
   const report = dirname(dirname(path));
   if (!/client-\d+[/\\]operations\.json$/.test(path) || listEtcdClientFiles(report).length < 2)
     return;
-  throw singleClientError(path, report);
+  throw singleEtcdClientFileError(path, report);
 }
 
 function resolveFormat(path: string, text: string, { mapping }: HistoryReadSettings): FormatName {

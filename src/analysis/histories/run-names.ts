@@ -1,12 +1,12 @@
 /** The names of a run's history file in order of preference: Gong's, then Jepsen's. */
 const RUN_HISTORY_FILE_NAMES = ['history.jsonl', 'history.edn', 'history.txt', 'jepsen.log'];
-const OPERATIONS_FILE_NAME = 'operations.json';
+const ETCD_OPERATIONS_FILE_NAME = 'operations.json';
 /** Directories that hold partial histories: one per key in Jepsen, one per failure in Gong. */
-const PARTIAL_HISTORY_PATH = /(?:^|\/)(?:independent|failure)\//;
+const PARTIAL_HISTORY_DIR_PATTERN = /(?:^|\/)(?:independent|failure)\//;
 const DERIVED_RESULT_FILE_NAMES = ['ops.csv', 'summary.csv', 'stale.csv', 'cluster.jsonl'];
-const HISTORY_EXTENSIONS = /\.(?:jsonl|ndjson|json|edn|csv|tsv|txt|log)(?:\.gz|\.zst)?$/i;
+const HISTORY_EXTENSION_PATTERN = /\.(?:jsonl|ndjson|json|edn|csv|tsv|txt|log)(?:\.gz|\.zst)?$/i;
 /** Matches the metadata files that macOS adds to archives. */
-const MACOS_METADATA_PATH = /(?:^|\/)(?:__MACOSX\/|\._)/;
+const MACOS_METADATA_PATTERN = /(?:^|\/)(?:__MACOSX\/|\._)/;
 
 /** The histories among the files of a directory or archive, as `/`-separated paths. */
 export interface HistoryPaths {
@@ -29,7 +29,7 @@ export function selectHistoryFile(names: readonly string[]): string | undefined 
 }
 
 export function mayBeHistory(path: string): boolean {
-  return HISTORY_EXTENSIONS.test(path) && !MACOS_METADATA_PATH.test(path);
+  return HISTORY_EXTENSION_PATTERN.test(path) && !MACOS_METADATA_PATTERN.test(path);
 }
 
 /** Returns the directory of the etcd robustness report that a client's file belongs to. */
@@ -40,7 +40,9 @@ export function findEtcdReportDirectory(path: string): string | undefined {
 
 /** Finds histories by file name alone. */
 export function findHistoriesByName(files: readonly string[]): HistoryPaths {
-  const candidates = files.filter((path) => mayBeHistory(path) && !PARTIAL_HISTORY_PATH.test(path));
+  const candidates = files.filter(
+    (path) => mayBeHistory(path) && !PARTIAL_HISTORY_DIR_PATTERN.test(path),
+  );
   const runFiles = withCompressedNames([...DERIVED_RESULT_FILE_NAMES, ...RUN_HISTORY_FILE_NAMES]);
   const runs = new Set<string>();
   const standalone: string[] = [];
@@ -49,9 +51,9 @@ export function findHistoriesByName(files: readonly string[]): HistoryPaths {
     const prefix = directory === '.' ? '' : `${directory}/`;
     const history = selectHistoryFile(names);
     if (history !== undefined) runs.add(prefix + history);
-    const report = findEtcdReportDirectory(`${prefix}${OPERATIONS_FILE_NAME}`);
+    const report = findEtcdReportDirectory(`${prefix}${ETCD_OPERATIONS_FILE_NAME}`);
     if (report !== undefined) {
-      if (names.includes(OPERATIONS_FILE_NAME)) runs.add(report);
+      if (names.includes(ETCD_OPERATIONS_FILE_NAME)) runs.add(report);
       continue;
     }
     for (const name of names) {

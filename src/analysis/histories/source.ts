@@ -5,20 +5,15 @@ import { PlainText } from '../../../checker/startup.ts';
 import { UserError } from '../../lib/user-error.ts';
 import {
   readLeadingBytes,
-  openFile,
+  openDecompressedFile,
   byteSourceFromStream,
   toReadError,
   type ByteSource,
 } from './byte-source.ts';
-import {
-  parseArchivePath,
-  listEtcdClientFiles,
-  findHistory,
-  STANDARD_INPUT,
-} from './find-history.ts';
+import { parseArchivePath, listEtcdClientFiles, findHistory, STDIN_PATH } from './find-history.ts';
 import { rejectUnsupportedFormat } from './compression.ts';
 
-export { STANDARD_INPUT, toReadError };
+export { STDIN_PATH, toReadError };
 
 /**
  * Opens the history at a path (see `findHistory`), or standard input (`-`). The source yields
@@ -35,7 +30,7 @@ export async function openHistorySource(path: string): Promise<ByteSource> {
   try {
     const head = await readLeadingBytes(bytes);
     rejectUnsupportedFormat(name, head, (await parseArchivePath(name)) !== undefined);
-    return new TextSource(name, bytes, head);
+    return new Utf8ValidatingSource(name, bytes, head);
   } catch (error) {
     await bytes[Symbol.asyncDispose]();
     throw error;
@@ -43,12 +38,12 @@ export async function openHistorySource(path: string): Promise<ByteSource> {
 }
 
 async function openByteSource(name: string): Promise<ByteSource> {
-  if (name === STANDARD_INPUT) return byteSourceFromStream(process.stdin);
+  if (name === STDIN_PATH) return byteSourceFromStream(process.stdin);
   const clientPaths = listEtcdClientFiles(name);
   if (clientPaths.length > 0)
     return byteSourceFromStream(Readable.from(concatenateFiles(clientPaths)));
   const archived = await parseArchivePath(name);
-  if (archived === undefined) return openFile(name);
+  if (archived === undefined) return openDecompressedFile(name);
   const { readArchivedFile } = await import('./archive.ts');
   return byteSourceFromStream(Readable.from(readArchivedFile(archived)));
 }
@@ -60,7 +55,7 @@ async function* concatenateFiles(files: readonly string[]): AsyncGenerator<Buffe
 const NEWLINE_BYTE = 10;
 
 /** A source that validates its text as UTF-8. */
-class TextSource implements ByteSource {
+class Utf8ValidatingSource implements ByteSource {
   readonly #name: string;
   readonly #bytes: ByteSource;
   readonly #text = new PlainText();
@@ -122,14 +117,14 @@ class TextSource implements ByteSource {
       this.#cut = new Uint8Array(text.subarray(end));
     }
     this.#given += text.length;
-    if (this.#name === STANDARD_INPUT) this.#lines += countLines(text);
+    if (this.#name === STDIN_PATH) this.#lines += countLines(text);
   }
 
   /** @param text - the first chunk that is not valid UTF-8 */
   async #invalidUtf8Error(text: Buffer): Promise<UserError> {
     const at = findInvalidByte(text);
     const before =
-      this.#name === STANDARD_INPUT ? this.#lines : await countLinesBefore(this.#name, this.#given);
+      this.#name === STDIN_PATH ? this.#lines : await countLinesBefore(this.#name, this.#given);
     const line = before + countLines(text.subarray(0, at)) + 1;
     const begin = text.lastIndexOf(NEWLINE_BYTE, at - 1) + 1;
     const left = at === 0 ? '' : text.toString('utf8', Math.max(begin, at - 20), at);

@@ -1,15 +1,15 @@
 import type { TransactionError } from '../../../checker/index.ts';
 import {
   FastTransactionReader,
-  type RecordedTransactions,
+  type DecodableTransactionHistory,
 } from '../../../checker/transactions/index.ts';
 import { UserError } from '../../lib/user-error.ts';
-import type { HistoryInput } from './input.ts';
+import type { RewindableHistoryInput } from './input.ts';
 import type { LoadedHistory, ReadHistoryOptions } from './read.ts';
 import { toReadError } from './source.ts';
 
 export interface TransactionReadResult {
-  readonly history: RecordedTransactions;
+  readonly history: DecodableTransactionHistory;
   /** Whether the last event was truncated because its writer was interrupted. */
   readonly isTorn: boolean;
   /** False if reading was aborted before the end of the file. */
@@ -26,7 +26,7 @@ type TransactionReadOptions = Pick<ReadHistoryOptions, 'signal' | 'onRead'>;
  * @throws UserError like `readHistory`; GONG-E391 if the operations are not transactions
  */
 export async function readTransactions(
-  input: HistoryInput,
+  input: RewindableHistoryInput,
   options: TransactionReadOptions,
 ): Promise<TransactionReadResult> {
   const fast = await readTransactionsFast(input, options);
@@ -41,7 +41,7 @@ export async function readTransactions(
 
 /** Reads transactions with the fast reader. Returns undefined if that reader declines the file. */
 export async function readTransactionsFast(
-  input: HistoryInput,
+  input: RewindableHistoryInput,
   { signal, onRead }: TransactionReadOptions,
 ): Promise<TransactionReadResult | undefined> {
   const reader = new FastTransactionReader();

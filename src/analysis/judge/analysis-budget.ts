@@ -45,7 +45,7 @@ export class AnalysisBudget {
   readonly memoryBytesMax: number;
   readonly signal: AbortSignal | undefined;
   readonly now: () => number;
-  /** The time spent reading; 0 until `endReading`. */
+  /** The time spent reading; 0 until `recordReadTime`. */
   readNs = 0;
   readonly #begin: number;
   readonly #freeReadNs: number;
@@ -77,7 +77,7 @@ export class AnalysisBudget {
     this.#waitedNs += waitedNs;
   };
 
-  endReading(): void {
+  recordReadTime(): void {
     this.readNs = this.now() - this.#begin;
     this.#grantedNs = Math.min(this.#freeReadNs, this.readNs - this.#waitedNs);
   }

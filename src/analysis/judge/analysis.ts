@@ -1,9 +1,6 @@
 import type { IsolationResult, QueueElements, SetElements } from '../../../checker/index.ts';
 import type { ReadHistoryOptions, HistoryReadSettings } from '../histories/read.ts';
-import type {
-  HistoryInterpretation,
-  IsolationInterpretation,
-} from '../../results/interpretation.ts';
+import type { HistoryCheckMode, IsolationCheckMode } from '../../results/interpretation.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import type { StopReason, AnalysisLimits } from './analysis-budget.ts';
 import type { JudgeProgress } from './decide-all.ts';
@@ -11,7 +8,7 @@ import type { RunCheckSettings } from './interpretation.ts';
 import type { KeyCheckOptions } from './prove.ts';
 
 /** The files of a history, with the user's options and the facts of the run that recorded it. */
-export interface HistoryRequest extends AnalysisLimits {
+export interface HistoryFilesAndOptions extends AnalysisLimits {
   /** The name of the history in messages. */
   readonly name: string;
   /** One file, or the logs of several clients. */
@@ -28,7 +25,7 @@ export interface HistoryRequest extends AnalysisLimits {
   readonly onRead?: ReadHistoryOptions['onRead'];
 }
 
-export interface AnalysisRequest extends HistoryRequest, KeyCheckOptions {
+export interface AnalysisRequest extends HistoryFilesAndOptions, KeyCheckOptions {
   /** The maximum error of each client's clock. By default the clocks are assumed to agree. */
   readonly clockErrorNs?: number | undefined;
   /** For register transactions, also compute the verdict of the model `multi-register`. */
@@ -37,7 +34,7 @@ export interface AnalysisRequest extends HistoryRequest, KeyCheckOptions {
   readonly onProgress?: ((progress: JudgeProgress) => void) | undefined;
 }
 
-export type Analysis = ModelAnalysis | IsolationAnalysis;
+export type Analysis = ModelVerdictResult | IsolationAnalysis;
 
 interface AnalysisBase {
   /** Notes on how the files were read, and on flags that would change the verdict. */
@@ -47,10 +44,10 @@ interface AnalysisBase {
 }
 
 /** An analysis in the format of `verdict.json`: a model's verdict, or that of a transaction run. */
-export interface ModelAnalysis extends AnalysisBase {
+export interface ModelVerdictResult extends AnalysisBase {
   readonly type: 'model';
   /** Absent if reading stopped before the history could be interpreted. */
-  readonly interpretation?: HistoryInterpretation;
+  readonly interpretation?: HistoryCheckMode;
   readonly verdict: JudgeVerdict;
   /** The read options that reproduce the same operations. */
   readonly reading?: HistoryReadSettings | undefined;
@@ -60,7 +57,7 @@ export interface ModelAnalysis extends AnalysisBase {
 
 export interface IsolationAnalysis extends AnalysisBase {
   readonly type: 'isolation';
-  readonly interpretation?: IsolationInterpretation;
+  readonly interpretation?: IsolationCheckMode;
   readonly result: IsolationResult;
   /** Why the requested isolation level could not be decided. */
   readonly undecided?: 'budget' | 'clocks';
@@ -74,5 +71,5 @@ export interface IsolationAnalysis extends AnalysisBase {
    */
   readonly isBrokenByNil?: boolean;
   /** The verdict of `multi-register`, if it was requested, finished in time and agrees. */
-  readonly byModel?: ModelAnalysis;
+  readonly byModel?: ModelVerdictResult;
 }

@@ -1,7 +1,7 @@
 import { formatDuration } from '../../lib/duration.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import type { AnalysisBudget } from './analysis-budget.ts';
-import type { AnalysisRequest, ModelAnalysis } from './analysis.ts';
+import type { AnalysisRequest, ModelVerdictResult } from './analysis.ts';
 import type { HistoryWithModel } from './choose-model.ts';
 import { runInterruptibly } from './interruptible.ts';
 import { judgeHistoryWithModel } from './judge.ts';
@@ -15,12 +15,15 @@ export async function analyzeOperations(
   loaded: LoadedOperations,
   request: AnalysisRequest,
   allowance: AnalysisBudget,
-): Promise<ModelAnalysis> {
+): Promise<ModelVerdictResult> {
   const { interpretation, reading } = loaded;
   const { engine, isVerified, explainNs, onProgress, clockErrorNs = 0 } = request;
   const { memoryBytesMax, signal, now, readNs } = allowance;
   const guard = <T>(work: () => T): T => runInterruptibly(work, allowance);
-  const judge = async (modelled: HistoryWithModel, isHinting: boolean): Promise<ModelAnalysis> => {
+  const judge = async (
+    modelled: HistoryWithModel,
+    isHinting: boolean,
+  ): Promise<ModelVerdictResult> => {
     const limits = { budgetNs: allowance.leftNs, memoryBytesMax, signal, now, readNs, guard };
     const options = { ...limits, engine, isVerified, explainNs, onProgress, reading, isHinting };
     const { verdict, remarks, elements } = await judgeHistoryWithModel(modelled, options);

@@ -2,13 +2,13 @@
 // histories are small and startup time dominates.
 import { isModulePath } from '../../lib/module-path.ts';
 import { unlessAborted } from '../../lib/unless-aborted.ts';
-import type { HistoryInterpretation } from '../../results/interpretation.ts';
+import type { HistoryCheckMode } from '../../results/interpretation.ts';
 import { AnalysisBudget, ReadAbortedError } from './analysis-budget.ts';
-import type { Analysis, AnalysisRequest, HistoryRequest } from './analysis.ts';
+import type { Analysis, AnalysisRequest, HistoryFilesAndOptions } from './analysis.ts';
 import {
-  type CheckSelection,
+  type ModelOrIsolationChoice,
   parseCheckSelection,
-  chooseRunInterpretation,
+  chooseRunModelOrIsolation,
 } from './interpretation.ts';
 import {
   type LoadedOperations,
@@ -28,8 +28,8 @@ import type { LoadedTransactions } from './isolation/load.ts';
 export async function analyzeHistory(request: AnalysisRequest): Promise<Analysis> {
   const { choice, known } = planAnalysis(request);
   if (known?.type === 'isolation') {
-    const { analyzeRun } = await import('./isolation/analyze-run.ts');
-    return analyzeRun(known, request);
+    const { analyzeRunTransactions } = await import('./isolation/analyze-run.ts');
+    return analyzeRunTransactions(known, request);
   }
   if (choice.model !== undefined && isModulePath(choice.model)) {
     const { judgeWithCustomModel } = await import('./custom-model-judge.ts');
@@ -53,7 +53,7 @@ export async function analyzeWithChosenCheck(
       request.signal,
     );
     if (loaded === undefined) throw new ReadAbortedError('interrupted');
-    allowance.endReading();
+    allowance.recordReadTime();
     let analysis: Analysis;
     if (loaded.type === 'operations') {
       const { analyzeOperations } = await import('./analyze-operations.ts');
@@ -67,7 +67,7 @@ export async function analyzeWithChosenCheck(
     return { ...analysis, remarks: [...analysis.remarks, SYNCHRONIZED_CLOCKS_NOTE] };
   } catch (error) {
     if (!(error instanceof ReadAbortedError)) throw error;
-    allowance.endReading();
+    allowance.recordReadTime();
     const { makeAbortedReadAnalysis } = await import('./unread.ts');
     return makeAbortedReadAnalysis(choice, error.reason, allowance.readNs);
   }
@@ -79,7 +79,9 @@ export async function analyzeWithChosenCheck(
  * @returns the operations or, if no built-in model applies, the name of the kind of history
  * @throws UserError like `analyzeHistory`; ReadAbortedError
  */
-export async function loadOperations(request: HistoryRequest): Promise<LoadedOperations | string> {
+export async function loadOperations(
+  request: HistoryFilesAndOptions,
+): Promise<LoadedOperations | string> {
   const { choice, known } = planAnalysis(request);
   if (known?.type === 'isolation') return request.run?.model ?? 'transactions';
   if (choice.model !== undefined && isModulePath(choice.model)) return choice.model;
@@ -92,13 +94,13 @@ const SYNCHRONIZED_CLOCKS_NOTE =
   'the clocks of all logs are assumed to be synchronized; to allow for clock skew, pass --clock-error 5ms';
 
 /** The user's model overrides the run's. `known` is set if the run decides the interpretation. */
-function planAnalysis(request: HistoryRequest): {
-  readonly choice: CheckSelection;
-  readonly known?: HistoryInterpretation;
+function planAnalysis(request: HistoryFilesAndOptions): {
+  readonly choice: ModelOrIsolationChoice;
+  readonly known?: HistoryCheckMode;
 } {
   const choice = parseCheckSelection(request);
   if (request.run === undefined || choice.model !== undefined) return { choice };
-  const known = chooseRunInterpretation(request.run, choice);
+  const known = chooseRunModelOrIsolation(request.run, choice);
   return { choice: known.type === 'isolation' ? choice : { model: known.model }, known };
 }
 

@@ -11,7 +11,10 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { afterAll, describe, expect, test } from 'vitest';
 import { writeJsonlLine } from '../../../checker/index.ts';
-import { generateHistory, type GenerateOptions } from '../../../checker/testing/generate.ts';
+import {
+  generateRegisterHistory,
+  type GenerateOptions,
+} from '../../../checker/testing/generate.ts';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { BackgroundJudge, type BackgroundJudgeOptions } from './background-judge.ts';
@@ -37,14 +40,14 @@ const STALE = lines({ ...OPTIONS, plant: { kind: 'stale-read', at: 0.3 } });
 const WRONG = corruptLastRead({ ...OPTIONS, keys: 1, operations: 6_000, values: 30 });
 
 function corruptLastRead(options: GenerateOptions): readonly string[] {
-  const events = generateHistory(options);
+  const events = generateRegisterHistory(options);
   const last = events.findLastIndex(({ type, f }) => type === 'ok' && f === 'read');
   const value = (Number(events[last]?.value) + 15) % 30;
   return events.map((event, i) => writeJsonlLine(i === last ? { ...event, value } : event));
 }
 
 function lines(options: GenerateOptions): readonly string[] {
-  return generateHistory(options).map(writeJsonlLine);
+  return generateRegisterHistory(options).map(writeJsonlLine);
 }
 
 let files = 0;

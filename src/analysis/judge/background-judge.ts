@@ -6,13 +6,17 @@ import {
   MEMORY_BYTES_MAX,
 } from './analysis-budget.ts';
 import { judgeFile } from './judge.ts';
-import type { LiveProgressCounts, Violation } from './live-judge.ts';
-import type { JudgeVerdict, ReportedFailure } from '../../results/verdict.ts';
-import { Thread, ThreadLostError, type ThreadProtocol } from '../../lib/threads/thread.ts';
-import { FailureSelection } from './failure-selection.ts';
+import type { LiveProgressCounts, FirstLiveViolation } from './live-judge.ts';
+import type { JudgeVerdict, NonLinearizableKeyReport } from '../../results/verdict.ts';
+import {
+  WorkerThreadClient,
+  ThreadLostError,
+  type ThreadProtocol,
+} from '../../lib/threads/thread.ts';
+import { ReportedFailureSelector } from './failure-selection.ts';
 
 /** The protocol of the live checking thread, which responds after the `end` notice. */
-export interface LiveThread extends ThreadProtocol {
+export interface LiveThreadProtocol extends ThreadProtocol {
   readonly data: {
     /** The path of `history.jsonl`, which may not exist yet. */
     readonly path: string;
@@ -26,9 +30,9 @@ export interface LiveThread extends ThreadProtocol {
     | { readonly type: 'counts'; readonly counts: LiveProgressCounts }
     | {
         readonly type: 'violation';
-        readonly violation: Violation;
+        readonly violation: FirstLiveViolation;
         /** The failure to add to the verdict if the thread crashes later. */
-        readonly failure: ReportedFailure;
+        readonly failure: NonLinearizableKeyReport;
       };
   readonly notice:
     | { readonly type: 'finished'; readonly key: string; readonly line: number }
@@ -61,7 +65,7 @@ export interface BackgroundJudgeOptions {
 }
 
 /** The limits for checking the keys that remain at the end of the run. */
-export type VerdictOptions = Pick<AnalysisLimits, 'budgetNs' | 'memoryBytesMax' | 'signal'>;
+export type FinalCheckLimits = Pick<AnalysisLimits, 'budgetNs' | 'memoryBytesMax' | 'signal'>;
 
 /**
  * Checks a history in a low-priority thread while it is being written, so that the verdict is ready
@@ -70,16 +74,16 @@ export type VerdictOptions = Pick<AnalysisLimits, 'budgetNs' | 'memoryBytesMax' 
  */
 export class BackgroundJudge implements AsyncDisposable {
   readonly #options: BackgroundJudgeOptions;
-  readonly #thread: Thread<LiveThread>;
+  readonly #thread: WorkerThreadClient<LiveThreadProtocol>;
   /** The thread's verdict, or undefined if the thread failed. */
   readonly #judged: Promise<JudgeVerdict | undefined>;
   readonly #violated = new AbortController();
   /** Aborts when a violation is found. */
   readonly violated: AbortSignal = this.#violated.signal;
   /** The first violation that was found. Always undefined unless `isWatching` is set. */
-  violation: Violation | undefined;
+  violation: FirstLiveViolation | undefined;
   /** The first violation, recorded even if `isWatching` is false. */
-  #failure: ReportedFailure | undefined;
+  #failure: NonLinearizableKeyReport | undefined;
   /** The checker's progress, up to half a second old. */
   counts: LiveProgressCounts = { lines: 0, timeNs: 0, keysDecided: 0, keysInvalid: 0, keysOpen: 0 };
   /** How long the thread may be silent. There is no limit before `verdict` is called. */
@@ -89,7 +93,7 @@ export class BackgroundJudge implements AsyncDisposable {
     this.#options = options;
     const { path, model, isWatching = false, program = LIVE_WORKER_URL } = options;
     const { heapMebibytesMax = HEAP_MEBIBYTES_MAX } = options;
-    this.#thread = new Thread(program, {
+    this.#thread = new WorkerThreadClient(program, {
       name: 'judge',
       heapMebibytesMax,
       data: { path, model, isWatching },
@@ -104,7 +108,7 @@ export class BackgroundJudge implements AsyncDisposable {
   }
 
   /** Returns or throws like `judgeFile` on the complete file, but sooner. */
-  async verdict(options: VerdictOptions = {}): Promise<JudgeVerdict> {
+  async verdict(options: FinalCheckLimits = {}): Promise<JudgeVerdict> {
     const { budgetNs = DEFAULT_TIME_BUDGET_NS, memoryBytesMax = MEMORY_BYTES_MAX } = options;
     const { signal } = options;
     const { patienceNs = STUCK_THREAD_GRACE_NS } = this.#options;
@@ -154,7 +158,7 @@ export class BackgroundJudge implements AsyncDisposable {
     this.#thread.setResponseTimeout(patienceNs);
   }
 
-  #handleProgress(progress: LiveThread['progress']): void {
+  #handleProgress(progress: LiveThreadProtocol['progress']): void {
     this.#thread.setResponseTimeout(this.#silenceNsMax);
     switch (progress.type) {
       case 'counts':
@@ -178,7 +182,7 @@ export class BackgroundJudge implements AsyncDisposable {
  *
  * @throws InvariantError if the recheck found the history valid (a bug in Gong)
  */
-function addLiveViolation(verdict: JudgeVerdict, failure: ReportedFailure): JudgeVerdict {
+function addLiveViolation(verdict: JudgeVerdict, failure: NonLinearizableKeyReport): JudgeVerdict {
   if (verdict.valid === false) return verdict;
   assert(
     verdict.valid === 'unknown',
@@ -187,7 +191,7 @@ function addLiveViolation(verdict: JudgeVerdict, failure: ReportedFailure): Judg
   const unknown = verdict.unknown.filter(({ key }) => key !== failure.key);
   // When reading was interrupted, the key may be missing from the verdict.
   const isCounted = unknown.length < verdict.unknown.length;
-  const selection = new FailureSelection();
+  const selection = new ReportedFailureSelector();
   selection.addFailure(failure);
   const engines = { ...verdict.engines };
   for (const { key, engine } of verdict.unknown) {

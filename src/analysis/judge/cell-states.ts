@@ -2,7 +2,7 @@ import type { Json } from '../../../checker/index.ts';
 import type { InitialState, InitialStates } from '../histories/read.ts';
 
 /** The initial states of the keys that transactions access (cells). */
-export class InitialCellStates {
+export class InitialTxnKeyStates {
   readonly #byKey: ReadonlyMap<string, InitialState>;
   /** The names in `byKey` that matched a cell. */
   readonly used: Set<string> = new Set();
@@ -17,13 +17,17 @@ export class InitialCellStates {
    * @param all - the database's state: one value for all cells, an object with a value per cell or,
    *   for registers, a list of `[cell, value]` pairs
    */
-  stateOfCell(cell: Json, all: InitialState | undefined, isList = false): InitialState | undefined {
-    const names = listCellSpellings(cell);
+  initialStateOfKey(
+    cell: Json,
+    all: InitialState | undefined,
+    isList = false,
+  ): InitialState | undefined {
+    const names = listKeySpellings(cell);
     const name = names.find((its) => this.#byKey.has(its));
     if (name !== undefined) this.used.add(name);
     const own = name === undefined ? undefined : this.#byKey.get(name);
     if (own !== undefined || all?.type !== 'known') return own ?? all;
-    const entries = splitStateByCell(all.state, isList);
+    const entries = splitStateByKey(all.state, isList);
     if (entries === undefined) return all;
     const state = names.map((its) => entries.get(its)).find((its) => its !== undefined);
     return state === undefined ? undefined : { type: 'known', state };
@@ -31,25 +35,25 @@ export class InitialCellStates {
 }
 
 /** Returns the names of a cell in `--initial`: its JSON and, for a string, its unquoted text. */
-function listCellSpellings(cell: Json): readonly string[] {
+function listKeySpellings(cell: Json): readonly string[] {
   return typeof cell === 'string' ? [JSON.stringify(cell), cell] : [JSON.stringify(cell)];
 }
 
 const entriesCache = new WeakMap<object, ReadonlyMap<string, Json> | undefined>();
 
 /** Returns the state per cell, or undefined if the state is a single value for all cells. */
-function splitStateByCell(state: Json, isList: boolean): ReadonlyMap<string, Json> | undefined {
+function splitStateByKey(state: Json, isList: boolean): ReadonlyMap<string, Json> | undefined {
   if (state === null || typeof state !== 'object') return undefined;
   if (isList && Array.isArray(state)) return undefined;
   if (!entriesCache.has(state))
     entriesCache.set(
       state,
-      Array.isArray(state) ? parseCellStatePairs(state) : new Map(Object.entries(state)),
+      Array.isArray(state) ? parseKeyStatePairs(state) : new Map(Object.entries(state)),
     );
   return entriesCache.get(state);
 }
 
-function parseCellStatePairs(list: readonly Json[]): ReadonlyMap<string, Json> | undefined {
+function parseKeyStatePairs(list: readonly Json[]): ReadonlyMap<string, Json> | undefined {
   const pairs = list.filter((its): its is [Json, Json] => Array.isArray(its) && its.length === 2);
   if (pairs.length < list.length) return undefined;
   return new Map(pairs.map(([cell, value]) => [JSON.stringify(cell), value]));

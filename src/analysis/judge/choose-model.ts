@@ -33,7 +33,7 @@ export interface HistoryWithModel {
   readonly recorded?: LoadedHistory;
 }
 
-export interface ModelChoice {
+export interface ModelBindingOptions {
   /** By default the model is inferred from the history's functions and values. */
   readonly model?: Model | undefined;
   readonly firstStates?: InitialStates | undefined;
@@ -49,7 +49,7 @@ export interface ModelChoice {
 export function bindModel(
   name: string,
   recorded: LoadedHistory,
-  choice: ModelChoice,
+  choice: ModelBindingOptions,
 ): HistoryWithModel {
   const drained = expandDrainsToDequeues(recorded, choice.model);
   if (drained?.type === 'malformed') {
@@ -78,7 +78,7 @@ export function bindModel(
     const history = { ...read, columns: prepareColumns(name, read, model), remarks };
     return { name, history, model, isGuessed, ...(drained && { recorded }) };
   } catch (cause) {
-    throw modelFaultToUserError(cause, { name, history: read, model });
+    throw modelFailureToUserError(cause, { name, history: read, model });
   }
 }
 
@@ -99,14 +99,14 @@ function prepareColumns(
 }
 
 /** Converts a custom model's failure, but no other error, into one that names the operation. */
-export function modelFaultToUserError(
+export function modelFailureToUserError(
   cause: unknown,
   { name, history, model }: Pick<HistoryWithModel, 'name' | 'history' | 'model'>,
 ): unknown {
   if (!(cause instanceof ModelFault)) return cause;
   const where =
     cause.operation === undefined ? name : formatLocation(name, history, cause.operation);
-  return modelFaultError({ where, model: model.name, why: cause.message, cause });
+  return customModelFailureError({ where, model: model.name, why: cause.message, cause });
 }
 
 export function createLineMapper({ lines }: LoadedHistory): LineMapper {
@@ -195,7 +195,7 @@ export function guessModel(
 }
 
 /** Returns the error for a custom model that throws, hangs or returns an invalid result. */
-export function modelFaultError(parts: {
+export function customModelFailureError(parts: {
   /** The location of the operation that the model failed on, as `file:line`. */
   readonly where: string;
   readonly model: string;

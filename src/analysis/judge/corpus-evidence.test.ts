@@ -4,7 +4,7 @@ import { checkKey, MODELS, Table, type Model, type Operation } from '../../../ch
 import { counterexampleHistory } from '../../../checker/testing/weaken.ts';
 import { defined } from '../../lib/assert.ts';
 import { HISTORY_CORPUS_DIR } from '../../dev/testing/needs.ts';
-import { present } from '../../dev/testing/present.ts';
+import { isTestDependencyAvailable } from '../../dev/testing/present.ts';
 import { readHistory } from '../histories/read.ts';
 
 interface Entry {
@@ -14,7 +14,7 @@ interface Entry {
   readonly valid: boolean;
 }
 
-const isPresent = await present('corpus');
+const isPresent = await isTestDependencyAvailable('corpus');
 const invalid = isPresent
   ? (
       JSON.parse(readFileSync(`${HISTORY_CORPUS_DIR}index.json`, 'utf8')) as readonly Entry[]

@@ -17,9 +17,9 @@ import {
 } from '../../../checker/index.ts';
 import { defined } from '../../lib/assert.ts';
 import { HISTORY_CORPUS_DIR } from '../../dev/testing/needs.ts';
-import { present } from '../../dev/testing/present.ts';
+import { isTestDependencyAvailable } from '../../dev/testing/present.ts';
 
-const isPresent = await present('corpus');
+const isPresent = await isTestDependencyAvailable('corpus');
 
 interface Entry {
   readonly file: string;

@@ -2,10 +2,10 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { MODELS, type Json } from '../../../checker/index.ts';
 import { HISTORY_CORPUS_DIR } from '../../dev/testing/needs.ts';
-import { present } from '../../dev/testing/present.ts';
+import { isTestDependencyAvailable } from '../../dev/testing/present.ts';
 import { judgeFile } from './judge.ts';
 
-const isPresent = await present('corpus');
+const isPresent = await isTestDependencyAvailable('corpus');
 
 interface Entry {
   readonly file: string;

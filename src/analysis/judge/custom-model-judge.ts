@@ -1,12 +1,16 @@
-import { STANDARD_INPUT } from '../histories/source.ts';
+import { STDIN_PATH } from '../histories/source.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { Thread, ThreadLostError, type ThreadProtocol } from '../../lib/threads/thread.ts';
-import type { AnalysisRequest, ModelAnalysis } from './analysis.ts';
-import { modelFaultError } from './choose-model.ts';
+import {
+  WorkerThreadClient,
+  ThreadLostError,
+  type ThreadProtocol,
+} from '../../lib/threads/thread.ts';
+import type { AnalysisRequest, ModelVerdictResult } from './analysis.ts';
+import { customModelFailureError } from './choose-model.ts';
 import type { JudgeProgress } from './decide-all.ts';
 
 /** The protocol of the thread that checks a history with a custom model. */
-export interface CustomModelThread extends ThreadProtocol {
+export interface CustomModelThreadProtocol extends ThreadProtocol {
   readonly question: {
     /** The path of the model file. */
     readonly model: string;
@@ -14,7 +18,7 @@ export interface CustomModelThread extends ThreadProtocol {
     /** Shared counters that detect a hanging model; see `WATCHDOG_SLOT_INDEXES`. */
     readonly watch: Int32Array;
   };
-  readonly answer: ModelAnalysis;
+  readonly answer: ModelVerdictResult;
   /** Arguments for the callbacks in `AnalysisRequest`, a few times per second. */
   readonly progress:
     | {
@@ -58,12 +62,12 @@ export async function judgeWithCustomModel(
     onProgress,
     ...request
   }: CustomModelOptions,
-): Promise<ModelAnalysis> {
+): Promise<ModelVerdictResult> {
   const { name } = request;
   const watch = new Int32Array(new SharedArrayBuffer(8));
-  await using thread = new Thread<CustomModelThread>(MODEL_THREAD_URL, {
+  await using thread = new WorkerThreadClient<CustomModelThreadProtocol>(MODEL_THREAD_URL, {
     name: 'custom model checker',
-    hasStdin: request.paths.includes(STANDARD_INPUT),
+    hasStdin: request.paths.includes(STDIN_PATH),
     heapMebibytesMax: HEAP_MEBIBYTES_MAX,
     onProgress(message) {
       if (message.type === 'read') onRead?.(message.read);
@@ -82,7 +86,11 @@ export async function judgeWithCustomModel(
     // Only the thread knows line numbers, so the error names the event's position instead.
     const where = operation === 0 ? name : `${name}, event ${operation}`;
     const late = `the model did not return within ${answerLimitNs / SECOND} s`;
-    throw modelFaultError({ where, model, why: error.reason === 'time' ? late : error.message });
+    throw customModelFailureError({
+      where,
+      model,
+      why: error.reason === 'time' ? late : error.message,
+    });
   } finally {
     clearInterval(guard);
     signal?.removeEventListener('abort', interrupt);

@@ -1,17 +1,17 @@
 // Checks a history with a custom model, in a thread so that user code cannot crash the process.
 import { assert } from '../../lib/assert.ts';
-import { Host } from '../../lib/threads/host.ts';
+import { WorkerRequestServer } from '../../lib/threads/host.ts';
 import { analyzeWithChosenCheck } from './analyze.ts';
 import { loadModelFile } from './model-file.ts';
-import { WATCHDOG_SLOT_INDEXES, type CustomModelThread } from './custom-model-judge.ts';
+import { WATCHDOG_SLOT_INDEXES, type CustomModelThreadProtocol } from './custom-model-judge.ts';
 
-const host = new Host<CustomModelThread>();
+const host = new WorkerRequestServer<CustomModelThreadProtocol>();
 const interruption = new AbortController();
 
 const PROGRESS_INTERVAL_MS = 250;
 let reportedMs = -Infinity;
 
-function reportProgress(progress: CustomModelThread['progress']): void {
+function reportProgress(progress: CustomModelThreadProtocol['progress']): void {
   if (performance.now() - reportedMs < PROGRESS_INTERVAL_MS) return;
   reportedMs = performance.now();
   host.reportProgress(progress);
@@ -21,7 +21,7 @@ async function checkWithCustomModel({
   model,
   request,
   watch,
-}: CustomModelThread['question']): Promise<CustomModelThread['answer']> {
+}: CustomModelThreadProtocol['question']): Promise<CustomModelThreadProtocol['answer']> {
   const own = await loadModelFile(model, {
     enter(operation) {
       Atomics.store(watch, WATCHDOG_SLOT_INDEXES.operation, operation + 1);

@@ -8,15 +8,15 @@ import {
   txnResponse,
   rangeResponse,
   rangeOp,
-  kv,
+  makeKeyValueRecord,
   INT64_MAX_TEXT,
   formatEtcd35Operation,
-  operation,
+  formatEtcd37Operation,
   putOp,
   rangeRequest,
-  txn,
+  makeTxnRequest,
   writeReport,
-  type Members,
+  type JsonObject,
   type Operation,
 } from './testing/etcd-report.ts';
 
@@ -33,51 +33,66 @@ async function checkReport(...clients: readonly (readonly Operation[])[]) {
 
 /** Writes two keys: a is 1 at revision 2, and b is 2 at revision 3. */
 const AB: readonly Operation[] = [
-  operation(1, [10, 20], txn([putOp('a', '1')]), txnResponse(2, {})),
-  operation(1, [30, 40], txn([putOp('b', '2')]), txnResponse(3, {})),
+  formatEtcd37Operation(1, [10, 20], makeTxnRequest([putOp('a', '1')]), txnResponse(2, {})),
+  formatEtcd37Operation(1, [30, 40], makeTxnRequest([putOp('b', '2')]), txnResponse(3, {})),
 ];
 const ALL = { Start: 'a', End: 'z' };
 const LATER = [50, 60] as const;
 
-test.each<[verdict: 'legal' | 'illegal', what: string, asked: Members, answer: Members]>([
+test.each<[verdict: 'legal' | 'illegal', what: string, asked: JsonObject, answer: JsonObject]>([
   [
     'legal',
     'keys without values',
     { KeysOnly: true },
-    rangeResponse(3, [kv('a', '', 2), kv('b', '', 3)]),
+    rangeResponse(3, [makeKeyValueRecord('a', '', 2), makeKeyValueRecord('b', '', 3)]),
   ],
-  ['legal', 'the first key', { KeysOnly: true, Limit: 1 }, rangeResponse(3, [kv('a', '', 2)], 2)],
+  [
+    'legal',
+    'the first key',
+    { KeysOnly: true, Limit: 1 },
+    rangeResponse(3, [makeKeyValueRecord('a', '', 2)], 2),
+  ],
   [
     'illegal',
     'more keys than its limit',
     { KeysOnly: true, Limit: 1 },
-    rangeResponse(3, [kv('a', '', 2), kv('b', '', 3)]),
+    rangeResponse(3, [makeKeyValueRecord('a', '', 2), makeKeyValueRecord('b', '', 3)]),
   ],
   [
     'illegal',
     'the wrong key first',
     { KeysOnly: true, Limit: 1 },
-    rangeResponse(3, [kv('b', '', 3)], 2),
+    rangeResponse(3, [makeKeyValueRecord('b', '', 3)], 2),
   ],
-  ['illegal', 'one key too few', { KeysOnly: true }, rangeResponse(3, [kv('a', '', 2)])],
+  [
+    'illegal',
+    'one key too few',
+    { KeysOnly: true },
+    rangeResponse(3, [makeKeyValueRecord('a', '', 2)]),
+  ],
   [
     'illegal',
     'a key with a wrong revision',
     { KeysOnly: true },
-    rangeResponse(3, [kv('a', '', 3), kv('b', '', 3)]),
+    rangeResponse(3, [makeKeyValueRecord('a', '', 3), makeKeyValueRecord('b', '', 3)]),
   ],
   [
     'illegal',
     'values despite KeysOnly',
     { KeysOnly: true },
-    rangeResponse(3, [kv('a', '1', 2), kv('b', '', 3)]),
+    rangeResponse(3, [makeKeyValueRecord('a', '1', 2), makeKeyValueRecord('b', '', 3)]),
   ],
-  ['illegal', 'no values without KeysOnly', {}, rangeResponse(3, [kv('a', '', 2), kv('b', '', 3)])],
+  [
+    'illegal',
+    'no values without KeysOnly',
+    {},
+    rangeResponse(3, [makeKeyValueRecord('a', '', 2), makeKeyValueRecord('b', '', 3)]),
+  ],
   [
     'legal',
     'all keys from a start key on',
     { Start: 'b', End: '\0' },
-    rangeResponse(3, [kv('b', '2', 3)]),
+    rangeResponse(3, [makeKeyValueRecord('b', '2', 3)]),
   ],
   ['legal', 'a count', { CountOnly: true }, rangeResponse(3, [], 2)],
   [
@@ -101,28 +116,48 @@ test.each<[verdict: 'legal' | 'illegal', what: string, asked: Members, answer: M
   ],
 ])('it is %s for an etcd 3.7 range request to return %s', async (verdict, _, request, answer) => {
   const valid = verdict === 'legal';
-  const read = operation(2, LATER, rangeRequest({ ...ALL, ...request }), answer);
+  const read = formatEtcd37Operation(2, LATER, rangeRequest({ ...ALL, ...request }), answer);
   expect(await checkReport(AB, [read])).toEqual({ valid, completed: 3, crashed: 0, remarks: [] });
   // Check the same range request inside a transaction.
-  const inside = txnResponse(Number(answer['Revision']), answer['Range'] as Members);
-  const transaction = operation(2, LATER, txn([rangeOp({ ...ALL, ...request })]), inside);
+  const inside = txnResponse(Number(answer['Revision']), answer['Range'] as JsonObject);
+  const transaction = formatEtcd37Operation(
+    2,
+    LATER,
+    makeTxnRequest([rangeOp({ ...ALL, ...request })]),
+    inside,
+  );
   expect(await checkReport(AB, [transaction])).toMatchObject({ valid });
 });
 
 test('a count after a delete no longer includes the deleted key', async () => {
-  const gone = operation(2, LATER, txn([deleteOp('a')]), txnResponse(4, { Deleted: 1 }));
+  const gone = formatEtcd37Operation(
+    2,
+    LATER,
+    makeTxnRequest([deleteOp('a')]),
+    txnResponse(4, { Deleted: 1 }),
+  );
   const counted = (count: number): Operation =>
-    operation(3, [70, 80], rangeRequest({ ...ALL, CountOnly: true }), rangeResponse(4, [], count));
+    formatEtcd37Operation(
+      3,
+      [70, 80],
+      rangeRequest({ ...ALL, CountOnly: true }),
+      rangeResponse(4, [], count),
+    );
   expect(await checkReport(AB, [gone], [counted(1)])).toMatchObject({ valid: true });
   expect(await checkReport(AB, [gone], [counted(2)])).toMatchObject({ valid: false });
-  const nothing = operation(2, LATER, txn([deleteOp('a')]), txnResponse(3, { Deleted: 0 }));
+  const nothing = formatEtcd37Operation(
+    2,
+    LATER,
+    makeTxnRequest([deleteOp('a')]),
+    txnResponse(3, { Deleted: 0 }),
+  );
   expect(await checkReport(AB, [nothing])).toMatchObject({ valid: false });
 });
 
 test('deleting a range removes all its keys at once', async () => {
   const keys = { Type: 'delete-operation', Delete: { Key: 'a', End: 'c' } };
   const gone = (Deleted: number): Operation =>
-    operation(2, LATER, txn([keys]), txnResponse(4, { Deleted }));
+    formatEtcd37Operation(2, LATER, makeTxnRequest([keys]), txnResponse(4, { Deleted }));
   expect(await checkReport(AB, [gone(2)], reads(rangeResponse(4, [])))).toMatchObject({
     valid: true,
   });
@@ -131,17 +166,32 @@ test('deleting a range removes all its keys at once', async () => {
   });
 });
 
-const PUT_C = txn([putOp('c', '3')]);
-const WITH_C = rangeResponse(4, [kv('a', '1', 2), kv('b', '2', 3), kv('c', '3', 4)]);
-const WITHOUT_C = rangeResponse(3, [kv('a', '1', 2), kv('b', '2', 3)]);
-const reads = (...answers: readonly Members[]): readonly Operation[] =>
-  answers.map((answer, i) => operation(3, [70 + 10 * i, 75 + 10 * i], rangeRequest(ALL), answer));
+const PUT_C = makeTxnRequest([putOp('c', '3')]);
+const WITH_C = rangeResponse(4, [
+  makeKeyValueRecord('a', '1', 2),
+  makeKeyValueRecord('b', '2', 3),
+  makeKeyValueRecord('c', '3', 4),
+]);
+const WITHOUT_C = rangeResponse(3, [
+  makeKeyValueRecord('a', '1', 2),
+  makeKeyValueRecord('b', '2', 3),
+]);
+const reads = (...answers: readonly JsonObject[]): readonly Operation[] =>
+  answers.map((answer, i) =>
+    formatEtcd37Operation(3, [70 + 10 * i, 75 + 10 * i], rangeRequest(ALL), answer),
+  );
 
 test.each<[what: string, write: Operation]>([
-  ['that timed out', operation(2, LATER, PUT_C, { Error: 'etcdserver: request timed out' })],
-  ['without a return time', operation(2, [50, INT64_MAX_TEXT], PUT_C, {})],
-  ['with return time 0, as in older reports,', operation(2, [50, 0], PUT_C, { Error: 'EOF' })],
-  ['with an empty response', operation(2, LATER, PUT_C, {})],
+  [
+    'that timed out',
+    formatEtcd37Operation(2, LATER, PUT_C, { Error: 'etcdserver: request timed out' }),
+  ],
+  ['without a return time', formatEtcd37Operation(2, [50, INT64_MAX_TEXT], PUT_C, {})],
+  [
+    'with return time 0, as in older reports,',
+    formatEtcd37Operation(2, [50, 0], PUT_C, { Error: 'EOF' }),
+  ],
+  ['with an empty response', formatEtcd37Operation(2, LATER, PUT_C, {})],
 ])(
   'a write %s may take effect immediately, later or never, but cannot be undone',
   async (_, write) => {
@@ -166,14 +216,16 @@ test.each<[what: string, write: Operation]>([
 );
 
 test('an etcd read without a response does not affect the verdict', async () => {
-  const failed = operation(2, LATER, rangeRequest(ALL), { Error: 'context deadline exceeded' });
-  const endless = operation(2, [70, INT64_MAX_TEXT], rangeRequest(ALL), {});
+  const failed = formatEtcd37Operation(2, LATER, rangeRequest(ALL), {
+    Error: 'context deadline exceeded',
+  });
+  const endless = formatEtcd37Operation(2, [70, INT64_MAX_TEXT], rangeRequest(ALL), {});
   expect(await checkReport(AB, [failed, endless], reads(WITHOUT_C))).toMatchObject({ valid: true });
 });
 
 test('an etcd write marked as persisted must take effect at the reported revision', async () => {
   const persisted = (PersistedRevision: number, end: string | number): Operation =>
-    operation(2, [50, end], PUT_C, { Persisted: true, PersistedRevision });
+    formatEtcd37Operation(2, [50, end], PUT_C, { Persisted: true, PersistedRevision });
   for (const revision of [0, 4]) {
     expect(await checkReport(AB, [persisted(revision, 60)], reads(WITH_C))).toMatchObject({
       valid: true,
@@ -186,30 +238,40 @@ test('an etcd write marked as persisted must take effect at the reported revisio
   expect(await checkReport(AB, [persisted(5, 60)], reads(WITH_C))).toMatchObject({ valid: false });
   // The older format of etcd 3.5 and 3.6.
   const partial = (Revision: number): Operation =>
-    operation(2, LATER, PUT_C, { PartialResponse: true, Revision });
+    formatEtcd37Operation(2, LATER, PUT_C, { PartialResponse: true, Revision });
   expect(await checkReport(AB, [partial(4)], reads(WITH_C))).toMatchObject({ valid: true });
   expect(await checkReport(AB, [partial(3)], reads(WITH_C))).toMatchObject({ valid: false });
 });
 
 test('a read of an old revision must still report the newest revision', async () => {
   const old = (newest: number): Operation =>
-    operation(2, LATER, rangeRequest(ALL, 2), rangeResponse(newest, [kv('a', '1', 2)]));
+    formatEtcd37Operation(
+      2,
+      LATER,
+      rangeRequest(ALL, 2),
+      rangeResponse(newest, [makeKeyValueRecord('a', '1', 2)]),
+    );
   const remarks = [expect.stringMatching(/revisions .*\(1\)/)];
   expect(await checkReport(AB, [old(3)])).toMatchObject({ valid: true, completed: 3, remarks });
   expect(await checkReport(AB, [old(2)])).toMatchObject({ valid: false });
-  const newest = operation(2, LATER, rangeRequest(ALL, 3), rangeResponse(3, [kv('a', '1', 2)]));
+  const newest = formatEtcd37Operation(
+    2,
+    LATER,
+    rangeRequest(ALL, 3),
+    rangeResponse(3, [makeKeyValueRecord('a', '1', 2)]),
+  );
   expect(await checkReport(AB, [newest])).toMatchObject({ valid: false, remarks: [] });
 });
 
 test('compactions and defragmentations are skipped and counted in a note', async () => {
   const others = [
-    operation(
+    formatEtcd37Operation(
       2,
       [50, 60],
       { Type: 'compact', Compact: { Revision: 2 } },
       { Compact: {}, Revision: -1 },
     ),
-    operation(
+    formatEtcd37Operation(
       2,
       [70, 80],
       { Type: 'defragment', Defragment: {} },
@@ -221,7 +283,12 @@ test('compactions and defragmentations are skipped and counted in a note', async
 });
 
 test('an etcd transaction with an unknown operation type is rejected', async () => {
-  const odd = operation(1, [10, 20], txn([{ Type: 'compact-operation' }]), txnResponse(2, {}));
+  const odd = formatEtcd37Operation(
+    1,
+    [10, 20],
+    makeTxnRequest([{ Type: 'compact-operation' }]),
+    txnResponse(2, {}),
+  );
   await expect(checkReport([odd])).rejects.toThrow('range, put or delete');
 });
 
@@ -235,16 +302,21 @@ test('a key is deleted with its lease, even if lease ids are too large for doubl
   });
   const first = (revoked: string, revision: number): readonly Operation[] =>
     [
-      operation(1, [1, 2], makeLeaseRequest('leaseGrant', lease), {
+      formatEtcd37Operation(1, [1, 2], makeLeaseRequest('leaseGrant', lease), {
         Revision: 1,
         LeaseGrant: { LeaseID: 0 },
       }),
-      operation(1, [3, 4], makeLeaseRequest('leaseGrant', other), {
+      formatEtcd37Operation(1, [3, 4], makeLeaseRequest('leaseGrant', other), {
         Revision: 1,
         LeaseGrant: { LeaseID: 0 },
       }),
-      operation(1, [5, 6], txn([putOp('a', '1', lease)]), txnResponse(2, {})),
-      operation(1, [7, 8], makeLeaseRequest('leaseRevoke', revoked), {
+      formatEtcd37Operation(
+        1,
+        [5, 6],
+        makeTxnRequest([putOp('a', '1', lease)]),
+        txnResponse(2, {}),
+      ),
+      formatEtcd37Operation(1, [7, 8], makeLeaseRequest('leaseRevoke', revoked), {
         Revision: revision,
         LeaseRevoke: {},
       }),
@@ -252,7 +324,7 @@ test('a key is deleted with its lease, even if lease ids are too large for doubl
   expect(await checkReport(first(lease, 3), reads(rangeResponse(3, [])))).toMatchObject({
     valid: true,
   });
-  const stays = reads(rangeResponse(2, [kv('a', '1', 2)]));
+  const stays = reads(rangeResponse(2, [makeKeyValueRecord('a', '1', 2)]));
   expect(await checkReport(first(other, 2), stays)).toMatchObject({ valid: true });
   expect(await checkReport(first(other, 3), reads(rangeResponse(3, [])))).toMatchObject({
     valid: false,
@@ -260,7 +332,12 @@ test('a key is deleted with its lease, even if lease ids are too large for doubl
 });
 
 test('a long etcd value is matched by its hash', async () => {
-  const put = operation(1, [10, 20], txn([putOp('a', 'x'.repeat(20))]), txnResponse(2, {}));
+  const put = formatEtcd37Operation(
+    1,
+    [10, 20],
+    makeTxnRequest([putOp('a', 'x'.repeat(20))]),
+    txnResponse(2, {}),
+  );
   const HASH = 1525680021; // This is the FNV-1a hash of 'x'.repeat(20).
   const seen = (Hash: number): readonly Operation[] =>
     reads(rangeResponse(2, [{ Key: 'a', Value: { Hash }, ModRevision: 2, Version: 1 }]));
@@ -269,7 +346,7 @@ test('a long etcd value is matched by its hash', async () => {
 });
 
 test('a note reports that the etcd store was not empty initially', async () => {
-  const { remarks } = await checkReport(reads(rangeResponse(7, [kv('a', '1', 2)])));
+  const { remarks } = await checkReport(reads(rangeResponse(7, [makeKeyValueRecord('a', '1', 2)])));
   expect(remarks).toEqual([expect.stringContaining('7')]);
 });
 
@@ -282,14 +359,22 @@ test('the checker reads etcd reports in which every operation has the fields of 
     Value: { Value: text, Hash: 0 },
   });
   const writes = [
-    operation(1, [10, 20], txn([put('key/1', 'x')]), { ...txnResponse(2, {}), Err: null }),
-    operation(1, [30, 40], txn([put('key/2', 'y')]), { ...txnResponse(3, {}), Err: null }),
-    operation(1, [50, 0], txn([put('key/3', 'z')]), { Err: {} }),
+    formatEtcd37Operation(1, [10, 20], makeTxnRequest([put('key/1', 'x')]), {
+      ...txnResponse(2, {}),
+      Err: null,
+    }),
+    formatEtcd37Operation(1, [30, 40], makeTxnRequest([put('key/2', 'y')]), {
+      ...txnResponse(3, {}),
+      Err: null,
+    }),
+    formatEtcd37Operation(1, [50, 0], makeTxnRequest([put('key/3', 'z')]), { Err: {} }),
   ];
   const list = (text: string, Count: number): readonly Operation[] => {
     const KVs = [{ Key: 'key/1', Value: { Value: text, Hash: 0 }, ModRevision: 2 }];
-    const request = txn([{ ...all, Type: 'range', Key: 'key/', WithPrefix: true, Limit: 1 }]);
-    return [operation(2, [60, 70], request, txnResponse(3, { KVs, Count }))];
+    const request = makeTxnRequest([
+      { ...all, Type: 'range', Key: 'key/', WithPrefix: true, Limit: 1 },
+    ]);
+    return [formatEtcd37Operation(2, [60, 70], request, txnResponse(3, { KVs, Count }))];
   };
   const count = { completed: 3, crashed: 1, remarks: [] };
   expect(await checkReport(writes, list('x', 2))).toEqual({ valid: true, ...count });

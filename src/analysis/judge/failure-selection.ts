@@ -3,7 +3,7 @@ import { findOverlappingFaults } from './faults.ts';
 import type {
   FaultWindow,
   JudgeVerdict,
-  ReportedFailure,
+  NonLinearizableKeyReport,
   ReportedStaleRead,
 } from '../../results/verdict.ts';
 
@@ -13,7 +13,7 @@ export const LISTED_STALE_READS_MAX = 5;
 
 /** An invalid key with one of its stale reads. */
 interface StaleReadCandidate {
-  readonly failure: ReportedFailure;
+  readonly failure: NonLinearizableKeyReport;
   readonly stale: ReportedStaleRead;
 }
 
@@ -25,9 +25,9 @@ interface StaleReadCandidate {
  * side had overwritten during the same fault. Failing that, it is the stalest read, which is weaker
  * evidence because slow replication can explain it.
  */
-export class FailureSelection {
+export class ReportedFailureSelector {
   /** The earliest failures, sorted by position in the history. */
-  readonly #first: ReportedFailure[] = [];
+  readonly #first: NonLinearizableKeyReport[] = [];
   #acrossPartition: StaleReadCandidate | undefined;
   #mostStale: StaleReadCandidate | undefined;
   #staleReads = 0;
@@ -47,7 +47,7 @@ export class FailureSelection {
   }
 
   /** @param failure - must contain the `selectStaleReads` of its key */
-  addFailure(failure: ReportedFailure): void {
+  addFailure(failure: NonLinearizableKeyReport): void {
     this.#keys++;
     this.#staleReads += failure.staleReadsTotal;
     const bounded = { ...failure, staleReads: failure.staleReads.slice(0, LISTED_STALE_READS_MAX) };
@@ -130,7 +130,7 @@ function isStaleAcrossPartition(
  * Fills in the end times of faults that were still active when their key was checked. Such a fault
  * ends after all operations on the key, so it still overlaps them.
  */
-function withFaultEndTimes<T extends Pick<ReportedFailure, 'duringFaults'>>(
+function withFaultEndTimes<T extends Pick<NonLinearizableKeyReport, 'duringFaults'>>(
   violation: T,
   windows: readonly FaultWindow[],
 ): T {

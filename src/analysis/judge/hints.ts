@@ -55,7 +55,7 @@ export interface HintContext {
 }
 
 /** An alternative interpretation of the history, and the flags that select it. */
-interface AlternativeCheck {
+interface AlternativeInterpretation {
   readonly flags: string;
   /** Completes the hint "linearizable …", for example `if every object starts as 0`. */
   readonly condition: string;
@@ -72,7 +72,7 @@ interface AlternativeCheck {
  */
 export async function findHints(judged: HintContext): Promise<readonly string[]> {
   const search = new HintSearch(judged);
-  return judged.valid ? search.findStricterModel() : search.findFixingFlags();
+  return judged.valid ? search.findStricterModel() : search.findFlagsThatMakeValid();
 }
 
 class HintSearch {
@@ -108,7 +108,7 @@ class HintSearch {
     return [];
   }
 
-  async findFixingFlags(): Promise<readonly string[]> {
+  async findFlagsThatMakeValid(): Promise<readonly string[]> {
     if (this.#columns.size === 0) return [];
     const hints: string[] = [];
     for (const change of await this.#suggestInitialStates()) {
@@ -117,7 +117,7 @@ class HintSearch {
       hints.push(hint);
       break;
     }
-    const others = this.#findCompatibleModels().map((model): AlternativeCheck => {
+    const others = this.#findCompatibleModels().map((model): AlternativeInterpretation => {
       const condition = `as ${model.name} (${model.about ?? ''})`;
       return { flags: `--model ${model.name}`, condition, model };
     });
@@ -129,7 +129,7 @@ class HintSearch {
   }
 
   /** Describes how many invalid keys a change makes linearizable. Undefined if too few. */
-  async #describeChange(change: AlternativeCheck): Promise<string | undefined> {
+  async #describeChange(change: AlternativeInterpretation): Promise<string | undefined> {
     const { failed } = this.#judged;
     const { legal, illegal, isAll } = await this.#countKeysMadeValid(change);
     const { condition, flags } = change;
@@ -140,7 +140,11 @@ class HintSearch {
   }
 
   /** `isAll` means that the change makes every key valid. */
-  async #countKeysMadeValid({ model, states, values }: Partial<AlternativeCheck>): Promise<{
+  async #countKeysMadeValid({
+    model,
+    states,
+    values,
+  }: Partial<AlternativeInterpretation>): Promise<{
     readonly legal: number;
     readonly illegal: number;
     readonly isAll: boolean;
@@ -216,7 +220,7 @@ class HintSearch {
   }
 
   /** Suggests `--values text` if the history has both numbers and numeric strings. */
-  #suggestStringValues(): readonly AlternativeCheck[] {
+  #suggestStringValues(): readonly AlternativeInterpretation[] {
     if (this.#judged.reading?.values === 'text') return [];
     const { input, output, values, size } = this.#columns;
     let hasNumbers = false;
@@ -234,7 +238,7 @@ class HintSearch {
   }
 
   /** Suggests one initial state for all invalid keys, or one for each of a few. */
-  async #suggestInitialStates(): Promise<readonly AlternativeCheck[]> {
+  async #suggestInitialStates(): Promise<readonly AlternativeInterpretation[]> {
     const { model, reading, failed } = this.#judged;
     if (reading?.firstStates !== undefined || model.begins === undefined) return [];
     const states = new Map<string | undefined, Json>();
@@ -250,7 +254,7 @@ class HintSearch {
     if (text === undefined) return [];
     const known = (state: Json): InitialState => ({ type: 'known', state });
     const object = failed.has(undefined) && failed.size === 1 ? 'the object' : 'every object';
-    const forAll: AlternativeCheck = {
+    const forAll: AlternativeInterpretation = {
       flags: formatInitialFlag(text),
       condition: `if ${object} starts as ${text}`,
       states: { all: known(JSON.parse(text) as Json) },
@@ -260,7 +264,7 @@ class HintSearch {
     );
     if (named.length !== failed.size || named.length > SUGGESTED_KEYS_MAX) return [forAll];
     const texts = named.map(([key, state]) => `${key} starts as ${JSON.stringify(state)}`);
-    const forEach: AlternativeCheck = {
+    const forEach: AlternativeInterpretation = {
       flags: named
         .map(([key, state]) => formatInitialFlag(`${key}=${JSON.stringify(state)}`))
         .join(' '),

@@ -1,4 +1,4 @@
-import { HistoryInput } from '../histories/input.ts';
+import { RewindableHistoryInput } from '../histories/input.ts';
 import type { MergedHistory } from '../histories/merged.ts';
 import type { ReadHistoryOptions, HistoryReadSettings } from '../histories/read.ts';
 import type { TransactionReadResult } from '../histories/transactions.ts';
@@ -8,7 +8,7 @@ import { runInterruptibly } from './interruptible.ts';
 
 /** The files of one history, which can be reread with different options under one budget. */
 export class HistoryFiles implements AsyncDisposable {
-  readonly #inputs: HistoryInput[] = [];
+  readonly #inputs: RewindableHistoryInput[] = [];
   readonly #paths: readonly string[];
   /** Whether events are ordered by timestamp, as for several logs or with clock error. */
   readonly #isByTime: boolean;
@@ -35,7 +35,7 @@ export class HistoryFiles implements AsyncDisposable {
 
   async open(): Promise<void> {
     for (const path of this.#paths) {
-      const input = await HistoryInput.open(path, this.#allowance.excludeWaitTime);
+      const input = await RewindableHistoryInput.open(path, this.#allowance.excludeWaitTime);
       // After a signal, the caller may have disposed of this object while the file was opening.
       if (this.#isDisposed) await input[Symbol.asyncDispose]();
       else this.#inputs.push(input);
@@ -48,7 +48,7 @@ export class HistoryFiles implements AsyncDisposable {
   }
 
   /** Whether a nil read means "unknown value", as in Knossos, in any of the files. */
-  async isNilUnknown(reading: HistoryReadSettings): Promise<boolean> {
+  async treatsNilReadAsUnknown(reading: HistoryReadSettings): Promise<boolean> {
     const { resolveNilMeaning } = await import('../histories/read.ts');
     return this.#inputs.some(
       ({ path, head }) => resolveNilMeaning(path, head, reading) === 'unknown',

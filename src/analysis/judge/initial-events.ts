@@ -14,7 +14,7 @@ import { collectEvents, type EventStream, streamHistoryEvents } from '../histori
 import { DEFAULT_TIME_BUDGET_NS, MEMORY_BYTES_MAX, monotonicNs } from './analysis-budget.ts';
 import { guessModel } from './choose-model.ts';
 import { readHistory, type LoadedHistory, type HistoryReadSettings } from '../histories/read.ts';
-import { STANDARD_INPUT } from '../histories/source.ts';
+import { STDIN_PATH } from '../histories/source.ts';
 
 /**
  * Like `streamHistoryEvents`, but prepends operations that establish the initial states, so that a
@@ -29,7 +29,7 @@ export async function* streamEventsWithInitialStates(
 ): EventStream {
   // Standard input can be read only once, so its events are buffered.
   const held =
-    path === STANDARD_INPUT ? await collectEvents(streamHistoryEvents(path, reading)) : undefined;
+    path === STDIN_PATH ? await collectEvents(streamHistoryEvents(path, reading)) : undefined;
   const history =
     held === undefined ? await readHistory(path, { reading }) : pairEvents(held.events);
   const { first, remarks } = await makeInitialEvents(path, history, reading);

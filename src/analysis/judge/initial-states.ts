@@ -11,7 +11,7 @@ import { defined } from '../../lib/assert.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { InitialState, InitialStates } from '../histories/read.ts';
 import { MEMORY_BYTES_MAX } from './analysis-budget.ts';
-import { InitialCellStates, formatKeys, makeUnusedKeysNote } from './cell-states.ts';
+import { InitialTxnKeyStates, formatKeys, makeUnusedKeysNote } from './cell-states.ts';
 import { partitionByKey, getKeyTable, type KeyPartition } from './key-partition.ts';
 import { makeUnsearchedResult, type KeyResult } from './prove.ts';
 
@@ -22,7 +22,7 @@ const BYTES_PER_OPERATION = 56;
  * A history prefixed with synthetic operations that establish the initial states. An object whose
  * initial state is unknown has one version per candidate state.
  */
-export interface InitializedHistory {
+export interface HistoryWithSetupOperations {
   readonly grouped: GroupedColumns;
   readonly parts: readonly KeyPartition[];
   /** The number of objects. `parts` is longer if objects have several versions. */
@@ -52,7 +52,7 @@ export function applyInitialStates(
   model: Model,
   states: InitialStates = {},
   memoryBytesMax: number = MEMORY_BYTES_MAX,
-): InitializedHistory {
+): HistoryWithSetupOperations {
   const objects = partitionByKey(grouped);
   if (states.all === undefined && (states.byKey?.size ?? 0) === 0) {
     const chooseResults = (proved: readonly KeyResult[]): readonly PartitionWithResult[] =>
@@ -71,13 +71,13 @@ export function applyInitialStates(
   /** The end index of each object's versions in `versions`. */
   const ends: number[] = [];
   const tooMany = new Set<number>();
-  const cells = new InitialCellStates(states);
+  const cells = new InitialTxnKeyStates(states);
   let rowsLeft = memoryBytesMax / 2 / BYTES_PER_OPERATION;
   for (const [part, { key, firstTime, operations: rows }] of objects.entries()) {
     const state = (key === undefined ? undefined : states.byKey?.get(key)) ?? states.all;
     const operations = (): readonly Operation[] => getKeyTable(grouped, part).operations();
     const ofCells = model.begins?.ofCells?.((cell) => {
-      const its = cells.stateOfCell(cell, state) ?? { type: 'known', state: null };
+      const its = cells.initialStateOfKey(cell, state) ?? { type: 'known', state: null };
       return its.type === 'known' ? its.state : undefined;
     }, operations());
     const all = ofCells === undefined ? listInitialStates(model, state, operations) : [ofCells];

@@ -3,8 +3,8 @@ import { ISOLATION_LEVELS, parseLevel, normalizeName } from '../../../checker/st
 import { isModulePath } from '../../lib/module-path.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { UserError } from '../../lib/user-error.ts';
-import type { HistoryInterpretation } from '../../results/interpretation.ts';
-import type { RunIsolation } from '../../results/run-isolation.ts';
+import type { HistoryCheckMode } from '../../results/interpretation.ts';
+import type { RunIsolationResult } from '../../results/run-isolation.ts';
 
 export const STRICT_SERIALIZABLE: IsolationLevel = 'strict-serializable';
 
@@ -14,11 +14,11 @@ export interface RunCheckSettings {
   /** The isolation level that the run was checked against. */
   readonly isolation?: string | undefined;
   /** How the workload's isolation is checked. Absent if it has no transactions. */
-  readonly isolationBy?: RunIsolation['by'] | undefined;
+  readonly isolationBy?: RunIsolationResult['by'] | undefined;
 }
 
 /** The model or isolation level that the user selected. */
-export interface CheckSelection<Model = string> {
+export interface ModelOrIsolationChoice<Model = string> {
   /** The name of a built-in model, or the path of a custom one. */
   readonly model?: Model;
   readonly isolation?: IsolationLevel;
@@ -40,7 +40,7 @@ const TRANSACTION_WORKLOADS: ReadonlyMap<string, 'lists' | 'registers'> = new Ma
 export function parseCheckSelection(flags: {
   readonly model?: string | undefined;
   readonly isolation?: string | undefined;
-}): CheckSelection {
+}): ModelOrIsolationChoice {
   const { model } = flags;
   const level =
     flags.isolation === undefined ? {} : { isolation: parseIsolationLevel(flags.isolation) };
@@ -58,10 +58,10 @@ export function parseCheckSelection(flags: {
  * @throws UserError GONG-E392 if an isolation level is requested for a workload without
  *   transactions
  */
-export function chooseRunInterpretation(
+export function chooseRunModelOrIsolation(
   run: RunCheckSettings,
-  choice: CheckSelection = {},
-): HistoryInterpretation {
+  choice: ModelOrIsolationChoice = {},
+): HistoryCheckMode {
   const { model, isolationBy } = run;
   const recorded = run.isolation === undefined ? undefined : parseIsolationLevel(run.isolation);
   const isolation = choice.isolation ?? recorded ?? (choice.objects && STRICT_SERIALIZABLE);

@@ -4,7 +4,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { writeJsonlLine, type HistoryEvent } from '../../../checker/index.ts';
-import { generateHistory, type GenerateOptions } from '../../../checker/testing/generate.ts';
+import {
+  generateRegisterHistory,
+  type GenerateOptions,
+} from '../../../checker/testing/generate.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { explainVerdict } from '../../report/text/verdict.ts';
 import { judgeFile, type JudgeOptions } from './judge.ts';
@@ -66,7 +69,7 @@ function withUnwrittenRead(events: readonly HistoryEvent[]): readonly HistoryEve
 }
 
 test('every key of a valid history has a verified witness', async () => {
-  const { verdict } = await judgeFile(await file(text(generateHistory(KEYS))));
+  const { verdict } = await judgeFile(await file(text(generateRegisterHistory(KEYS))));
   expect(verdict).toMatchObject({
     schema: 1,
     valid: true,
@@ -82,7 +85,7 @@ test('every key of a valid history has a verified witness', async () => {
 
 test('the verdict identifies a single stale read among many keys, and the value that it missed', async () => {
   const plant = { kind: 'stale-read', at: 0.7 } as const;
-  const verdict = await judge(text(generateHistory({ ...KEYS, plant })));
+  const verdict = await judge(text(generateRegisterHistory({ ...KEYS, plant })));
   expect(verdict).toMatchObject({ valid: false, keys: { valid: 7, invalid: 1, unknown: 0 } });
   const [failure] = verdict.failures;
   expect(failure?.couldNotPlace.id).toBe(failure?.staleReads[0]?.read.id);
@@ -207,7 +210,9 @@ describe('faults that are active during a violation', () => {
 });
 
 describe('errors in the input', () => {
-  const good = text(generateHistory({ seed: 1, model: 'register', operations: 20, processes: 2 }));
+  const good = text(
+    generateRegisterHistory({ seed: 1, model: 'register', operations: 20, processes: 2 }),
+  );
   const lines = good.split('\n');
 
   test.each([
@@ -287,7 +292,7 @@ test('an empty history is accepted with the headline NOTHING PROVED', async () =
 });
 
 describe('incomplete checks', () => {
-  const hard = text(generateHistory({ ...HARD, plant: { kind: 'lost-write', at: 0.5 } }));
+  const hard = text(generateRegisterHistory({ ...HARD, plant: { kind: 'lost-write', at: 0.5 } }));
 
   test('the verdict is unknown when the time budget runs out', async () => {
     let time = 0;
@@ -310,7 +315,7 @@ describe('incomplete checks', () => {
 
   test('the verdict is unknown when the check is interrupted', async () => {
     const controller = new AbortController();
-    const verdict = await judge(text(generateHistory(KEYS)), {
+    const verdict = await judge(text(generateRegisterHistory(KEYS)), {
       signal: controller.signal,
       // Use no workers, which might finish more keys before the main thread counts the third.
       threads: { threads: 0 },
@@ -323,7 +328,7 @@ describe('incomplete checks', () => {
   });
 
   test('the verdict is unknown when reading the file is interrupted', async () => {
-    const path = await file(text(generateHistory(KEYS)));
+    const path = await file(text(generateRegisterHistory(KEYS)));
     const cut = await judgeFile(path, { signal: AbortSignal.abort() });
     expect(cut).toMatchObject({ verdict: { valid: 'unknown', torn: false } });
     expect(await judgeFile(path)).toMatchObject({ verdict: { valid: true } });
@@ -331,7 +336,7 @@ describe('incomplete checks', () => {
 
   test('the verdict is invalid if a violation was found before the interruption', async () => {
     // A never-written value is detected before the search begins.
-    const events = withUnwrittenRead(generateHistory(KEYS));
+    const events = withUnwrittenRead(generateRegisterHistory(KEYS));
     const controller = new AbortController();
     const verdict = await judge(text(events), {
       signal: controller.signal,

@@ -20,9 +20,9 @@ import {
   MEMORY_BYTES_MAX,
   monotonicNs,
 } from './analysis-budget.ts';
-import { applyInitialStates, type InitializedHistory } from './initial-states.ts';
+import { applyInitialStates, type HistoryWithSetupOperations } from './initial-states.ts';
 import {
-  modelFaultToUserError,
+  modelFailureToUserError,
   guessModel,
   createLineMapper,
   type HistoryWithModel,
@@ -90,7 +90,7 @@ export async function judgeHistoryWithModel(
   options: InMemoryJudgeOptions,
 ): Promise<Judgement> {
   const judgement = await judgeHistory(modelled, options).catch((cause: unknown) => {
-    throw modelFaultToUserError(cause, modelled);
+    throw modelFailureToUserError(cause, modelled);
   });
   if (modelled.recorded === undefined) return judgement;
   const { size: operations, return: returns } = modelled.recorded.columns;
@@ -116,7 +116,7 @@ async function judgeHistory(
   const begin = now();
   const grouped = groupByKey(columns);
   const { memoryBytesMax = MEMORY_BYTES_MAX, reading: { firstStates } = {} } = options;
-  const prepare = (): InitializedHistory =>
+  const prepare = (): HistoryWithSetupOperations =>
     applyInitialStates(grouped, model, firstStates, memoryBytesMax);
   const isSlow = firstStates !== undefined && columns.size > INTERRUPTIBLE_SETUP_OPS_MIN;
   const initialized = isSlow && options.guard !== undefined ? options.guard(prepare) : prepare();

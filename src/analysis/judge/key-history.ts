@@ -24,7 +24,7 @@ export class KeyHistory {
     return this.#pending;
   }
 
-  get invocations(): number {
+  get invocationCount(): number {
     return this.#slots.length;
   }
 

@@ -5,10 +5,13 @@ import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import { MODELS, writeJsonlLine, type HistoryEvent } from '../../../checker/index.ts';
-import { generateHistory, type GenerateOptions } from '../../../checker/testing/generate.ts';
+import {
+  generateRegisterHistory,
+  type GenerateOptions,
+} from '../../../checker/testing/generate.ts';
 import { defined } from '../../lib/assert.ts';
 import { judgeFile } from './judge.ts';
-import { LiveJudge, type LiveLimits, type Violation } from './live-judge.ts';
+import { LiveJudge, type LiveLimits, type FirstLiveViolation } from './live-judge.ts';
 import { stripDurations } from './testing/untimed.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
@@ -34,13 +37,13 @@ interface FeedOptions {
 interface LiveResult {
   readonly verdict: JudgeVerdict;
   readonly decidedBefore: number;
-  readonly violations: readonly Violation[];
+  readonly violations: readonly FirstLiveViolation[];
 }
 
 /** Feeds a history to the live judge chunk by chunk, as a run would write it. */
 async function judgeLive(text: string, feeding: FeedOptions): Promise<LiveResult> {
   const { model, chunks, delay, isWatching = false, limits = {}, keyNs = 1e15 } = feeding;
-  const violations: Violation[] = [];
+  const violations: FirstLiveViolation[] = [];
   const judge = new LiveJudge({
     model: defined(MODELS.get(model), 'a model'),
     now: UNLIMITED.now,
@@ -128,7 +131,7 @@ const history = fc
   })
   .map(({ torn, marks, values, plant, ...rest }) => {
     const options: GenerateOptions = { ...rest, ...values, ...plant };
-    const events = generateHistory(options);
+    const events = generateRegisterHistory(options);
     const positions = marks.map((mark) => Math.floor(mark * events.length));
     const text = withFaults(events, positions).map(writeJsonlLine).join('');
     return { model: options.model, text: text.slice(0, text.length - torn) };
@@ -202,7 +205,7 @@ describe('limits of the live judge', () => {
     keys: 4,
   };
   // The history must be long enough for the search to check its limits.
-  const long = generateHistory(options).map(writeJsonlLine).join('');
+  const long = generateRegisterHistory(options).map(writeJsonlLine).join('');
   const feed = { model: options.model, chunks: [50_000], delay: () => 0 };
 
   test('a key that exceeds the live memory limit is checked at the end', async () => {

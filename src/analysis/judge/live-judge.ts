@@ -21,7 +21,7 @@ import {
 } from './prove.ts';
 import { VerdictBuilder } from './verdict-builder.ts';
 import { oneEventPerLine, reportFailure } from './verdict.ts';
-import type { FaultWindow, JudgeVerdict, ReportedFailure } from '../../results/verdict.ts';
+import type { FaultWindow, JudgeVerdict, NonLinearizableKeyReport } from '../../results/verdict.ts';
 
 export interface LiveJudgeOptions {
   readonly model: Model;
@@ -30,12 +30,13 @@ export interface LiveJudgeOptions {
   /** Whether to also check unfinished keys periodically. Default false. */
   readonly isWatching?: boolean;
   /** Called once, with the first violation that is found. */
-  readonly onViolation?: ((violation: Violation, failure: ReportedFailure) => void) | undefined;
+  readonly onViolation?:
+    ((violation: FirstLiveViolation, failure: NonLinearizableKeyReport) => void) | undefined;
   readonly limits?: Partial<LiveLimits>;
 }
 
 /** The first proof that the history is not linearizable. */
-export interface Violation {
+export interface FirstLiveViolation {
   readonly key: string | null;
   /** The explanation of the violation. */
   readonly sentence: string;
@@ -73,7 +74,7 @@ export interface LiveProgressCounts {
   readonly keysOpen: number;
 }
 
-export interface FinishOptions {
+export interface FinalCheckOptions {
   readonly budgetNs: number;
   readonly memoryBytesMax: number;
   /** A monotonic clock for the budget, in nanoseconds. */
@@ -195,7 +196,7 @@ export class LiveJudge {
    *
    * @throws InvariantError if a witness fails to replay (a bug in Gong) and no key is invalid
    */
-  async finish(options: FinishOptions): Promise<JudgeVerdict> {
+  async finish(options: FinalCheckOptions): Promise<JudgeVerdict> {
     const { now } = options;
     const begin = now();
     const last = this.#reader.end();
@@ -315,7 +316,7 @@ export class LiveJudge {
     );
     const part = best.verdict === known?.proved.verdict ? known.part : latest;
     if (part.operations > 0) this.#tally.addKeyResult(best, part, this.#getFaultWindows());
-    this.#held -= history.invocations;
+    this.#held -= history.invocationCount;
     this.#open.delete(key);
     if (key === undefined) return;
     this.#decided.add(key);

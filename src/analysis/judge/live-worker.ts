@@ -4,12 +4,12 @@ import { getPriority, setPriority } from 'node:os';
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { assertNever, defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { Host } from '../../lib/threads/host.ts';
+import { WorkerRequestServer } from '../../lib/threads/host.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { monotonicNs as now, YIELD_INTERVAL_NS } from './analysis-budget.ts';
 import { findModel } from './choose-model.ts';
 import { LiveJudge } from './live-judge.ts';
-import type { LiveThread } from './background-judge.ts';
+import type { LiveThreadProtocol } from './background-judge.ts';
 
 const READ_CHUNK_BYTES = 256 * 1024;
 const FILE_POLL_INTERVAL_MS = 100;
@@ -26,10 +26,10 @@ const PROGRESS_INTERVAL_NS = 500 * MILLISECOND;
 const CHECKER_NICENESS = 5;
 const OS_NICENESS_MAX = 19;
 
-const host = new Host<LiveThread>();
+const host = new WorkerRequestServer<LiveThreadProtocol>();
 const { path, model, isWatching } = host.data;
 const interruption = new AbortController();
-const received: { end?: Extract<LiveThread['notice'], { type: 'end' }> } = {};
+const received: { end?: Extract<LiveThreadProtocol['notice'], { type: 'end' }> } = {};
 let wake = new AbortController();
 
 const judge = new LiveJudge({
@@ -40,7 +40,7 @@ const judge = new LiveJudge({
     host.reportProgress({ type: 'violation', violation, failure }),
 });
 
-function handleNotice(notice: LiveThread['notice']): void {
+function handleNotice(notice: LiveThreadProtocol['notice']): void {
   switch (notice.type) {
     case 'finished':
       judge.markKeyFinished(notice.key, notice.line);

@@ -1,16 +1,16 @@
 import type { EngineName, Model } from '../../../checker/index.ts';
 import type { HistoryReadSettings } from '../histories/read.ts';
 import { UserError } from '../../lib/user-error.ts';
-import type { ModelInterpretation } from '../../results/interpretation.ts';
-import type { ModelChoice, HistoryWithModel } from './choose-model.ts';
-import type { CheckSelection } from './interpretation.ts';
+import type { LinearizabilityCheckMode } from '../../results/interpretation.ts';
+import type { ModelBindingOptions, HistoryWithModel } from './choose-model.ts';
+import type { ModelOrIsolationChoice } from './interpretation.ts';
 import type { HistoryFiles } from './history-files.ts';
 
 /** The options for loading a history, from the user or from the run that recorded it. */
 export interface LoadRequest {
   /** The name of the history in messages. */
   readonly name: string;
-  readonly choice: CheckSelection<string | Model>;
+  readonly choice: ModelOrIsolationChoice<string | Model>;
   /** True if a Gong run recorded the history, so that its shape is known. */
   readonly isFromRun: boolean;
   readonly reading: HistoryReadSettings;
@@ -21,7 +21,7 @@ export interface LoadRequest {
 /** Operations that a model checks for linearizability. */
 export interface LoadedOperations {
   readonly type: 'operations';
-  readonly interpretation: ModelInterpretation;
+  readonly interpretation: LinearizabilityCheckMode;
   /** The read options that reproduce these operations. */
   readonly reading: HistoryReadSettings;
   readonly modelled: HistoryWithModel;
@@ -46,7 +46,7 @@ export async function loadOperationsForModel(
   logs: HistoryFiles,
   { name, isFromRun }: LoadRequest,
   reading: HistoryReadSettings,
-  choice: Omit<ModelChoice, 'firstStates'> = {},
+  choice: Omit<ModelBindingOptions, 'firstStates'> = {},
 ): Promise<LoadedOperations> {
   const { bindModel } = await import('./choose-model.ts');
   const merged = await logs.read(reading);

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import type { HistoryEvent } from '../../../checker/index.ts';
-import { generateHistory } from '../../../checker/testing/generate.ts';
+import { generateRegisterHistory } from '../../../checker/testing/generate.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import type { AnalysisRequest } from './analysis.ts';
@@ -45,7 +45,7 @@ function extractClientLog(events: readonly HistoryEvent[], process: number): rea
 test('merged logs of three clients get the verdict of the single log, even if all use process 1', async () => {
   const verdicts = new Set<boolean | 'unknown'>();
   for (let seed = 0; seed < 24; seed++) {
-    const events = generateHistory({
+    const events = generateRegisterHistory({
       seed,
       model: 'cas-register',
       operations: 40,

@@ -1,7 +1,7 @@
 // A pool worker: checks keys from the shared queue until the queue is empty.
 import { MODELS } from '../../../checker/index.ts';
 import { defined } from '../../lib/assert.ts';
-import { Host } from '../../lib/threads/host.ts';
+import { WorkerRequestServer } from '../../lib/threads/host.ts';
 import { getKeyTable } from './key-partition.ts';
 import {
   IDLE_WORKER_MARKER,
@@ -13,7 +13,7 @@ import { checkAndVerifyKey, makeUnsearchedResult, type KeyResult } from './prove
 import { restoreSharedHistory } from './shared-history.ts';
 import { isInterrupted, keyTimeBudgetNs, claimNextKey } from './work-queue.ts';
 
-const host = new Host<PoolThreadProtocol>();
+const host = new WorkerRequestServer<PoolThreadProtocol>();
 const { history, busy, lane, model: modelName } = host.data;
 const grouped = restoreSharedHistory(history);
 const model = defined(MODELS.get(modelName), 'the pool worker received an unknown model name');

@@ -1,5 +1,9 @@
 import { SECOND } from '../../lib/duration.ts';
-import { Thread, ThreadLostError, type ThreadProtocol } from '../../lib/threads/thread.ts';
+import {
+  WorkerThreadClient,
+  ThreadLostError,
+  type ThreadProtocol,
+} from '../../lib/threads/thread.ts';
 import type { KeyCheckOptions, KeyResult } from './prove.ts';
 import type { SharedHistory } from './shared-history.ts';
 import type { WorkQueue } from './work-queue.ts';
@@ -65,7 +69,7 @@ export interface PoolOptions extends KeyCheckOptions {
 export class CheckerThreadPool implements Disposable {
   readonly #options: PoolOptions;
   readonly #busy: Int32Array;
-  readonly #threads: readonly Thread<PoolThreadProtocol>[];
+  readonly #threads: readonly WorkerThreadClient<PoolThreadProtocol>[];
   #idle: Promise<unknown> = Promise.resolve();
   /** The keys that exhausted a worker's heap or whose search ignored the deadline. */
   readonly fatalKeys: Map<number, 'memory' | 'time'> = new Map();
@@ -78,7 +82,7 @@ export class CheckerThreadPool implements Disposable {
     this.#threads = Array.from(
       { length: threads },
       (_, lane) =>
-        new Thread(options.program ?? WORKER_MODULE, {
+        new WorkerThreadClient(options.program ?? WORKER_MODULE, {
           name: `judge ${lane}`,
           heapMebibytesMax: options.heapMebibytesMax ?? HEAP_MEBIBYTES_MAX,
           data: { history, model, engine, isVerified, explainNs, busy, lane },

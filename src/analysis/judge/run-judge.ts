@@ -1,9 +1,9 @@
 import { BackgroundJudge } from './background-judge.ts';
-import { chooseRunInterpretation, type RunCheckSettings } from './interpretation.ts';
-import { IsolationJudge, type IsolationJudgeOptions } from './isolation/running-judge.ts';
+import { chooseRunModelOrIsolation, type RunCheckSettings } from './interpretation.ts';
+import { LiveIsolationJudge, type IsolationJudgeOptions } from './isolation/running-judge.ts';
 import { makeIsolationTask } from './isolation/verdict.ts';
 
-export type RunJudge = BackgroundJudge | IsolationJudge;
+export type RunJudge = BackgroundJudge | LiveIsolationJudge;
 
 /**
  * Starts checking the history of a run while it is written. `analyzeHistory` interprets the finished run
@@ -14,9 +14,9 @@ export function startRunJudge(
   run: RunCheckSettings,
   options: IsolationJudgeOptions,
 ): RunJudge {
-  const interpretation = chooseRunInterpretation(run);
+  const interpretation = chooseRunModelOrIsolation(run);
   if (interpretation.type === 'isolation') {
-    return new IsolationJudge(makeIsolationTask(path, run.model, interpretation), options);
+    return new LiveIsolationJudge(makeIsolationTask(path, run.model, interpretation), options);
   }
   const { isWatching, note } = options;
   return new BackgroundJudge({ path, model: interpretation.model, isWatching, note });

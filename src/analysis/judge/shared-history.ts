@@ -15,12 +15,12 @@ export interface SharedHistory {
 /** Moves a history to shared memory. Columns that are already there are not copied. */
 export function shareHistory({ columns, starts }: GroupedColumns): SharedHistory {
   return {
-    columns: snapshotOf(sharedColumns(columns)),
+    columns: snapshotOf(moveColumnsToSharedMemory(columns)),
     starts: toSharedColumn(starts, Int32Array),
   };
 }
 
-function sharedColumns(columns: Columns): Columns {
+function moveColumnsToSharedMemory(columns: Columns): Columns {
   const { refused, linesForTimes, furtherProcesses: further } = columns;
   return {
     ...columns,
@@ -36,7 +36,7 @@ function sharedColumns(columns: Columns): Columns {
     key: toSharedColumn(columns.key, Int32Array),
     node: toSharedColumn(columns.node, Int32Array),
     servedBy: toSharedColumn(columns.servedBy, Int32Array),
-    ...(refused && { refused: sharedColumns(refused) }),
+    ...(refused && { refused: moveColumnsToSharedMemory(refused) }),
     ...(further && {
       furtherProcesses: { from: further.from, of: toSharedColumn(further.of, Float64Array) },
     }),

@@ -1,4 +1,4 @@
-import { HistoryInput, isPipe } from '../histories/input.ts';
+import { RewindableHistoryInput, isPipe } from '../histories/input.ts';
 import {
   resolveNilMeaning,
   type HistoryReadSettings,
@@ -25,7 +25,7 @@ export async function resolveStreamOptions(
 }> {
   const inferring: HistoryReadSettings = { isIndependent: 'auto', ...given };
   if (isPipe(path)) return { reading: inferring, order: given.order };
-  await using input = await HistoryInput.open(path);
+  await using input = await RewindableHistoryInput.open(path);
   const { reading, isRearranged, columns } = await readHistoryWithFallback(input, {
     reading: inferring,
     signal,

@@ -2,7 +2,7 @@ import type { Model } from '../../../checker/index.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import type { StopReason } from './analysis-budget.ts';
 import type { Analysis } from './analysis.ts';
-import { type CheckSelection, STRICT_SERIALIZABLE } from './interpretation.ts';
+import { type ModelOrIsolationChoice, STRICT_SERIALIZABLE } from './interpretation.ts';
 import { resultFromAnomalies } from './isolation/verdict.ts';
 
 /**
@@ -10,7 +10,7 @@ import { resultFromAnomalies } from './isolation/verdict.ts';
  * table or in concatenated logs a later line may have an earlier timestamp.
  */
 export function makeAbortedReadAnalysis(
-  choice: CheckSelection<string | Model>,
+  choice: ModelOrIsolationChoice<string | Model>,
   stopped: StopReason,
   readNs: number,
 ): Analysis {

@@ -1,9 +1,14 @@
 import type { EngineName, Model, Progress } from '../../../checker/index.ts';
 import { assert } from '../../lib/assert.ts';
-import { FailureSelection } from './failure-selection.ts';
+import { ReportedFailureSelector } from './failure-selection.ts';
 import type { KeyPartition } from './key-partition.ts';
 import type { KeyResult } from './prove.ts';
-import { oneEventPerLine, reportFailure, type LineMapper, type ReportContext } from './verdict.ts';
+import {
+  oneEventPerLine,
+  reportFailure,
+  type LineMapper,
+  type ModelAndLineMapper,
+} from './verdict.ts';
 import type { FaultWindow, JudgeVerdict, UndecidedReason } from '../../results/verdict.ts';
 
 export interface HistoryCounts {
@@ -31,8 +36,8 @@ interface UndecidedKey {
  * memory does not grow with the number of valid or invalid keys.
  */
 export class VerdictBuilder {
-  readonly #reportContext: ReportContext;
-  readonly #failures = new FailureSelection();
+  readonly #reportContext: ModelAndLineMapper;
+  readonly #failures = new ReportedFailureSelector();
   readonly #unknown: UndecidedKey[] = [];
   readonly #unproved: string[] = [];
   readonly #engines = new Map<EngineName, number>();

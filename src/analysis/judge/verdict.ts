@@ -19,7 +19,7 @@ import { findOverlappingFaults } from './faults.ts';
 import type {
   FaultWindow,
   ReportedCounterexample,
-  ReportedFailure,
+  NonLinearizableKeyReport,
   ReportedOperation,
   CounterexampleOperation,
   ReportedStaleRead,
@@ -30,7 +30,7 @@ export type LineMapper = (index: number) => number;
 
 export const oneEventPerLine: LineMapper = (index) => index + 1;
 
-export interface ReportContext {
+export interface ModelAndLineMapper {
   readonly model: Model;
   readonly lineOf: LineMapper;
 }
@@ -39,9 +39,9 @@ export interface ReportContext {
 export function reportFailure(
   verdict: Extract<KeyVerdict, { readonly valid: false }>,
   table: Table,
-  context: ReportContext,
+  context: ModelAndLineMapper,
   windows: readonly FaultWindow[],
-): ReportedFailure {
+): NonLinearizableKeyReport {
   const { columns } = table;
   const { stuck, staleReads, counterexample } = verdict;
   const { model, lineOf } = context;
@@ -113,7 +113,7 @@ export function reportFailure(
 /** Describes a counterexample's operations, marking those whose results are irrelevant. */
 function reportCounterexample(
   { isMinimal, operations, before }: Counterexample,
-  context: ReportContext,
+  context: ModelAndLineMapper,
   columns: Columns,
 ): ReportedCounterexample {
   const { model } = context;
@@ -138,7 +138,7 @@ function reportCounterexample(
 
 function reportOperation(
   operation: Operation,
-  { model, lineOf }: ReportContext,
+  { model, lineOf }: ModelAndLineMapper,
   columns: Columns,
 ): ReportedOperation {
   const name = processNameOf(columns, operation.process);

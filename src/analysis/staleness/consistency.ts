@@ -1,5 +1,5 @@
-import { RegisterDecider, type LinearizabilityCheck } from './decider.ts';
-import { findSmallestDelta, type LowerBound } from './delta.ts';
+import { RegisterConsistencyChecker, type LinearizabilityCheck } from './decider.ts';
+import { findSmallestDelta, type ExactValueOrLowerBound } from './delta.ts';
 import { shiftInvocations } from './earlier-reads.ts';
 import {
   SESSION_GUARANTEES,
@@ -17,9 +17,9 @@ export interface ConsistencyMeasures {
    * The smallest Δ (ns) for which the history is Δ-atomic; undefined if untimed and not
    * linearizable.
    */
-  readonly delta: LowerBound | undefined;
+  readonly delta: ExactValueOrLowerBound | undefined;
   /** The smallest k for which the history is k-atomic. */
-  readonly k: LowerBound;
+  readonly k: ExactValueOrLowerBound;
   readonly guarantees: Readonly<Record<Guarantee, GuaranteeResult>>;
 }
 
@@ -34,24 +34,25 @@ export function decideConsistency(
   registers: Iterable<RegisterAnalysis>,
   isLinearizable: LinearizabilityCheck,
 ): ConsistencyMeasures {
-  const decider = new RegisterDecider(isLinearizable);
+  const decider = new RegisterConsistencyChecker(isLinearizable);
   const totals = new ConsistencyTotals(decider);
   const open: RegisterAnalysis[] = [];
   for (const register of registers) {
     decider.addStepBudget(register);
     totals.addProvenViolations(register);
     const isSmall = register.effects.table.size <= FIRST_PASS_SEARCH_OPS_MAX;
-    if (isSmall || register.isExact || !register.mayHaveOrder) totals.searchOpenMeasures(register);
+    if (isSmall || register.isExact || !register.mayHaveOrder)
+      totals.searchUndecidedMeasures(register);
     else open.push(register);
   }
-  for (const register of open) totals.searchOpenMeasures(register);
+  for (const register of open) totals.searchUndecidedMeasures(register);
   return totals.result();
 }
 
-const NO_FINITE_BOUND: LowerBound = { value: null, isExact: true };
+const NO_FINITE_BOUND: ExactValueOrLowerBound = { value: null, isExact: true };
 
 class ConsistencyTotals {
-  readonly #decider: RegisterDecider;
+  readonly #decider: RegisterConsistencyChecker;
   readonly #guarantees = buildGuaranteeRecord(() => ({
     tested: 0,
     broken: 0,
@@ -64,7 +65,7 @@ class ConsistencyTotals {
   #delta = { value: 0, isExact: true };
   #k = { value: 1, isExact: true };
 
-  constructor(decider: RegisterDecider) {
+  constructor(decider: RegisterConsistencyChecker) {
     this.#decider = decider;
   }
 
@@ -85,7 +86,7 @@ class ConsistencyTotals {
     ).value;
   }
 
-  searchOpenMeasures(register: RegisterAnalysis): void {
+  searchUndecidedMeasures(register: RegisterAnalysis): void {
     const isAtomic = this.#decider.isAtomic(register, this.#k.value > 1);
     if (isAtomic === true && !hasSessionOnlyOrdering(register)) return;
     if (isAtomic === false) {

@@ -16,8 +16,8 @@ export type LinearizabilityCheck = (buildTable: () => Table) => boolean | undefi
  * Limits on the search, in steps, so that a history has the same result on every machine. All
  * searches share one budget that grows with the history, and no single search may use all of it.
  */
-const TOTAL_BASE_STEPS = 20_000_000;
-const TOTAL_STEPS_PER_OPERATION = 40;
+const SHARED_BUDGET_BASE_STEPS = 20_000_000;
+const SHARED_BUDGET_STEPS_PER_OP = 40;
 const SEARCH_LIMIT_BASE_STEPS = 1_000_000;
 const SEARCH_LIMIT_STEPS_PER_OPERATION = 25;
 
@@ -25,16 +25,16 @@ const SEARCH_LIMIT_STEPS_PER_OPERATION = 25;
  * Answers questions about a register with the cheapest method that can: the linear-time checks,
  * then the search, then the checker. Every method returns undefined if none of them decides.
  */
-export class RegisterDecider {
+export class RegisterConsistencyChecker {
   readonly #isLinearizable: LinearizabilityCheck;
-  #steps = TOTAL_BASE_STEPS;
+  #steps = SHARED_BUDGET_BASE_STEPS;
 
   constructor(isLinearizable: LinearizabilityCheck) {
     this.#isLinearizable = isLinearizable;
   }
 
   addStepBudget({ effects }: RegisterAnalysis): void {
-    this.#steps += TOTAL_STEPS_PER_OPERATION * effects.table.size;
+    this.#steps += SHARED_BUDGET_STEPS_PER_OP * effects.table.size;
   }
 
   /**

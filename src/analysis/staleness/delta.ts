@@ -1,5 +1,5 @@
 /** A measure of a history (Δ or k), or a lower bound on it. */
-export interface LowerBound {
+export interface ExactValueOrLowerBound {
   /** Null if no finite value suffices. */
   readonly value: number | null;
   /** False if `value` is only a lower bound. */
@@ -19,7 +19,7 @@ export function findSmallestDelta(
   times: Float64Array,
   least: number,
   isDeltaAtomic: (deltaNs: number) => boolean | undefined,
-): LowerBound & { readonly value: number } {
+): ExactValueOrLowerBound & { readonly value: number } {
   const isLeastEnough = isDeltaAtomic(least);
   if (isLeastEnough !== false) return { value: least, isExact: isLeastEnough === true };
   let tooSmall = least;

@@ -1,5 +1,5 @@
 import { pickColumns, Table } from '../../../checker/index.ts';
-import { READ_KIND, type RegisterEffects } from './effects.ts';
+import { READ_KIND, type EncodedRegisterOperations } from './effects.ts';
 
 /** Returns the timestamp of each event by rank; undefined if timestamps are absent or decrease. */
 export function eventTimes({ events, columns }: Table): Float64Array | undefined {
@@ -38,7 +38,7 @@ export function shiftInvocations(table: Table, times: Float64Array, deltaNs: num
 
 /** Returns a register's history with each read invoked just before the event `readBegins[row]`. */
 export function withEarlierReadInvocations(
-  { table, kind }: RegisterEffects,
+  { table, kind }: EncodedRegisterOperations,
   readBegins: Int32Array,
 ): Table {
   const { events, columns, size } = table;

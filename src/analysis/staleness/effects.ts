@@ -13,7 +13,7 @@ export const WRITE_KIND = 2;
 export const CAS_MISMATCH_KIND = 3;
 
 /** The operations on one register, with values numbered from 0. */
-export interface RegisterEffects {
+export interface EncodedRegisterOperations {
   readonly table: Table;
   /** Per row: `IGNORED_READ_KIND`, `READ_KIND`, `WRITE_KIND` or `CAS_MISMATCH_KIND`. */
   readonly kind: Uint8Array;
@@ -39,11 +39,11 @@ export interface RegisterEffects {
 }
 
 /** @param initial - undefined if the initial value is unknown */
-export function findRegisterEffects(
+export function encodeRegisterOperations(
   table: Table,
   model: Model,
   initial: Json | undefined,
-): RegisterEffects {
+): EncodedRegisterOperations {
   const { size, columns } = table;
   const cursor = new Cursor(columns);
   const numbers = new Map<number, number>();

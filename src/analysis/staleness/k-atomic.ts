@@ -18,10 +18,10 @@ const INITIAL_VERSION_RANK = -0.5;
  * A write counts as ended as soon as a read of its value has ended.
  */
 export function isTwoAtomic(versions: RegisterVersions, chains: VersionChains): boolean {
-  return new TwoAtomicitySearch(versions, chains.order).canPlaceAll();
+  return new TwoAtomicitySearch(versions, chains.order).hasTwoAtomicOrder();
 }
 
-type EpochOutcome = 'complete' | 'impossible' | 'too-long';
+type EpochPlacementResult = 'complete' | 'impossible' | 'too-long';
 
 class TwoAtomicitySearch {
   readonly #versions: RegisterVersions;
@@ -76,7 +76,7 @@ class TwoAtomicitySearch {
     this.#left = shown.length;
   }
 
-  canPlaceAll(): boolean {
+  hasTwoAtomicOrder(): boolean {
     while (this.#left > 0) {
       if (!this.#completeEpoch()) return false;
     }
@@ -120,12 +120,12 @@ class TwoAtomicitySearch {
     return -Infinity;
   }
 
-  #tryEpoch(last: number, steps: number): EpochOutcome {
+  #tryEpoch(last: number, steps: number): EpochPlacementResult {
     const readsLeft = this.#readsLeft;
     const beginsLeft = this.#beginsLeft;
     const placed: number[] = [];
     let next = last;
-    let end: EpochOutcome = 'too-long';
+    let end: EpochPlacementResult = 'too-long';
     while (placed.length < steps) {
       const before = this.#prependVersion(next);
       if (before !== 'impossible') placed.push(next);

@@ -3,7 +3,7 @@ import { NONE, READ_KIND } from './effects.ts';
 import { INITIAL_VERSION, type RegisterVersions } from './versions.ts';
 
 /** A read of a version that was certainly overwritten before the read began, as table rows. */
-export interface StaleReadRows {
+export interface StaleReadEvidence {
   readonly row: number;
   /** A mutation that overwrote the version, directly or later. */
   readonly newer: number;
@@ -45,9 +45,9 @@ export function findStaleReads(
   versions: RegisterVersions,
   overwriters: Int32Array,
   times: Float64Array | undefined,
-): readonly StaleReadRows[] {
+): readonly StaleReadEvidence[] {
   const { table, count, of, kind, confirmedAt, confirmedBy, writer, invokedBefore } = versions;
-  const late: StaleReadRows[] = [];
+  const late: StaleReadEvidence[] = [];
   // Counts the versions confirmed so far, by the rows of their writes.
   const shown = new SuffixFenwickTree(table.size);
   let byConfirmation: Int32Array | undefined;

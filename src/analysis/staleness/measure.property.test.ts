@@ -6,13 +6,13 @@ import {
   type HistoryEvent,
   type Operation,
 } from '../../../checker/index.ts';
-import { generateHistory } from '../../../checker/testing/generate.ts';
+import { generateRegisterHistory } from '../../../checker/testing/generate.ts';
 import { generateStaleReadHistory } from '../../../checker/testing/lagging.ts';
 import { defined } from '../../lib/assert.ts';
-import { measureStaleness, type Staleness } from './measure.ts';
+import { measureStaleness, type StalenessMeasurements } from './measure.ts';
 import { runLaggingStore } from './testing/lagging-store.ts';
 
-function measure(operations: readonly Operation[], model = 'cas-register'): Staleness {
+function measure(operations: readonly Operation[], model = 'cas-register'): StalenessMeasurements {
   return measureStaleness(
     columnsOf(operations),
     defined(MODELS.get(model), 'the model is unknown'),
@@ -75,7 +75,7 @@ test('a linearizable history has no stale read, satisfies every session guarante
     const isRepeating = seed % 3 === 0;
     const { stale, corrupt, delta, k, guarantees } = measure(
       operationsOf(
-        generateHistory({
+        generateRegisterHistory({
           seed,
           model,
           operations: 80,

@@ -10,7 +10,7 @@ import {
 } from '../../../checker/index.ts';
 import { decideConsistency, type ConsistencyMeasures } from './consistency.ts';
 import type { LinearizabilityCheck } from './decider.ts';
-import { findRegisterEffects, NONE, READ_KIND } from './effects.ts';
+import { encodeRegisterOperations, NONE, READ_KIND } from './effects.ts';
 import { analyzeRegister, type RegisterAnalysis } from './register.ts';
 import type { CorruptReadReason } from './versions.ts';
 
@@ -39,17 +39,17 @@ export interface CorruptRead {
 }
 
 /** The number of completed reads whose staleness cannot be measured, for one reason. */
-export interface UnmeasuredReads {
+export interface UnmeasuredReadCount {
   readonly why: 'repeated' | 'unknown-beginning' | 'depends-on-state';
   readonly reads: number;
 }
 
-export interface Staleness extends ConsistencyMeasures {
+export interface StalenessMeasurements extends ConsistencyMeasures {
   /** False if the history records only the order of its events. */
   readonly hasTimes: boolean;
   /** The number of measured reads per serving node, or under null if the node is unknown. */
   readonly readsByNode: ReadonlyMap<string | null, number>;
-  readonly unmeasured: readonly UnmeasuredReads[];
+  readonly unmeasured: readonly UnmeasuredReadCount[];
   /** The stale reads in invocation order. */
   readonly stale: readonly StaleRead[];
   readonly corrupt: readonly CorruptRead[];
@@ -67,7 +67,7 @@ export function measureStaleness(
   history: Columns,
   model: Model,
   { initialOf = () => model.initial, isLinearizable = () => undefined }: MeasureOptions = {},
-): Staleness {
+): StalenessMeasurements {
   const { columns, starts } = groupByKey(history);
   const refused = collectFailedValues(history, model);
   const reads = new ReadStalenessTotals();
@@ -76,7 +76,7 @@ export function measureStaleness(
     for (let part = 0; part + 1 < starts.length; part++) {
       const [begin, end] = [starts[part] as number, starts[part + 1] as number];
       const table = new Table(sliceColumns(columns, begin, end));
-      const effects = findRegisterEffects(table, model, initialOf(table.key));
+      const effects = encodeRegisterOperations(table, model, initialOf(table.key));
       const register = analyzeRegister(effects, refused.get(table.columns.key[0] ?? NONE));
       reads.add(register);
       yield register;
@@ -106,7 +106,7 @@ function collectFailedValues(
 
 class ReadStalenessTotals {
   readonly #readsByNode = new Map<string | null, number>();
-  readonly #unmeasured = new Map<UnmeasuredReads['why'], number>();
+  readonly #unmeasured = new Map<UnmeasuredReadCount['why'], number>();
   readonly #stale: StaleRead[] = [];
   readonly #corrupt: CorruptRead[] = [];
 
@@ -144,7 +144,7 @@ class ReadStalenessTotals {
     }
   }
 
-  result(): Pick<Staleness, 'readsByNode' | 'unmeasured' | 'stale' | 'corrupt'> {
+  result(): Pick<StalenessMeasurements, 'readsByNode' | 'unmeasured' | 'stale' | 'corrupt'> {
     return {
       readsByNode: this.#readsByNode,
       unmeasured: [...this.#unmeasured].map(([why, reads]) => ({ why, reads })),
@@ -153,7 +153,7 @@ class ReadStalenessTotals {
     };
   }
 
-  #countUnmeasuredReads(why: UnmeasuredReads['why'], reads: number): void {
+  #countUnmeasuredReads(why: UnmeasuredReadCount['why'], reads: number): void {
     if (reads > 0) this.#unmeasured.set(why, (this.#unmeasured.get(why) ?? 0) + reads);
   }
 }

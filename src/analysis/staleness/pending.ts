@@ -4,7 +4,7 @@ import {
   NONE,
   READ_KIND,
   WRITE_KIND,
-  type RegisterEffects,
+  type EncodedRegisterOperations,
 } from './effects.ts';
 
 /** The list id for unconditional mutations. */
@@ -18,8 +18,8 @@ export const UNREAD_WRITES_LIST_ID = 2;
  * The operations that a search has not placed yet. Each is in one doubly linked list, ordered by
  * invocation. Operations must be restored in the reverse order of their removal (dancing links).
  */
-export class PendingOperations {
-  readonly #effects: RegisterEffects;
+export class UnplacedOperationLists {
+  readonly #effects: EncodedRegisterOperations;
   /** Entries below `table.size` are rows; the others are the heads of circular lists. */
   readonly #next: Int32Array;
   readonly #previous: Int32Array;
@@ -29,7 +29,7 @@ export class PendingOperations {
   /** Per value: the number of unplaced completed operations that must observe it. */
   readonly #finders: Int32Array;
 
-  constructor(effects: RegisterEffects) {
+  constructor(effects: EncodedRegisterOperations) {
     const { table, kind, expected, written, valueCount, dependsOnState } = effects;
     this.#effects = effects;
     this.#next = new Int32Array(table.size + 3 + 2 * valueCount);

@@ -6,16 +6,16 @@ import {
   type VersionSpans,
 } from './chains.ts';
 import { eventTimes } from './earlier-reads.ts';
-import { NONE, READ_KIND, WRITE_KIND, type RegisterEffects } from './effects.ts';
+import { NONE, READ_KIND, WRITE_KIND, type EncodedRegisterOperations } from './effects.ts';
 import type { Guarantee, ReadGuarantee } from './guarantees.ts';
-import { findStaleReads, findOverwritingVersions, type StaleReadRows } from './late-reads.ts';
+import { findStaleReads, findOverwritingVersions, type StaleReadEvidence } from './late-reads.ts';
 import { findPredecessors, assignSessionIds, type SessionPredecessors } from './session-order.ts';
 import { countWriteViolations, findPossiblyInitialReads, findReadViolations } from './sessions.ts';
 import { findVersions, type RegisterVersions, INITIAL_VERSION } from './versions.ts';
 
 /** What the linear-time checks establish about one register. Every violation is certain. */
 export interface RegisterAnalysis {
-  readonly effects: RegisterEffects;
+  readonly effects: EncodedRegisterOperations;
   /** The timestamp of each event, from `eventTimes`. */
   readonly times: Float64Array | undefined;
   /** Undefined if the effect of an operation depends on the state. */
@@ -30,7 +30,7 @@ export interface RegisterAnalysis {
   readonly mayBeAtomic: boolean;
   /** False if no order of the writes explains the history, however stale the reads may be. */
   readonly mayHaveOrder: boolean;
-  readonly late: readonly StaleReadRows[];
+  readonly late: readonly StaleReadEvidence[];
   readonly predecessors: Readonly<Record<ReadGuarantee, SessionPredecessors>>;
   /** The rows of the reads that violated each guarantee. */
   readonly violations: Readonly<Record<ReadGuarantee, ReadonlySet<number>>>;
@@ -54,7 +54,7 @@ const NO_VIOLATIONS: Pick<
 
 /** @param failed - the ids of the values that failed writes attempted */
 export function analyzeRegister(
-  effects: RegisterEffects,
+  effects: EncodedRegisterOperations,
   failed: ReadonlySet<number> | undefined,
 ): RegisterAnalysis {
   const { table } = effects;
@@ -85,13 +85,13 @@ export function analyzeRegister(
   const mayHaveOrder = mayBeAtomic || mayBeLinearizable(new Int32Array(table.size));
   const chains = mayHaveOrder ? linked : undefined;
   const overwriters = findOverwritingVersions(versions);
-  const isExact = areVersionsExact(versions, overwriters);
+  const isExact = versionsCoverAllConstraints(versions, overwriters);
   const register = { ...common, chains, isExact, mayBeLinearizable, mayBeAtomic, mayHaveOrder };
   if (mayBeAtomic && !hasSessionOnlyOrdering(register)) return register;
   return {
     ...register,
     late: findStaleReads(versions, overwriters, times),
-    ...findViolations(register, versions, sessions),
+    ...findSessionViolations(register, versions, sessions),
   };
 }
 
@@ -104,7 +104,7 @@ export function hasSessionOnlyOrdering({
 
 /** Counts the compare-and-set operations that certainly took effect. */
 function countConfirmedCasOps(
-  { table, kind, expected }: RegisterEffects,
+  { table, kind, expected }: EncodedRegisterOperations,
   versions: RegisterVersions | undefined,
 ): number {
   let swaps = 0;
@@ -116,7 +116,7 @@ function countConfirmedCasOps(
   return swaps;
 }
 
-function findViolations(
+function findSessionViolations(
   { effects, chains, predecessors }: Pick<RegisterAnalysis, 'effects' | 'chains' | 'predecessors'>,
   versions: RegisterVersions,
   sessions: Int32Array,
@@ -151,7 +151,7 @@ function findViolations(
  * instant during it. Every order satisfies this if the write of `v` was invoked later, or may not
  * have taken effect, or if `v` was certainly overwritten before the compare-and-set ended.
  */
-function areVersionsExact(versions: RegisterVersions, overwriters: Int32Array): boolean {
+function versionsCoverAllConstraints(versions: RegisterVersions, overwriters: Int32Array): boolean {
   const { table, notFound, writer, confirmedAt, isWhole } = versions;
   if (!isWhole) return false;
   return notFound.every(({ row, version }) => {

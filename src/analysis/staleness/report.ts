@@ -1,7 +1,7 @@
 import type { Json } from '../../../checker/index.ts';
-import type { LowerBound } from './delta.ts';
+import type { ExactValueOrLowerBound } from './delta.ts';
 import type { Guarantee, GuaranteeResult } from './guarantees.ts';
-import type { UnmeasuredReads } from './measure.ts';
+import type { UnmeasuredReadCount } from './measure.ts';
 import type { NodeStalenessRow } from './rows.ts';
 import type { CorruptReadReason } from './versions.ts';
 
@@ -51,12 +51,12 @@ export interface StalenessReport {
   readonly readMode: string | null;
   /** One row for all nodes together, followed by one row per node. */
   readonly rows: readonly NodeStalenessRow[];
-  readonly unmeasured: readonly UnmeasuredReads[];
+  readonly unmeasured: readonly UnmeasuredReadCount[];
   /** The stale reads in invocation order. */
   readonly stale: readonly ReportedStaleRead[];
   readonly corrupt: readonly ReportedCorruptRead[];
   /** Δ in nanoseconds; null if the history is not linearizable and has no timestamps. */
-  readonly delta: LowerBound | null;
-  readonly k: LowerBound;
+  readonly delta: ExactValueOrLowerBound | null;
+  readonly k: ExactValueOrLowerBound;
   readonly guarantees: Readonly<Record<Guarantee, GuaranteeResult>>;
 }

@@ -1,4 +1,4 @@
-import type { StaleRead, Staleness } from './measure.ts';
+import type { StaleRead, StalenessMeasurements } from './measure.ts';
 
 export interface NodeStalenessRow {
   /** Null in the row for all nodes. */
@@ -19,7 +19,7 @@ export interface NodeStalenessRow {
 }
 
 /** Returns the total row, then one row per node. Reads without a node count only in the total. */
-export function buildStaleRows(staleness: Staleness): readonly NodeStalenessRow[] {
+export function buildStaleRows(staleness: StalenessMeasurements): readonly NodeStalenessRow[] {
   const { readsByNode, stale, hasTimes } = staleness;
   const all = readsByNode.values().reduce((sum, reads) => sum + reads, 0);
   const byNode = Map.groupBy(stale, ({ read }) => servingNodeOf(read));

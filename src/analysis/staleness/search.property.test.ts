@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { checkKey, MODELS, Table } from '../../../checker/index.ts';
 import { defined } from '../../lib/assert.ts';
 import { shiftInvocations, withEarlierReadInvocations } from './earlier-reads.ts';
-import { findRegisterEffects } from './effects.ts';
+import { encodeRegisterOperations } from './effects.ts';
 import { READ_GUARANTEES } from './guarantees.ts';
 import { isTwoAtomic } from './k-atomic.ts';
 import { analyzeRegister, type RegisterAnalysis } from './register.ts';
@@ -15,7 +15,7 @@ const model = defined(MODELS.get('cas-register'), 'the model is unknown');
 function laggingRegister(seed: number): RegisterAnalysis {
   const load = { requestNs: 1_000, writers: 3, readers: 3, durationNs: 5_000 };
   const { operations } = runLaggingStore({ ...load, seed, lagNs: 200 + 100 * (seed % 8) });
-  return analyzeRegister(findRegisterEffects(Table.of(operations), model, null), undefined);
+  return analyzeRegister(encodeRegisterOperations(Table.of(operations), model, null), undefined);
 }
 
 test('the search, the linear-time checks and the checker agree on longer histories', () => {

@@ -1,8 +1,8 @@
-import { CAS_MISMATCH_KIND, NONE, READ_KIND, type RegisterEffects } from './effects.ts';
+import { CAS_MISMATCH_KIND, NONE, READ_KIND, type EncodedRegisterOperations } from './effects.ts';
 import {
   BLIND_WRITES_LIST_ID,
   READ_ONLY_LIST_ID,
-  PendingOperations,
+  UnplacedOperationLists,
   readListId,
   UNREAD_WRITES_LIST_ID,
   casListId,
@@ -39,14 +39,14 @@ const SEARCH_STATE_STEP_COST = 4;
  * @returns undefined if the budget ran out, or if there are too many possible initial values
  */
 export function hasLegalOrder(
-  effects: RegisterEffects,
+  effects: EncodedRegisterOperations,
   rules: ReadPlacementRules,
   budget: StepBudget,
 ): boolean | undefined {
   const { table, initial, valueCount, dependsOnState } = effects;
   if (budget.steps < table.size || (initial === NONE && dependsOnState)) return undefined;
   budget.steps -= table.size;
-  const pending = new PendingOperations(effects);
+  const pending = new UnplacedOperationLists(effects);
   const values = Array.from({ length: valueCount }, (_, value) => value);
   const unwritten = values.filter((value) => pending.isNeededButUnwritable(value));
   // As an initial value, NONE stands for any value that no operation names.
@@ -79,8 +79,8 @@ interface SearchState {
 }
 
 class LegalOrderSearch {
-  readonly #effects: RegisterEffects;
-  readonly #pending: PendingOperations;
+  readonly #effects: EncodedRegisterOperations;
+  readonly #pending: UnplacedOperationLists;
   readonly #rules: ReadPlacementRules;
   readonly #budget: StepBudget;
   /** Configurations that lead to no legal order, by hash. */
@@ -93,8 +93,8 @@ class LegalOrderSearch {
   #frontier = 0;
 
   constructor(
-    effects: RegisterEffects,
-    pending: PendingOperations,
+    effects: EncodedRegisterOperations,
+    pending: UnplacedOperationLists,
     rules: ReadPlacementRules,
     budget: StepBudget,
   ) {

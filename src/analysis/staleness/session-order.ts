@@ -1,6 +1,6 @@
 import { processNameOf, type Table } from '../../../checker/index.ts';
 import { followsInSession } from '../../../checker/internal.ts';
-import { READ_KIND, type RegisterEffects } from './effects.ts';
+import { READ_KIND, type EncodedRegisterOperations } from './effects.ts';
 
 /** For each completed read, the operations of its session that it must not be older than. */
 export interface SessionPredecessors {
@@ -49,7 +49,7 @@ export function assignSessionIds({ size, columns }: Table): Int32Array {
  * @param source - `READ_KIND` or `WRITE_KIND`
  */
 export function findPredecessors(
-  { table, kind }: RegisterEffects,
+  { table, kind }: EncodedRegisterOperations,
   sessions: Int32Array,
   source: number,
 ): SessionPredecessors {

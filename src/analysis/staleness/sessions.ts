@@ -1,8 +1,8 @@
 import { NEVER } from '../../../checker/index.ts';
 import type { VersionChains } from './chains.ts';
-import { NONE, READ_KIND, WRITE_KIND, type RegisterEffects } from './effects.ts';
+import { NONE, READ_KIND, WRITE_KIND, type EncodedRegisterOperations } from './effects.ts';
 import type { SessionPredecessors } from './session-order.ts';
-import { VersionOrder } from './version-order.ts';
+import { VersionOrderConstraints } from './version-order.ts';
 import type { RegisterVersions } from './versions.ts';
 
 /** What the versions of a register prove about read your writes or monotonic reads. */
@@ -31,7 +31,7 @@ export function findReadViolations(
   { chains, ignored }: ReadViolationOptions,
 ): ReadViolations {
   const { table, kind, of, from, writer, invokedBefore } = versions;
-  const order = chains === undefined ? undefined : new VersionOrder(versions, chains);
+  const order = chains === undefined ? undefined : new VersionOrderConstraints(versions, chains);
   const rows = new Set<number>();
   /** Per read: the last version that its session is known to have read by then. */
   const lastSeen = new Int32Array(table.size).fill(NONE);
@@ -71,7 +71,7 @@ export function findReadViolations(
  * their session had read no other value before.
  */
 export function findPossiblyInitialReads(
-  { table, kind, expected }: RegisterEffects,
+  { table, kind, expected }: EncodedRegisterOperations,
   { starts, rows }: SessionPredecessors,
 ): Uint8Array {
   const marks = new Uint8Array(table.size);

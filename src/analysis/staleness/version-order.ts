@@ -10,7 +10,7 @@ const DFS_FINISHED = 2;
  * Constraints on the version order of a register, in addition to those of the history: a version
  * confirmed before a write was invoked precedes that write, and each chain is contiguous.
  */
-export class VersionOrder {
+export class VersionOrderConstraints {
   readonly #versions: RegisterVersions;
   readonly #chains: VersionChains;
   /** Per version: its chain, and its index in `VersionChains.order`. */

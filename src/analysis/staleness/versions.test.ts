@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { columnsOf, MODELS, pair, type HistoryEvent, type Json } from '../../../checker/index.ts';
 import { defined } from '../../lib/assert.ts';
-import { measureStaleness, type Staleness } from './measure.ts';
+import { measureStaleness, type StalenessMeasurements } from './measure.ts';
 
 type Step = readonly [type: HistoryEvent['type'], process: number, f: string, value: Json];
 
 function measure(
   steps: readonly Step[],
   initial?: { readonly value: Json | undefined },
-): Staleness {
+): StalenessMeasurements {
   const events = steps.map(([type, process, f, value], index) => {
     return { index, time: 10 * index, type, process, f, value };
   });

@@ -1,5 +1,11 @@
 import { NEVER, type Table } from '../../../checker/index.ts';
-import { CAS_MISMATCH_KIND, NONE, READ_KIND, WRITE_KIND, type RegisterEffects } from './effects.ts';
+import {
+  CAS_MISMATCH_KIND,
+  NONE,
+  READ_KIND,
+  WRITE_KIND,
+  type EncodedRegisterOperations,
+} from './effects.ts';
 
 /** The version of the register before the first write. */
 export const INITIAL_VERSION = 0;
@@ -41,7 +47,7 @@ export interface RegisterVersions {
   readonly invokedBefore: Int32Array;
   /** Per row: the version that the operation wrote or read; NONE if that is unknown. */
   readonly of: Int32Array;
-  /** Per row: the kind of operation, as in `RegisterEffects`. */
+  /** Per row: the kind of operation, as in `EncodedRegisterOperations`. */
   readonly kind: Uint8Array;
   /** The reads of values that match no version, in completion order. */
   readonly corrupt: readonly { readonly row: number; readonly why: CorruptReadReason }[];
@@ -71,7 +77,7 @@ const AMBIGUOUS_VERSION = -2;
  * @param failed - the ids of the values that failed writes attempted
  */
 export function findVersions(
-  effects: RegisterEffects,
+  effects: EncodedRegisterOperations,
   failed: ReadonlySet<number> | undefined,
 ): RegisterVersions {
   const { table, kind, expected, initial, valueIds } = effects;
@@ -134,7 +140,7 @@ export function findVersions(
 }
 
 /** Gives each mutation a version. `byValue` holds each value's version, or a sentinel. */
-function assignWriteVersions(effects: RegisterEffects) {
+function assignWriteVersions(effects: EncodedRegisterOperations) {
   const { table, kind, written, initial, valueCount, valueIds } = effects;
   const writer = new Int32Array(table.size + 1).fill(NONE);
   const value = new Int32Array(table.size + 1);

@@ -4,7 +4,7 @@ import {
   comparePairs,
   type PairedComparisonResult,
   type MeasurementPair,
-  pValueOfPairs,
+  computePairedPValue,
 } from './comparison.ts';
 
 /** Returns an approximately standard normal variate. */
@@ -136,9 +136,9 @@ test('the sequential p-value is below alpha exactly when the comparison reports 
   for (let round = 0; round < 60; round++) {
     const pairs = drawPairs(random, 8 + round, 1.1, 0.1);
     const { answer } = comparePairs(pairs, { precision: 0 });
-    expect(pValueOfPairs(pairs) <= 0.05, `round ${round}`).toBe(answer !== 'unknown');
+    expect(computePairedPValue(pairs) <= 0.05, `round ${round}`).toBe(answer !== 'unknown');
   }
-  expect(pValueOfPairs(drawPairs(random, 60, 3, 0.1))).toBe(0.001);
-  expect(pValueOfPairs([{ base: 1, other: 2 }])).toBe(1);
-  expect(pValueOfPairs([])).toBe(1);
+  expect(computePairedPValue(drawPairs(random, 60, 3, 0.1))).toBe(0.001);
+  expect(computePairedPValue([{ base: 1, other: 2 }])).toBe(1);
+  expect(computePairedPValue([])).toBe(1);
 });

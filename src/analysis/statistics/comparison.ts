@@ -2,7 +2,7 @@ import {
   sequentialPValue,
   significanceLevelAt,
   INTERIM_ANALYSES_MAX,
-  firstSignificanceLevel,
+  firstAnalysisAlpha,
 } from './sequential-testing.ts';
 import { type CenterEstimate, estimateCenter, signedRankPValue } from './signed-ranks.ts';
 
@@ -60,7 +60,7 @@ export function comparePairs(
 ): PairedComparisonResult {
   const { precision, alpha = 0.05, floor = 0 } = options;
   const ratios = pairs.slice(0, INTERIM_ANALYSES_MAX).map((pair) => logRatio(pair, floor));
-  const level = significanceLevelAt(ratios.length, firstSignificanceLevel(alpha));
+  const level = significanceLevelAt(ratios.length, firstAnalysisAlpha(alpha));
   const found = estimateCenter(ratios, level);
   if (found === undefined) {
     const nothing = { ratio: null, low: null, high: null, pairsLeft: null };
@@ -86,7 +86,7 @@ export function comparePairs(
  * Returns the sequential p-value (at least 0.001) of a secondary metric. `adjustHolm` then corrects
  * for multiple metrics. Throws RangeError if a value is not positive.
  */
-export function pValueOfPairs(
+export function computePairedPValue(
   pairs: readonly MeasurementPair[],
   { floor = 0 }: Pick<ComparisonOptions, 'floor'> = {},
 ): number {
@@ -96,7 +96,7 @@ export function pValueOfPairs(
 
 /** Returns the smallest p-value attainable with this many pairs. */
 export function smallestPValue(pairs: number): number {
-  return pValueOfPairs(Array.from({ length: pairs }, () => ({ base: 1, other: 2 })));
+  return computePairedPValue(Array.from({ length: pairs }, () => ({ base: 1, other: 2 })));
 }
 
 function logRatio({ base, other }: MeasurementPair, floor: number): number {

@@ -29,7 +29,7 @@ function bucketUpperBoundNs(bucket: number): number {
  * A reusable two-digit latency histogram for one short interval, exported as sparse counts.
  * `LatencyHistogram` is more precise but too large to keep one per second.
  */
-export class IntervalHistogram {
+export class CoarseLatencyHistogram {
   readonly #counts = new Uint32Array(BUCKET_COUNT);
   #lowest = BUCKET_COUNT;
   #highest = -1;

@@ -1,7 +1,7 @@
 import type { RunStatisticsSnapshot } from './run-statistics.ts';
 
 /** The load that the clients generated and what limited it. Shares range from 0 to 1. */
-export interface LoadReport {
+export interface LoadGenerationStats {
   /** The requested operations per second; null for a closed loop. */
   readonly askedPerSecond: number | null;
   /** The number of operations scheduled before the clients stopped; null for a closed loop. */
@@ -25,13 +25,16 @@ export interface LoadReport {
 }
 
 /** The content of `stats.json`: the measurements and the load under which they were taken. */
-export type StatsFile = RunStatisticsSnapshot & { readonly load: LoadReport };
+export type StatsFile = RunStatisticsSnapshot & { readonly load: LoadGenerationStats };
 
 /** Operations scheduled this close to the end still wait for their timer and do not count. */
 const END_OF_RUN_GRACE_SECONDS = 0.02;
 
 /** Counts the scheduled operations that were never sent because all clients were busy. */
-export function countUnsentOperations({ askedPerSecond, neverStarted }: LoadReport): number {
+export function countUnsentOperations({
+  askedPerSecond,
+  neverStarted,
+}: LoadGenerationStats): number {
   return neverStarted > Math.max(1, (askedPerSecond ?? 0) * END_OF_RUN_GRACE_SECONDS)
     ? neverStarted
     : 0;

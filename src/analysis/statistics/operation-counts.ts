@@ -2,7 +2,7 @@ import { formatPercent } from '../../lib/text.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 
 /** A group of errors with the same outcome and the same message, ignoring numbers. */
-export interface ErrorKind {
+export interface ErrorGroupTally {
   readonly outcome: 'failed' | 'unanswered';
   readonly kind: string;
   readonly count: number;
@@ -20,7 +20,7 @@ export interface OperationCounts {
   /** The operations that timed out, or were scheduled and never sent. */
   readonly unanswered: number;
   /** The errors by kind, most frequent first. */
-  readonly errorKinds: readonly ErrorKind[];
+  readonly errorKinds: readonly ErrorGroupTally[];
 }
 
 /** The share of the operations that did not succeed, from 0 to 1. */
@@ -38,7 +38,7 @@ export function describeCounts(counts: OperationCounts): string {
 const LISTED_ERROR_KINDS_MAX = 3;
 
 /** The counts and the most frequent kinds of error in one line; undefined without errors. */
-export function summarizeErrors(counts: OperationCounts | null | undefined): string | undefined {
+export function formatErrorSummary(counts: OperationCounts | null | undefined): string | undefined {
   if (!counts || counts.errorKinds.length === 0) return undefined;
   const kinds = counts.errorKinds.map(({ count, kind }) => `${count} × ${kind}`);
   const more = kinds.length > LISTED_ERROR_KINDS_MAX ? ['…'] : [];
@@ -65,7 +65,7 @@ export function sumCounts(all: readonly OperationCounts[]): OperationCounts {
 /** Counts operations by outcome, and errors by kind, in constant memory. */
 export class OperationCounter {
   readonly #timeoutNs: number;
-  readonly #kinds = new Map<string, ErrorKind>();
+  readonly #kinds = new Map<string, ErrorGroupTally>();
   #succeeded = 0;
 
   constructor(timeoutNs: number) {
@@ -89,7 +89,7 @@ export class OperationCounter {
     this.addErrorKind({ outcome, kind, count: 1, maxNs: Math.round(waitedNs) });
   }
 
-  addErrorKind(errors: ErrorKind): void {
+  addErrorKind(errors: ErrorGroupTally): void {
     const { outcome, count, maxNs } = errors;
     const pattern = errors.kind.replace(
       NUMBER_OR_STATUS_REGEX,
@@ -118,7 +118,7 @@ export class OperationCounter {
 
   counts(): OperationCounts {
     const errorKinds = [...this.#kinds.values()].toSorted((a, b) => b.count - a.count);
-    const total = (outcome: ErrorKind['outcome']): number =>
+    const total = (outcome: ErrorGroupTally['outcome']): number =>
       errorKinds.reduce((sum, one) => sum + (one.outcome === outcome ? one.count : 0), 0);
     const [succeeded, failed, unanswered] = [this.#succeeded, total('failed'), total('unanswered')];
     return { started: succeeded + failed + unanswered, succeeded, failed, unanswered, errorKinds };

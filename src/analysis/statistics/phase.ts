@@ -27,7 +27,7 @@ export interface FaultInterval {
   readonly healedNs: number | null;
 }
 
-export type PhaseLengths = Readonly<Record<Phase, number>>;
+export type DurationNsByPhase = Readonly<Record<Phase, number>>;
 
 /** Tracks the active faults. Each change must be reported before the completions that follow it. */
 export class PhaseTracker {
@@ -70,7 +70,7 @@ export class PhaseTracker {
   }
 }
 
-export interface PhaseBounds {
+export interface RunSpanWithRecovery {
   readonly startNs: number;
   readonly endNs: number;
   readonly recoveryNs: number;
@@ -79,8 +79,8 @@ export interface PhaseBounds {
 /** Divides the time from `startNs` to `endNs` among the phases. */
 export function phaseLengths(
   intervals: readonly FaultInterval[],
-  { startNs, endNs, recoveryNs }: PhaseBounds,
-): PhaseLengths {
+  { startNs, endNs, recoveryNs }: RunSpanWithRecovery,
+): DurationNsByPhase {
   const clip = (timeNs: number): number => Math.min(Math.max(timeNs, startNs), endNs);
   const active = mergeIntervals(
     intervals.map(({ beganNs, healedNs }) => makeInterval(beganNs, healedNs ?? Infinity)),

@@ -2,7 +2,10 @@
  * How strict the first look must be so that all looks together are wrong with this chance. Written by
  * `npm run statistics:levels` from 1,000,000 series of 1000 looks.
  */
-export const LEVELS: readonly { readonly chance: number; readonly level: number }[] = [
+export const FIRST_ANALYSIS_ALPHA_TABLE: readonly {
+  readonly chance: number;
+  readonly level: number;
+}[] = [
   { chance: 0.3, level: 0.07778 },
   { chance: 0.2, level: 0.04899 },
   { chance: 0.15, level: 0.03277 },

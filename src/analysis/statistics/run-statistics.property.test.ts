@@ -7,7 +7,7 @@ import {
   arbitraryRuns,
   faultsOf,
   operationsOf,
-  recordRun,
+  buildRunStatistics,
   RUN_START_NS,
 } from './testing/generated-run.ts';
 
@@ -16,7 +16,7 @@ const RECOVERY_NS = 900_000_000;
 test('recorded counts, rates and ratios match a direct computation over all operations', () => {
   fc.assert(
     fc.property(arbitraryRuns, (run) => {
-      const statistics = recordRun(run);
+      const statistics = buildRunStatistics(run);
       const snapshot = statistics.snapshot(run.endNs);
       const all = operationsOf(run);
       const ok = all.filter((one) => one.outcome === 'ok');
@@ -45,7 +45,7 @@ test('recorded counts, rates and ratios match a direct computation over all oper
 test('an operation is attributed to the most severe phase that it overlaps', () => {
   fc.assert(
     fc.property(arbitraryRuns, (run) => {
-      const statistics = recordRun(run, { recoveryNs: RECOVERY_NS });
+      const statistics = buildRunStatistics(run, { recoveryNs: RECOVERY_NS });
       const faults = faultsOf(run);
       const phaseOf = (intendedNs: number, completedNs: number): Phase => {
         const isTouched = (beganNs: number, endNs: number): boolean =>
@@ -79,7 +79,7 @@ test('an operation is attributed to the most severe phase that it overlaps', () 
 test('the per-phase latency rows of a function and outcome add up to its total row', () => {
   fc.assert(
     fc.property(arbitraryRuns, (run) => {
-      const { rows, phases } = recordRun(run).snapshot(run.endNs);
+      const { rows, phases } = buildRunStatistics(run).snapshot(run.endNs);
       for (const { f, outcome, latency } of rows) {
         const parts = phases.filter((row) => row.f === f && row.outcome === outcome);
         expect(parts.reduce((sum, row) => sum + row.latency.count, 0)).toBe(latency.count);
@@ -103,7 +103,7 @@ test("the throughput of a phase is computed from that phase's duration only", ()
   phases.recordFaultHeal(0, 6e9 + 1);
   ok(6.5e9);
   const { rows, phases: byPhase, phaseNs } = statistics.snapshot(10e9);
-  expect(statistics.phaseNs(10e9)).toEqual(phaseNs);
+  expect(statistics.computePhaseDurations(10e9)).toEqual(phaseNs);
   expect(phaseNs).toEqual({ steady: 7e9, fault: 2e9, recovery: 1e9 });
   expect(rows.map(({ perSecond }) => perSecond)).toEqual([0.6]);
   expect(byPhase.map(({ phase, perSecond }) => [phase, perSecond])).toEqual([

@@ -6,24 +6,30 @@ import {
   OUTCOMES,
   sumOutcomeCounts,
 } from './outcome.ts';
-import { type Phase, phaseLengths, type PhaseLengths, PhaseTracker, RUN_PHASES } from './phase.ts';
 import {
-  FunctionSeries,
+  type Phase,
+  phaseLengths,
+  type DurationNsByPhase,
+  PhaseTracker,
+  RUN_PHASES,
+} from './phase.ts';
+import {
+  OperationSeriesRecorder,
   chooseIntervalNs,
-  type SeriesBounds,
-  DEFAULT_SERIES_BOUNDS,
+  type SeriesResolutionLimits,
+  DEFAULT_SERIES_RESOLUTION,
   buildSeries,
 } from './series.ts';
 import {
   type LatencyRow,
-  type PhaseRow,
+  type PhaseLatencyRow,
   type RunStatisticsSnapshot,
-  STATISTICS_SCHEMA,
+  STATISTICS_SCHEMA_VERSION,
 } from './snapshot.ts';
 import { UnavailabilityTracker } from './unavailability.ts';
 
 export type { Outcome, OutcomeCounts } from './outcome.ts';
-export type { Phase, PhaseLengths } from './phase.ts';
+export type { Phase, DurationNsByPhase } from './phase.ts';
 export type { RunStatisticsSnapshot, ThresholdResult } from './snapshot.ts';
 
 /** The measurement of one operation. Times are nanoseconds since the run began. */
@@ -45,19 +51,19 @@ export interface StatisticsOptions {
   readonly startNs: number;
   /** Tracks the injected faults. If omitted, the entire run is steady. */
   readonly phases?: PhaseTracker;
-  readonly seriesBounds?: SeriesBounds;
+  readonly seriesBounds?: SeriesResolutionLimits;
 }
 
 /** Counts and times operations, recorded in completion order, in bounded memory. */
 export class RunStatistics {
   readonly #startNs: number;
   readonly #phases: PhaseTracker;
-  readonly #seriesBounds: SeriesBounds;
+  readonly #seriesBounds: SeriesResolutionLimits;
   readonly #functions = new Map<string, FunctionStatistics>();
   readonly #all: UnavailabilityTracker;
   readonly #mutations: UnavailabilityTracker;
 
-  constructor({ startNs, phases, seriesBounds = DEFAULT_SERIES_BOUNDS }: StatisticsOptions) {
+  constructor({ startNs, phases, seriesBounds = DEFAULT_SERIES_RESOLUTION }: StatisticsOptions) {
     this.#startNs = startNs;
     this.#phases = phases ?? new PhaseTracker();
     this.#seriesBounds = seriesBounds;
@@ -89,7 +95,7 @@ export class RunStatistics {
   }
 
   /** Returns the time spent in each phase until `endNs`. */
-  phaseNs(endNs: number): PhaseLengths {
+  computePhaseDurations(endNs: number): DurationNsByPhase {
     const { intervals, recoveryNs } = this.#phases;
     return phaseLengths(intervals, { startNs: this.#startNs, endNs, recoveryNs });
   }
@@ -98,13 +104,13 @@ export class RunStatistics {
   snapshot(endNs: number): RunStatisticsSnapshot {
     const { intervals, recoveryNs } = this.#phases;
     const startNs = this.#startNs;
-    const span = { startNs, endNs, phaseNs: this.phaseNs(endNs) };
+    const span = { startNs, endNs, phaseNs: this.computePhaseDurations(endNs) };
     const functions = [...this.#functions.entries()].toSorted(([a], [b]) => (a < b ? -1 : 1));
     const rows = functions.map(([f, one]) =>
       one.buildLatencyRows(f, endNs - startNs, span.phaseNs),
     );
     const intervalNs = chooseIntervalNs(span, this.#seriesBounds);
-    const cells = functions.map(([f, one]) => [f, one.series.bucketsOfLength(intervalNs)] as const);
+    const cells = functions.map(([f, one]) => [f, one.series.resampleBuckets(intervalNs)] as const);
     const all = this.#all.snapshot(endNs, intervals);
     const mutations = this.#mutations.hasOperations
       ? this.#mutations.snapshot(endNs, intervals)
@@ -115,7 +121,7 @@ export class RunStatistics {
       return { operations, okPerSecond, okRatio: total === 0 ? null : operations.ok / total };
     };
     return {
-      schema: STATISTICS_SCHEMA,
+      schema: STATISTICS_SCHEMA_VERSION,
       startNs,
       endNs,
       ...summarize(this.counts),
@@ -147,12 +153,12 @@ export class RunStatistics {
 /** The statistics of one operation function, such as `read`. */
 class FunctionStatistics {
   readonly counts: Record<Outcome, number> = { ok: 0, fail: 0, info: 0 };
-  readonly series: FunctionSeries;
+  readonly series: OperationSeriesRecorder;
   readonly watch: UnavailabilityTracker;
   readonly #histograms: Record<Outcome, Partial<Record<Phase, LatencyHistogram>>>;
 
-  constructor(startNs: number, seriesBounds: SeriesBounds) {
-    this.series = new FunctionSeries(seriesBounds);
+  constructor(startNs: number, seriesBounds: SeriesResolutionLimits) {
+    this.series = new OperationSeriesRecorder(seriesBounds);
     this.watch = new UnavailabilityTracker(startNs);
     this.#histograms = { ok: {}, fail: {}, info: {} };
   }
@@ -171,9 +177,9 @@ class FunctionStatistics {
   }
 
   /** Builds one latency row per outcome and one per outcome and phase, skipping empty ones. */
-  buildLatencyRows(f: string, runNs: number, phaseNs: PhaseLengths) {
+  buildLatencyRows(f: string, runNs: number, phaseNs: DurationNsByPhase) {
     const rows: LatencyRow[] = [];
-    const phases: PhaseRow[] = [];
+    const phases: PhaseLatencyRow[] = [];
     for (const outcome of OUTCOMES) {
       const makeRow = (histogram: LatencyHistogram, ns: number): LatencyRow => {
         const perSecond = ratePerSecond(histogram.count, ns);

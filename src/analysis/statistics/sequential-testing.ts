@@ -1,4 +1,4 @@
-import { LEVELS } from './repeated-levels.ts';
+import { FIRST_ANALYSIS_ALPHA_TABLE } from './repeated-levels.ts';
 
 /** The maximum number of interim analyses. A nightly comparison needs fewer. */
 export const INTERIM_ANALYSES_MAX = 1000;
@@ -35,8 +35,8 @@ export function significanceLevelAt(pairCount: number, strictness: number): numb
 }
 
 /** Returns the nominal level of the first analysis that yields the given overall error rate. */
-export function firstSignificanceLevel(chance: number): number {
-  const [first, last] = [LEVELS[0], LEVELS.at(-1)];
+export function firstAnalysisAlpha(chance: number): number {
+  const [first, last] = [FIRST_ANALYSIS_ALPHA_TABLE[0], FIRST_ANALYSIS_ALPHA_TABLE.at(-1)];
   if (first === undefined || last === undefined) return 0;
   if (!(chance <= first.chance && chance >= last.chance)) {
     throw new RangeError(
@@ -52,7 +52,7 @@ export function firstSignificanceLevel(chance: number): number {
  */
 export function sequentialPValue(pairCount: number, pValue: number): number {
   const strictness = pValue / significanceLevelAt(pairCount, 1);
-  const [first, last] = [LEVELS[0], LEVELS.at(-1)];
+  const [first, last] = [FIRST_ANALYSIS_ALPHA_TABLE[0], FIRST_ANALYSIS_ALPHA_TABLE.at(-1)];
   if (first === undefined || last === undefined || strictness > first.level) return 1;
   return strictness <= last.level
     ? last.chance
@@ -67,9 +67,9 @@ function interpolateLevelTable(
 ): number {
   const next = Math.max(
     1,
-    LEVELS.findIndex((row) => row[from] <= value),
+    FIRST_ANALYSIS_ALPHA_TABLE.findIndex((row) => row[from] <= value),
   );
-  const [above, below] = [LEVELS[next - 1], LEVELS[next]];
+  const [above, below] = [FIRST_ANALYSIS_ALPHA_TABLE[next - 1], FIRST_ANALYSIS_ALPHA_TABLE[next]];
   if (above === undefined || below === undefined)
     throw new RangeError(`${value} is outside the table of significance levels`);
   const share = Math.log(above[from] / value) / Math.log(above[from] / below[from]);

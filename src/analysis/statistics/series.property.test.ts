@@ -3,12 +3,17 @@ import { expect, test } from 'vitest';
 import {
   decodeCounts,
   encodeCounts,
-  IntervalHistogram,
+  CoarseLatencyHistogram,
   mergeCounts,
   quantileNs,
 } from './interval-histogram.ts';
-import { FunctionSeries, chooseIntervalNs, DEFAULT_SERIES_BOUNDS } from './series.ts';
-import { arbitraryRuns, operationsOf, recordRun, RUN_START_NS } from './testing/generated-run.ts';
+import { OperationSeriesRecorder, chooseIntervalNs, DEFAULT_SERIES_RESOLUTION } from './series.ts';
+import {
+  arbitraryRuns,
+  operationsOf,
+  buildRunStatistics,
+  RUN_START_NS,
+} from './testing/generated-run.ts';
 
 const latencies = fc.array(
   fc.oneof(fc.integer({ min: 0, max: 2_000_000 }), fc.integer({ min: 0, max: 4e12 })),
@@ -16,7 +21,7 @@ const latencies = fc.array(
 );
 
 function recordLatencies(values: readonly number[]) {
-  const cells = new IntervalHistogram();
+  const cells = new CoarseLatencyHistogram();
   for (const value of values) cells.record(value);
   return cells;
 }
@@ -63,7 +68,7 @@ test.each([3, 4, 9, 3_600])(
     fc.assert(
       fc.property(arbitraryRuns, (run) => {
         const seriesBounds = { intervalNs: 1_000_000_000, intervalsMax };
-        const { series } = recordRun(run, { seriesBounds }).snapshot(run.endNs);
+        const { series } = buildRunStatistics(run, { seriesBounds }).snapshot(run.endNs);
         const { intervalNs, points } = series;
         const starts = [...new Set(points.map(({ startNs }) => startNs))];
         expect(starts.length).toBeLessThanOrEqual(intervalsMax);
@@ -97,12 +102,12 @@ test.each([3, 4, 9, 3_600])(
 );
 
 test('the series of a month-long run fits in 3,600 intervals without losing operations', () => {
-  const series = new FunctionSeries();
+  const series = new OperationSeriesRecorder();
   const endNs = 30 * 24 * 3_600e9;
   const operations = 50_000;
   for (let i = 1; i <= operations; i++) series.record('ok', (endNs / operations) * i, i * 1_000);
   const intervalNs = chooseIntervalNs({ startNs: 0, endNs });
-  const cells = series.bucketsOfLength(intervalNs);
-  expect(cells.length).toBeLessThanOrEqual(DEFAULT_SERIES_BOUNDS.intervalsMax);
+  const cells = series.resampleBuckets(intervalNs);
+  expect(cells.length).toBeLessThanOrEqual(DEFAULT_SERIES_RESOLUTION.intervalsMax);
   expect(cells.reduce((sum, cell) => sum + cell.ok, 0)).toBe(operations);
 });

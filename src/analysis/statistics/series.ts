@@ -1,6 +1,6 @@
 import {
   encodeCounts,
-  IntervalHistogram,
+  CoarseLatencyHistogram,
   mergeCounts,
   EMPTY_BUCKET_COUNTS,
   quantileNs,
@@ -37,14 +37,14 @@ export interface SeriesSnapshot {
 
 type RunSpan = { readonly startNs: number; readonly endNs: number };
 
-export interface SeriesBounds {
+export interface SeriesResolutionLimits {
   /** The initial interval length. */
   readonly intervalNs: number;
   /** Beyond this many intervals, adjacent intervals are merged and the length doubles. */
   readonly intervalsMax: number;
 }
 
-export const DEFAULT_SERIES_BOUNDS: SeriesBounds = {
+export const DEFAULT_SERIES_RESOLUTION: SeriesResolutionLimits = {
   intervalNs: 1_000_000_000,
   intervalsMax: 3_600,
 };
@@ -61,9 +61,9 @@ export interface SeriesBucket {
 }
 
 /** Records one function's operations, in completion order, in bounded memory. */
-export class FunctionSeries {
+export class OperationSeriesRecorder {
   readonly #intervalsMax: number;
-  readonly #latencies = new IntervalHistogram();
+  readonly #latencies = new CoarseLatencyHistogram();
   #intervalNs: number;
   /** The finished intervals in time order, omitting those without a completion. */
   #buckets: SeriesBucket[] = [];
@@ -71,7 +71,7 @@ export class FunctionSeries {
   #open: SeriesBucket = emptyBucket(0);
   #openEndNs: number;
 
-  constructor({ intervalNs, intervalsMax }: SeriesBounds = DEFAULT_SERIES_BOUNDS) {
+  constructor({ intervalNs, intervalsMax }: SeriesResolutionLimits = DEFAULT_SERIES_RESOLUTION) {
     this.#intervalNs = intervalNs;
     this.#intervalsMax = intervalsMax;
     this.#openEndNs = intervalNs;
@@ -88,7 +88,7 @@ export class FunctionSeries {
   }
 
   /** Returns all intervals, merged to the length that `chooseIntervalNs` chose for the run. */
-  bucketsOfLength(intervalNs: number): SeriesBucket[] {
+  resampleBuckets(intervalNs: number): SeriesBucket[] {
     const open = { ...this.#open, latency: this.#latencies.toSparseCounts() };
     return coarsenBuckets([...this.#buckets, open], intervalNs / this.#intervalNs);
   }
@@ -141,7 +141,7 @@ function coarsenBuckets(cells: readonly SeriesBucket[], factor: number): SeriesB
 /** Returns the shortest interval length at which the run spans at most `intervalsMax` intervals. */
 export function chooseIntervalNs(
   run: RunSpan,
-  { intervalNs, intervalsMax }: SeriesBounds = DEFAULT_SERIES_BOUNDS,
+  { intervalNs, intervalsMax }: SeriesResolutionLimits = DEFAULT_SERIES_RESOLUTION,
 ): number {
   let chosenNs = intervalNs;
   for (;;) {

@@ -1,13 +1,13 @@
 import type { LatencySummary } from './latency.ts';
 import type { OperationCounts } from './operation-counts.ts';
 import type { Outcome, OutcomeCounts } from './outcome.ts';
-import type { FaultInterval, Phase, PhaseLengths } from './phase.ts';
+import type { FaultInterval, Phase, DurationNsByPhase } from './phase.ts';
 import type { SeriesSnapshot } from './series.ts';
 import type { StalenessRow } from './staleness.ts';
 import type { TimeInterval } from './time-interval.ts';
 import type { UnavailabilitySnapshot } from './unavailability.ts';
 
-export const STATISTICS_SCHEMA = 1;
+export const STATISTICS_SCHEMA_VERSION = 1;
 
 /** The totals of one operation function, such as `read`. */
 export interface FunctionSummary {
@@ -32,7 +32,7 @@ export interface LatencyRow {
 }
 
 /** A latency row for one phase. `perSecond` is relative to the duration of that phase. */
-export interface PhaseRow extends LatencyRow {
+export interface PhaseLatencyRow extends LatencyRow {
   readonly phase: Phase;
 }
 
@@ -57,7 +57,7 @@ export interface ThresholdResult {
  * are nanoseconds since the run began.
  */
 export interface RunStatisticsSnapshot {
-  readonly schema: typeof STATISTICS_SCHEMA;
+  readonly schema: typeof STATISTICS_SCHEMA_VERSION;
   /** The times at which the clients started and stopped. */
   readonly startNs: number;
   readonly endNs: number;
@@ -70,9 +70,9 @@ export interface RunStatisticsSnapshot {
   readonly functions: readonly FunctionSummary[];
   readonly rows: readonly LatencyRow[];
   /** The latency rows, broken down by phase. */
-  readonly phases: readonly PhaseRow[];
+  readonly phases: readonly PhaseLatencyRow[];
   /** The time spent in each phase. */
-  readonly phaseNs: PhaseLengths;
+  readonly phaseNs: DurationNsByPhase;
   readonly faultStretches: readonly FaultInterval[];
   /** The length of the recovery phase after a heal. */
   readonly recoveryNs: number;

@@ -71,7 +71,7 @@ export class UnavailabilityTracker {
 
   /** @param startNs - the time at which the clients started */
   constructor(startNs: number) {
-    this.#gap = openGap(startNs);
+    this.#gap = createOpenGap(startNs);
     this.#accumulator = new WindowAccumulator(startNs);
   }
 
@@ -86,7 +86,7 @@ export class UnavailabilityTracker {
     }
     gap.waitedFromNs = fromNs;
     gap.endNs = completedNs;
-    this.#gap = openGap(completedNs);
+    this.#gap = createOpenGap(completedNs);
     const lengthNs = completedNs - gap.startNs;
     if (lengthNs > this.#longestKnownNs || lengthNs >= OUTAGE_WINDOW_NS_MIN)
       this.#retainRecentGap(gap);
@@ -133,7 +133,7 @@ export class UnavailabilityTracker {
   }
 }
 
-function openGap(startNs: number): GapBetweenSuccesses {
+function createOpenGap(startNs: number): GapBetweenSuccesses {
   return {
     startNs,
     endNs: Infinity,

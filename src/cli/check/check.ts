@@ -8,13 +8,18 @@ import { analyzeHistory } from '../../analysis/judge/analyze.ts';
 import { CHECK_SCHEMA_VERSION, type CheckJson } from '../../results/check-line.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { type ExitCode, worstExit } from '../../lib/exit-codes.ts';
-import type { ExpectationFile } from '../../experiments/run/expectations.ts';
-import { exitCodeOf, failureMessage, formatStack, usageError } from '../../lib/failure-message.ts';
+import type { KnownViolationsFile } from '../../experiments/run/expectations.ts';
+import {
+  exitCodeOf,
+  formatErrorForTerminal,
+  formatStack,
+  usageError,
+} from '../../lib/failure-message.ts';
 import { parseBudgetFlag, parseDurationFlag } from '../../experiments/run/flag-values.ts';
-import { onSignals } from '../../lib/processes/signals.ts';
+import { installShutdownHandlers } from '../../lib/processes/signals.ts';
 import { locateHistory } from './locate.ts';
 import { printAnalysis, type PrintFlags } from './print.ts';
-import { CheckProgress } from './progress.ts';
+import { CheckProgressReporter } from './progress.ts';
 import { type HistoryReadFlags, parseReadFlags } from './read-flags.ts';
 
 export interface CheckFlags extends HistoryReadFlags, PrintFlags {
@@ -64,7 +69,7 @@ export async function runCheckCommand(
     flags.expect === undefined
       ? undefined
       : await (await import('../../experiments/run/expectations.ts')).loadExpectations(flags);
-  using signals = onSignals('undecided keys will be reported as unknown');
+  using signals = installShutdownHandlers('undecided keys will be reported as unknown');
   const common = { ...options, signal: signals.signal };
   const histories = flags.merge === true ? [files] : files.map((file) => [file]);
   const codes: ExitCode[] = [];
@@ -82,7 +87,7 @@ async function checkOneHistory(
   flags: CheckFlags,
   context: {
     readonly common: Omit<AnalysisRequest, 'name' | 'paths'>;
-    readonly expected: ExpectationFile | undefined;
+    readonly expected: KnownViolationsFile | undefined;
     /** The file name prefix of the explanation. */
     readonly stem: string;
   },
@@ -104,7 +109,7 @@ async function checkOneHistory(
       });
     }
     const found = logs.length === 1 ? [{ path }] : await Promise.all(logs.map(findHistory));
-    using progress = new CheckProgress(file, flags);
+    using progress = new CheckProgressReporter(file, flags);
     const analysis = await analyzeHistory({
       ...common,
       name: path,
@@ -117,7 +122,7 @@ async function checkOneHistory(
     const subject = { file, path, manifest, expected, stem, limits: common };
     return await printAnalysis(analysis, flags, subject);
   } catch (error) {
-    process.stderr.write(failureMessage(error));
+    process.stderr.write(formatErrorForTerminal(error));
     if (flags.verbose === true) process.stderr.write(formatStack(error));
     if (flags.json === true) {
       const message = errorMessage(error);

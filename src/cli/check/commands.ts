@@ -4,7 +4,7 @@ import type { ConvertFlags } from '../convert/convert.ts';
 import type { CommandContext, JsonFlag } from '../run-args.ts';
 
 /** The lists of valid names that the help of the history commands shows. */
-export interface HelpValueLists {
+export interface ValidNamesForHelp {
   readonly models: string;
   readonly engines: string;
   readonly formats: string;
@@ -14,9 +14,9 @@ export interface HelpValueLists {
 const HISTORY_COMMAND_NAMES = ['check', 'convert', 'stale'];
 
 /** Loads the names from the checker, but only if a history command's help is requested. */
-export async function loadHelpValueLists(
+export async function loadValidNamesForHelp(
   argv: readonly string[],
-): Promise<HelpValueLists | undefined> {
+): Promise<ValidNamesForHelp | undefined> {
   if (!HISTORY_COMMAND_NAMES.some((verb) => argv.includes(verb))) return undefined;
   if (!argv.some((word) => /^(?:-h|--help$|help$)/.test(word))) return undefined;
   const { ENGINES, FORMATS, MODELS, WRITERS } = await import('../../../checker/index.ts');
@@ -29,7 +29,7 @@ export async function loadHelpValueLists(
   };
 }
 
-export function addHistoryCommands(context: CommandContext, names?: HelpValueLists): void {
+export function addHistoryCommands(context: CommandContext, names?: ValidNamesForHelp): void {
   const { program, setExit } = context;
   addCheckCommand(context, names);
   addConvertCommand(context, names);
@@ -44,7 +44,7 @@ export function addHistoryCommands(context: CommandContext, names?: HelpValueLis
     });
 }
 
-function addCheckCommand({ program, setExit }: CommandContext, names?: HelpValueLists): void {
+function addCheckCommand({ program, setExit }: CommandContext, names?: ValidNamesForHelp): void {
   const check = program
     .command('check')
     .description('check recorded histories or run directories for consistency violations')
@@ -106,7 +106,7 @@ function addCheckCommand({ program, setExit }: CommandContext, names?: HelpValue
     });
 }
 
-function addConvertCommand({ program, setExit }: CommandContext, names?: HelpValueLists): void {
+function addConvertCommand({ program, setExit }: CommandContext, names?: ValidNamesForHelp): void {
   const convert = program
     .command('convert')
     .description('convert histories to another format')
@@ -131,7 +131,7 @@ function addConvertCommand({ program, setExit }: CommandContext, names?: HelpVal
     });
 }
 
-export function addInputOptions(command: Command, names: HelpValueLists | undefined): Command {
+export function addInputOptions(command: Command, names: ValidNamesForHelp | undefined): Command {
   return command
     .option(
       '--format <name>',

@@ -2,11 +2,11 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { judgeFile } from '../../analysis/judge/index.ts';
-import { sampleRun } from '../../report/testing/sample-run.ts';
+import { createSampleRunDirectory } from '../../report/testing/sample-run.ts';
 import { writeCheckExplanation } from './explain.ts';
 
 test('--explain writes into the failure/ of a run directory unless another directory is given', async () => {
-  using run = await sampleRun({ isStale: true });
+  using run = await createSampleRunDirectory({ isStale: true });
   const { verdict } = await judgeFile(run.paths.history);
   const stem = 'explain';
   const inRun = await writeCheckExplanation(run.paths.root, verdict, {

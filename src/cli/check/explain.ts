@@ -3,7 +3,7 @@ import path from 'node:path';
 import type { IsolationResult } from '../../../checker/index.ts';
 import { runPaths } from '../../results/paths.ts';
 import {
-  explainHistoryFile,
+  writeHistoryExplanation,
   type ExplainOptions,
   makeDirectory,
   writeFailureDirectory,
@@ -36,7 +36,7 @@ export async function writeCheckExplanation(
     return path.join(paths.failureDir, 'explain.md');
   }
   const source = isRun ? paths.history : history;
-  return explainHistoryFile(source, verdict, { ...options, directory: directory ?? '.' });
+  return writeHistoryExplanation(source, verdict, { ...options, directory: directory ?? '.' });
 }
 
 export async function writeIsolationExplanation(

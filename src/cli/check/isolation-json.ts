@@ -1,13 +1,13 @@
 import type { IsolationAnalysis } from '../../analysis/judge/analysis.ts';
 import { CHECK_SCHEMA_VERSION } from '../../results/check-line.ts';
 import { formatAnomaly, forbiddenAnomalies } from '../../results/run-isolation.ts';
-import type { TransactionJson } from '../../results/transaction-line.ts';
+import type { TransactionVerdictJson } from '../../results/transaction-line.ts';
 
 export function isolationJson(
   file: string,
   analysis: IsolationAnalysis,
   notes: readonly string[],
-): TransactionJson {
+): TransactionVerdictJson {
   const { result, interpretation, undecided, torn, readNs, elapsedNs, verifyNs } = analysis;
   const { valid, completed, crashed } = result;
   return {

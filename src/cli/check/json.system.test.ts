@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
 import { buildZip } from '../../analysis/judge/testing/archives.ts';
-import { MANIFEST, sampleRun } from '../../report/testing/sample-run.ts';
-import { readCheckLine } from '../../dev/testing/check-line-schema.ts';
+import { MANIFEST, createSampleRunDirectory } from '../../report/testing/sample-run.ts';
+import { parseCheckJsonLine } from '../../dev/testing/check-line-schema.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
 const ENTRY_POINT = join(import.meta.dirname, '../gong.mjs');
@@ -18,18 +18,18 @@ function gong(...args: readonly string[]): { readonly code: number | null; reado
 }
 
 test('gong check --json prints one line per file with schema, file and verdict', async () => {
-  using run = await sampleRun({ isStale: true });
+  using run = await createSampleRunDirectory({ isStale: true });
   const { code, out } = gong('check', '--json', run.paths.root, `${run.paths.root}/nowhere`);
   expect(code).toBe(1);
   const [judged, unreadable, ...rest] = out.split('\n');
   expect(rest).toEqual(['']);
-  const verdict = readCheckLine(judged ?? '');
+  const verdict = parseCheckJsonLine(judged ?? '');
   expect(verdict).toMatchObject({ schema: 1, file: run.paths.root, valid: false });
   const fields =
     'completed crashed decideNs elapsedNs engines evidenceNs failed failures file interpretation keys model operations ' +
     'readNs remarks schema stale torn unknown valid verifyNs witnessesVerified';
   expect(Object.keys(verdict).toSorted()).toEqual(fields.split(' '));
-  expect(readCheckLine(unreadable ?? '')).toEqual({
+  expect(parseCheckJsonLine(unreadable ?? '')).toEqual({
     schema: 1,
     file: `${run.paths.root}/nowhere`,
     valid: null,
@@ -38,7 +38,7 @@ test('gong check --json prints one line per file with schema, file and verdict',
 });
 
 test('--engine forces an engine, --no-verify skips witness replay, and the output shows both', async () => {
-  using run = await sampleRun({});
+  using run = await createSampleRunDirectory({});
   const path = run.paths.history;
   const check = (...flags: readonly string[]): unknown =>
     JSON.parse(gong('check', '--json', path, ...flags).out);
@@ -61,14 +61,14 @@ test('--engine forces an engine, --no-verify skips witness replay, and the outpu
 });
 
 test('--expect is rejected for a history file, which names no target or workload', async () => {
-  using run = await sampleRun({ isStale: true });
+  using run = await createSampleRunDirectory({ isStale: true });
   const known = join(import.meta.dirname, '../testdata/known.json');
   expect(gong('check', run.paths.history, '--expect', known).code).toBe(64);
   expect(gong('check', run.paths.root, '--expect', known).code).toBe(0);
 });
 
 test('a run directory inside an archive is checked like an extracted one', async () => {
-  using run = await sampleRun({ isStale: true });
+  using run = await createSampleRunDirectory({ isStale: true });
   const files = ['manifest.json', 'history.jsonl', 'cluster.jsonl'].map((name) => [
     `results/1/${name}`,
     readFileSync(join(run.paths.root, name)),
@@ -85,7 +85,7 @@ test('a run directory inside an archive is checked like an extracted one', async
 });
 
 test('gong check prints the path of the history that it found in a directory', async () => {
-  using run = await sampleRun({});
+  using run = await createSampleRunDirectory({});
   const directory = join(run.paths.root, 'store/test/1');
   mkdirSync(directory, { recursive: true });
   const history = join(directory, 'history.edn');
@@ -95,7 +95,7 @@ test('gong check prints the path of the history that it found in a directory', a
 });
 
 test('gong report lists the missing files of a crashed run and rejects a directory without a run', async () => {
-  using run = await sampleRun({ isStale: true, outcome: undefined });
+  using run = await createSampleRunDirectory({ isStale: true, outcome: undefined });
   const { code, out } = gong('report', '--json', run.paths.root);
   expect(code).toBe(0);
   expect(JSON.parse(out)).toMatchObject({
@@ -117,7 +117,7 @@ test('gong report lists the missing files of a crashed run and rejects a directo
 });
 
 test('a failure to write the explanation does not change the verdict or the exit code', async () => {
-  using run = await sampleRun({ isStale: true });
+  using run = await createSampleRunDirectory({ isStale: true });
   const { code, out } = gong('check', '--json', '--explain-dir', run.paths.history, run.paths.root);
   expect(code).toBe(1);
   expect(out.split('\n')).toEqual([expect.stringContaining('"valid":false'), '']);

@@ -1,7 +1,7 @@
 import type { MemberNode, ValueNode } from '@humanwhocodes/momoa';
 import { TIME_UNITS, type Mapping } from '../../../checker/index.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { DocumentError, parseDocument } from '../../results/json-document.ts';
+import { DocumentError, parseJsonWithPositions } from '../../results/json-document.ts';
 import { readTextFile } from '../../results/text-file.ts';
 import { errorMessage } from '../../lib/text.ts';
 
@@ -39,7 +39,7 @@ export function readMapping(file: string): Mapping {
     });
   }
   try {
-    const { body } = parseDocument(text, 'jsonc');
+    const { body } = parseJsonWithPositions(text, 'jsonc');
     const mapping: Record<string, string | Record<string, string>> = {};
     for (const member of requireObjectMembers(body, 'the mapping')) {
       const name = jsonMemberName(member);

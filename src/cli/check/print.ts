@@ -1,6 +1,10 @@
 import { dirname } from 'node:path';
 import type { AnalysisLimits } from '../../analysis/judge/analysis-budget.ts';
-import type { Analysis, IsolationAnalysis, ModelAnalysis } from '../../analysis/judge/analysis.ts';
+import type {
+  Analysis,
+  IsolationAnalysis,
+  ModelVerdictResult,
+} from '../../analysis/judge/analysis.ts';
 import { CHECK_SCHEMA_VERSION, type CheckJson } from '../../results/check-line.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { isVacuouslyValid, markVacuousVerdictUnknown } from '../../results/nothing-proved.ts';
@@ -8,8 +12,8 @@ import type { JudgeVerdict } from '../../results/verdict.ts';
 import type { ViolationAssessment } from '../../experiments/run/assess-violations.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
-import type { ExpectationFile } from '../../experiments/run/expectations.ts';
-import { exitCodeOf, failureMessage, formatStack } from '../../lib/failure-message.ts';
+import type { KnownViolationsFile } from '../../experiments/run/expectations.ts';
+import { exitCodeOf, formatErrorForTerminal, formatStack } from '../../lib/failure-message.ts';
 import { exitCodeOfVerdict } from '../../results/verdict-exit.ts';
 import { formatNilReadWarning, formatEmptyHistoryError, formatPartialReadError } from './notes.ts';
 import type { IsolationResult } from '../../../checker/index.ts';
@@ -22,13 +26,13 @@ export interface PrintFlags {
   readonly explainDir?: string;
 }
 
-interface CheckedFile {
+interface CheckedFileContext {
   /** The path as given on the command line. */
   readonly file: string;
   /** The path of the history file inside `file`. */
   readonly path: string;
   readonly manifest: Manifest | undefined;
-  readonly expected: ExpectationFile | undefined;
+  readonly expected: KnownViolationsFile | undefined;
   /** The limits for classifying violations (`--expect`), and the signal of an interruption. */
   readonly limits: AnalysisLimits;
   /** The file name prefix of the explanation. */
@@ -39,7 +43,7 @@ interface CheckedFile {
 export function printAnalysis(
   analysis: Analysis,
   flags: PrintFlags,
-  subject: CheckedFile,
+  subject: CheckedFileContext,
 ): Promise<ExitCode> {
   const { file, path, manifest } = subject;
   if (analysis.stopped !== undefined)
@@ -53,9 +57,9 @@ export function printAnalysis(
 }
 
 async function printVerdict(
-  analysis: ModelAnalysis,
+  analysis: ModelVerdictResult,
   flags: PrintFlags,
-  subject: CheckedFile,
+  subject: CheckedFileContext,
 ): Promise<ExitCode> {
   const { verdict, interpretation, remarks, elements } = analysis;
   const { file } = subject;
@@ -81,7 +85,7 @@ async function printVerdict(
 async function printIsolationVerdict(
   analysis: IsolationAnalysis,
   flags: PrintFlags,
-  subject: CheckedFile,
+  subject: CheckedFileContext,
 ): Promise<ExitCode> {
   const { file } = subject;
   const { result, remarks, byModel, elapsedNs } = analysis;
@@ -112,8 +116,8 @@ async function printIsolationVerdict(
 /** Writes the explanation if requested. An error here cannot affect the printed verdict. */
 async function writeExplanation(
   flags: PrintFlags,
-  { file, path, stem, limits: { signal } }: CheckedFile,
-  byModel: Pick<ModelAnalysis, 'verdict' | 'reading'> | undefined,
+  { file, path, stem, limits: { signal } }: CheckedFileContext,
+  byModel: Pick<ModelVerdictResult, 'verdict' | 'reading'> | undefined,
   isolation?: IsolationResult,
 ): Promise<ExitCode> {
   if (flags.explain !== true && flags.explainDir === undefined) return EXIT.pass;
@@ -136,7 +140,7 @@ async function writeExplanation(
     if (written !== undefined) process.stderr.write(`explanation written to ${written}\n`);
     return EXIT.pass;
   } catch (error) {
-    process.stderr.write(failureMessage(error));
+    process.stderr.write(formatErrorForTerminal(error));
     if (flags.verbose === true) process.stderr.write(formatStack(error));
     return exitCodeOf(error);
   }
@@ -144,7 +148,7 @@ async function writeExplanation(
 
 async function applyKnownFailures(
   verdict: JudgeVerdict,
-  { expected, manifest, path, limits }: CheckedFile,
+  { expected, manifest, path, limits }: CheckedFileContext,
 ): Promise<ViolationAssessment | undefined> {
   if (expected === undefined || manifest === undefined) return undefined;
   const { assessViolations } = await import('../../experiments/run/assess-violations.ts');
@@ -162,7 +166,7 @@ async function applyKnownFailures(
 
 async function formatVerdict(
   file: string,
-  { verdict, remarks: notes, elements }: ModelAnalysis,
+  { verdict, remarks: notes, elements }: ModelVerdictResult,
   assessment: ViolationAssessment | undefined,
 ): Promise<string> {
   const { explainVerdict } = await import('../../report/text/verdict.ts');

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
-import { CheckProgress } from './progress.ts';
+import { CheckProgressReporter } from './progress.ts';
 import { progressBar } from '../../report/text/live-block.ts';
 import { fakeOutput, FakeTerminal } from '../../dev/testing/fake-terminal.ts';
 
@@ -9,7 +9,7 @@ test('a long check reports the bytes read, the keys decided and the remaining ti
   const stream = fakeOutput();
   const output: string[] = [];
   stream.write = (text) => output.push(String(text)) > 0;
-  using progress = new CheckProgress('history.jsonl', { stream, now: () => now });
+  using progress = new CheckProgressReporter('history.jsonl', { stream, now: () => now });
   const mebibytes = (count: number): number => count * 1024 * 1024;
   progress.reportBytesRead(mebibytes(1), mebibytes(100));
   now = 12 * SECOND;
@@ -33,7 +33,7 @@ test('a short check prints no progress, and the progress line is erased at the e
   const output: string[] = [];
   stream.write = (text) => output.push(String(text)) > 0;
   {
-    using progress = new CheckProgress('-', { stream, now: () => now });
+    using progress = new CheckProgressReporter('-', { stream, now: () => now });
     now = SECOND;
     progress.reportBytesRead(5, undefined);
     expect(output).toEqual([]);
@@ -49,7 +49,7 @@ test('on a terminal, a progress bar shows the bytes read and then the keys decid
   const terminal = new FakeTerminal(80);
   const stream = fakeOutput({ columns: 80 });
   stream.write = (text) => terminal.write(String(text));
-  using progress = new CheckProgress('big.jsonl', { stream, now: () => now });
+  using progress = new CheckProgressReporter('big.jsonl', { stream, now: () => now });
   now = 10 * SECOND;
   progress.reportBytesRead(512, 1024);
   expect(terminal.screen).toBe(

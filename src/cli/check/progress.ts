@@ -2,7 +2,11 @@ import type { JudgeProgress } from '../../analysis/judge/decide-all.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { formatSize } from '../../lib/size.ts';
 import type { OutputStream } from '../../report/text/terminal.ts';
-import { progressBar, canRedrawInPlace, LiveBlock } from '../../report/text/live-block.ts';
+import {
+  progressBar,
+  canRedrawInPlace,
+  RedrawableTerminalLines,
+} from '../../report/text/live-block.ts';
 
 const PROGRESS_BAR_COLUMNS = 24;
 /** A check that finishes within this time prints no progress. */
@@ -10,10 +14,10 @@ const FIRST_PROGRESS_DELAY_NS = 2 * SECOND;
 const PROGRESS_INTERVAL_NS = { terminal: SECOND / 2, log: 10 * SECOND };
 
 /** Reports a check's progress on stderr, as a live line on a terminal or as log lines. */
-export class CheckProgress implements Disposable {
+export class CheckProgressReporter implements Disposable {
   readonly #file: string;
   readonly #stream: OutputStream;
-  readonly #block: LiveBlock | undefined;
+  readonly #block: RedrawableTerminalLines | undefined;
   readonly #now: () => number;
   readonly #begin: number;
   /** The start time of the current phase (reading or checking). */
@@ -36,7 +40,9 @@ export class CheckProgress implements Disposable {
   ) {
     this.#file = file;
     this.#stream = stream;
-    this.#block = canRedrawInPlace(stream, { json }) ? new LiveBlock(stream) : undefined;
+    this.#block = canRedrawInPlace(stream, { json })
+      ? new RedrawableTerminalLines(stream)
+      : undefined;
     this.#now = now;
     this.#begin = now();
     this.#phaseStart = this.#begin;

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import {
   toJsonLines,
-  parseTransactions,
+  parseTransactionShorthand,
 } from '../../../checker/transactions/testing/small-history.ts';
-import { readCheckLine } from '../../dev/testing/check-line-schema.ts';
+import { parseCheckJsonLine } from '../../dev/testing/check-line-schema.ts';
 import { HISTORY_CORPUS_DIR } from '../../dev/testing/needs.ts';
-import { present } from '../../dev/testing/present.ts';
+import { isTestDependencyAvailable } from '../../dev/testing/present.ts';
 
 const ENTRY_POINT = join(import.meta.dirname, '../gong.mjs');
 const WRITE_SKEW = [
@@ -41,7 +41,7 @@ test('transactions are checked for strict serializability unless --isolation nam
 test('--json reports all isolation levels and anomalies in a line that the verdict parser accepts', () => {
   const { code, out } = gong(['-', '--json']);
   expect(code).toBe(1);
-  expect(readCheckLine(out)).toMatchObject({
+  expect(parseCheckJsonLine(out)).toMatchObject({
     valid: false,
     model: 'transactions',
     completed: 2,
@@ -100,7 +100,10 @@ test.each([
 ])(
   'register transactions with $name are checked for linearizability as one object',
   ({ texts, args }) => {
-    const { code, out } = gong(['-', ...args], toJsonLines(parseTransactions(texts), 'registers'));
+    const { code, out } = gong(
+      ['-', ...args],
+      toJsonLines(parseTransactionShorthand(texts), 'registers'),
+    );
     expect(out).toContain('LINEARIZABLE');
     expect(code).toBe(0);
   },
@@ -108,7 +111,7 @@ test.each([
 
 test('concatenated logs are checked in timestamp order', () => {
   const times = [30, 40, 10, 20];
-  const text = toJsonLines(parseTransactions(['ax1', 'rx'])).replaceAll(
+  const text = toJsonLines(parseTransactionShorthand(['ax1', 'rx'])).replaceAll(
     /"index":\d/g,
     () => `"time":${times.shift()}`,
   );
@@ -164,7 +167,7 @@ test('a history in which no transaction completed proves nothing', () => {
   expect(error).toContain('GONG-E107');
 });
 
-const hasCorpus = await present('corpus');
+const hasCorpus = await isTestDependencyAvailable('corpus');
 describe.runIf(hasCorpus)('example histories from Elle', () => {
   test.each([
     {

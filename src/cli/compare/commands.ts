@@ -3,7 +3,7 @@ import {
   type CommandContext,
   inheritRunOptions,
   JSON_HELP,
-  buildSeriesRequest,
+  buildMultiRunRequest,
   repeatableOption,
   VERBOSE_HELP,
 } from '../run-args.ts';
@@ -54,6 +54,6 @@ export function addCompareCommand(context: CommandContext): void {
   inheritRunOptions(compare, run);
   compare.action(async (directories: readonly string[], flags: CompareFlags) => {
     const { runCompareCommand } = await import('../../experiments/compare/compare.ts');
-    setExit(await runCompareCommand(directories, buildSeriesRequest(context, compare, flags)));
+    setExit(await runCompareCommand(directories, buildMultiRunRequest(context, compare, flags)));
   });
 }

@@ -24,7 +24,7 @@ export interface CompletionCommand {
 }
 
 /** Options that take a built-in name or the path of a module. */
-const FILE_OPTION_PATTERN = /^(?:.* --target|check --model)$/;
+const NAME_OR_PATH_OPTION_PATTERN = /^(?:.* --target|check --model)$/;
 
 type CompletionsByOption = ReadonlyMap<string, readonly string[]>;
 
@@ -50,7 +50,7 @@ export function listCommands(
       takes:
         argument === undefined
           ? undefined
-          : listValidValues(`<${argument.name()}>`, argument, words.get(at(argument.name()))),
+          : buildAcceptedValues(`<${argument.name()}>`, argument, words.get(at(argument.name()))),
     },
     ...command.commands.flatMap((verb) =>
       listCommands(verb, words, `${commandPath} ${verb.name()}`),
@@ -65,14 +65,14 @@ function describeOptionValues(
   words: CompletionsByOption,
 ): AcceptedValues | undefined {
   if (!option.required && !option.optional) return undefined;
-  const form = FILE_OPTION_PATTERN.test(commandPath)
+  const form = NAME_OR_PATH_OPTION_PATTERN.test(commandPath)
     ? '<file>'
     : (/<.*/.exec(option.flags)?.[0] ?? '');
-  return listValidValues(form, option, words.get(commandPath));
+  return buildAcceptedValues(form, option, words.get(commandPath));
 }
 
 /** @param form - the placeholder in the help; `<file>`, `<path>` and `<dir>` complete paths */
-function listValidValues(
+function buildAcceptedValues(
   form: string,
   { argChoices }: Pick<Option | Argument, 'argChoices'>,
   words: readonly string[] = argChoices ?? [],

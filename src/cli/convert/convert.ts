@@ -1,13 +1,18 @@
 import path from 'node:path';
 import { statSync } from 'node:fs';
 import { type WritableFormat, WRITERS } from '../../../checker/index.ts';
-import { findHistory, STANDARD_INPUT } from '../../analysis/histories/find-history.ts';
+import { findHistory, STDIN_PATH } from '../../analysis/histories/find-history.ts';
 import { defined } from '../../lib/assert.ts';
 import { type ConversionOptions, convertFile, UNWRITABLE_OUTPUT_HINT } from './file.ts';
 import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
-import { exitCodeOf, failureMessage, formatStack, usageError } from '../../lib/failure-message.ts';
+import {
+  exitCodeOf,
+  formatErrorForTerminal,
+  formatStack,
+  usageError,
+} from '../../lib/failure-message.ts';
 import { type HistoryReadFlags, parseReadFlags } from '../check/read-flags.ts';
-import { onSignals } from '../../lib/processes/signals.ts';
+import { installShutdownHandlers } from '../../lib/processes/signals.ts';
 import { makeDirectory } from '../../report/failure/files.ts';
 
 export interface ConvertFlags extends HistoryReadFlags {
@@ -42,10 +47,11 @@ export async function runConvertCommand(
     });
   }
   const histories = await Promise.all(files.map(resolveHistoryPath));
-  const [history = STANDARD_INPUT] = histories;
+  const [history = STDIN_PATH] = histories;
   const names = directory === undefined ? [] : computeOutputPaths(histories, directory, format);
   // Standard output may be cut off anywhere, but no output file is left half written.
-  using signals = output === undefined ? undefined : onSignals('no more files will be written');
+  using signals =
+    output === undefined ? undefined : installShutdownHandlers('no more files will be written');
   const conversion = { reading, makeWriter, signal: signals?.signal };
   try {
     if (directory !== undefined) return await convertAllFiles(histories, names, conversion, flags);
@@ -85,7 +91,7 @@ async function convertAllFiles(
     } catch (error) {
       conversion.signal?.throwIfAborted();
       codes.push(exitCodeOf(error));
-      process.stderr.write(failureMessage(error));
+      process.stderr.write(formatErrorForTerminal(error));
       if (verbose === true) process.stderr.write(formatStack(error));
     }
   }
@@ -130,7 +136,7 @@ function computeOutputPaths(
   directory: string,
   format: WritableFormat,
 ): readonly string[] {
-  if (files.includes(STANDARD_INPUT)) {
+  if (files.includes(STDIN_PATH)) {
     throw usageError({
       code: 'GONG-E267',
       what: `cannot convert standard input into the directory ${directory}`,

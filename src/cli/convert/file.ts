@@ -37,7 +37,7 @@ export async function convertFile(
   let failure: unknown;
   const lines = async function* (): AsyncGenerator<string, void, void> {
     try {
-      yield* convertChunks(file, { reading, writer, notes, signal });
+      yield* streamConvertedChunks(file, { reading, writer, notes, signal });
     } catch (error) {
       failure = error;
       throw error;
@@ -60,7 +60,7 @@ const MERGED_LOGS_NOTE =
 const UNORDERED_TIMESTAMPS_NOTE =
   'timestamps decrease, but piped input is converted in line order; for concatenated logs, pass --order time';
 
-async function* convertChunks(
+async function* streamConvertedChunks(
   file: string,
   options: Omit<ConversionOptions, 'makeWriter'> & {
     readonly writer: HistoryWriter;

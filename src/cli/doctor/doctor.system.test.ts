@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ensureImage } from '../../clusters/docker/images/index.ts';
-import { localEngine, hasEngine } from '../../dev/testing/local-engine.ts';
+import { requireLocalDockerEngine, hasEngine } from '../../dev/testing/local-engine.ts';
 import { probeDockerEngine } from '../../experiments/doctor/containers.ts';
 import type { DoctorJson } from './doctor.ts';
 
@@ -31,7 +31,7 @@ test('without Docker, gong doctor reports that only local runs work', () => {
 
 describe.runIf(hasEngine)('with Docker', () => {
   test('the capability probe runs in a container and removes it afterwards', async () => {
-    const engine = localEngine();
+    const engine = requireLocalDockerEngine();
     await ensureImage(engine, 'tools');
     const facts = await probeDockerEngine();
     // The probe may time out on a busy machine.

@@ -5,11 +5,14 @@ import path from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { findConfigs } from '../../experiments/nightly/config/read.ts';
 import { optionsToArgs, stringifyOptions } from '../../experiments/nightly/combinations.ts';
-import { writeError } from '../../results/write-error.ts';
+import { makeFileWriteError } from '../../results/write-error.ts';
 import { EXIT, type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { requireOneOf } from '../../experiments/run/flag-values.ts';
-import { generateConfigFile, type InitialSuite } from '../../experiments/init/config-file.ts';
+import {
+  generateConfigFile,
+  type StarterSuiteOptions,
+} from '../../experiments/init/config-file.ts';
 import { parseRequestTemplate } from '../../experiments/init/request-form.ts';
 import { generateTargetFile } from '../../experiments/init/target-file.ts';
 import { type CiService, CI_WORKFLOW_TEMPLATES } from '../../experiments/init/workflow.ts';
@@ -69,7 +72,7 @@ export async function runInitCommand(flags: InitFlags): Promise<ExitCode> {
     return EXIT.interrupted;
   }
   const { address, read, write, isEtcdStore } = answered;
-  const options = buildRunOptions(address, flags.start);
+  const options = buildStoreRunOptions(address, flags.start);
   const suite = { ...(isEtcdStore ? ETCD_SUITE_PRESET : CUSTOM_STORE_PRESET), options };
   const workflow = ci && CI_WORKFLOW_TEMPLATES[ci];
   const store = {
@@ -93,7 +96,7 @@ export async function runInitCommand(flags: InitFlags): Promise<ExitCode> {
   return runFirstTest(suite);
 }
 
-function formatExistingConfigWarning(file: string, initial: InitialSuite): string {
+function formatExistingConfigWarning(file: string, initial: StarterSuiteOptions): string {
   const { target, name, options, workloads } = initial;
   const suite = JSON.stringify({ targets: [{ target, name, options }], workloads });
   return (
@@ -135,7 +138,7 @@ async function collectSetupAnswers(flags: InitFlags): Promise<SetupAnswers> {
 }
 
 /** Returns the run options. A store that Gong starts itself has a single node. */
-function buildRunOptions(
+function buildStoreRunOptions(
   address: string,
   start: string | undefined,
 ): Record<string, string | number> {
@@ -170,11 +173,15 @@ function writeIfAbsent(file: string, text: string): string {
   } catch (cause) {
     const isThere = cause instanceof Error && 'code' in cause && cause.code === 'EEXIST';
     if (isThere) return `kept ${file} (already exists)`;
-    throw writeError(file, cause);
+    throw makeFileWriteError(file, cause);
   }
 }
 
-async function runFirstTest({ target, workloads, options }: InitialSuite): Promise<ExitCode> {
+async function runFirstTest({
+  target,
+  workloads,
+  options,
+}: StarterSuiteOptions): Promise<ExitCode> {
   const args = optionsToArgs(stringifyOptions(options));
   const [, entryPoint = ''] = process.argv;
   const run = ['run', '--target', target, '--workload', workloads[0], ...args, '--duration', '10s'];

@@ -3,7 +3,7 @@ import { SIMULATED_WORKLOADS, constrainForDefect } from '../../sim/search/index.
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { TRACE_LEVELS } from '../../sim/trace/trace.ts';
-import type { SeedRange, SimPlan, SimTask } from '../../experiments/sim/plan.ts';
+import type { SeedRange, SimPlan, SimulationMode } from '../../experiments/sim/plan.ts';
 import { readSimSchedule } from '../../experiments/sim/schedule.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import {
@@ -98,7 +98,7 @@ export function simTimeWarning({ constraints }: Pick<SimPlan, 'constraints'>): s
         'than a longer --sim-time';
 }
 
-function parseSimTask(flags: SimFlags): SimTask {
+function parseSimTask(flags: SimFlags): SimulationMode {
   const { seed, seeds, schedule, defects } = flags;
   const named = [
     ['--seed', seed],

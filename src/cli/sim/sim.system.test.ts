@@ -12,7 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
-import { plantDefect, runSeed } from '../../sim/search/index.ts';
+import { makeDefectOptions, runSeed } from '../../sim/search/index.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { writeHistory } from '../../experiments/sim/failure.ts';
 
@@ -114,7 +114,7 @@ test('gong check gives the same verdict as the simulator on a simulated history'
   const { history, verdict } = await runSeed(
     '183',
     { simTimeNs: 10 * SECOND },
-    { ...plantDefect('stale-leader-read'), checksHistoryOnly: true },
+    { ...makeDefectOptions('stale-leader-read'), checksHistoryOnly: true },
   );
   const file = join(here.path, 'history.jsonl');
   await writeHistory(file, history);

@@ -1,17 +1,17 @@
 import type { WriteStream } from 'node:tty';
 import { simulate } from '../../experiments/sim/simulate.ts';
 import { type ExitCode, worstExit } from '../../lib/exit-codes.ts';
-import { onSignals } from '../../lib/processes/signals.ts';
+import { installShutdownHandlers } from '../../lib/processes/signals.ts';
 import { readSimFlags, type SimFlags, simTimeWarning } from './flags.ts';
 import type { SearchProgress } from '../../sim/search/index.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
-import type { SearchCompletion, SimOutput } from '../../experiments/sim/plan.ts';
-import { failureMessage } from '../../lib/failure-message.ts';
+import type { SeedSearchProgress, SimOutputPrinter } from '../../experiments/sim/plan.ts';
+import { formatErrorForTerminal } from '../../lib/failure-message.ts';
 import { sendErrorToParent } from '../../report/text/print-failure.ts';
 import {
   progressBar,
   canRedrawInPlace,
-  LiveBlock,
+  RedrawableTerminalLines,
   type TerminalOutput,
 } from '../../report/text/live-block.ts';
 
@@ -21,8 +21,8 @@ const PROGRESS_INTERVAL_NS = { terminal: 200 * MILLISECOND, log: 10 * SECOND };
 /** Runs `gong sim`. See `simulate` for the exit codes. @throws UserError (`usage`) */
 export async function runSimCommand(flags: SimFlags): Promise<ExitCode> {
   const plan = readSimFlags(flags);
-  const output = makeSimView(process.stderr, flags);
-  using signals = onSignals(
+  const output = makeSimProgressPrinter(process.stderr, flags);
+  using signals = installShutdownHandlers(
     'stopping the search and reporting the finished runs',
     output.printNotice,
   );
@@ -37,11 +37,11 @@ export async function runSimCommand(flags: SimFlags): Promise<ExitCode> {
 }
 
 /** Creates a view that redraws progress on a terminal, and otherwise prints periodic lines. */
-export function makeSimView(
+export function makeSimProgressPrinter(
   stream: TerminalOutput & Pick<WriteStream, 'isTTY'>,
   flags: { readonly json?: boolean } = {},
-): SimOutput & { close(): void } {
-  const block = canRedrawInPlace(stream, flags) ? new LiveBlock(stream) : undefined;
+): SimOutputPrinter & { close(): void } {
+  const block = canRedrawInPlace(stream, flags) ? new RedrawableTerminalLines(stream) : undefined;
   let shownNs = -Infinity;
   const isDue = (): boolean => {
     const nowNs = performance.now() * MILLISECOND;
@@ -70,7 +70,7 @@ export function makeSimView(
     },
     printNotice,
     printError(error) {
-      printNotice(failureMessage(error));
+      printNotice(formatErrorForTerminal(error));
       sendErrorToParent(error);
     },
     showProgress: (progress, extent) => show(formatSearchProgress(progress, extent), extent.share),
@@ -81,7 +81,7 @@ export function makeSimView(
 
 function formatSearchProgress(
   { done, simulatedNs, wallNs }: SearchProgress,
-  { seeds: all, defect }: SearchCompletion,
+  { seeds: all, defect }: SeedSearchProgress,
 ): string {
   const seeds = all === undefined ? `${done} seeds` : `${done} of ${all} seeds`;
   const simulated = `${Math.round(simulatedNs / SECOND)} s simulated`;

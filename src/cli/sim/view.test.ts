@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
 import { progressBar } from '../../report/text/live-block.ts';
-import { makeSimView } from './sim.ts';
+import { makeSimProgressPrinter } from './sim.ts';
 import { FakeTerminal } from '../../dev/testing/fake-terminal.ts';
 
 const PROGRESS = { done: 25, simulatedNs: 1500 * SECOND, wallNs: 10 * SECOND };
@@ -12,7 +12,7 @@ test('a search shows a progress bar on a terminal, with or without a known seed 
     [undefined, '25 seeds'],
   ] as const) {
     const terminal = new FakeTerminal(80);
-    const view = makeSimView(terminal);
+    const view = makeSimProgressPrinter(terminal);
     view.showProgress(PROGRESS, { share: 0.25, seeds });
     expect(terminal.screen).toBe(`  ${progressBar(0.25, 24)}  ${text} in 10.0 s, 1500 s simulated`);
     view.close();
@@ -22,16 +22,16 @@ test('a search shows a progress bar on a terminal, with or without a known seed 
 
 test('a status line has a progress bar only if its completed fraction is known', () => {
   const terminal = new FakeTerminal(80);
-  makeSimView(terminal).showStatus('30 s simulated', 0.5);
+  makeSimProgressPrinter(terminal).showStatus('30 s simulated', 0.5);
   expect(terminal.screen).toBe(`  ${progressBar(0.5, 24)}  30 s simulated`);
   const other = new FakeTerminal(80);
-  makeSimView(other).showStatus('shrinking');
+  makeSimProgressPrinter(other).showStatus('shrinking');
   expect(other.screen).toBe('  shrinking');
 });
 
 test('with --json the view prints no progress bar', () => {
   const terminal = new FakeTerminal(80);
-  const view = makeSimView(terminal, { json: true });
+  const view = makeSimProgressPrinter(terminal, { json: true });
   view.printNotice('note\n');
   view.showProgress(PROGRESS, { share: 0.25 });
   view.close();

@@ -1,4 +1,4 @@
-import { addInputOptions, type HelpValueLists } from '../check/commands.ts';
+import { addInputOptions, type ValidNamesForHelp } from '../check/commands.ts';
 import type { StaleFlags } from './stale.ts';
 import {
   type CommandContext,
@@ -18,7 +18,10 @@ const OMITTED_RUN_OPTIONS = [
   '--no-stop-on-violation',
 ];
 
-export function addStaleCommand(context: CommandContext, names: HelpValueLists | undefined): void {
+export function addStaleCommand(
+  context: CommandContext,
+  names: ValidNamesForHelp | undefined,
+): void {
   const { program, run, argv, perform, setExit } = context;
   const stale = program
     .command('stale')

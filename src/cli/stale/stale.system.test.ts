@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { sampleRun } from '../../report/testing/sample-run.ts';
+import { createSampleRunDirectory } from '../../report/testing/sample-run.ts';
 import type { ReadModeResult } from '../../experiments/stale/read-modes.ts';
 import { runWithCapturedOutput } from '../../dev/testing/captured.ts';
 
@@ -25,7 +25,7 @@ function writeTempHistory(name: string, text: string): Disposable & { readonly f
 }
 
 test('gong stale reports the staleness of a run, writes stale.csv and exits with 0', async () => {
-  using run = await sampleRun({ isStale: true });
+  using run = await createSampleRunDirectory({ isStale: true });
   const { status, stdout } = gong('stale', run.paths.root);
   expect(stdout).toContain('1 of 1 read');
   expect(stdout).toContain('1.90 s');
@@ -34,7 +34,7 @@ test('gong stale reports the staleness of a run, writes stale.csv and exits with
 });
 
 test('gong stale --json prints one document and exits with 3 if a threshold fails', async () => {
-  using run = await sampleRun({ isStale: true });
+  using run = await createSampleRunDirectory({ isStale: true });
   const limit = ['--threshold', 'staleness(max) < 200ms', '--threshold', 'staleness(p50) < 2s'];
   const { status, stdout } = gong('stale', '--json', run.paths.root, ...limit);
   expect(status).toBe(3);

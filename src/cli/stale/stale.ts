@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { evaluateStaleness } from '../../harness/threshold-result.ts';
 import { parseThreshold, STALENESS_STATISTICS } from '../../harness/threshold.ts';
 import { writeStaleCsv } from '../../report/stale-csv.ts';
-import { describeStaleReads } from '../../report/text/stale-reads.ts';
+import { formatStalenessReport } from '../../report/text/stale-reads.ts';
 import { describeThreshold } from '../../report/thresholds.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { findUnrefutedConsistency } from '../../analysis/staleness/unrefuted-consistency.ts';
@@ -15,7 +15,7 @@ import { formatTable } from '../../report/text/table.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { RunFlags } from '../../experiments/run/options.ts';
-import type { PerformRun } from '../../experiments/run/run.ts';
+import type { PerformRunFunction } from '../../experiments/run/run.ts';
 import { loadOperations } from '../../analysis/judge/analyze.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import type { Manifest } from '../../results/manifest.ts';
@@ -26,7 +26,7 @@ import {
 } from '../../analysis/staleness/files/report-staleness.ts';
 import { locateHistory } from '../check/locate.ts';
 
-interface MeasuredHistory {
+interface HistoryStalenessResult {
   readonly staleness: StalenessReport;
   /** Undefined unless the history belongs to a run. */
   readonly manifest: Manifest | undefined;
@@ -57,7 +57,7 @@ export async function runStaleCommand(
   file: string | undefined,
   flags: StaleFlags,
   argv: readonly string[],
-  perform?: PerformRun,
+  perform?: PerformRunFunction,
 ): Promise<ExitCode> {
   const { readModes } = flags;
   if (file !== undefined && readModes === undefined) return reportFileStaleness(file, flags);
@@ -132,7 +132,7 @@ function parseStalenessThresholds(
 }
 
 function formatStaleness(report: StalenessReport, thresholds: readonly ThresholdResult[]): string {
-  const { headline, header, rows, properties, worst } = describeStaleReads(report);
+  const { headline, header, rows, properties, worst } = formatStalenessReport(report);
   const lines = [
     headline,
     ...(rows.length === 0 ? [] : formatTable([header, ...rows])).map((line) => `  ${line}`),
@@ -170,7 +170,10 @@ function formatNoMeasuredReadsError(file: string): string {
  *
  * @throws UserError (`usage`) as `gong check` does; GONG-E290 if the model is not a register
  */
-async function measureHistoryFile(file: string, flags: StaleFlags): Promise<MeasuredHistory> {
+async function measureHistoryFile(
+  file: string,
+  flags: StaleFlags,
+): Promise<HistoryStalenessResult> {
   const options = { model: flags.model, reading: await parseReadFlags(flags) };
   const { path, manifestPath, manifest, run } = await locateHistory(file, options);
   const directory =

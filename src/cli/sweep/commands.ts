@@ -5,7 +5,7 @@ import {
   type CommandContext,
   inheritRunOptions,
   JSON_HELP,
-  buildSeriesRequest,
+  buildMultiRunRequest,
   repeatableOption,
   VERBOSE_HELP,
 } from '../run-args.ts';
@@ -41,7 +41,7 @@ export function addSweepCommand(context: CommandContext): void {
   inheritRunOptions(sweep, run);
   sweep.action(async (flags: SweepFlags) => {
     const { runSweepCommand } = await import('../../experiments/sweep/sweep.ts');
-    setExit(await runSweepCommand(buildSeriesRequest(context, sweep, flags)));
+    setExit(await runSweepCommand(buildMultiRunRequest(context, sweep, flags)));
   });
   program
     .command('merge')

@@ -1,11 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ClockControl, ObservationMoment, ObservedFault } from '../../contracts/machine.ts';
+import type {
+  ClockControl,
+  ObservationFaultPhase,
+  ActiveObservedFault,
+} from '../../contracts/machine.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
-import type { PodFeature } from './pod-feature.ts';
+import type { PodFaultPlugin } from './pod-feature.ts';
 import { CLIENT_PORT } from './pod.ts';
-import type { Pods } from './pods.ts';
+import type { PodProcessManager } from './pods.ts';
 import { ProbedFaultRunner } from './observed-faults.ts';
 
 /** The pod's shell writes the node's clock offset to a file here, in the form `+3600`. */
@@ -32,35 +36,35 @@ const PROBE_INTERVAL_MS = 50;
 const OFFSET_TOLERANCE_NS = 2 * SECOND;
 
 /** Wall-clock faults. They affect only nodes that read the time through the C library. */
-export const CLOCK_FEATURE: PodFeature = {
+export const CLOCK_FAULTS_FEATURE: PodFaultPlugin = {
   capabilities: ['clocks'],
   async open() {
     return {
       shared: [CLOCK_DIRECTORY],
       env: FAKETIME_ENV_VARS,
-      createControls: async (pods) => ({ clocks: new PodClocks(pods) }),
+      createControls: async (pods) => ({ clocks: new PodClockFaultInjector(pods) }),
     };
   },
 };
 
-class PodClocks implements ClockControl {
-  readonly #pods: Pods;
+class PodClockFaultInjector implements ClockControl {
+  readonly #pods: PodProcessManager;
   readonly #faults: ProbedFaultRunner;
   readonly #jumps = new Set<{ readonly nodes: readonly NodeId[]; readonly aheadNs: number }>();
 
-  constructor(pods: Pods) {
+  constructor(pods: PodProcessManager) {
     this.#pods = pods;
     this.#faults = new ProbedFaultRunner(pods);
   }
 
-  shiftClocks(nodes: readonly NodeId[], aheadNs: number): Promise<ObservedFault> {
+  shiftClocks(nodes: readonly NodeId[], aheadNs: number): Promise<ActiveObservedFault> {
     const jump = { nodes, aheadNs };
     const setAll = async (): Promise<void> => {
       await awaitAllSettled(nodes.map((node) => this.#applyClockOffset(node)));
     };
     return this.#faults.inject({
       nodes,
-      probe: async (node, moment: ObservationMoment) => {
+      probe: async (node, moment: ObservationFaultPhase) => {
         return { type: 'clock', node, moment, aheadNs: await this.#measureClockOffsetNs(node) };
       },
       act: () => {

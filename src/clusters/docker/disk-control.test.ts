@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
-import type { DiskFault } from '../../contracts/cluster.ts';
+import type { ActiveDiskFault } from '../../contracts/cluster.ts';
 import { nodeId } from '../../contracts/names.ts';
-import { DiskFaults } from './disk-control.ts';
+import { DiskFaultInjector } from './disk-control.ts';
 import type { DiskManager } from './disk-manager.ts';
-import { type Pod, Pods } from './pods.ts';
+import { type Pod, PodProcessManager } from './pods.ts';
 
 const n1 = nodeId('n1');
 
 /** Creates one node and its disk, with a fake Docker engine. */
 function setUpDisk() {
-  const pods = new Pods([n1]);
+  const pods = new PodProcessManager([n1]);
   const exits: unknown[] = [];
   pods.onUnexpectedExit(({ code }) => exits.push(code));
   let pid: number | undefined = 7;
@@ -34,8 +34,8 @@ function setUpDisk() {
     deviceNumber: () => '7:1',
     run: async (script: string) => (script.startsWith('cat ') ? `1.00 1.01 ${trouble}\n` : ''),
   };
-  const disks = new DiskFaults(manager as unknown as DiskManager, pods);
-  const heal = async (fault: DiskFault): Promise<void> => {
+  const disks = new DiskFaultInjector(manager as unknown as DiskManager, pods);
+  const heal = async (fault: ActiveDiskFault): Promise<void> => {
     trouble = '';
     await fault[Symbol.asyncDispose]();
   };

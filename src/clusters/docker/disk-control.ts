@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type {
   DiskControl,
-  DiskFault,
+  ActiveDiskFault,
   DiskObservation,
-  DiskFailure,
+  DiskFailureMode,
   FileControl,
   NodeFiles,
 } from '../../contracts/cluster.ts';
@@ -12,8 +12,8 @@ import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { DiskManager } from './disk-manager.ts';
-import type { PodFeature } from './pod-feature.ts';
-import type { Pods } from './pods.ts';
+import type { PodFaultPlugin } from './pod-feature.ts';
+import type { PodProcessManager } from './pods.ts';
 
 type WriteObservation = Extract<DiskObservation, { type: 'write' }>;
 type ExpectedExitsByNode = ReadonlyMap<NodeId, Disposable>;
@@ -45,30 +45,33 @@ group() {
 `;
 
 /** Gives each node its own disk, into which faults can be injected. */
-export const DISKS_FEATURE: PodFeature = {
+export const DISK_FAULTS_FEATURE: PodFaultPlugin = {
   capabilities: ['disks', 'damage'],
   async open(context) {
     const manager = await DiskManager.open(context);
     return {
       createControls: async (pods) => ({
-        disks: new DiskFaults(manager, pods),
+        disks: new DiskFaultInjector(manager, pods),
         files: createFileControl(manager),
       }),
     };
   },
 };
 
-export class DiskFaults implements DiskControl {
+export class DiskFaultInjector implements DiskControl {
   readonly #manager: DiskManager;
-  readonly #pods: Pods;
+  readonly #pods: PodProcessManager;
   readonly #activeFaults = new Set<AsyncDisposable>();
 
-  constructor(manager: DiskManager, pods: Pods) {
+  constructor(manager: DiskManager, pods: PodProcessManager) {
     this.#manager = manager;
     this.#pods = pods;
   }
 
-  async injectFailure(nodes: readonly NodeId[], trouble: DiskFailure): Promise<DiskFault> {
+  async injectFailure(
+    nodes: readonly NodeId[],
+    trouble: DiskFailureMode,
+  ): Promise<ActiveDiskFault> {
     const observations: DiskObservation[] = [];
     await using healing = new AsyncDisposableStack();
     // A node may exit when it cannot write, but not when its disk is only slow.
@@ -97,7 +100,7 @@ export class DiskFaults implements DiskControl {
     return this.#createFaultHandle(observations, healing.move());
   }
 
-  async failPower(nodes: readonly NodeId[]): Promise<DiskFault> {
+  async failPower(nodes: readonly NodeId[]): Promise<ActiveDiskFault> {
     const { processes } = this.#pods;
     await using healing = new AsyncDisposableStack();
     const allowances = this.#allowNodeExits(nodes, healing);
@@ -133,9 +136,9 @@ export class DiskFaults implements DiskControl {
   #createFaultHandle(
     observations: readonly DiskObservation[],
     healing: AsyncDisposableStack,
-  ): DiskFault {
+  ): ActiveDiskFault {
     let healed: Promise<void> | undefined;
-    const fault: DiskFault = {
+    const fault: ActiveDiskFault = {
       looks: observations,
       [Symbol.asyncDispose]: () => {
         this.#activeFaults.delete(fault);
@@ -148,7 +151,7 @@ export class DiskFaults implements DiskControl {
     return fault;
   }
 
-  async #injectDiskFailure(node: NodeId, trouble: DiskFailure): Promise<void> {
+  async #injectDiskFailure(node: NodeId, trouble: DiskFailureMode): Promise<void> {
     const mount = `/mnt/${node}`;
     switch (trouble.type) {
       case 'full':
@@ -172,7 +175,7 @@ sync -f ${mount}`);
     }
   }
 
-  async #healDiskFailure(nodes: readonly NodeId[], trouble: DiskFailure): Promise<void> {
+  async #healDiskFailure(nodes: readonly NodeId[], trouble: DiskFailureMode): Promise<void> {
     switch (trouble.type) {
       case 'full':
         for (const node of nodes) {

@@ -4,7 +4,7 @@ import { defined } from '../../lib/assert.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { ContainerShell, OPEN_STDIN_OPTIONS } from './container-shell.ts';
-import type { PodContext } from './pod-feature.ts';
+import type { ClusterSetupContext } from './pod-feature.ts';
 
 /** One script may mount and unmount the disks of several nodes on a busy machine. */
 const SCRIPT_TIMEOUT_MS = 60_000;
@@ -84,7 +84,7 @@ export class DiskManager {
    *
    * @throws UserError (`infrastructure`, GONG-E250) when the engine cannot provide loop devices
    */
-  static async open(context: PodContext): Promise<DiskManager> {
+  static async open(context: ClusterSetupContext): Promise<DiskManager> {
     const { engine, nodes, labels } = context;
     const { docker } = engine;
     const container = await docker.createContainer(
@@ -152,7 +152,7 @@ function withErrexit(script: string): string {
 const HOST_CGROUP_NAMESPACE = { CgroupnsMode: 'host' };
 
 function managerContainerOptions(
-  context: PodContext,
+  context: ClusterSetupContext,
   image: string,
 ): Dockerode.ContainerCreateOptions {
   return {

@@ -14,7 +14,7 @@ import { type NodeId, nodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { launchDockerCluster } from './launch.ts';
-import { localEngine, hasEngine } from '../../dev/testing/local-engine.ts';
+import { requireLocalDockerEngine, hasEngine } from '../../dev/testing/local-engine.ts';
 import { fakeContainer } from './testing/fake-container.ts';
 
 // The timeouts allow for a busy machine.
@@ -40,7 +40,7 @@ console.log(result, performance.now() - startedMs);
 `;
 
 async function inContainer(node: NodeId, ...command: string[]): Promise<string> {
-  const { docker } = localEngine();
+  const { docker } = requireLocalDockerEngine();
   const container = docker.getContainer(`${clusterId}-${node}-node`);
   const call = await container.exec({ Cmd: command, AttachStdout: true, AttachStderr: true });
   const stream = await call.start({});

@@ -6,9 +6,9 @@ import { nodeId } from '../../contracts/names.ts';
 import type { LaunchRequest } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { type DockerClusterOptions, launchDockerCluster } from './launch.ts';
-import { localEngine, hasEngine } from '../../dev/testing/local-engine.ts';
+import { requireLocalDockerEngine, hasEngine } from '../../dev/testing/local-engine.ts';
 import {
-  requestNode,
+  fetchFakeNodeStatus,
   createOptionsFactory,
   waitForNodeStatus,
   until,
@@ -65,7 +65,7 @@ describe.skipIf(!hasEngine)('a cluster in containers', () => {
   });
 
   test('client ports are published only on 127.0.0.1 and reach the node', async () => {
-    const [holder] = await localEngine().docker.listContainers({
+    const [holder] = await requireLocalDockerEngine().docker.listContainers({
       filters: { name: [`${options.clusterId}-n1$`] },
     });
     const ports = (holder?.Ports ?? []).filter(({ PublicPort }) => PublicPort !== undefined);
@@ -82,8 +82,8 @@ describe.skipIf(!hasEngine)('a cluster in containers', () => {
     expect(before).toBeGreaterThan(0);
     await processes.kill(n2);
     expect(processes.pid(n2)).toBeUndefined();
-    await expect(requestNode(cluster, n2)).rejects.toThrow();
-    expect(await requestNode(cluster, n1)).toMatchObject({ node: 'n1' });
+    await expect(fetchFakeNodeStatus(cluster, n2)).rejects.toThrow();
+    expect(await fetchFakeNodeStatus(cluster, n1)).toMatchObject({ node: 'n1' });
     await processes.kill(n2);
     await expect(processes.pause(n2)).rejects.toThrow('n2 is down');
     await processes.start(n2);
@@ -98,7 +98,7 @@ describe.skipIf(!hasEngine)('a cluster in containers', () => {
     await processes.pause(n1);
     await processes.pause(n1);
     let hasResponded = false;
-    const response = requestNode(cluster, n1, { limitMs: 60_000 }).finally(
+    const response = fetchFakeNodeStatus(cluster, n1, { limitMs: 60_000 }).finally(
       () => (hasResponded = true),
     );
     for (let i = 0; i < 20; i++) await waitForNodeStatus(cluster, n2);
@@ -138,7 +138,7 @@ describe.skipIf(!hasEngine)('shutdown of a cluster in containers', () => {
     const exits: UnexpectedExit[] = [];
     cluster.onUnexpectedExit((exit) => exits.push(exit));
     await waitForNodeStatus(cluster, n2);
-    expect(await listRunResources(localEngine(), options.clusterId)).toHaveLength(
+    expect(await listRunResources(requireLocalDockerEngine(), options.clusterId)).toHaveLength(
       2 * 2 + 1 + 1 + 2,
     );
     await processes.pause(n1);
@@ -148,7 +148,7 @@ describe.skipIf(!hasEngine)('shutdown of a cluster in containers', () => {
       .catch(() => {});
     await Promise.all([cluster[Symbol.asyncDispose](), cluster[Symbol.asyncDispose]()]);
     await starting;
-    expect(await listRunResources(localEngine(), options.clusterId)).toEqual([]);
+    expect(await listRunResources(requireLocalDockerEngine(), options.clusterId)).toEqual([]);
     expect(exits).toEqual([]);
     await expect(processes.start(n1)).rejects.toThrow();
     // The archive contains the node's data, such as its start counter file.
@@ -165,7 +165,7 @@ describe.skipIf(!hasEngine)('shutdown of a cluster in containers', () => {
       } as AbortSignal;
       const options = { ...optionsHere(), signal };
       await expect(launchDockerCluster(options)).rejects.toThrow('enough');
-      expect(await listRunResources(localEngine(), options.clusterId)).toEqual([]);
+      expect(await listRunResources(requireLocalDockerEngine(), options.clusterId)).toEqual([]);
     }
   });
 
@@ -177,6 +177,6 @@ describe.skipIf(!hasEngine)('shutdown of a cluster in containers', () => {
       code: 'GONG-E213',
       why: expect.stringContaining('no-such') as unknown,
     });
-    expect(await listRunResources(localEngine(), options.clusterId)).toEqual([]);
+    expect(await listRunResources(requireLocalDockerEngine(), options.clusterId)).toEqual([]);
   });
 });

@@ -9,9 +9,9 @@ import { SECOND } from '../../lib/duration.ts';
 import { ensureImage } from './images/index.ts';
 import { launchDockerCluster } from './launch.ts';
 import { CLIENT_PORT } from './pod.ts';
-import { localEngine, hasEngine } from '../../dev/testing/local-engine.ts';
+import { requireLocalDockerEngine, hasEngine } from '../../dev/testing/local-engine.ts';
 import {
-  requestNode,
+  fetchFakeNodeStatus,
   createOptionsFactory,
   waitForNodeStatus,
   until,
@@ -39,7 +39,7 @@ describe.skipIf(!hasEngine)('links between pods', () => {
   beforeAll(async () => {
     cluster = await launchDockerCluster(options);
     links = defined(cluster.links, 'the cluster was launched with link faults');
-    tools = (await ensureImage(localEngine(), 'tools')).id;
+    tools = (await ensureImage(requireLocalDockerEngine(), 'tools')).id;
     await Promise.all(cluster.nodes.map((node) => waitForNodeStatus(cluster, node)));
   });
   afterAll(() => cluster[Symbol.asyncDispose]());
@@ -50,16 +50,18 @@ describe.skipIf(!hasEngine)('links between pods', () => {
   }
 
   async function send(from: NodeId, to: NodeId, text: string): Promise<void> {
-    await requestNode(cluster, from, { path: `/send?to=${to}&text=${text}` });
+    await fetchFakeNodeStatus(cluster, from, { path: `/send?to=${to}&text=${text}` });
   }
 
   async function arrives(at: NodeId, text: string): Promise<void> {
-    await until(async () => expect((await requestNode(cluster, at)).received).toContain(text));
+    await until(async () =>
+      expect((await fetchFakeNodeStatus(cluster, at)).received).toContain(text),
+    );
   }
 
   /** Returns whether the pod of `from` can reach the client port of `to`, bypassing the proxies. */
   async function reaches(from: NodeId, to: NodeId): Promise<boolean> {
-    const { NetworkSettings } = await localEngine()
+    const { NetworkSettings } = await requireLocalDockerEngine()
       .docker.getContainer(`${options.clusterId}-${to}`)
       .inspect();
     const address = defined(
@@ -67,7 +69,7 @@ describe.skipIf(!hasEngine)('links between pods', () => {
       'the pod is on the cluster network',
     ).IPAddress;
     const script = `nc -w 1 ${address} ${CLIENT_PORT} </dev/null && echo connected`;
-    const printed = await runInContainer(localEngine(), tools, script, {
+    const printed = await runInContainer(requireLocalDockerEngine(), tools, script, {
       NetworkMode: `container:${options.clusterId}-${from}`,
     });
     return printed.includes('connected');
@@ -84,8 +86,8 @@ describe.skipIf(!hasEngine)('links between pods', () => {
       await arrives(n3, 'beside');
       await until(async () => expect(await reaches(n3, n2)).toBe(true));
       expect(await Promise.all([reaches(n1, n2), reaches(n3, n1)])).toEqual([false, false]);
-      expect((await requestNode(cluster, n2)).received).toBe('before');
-      expect((await requestNode(cluster, n1)).received).toBe('');
+      expect((await fetchFakeNodeStatus(cluster, n2)).received).toBe('before');
+      expect((await fetchFakeNodeStatus(cluster, n1)).received).toBe('');
     }
     await Promise.all([arrives(n2, 'held'), arrives(n1, 'held')]);
     await until(async () => expect(await reaches(n1, n2)).toBe(true));
@@ -99,7 +101,7 @@ describe.skipIf(!hasEngine)('links between pods', () => {
       await arrives(n1, 'other-way');
       await until(async () => expect(await reaches(n2, n1)).toBe(true));
       expect(await reaches(n1, n2)).toBe(false);
-      expect((await requestNode(cluster, n2)).received).not.toContain('one-way');
+      expect((await fetchFakeNodeStatus(cluster, n2)).received).not.toContain('one-way');
     }
     await arrives(n2, 'one-way');
   });
@@ -118,7 +120,7 @@ describe.skipIf(!hasEngine)('links between pods', () => {
     await send(n1, n2, 'late');
     await send(n2, n3, 'in-time');
     await arrives(n3, 'in-time');
-    expect((await requestNode(cluster, n2)).received).not.toContain('late');
+    expect((await fetchFakeNodeStatus(cluster, n2)).received).not.toContain('late');
     await slow[Symbol.asyncDispose]();
     await arrives(n2, 'late');
     const little = await inject('slow', { groups, delayNs: SECOND / 20, jitterNs: 0 });
@@ -157,7 +159,7 @@ describe.skipIf(!hasEngine)('links between pods', () => {
       const { throttledBytes } = await links.traffic({ from: n1, to: n2 });
       expect(throttledBytes).toBeGreaterThan(0);
     });
-    expect((await requestNode(cluster, n2)).received).not.toContain('end');
+    expect((await fetchFakeNodeStatus(cluster, n2)).received).not.toContain('end');
     await narrow[Symbol.asyncDispose]();
     await arrives(n2, 'xend');
   });
@@ -165,22 +167,24 @@ describe.skipIf(!hasEngine)('links between pods', () => {
   test('a reset fault repeatedly closes connections on both sides, and nodes reconnect', async () => {
     await send(n1, n2, 'connected');
     await arrives(n2, 'connected');
-    const { ended } = await requestNode(cluster, n2);
+    const { ended } = await fetchFakeNodeStatus(cluster, n2);
     const reset = await inject('reset', { groups, everyNs: SECOND / 10 });
-    await until(async () => expect((await requestNode(cluster, n1)).dialled).not.toContain('n2'));
+    await until(async () =>
+      expect((await fetchFakeNodeStatus(cluster, n1)).dialled).not.toContain('n2'),
+    );
     await until(async () => {
       await send(n1, n2, 'again');
-      expect((await requestNode(cluster, n2)).ended).toBeGreaterThan(ended + 1);
+      expect((await fetchFakeNodeStatus(cluster, n2)).ended).toBeGreaterThan(ended + 1);
     });
     await reset[Symbol.asyncDispose]();
     // The node may send on a connection that was already reset, so retry a lost message.
     await until(async () => {
       await send(n1, n2, 'healed');
-      expect((await requestNode(cluster, n2)).received).toContain('healed');
+      expect((await fetchFakeNodeStatus(cluster, n2)).received).toContain('healed');
     });
-    const { ended: last } = await requestNode(cluster, n2);
+    const { ended: last } = await fetchFakeNodeStatus(cluster, n2);
     await send(n1, n2, 'holds');
     await arrives(n2, 'holds');
-    expect((await requestNode(cluster, n2)).ended).toBe(last);
+    expect((await fetchFakeNodeStatus(cluster, n2)).ended).toBe(last);
   });
 });

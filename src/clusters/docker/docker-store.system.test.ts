@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { nemeses } from '../../../nemesis/index.ts';
 import type { Cluster } from '../../contracts/cluster.ts';
-import type { ObservedFault } from '../../contracts/machine.ts';
+import type { ActiveObservedFault } from '../../contracts/machine.ts';
 import { type NodeId, nodeId } from '../../contracts/names.ts';
 import type { ResolvedFault } from '../../contracts/nemesis.ts';
 import { systemClock } from '../../harness/system-clock.ts';
@@ -56,7 +56,7 @@ describe.skipIf(!hasEngine)('the reference store in containers', () => {
 
   test('a rolling restart stops each node gracefully, and each serves again as a new process', async () => {
     const pids = cluster.nodes.map((node) => cluster.processes?.pid(node));
-    const fault = (await inject('rolling', 'stop', { order: [n2, n3, n1] })) as ObservedFault;
+    const fault = (await inject('rolling', 'stop', { order: [n2, n3, n1] })) as ActiveObservedFault;
     await fault.done;
     await fault[Symbol.asyncDispose]();
     expect(fault.seen).toMatchObject(

@@ -4,7 +4,7 @@ import type Dockerode from 'dockerode';
 import { expect, test } from 'vitest';
 import { findEnclosingContainer, parseContainerId } from './enclosing-container.ts';
 import { startReaper } from './reaper/index.ts';
-import { removeRun } from './removal.ts';
+import { removeRunResources } from './removal.ts';
 
 const ID = 'ab'.repeat(32);
 
@@ -89,6 +89,6 @@ test("cleanup disconnects the container of a killed Gong before it removes the r
       remove: async () => void done.push('removed'),
     }),
   };
-  await removeRun({ docker } as never, 'gong-test');
+  await removeRunResources({ docker } as never, 'gong-test');
   expect(done).toEqual([{ Container: ID, Force: true }, 'removed']);
 });

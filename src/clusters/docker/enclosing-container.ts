@@ -20,7 +20,7 @@ export interface EnclosingContainer {
 export async function findEnclosingContainer(
   docker: Dockerode,
 ): Promise<EnclosingContainer | undefined> {
-  const mounts = await inspectContainer(docker, parseContainerId(readMounts()) ?? hostname());
+  const mounts = await inspectContainer(docker, parseContainerId(readOwnMountInfo()) ?? hostname());
   if (mounts === undefined) return undefined;
   // A container may use the network namespace of another container.
   const [, other] = /^container:(.+)$/.exec(mounts.HostConfig.NetworkMode ?? '') ?? [];
@@ -56,7 +56,7 @@ async function inspectContainer(
   }
 }
 
-function readMounts(): string {
+function readOwnMountInfo(): string {
   try {
     return readFileSync('/proc/self/mountinfo', 'utf8');
   } catch {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, describe, expect, test } from 'vitest';
-import { localEngine, hasEngine } from '../../dev/testing/local-engine.ts';
+import { requireLocalDockerEngine, hasEngine } from '../../dev/testing/local-engine.ts';
 import { startFakeEngine } from './testing/fake-engine.ts';
 
 const directory = mkdtempSync(path.join(tmpdir(), 'gong-engine-'));
@@ -120,7 +120,7 @@ test('an unsupported DOCKER_HOST is a usage error', async () => {
 
 describe.runIf(hasEngine)('with a Docker engine', () => {
   test('the engine connection reports the version, architecture and host', async () => {
-    const engine = localEngine();
+    const engine = requireLocalDockerEngine();
     expect(engine.version).toMatch(/^\d+\.\d+/);
     expect(['amd64', 'arm64']).toContain(engine.architecture);
     expect(engine.host).not.toBe('');

@@ -15,7 +15,7 @@ import { connectionOptions, pingDockerEngine, type PingResult } from './ping.ts'
 import { formatAddress, type EngineLocation, listEngineLocations } from './engine-locations.ts';
 
 /** A connection to a running Docker engine. */
-export interface Engine {
+export interface DockerEngineConnection {
   /** The API client, pinned to a version that both Gong and the engine support. */
   readonly docker: Dockerode;
   /** The engine's address, such as `/var/run/docker.sock` or `localhost:2375`. */
@@ -45,17 +45,17 @@ const DEFAULT_SOCKET = '/var/run/docker.sock';
  * @throws UserError (`infrastructure`) when there is none. This is immediate, unless a socket
  *   accepts the connection and never responds.
  */
-export async function requireEngine(): Promise<void> {
+export async function assertEngineAvailable(): Promise<void> {
   await findEngine();
 }
 
 /**
  * Connects to the first usable engine among `listEngineLocations`.
  *
- * @throws UserError (`infrastructure`) like `requireEngine`, or when the engine responds only to
+ * @throws UserError (`infrastructure`) like `assertEngineAvailable`, or when the engine responds only to
  *   the ping; GONG-E209 (`usage`) when the Docker client library is not installed
  */
-export async function connectEngine(): Promise<Engine> {
+export async function connectEngine(): Promise<DockerEngineConnection> {
   const found = await findEngine();
   const testcontainers = await import('testcontainers').catch((cause: NodeJS.ErrnoException) => {
     throw cause.code === 'ERR_MODULE_NOT_FOUND' ? missingClientError(cause) : cause;
@@ -88,7 +88,7 @@ async function findEngine(): Promise<SuccessfulPing> {
 async function openEngine(
   testcontainers: typeof import('testcontainers'),
   { location, apiVersion: newest }: SuccessfulPing,
-): Promise<Engine> {
+): Promise<DockerEngineConnection> {
   const Client = await loadDockerode(testcontainers, location);
   const connect = (apiVersion: string): Dockerode =>
     // Dockerode would take omitted options from the environment.

@@ -26,7 +26,7 @@ const INTER_POD_PORTS = `${PEER_PORT},${CLIENT_PORT},${PROBE_PORT}`;
  * Returns a pod's initial `iptables-restore --noflush` input. The rules redirect connections to
  * peer ports to the agent's proxies, and create chains that count dropped packets.
  */
-export function initialRules(node: NodeId, pods: readonly PodAddress[]): string {
+export function buildProxyRedirectRules(node: NodeId, pods: readonly PodAddress[]): string {
   const others = pods.filter((pod) => pod.node !== node);
   const redirects = pods.flatMap((pod, i) =>
     pod.node === node

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
 import { identifyProcess } from '../local/proc.ts';
-import { isOwnerAlive, LABEL, createRunLabels, createRunId } from './labels.ts';
+import { isOwnerAlive, DOCKER_LABEL_KEYS, createRunLabels, createRunId } from './labels.ts';
 
 test('resources labelled by the current process have a live owner', () => {
   expect(isOwnerAlive(createRunLabels('r1'))).toBe(true);
@@ -15,8 +15,8 @@ test('the owner of labelled resources is dead after its process exits', async ()
   const { pid, startTicks } = identifyProcess(child.pid ?? 0);
   const labels = {
     ...createRunLabels('r1'),
-    [LABEL.pid]: String(pid),
-    [LABEL.pidStart]: startTicks ?? '',
+    [DOCKER_LABEL_KEYS.pid]: String(pid),
+    [DOCKER_LABEL_KEYS.pidStart]: startTicks ?? '',
   };
   expect(isOwnerAlive(labels)).toBe(true);
   child.kill('SIGKILL');
@@ -27,13 +27,15 @@ test('the owner of labelled resources is dead after its process exits', async ()
 test.runIf(process.platform === 'linux')(
   'a reused pid with a different start time is not the owner of labelled resources',
   () => {
-    expect(isOwnerAlive({ ...createRunLabels('r1'), [LABEL.pidStart]: '1' })).toBe(false);
+    expect(isOwnerAlive({ ...createRunLabels('r1'), [DOCKER_LABEL_KEYS.pidStart]: '1' })).toBe(
+      false,
+    );
   },
 );
 
 test("the owner's state is unknown for labels from another machine", () => {
   expect(
-    isOwnerAlive({ ...createRunLabels('r1'), [LABEL.pidNamespace]: 'elsewhere' }),
+    isOwnerAlive({ ...createRunLabels('r1'), [DOCKER_LABEL_KEYS.pidNamespace]: 'elsewhere' }),
   ).toBeUndefined();
   expect(isOwnerAlive({})).toBeUndefined();
 });

@@ -4,7 +4,7 @@ import { hostname } from 'node:os';
 import { identifyProcess, isAlive } from '../local/proc.ts';
 
 /** The labels on every Docker resource that Gong creates, so that any process can clean them up. */
-export const LABEL = {
+export const DOCKER_LABEL_KEYS = {
   /** The value is always `1`. */
   managed: 'gong',
   /** The id of the run that owns the resource. */
@@ -31,11 +31,11 @@ export function createRunId(seed: string, pid: number = process.pid): string {
 export function createRunLabels(runId: string): Record<string, string> {
   const { pid, startTicks } = identifyProcess(process.pid);
   return {
-    [LABEL.managed]: '1',
-    [LABEL.run]: runId,
-    [LABEL.pid]: String(pid),
-    [LABEL.pidStart]: startTicks ?? '',
-    [LABEL.pidNamespace]: pidNamespaceId(),
+    [DOCKER_LABEL_KEYS.managed]: '1',
+    [DOCKER_LABEL_KEYS.run]: runId,
+    [DOCKER_LABEL_KEYS.pid]: String(pid),
+    [DOCKER_LABEL_KEYS.pidStart]: startTicks ?? '',
+    [DOCKER_LABEL_KEYS.pidNamespace]: pidNamespaceId(),
   };
 }
 
@@ -44,10 +44,14 @@ export function createRunLabels(runId: string): Record<string, string> {
  * on another machine, in another container, or before the last boot.
  */
 export function isOwnerAlive(labels: Readonly<Record<string, string>>): boolean | undefined {
-  const pid = Number(labels[LABEL.pid]);
-  if (labels[LABEL.pidNamespace] !== pidNamespaceId() || !Number.isSafeInteger(pid) || pid < 1)
+  const pid = Number(labels[DOCKER_LABEL_KEYS.pid]);
+  if (
+    labels[DOCKER_LABEL_KEYS.pidNamespace] !== pidNamespaceId() ||
+    !Number.isSafeInteger(pid) ||
+    pid < 1
+  )
     return undefined;
-  const start = labels[LABEL.pidStart];
+  const start = labels[DOCKER_LABEL_KEYS.pidStart];
   return isAlive({ pid, startTicks: start === '' ? undefined : start });
 }
 

@@ -10,22 +10,22 @@ import { assert, defined } from '../../lib/assert.ts';
 import { unwrapSuppressedError } from '../../lib/first-error.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { CLOCK_FEATURE } from './clock-control.ts';
-import { DISKS_FEATURE } from './disk-control.ts';
-import { connectEngine, type Engine } from './engine.ts';
+import { CLOCK_FAULTS_FEATURE } from './clock-control.ts';
+import { DISK_FAULTS_FEATURE } from './disk-control.ts';
+import { connectEngine, type DockerEngineConnection } from './engine.ts';
 import { claimHostPorts, type HostPorts } from './host-ports.ts';
 import { ensureImage, type Image } from './images/index.ts';
 import { createRunLabels } from './labels.ts';
 import { NETWORK_FAULTS_FEATURE } from './links-feature.ts';
 import { LOOPBACK } from './loopback.ts';
 import { createNetwork, type PodNetwork } from './network.ts';
-import type { ActivePodFeature, PodFeature, PodContext } from './pod-feature.ts';
+import type { ActivePodFaultPlugin, PodFaultPlugin, ClusterSetupContext } from './pod-feature.ts';
 import { CLIENT_PORT, createPod, DATA_DIR, PEER_PORT } from './pod.ts';
-import { Pods } from './pods.ts';
+import { PodProcessManager } from './pods.ts';
 import { resolveNodeUrls } from './node-urls.ts';
 import { startReaper } from './reaper/index.ts';
-import { removeRun } from './removal.ts';
-import { RESOURCE_FEATURE } from './resource-control.ts';
+import { removeRunResources } from './removal.ts';
+import { RESOURCE_FAULTS_FEATURE } from './resource-control.ts';
 
 export interface DockerClusterOptions {
   readonly container: ContainerLaunch;
@@ -53,11 +53,11 @@ export interface DockerClusterOptions {
 }
 
 /** All pod features, in the order in which they are opened. */
-const ALL_POD_FEATURES: readonly PodFeature[] = [
+const ALL_POD_FEATURES: readonly PodFaultPlugin[] = [
   NETWORK_FAULTS_FEATURE,
-  DISKS_FEATURE,
-  CLOCK_FEATURE,
-  RESOURCE_FEATURE,
+  DISK_FAULTS_FEATURE,
+  CLOCK_FAULTS_FEATURE,
+  RESOURCE_FAULTS_FEATURE,
 ];
 
 /** Another process may take a free port before the engine binds it, so the launch is retried. */
@@ -94,7 +94,7 @@ export async function launchDockerCluster(options: DockerClusterOptions): Promis
 }
 
 async function attemptClusterLaunch(
-  engine: Engine,
+  engine: DockerEngineConnection,
   options: DockerClusterOptions,
 ): Promise<Cluster> {
   const { clusterId, signal, uses, archiveDir, reportProgress: onProgress } = options;
@@ -107,10 +107,10 @@ async function attemptClusterLaunch(
   // The reaper cleans up if this process dies, and removes leftovers of killed runs.
   opening.use(await startReaper(engine, clusterId));
   // Remove every resource with the run's labels, even if its creation failed halfway.
-  opening.defer(() => removeRun(engine, clusterId));
+  opening.defer(() => removeRunResources(engine, clusterId));
   const network = await createNetwork(engine, { name: clusterId, labels });
   if (engine.inside !== undefined) opening.use(await network.connectContainer(engine.inside.id));
-  const context: PodContext = {
+  const context: ClusterSetupContext = {
     engine,
     nodes,
     name: clusterId,
@@ -118,16 +118,16 @@ async function attemptClusterLaunch(
     volumeOf: (node) => `${clusterId}-${node}`,
     resolveImageId: async (name) => (await ensureImage(engine, name, { onProgress })).id,
   };
-  const features: ActivePodFeature[] = [];
+  const features: ActivePodFaultPlugin[] = [];
   for (const feature of ALL_POD_FEATURES) {
     if (!feature.capabilities.some((one) => uses.has(one))) continue;
     features.push(await feature.open(context));
   }
   signal?.throwIfAborted();
-  const pods = new Pods(nodes);
+  const pods = new PodProcessManager(nodes);
   if (archiveDir !== undefined) {
     // A failure to archive the data must not fail the run.
-    opening.defer(() => archiveData(pods, archiveDir).catch(() => {}));
+    opening.defer(() => archiveNodeVolumes(pods, archiveDir).catch(() => {}));
   }
   opening.defer(() => pods.stopAll());
   await createPods({ options, context, network, ports, pods, features });
@@ -153,11 +153,11 @@ async function attemptClusterLaunch(
 
 interface LaunchContext {
   readonly options: DockerClusterOptions;
-  readonly context: PodContext;
+  readonly context: ClusterSetupContext;
   readonly network: PodNetwork;
   readonly ports: HostPorts;
-  readonly pods: Pods;
-  readonly features: readonly ActivePodFeature[];
+  readonly pods: PodProcessManager;
+  readonly features: readonly ActivePodFaultPlugin[];
 }
 
 async function createPods(start: LaunchContext): Promise<void> {
@@ -223,7 +223,7 @@ function launchSpec(
 }
 
 /** Rejects a remote engine (GONG-E212), because ports are published only on its 127.0.0.1. */
-function requireLocalEngine({ host, inside }: Engine): void {
+function requireLocalEngine({ host, inside }: DockerEngineConnection): void {
   if (host === LOOPBACK || inside !== undefined) return;
   throw new UserError({
     kind: 'infrastructure',
@@ -256,7 +256,7 @@ function wrapEngineError(error: unknown): unknown {
 }
 
 /** Copies each node's data volume to `<node>.tar`. Stop the nodes before calling this. */
-async function archiveData(pods: Pods, directory: string): Promise<void> {
+async function archiveNodeVolumes(pods: PodProcessManager, directory: string): Promise<void> {
   if (pods.createdPods.length === 0) return;
   await mkdir(directory, { recursive: true });
   await Promise.all(

@@ -2,8 +2,8 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { PROBE_PORT } from './agent-protocol.ts';
-import { bundleAgent, PodAgent } from './pod-agent.ts';
-import type { PodContext } from './pod-feature.ts';
+import { bundleAgent, PodAgentClient } from './pod-agent.ts';
+import type { ClusterSetupContext } from './pod-feature.ts';
 import type { Pod } from './pods.ts';
 
 /** Replaces `listen`, so that the agent prints its arguments and exits without opening a port. */
@@ -22,7 +22,11 @@ async function readAgentCommand(address: string): Promise<readonly string[]> {
   };
   const context = { engine: { docker: { createContainer } }, resolveImageId: async () => 'raft' };
   const pod = { address } as Pod;
-  const starting = PodAgent.start(context as unknown as PodContext, pod, await bundleAgent());
+  const starting = PodAgentClient.start(
+    context as unknown as ClusterSetupContext,
+    pod,
+    await bundleAgent(),
+  );
   await expect(starting).rejects.toThrow('the fake engine creates no container');
   return command;
 }

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { createInterface } from 'node:readline';
 import { errorMessage } from '../../lib/text.ts';
-import { LinkTable } from '../local/link-table.ts';
+import { LinkProxyManager } from '../local/link-table.ts';
 import {
   type AgentResult,
   type AgentResponseMessage,
@@ -19,7 +19,7 @@ import {
 /** Timeout for one connection attempt. The kernel would retransmit only after a second. */
 const CONNECT_TIMEOUT_MS = 250;
 
-const links = new LinkTable();
+const links = new LinkProxyManager();
 
 function sendToHarness(message: AgentResponseMessage): void {
   process.stdout.write(`${JSON.stringify(message)}\n`);

@@ -2,33 +2,33 @@ import type { NodeId } from '../../contracts/names.ts';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { bundleAgent, PodAgent } from './pod-agent.ts';
-import type { PodFeature, PodContext } from './pod-feature.ts';
-import { PodLinks } from './pod-links.ts';
-import type { Pods } from './pods.ts';
+import { bundleAgent, PodAgentClient } from './pod-agent.ts';
+import type { PodFaultPlugin, ClusterSetupContext } from './pod-feature.ts';
+import { PodLinkController } from './pod-links.ts';
+import type { PodProcessManager } from './pods.ts';
 
 /** Network faults between pods. Without this feature, nodes connect to each other directly. */
-export const NETWORK_FAULTS_FEATURE: PodFeature = {
+export const NETWORK_FAULTS_FEATURE: PodFaultPlugin = {
   capabilities: ['links', 'loss', 'bandwidth'],
   async open(context) {
     const program = await bundleAgent();
     return {
       async createControls(pods) {
         const agents = await startAgents(context, pods, program);
-        const iptables = await findIptables(pods);
-        return { links: (await PodLinks.open({ pods, agents, iptables })).control };
+        const iptables = await detectIptablesVariant(pods);
+        return { links: (await PodLinkController.open({ pods, agents, iptables })).control };
       },
     };
   },
 };
 
 async function startAgents(
-  context: PodContext,
-  pods: Pods,
+  context: ClusterSetupContext,
+  pods: PodProcessManager,
   program: string,
-): Promise<ReadonlyMap<NodeId, PodAgent>> {
-  const started = pods.nodes.map(async (node): Promise<[NodeId, PodAgent]> => {
-    return [node, await PodAgent.start(context, pods.pod(node), program)];
+): Promise<ReadonlyMap<NodeId, PodAgentClient>> {
+  const started = pods.nodes.map(async (node): Promise<[NodeId, PodAgentClient]> => {
+    return [node, await PodAgentClient.start(context, pods.pod(node), program)];
   });
   return new Map(await awaitAllSettled(started));
 }
@@ -51,7 +51,7 @@ const IPTABLES_TEST_RULES = [
  *
  * @throws UserError (`infrastructure`, GONG-E214) when the kernel supports neither
  */
-async function findIptables(pods: Pods): Promise<string> {
+async function detectIptablesVariant(pods: PodProcessManager): Promise<string> {
   const [node] = pods.nodes;
   if (node === undefined) throw new Error('the cluster has no nodes');
   const { shell } = pods.pod(node);

@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto';
 import type Dockerode from 'dockerode';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
-import type { Engine } from './engine.ts';
+import type { DockerEngineConnection } from './engine.ts';
 import {
   subnetAddressAt,
   formatSubnet,
@@ -31,7 +31,7 @@ const SUBNET_ATTEMPTS_MAX = 16;
  * @throws UserError (`infrastructure`, GONG-E211)
  */
 export async function createNetwork(
-  { docker }: Engine,
+  { docker }: DockerEngineConnection,
   { name, labels }: { readonly name: string; readonly labels: Record<string, string> },
 ): Promise<PodNetwork> {
   const taken = [...(await readHostRoutes()), ...(await listDockerSubnets(docker))];

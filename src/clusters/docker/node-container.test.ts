@@ -5,7 +5,7 @@ import { PassThrough, type Writable } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
 import { nodeId } from '../../contracts/names.ts';
 import { NodeContainer, type NodeContainerOptions, type NodeExit } from './node-container.ts';
-import { Pods } from './pods.ts';
+import { PodProcessManager } from './pods.ts';
 
 const n1 = nodeId('n1');
 
@@ -84,7 +84,7 @@ test('a container exit just before a stop request is a crash, but an exit after 
 });
 
 test('a crash during cluster shutdown is reported, but a removed container is not', async () => {
-  const pods = new Pods([n1]);
+  const pods = new PodProcessManager([n1]);
   const reported: unknown[] = [];
   pods.onUnexpectedExit((exit) => reported.push(exit));
   await pods.stopAll();

@@ -5,13 +5,13 @@ import { UserError } from '../../lib/user-error.ts';
 import type { HostPorts } from './host-ports.ts';
 import type { EnclosingContainer } from './enclosing-container.ts';
 import { CLIENT_PORT } from './pod.ts';
-import type { Pods } from './pods.ts';
+import type { PodProcessManager } from './pods.ts';
 import { subnetsOverlap, parseSubnet } from './subnets.ts';
 
 /** A local network responds in under a millisecond or not at all. */
 const REACHABILITY_TIMEOUT_MS = 500;
 /** The timeout when there is no fallback route. It allows for a busy machine. */
-const NO_FALLBACK_TIMEOUT_MS = 30_000;
+const ONLY_ROUTE_PROBE_TIMEOUT_MS = 30_000;
 
 /**
  * Returns each node's client URL, preferring the pod's own address. There, a stopped node refuses
@@ -22,12 +22,12 @@ const NO_FALLBACK_TIMEOUT_MS = 30_000;
  * @throws UserError (`infrastructure`, GONG-E216) when the pods are unreachable too
  */
 export async function resolveNodeUrls(
-  pods: Pods,
+  pods: PodProcessManager,
   ports: HostPorts,
   inside?: EnclosingContainer,
 ): Promise<ReadonlyMap<NodeId, string>> {
   const addresses = pods.nodes.map((node) => pods.pod(node).address);
-  const limitMs = inside === undefined ? REACHABILITY_TIMEOUT_MS : NO_FALLBACK_TIMEOUT_MS;
+  const limitMs = inside === undefined ? REACHABILITY_TIMEOUT_MS : ONLY_ROUTE_PROBE_TIMEOUT_MS;
   const isDirectlyReachable =
     addresses.every(isOnLocalSubnet) &&
     (await Promise.all(addresses.map((address) => isReachable(address, limitMs)))).every(Boolean);

@@ -1,11 +1,15 @@
-import type { ObservationMoment, NodeObservation, ObservedFault } from '../../contracts/machine.ts';
+import type {
+  ObservationFaultPhase,
+  NodeObservation,
+  ActiveObservedFault,
+} from '../../contracts/machine.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
-import type { Pods } from './pods.ts';
+import type { PodProcessManager } from './pods.ts';
 
 export interface ObservedFaultOptions {
   readonly nodes: readonly NodeId[];
-  readonly probe: (node: NodeId, moment: ObservationMoment) => Promise<NodeObservation>;
+  readonly probe: (node: NodeId, moment: ObservationFaultPhase) => Promise<NodeObservation>;
   readonly act: () => Promise<void>;
   /** Also called when `act` fails partway. */
   readonly heal: () => Promise<void>;
@@ -13,16 +17,21 @@ export interface ObservedFaultOptions {
 
 /** Runs faults whose affected nodes are probed before, during and after the fault. */
 export class ProbedFaultRunner {
-  readonly #pods: Pods;
+  readonly #pods: PodProcessManager;
   readonly #activeFaults = new Set<AsyncDisposable>();
 
-  constructor(pods: Pods) {
+  constructor(pods: PodProcessManager) {
     this.#pods = pods;
   }
 
-  async inject({ nodes, act, heal, ...options }: ObservedFaultOptions): Promise<ObservedFault> {
+  async inject({
+    nodes,
+    act,
+    heal,
+    ...options
+  }: ObservedFaultOptions): Promise<ActiveObservedFault> {
     const seen: NodeObservation[] = [];
-    const observation = async (moment: ObservationMoment): Promise<void> => {
+    const observation = async (moment: ObservationFaultPhase): Promise<void> => {
       seen.push(...(await awaitAllSettled(nodes.map((node) => options.probe(node, moment)))));
     };
     let ending: Promise<void> | undefined;
@@ -40,7 +49,7 @@ export class ProbedFaultRunner {
         throw error;
       }
     };
-    const fault: ObservedFault = {
+    const fault: ActiveObservedFault = {
       seen,
       probe: () => observation('in-force'),
       [Symbol.asyncDispose]: () => (ending ??= end()),

@@ -12,7 +12,7 @@ import {
 } from './agent-protocol.ts';
 import { ATTACH_STDIO_OPTIONS, OPEN_STDIN_OPTIONS } from './container-shell.ts';
 import { bundleProgram } from './images/bundle.ts';
-import type { PodContext } from './pod-feature.ts';
+import type { ClusterSetupContext } from './pod-feature.ts';
 import type { Pod } from './pods.ts';
 
 /** The timeouts allow for a busy machine. */
@@ -20,7 +20,7 @@ const AGENT_START_TIMEOUT_MS = 60_000;
 const RESPONSE_TIMEOUT_MS = 60_000;
 
 /** The harness's client for the agent in a pod. */
-export class PodAgent {
+export class PodAgentClient {
   readonly #stream: NodeJS.ReadWriteStream;
   readonly #waiting = new Map<number, PromiseWithResolvers<AgentResult>>();
   #nextId = 1;
@@ -39,7 +39,11 @@ export class PodAgent {
   }
 
   /** Starts the agent in the pod's network namespace and resolves when it is ready. */
-  static async start(context: PodContext, pod: Pod, program: string): Promise<PodAgent> {
+  static async start(
+    context: ClusterSetupContext,
+    pod: Pod,
+    program: string,
+  ): Promise<PodAgentClient> {
     const { docker } = context.engine;
     const container = await docker.createContainer({
       name: `${context.name}-${pod.node}-links`,
@@ -61,7 +65,7 @@ export class PodAgent {
     docker.modem.demuxStream(stream, output, errors);
     let stderr = '';
     errors.on('data', (chunk: Buffer) => (stderr = (stderr + chunk.toString()).slice(-2_000)));
-    const agent = new PodAgent(stream, output, pod.node);
+    const agent = new PodAgentClient(stream, output, pod.node);
     const ready = Promise.withResolvers<AgentResult>();
     agent.#waiting.set(0, ready);
     await container.start();

@@ -10,17 +10,17 @@
  */
 import type { Capability, Cluster } from '../../contracts/cluster.ts';
 import type { NodeId } from '../../contracts/names.ts';
-import type { Engine } from './engine.ts';
-import type { Pods } from './pods.ts';
+import type { DockerEngineConnection } from './engine.ts';
+import type { PodProcessManager } from './pods.ts';
 
-export interface PodFeature {
+export interface PodFaultPlugin {
   readonly capabilities: readonly Capability[];
-  open(context: PodContext): Promise<ActivePodFeature>;
+  open(context: ClusterSetupContext): Promise<ActivePodFaultPlugin>;
 }
 
 /** The cluster information that is available before the pods are created. */
-export interface PodContext {
-  readonly engine: Engine;
+export interface ClusterSetupContext {
+  readonly engine: DockerEngineConnection;
   readonly nodes: readonly NodeId[];
   /** The name prefix for all Docker resources of this cluster. */
   readonly name: string;
@@ -32,11 +32,11 @@ export interface PodContext {
   resolveImageId(name: string): Promise<string>;
 }
 
-export interface ActivePodFeature {
+export interface ActivePodFaultPlugin {
   /** Directories that are shared between a pod's shell and its node. */
   readonly shared?: readonly string[];
   /** Additional environment variables of each node, as `NAME=VALUE`. */
   readonly env?: readonly string[];
   /** Called once, after all pods are created and before any node starts. */
-  createControls(pods: Pods): Promise<Partial<Cluster>>;
+  createControls(pods: PodProcessManager): Promise<Partial<Cluster>>;
 }

@@ -3,16 +3,16 @@ import type { Link, NodeId } from '../../contracts/names.ts';
 import { assert, defined } from '../../lib/assert.ts';
 import type { LinkFault } from '../local/protocol.ts';
 import type { AgentRequest } from './agent-protocol.ts';
-import type { PodAgent } from './pod-agent.ts';
+import type { PodAgentClient } from './pod-agent.ts';
 import {
-  initialRules,
+  buildProxyRedirectRules,
   parseDroppedPacketCount,
   type PodAddress,
   proxyPort,
   packetFilterRules,
 } from './iptables-rules.ts';
 import { PEER_PORT } from './pod.ts';
-import type { Pods } from './pods.ts';
+import type { PodProcessManager } from './pods.ts';
 
 /** A local pod responds in under a millisecond, so no response in this time means it is cut off. */
 const CUT_PROBE_TIMEOUT_MS = 25;
@@ -28,8 +28,8 @@ type PacketFault =
 type ProxyFault = Exclude<LinkFault, { type: 'cut' }>;
 
 export interface PodLinksOptions {
-  readonly pods: Pods;
-  readonly agents: ReadonlyMap<NodeId, PodAgent>;
+  readonly pods: PodProcessManager;
+  readonly agents: ReadonlyMap<NodeId, PodAgentClient>;
   /** The iptables variant in the tools image that this kernel supports. */
   readonly iptables: string;
 }
@@ -43,7 +43,7 @@ export interface PodLinksOptions {
  * only where an acknowledgement was pending, as in a real partition; a store that keeps such a
  * connection stays disconnected for longer than the cut.
  */
-export class PodLinks {
+export class PodLinkController {
   readonly #options: PodLinksOptions;
   readonly #addresses: readonly PodAddress[];
   readonly #packetFaults = new Map<number, PacketFault>();
@@ -60,15 +60,15 @@ export class PodLinks {
   }
 
   /** Call this before any node starts, because existing connections would bypass the proxies. */
-  static async open(options: PodLinksOptions): Promise<PodLinks> {
-    const links = new PodLinks(options);
+  static async open(options: PodLinksOptions): Promise<PodLinkController> {
+    const links = new PodLinkController(options);
     await links.#forEachNode(async (node) => {
       const specs = links.#addresses.flatMap(({ node: to, address: targetHost }, i) => {
         const spec = { from: node, to, port: proxyPort(i), targetHost, targetPort: PEER_PORT };
         return to === node ? [] : [spec];
       });
       await links.#getAgent(node).request({ type: 'open', links: specs });
-      await links.#applyIptablesRules(node, initialRules(node, links.#addresses));
+      await links.#applyIptablesRules(node, buildProxyRedirectRules(node, links.#addresses));
     });
     await links.#verifyLinksReachable(links.#listAllLinks());
     return links;
@@ -102,7 +102,7 @@ export class PodLinks {
   async #cutLinks(links: readonly Link[]): Promise<AsyncDisposable> {
     const fault = this.#nextFault++;
     const heal = this.#makeIdempotentHeal(() => this.#healPacketFault(fault));
-    return injectOrHeal(heal, async () => {
+    return injectWithRollback(heal, async () => {
       // Stop the agents first, so that packets already in the kernel still arrive.
       await this.#requestFromAgents(links, (own) => ({ type: 'cut', fault, links: own }));
       this.#packetFaults.set(fault, { type: 'cut', links });
@@ -134,7 +134,7 @@ export class PodLinks {
       await this.#updatePacketFilters(links);
     });
     this.#packetFaults.set(fault, { type: 'lose', links, probability });
-    return injectOrHeal(heal, () => this.#updatePacketFilters(links));
+    return injectWithRollback(heal, () => this.#updatePacketFilters(links));
   }
 
   async #injectProxyFault(links: readonly Link[], what: ProxyFault): Promise<AsyncDisposable> {
@@ -142,7 +142,7 @@ export class PodLinks {
     const heal = this.#makeIdempotentHeal(async () => {
       await this.#forEachNode((node) => this.#getAgent(node).request({ type: 'heal', fault }));
     });
-    return injectOrHeal(heal, () =>
+    return injectWithRollback(heal, () =>
       this.#requestFromAgents(links, (own) => ({ ...what, fault, links: own })),
     );
   }
@@ -265,7 +265,7 @@ export class PodLinks {
     await Promise.all(this.#addresses.map(({ node }) => act(node)));
   }
 
-  #getAgent(node: NodeId): PodAgent {
+  #getAgent(node: NodeId): PodAgentClient {
     return defined(this.#options.agents.get(node), `unknown node ${node}`);
   }
 
@@ -285,7 +285,7 @@ export class PodLinks {
 }
 
 /** Injects a fault whose disposal calls `heal`. A failed injection is healed immediately. */
-async function injectOrHeal(
+async function injectWithRollback(
   heal: () => Promise<void>,
   inject: () => Promise<unknown>,
 ): Promise<AsyncDisposable> {

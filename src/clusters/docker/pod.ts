@@ -1,7 +1,7 @@
 import type Dockerode from 'dockerode';
 import type { NodeId } from '../../contracts/names.ts';
 import type { LaunchSpec } from '../../contracts/target.ts';
-import type { Engine } from './engine.ts';
+import type { DockerEngineConnection } from './engine.ts';
 import { ContainerShell, OPEN_STDIN_OPTIONS } from './container-shell.ts';
 import { loopbackBinding, publishedPort } from './loopback.ts';
 import { NodeContainer, type NodeExit } from './node-container.ts';
@@ -17,7 +17,7 @@ export const DATA_DIR = '/data';
 const SWITCH_USER_CAPABILITIES = ['SETUID', 'SETGID', 'CHOWN', 'FOWNER', 'DAC_OVERRIDE', 'KILL'];
 
 export interface PodOptions {
-  readonly engine: Engine;
+  readonly engine: DockerEngineConnection;
   readonly node: NodeId;
   /** The name of the pause container. The node's container is named `<name>-node`. */
   readonly name: string;
@@ -39,7 +39,7 @@ export interface PodOptions {
   readonly onExit: (exit: NodeExit) => void;
 }
 
-/** Creates both containers of a pod without starting the node. `removeRun` removes them. */
+/** Creates both containers of a pod without starting the node. `removeRunResources` removes them. */
 export async function createPod(setup: PodOptions): Promise<Pod> {
   const { docker } = setup.engine;
   const pauseContainer = await docker.createContainer(pauseContainerOptions(setup));

@@ -4,7 +4,7 @@ import type { NodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { ExitReporter } from '../exit-reporter.ts';
-import { SerialQueue } from '../serial-queue.ts';
+import { KeyedSerialQueue } from '../serial-queue.ts';
 import type { ContainerShell } from './container-shell.ts';
 import type { NodeContainer, NodeExit } from './node-container.ts';
 
@@ -26,12 +26,12 @@ export interface Pod {
 const STOP_GRACE_MS = 1_000;
 
 /** Tracks the pods of a cluster and controls their node processes. */
-export class Pods {
+export class PodProcessManager {
   readonly nodes: readonly NodeId[];
   readonly processes: ProcessControl;
   readonly #pods = new Map<NodeId, Pod>();
   readonly #exits = new ExitReporter();
-  readonly #queue = new SerialQueue();
+  readonly #queue = new KeyedSerialQueue();
   /** For each active fault that may end a node, a test of whether the fault caused an exit. */
   readonly #exitAllowances = new Set<(exit: NodeExit) => boolean>();
   #isShuttingDown = false;

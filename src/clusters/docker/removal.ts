@@ -1,14 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
-import type { Engine } from './engine.ts';
-import { LABEL } from './labels.ts';
+import type { DockerEngineConnection } from './engine.ts';
+import { DOCKER_LABEL_KEYS } from './labels.ts';
 
 /** Two runs may remove the same leftovers concurrently, and a loaded engine is slow. */
 const IN_USE_RETRY_TIMEOUT_MS = 60_000;
 const RETRY_DELAY_MS = 200;
 
 /** Removes all containers, networks and volumes of a run. Tolerates concurrent removal. */
-export async function removeRun(engine: Engine, runId: string): Promise<void> {
+export async function removeRunResources(
+  engine: DockerEngineConnection,
+  runId: string,
+): Promise<void> {
   const deadline = performance.now() + IN_USE_RETRY_TIMEOUT_MS;
   for (;;) {
     const inUse = await removeResourcesOnce(engine, runId);
@@ -19,8 +22,11 @@ export async function removeRun(engine: Engine, runId: string): Promise<void> {
 }
 
 /** Removes containers first, as they hold networks and volumes. Returns any in-use error. */
-async function removeResourcesOnce({ docker }: Engine, runId: string): Promise<Error | undefined> {
-  const filters = { label: [`${LABEL.run}=${runId}`] };
+async function removeResourcesOnce(
+  { docker }: DockerEngineConnection,
+  runId: string,
+): Promise<Error | undefined> {
+  const filters = { label: [`${DOCKER_LABEL_KEYS.run}=${runId}`] };
   const containers = await docker.listContainers({ all: true, filters });
   const held = await removeEachResource(containers, ({ Id }) =>
     docker.getContainer(Id).remove({ force: true, v: true }),

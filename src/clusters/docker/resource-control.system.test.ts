@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { Cluster, ProcessControl, UnexpectedExit } from '../../contracts/cluster.ts';
 import type {
-  ObservationMoment,
+  ObservationFaultPhase,
   ResourceControl,
-  ObservedFault,
+  ActiveObservedFault,
   ResourceObservation,
 } from '../../contracts/machine.ts';
 import { type NodeId, nodeId } from '../../contracts/names.ts';
@@ -53,8 +53,8 @@ describe.skipIf(!hasEngine)('resource limits in containers', () => {
   }
 
   function lastObservation(
-    fault: ObservedFault,
-    moment: ObservationMoment,
+    fault: ActiveObservedFault,
+    moment: ObservationFaultPhase,
     node: NodeId = n1,
   ): ResourceObservation {
     const observation = fault.seen.findLast((one): one is ResourceObservation => {

@@ -1,14 +1,14 @@
 import type Dockerode from 'dockerode';
 import type {
-  ObservationMoment,
+  ObservationFaultPhase,
   ResourceControl,
-  ObservedFault,
+  ActiveObservedFault,
   ResourceObservation,
 } from '../../contracts/machine.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
-import type { PodFeature } from './pod-feature.ts';
-import type { Pods } from './pods.ts';
+import type { PodFaultPlugin } from './pod-feature.ts';
+import type { PodProcessManager } from './pods.ts';
 import { ProbedFaultRunner } from './observed-faults.ts';
 
 const CPU_PERIOD_US = 100_000;
@@ -18,16 +18,16 @@ const MEMORY_BYTES_MIN = 6 * 2 ** 20;
 const MEMORY_LIMIT_TRIES_MAX = 10;
 const MEMORY_RETRY_STEP_BYTES = 2 ** 20;
 /** The limit is not lowered for a gain smaller than this. */
-const MEMORY_SLACK_BYTES = 2 ** 17;
+const LIMIT_REDUCTION_BYTES_MIN = 2 ** 17;
 
 /** CPU and memory faults, implemented as limits on the nodes' containers. */
-export const RESOURCE_FEATURE: PodFeature = {
+export const RESOURCE_FAULTS_FEATURE: PodFaultPlugin = {
   capabilities: ['resources'],
   async open({ engine }) {
     // Docker cannot remove a memory limit, so the host's total memory stands for "unlimited".
     const { MemTotal } = (await engine.docker.info()) as { readonly MemTotal: number };
     return {
-      createControls: async (pods) => ({ resources: new PodResources(pods, MemTotal) }),
+      createControls: async (pods) => ({ resources: new PodResourceLimiter(pods, MemTotal) }),
     };
   },
 };
@@ -38,20 +38,20 @@ interface CpuAndMemoryLimits {
   readonly memoryBytes?: number;
 }
 
-class PodResources implements ResourceControl {
-  readonly #pods: Pods;
+class PodResourceLimiter implements ResourceControl {
+  readonly #pods: PodProcessManager;
   readonly #memoryTotalBytes: number;
   readonly #faults: ProbedFaultRunner;
   /** The per-node limits of each active fault. */
   readonly #limits = new Set<Map<NodeId, CpuAndMemoryLimits>>();
 
-  constructor(pods: Pods, memoryTotalBytes: number) {
+  constructor(pods: PodProcessManager, memoryTotalBytes: number) {
     this.#pods = pods;
     this.#memoryTotalBytes = memoryTotalBytes;
     this.#faults = new ProbedFaultRunner(pods);
   }
 
-  limitCpu(nodes: readonly NodeId[], cores: number): Promise<ObservedFault> {
+  limitCpu(nodes: readonly NodeId[], cores: number): Promise<ActiveObservedFault> {
     const limits = new Map(nodes.map((node) => [node, { cores }]));
     const setAll = async (): Promise<void> => {
       await awaitAllSettled(nodes.map((node) => this.#applyCpuLimit(node)));
@@ -70,7 +70,7 @@ class PodResources implements ResourceControl {
     });
   }
 
-  limitMemory(nodes: readonly NodeId[], spareBytes: number): Promise<ObservedFault> {
+  limitMemory(nodes: readonly NodeId[], spareBytes: number): Promise<ActiveObservedFault> {
     const limits = new Map<NodeId, CpuAndMemoryLimits>();
     const killed = new Set<NodeId>();
     const allowances = new DisposableStack();
@@ -134,7 +134,7 @@ class PodResources implements ResourceControl {
     limits: Map<NodeId, CpuAndMemoryLimits>,
   ): Promise<void> {
     const { leftBytes } = await this.#readResourceUsage(node);
-    if (leftBytes === null || leftBytes <= spareBytes + MEMORY_SLACK_BYTES) return;
+    if (leftBytes === null || leftBytes <= spareBytes + LIMIT_REDUCTION_BYTES_MIN) return;
     await this.#limitMemoryNearUsage(node, spareBytes, limits);
   }
 
@@ -170,7 +170,7 @@ class PodResources implements ResourceControl {
 
   async #observeResources(
     node: NodeId,
-    moment: ObservationMoment,
+    moment: ObservationFaultPhase,
     isKilled: boolean,
   ): Promise<ResourceObservation> {
     const { throttledNs, leftBytes } = await this.#readResourceUsage(node);

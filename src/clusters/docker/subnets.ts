@@ -9,10 +9,10 @@ export interface Subnet {
 }
 
 /** RFC 2544 reserves this range for benchmarks, so it conflicts with no real network. */
-const BENCHMARK_IP_RANGE: Subnet = { first: 0xc6_12_00_00, prefix: 15 };
+const POD_SUBNET_POOL: Subnet = { first: 0xc6_12_00_00, prefix: 15 };
 /** A /24 subnet has room for about 250 pods. */
 const SUBNET_PREFIX_LENGTH = 24;
-const SUBNET_COUNT = 2 ** (SUBNET_PREFIX_LENGTH - BENCHMARK_IP_RANGE.prefix);
+const SUBNET_COUNT = 2 ** (SUBNET_PREFIX_LENGTH - POD_SUBNET_POOL.prefix);
 
 /** Returns undefined unless the text is an IPv4 subnet in CIDR notation. */
 export function parseSubnet(text: string): Subnet | undefined {
@@ -44,8 +44,7 @@ export function subnetsOverlap(one: Subnet, other: Subnet): boolean {
  */
 export function listFreeSubnets(taken: readonly Subnet[], start: number): readonly Subnet[] {
   return Array.from({ length: SUBNET_COUNT }, (_, i) => ({
-    first:
-      BENCHMARK_IP_RANGE.first + ((start + i) % SUBNET_COUNT) * 2 ** (32 - SUBNET_PREFIX_LENGTH),
+    first: POD_SUBNET_POOL.first + ((start + i) % SUBNET_COUNT) * 2 ** (32 - SUBNET_PREFIX_LENGTH),
     prefix: SUBNET_PREFIX_LENGTH,
   })).filter((subnet) => !taken.some((other) => subnetsOverlap(subnet, other)));
 }

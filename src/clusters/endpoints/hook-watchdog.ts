@@ -4,11 +4,11 @@
  */
 import { assertNever } from '../../lib/assert.ts';
 import type { WatchdogResponse, WatchdogOptions, WatchdogRequest } from './hook-protocol.ts';
-import { callScript, isGroupAlive, killGroup, type ScriptCall } from './script-call.ts';
+import { startScriptSafely, isGroupAlive, killGroup, type RunningScript } from './script-call.ts';
 
 // The parent is the same version of Gong, so its input needs no validation.
 const options = JSON.parse(process.argv[2] ?? '') as WatchdogOptions;
-let current: ScriptCall | undefined;
+let current: RunningScript | undefined;
 let isEnding = false;
 /** Process groups in which scripts left background processes. They are killed at exit. */
 const backgroundGroups = new Set<number>();
@@ -26,15 +26,15 @@ function sendToHarness(message: WatchdogResponse): Promise<void> {
 
 async function runRequestedScript(id: number, script: string, args: readonly string[]) {
   const announce = (pid: number): Promise<void> => sendToHarness({ type: 'called', id, pid });
-  const running = callScript({ ...options, script, args, announce });
+  const running = startScriptSafely({ ...options, script, args, announce });
   current = running;
   const end = await running.ended;
   if (current === running) current = undefined;
-  trackBackgroundGroup(running);
+  trackLeftoverProcessGroup(running);
   void sendToHarness({ type: 'ended', id, end });
 }
 
-function trackBackgroundGroup({ pid }: ScriptCall): void {
+function trackLeftoverProcessGroup({ pid }: RunningScript): void {
   if (pid !== undefined && isGroupAlive(pid)) backgroundGroups.add(pid);
 }
 
@@ -50,9 +50,9 @@ async function healFaultsAndExit(): Promise<void> {
     current?.kill();
     await current?.ended;
     for (const script of options.scripts) {
-      const healing = callScript({ ...options, script, args: ['heal'] });
+      const healing = startScriptSafely({ ...options, script, args: ['heal'] });
       await healing.ended;
-      trackBackgroundGroup(healing);
+      trackLeftoverProcessGroup(healing);
     }
   } finally {
     killBackgroundGroups();

@@ -9,7 +9,7 @@ import type { UnexpectedExit } from '../../contracts/cluster.ts';
 import { nodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { endpointsCluster } from './endpoints-cluster.ts';
-import { FaultScriptRunner, withHooks } from './hooks.ts';
+import { FaultScriptRunner, withFaultScripts } from './hooks.ts';
 import { OUTPUT_BYTES_MAX } from './script-call.ts';
 
 // The timeout allows for a busy machine.
@@ -89,7 +89,7 @@ test('a fault script is called with start and a seed, then with heal, and its ou
 test('a final heal runs before the cluster stops, even if no fault was started', async () => {
   const fixture = createScript('');
   let callsAtStop: readonly string[] = [];
-  const cluster = withHooks(
+  const cluster = withFaultScripts(
     {
       ...CLUSTER,
       [Symbol.asyncDispose]: async () => void (callsAtStop = fixture.calls()),
@@ -105,7 +105,7 @@ test('a node exit is attributed to a fault script only while its fault is active
   const hooks = await openHooks(fixture);
   const exits: UnexpectedExit[] = [];
   let end = (): void => {};
-  await using cluster = withHooks(
+  await using cluster = withFaultScripts(
     {
       ...CLUSTER,
       onUnexpectedExit: (listener) => {

@@ -1,15 +1,20 @@
 import path from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import type { Clock } from '../../contracts/clock.ts';
-import type { Cluster, HookCall, HookControl, ActiveScriptFault } from '../../contracts/cluster.ts';
+import type {
+  Cluster,
+  FaultScriptCallResult,
+  FaultScriptControl,
+  ActiveScriptFault,
+} from '../../contracts/cluster.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { extendCluster } from '../extend-cluster.ts';
-import { SerialQueue } from '../serial-queue.ts';
+import { KeyedSerialQueue } from '../serial-queue.ts';
 import type { WatchdogOptions } from './hook-protocol.ts';
 import { WatchdogClient, WatchdogLostError } from './watchdog-client.ts';
 import {
-  callScript,
+  startScriptSafely,
   formatScriptResult,
   isGroupAlive,
   killGroup,
@@ -38,13 +43,13 @@ export interface HooksOptions {
  * Scripts get `GONG_NODES` (n1,n2,…), `GONG_ENDPOINTS` (the nodes' URLs, in the same order) and
  * `GONG_SEED` (the run's seed) in their environment.
  */
-export class FaultScriptRunner implements HookControl, AsyncDisposable {
+export class FaultScriptRunner implements FaultScriptControl, AsyncDisposable {
   readonly #options: HooksOptions;
   readonly #setup: WatchdogOptions;
   readonly #watchdog: WatchdogClient;
   /** Process groups that scripts left running in the background after the watchdog was lost. */
   readonly #backgroundGroups = new Set<number>();
-  readonly #queue = new SerialQueue();
+  readonly #queue = new KeyedSerialQueue();
   /** True if a final heal of all scripts has run since the last `start`. */
   #isHealed = false;
   /** Scripts that were started and have not been healed since. */
@@ -89,7 +94,7 @@ export class FaultScriptRunner implements HookControl, AsyncDisposable {
     this.#isHealed = false;
     this.#activeScripts.add(script);
     let failure: UserError | undefined;
-    const calls: HookCall[] = [];
+    const calls: FaultScriptCallResult[] = [];
     try {
       const { call, end } = await this.#queue.run('scripts', () =>
         this.#runAbortableScript(script, ['start', seed]),
@@ -140,7 +145,7 @@ export class FaultScriptRunner implements HookControl, AsyncDisposable {
     }
   }
 
-  async #runHealScript(script: string, calls: HookCall[] = []): Promise<void> {
+  async #runHealScript(script: string, calls: FaultScriptCallResult[] = []): Promise<void> {
     const { call, end } = await this.#queue.run('scripts', () =>
       this.#callWithFallback(script, ['heal']),
     );
@@ -169,12 +174,12 @@ export class FaultScriptRunner implements HookControl, AsyncDisposable {
   }
 
   /** Runs a script through the watchdog. @throws WatchdogLostError */
-  #callViaWatchdog(script: string, args: readonly string[]): Promise<CompletedCall> {
+  #callViaWatchdog(script: string, args: readonly string[]): Promise<CompletedScriptCall> {
     return this.#timeScriptCall(args, () => this.#watchdog.runScript(path.resolve(script), args));
   }
 
   /** Runs a script and kills it on abort. Outside the queue, this could kill another script. */
-  async #runAbortableScript(script: string, args: readonly string[]): Promise<CompletedCall> {
+  async #runAbortableScript(script: string, args: readonly string[]): Promise<CompletedScriptCall> {
     const { signal } = this.#options;
     const kill = (): void => this.#watchdog.killRunningScript();
     signal.addEventListener('abort', kill, { once: true });
@@ -188,7 +193,7 @@ export class FaultScriptRunner implements HookControl, AsyncDisposable {
   }
 
   /** Runs a script through the watchdog, or directly if the watchdog is lost. Used for heals. */
-  async #callWithFallback(script: string, args: readonly string[]): Promise<CompletedCall> {
+  async #callWithFallback(script: string, args: readonly string[]): Promise<CompletedScriptCall> {
     if (!this.#watchdog.isLost) {
       try {
         return await this.#callViaWatchdog(script, args);
@@ -197,7 +202,7 @@ export class FaultScriptRunner implements HookControl, AsyncDisposable {
       }
     }
     return this.#timeScriptCall(args, async () => {
-      const running = callScript({ ...this.#setup, script: path.resolve(script), args });
+      const running = startScriptSafely({ ...this.#setup, script: path.resolve(script), args });
       const end = await running.ended;
       if (running.pid !== undefined && isGroupAlive(running.pid))
         this.#backgroundGroups.add(running.pid);
@@ -208,11 +213,11 @@ export class FaultScriptRunner implements HookControl, AsyncDisposable {
   async #timeScriptCall(
     args: readonly string[],
     act: () => Promise<ScriptResult>,
-  ): Promise<CompletedCall> {
+  ): Promise<CompletedScriptCall> {
     const { clock } = this.#options;
     const startedNs = clock.now();
     const end = await act();
-    const call: HookCall = {
+    const call: FaultScriptCallResult = {
       words: args,
       code: end.code ?? undefined,
       output: end.spawnError ?? end.output,
@@ -222,7 +227,7 @@ export class FaultScriptRunner implements HookControl, AsyncDisposable {
     return { call, end };
   }
 
-  #scriptError(script: string, call: HookCall, end: ScriptResult): UserError {
+  #scriptError(script: string, call: FaultScriptCallResult, end: ScriptResult): UserError {
     const { limitNs, logFile } = this.#options;
     const args = call.words.join(' ');
     const isHeal = call.words[0] === 'heal';
@@ -244,8 +249,8 @@ export class FaultScriptRunner implements HookControl, AsyncDisposable {
   }
 }
 
-interface CompletedCall {
-  readonly call: HookCall;
+interface CompletedScriptCall {
+  readonly call: FaultScriptCallResult;
   readonly end: ScriptResult;
 }
 
@@ -279,7 +284,7 @@ function lastLine(output: string): string | undefined {
  * Adds fault scripts to any cluster. Disposal heals before it stops the nodes. Gong cannot know
  * what a script does, so a node exit during a script's fault is attributed to that script.
  */
-export function withHooks(cluster: Cluster, hooks: FaultScriptRunner): Cluster {
+export function withFaultScripts(cluster: Cluster, hooks: FaultScriptRunner): Cluster {
   return extendCluster(cluster, {
     hooks,
     onUnexpectedExit: (listener) =>

@@ -2,13 +2,13 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { callScript } from './script-call.ts';
+import { startScriptSafely } from './script-call.ts';
 
 test('a script starts only after its pid is announced, and runs with that pid', async () => {
   const directory = mkdtempSync(path.join(tmpdir(), 'gong-script-call-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const announced = Promise.withResolvers<void>();
-  const call = callScript({
+  const call = startScriptSafely({
     script: '/bin/bash',
     args: ['-c', 'echo "$$ $0 $1"; [ -e /dev/fd/3 ] && echo open', 'two words', ''],
     env: {},

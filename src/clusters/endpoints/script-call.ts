@@ -40,7 +40,7 @@ export interface ScriptResult {
   readonly output: string;
 }
 
-export interface ScriptCall {
+export interface RunningScript {
   /** The pid and process group id, or undefined when the script did not start. */
   readonly pid: number | undefined;
   readonly ended: Promise<ScriptResult>;
@@ -49,7 +49,7 @@ export interface ScriptCall {
 }
 
 /** Starts a script in its own process group. Never throws. */
-export function callScript(request: ScriptRequest): ScriptCall {
+export function startScriptSafely(request: ScriptRequest): RunningScript {
   try {
     return spawnScript(request);
   } catch (error) {
@@ -61,7 +61,7 @@ export function callScript(request: ScriptRequest): ScriptCall {
   }
 }
 
-function spawnScript(request: ScriptRequest): ScriptCall {
+function spawnScript(request: ScriptRequest): RunningScript {
   const { script, args, env, limitMs, announce = async () => {} } = request;
   accessSync(script, constants.X_OK);
   const child = spawn('/bin/sh', ['-c', WAIT_THEN_EXEC_SCRIPT, script, ...args], {

@@ -2,19 +2,19 @@ import { mkdirSync } from 'node:fs';
 import { mkdir, open, readdir, rename, stat } from 'node:fs/promises';
 import path from 'node:path';
 import type { FileControl } from '../../contracts/cluster.ts';
-import type { VersionChange } from '../../contracts/machine.ts';
+import type { UpgradeVersionPair } from '../../contracts/machine.ts';
 import { nodeId, type NodeId } from '../../contracts/names.ts';
 import type { LaunchableTarget, LaunchSpec } from '../../contracts/target.ts';
 import { assert, defined } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { LocalCluster } from './local-cluster.ts';
-import { nodeCommands } from './node-commands.ts';
+import { buildNodeLaunchSpecs } from './node-commands.ts';
 import {
   type ClaimedPorts,
   claimPorts,
   advertisedPeerHost,
   assignPorts,
-  portCount,
+  countRequiredPorts,
   type PortLayout,
   listConsecutivePorts,
   requireFreePorts,
@@ -35,7 +35,7 @@ export interface LocalClusterOptions {
   /** Connects nodes without proxies, which removes their latency but disables network faults. */
   readonly hasDirectLinks?: boolean | undefined;
   /** The two versions of an upgrade or downgrade. By default the target's own version runs. */
-  readonly versions?: VersionChange | undefined;
+  readonly versions?: UpgradeVersionPair | undefined;
   readonly clusterId: string;
   /** Determines all ports (see `listConsecutivePorts`). By default, free ports are chosen. */
   readonly basePort?: number | undefined;
@@ -82,7 +82,7 @@ async function choosePorts(
   basePort: number | undefined,
 ): Promise<ChosenPorts> {
   if (basePort === undefined) {
-    const claimed = await claimPorts(portCount(nodes.length));
+    const claimed = await claimPorts(countRequiredPorts(nodes.length));
     return { layout: assignPorts(nodes, claimed.ports), claimed };
   }
   const layout = assignPorts(nodes, listConsecutivePorts(basePort, nodes.length));
@@ -97,7 +97,7 @@ async function attemptClusterLaunch(
   await using opening = new AsyncDisposableStack();
   opening.use(claimed);
   // Build the commands first, so that an invalid setting fails before any process starts.
-  const commands = nodeCommands(
+  const commands = buildNodeLaunchSpecs(
     (version) => launchSpecs(options, layout, version),
     options.versions,
   );

@@ -1,6 +1,6 @@
 import { connect, type Socket } from 'node:net';
 import type { LinkFaultState } from './link-gate.ts';
-import { Pipe } from './link-pipe.ts';
+import { DelayedSocketForwarder } from './link-pipe.ts';
 
 /** The peer address of the link's destination node. */
 export interface LinkTarget {
@@ -18,9 +18,9 @@ export class LinkConnection {
   readonly #target: LinkTarget;
   readonly #onGone: () => void;
   readonly #client: Socket;
-  readonly #requestPipe: Pipe;
+  readonly #requestPipe: DelayedSocketForwarder;
   #server: Socket | undefined;
-  #responsePipe: Pipe | undefined;
+  #responsePipe: DelayedSocketForwarder | undefined;
   /** True once a side was reset or unreachable, or a reset was requested. */
   #isBroken = false;
   #isResetRequested = false;
@@ -40,7 +40,7 @@ export class LinkConnection {
     this.#target = options.target;
     this.#onGone = options.onGone;
     down.setNoDelay(true);
-    this.#requestPipe = new Pipe(down, this.#gate, this.#gate.forth);
+    this.#requestPipe = new DelayedSocketForwarder(down, this.#gate, this.#gate.forth);
     this.#watchSocketClose(down);
     if (this.#gate.isOpen) this.#connectToTarget();
   }
@@ -103,7 +103,7 @@ export class LinkConnection {
   #connectToTarget(): void {
     const up = connect({ ...this.#target, allowHalfOpen: true, noDelay: true });
     this.#server = up;
-    this.#responsePipe = new Pipe(up, this.#gate, this.#gate.back);
+    this.#responsePipe = new DelayedSocketForwarder(up, this.#gate, this.#gate.back);
     this.#responsePipe.attachSink(this.#client);
     this.#watchSocketClose(up);
     // Attach only now: a connecting socket would buffer bytes that a cut could not hold back.

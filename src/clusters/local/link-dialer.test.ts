@@ -1,14 +1,14 @@
 import { once } from 'node:events';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { nodeId } from '../../contracts/names.ts';
-import { LinkTable } from './link-table.ts';
+import { LinkProxyManager } from './link-table.ts';
 import { claimPorts } from './ports.ts';
 import { readSocksGreeting, readSocksLogin, readSocksRequest } from './socks.ts';
 import {
   connectToLinkPort,
   type ConnectionEnd,
-  drainProxies,
-  openServer,
+  waitForInFlightData,
+  startRecordingServer,
   until,
 } from './testing/link-ends.ts';
 
@@ -30,8 +30,8 @@ async function openTable() {
   const { ports, ...claimed } = await claimPorts(5);
   onTestFinished(() => claimed[Symbol.asyncDispose]());
   const [one = 0, other = 0, port1 = 0, port2 = 0, port = 0] = ports;
-  const server = await openServer(port2);
-  const table = new LinkTable();
+  const server = await startRecordingServer(port2);
+  const table = new LinkProxyManager();
   await table.open(
     [
       { from: n1, to: n2, port: one, targetPort: port2 },
@@ -77,7 +77,7 @@ test('a cut link accepts a SOCKS connection and holds its data until the heal', 
   const from = await connectToLinkPort(port);
   await sendInOrder(from, [GREETING, LOGIN, connectTo(192, 0, 2, 2)]);
   from.socket.write('hello');
-  await drainProxies();
+  await waitForInFlightData();
   expect([from.text, server.ends.length]).toEqual([CONNECTED, 0]);
   table.heal(1);
   await until(() => expect(server.ends[0]?.text).toBe('hello'));

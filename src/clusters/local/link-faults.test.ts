@@ -6,8 +6,8 @@ import { PACKET_BYTES } from './link-pipe.ts';
 import {
   connectThrough,
   connectToLinkPort,
-  drainProxies,
-  openLink,
+  waitForInFlightData,
+  createTestLinkFixture,
   until,
 } from './testing/link-ends.ts';
 
@@ -19,7 +19,7 @@ const VERY_LONG_DELAY = { delayNs: 3_600 * SECOND, jitterNs: 600 * SECOND };
 const SHORT_DELAY = { delayNs: 20 * MILLISECOND, jitterNs: 20 * MILLISECOND };
 
 test('a slow link delivers all data in order in both directions and counts it as delayed', async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   const { from, to } = await connectThrough(link);
   link.proxy.addDelay(SHORT_DELAY);
   to.socket.on('data', (chunk) => to.socket.write(chunk));
@@ -37,14 +37,14 @@ test('a slow link delivers all data in order in both directions and counts it as
 });
 
 test("removing a link's delay immediately delivers the waiting data and then the FIN", async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   const { from, to } = await connectThrough(link);
   link.proxy.addDelay(VERY_LONG_DELAY);
   from.socket.write('-one');
-  await drainProxies();
+  await waitForInFlightData();
   from.socket.end('-two');
   to.socket.write('-back');
-  await drainProxies();
+  await waitForInFlightData();
   expect([to.text, to.hasFin, from.text]).toEqual(['hello', false, 'welcome']);
   link.proxy.removeDelay(VERY_LONG_DELAY);
   await until(() => expect([to.text, to.hasFin]).toEqual(['hello-one-two', true]));
@@ -54,16 +54,16 @@ test("removing a link's delay immediately delivers the waiting data and then the
 });
 
 test('the longest delay on a link applies, and removing it reschedules waiting data', async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   const { from, to } = await connectThrough(link);
   link.proxy.addDelay(SHORT_DELAY);
   link.proxy.addDelay(VERY_LONG_DELAY);
   const even = { ...SHORT_DELAY };
   link.proxy.addDelay(even);
   from.socket.write('!');
-  await drainProxies();
+  await waitForInFlightData();
   link.proxy.removeDelay(even);
-  await drainProxies();
+  await waitForInFlightData();
   expect(to.text).toBe('hello');
   link.proxy.removeDelay(VERY_LONG_DELAY);
   await until(() => expect(to.text).toBe('hello!'));
@@ -75,32 +75,32 @@ test('the longest delay on a link applies, and removing it reschedules waiting d
 });
 
 test('a cut holds delayed data even after its delay has passed or been removed', async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   const { from, to } = await connectThrough(link);
   link.proxy.addDelay(SHORT_DELAY);
   link.proxy.addCut();
   from.socket.write('-held');
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
-  await drainProxies();
+  await waitForInFlightData();
   link.proxy.removeDelay(SHORT_DELAY);
-  await drainProxies();
+  await waitForInFlightData();
   expect(to.text).toBe('hello');
   link.proxy.addDelay(VERY_LONG_DELAY);
   link.proxy.removeCut();
   await until(() => expect(to.text).toBe('hello-held'));
   from.socket.write('-late');
-  await drainProxies();
+  await waitForInFlightData();
   link.proxy.addCut();
   expect(link.proxy.traffic().heldBytes).toBe(10);
   link.proxy.removeCut();
-  await drainProxies();
+  await waitForInFlightData();
   expect(to.text).toBe('hello-held');
   link.proxy.removeDelay(VERY_LONG_DELAY);
   await until(() => expect(to.text).toBe('hello-held-late'));
 });
 
 test('a slow link buffers a few megabytes and then applies back-pressure', async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   const { from, to } = await connectThrough(link);
   link.proxy.addDelay(VERY_LONG_DELAY);
   const bytes = 64 * 1024 * 1024;
@@ -113,7 +113,7 @@ test('a slow link buffers a few megabytes and then applies back-pressure', async
     return link.proxy.traffic().heldBytes - before;
   };
   await until(() => expect(waiting()).toBeGreaterThanOrEqual(4 * 1024 * 1024));
-  await drainProxies();
+  await waitForInFlightData();
   expect(waiting()).toBeLessThan(5 * 1024 * 1024);
   expect(from.socket.writableLength).toBeGreaterThan(0);
   expect(to.bytes).toBe('hello'.length);
@@ -123,13 +123,13 @@ test('a slow link buffers a few megabytes and then applies back-pressure', async
 
 test('a slow link delays an RST like any data', async () => {
   for (const victim of ['from', 'to'] as const) {
-    const link = await openLink();
+    const link = await createTestLinkFixture();
     const ends = await connectThrough(link);
     const other = victim === 'from' ? ends.to : ends.from;
     link.proxy.addDelay(VERY_LONG_DELAY);
     link.proxy.addDelay(SHORT_DELAY);
     ends[victim].socket.resetAndDestroy();
-    await drainProxies();
+    await waitForInFlightData();
     expect([other.hasFin, other.error, other.isClosed]).toEqual([false, undefined, false]);
     link.proxy.removeDelay(VERY_LONG_DELAY);
     await until(() => expect([other.hasFin, other.error]).toEqual([false, 'ECONNRESET']));
@@ -137,7 +137,7 @@ test('a slow link delays an RST like any data', async () => {
 });
 
 test('a link reset closes every connection on both sides and allows new connections', async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   const connections = [await connectThrough(link), await connectThrough(link)];
   expect(link.proxy.reset()).toBe(2);
   for (const { from, to } of connections) {
@@ -149,18 +149,18 @@ test('a link reset closes every connection on both sides and allows new connecti
 });
 
 test('a link reset is immediate on a slow link and drops the data in flight', async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   const { from, to } = await connectThrough(link);
   link.proxy.addDelay(VERY_LONG_DELAY);
   from.socket.write('-lost');
-  await drainProxies();
+  await waitForInFlightData();
   expect(link.proxy.reset()).toBe(1);
   await until(() => expect([from.error, to.error]).toEqual(['ECONNRESET', 'ECONNRESET']));
   expect(to.text).toBe('hello');
 });
 
 test('a reset of a cut link happens once at the heal, also for connections opened during the cut', async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   const { from, to } = await connectThrough(link);
   link.proxy.addCut();
   const held = await connectToLinkPort(link.port);
@@ -168,7 +168,7 @@ test('a reset of a cut link happens once at the heal, also for connections opene
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
   expect(link.proxy.reset()).toBe(0);
   expect(link.proxy.reset()).toBe(0);
-  await drainProxies();
+  await waitForInFlightData();
   for (const end of [from, to, held]) {
     expect([end.hasFin, end.error, end.isClosed]).toEqual([false, undefined, false]);
   }
@@ -182,11 +182,11 @@ test('a reset of a cut link happens once at the heal, also for connections opene
 });
 
 test('an RST that a node sent during a cut is not counted as an injected reset', async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   const { from, to } = await connectThrough(link);
   link.proxy.addCut();
   from.socket.resetAndDestroy();
-  await drainProxies();
+  await waitForInFlightData();
   expect(link.proxy.reset()).toBe(0);
   link.proxy.removeCut();
   await until(() => expect(to.error).toBe('ECONNRESET'));
@@ -198,7 +198,7 @@ const ONE_BYTE_PER_SECOND: Throttle = { bytesPerSecond: 1 };
 const GREETING_BYTES = 'hello'.length;
 
 test('a throttled link sends one packet at a time, and the rest as soon as the throttle is removed', async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   const { from, to } = await connectThrough(link);
   link.proxy.addThrottle(ONE_BYTE_PER_SECOND);
   from.socket.end(randomBytes(PACKET_BYTES * 3));
@@ -206,7 +206,7 @@ test('a throttled link sends one packet at a time, and the rest as soon as the t
   // The first packet is sent immediately and occupies the link for longer than the test.
   await until(() => expect(to.bytes).toBe(GREETING_BYTES + PACKET_BYTES));
   await until(() => expect(from.text).toBe('welcome-back'));
-  await drainProxies();
+  await waitForInFlightData();
   expect([to.bytes, to.hasFin]).toEqual([GREETING_BYTES + PACKET_BYTES, false]);
   expect(link.proxy.traffic().throttledBytes).toBe(0);
   link.proxy.removeThrottle(ONE_BYTE_PER_SECOND);
@@ -216,7 +216,7 @@ test('a throttled link sends one packet at a time, and the rest as soon as the t
 });
 
 test('the lowest bandwidth limit applies, and throttled data is counted and arrives intact', async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   const { from, to } = await connectThrough(link);
   link.proxy.addThrottle({ bytesPerSecond: 1e9 });
   link.proxy.addThrottle({ bytesPerSecond: 1e6 });
@@ -234,7 +234,7 @@ test('the lowest bandwidth limit applies, and throttled data is counted and arri
   const bytes = GREETING_BYTES + all.length + long.length;
   await until(() => expect(to.bytes).toBe(bytes));
   from.socket.write('!');
-  await drainProxies();
+  await waitForInFlightData();
   expect(to.bytes).toBe(bytes);
   link.proxy.removeThrottle(ONE_BYTE_PER_SECOND);
   await until(() => expect(to.bytes).toBe(bytes + 1));

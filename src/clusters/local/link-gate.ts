@@ -3,7 +3,7 @@ import { assert } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 
 /** The counters that a proxy can measure. Only the kernel sees packets. */
-type TrafficCounter = Exclude<keyof LinkTraffic, 'lostPackets'>;
+type TrafficCounterName = Exclude<keyof LinkTraffic, 'lostPackets'>;
 
 /** One direction of a link, shared by all of its connections. */
 export interface LinkDirectionState {
@@ -40,7 +40,7 @@ export class LinkFaultState {
     return this.#cutCount === 0;
   }
 
-  get isSlow(): boolean {
+  get hasActiveDelay(): boolean {
     return this.#delay !== undefined;
   }
 
@@ -99,7 +99,7 @@ export class LinkFaultState {
       : Math.min(...[...this.#throttles].map(({ bytesPerSecond }) => bytesPerSecond));
   }
 
-  addToCounter(counter: TrafficCounter, amount: number): void {
+  addToCounter(counter: TrafficCounterName, amount: number): void {
     this.#counters[counter] += amount;
   }
 

@@ -6,14 +6,14 @@ const PENDING_BYTES_MAX = 64 * 1024;
 /** The packet size on a throttled link, so that a heartbeat need not wait for a whole snapshot. */
 export const PACKET_BYTES: number = 1_400;
 /** The buffer limit on a slow link. A small buffer would turn a delay into a bandwidth limit. */
-const SLOW_PENDING_BYTES_MAX = 4 * 1024 * 1024;
+const DELAYED_BUFFER_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
  * One direction of a connection. Data is buffered until the link is open and its delay has passed,
  * then forwarded in order with one write at a time. So when a cut starts, at most one chunk (64
  * KiB) is between this buffer and the kernel; that chunk counts as delivered.
  */
-export class Pipe {
+export class DelayedSocketForwarder {
   readonly #source: Socket;
   readonly #gate: LinkFaultState;
   readonly #lane: LinkDirectionState;
@@ -140,8 +140,8 @@ export class Pipe {
   }
 
   get #isFull(): boolean {
-    const isWaiting = this.#gate.isSlow && this.#gate.isOpen;
-    return this.#pendingBytes >= (isWaiting ? SLOW_PENDING_BYTES_MAX : PENDING_BYTES_MAX);
+    const isWaiting = this.#gate.hasActiveDelay && this.#gate.isOpen;
+    return this.#pendingBytes >= (isWaiting ? DELAYED_BUFFER_BYTES_MAX : PENDING_BYTES_MAX);
   }
 
   /** Returns whether the time has passed, and otherwise schedules `forwardDueData` for that time. */

@@ -7,8 +7,8 @@ import {
   connectThrough,
   connectToLinkPort,
   ConnectionEnd,
-  drainProxies,
-  openLink,
+  waitForInFlightData,
+  createTestLinkFixture,
   until,
 } from './testing/link-ends.ts';
 
@@ -16,7 +16,7 @@ import {
 vi.setConfig({ testTimeout: 60_000 });
 
 test('a link forwards data and half-closes in both directions, and counts the bytes', async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   const { from, to } = await connectThrough(link);
   from.socket.end('bye');
   await until(() => expect([to.text, to.hasFin]).toEqual(['hellobye', true]));
@@ -35,7 +35,7 @@ test('a link forwards data and half-closes in both directions, and counts the by
 });
 
 test('several megabytes in both directions arrive intact and in order despite repeated cuts', async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   const { from, to } = await connectThrough(link);
   const rounds = 12;
   const roundBytes = 512 * 1024;
@@ -81,13 +81,13 @@ test('several megabytes in both directions arrive intact and in order despite re
 });
 
 test('no data crosses a cut link in either direction, and the heal delivers all of it', async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   const { from, to } = await connectThrough(link);
   link.proxy.addCut();
   from.socket.write('-request');
   to.socket.write('-answer');
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(15));
-  await drainProxies();
+  await waitForInFlightData();
   expect([to.text, from.text]).toEqual(['hello', 'welcome']);
   expect(link.proxy.traffic().forwardedBytes).toBe(12);
   link.proxy.removeCut();
@@ -95,7 +95,7 @@ test('no data crosses a cut link in either direction, and the heal delivers all 
 });
 
 test('a cut holds the bytes that the proxy has read but not yet written', async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   const { from, to } = await connectThrough(link);
   // `to` stops reading, so that data accumulates in the proxy.
   to.socket.pause();
@@ -111,33 +111,33 @@ test('a cut holds the bytes that the proxy has read but not yet written', async 
   const crossed = link.proxy.traffic().forwardedBytes - 'welcome'.length;
   expect(link.proxy.traffic().heldBytes).toBeGreaterThan(0);
   to.socket.resume();
-  await drainProxies();
+  await waitForInFlightData();
   // Only the kernel's buffers and the chunk that was being written arrive.
   await until(() => expect(to.bytes).toBe(crossed));
-  await drainProxies();
+  await waitForInFlightData();
   expect(to.bytes).toBe(crossed);
   link.proxy.removeCut();
   await until(() => expect(to.bytes).toBe(32 * 1024 * 1024 + 5));
 });
 
 test('a cut link applies back-pressure by no longer reading', async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   const { from } = await connectThrough(link);
   link.proxy.addCut();
   from.socket.write(randomBytes(64 * 1024 * 1024));
   await until(() => expect(link.proxy.traffic().heldBytes).toBeGreaterThan(60_000));
-  await drainProxies();
+  await waitForInFlightData();
   expect(link.proxy.traffic().heldBytes).toBeLessThan(256 * 1024);
   expect(from.socket.writableLength).toBeGreaterThan(0);
 });
 
 test('a FIN does not cross during a cut, and follows the held bytes at the heal', async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   const { from, to } = await connectThrough(link);
   link.proxy.addCut();
   from.socket.end('-last');
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
-  await drainProxies();
+  await waitForInFlightData();
   expect([to.text, to.hasFin]).toEqual(['hello', false]);
   link.proxy.removeCut();
   await until(() => expect([to.text, to.hasFin]).toEqual(['hello-last', true]));
@@ -146,12 +146,12 @@ test('a FIN does not cross during a cut, and follows the held bytes at the heal'
 
 test('an RST does not cross during a cut, and resets the other side at the heal', async () => {
   for (const victim of ['from', 'to'] as const) {
-    const link = await openLink();
+    const link = await createTestLinkFixture();
     const ends = await connectThrough(link);
     const other = victim === 'from' ? ends.to : ends.from;
     link.proxy.addCut();
     ends[victim].socket.resetAndDestroy();
-    await drainProxies();
+    await waitForInFlightData();
     expect([other.hasFin, other.error, other.isClosed]).toEqual([false, undefined, false]);
     link.proxy.removeCut();
     await until(() => expect([other.hasFin, other.error]).toEqual([false, 'ECONNRESET']));
@@ -159,39 +159,39 @@ test('an RST does not cross during a cut, and resets the other side at the heal'
 });
 
 test('a stream that lost data during a cut is reset instead of continuing after a gap', async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   const { from, to } = await connectThrough(link);
   link.proxy.addCut();
   from.socket.write('-lost');
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
   from.socket.resetAndDestroy();
-  await drainProxies();
+  await waitForInFlightData();
   link.proxy.removeCut();
   await until(() => expect(to.error).toBe('ECONNRESET'));
   expect(to.text).toBe('hello');
 });
 
 test('a link works after the heal even if both sides of a connection closed during the cut', async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   const { from, to } = await connectThrough(link);
   link.proxy.addCut();
   from.socket.destroy();
   to.socket.destroy();
-  await drainProxies();
+  await waitForInFlightData();
   link.proxy.removeCut();
   const next = await connectThrough(link);
   expect(next.to.error).toBeUndefined();
 });
 
 test('connections opened during a cut are held and reach the destination after the heal', async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   link.proxy.addCut();
   const from = await connectToLinkPort(link.port);
   from.socket.write('knock');
   const silent = await connectToLinkPort(link.port);
   silent.socket.end();
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
-  await drainProxies();
+  await waitForInFlightData();
   expect(link.server.ends).toEqual([]);
   link.proxy.removeCut();
   await until(() => expect(link.server.ends.map((end) => end.text)).toEqual(['knock']));
@@ -201,7 +201,7 @@ test('connections opened during a cut are held and reach the destination after t
 });
 
 test('a link with overlapping cuts reopens when the last cut is healed', async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   const { from, to } = await connectThrough(link);
   link.proxy.addCut();
   link.proxy.addCut();
@@ -209,20 +209,20 @@ test('a link with overlapping cuts reopens when the last cut is healed', async (
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(1));
   link.proxy.removeCut();
   expect(link.proxy.isCut).toBe(true);
-  await drainProxies();
+  await waitForInFlightData();
   expect(to.text).toBe('hello');
   link.proxy.removeCut();
   await until(() => expect(to.text).toBe('hello!'));
 });
 
 test('connections to a stopped node are reset, even if the node stopped during a cut', async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   const { from } = await connectThrough(link);
   link.proxy.addCut();
   const held = await connectToLinkPort(link.port);
   held.socket.write('anyone?');
   link.server.close();
-  await drainProxies();
+  await waitForInFlightData();
   expect([from.hasFin, from.isClosed, held.isClosed]).toEqual([false, false, false]);
   link.proxy.removeCut();
   await until(() => expect(from.hasFin || from.isClosed).toBe(true));
@@ -233,7 +233,7 @@ test('connections to a stopped node are reset, even if the node stopped during a
 });
 
 test('disposing of a link proxy resets open connections and frees the port', async () => {
-  const link = await openLink();
+  const link = await createTestLinkFixture();
   const { from, to } = await connectThrough(link);
   await link.proxy[Symbol.asyncDispose]();
   await until(() => expect([from.error, to.error]).toEqual(['ECONNRESET', 'ECONNRESET']));

@@ -13,7 +13,7 @@ import type {
 } from './protocol.ts';
 
 /** The link proxies of a cluster and their active faults. */
-export class LinkTable implements AsyncDisposable {
+export class LinkProxyManager implements AsyncDisposable {
   readonly #proxies = new Map<string, LinkProxy>();
   /** The function that heals each fault, by the fault id that the harness chose. */
   readonly #heals = new Map<number, () => void>();

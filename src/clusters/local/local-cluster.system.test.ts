@@ -13,8 +13,8 @@ import { UserError } from '../../lib/user-error.ts';
 import { launchLocalCluster, type LocalClusterOptions, createLocalFileControl } from './launch.ts';
 import { LocalCluster } from './local-cluster.ts';
 import { hasListener } from './port-owner.ts';
-import { claimPorts, assignPorts, portCount } from './ports.ts';
-import { identifyProcess, isAlive, isStopped, type ProcessIdentity } from './proc.ts';
+import { claimPorts, assignPorts, countRequiredPorts } from './ports.ts';
+import { identifyProcess, isAlive, isSuspendedBySignal, type ProcessIdentity } from './proc.ts';
 import { HOST } from './protocol.ts';
 import type { FakeStatus } from './testdata/fake-node.ts';
 import { fakeTarget } from './testdata/fake-target.ts';
@@ -157,9 +157,9 @@ test('pause, kill and shutdown reach a node that runs under a wrapper process', 
   const first = identifyProcess((await status(cluster, n1)).pid);
   expect(first.pid).not.toBe(cluster.processes.pid(n1));
   await cluster.processes.pause(n1);
-  await until(async () => expect(await isStopped(first.pid)).toBe(true));
+  await until(async () => expect(await isSuspendedBySignal(first.pid)).toBe(true));
   await cluster.processes.resume(n1);
-  await until(async () => expect(await isStopped(first.pid)).toBe(false));
+  await until(async () => expect(await isSuspendedBySignal(first.pid)).toBe(false));
   await cluster.processes.kill(n1);
   expect(isAlive(first)).toBe(false);
   await cluster.processes.start(n1);
@@ -258,7 +258,7 @@ test('pause returns once the node is stopped, and the node responds only after r
   const { cluster, exits } = await launch({ nodes: 2 });
   const pid = defined(cluster.processes.pid(n1), 'the node is running');
   await cluster.processes.pause(n1);
-  expect(await isStopped(pid)).toBe(true);
+  expect(await isSuspendedBySignal(pid)).toBe(true);
   expect(cluster.processes.pid(n1)).toBe(pid);
   let hasResponded = false;
   const response = requestWithoutTimeout(cluster, n1).finally(() => (hasResponded = true));
@@ -266,7 +266,7 @@ test('pause returns once the node is stopped, and the node responds only after r
   expect(hasResponded).toBe(false);
   await cluster.processes.pause(n1);
   await cluster.processes.resume(n1);
-  expect(await isStopped(pid)).toBe(false);
+  expect(await isSuspendedBySignal(pid)).toBe(false);
   expect((await response).pid).toBe(pid);
   await cluster.processes.resume(n1);
   expect(exits).toEqual([]);
@@ -399,7 +399,7 @@ test('a link can be reset once, or repeatedly until the fault is healed', async 
 });
 
 test('cluster disposal ends nodes that are stopped or ignore SIGTERM, and frees the ports', async () => {
-  const basePort = await freeBasePort(portCount(3));
+  const basePort = await freeBasePort(countRequiredPorts(3));
   const { cluster, exits } = await launch({ settings: { deaf: 'n2' }, basePort });
   const processes = processesOf(cluster);
   expect(alive(processes).length).toBe(4);
@@ -434,7 +434,7 @@ test('a kill that follows an unawaited start ends the started process', async ()
 });
 
 test('a launch that is aborted at any step leaves no listener behind', async () => {
-  const basePort = await freeBasePort(portCount(3));
+  const basePort = await freeBasePort(countRequiredPorts(3));
   for (const step of [1, 2, 3, 4]) {
     const ports: number[] = [];
     const target = {
@@ -458,7 +458,7 @@ test('a launch that is aborted at any step leaves no listener behind', async () 
 });
 
 test('a link port that another process takes after the free-port check is named in the error', async () => {
-  await using claimed = await claimPorts(portCount(2));
+  await using claimed = await claimPorts(countRequiredPorts(2));
   const layout = assignPorts([n1, n2], claimed.ports);
   const { port } = defined(layout.links[1], 'n2->n1');
   const server = createServer().listen(port, HOST);
@@ -502,7 +502,7 @@ async function freeBasePort(count: number): Promise<number> {
 }
 
 test('a base port determines the ports, and a port in use is reported with its process', async () => {
-  const base = await freeBasePort(portCount(2));
+  const base = await freeBasePort(countRequiredPorts(2));
   {
     const { cluster } = await launch({ basePort: base, nodes: 2 });
     expect(cluster.url(n1)).toBe(`http://127.0.0.1:${base + 1}`);

@@ -6,20 +6,20 @@ import type {
   ProcessControl,
   UnexpectedExit,
 } from '../../contracts/cluster.ts';
-import type { VersionControl } from '../../contracts/machine.ts';
+import type { NodeVersionSelector } from '../../contracts/machine.ts';
 import type { Link, NodeId } from '../../contracts/names.ts';
 import { assert, defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { ExitReporter } from '../exit-reporter.ts';
-import { SerialQueue } from '../serial-queue.ts';
-import type { NodeCommands } from './node-commands.ts';
+import { KeyedSerialQueue } from '../serial-queue.ts';
+import type { NodeLaunchSpecs } from './node-commands.ts';
 import { hasListener } from './port-owner.ts';
 import { advertisedPeerHost, type PortLayout, portInUseError } from './ports.ts';
-import { type SocksProxySpec, HOST, type LinkFault, type NodeEvent } from './protocol.ts';
+import { type SocksProxySpec, HOST, type LinkFault, type NodeProcessEvent } from './protocol.ts';
 import { SupervisorClient, SupervisorFailure } from './supervisor-client.ts';
 
-export interface LocalClusterSetup extends NodeCommands {
+export interface LocalClusterSetup extends NodeLaunchSpecs {
   readonly layout: PortLayout;
   /** The nodes that are not initial members. By default there are none. */
   readonly spares?: readonly NodeId[];
@@ -40,11 +40,11 @@ export class LocalCluster implements Cluster {
   readonly processes: ProcessControl;
   readonly links: LinkControl;
   readonly files: FileControl;
-  readonly versions?: VersionControl;
+  readonly versions?: NodeVersionSelector;
   readonly #options: LocalClusterSetup;
   readonly #supervisor: SupervisorClient;
   readonly #exits: ExitReporter;
-  readonly #queue = new SerialQueue();
+  readonly #queue = new KeyedSerialQueue();
   #nextFault = 1;
 
   private constructor(
@@ -94,7 +94,7 @@ export class LocalCluster implements Cluster {
    */
   static async open(options: LocalClusterSetup): Promise<LocalCluster> {
     const exits = new ExitReporter();
-    const onNodeEvent = (event: NodeEvent): void => {
+    const onNodeEvent = (event: NodeProcessEvent): void => {
       if (event.type !== 'exited' || event.isExpected) return;
       const { node, code, signal, lastLines } = event;
       exits.report({ node, code, signal, lastLines });

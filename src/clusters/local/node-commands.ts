@@ -1,15 +1,15 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { VersionChange, VersionControl } from '../../contracts/machine.ts';
+import type { UpgradeVersionPair, NodeVersionSelector } from '../../contracts/machine.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import type { LaunchSpec } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
 /** The command for each node's next start. */
-export interface NodeCommands {
+export interface NodeLaunchSpecs {
   readonly specs: ReadonlyMap<NodeId, LaunchSpec>;
   /** Switches a node's entry in `specs`. Present only in a run with two versions. */
-  readonly versions?: VersionControl;
+  readonly versions?: NodeVersionSelector;
 }
 
 /**
@@ -17,10 +17,10 @@ export interface NodeCommands {
  *
  * @throws UserError (`usage`, GONG-E521) when both versions have the same commands
  */
-export function nodeCommands(
+export function buildNodeLaunchSpecs(
   specsOf: (version?: string) => ReadonlyMap<NodeId, LaunchSpec>,
-  change: VersionChange | undefined,
-): NodeCommands {
+  change: UpgradeVersionPair | undefined,
+): NodeLaunchSpecs {
   if (change === undefined) return { specs: specsOf() };
   const byAge = { older: specsOf(change.older), newer: specsOf(change.newer) };
   if (isDeepStrictEqual(byAge.older, byAge.newer)) {
@@ -33,7 +33,7 @@ export function nodeCommands(
   }
   const specs = new Map(change.first === change.older ? byAge.older : byAge.newer);
   const changed = new Map<NodeId, string>();
-  const install: VersionControl['selectVersion'] = (node, age) => {
+  const install: NodeVersionSelector['selectVersion'] = (node, age) => {
     const before = changed.get(node) ?? change.first;
     specs.set(node, defined(byAge[age].get(node), `unknown node ${node}`));
     changed.set(node, change[age]);

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { nodeId } from '../../contracts/names.ts';
 import { NodeProcesses } from './node-processes.ts';
 import { readStat } from './proc.ts';
-import type { NodeEvent } from './protocol.ts';
+import type { NodeProcessEvent } from './protocol.ts';
 
 // The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 60_000 });
@@ -15,7 +15,7 @@ const n1 = nodeId('n1');
 function setUpProcesses() {
   const directory = mkdtempSync(join(tmpdir(), 'gong-processes-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-  const events: NodeEvent[] = [];
+  const events: NodeProcessEvent[] = [];
   const processes = new NodeProcesses((event) => events.push(event));
   const start = async (script: string): Promise<number> => {
     const spec = { command: 'sh', args: ['-c', script], env: {} };

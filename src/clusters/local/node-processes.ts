@@ -10,12 +10,12 @@ import {
   hasProcessExited,
   isAlive,
   isGroupRunning,
-  isStopped,
+  isSuspendedBySignal,
   type ProcessIdentity,
   readStat,
   signalDetachedChildren,
 } from './proc.ts';
-import type { NodeEvent } from './protocol.ts';
+import type { NodeProcessEvent } from './protocol.ts';
 import { TimeLimitError, withTimeLimit } from './time-limit.ts';
 
 interface NodeProcess {
@@ -40,10 +40,10 @@ const STATE_POLL_INTERVAL_MS = 2;
 /** Manages the node processes, which are children of the supervisor. */
 export class NodeProcesses {
   readonly #running = new Map<NodeId, NodeProcess>();
-  readonly #emit: (event: NodeEvent) => void;
+  readonly #emit: (event: NodeProcessEvent) => void;
   #isStopping = false;
 
-  constructor(emit: (event: NodeEvent) => void) {
+  constructor(emit: (event: NodeProcessEvent) => void) {
     this.#emit = emit;
   }
 
@@ -123,7 +123,7 @@ export class NodeProcesses {
     const running = this.#running.get(node);
     if (running === undefined) return false;
     if (!isPaused(running)) {
-      markStopRequested(running);
+      markExitExpected(running);
       signalGroup(running, 'SIGTERM');
       try {
         await withTimeLimit(running.exit, graceMs, `${node} did not exit after SIGTERM`);
@@ -169,7 +169,7 @@ export class NodeProcesses {
     if (pid === undefined) return;
     const deadline = performance.now() + SIGNAL_TIMEOUT_MS;
     while (this.#running.get(node) === running) {
-      if ((await isStopped(pid)) === wanted) return;
+      if ((await isSuspendedBySignal(pid)) === wanted) return;
       if (performance.now() > deadline) {
         const what = `${node} did not ${wanted ? 'pause' : 'resume'}`;
         throw new TimeLimitError(`${what} within ${SIGNAL_TIMEOUT_MS / 1000} s`);
@@ -188,7 +188,7 @@ export class NodeProcesses {
   async stopAll(graceMs: number): Promise<void> {
     this.#isStopping = true;
     for (const running of this.#running.values()) {
-      markStopRequested(running);
+      markExitExpected(running);
       signalGroup(running, isPaused(running) ? 'SIGKILL' : 'SIGTERM');
     }
     try {
@@ -207,7 +207,7 @@ export class NodeProcesses {
 }
 
 /** Marks the node's exit as expected, unless the process has already exited unnoticed. */
-function markStopRequested(running: NodeProcess): void {
+function markExitExpected(running: NodeProcess): void {
   const { pid } = running.child;
   const stat = pid === undefined ? undefined : readStat(pid);
   if (stat === undefined || !hasProcessExited(stat)) running.requested = 'stop';

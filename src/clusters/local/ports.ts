@@ -34,13 +34,13 @@ export interface PortLayout {
 }
 
 /** Counts two ports per node, one per directed link, and one for the SOCKS proxy. */
-export function portCount(nodes: number): number {
+export function countRequiredPorts(nodes: number): number {
   return 2 * nodes + nodes * (nodes - 1) + 1;
 }
 
 /** Assigns ports in a fixed order: client ports, peer ports, links (by `from`, `to`), dialer. */
 export function assignPorts(nodes: readonly NodeId[], ports: readonly number[]): PortLayout {
-  assert(ports.length === portCount(nodes.length), 'wrong number of ports for the nodes');
+  assert(ports.length === countRequiredPorts(nodes.length), 'wrong number of ports for the nodes');
   const at = (index: number): number => defined(ports[index], 'the port index is out of range');
   const pairs = nodes.flatMap((from) =>
     nodes.filter((to) => to !== from).map((to) => ({ from, to })),
@@ -67,7 +67,7 @@ export function advertisedPeerHost(nodes: readonly NodeId[], node: NodeId): stri
  * @throws UserError (`usage`, GONG-E032) when they do not fit between 1024 and 32767
  */
 export function listConsecutivePorts(basePort: number, nodes: number): readonly number[] {
-  const count = portCount(nodes);
+  const count = countRequiredPorts(nodes);
   if (!Number.isInteger(basePort) || basePort + 1 < PORT_MIN || basePort + count > PORT_MAX) {
     throw usageError({
       code: 'GONG-E032',
@@ -106,7 +106,8 @@ export async function claimPorts(
     if (claim instanceof Error) continue;
     claims.push(claim);
     for (let port = first + 1; port < first + PORTS_PER_BLOCK && free.length < count; port++) {
-      if (!isBlockedByFetch(port) && (await bindError(port)) === undefined) free.push(port);
+      if (!isBlockedByFetch(port) && (await probePortBindError(port)) === undefined)
+        free.push(port);
     }
   }
   if (free.length === count) return { ports: free, [Symbol.asyncDispose]: release };
@@ -123,7 +124,7 @@ export async function claimPorts(
 /** @throws UserError (`infrastructure`, GONG-E031) for the first port that is in use */
 export async function requireFreePorts(layout: PortLayout): Promise<void> {
   for (const { port } of listPortRoles(layout)) {
-    const error = await bindError(port);
+    const error = await probePortBindError(port);
     if (error !== undefined) throw await portInUseError(port, layout, error);
   }
 }
@@ -158,7 +159,7 @@ function listPortRoles(
 }
 
 /** Returns the error from listening on the port, or undefined if the port is free. */
-export async function bindError(port: number): Promise<Error | undefined> {
+export async function probePortBindError(port: number): Promise<Error | undefined> {
   const server = await tryListen(port);
   if (server instanceof Error) return server;
   await server[Symbol.asyncDispose]();

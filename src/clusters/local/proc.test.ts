@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { defined } from '../../lib/assert.ts';
-import { isGroupRunning, isStopped, isStoppedByPs } from './proc.ts';
+import { isGroupRunning, isSuspendedBySignal, isSuspendedUsingPs } from './proc.ts';
 
 const hasPs = ['/bin/ps', '/usr/bin/ps'].some(existsSync);
 
@@ -12,7 +12,10 @@ test.runIf(hasPs)('/proc and ps agree on whether a process is stopped', async ()
   onTestFinished(() => void child.kill('SIGKILL'));
   await once(child, 'spawn');
   const pid = defined(child.pid, 'the process is running');
-  const both = async (): Promise<boolean[]> => [await isStopped(pid), await isStoppedByPs(pid)];
+  const both = async (): Promise<boolean[]> => [
+    await isSuspendedBySignal(pid),
+    await isSuspendedUsingPs(pid),
+  ];
   expect(await both()).toEqual([false, false]);
   child.kill('SIGSTOP');
   await vi.waitFor(async () => expect(await both()).toEqual([true, true]), { timeout: 10_000 });

@@ -41,13 +41,13 @@ export function hasProcessExited({ state, threads }: ProcessStat): boolean {
 }
 
 /** Returns whether a signal such as SIGSTOP has stopped the process. False if it does not exist. */
-export async function isStopped(pid: number): Promise<boolean> {
+export async function isSuspendedBySignal(pid: number): Promise<boolean> {
   if (existsSync('/proc/self/stat')) return readStat(pid)?.state === 'T';
-  return isStoppedByPs(pid);
+  return isSuspendedUsingPs(pid);
 }
 
 /** The fallback of `isStopped` for systems without `/proc`. */
-export async function isStoppedByPs(pid: number): Promise<boolean> {
+export async function isSuspendedUsingPs(pid: number): Promise<boolean> {
   try {
     const { stdout } = await promisify(execFile)('ps', ['-o', 'stat=', '-p', String(pid)]);
     return stdout.trim().startsWith('T');

@@ -81,7 +81,7 @@ export interface SerializedError {
 }
 
 /** A start or exit of a node process. Events are delivered in order. */
-export type NodeEvent =
+export type NodeProcessEvent =
   | { readonly type: 'spawned'; readonly node: NodeId; readonly pid: number }
   | {
       readonly type: 'exited';
@@ -100,4 +100,4 @@ export type SupervisorMessage =
   | { readonly type: 'ready' }
   | { readonly type: 'done'; readonly id: number; readonly result: SupervisorResult }
   | { readonly type: 'failed'; readonly id: number; readonly failure: SerializedError }
-  | NodeEvent;
+  | NodeProcessEvent;

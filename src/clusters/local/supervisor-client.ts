@@ -8,7 +8,7 @@ import { identifyProcess, killAndWait, type ProcessIdentity } from './proc.ts';
 import type {
   SerializedError,
   SupervisorMessage,
-  NodeEvent,
+  NodeProcessEvent,
   SupervisorRequest,
   SupervisorResult,
   ResultOfRequest,
@@ -44,14 +44,14 @@ export interface SupervisorOptions {
    * Called in order for each node start and exit. If the supervisor dies, its nodes are reported as
    * unexpected exits without a code or signal.
    */
-  readonly onNodeEvent: (event: NodeEvent) => void;
+  readonly onNodeEvent: (event: NodeProcessEvent) => void;
 }
 
 /** Starts, calls and stops a supervisor. Tracks node pids, to kill them if the supervisor dies. */
 export class SupervisorClient implements AsyncDisposable {
   readonly #child: ChildProcess;
   readonly #logFile: string;
-  readonly #onNodeEvent: (event: NodeEvent) => void;
+  readonly #onNodeEvent: (event: NodeProcessEvent) => void;
   readonly #running = new Map<NodeId, ProcessIdentity>();
   readonly #waiting = new Map<number, PromiseWithResolvers<SupervisorResult>>();
   readonly #ready = Promise.withResolvers<void>();

@@ -9,8 +9,14 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import type { UnexpectedExit } from '../../contracts/cluster.ts';
 import { defined } from '../../lib/assert.ts';
 import { launchLocalCluster } from './launch.ts';
-import { identifyProcess, isAlive, isStopped, killAndWait, type ProcessIdentity } from './proc.ts';
-import type { FakeHarnessLine } from './testdata/fake-harness.ts';
+import {
+  identifyProcess,
+  isAlive,
+  isSuspendedBySignal,
+  killAndWait,
+  type ProcessIdentity,
+} from './proc.ts';
+import type { FakeHarnessStartupJson } from './testdata/fake-harness.ts';
 import { fakeTarget } from './testdata/fake-target.ts';
 
 // The timeout allows for a busy machine.
@@ -45,7 +51,7 @@ async function startHarness(...paused: readonly string[]) {
   );
   onTestFinished(() => void harness.kill('SIGKILL'));
   const [text] = (await once(createInterface(harness.stdout), 'line')) as [string];
-  const line = JSON.parse(text) as FakeHarnessLine;
+  const line = JSON.parse(text) as FakeHarnessStartupJson;
   const processes = [line.supervisor, ...line.nodes].map(identifyProcess);
   killAfterwards(processes);
   const pid = defined(harness.pid, 'the harness is running');
@@ -71,7 +77,9 @@ test.for(['SIGKILL', 'SIGINT'] as const)(
   '%s to the harness also ends a paused node',
   async (signal) => {
     const { pid, line, processes } = await startHarness('n2');
-    expect(await isStopped(defined(line.nodes[1], 'the cluster has three nodes'))).toBe(true);
+    expect(await isSuspendedBySignal(defined(line.nodes[1], 'the cluster has three nodes'))).toBe(
+      true,
+    );
     process.kill(pid, signal);
     await expectAllGone(processes);
   },

@@ -4,7 +4,7 @@
  */
 import { rm } from 'node:fs/promises';
 import { assertNever } from '../../lib/assert.ts';
-import { LinkTable } from './link-table.ts';
+import { LinkProxyManager } from './link-table.ts';
 import { NodeProcesses } from './node-processes.ts';
 import type {
   SerializedError,
@@ -17,7 +17,7 @@ import type {
 /** The time to wait for killed nodes before exiting anyway. */
 const NODE_EXIT_TIMEOUT_MS = 25_000;
 
-const links = new LinkTable();
+const links = new LinkProxyManager();
 const nodes = new NodeProcesses(sendToHarness);
 /** Passed on the command line, so that cleanup works even before the first message. */
 const removeOnExit: readonly string[] = process.argv.slice(2);

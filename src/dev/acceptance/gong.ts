@@ -16,7 +16,7 @@ export const GONG_PROGRAM: string = path.join(ROOT, 'src/cli/gong.mjs');
 export const LOW_RATE_FLAGS: readonly string[] = ['--rate', '100/s'];
 
 /** The environment of a scenario that needs the sources, also where `GONG_USE_DIST` is set. */
-export const SOURCES_ENV: NodeJS.ProcessEnv = { GONG_USE_DIST: '0' };
+export const RUN_FROM_SOURCE_ENV: NodeJS.ProcessEnv = { GONG_USE_DIST: '0' };
 
 const OUTPUT_CHARACTERS_MAX = 20_000;
 
@@ -78,7 +78,13 @@ export async function runShellScript(
   id: string,
   env: NodeJS.ProcessEnv = {},
 ): Promise<ProcessResult> {
-  const options = { id, command: 'bash', cwd, env: { PATH: readSystemPath(), ...env }, exit: 0 };
+  const options = {
+    id,
+    command: 'bash',
+    cwd,
+    env: { PATH: readPathWithoutProjectBins(), ...env },
+    exit: 0,
+  };
   return startProcess(['-c', script], options).ended;
 }
 
@@ -104,7 +110,7 @@ export function formatGateFailures(json: string): string {
 }
 
 /** Returns PATH without the project's own programs, as a fresh shell has it. */
-export function readSystemPath(): string {
+export function readPathWithoutProjectBins(): string {
   const parts = (process.env['PATH'] ?? '').split(path.delimiter);
   return parts.filter((part) => !part.includes('node_modules')).join(path.delimiter);
 }
@@ -113,8 +119,8 @@ export function readSystemPath(): string {
  * Finds the system's Node if it is too old for Gong's sources, so that `gong.mjs` must switch to
  * the pinned runtime.
  */
-export function findOldNode(): string | undefined {
-  for (const folder of readSystemPath().split(path.delimiter)) {
+export function findOutdatedNodeJs(): string | undefined {
+  for (const folder of readPathWithoutProjectBins().split(path.delimiter)) {
     const candidate = path.join(folder, 'node');
     const { status, stdout } = spawnSync(candidate, ['--version'], { encoding: 'utf8' });
     if (status === 0) return Number(/^v(\d+)/.exec(stdout)?.[1]) < 26 ? candidate : undefined;

@@ -1,4 +1,4 @@
-import type { RecordedCase } from './recorded-cases.ts';
+import type { CliRegressionCase } from './recorded-cases.ts';
 
 function formatTxnEventLine(type: string, process: number, value: readonly unknown[]): string {
   return `${JSON.stringify({ type, process, f: 'txn', value })}\n`;
@@ -37,7 +37,7 @@ function buildTransactionChain(length: number): string {
  * Builds inputs that are large enough to overflow the stack or exceed the budget of a naive
  * checker.
  */
-export function buildLargeHistories(): readonly RecordedCase[] {
+export function buildLargeHistories(): readonly CliRegressionCase[] {
   return [
     {
       claim: 'a proof may be thousands of steps deep',

@@ -21,7 +21,10 @@ async function resumeAllNodes(cluster: Cluster): Promise<void> {
 }
 
 /** Injects the real fault, and calls `act` after the fault has healed. */
-function runAfterHeal(own: Nemesis, act: (cluster: Cluster) => Promise<void>): Nemesis['inject'] {
+function injectWithAfterHealHook(
+  own: Nemesis,
+  act: (cluster: Cluster) => Promise<void>,
+): Nemesis['inject'] {
   return async (cluster, ...what) => {
     const injected = await own.inject(cluster, ...what);
     return {
@@ -71,7 +74,7 @@ const NEMESIS_DEFECTS: Readonly<Record<string, (own: Nemesis) => Nemesis>> = {
   }),
   'stops-everybody-afterwards': (own) => ({
     ...own,
-    inject: runAfterHeal(own, async (cluster) => {
+    inject: injectWithAfterHealHook(own, async (cluster) => {
       await pauseAllNodes(cluster);
       await sleep(2_500);
       await resumeAllNodes(cluster);
@@ -79,7 +82,7 @@ const NEMESIS_DEFECTS: Readonly<Record<string, (own: Nemesis) => Nemesis>> = {
   }),
   'stops-everybody-later': (own) => ({
     ...own,
-    inject: runAfterHeal(own, async (cluster) => {
+    inject: injectWithAfterHealHook(own, async (cluster) => {
       await sleep(2_000);
       await pauseAllNodes(cluster);
     }),

@@ -20,7 +20,11 @@ export interface RaftStatus {
 }
 
 /** Polls `/status` until the node responds and has applied the entry at `index`. */
-export async function readStatus(nodes: DevCluster, node: NodeId, index = 0): Promise<RaftStatus> {
+export async function waitForAppliedStatus(
+  nodes: DevCluster,
+  node: NodeId,
+  index = 0,
+): Promise<RaftStatus> {
   let status: RaftStatus | undefined;
   await waitUntil(`${node} to apply entry ${index}`, 120_000, async () => {
     status = await fetch(`${nodes.cluster.url(node)}/status`, { signal: AbortSignal.timeout(2000) })

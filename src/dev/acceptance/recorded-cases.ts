@@ -1,5 +1,5 @@
 /** A command line with an input whose correct result is known. */
-export interface RecordedCase {
+export interface CliRegressionCase {
   readonly claim: string;
   /** The arguments of `gong`, with `FILE` for the history and `FILE2` for a second file. */
   readonly command: string;
@@ -15,7 +15,7 @@ export interface RecordedCase {
 }
 
 /** Writes Jepsen events, each given as `process type f value`, as EDN. */
-function edn(...events: readonly string[]): { readonly 'history.edn': string } {
+function buildEdnHistoryFile(...events: readonly string[]): { readonly 'history.edn': string } {
   const lines = events.map((event) => {
     const [, process, type, f, value] = /^(\S+) (\S+) (\S+) (.*)$/.exec(event) ?? [];
     return `{:process ${process}, :type :${type}, :f :${f}, :value ${value}}\n`;
@@ -69,16 +69,16 @@ function historyWithMappingFile(
 const APPEND_TXN_STEPS = [['append', 'q', 5]];
 const READ_TXN_STEPS = [['r', 'q', null]];
 const EMPTY_READ_COMPLETION = { value: [['r', 'q', []]] };
-const WRITE_SKEW_HISTORY = edn(
+const WRITE_SKEW_HISTORY = buildEdnHistoryFile(
   ...concurrentTxnEvents('[[:r 8 []] [:append 9 1]]', '[[:r 9 []] [:append 8 1]]'),
 );
-const WRITE_SKEW_WITH_INITIAL_VALUES = edn(
+const WRITE_SKEW_WITH_INITIAL_VALUES = buildEdnHistoryFile(
   ...concurrentTxnEvents('[[:r :a 10] [:w :b 1]]', '[[:r :b 10] [:w :a 1]]'),
 );
 const REGISTER_CSV_HEADER = 'process,type,f,key,value,start,end';
 const PORCUPINE_FIELD_MAPPING = { process: 'ClientId', start: 'Call', end: 'Return' };
 
-export const RECORDED_CASES: readonly RecordedCase[] = [
+export const CLI_REGRESSION_CASES: readonly CliRegressionCase[] = [
   {
     claim: 'an operation from time 0 to time 0 counts as completed',
     command: 'check FILE',
@@ -97,14 +97,16 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 1,
     expected: /G0/,
     shared: ['recorded/writes-to-a-register-alternate.edn'],
-    own: edn(...concurrentTxnEvents('[[:w 4 10] [:r 4 20] [:w 4 30]]', '[[:r 4 10] [:w 4 20]]')),
+    own: buildEdnHistoryFile(
+      ...concurrentTxnEvents('[[:w 4 10] [:r 4 20] [:w 4 30]]', '[[:r 4 10] [:w 4 20]]'),
+    ),
   },
   {
     claim: 'reads that are invoked with [key nil] mean independent keys',
     command: 'check FILE',
     exit: 0,
     shared: ['recorded/pairs-of-key-and-value-VALID.edn'],
-    own: edn(
+    own: buildEdnHistoryFile(
       '0 invoke write [:a 1]',
       '0 ok write [:a 1]',
       '0 invoke write [:b 2]',
@@ -133,7 +135,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 0,
     omits: /no operation has/,
     shared: ['recorded/keys-with-opening-values-VALID.edn'],
-    own: edn(...serialTxnEvents('[[:r 1 5] [:w 1 7]]', '[[:r 1 7] [:r :b 6]]')),
+    own: buildEdnHistoryFile(...serialTxnEvents('[[:r 1 5] [:w 1 7]]', '[[:r 1 7] [:r :b 6]]')),
   },
   {
     claim: 'keys are empty by default, and a note names --initial',
@@ -157,7 +159,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     command: 'check FILE',
     exit: 0,
     shared: ['recorded/transactions-called-read-and-write-VALID.edn'],
-    own: edn(
+    own: buildEdnHistoryFile(
       '0 invoke read [[:r 1 nil]]',
       '0 ok read [[:r 1 nil]]',
       '1 invoke write [[:w 2 1]]',
@@ -171,7 +173,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     command: 'check FILE',
     exit: 0,
     shared: ['recorded/steps-told-at-the-end-VALID.edn'],
-    own: edn(
+    own: buildEdnHistoryFile(
       '5 invoke txn [[:r :a nil]]',
       '5 info txn [[:r :a nil] [:w :a 3]]',
       ...serialTxnEvents('[[:r :a 3]]'),
@@ -182,7 +184,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     command: 'check FILE --isolation read-uncommitted',
     exit: 0,
     shared: ['recorded/writer-that-may-have-aborted.edn'],
-    own: edn(
+    own: buildEdnHistoryFile(
       '7 invoke txn [[:append 1 1] [:append 2 1]]',
       ...serialTxnEvents('[[:append 1 2] [:append 2 2]]', '[[:r 1 [2 1]] [:r 2 [1 2]]]'),
     ),
@@ -193,7 +195,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 1,
     expected: /G1c/,
     shared: ['recorded/only-ends-of-transactions.edn'],
-    own: edn('0 ok txn [[:w :a 1] [:r :b 2]]', '1 ok txn [[:w :b 2] [:r :a 1]]'),
+    own: buildEdnHistoryFile('0 ok txn [[:w :a 1] [:r :b 2]]', '1 ok txn [[:w :b 2] [:r :a 1]]'),
   },
   {
     claim: 'logs of transactions can be merged',
@@ -251,7 +253,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     command: 'check FILE',
     exit: 0,
     shared: ['recorded/begin-without-steps-VALID.edn'],
-    own: edn(
+    own: buildEdnHistoryFile(
       '0 invoke txn nil',
       '0 ok txn [[:write :a 1]]',
       '0 invoke txn nil',
@@ -263,7 +265,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     command: 'check FILE --independent',
     exit: 0,
     shared: ['recorded/cas-with-its-key-in-front-VALID.edn'],
-    own: edn(
+    own: buildEdnHistoryFile(
       '0 invoke write [1 2]',
       '0 ok write [1 2]',
       '0 invoke cas [1 2 3]',
@@ -273,7 +275,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     ),
   },
   ...['--model list-append', '--isolation strong-serializable', '--isolation SERIALIZABLE'].map(
-    (flag): RecordedCase => ({
+    (flag): CliRegressionCase => ({
       claim: `${flag} is understood, and a numeric key is called a key`,
       command: `check FILE ${flag}`,
       exit: 1,
@@ -339,7 +341,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 5,
     expected: /^(?=.*"valid":"unknown")(?=.*its 2 operations)/s,
     shared: ['recorded/nothing-completed.edn'],
-    own: edn(
+    own: buildEdnHistoryFile(
       '0 invoke txn [[:append 1 1]]',
       '0 fail txn [[:append 1 1]]',
       '1 invoke txn [[:append 1 2]]',
@@ -351,7 +353,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 1,
     expected: /no-append-order[^]*\b(?:rope|both)\b[^]*\bT1\b/,
     shared: ['recorded/unread-appends-without-order.edn'],
-    own: edn(
+    own: buildEdnHistoryFile(
       ...concurrentTxnEvents(
         '[[:r :a []] [:append :both 1] [:append :b 1]]',
         '[[:r :b []] [:append :both 2] [:append :a 1]]',
@@ -364,7 +366,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 1,
     expected: /--values text/,
     shared: ['recorded/elements-come-back-as-text.edn'],
-    own: edn(...serialTxnEvents('[[:w :a "5"]]', '[[:r :a 5]]')),
+    own: buildEdnHistoryFile(...serialTxnEvents('[[:w :a "5"]]', '[[:r :a 5]]')),
   },
   {
     claim: 'events with an increasing index are read as one log',
@@ -431,7 +433,9 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     command: 'check FILE --isolation serializable',
     exit: 0,
     shared: ['isolation/document-value.jsonl'],
-    own: edn(...serialTxnEvents('[[:w :a {:x 1, :y 2}]]', '[[:r :a {:y 2 :x 1.0}]]')),
+    own: buildEdnHistoryFile(
+      ...serialTxnEvents('[[:w :a {:x 1, :y 2}]]', '[[:r :a {:y 2 :x 1.0}]]'),
+    ),
   },
   {
     claim: 'white space in a composite key does not matter',
@@ -439,7 +443,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 1,
     expected: /G-single-realtime/,
     shared: ['isolation/composite-key-blanks.jsonl'],
-    own: edn(
+    own: buildEdnHistoryFile(
       '0 invoke txn [[:append [:t 1] 1]]',
       '0 ok txn [[:append [:t 1] 1]]',
       '1 invoke txn [[:r [:t,  1] nil]]',
@@ -452,7 +456,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 64,
     shared: ['isolation/swallowed-rest.jsonl'],
     own: {
-      'history.edn': edn(
+      'history.edn': buildEdnHistoryFile(
         ...serialTxnEvents('[[:append 1 1]]'),
         '5 invoke txn [[:append 1 2] [[',
         ...serialTxnEvents('[[:r 1 []]]'),
@@ -502,7 +506,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     command: 'check FILE --isolation read-committed',
     exit: 1,
     shared: ['isolation/future-read.edn'],
-    own: edn(...serialTxnEvents('[[:r :a 4] [:w :a 4]]')),
+    own: buildEdnHistoryFile(...serialTxnEvents('[[:r :a 4] [:w :a 4]]')),
   },
   {
     claim: 'two transactions overwrite each other on registers',
@@ -510,7 +514,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 1,
     expected: /G0/,
     shared: ['isolation/g0-registers.jsonl'],
-    own: edn(
+    own: buildEdnHistoryFile(
       ...concurrentTxnEvents('[[:w 1 10] [:r 2 21] [:w 2 11]]', '[[:w 2 21] [:r 1 10] [:w 1 20]]'),
     ),
   },
@@ -575,7 +579,9 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 1,
     omits: /its next read/,
     shared: ['isolation/sentence-next-read.jsonl'],
-    own: edn(...serialTxnEvents('[[:append :a 6] [:r :a [6]] [:r :a [6]] [:r :a []]]')),
+    own: buildEdnHistoryFile(
+      ...serialTxnEvents('[[:append :a 6] [:r :a [6]] [:r :a [6]] [:r :a []]]'),
+    ),
   },
   {
     claim: 'the explanation does not say that a read lacks an element that it has',
@@ -583,7 +589,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 1,
     omits: /but not what/,
     shared: ['isolation/sentence-g1b.jsonl'],
-    own: edn(
+    own: buildEdnHistoryFile(
       ...serialTxnEvents('[[:append :a 5] [:append :a 6] [:append :a 7]]', '[[:r :a [7 5 6]]]'),
     ),
   },
@@ -593,7 +599,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 1,
     omits: /and T2 as \[/,
     shared: ['isolation/sentence-two-names.jsonl'],
-    own: edn(
+    own: buildEdnHistoryFile(
       ...serialTxnEvents('[[:append :a 5]]', '[[:append :a 6]]', '[[:r :a [6]] [:r :a [5]]]'),
     ),
   },

@@ -1,10 +1,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { USER_HISTORIES_DIR } from '../testing/needs.ts';
-import type { RecordedCase } from './recorded-cases.ts';
+import type { CliRegressionCase } from './recorded-cases.ts';
 
-export interface CaseRun {
-  readonly recorded: RecordedCase;
+export interface PreparedCaseCommand {
+  readonly recorded: CliRegressionCase;
   /** The name of the input in reports. */
   readonly label: string;
   readonly files: readonly string[];
@@ -17,10 +17,10 @@ export interface CaseRun {
  * @param hasShared - whether to add a command line for each input of the shared collection
  */
 export function prepareCaseRuns(
-  cases: readonly RecordedCase[],
+  cases: readonly CliRegressionCase[],
   directory: string,
   hasShared: boolean,
-): readonly CaseRun[] {
+): readonly PreparedCaseCommand[] {
   return cases.flatMap((recorded, i) => {
     const { command, sharedCommand = command, shared } = recorded;
     const folder = path.join(directory, String(i));
@@ -57,7 +57,7 @@ function buildArgs(
 
 /** Checks the exit code and the output. File names are removed first, so that they cannot match. */
 export function hasExpectedResult(
-  { recorded, files }: CaseRun,
+  { recorded, files }: PreparedCaseCommand,
   code: number | null,
   output: string,
 ): boolean {

@@ -17,7 +17,7 @@ const ENTRY_POINTS: ReadonlyMap<string, string> = new Map([
  * `new URL('./thread.ts', import.meta.url)` names a thread, process or module. With a trailing
  * slash it names a data folder.
  */
-const MODULE_URL_PATTERN = /new URL\(\s*'(\.[^']+(?:\.ts|\/))',\s*import\.meta\.url,?\s*\)/g;
+const IMPORT_META_URL_PATTERN = /new URL\(\s*'(\.[^']+(?:\.ts|\/))',\s*import\.meta\.url,?\s*\)/g;
 
 /** This use of `import.meta` is part of a banner for another bundle, and is correct there. */
 const ALLOWED_IMPORT_META_USE = 'createRequire(import.meta.url)';
@@ -92,7 +92,7 @@ function rewriteFileUrlsPlugin(
       esbuild.onLoad({ filter: /\.ts$/ }, async ({ path: file }) => {
         const text = await readFile(file, 'utf8');
         const others = text
-          .replaceAll(MODULE_URL_PATTERN, '')
+          .replaceAll(IMPORT_META_URL_PATTERN, '')
           .replaceAll(ALLOWED_IMPORT_META_USE, '')
           .match(/import\.meta\.\w+/);
         if (others !== null) {
@@ -103,7 +103,7 @@ function rewriteFileUrlsPlugin(
             ],
           };
         }
-        const contents = text.replaceAll(MODULE_URL_PATTERN, (_, specifier: string) => {
+        const contents = text.replaceAll(IMPORT_META_URL_PATTERN, (_, specifier: string) => {
           const found = path.resolve(path.dirname(file), specifier);
           const source = path.relative(root, found);
           const name = entries.get(source) ?? source.replace(/\.ts$/, '').replaceAll(path.sep, '-');

@@ -3,7 +3,7 @@ import type { Mutation } from './mutations.ts';
 export type NumberedMutation = Mutation & { readonly id: number };
 
 /** Returns the replacement for mutated code. `original` already contains the nested mutants. */
-type RenderMutant = (mutant: NumberedMutation, original: string) => string;
+type MutantCodeRenderer = (mutant: NumberedMutation, original: string) => string;
 
 /**
  * Inserts all mutants into the source, each behind a switch, so that one process can run them all
@@ -39,7 +39,7 @@ function isPure(text: string): boolean {
 function replaceMutatedCode(
   source: string,
   mutants: readonly NumberedMutation[],
-  write: RenderMutant,
+  write: MutantCodeRenderer,
   from = 0,
   to = source.length,
 ): string {

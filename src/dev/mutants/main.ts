@@ -4,7 +4,7 @@ import { makeRandom } from '../../lib/prng.ts';
 import { type Mutant, readMutants, instrumentSources } from './catalogue.ts';
 import { readEquivalents } from './equivalents.ts';
 import { insertMutantSwitches, insertCoverageProbes } from './instrument.ts';
-import { MutantRunner } from './mutant-runner.ts';
+import { MutantProcessSupervisor } from './mutant-runner.ts';
 import { formatReport, MUTATION_SCORE_MIN, computeScore } from './report.ts';
 import { formatPercent } from '../../lib/text.ts';
 
@@ -60,8 +60,8 @@ function drawSample(from: readonly Mutant[]): readonly Mutant[] {
 }
 
 async function findKilledMutants(): Promise<ReadonlySet<number>> {
-  using tests = new MutantRunner(new URL('./run-tests.ts', import.meta.url));
-  using runs = new MutantRunner(new URL('./simulate.ts', import.meta.url));
+  using tests = new MutantProcessSupervisor(new URL('./run-tests.ts', import.meta.url));
+  using runs = new MutantProcessSupervisor(new URL('./simulate.ts', import.meta.url));
   const runners = { tests, runs };
   for (const [signal, code] of Object.entries({ SIGINT: 130, SIGTERM: 143 })) {
     process.once(signal, () => {

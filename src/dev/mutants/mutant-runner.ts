@@ -6,7 +6,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { readCpuSeconds } from '../../lib/processes/usage.ts';
 import type { MutantCoverage } from './switch.ts';
-import { journalBytes, type MutantJob, summarizeJournal, readJournal, writeJob } from './trials.ts';
+import {
+  readJournalSizeBytes,
+  type MutantJob,
+  summarizeJournal,
+  readJournal,
+  writeJob,
+} from './trials.ts';
 
 /** This limit stops a mutant that allocates without bound. */
 const HEAP_MEBIBYTES_MAX = 400;
@@ -18,7 +24,7 @@ const CPU_SECONDS_WITHOUT_PROGRESS_MAX = 60;
 const HANG_POLL_INTERVAL_MS = 5000;
 
 /** Runs a program that tests mutants, and restarts it whenever a mutant crashes it. */
-export class MutantRunner implements Disposable {
+export class MutantProcessSupervisor implements Disposable {
   readonly #program: string;
   readonly #folder = mkdtempSync(join(tmpdir(), 'gong-mutants-'));
   /** The mutants that each trial reaches, by the trial's name. */
@@ -80,7 +86,7 @@ export class MutantRunner implements Disposable {
     this.#end = () => void child.kill('SIGKILL');
     let last = { written: -1, cpuSeconds: 0 };
     const watching = setInterval(() => {
-      const written = journalBytes(this.#folder);
+      const written = readJournalSizeBytes(this.#folder);
       const cpuSeconds = cpuSecondsOf(child.pid);
       if (written !== last.written) last = { written, cpuSeconds };
       else if (cpuSeconds - last.cpuSeconds > CPU_SECONDS_WITHOUT_PROGRESS_MAX)

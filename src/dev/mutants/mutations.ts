@@ -1,5 +1,5 @@
 import { parseAst } from 'vitest/node';
-import { isNode, type SyntaxNode } from '../syntax.ts';
+import { isSyntaxNode, type SyntaxNode } from '../syntax.ts';
 
 export type MutationOperator =
   | 'comparison turned'
@@ -29,7 +29,7 @@ const SWAPPED_OPERATORS: Readonly<Record<string, string>> = {
 };
 
 /** Only code inside these nodes runs after module loading, so only that code can be switched. */
-const RUNS_AFTER_LOAD_NODE_PATTERN =
+const FUNCTION_OR_FIELD_PATTERN =
   /^(Arrow)?Function(Expression|Declaration)?$|^PropertyDefinition$/;
 /** These TypeScript nodes contain runtime code; all others are types. */
 const RUNTIME_TS_NODE_TYPES = new Set([
@@ -77,23 +77,23 @@ export function findMutations(source: string): readonly Mutation[] {
         add('call dropped', node, undefined);
       }
     }
-    const isLater = runsLater || RUNS_AFTER_LOAD_NODE_PATTERN.test(node.type);
+    const isLater = runsLater || FUNCTION_OR_FIELD_PATTERN.test(node.type);
     for (const [key, value] of Object.entries(node)) {
       // A numeric property name is not a constant.
       if (key === 'key' && node['computed'] !== true) continue;
       for (const one of Array.isArray(value) ? value : [value])
-        if (isNode(one)) visit(one, isLater);
+        if (isSyntaxNode(one)) visit(one, isLater);
     }
   };
   for (const statement of parseAst(source, { lang: 'ts' }).body) {
-    if (isNode(statement)) visit(statement, false);
+    if (isSyntaxNode(statement)) visit(statement, false);
   }
   return found.toSorted((a, b) => a.start - b.start || b.end - a.end);
 }
 
 function requireChildNode(node: SyntaxNode, key: string): SyntaxNode {
   const found = node[key];
-  if (!isNode(found)) throw new Error(`a ${node.type} without ${key}`);
+  if (!isSyntaxNode(found)) throw new Error(`a ${node.type} without ${key}`);
   return found;
 }
 

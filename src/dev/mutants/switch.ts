@@ -9,8 +9,8 @@ declare global {
 }
 
 /** A run counts as endless after this multiple of its normal hits, plus the margin. */
-const ENDLESS_LOOP_HITS_FACTOR = 3;
-const ENDLESS_LOOP_HITS_MARGIN = 20_000;
+const ENDLESS_LOOP_LIMIT_FACTOR = 3;
+const ENDLESS_LOOP_LIMIT_MARGIN = 20_000;
 
 /** The mutation coverage of one run of the unmutated code. */
 export interface MutantCoverage {
@@ -63,7 +63,7 @@ export class MutantSwitch {
   ): Promise<boolean> {
     this.#on = id;
     this.#turns = 0;
-    this.#turnsMax = ENDLESS_LOOP_HITS_FACTOR * turns + ENDLESS_LOOP_HITS_MARGIN;
+    this.#turnsMax = ENDLESS_LOOP_LIMIT_FACTOR * turns + ENDLESS_LOOP_LIMIT_MARGIN;
     try {
       await run();
       return false;

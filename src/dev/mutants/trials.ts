@@ -33,7 +33,7 @@ export function appendEvent(folder: string, event: JournalEvent): void {
   appendFileSync(journalPath(folder), `${JSON.stringify(event)}\n`);
 }
 
-export function journalBytes(folder: string): number {
+export function readJournalSizeBytes(folder: string): number {
   return statSync(journalPath(folder), { throwIfNoEntry: false })?.size ?? 0;
 }
 

@@ -1,6 +1,6 @@
 import {
   listChildNodes,
-  readString,
+  renderStringExpression,
   type SourceFile,
   type SyntaxNode,
   walkSource,
@@ -52,7 +52,9 @@ const ERROR_TEXT_OVERRIDES: Readonly<Record<string, string>> = {
 };
 
 /** Collects the messages of every error code that the product's sources mention. */
-export function collectErrors(sources: readonly SourceFile[]): ReadonlyMap<string, string[]> {
+export function collectMessagesByErrorCode(
+  sources: readonly SourceFile[],
+): ReadonlyMap<string, string[]> {
   const messages = new Map(
     Object.entries(ERROR_TEXT_OVERRIDES).map(([code, text]) => [code, [text]]),
   );
@@ -75,16 +77,17 @@ export function collectErrors(sources: readonly SourceFile[]): ReadonlyMap<strin
 
 /** Recognizes `{ code, what }` and `call(code, { what })`. */
 function readErrorCodeAndMessage(node: SyntaxNode): readonly (string | undefined)[] | undefined {
-  if (node.type === 'ObjectExpression') return [readField(node, 'code'), readField(node, 'what')];
+  if (node.type === 'ObjectExpression')
+    return [readStringProperty(node, 'code'), readStringProperty(node, 'what')];
   const [code, fields] = listChildNodes(node, 'arguments');
-  return fields && [readString(code), readField(fields, 'what')];
+  return fields && [renderStringExpression(code), readStringProperty(fields, 'what')];
 }
 
-function readField(object: SyntaxNode, name: string): string | undefined {
+function readStringProperty(object: SyntaxNode, name: string): string | undefined {
   const property = listChildNodes(object, 'properties').find(
     (one) => listChildNodes(one, 'key')[0]?.['name'] === name,
   );
-  return property && readString(listChildNodes(property, 'value')[0]);
+  return property && renderStringExpression(listChildNodes(property, 'value')[0]);
 }
 
 export function formatErrorsPage(errors: ReadonlyMap<string, readonly string[]>): string {

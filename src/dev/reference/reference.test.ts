@@ -4,7 +4,7 @@ import { ROOT } from '../acceptance/gong.ts';
 import { loadCommands } from '../acceptance/surface.ts';
 import { readSources } from '../syntax.ts';
 import { formatCommandsPage } from './commands.ts';
-import { collectErrors, formatErrorsPage } from './errors.ts';
+import { collectMessagesByErrorCode, formatErrorsPage } from './errors.ts';
 
 test('the command reference equals the help texts (vitest -u writes it)', async () => {
   const page = formatCommandsPage(await loadCommands(ROOT));
@@ -13,7 +13,7 @@ test('the command reference equals the help texts (vitest -u writes it)', async 
 });
 
 test('the error reference describes every error code of the source (vitest -u writes it)', async () => {
-  const errors = collectErrors(readSources());
+  const errors = collectMessagesByErrorCode(readSources());
   await expect(formatErrorsPage(errors)).toMatchFileSnapshot(
     path.join(ROOT, 'docs/reference/errors.md'),
   );

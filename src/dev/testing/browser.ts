@@ -2,7 +2,7 @@ import { type Browser, chromium, type Page } from 'playwright-core';
 import { chromiumPath } from './needs.ts';
 
 /** A page that is open in the browser. */
-export interface OpenPage extends AsyncDisposable {
+export interface BrowserPageHandle extends AsyncDisposable {
   readonly page: Page;
   /** Console messages, exceptions, and requests for anything but the page itself. */
   readonly problems: readonly string[];
@@ -19,7 +19,7 @@ export async function openBrowser(): Promise<Browser> {
 }
 
 /** Opens a page, and waits until it has rendered. */
-export async function openPage(browser: Browser, url: string): Promise<OpenPage> {
+export async function openPage(browser: Browser, url: string): Promise<BrowserPageHandle> {
   const page = await browser.newPage({ viewport: { width: 1400, height: 900 } });
   // The timeout is generous because the machine may be busy.
   page.setDefaultTimeout(240_000);

@@ -1,6 +1,6 @@
 import { vi } from 'vitest';
 import { runProgram } from '../../cli/program.ts';
-import type { PerformRun } from '../../experiments/run/run.ts';
+import type { PerformRunFunction } from '../../experiments/run/run.ts';
 
 export interface CapturedCommandOutput {
   readonly exit: number;
@@ -11,7 +11,7 @@ export interface CapturedCommandOutput {
 /** Runs a command in this process, with a substitute for its runs, and captures its output. */
 export async function runWithCapturedOutput(
   args: readonly string[],
-  perform: PerformRun,
+  perform: PerformRunFunction,
 ): Promise<CapturedCommandOutput> {
   const output = { stdout: '', stderr: '' };
   using stack = new DisposableStack();

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readCheckLine } from './check-line-schema.ts';
+import { parseCheckJsonLine } from './check-line-schema.ts';
 
 const JUDGED = {
   schema: 1,
@@ -20,7 +20,7 @@ const JUDGED = {
 test('the schema of gong check --json accepts checked files, unreadable files and new fields', () => {
   const unjudged = { schema: 1, file: 'gone', valid: null, error: 'gone cannot be read' };
   for (const line of [JUDGED, { ...JUDGED, valid: 'unknown', later: 1 }, unjudged]) {
-    expect(readCheckLine(JSON.stringify(line))).toEqual(line);
+    expect(parseCheckJsonLine(JSON.stringify(line))).toEqual(line);
   }
 });
 
@@ -35,10 +35,10 @@ test.each<readonly [place: string, line: unknown]>([
 ])(
   'the schema of gong check --json rejects a line with an invalid %s, and names the field',
   (field, line) => {
-    expect(() => readCheckLine(JSON.stringify(line))).toThrow(`"${field}"`);
+    expect(() => parseCheckJsonLine(JSON.stringify(line))).toThrow(`"${field}"`);
   },
 );
 
 test('the schema of gong check --json rejects invalid JSON', () => {
-  expect(() => readCheckLine('{"schema":1')).toThrow(SyntaxError);
+  expect(() => parseCheckJsonLine('{"schema":1')).toThrow(SyntaxError);
 });

@@ -30,6 +30,6 @@ const line = z.union([
  * Validates one line of `gong check --json`. The command itself does not use this, to avoid loading
  * zod.
  */
-export function readCheckLine(text: string): CheckJson {
+export function parseCheckJsonLine(text: string): CheckJson {
   return line.parse(JSON.parse(text)) as CheckJson;
 }

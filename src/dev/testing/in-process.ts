@@ -3,8 +3,8 @@ import type { Client, Completion, Invocation } from '../../contracts/client.ts';
 import { nodeId } from '../../contracts/names.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import { readFromEveryNode } from '../../harness/interpreter/final-reads.ts';
-import { interpret } from '../../harness/interpreter/interpreter.ts';
-import { openLoop } from '../../harness/interpreter/pace.ts';
+import { runGeneratorOnClients } from '../../harness/interpreter/interpreter.ts';
+import { createOpenLoopPacer } from '../../harness/interpreter/pace.ts';
 import { MemoryHistory } from '../../sim/search/memory-history.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
@@ -17,7 +17,7 @@ import {
 import { Simulation } from '../../sim/simulation.ts';
 import { type OperationResult, InMemoryStore } from '../../../workloads/testing/objects.ts';
 
-export interface InProcessOptions {
+export interface InMemoryHistoryOptions {
   readonly seed: string;
   readonly workload: Workload;
   /** The flaw that the store occasionally shows, one of `FLAWS`; undefined for a correct store. */
@@ -36,7 +36,7 @@ const RESPONSE_LOSS_PROBABILITY = 0.02;
 
 /** Records the history of a workload on an in-process store, in simulated time. */
 export async function recordInMemoryHistory(
-  options: InProcessOptions,
+  options: InMemoryHistoryOptions,
 ): Promise<readonly HistoryEvent[]> {
   const { workload, flaw, settings = {}, durationNs = 10 * SECOND, keyOps = 150 } = options;
   const sim = new Simulation(options.seed);
@@ -60,9 +60,9 @@ export async function recordInMemoryHistory(
   };
   const ended = new AbortController();
   const play = async (): Promise<void> => {
-    const pace = openLoop(sim, 200);
+    const pace = createOpenLoopPacer(sim, 200);
     const ending = sim.sleep(durationNs).then(() => ended.abort());
-    const working = interpret({
+    const working = runGeneratorOnClients({
       ...ports,
       generator,
       pace,
@@ -87,13 +87,13 @@ export async function recordInMemoryHistory(
 class LossyStore {
   readonly #sim: Simulation;
   readonly #objects: InMemoryStore;
-  readonly #options: InProcessOptions;
+  readonly #options: InMemoryHistoryOptions;
   readonly #random: Random;
   /** The responses to session requests, by session and sequence number. */
   readonly #responses = new Map<string, OperationResult>();
   #sessions = 0;
 
-  constructor(sim: Simulation, objects: InMemoryStore, options: InProcessOptions) {
+  constructor(sim: Simulation, objects: InMemoryStore, options: InMemoryHistoryOptions) {
     this.#sim = sim;
     this.#objects = objects;
     this.#options = options;

@@ -1,17 +1,17 @@
 import { assert } from '../../lib/assert.ts';
-import { present } from './present.ts';
-import { connectEngine, type Engine } from '../../clusters/docker/engine.ts';
+import { isTestDependencyAvailable } from './present.ts';
+import { connectEngine, type DockerEngineConnection } from '../../clusters/docker/engine.ts';
 
 /**
  * Use with `describe.runIf`. Without Docker the tests are skipped with a reason, or fail under
  * `GONG_REQUIRE=docker`.
  */
-export const hasEngine: boolean = await present('docker');
+export const hasEngine: boolean = await isTestDependencyAvailable('docker');
 
 const found = hasEngine ? await connectEngine() : undefined;
 
 /** Returns the local Docker engine, for tests that run only if `hasEngine` is true. */
-export function localEngine(): Engine {
+export function requireLocalDockerEngine(): DockerEngineConnection {
   assert(found !== undefined, 'this test needs a Docker engine');
   return found;
 }

@@ -45,7 +45,7 @@ export function readCodeBlocks(page: string, root: string = REPO_ROOT): readonly
 /**
  * Returns the content of the code block with this file name, which must be unique in the manual.
  */
-export function readManualFile(name: string, root: string = REPO_ROOT): string {
+export function readNamedCodeBlock(name: string, root: string = REPO_ROOT): string {
   const found = listManualPages(root)
     .flatMap((page) => readCodeBlocks(page, root))
     .filter(({ file }) => file === name);

@@ -11,7 +11,7 @@ import { isDependencyRequired, type TestDependency, whyDependencyMissing } from 
  *
  * If it is missing, an extra test reports the reason: skipped, or failed under `GONG_REQUIRE`.
  */
-export async function present(need: TestDependency): Promise<boolean> {
+export async function isTestDependencyAvailable(need: TestDependency): Promise<boolean> {
   const why = await whyDependencyMissing(need);
   if (why === undefined) return true;
   // Only a test that skips itself can give a reason.

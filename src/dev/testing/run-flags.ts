@@ -2,4 +2,8 @@ import type { RunFlags } from '../../experiments/run/options.ts';
 import { DEFAULT_RUN_FLAGS } from '../../experiments/run/defaults.ts';
 
 /** The parsed flags of `gong run --workload register --seed 7`. */
-export const RUN_FLAGS: RunFlags = { ...DEFAULT_RUN_FLAGS, workload: 'register', seed: '7' };
+export const SAMPLE_PARSED_RUN_FLAGS: RunFlags = {
+  ...DEFAULT_RUN_FLAGS,
+  workload: 'register',
+  seed: '7',
+};

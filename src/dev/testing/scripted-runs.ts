@@ -1,11 +1,15 @@
 import { cpSync, writeFileSync } from 'node:fs';
 import { UserError } from '../../lib/user-error.ts';
-import { MANIFEST, type SampleOptions, sampleRun } from '../../report/testing/sample-run.ts';
+import {
+  MANIFEST,
+  type SampleOptions,
+  createSampleRunDirectory,
+} from '../../report/testing/sample-run.ts';
 import { createRunDir } from '../../results/run-dir.ts';
 import { toKnownExitCode } from '../../lib/exit-codes.ts';
-import type { PerformRun } from '../../experiments/run/run.ts';
+import type { PerformRunFunction } from '../../experiments/run/run.ts';
 
-const FAILED_THRESHOLD = {
+const FAILED_THRESHOLD_RESULT = {
   text: 'p99 < 1ms',
   value: 2e6,
   shown: 'p99 <b>2 ms',
@@ -28,9 +32,9 @@ export const SCRIPTED_OUTCOMES: Readonly<Record<string, ScriptedOutcome>> = {
   pass: { exit: 0 },
   violation: { exit: 1, isStale: true },
   excused: { exit: 1, isStale: true, isWeaker: true },
-  excusedButSlow: { exit: 1, isStale: true, isWeaker: true, thresholds: [FAILED_THRESHOLD] },
+  excusedButSlow: { exit: 1, isStale: true, isWeaker: true, thresholds: [FAILED_THRESHOLD_RESULT] },
   undecided: { exit: 2 },
-  slow: { exit: 3, thresholds: [FAILED_THRESHOLD] },
+  slow: { exit: 3, thresholds: [FAILED_THRESHOLD_RESULT] },
   provedNothing: {
     exit: 5,
     gateFailures: [{ gate: 'enough-read', sentence: '**no** read\n::error::' }],
@@ -44,7 +48,7 @@ export const SCRIPTED_OUTCOMES: Readonly<Record<string, ScriptedOutcome>> = {
 };
 
 /** A substitute for real runs that writes run directories with scripted outcomes. */
-export class ScriptedRuns implements Disposable {
+export class FakeRunPerformer implements Disposable {
   /** The names of the scripts of the next runs. Further runs pass. */
   next: string[] = [];
   /** The runs so far. A task is identified by its results directory. */
@@ -52,7 +56,7 @@ export class ScriptedRuns implements Disposable {
   readonly #templates = new Map<string, string>();
   readonly #stack = new DisposableStack();
 
-  readonly perform: PerformRun = async ({ flags: { resultsDir, seed = '1' } }) => {
+  readonly perform: PerformRunFunction = async ({ flags: { resultsDir, seed = '1' } }) => {
     const name = this.next.shift() ?? 'pass';
     const script = SCRIPTED_OUTCOMES[name] ?? { exit: 0 };
     this.performed.push({ script: name, task: resultsDir });
@@ -75,7 +79,7 @@ export class ScriptedRuns implements Disposable {
     const known = this.#templates.get(name);
     if (known !== undefined) return known;
     const outcome = { exit: script.exit, interrupted: script.interrupts === true };
-    const { paths } = this.#stack.use(await sampleRun({ ...script, outcome }));
+    const { paths } = this.#stack.use(await createSampleRunDirectory({ ...script, outcome }));
     this.#templates.set(name, paths.root);
     return paths.root;
   }

@@ -1,7 +1,13 @@
 // Draws comments, test names, identifiers and messages for a readability review:
 // npm run wording-sample -- SEED
 import { makeRandom } from '../../lib/prng.ts';
-import { listChildNodes, readSources, readString, type SyntaxNode, walkSource } from '../syntax.ts';
+import {
+  listChildNodes,
+  readSources,
+  renderStringExpression,
+  type SyntaxNode,
+  walkSource,
+} from '../syntax.ts';
 
 const SAMPLE_SIZE = 60;
 const COMMENT_PATTERN = /^ *\/\*\*[\s\S]*?\*\/|(?:^ *\/\/ (?!oxlint|prettier).*\n)+/gm;
@@ -33,7 +39,7 @@ for (const { file, text, isProduct } of readSources()) {
       const name = readDeclaredName(node);
       if (name !== undefined) add(items.identifiers, name);
     }
-    const string = readString(node);
+    const string = renderStringExpression(node);
     if (isProduct && string !== undefined && PROSE_PATTERN.test(string))
       add(items.messages, string);
     return string === undefined;
@@ -49,7 +55,7 @@ for (const [kind, all] of Object.entries(items)) {
 
 function readTestTitle(call: SyntaxNode): string | undefined {
   const [title, body] = listChildNodes(call, 'arguments');
-  return body === undefined ? undefined : readString(title);
+  return body === undefined ? undefined : renderStringExpression(title);
 }
 
 /** Returns the name of a function, type, class, method or constant in capitals. */

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { type PlantedFaults, startSmallStore } from '../../targets/testing/small-store.ts';
+import { type PlantedStoreBugs, startSmallStore } from '../../targets/testing/small-store.ts';
 import { runProgram } from '../../cli/program.ts';
 
 // The timeout is generous, so that a busy machine does not fail the tests.
@@ -27,7 +27,7 @@ async function gong(...args: readonly string[]) {
   }
 }
 
-async function bench(planted: PlantedFaults, ...flags: readonly string[]) {
+async function bench(planted: PlantedStoreBugs, ...flags: readonly string[]) {
   const results = mkdtempSync(path.join(tmpdir(), 'gong-bench-'));
   onTestFinished(() => rmSync(results, { recursive: true, force: true }));
   await using store = await startSmallStore(0, planted);

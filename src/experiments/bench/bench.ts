@@ -4,20 +4,20 @@ import { systemClock } from '../../harness/system-clock.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
-import { openRunDir, type RunContext, executeAndCheckRun } from '../run/run.ts';
+import { createRunDirWithManifest, type RunContext, executeAndCheckRun } from '../run/run.ts';
 import { describeDefect } from '../run/text.ts';
 import type { RunView } from '../run/view.ts';
-import { onSignals } from '../../lib/processes/signals.ts';
+import { installShutdownHandlers } from '../../lib/processes/signals.ts';
 import { type BenchConfig, type BenchFlags, readBenchConfig } from './config.ts';
 import { runAllMeasurements } from './measure-all.ts';
 import { reportBench } from './report.ts';
 import { describeBenchPlan } from './text.ts';
-import type { MeasuredLoad } from './load/matrix.ts';
+import type { BenchResultsAccumulator } from './load/matrix.ts';
 
 const log = (text: string): void => void process.stderr.write(text);
 
 /** The progress of the checked clients is not shown, since they only accompany the load. */
-const BENCH_RUN_VIEW: RunView = {
+const QUIET_PROGRESS_VIEW: RunView = {
   print: log,
   progress: () => {},
   stage(stage) {
@@ -37,11 +37,11 @@ export async function runBench(flags: BenchFlags, argv: readonly string[]): Prom
       process.stdout.write(`${JSON.stringify(benchSettingsForManifest(config))}\n`);
     return EXIT.pass;
   }
-  using signals = onSignals(
+  using signals = installShutdownHandlers(
     'stopping and saving results (interrupt again to exit immediately)',
     log,
   );
-  const paths = await openRunDir(run, {
+  const paths = await createRunDirWithManifest(run, {
     flags: runFlags,
     argv,
     startedAt: new Date(),
@@ -50,7 +50,7 @@ export async function runBench(flags: BenchFlags, argv: readonly string[]): Prom
   });
   log(plan);
   const clock = systemClock();
-  const measured: MeasuredLoad = {
+  const measured: BenchResultsAccumulator = {
     figures: [],
     knees: [],
     unmeasured: new OperationCounter(OPERATION_TIMEOUT_NS),
@@ -61,7 +61,7 @@ export async function runBench(flags: BenchFlags, argv: readonly string[]): Prom
     paths,
     signals,
     clock,
-    view: BENCH_RUN_VIEW,
+    view: QUIET_PROGRESS_VIEW,
     hooks: {
       nemeses: new Map(),
       beside: (cluster, signal) => runAllMeasurements(load, cluster, signal),

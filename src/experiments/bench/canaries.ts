@@ -7,7 +7,7 @@ export const CANARY_CLIENT_COUNT = 5;
 /** The interval between canary bursts. At this rate, 1.5 s of warm-up suffice for a verdict. */
 const BURST_INTERVAL_NS = 25 * MILLISECOND;
 /** While measuring, one burst in this many runs: each canary fsync delays the load. */
-const BURST_SLOWDOWN_WHILE_MEASURING = 40;
+const MEASURING_BURST_RATE_DIVISOR = 40;
 
 /**
  * Throttles a workload so that it can run beside the measured load. All clients start their
@@ -59,7 +59,7 @@ function throttleToBursts(generator: Generator, isCounting: () => boolean): Gene
     ...generator,
     next(request) {
       const burst = Math.floor(request.nowNs / BURST_INTERVAL_NS);
-      const step = isCounting() ? BURST_SLOWDOWN_WHILE_MEASURING : 1;
+      const step = isCounting() ? MEASURING_BURST_RATE_DIVISOR : 1;
       if (last.get(request.client) === burst || burst % step !== 0) {
         const next = (Math.floor(burst / step) + 1) * step;
         return { type: 'wait', untilNs: next * BURST_INTERVAL_NS, orCompletion: false };

@@ -4,7 +4,7 @@ import {
 } from '../../analysis/statistics/operation-counts.ts';
 import { KEY_DISTRIBUTIONS } from './load/keys.ts';
 import { type LatencyBound, LATENCY_QUANTILES } from './load/knee.ts';
-import type { Dataset, BenchOperation } from './load/operations.ts';
+import type { KeySpaceSettings, BenchOperation } from './load/operations.ts';
 import { DEFAULT_RUN_TIMEOUTS } from '../../harness/run-options.ts';
 import { parseDuration } from '../../lib/duration.ts';
 import { formatSize, parseSize } from '../../lib/size.ts';
@@ -16,7 +16,7 @@ import {
   parseRateFlag,
 } from '../run/flag-values.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts';
-import { applyServerSettings } from '../run/server-settings.ts';
+import { adoptServerReportedSettings } from '../run/server-settings.ts';
 import { DEFAULT_RUN_FLAGS } from '../run/defaults.ts';
 import { TARGETS } from '../../targets/index.ts';
 import { CANARY_CLIENT_COUNT, createCanaryWorkload } from './canaries.ts';
@@ -49,7 +49,7 @@ export interface BenchConfig {
   readonly canaryCounts: () => OperationCounts;
   readonly operations: readonly BenchOperation[];
   readonly connections: readonly number[];
-  readonly data: Dataset;
+  readonly data: KeySpaceSettings;
   readonly measuredMs: number;
   readonly ratePerSecond: number | undefined;
   readonly knee: LatencyBound | undefined;
@@ -81,7 +81,8 @@ const IN_FLIGHT_BYTES_MAX = 128 * 2 ** 20;
 export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
   const runFlags = toRunFlags(flags);
   const planned = await readRunConfig(runFlags);
-  const config = flags.dryRun === true ? planned : await applyServerSettings(planned, runFlags);
+  const config =
+    flags.dryRun === true ? planned : await adoptServerReportedSettings(planned, runFlags);
   const isOpen = flags.rate !== undefined || flags.knee !== undefined;
   const connections = (flags.connections ?? (isOpen ? OPEN_LOOP_CONNECTIONS : DEFAULT_CONNECTIONS))
     .split(',')
@@ -118,7 +119,8 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
     },
     measuredMs: parseDurationFlag('--duration', flags.duration) / 1e6,
     ratePerSecond: flags.rate === undefined ? undefined : parseRateFlag('--rate', flags.rate),
-    knee: flags.knee === undefined ? undefined : { ...parseKneeBound(flags.knee), maxErrorRate },
+    knee:
+      flags.knee === undefined ? undefined : { ...parseKneeLatencyBound(flags.knee), maxErrorRate },
     maxErrorRate,
     hasCeiling: flags.ceiling && !isOpen && config.target.requests !== undefined,
   };
@@ -161,7 +163,7 @@ function checkInFlightBytes(valueBytes: number, connections: number): void {
   });
 }
 
-function parseKneeBound(text: string): Omit<LatencyBound, 'maxErrorRate'> {
+function parseKneeLatencyBound(text: string): Omit<LatencyBound, 'maxErrorRate'> {
   const [, word, limit = ''] = /^\s*(\w+)\s*<\s*(\S+)\s*$/.exec(text) ?? [];
   const quantile = LATENCY_QUANTILES.find((one) => one === word);
   const limitNs = parseDuration(limit) ?? 0;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { makeMeasurement, EMPTY_COUNTS, withErrors } from './load/testing/figures.ts';
+import { makeMeasurement, EMPTY_COUNTS, makeCountsWithErrors } from './load/testing/figures.ts';
 import { type BenchJson, formatBenchCsv } from './document.ts';
 import { describeBenchResults, formatProgressLine } from './text.ts';
 
@@ -37,7 +37,7 @@ test('the bench summary shows the share of the baseline and names the bottleneck
   const text = describeBenchResults({
     ...NOTHING,
     figures: [
-      makeMeasurement({ limit: { type: 'server', node: 'n2' }, ...withErrors(3) }),
+      makeMeasurement({ limit: { type: 'server', node: 'n2' }, ...makeCountsWithErrors(3) }),
       makeMeasurement({ operation: 'read', othersCores: 1.2 }),
     ],
   });
@@ -49,7 +49,7 @@ test('the bench summary shows the share of the baseline and names the bottleneck
 });
 
 test('the table, the progress line and bench.csv show the error rate beside the latency', () => {
-  const one = makeMeasurement(withErrors(20));
+  const one = makeMeasurement(makeCountsWithErrors(20));
   const text = describeBenchResults({ ...NOTHING, figures: [one] });
   expect(text).toMatch(/max ms +started +errors +error rate .*\n.* 1\.00 +1000 +20 +2 % /);
   expect(text).toMatch(/^ +20 failed: HTTP 503$/m);
@@ -60,14 +60,14 @@ test('the table, the progress line and bench.csv show the error rate beside the 
 });
 
 test('the reported maximum latency includes operations that timed out', () => {
-  const timeouts = withErrors(2, { outcome: 'unanswered', kind: 'timeout', maxNs: 10e9 });
+  const timeouts = makeCountsWithErrors(2, { outcome: 'unanswered', kind: 'timeout', maxNs: 10e9 });
   expect(describeBenchResults({ ...NOTHING, figures: [makeMeasurement(timeouts)] })).toMatch(
     / >10000 +1000 /,
   );
 });
 
 test('a knee search that failed on errors reports errors, not latency', () => {
-  const figures = [makeMeasurement({ ...withErrors(20), askedPerSecond: 100 })];
+  const figures = [makeMeasurement({ ...makeCountsWithErrors(20), askedPerSecond: 100 })];
   const found = { keptPerSecond: null, brokenPerSecond: 100, brokenBy: ['errors'] } as const;
   const knees = [{ operation: 'write', connections: 16, bound: 'p99 < 200ms', ...found }];
   const text = describeBenchResults({ ...NOTHING, figures, knees });

@@ -3,8 +3,8 @@ import type { OperationCounts } from '../../analysis/statistics/operation-counts
 import type { Measurement } from './load/measurement.ts';
 import type { ThroughputKnee } from './load/knee.ts';
 import { exitCodeName } from '../../report/index.ts';
-import { textCell } from '../../report/csv-cells.ts';
-import type { GateFailure } from '../../results/cluster-log.ts';
+import { escapeSpreadsheetFormula } from '../../report/csv-cells.ts';
+import type { SanityCheckFailure } from '../../results/cluster-log.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import type { TestedProgram } from '../../results/program.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
@@ -43,12 +43,12 @@ export interface BenchJson extends BenchResults {
   /** A fraction from 0 to 1. */
   readonly maxErrorRate: number;
   /** The reasons for exit code 5. */
-  readonly gateFailures: readonly GateFailure[];
+  readonly gateFailures: readonly SanityCheckFailure[];
   /** The verdict on the canary clients' history; null if it was not checked. */
   readonly verdict: Pick<JudgeVerdict, 'valid' | 'completed'> | null;
 }
 
-export function benchJson(
+export function buildBenchJson(
   { run, data, maxErrorRate }: BenchConfig,
   measured: BenchResults,
   ended: Pick<BenchJson, 'exit' | 'interrupted' | 'directory' | 'program' | 'gateFailures'> & {
@@ -110,7 +110,7 @@ export function formatBenchCsv({ figures, plantedBug, verdict }: BenchJson): str
   const rows = figures.map((one) => {
     const used = [...nodes.map((node) => one.nodes[node]), one.generator];
     return [
-      textCell(one.operation),
+      escapeSpreadsheetFormula(one.operation),
       String(one.connections),
       formatDecimal(one.askedPerSecond),
       formatDecimal(one.perSecond),
@@ -123,10 +123,10 @@ export function formatBenchCsv({ figures, plantedBug, verdict }: BenchJson): str
       one.limit.type,
       String(verdict?.valid ?? ''),
       ...used.flatMap((use) => [formatDecimal(use?.cores), String(use?.memoryBytes ?? '')]),
-      ...(plantedBug === null ? [] : [textCell(plantedBug)]),
+      ...(plantedBug === null ? [] : [escapeSpreadsheetFormula(plantedBug)]),
       ...OPERATION_COUNT_COLUMNS.map((name) => String(one[name])),
       one.errorRate.toFixed(6),
-      textCell(
+      escapeSpreadsheetFormula(
         one.errorKinds.map(({ count, outcome, kind }) => `${count} ${outcome}: ${kind}`).join('; '),
       ),
     ];

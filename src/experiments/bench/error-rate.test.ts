@@ -1,17 +1,17 @@
 import { expect, test } from 'vitest';
 import type { Measurement } from './load/measurement.ts';
-import { makeMeasurement, EMPTY_COUNTS, withErrors } from './load/testing/figures.ts';
+import { makeMeasurement, EMPTY_COUNTS, makeCountsWithErrors } from './load/testing/figures.ts';
 import { checkErrorRate, parseMaxErrorRate } from './error-rate.ts';
 
 const NOTHING = { figures: [], knees: [], unmeasured: EMPTY_COUNTS, canaries: EMPTY_COUNTS };
 
 test.each<[string, Partial<Measurement>, boolean]>([
-  ['an error rate at the limit', withErrors(50), false],
-  ['an error rate above the limit', withErrors(51), true],
-  ['unanswered operations', withErrors(51, { outcome: 'unanswered' }), true],
+  ['an error rate at the limit', makeCountsWithErrors(50), false],
+  ['an error rate above the limit', makeCountsWithErrors(51), true],
+  ['unanswered operations', makeCountsWithErrors(51, { outcome: 'unanswered' }), true],
   [
     'a few slow errors that stalled a closed loop',
-    { ...withErrors(1), slowErrorTimeShare: 0.8 },
+    { ...makeCountsWithErrors(1), slowErrorTimeShare: 0.8 },
     true,
   ],
 ])(
@@ -32,7 +32,7 @@ test.each([
 ])(
   'errors fail a knee search only if no rate met the bound (best rate: %s)',
   (keptPerSecond, gate) => {
-    const figures = [makeMeasurement({ ...withErrors(20), askedPerSecond: 100 })];
+    const figures = [makeMeasurement({ ...makeCountsWithErrors(20), askedPerSecond: 100 })];
     const found = { keptPerSecond, brokenPerSecond: 100, brokenBy: ['errors'] } as const;
     const knees = [{ operation: 'write', connections: 16, bound: 'p99 < 200ms', ...found }];
     const failure = checkErrorRate(

@@ -1,5 +1,5 @@
 import { type Measurement, hasTooManyErrors } from './load/measurement.ts';
-import type { GateFailure } from '../../results/cluster-log.ts';
+import type { SanityCheckFailure } from '../../results/cluster-log.ts';
 import { describeCounts } from '../../analysis/statistics/operation-counts.ts';
 import { formatPercent } from '../../lib/text.ts';
 import { usageError } from '../../lib/failure-message.ts';
@@ -29,7 +29,7 @@ export function parseMaxErrorRate(text: string): number {
 export function checkErrorRate(
   { figures, knees }: BenchResults,
   { maxErrorRate, isKneeSearch }: { readonly maxErrorRate: number; readonly isKneeSearch: boolean },
-): GateFailure | undefined {
+): SanityCheckFailure | undefined {
   const hasNoKnee = ({ operation, connections }: Measurement): boolean =>
     knees.some(
       (knee) =>

@@ -1,5 +1,5 @@
 import { startBareServer } from './load/ceiling.ts';
-import { type MeasuredLoad, measureMatrix } from './load/matrix.ts';
+import { type BenchResultsAccumulator, measureMatrix } from './load/matrix.ts';
 import { LoadProcess } from './load/load-process.ts';
 import { sampleResponses, populateKeys, type PrepareOptions } from './load/prepare.ts';
 import { BenchCluster } from './load/store.ts';
@@ -10,7 +10,12 @@ import { SECOND } from '../../lib/duration.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import type { BenchConfig } from './config.ts';
 import { describePortOwner } from '../../clusters/local/port-owner.ts';
-import { bindError, type ClaimedPorts, claimPorts, portCount } from '../../clusters/local/ports.ts';
+import {
+  probePortBindError,
+  type ClaimedPorts,
+  claimPorts,
+  countRequiredPorts,
+} from '../../clusters/local/ports.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { formatProgressLine } from './text.ts';
 
@@ -20,7 +25,7 @@ export const MEASUREMENT_LEAD_IN_MS = 300;
 /** The minimum run time of the canary clients, so that their verdict is meaningful. */
 const CANARY_DURATION_NS_MIN = 6 * SECOND;
 
-export interface BenchLoadOptions extends MeasuredLoad {
+export interface BenchLoadOptions extends BenchResultsAccumulator {
   readonly config: BenchConfig;
   readonly paths: RunPaths;
   readonly clock: Clock;
@@ -73,7 +78,7 @@ export async function runAllMeasurements(
  * server takes the port after those of the cluster.
  */
 export function bareServerPort(basePort: number, nodes: number): number {
-  return basePort + 1 + (nodes === 1 ? portCount(nodes) : 2 * nodes);
+  return basePort + 1 + (nodes === 1 ? countRequiredPorts(nodes) : 2 * nodes);
 }
 
 /** @throws UserError (`infrastructure`, GONG-E541) if the port that `--base-port` implies is in use */
@@ -83,7 +88,7 @@ export async function claimBareServerPort(
 ): Promise<ClaimedPorts> {
   if (basePort === undefined) return claimPorts(1);
   const port = bareServerPort(basePort, nodes);
-  const cause = await bindError(port);
+  const cause = await probePortBindError(port);
   if (cause === undefined) return { ports: [port], [Symbol.asyncDispose]: async () => {} };
   const owner = await describePortOwner(port);
   throw new UserError({

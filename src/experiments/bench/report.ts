@@ -1,6 +1,6 @@
 import { explainVerdict, exitCodeName } from '../../report/index.ts';
 import { describeRunProblems } from '../../report/text/result.ts';
-import { ClusterLog } from '../../results/cluster-log.ts';
+import { ClusterEventLogWriter } from '../../results/cluster-log.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { formatProgram } from '../../results/program.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
@@ -8,17 +8,22 @@ import { formatForTerminal } from '../../report/text/terminal.ts';
 import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { exitCodeOf } from '../../lib/failure-message.ts';
 import { collectRunFacts, saveReports } from '../run/save.ts';
-import { decideRunExit, type RunExecution, type RunContext, printErrors } from '../run/run.ts';
+import {
+  decideRunExit,
+  type RunResultAndVerdict,
+  type RunContext,
+  printErrors,
+} from '../run/run.ts';
 import { describeDocumentedAnomalies } from '../run/system.ts';
 import type { BenchConfig, BenchFlags } from './config.ts';
-import { benchJson, type BenchResults, saveBenchResults } from './document.ts';
+import { buildBenchJson, type BenchResults, saveBenchResults } from './document.ts';
 import { checkErrorRate } from './error-rate.ts';
 import { describeBenchResults } from './text.ts';
 
 export interface BenchReportOptions extends RunContext {
   readonly flags: BenchFlags;
   readonly bench: BenchConfig;
-  readonly outcome: RunExecution;
+  readonly outcome: RunResultAndVerdict;
   readonly measured: BenchResults;
 }
 
@@ -63,7 +68,7 @@ export async function reportBench(end: BenchReportOptions): Promise<ExitCode> {
     html: verdict?.valid === false,
   });
   const exit = worstExit([known, ...late.map(exitCodeOf)]);
-  const json = benchJson(bench, measured, {
+  const json = buildBenchJson(bench, measured, {
     exit,
     interrupted,
     directory: paths.root,
@@ -82,7 +87,7 @@ export async function reportBench(end: BenchReportOptions): Promise<ExitCode> {
 }
 
 /** Records too many errors as a failed gate of the run, so that the exit code and every report show it. */
-function recordErrorRateFailure(options: BenchReportOptions): RunExecution {
+function recordErrorRateFailure(options: BenchReportOptions): RunResultAndVerdict {
   const { bench, outcome, measured, paths, clock } = options;
   const { result, errors } = outcome;
   const { maxErrorRate, knee } = bench;
@@ -91,7 +96,7 @@ function recordErrorRateFailure(options: BenchReportOptions): RunExecution {
   if (failure === undefined || result === undefined) return outcome;
   const gated = { ...result, gateFailures: [...result.gateFailures, failure] };
   try {
-    using log = new ClusterLog(paths.cluster);
+    using log = new ClusterEventLogWriter(paths.cluster);
     log.append({ time: clock.now(), type: 'gate', ...failure });
   } catch (error) {
     return { ...outcome, result: gated, errors: [...errors, error] };

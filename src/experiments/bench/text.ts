@@ -76,7 +76,7 @@ type TableRow = Readonly<Record<string, string>>;
 
 function performanceRow(figures: Measurement): TableRow {
   const { perSecond, askedPerSecond, ceilingPerSecond, latency, errors, writesPerSync } = figures;
-  const stallNs = findStallHiddenByErrorsNs(figures);
+  const stallNs = findLongestErrorStallNs(figures);
   return {
     operation: figures.operation,
     connections: String(figures.connections),
@@ -176,7 +176,7 @@ function describeErrors(subject: string, counts: OperationCounts): readonly stri
 }
 
 /** The longest wait for an error, if it shows a stall that no successful operation shows. */
-function findStallHiddenByErrorsNs({ errorKinds, latency }: Measurement): number | undefined {
+function findLongestErrorStallNs({ errorKinds, latency }: Measurement): number | undefined {
   const longestNs = Math.max(0, ...errorKinds.map(({ maxNs }) => maxNs));
   return longestNs >= SLOW_ERROR_THRESHOLD_NS && longestNs > latency.maxNs ? longestNs : undefined;
 }

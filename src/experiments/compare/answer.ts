@@ -1,15 +1,15 @@
 import { formatDuration } from '../../lib/duration.ts';
-import type { ComparedMetric } from './metrics.ts';
-import type { MetricComparison, SecondaryComparison } from './comparison-report.ts';
+import type { MetricDefinition } from './metrics.ts';
+import type { MetricComparison, SecondaryMetricComparison } from './comparison-report.ts';
 import { formatPercent, plural } from '../../lib/text.ts';
 
 /** Longer estimates of the remaining time are not shown. */
 const SHOWN_TIME_ESTIMATE_MINUTES_MAX = 120;
 
 /** How the second variant compares with the first. These strings appear in the JSON output. */
-export type ComparisonAnswer = 'better' | 'worse' | 'no difference' | 'cannot tell';
+export type ComparisonVerdict = 'better' | 'worse' | 'no difference' | 'cannot tell';
 
-export function classifyComparison({ metric, comparison }: MetricComparison): ComparisonAnswer {
+export function classifyComparison({ metric, comparison }: MetricComparison): ComparisonVerdict {
   const { answer } = comparison;
   if (answer === 'same') return 'no difference';
   if (answer === 'unknown') return 'cannot tell';
@@ -40,7 +40,7 @@ export function describeMetricComparison(one: MetricComparison, pairNs?: number)
 }
 
 /** Formats a table cell. "Not significant" requires enough pairs to detect a difference. */
-export function describeDifference(one: MetricComparison | SecondaryComparison): string {
+export function describeDifference(one: MetricComparison | SecondaryMetricComparison): string {
   const { comparison } = one;
   if (comparison.pairs === 0) return 'not measured';
   const { low, high } = comparison;
@@ -65,22 +65,24 @@ function describeRatio({ ratio, low, high }: MetricComparison['comparison']): st
     ? percents.map(Math.abs).toSorted((a, b) => a - b)
     : percents;
   const interval = isOneSided
-    ? `${roundPercent(from)} to ${roundPercent(to)} %`
+    ? `${formatRoundedPercent(from)} to ${formatRoundedPercent(to)} %`
     : `${formatSignedPercent(from)} to ${formatSignedPercent(to)} %`;
   const change = 100 * (ratio - 1);
-  return `${roundPercent(Math.abs(change))} % ${change < 0 ? 'lower' : 'higher'} (${interval})`;
+  return `${formatRoundedPercent(Math.abs(change))} % ${change < 0 ? 'lower' : 'higher'} (${interval})`;
 }
 
-function roundPercent(percent: number): string {
+function formatRoundedPercent(percent: number): string {
   return Math.abs(percent) < 10 ? percent.toFixed(1) : percent.toFixed(0);
 }
 
 function formatSignedPercent(percent: number): string {
-  return percent > 0 ? `+${roundPercent(percent)}` : roundPercent(percent).replace('-', '−');
+  return percent > 0
+    ? `+${formatRoundedPercent(percent)}`
+    : formatRoundedPercent(percent).replace('-', '−');
 }
 
 export function formatMetricValue(
-  { unit }: ComparedMetric,
+  { unit }: MetricDefinition,
   value: number | null | undefined,
 ): string {
   if (value === null || value === undefined) return '-';

@@ -2,9 +2,9 @@ import { rmSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
 import { runWithCapturedOutput } from '../../dev/testing/captured.ts';
 import { FLAWED_RUN_ARGS, ScratchProject } from '../../dev/testing/scratch-project.ts';
-import { ScriptedRuns } from '../../dev/testing/scripted-runs.ts';
+import { FakeRunPerformer } from '../../dev/testing/scripted-runs.ts';
 
-const scripted = new ScriptedRuns();
+const scripted = new FakeRunPerformer();
 afterAll(() => scripted[Symbol.dispose]());
 
 function compare({ root }: ScratchProject, ...more: readonly string[]) {

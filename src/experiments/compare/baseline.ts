@@ -1,13 +1,13 @@
 import { existsSync } from 'node:fs';
 import { hasMetricValues, type MeasuredRun } from './comparison-report.ts';
-import type { ComparedMetric } from './metrics.ts';
+import type { MetricDefinition } from './metrics.ts';
 import {
   buildSharedArgs,
   createRunTemplate,
   planRunPair,
-  type RunSeries,
-  type RunTemplate,
-  type SeriesRequest,
+  type SeriesRunner,
+  type VariantRunOptions,
+  type SeriesCommandLine,
 } from './series.ts';
 import { describeHardware } from '../../results/machine.ts';
 import { runPaths } from '../../results/paths.ts';
@@ -38,7 +38,7 @@ import { randomSeed } from '../run/options.ts';
 /** The number of runs in a baseline. This many pairs usually resolve a small difference. */
 const BASELINE_RUN_COUNT = 50;
 
-export interface BaselinePlan {
+export interface ComparisonPlanWithBaseline {
   readonly plan: ComparisonPlan;
   /** The stored runs to compare with; undefined if new runs are to be recorded. */
   readonly baselineRuns: BaselineRuns | undefined;
@@ -53,8 +53,8 @@ export interface BaselinePlan {
  */
 export async function planWithBaseline(
   file: string,
-  request: SeriesRequest<CompareFlags>,
-): Promise<BaselinePlan> {
+  request: SeriesCommandLine<CompareFlags>,
+): Promise<ComparisonPlanWithBaseline> {
   const { flags } = request;
   if (flags.variant.length > 0) {
     throw usageError({
@@ -99,7 +99,7 @@ export async function planWithBaseline(
 /** Reads metrics that the baseline lacks from its run directories, if they still exist. */
 async function backfillMetricValues(
   runs: readonly MeasuredRun[],
-  metrics: readonly ComparedMetric[],
+  metrics: readonly MetricDefinition[],
 ): Promise<readonly MeasuredRun[]> {
   const completed: MeasuredRun[] = [];
   for (const run of runs) {
@@ -117,7 +117,7 @@ async function backfillMetricValues(
 
 /** Performs the baseline runs and stores those that passed in the file. */
 export async function recordBaseline(
-  series: RunSeries,
+  series: SeriesRunner,
   { plan, maxTime }: ComparisonOptions,
   { file, flags }: { readonly file: string; readonly flags: CompareFlags },
 ): Promise<ExitCode> {
@@ -160,7 +160,7 @@ export async function recordBaseline(
   ]);
 }
 
-function buildBaselineManifest(template: RunTemplate, startedAt: Date): Promise<Manifest> {
+function buildBaselineManifest(template: VariantRunOptions, startedAt: Date): Promise<Manifest> {
   const { config, flags, args } = template;
   return buildManifest(config, { flags, argv: args, startedAt, suite: COMPARE_SUITE_NAME });
 }

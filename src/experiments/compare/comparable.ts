@@ -5,7 +5,7 @@ import { usageError } from '../../lib/failure-message.ts';
 import { flagOfOption } from '../run/flag-values.ts';
 
 /** A property that must be equal in all compared runs but is not. */
-export interface RunMismatch {
+export interface MismatchedRunProperty {
   readonly name: string;
   readonly values: readonly string[];
 }
@@ -38,7 +38,7 @@ const MUST_MATCH_PROPERTIES: readonly (readonly [string, (run: Manifest) => Json
   ),
 ];
 
-export function findMismatches(runs: readonly Manifest[]): readonly RunMismatch[] {
+export function findMismatches(runs: readonly Manifest[]): readonly MismatchedRunProperty[] {
   return MUST_MATCH_PROPERTIES.flatMap(([name, of]) => {
     // Older manifests lack some fields. A missing value is not a difference.
     const values = new Set(
@@ -60,17 +60,17 @@ export function nameGroupsBySettings(
   const names = new Set(all.flatMap(({ config }) => Object.keys(config)));
   const load = new Set<string>(LOAD_SETTING_KEYS);
   const differing = [...names].filter(
-    (name) => !load.has(name) && distinctValues(all, name).length > 1,
+    (name) => !load.has(name) && listDistinctSettingValues(all, name).length > 1,
   );
   const nameOf = (runs: readonly Manifest[]): string =>
-    differing.map((name) => `${name}=${distinctValues(runs, name).join('|')}`).join(' ');
+    differing.map((name) => `${name}=${listDistinctSettingValues(runs, name).join('|')}`).join(' ');
   const isClear = [base, other].every((runs) =>
-    differing.every((name) => distinctValues(runs, name).length === 1),
+    differing.every((name) => listDistinctSettingValues(runs, name).length === 1),
   );
   return differing.length > 0 && isClear ? [nameOf(base), nameOf(other)] : undefined;
 }
 
-function distinctValues(runs: readonly Manifest[], name: string): readonly string[] {
+function listDistinctSettingValues(runs: readonly Manifest[], name: string): readonly string[] {
   return [...new Set(runs.map(({ config }) => formatJsonValue(config[name] ?? null)))];
 }
 

@@ -1,7 +1,7 @@
 import { cpSync, mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { sampleRun } from '../../report/testing/sample-run.ts';
+import { createSampleRunDirectory } from '../../report/testing/sample-run.ts';
 import { FLAWED_RUN_ARGS, ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { runWithCapturedOutput } from '../../dev/testing/captured.ts';
 
@@ -46,8 +46,8 @@ test('gong compare --dry-run prints the variants and the deciding metric', async
 });
 
 test('gong compare reads stored runs, and one run per variant is inconclusive', async () => {
-  using run = await sampleRun();
-  using broken = await sampleRun({ isStale: true });
+  using run = await createSampleRunDirectory();
+  using broken = await createSampleRunDirectory({ isStale: true });
   const results = path.dirname(run.paths.root);
   const [monday, tuesday] = ['monday', 'tuesday'].map((name) => path.join(results, name));
   for (const folder of [monday, tuesday]) mkdirSync(folder ?? '');

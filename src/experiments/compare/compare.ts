@@ -26,11 +26,11 @@ import { locateProgram } from '../run/tested-program.ts';
 import { buildComparisonDocument } from './document.ts';
 import { SeriesProgressView } from './live.ts';
 import { formatComparisonMarkdown, formatComparisonText, describeComparisonPlan } from './text.ts';
-import { comparePairsOfRuns, type ComparisonOptions } from './pairs.ts';
+import { runPairsUntilConclusive, type ComparisonOptions } from './pairs.ts';
 import { planComparison } from './plan.ts';
-import { RunSeries, type SeriesRequest } from './series.ts';
+import { SeriesRunner, type SeriesCommandLine } from './series.ts';
 import { comparisonPage } from './page.ts';
-import { runsCsv } from './runs-csv.ts';
+import { formatRunsCsv } from './runs-csv.ts';
 import { planWithBaseline, recordBaseline } from './baseline.ts';
 import { compareDirectories } from './directories.ts';
 import { errorMessage } from '../../lib/text.ts';
@@ -56,7 +56,7 @@ export interface CompareFlags extends Omit<RunFlags, 'duration' | 'rate'> {
  */
 export async function runCompareCommand(
   directories: readonly string[],
-  request: SeriesRequest<CompareFlags>,
+  request: SeriesCommandLine<CompareFlags>,
 ): Promise<ExitCode> {
   const { flags } = request;
   const precision = parsePrecision(flags.precision);
@@ -90,7 +90,7 @@ export async function runCompareCommand(
   const isRecording = baseline !== undefined && baselineRuns === undefined;
   if (baseline === undefined) for (const { config } of plan.variants) locateProgram(config);
   if (isRecording) await createOutputDirectory('--baseline', baseline);
-  using series = new RunSeries(request, view, plan.metrics);
+  using series = new SeriesRunner(request, view, plan.metrics);
   const options = { plan, precision, maxTime, baseline: baselineRuns };
   return isRecording
     ? await recordBaseline(series, options, { file: baseline, flags })
@@ -98,16 +98,16 @@ export async function runCompareCommand(
 }
 
 async function runComparison(
-  series: RunSeries,
+  series: SeriesRunner,
   options: ComparisonOptions & { readonly problems: readonly FailureReason[] },
-  { flags, argv }: SeriesRequest<CompareFlags>,
+  { flags, argv }: SeriesCommandLine<CompareFlags>,
 ): Promise<ExitCode> {
   const { plan, baseline, problems } = options;
   const seed = baseline?.seed ?? flags.seed ?? randomSeed();
   const location = { resultsDir: flags.resultsDir, seed, startedAt: new Date() };
   const [base, other] = plan.variants;
   const { root, folders } = await createComparisonDir(location, [base.name, other.name]);
-  const result = await comparePairsOfRuns(series, options, { seed, folders });
+  const result = await runPairsUntilConclusive(series, options, { seed, folders });
   const outcome = decideComparisonOutcome(result, [
     ...problems,
     ...interruptionReasons(series.signals.exit),
@@ -124,7 +124,7 @@ async function runComparison(
       await save('comparison.md', formatComparisonMarkdown(result, outcome, command));
       await save('comparison.html', comparisonPage(result, outcome));
       await save('junit.xml', outcomeJunit(outcome, { command: 'compare', startedAt }));
-      await save('runs.csv', runsCsv(result.names, plan.metrics, result.runs));
+      await save('runs.csv', formatRunsCsv(result.names, plan.metrics, result.runs));
     },
     () => printComparison(result, outcome, flags, root),
     () => appendToJobSummary(join(root, 'comparison.md')),

@@ -3,12 +3,12 @@ import {
   type PairedComparisonResult,
   comparePairs,
   type MeasurementPair,
-  pValueOfPairs,
+  computePairedPValue,
   smallestPValue,
 } from '../../analysis/statistics/comparison.ts';
 import { adjustHolm } from '../../analysis/statistics/holm.ts';
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
-import { type ComparedMetric, metricFloor } from './metrics.ts';
+import { type MetricDefinition, metricFloor } from './metrics.ts';
 
 /** One run of a comparison or sweep: a row of `runs.csv`. */
 export interface MeasuredRun {
@@ -46,23 +46,23 @@ export function listTestedPrograms(runs: readonly MeasuredRun[]): readonly strin
 }
 
 export interface MetricComparison {
-  readonly metric: ComparedMetric;
+  readonly metric: MetricDefinition;
   /** The median over the runs of each variant; null if no run has a value. */
   readonly medians: readonly [number | null, number | null];
   readonly comparison: PairedComparisonResult;
 }
 
 /** The comparison of a secondary metric, which does not decide the result. */
-export interface SecondaryComparison extends MetricComparison {
+export interface SecondaryMetricComparison extends MetricComparison {
   /** Whether the difference is significant after the Holm correction for multiple metrics. */
   readonly isSignificant: boolean;
   /** False if no difference, however large, could have been significant with so few pairs. */
   readonly hasEnoughPairs: boolean;
 }
 
-export interface ComparisonReport {
+export interface MetricComparisonSet {
   readonly primary: MetricComparison;
-  readonly others: readonly SecondaryComparison[];
+  readonly others: readonly SecondaryMetricComparison[];
 }
 
 const SIGNIFICANCE_LEVEL = 0.05;
@@ -73,13 +73,13 @@ const SIGNIFICANCE_LEVEL = 0.05;
  */
 export function compareRuns(
   runs: readonly MeasuredRun[],
-  metrics: readonly [ComparedMetric, ...ComparedMetric[]],
+  metrics: readonly [MetricDefinition, ...MetricDefinition[]],
   precision: number,
-): ComparisonReport {
+): MetricComparisonSet {
   const [primary, ...others] = metrics;
   const pairs = others.map((metric) => collectMetricPairs(runs, metric));
   const pValues = others.map((metric, i) =>
-    pValueOfPairs(pairs[i] ?? [], { floor: metricFloor(metric) }),
+    computePairedPValue(pairs[i] ?? [], { floor: metricFloor(metric) }),
   );
   const isSignificant = (all: readonly number[], i: number): boolean =>
     (adjustHolm(all)[i] ?? 1) < SIGNIFICANCE_LEVEL;
@@ -95,7 +95,7 @@ export function compareRuns(
 
 function compareMetric(
   runs: readonly MeasuredRun[],
-  metric: ComparedMetric,
+  metric: MetricDefinition,
   precision: number,
 ): MetricComparison {
   const valuesOf = (variant: number): readonly number[] =>
@@ -110,7 +110,7 @@ function compareMetric(
 
 function collectMetricPairs(
   runs: readonly MeasuredRun[],
-  { name }: ComparedMetric,
+  { name }: MetricDefinition,
 ): readonly MeasurementPair[] {
   const numbers = [...new Set(runs.map(({ pair }) => pair))];
   return numbers.flatMap((number) => {

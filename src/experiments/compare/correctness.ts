@@ -3,7 +3,7 @@ import { type MeasuredRun, runsOfVariant } from './comparison-report.ts';
 import { plural } from '../../lib/text.ts';
 import { sumOperations, failsMoreOften, formatErrorRate } from './error-rate.ts';
 
-const DISQUALIFYING_EXITS: ReadonlyMap<number, string> = new Map([
+const DISQUALIFYING_REASON_BY_EXIT: ReadonlyMap<number, string> = new Map([
   [6, 'a node crashed'],
   [5, 'a run was inconclusive'],
   [2, 'the checker reached no verdict for a run'],
@@ -55,7 +55,9 @@ export function findDisqualification(
     return 'a run violated the consistency guarantee of the store';
   const rival = rivals.find((others) => failsMoreOften(runs, others));
   if (rival !== undefined) return `its operations ${describeHigherErrorRate(runs, rival)}`;
-  return [...DISQUALIFYING_EXITS].find(([code]) => runs.some(({ exit }) => exit === code))?.[1];
+  return [...DISQUALIFYING_REASON_BY_EXIT].find(([code]) =>
+    runs.some(({ exit }) => exit === code),
+  )?.[1];
 }
 
 /** Returns `fail more often (60.2 % against 0 %)`. */

@@ -1,11 +1,11 @@
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
-import { type ComparisonAnswer, classifyComparison } from './answer.ts';
+import { type ComparisonVerdict, classifyComparison } from './answer.ts';
 import {
   type MeasuredRun,
   type MetricComparison,
   listTestedPrograms,
   runsOfVariant,
-  type SecondaryComparison,
+  type SecondaryMetricComparison,
 } from './comparison-report.ts';
 import { type ViolationCounts, countViolations } from './correctness.ts';
 import { sumOperations } from './error-rate.ts';
@@ -19,11 +19,11 @@ import type { OverallOutcome } from '../outcome/outcome.ts';
 
 const COMPARISON_SCHEMA_VERSION = 1;
 
-interface MetricDocument {
+interface MetricComparisonJson {
   readonly metric: string;
   readonly title: string;
   readonly unit: string;
-  readonly answer: ComparisonAnswer;
+  readonly answer: ComparisonVerdict;
   readonly medians: readonly [number | null, number | null];
   readonly pairs: number;
   /** The second variant divided by the first. `low` and `high` are its confidence bounds. */
@@ -32,7 +32,7 @@ interface MetricDocument {
   readonly high: number | null;
 }
 
-interface VariantDocument extends ViolationCounts {
+interface VariantSummaryJson extends ViolationCounts {
   readonly name: string;
   readonly operations: OperationCounts | null;
   readonly programs: readonly string[];
@@ -45,10 +45,11 @@ export interface ComparisonDocument extends OverallOutcome {
   readonly sentence: string;
   readonly ended: StopReason['type'];
   readonly precision: number;
-  readonly variants: readonly VariantDocument[];
-  readonly primary: MetricDocument;
+  readonly variants: readonly VariantSummaryJson[];
+  readonly primary: MetricComparisonJson;
   /** The secondary metrics. Their significance is corrected for multiple comparisons. */
-  readonly others: readonly (MetricDocument & Omit<SecondaryComparison, keyof MetricComparison>)[];
+  readonly others: readonly (MetricComparisonJson &
+    Omit<SecondaryMetricComparison, keyof MetricComparison>)[];
   readonly runs: readonly (Omit<MeasuredRun, 'variant'> & { readonly variant: string })[];
 }
 
@@ -80,7 +81,10 @@ export function buildComparisonDocument(
   };
 }
 
-function buildMetricDocument(result: ComparisonResult, one: MetricComparison): MetricDocument {
+function buildMetricDocument(
+  result: ComparisonResult,
+  one: MetricComparison,
+): MetricComparisonJson {
   const { name: metric, title, unit } = one.metric;
   const { pairs, ratio, low, high } = one.comparison;
   const answer = findDisqualifiedWinner(result, one) ? 'cannot tell' : classifyComparison(one);

@@ -1,8 +1,8 @@
 import { formatMetricValue } from './answer.ts';
 import { type MeasuredRun, median, runsOfVariant } from './comparison-report.ts';
-import type { ComparedMetric } from './metrics.ts';
+import type { MetricDefinition } from './metrics.ts';
 import type { PairedComparisonResult } from '../../analysis/statistics/comparison.ts';
-import { type Html, html } from '../../report/html/html.ts';
+import { type SafeHtml, html } from '../../report/html/html.ts';
 
 const PLOT_WIDTH_PX = 640;
 const ROW_HEIGHT_PX = 26;
@@ -16,11 +16,11 @@ const ROW_MIDDLE_PX = ROW_HEIGHT_PX / 2;
  * @param last - an extra table row
  */
 export function renderDotPlot(
-  metric: ComparedMetric,
+  metric: MetricDefinition,
   { names, runs }: { readonly names: readonly string[]; readonly runs: readonly MeasuredRun[] },
   noun: 'pair' | 'repetition',
-  last: Html | null = null,
-): Html {
+  last: SafeHtml | null = null,
+): SafeHtml {
   const series = names.map((_, variant) =>
     runsOfVariant(runs, variant).flatMap(({ pair, values }) => {
       const value = values[metric.name];
@@ -28,7 +28,7 @@ export function renderDotPlot(
     }),
   );
   const greatest = Math.max(0, ...series.flat().map(({ value }) => value));
-  const x = (value: number): string => formatX(greatest === 0 ? 0 : value / greatest);
+  const x = (value: number): string => formatPlotXCoordinate(greatest === 0 ? 0 : value / greatest);
   const rows = series.map((dots, variant) => {
     const middle = median(dots.map(({ value }) => value));
     const shapes = [
@@ -57,12 +57,12 @@ export function renderDotPlot(
 }
 
 /** Draws the ratio of two variants and its confidence interval, centred on 1. */
-export function renderConfidenceInterval(comparison: PairedComparisonResult): Html | null {
+export function renderConfidenceInterval(comparison: PairedComparisonResult): SafeHtml | null {
   const { ratio, low, high } = comparison;
   if (ratio === null || low === null || high === null) return null;
   // The scale is logarithmic, so half and double are equally far from the centre.
   const furthest = Math.max(Math.log(1.1), Math.abs(Math.log(low)), Math.abs(Math.log(high)));
-  const x = (value: number): string => formatX((1 + Math.log(value) / furthest) / 2);
+  const x = (value: number): string => formatPlotXCoordinate((1 + Math.log(value) / furthest) / 2);
   const title = 'confidence interval of the difference; the vertical line means no difference';
   return renderRowSvg(title, [
     renderVerticalLine('axis', PLOT_WIDTH_PX / 2, 0),
@@ -72,11 +72,11 @@ export function renderConfidenceInterval(comparison: PairedComparisonResult): Ht
 }
 
 /** @param share - 0 at the left margin, 1 at the right margin */
-function formatX(share: number): string {
+function formatPlotXCoordinate(share: number): string {
   return (PLOT_MARGIN_PX + share * (PLOT_WIDTH_PX - 2 * PLOT_MARGIN_PX)).toFixed(1);
 }
 
-function renderRowSvg(title: string, shapes: readonly Html[]): Html {
+function renderRowSvg(title: string, shapes: readonly SafeHtml[]): SafeHtml {
   const [width, height] = [PLOT_WIDTH_PX, ROW_HEIGHT_PX];
   return html`<svg viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" role="img">
     <title>${title}</title>
@@ -84,12 +84,12 @@ function renderRowSvg(title: string, shapes: readonly Html[]): Html {
   </svg>`;
 }
 
-function renderHorizontalLine(style: string, x1: number | string, x2: number | string): Html {
+function renderHorizontalLine(style: string, x1: number | string, x2: number | string): SafeHtml {
   const y = ROW_MIDDLE_PX;
   return html`<line class="${style}" x1="${x1}" x2="${x2}" y1="${y}" y2="${y}" />`;
 }
 
-function renderVerticalLine(style: string, x: number | string, inset: number): Html {
+function renderVerticalLine(style: string, x: number | string, inset: number): SafeHtml {
   const bottom = ROW_HEIGHT_PX - inset;
   return html`<line class="${style}" x1="${x}" x2="${x}" y1="${inset}" y2="${bottom}" />`;
 }

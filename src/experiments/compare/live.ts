@@ -1,6 +1,10 @@
 import type { RunProgress } from '../../harness/progress.ts';
 import { formatDuration } from '../../lib/duration.ts';
-import { progressBar, canRedrawInPlace, LiveBlock } from '../../report/text/live-block.ts';
+import {
+  progressBar,
+  canRedrawInPlace,
+  RedrawableTerminalLines,
+} from '../../report/text/live-block.ts';
 import type { RunView } from '../run/view.ts';
 
 export const INTERRUPT_MESSAGE =
@@ -12,11 +16,11 @@ const TABLE_LINES_MAX = 16;
 
 /** Shows the progress of a series of runs. On a terminal, the progress line is redrawn in place. */
 export class SeriesProgressView {
-  readonly #block: LiveBlock | undefined;
+  readonly #block: RedrawableTerminalLines | undefined;
 
   constructor(flags: { readonly json?: boolean | undefined }) {
     this.#block = canRedrawInPlace(process.stderr, flags)
-      ? new LiveBlock(process.stderr)
+      ? new RedrawableTerminalLines(process.stderr)
       : undefined;
   }
 

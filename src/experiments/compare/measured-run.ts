@@ -1,7 +1,7 @@
 import { measureLeadership } from './elections.ts';
 import type { MeasuredRun } from './comparison-report.ts';
-import type { ComparedMetric } from './metrics.ts';
-import { readRunRecord, type RunRecord } from '../../report/index.ts';
+import type { MetricDefinition } from './metrics.ts';
+import { readRunRecord, type LoadedRunDirectory } from '../../report/index.ts';
 import { parseClusterLog } from '../../results/cluster-log.ts';
 import { formatProgram } from '../../results/program.ts';
 import { countUnsentOperations } from '../../analysis/statistics/load.ts';
@@ -26,7 +26,7 @@ const MEASURABLE_EXIT_CODES: ReadonlySet<number> = new Set([
 export async function readMeasuredRun(
   directory: string,
   position: Pick<MeasuredRun, 'variant' | 'pair'>,
-  metrics: readonly ComparedMetric[],
+  metrics: readonly MetricDefinition[],
   exitOfRun?: ExitCode,
 ): Promise<MeasuredRun> {
   const record = await readRunRecord(directory);
@@ -53,7 +53,7 @@ export async function readMeasuredRun(
   };
 }
 
-function countOperations({ statistics, load }: RunRecord): OperationCounts | null {
+function countOperations({ statistics, load }: LoadedRunDirectory): OperationCounts | null {
   if (statistics === undefined) return null;
   if (statistics.counts !== undefined) return statistics.counts;
   // Older runs record only the types of the completions.
@@ -74,8 +74,8 @@ function countOperations({ statistics, load }: RunRecord): OperationCounts | nul
 }
 
 function measureMetrics(
-  record: RunRecord,
-  metrics: readonly ComparedMetric[],
+  record: LoadedRunDirectory,
+  metrics: readonly MetricDefinition[],
 ): MeasuredRun['values'] {
   const { statistics, load, paths } = record;
   if (statistics === undefined) return {};

@@ -5,16 +5,16 @@ import {
 } from '../../harness/threshold-result.ts';
 import { ANY_OPERATION_WILDCARD, parseMetric, metricUnit } from '../../harness/threshold.ts';
 import type { RunStatisticsSnapshot, ThresholdResult } from '../../analysis/statistics/snapshot.ts';
-import type { LoadReport } from '../../analysis/statistics/load.ts';
+import type { LoadGenerationStats } from '../../analysis/statistics/load.ts';
 import type { LeadershipMetrics } from './elections.ts';
 
-export interface RunMeasurements {
+export interface RunMetricInputs {
   readonly statistics: RunStatisticsSnapshot;
   readonly leadership: LeadershipMetrics;
-  readonly load: LoadReport | undefined;
+  readonly load: LoadGenerationStats | undefined;
 }
 
-export interface ComparedMetric {
+export interface MetricDefinition {
   /** The name that `--metric` accepts, such as `p99(read)`. */
   readonly name: string;
   /** The label in reports, such as `median latency`. */
@@ -22,10 +22,10 @@ export interface ComparedMetric {
   readonly unit: ThresholdResult['unit'];
   readonly isLowerBetter: boolean;
   /** Returns the value for one run, or null if the run has nothing to measure. */
-  readonly of: (run: RunMeasurements) => number | null;
+  readonly of: (run: RunMetricInputs) => number | null;
 }
 
-const LEADERLESS_METRIC: ComparedMetric = {
+const LEADERLESS_METRIC: MetricDefinition = {
   name: 'leaderless',
   title: 'time without a leader',
   unit: 'ns',
@@ -33,7 +33,7 @@ const LEADERLESS_METRIC: ComparedMetric = {
   of: ({ leadership }) => leadership.leaderlessNs,
 };
 
-const ELECTIONS_METRIC: ComparedMetric = {
+const ELECTIONS_METRIC: MetricDefinition = {
   name: 'elections',
   title: 'unnecessary elections',
   unit: 'count',
@@ -41,7 +41,7 @@ const ELECTIONS_METRIC: ComparedMetric = {
   of: ({ leadership }) => leadership.needlessElections,
 };
 
-const CPU_METRIC: ComparedMetric = {
+const CPU_METRIC: MetricDefinition = {
   name: 'cpu',
   title: 'cluster CPU time per operation',
   unit: 'ns',
@@ -66,7 +66,10 @@ const METRIC_TITLES: Readonly<Record<string, string>> = {
  *
  * @param functions - the operation names of the workload
  */
-export function findMetric(text: string, functions: readonly string[]): ComparedMetric | undefined {
+export function parseMetricName(
+  text: string,
+  functions: readonly string[],
+): MetricDefinition | undefined {
   const nodeMetrics = [CPU_METRIC, LEADERLESS_METRIC, ELECTIONS_METRIC];
   const nodeMetric = nodeMetrics.find(({ name }) => name === text.trim());
   if (nodeMetric !== undefined) return nodeMetric;
@@ -74,7 +77,7 @@ export function findMetric(text: string, functions: readonly string[]): Compared
   return metric === undefined || metric.type === 'staleness' ? undefined : toComparedMetric(metric);
 }
 
-function toComparedMetric(metric: ClientMetric): ComparedMetric {
+function toComparedMetric(metric: ClientMetric): MetricDefinition {
   const name = formatMetricName(metric);
   return {
     name,
@@ -89,12 +92,14 @@ function toComparedMetric(metric: ClientMetric): ComparedMetric {
 }
 
 /** Smaller values are raised to this floor, so that a ratio with 0 is defined. */
-export function metricFloor({ unit }: ComparedMetric): number {
+export function metricFloor({ unit }: MetricDefinition): number {
   return { ns: 1000, ratio: 0.001, perSecond: 0.1, count: 0.5 }[unit];
 }
 
 /** Returns the default metrics. The first one is the primary metric. */
-export function defaultMetrics(hasFaults: boolean): readonly [ComparedMetric, ...ComparedMetric[]] {
+export function defaultMetrics(
+  hasFaults: boolean,
+): readonly [MetricDefinition, ...MetricDefinition[]] {
   const f = ANY_OPERATION_WILDCARD;
   const p50 = toComparedMetric({ type: 'latency', f, statistic: 'p50' });
   const p99 = toComparedMetric({ type: 'latency', f, statistic: 'p99' });

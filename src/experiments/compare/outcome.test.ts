@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { MeasuredRun } from './comparison-report.ts';
-import { sampleComparison, withFailedOperations } from './testing/sample-comparison.ts';
+import { sampleComparison, makeCountsWithFailures } from './testing/sample-comparison.ts';
 import { buildComparisonDocument } from './document.ts';
 import { decideComparisonOutcome } from './compare.ts';
 import { formatComparisonText } from './text.ts';
@@ -29,25 +29,27 @@ test.each([1, 2, 3, 5, 6])(
 );
 
 test('a variant with a higher error rate is a regression even if its latency is lower', () => {
-  const { exit, answer, text } = decide(0.5, ({ variant }) => withFailedOperations(600 * variant));
+  const { exit, answer, text } = decide(0.5, ({ variant }) =>
+    makeCountsWithFailures(600 * variant),
+  );
   expect([exit, answer]).toEqual([4, 'cannot tell']);
   expect(text).toContain('disqualified: its operations fail more often (60 % against 0 %)');
   expect(text).toMatch(/error rate of all runs +0 % +60 % +clearly higher/);
   expect(text).toContain('12000 failed, 0 unanswered (error rate 60 %): 12000 × overloaded');
-  expect(decide(1, ({ variant }) => withFailedOperations(20 * variant)).exit).toBe(4);
+  expect(decide(1, ({ variant }) => makeCountsWithFailures(20 * variant)).exit).toBe(4);
 });
 
 test('a comparison is inconclusive if the first variant is faster but fails more operations', () => {
-  const { exit, answer } = decide(2, ({ variant }) => withFailedOperations(600 * (1 - variant)));
+  const { exit, answer } = decide(2, ({ variant }) => makeCountsWithFailures(600 * (1 - variant)));
   expect([exit, answer]).toEqual([2, 'cannot tell']);
 });
 
 test('similar error rates or one disturbed run do not disqualify a variant', () => {
-  expect(decide(0.5, ({ variant }) => withFailedOperations(100 + 5 * variant)).answer).toBe(
+  expect(decide(0.5, ({ variant }) => makeCountsWithFailures(100 + 5 * variant)).answer).toBe(
     'better',
   );
   const disturbed = decide(0.5, ({ variant, pair }) =>
-    withFailedOperations(pair === 4 ? 300 * variant : 0),
+    makeCountsWithFailures(pair === 4 ? 300 * variant : 0),
   );
   expect(disturbed).toMatchObject({ exit: 0, answer: 'better' });
 });
@@ -74,7 +76,7 @@ test('a higher error rate decides a comparison that has too few pairs for its me
   const result = sampleComparison({
     times: 1,
     pairs: 4,
-    change: ({ variant }) => withFailedOperations(300 * variant),
+    change: ({ variant }) => makeCountsWithFailures(300 * variant),
   });
   const outcome = decideComparisonOutcome(result, []);
   expect(outcome.exit).toBe(4);
@@ -87,6 +89,6 @@ test.each([
   ['a few very bad runs', (pair: number) => (pair <= 2 ? 800 : 0)],
   ['errors in every run, in very different numbers', (pair: number) => (pair === 1 ? 400 : 5)],
 ])('%s disqualify a variant', (_, failed) => {
-  const found = decide(0.5, ({ variant, pair }) => withFailedOperations(variant * failed(pair)));
+  const found = decide(0.5, ({ variant, pair }) => makeCountsWithFailures(variant * failed(pair)));
   expect(found).toMatchObject({ exit: 4, answer: 'cannot tell' });
 });

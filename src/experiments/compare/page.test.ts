@@ -3,7 +3,7 @@ import { sampleComparison } from './testing/sample-comparison.ts';
 import { HOSTILE_TEXT } from '../../report/testing/sample-run.ts';
 import { decideComparisonOutcome } from './compare.ts';
 import { comparisonPage } from './page.ts';
-import { runsCsv } from './runs-csv.ts';
+import { formatRunsCsv } from './runs-csv.ts';
 
 const result = sampleComparison({ times: 0.8, pairs: 20, names: ['old', HOSTILE_TEXT] });
 
@@ -18,7 +18,7 @@ test('the comparison page shows every run as a dot and escapes variant names', (
 
 test('the runs CSV escapes a variant name that a spreadsheet would treat as a formula', () => {
   const metrics = [result.report.primary.metric];
-  const [header, first, second] = runsCsv(result.names, metrics, result.runs).split('\n');
+  const [header, first, second] = formatRunsCsv(result.names, metrics, result.runs).split('\n');
   expect(header).toBe(
     'variant,pair,seed,started_at,exit,violated,directory,p50_ns,started,succeeded,failed,unanswered',
   );

@@ -1,6 +1,6 @@
 import { describeDifference } from './answer.ts';
 import { type ComparisonResult, describeResult } from './result.ts';
-import { type Html, html } from '../../report/html/html.ts';
+import { type SafeHtml, html } from '../../report/html/html.ts';
 import { renderHtmlPage } from '../../report/html/shell.ts';
 import type { OverallOutcome } from '../outcome/outcome.ts';
 import { outcomeHtml } from '../outcome/render.ts';
@@ -27,7 +27,7 @@ export function renderPlotPage(
   title: string,
   outcome: OverallOutcome,
   details: readonly string[],
-  plots: readonly Html[],
+  plots: readonly SafeHtml[],
 ): string {
   const body = html`<h1>${title}</h1>
     ${outcomeHtml(outcome)}

@@ -4,7 +4,7 @@ import {
   type MeasuredRun,
   runsOfVariant,
 } from './comparison-report.ts';
-import { planRunPair, type RunSeries } from './series.ts';
+import { planRunPair, type SeriesRunner } from './series.ts';
 import { type ComparisonResult, describeVerdict, type StopReason } from './result.ts';
 import type { ComparisonPlan } from './plan.ts';
 import type { BaselineRuns } from './baseline-file.ts';
@@ -21,8 +21,8 @@ export interface ComparisonOptions {
 }
 
 /** Runs pairs until the result is conclusive, the time is up, or a variant keeps failing. */
-export async function comparePairsOfRuns(
-  series: RunSeries,
+export async function runPairsUntilConclusive(
+  series: SeriesRunner,
   { plan, precision, maxTime, baseline }: ComparisonOptions,
   { seed, folders }: { readonly seed: string; readonly folders: readonly [string, string] },
 ): Promise<ComparisonResult> {

@@ -1,25 +1,30 @@
-import { type ComparedMetric, findMetric, defaultMetrics } from './metrics.ts';
-import { parseVariant, groupSettings, type Variant, variantOfSetting } from './variants.ts';
+import { type MetricDefinition, parseMetricName, defaultMetrics } from './metrics.ts';
+import {
+  parseVariant,
+  splitCommonAndVariedSettings,
+  type Variant,
+  variantOfSetting,
+} from './variants.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { CompareFlags } from './compare.ts';
 import {
   buildSharedArgs,
   createRunTemplate,
-  type RunTemplate,
-  type SeriesRequest,
+  type VariantRunOptions,
+  type SeriesCommandLine,
 } from './series.ts';
 
-export type PlannedVariant = RunTemplate & { readonly name: string };
+export type PlannedVariant = VariantRunOptions & { readonly name: string };
 
 export interface ComparisonPlan {
   readonly variants: readonly [PlannedVariant, PlannedVariant];
   /** The first metric decides the comparison. */
-  readonly metrics: readonly [ComparedMetric, ...ComparedMetric[]];
+  readonly metrics: readonly [MetricDefinition, ...MetricDefinition[]];
 }
 
 /** @throws UserError (`usage`) unless there are exactly two variants with valid run options */
 export async function planComparison(
-  request: SeriesRequest<CompareFlags>,
+  request: SeriesCommandLine<CompareFlags>,
 ): Promise<ComparisonPlan> {
   const { flags } = request;
   const { common, variants } = readVariants(flags);
@@ -34,7 +39,7 @@ export async function planComparison(
   return { variants: planned, metrics: selectMetrics(flags.metric, hasFaults, functions) };
 }
 
-export function readVariant(text: string): Variant {
+export function parseVariantOrThrow(text: string): Variant {
   const variant = parseVariant(text);
   if (variant !== undefined) return variant;
   throw usageError({
@@ -49,8 +54,8 @@ function readVariants({ set, variant: texts }: CompareFlags): {
   readonly common: readonly string[];
   readonly variants: readonly [Variant, Variant];
 } {
-  const { common, varied } = groupSettings(set);
-  const named = texts.map(readVariant);
+  const { common, varied } = splitCommonAndVariedSettings(set);
+  const named = texts.map(parseVariantOrThrow);
   const ofSettings = [...varied].flatMap(([name, values]) =>
     values.map((value) => variantOfSetting(name, value)),
   );
@@ -94,7 +99,7 @@ export function selectMetrics(
 ): ComparisonPlan['metrics'] {
   const defaults = defaultMetrics(hasFaults);
   if (named === undefined) return defaults;
-  const primary = findMetric(named, functions);
+  const primary = parseMetricName(named, functions);
   if (primary !== undefined) {
     return [primary, ...defaults.filter(({ name }) => name !== primary.name)];
   }

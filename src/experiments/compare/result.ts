@@ -1,8 +1,8 @@
-import { summarizeErrors } from '../../analysis/statistics/operation-counts.ts';
+import { formatErrorSummary } from '../../analysis/statistics/operation-counts.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { classifyComparison, describeMetricComparison } from './answer.ts';
 import {
-  type ComparisonReport,
+  type MetricComparisonSet,
   type MeasuredRun,
   type MetricComparison,
   listTestedPrograms,
@@ -32,7 +32,7 @@ export type StopReason =
 export interface ComparisonResult {
   readonly names: readonly [string, string];
   readonly runs: readonly MeasuredRun[];
-  readonly report: ComparisonReport;
+  readonly report: MetricComparisonSet;
   readonly precision: number;
   readonly ending: StopReason;
   /** The mean duration of a pair; undefined if no pair was run. */
@@ -58,7 +58,9 @@ export function describeResult(result: ComparisonResult): {
     headline: `${other} against ${base}: ${describeVerdict(result)}`,
     ending: describeStopReason(result),
     correctness: perVariant((variant) => describeViolationCounts(countViolations(runs, variant))),
-    errors: perVariant((variant) => summarizeErrors(sumOperations(runsOfVariant(runs, variant)))),
+    errors: perVariant((variant) =>
+      formatErrorSummary(sumOperations(runsOfVariant(runs, variant))),
+    ),
     programs: (programs.length > 1
       ? perVariant((variant) => listTestedPrograms(runsOfVariant(runs, variant)).join('; '))
       : programs

@@ -1,13 +1,13 @@
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
-import { exitCodeOf, failureMessage } from '../../lib/failure-message.ts';
-import { onSignals, type Signals } from '../../lib/processes/signals.ts';
+import { exitCodeOf, formatErrorForTerminal } from '../../lib/failure-message.ts';
+import { installShutdownHandlers, type ShutdownSignalHandle } from '../../lib/processes/signals.ts';
 import { toRunError } from '../../report/text/print-failure.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts';
-import { type PerformRun, performRun } from '../run/run.ts';
+import { type PerformRunFunction, performRun } from '../run/run.ts';
 import type { MeasuredRun } from './comparison-report.ts';
 import { type SeriesProgressView, INTERRUPT_MESSAGE } from './live.ts';
 import { readMeasuredRun } from './measured-run.ts';
-import type { ComparedMetric } from './metrics.ts';
+import type { MetricDefinition } from './metrics.ts';
 import { makeRandom } from '../../lib/prng.ts';
 
 interface PlannedPairRun {
@@ -20,7 +20,7 @@ interface PlannedPairRun {
 type SeriesFlags = Pick<RunFlags, 'nemesis' | 'schedule'> & { readonly metric?: string };
 
 /** The command line of `gong compare` or `gong sweep`, which both perform a series of runs. */
-export interface SeriesRequest<Flags extends SeriesFlags = SeriesFlags> {
+export interface SeriesCommandLine<Flags extends SeriesFlags = SeriesFlags> {
   readonly flags: Flags;
   /** The whole command line without `gong`. */
   readonly argv: readonly string[];
@@ -28,11 +28,11 @@ export interface SeriesRequest<Flags extends SeriesFlags = SeriesFlags> {
   readonly runArgs: readonly string[];
   readonly parseRunArgs: (args: readonly string[]) => RunFlags;
   /** Replaces `performRun` in tests. */
-  readonly perform?: PerformRun | undefined;
+  readonly perform?: PerformRunFunction | undefined;
 }
 
 /** The validated options of a variant. Its runs differ only in seed and results directory. */
-export interface RunTemplate {
+export interface VariantRunOptions {
   /** The arguments of `gong run` that the manifest of each run records. */
   readonly args: readonly string[];
   readonly flags: RunFlags;
@@ -40,15 +40,15 @@ export interface RunTemplate {
 }
 
 export async function createRunTemplate(
-  { parseRunArgs }: SeriesRequest,
+  { parseRunArgs }: SeriesCommandLine,
   args: readonly string[],
-): Promise<RunTemplate> {
+): Promise<VariantRunOptions> {
   const flags = parseRunArgs(args);
   return { args, flags, config: await readRunConfig({ ...flags, seed: '0' }) };
 }
 
 /** Returns the arguments common to all variants. They are part of the sweep id, in this order. */
-export function buildSharedArgs(request: SeriesRequest, settings: readonly string[]): string[] {
+export function buildSharedArgs(request: SeriesCommandLine, settings: readonly string[]): string[] {
   const { nemesis, schedule, metric = '' } = request.flags;
   // Use the shortest duration that fits the faults: many short runs beat a few long ones.
   const planned = nemesis === 'none' ? 5 : Math.max(12, 6 * nemesis.split(',').length);
@@ -59,7 +59,7 @@ export function buildSharedArgs(request: SeriesRequest, settings: readonly strin
   return ['--no-html', '--duration', duration, ...rate, ...request.runArgs, ...sets];
 }
 
-interface SeriesRun extends Pick<MeasuredRun, 'variant' | 'pair' | 'seed'> {
+interface SeriesRunSpec extends Pick<MeasuredRun, 'variant' | 'pair' | 'seed'> {
   readonly resultsDir: string;
   /** The label of the progress line. `table` holds the results so far, drawn above it. */
   readonly title: string;
@@ -67,25 +67,25 @@ interface SeriesRun extends Pick<MeasuredRun, 'variant' | 'pair' | 'seed'> {
 }
 
 /** Performs and measures the runs of a series, and handles signals until it is disposed. */
-export class RunSeries implements Disposable {
-  readonly signals: Signals;
+export class SeriesRunner implements Disposable {
+  readonly signals: ShutdownSignalHandle;
   readonly view: SeriesProgressView;
-  readonly #perform: PerformRun;
-  readonly #metrics: readonly ComparedMetric[];
+  readonly #perform: PerformRunFunction;
+  readonly #metrics: readonly MetricDefinition[];
 
   constructor(
-    request: SeriesRequest,
+    request: SeriesCommandLine,
     view: SeriesProgressView,
-    metrics: readonly ComparedMetric[],
+    metrics: readonly MetricDefinition[],
   ) {
-    this.signals = onSignals(INTERRUPT_MESSAGE, (text) => view.print(text));
+    this.signals = installShutdownHandlers(INTERRUPT_MESSAGE, (text) => view.print(text));
     this.view = view;
     this.#perform = request.perform ?? performRun;
     this.#metrics = metrics;
   }
 
   /** Performs one run on a fresh cluster. If it throws, the error is printed and has no metrics. */
-  async measureRun({ args, flags }: RunTemplate, run: SeriesRun): Promise<MeasuredRun> {
+  async measureRun({ args, flags }: VariantRunOptions, run: SeriesRunSpec): Promise<MeasuredRun> {
     const { variant, pair, seed, resultsDir } = run;
     const view = this.view.createRunView(run.title, run.table);
     const unmeasured = (exit: ExitCode, why: string | null): MeasuredRun => {
@@ -101,7 +101,7 @@ export class RunSeries implements Disposable {
       if (directory === undefined) return unmeasured(exit, null);
       return await readMeasuredRun(directory, { variant, pair }, this.#metrics, exit);
     } catch (error) {
-      view.print(failureMessage(error));
+      view.print(formatErrorForTerminal(error));
       const { code, what } = toRunError(error);
       return unmeasured(exitCodeOf(error), `${code} ${what}`);
     }

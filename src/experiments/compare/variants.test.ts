@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { parseVariant, groupSettings } from './variants.ts';
+import { parseVariant, splitCommonAndVariedSettings } from './variants.ts';
 
 test('a setting with two values is varied, and a setting with one value applies to all runs', () => {
-  const { common, varied } = groupSettings(['a=1', 'b=x=y', 'a=2']);
+  const { common, varied } = splitCommonAndVariedSettings(['a=1', 'b=x=y', 'a=2']);
   expect(common).toEqual(['b=x=y']);
   expect([...varied]).toEqual([['a', ['1', '2']]]);
 });

@@ -6,14 +6,14 @@ export interface Variant {
   readonly words: readonly string[];
 }
 
-export interface GroupedSettings {
+export interface CommonAndVariedSettings {
   readonly common: readonly string[];
   /** The settings with two or more values, in command-line order. */
   readonly varied: ReadonlyMap<string, readonly string[]>;
 }
 
 /** Separates `name=value` settings that have one value from those that have several. */
-export function groupSettings(pairs: readonly string[]): GroupedSettings {
+export function splitCommonAndVariedSettings(pairs: readonly string[]): CommonAndVariedSettings {
   const common: string[] = [];
   const varied = new Map<string, readonly string[]>();
   for (const [name, own] of Map.groupBy(pairs.map(splitSetting), ([name]) => name)) {

@@ -2,11 +2,11 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
-import { connectEngine, type Engine } from '../../clusters/docker/engine.ts';
+import { connectEngine, type DockerEngineConnection } from '../../clusters/docker/engine.ts';
 import { type ImageName, RECIPES } from '../../clusters/docker/images/recipes.ts';
 import { createRunLabels } from '../../clusters/docker/labels.ts';
 import { UserError } from '../../lib/user-error.ts';
-import type { DockerEngineFacts, DockerEngineFailure, ContainerCapabilities } from './facts.ts';
+import type { DockerEngineFacts, DockerEngineFailure, ContainerFaultSupport } from './facts.ts';
 
 /** If the probe container takes longer, the machine is overloaded and the probe is skipped. */
 const PROBE_TIMEOUT_MS = 10_000;
@@ -64,9 +64,9 @@ export async function probeDockerEngine(): Promise<DockerEngineFacts | DockerEng
 
 /** Runs the probe container, which exits and removes itself even if Gong is killed. */
 async function probeCapabilities(
-  { docker }: Engine,
+  { docker }: DockerEngineConnection,
   image: string,
-): Promise<ContainerCapabilities> {
+): Promise<ContainerFaultSupport> {
   const container = await docker.createContainer({
     Image: image,
     Entrypoint: [],

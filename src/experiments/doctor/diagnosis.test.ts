@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { fakeOutput } from '../../dev/testing/fake-terminal.ts';
-import { diagnose, type DoctorCheck, type Diagnosis } from './diagnosis.ts';
+import { diagnose, type DoctorCheckResult, type Diagnosis } from './diagnosis.ts';
 import type { DockerEngineFacts, EnvironmentFacts, MachineFacts } from './facts.ts';
 import { describeDiagnosis } from './text.ts';
 
@@ -41,7 +41,7 @@ const noEngine = {
   dockerHost: undefined,
 };
 
-function checksOf({ machine: own, containers, systems }: Diagnosis): readonly DoctorCheck[] {
+function checksOf({ machine: own, containers, systems }: Diagnosis): readonly DoctorCheckResult[] {
   return [...own, ...containers, ...systems];
 }
 

@@ -6,10 +6,10 @@ import type {
   EtcdFacts,
   EnvironmentFacts,
   MachineFacts,
-  ContainerCapabilities,
+  ContainerFaultSupport,
 } from './facts.ts';
 
-export type DoctorCheck = {
+export type DoctorCheckResult = {
   readonly name: string;
   readonly found: string;
   /** A short description of what the checked resource is needed for. */
@@ -26,9 +26,9 @@ export interface RunModeSupport {
 }
 
 export interface Diagnosis {
-  readonly machine: readonly DoctorCheck[];
-  readonly containers: readonly DoctorCheck[];
-  readonly systems: readonly DoctorCheck[];
+  readonly machine: readonly DoctorCheckResult[];
+  readonly containers: readonly DoctorCheckResult[];
+  readonly systems: readonly DoctorCheckResult[];
   readonly ways: readonly RunModeSupport[];
   /** True if a default `gong run` works, with the reference node as local processes. */
   readonly isFit: boolean;
@@ -52,7 +52,7 @@ const SLOW_CLOCK_SOURCES = ['hpet', 'acpi_pm', 'jiffies', 'refined-jiffies'];
 /** Evaluates the collected facts without any I/O. */
 export function diagnose({ machine, engine, etcd }: EnvironmentFacts): Diagnosis {
   const { platform, nodeVersion } = machine;
-  const own: readonly DoctorCheck[] = [
+  const own: readonly DoctorCheckResult[] = [
     { name: 'node', status: 'ok', found: nodeVersion, why: 'runs Gong and its nodes' },
     checkCores(machine),
     checkMemory(machine),
@@ -74,7 +74,7 @@ export function diagnose({ machine, engine, etcd }: EnvironmentFacts): Diagnosis
   };
 }
 
-function checkCores({ cores, load }: MachineFacts): DoctorCheck {
+function checkCores({ cores, load }: MachineFacts): DoctorCheckResult {
   const facts = {
     name: 'cores',
     found: `${cores}, load ${load.toFixed(1)}`,
@@ -88,7 +88,7 @@ function checkCores({ cores, load }: MachineFacts): DoctorCheck {
   return { ...facts, status: 'warning', fix: 'npx gong run --nodes 3 --rate 100/s' };
 }
 
-function checkMemory({ memoryBytes }: MachineFacts): DoctorCheck {
+function checkMemory({ memoryBytes }: MachineFacts): DoctorCheckResult {
   const found = `${formatSize(memoryBytes)} free`;
   const facts = { name: 'memory', found, why: 'checker uses up to 2 GiB' };
   if (memoryBytes >= RECOMMENDED_MEMORY_BYTES) return { ...facts, status: 'ok' };
@@ -96,7 +96,7 @@ function checkMemory({ memoryBytes }: MachineFacts): DoctorCheck {
   return { ...facts, status, fix: 'npx gong run --nodes 3 --budget 60s,512MiB' };
 }
 
-function checkDisk({ use, directory, isWritable, freeBytes }: DiskFacts): DoctorCheck {
+function checkDisk({ use, directory, isWritable, freeBytes }: DiskFacts): DoctorCheckResult {
   const isResults = use === 'results';
   const facts = {
     name: isResults ? 'results' : 'scratch',
@@ -112,7 +112,7 @@ function checkDisk({ use, directory, isWritable, freeBytes }: DiskFacts): Doctor
   return { ...problem, status: 'cannot', fix };
 }
 
-function checkOpenFiles({ filesMax }: MachineFacts): DoctorCheck {
+function checkOpenFiles({ filesMax }: MachineFacts): DoctorCheckResult {
   const why = 'one per connection';
   if (filesMax === undefined) return { name: 'files', status: 'ok', found: 'limit unknown', why };
   const found = filesMax === Infinity ? 'no limit' : `limit ${filesMax}`;
@@ -121,7 +121,7 @@ function checkOpenFiles({ filesMax }: MachineFacts): DoctorCheck {
   return { name: 'files', status, found, why, fix: 'ulimit -n 4096' };
 }
 
-function checkPorts({ ports, platform }: MachineFacts): DoctorCheck {
+function checkPorts({ ports, platform }: MachineFacts): DoctorCheckResult {
   const facts = { name: 'ports', why: `for ${ports.nodes} nodes and their links` };
   if (ports.failure === undefined) {
     return { ...facts, status: 'ok', found: `${ports.needed} of ${ports.needed} free` };
@@ -130,7 +130,7 @@ function checkPorts({ ports, platform }: MachineFacts): DoctorCheck {
   return { ...facts, status: 'cannot', found: 'too few free', detail: ports.failure, fix };
 }
 
-function checkClock({ clock: { source, stepNs } }: MachineFacts): DoctorCheck {
+function checkClock({ clock: { source, stepNs } }: MachineFacts): DoctorCheckResult {
   const facts = {
     name: 'clock',
     found: `${source === undefined ? '' : `${source}, `}${formatDuration(stepNs)} steps`,
@@ -173,7 +173,7 @@ const DOCKER_FAILURE_HINTS: Readonly<
   },
 };
 
-function describeEngineFailure(failure: DockerEngineFailure, platform: string): DoctorCheck {
+function describeEngineFailure(failure: DockerEngineFailure, platform: string): DoctorCheckResult {
   const known = DOCKER_FAILURE_HINTS[failure.code];
   const fix = (platform === 'linux' ? known?.linux : known?.other) ?? 'docker version';
   return {
@@ -188,24 +188,24 @@ function describeEngineFailure(failure: DockerEngineFailure, platform: string): 
   };
 }
 
-function checkDockerEngine(engine: DockerEngineFacts): readonly DoctorCheck[] {
+function checkDockerEngine(engine: DockerEngineFacts): readonly DoctorCheckResult[] {
   const { version, apiVersion, inside, powers } = engine;
   const found = `Docker ${version.replace(/\+.*/, '')}, API ${apiVersion}`;
   return [
     { name: 'engine', status: 'ok', found, why: 'runs nodes in containers' },
-    ...(inside === undefined ? [] : [sharedNetworkCheck(inside)]),
+    ...(inside === undefined ? [] : [describeInContainerNetwork(inside)]),
     checkImages(engine),
     ...(typeof powers === 'string' ? [describeSkippedProbe(powers)] : checkCapabilities(powers)),
   ];
 }
 
 /** Inside a container, Gong cannot reach published ports and joins the nodes' network instead. */
-function sharedNetworkCheck(container: string): DoctorCheck {
+function describeInContainerNetwork(container: string): DoctorCheckResult {
   const found = `in ${container.slice(0, 20)}`;
   return { name: 'network', status: 'ok', found, why: 'Gong joins the node network' };
 }
 
-function describeSkippedProbe(reason: 'no image' | 'too slow'): DoctorCheck {
+function describeSkippedProbe(reason: 'no image' | 'too slow'): DoctorCheckResult {
   const facts = { name: 'faults', status: 'warning', found: 'not tested' } as const;
   const why = 'container fault support';
   return reason === 'no image'
@@ -213,7 +213,7 @@ function describeSkippedProbe(reason: 'no image' | 'too slow'): DoctorCheck {
     : { ...facts, why, detail: 'Docker is too busy to start a container', fix: 'docker ps' };
 }
 
-function checkImages({ imagesMissing, hasPackages }: DockerEngineFacts): DoctorCheck {
+function checkImages({ imagesMissing, hasPackages }: DockerEngineFacts): DoctorCheckResult {
   const facts = { name: 'images', why: 'container images for nodes' };
   if (imagesMissing.length === 0) return { ...facts, status: 'ok', found: 'all built' };
   const detail = hasPackages
@@ -228,7 +228,7 @@ function checkImages({ imagesMissing, hasPackages }: DockerEngineFacts): DoctorC
   };
 }
 
-function checkCapabilities(capabilities: ContainerCapabilities): readonly DoctorCheck[] {
+function checkCapabilities(capabilities: ContainerFaultSupport): readonly DoctorCheckResult[] {
   const { iptables, queues, hasFreezer, hasLoopDevices } = capabilities;
   const rules = { name: 'cuts', why: 'partition, slow, loss' };
   const pauses = { name: 'pauses', why: 'pause' };
@@ -253,7 +253,7 @@ function checkCapabilities(capabilities: ContainerCapabilities): readonly Doctor
   ];
 }
 
-function checkEtcd({ version }: EtcdFacts, platform: string): DoctorCheck {
+function checkEtcd({ version }: EtcdFacts, platform: string): DoctorCheckResult {
   const facts = { name: 'etcd', why: 'for --target etcd' };
   if (version !== undefined) return { ...facts, status: 'ok', found: version };
   return {

@@ -44,11 +44,11 @@ export interface DockerEngineFacts {
   /** True if Debian packages are available, from which images can be built without a registry. */
   readonly hasPackages: boolean;
   /** The container capabilities, or the reason why the probe was skipped. */
-  readonly powers: ContainerCapabilities | 'no image' | 'too slow';
+  readonly powers: ContainerFaultSupport | 'no image' | 'too slow';
 }
 
 /** The fault injection features that work in containers without privileges on the host. */
-export interface ContainerCapabilities {
+export interface ContainerFaultSupport {
   /** The iptables backends that accept all of Gong's rules. */
   readonly iptables: readonly ('nft' | 'legacy')[];
   /** The available queueing disciplines: tbf limits bandwidth; netem is optional. */

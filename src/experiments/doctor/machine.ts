@@ -4,7 +4,7 @@ import { statfs } from 'node:fs/promises';
 import { availableParallelism, loadavg, tmpdir } from 'node:os';
 import path from 'node:path';
 import { errorMessage } from '../../lib/text.ts';
-import { claimPorts, portCount } from '../../clusters/local/ports.ts';
+import { claimPorts, countRequiredPorts } from '../../clusters/local/ports.ts';
 import type { DiskFacts, EtcdFacts, MachineFacts } from './facts.ts';
 
 const DEFAULT_NODE_COUNT = 5;
@@ -23,7 +23,7 @@ export async function probeMachine(resultsDir: string): Promise<MachineFacts> {
     filesMax: readOpenFileLimit(),
     ports: {
       nodes: DEFAULT_NODE_COUNT,
-      needed: portCount(DEFAULT_NODE_COUNT),
+      needed: countRequiredPorts(DEFAULT_NODE_COUNT),
       failure: await findPortClaimError(),
     },
     clock: { source: readClockSource(), stepNs: measureClockResolutionNs() },
@@ -56,7 +56,7 @@ function readOpenFileLimit(): number | undefined {
 
 async function findPortClaimError(): Promise<string | undefined> {
   try {
-    await using _claimed = await claimPorts(portCount(DEFAULT_NODE_COUNT));
+    await using _claimed = await claimPorts(countRequiredPorts(DEFAULT_NODE_COUNT));
     return undefined;
   } catch (error) {
     return errorMessage(error);

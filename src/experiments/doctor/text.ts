@@ -1,7 +1,7 @@
 import { styleText } from 'node:util';
 import type { OutputStream } from '../../report/text/terminal.ts';
 import { formatTable } from '../../report/text/table.ts';
-import type { DoctorCheck, Diagnosis } from './diagnosis.ts';
+import type { DoctorCheckResult, Diagnosis } from './diagnosis.ts';
 
 const STATUS_COLOURS = { ok: 'green', warning: 'yellow', cannot: 'red' } as const;
 const INDENT = ' '.repeat(11);
@@ -35,7 +35,11 @@ export function describeDiagnosis(diagnosis: Diagnosis, stream: OutputStream): s
   ].join('\n');
 }
 
-function formatCheck(check: DoctorCheck, row: string, stream: OutputStream): readonly string[] {
+function formatCheck(
+  check: DoctorCheckResult,
+  row: string,
+  stream: OutputStream,
+): readonly string[] {
   const { status, why } = check;
   const before = row.slice(status.length, row.length - why.length);
   const first = `  ${styleText(STATUS_COLOURS[status], status, { stream })}${before}${styleText('dim', why, { stream })}`;

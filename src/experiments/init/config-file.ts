@@ -1,4 +1,4 @@
-export interface InitialSuite {
+export interface StarterSuiteOptions {
   readonly target: string;
   readonly name: string;
   /** The first workload must suit every store of this kind, because the first run uses it. */
@@ -8,7 +8,7 @@ export interface InitialSuite {
   readonly hint: string;
 }
 
-export function generateConfigFile(suite: InitialSuite): string {
+export function generateConfigFile(suite: StarterSuiteOptions): string {
   const { target, name, workloads, options, hint } = suite;
   const literal = (value: string | number) =>
     typeof value === 'number' ? value : toStringLiteral(value);

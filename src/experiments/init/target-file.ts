@@ -14,13 +14,13 @@ const ENV_ASSIGNMENTS_PATTERN = new RegExp(
 );
 
 /** The patterns above do not handle the quoting of here-documents and substitutions. */
-const HEREDOC_OR_SUBSTITUTION = /<<|\$[({]|`/;
+const UNHANDLED_SHELL_PATTERN = /<<|\$[({]|`/;
 
 /** Keywords and built-in commands, which `exec` cannot run. */
 const SHELL_BUILTIN_PATTERN =
   /^(?:exec|eval|command|source|time|wait|exit|done|fi|esac|[.!}])?(?:\s|$)/;
 
-export interface StoreDescription {
+export interface TargetFileInputs {
   readonly read: RequestTemplate;
   readonly write: RequestTemplate;
   /** The command that starts the store; Gong fills in `{port}` and `{data}`. */
@@ -30,7 +30,7 @@ export interface StoreDescription {
 const inAddress = (expression: string): string => `encodeURIComponent(${expression})`;
 
 /** Generates a target file. The code is meant to be read and edited by the user. */
-export function generateTargetFile({ read, write, start }: StoreDescription): string {
+export function generateTargetFile({ read, write, start }: TargetFileInputs): string {
   const isInPath = write.path.includes('{value}');
   const body = write.rest ?? (isInPath ? undefined : '{value}');
   const isJson = body !== undefined && /^[[{]/.test(body) && body !== '{value}';
@@ -122,7 +122,7 @@ function generateLaunchCode(start: string): string {
  */
 export function prefixLastCommandWithExec(script: string): string {
   const trimmed = script.trim();
-  const last = HEREDOC_OR_SUBSTITUTION.test(trimmed)
+  const last = UNHANDLED_SHELL_PATTERN.test(trimmed)
     ? undefined
     : COMMAND_LIST_PATTERN.exec(trimmed)?.[1];
   const program = last?.replace(ENV_ASSIGNMENTS_PATTERN, '');

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import type { RunJson } from '../../report/json.ts';
-import type { RunError } from '../../results/cluster-log.ts';
+import type { HarnessErrorRecord } from '../../results/cluster-log.ts';
 import { SEND_ERRORS_ENV_VAR } from '../../report/text/print-failure.ts';
 import { SKIP_DEFECT_ARGS_ENV_VAR } from '../run/defect-args.ts';
 
@@ -12,7 +12,7 @@ export interface ChildRunResult<Result = RunJson> {
   readonly exit: number | null;
   /** The child's `--json` output; undefined if it printed none. */
   readonly result: Result | undefined;
-  readonly errors: readonly RunError[];
+  readonly errors: readonly HarnessErrorRecord[];
   readonly seconds: number;
 }
 
@@ -44,7 +44,7 @@ export async function runInChildProcess<Result = RunJson>(
   const interrupt = (): void => void child.kill('SIGINT');
   signal.addEventListener('abort', interrupt);
   if (signal.aborted) interrupt();
-  const errors: RunError[] = [];
+  const errors: HarnessErrorRecord[] = [];
   child.on('message', (message) => {
     if (isRunError(message)) errors.push(message);
   });
@@ -69,8 +69,8 @@ export function describeFirstError({
 }
 
 /** A target file runs in the child and may send messages of its own. */
-function isRunError(message: unknown): message is RunError {
-  const { code, what } = (message ?? {}) as Partial<RunError>;
+function isRunError(message: unknown): message is HarnessErrorRecord {
+  const { code, what } = (message ?? {}) as Partial<HarnessErrorRecord>;
   return typeof code === 'string' && typeof what === 'string';
 }
 

@@ -1,7 +1,7 @@
 import type { Combination } from './combinations.ts';
-import { isFindingExit, type LoggedRun } from './log.ts';
+import { isViolationOrCrashExit, type LoggedRun } from './log.ts';
 
-export interface RunChoice {
+export interface NextRunSelection {
   readonly cell: Combination;
   readonly seed: string;
   readonly why: string;
@@ -23,7 +23,7 @@ export function chooseNextRun(
     readonly versionOf: (cell: Combination) => string;
     readonly fresh: string;
   },
-): RunChoice | undefined {
+): NextRunSelection | undefined {
   const searches = past.filter(({ purpose }) => purpose === 'search');
   const known = new Map(cells.map((cell) => [cell.id, cell]));
   const tonight = new Set(
@@ -54,6 +54,8 @@ export function chooseNextRun(
 function listFailingRuns(searches: readonly LoggedRun[]): readonly LoggedRun[] {
   const last = new Map(searches.map((run) => [`${run.cell} ${run.seed}`, run]));
   return [...last.values()]
-    .filter(({ exit, finding }) => isFindingExit(exit) || (exit !== 0 && finding !== undefined))
+    .filter(
+      ({ exit, finding }) => isViolationOrCrashExit(exit) || (exit !== 0 && finding !== undefined),
+    )
     .toReversed();
 }

@@ -18,7 +18,7 @@ export interface Combination {
 export type CombinationOptions = Readonly<Record<string, string | readonly string[]>>;
 
 /** The workloads and faults to use for a target if the suite lists none. */
-export interface TargetDefaults {
+export interface DefaultWorkloadsAndFaults {
   readonly workloads: readonly string[];
   readonly nemeses: readonly string[];
 }
@@ -26,7 +26,7 @@ export interface TargetDefaults {
 /** Expands a suite into combinations. `defaultsOf` supplies omitted workloads and faults. */
 export async function expandSuite(
   suite: SuiteConfig,
-  defaultsOf: (options: CombinationOptions) => Promise<TargetDefaults>,
+  defaultsOf: (options: CombinationOptions) => Promise<DefaultWorkloadsAndFaults>,
 ): Promise<readonly Combination[]> {
   const combinations: Combination[] = [];
   for (const own of listSuiteTargets(suite)) {

@@ -1,4 +1,4 @@
-export interface DetectionCounts {
+export interface PlantedBugDetectionCounts {
   readonly planted: number;
   readonly found: number;
 }
@@ -12,8 +12,8 @@ const SIGNIFICANCE_LEVEL = 0.01;
  * @returns undefined if the self-tests passed or no bug was planted
  */
 export function explainLowDetection(
-  current: DetectionCounts,
-  earlier: DetectionCounts,
+  current: PlantedBugDetectionCounts,
+  earlier: PlantedBugDetectionCounts,
 ): string | undefined {
   if (current.planted === 0) return undefined;
   if (current.found === 0) {
@@ -28,8 +28,8 @@ export function explainLowDetection(
 }
 
 export function hasDetectionRateDropped(
-  current: DetectionCounts,
-  earlier: DetectionCounts,
+  current: PlantedBugDetectionCounts,
+  earlier: PlantedBugDetectionCounts,
 ): boolean {
   return fisherPValue(current, earlier) < SIGNIFICANCE_LEVEL;
 }
@@ -40,7 +40,10 @@ export function hasDetectionRateDropped(
  *
  * @see Fisher 1935, The logic of inductive inference
  */
-export function fisherPValue(current: DetectionCounts, earlier: DetectionCounts): number {
+export function fisherPValue(
+  current: PlantedBugDetectionCounts,
+  earlier: PlantedBugDetectionCounts,
+): number {
   const found = current.found + earlier.found;
   const all = current.planted + earlier.planted;
   const least = Math.max(0, found - earlier.planted);

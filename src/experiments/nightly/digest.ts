@@ -13,7 +13,7 @@ const LISTED_FINDINGS_MAX = 4;
 const QUOTED_TEXT_LENGTH_MAX = 200;
 
 /** Posts the digest of a nightly run to a chat. It never throws, so it cannot fail the run. */
-export type SendDigest = (result: NightlyResult) => Promise<void>;
+export type DigestSender = (result: NightlyResult) => Promise<void>;
 
 /**
  * Reads the webhook URL and removes it from the environment. The URL is a secret, so child
@@ -21,7 +21,7 @@ export type SendDigest = (result: NightlyResult) => Promise<void>;
  *
  * @param warn - receives a warning if the digest cannot be sent
  */
-export function takeWebhookFromEnv(warn: (text: string) => void): SendDigest {
+export function takeWebhookFromEnv(warn: (text: string) => void): DigestSender {
   const address = process.env[WEBHOOK_URL_ENV_VAR] ?? '';
   delete process.env[WEBHOOK_URL_ENV_VAR];
   if (address === '') return async () => {};

@@ -5,7 +5,7 @@ import { readLogLines } from './log.ts';
 export const RESULT_FILE = 'night.json';
 export const LOG_FILE = 'log.jsonl';
 export const NIGHTLY_DIRECTORY = 'nights';
-const SEARCH_DEPTH_MAX = 6;
+const DIRECTORY_DEPTH_MAX = 6;
 
 export interface NightlyRunLocation {
   /** The directory that contains the log and the directories of the nightly runs. */
@@ -22,7 +22,7 @@ export function findNightlyRuns(directory: string): readonly NightlyRunLocation[
   if (existsSync(path.join(directory, RESULT_FILE)) || isUnfinishedRun(directory)) {
     return [{ ...toNightlyRunLocation(directory), isNamed: true }];
   }
-  const found = searchNightlyRuns(directory, SEARCH_DEPTH_MAX, new Set());
+  const found = searchNightlyRuns(directory, DIRECTORY_DEPTH_MAX, new Set());
   // The output of an earlier merge may lie beside the shards.
   const shards = found.filter((source) => !isMergeOutput(source));
   return shards.length > 0 ? shards : found;

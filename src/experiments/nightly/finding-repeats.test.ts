@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { LoggedRun } from './log.ts';
-import { sampleRun } from '../../report/testing/sample-run.ts';
+import { createSampleRunDirectory } from '../../report/testing/sample-run.ts';
 import { FindingReproducer } from './finding-repeats.ts';
 
 const FINDING = 'raft: not linearizable';
 
 test('a violation that needs its fault is reproduced by a schedule that targets whichever node leads', async () => {
-  using run = await sampleRun({ isStale: true });
+  using run = await createSampleRunDirectory({ isStale: true });
   const folder = mkdtempSync(path.join(tmpdir(), 'gong-repeats-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const base = { type: 'run', night: 'n', cell: 'c', seed: '7', at: '', seconds: 1 } as const;

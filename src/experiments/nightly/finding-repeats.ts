@@ -2,13 +2,13 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import { type Combination, optionsToArgs } from './combinations.ts';
-import { isFindingExit, type LoggedRun } from './log.ts';
+import { isViolationOrCrashExit, type LoggedRun } from './log.ts';
 import {
-  type ReproductionAttempt,
+  type ReproductionFaultSubset,
   chooseBestReproduction,
-  type FailedRunFaults,
+  type FaultCountAndActiveFaults,
   chooseNextReproduction,
-  type AttemptCounts,
+  type ReproductionCounts,
 } from './repeats.ts';
 import { buildReportJson } from '../../report/index.ts';
 import { findViolatingOperations } from '../../results/verdict.ts';
@@ -20,9 +20,9 @@ type InjectedFault = Extract<FaultRecord, { readonly outcome: 'injected' }>;
 /** The history and the cluster log record the same fault within this time of each other. */
 const FAULT_START_TOLERANCE_NS = 1_000_000_000;
 
-interface FailedRun {
+interface FailedRunReplayInputs {
   readonly faults: readonly InjectedFault[];
-  readonly known: FailedRunFaults;
+  readonly known: FaultCountAndActiveFaults;
   /** The arguments of `gong run`, without the faults. */
   readonly args: readonly string[];
   readonly prefix: string;
@@ -44,7 +44,7 @@ interface ReproducerOptions {
 /** Tracks the attempts to reproduce each finding, and chooses the next and the best attempt. */
 export class FindingReproducer {
   readonly #options: ReproducerOptions;
-  readonly #failed = new Map<string, FailedRun>();
+  readonly #failed = new Map<string, FailedRunReplayInputs>();
 
   constructor(options: ReproducerOptions) {
     this.#options = options;
@@ -72,7 +72,7 @@ export class FindingReproducer {
   /** Returns the best reproduction if the run still exists. @throws UserError GONG-E041 */
   async bestReproduction(
     finding: string,
-  ): Promise<(ReproductionCommand & { readonly tried: AttemptCounts }) | undefined> {
+  ): Promise<(ReproductionCommand & { readonly tried: ReproductionCounts }) | undefined> {
     const failed = await this.#loadFailedRun(finding);
     if (failed === undefined) return undefined;
     const counts = this.#attemptCountsFor(finding);
@@ -80,19 +80,22 @@ export class FindingReproducer {
     return { ...(await writeReproductionSchedule(failed, attempt)), tried };
   }
 
-  #attemptCountsFor(finding: string): ReadonlyMap<string, AttemptCounts> {
+  #attemptCountsFor(finding: string): ReadonlyMap<string, ReproductionCounts> {
     const runs = this.#options
       .runs()
       .filter((run) => run.purpose === 'repeat' && run.finding === finding);
-    const tried = new Map<string, AttemptCounts>();
+    const tried = new Map<string, ReproductionCounts>();
     for (const { attempt = '', exit } of runs) {
       const { runs: count, failed } = tried.get(attempt) ?? { runs: 0, failed: 0 };
-      tried.set(attempt, { runs: count + 1, failed: failed + (isFindingExit(exit) ? 1 : 0) });
+      tried.set(attempt, {
+        runs: count + 1,
+        failed: failed + (isViolationOrCrashExit(exit) ? 1 : 0),
+      });
     }
     return tried;
   }
 
-  async #loadFailedRun(finding: string): Promise<FailedRun | undefined> {
+  async #loadFailedRun(finding: string): Promise<FailedRunReplayInputs | undefined> {
     const known = this.#failed.get(finding);
     if (known !== undefined) return known;
     const searches = this.#options.runs().filter(({ purpose }) => purpose === 'search');
@@ -126,8 +129,8 @@ export class FindingReproducer {
 }
 
 async function writeReproductionSchedule(
-  { faults, args, prefix }: FailedRun,
-  { name, faults: some }: ReproductionAttempt,
+  { faults, args, prefix }: FailedRunReplayInputs,
+  { name, faults: some }: ReproductionFaultSubset,
 ): Promise<ReproductionCommand> {
   if (some.length === 0) return { name, args: [...args, '--nemesis', 'none'] };
   const file = `${prefix}-${some.length}-of-${faults.length}-faults.json`;

@@ -1,6 +1,6 @@
-import type { DetectionCounts } from './detection-rate.ts';
+import type { PlantedBugDetectionCounts } from './detection-rate.ts';
 import { decideOutcome, type FailureReason, infrastructureReason } from '../outcome/outcome.ts';
-import { distinctPrograms, type NightlyFinding, type ShardResult } from './result.ts';
+import { distinctPrograms, type NightlyFinding, type MergeableNightlyResult } from './result.ts';
 import { defined } from '../../lib/assert.ts';
 import type { Shard } from '../sweep/matrix.ts';
 
@@ -10,7 +10,10 @@ import type { Shard } from '../sweep/matrix.ts';
  * @param shards - distinct shards of one suite; not empty
  * @param night - the name of the merged nightly run
  */
-export function joinShards(shards: readonly ShardResult[], night: string): ShardResult {
+export function joinShards(
+  shards: readonly MergeableNightlyResult[],
+  night: string,
+): MergeableNightlyResult {
   const { suite, shard } = defined(shards[0], 'there is no shard to join');
   const combinations = shards.find((each) => each.combinations.length > 0)?.combinations ?? [];
   const missing = missingShards(shards, shard).map(
@@ -62,19 +65,25 @@ export function formatShard({ index, count }: Shard): string {
   return `${index}/${count}`;
 }
 
-function attributeReasonsToShard({ reasons, shard }: ShardResult): readonly FailureReason[] {
+function attributeReasonsToShard({
+  reasons,
+  shard,
+}: MergeableNightlyResult): readonly FailureReason[] {
   const name = `shard ${formatShard(shard)}`;
   return reasons.map((reason) => ({ ...reason, subject: reason.subject ?? name }));
 }
 
-function sumDetections(all: readonly DetectionCounts[]): DetectionCounts {
+function sumDetections(all: readonly PlantedBugDetectionCounts[]): PlantedBugDetectionCounts {
   return {
     planted: all.reduce((sum, { planted }) => sum + planted, 0),
     found: all.reduce((sum, { found }) => sum + found, 0),
   };
 }
 
-function missingShards(shards: readonly ShardResult[], { count }: Shard): readonly Shard[] {
+function missingShards(
+  shards: readonly MergeableNightlyResult[],
+  { count }: Shard,
+): readonly Shard[] {
   const there = new Set(shards.map(({ shard }) => shard.index));
   return Array.from({ length: count }, (_, i) => ({ index: i + 1, count })).filter(
     ({ index }) => !there.has(index),

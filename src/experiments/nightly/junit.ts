@@ -3,7 +3,7 @@ import { type Suite, suiteElement, type TestCase } from '../../report/junit-elem
 import { serializeXmlDocument } from '../../report/xml.ts';
 import { outcomeJunitSuite } from '../outcome/render.ts';
 import type { NightlyResult } from './result.ts';
-import { describeCrashes, describePrograms } from './text.ts';
+import { describeSelfTestCrashes, describePrograms } from './text.ts';
 
 /** Formats the reasons, findings, combinations and self-tests of a nightly run as JUnit XML. */
 export function nightlyJunit(result: NightlyResult): string {
@@ -56,7 +56,7 @@ function buildCombinationsSuite(result: NightlyResult): Suite {
 
 /** Self-test runs do not decide the exit code, so their crashes are not failures. */
 function buildCrashesSuite(result: NightlyResult): Suite {
-  const cases = describeCrashes(result).map((message): TestCase => ({
+  const cases = describeSelfTestCrashes(result).map((message): TestCase => ({
     name: message,
     result: { type: 'skipped', message },
   }));

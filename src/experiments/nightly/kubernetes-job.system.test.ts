@@ -5,7 +5,7 @@ import { type IJob, Job } from 'kubernetes-models/batch/v1/Job';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { ensureImage } from '../../clusters/docker/images/index.ts';
-import { localEngine, hasEngine } from '../../dev/testing/local-engine.ts';
+import { requireLocalDockerEngine, hasEngine } from '../../dev/testing/local-engine.ts';
 import { runInContainer } from '../../clusters/docker/testing/run-in-container.ts';
 import { readSuite } from './suite.ts';
 
@@ -73,7 +73,7 @@ describe.runIf(hasEngine)('the command of the Kubernetes Job', () => {
     const wrapper = '#!/bin/sh\nexec node /gong-sources/src/cli/gong.mjs "$@" --dry-run\n';
     writeFileSync(path.join(programs, 'gong'), wrapper);
     chmodSync(path.join(programs, 'gong'), 0o755);
-    const engine = localEngine();
+    const engine = requireLocalDockerEngine();
     const { tag } = await ensureImage(engine, 'raft');
     const ran: string[] = [];
     for (let index = 0; index < (spec?.completions ?? 0); index++) {

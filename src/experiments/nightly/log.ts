@@ -2,7 +2,7 @@ import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { z } from 'zod';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import type { TestedProgram } from '../../results/program.ts';
-import { writeError } from '../../results/write-error.ts';
+import { makeFileWriteError } from '../../results/write-error.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 
 const STORE_UNTESTED_EXIT_CODES: ReadonlySet<number | null> = new Set([
@@ -12,7 +12,7 @@ const STORE_UNTESTED_EXIT_CODES: ReadonlySet<number | null> = new Set([
   EXIT.infrastructure,
 ]);
 
-export type TargetProgram = TestedProgram & { readonly target: string };
+export type TestedProgramWithTarget = TestedProgram & { readonly target: string };
 
 export interface LoggedRun {
   readonly type: 'run';
@@ -50,7 +50,7 @@ export interface LoggedRun {
   /** For a self-test with a client bug: the name of the store's crash, if it crashed. */
   readonly crash?: string;
   readonly directory?: string;
-  readonly program?: TargetProgram;
+  readonly program?: TestedProgramWithTarget;
   /** For a simulated run: the range of seeds to search, such as `1..10`. */
   readonly seeds?: string;
   /** For a simulated run: a hash of all events, which depends only on the seeds. */
@@ -64,7 +64,7 @@ export interface LoggedRun {
 }
 
 /** The start or end of a nightly run. A run without an end mark can be resumed. */
-export interface NightlyRunMarker {
+export interface NightlyStartOrEndEntry {
   readonly type: 'begin' | 'end';
   readonly night: string;
   readonly suite: string;
@@ -83,7 +83,7 @@ export interface ShardMergeEntry {
   readonly shards: readonly string[];
 }
 
-export type NightlyLogLine = LoggedRun | NightlyRunMarker | ShardMergeEntry;
+export type NightlyLogLine = LoggedRun | NightlyStartOrEndEntry | ShardMergeEntry;
 
 /**
  * The append-only log of all nightly runs, with one line per finished run. A line torn by a kill is
@@ -106,7 +106,7 @@ export class NightlyLog {
     return this.#lines.filter((line) => line.type === 'run');
   }
 
-  get marks(): readonly NightlyRunMarker[] {
+  get marks(): readonly NightlyStartOrEndEntry[] {
     return this.#lines.filter((line) => line.type !== 'run' && line.type !== 'merged');
   }
 
@@ -127,7 +127,7 @@ export class NightlyLog {
     try {
       appendFileSync(this.#path, `${this.#isTorn ? '\n' : ''}${JSON.stringify(line)}\n`);
     } catch (cause) {
-      throw writeError(this.#path, cause);
+      throw makeFileWriteError(this.#path, cause);
     }
     this.#isTorn = false;
   }
@@ -172,6 +172,6 @@ export function didRunTestStore(exit: number | null): boolean {
 }
 
 /** Returns true for the exit codes that indicate a bug in the store: a violation or a node crash. */
-export function isFindingExit(exit: number | null): boolean {
+export function isViolationOrCrashExit(exit: number | null): boolean {
   return exit === EXIT.violation || exit === EXIT.nodeCrashed;
 }

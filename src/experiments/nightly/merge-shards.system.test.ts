@@ -14,7 +14,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { NightlyLog, type LoggedRun } from './log.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { mergeShards } from './merge-shards.ts';
-import type { ShardResult } from './result.ts';
+import type { MergeableNightlyResult } from './result.ts';
 
 const ENTRY_POINT = path.join(import.meta.dirname, '../../cli/gong.mjs');
 const COMBINATIONS = ['a', 'b', 'c', 'd'];
@@ -33,7 +33,7 @@ function merge(folder: string, ...shards: readonly string[]) {
 function shard(
   name: string,
   index: number,
-  its: Partial<ShardResult> = {},
+  its: Partial<MergeableNightlyResult> = {},
   logged?: readonly Partial<LoggedRun>[],
 ): string {
   const root = path.join(scratch, name);
@@ -65,7 +65,7 @@ function shard(
     runs: 9,
   };
   // This is the format of the last release.
-  const result: Omit<ShardResult, 'reasons' | 'excused'> = {
+  const result: Omit<MergeableNightlyResult, 'reasons' | 'excused'> = {
     schema: 1,
     night,
     suite: 's',
@@ -97,7 +97,9 @@ test('four shards merge into one result that lists each combination once and one
   expect([status, stderr]).toEqual([1, expect.stringContaining('20261221T020001Z-s')]);
   const nights = path.join(scratch, 'whole/nights');
   const folder = path.join(nights, '20261221T020001Z-s');
-  const night = JSON.parse(readFileSync(path.join(folder, 'night.json'), 'utf8')) as ShardResult;
+  const night = JSON.parse(
+    readFileSync(path.join(folder, 'night.json'), 'utf8'),
+  ) as MergeableNightlyResult;
   expect(night.cells.map(({ cell, runs }) => [cell, runs])).toEqual(
     COMBINATIONS.map((id) => [id, 1]),
   );

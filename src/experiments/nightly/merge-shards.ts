@@ -4,7 +4,7 @@ import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { type ShardMergeEntry, NightlyLog, readLogLines } from './log.ts';
 import { shellQuote } from '../../report/index.ts';
-import { writeError } from '../../results/write-error.ts';
+import { makeFileWriteError } from '../../results/write-error.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { appendToJobSummary } from '../run/save.ts';
@@ -19,8 +19,8 @@ import {
 import { joinShards, formatShard } from './join-shards.ts';
 import { infrastructureReason } from '../outcome/outcome.ts';
 import { addFailureReasons } from './outcome.ts';
-import type { NightlyFinding, ShardResult } from './result.ts';
-import { noNightlyRunError, readShard, type ShardRun } from './read-shard.ts';
+import type { NightlyFinding, MergeableNightlyResult } from './result.ts';
+import { noNightlyRunError, readShard, type LoadedShardResult } from './read-shard.ts';
 import { type SavedNightlyRun, saveNightlyReports, printNightlyResult } from './save.ts';
 import { makeDirectory } from '../../report/failure/files.ts';
 
@@ -122,7 +122,7 @@ function readShards(
   directories: readonly string[],
   sources: readonly NightlyRunLocation[],
   suite: string | undefined,
-): readonly ShardRun[] {
+): readonly LoadedShardResult[] {
   const shards = sources.flatMap((source) => {
     const night = [source.night, ...source.otherNights].find(
       (name) => suite === undefined || parseSuiteName(name ?? '') === suite,
@@ -138,7 +138,7 @@ function readShards(
 }
 
 /** The failures of an outdated shard still count. Its passes do not. */
-function markShardOutdated(result: ShardResult, why: string): ShardResult {
+function markShardOutdated(result: MergeableNightlyResult, why: string): MergeableNightlyResult {
   const { night, problems, cells, reasons } = result;
   const text = `the shard is outdated: its latest nightly run is ${night}, and ${why}; pass --force to accept it`;
   const none = { planted: 0, found: 0 };
@@ -153,7 +153,7 @@ function markShardOutdated(result: ShardResult, why: string): ShardResult {
   };
 }
 
-function assertCompatibleShards(shards: readonly ShardRun[]): void {
+function assertCompatibleShards(shards: readonly LoadedShardResult[]): void {
   const first = shards.find(({ result }) => result.combinations.length > 0) ?? shards[0];
   if (first === undefined) throw new Error('there is no shard to merge');
   const { suite, shard: part, combinations } = first.result;
@@ -184,7 +184,10 @@ function assertCompatibleShards(shards: readonly ShardRun[]): void {
 }
 
 /** Rewrites a shard's paths, which refer to another machine, and copies its schedule files. */
-async function relocateShardPaths(folder: string, shard: ShardRun): Promise<ShardResult> {
+async function relocateShardPaths(
+  folder: string,
+  shard: LoadedShardResult,
+): Promise<MergeableNightlyResult> {
   const { folder: from, result } = shard;
   const relocate = <Located extends { readonly directory?: string }>(located: Located): Located => {
     const { directory = '', ...rest } = located;
@@ -214,7 +217,11 @@ async function relocateShardPaths(folder: string, shard: ShardRun): Promise<Shar
 const SCHEDULE_PATH_PATTERN = /(?<=--schedule )(?:'[^']*'|\S+)/;
 
 /** Copies the schedule file that a command names into `folder`, and returns the new command. */
-async function relocateSchedule(command: string, shard: ShardRun, folder: string): Promise<string> {
+async function relocateSchedule(
+  command: string,
+  shard: LoadedShardResult,
+  folder: string,
+): Promise<string> {
   const [written] = SCHEDULE_PATH_PATTERN.exec(command) ?? [];
   if (written === undefined) return command;
   const name = path.basename(written.replaceAll("'", ''));
@@ -223,7 +230,7 @@ async function relocateSchedule(command: string, shard: ShardRun, folder: string
   try {
     if (existsSync(from)) await copyFile(from, to);
   } catch (cause) {
-    throw writeError(to, cause);
+    throw makeFileWriteError(to, cause);
   }
   return command.replace(SCHEDULE_PATH_PATTERN, () => shellQuote(to));
 }
@@ -261,17 +268,17 @@ function rejectUnmergedFailedSuites(
  * @param merges - the merge marks in the logs of all machines and of the destination
  */
 function explainWhyShardIsOutdated(
-  shard: ShardRun,
-  all: readonly ShardRun[],
+  shard: LoadedShardResult,
+  all: readonly LoadedShardResult[],
   merges: readonly ShardMergeEntry[],
 ): string | undefined {
   if (shard.isNamed) return undefined;
-  const order = ({ result }: ShardRun): string => `${result.startedAt} ${result.night}`;
+  const order = ({ result }: LoadedShardResult): string => `${result.startedAt} ${result.night}`;
   const later = all.filter((other) => order(other) > order(shard));
   const own = merges.filter(({ shards }) => shards.includes(shard.result.night));
   const companions = new Set(own.flatMap(({ shards }) => shards));
   const isUsed = own.length > 0 && later.some(({ result }) => !companions.has(result.night));
-  if (isUsed || isFromEarlierNightlyRun(shard, all))
+  if (isUsed || isShardFromEarlierRound(shard, all))
     return 'another shard belongs to a later nightly run';
   const [target] = later.flatMap((other) => listChangedTargets(shard, other));
   return target === undefined ? undefined : `a later shard tested another version of ${target}`;
@@ -279,10 +286,10 @@ function explainWhyShardIsOutdated(
 
 type VersionByTarget = ReadonlyMap<string, string | null>;
 
-function listChangedTargets(a: ShardRun, b: ShardRun): readonly string[] {
+function listChangedTargets(a: LoadedShardResult, b: LoadedShardResult): readonly string[] {
   const differ = (x: string | null | undefined, y: string | null | undefined): boolean =>
     typeof x === 'string' && typeof y === 'string' && x !== y;
-  const versionsOf = ({ result }: ShardRun): VersionByTarget =>
+  const versionsOf = ({ result }: LoadedShardResult): VersionByTarget =>
     new Map(result.programs?.map(({ target, version }) => [target, version]));
   const changed = (own: VersionByTarget, other: VersionByTarget): readonly string[] =>
     [...own.keys()].filter((target) => differ(own.get(target), other.get(target)));
@@ -294,13 +301,16 @@ function listChangedTargets(a: ShardRun, b: ShardRun): readonly string[] {
  * round. Such a shard ended before another began, and that other shard either began much later or
  * has recently run more often.
  */
-function isFromEarlierNightlyRun(shard: ShardRun, all: readonly ShardRun[]): boolean {
+function isShardFromEarlierRound(
+  shard: LoadedShardResult,
+  all: readonly LoadedShardResult[],
+): boolean {
   return all.some((other) => {
     const { startedAt } = other.result;
     if (startedAt <= shard.endedAt) return false;
     const isRecent = (at: string): boolean =>
       Date.parse(startedAt) - Date.parse(at) < SHARD_START_WINDOW_MS;
-    const countRecent = ({ earlierStarts }: ShardRun): number =>
+    const countRecent = ({ earlierStarts }: LoadedShardResult): number =>
       earlierStarts.filter(isRecent).length;
     return !isRecent(shard.result.startedAt) || countRecent(other) > countRecent(shard);
   });

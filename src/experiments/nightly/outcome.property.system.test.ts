@@ -11,7 +11,7 @@ import { ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { startOrResumeNightly } from './run-nightly.ts';
 import { mergeShards } from './merge-shards.ts';
 import type { Shard } from '../sweep/matrix.ts';
-import type { Job, JobRunner } from './run-job.ts';
+import type { NightlyRunJob, JobRunner } from './run-job.ts';
 import { type SavedNightlyRun, printNightlyResult } from './save.ts';
 
 /** The documented order of exit codes, written out so that the oracle shares no code with Gong. */
@@ -54,7 +54,7 @@ type Machine = typeof machine extends fc.Arbitrary<infer Value> ? Value : never;
 
 /** A run that returned a result to the scheduler. */
 interface FinishedRun {
-  readonly job: Job;
+  readonly job: NightlyRunJob;
   readonly exit: number | null;
   readonly isExcused: boolean;
 }

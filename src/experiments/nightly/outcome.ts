@@ -17,7 +17,7 @@ export function decideNightlyOutcome(
   runs: readonly LoggedRun[],
   problems: readonly FailureReason[],
 ): OverallOutcome {
-  return decideOutcome(runs.map(toCountedRun), [...abandonedTargetReasons(runs), ...problems]);
+  return decideOutcome(runs.map(toRunOutcome), [...abandonedTargetReasons(runs), ...problems]);
 }
 
 export function addFailureReasons<Outcome extends OverallOutcome>(
@@ -39,7 +39,7 @@ export function abandonedTargetReasons(runs: readonly LoggedRun[]): readonly Fai
   }));
 }
 
-function toCountedRun(run: LoggedRun): RunOutcome {
+function toRunOutcome(run: LoggedRun): RunOutcome {
   const { cell, seed, seeds, purpose, exit, finding, anomaly, sentence, directory, excused } = run;
   const explained =
     anomaly === undefined || sentence === undefined ? sentence : `${anomaly}: ${sentence}`;

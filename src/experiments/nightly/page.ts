@@ -2,13 +2,13 @@ import path from 'node:path';
 import { plural } from '../../lib/text.ts';
 import type { NightlyLog, LoggedRun } from './log.ts';
 import { exitCodeName } from '../../report/index.ts';
-import { html, type Html } from '../../report/html/html.ts';
+import { html, type SafeHtml } from '../../report/html/html.ts';
 import { renderHtmlPage } from '../../report/html/shell.ts';
 import { STYLE_SHEET } from '../../report/html/style.ts';
 import { outcomeHtml } from '../outcome/render.ts';
 import { evaluateSelfTests } from './self-test-results.ts';
 import type { NightlyFinding, NightlyResult } from './result.ts';
-import { describeCrashes, describeSelfTests, describePrograms } from './text.ts';
+import { describeSelfTestCrashes, describeSelfTests, describePrograms } from './text.ts';
 
 const LISTED_PAST_RUNS_MAX = 60;
 const SHOWN_RUNS_MAX = 20;
@@ -23,7 +23,7 @@ export function nightlyPage(result: NightlyResult, log: NightlyLog, folder: stri
     </h1>
     <p>Exit ${exit}, ${exitCodeName(exit)}. ${describeSelfTests(result)}</p>
     ${outcomeHtml(result)} ${findings.map((finding) => renderFinding(finding, folder))}
-    ${renderList('Crashes in self-test runs', describeCrashes(result))}
+    ${renderList('Crashes in self-test runs', describeSelfTestCrashes(result))}
     ${renderList('Not run', problems)} ${renderList('Systems tested', describePrograms(result))}
     <h2>Earlier nightly runs</h2>
     ${renderPastRuns(log, result)}
@@ -49,7 +49,7 @@ export function nightlyPage(result: NightlyResult, log: NightlyLog, folder: stri
   return renderHtmlPage({ title: `${title}: ${exitCodeName(exit)}`, style: STYLE_SHEET, body });
 }
 
-function renderFinding({ name, sentence, again, runs }: NightlyFinding, folder: string): Html {
+function renderFinding({ name, sentence, again, runs }: NightlyFinding, folder: string): SafeHtml {
   return html`<h2 class="invalid">${name}</h2>
     <p>${sentence}</p>
     ${
@@ -65,7 +65,7 @@ function renderFinding({ name, sentence, again, runs }: NightlyFinding, folder: 
     </ul>`;
 }
 
-function renderRunLink({ cell, seed, seeds, directory }: LoggedRun, folder: string): Html {
+function renderRunLink({ cell, seed, seeds, directory }: LoggedRun, folder: string): SafeHtml {
   const label = `${cell}, seed ${seed}`;
   if (directory === undefined) return html`${label}`;
   const address = path
@@ -76,7 +76,7 @@ function renderRunLink({ cell, seed, seeds, directory }: LoggedRun, folder: stri
   return html`<a href="${address}">${label}</a>`;
 }
 
-function renderList(title: string, lines: readonly string[]): Html {
+function renderList(title: string, lines: readonly string[]): SafeHtml {
   if (lines.length === 0) return html``;
   return html`<h2>${title}</h2>
     <ul>
@@ -87,7 +87,7 @@ function renderList(title: string, lines: readonly string[]): Html {
 function renderPastRuns(
   { runs, marks }: NightlyLog,
   { suite, night: current }: NightlyResult,
-): Html {
+): SafeHtml {
   const others = marks.filter((mark) => mark.suite === suite && mark.night !== current);
   const nights = [...new Set(others.map(({ night }) => night))];
   const byNight = Map.groupBy(runs, ({ night }) => night);

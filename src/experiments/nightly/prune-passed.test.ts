@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { readListedRun } from '../../report/index.ts';
-import { sampleRun } from '../../report/testing/sample-run.ts';
+import { createSampleRunDirectory } from '../../report/testing/sample-run.ts';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
-import { prunePassedRun } from './scheduler.ts';
+import { deletePassedRunLargeFiles } from './scheduler.ts';
 
 test('pruning a passed run deletes its history but keeps its outcome for listings', async () => {
   const directory = mkdtempSync(path.join(tmpdir(), 'gong-shrink-'));
@@ -18,17 +18,17 @@ test('pruning a passed run deletes its history but keeps its outcome for listing
     path.join(directory, 'cluster.jsonl'),
     `{"type":"node"}\n${JSON.stringify(outcome)}\n`,
   );
-  await prunePassedRun(directory);
+  await deletePassedRunLargeFiles(directory);
   expect(readdirSync(directory)).toEqual(['cluster.jsonl']);
   expect(await readListedRun(directory)).toMatchObject({ exit: 0, meaning: 'pass' });
 });
 
 test('gong report notes that the history was removed and leaves the reports unchanged', async () => {
-  using run = await sampleRun({ isStale: false });
+  using run = await createSampleRunDirectory({ isStale: false });
   using project = new ScratchProject();
   const { root } = run.paths;
   expect(project.runGong('report', root, '--no-html').status).toBe(0);
-  await prunePassedRun(root);
+  await deletePassedRunLargeFiles(root);
   const contents = () =>
     readdirSync(root).map((name) => [name, readFileSync(path.join(root, name), 'utf8')]);
   const before = contents();

@@ -5,9 +5,9 @@ import { errorMessage } from '../../lib/text.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import {
   didRunTestStore,
-  isFindingExit,
+  isViolationOrCrashExit,
   type LoggedRun,
-  type NightlyRunMarker,
+  type NightlyStartOrEndEntry,
   readLogLines,
 } from './log.ts';
 import { EXIT, toKnownExitCode } from '../../lib/exit-codes.ts';
@@ -21,15 +21,15 @@ import { LOG_FILE, type NightlyRunLocation, RESULT_FILE } from './find-nightly-r
 import { decideNightlyOutcome, abandonedTargetReasons, addFailureReasons } from './outcome.ts';
 import {
   type CombinationResult,
-  type ShardResult,
+  type MergeableNightlyResult,
   summarizeNightlyRun,
   withWorstExitCode,
 } from './result.ts';
 
-export interface ShardRun {
+export interface LoadedShardResult {
   readonly folder: string;
   /** An incomplete shard does not know the combinations of the suite, and lists none. */
-  readonly result: ShardResult;
+  readonly result: MergeableNightlyResult;
   /** The time of the shard's last log line. */
   readonly endedAt: string;
   /** The start times of this shard's earlier runs, except those that this run retries. */
@@ -40,8 +40,8 @@ export interface ShardRun {
 }
 
 /** The contents of `night.json`. Earlier versions wrote no reasons. */
-type StoredResult = Omit<ShardResult, 'reasons' | 'excused'> &
-  Partial<Pick<ShardResult, 'reasons' | 'excused'>>;
+type StoredNightlyResult = Omit<MergeableNightlyResult, 'reasons' | 'excused'> &
+  Partial<Pick<MergeableNightlyResult, 'reasons' | 'excused'>>;
 
 const list = z.array(z.unknown());
 
@@ -66,7 +66,9 @@ const STORED_RESULT_SCHEMA = z.object({
  *
  * @throws UserError (`usage`, GONG-E411) if neither is readable
  */
-export function readShard(source: NightlyRunLocation & { readonly night: string }): ShardRun {
+export function readShard(
+  source: NightlyRunLocation & { readonly night: string },
+): LoadedShardResult {
   const folder = path.join(source.nights, source.night);
   const stored = readStoredResult(path.join(folder, RESULT_FILE));
   const night = typeof stored === 'string' ? source.night : stored.night;
@@ -75,7 +77,7 @@ export function readShard(source: NightlyRunLocation & { readonly night: string 
   const runs = lines.filter((line) => line.type === 'run').filter((run) => run.night === night);
   const own = marks.filter((mark) => mark.night === night);
   const begin = own.find(({ type }) => type === 'begin');
-  let result: ShardResult;
+  let result: MergeableNightlyResult;
   if (typeof stored !== 'string' && (begin === undefined || isReportUpToDate(stored, runs, own))) {
     result = upgradeStoredResult(stored, runs);
   } else if (begin !== undefined && isNightlyRunName(night)) {
@@ -114,11 +116,11 @@ export function noNightlyRunError(directory: string, why: string): UserError {
 }
 
 /** @returns the result, or the reason why it cannot be used */
-function readStoredResult(file: string): StoredResult | string {
+function readStoredResult(file: string): StoredNightlyResult | string {
   try {
     const result: unknown = JSON.parse(readFileSync(file, 'utf8'));
     const { success } = STORED_RESULT_SCHEMA.safeParse(result);
-    return success ? (result as StoredResult) : `${file} has an unsupported format`;
+    return success ? (result as StoredNightlyResult) : `${file} has an unsupported format`;
   } catch (error) {
     return `${file}: ${errorMessage(error)}`;
   }
@@ -130,16 +132,19 @@ function isNightlyRunName(night: string): boolean {
 
 /** A run that was interrupted, resumed and killed has a report without its later results. */
 function isReportUpToDate(
-  { cells, supersededRuns = 0 }: StoredResult,
+  { cells, supersededRuns = 0 }: StoredNightlyResult,
   runs: readonly LoggedRun[],
-  marks: readonly NightlyRunMarker[],
+  marks: readonly NightlyStartOrEndEntry[],
 ): boolean {
   const reported = cells.reduce((sum, cell) => sum + cell.runs, supersededRuns);
   const logged = runs.filter(({ purpose }) => purpose === 'search').length;
   return reported >= logged || marks.some(({ type }) => type === 'end');
 }
 
-function rebuildFromLog(mark: NightlyRunMarker, runs: readonly LoggedRun[]): ShardResult {
+function rebuildFromLog(
+  mark: NightlyStartOrEndEntry,
+  runs: readonly LoggedRun[],
+): MergeableNightlyResult {
   const [index = 1, count = 1] = mark.shard.split('/').map(Number);
   const text = `the shard is incomplete: ${mark.night} has no final report; it was killed, or is still running`;
   const result = summarizeNightlyRun(
@@ -160,7 +165,10 @@ function rebuildFromLog(mark: NightlyRunMarker, runs: readonly LoggedRun[]): Sha
 }
 
 /** Re-evaluates old results from the log. Old versions used only each combination's last run. */
-function upgradeStoredResult(stored: StoredResult, runs: readonly LoggedRun[]): ShardResult {
+function upgradeStoredResult(
+  stored: StoredNightlyResult,
+  runs: readonly LoggedRun[],
+): MergeableNightlyResult {
   const { reasons, excused = [], blind, cells } = stored;
   const decided =
     reasons === undefined
@@ -187,7 +195,7 @@ function upgradeStoredResult(stored: StoredResult, runs: readonly LoggedRun[]): 
 
 /** Findings are skipped here, because their own runs provide the reasons. */
 function combinationFailureReasons({ cell, runs, exit, why }: CombinationResult): FailureReason[] {
-  if (runs === 0 || isFindingExit(exit)) return [];
+  if (runs === 0 || isViolationOrCrashExit(exit)) return [];
   return [{ exit: toKnownExitCode(exit), subject: cell, text: why ?? '' }];
 }
 

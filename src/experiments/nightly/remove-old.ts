@@ -6,7 +6,7 @@ import { usageError } from '../../lib/failure-message.ts';
 
 const DAY_MS = 24 * 3600 * 1000;
 /** The name pattern of run directories. Nothing else is ever deleted. */
-const RUN_DIRECTORY_NAME = /^\d{8}T\d{6}Z-[\w.-]+$/;
+const RUN_DIRECTORY_NAME_PATTERN = /^\d{8}T\d{6}Z-[\w.-]+$/;
 
 /** Parses a retention time such as `30d` into milliseconds. @throws UserError GONG-E062 */
 export function parseRetention(text: string): number {
@@ -42,7 +42,7 @@ export async function removeOldResults(
     { folder: 'nights', found: [...names, ...nights.flatMap((mark) => mark.shardNight ?? [])] },
   ];
   for (const { folder, found } of locations) {
-    for (const name of found.filter((one) => RUN_DIRECTORY_NAME.test(one))) {
+    for (const name of found.filter((one) => RUN_DIRECTORY_NAME_PATTERN.test(one))) {
       await rm(path.join(resultsDir, folder, name), { recursive: true, force: true });
     }
   }

@@ -1,12 +1,16 @@
 import { expect, test } from 'vitest';
-import { chooseBestReproduction, chooseNextReproduction, type AttemptCounts } from './repeats.ts';
+import {
+  chooseBestReproduction,
+  chooseNextReproduction,
+  type ReproductionCounts,
+} from './repeats.ts';
 
 const WORKS = { runs: 3, failed: 3 };
 const USELESS = { runs: 8, failed: 0 };
 const NONE = 'without faults';
 const ALL = 'with all of its faults';
 
-function next(tried: Readonly<Record<string, AttemptCounts>>, count = 3, active = [2]) {
+function next(tried: Readonly<Record<string, ReproductionCounts>>, count = 3, active = [2]) {
   return chooseNextReproduction({ count, active }, new Map(Object.entries(tried)));
 }
 
@@ -28,7 +32,7 @@ test('an attempt that can no longer fail in three of ten runs is dropped for the
 
 test('minimization removes every fault that the violation does not need', () => {
   const needed = new Set([2, 5]);
-  const tried: Record<string, AttemptCounts> = {};
+  const tried: Record<string, ReproductionCounts> = {};
   let step = next(tried, 6, [5]);
   for (let i = 0; i < 100 && step.type === 'try'; i++) {
     const { name, faults } = step.attempt;
@@ -43,7 +47,7 @@ test('a run without faults has only one reproduction attempt', () => {
 });
 
 test('the reported attempt is the smallest that works, or else the one that failed most often', () => {
-  const best = (tried: Readonly<Record<string, AttemptCounts>>) =>
+  const best = (tried: Readonly<Record<string, ReproductionCounts>>) =>
     chooseBestReproduction({ count: 3, active: [2] }, new Map(Object.entries(tried))).attempt.name;
   expect(best({ [NONE]: { runs: 4, failed: 1 }, [ALL]: { runs: 2, failed: 1 } })).toBe(ALL);
   expect(best({ [NONE]: { runs: 3, failed: 0 } })).toBe(ALL);

@@ -1,18 +1,18 @@
 /** An attempt to reproduce a violation with some of its run's faults, numbered from 1. */
-export interface ReproductionAttempt {
+export interface ReproductionFaultSubset {
   /** The key of the attempt in the log, such as `with faults 1, 4 of its 5`. */
   readonly name: string;
   readonly faults: readonly number[];
 }
 
-export interface FailedRunFaults {
+export interface FaultCountAndActiveFaults {
   readonly count: number;
   /** The faults that were active at the time of the violation. */
   readonly active: readonly number[];
 }
 
 /** How often an attempt ran, and how often it reproduced the failure. */
-export interface AttemptCounts {
+export interface ReproductionCounts {
   readonly runs: number;
   readonly failed: number;
 }
@@ -21,15 +21,15 @@ const RUNS_PER_ATTEMPT_MAX = 10;
 /** An attempt must reproduce the failure this often, within `RUNS_PER_ATTEMPT_MAX` runs, to be useful. */
 const REQUIRED_REPRODUCTIONS = 3;
 
-export type NextAttempt =
+export type ReproductionDecision =
   /** `known` is an attempt with more faults that already works. */
   | {
       readonly type: 'try';
-      readonly attempt: ReproductionAttempt;
-      readonly known: ReproductionAttempt | undefined;
+      readonly attempt: ReproductionFaultSubset;
+      readonly known: ReproductionFaultSubset | undefined;
     }
   /** No attempt with fewer faults works. */
-  | { readonly type: 'known'; readonly attempt: ReproductionAttempt }
+  | { readonly type: 'known'; readonly attempt: ReproductionFaultSubset }
   | { readonly type: 'unknown' };
 
 /**
@@ -39,10 +39,10 @@ export type NextAttempt =
  * @param tried - the results so far, by attempt name
  */
 export function chooseNextReproduction(
-  faults: FailedRunFaults,
-  tried: ReadonlyMap<string, AttemptCounts>,
-): NextAttempt {
-  let known: ReproductionAttempt | undefined;
+  faults: FaultCountAndActiveFaults,
+  tried: ReadonlyMap<string, ReproductionCounts>,
+): ReproductionDecision {
+  let known: ReproductionFaultSubset | undefined;
   for (const attempt of listInitialAttempts(faults)) {
     const state = classifyAttempt(attempt, tried);
     if (state === 'open') return { type: 'try', attempt, known: undefined };
@@ -67,16 +67,16 @@ export function chooseNextReproduction(
  * the highest failure rate, otherwise the one with all faults.
  */
 export function chooseBestReproduction(
-  faults: FailedRunFaults,
-  tried: ReadonlyMap<string, AttemptCounts>,
-): { readonly attempt: ReproductionAttempt; readonly tried: AttemptCounts } {
-  const triedOf = ({ name }: ReproductionAttempt): AttemptCounts =>
+  faults: FaultCountAndActiveFaults,
+  tried: ReadonlyMap<string, ReproductionCounts>,
+): { readonly attempt: ReproductionFaultSubset; readonly tried: ReproductionCounts } {
+  const triedOf = ({ name }: ReproductionFaultSubset): ReproductionCounts =>
     tried.get(name) ?? { runs: 0, failed: 0 };
   const next = chooseNextReproduction(faults, tried);
   const known =
     next.type === 'unknown' ? undefined : next.type === 'try' ? next.known : next.attempt;
   if (known !== undefined) return { attempt: known, tried: triedOf(known) };
-  const shareOf = (attempt: ReproductionAttempt): number => {
+  const shareOf = (attempt: ReproductionFaultSubset): number => {
     const { runs, failed } = triedOf(attempt);
     return failed / Math.max(1, runs);
   };
@@ -88,18 +88,23 @@ export function chooseBestReproduction(
   return { attempt: best, tried: triedOf(best) };
 }
 
-function listInitialAttempts(faults: FailedRunFaults): readonly ReproductionAttempt[] {
+function listInitialAttempts(
+  faults: FaultCountAndActiveFaults,
+): readonly ReproductionFaultSubset[] {
   const all = [[], faults.active, allFaultNumbers(faults)].map((some) =>
     createAttempt(some, faults),
   );
   return [...new Map(all.map((attempt) => [attempt.name, attempt])).values()];
 }
 
-function allFaultNumbers({ count }: FailedRunFaults): readonly number[] {
+function allFaultNumbers({ count }: FaultCountAndActiveFaults): readonly number[] {
   return Array.from({ length: count }, (_, i) => i + 1);
 }
 
-function createAttempt(some: readonly number[], { count }: FailedRunFaults): ReproductionAttempt {
+function createAttempt(
+  some: readonly number[],
+  { count }: FaultCountAndActiveFaults,
+): ReproductionFaultSubset {
   const name =
     some.length === 0
       ? 'without faults'
@@ -111,8 +116,8 @@ function createAttempt(some: readonly number[], { count }: FailedRunFaults): Rep
 
 /** An attempt is useless as soon as it can no longer reach the required number of failures. */
 function classifyAttempt(
-  { name }: ReproductionAttempt,
-  tried: ReadonlyMap<string, AttemptCounts>,
+  { name }: ReproductionFaultSubset,
+  tried: ReadonlyMap<string, ReproductionCounts>,
 ): 'open' | 'works' | 'useless' {
   const { runs, failed } = tried.get(name) ?? { runs: 0, failed: 0 };
   if (failed >= REQUIRED_REPRODUCTIONS) return 'works';

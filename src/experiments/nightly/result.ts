@@ -1,11 +1,11 @@
 import type { Shard } from '../sweep/matrix.ts';
 import { groupFindings } from './findings.ts';
 import {
-  isFindingExit,
+  isViolationOrCrashExit,
   type NightlyLog,
-  type NightlyRunMarker,
+  type NightlyStartOrEndEntry,
   type LoggedRun,
-  type TargetProgram,
+  type TestedProgramWithTarget,
 } from './log.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import {
@@ -31,14 +31,14 @@ export interface NightlyResult extends OverallOutcome, SelfTestResults {
   readonly shard?: Shard;
   /** All combinations of the suite, including those of other shards. */
   readonly combinations?: readonly string[];
-  readonly simulated?: readonly SimulatedRun[];
+  readonly simulated?: readonly SimulatedRunResult[];
   /** The number of passed search runs that no longer count because the target changed. */
   readonly supersededRuns?: number;
-  readonly programs?: readonly TargetProgram[];
+  readonly programs?: readonly TestedProgramWithTarget[];
 }
 
 /** The result of a simulated run, which is identical on every machine for the same seeds. */
-export interface SimulatedRun {
+export interface SimulatedRunResult {
   readonly cell: string;
   readonly seeds: string;
   readonly exit: number | null;
@@ -76,7 +76,7 @@ export interface CombinationResult {
 }
 
 export interface NightlySummaryInputs {
-  readonly mark: Pick<NightlyRunMarker, 'night' | 'suite' | 'at'>;
+  readonly mark: Pick<NightlyStartOrEndEntry, 'night' | 'suite' | 'at'>;
   readonly shard: Shard;
   /** The names of the combinations of this shard, and of the whole suite. */
   readonly cells: readonly string[];
@@ -92,13 +92,13 @@ export interface NightlySummaryInputs {
 }
 
 /** A result with the fields that `gong merge` needs. */
-export type ShardResult = NightlyResult &
+export type MergeableNightlyResult = NightlyResult &
   Required<Pick<NightlyResult, 'shard' | 'combinations' | 'simulated'>>;
 
 export function summarizeNightlyRun(
   log: Pick<NightlyLog, 'runs' | 'marks'>,
   context: NightlySummaryInputs,
-): ShardResult {
+): MergeableNightlyResult {
   const { mark, shard, cells, combinations, leftOut, problems, repeats } = context;
   const { superseded = new Set<LoggedRun>() } = context;
   const { night, suite } = mark;
@@ -150,7 +150,9 @@ export function summarizeNightlyRun(
 }
 
 /** A run that did not start reports no version. It is listed only if no run of its target did. */
-export function distinctPrograms(all: readonly TargetProgram[]): readonly TargetProgram[] {
+export function distinctPrograms(
+  all: readonly TestedProgramWithTarget[],
+): readonly TestedProgramWithTarget[] {
   const known = new Set(all.flatMap(({ target, version }) => (version === null ? [] : [target])));
   const listed = all.filter(({ target, version }) => version !== null || !known.has(target));
   return [...new Map(listed.map((program) => [JSON.stringify(program), program])).values()];
@@ -164,14 +166,14 @@ export function withWorstExitCode(
   const worst = outcome.reasons.find(({ subject }) => subject === cell.cell);
   if (worst === undefined) return { ...cell, exit: cell.runs === 0 ? null : EXIT.pass, why: null };
   const { exit, text } = worst;
-  return { ...cell, exit, why: isFindingExit(exit) || text === '' ? null : text };
+  return { ...cell, exit, why: isViolationOrCrashExit(exit) || text === '' ? null : text };
 }
 
 /** Lists the simulated runs in suite order, independent of the execution order. */
 function simulatedRuns(
   searches: readonly LoggedRun[],
   combinations: readonly string[],
-): readonly SimulatedRun[] {
+): readonly SimulatedRunResult[] {
   return combinations.flatMap((id) =>
     searches
       .flatMap(({ cell, seeds, exit, digest = null, finding = null, again = null }) =>

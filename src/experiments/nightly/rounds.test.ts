@@ -5,7 +5,7 @@ import { FLAWED_TARGET_PATH, ScratchProject } from '../../dev/testing/scratch-pr
 import { computeVersionHashes, startOrResumeNightly } from './run-nightly.ts';
 import { mergeShards } from './merge-shards.ts';
 import type { RunLogFields } from './run-facts.ts';
-import type { Job } from './run-job.ts';
+import type { NightlyRunJob } from './run-job.ts';
 
 const COMBINATIONS = ['a', 'b'].map((id) => ({
   id,
@@ -13,7 +13,9 @@ const COMBINATIONS = ['a', 'b'].map((id) => ({
   options: { duration: '1s' },
   plantedBugs: ['client-loses-writes'],
 }));
-const pass = ({ purpose }: Job): RunLogFields => ({ exit: purpose === 'control' ? 1 : 0 });
+const pass = ({ purpose }: NightlyRunJob): RunLogFields => ({
+  exit: purpose === 'control' ? 1 : 0,
+});
 
 beforeEach(() => {
   vi.stubEnv('GITHUB_STEP_SUMMARY', '');
@@ -101,7 +103,7 @@ test.each([
   'a nightly run resumed with version %s after exit %i performs %i runs and exits with %i',
   async (version, before, runs, exit) => {
     using project = new ScratchProject();
-    const first = (job: Job) => (job.purpose === 'search' ? { exit: before } : pass(job));
+    const first = (job: NightlyRunJob) => (job.purpose === 'search' ? { exit: before } : pass(job));
     await runSuite(project.root, { isInterrupted: true, facts: first });
     const facts = vi.fn<typeof pass>(pass);
     const { result } = await runSuite(project.root, { version, facts });
@@ -146,7 +148,7 @@ test.each([
   async (controlExit, exit) => {
     using project = new ScratchProject();
     const seeds: string[] = [];
-    const facts = ({ purpose, seed }: Job): RunLogFields => {
+    const facts = ({ purpose, seed }: NightlyRunJob): RunLogFields => {
       seeds.push(seed);
       if (purpose === 'control') return { exit: controlExit, crash: 'corrupt page' };
       return { exit: seeds.length === 1 ? 0 : exit };

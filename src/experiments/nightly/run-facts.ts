@@ -4,7 +4,7 @@ import { UserError } from '../../lib/user-error.ts';
 import type { Combination } from './combinations.ts';
 import { nameCrash, nameViolation } from './findings.ts';
 import type { LoggedRun } from './log.ts';
-import { hasCrashed, readRunRecord, type RunRecord } from '../../report/index.ts';
+import { hasCrashed, readRunRecord, type LoadedRunDirectory } from '../../report/index.ts';
 import { sanitizeLine } from '../../lib/log-tail.ts';
 import { nodeLogPath } from '../../results/paths.ts';
 import { EXIT, toKnownExitCode, worstExit } from '../../lib/exit-codes.ts';
@@ -28,7 +28,7 @@ const CRASH_TRAILER_PATTERN =
 export type RunLogFields = Partial<LoggedRun> & Pick<LoggedRun, 'exit'>;
 
 /** Reads the result of a search run from its directory. Only `--expect` excuses a violation. */
-export async function readSearchResult(
+export async function readRunLogFields(
   cell: Combination,
   run: ChildRunResult,
 ): Promise<RunLogFields> {
@@ -56,20 +56,25 @@ export async function readSearchResult(
       kind,
       isolation: transactions?.valid === false ? transactions.isolation : undefined,
     });
-    return { ...facts, finding, anomaly: kind, ...explanationField(anomaly?.explanation) };
+    return {
+      ...facts,
+      finding,
+      anomaly: kind,
+      ...toOptionalExplanationField(anomaly?.explanation),
+    };
   }
   if (exit === EXIT.nodeCrashed) {
     const line = record && (await readFatalLine(record));
-    return { ...facts, finding: nameCrash(cell.target, line), ...explanationField(line) };
+    return { ...facts, finding: nameCrash(cell.target, line), ...toOptionalExplanationField(line) };
   }
   if (exit === EXIT.pass) return facts;
-  return { ...facts, ...explanationField(describeFirstError(run) ?? why ?? undefined) };
+  return { ...facts, ...toOptionalExplanationField(describeFirstError(run) ?? why ?? undefined) };
 }
 
 /** @returns undefined if the run left no directory, or the directory was removed */
 export async function readOptionalRunRecord(
   directory: string | undefined,
-): Promise<RunRecord | undefined> {
+): Promise<LoadedRunDirectory | undefined> {
   if (directory === undefined) return undefined;
   try {
     return await readRunRecord(directory);
@@ -80,7 +85,7 @@ export async function readOptionalRunRecord(
 }
 
 /** @returns the name of the crash; undefined if no node crashed */
-export async function readCrashName(
+export async function readCrashSignature(
   cell: Combination,
   directory: string,
 ): Promise<string | undefined> {
@@ -89,11 +94,11 @@ export async function readCrashName(
   return nameCrash(cell.target, await readFatalLine(record));
 }
 
-export function explanationField(text: string | undefined): Pick<LoggedRun, 'sentence'> {
+export function toOptionalExplanationField(text: string | undefined): Pick<LoggedRun, 'sentence'> {
   return text === undefined || text === '' ? {} : { sentence: text };
 }
 
-async function readFatalLine({ exits, paths }: RunRecord): Promise<string | undefined> {
+async function readFatalLine({ exits, paths }: LoadedRunDirectory): Promise<string | undefined> {
   const crash = exits.find(hasCrashed);
   if (crash === undefined) return undefined;
   const { node, fatalLine, lastLines = [] } = crash;

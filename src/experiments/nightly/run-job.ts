@@ -3,21 +3,21 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Combination } from './combinations.ts';
 import { didRunTestStore, type LoggedRun } from './log.ts';
-import { writeError } from '../../results/write-error.ts';
+import { makeFileWriteError } from '../../results/write-error.ts';
 import type { SearchJson } from '../../sim/search/text.ts';
 import { type ChildRunResult, describeFirstError, runInChildProcess } from './child-run.ts';
 import {
-  readCrashName,
-  readSearchResult,
+  readCrashSignature,
+  readRunLogFields,
   type RunLogFields,
-  explanationField,
+  toOptionalExplanationField,
 } from './run-facts.ts';
 import { simulationLogFields } from './simulated-runs.ts';
 
 /** The error code of a failed write, such as on a full disk. Every further run would fail too. */
 export const WRITE_FAILED_ERROR_CODE = 'GONG-E041';
 
-export interface Job {
+export interface NightlyRunJob {
   readonly cell: Combination;
   readonly seed: string;
   readonly purpose: LoggedRun['purpose'];
@@ -34,7 +34,7 @@ export interface JobResult {
 }
 
 /** Executes a job. The signal interrupts the run, which still reports its result. */
-export type JobRunner = (job: Job, signal: AbortSignal) => Promise<JobResult>;
+export type JobRunner = (job: NightlyRunJob, signal: AbortSignal) => Promise<JobResult>;
 
 /** Runs each job in a child process. Only searches and store crashes keep their directories. */
 export function createChildJobRunner(where: {
@@ -62,12 +62,12 @@ async function preserveRunDirectory(result: JobResult, folder: string): Promise<
     await cp(from, directory, { recursive: true, verbatimSymlinks: true });
     return { ...result, facts: { ...facts, directory } };
   } catch (cause) {
-    return { ...result, facts, writeError: writeError(directory, cause).message };
+    return { ...result, facts, writeError: makeFileWriteError(directory, cause).message };
   }
 }
 
 async function runJobInDirectory(
-  job: Job,
+  job: NightlyRunJob,
   { resultsDir, suite }: { readonly resultsDir: string; readonly suite: string },
   signal: AbortSignal,
 ): Promise<JobResult> {
@@ -80,7 +80,7 @@ async function runJobInDirectory(
   if (!args.includes('--seed')) childArgs.push('--seed', seed);
   if (purpose === 'search') {
     const run = await runInChildProcess(['run', ...childArgs, '--suite', suite], signal);
-    return toJobResult(run, await readSearchResult(cell, run));
+    return toJobResult(run, await readRunLogFields(cell, run));
   }
   // With known failures, the first violation need not be the one that the run looks for.
   if (!args.includes('--expect')) childArgs.push('--stop-on-violation');
@@ -90,13 +90,16 @@ async function runJobInDirectory(
   const directory = run.result?.directory;
   if (directory === undefined || job.marks?.plantedIn !== 'client') return toJobResult(run, facts);
   // The exit code does not show a crash if the run also found the planted bug.
-  const crash = await readCrashName(cell, directory);
+  const crash = await readCrashSignature(cell, directory);
   return toJobResult(run, crash === undefined ? facts : { ...facts, crash, directory });
 }
 
 function logFieldsFromExit(run: ChildRunResult<unknown>): RunLogFields {
   const { exit } = run;
-  return { exit, ...(!didRunTestStore(exit) && explanationField(describeFirstError(run))) };
+  return {
+    exit,
+    ...(!didRunTestStore(exit) && toOptionalExplanationField(describeFirstError(run))),
+  };
 }
 
 function toJobResult({ seconds, errors }: ChildRunResult<unknown>, facts: RunLogFields): JobResult {

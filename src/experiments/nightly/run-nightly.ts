@@ -2,12 +2,12 @@ import { createHash } from 'node:crypto';
 import path from 'node:path';
 import { errorMessage, plural } from '../../lib/text.ts';
 import { type Combination, optionsToArgs, selectShard } from './combinations.ts';
-import { NightlyLog, type NightlyRunMarker } from './log.ts';
-import { exitCodeOf, failureMessage } from '../../lib/failure-message.ts';
+import { NightlyLog, type NightlyStartOrEndEntry } from './log.ts';
+import { exitCodeOf, formatErrorForTerminal } from '../../lib/failure-message.ts';
 import { lockFolder } from '../run/lock.ts';
 import { infrastructureReason, interruptionReasons } from '../outcome/outcome.ts';
 import { appendToJobSummary } from '../run/save.ts';
-import { onSignals, type Signals } from '../../lib/processes/signals.ts';
+import { installShutdownHandlers, type ShutdownSignalHandle } from '../../lib/processes/signals.ts';
 import { NightlyScheduler, type SchedulerOptions } from './scheduler.ts';
 import { addFailureReasons } from './outcome.ts';
 import { type NightlyResult, summarizeNightlyRun } from './result.ts';
@@ -41,7 +41,7 @@ export interface NightlyOptions extends SuiteRunOptions {
   readonly versionOf: (cell: Combination) => string;
   readonly buildOf?: SchedulerOptions['buildOf'];
   readonly runJob: JobRunner;
-  readonly signals: Pick<Signals, 'signal' | 'exit'>;
+  readonly signals: Pick<ShutdownSignalHandle, 'signal' | 'exit'>;
   readonly report: (text: string) => void;
 }
 
@@ -51,7 +51,9 @@ export async function runNightlySuite(options: SuiteRunOptions): Promise<SavedNi
   const revision = (await gongRevision()) ?? 'unknown';
   process.env[ARGV_SOURCE_ENV_VAR] = `${suite.file ?? 'gong nightly'}, suite ${suite.name}`;
   const versions = await computeVersionHashes(suite.combinations, revision);
-  using signals = onSignals('healing faults and saving the current run, then stopping the suite');
+  using signals = installShutdownHandlers(
+    'healing faults and saving the current run, then stopping the suite',
+  );
   const sendDigest = takeWebhookFromEnv(printProgress);
   const runJob = createChildJobRunner({ resultsDir, suite: suite.name });
   const nightly = { ...options, ...versions, runJob, signals, report: printProgress };
@@ -128,7 +130,7 @@ async function pruneAndSaveReports(
   options: NightlyOptions & {
     readonly folder: string;
     readonly log: NightlyLog;
-    readonly end: NightlyRunMarker | undefined;
+    readonly end: NightlyStartOrEndEntry | undefined;
   },
 ): Promise<NightlyResult> {
   const { folder, log, end, resultsDir, retentionMs, report } = options;
@@ -143,7 +145,7 @@ async function pruneAndSaveReports(
     if (end !== undefined) log.add({ ...end, type: 'end', at: new Date().toISOString(), exit });
     return result;
   } catch (error) {
-    report(failureMessage(error));
+    report(formatErrorForTerminal(error));
     const text = `the results could not be saved: ${errorMessage(error)}`;
     const failed = addFailureReasons(result, [{ exit: exitCodeOf(error), subject: null, text }]);
     // Files that were already written must not report a pass. On a full disk, the output is all that remains.
@@ -152,9 +154,12 @@ async function pruneAndSaveReports(
   }
 }
 
-type SuiteAndShard = Pick<NightlyRunMarker, 'suite' | 'shard'>;
+type SuiteAndShard = Pick<NightlyStartOrEndEntry, 'suite' | 'shard'>;
 
-function logNightlyRunStart(log: NightlyLog, { suite, shard }: SuiteAndShard): NightlyRunMarker {
+function logNightlyRunStart(
+  log: NightlyLog,
+  { suite, shard }: SuiteAndShard,
+): NightlyStartOrEndEntry {
   const suffix = shard === '1/1' ? suite : `${suite}-${shard.replace('/', '-of-')}`;
   const nameAt = (ms: number): string =>
     `${new Date(ms).toISOString().replaceAll(/[-:]|\.\d+/g, '')}-${suffix}`;
@@ -172,7 +177,7 @@ function logNightlyRunStart(log: NightlyLog, { suite, shard }: SuiteAndShard): N
 function findUnfinishedRun(
   { marks }: NightlyLog,
   which: SuiteAndShard,
-): NightlyRunMarker | undefined {
+): NightlyStartOrEndEntry | undefined {
   const last = marks.findLast(({ suite, shard }) => suite === which.suite && shard === which.shard);
   const isRecent = Date.now() - Date.parse(last?.at ?? '') < RESUME_WINDOW_MS;
   return last?.type === 'begin' && isRecent ? last : undefined;

@@ -1,13 +1,13 @@
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { NightlyLog } from './log.ts';
-import { sampleRun } from '../../report/testing/sample-run.ts';
+import { createSampleRunDirectory } from '../../report/testing/sample-run.ts';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { NightlyScheduler } from './scheduler.ts';
 
 test('attempts to reproduce a finding leave time for the combinations that have not run', async () => {
   using project = new ScratchProject();
-  using failed = await sampleRun({ isStale: true });
+  using failed = await createSampleRunDirectory({ isStale: true });
   const found = { exit: 1, finding: 'stale', directory: failed.paths.root };
   const night = new NightlyScheduler({
     name: 'n',

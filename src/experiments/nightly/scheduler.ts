@@ -9,9 +9,9 @@ import { shellQuote } from '../../report/index.ts';
 import { EXIT, type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
 import { chooseSelfTest } from './self-test-runs.ts';
 import { FindingReproducer } from './finding-repeats.ts';
-import { isStoreCrash, evaluateSelfTests } from './self-test-results.ts';
+import { isUnplantedStoreCrash, evaluateSelfTests } from './self-test-results.ts';
 import type { NightlySummaryInputs, NightlyFinding } from './result.ts';
-import { WRITE_FAILED_ERROR_CODE, type Job, type JobRunner } from './run-job.ts';
+import { WRITE_FAILED_ERROR_CODE, type NightlyRunJob, type JobRunner } from './run-job.ts';
 import { nextSeedRange, simulationArgs } from './simulated-runs.ts';
 import { estimateRunSeconds } from './suite.ts';
 import { runPaths } from '../../results/paths.ts';
@@ -68,8 +68,8 @@ export class NightlyScheduler {
     const old = log.runs.filter(
       (run) => run.night === name && run.version !== versions.get(run.cell),
     );
-    this.superseded = new Set(old.filter((run) => !survivesTargetChange(run)));
-    this.#carriedOver = new Set(old.filter(survivesTargetChange));
+    this.superseded = new Set(old.filter((run) => !countsAfterTargetChange(run)));
+    this.#carriedOver = new Set(old.filter(countsAfterTargetChange));
     this.#repeats = new FindingReproducer({ combinations, folder, runs: () => this.runs });
   }
 
@@ -121,7 +121,7 @@ export class NightlyScheduler {
   }
 
   /** Estimates a job's duration from the longest similar run or its configured duration. */
-  #estimateJobSeconds({ cell, purpose }: Pick<Job, 'cell' | 'purpose'>): number {
+  #estimateJobSeconds({ cell, purpose }: Pick<NightlyRunJob, 'cell' | 'purpose'>): number {
     const isSimulated = cell.simulated !== undefined;
     const known = this.runs
       .filter((run) => run.purpose === purpose && (run.seeds !== undefined) === isSimulated)
@@ -129,7 +129,7 @@ export class NightlyScheduler {
     return Math.max(purpose === 'search' ? estimateRunSeconds(cell) : 0, ...known);
   }
 
-  async #chooseNextJob(): Promise<Job | undefined> {
+  async #chooseNextJob(): Promise<NightlyRunJob | undefined> {
     const { log, name, simulatedSeeds, versionOf } = this.#options;
     const combinations = this.#activeCombinations();
     if (combinations.length === 0) return undefined;
@@ -163,16 +163,16 @@ export class NightlyScheduler {
   }
 
   /** A crash in a self-test counts only if an ordinary run with the same seed crashes too. */
-  #crashConfirmationJob(): Job | undefined {
+  #crashConfirmationJob(): NightlyRunJob | undefined {
     const last = this.runs.at(-1);
-    if (last === undefined || !isStoreCrash(last)) return undefined;
+    if (last === undefined || !isUnplantedStoreCrash(last)) return undefined;
     const cell = this.#activeCombinations().find(({ id }) => id === last.cell);
     const why = 'the store crashed in a self-test run with this seed';
     return cell && createBugSearchJob(cell, last.seed, why);
   }
 
   /** A suite can miss one planted bug by chance, so more are tried before it fails. */
-  #extraSelfTestJob(): Job | undefined {
+  #extraSelfTestJob(): NightlyRunJob | undefined {
     const real = this.runs.filter(({ seeds }) => seeds === undefined);
     const { blind } = evaluateSelfTests(real, []);
     const attempts = real.filter(({ purpose }) => purpose === 'control').length;
@@ -182,7 +182,7 @@ export class NightlyScheduler {
   }
 
   /** An interruption may have come between an infrastructure error and its retry. */
-  #pendingRetryJob(combinations: readonly Combination[]): Job | undefined {
+  #pendingRetryJob(combinations: readonly Combination[]): NightlyRunJob | undefined {
     const last = this.runs.at(-1);
     if (last?.purpose !== 'search' || last.abandoned !== undefined) return undefined;
     const cell = combinations.find(({ id }) => id === last.cell);
@@ -191,7 +191,7 @@ export class NightlyScheduler {
   }
 
   /** Plants a bug in a combination that has already run in this nightly run. */
-  #nextSelfTestJob(combinations: readonly Combination[]): Job | undefined {
+  #nextSelfTestJob(combinations: readonly Combination[]): NightlyRunJob | undefined {
     const seed = this.#freshSeed();
     const { log, name } = this.#options;
     const searches = this.runs.filter(({ purpose }) => purpose === 'search');
@@ -216,7 +216,9 @@ export class NightlyScheduler {
     return { cell, seed, purpose: 'control', args, why, marks };
   }
 
-  async #nextReproductionJob(combinations: readonly Combination[]): Promise<Job | undefined> {
+  async #nextReproductionJob(
+    combinations: readonly Combination[],
+  ): Promise<NightlyRunJob | undefined> {
     const spentS = this.runs
       .filter(({ purpose }) => purpose === 'repeat')
       .reduce((sum, { seconds }) => sum + seconds, 0);
@@ -249,7 +251,7 @@ export class NightlyScheduler {
   }
 
   /** Runs a job, and retries it once if it could not test the store. */
-  async #runWithRetry(job: Job): Promise<void> {
+  async #runWithRetry(job: NightlyRunJob): Promise<void> {
     const { report, signal } = this.#options;
     report(`${job.cell.id}   ${job.why}\n`);
     const first = await this.#runJobOnce(job, { isLast: false });
@@ -264,7 +266,7 @@ export class NightlyScheduler {
 
   /** @returns the log entry; undefined if a signal ended the run before it had a result */
   async #runJobOnce(
-    job: Job,
+    job: NightlyRunJob,
     { isLast }: { readonly isLast: boolean },
   ): Promise<LoggedRun | undefined> {
     const { cell, seed, purpose, marks } = job;
@@ -293,24 +295,24 @@ export class NightlyScheduler {
     report(`  exit ${exit ?? 'unknown'} after ${seconds.toFixed(0)} s${found}\n`);
     this.#abortReason ??= writeError;
     const isClean = exit === EXIT.pass && excused === undefined && cell.simulated === undefined;
-    if (isClean && directory !== undefined) await prunePassedRun(directory);
+    if (isClean && directory !== undefined) await deletePassedRunLargeFiles(directory);
     return run;
   }
 }
 
-function survivesTargetChange(run: LoggedRun): boolean {
+function countsAfterTargetChange(run: LoggedRun): boolean {
   if (run.purpose !== 'control') return run.purpose === 'repeat' || run.exit !== EXIT.pass;
-  return run.abandoned !== undefined || isStoreCrash(run);
+  return run.abandoned !== undefined || isUnplantedStoreCrash(run);
 }
 
-function createBugSearchJob(cell: Combination, seed: string, why: string): Job {
+function createBugSearchJob(cell: Combination, seed: string, why: string): NightlyRunJob {
   const args =
     cell.simulated === undefined ? optionsToArgs(cell.options) : simulationArgs(cell, seed);
   return { cell, seed, purpose: 'search', args, why };
 }
 
 /** Deletes the large files of a passed run, keeping its statistics, verdict and outcome. */
-export async function prunePassedRun(directory: string): Promise<void> {
+export async function deletePassedRunLargeFiles(directory: string): Promise<void> {
   const { history, cluster, opsCsv, staleCsv, report, logsDir, archiveDir } = runPaths(directory);
   // Run listings read the outcome from the last line of the cluster log.
   const outcome = (await readFile(cluster, 'utf8')).trimEnd().split('\n').at(-1) ?? '';

@@ -1,5 +1,5 @@
 import {
-  type DetectionCounts,
+  type PlantedBugDetectionCounts,
   hasDetectionRateDropped,
   explainLowDetection,
 } from './detection-rate.ts';
@@ -8,14 +8,14 @@ import { CLIENT_BUGS } from '../../targets/client-bugs.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 
 export interface SelfTestResults {
-  readonly controls: DetectionCounts;
+  readonly controls: PlantedBugDetectionCounts;
   /** The part of `controls` that was planted in the client. Results of earlier versions lack it. */
-  readonly clientControls?: DetectionCounts;
+  readonly clientControls?: PlantedBugDetectionCounts;
   /** Self-test runs whose violations `--expect` excused. They are not in `controls`. */
   readonly maskedControls?: number;
   /** Self-test runs in which the store crashed although the bug was in the client. They are not in `controls`. */
   readonly controlCrashes?: readonly LoggedRun[];
-  readonly earlierControls: DetectionCounts;
+  readonly earlierControls: PlantedBugDetectionCounts;
   /** The reason why the nightly run proved nothing; null if its self-tests passed. */
   readonly blind: string | null;
 }
@@ -36,7 +36,7 @@ export function evaluateSelfTests(
     controls: countDetections(current),
     clientControls: countDetections(current.filter(isBugPlantedInClient)),
     maskedControls: current.filter(({ isMasked }) => isMasked === true).length,
-    controlCrashes: current.filter(isStoreCrash),
+    controlCrashes: current.filter(isUnplantedStoreCrash),
     earlierControls: countDetections(comparable),
     // A real finding proves that the suite can detect bugs.
     blind: hasFinding ? null : (explainFailedSelfTests(current, comparable) ?? null),
@@ -67,7 +67,7 @@ function explainFailedSelfTests(
 }
 
 /** Returns true if the store crashed in a self-test whose planted bug cannot explain a crash. */
-export function isStoreCrash(run: LoggedRun): boolean {
+export function isUnplantedStoreCrash(run: LoggedRun): boolean {
   return isBugPlantedInClient(run) && (run.exit === EXIT.nodeCrashed || run.crash !== undefined);
 }
 
@@ -75,13 +75,13 @@ function isBugPlantedInClient({ plantedBug = '' }: LoggedRun): boolean {
   return CLIENT_BUGS.has(plantedBug);
 }
 
-function countDetections(runs: readonly LoggedRun[]): DetectionCounts {
+function countDetections(runs: readonly LoggedRun[]): PlantedBugDetectionCounts {
   const planted = runs
     .filter(
       ({ purpose, exit, isMasked }) =>
         purpose === 'control' && didRunTestStore(exit) && isMasked !== true,
     )
-    .filter((run) => !isStoreCrash(run));
+    .filter((run) => !isUnplantedStoreCrash(run));
   const found = planted.filter(({ exit }) => exit === EXIT.violation);
   return { planted: planted.length, found: found.length };
 }

@@ -11,7 +11,7 @@ import {
 import type { RunConfig } from '../run/options.ts';
 
 /** A self-test run: one combination of the suite with a planted bug that the run must detect. */
-export interface SelfTest {
+export interface PlantedBugRunSpec {
   readonly cell: Combination;
   readonly plantedBug: string;
   readonly plantedIn: NonNullable<LoggedRun['plantedIn']>;
@@ -19,7 +19,7 @@ export interface SelfTest {
 }
 
 /** The properties of a combination that decide whether a bug can have an effect. */
-interface CombinationTraits {
+interface BugTriggerConditions {
   readonly workload: Workload;
   readonly nodes: number;
   /** The entries of `--nemesis`. */
@@ -28,14 +28,14 @@ interface CombinationTraits {
   readonly confirmsReads: boolean;
 }
 
-const hasLocks = ({ workload }: CombinationTraits): boolean =>
+const hasLocks = ({ workload }: BugTriggerConditions): boolean =>
   workload.functions.includes('acquire');
-const killsAll = ({ faults }: CombinationTraits): boolean => faults.includes('kill:all');
-const isolatesLeader = ({ faults, nodes }: CombinationTraits): boolean =>
+const killsAll = ({ faults }: BugTriggerConditions): boolean => faults.includes('kill:all');
+const isolatesLeader = ({ faults, nodes }: BugTriggerConditions): boolean =>
   nodes >= 3 && faults.some((word) => /^partition(:leader(-minority)?)?$/.test(word));
 
 /** The bugs of the reference node that need no fault, and the combinations they affect. */
-const BUGS_NEEDING_NO_FAULT: Readonly<Record<string, (traits: CombinationTraits) => boolean>> = {
+const BUGS_NEEDING_NO_FAULT: Readonly<Record<string, (traits: BugTriggerConditions) => boolean>> = {
   'lock-granted-while-held': hasLocks,
   'lock-released-by-others': hasLocks,
   'token-starts-again': hasLocks,
@@ -44,7 +44,7 @@ const BUGS_NEEDING_NO_FAULT: Readonly<Record<string, (traits: CombinationTraits)
 };
 
 /** The bugs of the reference node that need a fault. Some runs miss them by chance. */
-const FAULT_TRIGGERED_BUGS: Readonly<Record<string, (traits: CombinationTraits) => boolean>> = {
+const FAULT_TRIGGERED_BUGS: Readonly<Record<string, (traits: BugTriggerConditions) => boolean>> = {
   'stale-leader-read': (traits) =>
     isolatesLeader(traits) && traits.confirmsReads && hasReads(traits.workload),
   'commit-without-quorum': isolatesLeader,
@@ -74,11 +74,14 @@ const HARD_TO_TRIGGER_BUGS: ReadonlySet<string> = new Set([
 ]);
 
 /** Lists the planted bugs that can have an effect on a combination. */
-export function listPlantedBugs(options: CombinationOptions, config: RunConfig): readonly string[] {
+export function listApplicablePlantedBugs(
+  options: CombinationOptions,
+  config: RunConfig,
+): readonly string[] {
   const { workload, nodes, readMode, readFrom, target, endpoints, isInContainers } = config;
   const ofClients = listClientBugs(config);
   if (options['target'] !== 'raft' || isInContainers || endpoints !== undefined) return ofClients;
-  const traits: CombinationTraits = {
+  const traits: BugTriggerConditions = {
     workload,
     nodes,
     faults: String(options['nemesis'])
@@ -120,7 +123,7 @@ export function chooseSelfTest(
   combinations: readonly Combination[],
   past: readonly LoggedRun[],
   { night, seed }: { readonly night: string; readonly seed: string },
-): SelfTest | undefined {
+): PlantedBugRunSpec | undefined {
   const controls = past.filter(({ purpose }) => purpose === 'control');
   const lastOfPair = new Map(controls.map((run, i) => [`${run.cell} ${run.plantedBug}`, i]));
   const lastOfBug = new Map(controls.map(({ plantedBug }, i) => [plantedBug, i]));

@@ -3,7 +3,7 @@ import type { LoggedRun } from './log.ts';
 import { seedRanges } from './simulated.ts';
 import type { SearchJson } from '../../sim/search/text.ts';
 import { type ChildRunResult, describeFirstError } from './child-run.ts';
-import type { Job } from './run-job.ts';
+import type { NightlyRunJob } from './run-job.ts';
 
 /** Returns the next seed range that a combination has not searched yet, if any. */
 export function nextSeedRange(
@@ -25,7 +25,7 @@ export function simulationArgs({ options }: Combination, seeds: string): readonl
 }
 
 export function simulationLogFields(
-  { cell, purpose, args }: Pick<Job, 'cell' | 'purpose' | 'args'>,
+  { cell, purpose, args }: Pick<NightlyRunJob, 'cell' | 'purpose' | 'args'>,
   run: ChildRunResult<SearchJson>,
 ): Partial<LoggedRun> {
   const seeds = args[args.indexOf('--seeds') + 1] ?? '';

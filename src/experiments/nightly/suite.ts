@@ -7,7 +7,7 @@ import {
   type Combination,
   type CombinationOptions,
   expandSuite,
-  type TargetDefaults,
+  type DefaultWorkloadsAndFaults,
 } from './combinations.ts';
 import {
   lacksSimulatedTarget,
@@ -21,7 +21,7 @@ import { usageError } from '../../lib/failure-message.ts';
 import { parseDurationFlag, requireOneOf } from '../run/flag-values.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts';
 import { DEFAULT_RUN_FLAGS } from '../run/defaults.ts';
-import { listPlantedBugs, listSimulatedBugs } from './self-test-runs.ts';
+import { listApplicablePlantedBugs, listSimulatedBugs } from './self-test-runs.ts';
 
 /** The configuration that applies if there is no configuration file. */
 const DEFAULT_CONFIG: GongConfig = { suites: { nightly: {} } };
@@ -83,7 +83,7 @@ export async function readSuite(
     requireOneOf('workload', workload, workloads.keys());
   const budgetNs = parseDurationFlag('--budget', budget ?? suite.budget ?? DEFAULT_TIME_BUDGET);
   const all = deduplicateCombinations(
-    await expandSuite(applyDefaultDuration(suite, budgetNs), findTargetDefaults),
+    await expandSuite(applyDefaultDuration(suite, budgetNs), findDefaultWorkloadAndFaults),
   );
   const combinations: Combination[] = [];
   const skipped: string[] = [];
@@ -91,7 +91,10 @@ export async function readSuite(
     const run = await validateCombination(combination.options);
     if (run instanceof UserError) skipped.push(`${combination.id}: ${run.message}`);
     else
-      combinations.push({ ...combination, plantedBugs: listPlantedBugs(combination.options, run) });
+      combinations.push({
+        ...combination,
+        plantedBugs: listApplicablePlantedBugs(combination.options, run),
+      });
   }
   if (combinations.length === 0) {
     throw usageError({
@@ -193,7 +196,9 @@ export function toRunFlags(options: CombinationOptions): RunFlags {
 }
 
 /** Returns the target's default workload and the default faults that it supports. */
-async function findTargetDefaults(options: CombinationOptions): Promise<TargetDefaults> {
+async function findDefaultWorkloadAndFaults(
+  options: CombinationOptions,
+): Promise<DefaultWorkloadsAndFaults> {
   const { workload } = await readRunConfig(toRunFlags(options));
   const nemeses: string[] = [];
   for (const nemesis of DEFAULT_NEMESES) {

@@ -17,7 +17,7 @@ export function nightlyMarkdown(result: NightlyResult): string {
   const sections = [
     formatHeadline(result),
     ...result.findings.map(formatFindingSection),
-    formatProblemsSection(result),
+    formatNotRunSection(result),
     formatCombinationTable(result),
   ].filter((lines) => lines.length > 0);
   return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
@@ -32,11 +32,11 @@ function formatHeadline(result: NightlyResult): readonly string[] {
     `# ${escapeMarkdown(`${suite}, ${startedAt.slice(0, 10)}`)}: ${found}`,
     '',
     `${plural(runs, 'run')} covering ${ran} of ${plural(all.length, 'combination')} in ` +
-      `${formatRunTime(seconds)}; exit ${exit}, ${exitCodeName(exit)}.`,
+      `${formatElapsedSeconds(seconds)}; exit ${exit}, ${exitCodeName(exit)}.`,
     '',
     ...outcomeMarkdown(result),
     describeSelfTests(result),
-    ...[...describeCrashes(result), ...describePrograms(result)].flatMap((line) => [
+    ...[...describeSelfTestCrashes(result), ...describePrograms(result)].flatMap((line) => [
       '',
       escapeMarkdown(line),
     ]),
@@ -44,7 +44,7 @@ function formatHeadline(result: NightlyResult): readonly string[] {
 }
 
 /** Describes each store crash in a self-test. The lines are also JUnit test case names. */
-export function describeCrashes({ controlCrashes = [] }: NightlyResult): readonly string[] {
+export function describeSelfTestCrashes({ controlCrashes = [] }: NightlyResult): readonly string[] {
   return controlCrashes.map(
     ({ cell, seed, crash = 'a node crashed', directory = 'no directory' }) =>
       `Crash in a self-test run of ${cell}, seed ${seed}: ${crash} (${directory})`,
@@ -131,7 +131,7 @@ function formatFindingSection({ name, sentence, runs, again }: NightlyFinding): 
   ];
 }
 
-function formatProblemsSection({ problems: notRun }: NightlyResult): readonly string[] {
+function formatNotRunSection({ problems: notRun }: NightlyResult): readonly string[] {
   const items = notRun.slice(0, LISTED_PROBLEMS_MAX).map((line) => `- ${escapeMarkdown(line)}`);
   return items.length === 0 ? [] : ['## Not run', '', ...items];
 }
@@ -145,6 +145,6 @@ function formatCombinationTable({ cells: all }: NightlyResult): readonly string[
   return ['## Combinations', '', ...head, ...rows];
 }
 
-function formatRunTime(seconds: number): string {
+function formatElapsedSeconds(seconds: number): string {
   return seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;
 }

@@ -5,11 +5,11 @@ import { afterAll, expect, test } from 'vitest';
 import { propertyTestRuns } from '../../../checker/testing/runs.ts';
 import { type CapturedCommandOutput, runWithCapturedOutput } from '../../dev/testing/captured.ts';
 import { FLAWED_RUN_ARGS, ScratchProject } from '../../dev/testing/scratch-project.ts';
-import { ScriptedRuns, SCRIPTED_OUTCOMES } from '../../dev/testing/scripted-runs.ts';
+import { FakeRunPerformer, SCRIPTED_OUTCOMES } from '../../dev/testing/scripted-runs.ts';
 
 // ../nightly/outcome.property.test.ts checks the same property for nightly runs and their merges.
 
-const scripted = new ScriptedRuns();
+const scripted = new FakeRunPerformer();
 afterAll(() => scripted[Symbol.dispose]());
 
 /** The documented precedence of exit codes, most severe first. */

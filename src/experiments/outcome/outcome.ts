@@ -2,7 +2,7 @@ import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import { EXIT, type ExitCode, toKnownExitCode, worstExit } from '../../lib/exit-codes.ts';
 
 /** Violations of one kind that `--expect` or a documented weakness of the target excuses. */
-export interface ExcusedAnomaly {
+export interface ExcusedAnomalyCount {
   readonly kind: AnomalyKind;
   readonly count: number;
   /** The reason given in the `--expect` entry, or the note of the documented weakness. */
@@ -20,7 +20,7 @@ export interface RunOutcome {
   readonly task?: string | undefined;
   /** True for a self-test or shrinking run, which fails on purpose. */
   readonly isAuxiliary?: boolean | undefined;
-  readonly excused?: readonly ExcusedAnomaly[] | undefined;
+  readonly excused?: readonly ExcusedAnomalyCount[] | undefined;
 }
 
 export interface FailureReason {
@@ -34,10 +34,10 @@ export interface FailureReason {
   readonly directory?: string;
 }
 
-export interface ExcusedViolations {
+export interface ExcusedRunsSummary {
   readonly subject: string;
   readonly runs: { readonly count: number; readonly of: number };
-  readonly anomalies: readonly ExcusedAnomaly[];
+  readonly anomalies: readonly ExcusedAnomalyCount[];
   /** The directory of the first run with an excused violation. */
   readonly directory?: string;
 }
@@ -47,7 +47,7 @@ export interface OverallOutcome {
   readonly exit: ExitCode;
   /** Sorted by the precedence of their exit codes. */
   readonly reasons: readonly FailureReason[];
-  readonly excused: readonly ExcusedViolations[];
+  readonly excused: readonly ExcusedRunsSummary[];
 }
 
 const RETRYABLE_EXIT_CODES: ReadonlySet<ExitCode> = new Set([
@@ -136,7 +136,7 @@ function collectFailureReasons(
 function collectExcusedViolations(
   subject: string,
   runs: readonly RunOutcome[],
-): readonly ExcusedViolations[] {
+): readonly ExcusedRunsSummary[] {
   const affected = runs.filter(({ excused = [] }) => excused.length > 0);
   if (affected.length === 0) return [];
   const byKind = Map.groupBy(

@@ -1,6 +1,6 @@
 import { type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { exitCodeOf } from '../../lib/failure-message.ts';
-import { printFailure } from '../../report/text/print-failure.ts';
+import { printAndForwardError } from '../../report/text/print-failure.ts';
 import type { OverallOutcome } from './outcome.ts';
 import { exitCodeName } from '../../report/index.ts';
 import { suiteElement } from '../../report/junit-elements.ts';
@@ -22,7 +22,7 @@ export async function publishReports(
     try {
       await step();
     } catch (error) {
-      printFailure(error);
+      printAndForwardError(error);
       exits.push(exitCodeOf(error));
     }
   }

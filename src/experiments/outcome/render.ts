@@ -1,9 +1,9 @@
 import { exitCodeName } from '../../report/index.ts';
 import type { Suite, TestCase } from '../../report/junit-elements.ts';
 import { escapeMarkdown, sanitizeLine, truncate } from '../../report/markdown.ts';
-import { type Html, html } from '../../report/html/html.ts';
+import { type SafeHtml, html } from '../../report/html/html.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
-import type { ExcusedViolations, FailureReason, OverallOutcome } from './outcome.ts';
+import type { ExcusedRunsSummary, FailureReason, OverallOutcome } from './outcome.ts';
 import { plural } from '../../lib/text.ts';
 
 /** JUnit reports these exit codes as failures of the store, and all others as test errors. */
@@ -22,7 +22,7 @@ function describeFailureReason(reason: FailureReason): string {
 }
 
 /** Returns `excused: cached, 8 of 8 runs: 412 × stale-read (a cache serves reads)`. */
-function describeExcusedViolations(excused: ExcusedViolations): string {
+function describeExcusedViolations(excused: ExcusedRunsSummary): string {
   const kinds = excused.anomalies.map(({ kind, count }) => `${count} × ${kind}`).join(', ');
   const excuses = [...new Set(excused.anomalies.flatMap(({ excuse }) => excuse ?? []))];
   const why = excuses.length === 0 ? '' : ` (${excuses.join('; ')})`;
@@ -47,7 +47,7 @@ export function outcomeMarkdown(outcome: OverallOutcome): readonly string[] {
   return items.length === 0 ? [] : [...items, ''];
 }
 
-export function outcomeHtml(outcome: OverallOutcome): Html {
+export function outcomeHtml(outcome: OverallOutcome): SafeHtml {
   const items = outcomeLines(outcome).map((line) => html`<li>${line}</li>`);
   return items.length === 0
     ? html``

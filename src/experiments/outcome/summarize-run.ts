@@ -1,8 +1,8 @@
-import { type FoundAnomaly, findAnomalies } from '../../report/anomalies.ts';
+import { type AnomalyKindTally, findAnomalies } from '../../report/anomalies.ts';
 import {
   describeNodeExit,
   hasCrashed,
-  type RunRecord,
+  type LoadedRunDirectory,
   listThresholdResults,
 } from '../../report/index.ts';
 import { EXIT, type ExitCode, toKnownExitCode, worstExit } from '../../lib/exit-codes.ts';
@@ -11,7 +11,7 @@ import type { RunOutcome } from './outcome.ts';
 /** The facts of one run directory that affect the outcome of a set of runs. */
 export interface RunSummary extends Pick<RunOutcome, 'why' | 'excused'> {
   readonly exit: ExitCode;
-  readonly anomalies: readonly FoundAnomaly[];
+  readonly anomalies: readonly AnomalyKindTally[];
 }
 
 /**
@@ -23,7 +23,7 @@ export interface RunSummary extends Pick<RunOutcome, 'why' | 'excused'> {
  *   while the reports were written, which the directory does not record.
  */
 export async function summarizeRun(
-  record: RunRecord,
+  record: LoadedRunDirectory,
   options: { readonly honorsPromise: boolean; readonly exit?: ExitCode | undefined },
 ): Promise<RunSummary> {
   const hint = explainUnusedExpectations(record);
@@ -31,10 +31,10 @@ export async function summarizeRun(
     ...anomaly,
     explanation: `${anomaly.explanation}${hint}`,
   }));
-  const isExcused = ({ excusedBy }: FoundAnomaly): boolean =>
+  const isExcused = ({ excusedBy }: AnomalyKindTally): boolean =>
     excusedBy === 'expectation' || (excusedBy === 'promise' && options.honorsPromise);
   const unexcused = anomalies.find((anomaly) => !isExcused(anomaly));
-  const failures = listFailures(record);
+  const failures = listNonViolationFailures(record);
   const recorded = options.exit ?? toKnownExitCode(record.outcome?.exit ?? null);
   const isAllExcused = anomalies.length > 0 && unexcused === undefined;
   const exit =
@@ -53,7 +53,7 @@ export async function summarizeRun(
 }
 
 /** Returns a hint if an `--expect` entry has expired or none matches the run, or else ''. */
-function explainUnusedExpectations({ outcome, manifest }: RunRecord): string {
+function explainUnusedExpectations({ outcome, manifest }: LoadedRunDirectory): string {
   if (!outcome?.expectations || manifest === undefined) return '';
   const { file, entries, others } = outcome.expectations;
   const expired = entries.find((entry) => entry.outcome === 'expired')?.expectation;
@@ -64,7 +64,9 @@ function explainUnusedExpectations({ outcome, manifest }: RunRecord): string {
 }
 
 /** Lists every failure of a run other than a violation, with the exit code that it causes. */
-function listFailures(record: RunRecord): readonly { exit: ExitCode; why: string }[] {
+function listNonViolationFailures(
+  record: LoadedRunDirectory,
+): readonly { exit: ExitCode; why: string }[] {
   const { exits, gateFailures, statistics, verdict, outcome } = record;
   const failures: { exit: ExitCode; why: string }[] = [];
   const add = (exit: ExitCode, why: string): void => void failures.push({ exit, why });

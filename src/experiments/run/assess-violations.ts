@@ -1,16 +1,16 @@
 import { classifyRunViolations } from '../../analysis/anomalies/classify.ts';
 import { summarizeViolations } from '../../analysis/anomalies/excuses.ts';
 import type { AnalysisLimits } from '../../analysis/judge/analysis-budget.ts';
-import type { DocumentedAnomalies, FoundAnomaly } from '../../results/anomalies.ts';
-import type { AppliedExpectations } from '../../results/expectations.ts';
+import type { DocumentedAnomalies, AnomalyKindTally } from '../../results/anomalies.ts';
+import type { KnownViolationsReport } from '../../results/expectations.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import { applyExpectations, type ExpectationFile } from './expectations.ts';
+import { applyExpectations, type KnownViolationsFile } from './expectations.ts';
 
 export interface ViolationAssessment {
-  readonly anomalies: readonly FoundAnomaly[];
+  readonly anomalies: readonly AnomalyKindTally[];
   /** Absent without `--expect`. */
-  readonly expectations?: AppliedExpectations;
+  readonly expectations?: KnownViolationsReport;
 }
 
 /** Classifies a run's violations, and applies `--expect` and the documented weaknesses. */
@@ -20,7 +20,7 @@ export async function assessViolations(
     readonly paths: Pick<RunPaths, 'history' | 'cluster'>;
     readonly run: Parameters<typeof applyExpectations>[1];
     readonly documented: DocumentedAnomalies;
-    readonly expected: ExpectationFile | undefined;
+    readonly expected: KnownViolationsFile | undefined;
     readonly limits: AnalysisLimits;
   },
 ): Promise<ViolationAssessment> {

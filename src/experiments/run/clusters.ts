@@ -6,13 +6,24 @@ export interface ClusterKind {
   readonly capabilities: ReadonlySet<Capability>;
 }
 
-const NODE_CAPABILITIES = ['processes', 'links', 'hooks', 'membership', 'leadership'] as const;
+const MANAGED_CLUSTER_CAPABILITIES = [
+  'processes',
+  'links',
+  'hooks',
+  'membership',
+  'leadership',
+] as const;
 
 export const LOCAL_CLUSTER_KIND: ClusterKind = {
   about:
     'local processes with proxied links (--cluster local); membership, leadership and damage ' +
     'faults need support from the target',
-  capabilities: new Set<Capability>([...NODE_CAPABILITIES, 'damage', 'bandwidth', 'restarts']),
+  capabilities: new Set<Capability>([
+    ...MANAGED_CLUSTER_CAPABILITIES,
+    'damage',
+    'bandwidth',
+    'restarts',
+  ]),
 };
 
 const DOCKER_CLUSTER_KIND: ClusterKind = {
@@ -20,7 +31,7 @@ const DOCKER_CLUSTER_KIND: ClusterKind = {
     'Docker containers (--cluster docker); membership, leadership and damage faults need ' +
     'support from the target; clock faults need nodes that read the time through libc',
   capabilities: new Set<Capability>([
-    ...NODE_CAPABILITIES,
+    ...MANAGED_CLUSTER_CAPABILITIES,
     'loss',
     'bandwidth',
     'restarts',

@@ -5,7 +5,7 @@ import { summarizeViolations } from '../../analysis/anomalies/excuses.ts';
 import { ANOMALY_KINDS } from '../../contracts/anomaly.ts';
 import type { ConsistencyPromise } from '../../contracts/target.ts';
 import type { Workload } from '../../contracts/workload.ts';
-import { findWeaknessProblem } from '../../targets/file/definition.ts';
+import { findMalformedWeakness } from '../../targets/file/definition.ts';
 import { documentedAnomalies, requireKnownFaults } from './documented-anomalies.ts';
 import { describeDocumentedAnomalies } from './system.ts';
 
@@ -68,7 +68,7 @@ test.each<[object, RegExp]>([
   [{ weaknesses: [{ allows: ['lost-write'] }] }, /^weaknesses\[0\]\.note /],
   [{ weaknesses: [{ allows: ['lost-write'], note: 'n', fault: ['kill'] }] }, /\.fault\b/],
 ])("a target file's consistency promise with %j is rejected", (fields, problem) => {
-  expect(findWeaknessProblem({ ...CACHED, ...fields })).toMatch(problem);
+  expect(findMalformedWeakness({ ...CACHED, ...fields })).toMatch(problem);
 });
 
 test('a documented weakness that names an unknown fault is rejected', () => {

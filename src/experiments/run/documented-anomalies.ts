@@ -30,7 +30,7 @@ function weaknessesOfGuarantee(promise: ConsistencyPromise): readonly Weakness[]
 }
 
 /** Returns why `kind` or `kind:shape` is not a fault, or undefined if it is one. */
-export function validateFaultName(name: string): string | undefined {
+export function findFaultNameProblem(name: string): string | undefined {
   const [kind = '', ...rest] = name.split(':');
   const shapes = nemeses.get(kind)?.shapes.map(({ shape }) => shape);
   if (shapes === undefined) return `the fault kinds are ${[...nemeses.keys()].join(', ')}`;
@@ -41,7 +41,7 @@ export function validateFaultName(name: string): string | undefined {
 /** @throws UserError (`usage`, GONG-E550) if a weakness names a fault that does not exist */
 export function requireKnownFaults({ weaknesses = [] }: ConsistencyPromise, target: string): void {
   for (const name of weaknesses.flatMap(({ faults = [] }) => faults)) {
-    const why = validateFaultName(name);
+    const why = findFaultNameProblem(name);
     if (why === undefined) continue;
     throw usageError({
       code: 'GONG-E550',

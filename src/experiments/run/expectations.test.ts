@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import type { InjectedFault } from '../../analysis/anomalies/excuses.ts';
+import type { FaultKindAndShape } from '../../analysis/anomalies/excuses.ts';
 import { ANOMALY_KINDS, type AnomalyKind } from '../../contracts/anomaly.ts';
-import type { Violation } from '../../analysis/anomalies/violation.ts';
+import type { ViolationGroup } from '../../analysis/anomalies/violation.ts';
 import { describeExpectations } from '../../report/index.ts';
-import type { Expectation } from '../../results/expectations.ts';
+import type { KnownViolationEntry } from '../../results/expectations.ts';
 import { exitCodeOfVerdict } from '../../results/verdict-exit.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { applyExpectations, loadExpectations, readExpectations } from './expectations.ts';
@@ -21,7 +21,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-const ENTRY: Expectation = {
+const ENTRY: KnownViolationEntry = {
   target: 'raft',
   workload: 'register',
   check: 'linearizable',
@@ -45,13 +45,13 @@ function makeVerdict(
 }
 
 const apply = (
-  entries: readonly Expectation[],
+  entries: readonly KnownViolationEntry[],
   verdict: JudgeVerdict | undefined,
   run: typeof RUN = RUN,
 ) => {
   const named = verdict?.failures.map(({ key, couldNotPlace: { f } }) => ({ key, f })) ?? [];
   const unnamed = (verdict?.keys.invalid ?? 0) > named.length ? [{ key: 'k99', f: 'read' }] : [];
-  const violations = [...named, ...unnamed].map((each): Violation => {
+  const violations = [...named, ...unnamed].map((each): ViolationGroup => {
     return { ...each, kind: 'other', count: 1, explanation: '' };
   });
   return applyExpectations({ file: 'known.json', entries }, run, verdict, {
@@ -99,9 +99,9 @@ test('failed keys that the verdict does not list are excused only by an entry wi
 });
 
 function excuses(
-  entry: Partial<Expectation>,
+  entry: Partial<KnownViolationEntry>,
   kinds: readonly AnomalyKind[],
-  faults: readonly InjectedFault[] = [],
+  faults: readonly FaultKindAndShape[] = [],
 ): boolean {
   const violations = kinds.map((kind) => ({
     kind,
@@ -118,8 +118,10 @@ function excuses(
 }
 
 test('an --expect entry excuses only its anomaly kinds, even on a key that has several kinds', () => {
-  const covered = (entry: Partial<Expectation>, first: AnomalyKind): readonly AnomalyKind[] =>
-    ANOMALY_KINDS.filter((kind) => excuses(entry, [first, kind]));
+  const covered = (
+    entry: Partial<KnownViolationEntry>,
+    first: AnomalyKind,
+  ): readonly AnomalyKind[] => ANOMALY_KINDS.filter((kind) => excuses(entry, [first, kind]));
   expect(covered({ kinds: ['stale-read'] }, 'stale-read')).toEqual(['stale-or-lost', 'stale-read']);
   expect(covered({ kinds: ['lost-write'] }, 'lost-write')).toEqual([
     'lost-write',

@@ -1,25 +1,25 @@
 import type { ValueNode } from '@humanwhocodes/momoa';
-import type { Classification } from '../../analysis/anomalies/classify.ts';
+import type { RunViolationsAndFaults } from '../../analysis/anomalies/classify.ts';
 import { matchesExpectation } from '../../analysis/anomalies/excuses.ts';
-import type { Violation } from '../../analysis/anomalies/violation.ts';
+import type { ViolationGroup } from '../../analysis/anomalies/violation.ts';
 import { ANOMALY_KINDS } from '../../contracts/anomaly.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import { warnOfEntriesWithoutKinds } from '../../report/known-failures.ts';
 import type {
-  AppliedExpectation,
-  AppliedExpectations,
-  Expectation,
+  KnownViolationResult,
+  KnownViolationsReport,
+  KnownViolationEntry,
 } from '../../results/expectations.ts';
 import { readTextFile } from '../../results/text-file.ts';
-import { validateFaultName } from './documented-anomalies.ts';
+import { findFaultNameProblem } from './documented-anomalies.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { DocumentError, parseDocument } from '../../results/json-document.ts';
+import { DocumentError, parseJsonWithPositions } from '../../results/json-document.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { errorMessage } from '../../lib/text.ts';
 
-export interface ExpectationFile {
+export interface KnownViolationsFile {
   readonly file: string;
-  readonly entries: readonly Expectation[];
+  readonly entries: readonly KnownViolationEntry[];
 }
 
 const ALLOWED_ENTRY_FIELDS: ReadonlySet<string> = new Set([
@@ -46,7 +46,7 @@ const warned = new Set<string>();
  *
  * @throws UserError (`usage`): GONG-E182 if the file is unreadable, GONG-E183 if it is invalid
  */
-export async function readExpectations(file: string): Promise<ExpectationFile> {
+export async function readExpectations(file: string): Promise<KnownViolationsFile> {
   let text: string;
   try {
     text = readTextFile(file);
@@ -80,7 +80,7 @@ export async function readExpectations(file: string): Promise<ExpectationFile> {
 export async function loadExpectations(flags: {
   readonly expect?: string;
   readonly stopOnViolation?: boolean;
-}): Promise<ExpectationFile | undefined> {
+}): Promise<KnownViolationsFile | undefined> {
   if (flags.expect === undefined) return undefined;
   if (flags.stopOnViolation === true) {
     throw usageError({
@@ -102,14 +102,14 @@ export async function loadExpectations(flags: {
   return expected;
 }
 
-function readEntries(text: string): readonly Expectation[] {
-  const { body } = parseDocument(text, 'json');
+function readEntries(text: string): readonly KnownViolationEntry[] {
+  const { body } = parseJsonWithPositions(text, 'json');
   if (body.type !== 'Array')
     throw new DocumentError(body.loc.start, 'expected an array of entries');
   return body.elements.map(({ value }, i) => readEntry(value, `[${i}]`));
 }
 
-function readEntry(entry: ValueNode, location: string): Expectation {
+function readEntry(entry: ValueNode, location: string): KnownViolationEntry {
   if (entry.type !== 'Object')
     throw new DocumentError(entry.loc.start, `${location} must be an object`);
   const fields = new Map<string, string | readonly string[]>();
@@ -122,11 +122,11 @@ function readEntry(entry: ValueNode, location: string): Expectation {
     }
     if (fields.has(field)) throw new DocumentError(name.loc.start, `${at} appears twice`);
     if (field === 'kinds' || field === 'faults') {
-      const findProblem = field === 'kinds' ? validateAnomalyKind : validateFaultName;
+      const findProblem = field === 'kinds' ? findAnomalyKindProblem : findFaultNameProblem;
       fields.set(field, readValidatedNames(value, at, findProblem));
       continue;
     }
-    const wrong = validateFieldValue(field, value);
+    const wrong = findFieldValueProblem(field, value);
     if (wrong !== undefined) throw new DocumentError(value.loc.start, `${at} ${wrong}`);
     if (value.type === 'String') fields.set(field, value.value);
   }
@@ -158,13 +158,13 @@ function readValidatedNames(
   });
 }
 
-function validateAnomalyKind(name: string): string | undefined {
+function findAnomalyKindProblem(name: string): string | undefined {
   if (ANOMALY_KINDS.some((kind) => kind === name)) return undefined;
   return `the anomaly kinds are ${ANOMALY_KINDS.join(', ')}`;
 }
 
 /** Returns why the field cannot have this value, or undefined if the value is valid. */
-function validateFieldValue(field: string, node: ValueNode): string | undefined {
+function findFieldValueProblem(field: string, node: ValueNode): string | undefined {
   if (node.type !== 'String' || node.value === '') return 'must be a non-empty string';
   const shown = JSON.stringify(node.value.slice(0, 60));
   if (field === 'check' && node.value !== EXCUSABLE_CHECK_NAME) {
@@ -189,17 +189,17 @@ function isValidDate(text: string): boolean {
  * @param verdict - if undefined, no entry is reported as seen or as no longer seen
  */
 export function applyExpectations(
-  { file, entries }: ExpectationFile,
+  { file, entries }: KnownViolationsFile,
   run: { readonly target: string; readonly workload: string; readonly today: string },
   verdict: JudgeVerdict | undefined,
-  { violations, faults }: Classification,
-): AppliedExpectations {
+  { violations, faults }: RunViolationsAndFaults,
+): KnownViolationsReport {
   const { target, workload, today } = run;
-  const isCovered = (entry: Expectation, violation: Violation): boolean =>
+  const isCovered = (entry: KnownViolationEntry, violation: ViolationGroup): boolean =>
     matchesExpectation(entry, violation, { verdict, faults });
   const isComplete = verdict !== undefined && verdict.keys.unknown === 0;
   const own = entries.filter((each) => each.target === target && each.workload === workload);
-  const applied = own.map((expectation): AppliedExpectation => {
+  const applied = own.map((expectation): KnownViolationResult => {
     const covered = violations.filter((violation) => isCovered(expectation, violation));
     const keys = new Set(covered.map(({ key }) => key)).size;
     const isExpired = today > expectation.expires;

@@ -8,7 +8,7 @@ import type { ConsistencyPromise, Target } from '../../contracts/target.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import { workloads } from '../../../workloads/index.ts';
 import {
-  chooseRunInterpretation,
+  chooseRunModelOrIsolation,
   STRICT_SERIALIZABLE,
 } from '../../analysis/judge/interpretation.ts';
 import { usageError } from '../../lib/failure-message.ts';
@@ -74,7 +74,7 @@ export function selectIsolationLevel(
   const level = levels.find((candidate) => candidate === canonicalLevelName(lowered ?? promised));
   if (level === undefined)
     throw unsupportedLevelError(target.name, 'guarantee', requested ?? '', levels);
-  const { type } = chooseRunInterpretation({
+  const { type } = chooseRunModelOrIsolation({
     model: workload.model,
     isolation: level,
     isolationBy: workload.isolationBy,

@@ -8,7 +8,7 @@ import { parseDurationFlag, parseIntegerFlag, parseRateFlag, splitSetting } from
 const CONCURRENCY_MAX = 10_000;
 /** Node.js timers overflow after about 24 days. */
 const OPERATION_TIMEOUT_NS_MAX = 24 * 24 * 3600 * SECOND;
-const WORKLOAD_PREFIX = 'workload.';
+const WORKLOAD_SETTING_PREFIX = 'workload.';
 
 export interface LoadFlags {
   readonly concurrency: string;
@@ -56,10 +56,12 @@ export function parseOperationTimeout(text: string): number {
 
 /** Returns the `--set workload.NAME=VALUE` settings without their prefix. */
 function pickWorkloadSettings(pairs: readonly string[]): Readonly<Record<string, string>> {
-  const own = pairs.filter(isWorkloadSetting).map((pair) => pair.slice(WORKLOAD_PREFIX.length));
+  const own = pairs
+    .filter(isWorkloadSetting)
+    .map((pair) => pair.slice(WORKLOAD_SETTING_PREFIX.length));
   return Object.fromEntries(own.map(splitSetting));
 }
 
 export function isWorkloadSetting(pair: string): boolean {
-  return pair.startsWith(WORKLOAD_PREFIX);
+  return pair.startsWith(WORKLOAD_SETTING_PREFIX);
 }

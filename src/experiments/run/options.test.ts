@@ -3,9 +3,10 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { readRunConfig, type RunFlags } from './options.ts';
-import { RUN_FLAGS } from '../../dev/testing/run-flags.ts';
+import { SAMPLE_PARSED_RUN_FLAGS } from '../../dev/testing/run-flags.ts';
 
-const read = (change: Partial<RunFlags>) => readRunConfig({ ...RUN_FLAGS, ...change });
+const read = (change: Partial<RunFlags>) =>
+  readRunConfig({ ...SAMPLE_PARSED_RUN_FLAGS, ...change });
 
 function writeTempFile(name: string, text: string): string {
   const directory = mkdtempSync(path.join(tmpdir(), 'gong-run-config-'));

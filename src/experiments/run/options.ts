@@ -1,11 +1,11 @@
 import { randomInt } from 'node:crypto';
-import type { VersionChange } from '../../contracts/machine.ts';
+import type { UpgradeVersionPair } from '../../contracts/machine.ts';
 import { nodeId } from '../../contracts/names.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 import type { Target } from '../../contracts/target.ts';
 import { READ_ROUTING_MODES, type ReadRoutingMode } from '../../harness/interpreter/placement.ts';
 import { planFaults } from '../../harness/faults/plan.ts';
-import { readSchedule } from '../../harness/faults/schedule.ts';
+import { loadScheduleAsFaultPlan } from '../../harness/faults/schedule.ts';
 import { readScheduleFile } from '../../harness/faults/schedule-file.ts';
 import { assignNodesToSteps, spreadVersionSteps } from '../../harness/faults/version-steps.ts';
 import type { ClientLoadSettings, RunTimeouts } from '../../harness/run-options.ts';
@@ -89,7 +89,7 @@ export interface RunConfig extends SystemUnderTest {
   readonly seed: string;
   readonly plan: readonly PlannedFault[];
   /** Undefined unless the run upgrades or downgrades the nodes. */
-  readonly versions?: VersionChange | undefined;
+  readonly versions?: UpgradeVersionPair | undefined;
   readonly scripts: readonly string[];
   readonly thresholds: readonly Threshold[];
   readonly budget: Budget;
@@ -226,7 +226,7 @@ function buildFaultPlan(
       fix: 'pass only one of the two options',
     });
   }
-  return assignNodesToSteps(readSchedule({ ...common, path: schedule, nodes }), nodes);
+  return assignNodesToSteps(loadScheduleAsFaultPlan({ ...common, path: schedule, nodes }), nodes);
 }
 
 const DEFAULT_SPARE_NODES = 2;

@@ -2,11 +2,11 @@ import { existsSync, rmSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { requireEngine } from '../../clusters/docker/engine.ts';
+import { assertEngineAvailable } from '../../clusters/docker/engine.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { Cluster } from '../../contracts/cluster.ts';
 import { executeRun } from '../../harness/run.ts';
-import type { HarnessStage, RunResult } from '../../harness/run-options.ts';
+import type { HarnessStage, UncheckedRunResult } from '../../harness/run-options.ts';
 import { systemClock } from '../../harness/system-clock.ts';
 import { type RunJudge, startRunJudge } from '../../analysis/judge/index.ts';
 import type { IsolationBudget } from '../../analysis/judge/isolation/judge.ts';
@@ -20,8 +20,8 @@ import {
 } from '../../report/index.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { nemeses } from '../../../nemesis/index.ts';
-import type { NodeExit } from '../../results/cluster-log.ts';
-import type { AppliedExpectations } from '../../results/expectations.ts';
+import type { TimestampedNodeExit } from '../../results/cluster-log.ts';
+import type { KnownViolationsReport } from '../../results/expectations.ts';
 import { measureDiskUsage } from '../../results/disk-use.ts';
 import { createDiscardableRunDir, type DiscardableRunDir } from '../../results/run-dir.ts';
 import { readManifest, writeManifest } from '../../results/manifest.ts';
@@ -36,20 +36,24 @@ import { exitCodeOfVerdict } from '../../results/verdict-exit.ts';
 import { startCluster, nodesUnreachableError } from './start-cluster.ts';
 import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { exitCodeOf, formatStack } from '../../lib/failure-message.ts';
-import { printFailure } from '../../report/text/print-failure.ts';
+import { printAndForwardError } from '../../report/text/print-failure.ts';
 import { type ViolationAssessment, assessViolations } from './assess-violations.ts';
 import { documentedAnomalies } from './documented-anomalies.ts';
-import { formatUtcDate, type ExpectationFile, loadExpectations } from './expectations.ts';
+import { formatUtcDate, type KnownViolationsFile, loadExpectations } from './expectations.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from './options.ts';
 import { describeRunProblems, describeMeasurements } from '../../report/text/result.ts';
 import { buildManifest, type ManifestInputs } from './manifest.ts';
 import { collectRunFacts, saveReports } from './save.ts';
-import { isMissingProgram, recordVersions } from './tested-program.ts';
-import { applyServerSettings } from './server-settings.ts';
+import { isMissingProgramError, recordVersions } from './tested-program.ts';
+import { adoptServerReportedSettings } from './server-settings.ts';
 import { describeDefect, describePlan } from './text.ts';
 import { makeRunView, type RunView } from './view.ts';
 import { describeDocumentedAnomalies } from './system.ts';
-import { nonDisposingSignals, onSignals, type Signals } from '../../lib/processes/signals.ts';
+import {
+  nonDisposingSignals,
+  installShutdownHandlers,
+  type ShutdownSignalHandle,
+} from '../../lib/processes/signals.ts';
 import { describeThresholds } from './threshold-text.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { errorMessage } from '../../lib/text.ts';
@@ -82,7 +86,7 @@ export interface RunHooks {
   /** Replaces the terminal output of the run, except for error messages. */
   readonly view?: RunView;
   /** The signal handlers of a command that performs several runs. */
-  readonly signals?: Signals;
+  readonly signals?: ShutdownSignalHandle;
 }
 
 export interface RunRequest {
@@ -92,19 +96,23 @@ export interface RunRequest {
   readonly hooks?: RunHooks;
 }
 
-export interface PerformedRun {
+export interface RunExitAndDirectory {
   readonly exit: ExitCode;
   /** The run directory. A dry run has none. */
   readonly directory?: string;
 }
 
-export type PerformRun = typeof performRun;
+export type PerformRunFunction = typeof performRun;
 
 /** Performs one run, from planning the faults to writing the reports. */
-export async function performRun({ flags, argv, hooks = {} }: RunRequest): Promise<PerformedRun> {
+export async function performRun({
+  flags,
+  argv,
+  hooks = {},
+}: RunRequest): Promise<RunExitAndDirectory> {
   const planned = await readRunConfig(flags);
   const expected = await loadExpectations(flags);
-  const config = await applyServerSettings(planned, flags, hooks.signals?.signal);
+  const config = await adoptServerReportedSettings(planned, flags, hooks.signals?.signal);
   const view = hooks.view ?? makeRunView(process.stderr, flags);
   const print = (text: string): void => view.print(text);
   // The defect banner is not wrapped, so that its command can be copied.
@@ -115,12 +123,17 @@ export async function performRun({ flags, argv, hooks = {} }: RunRequest): Promi
     if (flags.json === true) process.stdout.write(`${JSON.stringify({ plan: config.plan })}\n`);
     return { exit: EXIT.pass };
   }
-  if (config.isInContainers) await requireEngine();
+  if (config.isInContainers) await assertEngineAvailable();
   using signals = hooks.signals
     ? nonDisposingSignals(hooks.signals)
-    : onSignals(INTERRUPT_MESSAGE, print);
+    : installShutdownHandlers(INTERRUPT_MESSAGE, print);
   const startedAt = new Date();
-  const paths = await openRunDir(config, { flags, argv, startedAt, suite: flags.suite });
+  const paths = await createRunDirWithManifest(config, {
+    flags,
+    argv,
+    startedAt,
+    suite: flags.suite,
+  });
   if (hooks.view === undefined) print(plan);
   const clock = systemClock();
   const context = { config, paths, signals, hooks, view, clock };
@@ -130,14 +143,14 @@ export async function performRun({ flags, argv, hooks = {} }: RunRequest): Promi
 }
 
 interface RunWithAnomalies extends Partial<ViolationAssessment> {
-  readonly outcome: RunExecution;
+  readonly outcome: RunResultAndVerdict;
 }
 
 /** Classifies the violations and applies the excuses. If this fails, nothing is excused. */
 async function classifyRunAnomalies(
   { config, paths, signals }: RunContext,
-  outcome: RunExecution,
-  expected: ExpectationFile | undefined,
+  outcome: RunResultAndVerdict,
+  expected: KnownViolationsFile | undefined,
   startedAt: Date,
 ): Promise<RunWithAnomalies> {
   const { target, workload, promise } = config;
@@ -156,7 +169,7 @@ async function classifyRunAnomalies(
 }
 
 /** Creates the run directory and its manifest. Throws first if the program is not installed. */
-export async function openRunDir(
+export async function createRunDirWithManifest(
   config: RunConfig,
   run: ManifestInputs,
 ): Promise<DiscardableRunDir> {
@@ -173,13 +186,13 @@ export async function openRunDir(
   return paths;
 }
 
-export interface RunExecution {
-  readonly result: RunResult | undefined;
+export interface RunResultAndVerdict {
+  readonly result: UncheckedRunResult | undefined;
   readonly verdict: JudgeVerdict | undefined;
   /** Null if the manifest cannot be read. */
   readonly program: TestedProgram | null;
   /** The nodes that exited unexpectedly. They are recorded even if the run has no result. */
-  readonly exits: readonly NodeExit[];
+  readonly exits: readonly TimestampedNodeExit[];
   /** The errors of the run, in order. The verdict on the recorded history still counts. */
   readonly errors: readonly unknown[];
   readonly notes: readonly string[];
@@ -188,7 +201,7 @@ export interface RunExecution {
 export interface RunContext {
   readonly config: RunConfig;
   readonly paths: DiscardableRunDir;
-  readonly signals: Signals;
+  readonly signals: ShutdownSignalHandle;
   readonly hooks: RunHooks;
   readonly view: RunView;
   /** Time 0 is the start of the run. */
@@ -201,13 +214,13 @@ export interface RunContext {
  * @throws UserError if the program is missing. No node has started then, and the run directory is
  *   removed
  */
-export async function executeAndCheckRun(context: RunContext): Promise<RunExecution> {
+export async function executeAndCheckRun(context: RunContext): Promise<RunResultAndVerdict> {
   const { config, paths, view, hooks, signals } = context;
   const errors: unknown[] = [];
   const notes: string[] = [];
-  const exits: NodeExit[] = [];
-  let result: RunResult | undefined;
-  let verdict: RunExecution['verdict'];
+  const exits: TimestampedNodeExit[] = [];
+  let result: UncheckedRunResult | undefined;
+  let verdict: RunResultAndVerdict['verdict'];
   await using background = startBackgroundChecker(context, (text) => {
     notes.push(text);
     // Without the background checker, --stop-on-violation has no effect, so warn the user.
@@ -224,7 +237,7 @@ export async function executeAndCheckRun(context: RunContext): Promise<RunExecut
     if (config.endpoints !== undefined && !hasRecovered)
       errors.push(nodesUnreachableError(result.silentNodes));
   } catch (error) {
-    if (isMissingProgram(error)) {
+    if (isMissingProgramError(error)) {
       await paths.discard();
       throw error;
     }
@@ -273,8 +286,8 @@ function startBackgroundChecker(
 async function executeOnCluster(
   { config, paths, signals, hooks, view, clock }: RunContext,
   judge: RunJudge,
-  onNodeExit: (exit: NodeExit) => void,
-): Promise<RunResult> {
+  onNodeExit: (exit: TimestampedNodeExit) => void,
+): Promise<UncheckedRunResult> {
   const { maxDiskBytes, target, versions } = config;
   let cluster: Cluster | undefined;
   const isOnThisMachine = config.endpoints === undefined && !config.isInContainers;
@@ -342,7 +355,7 @@ async function makeDataDir(): Promise<string> {
   }
 }
 
-function checkerBudget({ budget }: RunConfig, signals: Signals): IsolationBudget {
+function checkerBudget({ budget }: RunConfig, signals: ShutdownSignalHandle): IsolationBudget {
   const isInterrupted = signals.exit !== undefined;
   const { timeNs } = budget;
   return {
@@ -415,9 +428,9 @@ async function reportRun(
 
 /** Returns the exit code of a run, not counting errors in writing its reports. */
 export function decideRunExit(
-  { result, verdict, exits, errors }: RunExecution,
-  signals: Signals,
-  expectations?: AppliedExpectations,
+  { result, verdict, exits, errors }: RunResultAndVerdict,
+  signals: ShutdownSignalHandle,
+  expectations?: KnownViolationsReport,
 ): ExitCode {
   return worstExit([
     ...errors.map(exitCodeOf),
@@ -430,7 +443,7 @@ export function decideRunExit(
 }
 
 /** Returns the exit code that an unexpected node exit causes, or none if a fault explains it. */
-function exitCodesForNodeExit(exit: NodeExit): readonly ExitCode[] {
+function exitCodesForNodeExit(exit: TimestampedNodeExit): readonly ExitCode[] {
   if (hasCrashed(exit)) return [EXIT.nodeCrashed];
   return exit.explainedBy === undefined ? [EXIT.infrastructure] : [];
 }
@@ -440,7 +453,7 @@ export function printErrors(
   { paths, flags }: { readonly paths: RunPaths; readonly flags: RunFlags },
 ): void {
   for (const error of errors) {
-    printFailure(error, paths.runLog);
+    printAndForwardError(error, paths.runLog);
     if (flags.verbose === true) process.stderr.write(formatStack(error));
   }
 }
@@ -451,6 +464,6 @@ function appendSummaryToLog(paths: RunPaths, context: readonly string[]): void {
     using log = new RunLog(paths.runLog);
     for (const part of context) if (part !== '') log.appendEntry(part);
   } catch (error) {
-    printFailure(error);
+    printAndForwardError(error);
   }
 }

@@ -1,5 +1,5 @@
 import { appendFile, readFile } from 'node:fs/promises';
-import type { RunResult } from '../../harness/run-options.ts';
+import type { UncheckedRunResult } from '../../harness/run-options.ts';
 import { UserError } from '../../lib/user-error.ts';
 import {
   githubAnnotations,
@@ -9,11 +9,11 @@ import {
   type RunResults,
   writeReports,
 } from '../../report/index.ts';
-import type { FoundAnomaly } from '../../results/anomalies.ts';
-import { ClusterLog, type NodeExit } from '../../results/cluster-log.ts';
-import type { AppliedExpectations } from '../../results/expectations.ts';
+import type { AnomalyKindTally } from '../../results/anomalies.ts';
+import { ClusterEventLogWriter, type TimestampedNodeExit } from '../../results/cluster-log.ts';
+import type { KnownViolationsReport } from '../../results/expectations.ts';
 import type { RunPaths } from '../../results/paths.ts';
-import { writeError } from '../../results/write-error.ts';
+import { makeFileWriteError } from '../../results/write-error.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import { toRunError } from '../../report/text/print-failure.ts';
 import { readDefaultSettings } from './recorded-settings.ts';
@@ -27,12 +27,12 @@ const SKIPPED_REPORTS_NOTE =
 export function collectRunFacts(ended: {
   readonly exit: ExitCode;
   readonly isInterrupted: boolean;
-  readonly result: RunResult | undefined;
+  readonly result: UncheckedRunResult | undefined;
   readonly verdict: JudgeVerdict | undefined;
-  readonly exits: readonly NodeExit[];
+  readonly exits: readonly TimestampedNodeExit[];
   readonly errors: readonly unknown[];
-  readonly expectations?: AppliedExpectations | undefined;
-  readonly anomalies?: readonly FoundAnomaly[] | undefined;
+  readonly expectations?: KnownViolationsReport | undefined;
+  readonly anomalies?: readonly AnomalyKindTally[] | undefined;
 }): RunResults {
   const { exit, isInterrupted, result, verdict, exits, errors, expectations, anomalies } = ended;
   return {
@@ -114,7 +114,7 @@ function isDiskError({ code }: { readonly code: string }): boolean {
 
 function appendOutcome(paths: RunPaths, { outcome }: RunResults, time: number): void {
   if (outcome === undefined) return;
-  using log = new ClusterLog(paths.cluster);
+  using log = new ClusterEventLogWriter(paths.cluster);
   log.append({ time, type: 'outcome', ...outcome });
 }
 
@@ -125,6 +125,6 @@ export async function appendToJobSummary(markdown: string): Promise<void> {
   try {
     await appendFile(summary, await readFile(markdown, 'utf8'));
   } catch (cause) {
-    throw writeError(summary, cause);
+    throw makeFileWriteError(summary, cause);
   }
 }

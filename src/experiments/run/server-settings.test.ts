@@ -1,14 +1,14 @@
 import { expect, test, vi } from 'vitest';
 import type { Target } from '../../contracts/target.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { RUN_FLAGS } from '../../dev/testing/run-flags.ts';
+import { SAMPLE_PARSED_RUN_FLAGS } from '../../dev/testing/run-flags.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from './options.ts';
 import { collectEffectiveSettings } from './recorded-settings.ts';
-import { applyServerSettings } from './server-settings.ts';
+import { adoptServerReportedSettings } from './server-settings.ts';
 
 const ENDPOINT = 'mysql://127.0.0.1:1';
 const FLAGS: RunFlags = {
-  ...RUN_FLAGS,
+  ...SAMPLE_PARSED_RUN_FLAGS,
   target: 'mariadb',
   endpoints: ENDPOINT,
   isolation: 'repeatable-read',
@@ -27,7 +27,7 @@ test('settings reported by the servers determine the isolation level and are rec
   const read = vi.fn<Read>().mockRejectedValueOnce(new Error('starting'));
   const planned = await plan(read.mockResolvedValue(reported));
   expect(planned.isolation).toBe('read-committed');
-  const config = await applyServerSettings(planned, FLAGS);
+  const config = await adoptServerReportedSettings(planned, FLAGS);
   expect(read.mock.lastCall?.[0].explicitSettings).toEqual({
     'mariadb.isolation': 'repeatable-read',
   });
@@ -38,7 +38,7 @@ test('settings reported by the servers determine the isolation level and are rec
 
 test('a dry run contacts no server', async () => {
   const read = vi.fn<Read>();
-  const config = await applyServerSettings(await plan(read), { ...FLAGS, dryRun: true });
+  const config = await adoptServerReportedSettings(await plan(read), { ...FLAGS, dryRun: true });
   expect(config.serverSettings).toEqual({});
   expect(read).not.toHaveBeenCalled();
 });
@@ -46,12 +46,15 @@ test('a dry run contacts no server', async () => {
 test('a run whose server settings cannot be read ends at its first probe', async () => {
   const silent = await plan(() => Promise.reject(new Error('connection refused')), 0);
   await expect(
-    (await applyServerSettings(silent, FLAGS)).target.probe(ENDPOINT, 1),
+    (await adoptServerReportedSettings(silent, FLAGS)).target.probe(ENDPOINT, 1),
   ).rejects.toMatchObject({
     code: 'GONG-E033',
     why: 'connection refused',
   });
   const error = new UserError({ kind: 'usage', code: 'GONG-E570', what: '', why: '', fix: '' });
-  const refusing = await applyServerSettings(await plan(() => Promise.reject(error)), FLAGS);
+  const refusing = await adoptServerReportedSettings(
+    await plan(() => Promise.reject(error)),
+    FLAGS,
+  );
   await expect(refusing.target.probe(ENDPOINT, 1)).rejects.toBe(error);
 });

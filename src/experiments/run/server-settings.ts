@@ -15,7 +15,7 @@ const RETRY_PAUSE_MS = 200;
  * If the settings cannot be read, the run fails at its first probe with that error. It then leaves
  * a run directory like any failed startup, and is never checked with guessed settings.
  */
-export async function applyServerSettings(
+export async function adoptServerReportedSettings(
   config: RunConfig,
   flags: RunFlags,
   signal?: AbortSignal,

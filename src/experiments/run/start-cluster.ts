@@ -3,7 +3,7 @@ import path from 'node:path';
 import { createRunId } from '../../clusters/docker/labels.ts';
 import { endpointsCluster } from '../../clusters/endpoints/endpoints-cluster.ts';
 import { withDataCorruption } from '../../clusters/damage.ts';
-import { FaultScriptRunner, withHooks } from '../../clusters/endpoints/hooks.ts';
+import { FaultScriptRunner, withFaultScripts } from '../../clusters/endpoints/hooks.ts';
 import { launchLocalCluster } from '../../clusters/local/launch.ts';
 import { withRestarts } from '../../clusters/restarts.ts';
 import { withAdminOperations } from '../../clusters/admin-operations.ts';
@@ -51,7 +51,7 @@ export async function startCluster(options: StartClusterOptions): Promise<Cluste
       clock,
       signal,
     });
-    return withHooks(cluster, hooks);
+    return withFaultScripts(cluster, hooks);
   } catch (error) {
     await cluster[Symbol.asyncDispose]();
     throw error;

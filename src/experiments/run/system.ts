@@ -9,10 +9,10 @@ import { distributeRoles } from '../../lib/roles.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import { type Defect, DEFECTS } from '../../raft/defects/index.ts';
 import { CLIENT_BUGS, type ClientBug, withClientBug } from '../../targets/client-bugs.ts';
-import { isTargetFile, loadTargetFile } from '../../targets/file/load.ts';
+import { isTargetFileSpecifier, loadTargetFile } from '../../targets/file/load.ts';
 import { withKeyPrefix } from '../../targets/key-prefix.ts';
 import { makePlantedTarget } from '../../targets/planted/index.ts';
-import { PLANTED_STORES, type PlantedStore } from '../../targets/planted/stores.ts';
+import { PLANTED_STORES, type IsolationBugDefinition } from '../../targets/planted/stores.ts';
 import { makeRaftTarget } from '../../targets/raft/index.ts';
 import { TARGETS } from '../../targets/index.ts';
 import {
@@ -47,7 +47,7 @@ export interface SystemFlags {
   readonly hookTimeout: string;
 }
 
-type PlantedBug = Defect | ClientBug | PlantedStore;
+type PlantedBug = Defect | ClientBug | IsolationBugDefinition;
 
 export interface SystemUnderTest extends WorkloadChoice {
   readonly target: Target;
@@ -98,7 +98,7 @@ export async function loadSystemUnderTest(
   const { target, uncaughtError, isFile } =
     defect === undefined || 'fakeCompletion' in defect
       ? await findTarget(flags.target)
-      : createPlantedTarget(defect);
+      : createPlantedBugTarget(defect);
   if (endpoints === undefined) requireLaunchableTarget(flags, target, isFile);
   const readMode = flags.readMode ?? target.readModes[0] ?? '';
   requireOneOf('--read-mode', readMode, target.readModes);
@@ -169,14 +169,14 @@ function supportedCapabilities(
   );
 }
 
-interface FoundTarget {
+interface TargetLookupResult {
   readonly target: Target;
   readonly uncaughtError: () => UserError | undefined;
   readonly isFile: boolean;
 }
 
-async function findTarget(word: string): Promise<FoundTarget> {
-  if (isTargetFile(word)) {
+async function findTarget(word: string): Promise<TargetLookupResult> {
+  if (isTargetFileSpecifier(word)) {
     const { target, code } = await loadTargetFile(word);
     return { target, uncaughtError: () => code.uncaughtError, isFile: true };
   }
@@ -220,7 +220,7 @@ const BUGGY_NODE_ENTRY_PATH = fileURLToPath(
 );
 
 /** Planted bugs run in a separate program, because the production node has no switch for them. */
-function createPlantedTarget({ name }: PlantedBug): FoundTarget {
+function createPlantedBugTarget({ name }: PlantedBug): TargetLookupResult {
   const store = PLANTED_STORES.get(name);
   const target =
     store !== undefined ? makePlantedTarget(store) : makeRaftTarget(BUGGY_NODE_ENTRY_PATH, [name]);

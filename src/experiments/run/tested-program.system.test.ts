@@ -3,7 +3,7 @@ import path from 'node:path';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import packageJson from '../../../package.json' with { type: 'json' };
 import { formatProgram } from '../../results/program.ts';
-import { present } from '../../dev/testing/present.ts';
+import { isTestDependencyAvailable } from '../../dev/testing/present.ts';
 import { FLAWED_TARGET_PATH, ScratchProject } from '../../dev/testing/scratch-project.ts';
 
 const SHORT = ['--nodes', '1', '--workload', 'rw-register', '--duration', '1s'];
@@ -66,7 +66,7 @@ describe('the version of the tested program', () => {
   });
 });
 
-describe.runIf(await present('etcd'))('the tested version of etcd', () => {
+describe.runIf(await isTestDependencyAvailable('etcd'))('the tested version of etcd', () => {
   test('is recorded with its patch level and the path of the executable', () => {
     using project = new ScratchProject();
     const { stdout } = project.runGong('run', '--target', 'etcd', ...SHORT, '--json', '--no-html');

@@ -1,4 +1,8 @@
-import { parseThreshold, type Threshold, type ThresholdProblem } from '../../harness/threshold.ts';
+import {
+  parseThreshold,
+  type Threshold,
+  type ThresholdParseProblem,
+} from '../../harness/threshold.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
 /**
@@ -43,7 +47,11 @@ export function parseThresholdFlags(
   });
 }
 
-function invalidThresholdError(text: string, problem: ThresholdProblem, workload: string): Error {
+function invalidThresholdError(
+  text: string,
+  problem: ThresholdParseProblem,
+  workload: string,
+): Error {
   const { type, position, found, expected } = problem;
   const at =
     found === '' ? `ends at position ${position}` : `has '${found}' at position ${position}`;

@@ -1,7 +1,7 @@
 import { formatMeasuredValue } from '../../harness/threshold-result.ts';
 import type { RunStatisticsSnapshot, ThresholdResult } from '../../analysis/statistics/snapshot.ts';
 
-interface EndedRun {
+interface RunStatisticsAndEnding {
   readonly statistics: RunStatisticsSnapshot | undefined;
   readonly interrupted: boolean;
   readonly endedEarly?: unknown;
@@ -10,7 +10,7 @@ interface EndedRun {
 /** Formats each threshold with its measured value, or the reason why none was evaluated. */
 export function describeThresholds(
   thresholds: readonly unknown[],
-  run: EndedRun | undefined,
+  run: RunStatisticsAndEnding | undefined,
 ): string {
   if (thresholds.length === 0) return '';
   const { statistics, interrupted = false, endedEarly = null } = run ?? {};

@@ -1,4 +1,4 @@
-import type { VersionChange } from '../../contracts/machine.ts';
+import type { UpgradeVersionPair } from '../../contracts/machine.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 import { isVersionChangeStep } from '../../harness/faults/version-steps.ts';
 import { usageError } from '../../lib/failure-message.ts';
@@ -11,7 +11,7 @@ export interface VersionFlags {
   readonly to?: string;
 }
 
-type VersionContext = Pick<SystemUnderTest, 'target' | 'endpoints' | 'isInContainers'> & {
+type VersionChangeRunContext = Pick<SystemUnderTest, 'target' | 'endpoints' | 'isInContainers'> & {
   readonly spares: number;
   readonly plan: readonly PlannedFault[];
 };
@@ -24,8 +24,8 @@ type VersionContext = Pick<SystemUnderTest, 'target' | 'endpoints' | 'isInContai
  */
 export function parseVersionFlags(
   { from, to }: VersionFlags,
-  run: VersionContext,
-): VersionChange | undefined {
+  run: VersionChangeRunContext,
+): UpgradeVersionPair | undefined {
   const { name, versions } = run.target;
   const shapes = run.plan.filter(isVersionChangeStep).map(({ shape }) => shape);
   const [shape] = shapes;
@@ -76,7 +76,10 @@ export function parseVersionFlags(
   return { first: from, older, newer };
 }
 
-function requireLocalCluster(faultName: string, { isInContainers, spares }: VersionContext): void {
+function requireLocalCluster(
+  faultName: string,
+  { isInContainers, spares }: VersionChangeRunContext,
+): void {
   if (isInContainers) {
     throw versionUsageError(
       `${faultName} does not work with --cluster docker`,

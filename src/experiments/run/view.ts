@@ -5,7 +5,7 @@ import { formatVictims } from '../../report/index.ts';
 import {
   progressBar,
   canRedrawInPlace,
-  LiveBlock,
+  RedrawableTerminalLines,
   type TerminalOutput,
 } from '../../report/text/live-block.ts';
 import type { RunStage } from './run.ts';
@@ -51,7 +51,7 @@ export function makeRunView(
 }
 
 function createLiveBlockView(screen: TerminalOutput): RunView {
-  const block = new LiveBlock(screen);
+  const block = new RedrawableTerminalLines(screen);
   let isOpen = true;
   let lines: readonly string[] = [];
   const draw = (next: readonly string[]): void => {

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { readRunConfig, type RunFlags } from './options.ts';
 import { listRunWarnings } from './warnings.ts';
-import { RUN_FLAGS } from '../../dev/testing/run-flags.ts';
+import { SAMPLE_PARSED_RUN_FLAGS } from '../../dev/testing/run-flags.ts';
 
 test('a run with ordinary options produces no warnings', async () => {
-  expect(listRunWarnings(await readRunConfig({ ...RUN_FLAGS, nemesis: 'partition,kill' }))).toEqual(
-    [],
-  );
+  expect(
+    listRunWarnings(await readRunConfig({ ...SAMPLE_PARSED_RUN_FLAGS, nemesis: 'partition,kill' })),
+  ).toEqual([]);
 });
 
 test.each<[RegExp, Partial<RunFlags>]>([
@@ -18,6 +18,6 @@ test.each<[RegExp, Partial<RunFlags>]>([
   [/--max-disk/, { maxDisk: '7MiB' }],
   [/leader/, { set: ['raft.electionTimeout=150..300ms'] }],
 ])('the warning %s is produced for %j', async (warning, change) => {
-  const config = await readRunConfig({ ...RUN_FLAGS, ...change });
+  const config = await readRunConfig({ ...SAMPLE_PARSED_RUN_FLAGS, ...change });
   expect(listRunWarnings(config)).toEqual([expect.stringMatching(warning)]);
 });

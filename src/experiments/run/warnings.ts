@@ -12,7 +12,7 @@ const USEFUL_DURATION_NS_MIN = 100 * MILLISECOND;
 const OPERATION_TIMEOUT_NS_MIN = MILLISECOND;
 const MEBIBYTE = 1024 ** 2;
 /** Even a short run writes this much: logs, initial node data, history and final reads. */
-const SHORT_RUN_DISK_BYTES = 8 * MEBIBYTE;
+const RUN_DISK_USAGE_BYTES_MIN = 8 * MEBIBYTE;
 
 type WarningRelevantConfig = Pick<
   RunConfig,
@@ -53,7 +53,7 @@ export function listRunWarnings(config: WarningRelevantConfig): readonly string[
       nodes > 1 &&
       !hasFaultDuringMixedVersions(plan) &&
       'no other fault occurs while versions are mixed; increase --duration to make room for one',
-    maxDiskBytes < SHORT_RUN_DISK_BYTES &&
-      `even a short run writes ${SHORT_RUN_DISK_BYTES / MEBIBYTE} MiB, so --max-disk will stop this run early`,
+    maxDiskBytes < RUN_DISK_USAGE_BYTES_MIN &&
+      `even a short run writes ${RUN_DISK_USAGE_BYTES_MIN / MEBIBYTE} MiB, so --max-disk will stop this run early`,
   ].filter((warning) => typeof warning === 'string');
 }

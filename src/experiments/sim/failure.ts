@@ -7,7 +7,7 @@ import { nodeId } from '../../raft/core/types.ts';
 import { LineWriter } from '../../results/line-writer.ts';
 import { createSimDir } from '../../results/run-dir.ts';
 import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
-import { writeError } from '../../results/write-error.ts';
+import { makeFileWriteError } from '../../results/write-error.ts';
 import {
   scenarioNodeNames,
   runScenario,
@@ -15,15 +15,20 @@ import {
   scenarioJson,
   type ScenarioOptions,
   type ScenarioResult,
-  plantDefect,
+  makeDefectOptions,
   shrink,
   type ShrinkOptions,
   type ShrinkResult,
 } from '../../sim/search/index.ts';
 import { describeFailure, type FailureReport } from '../../sim/search/text.ts';
-import { Trace } from '../../sim/trace/trace.ts';
+import { TraceWriter } from '../../sim/trace/trace.ts';
 import type { Violation } from '../../sim/violation.ts';
-import { formatReproduceCommand, type RunSource, type SimContext, type TraceFile } from './plan.ts';
+import {
+  formatReproduceCommand,
+  type SeedOrScheduleFile,
+  type SimContext,
+  type TraceFileOptions,
+} from './plan.ts';
 
 export interface SimFailure {
   readonly scenario: Scenario;
@@ -38,7 +43,7 @@ export interface SimFailure {
 export async function reportFailure(
   context: SimContext,
   failure: SimFailure,
-  source?: RunSource,
+  source?: SeedOrScheduleFile,
 ): Promise<FailureReport> {
   const { plan, output } = context;
   const files = await writeFailureFiles(context, failure).catch((error: unknown) => {
@@ -70,7 +75,7 @@ async function writeFailureFiles(
   const { scenario } = result ?? failure;
   if (result !== undefined) await writeJson(file, scenarioJson(scenario));
   // Only a second signal aborts this run, since its trace is the evidence.
-  const options = { ...plantDefect(defect), yieldToEventLoop: makeEventLoopYield() };
+  const options = { ...makeDefectOptions(defect), yieldToEventLoop: makeEventLoopYield() };
   const run = await runScenarioWithTrace(scenario, { file: trace, level: 'story' }, options);
   await writeHistory(history, run.history);
   if (result === undefined) return { directory, schedule, shrunk: undefined, trace, history };
@@ -107,17 +112,17 @@ export async function shrinkFailure(
 /** Runs a scenario and streams its trace. @throws UserError (`infrastructure`, GONG-E041) */
 export async function runScenarioWithTrace(
   scenario: Scenario,
-  { file, level }: TraceFile,
+  { file, level }: TraceFileOptions,
   options: ScenarioOptions,
 ): Promise<ScenarioResult> {
   try {
     // Truncate in place, because the file may be a symlink, a pipe or a device.
     writeFileSync(file, '');
   } catch (cause) {
-    throw writeError(file, cause, 'pass a writable path');
+    throw makeFileWriteError(file, cause, 'pass a writable path');
   }
   using writer = new LineWriter(file);
-  let trace: Trace | undefined;
+  let trace: TraceWriter | undefined;
   const run = await runScenario(scenario, {
     ...options,
     observe: (sim) => {
@@ -130,7 +135,7 @@ export async function runScenarioWithTrace(
         }
       };
       const nodes = scenarioNodeNames(scenario).map(nodeId);
-      trace = new Trace({ nodes, level, now: () => sim.now(), sink });
+      trace = new TraceWriter({ nodes, level, now: () => sim.now(), sink });
       return [trace];
     },
   });

@@ -3,7 +3,7 @@ import { shellQuote } from '../../report/index.ts';
 import type { ScenarioConstraints, SearchProgress, Scenario } from '../../sim/search/index.ts';
 import type { TraceLevel } from '../../sim/trace/trace.ts';
 
-export type SimTask =
+export type SimulationMode =
   | { readonly type: 'one'; readonly source: SingleRunSource }
   | { readonly type: 'many'; readonly seeds: SeedRange }
   | { readonly type: 'defects' };
@@ -19,27 +19,27 @@ export interface SeedRange {
 }
 
 export interface SimPlan {
-  readonly task: SimTask;
+  readonly task: SimulationMode;
   readonly constraints: ScenarioConstraints;
   readonly defect: string | undefined;
   /** The wall-clock time after which no further seed starts. */
   readonly durationNs: number | undefined;
   readonly threads: number;
-  readonly trace: TraceFile | undefined;
+  readonly trace: TraceFileOptions | undefined;
   readonly isShrunk: boolean;
   readonly runsCorpus: boolean;
   readonly resultsDir: string;
 }
 
-export interface TraceFile {
+export interface TraceFileOptions {
   readonly file: string;
   readonly level: TraceLevel;
 }
 
 /** The seed or the schedule file that reproduces a run. */
-export type RunSource = { readonly seed: string } | { readonly schedule: string };
+export type SeedOrScheduleFile = { readonly seed: string } | { readonly schedule: string };
 
-export interface SearchCompletion {
+export interface SeedSearchProgress {
   /** The completed fraction, from 0 to 1. */
   readonly share: number;
   /** The total number of seeds. Undefined if a time limit or a finding ends the search. */
@@ -48,20 +48,20 @@ export interface SearchCompletion {
 }
 
 /** Receives the output of a simulation. Results come as both text and JSON; it prints one form. */
-export interface SimOutput {
+export interface SimOutputPrinter {
   readonly printText: (text: string) => void;
   readonly printJson: (value: object) => void;
   readonly printNotice: (text: string) => void;
   /** Prints an error that does not end the command. */
   readonly printError: (error: UserError) => void;
-  readonly showProgress: (progress: SearchProgress, extent: SearchCompletion) => void;
+  readonly showProgress: (progress: SearchProgress, extent: SeedSearchProgress) => void;
   /** Shows a line that the next one replaces. `share` is the completed fraction, if known. */
   readonly showStatus: (line: string, share?: number) => void;
 }
 
 export interface SimContext {
   readonly plan: SimPlan;
-  readonly output: SimOutput;
+  readonly output: SimOutputPrinter;
   readonly signal: AbortSignal;
 }
 
@@ -70,7 +70,7 @@ export function* iterateSeeds({ from, to }: SeedRange): Generator<string> {
 }
 
 export function formatReproduceCommand(
-  source: RunSource,
+  source: SeedOrScheduleFile,
   { constraints, defect }: Pick<SimPlan, 'constraints' | 'defect'>,
 ): string {
   const { simTimeNs, nodes, workload, driftsBeyondBound } = constraints;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeId } from '../../contracts/names.ts';
 import { nemeses } from '../../../nemesis/index.ts';
-import { readSchedule } from '../../harness/faults/schedule.ts';
+import { loadScheduleAsFaultPlan } from '../../harness/faults/schedule.ts';
 import { drawScenario, runScenario, scenarioJson } from '../../sim/search/index.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { readSimSchedule } from './schedule.ts';
@@ -87,7 +87,7 @@ test('gong run accepts the schedule of a simulated run, but rejects simulator-on
     capabilities: new Set(['links'] as const),
   };
   const read = (all: readonly object[]) =>
-    readSchedule({ ...request, path: written({ ...scenarioJson(drawn), faults: all }) });
+    loadScheduleAsFaultPlan({ ...request, path: written({ ...scenarioJson(drawn), faults: all }) });
   expect(read(faults)).toMatchObject([
     { kind: 'partition', atNs: 2 * SECOND, resolved: { victims: ['n5'], value: { groups } } },
   ]);

@@ -5,7 +5,7 @@ import {
   drawScenario,
   searchSeeds,
   searchForDefect,
-  plantDefect,
+  makeDefectOptions,
   readCorpus,
   runCorpus,
   runScenario,
@@ -51,7 +51,7 @@ async function runSingleScenario(context: SimContext, source: SingleRunSource): 
   const name = isSeed ? { seed: source.seed } : { schedule: source.file };
   const scenario = isSeed ? drawScenario(source.seed, plan.constraints) : source.scenario;
   const options = {
-    ...plantDefect(plan.defect),
+    ...makeDefectOptions(plan.defect),
     yieldToEventLoop: makeEventLoopYield(signal),
     // The run continues after the last fault, so the share can exceed 1.
     onProgress: (ns: number) =>
@@ -69,7 +69,7 @@ async function runSingleScenario(context: SimContext, source: SingleRunSource): 
   const { violation, verdict } = run;
   output.printText(text.describeRun(name, scenario, run, plan.trace?.file));
   const report = violation && (await reportFailure(context, { scenario, violation }, name));
-  output.printJson(text.runJson(name, run, report));
+  output.printJson(text.buildRunJson(name, run, report));
   return worstExit([
     exitCodeForViolation(violation),
     (verdict?.undecided.length ?? 0) > 0 ? EXIT.unknown : EXIT.pass,
@@ -114,7 +114,7 @@ async function runSeedRange(context: SimContext, seeds: SeedRange): Promise<Exit
   const isLarge = result.ran >= SEEDS_TO_ENFORCE_COVERAGE_MIN;
   output.printText(text.describeSearch(result, { zero, isLarge, corpus: corpus.ran }));
   const report = failure && (await reportFailure(context, failure, { seed: failure.seed }));
-  output.printJson(text.searchJson(result, zero, report));
+  output.printJson(text.buildSearchJson(result, zero, report));
   const isConclusive = failure !== undefined || (result.ran > 0 && !(isLarge && zero.length > 0));
   return worstExit([
     exitCodeForViolation(failure?.violation),
@@ -127,7 +127,7 @@ async function runSeedRange(context: SimContext, seeds: SeedRange): Promise<Exit
 async function runDefectSearch(context: SimContext): Promise<ExitCode> {
   const { plan, output, signal } = context;
   const { constraints, threads, durationNs } = plan;
-  const rows: text.DefectRow[] = [];
+  const rows: text.DefectSearchSummary[] = [];
   for (const defect of DEFECTS.values()) {
     if (signal.aborted) break;
     const result = await searchForDefect(defect.name, {
@@ -142,10 +142,10 @@ async function runDefectSearch(context: SimContext): Promise<ExitCode> {
     if (result.found === undefined && result.isInterrupted) break;
     const options = { defect: defect.name, budget: DEFECT_SHRINK_BUDGET };
     const shrunk = result.found && (await shrinkFailure(context, result.found, options));
-    const row = text.defectRow(defect, result, shrunk);
+    const row = text.summarizeDefectSearch(defect, result, shrunk);
     rows.push(row);
     output.printJson({ schema: 1, ...row });
   }
-  output.printText(text.defectsTable(rows));
+  output.printText(text.formatDefectsTable(rows));
   return rows.every(({ invariant }) => invariant !== null) ? EXIT.pass : EXIT.provedNothing;
 }

@@ -1,4 +1,4 @@
-import { exitCodeName, readRunRecord, type RunRecord } from '../../report/index.ts';
+import { exitCodeName, readRunRecord, type LoadedRunDirectory } from '../../report/index.ts';
 import { cachedRunStaleness } from '../../report/run-staleness.ts';
 import { formatStaleness, formatStaleShare } from '../../report/text/stale-reads.ts';
 import { formatDuration } from '../../lib/duration.ts';
@@ -14,10 +14,10 @@ import { requireOneOf } from '../run/flag-values.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
 import { type RunOutcome, decideOutcome, interruptionReasons } from '../outcome/outcome.ts';
 import { outcomeText } from '../outcome/render.ts';
-import { printFailure, toRunError } from '../../report/text/print-failure.ts';
+import { printAndForwardError, toRunError } from '../../report/text/print-failure.ts';
 import { randomSeed, readRunConfig, type RunFlags } from '../run/options.ts';
-import { type PerformRun, performRun } from '../run/run.ts';
-import { onSignals } from '../../lib/processes/signals.ts';
+import { type PerformRunFunction, performRun } from '../run/run.ts';
+import { installShutdownHandlers } from '../../lib/processes/signals.ts';
 import { formatPercent } from '../../lib/text.ts';
 
 interface ReadModesFlags extends Omit<RunFlags, 'values' | 'readMode'> {
@@ -53,14 +53,14 @@ export interface ReadModeResult {
 export async function compareReadModes(
   flags: ReadModesFlags,
   argv: readonly string[],
-  perform: PerformRun = performRun,
+  perform: PerformRunFunction = performRun,
 ): Promise<ExitCode> {
   const seed = flags.seed ?? randomSeed();
   const modes = await selectReadModes(flags);
   const results: ReadModeResult[] = [];
   const runs: RunOutcome[] = [];
   const programs = new Set<string>();
-  using signals = onSignals(INTERRUPT_MESSAGE);
+  using signals = installShutdownHandlers(INTERRUPT_MESSAGE);
   for (const [i, readMode] of modes.entries()) {
     if (signals.exit !== undefined) break;
     process.stderr.write(`\n--read-mode ${readMode}, ${i + 1} of ${modes.length}\n`);
@@ -73,7 +73,7 @@ export async function compareReadModes(
     }).catch((error: unknown) => {
       // An error in a later run must not mask the violation of an earlier one.
       if (i === 0 || flags.dryRun === true) throw error;
-      printFailure(error);
+      printAndForwardError(error);
       why = `${toRunError(error).code} ${toRunError(error).what}`;
       return { exit: exitCodeOf(error), directory: undefined };
     });
@@ -146,7 +146,7 @@ function buildRunArgv(argv: readonly string[], readMode: string, seed: string): 
 async function summarizeReadMode(
   readMode: string,
   exit: ExitCode,
-  record: RunRecord | undefined,
+  record: LoadedRunDirectory | undefined,
 ): Promise<ReadModeResult> {
   const staleness = record && (await cachedRunStaleness(record)).staleness;
   const { statistics } = record ?? {};

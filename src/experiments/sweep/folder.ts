@@ -8,7 +8,7 @@ import type { SweepDimension, Shard } from './matrix.ts';
 import { describeHardware } from '../../results/machine.ts';
 import { makeDirectories } from '../../results/make-directories.ts';
 import { writeJson } from '../../results/atomic-file.ts';
-import { writeError } from '../../results/write-error.ts';
+import { makeFileWriteError } from '../../results/write-error.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { InputDigests } from './inputs.ts';
 import type { SweepPlan } from './plan.ts';
@@ -40,7 +40,7 @@ export interface SweepDefinition {
   readonly inputs?: InputDigests | undefined;
 }
 
-export function defineSweep(plan: SweepPlan): SweepDefinition {
+export function buildSweepDefinition(plan: SweepPlan): SweepDefinition {
   const { sharedArgs, dimensions, repeat, seed, shard = null, metrics, inputs } = plan;
   const identity = { words: sharedArgs, dimensions, repeat, seed };
   const id = createHash('sha256').update(JSON.stringify(identity)).digest('hex').slice(0, 10);
@@ -50,7 +50,7 @@ export function defineSweep(plan: SweepPlan): SweepDefinition {
 }
 
 /** Returns `results/sweep/<id>` plus the shard. The same command line gets the same path. */
-export function sweepFolder(
+export function sweepDirectoryPath(
   resultsDir: string,
   { id, shard }: Pick<SweepDefinition, 'id' | 'shard'>,
 ): string {
@@ -86,7 +86,7 @@ export class SweepStore {
     const aside = join(parent, `${basename(this.root)}-${timestamp}`);
     await makeDirectories(parent);
     await rename(this.root, aside).catch((cause: unknown) => {
-      throw writeError(aside, cause);
+      throw makeFileWriteError(aside, cause);
     });
     return aside;
   }

@@ -12,7 +12,7 @@ import { locateProgram } from '../run/tested-program.ts';
 /** The SHA-256 of each input that sweep results depend on besides the command line, by name. */
 export type InputDigests = Readonly<Record<string, string>>;
 
-export interface RunInputs {
+export interface RunConfigAndArgs {
   readonly config: RunConfig;
   readonly args: readonly string[];
 }
@@ -20,7 +20,8 @@ export interface RunInputs {
 /** Scripts are searched for the names of further files, such as the modules that they import. */
 const SCRIPT_FILE_PATTERN = /\.(?:[cm]?[jt]s|py|rb|pl|lua|php|(?:ba)?sh)$/i;
 /** Other files count only if they are executable. A store may rewrite its logs and data at any time. */
-const STATIC_FILE_PATTERN = /\.(?:jar|wasm|go|json|ya?ml|toml|conf|cfg|ini|xml|properties|edn)$/i;
+const CODE_OR_CONFIG_FILE_PATTERN =
+  /\.(?:jar|wasm|go|json|ya?ml|toml|conf|cfg|ini|xml|properties|edn)$/i;
 const HASHED_FILES_MAX = 2000;
 /** These tools locate the program's files themselves, so Gong cannot hash those files. */
 const PACKAGE_RUNNER_PATTERN =
@@ -43,7 +44,7 @@ export function inputsIncludeProgram(inputs: InputDigests): boolean {
  *
  * @throws UserError (`infrastructure`) if the program is not installed
  */
-export async function digestInputs(runs: readonly RunInputs[]): Promise<InputDigests> {
+export async function digestInputs(runs: readonly RunConfigAndArgs[]): Promise<InputDigests> {
   const named = runs.map(findCommandLineFiles);
   const files = new Set(named.flatMap((each) => each.files));
   const inputs: Record<string, string> = {
@@ -85,7 +86,7 @@ export function changedInputs(before: InputDigests, now: InputDigests): readonly
   return [...new Set([...missingFrom(now, before), ...missingFrom(before, now)])];
 }
 
-function findCommandLineFiles({ config, args: words }: RunInputs): {
+function findCommandLineFiles({ config, args: words }: RunConfigAndArgs): {
   readonly files: readonly string[];
   readonly hasProgram: boolean;
 } {
@@ -93,7 +94,7 @@ function findCommandLineFiles({ config, args: words }: RunInputs): {
   const installed = locateProgram(config).path;
   // Launching other built-in targets prepares data directories, and `installed` is their program.
   const samplesLaunch = isLocal && (config.isTargetFile || config.target.name === 'raft');
-  const launch = samplesLaunch ? sampleLaunchCommand(config) : undefined;
+  const launch = samplesLaunch ? buildSampleLaunchCommand(config) : undefined;
   const { command = '', args = [], cwd = '.' } = launch ?? {};
   const candidates = (texts: readonly string[], from: string): readonly string[] =>
     texts
@@ -104,7 +105,7 @@ function findCommandLineFiles({ config, args: words }: RunInputs): {
   const isIndirect =
     PACKAGE_RUNNER_PATTERN.test([command, ...args].join(' ')) ||
     (isInterpreted &&
-      ofLaunch.every((file) => STATIC_FILE_PATTERN.test(file) && !file.endsWith('.jar')));
+      ofLaunch.every((file) => CODE_OR_CONFIG_FILE_PATTERN.test(file) && !file.endsWith('.jar')));
   const programs = [launch && resolveExecutablePath(launch), installed].flatMap(
     (file) => file ?? [],
   );
@@ -116,7 +117,7 @@ function findCommandLineFiles({ config, args: words }: RunInputs): {
 }
 
 /** Returns the launch command of a sample node, or undefined if the target throws. */
-function sampleLaunchCommand({ target, settings }: RunConfig): LaunchSpec | undefined {
+function buildSampleLaunchCommand({ target, settings }: RunConfig): LaunchSpec | undefined {
   const dataDir = mkdtempSync(path.join(tmpdir(), 'gong-'));
   const node = nodeId('n1');
   const address = { host: '127.0.0.1', clientPort: 1, peerPort: 2 };
@@ -149,7 +150,9 @@ function isHashableInputFile(file: string): boolean {
     const entry = statSync(file, { throwIfNoEntry: false });
     return (
       entry?.isFile() === true &&
-      (SCRIPT_FILE_PATTERN.test(file) || STATIC_FILE_PATTERN.test(file) || isExecutable(file))
+      (SCRIPT_FILE_PATTERN.test(file) ||
+        CODE_OR_CONFIG_FILE_PATTERN.test(file) ||
+        isExecutable(file))
     );
   } catch {
     // The token is not a valid path.

@@ -8,7 +8,7 @@ export interface SweepDimension {
   readonly choices: readonly Variant[];
 }
 
-export interface SweepRun {
+export interface PlannedSweepRun {
   /** Runs are numbered from 1 across all shards. */
   readonly number: number;
   /** The index of the combination, from 0. `choices` has one entry per dimension. */
@@ -37,7 +37,7 @@ export function countSweepRuns({ dimensions, repeat }: SweepMatrix): number {
  * Returns all runs in execution order: every combination once per repetition. Each repetition is
  * shuffled, so that a machine that slows down does not penalize one combination.
  */
-export function planSweepRuns(matrix: SweepMatrix, seed: string): readonly SweepRun[] {
+export function planSweepRuns(matrix: SweepMatrix, seed: string): readonly PlannedSweepRun[] {
   const combinations = listCombinations(matrix.dimensions);
   return Array.from({ length: matrix.repeat }, (_, i) => {
     const runs = combinations.map((choices, combination) => {
@@ -75,8 +75,8 @@ export function parseShard(text: string): Shard | undefined {
  * one value do not all go to the same machine.
  */
 export function selectShardRuns(
-  runs: readonly SweepRun[],
+  runs: readonly PlannedSweepRun[],
   { index, count }: Shard,
-): readonly SweepRun[] {
+): readonly PlannedSweepRun[] {
   return runs.filter((_, position) => position % count === index - 1);
 }

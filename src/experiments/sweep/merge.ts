@@ -5,9 +5,14 @@ import type { MeasuredRun } from '../compare/comparison-report.ts';
 import { type ExitCode, toKnownExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { infrastructureReason, isRetryableExit } from '../outcome/outcome.ts';
-import { readSweepDefinition, SweepStore, type SweepDefinition, sweepFolder } from './folder.ts';
+import {
+  readSweepDefinition,
+  SweepStore,
+  type SweepDefinition,
+  sweepDirectoryPath,
+} from './folder.ts';
 import { changedInputs } from './inputs.ts';
-import { publishSweep } from './results.ts';
+import { writeAndPrintSweepReports } from './results.ts';
 import { readResults } from './resume.ts';
 import { defined } from '../../lib/assert.ts';
 
@@ -42,7 +47,7 @@ export async function runMergeCommand(
   const isVerified = definitions.every(({ inputs }) => inputs !== undefined);
   const inputs = isVerified ? first.definition.inputs : undefined;
   const definition = { ...first.definition, shard: null, inputs };
-  const root = sweepFolder(flags.resultsDir, definition);
+  const root = sweepDirectoryPath(flags.resultsDir, definition);
   const folder = new SweepStore(root);
   const done: RunsByNumber = new Map();
   for (const shard of shards)
@@ -53,7 +58,7 @@ export async function runMergeCommand(
   for (const [number, run] of done) await folder.saveRun(number, run);
   const cells = countSweepRuns(definition);
   const missing = `${cells - done.size} of ${cells} runs are missing: a shard was not given, or did not finish`;
-  return publishSweep(root, definition, {
+  return writeAndPrintSweepReports(root, definition, {
     done,
     reused: [...done.values()],
     cells,
@@ -100,7 +105,7 @@ async function continueOrArchiveEarlierMerge(
     earlier.get(number)?.exit === done.get(number)?.exit;
   const isContinued =
     before !== undefined &&
-    findShardMismatch([before, definition]) === undefined &&
+    explainIncomparableShards([before, definition]) === undefined &&
     earlier.size < countSweepRuns(definition) &&
     numbers.every((number) => !done.has(number) || isSameRun(number));
   if (isContinued) mergeRuns(done, earlier);
@@ -120,7 +125,7 @@ function requireSameSweep(first: StoredShard, shards: readonly StoredShard[]): v
   });
 }
 
-function findShardMismatch(definitions: readonly SweepDefinition[]): string | undefined {
+function explainIncomparableShards(definitions: readonly SweepDefinition[]): string | undefined {
   const machines = [...new Set(definitions.map(({ machine }) => machine))];
   if (machines.length > 1)
     return `the shards ran on different machine types: ${machines.join(' / ')}`;
@@ -132,7 +137,7 @@ function findShardMismatch(definitions: readonly SweepDefinition[]): string | un
 }
 
 function requireComparableShards(definitions: readonly SweepDefinition[], isForced: boolean): void {
-  const why = findShardMismatch(definitions);
+  const why = explainIncomparableShards(definitions);
   if (why === undefined) return;
   if (isForced) {
     process.stderr.write(`warning: merging although ${why}\n`);

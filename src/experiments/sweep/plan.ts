@@ -1,6 +1,6 @@
-import { defaultMetrics, type ComparedMetric } from '../compare/metrics.ts';
+import { defaultMetrics, type MetricDefinition } from '../compare/metrics.ts';
 import {
-  type SweepRun,
+  type PlannedSweepRun,
   selectShardRuns,
   planSweepRuns,
   listCombinations,
@@ -11,9 +11,9 @@ import {
   parseShard,
   type Shard,
 } from './matrix.ts';
-import { groupSettings } from '../compare/variants.ts';
+import { splitCommonAndVariedSettings } from '../compare/variants.ts';
 import { formatDuration, SECOND } from '../../lib/duration.ts';
-import { readVariant } from '../compare/plan.ts';
+import { parseVariantOrThrow } from '../compare/plan.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { parseIntegerFlag, splitSetting } from '../run/flag-values.ts';
 import { digestInputs, type InputDigests } from './inputs.ts';
@@ -21,8 +21,8 @@ import type { SweepFlags } from './sweep.ts';
 import {
   buildSharedArgs,
   createRunTemplate,
-  type RunTemplate,
-  type SeriesRequest,
+  type VariantRunOptions,
+  type SeriesCommandLine,
 } from '../compare/series.ts';
 
 /** A sweep with more runs is probably a mistake, or should be sharded. */
@@ -34,22 +34,22 @@ const RUN_OVERHEAD_NS = 6 * SECOND;
 export interface SweepPlan extends SweepMatrix {
   readonly sharedArgs: readonly string[];
   /** The run options of each combination, by its index. */
-  readonly templates: readonly RunTemplate[];
+  readonly templates: readonly VariantRunOptions[];
   readonly seed: string;
   readonly shard: Shard | undefined;
   /** The runs of this shard, in execution order. */
-  readonly runs: readonly SweepRun[];
-  readonly metrics: readonly ComparedMetric[];
+  readonly runs: readonly PlannedSweepRun[];
+  readonly metrics: readonly MetricDefinition[];
   readonly runNs: number;
   readonly inputs: InputDigests;
 }
 
 /** @throws UserError (`usage`) if the sweep or the run options of any combination are invalid */
-export async function planSweep(request: SeriesRequest<SweepFlags>): Promise<SweepPlan> {
+export async function planSweep(request: SeriesCommandLine<SweepFlags>): Promise<SweepPlan> {
   const { flags } = request;
   const repeat = parseIntegerFlag('--repeat', flags.repeat, { min: 1, max: 1000 });
   const shard = flags.shard === undefined ? undefined : parseShardFlag(flags.shard);
-  const { common, dimensions } = readDimensions(flags);
+  const { common, dimensions } = parseSweepDimensions(flags);
   const matrix = { dimensions, repeat };
   const count = Math.ceil(countSweepRuns(matrix) / (shard?.count ?? 1));
   const sharedArgs = buildSharedArgs(request, common);
@@ -57,7 +57,7 @@ export async function planSweep(request: SeriesRequest<SweepFlags>): Promise<Swe
     const { config } = await createRunTemplate(request, sharedArgs);
     throw tooManyRunsError(count, count * (config.durationNs + RUN_OVERHEAD_NS));
   }
-  const templates: RunTemplate[] = [];
+  const templates: VariantRunOptions[] = [];
   for (const choices of listCombinations(dimensions)) {
     const args = [...sharedArgs, ...choices.flatMap((choice) => choice.words)];
     templates.push(await createRunTemplate(request, args));
@@ -77,18 +77,18 @@ export async function planSweep(request: SeriesRequest<SweepFlags>): Promise<Swe
   return { ...matrix, sharedArgs, templates, seed, shard, runs, metrics, runNs, inputs };
 }
 
-function readDimensions({ set, variant }: SweepFlags): {
+function parseSweepDimensions({ set, variant }: SweepFlags): {
   readonly common: readonly string[];
   readonly dimensions: readonly SweepDimension[];
 } {
-  const { common, varied } = groupSettings(set);
+  const { common, varied } = splitCommonAndVariedSettings(set);
   const isVaried = (pair: string): boolean => pair.includes(',');
   const lists = common.filter(isVaried).map(splitSetting);
   const settings = [
     ...[...varied].map(([name, values]) => dimensionOfSetting(name, values)),
     ...lists.map(([name, values]) => dimensionOfSetting(name, [values])),
   ];
-  const named = variant.map(readVariant);
+  const named = variant.map(parseVariantOrThrow);
   const dimensions = [
     ...settings,
     ...(named.length === 0 ? [] : [{ name: 'variant', choices: named }]),

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { listTestedPrograms, type MeasuredRun } from '../compare/comparison-report.ts';
 import { listCombinations, type SweepDimension } from './matrix.ts';
-import { defaultMetrics, type ComparedMetric } from '../compare/metrics.ts';
-import { describeCombination, buildCombinationReports } from './sweep-report.ts';
+import { defaultMetrics, type MetricDefinition } from '../compare/metrics.ts';
+import { buildCombinationLabels, buildCombinationReports } from './sweep-report.ts';
 import { shellQuote } from '../../report/index.ts';
 import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
@@ -18,7 +18,7 @@ import {
   type SweepResult,
 } from './text.ts';
 import { stringify } from 'csv-stringify/sync';
-import { textCell } from '../../report/csv-cells.ts';
+import { escapeSpreadsheetFormula } from '../../report/csv-cells.ts';
 import { runCsvFields, runCsvHeader } from '../compare/runs-csv.ts';
 import { renderDotPlot } from '../compare/dots.ts';
 import { renderPlotPage } from '../compare/page.ts';
@@ -37,7 +37,7 @@ export function summarizeSweep(
     // Omit metrics without values, such as leaderless time when no fault hits the leader.
     runs.some(({ values }) => typeof values[name] === 'number'),
   );
-  const planned = listCombinations(dimensions).map(describeCombination);
+  const planned = listCombinations(dimensions).map(buildCombinationLabels);
   const combinations = buildCombinationReports(planned, runs, metrics);
   const programs = listTestedPrograms(runs);
   return { metrics, combinations, cells, done: done.size, repeat, programs };
@@ -48,7 +48,7 @@ export function summarizeSweep(
  *
  * @returns the exit code of the command
  */
-export async function publishSweep(
+export async function writeAndPrintSweepReports(
   root: string,
   definition: SweepDefinition,
   options: {
@@ -101,7 +101,7 @@ export async function publishSweep(
       await writeJson(join(root, 'result.json'), document);
       await save('runs.csv', formatSweepCsv(definition.dimensions, metrics, done));
       await save('sweep.md', formatSweepMarkdown(result, outcome, command));
-      await save('sweep.html', sweepPage(result, outcome, [...done.values()]));
+      await save('sweep.html', renderSweepHtml(result, outcome, [...done.values()]));
       await save('junit.xml', outcomeJunit(outcome, { command: 'sweep', startedAt }));
       await appendToJobSummary(join(root, 'sweep.md'));
     },
@@ -135,18 +135,20 @@ function describeReusedRunAge(reused: readonly MeasuredRun[]): string | undefine
 /** Formats the `runs.csv` of a sweep: a row per run, and a column per dimension and metric. */
 function formatSweepCsv(
   dimensions: readonly SweepDimension[],
-  metrics: readonly ComparedMetric[],
+  metrics: readonly MetricDefinition[],
   cells: ReadonlyMap<number, MeasuredRun>,
 ): string {
   const combinations = listCombinations(dimensions);
-  const names = dimensions.map(({ name }) => textCell(name));
+  const names = dimensions.map(({ name }) => escapeSpreadsheetFormula(name));
   const header = ['cell', ...names, 'repetition', ...runCsvHeader(metrics)];
   const rows = [...cells].map(([number, run]) => [
     number,
     ...dimensions.map(({ name: dimension }, i) => {
       const name = combinations[run.variant]?.[i]?.name ?? '';
       // The column header already names the setting, so only its value is written.
-      return textCell(name.startsWith(`${dimension}=`) ? name.slice(dimension.length + 1) : name);
+      return escapeSpreadsheetFormula(
+        name.startsWith(`${dimension}=`) ? name.slice(dimension.length + 1) : name,
+      );
     }),
     run.pair,
     ...runCsvFields(run, metrics),
@@ -155,7 +157,11 @@ function formatSweepCsv(
 }
 
 /** Renders `sweep.html`: a dot plot of all runs with one row per combination. */
-function sweepPage(result: SweepResult, outcome: OverallOutcome, runs: MeasuredRun[]): string {
+function renderSweepHtml(
+  result: SweepResult,
+  outcome: OverallOutcome,
+  runs: MeasuredRun[],
+): string {
   const { metrics, combinations } = result;
   const names = combinations.map(({ name, isBest }) => (isBest ? `* ${name}` : name));
   const parts = metrics.map((metric) => renderDotPlot(metric, { names, runs }, 'repetition'));

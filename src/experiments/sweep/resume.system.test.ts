@@ -3,10 +3,10 @@ import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { runWithCapturedOutput } from '../../dev/testing/captured.ts';
 import { FLAWED_RUN_ARGS, ScratchProject } from '../../dev/testing/scratch-project.ts';
-import { ScriptedRuns } from '../../dev/testing/scripted-runs.ts';
+import { FakeRunPerformer } from '../../dev/testing/scripted-runs.ts';
 import { changedInputs } from './inputs.ts';
 
-const scripted = new ScriptedRuns();
+const scripted = new FakeRunPerformer();
 afterAll(() => scripted[Symbol.dispose]());
 
 /** Creates a project whose target starts a shell wrapper, which starts a script with an import. */

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
 import { defaultMetrics } from '../compare/metrics.ts';
-import { describeCombination, buildCombinationReports } from './sweep-report.ts';
-import { withFailedOperations } from '../compare/testing/sample-comparison.ts';
+import { buildCombinationLabels, buildCombinationReports } from './sweep-report.ts';
+import { makeCountsWithFailures } from '../compare/testing/sample-comparison.ts';
 
 /** Builds a run with the three Pareto metrics, or a failed run if they are omitted. */
 function run(
@@ -40,7 +40,7 @@ test('combinations compete for the Pareto front only with others under the same 
   const variant = (name: string, ...words: readonly string[]) => ({ name, words });
   const combinations = [variant('calm', '--nemesis', 'none'), variant('slow', '--schedule=s.json')]
     .flatMap((load) => ['a=1', 'a=2'].map((set) => [variant(set, '--set', set), load]))
-    .map(describeCombination);
+    .map(buildCombinationLabels);
   expect(combinations[0]).toEqual({ name: 'a=1 calm', settings: 'a=1', load: 'calm' });
   const runs = [run(0, [0, 1, 1]), run(1, [0, 1, 2]), run(2, [0, 1, 9]), run(3, [0, 1, 8])];
   const best = buildCombinationReports(combinations, runs, defaultMetrics(true)).filter(
@@ -51,8 +51,8 @@ test('combinations compete for the Pareto front only with others under the same 
 
 test('a combination with a high error rate, an inconclusive run or a failed threshold is disqualified', () => {
   const runs = [
-    { ...run(0, [0, 9, 30]), ...withFailedOperations(0) },
-    { ...run(1, [0, 1, 3]), ...withFailedOperations(600) },
+    { ...run(0, [0, 9, 30]), ...makeCountsWithFailures(0) },
+    { ...run(1, [0, 1, 3]), ...makeCountsWithFailures(600) },
     { ...run(2, [0, 1, 3]), exit: 5 },
     { ...run(3, [0, 1, 3]), exit: 3 },
   ];

@@ -11,7 +11,7 @@ import {
   findDisqualification,
 } from '../compare/correctness.ts';
 import { sumOperations } from '../compare/error-rate.ts';
-import type { ComparedMetric } from '../compare/metrics.ts';
+import type { MetricDefinition } from '../compare/metrics.ts';
 import type { Variant } from '../compare/variants.ts';
 
 export interface MedianAndRange {
@@ -22,7 +22,7 @@ export interface MedianAndRange {
 }
 
 /** One choice from each dimension of a sweep. */
-export interface Combination {
+export interface CombinationLabels {
   readonly name: string;
   /** The names of the choices that configure the store. */
   readonly settings: string;
@@ -30,7 +30,7 @@ export interface Combination {
   readonly load: string;
 }
 
-export interface CombinationReport extends Combination {
+export interface CombinationReport extends CombinationLabels {
   readonly correctness: ViolationCounts;
   readonly failed: number;
   /** One entry per metric; null if the metric was not measured. */
@@ -46,7 +46,7 @@ export interface CombinationReport extends Combination {
 const LOAD_OPTION_PATTERN =
   /^--(nemesis|nemesis-interval|schedule|rate|duration|concurrency|workload|key-ops|values|read-from)\b/;
 
-export function describeCombination(choices: readonly Variant[]): Combination {
+export function buildCombinationLabels(choices: readonly Variant[]): CombinationLabels {
   const loads = choices.filter(({ words }) => words.some((arg) => LOAD_OPTION_PATTERN.test(arg)));
   const named = (some: readonly Variant[]): string => some.map(({ name }) => name).join(' ');
   const settings = choices.filter((choice) => !loads.includes(choice));
@@ -55,9 +55,9 @@ export function describeCombination(choices: readonly Variant[]): Combination {
 
 /** @param runs - the `variant` of each run is the index of its combination */
 export function buildCombinationReports(
-  combinations: readonly Combination[],
+  combinations: readonly CombinationLabels[],
   runs: readonly MeasuredRun[],
-  metrics: readonly ComparedMetric[],
+  metrics: readonly MetricDefinition[],
 ): readonly CombinationReport[] {
   const runsOf = combinations.map((_, variant) => runsOfVariant(runs, variant));
   const all = combinations.map((one, variant) => {
@@ -85,7 +85,7 @@ function hasNoViolation(runs: readonly MeasuredRun[]): boolean {
 
 function findParetoOptimal(
   all: readonly CombinationReport[],
-  metrics: readonly ComparedMetric[],
+  metrics: readonly MetricDefinition[],
 ): readonly CombinationReport[] {
   const measured = all.filter(({ correctness, failed }) => correctness.runs > failed);
   // A single combination is not called optimal.
@@ -103,13 +103,15 @@ function findParetoOptimal(
 const PARETO_METRICS = ['elections', 'leaderless', 'p99'] as const;
 
 /** Returns the metrics that define the Pareto front. Lower is better in each. */
-export function selectParetoMetrics(metrics: readonly ComparedMetric[]): readonly ComparedMetric[] {
+export function selectParetoMetrics(
+  metrics: readonly MetricDefinition[],
+): readonly MetricDefinition[] {
   return metrics.filter(({ name }) => PARETO_METRICS.some((one) => one === name));
 }
 
 function computeMedianAndRange(
   runs: readonly MeasuredRun[],
-  { name, unit }: ComparedMetric,
+  { name, unit }: MetricDefinition,
 ): MedianAndRange | null {
   const values = runs.flatMap((run) => run.values[name] ?? []);
   const sum = values.reduce((all, value) => all + value, 0);

@@ -7,13 +7,18 @@ import { SeriesProgressView } from '../compare/live.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { interruptionReasons } from '../outcome/outcome.ts';
 import type { RunFlags } from '../run/options.ts';
-import { defineSweep, SweepStore, type SweepDefinition, sweepFolder } from './folder.ts';
+import {
+  buildSweepDefinition,
+  SweepStore,
+  type SweepDefinition,
+  sweepDirectoryPath,
+} from './folder.ts';
 import { lockFolder } from '../run/lock.ts';
 import { planSweep, type SweepPlan } from './plan.ts';
-import { publishSweep, summarizeSweep } from './results.ts';
+import { writeAndPrintSweepReports, summarizeSweep } from './results.ts';
 import { findResumableRuns } from './resume.ts';
 import { formatSweepTable } from './text.ts';
-import { RunSeries, type SeriesRequest } from '../compare/series.ts';
+import { SeriesRunner, type SeriesCommandLine } from '../compare/series.ts';
 import { defined } from '../../lib/assert.ts';
 
 /** The parsed options of `gong sweep`, including those inherited from `gong run`. */
@@ -30,11 +35,11 @@ export interface SweepFlags extends Omit<RunFlags, 'duration' | 'rate'> {
  * does not stop the sweep. The same command line resumes an earlier sweep, unless the store or its
  * settings have changed. Returns the worst exit code of the runs.
  */
-export async function runSweepCommand(request: SeriesRequest<SweepFlags>): Promise<ExitCode> {
+export async function runSweepCommand(request: SeriesCommandLine<SweepFlags>): Promise<ExitCode> {
   const { flags, argv } = request;
   const plan = await planSweep(request);
-  const definition = defineSweep(plan);
-  const root = sweepFolder(flags.resultsDir, definition);
+  const definition = buildSweepDefinition(plan);
+  const root = sweepDirectoryPath(flags.resultsDir, definition);
   const folder = new SweepStore(root);
   const resumption = await findResumableRuns(folder, { plan, definition }, flags.fresh === true);
   const { done, outdated, warning } = resumption;
@@ -55,9 +60,9 @@ export async function runSweepCommand(request: SeriesRequest<SweepFlags>): Promi
   await using _lock = await lockFolder(root, 'this sweep');
   for (const [number, run] of done) await folder.saveRun(number, run);
   const reused = [...done.values()];
-  using series = new RunSeries(request, view, plan.metrics);
+  using series = new SeriesRunner(request, view, plan.metrics);
   await performRemainingRuns(series, { plan, definition, folder, done });
-  return await publishSweep(root, definition, {
+  return await writeAndPrintSweepReports(root, definition, {
     done,
     reused,
     warning,
@@ -76,7 +81,7 @@ interface SweepState {
   readonly done: Map<number, MeasuredRun>;
 }
 
-async function performRemainingRuns(series: RunSeries, state: SweepState): Promise<void> {
+async function performRemainingRuns(series: SeriesRunner, state: SweepState): Promise<void> {
   const { plan, definition, folder, done } = state;
   const total = plan.runs.length;
   const missing = plan.runs.filter(({ number }) => !done.has(number));

@@ -1,7 +1,7 @@
-import { summarizeErrors } from '../../analysis/statistics/operation-counts.ts';
+import { formatErrorSummary } from '../../analysis/statistics/operation-counts.ts';
 import { formatMetricValue } from '../compare/answer.ts';
 import { formatErrorRate } from '../compare/error-rate.ts';
-import type { ComparedMetric } from '../compare/metrics.ts';
+import type { MetricDefinition } from '../compare/metrics.ts';
 import {
   type CombinationReport,
   type MedianAndRange,
@@ -13,7 +13,7 @@ import type { OverallOutcome } from '../outcome/outcome.ts';
 import { outcomeMarkdown, outcomeText } from '../outcome/render.ts';
 
 export interface SweepResult {
-  readonly metrics: readonly ComparedMetric[];
+  readonly metrics: readonly MetricDefinition[];
   readonly combinations: readonly CombinationReport[];
   readonly cells: number;
   readonly done: number;
@@ -69,7 +69,7 @@ function buildTable({ metrics, combinations }: SweepResult): readonly (readonly 
 }
 
 /** Returns `1.42 s (1.10 s to 1.90 s)`. */
-function formatMedianAndRange(metric: ComparedMetric, spread: MedianAndRange | null): string {
+function formatMedianAndRange(metric: MetricDefinition, spread: MedianAndRange | null): string {
   if (spread === null) return '-';
   const { middle, min, max } = spread;
   const shown = formatMetricValue(metric, middle);
@@ -95,7 +95,7 @@ export function describeSweepDetails(result: SweepResult): readonly string[] {
       disqualified === null ? [] : [`disqualified: ${name}, because ${disqualified}`],
     ),
     ...combinations.flatMap(({ name, operations }) => {
-      const errors = summarizeErrors(operations);
+      const errors = formatErrorSummary(operations);
       return errors === undefined ? [] : [`errors of ${name}: ${errors}`];
     }),
     ...programs.map((program) => `tested ${program}`),

@@ -11,9 +11,9 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { parseClusterLog } from '../../results/cluster-log.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { createRunDir } from '../../results/run-dir.ts';
-import type { RunOptions, RunResult } from '../run-options.ts';
+import type { RunOptions, UncheckedRunResult } from '../run-options.ts';
 import { executeRun } from '../run.ts';
-import { readSchedule } from './schedule.ts';
+import { loadScheduleAsFaultPlan } from './schedule.ts';
 import { FakeStore } from '../testing/fake-store.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
 
@@ -39,7 +39,7 @@ function buildPlan(...names: readonly string[]): readonly PlannedFault[] {
   });
 }
 
-interface RunWithStore extends RunResult {
+interface RunWithStore extends UncheckedRunResult {
   readonly store: FakeStore;
 }
 
@@ -73,7 +73,7 @@ async function runPlan(
   return { ...result, store };
 }
 
-const formatFailures = ({ gateFailures }: RunResult): string =>
+const formatFailures = ({ gateFailures }: UncheckedRunResult): string =>
   gateFailures.map(({ gate, sentence }) => `${gate}: ${sentence}`).join('\n');
 
 const everyShape = ['membership', 'transfer'].flatMap((kind) =>
@@ -146,7 +146,7 @@ test('a schedule repeats recorded changes with the same members and leaders', as
   const names = ['membership:several', 'transfer:round', 'membership:remove-leader'];
   const first = await runPlan(buildPlan(...names));
   const again = await emptyRun('8');
-  const plan = readSchedule({
+  const plan = loadScheduleAsFaultPlan({
     path: paths.cluster,
     nemeses,
     capabilities: new Set(['processes', 'links', 'membership', 'leadership'] as const),
@@ -157,7 +157,8 @@ test('a schedule repeats recorded changes with the same members and leaders', as
   });
   const second = await runPlan(plan, { paths: again, seed: '8' });
   expect(formatFailures(second)).toBe('');
-  const values = ({ faults }: RunResult) => faults.map((one) => 'value' in one && one.value);
+  const values = ({ faults }: UncheckedRunResult) =>
+    faults.map((one) => 'value' in one && one.value);
   expect(values(second)).toEqual(values(first));
 });
 

@@ -1,36 +1,42 @@
-import type { AdminRequest, AdminFault } from '../../contracts/cluster.ts';
+import type { AdminOperationRecord, AdminFault } from '../../contracts/cluster.ts';
 import type { NodeId } from '../../contracts/names.ts';
-import type { JoinedNode, MembershipEvidence } from '../../contracts/fault-record.ts';
-import type { Observer } from '../observer.ts';
+import type { NewMemberProgress, MembershipEvidence } from '../../contracts/fault-record.ts';
+import type { ClusterStatusPoller } from '../observer.ts';
 
 /** The evidence of a fault that changes the cluster's membership or leader. */
 export interface AdminChangeEvidence {
-  readonly requests: readonly AdminRequest[];
+  readonly requests: readonly AdminOperationRecord[];
   readonly members?: MembershipEvidence;
 }
 
 /** Returns the admin requests that a fault has sent, or undefined if it sends none. */
-export function readAdminRequests(injected: AsyncDisposable): readonly AdminRequest[] | undefined {
+export function readAdminRequests(
+  injected: AsyncDisposable,
+): readonly AdminOperationRecord[] | undefined {
   return 'requests' in injected ? (injected as AdminFault).requests : undefined;
 }
 
 /** Watches whether the cluster makes the membership or leader change that a fault requested. */
 export class AdminChangeWatcher {
-  readonly #observer: Observer;
-  readonly #requests: readonly AdminRequest[];
+  readonly #observer: ClusterStatusPoller;
+  readonly #requests: readonly AdminOperationRecord[];
   readonly #before: readonly NodeId[];
   /** The highest known commit index when the change completed; null if no node reported one. */
   #committed: number | null = null;
 
   /** @param requests - the requests of the injection; the heal may add more */
-  constructor(observer: Observer, requests: readonly AdminRequest[], before: readonly NodeId[]) {
+  constructor(
+    observer: ClusterStatusPoller,
+    requests: readonly AdminOperationRecord[],
+    before: readonly NodeId[],
+  ) {
     this.#observer = observer;
     this.#requests = requests;
     this.#before = before;
   }
 
   /** Records the commit index. Must be called when the injection's last request has completed. */
-  async markActive(): Promise<void> {
+  async recordCommitIndex(): Promise<void> {
     await this.#observer.probeAllNodes();
     const { nodes } = this.#observer.view();
     const known = nodes.flatMap((node) => this.#observer.status(node)?.commitIndex ?? []);
@@ -61,7 +67,7 @@ export class AdminChangeWatcher {
     };
   }
 
-  #describeJoinedNode(name: string): JoinedNode {
+  #describeJoinedNode(name: string): NewMemberProgress {
     const node = this.#observer.view().nodes.find((one) => one === name);
     const status = node === undefined ? undefined : this.#observer.status(node);
     return { node: name, lastApplied: status?.lastApplied ?? null };

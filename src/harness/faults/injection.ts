@@ -1,9 +1,9 @@
 import type { Json } from '../../../checker/index.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { PhaseTracker } from '../../analysis/statistics/phase.ts';
-import type { ActiveScriptFault, Cluster, DiskFault } from '../../contracts/cluster.ts';
+import type { ActiveScriptFault, Cluster, ActiveDiskFault } from '../../contracts/cluster.ts';
 import type { InjectedFault } from '../../contracts/evidence.ts';
-import type { ObservedFault } from '../../contracts/machine.ts';
+import type { ActiveObservedFault } from '../../contracts/machine.ts';
 import type {
   ClusterView,
   Nemesis,
@@ -19,7 +19,7 @@ import type { ElectionEvidence, FaultRecord, LinkEvidence } from '../../contract
 import { hasRequiredEvidence } from '../gates/faults.ts';
 import type { FaultOperationCounts, VictimOperationCounter } from './victim-operations.ts';
 import { LinkTrafficWatcher } from './link-watch.ts';
-import type { Observer } from '../observer.ts';
+import type { ClusterStatusPoller } from '../observer.ts';
 import { computeReachability } from './open-paths.ts';
 import { readAdminRequests, type AdminChangeEvidence, AdminChangeWatcher } from './admin-watch.ts';
 import { errorMessage } from '../../lib/text.ts';
@@ -27,7 +27,7 @@ import { errorMessage } from '../../lib/text.ts';
 /** How long a partition lasts after the election, so that clients can catch a stale old leader. */
 const PARTITION_AFTER_ELECTION_NS = 2 * SECOND;
 /** A scheduled fault that is injected late is shortened by at most this much to heal on time. */
-const LATE_START_CATCHUP_NS_MAX = 100 * MILLISECOND;
+const LATE_FAULT_SHORTENING_NS_MAX = 100 * MILLISECOND;
 /** The interval between checks for evidence once a fault has reached its planned duration. */
 const EVIDENCE_POLL_NS = 50 * MILLISECOND;
 /**
@@ -36,12 +36,12 @@ const EVIDENCE_POLL_NS = 50 * MILLISECOND;
  */
 const FAULT_EXTENSION_MARGIN_NS = 200 * MILLISECOND;
 /** A fault is extended for at most this many election timeouts. Split votes may need several. */
-export const EVIDENCE_WAIT_ELECTIONS_MAX = 5;
+export const EXTENSION_ELECTION_TIMEOUTS_MAX = 5;
 
 export interface InjectionDependencies {
   readonly clock: Clock;
   readonly cluster: Cluster;
-  readonly observer: Observer;
+  readonly observer: ClusterStatusPoller;
   /** Writes a nemesis event to the history and returns its time. */
   readonly recordEvent: (f: string, value: Json) => number;
   readonly windows: VictimOperationCounter;
@@ -56,7 +56,7 @@ export interface InjectionDependencies {
 }
 
 /** A planned fault, and the nemesis that injects it. */
-export interface PlannedFaultStep {
+export interface PlannedFaultWithNemesis {
   readonly fault: number;
   readonly planned: PlannedFault;
   readonly nemesis: Nemesis;
@@ -104,27 +104,31 @@ export function withOperationCounts(
   return hasOtherVoter === false ? counted : { ...counted, otherOperations: others };
 }
 
-export function identifyFault({
+export function pickFaultIdentityFields({
   fault,
   planned,
-}: PlannedFaultStep): Pick<FaultRecord, 'fault' | 'kind' | 'shape'> {
+}: PlannedFaultWithNemesis): Pick<FaultRecord, 'fault' | 'kind' | 'shape'> {
   return { fault, kind: planned.kind, shape: planned.shape };
 }
 
 /** Manages one fault from its injection to its heal. */
 export class FaultInjection {
   readonly #ports: InjectionDependencies;
-  readonly #step: PlannedFaultStep;
+  readonly #step: PlannedFaultWithNemesis;
   readonly #faultTarget: ChosenVictims;
   readonly #pidsBefore: readonly (number | undefined)[];
   readonly #before: ClusterView;
   #timeline: FaultTimeline | undefined;
   /** The injected fault, if it can report observations of its victims. */
-  #observed: ObservedFault | undefined;
+  #observed: ActiveObservedFault | undefined;
   /** The script calls, admin requests and disk probes of the fault, including those of its heal. */
   #actions: Pick<InjectedFault, 'hook' | 'requests' | 'disks'> = {};
 
-  constructor(ports: InjectionDependencies, step: PlannedFaultStep, faultTarget: ChosenVictims) {
+  constructor(
+    ports: InjectionDependencies,
+    step: PlannedFaultWithNemesis,
+    faultTarget: ChosenVictims,
+  ) {
     this.#ports = ports;
     this.#step = step;
     this.#faultTarget = faultTarget;
@@ -154,7 +158,7 @@ export class FaultInjection {
     const injected = await this.#runFaultStep('take effect', () =>
       nemesis.inject(cluster, resolved, planned.shape, clock),
     );
-    if ('seen' in injected) this.#observed = injected as ObservedFault;
+    if ('seen' in injected) this.#observed = injected as ActiveObservedFault;
     healing.defer(async () => {
       try {
         await this.#runFaultStep('heal', async () => injected[Symbol.asyncDispose]());
@@ -163,17 +167,17 @@ export class FaultInjection {
         this.#actions = {
           ...('calls' in injected && { hook: [...(injected as ActiveScriptFault).calls] }),
           ...(requests && { requests: [...requests] }),
-          ...('looks' in injected && { disks: [...(injected as DiskFault).looks] }),
+          ...('looks' in injected && { disks: [...(injected as ActiveDiskFault).looks] }),
         };
       }
     });
     healing.use(markActive());
     const { victims, value } = resolved;
-    const fields = isRecord(value) ? value : { value };
+    const fields = isJsonObject(value) ? value : { value };
     const start = { phase: 'start', fault, shape: planned.shape, victims, ...fields };
     const startedNs = recordEvent(planned.kind, start);
     windows.faultStarted(fault, { victims, startedNs, ...this.#expectedEffects() });
-    await this.#runFaultStep('take effect', async () => watch?.markActive());
+    await this.#runFaultStep('take effect', async () => watch?.readCountersAtActivation());
     const admin = await this.#watchAdminOperations(injected);
     const election = await this.#keepFaultActive({ requestedNs, startedNs }, signal);
     if (planned.resolved === undefined)
@@ -198,7 +202,7 @@ export class FaultInjection {
     const { victims, leader, value } = this.#faultTarget.resolved;
     const pidsAfter = this.#victimPids();
     return {
-      ...identifyFault(this.#step),
+      ...pickFaultIdentityFields(this.#step),
       outcome: 'injected',
       victims,
       leader: leader ?? null,
@@ -254,7 +258,7 @@ export class FaultInjection {
     const requests = readAdminRequests(injected);
     if (requests === undefined) return undefined;
     const watch = new AdminChangeWatcher(this.#ports.observer, requests, this.#before.voters);
-    await watch.markActive();
+    await watch.recordCommitIndex();
     return watch;
   }
 
@@ -276,7 +280,7 @@ export class FaultInjection {
       // Heal on time after a slightly late injection, but never shorten the fault by much.
       const lateNs = Math.min(
         requestedNs - (this.#faultTarget.notBeforeNs ?? requestedNs),
-        LATE_START_CATCHUP_NS_MAX,
+        LATE_FAULT_SHORTENING_NS_MAX,
       );
       const endNs = requestedNs + planned.durationNs - lateNs;
       await clock.sleep(Math.max(0, endNs - clock.now()), signal);
@@ -287,7 +291,7 @@ export class FaultInjection {
     await this.#waitForLastStep(signal);
     const required = requiredEvidence(this.#step);
     if (!required.some(({ isElection }) => isElection === true)) return election() ?? null;
-    const leftNs = startedNs + EVIDENCE_WAIT_ELECTIONS_MAX * electionTimeoutNsMax - clock.now();
+    const leftNs = startedNs + EXTENSION_ELECTION_TIMEOUTS_MAX * electionTimeoutNsMax - clock.now();
     await observer.waitUntil(() => election() !== undefined, leftNs, signal);
     const seen = election();
     if (seen === undefined) return null;
@@ -314,7 +318,7 @@ export class FaultInjection {
     signal: AbortSignal,
   ): Promise<void> {
     const { clock, electionTimeoutNsMax } = this.#ports;
-    const deadlineNs = startedNs + EVIDENCE_WAIT_ELECTIONS_MAX * electionTimeoutNsMax;
+    const deadlineNs = startedNs + EXTENSION_ELECTION_TIMEOUTS_MAX * electionTimeoutNsMax;
     for (let observations = 0; !signal.aborted && clock.now() < deadlineNs; observations++) {
       if (await this.#hasEvidence(startedNs, watches)) {
         if (observations > 0) await clock.sleep(FAULT_EXTENSION_MARGIN_NS, signal);
@@ -330,7 +334,7 @@ export class FaultInjection {
     const admin = watches.admin?.evidence();
     await this.#probeVictims();
     const nowNs = clock.now();
-    const counts = windows.interimCounts(this.#step.fault, nowNs);
+    const counts = windows.projectCountsIfHealedNow(this.#step.fault, nowNs);
     const seen = { requestedNs: startedNs, startedNs, releasedNs: nowNs, healedNs: nowNs };
     const shown = this.#buildFaultRecord({ ...seen, election: null, links, admin });
     return hasRequiredEvidence(withOperationCounts(shown, counts), requiredEvidence(this.#step));
@@ -362,7 +366,7 @@ export class FaultInjection {
     } catch (error) {
       const cause = unwrapSuppressedError(error);
       if (cause instanceof UserError) throw cause;
-      const { fault, kind, shape } = identifyFault(this.#step);
+      const { fault, kind, shape } = pickFaultIdentityFields(this.#step);
       throw new UserError({
         kind: 'infrastructure',
         code: 'GONG-E034',
@@ -379,12 +383,12 @@ export class FaultInjection {
  * Returns the evidence that a fault must show. A scheduled fault hits the nodes that it names,
  * whichever one leads, so it need not cause an election.
  */
-function requiredEvidence({ planned, shape }: PlannedFaultStep): NemesisShape['evidence'] {
+function requiredEvidence({ planned, shape }: PlannedFaultWithNemesis): NemesisShape['evidence'] {
   return planned.resolved === undefined
     ? shape.evidence
     : shape.evidence.filter(({ isElection }) => isElection !== true);
 }
 
-function isRecord(value: Json): value is { readonly [key: string]: Json } {
+function isJsonObject(value: Json): value is { readonly [key: string]: Json } {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

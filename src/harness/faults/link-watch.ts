@@ -22,7 +22,7 @@ export class LinkTrafficWatcher {
   }
 
   /** Takes the second reading. Must be called when the fault has taken effect. */
-  async markActive(): Promise<void> {
+  async readCountersAtActivation(): Promise<void> {
     this.#atActivation = await this.#readCounters();
   }
 

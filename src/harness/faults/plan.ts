@@ -3,7 +3,7 @@ import { defined } from '../../lib/assert.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeRandom, type Random } from '../../lib/prng.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { type NemesisSelection, type SelectionRequest, selectNemeses } from './selection.ts';
+import { type NemesisSelection, type NemesisSelectionOptions, selectNemeses } from './selection.ts';
 import { plural } from '../../lib/text.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
@@ -17,12 +17,12 @@ const START_JITTER_SHARE_MAX = 0.1;
 const FAULT_DURATION_SHARE_MIN = 0.15;
 const FAULT_DURATION_SHARE_MAX = 0.6;
 /** A leader fault lasts at least this share of the interval, so that the new leader gets load. */
-const LEADER_FAULT_SHARE_MIN = 0.5;
+const LEADER_FAULT_DURATION_SHARE_MIN = 0.5;
 /** To affect enough operations, a fault lasts this long or two fifths of a short interval. */
 const FAULT_DURATION_NS_MIN = 500 * MILLISECOND;
-const SHORT_INTERVAL_FAULT_SHARE = 0.4;
+const SHORT_INTERVAL_DURATION_SHARE = 0.4;
 
-export interface FaultPlanRequest extends SelectionRequest {
+export interface FaultPlanRequest extends NemesisSelectionOptions {
   readonly seed: string;
   readonly durationNs: number;
   /** The time from the earliest start of one fault to that of the next. */
@@ -67,9 +67,9 @@ export function planFaults(request: FaultPlanRequest): readonly PlannedFault[] {
 function drawFaultDuration(shape: NemesisShape, intervalNs: number, random: Random): number {
   const shortest = Math.max(
     FAULT_DURATION_SHARE_MIN,
-    Math.min(SHORT_INTERVAL_FAULT_SHARE, FAULT_DURATION_NS_MIN / intervalNs),
+    Math.min(SHORT_INTERVAL_DURATION_SHARE, FAULT_DURATION_NS_MIN / intervalNs),
   );
-  const least = shape.hitsLeader ? LEADER_FAULT_SHARE_MIN : shortest;
+  const least = shape.hitsLeader ? LEADER_FAULT_DURATION_SHARE_MIN : shortest;
   return Math.floor(least * (FAULT_DURATION_SHARE_MAX / least) ** random.float() * intervalNs);
 }
 
@@ -92,7 +92,7 @@ function drawFaultShapes(
 ): DrawnFault[] {
   const decks = selections.map((one) => ({
     ...one,
-    deck: new ShuffledFaultShapes(one.shapes, random),
+    deck: new FaultShapeShuffleBag(one.shapes, random),
   }));
   const withLeader = decks.filter(({ shapes }) => shapes.some((one) => one.hitsLeader));
   if (withLeader.length > 0) {
@@ -109,7 +109,7 @@ function drawFaultShapes(
 }
 
 /** Deals every shape once before repeating any, so that even a short plan has many shapes. */
-class ShuffledFaultShapes {
+class FaultShapeShuffleBag {
   readonly #shapes: readonly NemesisShape[];
   readonly #random: Random;
   #left: NemesisShape[];

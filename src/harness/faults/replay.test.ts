@@ -7,7 +7,7 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import { VictimOperationCounter } from './victim-operations.ts';
 import { NemesisRunner, type NemesisRunnerOptions } from './runner.ts';
-import { Observer } from '../observer.ts';
+import { ClusterStatusPoller } from '../observer.ts';
 import { FAKE_ELECTION_NS, FakeStore } from '../testing/fake-store.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
 
@@ -19,7 +19,7 @@ const BEGAN_NS = 3 * SECOND;
 function setUp(plan: readonly PlannedFault[], change: Partial<NemesisRunnerOptions> = {}) {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 5);
-  const observer = new Observer({
+  const observer = new ClusterStatusPoller({
     clock,
     nodes: store.nodes,
     probe: async (node) => store.status(node),
@@ -64,7 +64,7 @@ function setUp(plan: readonly PlannedFault[], change: Partial<NemesisRunnerOptio
   return { clock, store, nemesisEvents, phases, run, stop, runner };
 }
 
-/** Converts a recorded fault into a scheduled one, as `readSchedule` does. */
+/** Converts a recorded fault into a scheduled one, as `loadScheduleAsFaultPlan` does. */
 function toScheduled({ kind, shape, atNs, durationNs, victims, value }: Injected): PlannedFault {
   const resolved = { victims: victims.map(nodeId), leader: undefined, value };
   return { kind, shape, atNs, durationNs, seed: 'another', resolved };
@@ -96,7 +96,7 @@ test('a schedule made from a recorded run hits the same nodes at the same times'
   expect(records).toHaveLength(4);
   const second = setUp(records.map(toScheduled));
   // Start with a different leader. The schedule must still hit the recorded nodes.
-  second.store.depose();
+  second.store.electNextLeader();
   const replayed = await second.run();
   expect(replayed.map((one) => ({ ...one, seed: undefined }))).toMatchObject(
     records.map(({ kind, shape, victims, value, atNs, durationNs, startedNs, healedNs }) => {
@@ -175,7 +175,7 @@ test.each([
     };
     await run();
     expect(nemesisEvents.map(({ atMs }) => atMs)).toEqual([1_000 + lateMs, healMs]);
-    expect(store.impaired).toBe(0);
+    expect(store.activeImpairmentCount).toBe(0);
   },
 );
 
@@ -204,7 +204,7 @@ test('an abort heals the active scheduled fault and skips the remaining ones', a
   void clock.sleep(BEGAN_NS + 2 * SECOND).then(() => stop.abort());
   const records = await run();
   expect(records.map(({ outcome }) => outcome)).toEqual(['injected', 'skipped']);
-  expect([store.impaired, store.down]).toEqual([0, []]);
+  expect([store.activeImpairmentCount, store.downNodes]).toEqual([0, []]);
   expect(clock.now()).toBeLessThan(BEGAN_NS + 3 * SECOND);
 });
 
@@ -221,7 +221,7 @@ test('a scheduled fault that does not take effect ends the others and reports th
     ]),
   });
   await expect(run()).rejects.toMatchObject({ code: 'GONG-E034', why: 'not permitted' });
-  expect(store.impaired).toBe(0);
+  expect(store.activeImpairmentCount).toBe(0);
   expect(clock.now()).toBeLessThan(BEGAN_NS + 3 * SECOND);
 });
 

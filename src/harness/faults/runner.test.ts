@@ -12,7 +12,7 @@ import type { ClusterEvent } from '../../results/cluster-log.ts';
 import { VictimOperationCounter } from './victim-operations.ts';
 import type { StartedOperation } from '../interpreter/ports.ts';
 import { NemesisRunner, type NemesisRunnerOptions } from './runner.ts';
-import { Observer } from '../observer.ts';
+import { ClusterStatusPoller } from '../observer.ts';
 import { FAKE_ELECTION_NS, FakeStore } from '../testing/fake-store.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
 
@@ -27,7 +27,7 @@ function setUp(plan: readonly PlannedFault[], change: Partial<NemesisRunnerOptio
   const store = new FakeStore(clock, 5);
   const history: NemesisEvent[] = [];
   const events: ClusterEvent[] = [];
-  const observer = new Observer({
+  const observer = new ClusterStatusPoller({
     clock,
     nodes: store.nodes,
     probe: async (node) => store.status(node),
@@ -80,7 +80,7 @@ test('the history records the start of a fault with its victims, and then its he
   ]);
   const { victims, groups } = history[0]?.value ?? {};
   expect(Array.isArray(groups) ? groups[0] : undefined).toEqual(victims);
-  expect(store.cuts).toBe(0);
+  expect(store.activePartitionCount).toBe(0);
 });
 
 test('a leader partition lasts until two seconds after a new leader is elected', async () => {
@@ -132,7 +132,7 @@ test('a short fault is extended until a waiting client shows that it works', asy
   expect(waitedNs - 100 * MILLISECOND).toBeGreaterThan((healedNs - SECOND) / 4);
   expect(waitedNs).toBeLessThan(600 * MILLISECOND);
   expect(durationNs).toBe(healedNs - SECOND);
-  expect(store.impaired).toBe(0);
+  expect(store.activeImpairmentCount).toBe(0);
 });
 
 test('a short partition is not extended if clients on both sides are already waiting', async () => {
@@ -154,7 +154,7 @@ test('a killed leader stays down until another node leads, and then restarts wit
   expect(record).toMatchObject({ election: { node: 'n2' }, victims: ['n1'] });
   const { processes } = record as Extract<FaultRecord, { outcome: 'injected' }>;
   expect(processes).toMatchObject([{ node: 'n1', pidBefore: 100, pidAfter: 105 }]);
-  expect(store.down).toEqual([]);
+  expect(store.downNodes).toEqual([]);
 });
 
 test('an extended fault delays the next fault, so that they do not overlap', async () => {
@@ -197,13 +197,13 @@ test('an abort heals the active fault immediately and skips the remaining ones',
     plannedFault('partition', 'one', 10_000, 5_000),
   ]);
   void clock.sleep(2 * SECOND).then(() => {
-    expect(store.down).toHaveLength(1);
+    expect(store.downNodes).toHaveLength(1);
     expect(runner.activeFault?.kind).toBe('kill');
     stop.abort();
   });
   const records = await run();
   expect(records.map(({ outcome }) => outcome)).toEqual(['injected', 'skipped']);
-  expect(store.down).toEqual([]);
+  expect(store.downNodes).toEqual([]);
   expect(runner.activeFault).toBeUndefined();
   expect(clock.now()).toBeLessThan(3 * SECOND);
 });
@@ -267,7 +267,7 @@ test('every fault heals before the next one starts, in any plan and after any in
         ]),
       );
       expect(records.map(({ fault }) => fault)).toEqual(plan.map((_, i) => i));
-      expect([store.cuts, store.down]).toEqual([0, []]);
+      expect([store.activePartitionCount, store.downNodes]).toEqual([0, []]);
     }),
     { numRuns: 60 },
   );
@@ -334,7 +334,7 @@ test('an operation counts for a fault if it is sent to a victim while the fault 
 test('a leader fault hits the current leader, not the leader at the last periodic probe', async () => {
   const { run, clock, store } = setUp([plannedFault('partition', 'leader', 950, 500)]);
   // n2 replaces n1 as the leader between two samples.
-  void clock.sleep(850 * MILLISECOND).then(() => store.depose());
+  void clock.sleep(850 * MILLISECOND).then(() => store.electNextLeader());
   const [record] = await run();
   expect(record).toMatchObject({ victims: ['n2'], election: { termBefore: 2, term: 3 } });
 });

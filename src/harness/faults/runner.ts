@@ -11,8 +11,8 @@ import {
   type ChosenVictims,
   type PartialInjectionRecord,
   type InjectionDependencies,
-  identifyFault,
-  type PlannedFaultStep,
+  pickFaultIdentityFields,
+  type PlannedFaultWithNemesis,
 } from './injection.ts';
 import { findShape } from './selection.ts';
 import { isVersionChangeStep } from './version-steps.ts';
@@ -104,7 +104,7 @@ export class NemesisRunner {
       );
   }
 
-  #buildFaultStep(fault: number, planned: PlannedFault): PlannedFaultStep {
+  #buildFaultStep(fault: number, planned: PlannedFault): PlannedFaultWithNemesis {
     const { kind } = planned;
     const nemesis = defined(this.#options.nemeses.get(kind), `unknown fault ${kind}`);
     const shape = defined(findShape(nemesis, planned.shape), `unknown shape ${planned.shape}`);
@@ -113,7 +113,7 @@ export class NemesisRunner {
 
   /** Runs a generated fault once it is due, the cluster has settled and victims are chosen. */
   async #runGeneratedFault(
-    step: PlannedFaultStep,
+    step: PlannedFaultWithNemesis,
     earliestNs: number,
     signal: AbortSignal,
   ): Promise<void> {
@@ -135,12 +135,17 @@ export class NemesisRunner {
     const waitedNs = clock.now() - resolveStartNs;
     const { voters } = observer.view();
     const tooFew = voters.length < step.shape.nodesMin ? { voters } : {};
-    this.#records.push({ ...identifyFault(step), outcome: 'unresolved', waitedNs, ...tooFew });
+    this.#records.push({
+      ...pickFaultIdentityFields(step),
+      outcome: 'unresolved',
+      waitedNs,
+      ...tooFew,
+    });
   }
 
   /** Runs a scheduled fault at its time, whatever state the cluster is in. */
   async #runScheduledFault(
-    step: PlannedFaultStep,
+    step: PlannedFaultWithNemesis,
     resolved: ResolvedFault,
     signal: AbortSignal,
   ): Promise<void> {
@@ -152,14 +157,14 @@ export class NemesisRunner {
   }
 
   async #executeFault(
-    step: PlannedFaultStep,
+    step: PlannedFaultWithNemesis,
     hit: ChosenVictims,
     signal: AbortSignal,
   ): Promise<void> {
     const { clock, log, recordEvent } = this.#options;
     const { planned, fault } = step;
     const { victims, value } = hit.resolved;
-    log({ time: clock.now(), type: 'inject', ...identifyFault(step), victims, value });
+    log({ time: clock.now(), type: 'inject', ...pickFaultIdentityFields(step), victims, value });
     const active = { kind: planned.kind, shape: planned.shape, victims };
     const markActive = (): Disposable => {
       this.#active = active;
@@ -183,8 +188,8 @@ export class NemesisRunner {
     this.#healedNs = Math.max(this.#healedNs, clock.now());
   }
 
-  #recordSkippedFault(step: PlannedFaultStep): void {
-    this.#records.push({ ...identifyFault(step), outcome: 'skipped' });
+  #recordSkippedFault(step: PlannedFaultWithNemesis): void {
+    this.#records.push({ ...pickFaultIdentityFields(step), outcome: 'skipped' });
   }
 
   /**
@@ -192,7 +197,7 @@ export class NemesisRunner {
    * probes the nodes again, because a leader can be replaced within a second.
    */
   async #chooseVictims(
-    { planned, shape }: PlannedFaultStep,
+    { planned, shape }: PlannedFaultWithNemesis,
     signal: AbortSignal,
   ): Promise<ChosenVictims | undefined> {
     const { clock, observer } = this.#options;

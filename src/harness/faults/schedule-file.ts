@@ -41,11 +41,11 @@ function durationSchema(minNs: number): z.ZodType<number> {
     .pipe(z.int({ error }).min(minNs));
 }
 
-const NAME_SCHEMA = z.string({ error: 'expected a non-empty string' }).min(1);
+const NON_EMPTY_STRING_SCHEMA = z.string({ error: 'expected a non-empty string' }).min(1);
 const INVALID_NODE_LIST_ERROR = { error: 'expected a list of nodes, such as ["n1","n2"]' };
 const FAULT_SCHEMA = z.object({
-  kind: NAME_SCHEMA,
-  shape: NAME_SCHEMA,
+  kind: NON_EMPTY_STRING_SCHEMA,
+  shape: NON_EMPTY_STRING_SCHEMA,
   at: durationSchema(0),
   duration: durationSchema(1),
   seed: z.string({ error: 'expected a string or a number' }).optional(),
@@ -62,7 +62,7 @@ const ALLOWED_FAULT_FIELDS = [
 const MANIFEST_SCHEMA = z.object({ config: z.object({ duration: z.string() }) });
 const CLUSTER_EVENT_SCHEMA = z.object({ time: z.number(), type: z.string() });
 
-const SCHEDULE_FORMATS =
+const SCHEDULE_FORMATS_HELP =
   'a run directory, its cluster.jsonl or manifest.json, the output of --dry-run --json, or a ' +
   'file such as ' +
   '{"schema":1,"faults":[{"kind":"kill","shape":"one","at":"5s","duration":"2s"}]}';
@@ -85,20 +85,20 @@ export function readScheduleFile(path: string): ScheduleFile {
   } catch (cause) {
     throw invalidScheduleError(path, errorMessage(cause), cause);
   }
-  if (isDirectory) return readRunDirectory(path);
+  if (isDirectory) return readScheduleFromRunDirectory(path);
   let parsed: unknown;
   try {
     parsed = JSON.parse(text);
   } catch (cause) {
-    if (isClusterLog(text)) return readClusterLog(path, text);
+    if (isClusterLog(text)) return readScheduleFromClusterLog(path, text);
     throw invalidScheduleError(path, errorMessage(cause), cause);
   }
   return CLUSTER_EVENT_SCHEMA.safeParse(parsed).success
-    ? readClusterLog(path, text)
+    ? readScheduleFromClusterLog(path, text)
     : parseScheduleJson(path, parsed);
 }
 
-function readRunDirectory(path: string): ScheduleFile {
+function readScheduleFromRunDirectory(path: string): ScheduleFile {
   const log = join(path, 'cluster.jsonl');
   const manifest = join(path, 'manifest.json');
   if (!existsSync(manifest))
@@ -111,7 +111,7 @@ function readRunDirectory(path: string): ScheduleFile {
   return { faults: injected, recordedNs: readRecordedDuration(manifest) };
 }
 
-function readClusterLog(path: string, text: string): ScheduleFile {
+function readScheduleFromClusterLog(path: string, text: string): ScheduleFile {
   const faults = readInjectedFaults(path, text);
   if (faults.length === 0)
     throw invalidScheduleError(path, 'none of the recorded faults was injected');
@@ -138,19 +138,19 @@ function readRecordedDuration(manifest: string): number | undefined {
 }
 
 function parseScheduleJson(path: string, parsed: unknown): ScheduleFile {
-  if (!isRecord(parsed)) throw invalidScheduleError(path, `expected ${SCHEDULE_FORMATS}`);
+  if (!isJsonObject(parsed)) throw invalidScheduleError(path, `expected ${SCHEDULE_FORMATS_HELP}`);
   const { plan, faults, schema } = parsed;
   if (isSimulatedSchedule(parsed)) return parseSimulatedFaults(path, parsed.faults);
   if (Array.isArray(plan))
     return { faults: parseFaults(path, 'plan', plan), recordedNs: undefined };
   if (!Array.isArray(faults)) {
-    const why = `the file has neither "faults" nor "plan"; expected ${SCHEDULE_FORMATS}`;
+    const why = `the file has neither "faults" nor "plan"; expected ${SCHEDULE_FORMATS_HELP}`;
     throw invalidScheduleError(path, why);
   }
   // The output of `gong run --json` contains fault records and has its own schema version.
-  if (faults.some((one) => isRecord(one) && one['outcome'] !== undefined)) {
+  if (faults.some((one) => isJsonObject(one) && one['outcome'] !== undefined)) {
     const injected = faults.flatMap((one, i) =>
-      isRecord(one) && one['outcome'] === 'injected'
+      isJsonObject(one) && one['outcome'] === 'injected'
         ? [parseFault(one, `${path}, faults[${i}]`)]
         : [],
     );
@@ -166,7 +166,7 @@ function parseScheduleJson(path: string, parsed: unknown): ScheduleFile {
   // A mistyped field in a hand-written file would otherwise be silently ignored.
   const known = new Set([...ALLOWED_FAULT_FIELDS, 'leader', 'resolved']);
   for (const [i, one] of faults.entries()) {
-    const unknown = Object.keys(isRecord(one) ? one : {}).find((key) => !known.has(key));
+    const unknown = Object.keys(isJsonObject(one) ? one : {}).find((key) => !known.has(key));
     if (unknown === undefined) continue;
     const why = `unknown field; the fields of a fault are ${ALLOWED_FAULT_FIELDS.join(', ')}`;
     throw invalidScheduleError(`${path}, faults[${i}].${unknown}`, why);
@@ -178,7 +178,7 @@ function parseScheduleJson(path: string, parsed: unknown): ScheduleFile {
 type SimulatedFault = JsonRecord & { readonly what: JsonRecord };
 
 function isSimulatedFault(value: unknown): value is SimulatedFault {
-  return isRecord(value) && isRecord(value['what']);
+  return isJsonObject(value) && isJsonObject(value['what']);
 }
 
 export function isSimulatedSchedule(value: object): value is { readonly faults: readonly Json[] } {
@@ -193,7 +193,8 @@ function parseSimulatedFaults(path: string, list: readonly Json[]): ScheduleFile
   });
   // Dropping simulator-only faults would silently test a different scenario.
   const others = faults.flatMap(({ what: { type, fault } }, i) => {
-    const kind = isRecord(fault) && typeof fault['type'] === 'string' ? ` (${fault['type']})` : '';
+    const kind =
+      isJsonObject(fault) && typeof fault['type'] === 'string' ? ` (${fault['type']})` : '';
     return type === 'nemesis' ? [] : [`faults[${i}]${kind}`];
   });
   if (others.length > 0) {
@@ -207,7 +208,7 @@ function parseSimulatedFaults(path: string, list: readonly Json[]): ScheduleFile
   }
   const written = faults.map(({ what, ...one }) => {
     const { pinned } = what;
-    return { ...what, ...one, ...(isRecord(pinned) ? { resolved: pinned } : {}) };
+    return { ...what, ...one, ...(isJsonObject(pinned) ? { resolved: pinned } : {}) };
   });
   return { faults: parseFaults(path, 'faults', written), recordedNs: undefined };
 }
@@ -219,9 +220,9 @@ function parseFaults(path: string, name: string, list: readonly unknown[]): Sche
 
 /** Parses one fault, whether it is hand-written, planned or recorded. */
 function parseFault(input: unknown, location: string): ScheduledFault {
-  if (!isRecord(input)) throw invalidScheduleError(location, 'expected an object');
+  if (!isJsonObject(input)) throw invalidScheduleError(location, 'expected an object');
   const { at, atNs, duration, durationNs, resolved, seed } = input;
-  const target = isRecord(resolved) ? resolved : input;
+  const target = isJsonObject(resolved) ? resolved : input;
   const { data, error } = FAULT_SCHEMA.safeParse({
     ...input,
     at: at ?? atNs,
@@ -254,7 +255,7 @@ function isClusterLog(content: string): boolean {
   }
 }
 
-function isRecord(value: unknown): value is JsonRecord {
+function isJsonObject(value: unknown): value is JsonRecord {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
@@ -264,7 +265,7 @@ export function invalidScheduleError(location: string, why: string, cause?: unkn
     code: 'GONG-E122',
     what: `invalid fault schedule: ${location}`,
     why,
-    fix: `pass --schedule ${SCHEDULE_FORMATS}`,
+    fix: `pass --schedule ${SCHEDULE_FORMATS_HELP}`,
     cause,
   });
 }

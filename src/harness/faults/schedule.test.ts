@@ -8,7 +8,7 @@ import type { PlannedFault } from '../../contracts/nemesis.ts';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { readSchedule, type ScheduleRequest } from './schedule.ts';
+import { loadScheduleAsFaultPlan, type ScheduleLoadOptions } from './schedule.ts';
 
 let directory: string;
 beforeEach(() => {
@@ -24,8 +24,8 @@ function write(name: string, content: unknown): string {
   return path;
 }
 
-function read(path: string, change: Partial<ScheduleRequest> = {}): readonly PlannedFault[] {
-  return readSchedule({
+function read(path: string, change: Partial<ScheduleLoadOptions> = {}): readonly PlannedFault[] {
+  return loadScheduleAsFaultPlan({
     path,
     nemeses,
     capabilities: new Set([...nemeses.values()].map(({ requires }) => requires)),
@@ -111,7 +111,10 @@ describe('a hand-written schedule', () => {
   test('must list the new members of a membership fault, and may name only existing spare nodes', () => {
     const value = { changes: [['n1', 'n2', 'n3', 'n6']] };
     const add = { ...kill, kind: 'membership', shape: 'add', nodes: ['n6'], value };
-    const catchScheduleError = (change: object, given: Partial<ScheduleRequest> = {}): string => {
+    const catchScheduleError = (
+      change: object,
+      given: Partial<ScheduleLoadOptions> = {},
+    ): string => {
       try {
         return String(read(writeSchedule({ ...add, ...change }), given)[0]?.resolved?.victims);
       } catch (error) {
@@ -202,7 +205,7 @@ describe('a schedule from a recorded run', () => {
   });
 });
 
-function catchScheduleError(path: string, change: Partial<ScheduleRequest> = {}): UserError {
+function catchScheduleError(path: string, change: Partial<ScheduleLoadOptions> = {}): UserError {
   try {
     read(path, change);
   } catch (error) {

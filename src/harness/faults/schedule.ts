@@ -16,7 +16,7 @@ import { FINAL_RECOVERY_NS } from './plan.ts';
 import { invalidScheduleError, readScheduleFile, type ScheduledFault } from './schedule-file.ts';
 import { findShape, suggestSupportedCluster, faultUsageError } from './selection.ts';
 
-export interface ScheduleRequest {
+export interface ScheduleLoadOptions {
   /** The path of a run directory, one of its files, a plan, or a hand-written schedule. */
   readonly path: string;
   readonly nemeses: ReadonlyMap<string, Nemesis>;
@@ -37,7 +37,7 @@ export interface ScheduleRequest {
  *   shape, GONG-E124 for an unsupported fault, GONG-E125 for an unknown node, GONG-E126 if the run
  *   is too short, GONG-E127 if two faults overlap
  */
-export function readSchedule(request: ScheduleRequest): readonly PlannedFault[] {
+export function loadScheduleAsFaultPlan(request: ScheduleLoadOptions): readonly PlannedFault[] {
   const { faults, recordedNs } = readScheduleFile(request.path);
   const inOrder = faults.toSorted((a, b) => a.atNs - b.atNs);
   const plan = inOrder.map((fault, i) => planScheduledFault(fault, i, request));
@@ -55,7 +55,7 @@ export function readSchedule(request: ScheduleRequest): readonly PlannedFault[] 
   return plan;
 }
 
-interface FaultDefinition {
+interface NemesisShapeAndSeed {
   readonly nemesis: Nemesis;
   readonly shape: NemesisShape;
   readonly seed: string;
@@ -64,7 +64,7 @@ interface FaultDefinition {
 function planScheduledFault(
   fault: ScheduledFault,
   position: number,
-  request: ScheduleRequest,
+  request: ScheduleLoadOptions,
 ): PlannedFault {
   const { kind, shape, atNs, durationNs, word } = fault;
   const nemesis = requireNemesis(fault, request);
@@ -93,7 +93,7 @@ function planScheduledFault(
   return planned;
 }
 
-function requireNemesis({ kind, location }: ScheduledFault, request: ScheduleRequest): Nemesis {
+function requireNemesis({ kind, location }: ScheduledFault, request: ScheduleLoadOptions): Nemesis {
   const nemesis = request.nemeses.get(kind);
   if (nemesis === undefined) {
     throw faultUsageError('GONG-E123', {
@@ -125,7 +125,7 @@ function requireShape({ kind, shape, location }: ScheduledFault, nemesis: Nemesi
 /** Returns the victims and value from the file, or undefined if the shape chooses them. */
 function resolveScheduledVictims(
   { location, kind, victims: named, value: given }: ScheduledFault,
-  { nemesis, shape, seed }: FaultDefinition,
+  { nemesis, shape, seed }: NemesisShapeAndSeed,
   nodes: readonly NodeId[],
 ): ResolvedFault | undefined {
   if (named === undefined) {
@@ -218,7 +218,10 @@ function overlapError(before: ScheduledFault, next: ScheduledFault): UserError {
   });
 }
 
-function durationTooShortError({ durationNs, path }: ScheduleRequest, leastNs: number): UserError {
+function durationTooShortError(
+  { durationNs, path }: ScheduleLoadOptions,
+  leastNs: number,
+): UserError {
   const least = Math.ceil(leastNs / (SECOND / 10)) / 10;
   return faultUsageError('GONG-E126', {
     what: `${formatDuration(durationNs)} is too short for the schedule ${path}`,

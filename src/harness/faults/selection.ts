@@ -11,7 +11,7 @@ export interface NemesisSelection {
   readonly shapes: readonly NemesisShape[];
 }
 
-export interface SelectionRequest {
+export interface NemesisSelectionOptions {
   /** The value of `--nemesis`, such as `partition,kill:leader`; empty or `none` for no faults. */
   readonly specs: string;
   readonly nemeses: ReadonlyMap<string, Nemesis>;
@@ -27,7 +27,7 @@ export interface SelectionRequest {
  * @throws UserError (`usage`): GONG-E021 for an unknown kind, GONG-E023 for an unknown shape,
  *   GONG-E024 for a fault that this cluster does not support or is too small for
  */
-export function selectNemeses(request: SelectionRequest): readonly NemesisSelection[] {
+export function selectNemeses(request: NemesisSelectionOptions): readonly NemesisSelection[] {
   const specs = request.specs.split(',').map((spec) => spec.trim());
   const named = specs.filter((spec) => spec !== '' && spec !== 'none');
   return [...new Set(named)].map((spec) => parseNemesisEntry(spec, request));
@@ -57,7 +57,7 @@ export function findShape(nemesis: Nemesis, shape: string): NemesisShape | undef
 
 function parseNemesisEntry(
   spec: string,
-  { nemeses, capabilities, nodes, spares = 0 }: SelectionRequest,
+  { nemeses, capabilities, nodes, spares = 0 }: NemesisSelectionOptions,
 ): NemesisSelection {
   // Split at the first colon only: the shape may be the path of a script.
   const colon = spec.indexOf(':');

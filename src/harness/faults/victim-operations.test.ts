@@ -141,7 +141,7 @@ test('the interim counts treat an operation in flight as if the fault healed now
   const [late, other] = [operation('n1', 150, 0), operation('n2', 170, 0)];
   for (const one of [early, late, other]) windows.operationStarted(one);
   windows.faultStarted(0, { victims: [nodeId('n1')], startedNs: 100, delayNs: 60 });
-  const soFar = (nowNs: number) => windows.interimCounts(0, nowNs);
+  const soFar = (nowNs: number) => windows.projectCountsIfHealedNow(0, nowNs);
   // An operation is delayed once it has waited for a quarter of the fault. At 160, `late` has not.
   expect(soFar(160)).toMatchObject({ victims: { ok: 1, delayed: 1, slowed: 1 }, others: 0 });
   expect(soFar(220)).toMatchObject({ victims: { ok: 1, delayed: 2, slowed: 2 }, others: 1 });

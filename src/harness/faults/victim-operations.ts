@@ -7,7 +7,7 @@ import type { StartedOperation } from '../interpreter/ports.ts';
 import type { FinishedOperation } from '../recorder.ts';
 
 /** An operation is delayed if it waited this long in a fault, or a quarter of a shorter fault. */
-const DELAY_THRESHOLD_NS = 250 * MILLISECOND;
+const DELAYED_OPERATION_NS_MIN = 250 * MILLISECOND;
 
 type VictimCounts = Required<VictimOperationCounts>;
 
@@ -121,7 +121,7 @@ export class VictimOperationCounter {
    * Returns the counts that a fault would have if it healed now and every pending operation then
    * succeeded. The time that an operation has waited is known before it ends.
    */
-  interimCounts(fault: number, nowNs: number): FaultOperationCounts {
+  projectCountsIfHealedNow(fault: number, nowNs: number): FaultOperationCounts {
     const counted = this.#findFault(fault);
     if (counted === undefined) return copyCounts(undefined);
     const { counts, contactedNodes } = counted;
@@ -183,7 +183,7 @@ function isDelayed(counted: FaultWithCounts, operation: FinishedOperation): bool
   if (isAnsweredInside || isCountedAlready) return false;
   return (
     timeInFlightUnderFaultNs(counted, operation) >=
-    Math.min(DELAY_THRESHOLD_NS, (healedNs - startedNs) / 4)
+    Math.min(DELAYED_OPERATION_NS_MIN, (healedNs - startedNs) / 4)
   );
 }
 

@@ -1,5 +1,5 @@
 import { RUN_PHASES } from '../../analysis/statistics/phase.ts';
-import type { GateFailure } from '../../results/cluster-log.ts';
+import type { SanityCheckFailure } from '../../results/cluster-log.ts';
 import { listRequiredEvidence } from './faults.ts';
 import type { GateInput } from './gates.ts';
 
@@ -9,7 +9,7 @@ import type { GateInput } from './gates.ts';
  */
 export function listPassedGates(
   input: GateInput,
-  failures: readonly GateFailure[],
+  failures: readonly SanityCheckFailure[],
 ): readonly string[] {
   const failed = new Set(failures.map(({ gate }) => gate));
   return listApplicableGates(input)
@@ -18,14 +18,14 @@ export function listPassedGates(
 }
 
 /** A sanity gate, and the names under which it can fail. */
-interface ApplicableGate {
+interface GateWithFailureNames {
   readonly gate: string;
   readonly names: readonly string[];
 }
 
-export function listApplicableGates(input: GateInput): readonly ApplicableGate[] {
+export function listApplicableGates(input: GateInput): readonly GateWithFailureNames[] {
   const { functions, unappliedCount = () => 0, contention, finalAnswers = [], faults } = input;
-  const gates: ApplicableGate[] = [];
+  const gates: GateWithFailureNames[] = [];
   const add = (gate: string, alias: readonly string[] = []): void => {
     gates.push({ gate, names: [gate, ...alias] });
   };

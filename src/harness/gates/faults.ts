@@ -1,12 +1,12 @@
-import type { Evidence, InjectedFault } from '../../contracts/evidence.ts';
+import type { EvidenceRequirement, InjectedFault } from '../../contracts/evidence.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import { defined } from '../../lib/assert.ts';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
-import type { GateFailure } from '../../results/cluster-log.ts';
+import type { SanityCheckFailure } from '../../results/cluster-log.ts';
 import { isVersionChangeStep } from '../faults/version-steps.ts';
 
 /** The kinds of evidence that the faults of a run may be required to show, by name. */
-export type EvidenceByName = ReadonlyMap<string, Evidence>;
+export type EvidenceByName = ReadonlyMap<string, EvidenceRequirement>;
 
 export interface FaultExpectation {
   /** The entry of `--nemesis` that produced this fault. */
@@ -31,7 +31,7 @@ export interface FaultGateInput {
 }
 
 /** Checks that every planned fault left evidence that it worked. */
-export function checkFaultGates(input: FaultGateInput): readonly GateFailure[] {
+export function checkFaultGates(input: FaultGateInput): readonly SanityCheckFailure[] {
   const excused = findToleratedSkips(input);
   return input.faults
     .filter((record) => !excused.has(record))
@@ -66,7 +66,7 @@ function findToleratedSkips({ faults, promises = [] }: FaultGateInput): Readonly
   return excused;
 }
 
-function checkFaultEvidence(record: FaultRecord, input: FaultGateInput): GateFailure[] {
+function checkFaultEvidence(record: FaultRecord, input: FaultGateInput): SanityCheckFailure[] {
   const name = `fault ${record.fault + 1} (${record.kind}:${record.shape})`;
   const gate = (what: string): string => `fault-${record.fault + 1}-${what}`;
   if (record.outcome !== 'injected') {
@@ -108,7 +108,10 @@ function explainNotInjected(
 }
 
 /** Returns whether an active fault would pass its gates if it healed now, as far as is known. */
-export function hasRequiredEvidence(record: InjectedFault, required: readonly Evidence[]): boolean {
+export function hasRequiredEvidence(
+  record: InjectedFault,
+  required: readonly EvidenceRequirement[],
+): boolean {
   const context = { word: undefined, isScheduled: false, electionTimeoutNsMax: Infinity };
   return withImpliedEvidence(required).every((one) =>
     one.isObservedBeforeHeal === undefined
@@ -117,7 +120,9 @@ export function hasRequiredEvidence(record: InjectedFault, required: readonly Ev
   );
 }
 
-function withImpliedEvidence(required: readonly Evidence[]): readonly Evidence[] {
+function withImpliedEvidence(
+  required: readonly EvidenceRequirement[],
+): readonly EvidenceRequirement[] {
   return [...new Set([...required, ...required.flatMap(({ implies = [] }) => implies)])];
 }
 
@@ -125,7 +130,7 @@ function withImpliedEvidence(required: readonly Evidence[]): readonly Evidence[]
 export function listRequiredEvidence(
   { required }: InjectedFault,
   evidence: EvidenceByName,
-): readonly Evidence[] {
+): readonly EvidenceRequirement[] {
   return withImpliedEvidence(
     required.map((name) => defined(evidence.get(name), () => `unknown evidence ${name}`)),
   );

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { evidence } from '../../../nemesis/index.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import { nodeId } from '../../contracts/names.ts';
-import type { FinalReadResult } from '../interpreter/final-reads.ts';
+import type { NodeFinalReadSummary } from '../interpreter/final-reads.ts';
 import { checkGates, type GateInput } from './gates.ts';
 
 type Injected = Extract<FaultRecord, { outcome: 'injected' }>;
@@ -371,7 +371,7 @@ test.each<[string, string[], Partial<GateInput>]>([
 
 test('a node fails the final-reads gate only if it serves none of its final reads', () => {
   const answers = (ok: number, error?: string) => ({ node: nodeId('n3'), reads: 32, ok, error });
-  const gates = (...finalAnswers: FinalReadResult[]) =>
+  const gates = (...finalAnswers: NodeFinalReadSummary[]) =>
     checkGates({ evidence, functions: [], okCount: () => 0, faults: [], finalAnswers });
   expect(gates(answers(1, 'timeout'), answers(32))).toEqual([]);
   expect(gates({ ...answers(0), reads: 0 })).toEqual([]);

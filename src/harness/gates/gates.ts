@@ -1,8 +1,8 @@
-import type { GateFailure } from '../../results/cluster-log.ts';
-import type { FinalReadResult } from '../interpreter/final-reads.ts';
+import type { SanityCheckFailure } from '../../results/cluster-log.ts';
+import type { NodeFinalReadSummary } from '../interpreter/final-reads.ts';
 import { type FaultGateInput, checkFaultGates } from './faults.ts';
 import { checkPhaseGates, type PhaseCounts } from './phases.ts';
-import type { TransactionConflicts } from '../transaction-contention.ts';
+import type { ObservedConflictFlags } from '../transaction-contention.ts';
 
 /** Each operation type needs this many ok operations or this share of all, whichever is more. */
 const OK_OPERATIONS_MIN = 5;
@@ -28,20 +28,20 @@ export interface GateInput extends FaultGateInput {
   /** Absent in a run with one client, where no contention is possible. */
   readonly contention?: ContentionCounts | undefined;
   /** Replaces `contention` in a run that is checked for an isolation level. */
-  readonly transactions?: TransactionConflicts | undefined;
+  readonly transactions?: ObservedConflictFlags | undefined;
   /** The minimum of ok operations per operation type; by default it grows with the run. */
   readonly okMin?: number | undefined;
   /** The ok operations in each phase of the run. If absent, phases are not checked. */
   readonly phases?: PhaseCounts | undefined;
   /** The results of the final reads on each node. */
-  readonly finalAnswers?: readonly FinalReadResult[];
+  readonly finalAnswers?: readonly NodeFinalReadSummary[];
 }
 
 /**
  * Checks that the run was a meaningful test: the clients did enough, and every planned fault left
  * evidence that it worked. Returns the failed gates. Any failure keeps the run from passing.
  */
-export function checkGates(input: GateInput): readonly GateFailure[] {
+export function checkGates(input: GateInput): readonly SanityCheckFailure[] {
   const tooFew = checkOperationGates(input);
   // Skip the phase gates of an operation type that was already too rare in the whole run.
   const others = input.functions.filter((f) => !tooFew.some(({ gate }) => gate === `enough-${f}`));
@@ -54,7 +54,7 @@ export function checkGates(input: GateInput): readonly GateFailure[] {
   ];
 }
 
-function checkOperationGates(input: GateInput): GateFailure[] {
+function checkOperationGates(input: GateInput): SanityCheckFailure[] {
   const { functions, okCount, okMin, unappliedCount = () => 0, lastError } = input;
   const describeLastError = (f: string): string => {
     const error = lastError?.(f);
@@ -83,8 +83,8 @@ function checkOperationGates(input: GateInput): GateFailure[] {
   return [...tooFew, ...neverApplied];
 }
 
-function checkContentionGates({ contention, transactions }: GateInput): GateFailure[] {
-  const failures: GateFailure[] = [];
+function checkContentionGates({ contention, transactions }: GateInput): SanityCheckFailure[] {
+  const failures: SanityCheckFailure[] = [];
   if (contention?.overlaps === 0) {
     failures.push({
       gate: 'overlap',
@@ -121,7 +121,10 @@ function checkContentionGates({ contention, transactions }: GateInput): GateFail
 }
 
 /** Checks that every node served at least one final read after the last heal. */
-function checkFinalReadGate({ finalAnswers = [], hasNodeLogs = true }: GateInput): GateFailure[] {
+function checkFinalReadGate({
+  finalAnswers = [],
+  hasNodeLogs = true,
+}: GateInput): SanityCheckFailure[] {
   const silent = finalAnswers.filter(({ reads, ok }) => reads > 0 && ok === 0);
   if (silent.length === 0) return [];
   const names = silent.map(({ node }) => node).join(', ');

@@ -2,15 +2,15 @@ import { formatDuration, SECOND } from '../../lib/duration.ts';
 import { leavesMajorityOfEachRole } from '../../lib/roles.ts';
 import type { InjectedFault } from '../../contracts/evidence.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
-import type { GateFailure } from '../../results/cluster-log.ts';
+import type { SanityCheckFailure } from '../../results/cluster-log.ts';
 import { type Phase, RUN_PHASES } from '../../analysis/statistics/phase.ts';
 import { type EvidenceByName, listRequiredEvidence } from './faults.ts';
-import { EVIDENCE_WAIT_ELECTIONS_MAX } from '../faults/injection.ts';
+import { EXTENSION_ELECTION_TIMEOUTS_MAX } from '../faults/injection.ts';
 
 /** In each phase, every operation type needs this share of what its average rate would yield. */
 const PHASE_THROUGHPUT_SHARE_MIN = 1 / 50;
 /** Phases in which the cluster could serve for less time than this are not checked. */
-const PHASE_SERVING_NS_MIN = SECOND;
+const CHECKED_PHASE_UPTIME_NS_MIN = SECOND;
 
 /** The operation counts of each phase. The phases add up to the duration of the workload. */
 export interface PhaseCounts {
@@ -41,13 +41,13 @@ export interface PhaseGateInput {
  * only if the fault left a quorum, and only once that quorum had a leader. So a fault that stops
  * most nodes fails no gate, but one that should stop a few and stops all does.
  */
-export function checkPhaseGates(input: PhaseGateInput): readonly GateFailure[] {
+export function checkPhaseGates(input: PhaseGateInput): readonly SanityCheckFailure[] {
   const { phases, functions, okCount } = input;
   if (phases === undefined) return [];
   const totalNs = RUN_PHASES.reduce((sum, phase) => sum + phases.lengthNs(phase), 0);
   return RUN_PHASES.flatMap((phase) => {
     const servingNs = Math.min(phases.lengthNs(phase), expectedAvailableNs(phase, input, phases));
-    if (servingNs < PHASE_SERVING_NS_MIN) return [];
+    if (servingNs < CHECKED_PHASE_UPTIME_NS_MIN) return [];
     return functions.flatMap((f) => {
       const least = Math.floor(okCount(f) * (servingNs / totalNs) * PHASE_THROUGHPUT_SHARE_MIN);
       const seen = phases.okCount(f, phase);
@@ -84,7 +84,7 @@ function expectedAvailableNs(
   if (phase === 'steady') return Infinity;
   // If the election timeout is unknown, the cluster may have been electing the whole time.
   if (electionTimeoutNsMax === undefined) return 0;
-  const electionNsMax = EVIDENCE_WAIT_ELECTIONS_MAX * electionTimeoutNsMax;
+  const electionNsMax = EXTENSION_ELECTION_TIMEOUTS_MAX * electionTimeoutNsMax;
   return faults
     .filter((one) => one.outcome === 'injected')
     .map((record) => {

@@ -6,8 +6,8 @@ import { evidence, nemeses } from '../../../nemesis/index.ts';
 import { register } from '../../../workloads/register.ts';
 import type { Client, Completion, Invocation } from '../../contracts/client.ts';
 import { nodeId } from '../../contracts/names.ts';
-import type { AdminRequest } from '../../contracts/cluster.ts';
-import type { Evidence } from '../../contracts/evidence.ts';
+import type { AdminOperationRecord } from '../../contracts/cluster.ts';
+import type { EvidenceRequirement } from '../../contracts/evidence.ts';
 import type { Nemesis, NemesisShape, PlannedFault } from '../../contracts/nemesis.ts';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
@@ -135,7 +135,7 @@ const byScript: Nemesis = {
 };
 
 /** A nemesis that does nothing, but reports that its change was made. */
-function fakeAdminNemesis(kind: string, request: Partial<AdminRequest>): Nemesis {
+function fakeAdminNemesis(kind: string, request: Partial<AdminOperationRecord>): Nemesis {
   const answered = { outcome: { type: 'done' }, attempts: 1, startedNs: 0, endedNs: 0 } as const;
   return {
     ...builtInNemesis(kind),
@@ -146,7 +146,7 @@ function fakeAdminNemesis(kind: string, request: Partial<AdminRequest>): Nemesis
   };
 }
 
-function evidenceOf(name: string): Evidence {
+function evidenceOf(name: string): EvidenceRequirement {
   return defined(evidence.get(name), () => `the evidence ${name}`);
 }
 

@@ -1,6 +1,6 @@
 import type { Clock } from '../../contracts/clock.ts';
 import type { Completion, Invocation } from '../../contracts/client.ts';
-import type { Draw, Generator } from '../../contracts/workload.ts';
+import type { GeneratorDecision, Generator } from '../../contracts/workload.ts';
 import { assert, assertNever, InvariantError } from '../../lib/assert.ts';
 
 /** The workload is deadlocked after this many rounds in which all clients wait for each other. */
@@ -79,7 +79,7 @@ export class OperationDispatcher {
   }
 
   async #waitUntilDue(
-    { untilNs, orCompletion }: Extract<Draw, { type: 'wait' }>,
+    { untilNs, orCompletion }: Extract<GeneratorDecision, { type: 'wait' }>,
     nowNs: number,
   ): Promise<void> {
     assert(untilNs > nowNs, 'the workload must not wait for a time in the past');

@@ -14,7 +14,7 @@ const CONSECUTIVE_FAILURES_MAX = 10;
 const RETRY_PAUSE_NS_MAX = SECOND;
 
 /** The results of the final reads on one node. */
-export interface FinalReadResult {
+export interface NodeFinalReadSummary {
   readonly node: NodeId;
   /** The number of planned reads. Fewer were sent if the node kept failing. */
   readonly reads: number;
@@ -39,7 +39,7 @@ export interface FinalReadsOptions extends ClientDependencies {
  */
 export async function readFromEveryNode(
   options: FinalReadsOptions,
-): Promise<readonly FinalReadResult[]> {
+): Promise<readonly NodeFinalReadSummary[]> {
   const { nodes, firstProcess } = options;
   const results = nodes.map(async (node, i) => {
     await using client = new LogicalClient(options, () => node, firstProcess + i, nodes.length);
@@ -57,7 +57,7 @@ async function readFromNode(
   client: LogicalClient,
   node: NodeId,
   { invocations, clock, pauseAfterFailNs, signal }: FinalReadsOptions,
-): Promise<FinalReadResult> {
+): Promise<NodeFinalReadSummary> {
   let [ok, unanswered, failed] = [0, 0, 0];
   let error: string | undefined;
   for (const invocation of invocations) {

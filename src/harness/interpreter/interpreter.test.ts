@@ -10,8 +10,8 @@ import { type FinishedOperation, HistoryRecorder } from '../recorder.ts';
 import { FakeStore } from '../testing/fake-store.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
 import { readFromEveryNode } from './final-reads.ts';
-import { interpret, type InterpreterOptions } from './interpreter.ts';
-import { closedLoop, openLoop } from './pace.ts';
+import { runGeneratorOnClients, type InterpreterOptions } from './interpreter.ts';
+import { createClosedLoopPacer, createOpenLoopPacer } from './pace.ts';
 
 /** Produces the response to an operation in a test. */
 type Responder = (invocation: Invocation, node: NodeId, count: number) => Promise<Completion>;
@@ -49,7 +49,7 @@ function setUp(respond: Responder, change: Partial<InterpreterOptions> = {}) {
     deadlineNs: SECOND,
     pauseAfterFailNs: 20 * MILLISECOND,
     generator,
-    pace: closedLoop(),
+    pace: createClosedLoopPacer(),
     nodes: ['n1', 'n2', 'n3'].map(nodeId),
     concurrency: 4,
     signal: stop.signal,
@@ -57,7 +57,7 @@ function setUp(respond: Responder, change: Partial<InterpreterOptions> = {}) {
   };
   const runFor = (ns: number): Promise<number> => {
     void clock.sleep(ns).then(() => stop.abort());
-    return clock.drive(interpret(options));
+    return clock.drive(runGeneratorOnClients(options));
   };
   return { clock, events, finished, open, options, runFor, stop };
 }
@@ -178,7 +178,7 @@ test('a client does not fail for missing its deadline while the whole process wa
     sleep: (ns, signal) => clock.sleep(Math.max(ns, 4.1 * SECOND - clock.now()), signal),
   };
   void clock.sleep(SECOND).then(() => stop.abort());
-  await clock.drive(interpret({ ...options, clock: standing }));
+  await clock.drive(runGeneratorOnClients({ ...options, clock: standing }));
   expect(clock.now()).toBe(4.2 * SECOND);
 });
 
@@ -189,7 +189,9 @@ test('an open loop maintains its rate and measures latency from the intended sta
     return ok;
   });
   void clock.sleep(SECOND).then(() => stop.abort());
-  await clock.drive(interpret({ ...options, concurrency: 1, pace: openLoop(clock, 100) }));
+  await clock.drive(
+    runGeneratorOnClients({ ...options, concurrency: 1, pace: createOpenLoopPacer(clock, 100) }),
+  );
   expect(finished.length).toBeGreaterThanOrEqual(99);
   expect(finished.slice(0, 5).map(({ intendedNs }) => intendedNs / MILLISECOND)).toEqual([
     0, 10, 20, 30, 40,

@@ -34,7 +34,7 @@ export interface InterpreterOptions extends ClientDependencies {
  * @throws any error of a client or the recorder, after all other clients have stopped;
  *   InvariantError if a client misses its deadline
  */
-export async function interpret(options: InterpreterOptions): Promise<number> {
+export async function runGeneratorOnClients(options: InterpreterOptions): Promise<number> {
   const { clock, nodes, concurrency, deadlineNs } = options;
   assert(concurrency > 0 && nodes.length > 0, 'a run needs at least one client and one node');
   const failed = new AbortController();

@@ -7,8 +7,8 @@ import { LatencyHistogram } from '../../analysis/statistics/latency.ts';
 import { LoadMeter } from '../load-meter.ts';
 import { type FinishedOperation, HistoryRecorder } from '../recorder.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
-import { interpret } from './interpreter.ts';
-import { closedLoop, openLoop, type OperationPacer } from './pace.ts';
+import { runGeneratorOnClients } from './interpreter.ts';
+import { createClosedLoopPacer, createOpenLoopPacer, type OperationPacer } from './pace.ts';
 
 /** The server performs one operation at a time, so a closed loop reaches 1,000 per second. */
 const SERVICE_NS = MILLISECOND;
@@ -65,7 +65,7 @@ async function measure(concurrency: number, paceOf: (clock: SimulatedClock) => O
     stop.abort();
   });
   await clock.drive(
-    interpret({
+    runGeneratorOnClients({
       clock,
       recorder,
       connect,
@@ -96,7 +96,7 @@ function p99(latencies: readonly number[]): number {
   return histogram.quantileNs(0.99);
 }
 
-const open = (clock: SimulatedClock): OperationPacer => openLoop(clock, HALF_RATE);
+const open = (clock: SimulatedClock): OperationPacer => createOpenLoopPacer(clock, HALF_RATE);
 
 test('an open loop measures exactly the latencies that stalls of the server cause', async () => {
   const implied = impliedLatencies();
@@ -129,7 +129,7 @@ test('an open loop with too few clients starts operations late but measures the 
 });
 
 test('the 99th percentile of a closed loop does not show the stalls of the server', async () => {
-  const { latencies } = await measure(10, closedLoop);
+  const { latencies } = await measure(10, createClosedLoopPacer);
   expect(latencies.length).toBeGreaterThan(20_000);
   expect(p99(latencies)).toBeLessThanOrEqual(10.1 * MILLISECOND);
   expect(Math.max(...latencies)).toBeGreaterThan(2 * SECOND);
@@ -138,7 +138,7 @@ test('the 99th percentile of a closed loop does not show the stalls of the serve
 test('an open loop that starts operations in pairs maintains its rate and then returns to even intervals', async () => {
   const clock = { now: () => 0, sleep: async () => {} };
   const dueMs: number[] = [];
-  const pace = openLoop(clock, 100, () => dueMs.length < 4);
+  const pace = createOpenLoopPacer(clock, 100, () => dueMs.length < 4);
   while (dueMs.length < 7) {
     dueMs.push(((await pace.waitForNextStart(new AbortController().signal)) ?? NaN) / MILLISECOND);
   }

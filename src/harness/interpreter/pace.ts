@@ -16,7 +16,7 @@ export interface OperationPacer {
 }
 
 /** Returns a closed loop: each client starts an operation as soon as its previous one completes. */
-export function closedLoop(): OperationPacer {
+export function createClosedLoopPacer(): OperationPacer {
   return {
     waitForNextStart: async () => undefined,
     postponeUntil: () => undefined,
@@ -37,7 +37,7 @@ export function closedLoop(): OperationPacer {
  * @param ratePerSecond - the positive total rate of all clients
  * @param isPaired - while this is true, every second operation is due with the one before it
  */
-export function openLoop(
+export function createOpenLoopPacer(
   clock: Clock,
   ratePerSecond: number,
   isPaired: () => boolean = () => false,

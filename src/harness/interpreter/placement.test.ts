@@ -1,6 +1,10 @@
 import { expect, test } from 'vitest';
 import { nodeId, type NodeId } from '../../contracts/names.ts';
-import { createPlacement, type PlacementOptions, type ReadRoutingMode } from './placement.ts';
+import {
+  createClientNodeChooser,
+  type ClientRoutingOptions,
+  type ReadRoutingMode,
+} from './placement.ts';
 
 const names = (...all: readonly string[]): readonly NodeId[] => all.map(nodeId);
 const NODES = names('n1', 'n2', 'n3', 'n4', 'n5');
@@ -9,7 +13,7 @@ const write = { f: 'write', value: 1 };
 
 function setUpPlacement(readFrom: ReadRoutingMode = 'any') {
   const state = { members: NODES, leader: nodeId('n2') as NodeId | undefined, nowNs: 0 };
-  const options: PlacementOptions = {
+  const options: ClientRoutingOptions = {
     nodes: NODES,
     members: () => state.members,
     leader: () => state.leader,
@@ -18,7 +22,7 @@ function setUpPlacement(readFrom: ReadRoutingMode = 'any') {
     nowNs: () => state.nowNs,
     lingerNs: 1000,
   };
-  const chooseNode = createPlacement(options);
+  const chooseNode = createClientNodeChooser(options);
   const all = (what: typeof read | typeof write): string =>
     Array.from({ length: 7 }, (_, client) => chooseNode(client, what)).join(' ');
   return { state, all };

@@ -12,7 +12,7 @@ export type ReadRoutingMode = (typeof READ_ROUTING_MODES)[number];
 /** Chooses the node for a client's operation. The choice is stable while the cluster is. */
 export type ClientNodeChooser = (client: number, invocation: Invocation) => NodeId;
 
-export interface PlacementOptions {
+export interface ClientRoutingOptions {
   readonly nodes: readonly NodeId[];
   readonly members: () => readonly NodeId[];
   readonly leader: () => NodeId | undefined;
@@ -32,7 +32,7 @@ export function assignRoundRobin(nodes: readonly NodeId[]): (client: number) => 
  * Assigns clients to all nodes round-robin, and reassigns those of non-members to members. Every
  * member thus has clients, and no other client moves when the membership changes.
  */
-export function createPlacement(options: PlacementOptions): ClientNodeChooser {
+export function createClientNodeChooser(options: ClientRoutingOptions): ClientNodeChooser {
   const { nodes, members, leader, readFrom, isRead, nowNs, lingerNs } = options;
   const memberAtNs = new Map<NodeId, number>();
   let lastLeader: NodeId | undefined;

@@ -3,7 +3,7 @@ import type { Client, Completion, Invocation } from '../../contracts/client.ts';
 import type { NodeId } from '../../contracts/names.ts';
 
 /** An operation that is about to start. */
-export interface IntendedOperation {
+export interface OperationToInvoke {
   readonly process: number;
   readonly node: NodeId;
   readonly invocation: Invocation;
@@ -12,7 +12,7 @@ export interface IntendedOperation {
 }
 
 /** An operation whose invocation has been recorded. */
-export interface StartedOperation extends IntendedOperation {
+export interface StartedOperation extends OperationToInvoke {
   /** The scheduled start. It is earlier than `invokedNs` if an open loop fell behind. */
   readonly intendedNs: number;
   /** The time of the invocation in the history. */
@@ -24,7 +24,7 @@ export interface StartedOperation extends IntendedOperation {
  * history: call `invoke` before the request is sent, and `complete` after the response arrives.
  */
 export interface OperationRecorder {
-  invoke(operation: IntendedOperation): StartedOperation;
+  invoke(operation: OperationToInvoke): StartedOperation;
   complete(operation: StartedOperation, completion: Completion): void;
 }
 

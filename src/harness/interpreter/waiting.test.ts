@@ -13,8 +13,8 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { type FinishedOperation, HistoryRecorder } from '../recorder.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
-import { interpret } from './interpreter.ts';
-import { closedLoop, openLoop, type OperationPacer } from './pace.ts';
+import { runGeneratorOnClients } from './interpreter.ts';
+import { createClosedLoopPacer, createOpenLoopPacer, type OperationPacer } from './pace.ts';
 
 const LATENCY_NS = 10 * MILLISECOND;
 const ok: Completion = { type: 'ok', value: null };
@@ -38,11 +38,11 @@ function setUp(
     finalReads: () => [],
     takeFinishedKeys: () => [],
   };
-  const run = (stopNs: number, pace: OperationPacer = closedLoop()): Promise<number> => {
+  const run = (stopNs: number, pace: OperationPacer = createClosedLoopPacer()): Promise<number> => {
     const stop = new AbortController();
     void clock.sleep(stopNs).then(() => stop.abort());
     return clock.drive(
-      interpret({
+      runGeneratorOnClients({
         clock,
         recorder,
         connect: () => ({
@@ -141,7 +141,7 @@ test('an open loop does not count operations as late while the generator delays 
     staggerOperations(50 * MILLISECOND, some('b', 20), makeRandom('x')),
   );
   const { clock, run, finished } = setUp(source);
-  await run(10 * SECOND, openLoop(clock, 1_000));
+  await run(10 * SECOND, createOpenLoopPacer(clock, 1_000));
   expect(finished).toHaveLength(21);
   // One operation may be late: the client that ended the first phase took its next turn first.
   const late = finished.filter(({ intendedNs, invokedNs }) => intendedNs < invokedNs);

@@ -1,23 +1,23 @@
 import type {
   ClockControl,
   ClockObservation,
-  ObservationMoment,
+  ObservationFaultPhase,
   NodeObservation,
   ResourceControl,
-  ObservedFault,
+  ActiveObservedFault,
   ResourceObservation,
 } from '../../contracts/machine.ts';
 import type { NodeId } from '../../contracts/names.ts';
 
 /** Fake clock and resource faults. They only report their expected effects. */
-export class FakeMachine {
+export class FakeClockAndResourceFaults {
   /** The number of active faults. */
   active = 0;
   readonly #aheadNs = new Map<NodeId, number>();
 
   readonly clocks: ClockControl = {
     shiftClocks: async (nodes, aheadNs) => {
-      const observe = (node: NodeId, moment: ObservationMoment): ClockObservation => {
+      const observe = (node: NodeId, moment: ObservationFaultPhase): ClockObservation => {
         return { type: 'clock', node, moment, aheadNs: this.#aheadNs.get(node) ?? 0 };
       };
       return this.#beginFakeFault(nodes, observe, (sign) => {
@@ -39,11 +39,11 @@ export class FakeMachine {
 
   #beginFakeFault(
     nodes: readonly NodeId[],
-    observe: (node: NodeId, moment: ObservationMoment) => NodeObservation,
+    observe: (node: NodeId, moment: ObservationFaultPhase) => NodeObservation,
     change: (sign: 1 | -1) => void = () => {},
-  ): ObservedFault {
+  ): ActiveObservedFault {
     const seen: NodeObservation[] = [];
-    const observeAll = (moment: ObservationMoment): void => {
+    const observeAll = (moment: ObservationFaultPhase): void => {
       for (const node of nodes) seen.push(observe(node, moment));
     };
     observeAll('before');
@@ -63,7 +63,7 @@ export class FakeMachine {
 
 /** Reports a CPU or memory shortage on a node, except in the observation before the fault. */
 function fakeShortageObserver(active: Partial<ResourceObservation>) {
-  return (node: NodeId, moment: ObservationMoment): ResourceObservation => ({
+  return (node: NodeId, moment: ObservationFaultPhase): ResourceObservation => ({
     type: 'shortage',
     node,
     moment,

@@ -8,10 +8,10 @@ import type {
   Cluster,
   DamageControl,
   DiskControl,
-  DiskFault,
+  ActiveDiskFault,
   DiskObservation,
-  HookCall,
-  HookControl,
+  FaultScriptCallResult,
+  FaultScriptControl,
   LinkControl,
   ProcessControl,
   UnexpectedExit,
@@ -19,7 +19,7 @@ import type {
 import { type Link, nodeId, type NodeId } from '../../contracts/names.ts';
 import type { NodeStatus, Target, TargetAdmin } from '../../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { FakeMachine } from './fake-machine.ts';
+import { FakeClockAndResourceFaults } from './fake-machine.ts';
 
 /** How long a membership change takes: it needs two log entries. */
 const MEMBERSHIP_CHANGE_NS = 30 * MILLISECOND;
@@ -28,7 +28,7 @@ const PAUSED_NODE_POLL_NS = 10 * MILLISECOND;
 export const FAKE_ELECTION_NS: number = 300 * MILLISECOND;
 
 /** The links that a fault affected, and its time interval. */
-interface LinkFault {
+interface LinkFaultInterval {
   readonly links: readonly Link[];
   readonly delayNs: number;
   /** The traffic counter that the fault increases if it drops or throttles data. */
@@ -46,7 +46,7 @@ export class FakeStore {
   readonly #pids = new Map<NodeId, number>();
   readonly #paused = new Set<NodeId>();
   /** All link faults, including healed ones. A cut has an infinite delay. */
-  readonly #linkFaults: LinkFault[] = [];
+  readonly #linkFaults: LinkFaultInterval[] = [];
   readonly #resets: Link[] = [];
   readonly #claims = new Map<NodeId, { role: 'leader' | 'follower'; term: number }>();
   readonly #listeners: ((exit: UnexpectedExit) => void)[] = [];
@@ -98,17 +98,17 @@ export class FakeStore {
     return this.#voters;
   }
 
-  get cuts(): number {
+  get activePartitionCount(): number {
     return this.#activeLinkFaults().filter(({ delayNs }) => delayNs === Infinity).length;
   }
 
   /** The number of active pauses, slow links, scripts and machine faults. */
-  get impaired(): number {
-    const links = this.#activeLinkFaults().length - this.cuts;
+  get activeImpairmentCount(): number {
+    const links = this.#activeLinkFaults().length - this.activePartitionCount;
     return this.#paused.size + links + this.#hooked + this.machine.active;
   }
 
-  get down(): readonly NodeId[] {
+  get downNodes(): readonly NodeId[] {
     return this.nodes.filter((node) => !this.#pids.has(node));
   }
 
@@ -124,7 +124,7 @@ export class FakeStore {
   }
 
   /** Elects another leader without any fault. */
-  depose(): void {
+  electNextLeader(): void {
     const successor = this.#voters[(this.#voters.indexOf(this.#leader) + 1) % this.#voters.length];
     this.#leader = successor ?? this.#leader;
     this.#term++;
@@ -163,7 +163,7 @@ export class FakeStore {
     // Count one byte per microsecond as forwarded, delayed or held back.
     traffic: async (link) => {
       const nowNs = this.#clock.now();
-      const lasted = (isCut: boolean, what?: LinkFault['counts']): number =>
+      const lasted = (isCut: boolean, what?: LinkFaultInterval['counts']): number =>
         this.#linkFaults
           .filter(({ counts }) => counts === what)
           .filter(
@@ -183,10 +183,10 @@ export class FakeStore {
     },
   };
 
-  readonly machine: FakeMachine = new FakeMachine();
+  readonly machine: FakeClockAndResourceFaults = new FakeClockAndResourceFaults();
 
   /** A fake script that cuts nothing and reports success. */
-  readonly hooks: HookControl = {
+  readonly hooks: FaultScriptControl = {
     start: async (_script, seed) => {
       this.#hooked++;
       const calls = [this.#recordHookCall('start', seed)];
@@ -234,7 +234,7 @@ export class FakeStore {
     healAll: async () => {},
   };
 
-  #recordHookCall(...args: string[]): HookCall {
+  #recordHookCall(...args: string[]): FaultScriptCallResult {
     const nowNs = this.#clock.now();
     return { words: args, code: 0, output: 'done\n', startedNs: nowNs, endedNs: nowNs };
   }
@@ -392,21 +392,21 @@ export class FakeStore {
     return 2 * Math.max(0, ...delays);
   }
 
-  #activeLinkFaults(): readonly LinkFault[] {
+  #activeLinkFaults(): readonly LinkFaultInterval[] {
     return this.#linkFaults.filter(({ toNs }) => toNs === Infinity);
   }
 
   #injectLinkFault(
     links: readonly Link[],
     delayNs: number,
-    counts?: LinkFault['counts'],
+    counts?: LinkFaultInterval['counts'],
   ): AsyncDisposable {
     const fault = { links, delayNs, counts, fromNs: this.#clock.now(), toNs: Infinity };
     this.#linkFaults.push(fault);
     return { [Symbol.asyncDispose]: async () => this.#healLinkFault(fault) };
   }
 
-  #healLinkFault(fault: LinkFault): void {
+  #healLinkFault(fault: LinkFaultInterval): void {
     fault.toNs = Math.min(fault.toNs, this.#clock.now());
   }
 
@@ -444,7 +444,7 @@ function diskFault(
   heal: (
     node: NodeId,
   ) => WithoutNodeField<DiskObservation> | Promise<WithoutNodeField<DiskObservation> | void>,
-): DiskFault {
+): ActiveDiskFault {
   const observations: DiskObservation[] =
     inForce === undefined ? [] : nodes.map((node) => ({ ...inForce, node }));
   return {

@@ -3,7 +3,7 @@ import { EXIT, type ExitCode } from '../exit-codes.ts';
 /** A terminal may deliver Ctrl-C twice, so a second signal within this time is ignored. */
 const DUPLICATE_SIGNAL_WINDOW_MS = 1000;
 
-export interface Signals extends Disposable {
+export interface ShutdownSignalHandle extends Disposable {
   /** Aborted by the first signal. */
   readonly signal: AbortSignal;
   /** The exit code to use, once a signal has arrived. */
@@ -17,10 +17,10 @@ export interface Signals extends Disposable {
  * @param consequence - tells the user what happens after the first signal
  * @param print - prints that message, for callers that manage the terminal
  */
-export function onSignals(
+export function installShutdownHandlers(
   consequence: string,
   print: (text: string) => void = (text) => void process.stderr.write(text),
-): Signals {
+): ShutdownSignalHandle {
   const controller = new AbortController();
   let exit: ExitCode | undefined;
   let firstAt = 0;
@@ -53,7 +53,7 @@ export function onSignals(
 }
 
 /** Returns a view of `signals` whose disposal leaves the handlers installed. */
-export function nonDisposingSignals(signals: Signals): Signals {
+export function nonDisposingSignals(signals: ShutdownSignalHandle): ShutdownSignalHandle {
   return {
     signal: signals.signal,
     get exit() {

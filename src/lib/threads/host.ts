@@ -4,7 +4,7 @@ import { UserError } from '../user-error.ts';
 import type { ThreadProtocol, MessageFromWorker, MessageToWorker } from './thread.ts';
 
 /** The worker's side of a `Thread`: receives requests from the parent and sends responses. */
-export class Host<C extends ThreadProtocol> {
+export class WorkerRequestServer<C extends ThreadProtocol> {
   readonly #port = defined(parentPort ?? undefined, 'this module must run in a worker thread');
   readonly data = workerData as C['data'];
 

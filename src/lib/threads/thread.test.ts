@@ -2,15 +2,15 @@ import { setTimeout } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { MILLISECOND } from '../duration.ts';
 import { UserError } from '../user-error.ts';
-import type { ObedientThread } from './testdata/obedient-thread.ts';
-import { Thread, ThreadLostError } from './thread.ts';
+import type { TestWorkerProtocol } from './testdata/obedient-thread.ts';
+import { WorkerThreadClient, ThreadLostError } from './thread.ts';
 
 const PROGRAM = new URL('./testdata/obedient-thread.ts', import.meta.url);
 
 function startThread(program = PROGRAM) {
   const data = new Int32Array(new SharedArrayBuffer(4));
   const reported: string[] = [];
-  const thread = new Thread<ObedientThread>(program, {
+  const thread = new WorkerThreadClient<TestWorkerProtocol>(program, {
     name: 'obedient',
     heapMebibytesMax: 32,
     data,

@@ -4,7 +4,7 @@ import { Worker } from 'node:worker_threads';
 import { assert, assertNever } from '../assert.ts';
 import { MILLISECOND, SECOND } from '../duration.ts';
 import { errorMessage, systemErrorCode } from '../text.ts';
-import { UserError, type UserErrorParts } from '../user-error.ts';
+import { UserError, type UserErrorOptions } from '../user-error.ts';
 
 /** The longest delay of a Node timer (24 days). Longer limits are treated as infinite. */
 const TIMER_DELAY_MS_MAX = 0x7fff_ffff;
@@ -30,7 +30,7 @@ export type MessageFromWorker<C extends ThreadProtocol> =
   | { readonly type: 'progress'; readonly progress: C['progress'] }
   | { readonly type: 'threw'; readonly error: unknown }
   /** The fields of a UserError. Posting the error itself would keep only its message and stack. */
-  | { readonly type: 'refused'; readonly error: UserErrorParts };
+  | { readonly type: 'refused'; readonly error: UserErrorOptions };
 
 export interface ThreadOptions<C extends ThreadProtocol> {
   /** The thread name shown in debuggers. */
@@ -64,7 +64,7 @@ export class ThreadLostError extends Error {
  * await using thread = new Thread<Adder>(PROGRAM, { name: 'add', heapMebibytesMax: 64 });
  * await thread.request([1, 2]); // 3
  */
-export class Thread<C extends ThreadProtocol> implements AsyncDisposable {
+export class WorkerThreadClient<C extends ThreadProtocol> implements AsyncDisposable {
   readonly #worker: Worker;
   #pending: PromiseWithResolvers<C['answer']> | undefined;
   #timer: NodeJS.Timeout | undefined;

@@ -3,7 +3,7 @@ import { MODELS, type Json } from '../../../checker/index.ts';
 import { encodeStamped } from '../kv/stamped-command.ts';
 import { StateMachine } from '../kv/state-machine.ts';
 import {
-  SUPPORTED_FUNCTIONS,
+  SUPPORTED_OPERATION_NAMES,
   toStoreCall,
   responseToCompletion,
   SUPPORTED_MODELS,
@@ -44,7 +44,7 @@ test('the client supports every function of each supported model except watch, a
     expect(functions.length, name).toBeGreaterThan(0);
     // The reference node has no watch API.
     const supported = functions.filter((f) => f !== 'watch');
-    for (const f of supported) expect(SUPPORTED_FUNCTIONS).toContain(f);
+    for (const f of supported) expect(SUPPORTED_OPERATION_NAMES).toContain(f);
   }
   expect(toStoreCall('mutex', { f: 'acquire', key: 'k', value: null })).toBeUndefined();
   expect(toStoreCall('set', { f: 'write', key: 'k', value: 1 })).toBeUndefined();

@@ -1,20 +1,20 @@
 import type { Json } from '../../../checker/index.ts';
-import type { Completion, Invocation, Served } from '../../contracts/client.ts';
+import type { Completion, Invocation, ServedByMetadata } from '../../contracts/client.ts';
 import type { Command } from '../kv/commands.ts';
-import type { Datum } from '../kv/datum.ts';
+import type { JsonResponseValue } from '../kv/datum.ts';
 import { TTL_MS_MAX } from '../kv/limits.ts';
-import type { ReadableObjectType } from '../kv/state-machine.ts';
+import type { ReadableDataStructure } from '../kv/state-machine.ts';
 import type { TransactionCondition, Operation } from '../kv/transaction.ts';
 import type { Value } from '../kv/value.ts';
 
 /** A request to the key-value store. */
 export type Call =
   | { readonly type: 'command'; readonly command: Command }
-  | { readonly type: 'read'; readonly of: ReadableObjectType; readonly key: string };
+  | { readonly type: 'read'; readonly of: ReadableDataStructure; readonly key: string };
 
 /** The store's response to a call. `applied` is false when the command's condition did not hold. */
 export interface CallResponse {
-  readonly value: Datum;
+  readonly value: JsonResponseValue;
   readonly applied: boolean;
 }
 
@@ -33,7 +33,7 @@ function encodeStoredValue(value: Json): Value {
 }
 
 /** A value that is not JSON was not written by Gong. It is passed on for the checker to reject. */
-function decodeStoredValue(value: Datum): Json {
+function decodeStoredValue(value: JsonResponseValue): Json {
   if (typeof value !== 'string') return value;
   try {
     return JSON.parse(value) as Json;
@@ -112,7 +112,7 @@ const LIST_TRANSLATOR: ModelTranslator = {
   result: (f, value, response) => (f === 'read' ? decodeList(response.value) : value),
 };
 
-function decodeList(value: Datum): Json {
+function decodeList(value: JsonResponseValue): Json {
   return typeof value === 'string' ? decodeStoredValue(`[${value.slice(0, -1)}]`) : value;
 }
 
@@ -196,7 +196,9 @@ const TRANSACTION_TRANSLATOR: ModelTranslator = {
  *
  * @param decodeRead - converts a stored value into the result of a read
  */
-function makeTransactionTranslator(decodeRead: (stored: Datum) => Json): ModelTranslator {
+function makeTransactionTranslator(
+  decodeRead: (stored: JsonResponseValue) => Json,
+): ModelTranslator {
   return {
     functions: ['txn'],
     call(_f, _key, value) {
@@ -257,12 +259,12 @@ export function modelHasReads(model: string): boolean {
   );
 }
 
-export const SUPPORTED_FUNCTIONS: readonly string[] = [
+export const SUPPORTED_OPERATION_NAMES: readonly string[] = [
   ...new Set([...TRANSLATORS_BY_MODEL.values()].flatMap(({ functions }) => functions)),
 ];
 
 /** Operations whose condition can fail; the history then records `applied: false`. */
-const CONDITIONAL_FUNCTIONS = ['cas', 'acquire', 'renew', 'release', 'txn'];
+const CONDITIONAL_OPERATION_NAMES = ['cas', 'acquire', 'renew', 'release', 'txn'];
 
 /** Returns the store call for an operation, or undefined if the model has no such operation. */
 export function toStoreCall(
@@ -277,10 +279,10 @@ export function toStoreCall(
 export function responseToCompletion(
   model: string,
   { f, value }: Invocation,
-  response: CallResponse & { readonly served: Served },
+  response: CallResponse & { readonly served: ServedByMetadata },
 ): Completion {
   const result = TRANSLATORS_BY_MODEL.get(model)?.result(f, value, response) ?? null;
-  const isObservation = !response.applied && CONDITIONAL_FUNCTIONS.includes(f);
+  const isObservation = !response.applied && CONDITIONAL_OPERATION_NAMES.includes(f);
   const done: Completion = { type: 'ok', value: result, ...response.served };
   return isObservation ? { ...done, applied: false } : done;
 }

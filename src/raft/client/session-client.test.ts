@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Invocation } from '../../contracts/client.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { Call } from './calls.ts';
-import { type AttemptOutcome, SessionClient, type SessionWriteId } from './session-client.ts';
+import { type AttemptOutcome, SessionClient, type SessionAndSequence } from './session-client.ts';
 
 const WRITE: Invocation = { f: 'write', key: 'k', value: 5 };
 const READ: Invocation = { f: 'read', key: 'k', value: null };
@@ -24,7 +24,7 @@ const SESSION_EXPIRED: AttemptOutcome = {
 function makeClient(...ends: readonly AttemptOutcome[]) {
   let nowNs = 0;
   const left = [...ends];
-  const sent: { call: Call; stamp: SessionWriteId | undefined; deadlineNs: number }[] = [];
+  const sent: { call: Call; stamp: SessionAndSequence | undefined; deadlineNs: number }[] = [];
   const client = new SessionClient({
     model: 'cas-register',
     toCall: ({ f, key = '' }) =>

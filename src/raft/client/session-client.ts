@@ -1,14 +1,14 @@
-import type { Client, Completion, Invocation, Served } from '../../contracts/client.ts';
+import type { Client, Completion, Invocation, ServedByMetadata } from '../../contracts/client.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { Command } from '../kv/commands.ts';
-import type { Datum } from '../kv/datum.ts';
+import type { JsonResponseValue } from '../kv/datum.ts';
 import type { RefusalReason } from '../kv/result.ts';
-import type { SessionWriteId } from '../kv/sessions.ts';
+import type { SessionAndSequence } from '../kv/sessions.ts';
 import { type Call, responseToCompletion } from './calls.ts';
 
-export type { SessionWriteId } from '../kv/sessions.ts';
+export type { SessionAndSequence } from '../kv/sessions.ts';
 
 /** The default idle time after which a session expires. */
 export const DEFAULT_SESSION_EXPIRY_MS = 60_000;
@@ -22,9 +22,9 @@ const ATTEMPT_TIMEOUT_NS_MAX = SECOND;
 export type AttemptOutcome =
   | {
       readonly type: 'ok';
-      readonly value: Datum;
+      readonly value: JsonResponseValue;
       readonly applied: boolean;
-      readonly served: Served;
+      readonly served: ServedByMetadata;
     }
   /** This attempt had no effect, but an earlier one with its sequence number may have. */
   | {
@@ -36,7 +36,7 @@ export type AttemptOutcome =
 
 export type SingleRequestSender = (
   call: Call,
-  stamp: SessionWriteId | undefined,
+  stamp: SessionAndSequence | undefined,
   deadlineNs: number,
 ) => Promise<AttemptOutcome>;
 
@@ -118,7 +118,7 @@ export class SessionClient implements Client {
 
   async #sendWithRetries(
     call: Call,
-    stamp: SessionWriteId,
+    stamp: SessionAndSequence,
     endNs: number,
   ): Promise<AttemptOutcome> {
     let unknown: string | undefined;
@@ -136,7 +136,7 @@ export class SessionClient implements Client {
 
   #sendOneRequest(
     call: Call,
-    stamp: SessionWriteId | undefined,
+    stamp: SessionAndSequence | undefined,
     endNs: number,
   ): Promise<AttemptOutcome> {
     const { attempt, clock } = this.#options;

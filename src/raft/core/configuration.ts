@@ -73,12 +73,15 @@ export function hasQuorum(
   agrees: (voter: NodeId) => boolean,
 ): boolean {
   const { voters, outgoing } = configuration;
-  if (!isMajority(voters, agrees)) return false;
-  return outgoing.length === 0 || isMajority(outgoing, agrees);
+  if (!hasMajorityAgreement(voters, agrees)) return false;
+  return outgoing.length === 0 || hasMajorityAgreement(outgoing, agrees);
 }
 
 /** Checks a single voter set. Use `hasQuorum` for cluster decisions. */
-export function isMajority(voters: readonly NodeId[], agrees: (voter: NodeId) => boolean): boolean {
+export function hasMajorityAgreement(
+  voters: readonly NodeId[],
+  agrees: (voter: NodeId) => boolean,
+): boolean {
   let agreeing = 0;
   for (const voter of voters) if (agrees(voter)) agreeing += 1;
   return agreeing >= majoritySize(voters);

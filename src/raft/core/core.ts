@@ -12,7 +12,7 @@ import {
   onVoteResponse,
   refuseVote,
 } from './election.ts';
-import { acknowledgeDurableEntries, onAppendEntries } from './follower.ts';
+import { sendDeferredAppendAck, onAppendEntries } from './follower.ts';
 import { finishLeaderStep, onAppendResponse, onDisconnected } from './leader.ts';
 import { RaftLog } from './log.ts';
 import {
@@ -23,7 +23,7 @@ import {
   onReadIndexResponse,
 } from './reads.ts';
 import { mayAppendCommands, leaderMustStepDown, onChangeConfiguration } from './membership.ts';
-import type { Rules } from './rules.ts';
+import type { RaftSafetyRules } from './rules.ts';
 import {
   compactLog,
   onInstallSnapshot,
@@ -44,12 +44,12 @@ import {
   resetElectionTimer,
   send,
 } from './state.ts';
-import { onTransferRequest, advanceTransfer } from './transfer.ts';
+import { startLeadershipTransfer, advanceTransfer } from './transfer.ts';
 import {
   type Entry,
   type HardState,
   type Input,
-  type LogChange,
+  type LogCompactionOrReset,
   type LogIndex,
   type LogPosition,
   logIndex,
@@ -89,7 +89,7 @@ export interface RaftCore {
 /** @param random - the source of election timeouts and of ReadIndex request ids */
 export function makeRaftCore(options: {
   readonly config: CoreConfig;
-  readonly rules: Rules;
+  readonly rules: RaftSafetyRules;
   readonly random: Random;
   readonly restored: RestoredState;
   readonly nowNs: number;
@@ -198,7 +198,7 @@ function handleInput(state: CoreState, input: Input): void {
     case 'read':
       return onRead(state, input);
     case 'transfer':
-      return onTransferRequest(state, input);
+      return startLeadershipTransfer(state, input);
     case 'change-configuration':
       return onChangeConfiguration(state, input);
     case 'compact':
@@ -208,7 +208,7 @@ function handleInput(state: CoreState, input: Input): void {
       return onSnapshotReceived(state, input);
     case 'synced':
       onWritesSynced(state, input.write);
-      acknowledgeDurableEntries(state);
+      sendDeferredAppendAck(state);
       return;
     case 'disconnected':
       onDisconnected(state, input.peer);
@@ -353,7 +353,11 @@ function takeReadyOutputs(state: CoreState): Ready {
   };
 }
 
-function pendingLogChange({ out, log, configurations }: CoreState): LogChange | undefined {
+function pendingLogChange({
+  out,
+  log,
+  configurations,
+}: CoreState): LogCompactionOrReset | undefined {
   if (out.logChange === undefined) return undefined;
   const { base } = log;
   return { type: out.logChange, base, configuration: configurations.at(base.index) };

@@ -2,13 +2,13 @@ import { expect, test } from 'vitest';
 import { maxAcceptedTerm } from './rules.ts';
 import {
   appendAck,
-  appendEntries,
+  makeAppendEntries,
   messageFrom,
-  requestVote,
+  makeRequestVote,
   voteResponse,
 } from './testing/messages.ts';
 import {
-  ELECTION_NS,
+  ELECTION_TIMEOUT_RANGE_NS,
   type InFlightMessage,
   HEARTBEAT_NS,
   logOf,
@@ -19,7 +19,7 @@ import { logIndex, type Message, nodeId, type Ready, term, type Term } from './t
 /** Returns a network in which n1 is a candidate in term 1 and has received no votes yet. */
 function candidate(size: number): TestNetwork {
   const network = new TestNetwork({ size, seed: 1 });
-  network.nowNs += ELECTION_NS.maxNs;
+  network.nowNs += ELECTION_TIMEOUT_RANGE_NS.maxNs;
   network.step('n1', { type: 'tick' });
   for (let peer = 2; peer <= size; peer++)
     network.step('n1', messageFrom(`n${peer}`, voteResponse(1, true, true)));
@@ -30,31 +30,31 @@ function candidate(size: number): TestNetwork {
 
 test('term and vote are persisted on every change, and a new term clears the vote (Figure 2)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  const voted = network.step('n1', messageFrom('n2', requestVote(1, 0, 0)));
+  const voted = network.step('n1', messageFrom('n2', makeRequestVote(1, 0, 0)));
   expect(voted.hardState).toEqual({ term: 1, votedFor: 'n2' });
-  const same = network.step('n1', messageFrom('n2', requestVote(1, 0, 0)));
+  const same = network.step('n1', messageFrom('n2', makeRequestVote(1, 0, 0)));
   expect(same.hardState, 'an unchanged hard state is not persisted again').toBeUndefined();
-  const newer = network.step('n1', messageFrom('n3', appendEntries(4, [0, 0], {})));
+  const newer = network.step('n1', messageFrom('n3', makeAppendEntries(4, [0, 0], {})));
   expect(newer.hardState).toEqual({ term: 4, votedFor: undefined });
 });
 
 test('a message with an implausibly high term is dropped and advances the term by a bounded step (§5.1)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const furthest = maxAcceptedTerm(term(0));
-  const voted = network.step('n1', messageFrom('n2', requestVote(furthest, 0, 0)));
+  const voted = network.step('n1', messageFrom('n2', makeRequestVote(furthest, 0, 0)));
   expect(voted.hardState, 'the furthest allowed term is accepted').toEqual({
     term: furthest,
     votedFor: 'n2',
   });
   const beyond = furthest + 1;
-  expect(network.step('n2', messageFrom('n3', requestVote(beyond, 0, 0)))).toMatchObject({
+  expect(network.step('n2', messageFrom('n3', makeRequestVote(beyond, 0, 0)))).toMatchObject({
     hardState: { term: furthest, votedFor: undefined },
     messagesAfterSync: [],
   });
-  expect(network.step('n2', messageFrom('n3', requestVote(beyond, 0, 0)))).toMatchObject({
+  expect(network.step('n2', messageFrom('n3', makeRequestVote(beyond, 0, 0)))).toMatchObject({
     hardState: { term: beyond, votedFor: 'n3' },
   });
-  const heard = messageFrom('n2', appendEntries(beyond, [0, 0], {}));
+  const heard = messageFrom('n2', makeAppendEntries(beyond, [0, 0], {}));
   expect(network.step('n3', heard)).toMatchObject({ term: furthest, leader: undefined });
   expect(network.step('n3', heard)).toMatchObject({ term: beyond, leader: 'n2' });
 });
@@ -109,7 +109,7 @@ test('a node ignores messages from itself', () => {
 
 test('a candidate does not count votes from an older term (§5.1)', () => {
   const network = candidate(3);
-  network.nowNs += ELECTION_NS.maxNs;
+  network.nowNs += ELECTION_TIMEOUT_RANGE_NS.maxNs;
   network.step('n1', { type: 'tick' });
   network.step('n1', messageFrom('n2', voteResponse(2, true, true)));
   expect(network.node('n1').ready).toMatchObject({ role: 'candidate', term: 2 });
@@ -123,7 +123,7 @@ test('a candidate does not count votes from an older term (§5.1)', () => {
 
 test('a candidate persists its own vote before it sends RequestVote to all peers (§5.2)', () => {
   const network = new TestNetwork({ size: 5, seed: 1 });
-  network.nowNs += ELECTION_NS.maxNs;
+  network.nowNs += ELECTION_TIMEOUT_RANGE_NS.maxNs;
   network.step('n1', { type: 'tick' });
   network.step('n1', messageFrom('n2', voteResponse(1, true, true)));
   const ready = network.step('n1', messageFrom('n3', voteResponse(1, true, true)));
@@ -152,7 +152,7 @@ test('a candidate needs votes from a majority of the cluster, and duplicate vote
 test('a two-node cluster needs both nodes to elect a leader (§5.2)', () => {
   const network = new TestNetwork({ size: 2, seed: 1 });
   network.crash('n2');
-  for (let round = 0; round < 10; round++) network.advanceClock(ELECTION_NS.maxNs);
+  for (let round = 0; round < 10; round++) network.advanceClock(ELECTION_TIMEOUT_RANGE_NS.maxNs);
   expect(network.node('n1').ready).toMatchObject({ role: 'pre-candidate', term: 0 });
   network.restart('n2');
   expect(network.runUntilElected().ready.term).toBeGreaterThan(0);
@@ -160,10 +160,10 @@ test('a two-node cluster needs both nodes to elect a leader (§5.2)', () => {
 
 test('a candidate follows a leader of its own term and rejects a leader of an older term (§5.2)', () => {
   const network = candidate(3);
-  const older = network.step('n1', messageFrom('n2', appendEntries(0, [0, 0], {})));
+  const older = network.step('n1', messageFrom('n2', makeAppendEntries(0, [0, 0], {})));
   expect(older).toMatchObject({ role: 'candidate', term: 1, leader: undefined });
   expect(older.messages).toMatchObject([{ to: 'n2', message: { term: 1 } }]);
-  const equal = network.step('n1', messageFrom('n2', appendEntries(1, [0, 0], {})));
+  const equal = network.step('n1', messageFrom('n2', makeAppendEntries(1, [0, 0], {})));
   expect(equal).toMatchObject({ role: 'follower', term: 1, leader: 'n2' });
   expect(equal.hardState, 'the vote for this term is unchanged').toBeUndefined();
 });
@@ -172,7 +172,7 @@ test('a split vote leads to a new election after the election timeout (§5.2)', 
   const network = candidate(3);
   network.step('n1', messageFrom('n2', voteResponse(1, false)));
   network.step('n1', messageFrom('n3', voteResponse(1, false)));
-  network.nowNs += ELECTION_NS.maxNs;
+  network.nowNs += ELECTION_TIMEOUT_RANGE_NS.maxNs;
   network.step('n1', { type: 'tick' });
   const again = network.step('n1', messageFrom('n2', voteResponse(2, true, true)));
   expect(again).toMatchObject({ role: 'candidate', term: 2 });
@@ -193,7 +193,7 @@ test('a candidate retries unanswered pre-vote and vote requests (§5.1)', () => 
     );
     return network.step('n1', { type: 'tick' });
   };
-  network.nowNs += ELECTION_NS.maxNs;
+  network.nowNs += ELECTION_TIMEOUT_RANGE_NS.maxNs;
   network.step('n1', { type: 'tick' });
   const preVotes = [
     ['n2', [true, 1]],
@@ -224,17 +224,17 @@ test('an election succeeds in the same term although vote responses are lost (§
 test('granting a vote resets the election timer, and rejecting a vote does not (Figure 2)', () => {
   const network = new TestNetwork({ size: 3, seed: 1, logs: { n1: logOf(1, 1) } });
   const before = network.step('n1').deadlineNs;
-  network.nowNs += ELECTION_NS.minNs / 2;
-  const refused = network.step('n1', messageFrom('n2', requestVote(2, 1, 1)));
+  network.nowNs += ELECTION_TIMEOUT_RANGE_NS.minNs / 2;
+  const refused = network.step('n1', messageFrom('n2', makeRequestVote(2, 1, 1)));
   expect(refused).toMatchObject({ term: 2, deadlineNs: before });
-  const given = network.step('n1', messageFrom('n3', requestVote(2, 1, 2)));
-  expect(given.deadlineNs).toBeGreaterThanOrEqual(network.nowNs + ELECTION_NS.minNs);
+  const given = network.step('n1', messageFrom('n3', makeRequestVote(2, 1, 2)));
+  expect(given.deadlineNs).toBeGreaterThanOrEqual(network.nowNs + ELECTION_TIMEOUT_RANGE_NS.minNs);
 });
 
 test('heartbeats prevent new elections (§5.2)', () => {
   const network = new TestNetwork({ size: 5, seed: 1 });
   const { id, ready } = network.runUntilElected();
-  const until = network.nowNs + 20 * ELECTION_NS.maxNs;
+  const until = network.nowNs + 20 * ELECTION_TIMEOUT_RANGE_NS.maxNs;
   network.runUntil(() => network.nowNs > until);
   for (const node of network.nodes.values()) {
     expect(node.ready).toMatchObject({ leader: id, term: ready.term });
@@ -246,7 +246,7 @@ test('a leader in contact with a quorum rejects vote requests of any term (§6)'
   const leader = network.runUntilElected();
   const peer = leader.id === nodeId('n2') ? 'n3' : 'n2';
   for (const preVote of [true, false]) {
-    const ready = network.step(leader.id, messageFrom(peer, requestVote(99, 98, 50, preVote)));
+    const ready = network.step(leader.id, messageFrom(peer, makeRequestVote(99, 98, 50, preVote)));
     expect(ready).toMatchObject({ role: 'leader', term: leader.ready.term });
     expect(ready.messagesAfterSync).toMatchObject([{ message: { granted: false } }]);
   }
@@ -257,7 +257,7 @@ test('a node grants pre-votes to several candidates, but only if their logs are 
   const granted = (sender: string, lastTerm: number, lastIndex: number): unknown => {
     const ready = network.step(
       'n1',
-      messageFrom(sender, requestVote(3, lastTerm, lastIndex, true)),
+      messageFrom(sender, makeRequestVote(3, lastTerm, lastIndex, true)),
     );
     const [answer] = [...ready.messages, ...ready.messagesAfterSync];
     return answer?.message.type === 'vote-response' && answer.message.granted;
@@ -272,7 +272,7 @@ test('a node never increments its term without a majority of pre-votes (thesis �
   const network = new TestNetwork({ size: 5, seed: 1 });
   const terms = new Set<Term>();
   for (let round = 0; round < 20; round++) {
-    network.nowNs += ELECTION_NS.maxNs;
+    network.nowNs += ELECTION_TIMEOUT_RANGE_NS.maxNs;
     terms.add(network.step('n1', { type: 'tick' }).term);
     terms.add(network.step('n1', messageFrom('n2', voteResponse(1, true, true))).term);
   }
@@ -285,13 +285,13 @@ test('late pre-votes for an earlier term do not start an election (thesis §9.6)
     seed: 1,
     hardStates: { n1: { term: term(1), votedFor: undefined } },
   });
-  network.nowNs += ELECTION_NS.maxNs;
+  network.nowNs += ELECTION_TIMEOUT_RANGE_NS.maxNs;
   network.step('n1', { type: 'tick' });
-  network.step('n1', messageFrom('n3', appendEntries(3, [0, 0], {})));
+  network.step('n1', messageFrom('n3', makeAppendEntries(3, [0, 0], {})));
   expect(network.step('n1', messageFrom('n2', voteResponse(2, true, true)))).toMatchObject({
     role: 'follower',
   });
-  network.nowNs += ELECTION_NS.maxNs;
+  network.nowNs += ELECTION_TIMEOUT_RANGE_NS.maxNs;
   network.step('n1', { type: 'tick' });
   const late = network.step('n1', messageFrom('n2', voteResponse(2, true, true)));
   expect(late, 'the current pre-vote is for term 4').toMatchObject({

@@ -1,13 +1,21 @@
 import { expect, test } from 'vitest';
 import { makeConfiguration } from './configuration.ts';
 import { SingleCore } from './testing/single-core.ts';
-import { appendEntries, messageFrom, requestVote, voteResponse } from './testing/messages.ts';
-import { ELECTION_NS, HEARTBEAT_NS, logOf } from './testing/network.ts';
+import {
+  makeAppendEntries,
+  messageFrom,
+  makeRequestVote,
+  voteResponse,
+} from './testing/messages.ts';
+import { ELECTION_TIMEOUT_RANGE_NS, HEARTBEAT_NS, logOf } from './testing/network.ts';
 import { logIndex, nodeId, term } from './types.ts';
 
 /** An election timeout that is fixed to within one nanosecond of the minimum. */
 const FIXED_TIMEOUT = {
-  electionTimeout: { minNs: ELECTION_NS.minNs, maxNs: ELECTION_NS.minNs + 1 },
+  electionTimeout: {
+    minNs: ELECTION_TIMEOUT_RANGE_NS.minNs,
+    maxNs: ELECTION_TIMEOUT_RANGE_NS.minNs + 1,
+  },
 } as const;
 
 /** Returns the match index and heartbeat round of each acknowledgement sent in the last step. */
@@ -20,18 +28,18 @@ function acknowledged(core: SingleCore): readonly (readonly [matchIndex: number,
 
 test('a delayed AppendEntries lowers neither the acknowledged index nor the round (§5.3, §5.5)', () => {
   const core = new SingleCore({ entries: logOf(1, 1, 1) });
-  core.step(messageFrom('n2', appendEntries(1, [3, 1], { round: 5 })));
+  core.step(messageFrom('n2', makeAppendEntries(1, [3, 1], { round: 5 })));
   expect(acknowledged(core)).toEqual([[3, 5]]);
-  core.step(messageFrom('n2', appendEntries(1, [0, 0], { entries: logOf(1), round: 4 })));
+  core.step(messageFrom('n2', makeAppendEntries(1, [0, 0], { entries: logOf(1), round: 4 })));
   expect(acknowledged(core)).toEqual([[3, 5]]);
 });
 
 test('a follower responds to every heartbeat while its entries wait for a slow disk (thesis §6.2)', () => {
   const core = new SingleCore();
-  core.step(messageFrom('n2', appendEntries(1, [0, 0], { entries: logOf(1, 1) })));
+  core.step(messageFrom('n2', makeAppendEntries(1, [0, 0], { entries: logOf(1, 1) })));
   expect(acknowledged(core)).toEqual([]);
   for (const _twice of [1, 2]) {
-    core.step(messageFrom('n2', appendEntries(1, [2, 1], {})));
+    core.step(messageFrom('n2', makeAppendEntries(1, [2, 1], {})));
     expect(acknowledged(core)).toEqual([[0, 0]]);
   }
 });
@@ -39,16 +47,16 @@ test('a follower responds to every heartbeat while its entries wait for a slow d
 test('a follower acknowledges the entries before a conflict once they are durable (§5.3)', () => {
   const stored = new SingleCore({ entries: logOf(1, 1, 1) });
   stored.step(
-    messageFrom('n2', appendEntries(2, [2, 1], { entries: logOf(1, 1, 2).slice(2), round: 7 })),
+    messageFrom('n2', makeAppendEntries(2, [2, 1], { entries: logOf(1, 1, 2).slice(2), round: 7 })),
   );
   expect(acknowledged(stored)).toEqual([[2, 7]]);
 
   const core = new SingleCore();
   const first = core.step(
-    messageFrom('n3', appendEntries(1, [0, 0], { entries: logOf(1, 1, 1) })),
+    messageFrom('n3', makeAppendEntries(1, [0, 0], { entries: logOf(1, 1, 1) })),
   ).write;
   const second = core.step(
-    messageFrom('n2', appendEntries(2, [2, 1], { entries: logOf(1, 1, 2).slice(2) })),
+    messageFrom('n2', makeAppendEntries(2, [2, 1], { entries: logOf(1, 1, 2).slice(2) })),
   ).write;
   core.step({ type: 'synced', write: first ?? 0 });
   expect(acknowledged(core)).toEqual([[2, 0]]);
@@ -58,12 +66,12 @@ test('a follower acknowledges the entries before a conflict once they are durabl
 
 test('an unrelated fsync does not make a follower repeat an acknowledgement (§5.3)', () => {
   const core = new SingleCore();
-  core.step(messageFrom('n2', appendEntries(1, [0, 0], { entries: logOf(1) })));
+  core.step(messageFrom('n2', makeAppendEntries(1, [0, 0], { entries: logOf(1) })));
   core.sync();
   expect(acknowledged(core)).toEqual([[1, 0]]);
   core.sync();
   expect(acknowledged(core)).toEqual([]);
-  core.step(messageFrom('n2', appendEntries(1, [1, 1], {})));
+  core.step(messageFrom('n2', makeAppendEntries(1, [1, 1], {})));
   expect(acknowledged(core), 'a heartbeat').toEqual([[1, 0]]);
   core.sync();
   expect(acknowledged(core)).toEqual([]);
@@ -71,19 +79,19 @@ test('an unrelated fsync does not make a follower repeat an acknowledgement (§5
 
 test('syncing a write makes all earlier writes durable (§5.3)', () => {
   const core = new SingleCore();
-  core.step(messageFrom('n2', appendEntries(1, [0, 0], { entries: logOf(1) })));
-  core.step(messageFrom('n2', appendEntries(1, [1, 1], { entries: logOf(1, 1).slice(1) })));
+  core.step(messageFrom('n2', makeAppendEntries(1, [0, 0], { entries: logOf(1) })));
+  core.step(messageFrom('n2', makeAppendEntries(1, [1, 1], { entries: logOf(1, 1).slice(1) })));
   core.step({ type: 'synced', write: core.ready.write ?? 0 });
   expect(acknowledged(core)).toEqual([[2, 0]]);
   expect(
-    core.step(messageFrom('n2', appendEntries(1, [2, 1], {}))).write,
+    core.step(messageFrom('n2', makeAppendEntries(1, [2, 1], {}))).write,
     'a heartbeat causes no write',
   ).toBeUndefined();
 });
 
 test('a follower rejects AppendEntries from an older term and returns its own term (§5.1)', () => {
   const core = new SingleCore({ hardState: { term: term(5), votedFor: undefined } });
-  core.step(messageFrom('n2', appendEntries(3, [4, 3], { round: 9 })));
+  core.step(messageFrom('n2', makeAppendEntries(3, [4, 3], { round: 9 })));
   expect(core.ready).toMatchObject({ term: 5, leader: undefined });
   expect(core.messagesTo('n2')).toEqual([
     {
@@ -97,14 +105,17 @@ test('a follower rejects AppendEntries from an older term and returns its own te
 
 test('without PreVote a node becomes a candidate at once and stays one for an election timeout (§5.2)', () => {
   const core = new SingleCore({}, { preVote: false });
-  core.advanceClock(ELECTION_NS.maxNs);
+  core.advanceClock(ELECTION_TIMEOUT_RANGE_NS.maxNs);
   expect(core.ready).toMatchObject({ role: 'candidate', term: 1 });
   expect(core.ready.messagesAfterSync).toEqual(
-    ['n2', 'n3'].map((to) => ({ to, message: requestVote(1, 0, 0) })),
+    ['n2', 'n3'].map((to) => ({ to, message: makeRequestVote(1, 0, 0) })),
   );
-  expect(core.advanceClock(ELECTION_NS.minNs - 1)).toMatchObject({ role: 'candidate', term: 1 });
+  expect(core.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs - 1)).toMatchObject({
+    role: 'candidate',
+    term: 1,
+  });
   expect(
-    core.step(messageFrom('n2', requestVote(1, 0, 0))),
+    core.step(messageFrom('n2', makeRequestVote(1, 0, 0))),
     'the candidate has already voted for itself',
   ).toMatchObject({
     role: 'candidate',
@@ -115,9 +126,9 @@ test('without PreVote a node becomes a candidate at once and stays one for an el
 test('a follower in contact with a leader rejects vote requests only if CheckQuorum is on (§6)', () => {
   for (const checkQuorum of [true, false]) {
     const core = new SingleCore({}, { checkQuorum });
-    core.advanceClock(ELECTION_NS.minNs);
-    core.step(messageFrom('n2', appendEntries(1, [0, 0], {})));
-    const { messagesAfterSync } = core.step(messageFrom('n3', requestVote(2, 0, 0)));
+    core.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs);
+    core.step(messageFrom('n2', makeAppendEntries(1, [0, 0], {})));
+    const { messagesAfterSync } = core.step(messageFrom('n3', makeRequestVote(2, 0, 0)));
     const [granted, at] = checkQuorum ? [false, 1] : [true, 2];
     expect(messagesAfterSync).toEqual([{ to: 'n3', message: voteResponse(at, granted) }]);
   }
@@ -126,8 +137,8 @@ test('a follower in contact with a leader rejects vote requests only if CheckQuo
 test('a follower rejects its pending reads when it starts an election (thesis §6.4)', () => {
   const following = (): SingleCore => {
     const core = new SingleCore({}, FIXED_TIMEOUT);
-    core.step(messageFrom('n2', appendEntries(1, [0, 0], {})));
-    core.advanceClock(ELECTION_NS.minNs - 1);
+    core.step(messageFrom('n2', makeAppendEntries(1, [0, 0], {})));
+    core.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs - 1);
     expect(core.step({ type: 'read', id: 1 }).refusedReads).toEqual([]);
     return core;
   };
@@ -142,8 +153,8 @@ test('a follower rejects its pending reads when it starts an election (thesis §
 test('a learner forgets a silent leader but never starts an election (§6)', () => {
   const configuration = makeConfiguration(['n2', 'n3'].map(nodeId), { learners: [nodeId('n1')] });
   const core = new SingleCore({ configuration }, FIXED_TIMEOUT);
-  core.step(messageFrom('n2', appendEntries(1, [0, 0], {})));
-  core.advanceClock(ELECTION_NS.minNs - 1);
+  core.step(messageFrom('n2', makeAppendEntries(1, [0, 0], {})));
+  core.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs - 1);
   core.step({ type: 'read', id: 1 });
   expect(core.step(messageFrom('n2', { type: 'timeout-now', term: term(1) }))).toMatchObject({
     role: 'follower',
@@ -157,12 +168,14 @@ test('a learner forgets a silent leader but never starts an election (§6)', () 
     messages: [],
     refusedReads: [1],
   });
-  expect(core.ready.deadlineNs).toBeGreaterThanOrEqual(core.nowNs + ELECTION_NS.minNs);
+  expect(core.ready.deadlineNs).toBeGreaterThanOrEqual(
+    core.nowNs + ELECTION_TIMEOUT_RANGE_NS.minNs,
+  );
 });
 
 test('a rejected ReadIndex request fails its reads and does not advance the commit index (thesis §6.4)', () => {
   const core = new SingleCore({ entries: logOf(1, 1) });
-  core.step(messageFrom('n2', appendEntries(1, [2, 1], {})), { type: 'read', id: 1 });
+  core.step(messageFrom('n2', makeAppendEntries(1, [2, 1], {})), { type: 'read', id: 1 });
   const [question] = core.messagesTo('n2').filter((message) => message.type === 'read-index');
   const answer = { type: 'read-index-response', term: term(1), lease: false } as const;
   const ask = question?.ask ?? 0;
@@ -176,7 +189,7 @@ test('a rejected ReadIndex request fails its reads and does not advance the comm
 test('a ReadIndex response resolves only requests of the same kind up to its own id (thesis §6.4)', () => {
   const core = new SingleCore({ entries: logOf(1, 1) });
   const lease = { type: 'read', id: 2, lease: true } as const;
-  core.step(messageFrom('n2', appendEntries(1, [2, 1], {})), { type: 'read', id: 1 }, lease);
+  core.step(messageFrom('n2', makeAppendEntries(1, [2, 1], {})), { type: 'read', id: 1 }, lease);
   const asks = core.messagesTo('n2').filter((message) => message.type === 'read-index');
   expect(asks.map((question) => question.lease)).toEqual([false, true]);
   for (const [i, question] of asks.toReversed().entries()) {
@@ -196,7 +209,7 @@ test('a ReadIndex response resolves only requests of the same kind up to its own
 test('a candidate retries vote requests only to voters that have not responded (§5.1)', () => {
   const configuration = makeConfiguration(['n1', 'n2', 'n3', 'n4', 'n5'].map(nodeId));
   const core = new SingleCore({ configuration });
-  core.advanceClock(ELECTION_NS.maxNs);
+  core.advanceClock(ELECTION_TIMEOUT_RANGE_NS.maxNs);
   core.step(messageFrom('n3', voteResponse(1, true, true)));
   core.advanceClock(HEARTBEAT_NS);
   expect(core.ready.messages.map(({ to }) => to)).toEqual(['n2', 'n4', 'n5']);
@@ -204,8 +217,8 @@ test('a candidate retries vote requests only to voters that have not responded (
 
 test('pre-votes that arrive after a leader is back start no election (thesis §9.6)', () => {
   const core = new SingleCore();
-  core.advanceClock(ELECTION_NS.maxNs);
-  core.step(messageFrom('n2', appendEntries(0, [0, 0], {})));
+  core.advanceClock(ELECTION_TIMEOUT_RANGE_NS.maxNs);
+  core.step(messageFrom('n2', makeAppendEntries(0, [0, 0], {})));
   expect(core.ready).toMatchObject({ role: 'follower', leader: 'n2', term: 0 });
   core.step(
     messageFrom('n2', voteResponse(1, true, true)),
@@ -216,7 +229,7 @@ test('pre-votes that arrive after a leader is back start no election (thesis §9
 
 test('a snapshot of entries already in the log does not lower the acknowledged index (§7)', () => {
   const core = new SingleCore({ entries: logOf(1, 1, 1, 1, 1) });
-  core.step(messageFrom('n2', appendEntries(1, [5, 1], { leaderCommit: logIndex(2) })));
+  core.step(messageFrom('n2', makeAppendEntries(1, [5, 1], { leaderCommit: logIndex(2) })));
   const { configuration } = core.ready;
   const last = { index: logIndex(3), term: term(1) };
   core.step({ type: 'snapshot-received', last, configuration });

@@ -1,7 +1,7 @@
 import { assert } from '../../lib/assert.ts';
 import { voteRefusalPeriodNs } from './lease.ts';
 import {
-  appendEntries,
+  appendToLocalLog,
   becomeFollower,
   type CoreState,
   resetElectionTimer,
@@ -110,13 +110,13 @@ function storeEntries(state: CoreState, message: AppendEntries): void {
       // Conflicting entries that this step has already queued for the disk are dropped too.
       state.out.entries = state.out.entries.filter((kept) => kept.index < entry.index);
     }
-    appendEntries(state, message.entries.slice(offset));
+    appendToLocalLog(state, message.entries.slice(offset));
     return;
   }
 }
 
 /** Sends the acknowledgement that was waiting for entries to become durable. */
-export function acknowledgeDurableEntries(state: CoreState): void {
+export function sendDeferredAppendAck(state: CoreState): void {
   if (!state.owesAcknowledgement || state.leader === undefined) return;
   if (state.durable >= state.verified) state.owesAcknowledgement = false;
   sendAppendAck(state, state.leader, state.answeredRound);

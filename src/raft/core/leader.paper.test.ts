@@ -4,14 +4,14 @@ import { SingleCore } from './testing/single-core.ts';
 import {
   appendAck,
   acknowledgementsFrom,
-  appendEntries,
-  membershipChange,
-  proposal,
+  makeAppendEntries,
+  makeMembershipChangeInput,
+  makeProposalInput,
   messageFrom,
-  installSnapshot,
+  makeFirstSnapshotChunk,
   voteResponse,
 } from './testing/messages.ts';
-import { ELECTION_NS, HEARTBEAT_NS, logOf } from './testing/network.ts';
+import { ELECTION_TIMEOUT_RANGE_NS, HEARTBEAT_NS, logOf } from './testing/network.ts';
 import {
   type AppendEntries,
   type Input,
@@ -42,7 +42,7 @@ function refusal(of: number, prevIndex: number, hint: LogPosition, round = 0): M
 }
 
 function commands(count: number): readonly Input[] {
-  return Array.from({ length: count }, (_, i) => proposal(i + 1));
+  return Array.from({ length: count }, (_, i) => makeProposalInput(i + 1));
 }
 
 /** Returns the leader of term 1. n2 has acknowledged the no-op entry, and n3 has not responded. */
@@ -56,7 +56,7 @@ function makeLeader(): SingleCore {
 
 test('a new leader appends a no-op entry and then sends heartbeats at the heartbeat interval (§5.2, §8)', () => {
   const core = new SingleCore();
-  core.advanceClock(ELECTION_NS.maxNs);
+  core.advanceClock(ELECTION_TIMEOUT_RANGE_NS.maxNs);
   core.step(messageFrom('n2', voteResponse(1, true, true)));
   const { entries } = core.step(messageFrom('n2', voteResponse(1, true)));
   expect(entries).toEqual([{ ...at(1, 1), kind: 'noop', data: new Uint8Array(0) }]);
@@ -93,11 +93,11 @@ test('a leader pipelines full appends up to the in-flight limit, and each respon
 
 test('a leader sends queued entries without waiting for a response once they fill a batch (RFC 896)', () => {
   const core = makeLeader();
-  core.step(proposal(1));
+  core.step(makeProposalInput(1));
   expect(sentTo(core, 'n2')).toEqual([[1, 1]]);
   core.step(...commands(3));
   expect(sentTo(core, 'n2')).toEqual([]);
-  core.step(proposal(5));
+  core.step(makeProposalInput(5));
   expect(sentTo(core, 'n2')).toEqual([[2, 4]]);
 });
 
@@ -128,7 +128,7 @@ test('a leader resends the whole log to a follower that lost its entries', () =>
   const core = new SingleCore({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1) });
   core.winElection();
   core.step(messageFrom('n2', appendAck(2, 9)));
-  core.step(proposal(1));
+  core.step(makeProposalInput(1));
   expect(sentTo(core, 'n2')).toEqual([[9, 1]]);
   const round = (): number => appendsTo(core, 'n2').at(-1)?.round ?? 0;
   // The first rejection might be stale; the second one rejects a probe.
@@ -183,7 +183,7 @@ test('a leader ignores responses from non-members (§6)', () => {
 
 test('a deposed leader waits a full election timeout before it campaigns (§5.2)', () => {
   const core = makeLeader();
-  for (let waitedNs = 0; waitedNs < 2 * ELECTION_NS.maxNs; waitedNs += HEARTBEAT_NS) {
+  for (let waitedNs = 0; waitedNs < 2 * ELECTION_TIMEOUT_RANGE_NS.maxNs; waitedNs += HEARTBEAT_NS) {
     core.advanceClock(HEARTBEAT_NS);
     core.step(messageFrom('n2', appendAck(1, 1)));
   }
@@ -194,7 +194,7 @@ test('a deposed leader waits a full election timeout before it campaigns (§5.2)
 test('a removed leader broadcasts the commit index and sends TimeoutNow to the most recently seen voter (§6, thesis §4.2.2)', () => {
   const core = makeLeader();
   core.step(messageFrom('n3', appendAck(1, 1)));
-  core.step(membershipChange(1, 'n2', 'n3'));
+  core.step(makeMembershipChangeInput(1, 'n2', 'n3'));
   expect(core.ready.entries, 'no learners have to be added first').toEqual([]);
   core.step(...acknowledgementsFrom(core, 1, 'n2', 'n3'));
   expect(core.ready.changes).toMatchObject([{ type: 'appended', index: 2 }]);
@@ -217,14 +217,14 @@ test('a removed leader broadcasts the commit index and sends TimeoutNow to the m
 
 test('a removed leader appends nothing after C_new, so that its successor has the whole log (thesis §4.2.2)', () => {
   const core = makeLeader();
-  core.step(membershipChange(1, 'n2', 'n3'));
+  core.step(makeMembershipChangeInput(1, 'n2', 'n3'));
   core.step(...acknowledgementsFrom(core, 1, 'n2', 'n3'));
-  core.step(proposal(1));
+  core.step(makeProposalInput(1));
   expect(core.ready.accepted, 'the leader is still a voter in C_old,new').toHaveLength(1);
   core.sync();
   core.step(messageFrom('n2', appendAck(1, 3)), messageFrom('n3', appendAck(1, 3)));
   expect(core.ready.entries).toMatchObject([{ index: 4, kind: 'configuration' }]);
-  expect(core.step(proposal(2)).refused).toEqual([2]);
+  expect(core.step(makeProposalInput(2)).refused).toEqual([2]);
   core.step(messageFrom('n2', appendAck(1, 4)), messageFrom('n3', appendAck(1, 4)));
   expect(core.ready).toMatchObject({ commitIndex: 4, lastIndex: 4 });
   expect(core.ready.messages.map(({ message }) => message.type)).toContain('timeout-now');
@@ -232,19 +232,19 @@ test('a removed leader appends nothing after C_new, so that its successor has th
 
 test('a membership change starts only if a majority of the new voters responds', () => {
   const core = makeLeader();
-  core.step(membershipChange(1, 'n1', 'n3'));
+  core.step(makeMembershipChangeInput(1, 'n1', 'n3'));
   core.step(...acknowledgementsFrom(core, 1, 'n2'));
   expect(core.ready.changes, 'n2 is not one of the new voters').toEqual([]);
   core.step(messageFrom('n3', appendAck(1, 1)));
   expect(core.ready.changes, 'the response belongs to an earlier round').toEqual([]);
-  core.nowNs += ELECTION_NS.minNs;
+  core.nowNs += ELECTION_TIMEOUT_RANGE_NS.minNs;
   core.step(messageFrom('n2', appendAck(1, 1)));
   expect(core.ready).toMatchObject({
     changes: [{ id: 1, type: 'refused', why: 'unheard' }],
     configuration: { voters: ['n1', 'n2', 'n3'], outgoing: [] },
     entries: [],
   });
-  core.step(membershipChange(2, 'n1', 'n3'));
+  core.step(makeMembershipChangeInput(2, 'n1', 'n3'));
   core.step(...acknowledgementsFrom(core, 1, 'n3'));
   expect(core.ready.changes).toMatchObject([{ id: 2, type: 'appended' }]);
 });
@@ -256,7 +256,7 @@ test('a membership change without new members does not wait for leftover learner
   const core = new SingleCore({}, { configuration });
   core.winElection();
   core.step(messageFrom('n2', appendAck(1, 1)));
-  core.step(membershipChange(1, 'n1', 'n2'));
+  core.step(makeMembershipChangeInput(1, 'n1', 'n2'));
   core.step(...acknowledgementsFrom(core, 1, 'n2'));
   expect(core.ready).toMatchObject({
     changes: [{ id: 1, type: 'appended' }],
@@ -266,7 +266,7 @@ test('a membership change without new members does not wait for leftover learner
 
 test('a membership change waits for the learner entry to commit, even if the learners have caught up (§6)', () => {
   const core = makeLeader();
-  core.step(membershipChange(1, 'n1', 'n2', 'n3', 'n4'));
+  core.step(makeMembershipChangeInput(1, 'n1', 'n2', 'n3', 'n4'));
   core.sync();
   core.step(messageFrom('n4', appendAck(1, 2)));
   core.step(...acknowledgementsFrom(core, 1, 'n2', 'n3'));
@@ -279,15 +279,15 @@ test('a membership change waits for the learner entry to commit, even if the lea
 
 test('a Ready does not repeat the outputs of the previous step', () => {
   const leader = makeLeader();
-  expect(leader.step(proposal(1)).accepted).toHaveLength(1);
+  expect(leader.step(makeProposalInput(1)).accepted).toHaveLength(1);
   expect(leader.step().accepted).toEqual([]);
   const core = new SingleCore();
   const transfer: Input = { type: 'transfer', id: 3, to: undefined };
   const ready = core.step(
-    proposal(1),
+    makeProposalInput(1),
     { type: 'read', id: 2 },
     transfer,
-    membershipChange(4, 'n1'),
+    makeMembershipChangeInput(4, 'n1'),
   );
   expect(ready).toMatchObject({
     refused: [1],
@@ -297,14 +297,14 @@ test('a Ready does not repeat the outputs of the previous step', () => {
   });
   const silent = { refused: [], refusedReads: [], transfers: [], changes: [], chunks: [] };
   expect(core.step()).toMatchObject(silent);
-  expect(core.step(messageFrom('n2', installSnapshot(1, at(9, 1)))).chunks).toHaveLength(1);
+  expect(core.step(messageFrom('n2', makeFirstSnapshotChunk(1, at(9, 1)))).chunks).toHaveLength(1);
   expect(core.step()).toMatchObject(silent);
 });
 
 test('a rejected membership change reports the reason (§6)', () => {
   const why = (core: SingleCore, ...voters: readonly string[]): unknown =>
     core
-      .step(membershipChange(1, ...voters))
+      .step(makeMembershipChangeInput(1, ...voters))
       .changes.map((answer) => 'why' in answer && answer.why);
   expect(why(new SingleCore(), 'n1')).toEqual(['not-leader']);
   const core = new SingleCore();
@@ -325,8 +325,8 @@ test('a rejected membership change reports the reason (§6)', () => {
 
 test('a leader ignores appends and snapshots from another leader of the same term (§5.2)', () => {
   const core = makeLeader();
-  const chunk = installSnapshot(1, at(9, 1));
-  for (const message of [appendEntries(1, [1, 1], {}), chunk]) {
+  const chunk = makeFirstSnapshotChunk(1, at(9, 1));
+  for (const message of [makeAppendEntries(1, [1, 1], {}), chunk]) {
     expect(core.step(messageFrom('n3', message))).toMatchObject({ role: 'leader', chunks: [] });
   }
   expect(core.step(messageFrom('n3', { ...chunk, term: term(2) }))).toMatchObject({
@@ -367,7 +367,7 @@ test('a lease serves only lease reads, and heartbeats renew it while it is in us
   expect(core.ready.reads, 'the first lease read finds no lease').toEqual([
     { id: 1, readIndex: 1 },
   ]);
-  const leaseEndNs = core.nowNs + ELECTION_NS.minNs;
+  const leaseEndNs = core.nowNs + ELECTION_TIMEOUT_RANGE_NS.minNs;
   core.step(lease(2), { type: 'read', id: 3 });
   expect(core.ready.reads).toEqual([{ id: 2, readIndex: 1, leaseEndNs }]);
   let round = roundTo(core);
@@ -381,7 +381,7 @@ test('a lease serves only lease reads, and heartbeats renew it while it is in us
     core.step(messageFrom('n2', appendAck(1, 1, round)));
     return round > before;
   };
-  const beats = Array.from({ length: ELECTION_NS.minNs / HEARTBEAT_NS }, opensRound);
+  const beats = Array.from({ length: ELECTION_TIMEOUT_RANGE_NS.minNs / HEARTBEAT_NS }, opensRound);
   expect(beats.lastIndexOf(true), 'the lease is renewed for one election timeout').toBe(
     beats.length - 2,
   );
@@ -403,13 +403,13 @@ test('a lease relies only on followers that reported a vote refusal period (thes
   // The follower has been upgraded and now responds to a heartbeat of the same round.
   core.step(messageFrom('n2', answer));
   expect(core.step(lease(3)).reads).toMatchObject([
-    { id: 3, leaseEndNs: core.nowNs + ELECTION_NS.minNs },
+    { id: 3, leaseEndNs: core.nowNs + ELECTION_TIMEOUT_RANGE_NS.minNs },
   ]);
 });
 
 test('a removed member receives heartbeats for one more election timeout (§6)', () => {
   const core = makeLeader();
-  core.step(membershipChange(1, 'n1', 'n2'));
+  core.step(makeMembershipChangeInput(1, 'n1', 'n2'));
   core.step(...acknowledgementsFrom(core, 1, 'n2'));
   core.sync();
   core.step(messageFrom('n2', appendAck(1, 2)));
@@ -419,7 +419,9 @@ test('a removed member receives heartbeats for one more election timeout (§6)',
   for (let beat = 1; beat <= 12; beat++) {
     core.advanceClock(HEARTBEAT_NS);
     expect(core.messagesTo('n2')).toHaveLength(1);
-    expect(core.messagesTo('n3')).toHaveLength(beat * HEARTBEAT_NS < ELECTION_NS.minNs ? 1 : 0);
+    expect(core.messagesTo('n3')).toHaveLength(
+      beat * HEARTBEAT_NS < ELECTION_TIMEOUT_RANGE_NS.minNs ? 1 : 0,
+    );
     core.step(messageFrom('n2', appendAck(1, 3)));
   }
 });
@@ -428,11 +430,11 @@ test('a membership change blocks other changes and is aborted if a new member do
   const core = new SingleCore({}, { catchUpTimeoutNs: 3 * HEARTBEAT_NS });
   core.winElection();
   core.step(messageFrom('n2', appendAck(1, 1)));
-  core.step(membershipChange(1, 'n1', 'n2', 'n3', 'n4'));
+  core.step(makeMembershipChangeInput(1, 'n1', 'n2', 'n3', 'n4'));
   core.sync();
   core.step(messageFrom('n2', appendAck(1, 2)));
   expect(core.ready).toMatchObject({ commitIndex: 2, configuration: { learners: ['n4'] } });
-  expect(core.step(membershipChange(2, 'n1', 'n2')).changes).toEqual([
+  expect(core.step(makeMembershipChangeInput(2, 'n1', 'n2')).changes).toEqual([
     { id: 2, type: 'refused', why: 'change-under-way' },
   ]);
   core.advanceClock(3 * HEARTBEAT_NS - 1);
@@ -468,7 +470,7 @@ test('a leader probes at the new log base after compaction (§7)', () => {
 /** Returns the leader of term 2, with 10 applied entries of term 1, compacted up to `base`. */
 function compactedUpTo(base: number): SingleCore {
   const core = new SingleCore({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1, 1, 1) });
-  core.step(messageFrom('n2', appendEntries(1, [10, 1], { leaderCommit: logIndex(10) })));
+  core.step(messageFrom('n2', makeAppendEntries(1, [10, 1], { leaderCommit: logIndex(10) })));
   core.step({ type: 'compact', upTo: logIndex(base) });
   core.winElection();
   return core;

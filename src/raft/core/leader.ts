@@ -62,10 +62,10 @@ function trackMemberProgress(state: CoreState): void {
     }
     state.hasRemovedMembers = true;
   }
-  if (state.hasRemovedMembers) dropRemovedMembers(state);
+  if (state.hasRemovedMembers) dropRemovedMemberProgress(state);
 }
 
-function dropRemovedMembers(state: CoreState): void {
+function dropRemovedMemberProgress(state: CoreState): void {
   const { progress, config, nowNs } = state;
   const { current, currentIndex } = state.configurations;
   state.hasRemovedMembers = false;

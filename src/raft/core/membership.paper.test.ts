@@ -4,15 +4,20 @@ import { encodeConfiguration } from './configuration-codec.ts';
 import {
   appendAck,
   acknowledgementsFrom,
-  appendEntries,
-  membershipChange,
-  proposal,
+  makeAppendEntries,
+  makeMembershipChangeInput,
+  makeProposalInput,
   messageFrom,
-  requestVote,
+  makeRequestVote,
 } from './testing/messages.ts';
-import { ELECTION_NS, type InFlightMessage, HEARTBEAT_NS, TestNetwork } from './testing/network.ts';
 import {
-  type MembershipChangeProgress,
+  ELECTION_TIMEOUT_RANGE_NS,
+  type InFlightMessage,
+  HEARTBEAT_NS,
+  TestNetwork,
+} from './testing/network.ts';
+import {
+  type MembershipRequestOutcome,
   type Entry,
   logIndex,
   type Message,
@@ -29,7 +34,7 @@ function formatConfiguration({ configuration: { voters, outgoing, learners } }: 
 
 /** Returns a network that records the outcome of every membership change. */
 function makeRecordingNetwork(size: number, spares: number, seed: number = 1) {
-  const changes: MembershipChangeProgress[] = [];
+  const changes: MembershipRequestOutcome[] = [];
   const network = new TestNetwork({
     size,
     spares,
@@ -59,7 +64,7 @@ function followersOf(leader: string): readonly string[] {
 function startJointConsensus(seed: number = 1) {
   const { network, changes } = makeRecordingNetwork(3, 3, seed);
   const leader = network.runUntilElected();
-  network.step(leader.id, membershipChange(1, 'n4', 'n5', 'n6'));
+  network.step(leader.id, makeMembershipChangeInput(1, 'n4', 'n5', 'n6'));
   // Every message is delivered except those that carry C_old,new.
   network.runUntil(
     () => changes.some(({ type }) => type === 'appended'),
@@ -87,7 +92,7 @@ test('C_old can elect a leader that truncates an unreplicated C_old,new entry (�
   network.runUntil(() => network.leaders.some(({ id }) => id !== leader.id), among(...rest));
   const next = network.leaders.find(({ id }) => id !== leader.id);
   if (next === undefined) throw new Error('the two remaining old voters did not elect a leader');
-  network.step(next.id, proposal(7));
+  network.step(next.id, makeProposalInput(7));
   network.deliverUntilIdle(among(...rest));
   expect(next.applied.at(-1)).toMatchObject({ kind: 'command', data: Uint8Array.of(7) });
   network.runUntil(() => leader.ready.commitIndex === next.ready.commitIndex);
@@ -102,7 +107,7 @@ test.each([
 ])('during joint consensus the %s voters alone cannot commit (§6)', (_, half) => {
   const { network, leader } = startJointConsensus();
   const { commitIndex } = leader.ready;
-  network.step(leader.id, proposal(7));
+  network.step(leader.id, makeProposalInput(7));
   for (let round = 0; round < 8; round++) {
     network.advanceClock(HEARTBEAT_NS);
     network.deliverUntilIdle(among(leader.id, ...half));
@@ -124,7 +129,11 @@ test.each([
     expect(formatConfiguration(leader.ready)).toBe('n4 n5 n6');
     network.crash(leader.id);
     network.inFlight = [];
-    for (let waitedNs = 0; waitedNs < 10 * ELECTION_NS.maxNs; waitedNs += HEARTBEAT_NS) {
+    for (
+      let waitedNs = 0;
+      waitedNs < 10 * ELECTION_TIMEOUT_RANGE_NS.maxNs;
+      waitedNs += HEARTBEAT_NS
+    ) {
       network.advanceClock(HEARTBEAT_NS);
       network.deliverUntilIdle(among(...half));
       expect(network.leaders).toEqual([]);
@@ -179,12 +188,16 @@ test('a leader that is not in C_new steps down once C_new is committed (§6)', (
     'the successor need not wait for an election timeout (thesis §3.10)',
   ).toEqual(['n4']);
   expect(committing.deadlineNs, 'the next step is due immediately').toBe(network.nowNs);
-  const afterStepDown = network.step(leader.id, membershipChange(2, 'n1', 'n2', 'n3'), proposal(8));
+  const afterStepDown = network.step(
+    leader.id,
+    makeMembershipChangeInput(2, 'n1', 'n2', 'n3'),
+    makeProposalInput(8),
+  );
   expect(afterStepDown).toMatchObject({ role: 'follower', term: led, entries: [], refused: [8] });
   expect(afterStepDown.changes).toEqual([{ type: 'refused', id: 2, why: 'not-leader' }]);
   // The old leader knows that it was removed and never campaigns again.
   for (let i = 0; i < 20; i++) {
-    network.nowNs += ELECTION_NS.maxNs;
+    network.nowNs += ELECTION_TIMEOUT_RANGE_NS.maxNs;
     expect(network.step(leader.id, { type: 'tick' })).toMatchObject({
       role: 'follower',
       term: led,
@@ -216,7 +229,7 @@ test('a removed voter campaigns until it knows that its removal is committed (th
   const leader = network.runUntilElected();
   network.deliverUntilIdle();
   const stays = leader.id === 'n1' ? 'n2' : 'n1';
-  network.step(leader.id, membershipChange(1, stays));
+  network.step(leader.id, makeMembershipChangeInput(1, stays));
   const isHeartbeat = isUpTo(0);
   network.runUntil(() => leader.ready.configuration.outgoing.length > 0, isHeartbeat);
   const own = leader.ready.lastIndex;
@@ -236,7 +249,7 @@ test('a removed voter campaigns until it knows that its removal is committed (th
 test('a learner receives the log but neither counts toward a quorum nor campaigns (§6, thesis §4.2.1)', () => {
   const { network, changes } = makeRecordingNetwork(3, 1);
   const leader = network.runUntilElected();
-  network.step(leader.id, membershipChange(1, 'n1', 'n2', 'n3', 'n4'));
+  network.step(leader.id, makeMembershipChangeInput(1, 'n1', 'n2', 'n3', 'n4'));
   const { commitIndex } = leader.ready;
   // The leader and the learner are two of four members, but only one of three voters.
   for (let i = 0; i < 12; i++) {
@@ -247,7 +260,7 @@ test('a learner receives the log but neither counts toward a quorum nor campaign
   expect(network.logOf('n4').at(-1)?.index).toBe(leader.ready.lastIndex);
   expect(formatConfiguration(network.node('n4').ready)).toBe('n1 n2 n3 + n4');
   for (let i = 0; i < 5; i++) {
-    network.nowNs += ELECTION_NS.maxNs;
+    network.nowNs += ELECTION_TIMEOUT_RANGE_NS.maxNs;
     expect(network.step('n4', { type: 'tick' })).toMatchObject({ role: 'follower', messages: [] });
   }
   expect(changes).toEqual([{ type: 'refused', id: 1, why: 'leadership-lost' }]);
@@ -255,9 +268,9 @@ test('a learner receives the log but neither counts toward a quorum nor campaign
 
 test('a node votes for a candidate and follows a leader that are not in its configuration (§6)', () => {
   const { network } = makeRecordingNetwork(3, 1);
-  const vote = network.step('n4', messageFrom('n2', requestVote(3, 0, 0)));
+  const vote = network.step('n4', messageFrom('n2', makeRequestVote(3, 0, 0)));
   expect(vote.messagesAfterSync).toMatchObject([{ to: 'n2', message: { granted: true } }]);
-  const heard = network.step('n1', messageFrom('n9', appendEntries(3, [0, 0], {})));
+  const heard = network.step('n1', messageFrom('n9', makeAppendEntries(3, [0, 0], {})));
   expect(heard).toMatchObject({ role: 'follower', term: 3, leader: 'n9' });
 });
 
@@ -265,7 +278,7 @@ test('a membership change is aborted before the voters change if a new member do
   const { network, changes } = makeRecordingNetwork(3, 1);
   const leader = network.runUntilElected();
   network.crash('n4');
-  network.step(leader.id, membershipChange(1, 'n1', 'n2', 'n4'));
+  network.step(leader.id, makeMembershipChangeInput(1, 'n1', 'n2', 'n4'));
   network.deliverUntilIdle();
   expect(formatConfiguration(leader.ready)).toBe('n1 n2 n3 + n4');
   network.runUntil(() => changes.length > 0);
@@ -273,7 +286,7 @@ test('a membership change is aborted before the voters change if a new member do
   expect(formatConfiguration(leader.ready)).toBe('n1 n2 n3');
   // The next change is accepted.
   network.deliverUntilIdle();
-  network.step(leader.id, membershipChange(2, 'n1', 'n2'));
+  network.step(leader.id, makeMembershipChangeInput(2, 'n1', 'n2'));
   network.runUntil(() => changes.length > 1);
   expect(changes.at(-1)).toMatchObject({ type: 'appended', id: 2 });
 });
@@ -282,14 +295,14 @@ test('a membership change is aborted after ten slow catch-up rounds (thesis §4.
   const { network, changes } = makeRecordingNetwork(1, 1);
   const leader = network.runUntilElected();
   const { term: led } = leader.ready;
-  network.step(leader.id, membershipChange(1, 'n1', 'n2'));
+  network.step(leader.id, makeMembershipChangeInput(1, 'n1', 'n2'));
   network.deliverUntilIdle(() => false);
   for (let round = 1; round <= 10; round++) {
     expect(changes, `round ${round}`).toEqual([]);
     const reached = leader.ready.lastIndex;
-    network.step(leader.id, proposal(round));
+    network.step(leader.id, makeProposalInput(round));
     // The learner stays in contact, but each catch-up round takes it an election timeout.
-    network.nowNs += ELECTION_NS.minNs;
+    network.nowNs += ELECTION_TIMEOUT_RANGE_NS.minNs;
     network.step(leader.id, messageFrom('n2', appendAck(led, reached)));
     network.deliverUntilIdle(() => false);
   }
@@ -300,12 +313,12 @@ test('entries appended during a slow catch-up round are replicated in another ro
   const { network, changes } = makeRecordingNetwork(1, 1);
   const leader = network.runUntilElected();
   const { term: led } = leader.ready;
-  network.step(leader.id, membershipChange(1, 'n1', 'n2'));
+  network.step(leader.id, makeMembershipChangeInput(1, 'n1', 'n2'));
   network.deliverUntilIdle(() => false);
   const first = leader.ready.lastIndex;
-  network.step(leader.id, proposal(1));
+  network.step(leader.id, makeProposalInput(1));
   network.deliverUntilIdle(() => false);
-  network.nowNs += ELECTION_NS.minNs;
+  network.nowNs += ELECTION_TIMEOUT_RANGE_NS.minNs;
   network.step(leader.id, messageFrom('n2', appendAck(led, first)));
   expect(changes, 'the round took an election timeout, so another one follows').toEqual([]);
   network.step(leader.id, messageFrom('n2', appendAck(led, first)));
@@ -318,27 +331,27 @@ test('entries appended during a slow catch-up round are replicated in another ro
 
 test('only the leader accepts membership changes, with valid voters and one at a time (§6)', () => {
   const { network, changes } = makeRecordingNetwork(3, 3);
-  network.step('n2', membershipChange(1, 'n1'));
+  network.step('n2', makeMembershipChangeInput(1, 'n1'));
   expect(changes.pop()).toEqual({ type: 'refused', id: 1, why: 'not-leader' });
   const leader = network.runUntilElected();
   network.deliverUntilIdle();
   const own = leader.ready.lastIndex;
   expect(leader.ready.commitIndex).toBe(own);
-  network.step(leader.id, membershipChange(2));
+  network.step(leader.id, makeMembershipChangeInput(2));
   expect(changes.pop()).toEqual({ type: 'refused', id: 2, why: 'bad-voters' });
-  network.step(leader.id, membershipChange(3, 'n1', 'n1'));
+  network.step(leader.id, makeMembershipChangeInput(3, 'n1', 'n1'));
   expect(changes.pop()).toEqual({ type: 'refused', id: 3, why: 'bad-voters' });
   network.step(
     leader.id,
-    membershipChange(4, 'n1', 'n2', 'n4'),
-    membershipChange(5, 'n1', 'n2', 'n5'),
+    makeMembershipChangeInput(4, 'n1', 'n2', 'n4'),
+    makeMembershipChangeInput(5, 'n1', 'n2', 'n5'),
   );
   expect(changes.pop()).toEqual({ type: 'refused', id: 5, why: 'change-under-way' });
   network.runUntil(() => changes.length > 0);
   expect(changes.pop()).toMatchObject({ type: 'appended', id: 4 });
   // The leader has stepped down if the change removed it.
   const why = leader.ready.role === 'leader' ? 'change-under-way' : 'not-leader';
-  network.step(leader.id, membershipChange(6, 'n1'));
+  network.step(leader.id, makeMembershipChangeInput(6, 'n1'));
   expect(changes.pop()).toEqual({ type: 'refused', id: 6, why });
 });
 
@@ -347,7 +360,7 @@ test('a leader rejects membership changes until it has committed an entry of its
   const noAppends = ({ message }: InFlightMessage): boolean => message.type !== 'append-entries';
   network.runUntil(() => network.leaders.length === 1, noAppends);
   const [leader] = network.leaders;
-  network.step(leader?.id ?? '', membershipChange(1, 'n1', 'n2'));
+  network.step(leader?.id ?? '', makeMembershipChangeInput(1, 'n1', 'n2'));
   expect(changes).toEqual([{ type: 'refused', id: 1, why: 'too-early' }]);
 });
 
@@ -356,16 +369,20 @@ test('a node that is unaware of its removal cannot depose the leader (§6)', () 
   const leader = network.runUntilElected();
   const gone = ['n1', 'n2', 'n3', 'n4'].find((name) => name !== leader.id) ?? '';
   const rest = ['n1', 'n2', 'n3', 'n4'].filter((name) => name !== gone);
-  network.step(leader.id, membershipChange(1, ...rest));
+  network.step(leader.id, makeMembershipChangeInput(1, ...rest));
   const isLost = ({ to }: InFlightMessage): boolean => to !== gone;
   network.runUntil(() => leader.ready.configuration.voters.length === 3, isLost);
   // The leader stops sending to the removed node.
-  for (let waitedNs = 0; waitedNs < 2 * ELECTION_NS.minNs; waitedNs += HEARTBEAT_NS) {
+  for (let waitedNs = 0; waitedNs < 2 * ELECTION_TIMEOUT_RANGE_NS.minNs; waitedNs += HEARTBEAT_NS) {
     network.advanceClock(HEARTBEAT_NS);
     network.deliverUntilIdle(isLost);
   }
   const { term: led } = leader.ready;
-  for (let waitedNs = 0; waitedNs < 10 * ELECTION_NS.maxNs; waitedNs += HEARTBEAT_NS) {
+  for (
+    let waitedNs = 0;
+    waitedNs < 10 * ELECTION_TIMEOUT_RANGE_NS.maxNs;
+    waitedNs += HEARTBEAT_NS
+  ) {
     network.advanceClock(HEARTBEAT_NS);
     network.deliverUntilIdle();
   }
@@ -403,14 +420,20 @@ test('overwriting configuration entries restores the earlier configuration, at a
   const two = [of(1, 1, 'n1', 'n2'), of(2, 1, 'n1')];
   expect(
     formatConfiguration(
-      network.step('n3', messageFrom('n1', appendEntries(1, [0, 0], { entries: two }))),
+      network.step('n3', messageFrom('n1', makeAppendEntries(1, [0, 0], { entries: two }))),
     ),
   ).toBe('n1');
   const other = [{ ...of(2, 2, 'n2', 'n3'), kind: 'command' as const }];
-  const half = network.step('n3', messageFrom('n2', appendEntries(2, [1, 1], { entries: other })));
+  const half = network.step(
+    'n3',
+    messageFrom('n2', makeAppendEntries(2, [1, 1], { entries: other })),
+  );
   expect(formatConfiguration(half)).toBe('n1 n2');
   const none = [{ ...of(1, 3, 'n2'), kind: 'noop' as const }];
-  const whole = network.step('n3', messageFrom('n2', appendEntries(3, [0, 0], { entries: none })));
+  const whole = network.step(
+    'n3',
+    messageFrom('n2', makeAppendEntries(3, [0, 0], { entries: none })),
+  );
   expect(formatConfiguration(whole)).toBe('n1 n2 n3');
 });
 
@@ -430,15 +453,15 @@ test.each([
     for (let seed = 1; seed <= 8; seed++) {
       const { network } = makeRecordingNetwork(size, 6 - size, seed);
       const first = network.runUntilElected();
-      network.step(first.id, proposal(1));
+      network.step(first.id, makeProposalInput(1));
       network.deliverUntilIdle();
-      network.step(first.id, membershipChange(1, ...voters));
+      network.step(first.id, makeMembershipChangeInput(1, ...voters));
       network.runUntil(() =>
         voters.every((name) => formatConfiguration(network.node(name).ready) === voters.join(' ')),
       );
       network.runUntil(() => network.leaders.some(({ id }) => voters.includes(id as never)));
       const leader = network.leaders.find(({ id }) => voters.includes(id as never)) ?? first;
-      network.step(leader.id, proposal(2));
+      network.step(leader.id, makeProposalInput(2));
       network.deliverUntilIdle();
       const applied = leader.applied.filter(({ kind }) => kind === 'command');
       expect(applied.map(({ data }) => data[0])).toEqual([1, 2]);

@@ -9,8 +9,8 @@ import {
   isSameSet,
   makeConfiguration,
 } from './configuration.ts';
-import { PAPER_RULES, type Rules } from './rules.ts';
-import { membershipChange } from './testing/messages.ts';
+import { PAPER_RULES, type RaftSafetyRules } from './rules.ts';
+import { makeMembershipChangeInput } from './testing/messages.ts';
 import { TestNetwork, type TestNode } from './testing/network.ts';
 import { type Entry, type LogIndex, nodeId, type NodeId, type Ready, type Term } from './types.ts';
 
@@ -70,7 +70,7 @@ class InvariantChecker {
 }
 
 /** Runs five nodes under random membership changes, crashes, message loss and reordering. */
-function runSchedule(seed: number, rules: Rules, steps: number): InvariantChecker {
+function runSchedule(seed: number, rules: RaftSafetyRules, steps: number): InvariantChecker {
   const random = makeRandom(seed);
   const checker = new InvariantChecker();
   const size = random.pick([1, 2, 3, 3]);
@@ -104,7 +104,7 @@ function runSchedule(seed: number, rules: Rules, steps: number): InvariantChecke
       network.step(name, { type: 'read', id });
     } else if (dice < 0.27 + changeRate) {
       const voters = random.shuffle(names).slice(0, random.integer(1, names.length));
-      network.step(name, membershipChange(id, ...voters));
+      network.step(name, makeMembershipChangeInput(id, ...voters));
     } else if (dice < 0.38) network.advanceClock(random.integer(0, tickMs) * MS);
     else if (dice < 0.383) cut = new Set(names.filter(() => random.float() < 0.4));
     else if (dice < 0.387) cut = new Set();
@@ -176,19 +176,20 @@ function onlyNew(configuration: Configuration): Configuration {
   return { ...configuration, outgoing: [] };
 }
 
-const WRONG_RULES: readonly { readonly name: string; readonly rules: Partial<Rules> }[] = [
-  {
-    name: 'commits with only a majority of C_new during joint consensus (§6)',
-    rules: {
-      leaderCommitIndex: (state) =>
-        PAPER_RULES.leaderCommitIndex({ ...state, configuration: onlyNew(state.configuration) }),
+const WRONG_RULES: readonly { readonly name: string; readonly rules: Partial<RaftSafetyRules> }[] =
+  [
+    {
+      name: 'commits with only a majority of C_new during joint consensus (§6)',
+      rules: {
+        leaderCommitIndex: (state) =>
+          PAPER_RULES.leaderCommitIndex({ ...state, configuration: onlyNew(state.configuration) }),
+      },
     },
-  },
-  {
-    name: 'ends a joint configuration before it is committed (§6)',
-    rules: { mayEndJointConsensus: () => true },
-  },
-];
+    {
+      name: 'ends a joint configuration before it is committed (§6)',
+      rules: { mayEndJointConsensus: () => true },
+    },
+  ];
 
 test.each(WRONG_RULES)('random schedules detect a leader that $name', ({ rules }) => {
   const seeds = 1500;
@@ -251,7 +252,8 @@ function changed(first: readonly NodeId[], steps: readonly (readonly NodeId[])[]
       network.leaders.some(({ ready }) => ready.commitIndex === ready.lastIndex),
     );
     for (let attempt = 0; !isMade() && attempt < 20; attempt++) {
-      for (const { id } of network.leaders) network.step(id, membershipChange(i, ...named));
+      for (const { id } of network.leaders)
+        network.step(id, makeMembershipChangeInput(i, ...named));
       for (let wait = 0; wait < 10 && !isMade(); wait++) {
         network.deliverUntilIdle();
         network.advanceClock(50 * MS);

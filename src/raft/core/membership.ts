@@ -6,7 +6,7 @@ import {
   currentConfiguration,
   type CoreState,
   type PlannedMembershipChange,
-  type RoundStart,
+  type HeartbeatRoundStart,
 } from './state.ts';
 import type { MembershipChangeRefusal, Entry, Input, NodeId } from './types.ts';
 
@@ -44,7 +44,7 @@ export function onChangeConfiguration(
     round: 1,
     roundStartNs: state.nowNs,
     targetIndex: state.log.lastIndex,
-    livenessCheck: learners.length > 0 ? undefined : startLivenessCheck(state),
+    livenessCheck: learners.length > 0 ? undefined : startVoterLivenessRound(state),
   };
 }
 
@@ -98,7 +98,7 @@ function advanceLearnerCatchUp(state: CoreState, change: PlannedMembershipChange
     return;
   }
   if (nowNs - change.roundStartNs < config.electionTimeout.minNs) {
-    change.livenessCheck = startLivenessCheck(state);
+    change.livenessCheck = startVoterLivenessRound(state);
     return;
   }
   if (change.round === CATCH_UP_ROUNDS_MAX) return abortChange(state, change, 'behind');
@@ -108,7 +108,7 @@ function advanceLearnerCatchUp(state: CoreState, change: PlannedMembershipChange
 }
 
 /** Starts a heartbeat round, because a recently seen node may have failed since. */
-function startLivenessCheck(state: CoreState): RoundStart {
+function startVoterLivenessRound(state: CoreState): HeartbeatRoundStart {
   startHeartbeatRound(state);
   return { round: state.round, openedNs: state.nowNs };
 }
@@ -116,7 +116,7 @@ function startLivenessCheck(state: CoreState): RoundStart {
 function checkNewVotersQuorum(
   state: CoreState,
   change: PlannedMembershipChange,
-  livenessCheck: RoundStart,
+  livenessCheck: HeartbeatRoundStart,
 ): void {
   const canDecide = state.rules.newVotersRespond({
     voters: change.voters,

@@ -2,8 +2,13 @@ import { makeConfiguration } from './configuration.ts';
 import { expect, test } from 'vitest';
 import { makeRandom } from '../../lib/prng.ts';
 import { PAPER_RULES, isUpToDate } from './rules.ts';
-import { ELECTION_NS, HEARTBEAT_NS, logOf, TestNetwork } from './testing/network.ts';
-import { appendEntries, proposal, messageFrom, requestVote } from './testing/messages.ts';
+import { ELECTION_TIMEOUT_RANGE_NS, HEARTBEAT_NS, logOf, TestNetwork } from './testing/network.ts';
+import {
+  makeAppendEntries,
+  makeProposalInput,
+  messageFrom,
+  makeRequestVote,
+} from './testing/messages.ts';
 import { logIndex, type Message, nodeId, term } from './types.ts';
 
 const n1 = nodeId('n1');
@@ -14,14 +19,14 @@ test('a leader becomes a follower when it receives AppendEntries with a higher t
   const network = new TestNetwork({ size: 3, seed: 1 });
   const leader = network.runUntilElected();
   const other = [n1, n2, n3].find((id) => id !== leader.id) ?? n1;
-  const after = network.step(leader.id, messageFrom(other, appendEntries(9, [0, 0], {})));
+  const after = network.step(leader.id, messageFrom(other, makeAppendEntries(9, [0, 0], {})));
   expect(after).toMatchObject({ role: 'follower', term: 9, leader: other });
 });
 
 test('a node accepts messages from a non-member, which may know a newer configuration (§6)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const leader = network.runUntilElected();
-  const ready = network.step(leader.id, messageFrom('n9', appendEntries(9, [0, 0], {})));
+  const ready = network.step(leader.id, messageFrom('n9', makeAppendEntries(9, [0, 0], {})));
   expect(ready).toMatchObject({ role: 'follower', term: 9, leader: 'n9' });
 });
 
@@ -31,11 +36,11 @@ test('a request from an older term gets a response with the current term (§5.1)
     seed: 1,
     hardStates: { n1: { term: term(5), votedFor: undefined } },
   });
-  const toAppend = network.step('n1', messageFrom('n2', appendEntries(3, [0, 0], {})));
+  const toAppend = network.step('n1', messageFrom('n2', makeAppendEntries(3, [0, 0], {})));
   expect(toAppend.messages).toEqual([
     { to: n2, message: expect.objectContaining({ type: 'append-response', term: 5 }) },
   ]);
-  const toVote = network.step('n1', messageFrom('n2', requestVote(4, 0, 0)));
+  const toVote = network.step('n1', messageFrom('n2', makeRequestVote(4, 0, 0)));
   expect(toVote.messagesAfterSync).toEqual([
     { to: n2, message: expect.objectContaining({ granted: false, term: 5 }) },
   ]);
@@ -46,8 +51,8 @@ test('a follower without a leader starts PreVote after a random election timeout
   for (let seed = 1; seed <= 30; seed++) {
     const network = new TestNetwork({ size: 3, seed });
     const { deadlineNs } = network.step('n1');
-    expect(deadlineNs).toBeGreaterThanOrEqual(ELECTION_NS.minNs);
-    expect(deadlineNs).toBeLessThanOrEqual(ELECTION_NS.maxNs);
+    expect(deadlineNs).toBeGreaterThanOrEqual(ELECTION_TIMEOUT_RANGE_NS.minNs);
+    expect(deadlineNs).toBeLessThanOrEqual(ELECTION_TIMEOUT_RANGE_NS.maxNs);
     waits.add(deadlineNs);
     network.nowNs = deadlineNs;
     const before = network.step('n1', { type: 'tick' });
@@ -62,28 +67,28 @@ test('a follower without a leader starts PreVote after a random election timeout
 
 test('a node grants one vote per term, first come first served, even across a restart (§5.2)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  const first = network.step('n1', messageFrom('n2', requestVote(1, 0, 0)));
+  const first = network.step('n1', messageFrom('n2', makeRequestVote(1, 0, 0)));
   expect(first.hardState).toEqual({ term: 1, votedFor: n2 });
   expect(first.messages, 'the vote is sent only after it is durable').toEqual([]);
   expect(first.messagesAfterSync).toMatchObject([{ to: n2, message: { granted: true } }]);
   network.sync('n1');
   network.crash('n1');
   network.restart('n1');
-  network.nowNs += ELECTION_NS.minNs;
-  const second = network.step('n1', messageFrom('n3', requestVote(1, 0, 0)));
+  network.nowNs += ELECTION_TIMEOUT_RANGE_NS.minNs;
+  const second = network.step('n1', messageFrom('n3', makeRequestVote(1, 0, 0)));
   expect(second.messagesAfterSync).toMatchObject([{ to: n3, message: { granted: false } }]);
-  const again = network.step('n1', messageFrom('n2', requestVote(1, 0, 0)));
+  const again = network.step('n1', messageFrom('n2', makeRequestVote(1, 0, 0)));
   expect(again.messagesAfterSync).toMatchObject([{ to: n2, message: { granted: true } }]);
 });
 
 test('a vote lost in a crash before fsync was never sent, so the node may vote again (§5.2)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  network.step('n1', messageFrom('n2', requestVote(1, 0, 0)));
+  network.step('n1', messageFrom('n2', makeRequestVote(1, 0, 0)));
   network.crash('n1');
   network.restart('n1');
   expect(network.inFlight).toEqual([]);
-  network.nowNs += ELECTION_NS.minNs;
-  const other = network.step('n1', messageFrom('n3', requestVote(1, 0, 0)));
+  network.nowNs += ELECTION_TIMEOUT_RANGE_NS.minNs;
+  const other = network.step('n1', messageFrom('n3', makeRequestVote(1, 0, 0)));
   expect(other.messagesAfterSync).toMatchObject([{ to: n3, message: { granted: true } }]);
 });
 
@@ -94,16 +99,16 @@ test('a node votes only for a candidate whose log is at least as up to date as i
   expect(isUpToDate(at(2, 3), at(2, 3))).toBe(true);
   expect(isUpToDate(at(2, 2), at(2, 3))).toBe(false);
   const network = new TestNetwork({ size: 3, seed: 1, logs: { n1: logOf(1, 1, 2) } });
-  const behind = network.step('n1', messageFrom('n2', requestVote(3, 2, 2)));
+  const behind = network.step('n1', messageFrom('n2', makeRequestVote(3, 2, 2)));
   expect(behind.messagesAfterSync).toMatchObject([{ message: { granted: false } }]);
-  const equal = network.step('n1', messageFrom('n3', requestVote(3, 2, 3)));
+  const equal = network.step('n1', messageFrom('n3', makeRequestVote(3, 2, 3)));
   expect(equal.messagesAfterSync).toMatchObject([{ message: { granted: true } }]);
 });
 
 test('granting a pre-vote does not change the term, the vote or the election timer (thesis §9.6)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const before = network.step('n1');
-  const ready = network.step('n1', messageFrom('n2', requestVote(1, 0, 0, true)));
+  const ready = network.step('n1', messageFrom('n2', makeRequestVote(1, 0, 0, true)));
   expect(ready.messages).toMatchObject([{ to: n2, message: { granted: true, preVote: true } }]);
   expect(ready.hardState).toBeUndefined();
   expect(ready).toMatchObject({ role: 'follower', term: 0, deadlineNs: before.deadlineNs });
@@ -111,15 +116,15 @@ test('granting a pre-vote does not change the term, the vote or the election tim
 
 test('a node rejects votes within the minimum election timeout of its last leader contact (§6)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  network.step('n1', messageFrom('n2', appendEntries(1, [0, 0], {})));
-  network.nowNs += ELECTION_NS.minNs - 1;
+  network.step('n1', messageFrom('n2', makeAppendEntries(1, [0, 0], {})));
+  network.nowNs += ELECTION_TIMEOUT_RANGE_NS.minNs - 1;
   for (const preVote of [true, false]) {
-    const refused = network.step('n1', messageFrom('n3', requestVote(7, 9, 9, preVote)));
+    const refused = network.step('n1', messageFrom('n3', makeRequestVote(7, 9, 9, preVote)));
     expect(refused.messagesAfterSync).toMatchObject([{ message: { granted: false, term: 1 } }]);
     expect(refused.term).toBe(1);
   }
   network.nowNs += 1;
-  const granted = network.step('n1', messageFrom('n3', requestVote(7, 9, 9)));
+  const granted = network.step('n1', messageFrom('n3', makeRequestVote(7, 9, 9)));
   expect(granted.messagesAfterSync).toMatchObject([{ message: { granted: true, term: 7 } }]);
 });
 
@@ -137,7 +142,7 @@ test('a new leader commits a no-op entry and sends heartbeats (§5.2, §8)', () 
 test('an entry is committed when a majority has it on disk, the leader included (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const leader = network.runUntilElected();
-  const ready = network.step(leader.id, proposal(7));
+  const ready = network.step(leader.id, makeProposalInput(7));
   expect(ready.accepted).toEqual([{ id: 7, index: 2, term: leader.ready.term }]);
   // Both followers receive the entry, but no node has synced it yet.
   for (const flight of network.inFlight) network.deliver(flight);
@@ -153,7 +158,7 @@ test('an entry is committed when a majority has it on disk, the leader included 
 test('two followers can commit an entry before the leader has synced it (thesis §10.2.1)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const leader = network.runUntilElected();
-  network.step(leader.id, proposal(1));
+  network.step(leader.id, makeProposalInput(1));
   for (const flight of network.inFlight) network.deliver(flight);
   for (const node of network.nodes.values()) if (node !== leader) network.sync(node.id);
   for (const flight of network.inFlight) network.deliver(flight);
@@ -163,11 +168,11 @@ test('two followers can commit an entry before the leader has synced it (thesis 
 
 test('a follower rejects an append that does not match its log and returns a conflict hint (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1, logs: { n1: logOf(1, 1, 2, 2, 2) } });
-  const short = network.step('n1', messageFrom('n2', appendEntries(5, [9, 4], {})));
+  const short = network.step('n1', messageFrom('n2', makeAppendEntries(5, [9, 4], {})));
   expect(short.messages).toMatchObject([
     { message: { result: { success: false, prevIndex: 9, hint: { index: 5, term: 2 } } } },
   ]);
-  const conflict = network.step('n1', messageFrom('n2', appendEntries(5, [4, 1], {})));
+  const conflict = network.step('n1', messageFrom('n2', makeAppendEntries(5, [4, 1], {})));
   expect(conflict.messages, 'the hint skips a whole term').toMatchObject([
     { message: { result: { success: false, hint: { index: 2, term: 1 } } } },
   ]);
@@ -190,7 +195,7 @@ test('the follower logs of Figure 7 converge to the log of the leader (§5.3)', 
       logs: { n1: leaderLog, n2: log, n3: leaderLog },
       hardStates: { n1: { term: term(7), votedFor: undefined } },
     });
-    network.nowNs += ELECTION_NS.maxNs;
+    network.nowNs += ELECTION_TIMEOUT_RANGE_NS.maxNs;
     network.step('n1', { type: 'tick' });
     network.runUntil(
       () => network.node('n2').applied.length === 11,
@@ -204,11 +209,11 @@ test('the follower logs of Figure 7 converge to the log of the leader (§5.3)', 
 test('a delayed, shorter AppendEntries does not truncate later entries (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const entries = logOf(1, 1, 1);
-  network.step('n1', messageFrom('n2', appendEntries(1, [0, 0], { entries })));
+  network.step('n1', messageFrom('n2', makeAppendEntries(1, [0, 0], { entries })));
   network.sync('n1');
   const late = network.step(
     'n1',
-    messageFrom('n2', appendEntries(1, [0, 0], { entries: entries.slice(0, 1) })),
+    messageFrom('n2', makeAppendEntries(1, [0, 0], { entries: entries.slice(0, 1) })),
   );
   expect(late.entries).toEqual([]);
   expect(late.lastIndex).toBe(3);
@@ -217,10 +222,10 @@ test('a delayed, shorter AppendEntries does not truncate later entries (§5.3)',
 test('a follower resets its verified log prefix when the same leader returns in a newer term (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const entries = logOf(1, 1, 1);
-  network.step('n1', messageFrom('n2', appendEntries(1, [0, 0], { entries, round: 50 })));
+  network.step('n1', messageFrom('n2', makeAppendEntries(1, [0, 0], { entries, round: 50 })));
   network.sync('n1');
   // n2 crashed before it synced these entries, and is elected again without them.
-  const ready = network.step('n1', messageFrom('n2', appendEntries(3, [0, 0], { round: 1 })));
+  const ready = network.step('n1', messageFrom('n2', makeAppendEntries(3, [0, 0], { round: 1 })));
   expect(ready.messages).toMatchObject([
     { message: { round: 1, result: { success: true, matchIndex: 0 } } },
   ]);
@@ -230,17 +235,17 @@ test('an entry that was overwritten and appended again is durable only after its
   const network = new TestNetwork({ size: 3, seed: 1 });
   const first = logOf(2);
   const twice = logOf(2, 2, 2).slice(1);
-  network.step('n1', messageFrom('n2', appendEntries(2, [0, 0], { entries: first })));
+  network.step('n1', messageFrom('n2', makeAppendEntries(2, [0, 0], { entries: first })));
   network.sync('n1');
   const { write = 0 } = network.step(
     'n1',
-    messageFrom('n2', appendEntries(2, [1, 2], { entries: twice })),
+    messageFrom('n2', makeAppendEntries(2, [1, 2], { entries: twice })),
   );
   network.step(
     'n1',
-    messageFrom('n3', appendEntries(3, [1, 2], { entries: logOf(2, 3).slice(1) })),
+    messageFrom('n3', makeAppendEntries(3, [1, 2], { entries: logOf(2, 3).slice(1) })),
   );
-  network.step('n1', messageFrom('n2', appendEntries(4, [1, 2], { entries: twice })));
+  network.step('n1', messageFrom('n2', makeAppendEntries(4, [1, 2], { entries: twice })));
   const ready = network.step('n1', { type: 'synced', write });
   expect(ready.messages).toMatchObject([{ message: { result: { matchIndex: 1 } } }]);
 });
@@ -249,8 +254,8 @@ test('followers with slow disks still respond to heartbeats, so the leader stays
   const network = new TestNetwork({ size: 3, seed: 1 });
   const leader = network.runUntilElected();
   network.deliverUntilIdle();
-  network.step(leader.id, proposal(1));
-  for (let ns = 0; ns < 3 * ELECTION_NS.maxNs; ns += HEARTBEAT_NS) {
+  network.step(leader.id, makeProposalInput(1));
+  for (let ns = 0; ns < 3 * ELECTION_TIMEOUT_RANGE_NS.maxNs; ns += HEARTBEAT_NS) {
     network.advanceClock(HEARTBEAT_NS);
     while (network.inFlight[0] !== undefined) network.deliver(network.inFlight[0]);
   }
@@ -263,7 +268,7 @@ test('followers with slow disks still respond to heartbeats, so the leader stays
 test('a follower that lost acknowledged entries catches up again', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const leader = network.runUntilElected();
-  network.step(leader.id, ...[1, 2, 3, 4, 5].map((id) => proposal(id)));
+  network.step(leader.id, ...[1, 2, 3, 4, 5].map((id) => makeProposalInput(id)));
   network.deliverUntilIdle();
   const loser = [n1, n2, n3].find((id) => id !== leader.id) ?? n1;
   network.crash(loser);
@@ -276,11 +281,11 @@ test('a follower that lost acknowledged entries catches up again', () => {
 test('a conflicting entry truncates the log, including entries that are still being written (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1, logs: { n1: logOf(1, 1, 1) } });
   const inFlight = logOf(1, 1, 1, 2).slice(3);
-  network.step('n1', messageFrom('n2', appendEntries(2, [3, 1], { entries: inFlight })));
+  network.step('n1', messageFrom('n2', makeAppendEntries(2, [3, 1], { entries: inFlight })));
   const replacing = logOf(1, 3, 3).slice(1);
   const ready = network.step(
     'n1',
-    messageFrom('n3', appendEntries(3, [1, 1], { entries: replacing })),
+    messageFrom('n3', makeAppendEntries(3, [1, 1], { entries: replacing })),
   );
   expect(ready.entries).toEqual(replacing);
   network.sync('n1');
@@ -291,7 +296,7 @@ test('a follower commits only up to the index at which its log is known to match
   const network = new TestNetwork({ size: 3, seed: 1, logs: { n1: logOf(1, 1, 1, 1) } });
   const ready = network.step(
     'n1',
-    messageFrom('n2', appendEntries(2, [2, 1], { leaderCommit: logIndex(4) })),
+    messageFrom('n2', makeAppendEntries(2, [2, 1], { leaderCommit: logIndex(4) })),
   );
   expect(ready.commitIndex).toBe(2);
 });
@@ -310,7 +315,7 @@ test('a leader never commits an older term by counting replicas (§5.4.2, Fig. 8
       n5: { term: term(3), votedFor: nodeId('n5') },
     },
   });
-  network.nowNs += ELECTION_NS.maxNs;
+  network.nowNs += ELECTION_TIMEOUT_RANGE_NS.maxNs;
   network.step('n1', { type: 'tick' });
   const bringsTerm4 = (message: Message) =>
     message.type === 'append-entries' && message.entries.some((entry) => entry.term === 4);
@@ -354,7 +359,7 @@ test('a leader steps down after an election timeout without contact with a quoru
   const at = leader.ready.term;
   network.deliverUntilIdle();
   network.step(leader.id, { type: 'read', id: 1 });
-  network.nowNs += ELECTION_NS.minNs;
+  network.nowNs += ELECTION_TIMEOUT_RANGE_NS.minNs;
   const ready = network.step(leader.id, { type: 'tick' });
   expect(ready).toMatchObject({ role: 'follower', leader: undefined, term: at });
   expect(ready.refusedReads).toEqual([1]);
@@ -366,7 +371,7 @@ test('a partitioned node rejoins without deposing the leader (thesis §9.6)', ()
   const away = [n1, n2, n3].find((id) => id !== leader.id) ?? n1;
   const before = network.nowNs;
   network.runUntil(
-    () => network.nowNs - before > 10 * ELECTION_NS.maxNs,
+    () => network.nowNs - before > 10 * ELECTION_TIMEOUT_RANGE_NS.maxNs,
     ({ from: sender, to }) => sender !== away && to !== away,
   );
   network.runUntil(() => network.node(away).ready.leader === leader.id);
@@ -437,7 +442,10 @@ test('a leader pipelines appends up to the in-flight limit', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const leader = network.runUntilElected();
   network.deliverUntilIdle();
-  const ready = network.step(leader.id, ...Array.from({ length: 20 }, (_, i) => proposal(i)));
+  const ready = network.step(
+    leader.id,
+    ...Array.from({ length: 20 }, (_, i) => makeProposalInput(i)),
+  );
   const appends = ready.messages.filter(({ to }) => to !== leader.id);
   const perPeer = new Map<string, number[]>();
   for (const { to, message } of appends) {
@@ -458,7 +466,7 @@ test('reordered appends cause a linear, not quadratic, number of messages (§5.3
     const pipeline = { maxEntriesPerAppend: 1, maxInflightAppends: 16 };
     const network = new TestNetwork({ size: 2, seed, pipeline });
     const leader = network.runUntilElected();
-    network.step(leader.id, ...Array.from({ length: 40 }, (_, i) => proposal(i)));
+    network.step(leader.id, ...Array.from({ length: 40 }, (_, i) => makeProposalInput(i)));
     let delivered = 0;
     while (network.inFlight.length > 0) {
       for (const node of network.nodes.values()) if (node.writes.length > 0) network.sync(node.id);
@@ -473,14 +481,14 @@ test('reordered appends cause a linear, not quadratic, number of messages (§5.3
 
 test('a follower without a leader rejects proposals and reads', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  const ready = network.step('n1', proposal(5), { type: 'read', id: 6 });
+  const ready = network.step('n1', makeProposalInput(5), { type: 'read', id: 6 });
   expect(ready).toMatchObject({ refused: [5], refusedReads: [6], entries: [] });
 });
 
 test('a single-node cluster elects itself and commits after its own fsync', () => {
   const network = new TestNetwork({ size: 1, seed: 1 });
   const leader = network.runUntilElected();
-  const ready = network.step(leader.id, proposal(1), { type: 'read', id: 2 });
+  const ready = network.step(leader.id, makeProposalInput(1), { type: 'read', id: 2 });
   expect(ready.reads).toEqual([{ id: 2, readIndex: 1 }]);
   expect(leader.applied).toHaveLength(1);
   network.sync(leader.id);
@@ -491,7 +499,7 @@ test('a leader whose step-down rule is disabled does not busy-loop on the expire
   const rules = { ...PAPER_RULES, mustStepDown: () => false };
   const network = new TestNetwork({ size: 3, seed: 1, rules });
   const leader = network.runUntilElected();
-  network.nowNs += 10 * ELECTION_NS.maxNs;
+  network.nowNs += 10 * ELECTION_TIMEOUT_RANGE_NS.maxNs;
   const { role, deadlineNs } = network.step(leader.id, { type: 'tick' });
   expect(role).toBe('leader');
   expect(deadlineNs).toBeGreaterThan(network.nowNs);

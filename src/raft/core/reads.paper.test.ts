@@ -3,12 +3,17 @@ import { defined } from '../../lib/assert.ts';
 import { PAPER_RULES } from './rules.ts';
 import {
   appendAck,
-  appendEntries,
-  proposal,
+  makeAppendEntries,
+  makeProposalInput,
   messageFrom,
-  requestVote,
+  makeRequestVote,
 } from './testing/messages.ts';
-import { ELECTION_NS, HEARTBEAT_NS, TestNetwork, type TestNode } from './testing/network.ts';
+import {
+  ELECTION_TIMEOUT_RANGE_NS,
+  HEARTBEAT_NS,
+  TestNetwork,
+  type TestNode,
+} from './testing/network.ts';
 import {
   type Input,
   logIndex,
@@ -53,7 +58,7 @@ test('the read index is the commit index at the time the read arrived (thesis §
   const [follower = leader.id] = followers;
   const before = leader.ready.commitIndex;
   const round = roundOf(network.step(leader.id, read(1)));
-  network.step(leader.id, proposal(7));
+  network.step(leader.id, makeProposalInput(7));
   network.sync(leader.id);
   const at = leader.ready.term;
   network.step(leader.id, messageFrom(follower, appendAck(at, before + 1, round - 1)));
@@ -148,7 +153,7 @@ test('a deposed leader rejects its unconfirmed reads (thesis §6.4)', () => {
   const { network, leader, followers, served } = makeReadFixture(3);
   const [follower = leader.id] = followers;
   network.step(leader.id, read(1));
-  const later = appendEntries(leader.ready.term + 1, [1, 1], {});
+  const later = makeAppendEntries(leader.ready.term + 1, [1, 1], {});
   const ready = network.step(leader.id, read(2), messageFrom(follower, later));
   expect(ready).toMatchObject({ role: 'follower', refusedReads: [1, 2] });
   network.deliverUntilIdle();
@@ -159,7 +164,10 @@ test('a re-elected leader does not reuse heartbeat round numbers (thesis §6.4)'
   const { network, leader, followers } = makeReadFixture(3);
   const [follower = leader.id] = followers;
   const first = roundOf(network.step(leader.id, read(1)));
-  network.step(leader.id, messageFrom(follower, appendEntries(leader.ready.term + 1, [1, 1], {})));
+  network.step(
+    leader.id,
+    messageFrom(follower, makeAppendEntries(leader.ready.term + 1, [1, 1], {})),
+  );
   network.inFlight = [];
   network.runUntil(
     () => leader.ready.role === 'leader',
@@ -268,7 +276,7 @@ test('a lost ReadIndex request is followed by a new one, whose response resolves
 test('a ReadIndex response advances the commit index of the follower', () => {
   const { network, leader, followers, served } = makeReadFixture(3);
   const [follower = leader.id] = followers;
-  network.step(leader.id, proposal(7));
+  network.step(leader.id, makeProposalInput(7));
   network.deliverUntilIdle(
     ({ to, message }) => to !== follower || message.type === 'append-entries',
   );
@@ -301,12 +309,12 @@ test('a follower rejects reads when it has no leader or loses the leader', () =>
   const [follower = leader.id] = followers;
   const at = leader.ready.term;
   const { ask } = readIndexRequest(network.step(follower, read(1)));
-  const later = network.step(follower, read(2), messageFrom('n9', requestVote(at + 1, 9, 9)));
+  const later = network.step(follower, read(2), messageFrom('n9', makeRequestVote(at + 1, 9, 9)));
   expect(later.refusedReads, 'the vote request is rejected while the leader is in contact').toEqual(
     [],
   );
-  network.nowNs += ELECTION_NS.minNs;
-  const deposed = network.step(follower, messageFrom('n9', requestVote(at + 1, 9, 9)));
+  network.nowNs += ELECTION_TIMEOUT_RANGE_NS.minNs;
+  const deposed = network.step(follower, messageFrom('n9', makeRequestVote(at + 1, 9, 9)));
   expect(deposed).toMatchObject({ term: at + 1, leader: undefined, refusedReads: [1, 2] });
   expect(network.step(follower, read(3)).refusedReads).toEqual([3]);
   network.step(follower, messageFrom(leader.id, readIndex(at, ask, 1)));
@@ -343,7 +351,7 @@ test('a deposed leader rejects the pending ReadIndex requests of its followers (
   );
   const { messages } = network.step(
     leader.id,
-    messageFrom(other, appendEntries(at + 1, [1, 1], {})),
+    messageFrom(other, makeAppendEntries(at + 1, [1, 1], {})),
   );
   expect(messages).toContainEqual({ to: requester, message: readIndex(at + 1, 5, undefined) });
 });
@@ -357,7 +365,7 @@ test('a restarted node ignores a ReadIndex response to its previous incarnation'
   network.crash(follower);
   network.nowNs += 1;
   network.restart(follower);
-  network.step(follower, messageFrom(leader.id, appendEntries(at, [1, at], {})));
+  network.step(follower, messageFrom(leader.id, makeAppendEntries(at, [1, at], {})));
   const { ask } = readIndexRequest(network.step(follower, read(2)));
   expect(ask).not.toBe(earlier.ask);
   network.step(follower, messageFrom(leader.id, readIndex(at, earlier.ask, 1)));
@@ -369,11 +377,11 @@ test('a follower rejects a read whose ReadIndex request is unanswered for an ele
   const [follower = leader.id] = followers;
   network.step(follower, read(1));
   const refused: number[] = [];
-  for (let ns = 0; ns < ELECTION_NS.minNs; ns += HEARTBEAT_NS) {
+  for (let ns = 0; ns < ELECTION_TIMEOUT_RANGE_NS.minNs; ns += HEARTBEAT_NS) {
     network.nowNs += HEARTBEAT_NS;
     const heard = messageFrom(
       leader.id,
-      appendEntries(leader.ready.term, [1, leader.ready.term], {}),
+      makeAppendEntries(leader.ready.term, [1, leader.ready.term], {}),
     );
     refused.push(...network.step(follower, { type: 'tick' }, heard).refusedReads);
   }
@@ -405,20 +413,20 @@ test('a lease read is served immediately and carries the expiry time of the leas
   const { network, leader, openedNs, served } = makeLeaseFixture();
   expect(served[0], 'the first read found no lease').not.toHaveProperty('leaseEndNs');
   const { reads, messages, commitIndex } = network.step(leader.id, leaseRead(2));
-  const leaseEndNs = openedNs + ELECTION_NS.minNs;
+  const leaseEndNs = openedNs + ELECTION_TIMEOUT_RANGE_NS.minNs;
   expect(reads).toEqual([{ id: 2, readIndex: commitIndex, leaseEndNs }]);
   expect(messages).toEqual([]);
 });
 
 test('a lease starts when the heartbeat round is sent, not when it is acknowledged (thesis §6.4.1)', () => {
   const { network, leader, openedNs } = makeLeaseFixture();
-  network.nowNs = openedNs + ELECTION_NS.minNs / 2;
+  network.nowNs = openedNs + ELECTION_TIMEOUT_RANGE_NS.minNs / 2;
   network.step(leader.id, read(2));
   network.deliverAll();
-  network.nowNs += ELECTION_NS.minNs / 4;
+  network.nowNs += ELECTION_TIMEOUT_RANGE_NS.minNs / 4;
   network.deliverAll();
   const { reads } = network.step(leader.id, leaseRead(3));
-  expect(reads[0]?.leaseEndNs).toBe(openedNs + 1.5 * ELECTION_NS.minNs);
+  expect(reads[0]?.leaseEndNs).toBe(openedNs + 1.5 * ELECTION_TIMEOUT_RANGE_NS.minNs);
 });
 
 test('a lease is shortened by the worst-case drift of a slow leader clock and fast voter clocks (thesis §6.4.1)', () => {
@@ -438,12 +446,14 @@ test('a lease is shortened by the worst-case drift of a slow leader clock and fa
   }
   const { network, leader, openedNs } = makeLeaseFixture(3, { leaseDriftPpm: 100_000 });
   const { reads } = network.step(leader.id, leaseRead(2));
-  expect(reads[0]?.leaseEndNs).toBe(openedNs + Math.floor((ELECTION_NS.minNs * 0.9) / 1.1));
+  expect(reads[0]?.leaseEndNs).toBe(
+    openedNs + Math.floor((ELECTION_TIMEOUT_RANGE_NS.minNs * 0.9) / 1.1),
+  );
 });
 
 test('a read after the lease has expired uses a heartbeat round, which renews the lease (thesis §6.4.1)', () => {
   const { network, leader, openedNs, served } = makeLeaseFixture();
-  network.nowNs = openedNs + ELECTION_NS.minNs - 1;
+  network.nowNs = openedNs + ELECTION_TIMEOUT_RANGE_NS.minNs - 1;
   expect(ids(network.step(leader.id, leaseRead(2)).reads)).toEqual([2]);
   // The followers stay in contact, but acknowledge only older rounds.
   for (const peer of network.nodes.keys()) {
@@ -471,9 +481,9 @@ test('heartbeats renew a lease that is in use, and an unused lease expires (thes
     }
     return endNs;
   };
-  const usedEndNs = endAfter(5 * ELECTION_NS.minNs, true);
-  expect(usedEndNs).toBeGreaterThanOrEqual(openedNs + 5.5 * ELECTION_NS.minNs);
-  endAfter(3 * ELECTION_NS.minNs, false);
+  const usedEndNs = endAfter(5 * ELECTION_TIMEOUT_RANGE_NS.minNs, true);
+  expect(usedEndNs).toBeGreaterThanOrEqual(openedNs + 5.5 * ELECTION_TIMEOUT_RANGE_NS.minNs);
+  endAfter(3 * ELECTION_TIMEOUT_RANGE_NS.minNs, false);
   expect(leader.ready.role).toBe('leader');
   expect(network.step(leader.id, leaseRead(900)).reads).toEqual([]);
 });
@@ -523,10 +533,10 @@ test('a leader gives up its lease when it starts a leadership transfer, even if 
     network.step(leader.id, { type: 'transfer', id: 9, to: target }, leaseRead(2)).reads,
   ).toEqual([]);
   network.inFlight = [];
-  network.nowNs += ELECTION_NS.minNs / 2;
+  network.nowNs += ELECTION_TIMEOUT_RANGE_NS.minNs / 2;
   network.step(leader.id, read(3));
   network.deliverUntilIdle();
-  network.nowNs += ELECTION_NS.minNs / 2;
+  network.nowNs += ELECTION_TIMEOUT_RANGE_NS.minNs / 2;
   const aborted = network.step(leader.id, { type: 'tick' });
   expect(aborted).toMatchObject({ role: 'leader', transfers: [{ id: 9, type: 'unknown' }] });
   network.step(leader.id, read(4));
@@ -541,7 +551,7 @@ test('a restarted voter rejects votes for as long as a lease may rely on it (the
   network.sync(voter);
   network.crash(voter);
   network.restart(voter);
-  const voteRequest = requestVote(leader.ready.term + 1, 9, 9);
+  const voteRequest = makeRequestVote(leader.ready.term + 1, 9, 9);
   const early = network.step(voter, messageFrom(candidate, voteRequest));
   expect(early).toMatchObject({ term: leader.ready.term });
   expect(early.messagesAfterSync).toMatchObject([{ message: { granted: false } }]);
@@ -549,7 +559,7 @@ test('a restarted voter rejects votes for as long as a lease may rely on it (the
     ids(network.step(leader.id, leaseRead(2)).reads),
     'the leader still holds its lease',
   ).toEqual([2]);
-  network.nowNs += ELECTION_NS.minNs;
+  network.nowNs += ELECTION_TIMEOUT_RANGE_NS.minNs;
   const late = network.step(voter, messageFrom(candidate, voteRequest));
   expect(late.messagesAfterSync).toMatchObject([{ message: { granted: true } }]);
 });

@@ -130,7 +130,7 @@ export function requestReadIndex(state: CoreState): void {
   if (leader === undefined) return;
   for (const isLease of [false, true]) {
     const last = state.readIndexRequests.findLast((ask) => ask.isLease === isLease);
-    const isInFlight = last !== undefined && state.nowNs < retryDeadlineNs(state, last);
+    const isInFlight = last !== undefined && state.nowNs < requestRetryDeadlineNs(state, last);
     const waiting = waitingReads.filter((read) => read.isLease === isLease);
     if (isInFlight || (waiting.length === 0 && last === undefined)) continue;
     state.waitingReads = state.waitingReads.filter((read) => read.isLease !== isLease);
@@ -166,12 +166,12 @@ export function readIndexRetryDeadlineNs(state: CoreState): number {
   let earliest = Infinity;
   for (const isLease of [false, true]) {
     const last = state.readIndexRequests.findLast((ask) => ask.isLease === isLease);
-    if (last !== undefined) earliest = Math.min(earliest, retryDeadlineNs(state, last));
+    if (last !== undefined) earliest = Math.min(earliest, requestRetryDeadlineNs(state, last));
   }
   return earliest;
 }
 
-function retryDeadlineNs(state: CoreState, { sentNs }: PendingReadIndexRequest): number {
+function requestRetryDeadlineNs(state: CoreState, { sentNs }: PendingReadIndexRequest): number {
   return sentNs + state.config.heartbeatIntervalNs;
 }
 

@@ -1,6 +1,11 @@
 import { expect, test } from 'vitest';
 import { makeRandom } from '../../lib/prng.ts';
-import { appendAck, appendEntries, proposal, messageFrom } from './testing/messages.ts';
+import {
+  appendAck,
+  makeAppendEntries,
+  makeProposalInput,
+  messageFrom,
+} from './testing/messages.ts';
 import {
   type InFlightMessage,
   HEARTBEAT_NS,
@@ -24,7 +29,7 @@ test('a leader never overwrites or deletes entries of its own log (Leader Append
   const foreign = logOf(at, at, at);
   const ready = network.step(
     leader.id,
-    messageFrom(peer, appendEntries(at, [0, 0], { entries: foreign })),
+    messageFrom(peer, makeAppendEntries(at, [0, 0], { entries: foreign })),
   );
   expect(ready).toMatchObject({ role: 'leader', entries: [], messages: [] });
   expect(network.logOf(leader.id)).toEqual(before);
@@ -33,7 +38,7 @@ test('a leader never overwrites or deletes entries of its own log (Leader Append
 test('a follower appends only entries that are not yet in its log (Figure 2, AppendEntries 4)', () => {
   const network = new TestNetwork({ size: 3, seed: 1, logs: { n1: logOf(1, 1, 1) } });
   const entries = logOf(1, 1, 1, 2, 2).slice(1);
-  const ready = network.step('n1', messageFrom('n2', appendEntries(2, [1, 1], { entries })));
+  const ready = network.step('n1', messageFrom('n2', makeAppendEntries(2, [1, 1], { entries })));
   expect(ready.entries.map((entry) => entry.index)).toEqual([4, 5]);
 });
 
@@ -41,7 +46,7 @@ test('a duplicate AppendEntries writes nothing and gets the same response (§5.5
   const network = new TestNetwork({ size: 3, seed: 1 });
   const message = messageFrom(
     'n2',
-    appendEntries(1, [0, 0], { entries: logOf(1, 1), leaderCommit: logIndex(1) }),
+    makeAppendEntries(1, [0, 0], { entries: logOf(1, 1), leaderCommit: logIndex(1) }),
   );
   network.step('n1', message);
   network.sync('n1');
@@ -55,11 +60,14 @@ test('a duplicate AppendEntries writes nothing and gets the same response (§5.5
 
 test('an append that would leave a gap is rejected until the gap is filled (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  const later = messageFrom('n2', appendEntries(1, [2, 1], { entries: logOf(1, 1, 1).slice(2) }));
+  const later = messageFrom(
+    'n2',
+    makeAppendEntries(1, [2, 1], { entries: logOf(1, 1, 1).slice(2) }),
+  );
   const refused = network.step('n1', later);
   expect(refused.messages).toMatchObject([{ message: { result: { success: false } } }]);
   expect(refused.lastIndex).toBe(0);
-  network.step('n1', messageFrom('n2', appendEntries(1, [0, 0], { entries: logOf(1, 1) })));
+  network.step('n1', messageFrom('n2', makeAppendEntries(1, [0, 0], { entries: logOf(1, 1) })));
   expect(network.step('n1', later).lastIndex).toBe(3);
 });
 
@@ -67,8 +75,8 @@ test('entries that are overwritten within the same step are not written to disk 
   const network = new TestNetwork({ size: 3, seed: 1, logs: { n1: logOf(1, 1) } });
   const ready = network.step(
     'n1',
-    messageFrom('n2', appendEntries(2, [2, 1], { entries: logOf(1, 1, 2, 2).slice(2) })),
-    messageFrom('n3', appendEntries(3, [2, 1], { entries: logOf(1, 1, 3).slice(2) })),
+    messageFrom('n2', makeAppendEntries(2, [2, 1], { entries: logOf(1, 1, 2, 2).slice(2) })),
+    messageFrom('n3', makeAppendEntries(3, [2, 1], { entries: logOf(1, 1, 3).slice(2) })),
   );
   expect(ready.entries.map((entry) => [entry.index, entry.term])).toEqual([[3, 3]]);
   network.sync('n1');
@@ -82,7 +90,7 @@ test('a leader retries until every follower has every entry, also after it is co
   const [lossy = leader.id, crashed = leader.id] = others(network, leader);
   network.deliverUntilIdle();
   network.crash(crashed);
-  network.step(leader.id, proposal(1), proposal(2));
+  network.step(leader.id, makeProposalInput(1), makeProposalInput(2));
   const random = makeRandom('loss');
   const oneOfThree = ({ to }: InFlightMessage): boolean =>
     to === leader.id || random.float() < 0.33;
@@ -98,9 +106,9 @@ test('a leader retries until every follower has every entry, also after it is co
 test('a delayed leaderCommit does not lower the commit index (Figure 2)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const entries = logOf(1, 1, 1);
-  const first = appendEntries(1, [0, 0], { entries, leaderCommit: logIndex(3) });
+  const first = makeAppendEntries(1, [0, 0], { entries, leaderCommit: logIndex(3) });
   expect(network.step('n1', messageFrom('n2', first)).committed).toHaveLength(3);
-  const late = appendEntries(1, [0, 0], { entries, leaderCommit: logIndex(1) });
+  const late = makeAppendEntries(1, [0, 0], { entries, leaderCommit: logIndex(1) });
   expect(network.step('n1', messageFrom('n2', late))).toMatchObject({
     commitIndex: 3,
     committed: [],
@@ -109,17 +117,20 @@ test('a delayed leaderCommit does not lower the commit index (Figure 2)', () => 
 
 test('a follower applies stored entries only after the leader reports them committed (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  network.step('n1', messageFrom('n2', appendEntries(1, [0, 0], { entries: logOf(1, 1, 1) })));
+  network.step('n1', messageFrom('n2', makeAppendEntries(1, [0, 0], { entries: logOf(1, 1, 1) })));
   network.sync('n1');
   expect(network.node('n1').applied).toEqual([]);
-  network.step('n1', messageFrom('n2', appendEntries(1, [3, 1], { leaderCommit: logIndex(2) })));
+  network.step(
+    'n1',
+    messageFrom('n2', makeAppendEntries(1, [3, 1], { leaderCommit: logIndex(2) })),
+  );
   expect(network.node('n1').applied.map((entry) => entry.index)).toEqual([1, 2]);
 });
 
 test('commitIndex is volatile: a restarted server applies its log again, in order (Figure 2)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const leader = network.runUntilElected();
-  network.step(leader.id, proposal(1), proposal(2));
+  network.step(leader.id, makeProposalInput(1), makeProposalInput(2));
   network.deliverUntilIdle();
   const [follower = leader.id] = others(network, leader);
   network.runUntil(() => network.node(follower).applied.length === 3);
@@ -132,19 +143,19 @@ test('commitIndex is volatile: a restarted server applies its log again, in orde
 
 test('a restarted node acknowledges only the entries that survived on disk (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  network.step('n1', messageFrom('n2', appendEntries(1, [0, 0], { entries: logOf(1) })));
+  network.step('n1', messageFrom('n2', makeAppendEntries(1, [0, 0], { entries: logOf(1) })));
   network.sync('n1');
   network.step(
     'n1',
-    messageFrom('n2', appendEntries(1, [1, 1], { entries: logOf(1, 1).slice(1) })),
+    messageFrom('n2', makeAppendEntries(1, [1, 1], { entries: logOf(1, 1).slice(1) })),
   );
   network.crash('n1');
   network.restart('n1');
-  const lost = network.step('n1', messageFrom('n2', appendEntries(1, [2, 1], {})));
+  const lost = network.step('n1', messageFrom('n2', makeAppendEntries(1, [2, 1], {})));
   expect(lost.messages).toMatchObject([
     { message: { result: { success: false, prevIndex: 2, hint: { index: 1, term: 1 } } } },
   ]);
-  const survived = network.step('n1', messageFrom('n2', appendEntries(1, [1, 1], {})));
+  const survived = network.step('n1', messageFrom('n2', makeAppendEntries(1, [1, 1], {})));
   expect(survived.messages).toMatchObject([{ message: { result: { matchIndex: 1 } } }]);
 });
 
@@ -168,7 +179,7 @@ test('an acknowledgement beyond the end of the leader log is clamped to the last
   const network = new TestNetwork({ size: 3, seed: 1 });
   const leader = network.runUntilElected();
   const [peer = leader.id] = others(network, leader);
-  network.step(leader.id, proposal(1));
+  network.step(leader.id, makeProposalInput(1));
   const ready = network.step(leader.id, messageFrom(peer, appendAck(leader.ready.term, 99)));
   expect(ready, 'the leader has not synced the entry yet').toMatchObject({
     commitIndex: 1,
@@ -182,7 +193,7 @@ test('a write in a two-node cluster commits only after both nodes have synced it
   const network = new TestNetwork({ size: 2, seed: 1 });
   const leader = network.runUntilElected();
   const [follower = leader.id] = others(network, leader);
-  network.step(leader.id, proposal(1));
+  network.step(leader.id, makeProposalInput(1));
   network.sync(leader.id);
   network.deliverAll();
   network.deliverAll();
@@ -199,10 +210,10 @@ test('a stale rejection does not undo later acknowledgements (§5.3, §5.5)', ()
   network.deliverUntilIdle();
   const [peer = leader.id, other = leader.id] = others(network, leader);
   network.crash(other);
-  network.step(leader.id, proposal(1));
+  network.step(leader.id, makeProposalInput(1));
   const first = network.inFlight;
   network.inFlight = [];
-  network.step(leader.id, proposal(2));
+  network.step(leader.id, makeProposalInput(2));
   network.deliverAll();
   const refusals = network.inFlight;
   expect(refusals).toMatchObject([{ from: peer, message: { result: { success: false } } }]);
@@ -213,7 +224,7 @@ test('a stale rejection does not undo later acknowledgements (§5.3, §5.5)', ()
   const applied = leader.applied.length;
   for (const refusal of [...refusals, ...refusals]) network.deliver(refusal);
   network.deliverUntilIdle();
-  network.step(leader.id, proposal(3));
+  network.step(leader.id, makeProposalInput(3));
   network.deliverUntilIdle();
   expect(leader.applied).toHaveLength(applied + 1);
 });
@@ -230,9 +241,12 @@ test('while an append is in flight, the leader waits for a full batch or for the
       to === peer && message.type === 'append-entries' ? message.entries.length : [],
     );
   };
-  expect(sent(proposal(1)), 'no append is in flight').toEqual([1]);
-  expect(sent(proposal(2), proposal(3))).toEqual([]);
-  expect(sent(proposal(4), proposal(5), proposal(6)), 'one batch is full').toEqual([4]);
+  expect(sent(makeProposalInput(1)), 'no append is in flight').toEqual([1]);
+  expect(sent(makeProposalInput(2), makeProposalInput(3))).toEqual([]);
+  expect(
+    sent(makeProposalInput(4), makeProposalInput(5), makeProposalInput(6)),
+    'one batch is full',
+  ).toEqual([4]);
   network.deliverUntilIdle();
   expect(leader.applied.length, 'the remaining entries were sent after the first response').toBe(7);
 });
@@ -241,9 +255,9 @@ test('entries queued behind a lost append are sent after the next heartbeat (RFC
   const network = new TestNetwork({ size: 3, seed: 1 });
   const leader = network.runUntilElected();
   network.deliverUntilIdle();
-  network.step(leader.id, proposal(1));
+  network.step(leader.id, makeProposalInput(1));
   network.inFlight = [];
-  network.step(leader.id, proposal(2));
+  network.step(leader.id, makeProposalInput(2));
   expect(network.inFlight, 'the entry waits for the in-flight append').toEqual([]);
   network.runUntil(() => leader.applied.length === 3);
 });
@@ -253,13 +267,13 @@ test('a follower does not respond to an append whose previous entry contradicts 
   const entries = logOf(1, 1);
   network.step(
     'n1',
-    messageFrom('n2', appendEntries(1, [0, 0], { entries, leaderCommit: logIndex(2) })),
+    messageFrom('n2', makeAppendEntries(1, [0, 0], { entries, leaderCommit: logIndex(2) })),
   );
   for (const prev of [
     [2, 2],
     [1, 3],
   ] as [number, number][]) {
-    const ready = network.step('n1', messageFrom('n3', appendEntries(3, prev, {})));
+    const ready = network.step('n1', messageFrom('n3', makeAppendEntries(3, prev, {})));
     // A response would cause an endless retry loop.
     expect(ready).toMatchObject({ messages: [], commitIndex: 2 });
     expect(ready.rejected).toHaveLength(1);

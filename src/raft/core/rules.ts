@@ -2,7 +2,7 @@ import {
   type Configuration,
   hasQuorum,
   isJoint,
-  isMajority,
+  hasMajorityAgreement,
   quorumMatchIndex,
 } from './configuration.ts';
 import type { ConfigurationHistory } from './configurations.ts';
@@ -12,7 +12,9 @@ import type { HardState, LogIndex, LogPosition, NodeId, Term } from './types.ts'
  * The safety rules of Raft: the functions that this file exports. The core receives them as an
  * object, so that a planted defect can replace one to show that the tests detect the violation.
  */
-export type Rules = Readonly<Omit<typeof import('./rules.ts'), 'PAPER_RULES' | 'isUpToDate'>>;
+export type RaftSafetyRules = Readonly<
+  Omit<typeof import('./rules.ts'), 'PAPER_RULES' | 'isUpToDate'>
+>;
 
 /** A restarted node keeps its term and vote, or it could vote twice in a term (§5.2, Figure 2). */
 export function hardStateAfterRestart(stored: HardState): HardState {
@@ -234,7 +236,7 @@ export function newVotersRespond(state: {
   readonly voters: readonly NodeId[];
   readonly answers: (voter: NodeId) => boolean;
 }): boolean {
-  return isMajority(state.voters, state.answers);
+  return hasMajorityAgreement(state.voters, state.answers);
 }
 
 /**
@@ -422,7 +424,7 @@ export function maxAcceptedTerm(own: Term): number {
 }
 
 /** The correct rules, without any planted defect. */
-export const PAPER_RULES: Rules = {
+export const PAPER_RULES: RaftSafetyRules = {
   hardStateAfterRestart,
   mayGrantVote,
   mayGrantPreVote,

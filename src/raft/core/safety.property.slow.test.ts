@@ -3,7 +3,7 @@ import { defined } from '../../lib/assert.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { type Defect, DEFECTS } from '../defects/index.ts';
 import { LOG_START } from './log.ts';
-import { isUpToDate, PAPER_RULES, type Rules } from './rules.ts';
+import { isUpToDate, PAPER_RULES, type RaftSafetyRules } from './rules.ts';
 import { type InFlightMessage, TestNetwork, type TestNode } from './testing/network.ts';
 import {
   type Entry,
@@ -117,7 +117,7 @@ function positionOf(last: Entry | undefined): LogPosition {
 }
 
 /** Runs a seeded schedule of message loss, duplication, reordering, slow disks and crashes. */
-function runSchedule(seed: number, rules: Rules, steps: number): InvariantChecker {
+function runSchedule(seed: number, rules: RaftSafetyRules, steps: number): InvariantChecker {
   const random = makeRandom(`schedule/${seed}`);
   const checker = new InvariantChecker();
   const network: TestNetwork = new TestNetwork({

@@ -4,13 +4,13 @@ import { type Configuration, makeConfiguration } from './configuration.ts';
 import { THREE_NODE_CONFIGURATION, SingleCore } from './testing/single-core.ts';
 import {
   appendAck,
-  appendEntries,
-  proposal,
+  makeAppendEntries,
+  makeProposalInput,
   messageFrom,
-  installSnapshot,
-  requestVote,
+  makeFirstSnapshotChunk,
+  makeRequestVote,
 } from './testing/messages.ts';
-import { ELECTION_NS, HEARTBEAT_NS, logOf } from './testing/network.ts';
+import { ELECTION_TIMEOUT_RANGE_NS, HEARTBEAT_NS, logOf } from './testing/network.ts';
 import {
   type Input,
   type InstallSnapshot,
@@ -34,7 +34,7 @@ function position(index: number, at: number): LogPosition {
  */
 function compacted(): SingleCore {
   const core = new SingleCore({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1, 1, 1) });
-  core.step(messageFrom('n2', appendEntries(1, [10, 1], { leaderCommit: logIndex(10) })));
+  core.step(messageFrom('n2', makeAppendEntries(1, [10, 1], { leaderCommit: logIndex(10) })));
   core.step({ type: 'compact', upTo: logIndex(8) });
   return core;
 }
@@ -45,7 +45,7 @@ function chunk(
   more: Partial<InstallSnapshot> = {},
 ): InstallSnapshot {
   const data = Uint8Array.of(1, 2, 3);
-  return installSnapshot(at, last, {
+  return makeFirstSnapshotChunk(at, last, {
     configuration: THREE_NODE_CONFIGURATION,
     data,
     done: true,
@@ -85,16 +85,16 @@ test('compaction removes the entries that a durable snapshot covers (§7)', () =
 
 test('compacting entries that have not been applied violates an invariant (§7)', () => {
   const core = new SingleCore({ entries: logOf(1, 1, 1) });
-  core.step(messageFrom('n2', appendEntries(1, [3, 1], { leaderCommit: logIndex(2) })));
+  core.step(messageFrom('n2', makeAppendEntries(1, [3, 1], { leaderCommit: logIndex(2) })));
   expect(() => core.step({ type: 'compact', upTo: logIndex(3) })).toThrow('applied');
 });
 
 test('the consistency check of AppendEntries works at the last compacted entry (§7)', () => {
   const core = compacted();
   const entries = logOf(1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1);
-  const next = messageFrom('n2', appendEntries(1, [8, 1], { entries: entries.slice(8) }));
+  const next = messageFrom('n2', makeAppendEntries(1, [8, 1], { entries: entries.slice(8) }));
   expect(core.step(next).entries).toMatchObject([{ index: 11, term: 1 }]);
-  const before = messageFrom('n2', appendEntries(1, [3, 1], { entries: entries.slice(3, 5) }));
+  const before = messageFrom('n2', makeAppendEntries(1, [3, 1], { entries: entries.slice(3, 5) }));
   expect(
     to(core.step(before), 'n2'),
     'compacted entries are committed and therefore match',
@@ -158,11 +158,11 @@ test('snapshot chunk responses count as follower contact for CheckQuorum (thesis
 
 test('a snapshot chunk counts as leader contact and is passed to the driver for storage (§7)', () => {
   const core = new SingleCore();
-  core.nowNs = ELECTION_NS.minNs - 1;
+  core.nowNs = ELECTION_TIMEOUT_RANGE_NS.minNs - 1;
   const first = core.step(messageFrom('n2', chunk(3, position(9, 2))));
   expect(first).toMatchObject({ term: 3, leader: N2, role: 'follower' });
   expect(first.chunks).toMatchObject([{ from: N2, chunk: { last: position(9, 2) } }]);
-  expect(first.deadlineNs).toBeGreaterThanOrEqual(core.nowNs + ELECTION_NS.minNs);
+  expect(first.deadlineNs).toBeGreaterThanOrEqual(core.nowNs + ELECTION_TIMEOUT_RANGE_NS.minNs);
 });
 
 test('a snapshot chunk from an older term is rejected with the current term (§5.1, §7)', () => {
@@ -199,7 +199,7 @@ test('a snapshot replaces the whole log if the log lacks the last entry of the s
     lastIndex: 9,
   });
   expect(
-    core.step(messageFrom('n2', appendEntries(3, [9, 2], { leaderCommit: logIndex(9) })))
+    core.step(messageFrom('n2', makeAppendEntries(3, [9, 2], { leaderCommit: logIndex(9) })))
       .commitIndex,
   ).toBe(9);
 });
@@ -233,7 +233,7 @@ test('an installed snapshot is acknowledged only after the log reset is durable 
 test('a write that was in flight when a snapshot replaced the log does not advance the durable index (§7)', () => {
   const core = new SingleCore();
   const entries = logOf(1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1);
-  const appended = core.step(messageFrom('n2', appendEntries(1, [0, 0], { entries })));
+  const appended = core.step(messageFrom('n2', makeAppendEntries(1, [0, 0], { entries })));
   core.step(messageFrom('n3', chunk(3, position(9, 2))));
   core.step(received(position(9, 2)));
   const late = core.step({
@@ -254,7 +254,7 @@ test('the configuration of an installed snapshot takes effect immediately (§6, 
   const five = makeConfiguration(['n1', 'n2', 'n3', 'n4', 'n5'].map(nodeId));
   expect(core.step(received(position(9, 2), five)).configuration).toEqual(five);
   core.sync();
-  const afterStep = core.advanceClock(2 * ELECTION_NS.maxNs);
+  const afterStep = core.advanceClock(2 * ELECTION_TIMEOUT_RANGE_NS.maxNs);
   expect(afterStep.messages.map((envelope) => envelope.to)).toEqual(['n2', 'n3', 'n4', 'n5']);
   expect(afterStep.messages[0]?.message).toMatchObject({ lastLog: position(9, 2) });
 });
@@ -263,10 +263,10 @@ test('a node rejects a candidate whose log ends before its snapshot (§5.4.1, §
   const core = new SingleCore();
   core.step(messageFrom('n2', chunk(3, position(9, 2))));
   core.step(received(position(9, 2)));
-  core.nowNs += 2 * ELECTION_NS.maxNs;
-  const refused = core.step(messageFrom('n3', requestVote(9, 2, 8)));
+  core.nowNs += 2 * ELECTION_TIMEOUT_RANGE_NS.maxNs;
+  const refused = core.step(messageFrom('n3', makeRequestVote(9, 2, 8)));
   expect(refused.messagesAfterSync).toMatchObject([{ message: { granted: false } }]);
-  const granted = core.step(messageFrom('n3', requestVote(10, 2, 9)));
+  const granted = core.step(messageFrom('n3', makeRequestVote(10, 2, 9)));
   expect(granted.messagesAfterSync).toMatchObject([{ message: { granted: true } }]);
 });
 
@@ -282,7 +282,7 @@ test('a node restored from a snapshot treats it as committed and applies only la
   const core = new SingleCore({ base: position(2, 1), entries, snapshot: position(4, 1) });
   expect(core.ready).toMatchObject({ commitIndex: 4, firstIndex: 3, lastIndex: 5 });
   const ready = core.step(
-    messageFrom('n2', appendEntries(1, [5, 1], { leaderCommit: logIndex(5) })),
+    messageFrom('n2', makeAppendEntries(1, [5, 1], { leaderCommit: logIndex(5) })),
   );
   expect(ready.committed).toMatchObject([{ index: 5 }]);
   const other = { base: position(2, 1), entries, snapshot: position(4, 2) };
@@ -293,14 +293,17 @@ test('entries covered by a snapshot installed in the same step are not applied a
   const core = new SingleCore({ entries: logOf(1, 1, 1) });
   core.step(messageFrom('n2', chunk(1, position(3, 1))));
   const ready = core.step(
-    messageFrom('n2', appendEntries(1, [3, 1], { leaderCommit: logIndex(2) })),
+    messageFrom('n2', makeAppendEntries(1, [3, 1], { leaderCommit: logIndex(2) })),
     received(position(3, 1)),
     messageFrom(
       'n2',
-      appendEntries(1, [3, 1], { entries: logOf(1, 1, 1, 1).slice(3), leaderCommit: logIndex(4) }),
+      makeAppendEntries(1, [3, 1], {
+        entries: logOf(1, 1, 1, 1).slice(3),
+        leaderCommit: logIndex(4),
+      }),
     ),
   );
   expect(ready.installed).toEqual(position(3, 1));
   expect(ready.committed).toMatchObject([{ index: 4 }]);
-  expect(core.step(proposal(1)).refused).toEqual([1]);
+  expect(core.step(makeProposalInput(1)).refused).toEqual([1]);
 });

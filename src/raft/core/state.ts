@@ -3,22 +3,22 @@ import type { Random } from '../../lib/prng.ts';
 import { allVoters, type Configuration } from './configuration.ts';
 import type { ConfigurationHistory } from './configurations.ts';
 import type { RaftLog } from './log.ts';
-import type { Rules } from './rules.ts';
+import type { RaftSafetyRules } from './rules.ts';
 import {
-  type MembershipChangeProgress,
+  type MembershipRequestOutcome,
   type ConfirmedRead,
   type Entry,
   type EntryKind,
   type Envelope,
   type HardState,
   type InstallSnapshot,
-  type LogChange,
+  type LogCompactionOrReset,
   logIndex,
   type LogIndex,
   type LogPosition,
   type Message,
   type NodeId,
-  type RejectedMessage,
+  type CommitConflictRejection,
   type RequestId,
   type Role,
   type Term,
@@ -54,7 +54,7 @@ export interface FollowerProgress {
   removedNs: number | undefined;
 }
 
-export interface RoundStart {
+export interface HeartbeatRoundStart {
   readonly round: number;
   readonly openedNs: number;
 }
@@ -76,7 +76,7 @@ export interface PlannedMembershipChange {
   /** The catch-up round ends when all new members have this index. */
   targetIndex: LogIndex;
   /** The heartbeat round, started after catch-up, that a majority of C_new must acknowledge. */
-  livenessCheck: RoundStart | undefined;
+  livenessCheck: HeartbeatRoundStart | undefined;
 }
 
 /** A pending read from a local client or, if `from` is set, from a follower. */
@@ -112,10 +112,10 @@ export interface LeadershipTransfer {
 }
 
 /** The outputs that a step collects for its Ready. */
-export interface Outbox {
+export interface PendingStepOutputs {
   hardStateChanged: boolean;
   entries: Entry[];
-  logChange: LogChange['type'] | undefined;
+  logChange: LogCompactionOrReset['type'] | undefined;
   installed: LogPosition | undefined;
   chunks: { readonly from: NodeId; readonly chunk: InstallSnapshot }[];
   messages: Envelope[];
@@ -125,14 +125,14 @@ export interface Outbox {
   reads: ConfirmedRead[];
   refusedReads: RequestId[];
   transfers: TransferOutcome[];
-  changes: MembershipChangeProgress[];
-  rejected: RejectedMessage[];
+  changes: MembershipRequestOutcome[];
+  rejected: CommitConflictRejection[];
 }
 
 /** The state of the Raft core. It changes only within a step. */
 export interface CoreState {
   readonly config: CoreConfig;
-  readonly rules: Rules;
+  readonly rules: RaftSafetyRules;
   readonly random: Random;
   readonly log: RaftLog;
   readonly configurations: ConfigurationHistory;
@@ -180,7 +180,7 @@ export interface CoreState {
   /** The newest round that must be sent to every follower because reads or a lease wait for it. */
   wantedRound: number;
   /** The start times of this leader's recent rounds, oldest first. */
-  roundTimes: RoundStart[];
+  roundTimes: HeartbeatRoundStart[];
   /** The time of the last lease read. The lease is renewed for an election timeout after it. */
   leaseWantedNs: number;
   /** Reads that are not yet part of a heartbeat round or a ReadIndex request. */
@@ -194,10 +194,10 @@ export interface CoreState {
   handedOverTerm: Term | undefined;
   /** Candidate: whether a leadership transfer started this election (thesis §3.10). */
   isTransferElection: boolean;
-  readonly out: Outbox;
+  readonly out: PendingStepOutputs;
 }
 
-export function emptyOutbox(): Outbox {
+export function emptyOutbox(): PendingStepOutputs {
   return {
     hardStateChanged: false,
     entries: [],
@@ -217,7 +217,7 @@ export function emptyOutbox(): Outbox {
 }
 
 /** Resets the outbox for the next step. Empty lists were never handed out, so they are reused. */
-export function resetOutbox(out: Outbox): void {
+export function resetOutbox(out: PendingStepOutputs): void {
   out.hardStateChanged = false;
   if (out.entries.length > 0) out.entries = [];
   out.logChange = undefined;
@@ -253,7 +253,7 @@ export function otherVoters(state: CoreState): readonly NodeId[] {
 }
 
 /** All appends go through this function, so that configuration entries take effect immediately. */
-export function appendEntries(state: CoreState, entries: readonly Entry[]): void {
+export function appendToLocalLog(state: CoreState, entries: readonly Entry[]): void {
   state.log.append(entries);
   state.configurations.onAppended(entries);
   for (const entry of entries) state.out.entries.push(entry);
@@ -270,7 +270,7 @@ export function appendAsLeader(
     data: what.data,
     ...(what.client === undefined ? {} : { client: what.client }),
   };
-  appendEntries(state, [entry]);
+  appendToLocalLog(state, [entry]);
   return entry;
 }
 

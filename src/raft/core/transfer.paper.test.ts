@@ -5,15 +5,15 @@ import { SingleCore } from './testing/single-core.ts';
 import {
   appendAck,
   acknowledgementsFrom,
-  appendEntries,
-  membershipChange,
-  proposal,
+  makeAppendEntries,
+  makeMembershipChangeInput,
+  makeProposalInput,
   messageFrom,
-  requestVote,
+  makeRequestVote,
   voteResponse,
 } from './testing/messages.ts';
 import {
-  ELECTION_NS,
+  ELECTION_TIMEOUT_RANGE_NS,
   type InFlightMessage,
   HEARTBEAT_NS,
   TestNetwork,
@@ -85,7 +85,7 @@ test('a transfer election skips PreVote and gets votes from nodes in contact wit
     { type: 'request-vote', preVote: false, transfer: true },
   ]);
   const [request] = requests;
-  const ordinary = { ...requestVote(ready.term, 9, 9) };
+  const ordinary = { ...makeRequestVote(ready.term, 9, 9) };
   expect(network.step(voter, messageFrom(target, ordinary)).term, 'a disturbance').toBe(
     ready.term - 1,
   );
@@ -100,9 +100,9 @@ test('the transfer flag does not help a pre-vote or a candidate with an outdated
   const [target, voter] = followers;
   deliverHeartbeat(network);
   const at = leader.ready.term + 1;
-  const preVote = { ...requestVote(at, 9, 9, true), transfer: true } as const;
+  const preVote = { ...makeRequestVote(at, 9, 9, true), transfer: true } as const;
   expect(network.step(voter, messageFrom(target, preVote)).messages).toEqual([]);
-  const behind = { ...requestVote(at, 0, 0), transfer: true } as const;
+  const behind = { ...makeRequestVote(at, 0, 0), transfer: true } as const;
   const { messagesAfterSync } = network.step(voter, messageFrom(target, behind));
   expect(messagesAfterSync).toEqual([{ to: target, message: voteResponse(at, false) }]);
 });
@@ -110,9 +110,9 @@ test('the transfer flag does not help a pre-vote or a candidate with an outdated
 test('a leader catches up a lagging transfer target first and rejects proposals in the meantime', () => {
   const { network, leader, followers, ends } = makeTransferFixture();
   const [target, other] = followers;
-  network.step(leader.id, proposal(5));
+  network.step(leader.id, makeProposalInput(5));
   network.deliverUntilIdle(({ to }) => to !== target);
-  const began = network.step(leader.id, transfer(target), proposal(6));
+  const began = network.step(leader.id, transfer(target), makeProposalInput(6));
   expect(began).toMatchObject({ refused: [6], accepted: [], transferee: target });
   expect(
     began.messages.filter(isTimeoutNow),
@@ -124,22 +124,22 @@ test('a leader catches up a lagging transfer target first and rejects proposals 
   );
   expect(ends).toEqual([{ id: 1, type: 'done', leader: target }]);
   expect(network.node(target).disk.entries.map(({ data }) => data[0])).toContain(5);
-  expect(network.step(target, proposal(7)).accepted).toHaveLength(1);
+  expect(network.step(target, makeProposalInput(7)).accepted).toHaveLength(1);
 });
 
 test('a transfer fails if the target does not catch up in time, and the leader resumes', () => {
   const { network, leader, followers, ends } = makeTransferFixture();
   const [target] = followers;
   const isAway = ({ to }: InFlightMessage): boolean => to !== target;
-  network.step(leader.id, proposal(5));
+  network.step(leader.id, makeProposalInput(5));
   network.deliverUntilIdle(isAway);
   const { ready } = leader;
   const { deadlineNs } = network.step(leader.id, transfer(target));
-  expect(deadlineNs).toBeLessThanOrEqual(network.nowNs + ELECTION_NS.minNs);
+  expect(deadlineNs).toBeLessThanOrEqual(network.nowNs + ELECTION_TIMEOUT_RANGE_NS.minNs);
   network.runUntil(() => ends.length > 0, isAway);
   expect(ends).toMatchObject([{ id: 1, type: 'refused' }]);
   expect(leader.ready).toMatchObject({ role: 'leader', term: ready.term, transferee: undefined });
-  expect(network.step(leader.id, proposal(6)).accepted).toHaveLength(1);
+  expect(network.step(leader.id, makeProposalInput(6)).accepted).toHaveLength(1);
 });
 
 test('a transfer has an unknown outcome if TimeoutNow is lost, and the leader resumes', () => {
@@ -152,7 +152,7 @@ test('a transfer has an unknown outcome if TimeoutNow is lost, and the leader re
   );
   expect(ends).toMatchObject([{ id: 1, type: 'unknown' }]);
   expect(leader.ready).toMatchObject({ role: 'leader', transferee: undefined });
-  expect(network.step(leader.id, proposal(6)).accepted).toHaveLength(1);
+  expect(network.step(leader.id, makeProposalInput(6)).accepted).toHaveLength(1);
 });
 
 test('a node ignores TimeoutNow from an older term or from a node that is not its leader (thesis §3.10)', () => {
@@ -163,7 +163,7 @@ test('a node ignores TimeoutNow from an older term or from a node that is not it
     role: 'follower',
   });
   expect(network.step(target, messageFrom(leader.id, timeoutNow(at - 1))).term).toBe(at);
-  network.step(target, messageFrom(other, appendEntries(at + 1, [1, 1], {})));
+  network.step(target, messageFrom(other, makeAppendEntries(at + 1, [1, 1], {})));
   expect(network.step(target, messageFrom(leader.id, timeoutNow(at)))).toMatchObject({
     role: 'follower',
     term: at + 1,
@@ -190,7 +190,7 @@ test('a transfer to the leader itself succeeds; one to a non-voter, on a followe
 test('a transfer without a target picks the most up-to-date voter', () => {
   const { network, leader, followers, ends } = makeTransferFixture();
   const [behind, ahead] = followers;
-  network.step(leader.id, proposal(5));
+  network.step(leader.id, makeProposalInput(5));
   network.deliverUntilIdle(({ to }) => to !== behind);
   network.step(leader.id, transfer());
   expect(leader.ready.transferee).toBe(ahead);
@@ -202,20 +202,20 @@ test('a transfer fails if a different node is elected', () => {
   const { network, leader, followers, ends } = makeTransferFixture();
   const [target, other] = followers;
   network.step(leader.id, transfer(target));
-  network.step(leader.id, messageFrom(other, appendEntries(leader.ready.term + 1, [1, 1], {})));
+  network.step(leader.id, messageFrom(other, makeAppendEntries(leader.ready.term + 1, [1, 1], {})));
   expect(ends).toEqual([{ id: 1, type: 'refused', why: `${other} was elected` }]);
 });
 
 test('a transfer fails if the leader loses its quorum (thesis §3.10, §6.2)', () => {
   const core = new SingleCore();
   core.winElection();
-  core.advanceClock(ELECTION_NS.minNs / 2);
+  core.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs / 2);
   core.step(transfer(nodeId('n2')));
-  expect(core.advanceClock(ELECTION_NS.minNs / 2)).toMatchObject({
+  expect(core.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs / 2)).toMatchObject({
     role: 'follower',
     transfers: [],
   });
-  expect(core.advanceClock(ELECTION_NS.minNs / 2).transfers).toEqual([
+  expect(core.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs / 2).transfers).toEqual([
     { id: 1, type: 'refused', why: 'this node is no longer the leader' },
   ]);
 });
@@ -224,10 +224,10 @@ test('a transfer without a target fails if no other voter was seen within an ele
   const refused = [{ id: 1, type: 'refused', why: 'no other voter is responding to the leader' }];
   const core = new SingleCore({}, { checkQuorum: false });
   core.winElection();
-  core.nowNs += ELECTION_NS.minNs;
+  core.nowNs += ELECTION_TIMEOUT_RANGE_NS.minNs;
   expect(core.step(transfer()).transfers).toEqual(refused);
   const alone = new SingleCore({ configuration: makeConfiguration([nodeId('n1')]) });
-  expect(alone.advanceClock(ELECTION_NS.maxNs).role).toBe('leader');
+  expect(alone.advanceClock(ELECTION_TIMEOUT_RANGE_NS.maxNs).role).toBe('leader');
   expect(alone.step(transfer()).transfers).toEqual(refused);
 });
 
@@ -235,7 +235,7 @@ test('a transfer fails if its target is removed from the cluster (§6)', () => {
   const core = new SingleCore();
   core.winElection();
   core.step(messageFrom('n2', appendAck(1, 1)));
-  core.step(transfer(nodeId('n3')), membershipChange(2, 'n1', 'n2'));
+  core.step(transfer(nodeId('n3')), makeMembershipChangeInput(2, 'n1', 'n2'));
   expect(core.ready).toMatchObject({ transferee: 'n3', transfers: [] });
   core.step(...acknowledgementsFrom(core, 1, 'n2'));
   core.sync();

@@ -9,7 +9,7 @@ import {
 import type { Input, NodeId, TransferOutcome } from './types.ts';
 
 /** Starts a leadership transfer (thesis §3.10). */
-export function onTransferRequest(
+export function startLeadershipTransfer(
   state: CoreState,
   { id, to: requestedTarget }: Extract<Input, { type: 'transfer' }>,
 ): void {

@@ -200,7 +200,7 @@ export type Input =
   | { readonly type: 'disconnected'; readonly peer: NodeId };
 
 /** The local outcome of a membership change request. */
-export type MembershipChangeProgress =
+export type MembershipRequestOutcome =
   /**
    * The leader appended the deciding entry (`C_old,new`, unless the voters are unchanged). The
    * change happens if and only if that entry commits.
@@ -225,7 +225,7 @@ export type MembershipChangeRefusal =
   | 'leadership-lost';
 
 /** A compaction or replacement of the stored log, which precedes `entries` (§7). */
-export interface LogChange {
+export interface LogCompactionOrReset {
   /**
    * `compacted`: entries up to the base may be discarded. `replaced`: all stored entries are
    * obsolete, and `entries` contains the whole log.
@@ -262,7 +262,7 @@ export type TransferOutcome = { readonly id: RequestId } & (
 );
 
 /** A message that was ignored because it contradicts a committed entry. */
-export interface RejectedMessage {
+export interface CommitConflictRejection {
   readonly from: NodeId;
   readonly reason: string;
 }
@@ -277,7 +277,7 @@ export interface Ready {
   /** Entries to persist. They replace any stored entries from their first index on. */
   readonly entries: readonly Entry[];
   /** Must be persisted before `entries`, in the same write. */
-  readonly logChange?: LogChange | undefined;
+  readonly logChange?: LogCompactionOrReset | undefined;
   /** The write number to pass to `synced`; undefined if the log did not change. */
   readonly write: number | undefined;
   readonly messages: readonly Envelope[];
@@ -301,13 +301,13 @@ export interface Ready {
   /** The target of the leadership transfer in progress, during which proposals are rejected. */
   readonly transferee: NodeId | undefined;
   /** The outcomes of membership change requests, in order. */
-  readonly changes: readonly MembershipChangeProgress[];
+  readonly changes: readonly MembershipRequestOutcome[];
   /** The latest configuration in the log, committed or not. A change gives a new object. */
   readonly configuration: Configuration;
   /** The index of the configuration's entry, or the log base if that entry was compacted. */
   readonly configurationIndex: LogIndex;
   /** Always empty unless a node is faulty. */
-  readonly rejected: readonly RejectedMessage[];
+  readonly rejected: readonly CommitConflictRejection[];
   readonly role: Role;
   readonly term: Term;
   readonly leader: NodeId | undefined;

@@ -1,6 +1,6 @@
-import { PAPER_RULES, type Rules } from '../core/rules.ts';
+import { PAPER_RULES, type RaftSafetyRules } from '../core/rules.ts';
 import type { Disk, Network } from '../driver/ports.ts';
-import { STATE_RULES, type StateRules } from '../kv/state-rules.ts';
+import { STATE_RULES, type SessionAndLockRules } from '../kv/state-rules.ts';
 
 /** A deliberately planted bug, which replaces a Raft rule, a state machine rule or a port. */
 export interface Defect {
@@ -12,8 +12,8 @@ export interface Defect {
   readonly clientSees: string;
   /** With `liveness`, histories stay linearizable but the cluster becomes unavailable. */
   readonly breaks: 'safety' | 'liveness';
-  readonly rules?: Partial<Rules>;
-  readonly stateRules?: Partial<StateRules>;
+  readonly rules?: Partial<RaftSafetyRules>;
+  readonly stateRules?: Partial<SessionAndLockRules>;
   /** Wrappers for the disk and the network of each node. */
   readonly disk?: (disk: Disk) => Disk;
   readonly network?: (network: Network) => Network;
@@ -36,8 +36,8 @@ export interface Defect {
 }
 
 export function rulesWithDefect({ rules, stateRules }: Defect): {
-  readonly rules: Rules;
-  readonly stateRules: StateRules;
+  readonly rules: RaftSafetyRules;
+  readonly stateRules: SessionAndLockRules;
 } {
   return { rules: { ...PAPER_RULES, ...rules }, stateRules: { ...STATE_RULES, ...stateRules } };
 }

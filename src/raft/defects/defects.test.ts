@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
-import { PAPER_RULES, type Rules } from '../core/rules.ts';
+import { PAPER_RULES, type RaftSafetyRules } from '../core/rules.ts';
 import {
-  ELECTION_NS,
+  ELECTION_TIMEOUT_RANGE_NS,
   type InFlightMessage,
   HEARTBEAT_NS,
   logOf,
@@ -29,9 +29,9 @@ function between(...nodes: readonly NodeId[]): (flight: InFlightMessage) => bool
 }
 
 /** n1 and n2 have the pre-vote of n3 and request its vote in term 1. */
-function twoCandidates(rules: Rules): TestNetwork {
+function twoCandidates(rules: RaftSafetyRules): TestNetwork {
   const network = new TestNetwork({ size: 3, seed: 1, rules });
-  network.nowNs += ELECTION_NS.maxNs;
+  network.nowNs += ELECTION_TIMEOUT_RANGE_NS.maxNs;
   for (const candidate of [n1, n2]) network.step(candidate, { type: 'tick' });
   network.deliverAll(({ to }) => to === n3);
   network.deliverAll(({ from }) => from === n3);
@@ -52,7 +52,7 @@ function leadersOfOneTerm(network: TestNetwork): boolean {
 }
 
 /** Returns a three-node cluster in which all nodes have the same durable log. */
-function settledThree(rules: Rules): {
+function settledThree(rules: RaftSafetyRules): {
   readonly network: TestNetwork;
   readonly leader: TestNode;
   readonly followers: readonly [NodeId, NodeId];
@@ -82,7 +82,7 @@ const has = ({ applied }: TestNode, id: number): boolean =>
 /**
  * The shortest schedule that exposes each defect. A schedule returns true if safety was violated.
  */
-const SCHEDULES: Readonly<Record<string, (rules: Rules) => boolean>> = {
+const SCHEDULES: Readonly<Record<string, (rules: RaftSafetyRules) => boolean>> = {
   'vote-twice'(rules) {
     const network = twoCandidates(rules);
     askForVote(network, n1);
@@ -98,7 +98,7 @@ const SCHEDULES: Readonly<Record<string, (rules: Rules) => boolean>> = {
     network.crash(n3);
     network.restart(n3);
     // Skip the vote refusal period that follows a restart.
-    network.nowNs += ELECTION_NS.minNs;
+    network.nowNs += ELECTION_TIMEOUT_RANGE_NS.minNs;
     askForVote(network, n2);
     return leadersOfOneTerm(network);
   },
@@ -115,7 +115,7 @@ const SCHEDULES: Readonly<Record<string, (rules: Rules) => boolean>> = {
       logs: { n1: logOf(1, 2), n2: logOf(1, 2), n3: logOf(1), n4: logOf(1), n5: logOf(1, 3) },
       hardStates: { n1: inTerm3, n2: inTerm3, n3: inTerm3, n4: inTerm3, n5: inTerm3 },
     });
-    network.nowNs += ELECTION_NS.maxNs;
+    network.nowNs += ELECTION_TIMEOUT_RANGE_NS.maxNs;
     network.step('n1', { type: 'tick' });
     network.deliverUntilIdle(({ to, message }) => to !== n5 && isVoting(message));
     const first = network.node('n1');
@@ -131,7 +131,7 @@ const SCHEDULES: Readonly<Record<string, (rules: Rules) => boolean>> = {
     expect(network.node('n3').disk.entries.map((entry) => entry.term)).toEqual([1, 2]);
     // In the first attempt S5 only learns about term 4.
     for (let attempt = 1; attempt <= 2; attempt++) {
-      network.nowNs += ELECTION_NS.maxNs;
+      network.nowNs += ELECTION_TIMEOUT_RANGE_NS.maxNs;
       network.step('n5', { type: 'tick' });
       network.deliverUntilIdle(between(n2, n3, n4, n5));
     }
@@ -161,7 +161,7 @@ const SCHEDULES: Readonly<Record<string, (rules: Rules) => boolean>> = {
     const heardNs = network.nowNs;
     network.deliverAll();
     const answers = network.inFlight;
-    network.nowNs = heardNs + ELECTION_NS.minNs - 2 * HEARTBEAT_NS;
+    network.nowNs = heardNs + ELECTION_TIMEOUT_RANGE_NS.minNs - 2 * HEARTBEAT_NS;
     for (const answer of answers) network.deliver(answer);
     network.inFlight = [];
     const [next] = followers

@@ -1,5 +1,5 @@
 import type { Disk } from '../driver/ports.ts';
-import { batchAt, encodeBatch, type BatchMetadata } from '../driver/wal-segments.ts';
+import { batchAt, encodeBatch, type BatchSaltAndSyncMark } from '../driver/wal-segments.ts';
 import type { Defect } from './defect.ts';
 
 export const STORAGE_DEFECTS: readonly Defect[] = [
@@ -82,7 +82,7 @@ export const STORAGE_DEFECTS: readonly Defect[] = [
 
 function withRewrittenBatchMetadata(
   disk: Disk,
-  seal: (number: number, own: BatchMetadata) => BatchMetadata,
+  seal: (number: number, own: BatchSaltAndSyncMark) => BatchSaltAndSyncMark,
 ): Disk {
   const reseal = (bytes: Uint8Array): Uint8Array => {
     const batch = batchAt(bytes, 0);

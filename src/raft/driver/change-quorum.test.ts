@@ -1,19 +1,19 @@
 import { expect, test } from 'vitest';
-import type { ChangeResponse, MembershipChange } from './membership.ts';
+import type { MembershipChangeResponse, MembershipChange } from './membership.ts';
 import type { Request } from './requests.ts';
-import { TestDrivers } from './testing/drivers.ts';
+import { TestDriverCluster } from './testing/drivers.ts';
 
 const MS = 1_000_000;
 const PUT: Request = { type: 'command', command: { type: 'put', key: 'k', value: 'v' } };
 
 test('a membership change whose new voters lack a live quorum is rejected, and the cluster stays available (§6)', async () => {
-  const cluster = new TestDrivers(3);
+  const cluster = new TestDriverCluster(3);
   await cluster.startAll();
   const leader = await cluster.runUntilElected();
   const [alive = leader, dead = leader] = cluster.ids.filter((id) => id !== leader);
   cluster.crash(dead);
   expect(await cluster.request(leader, PUT)).toMatchObject({ type: 'ok' });
-  const answers: ChangeResponse[] = [];
+  const answers: MembershipChangeResponse[] = [];
   const changeVoters = (...voters: MembershipChange['voters']): void =>
     cluster
       .driver(leader)

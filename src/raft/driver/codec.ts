@@ -43,7 +43,7 @@ export function readEntry(reader: ByteReader): Entry {
 
 /** Flags of an AppendEntries response. */
 const APPEND_SUCCESS_FLAG = 1;
-const HAS_VOTE_REFUSAL_FLAG = 2;
+const HAS_VOTE_REFUSAL_PERIOD_FLAG = 2;
 
 /** Flags of a RequestVote message. */
 const PRE_VOTE_FLAG = 1;
@@ -83,7 +83,9 @@ export function writeMessage(writer: ByteWriter, message: Message): void {
     case 'append-response': {
       const { round, result, patienceNs } = message;
       const successFlag = result.success ? APPEND_SUCCESS_FLAG : 0;
-      writer.u53(round).u8(successFlag + (patienceNs === undefined ? 0 : HAS_VOTE_REFUSAL_FLAG));
+      writer
+        .u53(round)
+        .u8(successFlag + (patienceNs === undefined ? 0 : HAS_VOTE_REFUSAL_PERIOD_FLAG));
       if (patienceNs !== undefined) writer.u53(patienceNs);
       if (result.success) writer.u53(result.matchIndex);
       else writeLogPosition(writer.u53(result.prevIndex), result.hint);
@@ -144,10 +146,10 @@ export function readMessage(reader: ByteReader): Message {
     case 'append-response': {
       const round = reader.u53();
       const flags = reader.u8();
-      if (flags > APPEND_SUCCESS_FLAG + HAS_VOTE_REFUSAL_FLAG) {
+      if (flags > APPEND_SUCCESS_FLAG + HAS_VOTE_REFUSAL_PERIOD_FLAG) {
         throw new DecodeError(`invalid AppendEntries response flags ${flags}`);
       }
-      const patienceNs = (flags & HAS_VOTE_REFUSAL_FLAG) === 0 ? undefined : reader.u53();
+      const patienceNs = (flags & HAS_VOTE_REFUSAL_PERIOD_FLAG) === 0 ? undefined : reader.u53();
       if ((flags & APPEND_SUCCESS_FLAG) !== 0) {
         const matchIndex = logIndex(reader.u53());
         return { type, term: at, round, result: { success: true, matchIndex }, patienceNs };

@@ -3,12 +3,12 @@ import { defined, InvariantError } from '../../lib/assert.ts';
 import { DecodeError } from '../../lib/bytes.ts';
 import { makeConfiguration } from '../core/configuration.ts';
 import { encodeConfiguration } from '../core/configuration-codec.ts';
-import { appendEntries } from '../core/testing/messages.ts';
+import { makeAppendEntries } from '../core/testing/messages.ts';
 import { type Entry, logIndex, type Message, type NodeId, nodeId, term } from '../core/types.ts';
 import { encodePeerMessage } from './peer-message.ts';
 import { TERM_OR_INDEX_MAX } from './peer-check.ts';
 import type { Request } from './requests.ts';
-import { TestDrivers, type TestDriversOptions } from './testing/drivers.ts';
+import { TestDriverCluster, type TestDriverClusterOptions } from './testing/drivers.ts';
 
 const MS = 1_000_000;
 const put = (value: string): Request => ({
@@ -16,8 +16,8 @@ const put = (value: string): Request => ({
   command: { type: 'put', key: 'k', value },
 });
 
-async function startCluster(driver: TestDriversOptions['driver'] = {}) {
-  const drivers = new TestDrivers(3, 'always', { driver });
+async function startCluster(driver: TestDriverClusterOptions['driver'] = {}) {
+  const drivers = new TestDriverCluster(3, 'always', { driver });
   await drivers.startAll();
   const leader = await drivers.runUntilElected();
   const follower = defined(
@@ -68,7 +68,7 @@ test('each node counts the reads that it serves by consistency level', async () 
 
 /** Sends an append that contradicts a committed entry. */
 async function sendConflictingAppend(
-  drivers: TestDrivers,
+  drivers: TestDriverCluster,
   to: NodeId,
   from: NodeId,
 ): Promise<void> {
@@ -79,7 +79,7 @@ async function sendConflictingAppend(
     kind: 'noop',
     data: new Uint8Array(0),
   };
-  const message = appendEntries(at, [0, 0], { entries: [entry] });
+  const message = makeAppendEntries(at, [0, 0], { entries: [entry] });
   drivers.driver(to).receive(from, encodePeerMessage({ type: 'raft', message }));
   await drivers.advanceClock(MS);
 }
@@ -107,18 +107,18 @@ const noVoters = encodeConfiguration({ ...makeConfiguration([nodeId('n1')]), vot
 test.each<[string, Message]>([
   [
     'an undecodable command',
-    appendEntries(1, [0, 0], { entries: [entryOf('command', Uint8Array.of(250))] }),
+    makeAppendEntries(1, [0, 0], { entries: [entryOf('command', Uint8Array.of(250))] }),
   ],
   [
     'an undecodable configuration',
-    appendEntries(1, [0, 0], { entries: [entryOf('configuration', Uint8Array.of(1, 2))] }),
+    makeAppendEntries(1, [0, 0], { entries: [entryOf('configuration', Uint8Array.of(1, 2))] }),
   ],
   [
     'a configuration without voters',
-    appendEntries(1, [0, 0], { entries: [entryOf('configuration', noVoters)] }),
+    makeAppendEntries(1, [0, 0], { entries: [entryOf('configuration', noVoters)] }),
   ],
-  ['an out-of-range term', appendEntries(TERM_OR_INDEX_MAX + 1, [0, 0], {})],
-  ['an out-of-range index', appendEntries(1, [TERM_OR_INDEX_MAX + 1, 1], {})],
+  ['an out-of-range term', makeAppendEntries(TERM_OR_INDEX_MAX + 1, [0, 0], {})],
+  ['an out-of-range index', makeAppendEntries(1, [TERM_OR_INDEX_MAX + 1, 1], {})],
 ])('a peer message with %s is rejected before it reaches the log', async (_name, message) => {
   const { drivers, leader, follower } = await startCluster();
   const before = drivers.driver(follower).status();

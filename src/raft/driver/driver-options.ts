@@ -1,9 +1,9 @@
 import type { Random } from '../../lib/prng.ts';
 import type { Configuration } from '../core/configuration.ts';
 import type { CoreConfig } from '../core/core-config.ts';
-import type { Rules } from '../core/rules.ts';
-import type { RejectedMessage } from '../core/types.ts';
-import type { StateRules } from '../kv/state-rules.ts';
+import type { RaftSafetyRules } from '../core/rules.ts';
+import type { CommitConflictRejection } from '../core/types.ts';
+import type { SessionAndLockRules } from '../kv/state-rules.ts';
 import type { Disk, DriverObserver, Network, Scheduler } from './ports.ts';
 import type { SnapshotSettings } from './snapshots.ts';
 import type { FsyncMode } from './wal.ts';
@@ -17,9 +17,9 @@ export interface DriverOptions {
   readonly requestTimeoutNs: number;
   /** The timeout of a membership change request. It must exceed the catch-up timeout. */
   readonly changeTimeoutNs: number;
-  readonly rules: Rules;
+  readonly rules: RaftSafetyRules;
   /** Defaults to `STATE_RULES`. */
-  readonly stateRules?: StateRules | undefined;
+  readonly stateRules?: SessionAndLockRules | undefined;
   readonly random: Random;
   readonly disk: Disk;
   readonly network: Network;
@@ -39,7 +39,7 @@ export interface DriverOptions {
    * Called when a peer message is ignored because it contradicts a committed entry. Without this
    * hook that is fatal, since only a bug can cause it.
    */
-  readonly onRejected?: (rejected: RejectedMessage) => void;
+  readonly onRejected?: (rejected: CommitConflictRejection) => void;
   /** By default the node takes no snapshots, but it still installs those of a leader. */
   readonly snapshots?: SnapshotSettings | undefined;
   /** Returns this thread's CPU time. Defaults to the scheduler's clock, which is an upper bound. */

@@ -9,14 +9,14 @@ import {
 } from '../../../checker/index.ts';
 import { defined } from '../../lib/assert.ts';
 import { makeRandom, type Random } from '../../lib/prng.ts';
-import { PAPER_RULES, type Rules } from '../core/rules.ts';
+import { PAPER_RULES, type RaftSafetyRules } from '../core/rules.ts';
 import type { Entry, NodeId } from '../core/types.ts';
 import { DEFECTS } from '../defects/index.ts';
 import type { Command } from '../kv/commands.ts';
 import { decodeStamped } from '../kv/stamped-command.ts';
 import { decodePeerMessage } from './peer-message.ts';
 import type { StoreResponse, Request } from './requests.ts';
-import { TestDrivers } from './testing/drivers.ts';
+import { TestDriverCluster } from './testing/drivers.ts';
 
 const MS = 1_000_000;
 const KEYS = ['a', 'b', 'c'] as const;
@@ -89,7 +89,7 @@ function valueOf(command: Command): string {
 
 /** Sequential clients that send requests to random nodes and remember the values that they read. */
 class Clients {
-  readonly #drivers: TestDrivers;
+  readonly #drivers: TestDriverCluster;
   readonly #record: RunRecord;
   readonly #random: Random;
   #processes = 0;
@@ -98,7 +98,7 @@ class Clients {
   /** The pending operation of each client process. */
   readonly #waiting = new Map<number, { readonly node: NodeId; readonly operation: Operation }>();
 
-  constructor(drivers: TestDrivers, record: RunRecord, random: Random) {
+  constructor(drivers: TestDriverCluster, record: RunRecord, random: Random) {
     this.#drivers = drivers;
     this.#record = record;
     this.#random = random;
@@ -162,10 +162,14 @@ class Clients {
  * Runs a seeded schedule of lost, delayed, reordered and duplicated messages, slow disks and
  * crashes.
  */
-async function runSchedule(seed: number, rules: Rules, steps: number): Promise<RunRecord> {
+async function runSchedule(
+  seed: number,
+  rules: RaftSafetyRules,
+  steps: number,
+): Promise<RunRecord> {
   const random = makeRandom(`drivers/${seed}`);
   const record = new RunRecord();
-  const drivers = new TestDrivers(random.pick([1, 2, 3, 3, 3, 5]), 'always', {
+  const drivers = new TestDriverCluster(random.pick([1, 2, 3, 3, 3, 5]), 'always', {
     rules,
     config: {
       electionTimeout: { minNs: random.pick([300, 1000]) * MS, maxNs: 1100 * MS },
@@ -239,7 +243,7 @@ async function runSchedule(seed: number, rules: Rules, steps: number): Promise<R
 }
 
 /** Expects every node of the healed cluster to serve reads. */
-async function readEverywhere(drivers: TestDrivers, clients: Clients): Promise<void> {
+async function readEverywhere(drivers: TestDriverCluster, clients: Clients): Promise<void> {
   await drivers.advanceClock(10_000 * MS);
   for (const id of drivers.ids) {
     for (const key of KEYS) {

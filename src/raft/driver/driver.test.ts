@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { type Input, nodeId, type NodeId, type Ready } from '../core/types.ts';
 import { decodePeerMessage, encodePeerMessage } from './peer-message.ts';
 import type { StoreResponse, Request } from './requests.ts';
-import { TestDrivers } from './testing/drivers.ts';
+import { TestDriverCluster } from './testing/drivers.ts';
 
 const put = (value: string): Request => ({
   type: 'command',
@@ -18,13 +18,13 @@ const read = (consistency: 'linearizable' | 'stale' = 'linearizable'): Request =
   consistency,
 });
 
-async function startCluster(size = 3): Promise<{ drivers: TestDrivers; leader: NodeId }> {
-  const drivers = new TestDrivers(size);
+async function startCluster(size = 3): Promise<{ drivers: TestDriverCluster; leader: NodeId }> {
+  const drivers = new TestDriverCluster(size);
   await drivers.startAll();
   return { drivers, leader: await drivers.runUntilElected() };
 }
 
-function others(drivers: TestDrivers, leader: NodeId): NodeId[] {
+function others(drivers: TestDriverCluster, leader: NodeId): NodeId[] {
   return drivers.ids.filter((id) => id !== leader);
 }
 
@@ -86,7 +86,7 @@ test('a stale read is served locally without contacting other nodes', async () =
 });
 
 test('a request is rejected when no leader is known', async () => {
-  const drivers = new TestDrivers(3);
+  const drivers = new TestDriverCluster(3);
   await drivers.startAll();
   expect(await drivers.request(nodeId('n1'), put('1'))).toMatchObject({
     type: 'refused',
@@ -144,11 +144,11 @@ test('a write is rejected only once another entry is committed at its index', as
 
 /** Returns a cluster whose deposed, isolated leader has an uncommitted write. */
 async function pendingWrite(reaches: 'nobody' | 'one'): Promise<{
-  readonly drivers: TestDrivers;
+  readonly drivers: TestDriverCluster;
   readonly leader: NodeId;
   readonly answers: StoreResponse[];
 }> {
-  const drivers = new TestDrivers(3, 'always', { requestTimeoutNs: 600_000_000_000 });
+  const drivers = new TestDriverCluster(3, 'always', { requestTimeoutNs: 600_000_000_000 });
   await drivers.startAll();
   const leader = await drivers.runUntilElected();
   await drivers.request(leader, put('0'));
@@ -231,7 +231,7 @@ test('acknowledged writes survive a simultaneous crash of all nodes', async () =
 });
 
 test('with fsync=never a crash of all nodes loses acknowledged writes', async () => {
-  const drivers = new TestDrivers(3, 'never');
+  const drivers = new TestDriverCluster(3, 'never');
   await drivers.startAll();
   const leader = await drivers.runUntilElected();
   expect(await drivers.request(leader, put('1'))).toMatchObject({ type: 'ok' });
@@ -255,7 +255,7 @@ test('many requests in one turn share batches and messages (group commit)', asyn
 });
 
 test('a candidate with a stalled disk does not queue duplicate vote requests', async () => {
-  const drivers = new TestDrivers(3);
+  const drivers = new TestDriverCluster(3);
   await drivers.startAll();
   await drivers.advanceClock(1);
   const { promise: gate, resolve: goOn } = Promise.withResolvers<void>();
@@ -366,7 +366,7 @@ test('a lease read falls back to ReadIndex if the process pauses past the lease 
     given.push(...inputs.filter(({ type }) => type === 'read'));
   };
   const given: Input[] = [];
-  const drivers: TestDrivers = new TestDrivers(3, 'always', {
+  const drivers: TestDriverCluster = new TestDriverCluster(3, 'always', {
     observer: () => ({ onStep: stepped }),
     requestTimeoutNs: 60_000_000_000,
   });

@@ -7,18 +7,18 @@ import type {
   Envelope,
   Input,
   LogIndex,
-  LogChange,
+  LogCompactionOrReset,
   LogPosition,
   Message,
   NodeId,
   Ready,
-  RejectedMessage,
+  CommitConflictRejection,
   Role,
   Term,
 } from '../core/types.ts';
 import type { DriverOptions } from './driver-options.ts';
 import {
-  type ChangeResponse,
+  type MembershipChangeResponse,
   type MembershipChange,
   type MembersStatus,
   membersStatus,
@@ -27,7 +27,7 @@ import { EmptyDiskVotingGuard } from './newcomer.ts';
 import { checkPeerMessage } from './peer-check.ts';
 import { decodePeerMessage, encodePeerMessage } from './peer-message.ts';
 import { type DriverState, RequestRouter } from './request-router.ts';
-import type { StoreResponse, Consistency, Request } from './requests.ts';
+import type { StoreResponse, ReadConsistencyLevel, Request } from './requests.ts';
 import { validateRestoredState } from './restored-check.ts';
 import { recoverState, type RecoveredState, rewriteSnapshot } from './snapshot-files.ts';
 import { type SnapshotSettings, SnapshotManager, type SnapshotStatus } from './snapshots.ts';
@@ -48,7 +48,7 @@ export interface DriverStatus {
   /** The number of responses to this node's clients, by outcome. */
   readonly requests: Readonly<Record<StoreResponse['type'], number>>;
   /** The number of reads from clients and peers, by consistency level. */
-  readonly reads: Readonly<Record<Consistency, number>>;
+  readonly reads: Readonly<Record<ReadConsistencyLevel, number>>;
   /** The number of requests that await a response. */
   readonly pending: number;
   /** The inputs for the next turn, the delayed proposals, and the messages that wait for fsync. */
@@ -62,7 +62,7 @@ const SNAPSHOTS_DISABLED: SnapshotSettings = { threshold: Infinity, trailing: 0 
 const TICK_INPUT: Input = { type: 'tick' };
 const CLEAR_NEWCOMER_FLAG_RECORD: Pick<WalRecords, 'isNewcomer'> = { isNewcomer: false };
 
-function logChangeToWalRecords({ type, base, configuration }: LogChange): WalRecords {
+function logChangeToWalRecords({ type, base, configuration }: LogCompactionOrReset): WalRecords {
   return { base, configuration, ...(type === 'replaced' ? { isReplaced: true } : {}) };
 }
 
@@ -209,7 +209,7 @@ export class Driver {
   }
 
   /** Requests a new set of voters. `done` is called exactly once, unless the node stops. */
-  changeMembers(change: MembershipChange, done: (answer: ChangeResponse) => void): void {
+  changeMembers(change: MembershipChange, done: (answer: MembershipChangeResponse) => void): void {
     this.#router.changeMembers(change, done);
   }
 
@@ -263,7 +263,7 @@ export class Driver {
         held: this.#heldMessages.length,
       },
       walBatches: this.#wal.batches,
-      walSegments: this.#wal.segments,
+      walSegments: this.#wal.segmentCount,
       snapshot: this.#snapshots.status(),
     };
   }
@@ -349,7 +349,7 @@ export class Driver {
   #liftsVotingRestriction(ready: Ready): boolean {
     if (this.#newcomer === undefined) return false;
     const lastApplied = ready.committed.at(-1) ?? ready.installed ?? this.#state.lastApplied;
-    if (!this.#newcomer.isCaughtUpAfter(ready, lastApplied)) return false;
+    if (!this.#newcomer.shouldLiftVoteRestriction(ready, lastApplied)) return false;
     this.#newcomer = undefined;
     return true;
   }
@@ -392,7 +392,7 @@ export class Driver {
   }
 
   #installSnapshot(last: LogPosition): void {
-    this.#state.machine = this.#snapshots.install(last);
+    this.#state.machine = this.#snapshots.takeInstalledStateMachine(last);
     this.#state.lastApplied = last;
     this.#router.onSnapshotInstalled(last);
   }
@@ -417,7 +417,7 @@ export class Driver {
     this.#router.pending.onEntryApplied(entry, applied);
   }
 
-  #onMessageRejected(rejected: RejectedMessage): void {
+  #onMessageRejected(rejected: CommitConflictRejection): void {
     const { onRejected } = this.#options;
     assert(
       onRejected !== undefined,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { ChangeResponse } from './membership.ts';
+import type { MembershipChangeResponse } from './membership.ts';
 import type { Request } from './requests.ts';
-import { TestDrivers } from './testing/drivers.ts';
+import { TestDriverCluster } from './testing/drivers.ts';
 
 const MS = 1_000_000;
 const PUT: Request = { type: 'command', command: { type: 'put', key: 'k', value: 'v' } };
@@ -10,7 +10,7 @@ const PUT: Request = { type: 'command', command: { type: 'put', key: 'k', value:
  * Returns how long a four-node cluster with 1 ms links has no leader after its leader is removed.
  */
 async function leaderlessMs(writers: number): Promise<number> {
-  const cluster = new TestDrivers(4);
+  const cluster = new TestDriverCluster(4);
   await cluster.startAll();
   const leader = await cluster.runUntilElected();
   const others = cluster.ids.filter((id) => id !== leader);
@@ -24,7 +24,7 @@ async function leaderlessMs(writers: number): Promise<number> {
   };
   for (let i = 0; i < writers; i++) cluster.scheduleAfter((i * MS) / writers, write);
   await cluster.advanceClock(100 * MS);
-  const answers: ChangeResponse[] = [];
+  const answers: MembershipChangeResponse[] = [];
   const change = { voters: others, addresses: new Map() };
   cluster.driver(leader).changeMembers(change, (answer) => void answers.push(answer));
   await cluster.runUntil(() => cluster.driver(leader).status().role !== 'leader');

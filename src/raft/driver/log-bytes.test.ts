@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type Entry, logIndex, nodeId, term } from '../core/types.ts';
 import { AppliedBytesTracker } from './applied-bytes.ts';
-import { TestDrivers } from './testing/drivers.ts';
+import { TestDriverCluster } from './testing/drivers.ts';
 
 const MS = 1_000_000;
 const KIB = 1024;
@@ -43,7 +43,7 @@ test('the byte limits bound a log of large entries, even after a restart', async
     thresholdBytes: 1000 * KIB,
     trailingBytes: 2000 * KIB,
   };
-  const cluster = new TestDrivers(1, 'always', { snapshots, segmentBytesMax: 500 * KIB });
+  const cluster = new TestDriverCluster(1, 'always', { snapshots, segmentBytesMax: 500 * KIB });
   await cluster.startAll();
   const value = 'v'.repeat(100 * KIB);
   const lengths: number[] = [];

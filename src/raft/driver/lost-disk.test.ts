@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import { makeConfiguration, NO_CONFIGURATION } from '../core/configuration.ts';
 import type { CoreConfig } from '../core/core-config.ts';
-import { appendEntries, requestVote, voteResponse } from '../core/testing/messages.ts';
-import { ELECTION_NS } from '../core/testing/network.ts';
+import { makeAppendEntries, makeRequestVote, voteResponse } from '../core/testing/messages.ts';
+import { ELECTION_TIMEOUT_RANGE_NS } from '../core/testing/network.ts';
 import { type Entry, logIndex, type Message, nodeId, type NodeId, term } from '../core/types.ts';
 import type { Request } from './requests.ts';
-import { TestDrivers } from './testing/drivers.ts';
+import { TestDriverCluster } from './testing/drivers.ts';
 import { SingleDriver } from './testing/single-driver.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
 import type { FsyncMode } from './wal.ts';
@@ -20,7 +20,7 @@ const put = (value: string): Request => ({
 const READ: Request = { type: 'read', key: 'k', consistency: 'linearizable' };
 
 interface LostDiskFixture {
-  readonly cluster: TestDrivers;
+  readonly cluster: TestDriverCluster;
   /** The crashed node that alone has the acknowledged value. */
   readonly holder: NodeId;
   /** The node that acknowledged the value and restarted with an empty directory. */
@@ -30,7 +30,7 @@ interface LostDiskFixture {
 }
 
 async function loseOneDisk(preVote: boolean): Promise<LostDiskFixture> {
-  const cluster = new TestDrivers(3, 'always', { config: { preVote } });
+  const cluster = new TestDriverCluster(3, 'always', { config: { preVote } });
   await cluster.startAll();
   const holder = await cluster.runUntilElected();
   const [forgetful, behind] = cluster.ids.filter((id) => id !== holder);
@@ -88,7 +88,7 @@ test('a voter that lost its disk votes again when a leader has brought it up to 
 test.each<FsyncMode>(['interval', 'never'])(
   'a new cluster with fsync=%s recovers from a power failure on all nodes',
   async (fsync) => {
-    const cluster = new TestDrivers(3, fsync);
+    const cluster = new TestDriverCluster(3, fsync);
     await cluster.startAll();
     const leader = await cluster.runUntilElected();
     expect(await cluster.request(leader, put('v'))).toMatchObject({ type: 'ok' });
@@ -104,7 +104,7 @@ test.each<FsyncMode>(['interval', 'never'])(
 );
 
 test('a majority of empty nodes bootstraps a cluster, which survives a power failure right after the election', async () => {
-  const cluster = new TestDrivers(3);
+  const cluster = new TestDriverCluster(3);
   const [first, second, third] = cluster.ids;
   await cluster.start(defined(first, 'the cluster must have three nodes'));
   await cluster.start(defined(second, 'the cluster must have three nodes'));
@@ -129,7 +129,7 @@ test('a new member that lags under load can vote once it is part of the joint co
     maxEntriesPerAppend: 1,
     maxInflightAppends: 1,
   };
-  const cluster = new TestDrivers(2, 'always', { config });
+  const cluster = new TestDriverCluster(2, 'always', { config });
   const [old, fresh] = [nodeId('n1'), nodeId('n2')];
   config.configuration = makeConfiguration([old]);
   await cluster.start(old);
@@ -176,7 +176,7 @@ async function grantsVote(
   last: [number, number],
 ): Promise<boolean> {
   takeSentMessages(node);
-  await node.receiveRaft('n3', { ...requestVote(at, ...last), transfer: true });
+  await node.receiveRaft('n3', { ...makeRequestVote(at, ...last), transfer: true });
   return takeSentMessages(node).some(
     (message) => message.type === 'vote-response' && message.granted,
   );
@@ -185,7 +185,7 @@ async function grantsVote(
 test('a node that started empty votes for no non-empty log until a leader has sent it entries', async () => {
   const node = await SingleDriver.start();
   expect(await grantsVote(node, 2, [1, 1])).toBe(false);
-  await node.receiveRaft('n2', appendEntries(3, [0, 0], {}));
+  await node.receiveRaft('n2', makeAppendEntries(3, [0, 0], {}));
   expect(await grantsVote(node, 4, [3, 1]), 'a heartbeat does not lift the restriction').toBe(
     false,
   );
@@ -193,21 +193,21 @@ test('a node that started empty votes for no non-empty log until a leader has se
 
 test('a node that started empty votes for a candidate that has the commit index reported by its leader', async () => {
   const node = await SingleDriver.start();
-  await node.receiveRaft('n2', appendEntries(1, [0, 0], {}));
-  await node.receiveRaft('n3', appendEntries(2, [0, 0], {}));
+  await node.receiveRaft('n2', makeAppendEntries(1, [0, 0], {}));
+  await node.receiveRaft('n3', makeAppendEntries(2, [0, 0], {}));
   expect(await grantsVote(node, 9, [1, 1]), 'a vote request does not lift the restriction').toBe(
     false,
   );
   await node.receiveRaft(
     'n3',
-    appendEntries(2, [0, 0], { entries: [first(2)], leaderCommit: logIndex(5) }),
+    makeAppendEntries(2, [0, 0], { entries: [first(2)], leaderCommit: logIndex(5) }),
   );
   expect(await grantsVote(node, 3, [2, 4])).toBe(false);
   expect(await grantsVote(node, 3, [2, 5])).toBe(true);
   expect(await grantsVote(node, 4, [2, 4]), 'the restriction still applies after a vote').toBe(
     false,
   );
-  await node.advanceClock(3 * ELECTION_NS.maxNs);
+  await node.advanceClock(3 * ELECTION_TIMEOUT_RANGE_NS.maxNs);
   expect(
     takeSentMessages(node).filter(({ type }) => type === 'request-vote'),
     'the node does not campaign either',
@@ -216,16 +216,16 @@ test('a node that started empty votes for a candidate that has the commit index 
 
 test('a node that started empty remembers the highest reported commit index despite reordering', async () => {
   const node = await SingleDriver.start();
-  await node.receiveRaft('n2', appendEntries(2, [0, 0], { leaderCommit: logIndex(5) }));
+  await node.receiveRaft('n2', makeAppendEntries(2, [0, 0], { leaderCommit: logIndex(5) }));
   await node.receiveRaft(
     'n2',
-    appendEntries(2, [0, 0], { entries: [first(2)], leaderCommit: logIndex(1) }),
+    makeAppendEntries(2, [0, 0], { entries: [first(2)], leaderCommit: logIndex(1) }),
   );
   expect(await grantsVote(node, 3, [2, 4])).toBe(false);
 
   const other = await SingleDriver.start();
-  const fed = appendEntries(3, [0, 0], { entries: [first(3)], leaderCommit: logIndex(5) });
-  await other.receiveRaft('n2', fed, appendEntries(2, [0, 0], {}));
+  const fed = makeAppendEntries(3, [0, 0], { entries: [first(3)], leaderCommit: logIndex(5) });
+  await other.receiveRaft('n2', fed, makeAppendEntries(2, [0, 0], {}));
   expect(await grantsVote(other, 4, [3, 5]), 'a late message from an older term is ignored').toBe(
     true,
   );
@@ -233,19 +233,19 @@ test('a node that started empty remembers the highest reported commit index desp
 
 test('a node that started empty can still regain its vote after a message with a huge term (§5.1)', async () => {
   const node = await SingleDriver.start();
-  await node.receiveRaft('n2', appendEntries(2 ** 50, [0, 0], {}));
+  await node.receiveRaft('n2', makeAppendEntries(2 ** 50, [0, 0], {}));
   const next = node.driver.status().term + 1;
   expect(next, 'the huge term was not adopted').toBeLessThan(2 ** 50);
   await node.receiveRaft(
     'n2',
-    appendEntries(next, [0, 0], { entries: [first(next)], leaderCommit: logIndex(1) }),
+    makeAppendEntries(next, [0, 0], { entries: [first(next)], leaderCommit: logIndex(1) }),
   );
   expect(await grantsVote(node, next + 1, [next, 1])).toBe(true);
 });
 
 test('a node that started empty ignores TimeoutNow', async () => {
   const node = await SingleDriver.start();
-  await node.receiveRaft('n2', appendEntries(1, [0, 0], {}));
+  await node.receiveRaft('n2', makeAppendEntries(1, [0, 0], {}));
   await node.receiveRaft('n2', { type: 'timeout-now', term: term(1) });
   expect(node.driver.status()).toMatchObject({ role: 'follower', term: 1 });
   expect(await grantsVote(node, 3, [1, 1])).toBe(false);
@@ -259,7 +259,7 @@ test.each([true, false])(
     expect(await grantsVote(voter, 2, [1, 1])).toBe(true);
 
     const standing = await SingleDriver.start({ config: { preVote } });
-    await standing.advanceClock(ELECTION_NS.maxNs);
+    await standing.advanceClock(ELECTION_TIMEOUT_RANGE_NS.maxNs);
     await standing.receiveRaft('n2', voteResponse(1, true, true));
     expect(standing.driver.status()).toMatchObject({ role: 'candidate' });
     // Without PreVote the node has no evidence that the other logs are empty too.
@@ -282,7 +282,7 @@ test('the end of the voting restriction is persisted together with the entries t
   stored.length = 0;
   await node.receiveRaft(
     'n2',
-    appendEntries(1, [0, 0], { entries: [first(1)], leaderCommit: logIndex(1) }),
+    makeAppendEntries(1, [0, 0], { entries: [first(1)], leaderCommit: logIndex(1) }),
   );
   expect(stored).toMatchObject([{ entries: [{ index: 1 }], isNewcomer: false }]);
 });

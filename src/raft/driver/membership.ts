@@ -9,7 +9,7 @@ export interface MembershipChange {
   readonly addresses: ReadonlyMap<NodeId, string>;
 }
 
-export type ChangeResponse =
+export type MembershipChangeResponse =
   /** C_new is committed at this index. */
   | { readonly type: 'ok'; readonly index: number }
   /** The request did not change the voters and never will. */
@@ -83,15 +83,15 @@ const CHANGE_RESPONSE_TYPES = [
   'ok',
   'refused',
   'unknown',
-] as const satisfies readonly ChangeResponse['type'][];
+] as const satisfies readonly MembershipChangeResponse['type'][];
 
-export function writeChangeResponse(writer: ByteWriter, answer: ChangeResponse): void {
+export function writeChangeResponse(writer: ByteWriter, answer: MembershipChangeResponse): void {
   writer.u8(CHANGE_RESPONSE_TYPES.indexOf(answer.type));
   if (answer.type === 'ok') writer.u53(answer.index);
   else writer.text(answer.error);
 }
 
-export function readChangeResponse(reader: ByteReader): ChangeResponse {
+export function readChangeResponse(reader: ByteReader): MembershipChangeResponse {
   const type = CHANGE_RESPONSE_TYPES[reader.u8()];
   if (type === undefined) throw new DecodeError('unknown membership change response type');
   return type === 'ok' ? { type, index: reader.u53() } : { type, error: reader.text() };

@@ -1,5 +1,5 @@
 import type { CoreConfig } from '../core/core-config.ts';
-import { isUpToDate, type Rules } from '../core/rules.ts';
+import { isUpToDate, type RaftSafetyRules } from '../core/rules.ts';
 import { logIndex, type LogPosition, type Message, type Ready, type Term } from '../core/types.ts';
 
 /**
@@ -19,14 +19,17 @@ import { logIndex, type LogPosition, type Message, type Ready, type Term } from 
  */
 export class EmptyDiskVotingGuard {
   readonly #config: Pick<CoreConfig, 'id' | 'preVote'>;
-  readonly #rules: Pick<Rules, 'newNodeMayVoteFor'>;
+  readonly #rules: Pick<RaftSafetyRules, 'newNodeMayVoteFor'>;
   /** The term of the newest leader; `#leaderCommit` is its highest reported commit index. */
   #term: Term | undefined;
   #leaderCommit = 0;
   /** The last position that this node may have lost; undefined until a leader sends entries. */
   #forgotten: LogPosition | undefined;
 
-  constructor(config: Pick<CoreConfig, 'id' | 'preVote'>, rules: Pick<Rules, 'newNodeMayVoteFor'>) {
+  constructor(
+    config: Pick<CoreConfig, 'id' | 'preVote'>,
+    rules: Pick<RaftSafetyRules, 'newNodeMayVoteFor'>,
+  ) {
     this.#config = config;
     this.#rules = rules;
   }
@@ -52,7 +55,7 @@ export class EmptyDiskVotingGuard {
    *
    * @param lastApplied - the last applied position after this step
    */
-  isCaughtUpAfter(ready: Ready, lastApplied: LogPosition): boolean {
+  shouldLiftVoteRestriction(ready: Ready, lastApplied: LogPosition): boolean {
     if (ready.role === 'leader' || this.#votesInFirstElection(ready)) return true;
     // The term was implausibly high, so the core dropped that message.
     if (this.#term !== undefined && this.#term > ready.term) this.#term = undefined;

@@ -2,12 +2,12 @@ import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import { term } from '../core/types.ts';
 import { encodePeerMessage } from './peer-message.ts';
-import { TestDrivers } from './testing/drivers.ts';
+import { TestDriverCluster } from './testing/drivers.ts';
 
 const MS = 1_000_000;
 
 test('a cluster elects leaders again after messages with a huge term (§5.1)', async () => {
-  const cluster = new TestDrivers(3);
+  const cluster = new TestDriverCluster(3);
   await cluster.startAll();
   const leader = await cluster.runUntilElected();
   const other = defined(
@@ -27,7 +27,7 @@ test('a cluster elects leaders again after messages with a huge term (§5.1)', a
 });
 
 test('a follower rejects 200,000 pending reads without crashing when it loses its leader', async () => {
-  const cluster = new TestDrivers(3, 'always', { requestTimeoutNs: 60_000 * MS });
+  const cluster = new TestDriverCluster(3, 'always', { requestTimeoutNs: 60_000 * MS });
   await cluster.startAll();
   const leader = await cluster.runUntilElected();
   const follower = defined(

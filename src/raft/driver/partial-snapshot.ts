@@ -23,7 +23,7 @@ function wrapDiskFull(error: unknown): unknown {
 }
 
 /** A snapshot in a temporary file, which is renamed once it is complete and durable. */
-export class PartialSnapshot {
+export class TemporarySnapshotFile {
   readonly #disk: Disk;
   readonly #name: string;
   #unsynced = 0;

@@ -3,7 +3,7 @@ import { ByteReader, ByteWriter, DecodeError } from '../../lib/bytes.ts';
 import type { Message } from '../core/types.ts';
 import { readMessage, writeMessage } from './codec.ts';
 import {
-  type ChangeResponse,
+  type MembershipChangeResponse,
   type MembershipChange,
   readMembershipChange,
   readChangeResponse,
@@ -25,7 +25,11 @@ export type PeerMessage =
   | { readonly type: 'forward'; readonly id: number; readonly request: Request }
   | { readonly type: 'answer'; readonly id: number; readonly answer: StoreResponse }
   | { readonly type: 'forward-change'; readonly id: number; readonly change: MembershipChange }
-  | { readonly type: 'change-answer'; readonly id: number; readonly answer: ChangeResponse };
+  | {
+      readonly type: 'change-answer';
+      readonly id: number;
+      readonly answer: MembershipChangeResponse;
+    };
 
 const PEER_MESSAGE_TYPES = [
   'raft',

@@ -5,10 +5,10 @@ import { type Configuration, makeConfiguration } from '../core/configuration.ts'
 import { encodeConfiguration } from '../core/configuration-codec.ts';
 import { PAPER_RULES } from '../core/rules.ts';
 import { type Entry, logIndex, nodeId, term } from '../core/types.ts';
-import type { ChangeResponse } from './membership.ts';
+import type { MembershipChangeResponse } from './membership.ts';
 import { PendingRequests } from './pending.ts';
 import type { Request } from './requests.ts';
-import { TestDrivers } from './testing/drivers.ts';
+import { TestDriverCluster } from './testing/drivers.ts';
 
 const MS = 1_000_000;
 const [n1, n2] = [nodeId('n1'), nodeId('n2')];
@@ -16,7 +16,7 @@ const C_NEW = makeConfiguration([n1, n2]);
 const C_OLD_NEW = makeConfiguration([n1, n2], { outgoing: [n1] });
 
 function makeFixture() {
-  const answers: ChangeResponse[] = [];
+  const answers: MembershipChangeResponse[] = [];
   const pending = new PendingRequests({
     rules: PAPER_RULES,
     requestTimeoutNs: 10,
@@ -24,7 +24,7 @@ function makeFixture() {
     random: makeRandom('changes'),
     ok: () => ({ type: 'unknown', error: 'no command is applied here' }),
   });
-  const done = (answer: ChangeResponse): void => void answers.push(answer);
+  const done = (answer: MembershipChangeResponse): void => void answers.push(answer);
   /** Registers a change whose deciding entry was appended at `index`. */
   const appended = (index: number): void => {
     pending.trackChangeEntry({
@@ -98,7 +98,7 @@ test('a forwarded membership change accepts a response only from its target, and
   const [first, second] = [pending.addChange(0, done, n2), pending.addChange(10, done, n2)];
   expect(second).not.toBe(first);
   expect(pending).toMatchObject({ deadlineNs: 100, size: 2 });
-  const answer: ChangeResponse = { type: 'ok', index: 3 };
+  const answer: MembershipChangeResponse = { type: 'ok', index: 3 };
   pending.respondToChangeFromPeer(n1, second, answer);
   expect(answers).toEqual([]);
   pending.respondToChangeFromPeer(n2, second, answer);
@@ -118,7 +118,7 @@ test('a membership change that commits after its timeout gets no second response
 });
 
 test('a deposed leader that catches up by snapshot does not mistake a later change for its own (§6, §7)', async () => {
-  const cluster = new TestDrivers(3, 'always', { snapshots: { threshold: 10, trailing: 0 } });
+  const cluster = new TestDriverCluster(3, 'always', { snapshots: { threshold: 10, trailing: 0 } });
   await cluster.startAll();
   const old = await cluster.runUntilElected();
   const [other1 = old, other2 = old] = cluster.ids.filter((id) => id !== old);
@@ -131,7 +131,7 @@ test('a deposed leader that catches up by snapshot does not mistake a later chan
     isCut ||= cluster.driver(old).configuration.outgoing.length > 0;
     return isOver || !isCut || (from !== old && to !== old);
   };
-  const first: ChangeResponse[] = [];
+  const first: MembershipChangeResponse[] = [];
   const requested = { voters: [old, other1], addresses: new Map() };
   cluster.driver(old).changeMembers(requested, (answer) => void first.push(answer));
   await cluster.runUntil(() => leads() && cluster.driver(old).status().role !== 'leader');
@@ -144,7 +144,7 @@ test('a deposed leader that catches up by snapshot does not mistake a later chan
   isOver = true;
   await cluster.runUntil(() => cluster.driver(old).status().snapshot.installed === 1);
   // The new leader makes a different change.
-  const second: ChangeResponse[] = [];
+  const second: MembershipChangeResponse[] = [];
   const made = { voters: [old, other2], addresses: new Map() };
   cluster.driver(leader).changeMembers(made, (answer) => void second.push(answer));
   await cluster.runUntil(() => second.length > 0);

@@ -1,12 +1,12 @@
 import type { Random } from '../../lib/prng.ts';
 import { isJoint } from '../core/configuration.ts';
 import { decodeConfiguration } from '../core/configuration-codec.ts';
-import type { Rules } from '../core/rules.ts';
+import type { RaftSafetyRules } from '../core/rules.ts';
 import type { Entry, LogIndex, LogPosition, NodeId, RequestId } from '../core/types.ts';
-import type { Datum } from '../kv/datum.ts';
+import type { JsonResponseValue } from '../kv/datum.ts';
 import type { ApplyOutcome } from '../kv/state-machine.ts';
 import { SequentialKeyMap } from './consecutive-map.ts';
-import type { ChangeResponse } from './membership.ts';
+import type { MembershipChangeResponse } from './membership.ts';
 import type { StoreResponse, Request } from './requests.ts';
 
 export const TIMEOUT_MESSAGE = 'no answer from the cluster in time';
@@ -22,20 +22,20 @@ interface PendingRequest {
 }
 
 interface PendingMembershipChange {
-  readonly done: (response: ChangeResponse) => void;
+  readonly done: (response: MembershipChangeResponse) => void;
   readonly deadlineNs: number;
   readonly forwardedTo: NodeId | undefined;
 }
 
 /** The log position that decides the outcome of a request. */
-type AwaitedEntry = LogPosition & { readonly id: RequestId };
+type RequestLogPosition = LogPosition & { readonly id: RequestId };
 
 const LEADER_CHANGED_MESSAGE = 'another leader took over meanwhile';
 const NOT_COMMITTED_MESSAGE = 'another leader took over and the entry was not committed';
 const LOG_REPLACED_MESSAGE = 'a snapshot took the place of the log where this was proposed';
 
 export interface PendingRequestsOptions {
-  readonly rules: Pick<Rules, 'snapshotHidesOutcome'>;
+  readonly rules: Pick<RaftSafetyRules, 'snapshotHidesOutcome'>;
   readonly requestTimeoutNs: number;
   readonly changeTimeoutNs: number;
   /**
@@ -44,7 +44,7 @@ export interface PendingRequestsOptions {
    */
   readonly random: Random;
   /** Builds the response to a command that was just applied. */
-  readonly ok: (value: Datum, applied: boolean) => StoreResponse;
+  readonly ok: (value: JsonResponseValue, applied: boolean) => StoreResponse;
 }
 
 /**
@@ -61,9 +61,9 @@ export class PendingRequests {
   /** Changes can wait for an hour, which would bloat the ring buffer, so they have a map. */
   readonly #changes = new Map<RequestId, PendingMembershipChange>();
   /** The request that waits for each unapplied log index. */
-  readonly #entries = new Map<LogIndex, AwaitedEntry>();
+  readonly #entries = new Map<LogIndex, RequestLogPosition>();
   /** The membership change whose entry this node appended. There is at most one at a time (§6). */
-  #activeChange: AwaitedEntry | undefined;
+  #activeChange: RequestLogPosition | undefined;
   /** The deadline of the oldest request, cached because every turn reads it. */
   #deadlineNs = Infinity;
   #held = 0;
@@ -88,7 +88,7 @@ export class PendingRequests {
 
   addChange(
     nowNs: number,
-    done: (response: ChangeResponse) => void,
+    done: (response: MembershipChangeResponse) => void,
     forwardedTo?: NodeId,
   ): RequestId {
     const id = this.#requests.reserve();
@@ -102,7 +102,7 @@ export class PendingRequests {
     if (this.#requests.get(id)?.forwardedTo === peer) this.respond(id, response);
   }
 
-  respondToChangeFromPeer(peer: NodeId, id: RequestId, response: ChangeResponse): void {
+  respondToChangeFromPeer(peer: NodeId, id: RequestId, response: MembershipChangeResponse): void {
     if (this.#changes.get(id)?.forwardedTo === peer) this.respondToChange(id, response);
   }
 
@@ -135,14 +135,14 @@ export class PendingRequests {
     return this.#requests.get(id)?.request;
   }
 
-  trackProposalEntry(entry: AwaitedEntry): void {
+  trackProposalEntry(entry: RequestLogPosition): void {
     const before = this.#entries.get(entry.index);
     this.#entries.set(entry.index, entry);
     if (before !== undefined)
       this.respond(before.id, { type: 'unknown', error: LEADER_CHANGED_MESSAGE });
   }
 
-  trackChangeEntry(change: AwaitedEntry): void {
+  trackChangeEntry(change: RequestLogPosition): void {
     const before = this.#activeChange;
     this.#activeChange = change;
     if (before !== undefined)
@@ -166,7 +166,7 @@ export class PendingRequests {
   }
 
   /** SAFETY (Raft §6): once C_old,new is committed every later leader has it, and appends C_new. */
-  #onMembershipEntryApplied({ id, index, term }: AwaitedEntry, entry: Entry): void {
+  #onMembershipEntryApplied({ id, index, term }: RequestLogPosition, entry: Entry): void {
     if (entry.index < index) return;
     if (entry.index === index && entry.term !== term) {
       this.#activeChange = undefined;
@@ -203,7 +203,7 @@ export class PendingRequests {
     waiting.done(response);
   }
 
-  respondToChange(id: RequestId, response: ChangeResponse): void {
+  respondToChange(id: RequestId, response: MembershipChangeResponse): void {
     const waiting = this.#changes.get(id);
     if (waiting === undefined) return;
     this.#changes.delete(id);

@@ -3,9 +3,14 @@ import { defined } from '../../lib/assert.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { nodeId } from '../core/types.ts';
 import type { Request } from './requests.ts';
-import { TestDrivers } from './testing/drivers.ts';
+import { TestDriverCluster } from './testing/drivers.ts';
 import type { FsyncMode } from './wal.ts';
-import { encodeBatch, parseSegmentName, type BatchMetadata, WalDamage } from './wal-segments.ts';
+import {
+  encodeBatch,
+  parseSegmentName,
+  type BatchSaltAndSyncMark,
+  WalDamage,
+} from './wal-segments.ts';
 
 const MS = 1_000_000;
 const n1 = nodeId('n1');
@@ -17,8 +22,8 @@ const put = (key: string, value: string): Request => ({
 });
 const read = (key: string): Request => ({ type: 'read', key, consistency: 'linearizable' });
 
-async function startSingleNode(fsync: FsyncMode = 'always'): Promise<TestDrivers> {
-  const cluster = new TestDrivers(1, fsync);
+async function startSingleNode(fsync: FsyncMode = 'always'): Promise<TestDriverCluster> {
+  const cluster = new TestDriverCluster(1, fsync);
   await cluster.startAll();
   await cluster.runUntilElected();
   expect(await cluster.request(n1, put('a', 'b'))).toMatchObject({ type: 'ok' });
@@ -27,7 +32,7 @@ async function startSingleNode(fsync: FsyncMode = 'always'): Promise<TestDrivers
 
 /** Simulates a power failure while the value is being written. */
 async function tornWhileWriting(
-  cluster: TestDrivers,
+  cluster: TestDriverCluster,
   value: string,
   survives: (unsynced: Uint8Array) => Uint8Array,
 ): Promise<void> {
@@ -37,7 +42,7 @@ async function tornWhileWriting(
   cluster.crash(n1, survives);
 }
 
-async function startAgain(cluster: TestDrivers): Promise<void> {
+async function startAgain(cluster: TestDriverCluster): Promise<void> {
   await cluster.start(n1);
   await cluster.runUntilElected();
 }
@@ -47,7 +52,9 @@ function forgedBatch(isSealed: boolean): string {
   for (let low = 1; ; low++) {
     const ascii = (low & 0x7f) | ((low & 0x3f80) << 1) | ((low & 0x1fc000) << 2);
     const number = 0x7f * 2 ** 32 + ascii;
-    const seal: BatchMetadata | undefined = isSealed ? { salt: ascii, synced: number } : undefined;
+    const seal: BatchSaltAndSyncMark | undefined = isSealed
+      ? { salt: ascii, synced: number }
+      : undefined;
     const bytes = encodeBatch(number, () => {}, seal);
     if (bytes.every((byte) => byte < 0x80)) return String.fromCharCode(...bytes);
   }
@@ -112,7 +119,7 @@ test.each<FsyncMode>(['interval', 'never'])(
       return left;
     };
     const snapshots = { threshold: 7, trailing: 3 };
-    const cluster = new TestDrivers(1, fsync, { snapshots, segmentBytesMax: 30_000 });
+    const cluster = new TestDriverCluster(1, fsync, { snapshots, segmentBytesMax: 30_000 });
     await cluster.startAll();
     for (let incarnation = 0; incarnation < 60; incarnation++) {
       await cluster.runUntilElected();

@@ -1,6 +1,6 @@
 import { assertNever } from '../../lib/assert.ts';
 import type { ConfirmedRead, Input, LogPosition, NodeId, Ready, RequestId } from '../core/types.ts';
-import type { Datum } from '../kv/datum.ts';
+import type { JsonResponseValue } from '../kv/datum.ts';
 import { encodeStamped } from '../kv/stamped-command.ts';
 import type { StateMachine } from '../kv/state-machine.ts';
 import { ProposalBatcher } from './batch-delay.ts';
@@ -8,12 +8,12 @@ import type { DriverOptions } from './driver-options.ts';
 import { EntryTimestampClock } from './log-clock.ts';
 import {
   CHANGE_REJECTION_MESSAGES,
-  type ChangeResponse,
+  type MembershipChangeResponse,
   type MembershipChange,
 } from './membership.ts';
 import { encodePeerMessage, type PeerMessage } from './peer-message.ts';
 import { PendingRequests } from './pending.ts';
-import type { Consistency, Request, StoreResponse } from './requests.ts';
+import type { ReadConsistencyLevel, Request, StoreResponse } from './requests.ts';
 
 /** The latest output of the core and the applied state. Only the driver changes them. */
 export interface DriverState {
@@ -41,7 +41,7 @@ const UNCONFIRMED_READ_RESPONSE: StoreResponse = {
   error: 'no leader confirmed the read',
 };
 
-function noConnectionResponse(leader: NodeId): StoreResponse & ChangeResponse {
+function noConnectionResponse(leader: NodeId): StoreResponse & MembershipChangeResponse {
   return { type: 'refused', error: `no connection to ${leader}` };
 }
 
@@ -66,7 +66,11 @@ export class RequestRouter {
     refused: 0,
     unknown: 0,
   };
-  readonly readCounts: Record<Consistency, number> = { linearizable: 0, stale: 0, lease: 0 };
+  readonly readCounts: Record<ReadConsistencyLevel, number> = {
+    linearizable: 0,
+    stale: 0,
+    lease: 0,
+  };
   readonly #options: DriverOptions;
   readonly #state: Readonly<DriverState>;
   readonly #driver: DriverCallbacks;
@@ -117,7 +121,7 @@ export class RequestRouter {
     this.#forwardToLeader(leader, id, request);
   }
 
-  changeMembers(change: MembershipChange, done: (answer: ChangeResponse) => void): void {
+  changeMembers(change: MembershipChange, done: (answer: MembershipChangeResponse) => void): void {
     const { leader } = this.#state.ready;
     if (leader === undefined) return done({ type: 'refused', error: 'no leader is known here' });
     if (leader === this.#options.config.id) return this.#handleChangeLocally(change, done);
@@ -215,7 +219,10 @@ export class RequestRouter {
   }
 
   /** Rejects a new voter without a known address at once, since it could never catch up. */
-  #handleChangeLocally(change: MembershipChange, done: (answer: ChangeResponse) => void): void {
+  #handleChangeLocally(
+    change: MembershipChange,
+    done: (answer: MembershipChangeResponse) => void,
+  ): void {
     const { network, scheduler, config } = this.#options;
     const { addresses } = this.#state.ready.configuration;
     const unreachableVoter = change.voters.find(
@@ -290,7 +297,7 @@ export class RequestRouter {
     return this.#successResponse(this.#state.machine.read(key, of), true);
   }
 
-  #successResponse(value: Datum, applied: boolean): StoreResponse {
+  #successResponse(value: JsonResponseValue, applied: boolean): StoreResponse {
     return {
       type: 'ok',
       value,

@@ -2,9 +2,9 @@ import { assertNever } from '../../lib/assert.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../lib/bytes.ts';
 import { type NodeId, nodeId } from '../core/types.ts';
 import { type Command, decodeCommand, encodeCommand } from '../kv/commands.ts';
-import { type Datum, readDatum, writeDatum } from '../kv/datum.ts';
+import { type JsonResponseValue, readDatum, writeDatum } from '../kv/datum.ts';
 import { readRefusalReason, type RefusalReason, writeRefusalReason } from '../kv/result.ts';
-import { type ReadableObjectType, READABLE_OBJECT_TYPES } from '../kv/state-machine.ts';
+import { type ReadableDataStructure, READABLE_OBJECT_TYPES } from '../kv/state-machine.ts';
 
 /**
  * The read consistency levels. `linearizable` uses ReadIndex. `stale` reads the local state.
@@ -12,7 +12,7 @@ import { type ReadableObjectType, READABLE_OBJECT_TYPES } from '../kv/state-mach
  * falls back to ReadIndex without a lease. The wire format encodes the position in this list.
  */
 export const READ_CONSISTENCY_LEVELS = ['linearizable', 'stale', 'lease'] as const;
-export type Consistency = (typeof READ_CONSISTENCY_LEVELS)[number];
+export type ReadConsistencyLevel = (typeof READ_CONSISTENCY_LEVELS)[number];
 
 /** Identifies a write by its session and sequence number (thesis §6.3). */
 export interface SessionSequenceNumber {
@@ -33,9 +33,9 @@ export type Request =
   | {
       readonly type: 'read';
       /** The type of the object to read. Defaults to `value`. */
-      readonly of?: ReadableObjectType;
+      readonly of?: ReadableDataStructure;
       readonly key: string;
-      readonly consistency: Consistency;
+      readonly consistency: ReadConsistencyLevel;
     }
   /** Transfers leadership, by default to the most up-to-date voter, and returns the leader. */
   | { readonly type: 'transfer'; readonly to: NodeId | undefined };
@@ -51,7 +51,7 @@ export type StoreResponse =
   | ({
       readonly type: 'ok';
       /** The value read or the command's result; null for an absent key and for most commands. */
-      readonly value: Datum;
+      readonly value: JsonResponseValue;
       /** False if a command's condition did not hold; true for reads. */
       readonly applied: boolean;
     } & ServingNodeInfo)
@@ -96,14 +96,14 @@ export function readRequest(reader: ByteReader): Request {
   const form = reader.u8();
   switch (form) {
     case REQUEST_TAGS.command:
-      return { type: 'command', command: decodeCommand(reader.blockInPlace()) };
+      return { type: 'command', command: decodeCommand(reader.readLengthPrefixedView()) };
     case REQUEST_TAGS.transfer: {
       const to = reader.text();
       return { type: 'transfer', to: to === '' ? undefined : nodeId(to) };
     }
     case REQUEST_TAGS.commandOfSession: {
       const session = { id: reader.u53(), sequence: reader.u53(), acknowledged: reader.u53() };
-      return { type: 'command', command: decodeCommand(reader.blockInPlace()), session };
+      return { type: 'command', command: decodeCommand(reader.readLengthPrefixedView()), session };
     }
     case REQUEST_TAGS.readValue:
       return { type: 'read', ...readKeyAndConsistency(reader) };
@@ -117,7 +117,10 @@ export function readRequest(reader: ByteReader): Request {
   }
 }
 
-function readKeyAndConsistency(reader: ByteReader): { key: string; consistency: Consistency } {
+function readKeyAndConsistency(reader: ByteReader): {
+  key: string;
+  consistency: ReadConsistencyLevel;
+} {
   const consistency = READ_CONSISTENCY_LEVELS[reader.u8()];
   if (consistency === undefined) throw new DecodeError('unknown read consistency');
   return { key: reader.text(), consistency };

@@ -4,7 +4,7 @@ import type { NodeId } from '../core/types.ts';
 import type { Command } from '../kv/commands.ts';
 import { EntryTimestampClock } from './log-clock.ts';
 import type { StoreResponse, Request } from './requests.ts';
-import { TestDrivers } from './testing/drivers.ts';
+import { TestDriverCluster } from './testing/drivers.ts';
 
 const MS = 1_000_000;
 const INCR: Command = { type: 'incr', key: 'n', by: 1 };
@@ -16,7 +16,7 @@ function write(id: number, sequence: number, command: Command = INCR): Request {
 
 /** Starts three nodes, elects a leader and opens a session with the given expiry. */
 async function begin(expiryMs: number) {
-  const drivers = new TestDrivers(3);
+  const drivers = new TestDriverCluster(3);
   await drivers.startAll();
   const leader = await drivers.runUntilElected();
   const opened = await drivers.request(leader, {

@@ -3,15 +3,15 @@ import { defined } from '../../lib/assert.ts';
 import { makeConfiguration } from '../core/configuration.ts';
 import {
   appendAck,
-  appendEntries,
-  installSnapshot,
-  requestVote,
+  makeAppendEntries,
+  makeFirstSnapshotChunk,
+  makeRequestVote,
   voteResponse,
 } from '../core/testing/messages.ts';
-import { ELECTION_NS, HEARTBEAT_NS } from '../core/testing/network.ts';
+import { ELECTION_TIMEOUT_RANGE_NS, HEARTBEAT_NS } from '../core/testing/network.ts';
 import { type Entry, logIndex, type Message, nodeId, term } from '../core/types.ts';
 import { decodeStamped, encodeStamped } from '../kv/stamped-command.ts';
-import type { ChangeResponse, MembershipChange } from './membership.ts';
+import type { MembershipChangeResponse, MembershipChange } from './membership.ts';
 import { encodePeerMessage } from './peer-message.ts';
 import type { DriverObserver } from './ports.ts';
 import type { Request } from './requests.ts';
@@ -108,7 +108,10 @@ test('a write is rejected when another entry is committed at its index (§5.3)',
   const answers = single.submit(put('mine'));
   await single.runUntilIdle();
   const entries = [putEntry(2, 2, 'theirs')];
-  await single.receiveRaft('n2', appendEntries(2, [1, 1], { entries, leaderCommit: logIndex(2) }));
+  await single.receiveRaft(
+    'n2',
+    makeAppendEntries(2, [1, 1], { entries, leaderCommit: logIndex(2) }),
+  );
   expect(answers).toMatchObject([{ type: 'refused' }]);
   const [stale] = single.submit(read('stale'));
   expect(stale).toMatchObject({ type: 'ok', value: 'theirs', appliedIndex: 2 });
@@ -121,7 +124,7 @@ test('a follower forwards writes to its leader and serves stale reads itself (th
     { type: 'refused', error: 'no leader is known here' },
   ]);
   expect(single.submit(read('stale'))).toMatchObject([{ type: 'ok', value: null }]);
-  await single.receiveRaft('n2', appendEntries(1, [0, 0], {}));
+  await single.receiveRaft('n2', makeAppendEntries(1, [0, 0], {}));
   single.sent.length = 0;
   const answers = single.submit(put('v'));
   const [forward] = single.takeForwardedTo('n2');
@@ -139,7 +142,7 @@ test('a follower forwards writes to its leader and serves stale reads itself (th
 test('a follower requests a lease read only for lease consistency (thesis §6.4.1)', async () => {
   for (const consistency of ['lease', 'linearizable'] as const) {
     const single = await SingleDriver.start();
-    await single.receiveRaft('n2', appendEntries(1, [0, 0], {}));
+    await single.receiveRaft('n2', makeAppendEntries(1, [0, 0], {}));
     single.submit(read(consistency));
     await single.runUntilIdle();
     const lease = consistency === 'lease';
@@ -176,7 +179,10 @@ test('an installed snapshot replaces log and state, and the writes it covers get
 
 test('a snapshot that was renamed just before a crash replaces the log at startup (§7)', async () => {
   const before = await SingleDriver.start({ segmentBytesMax: 1 });
-  await before.receiveRaft('n2', appendEntries(1, [0, 0], { entries: [putEntry(1, 1, 'old')] }));
+  await before.receiveRaft(
+    'n2',
+    makeAppendEntries(1, [0, 0], { entries: [putEntry(1, 1, 'old')] }),
+  );
   before.driver.stop();
   const disk = before.disk.afterCrash();
   disk.append(snapshotName(positionAt(9)), snapshotOf(positionAt(9)));
@@ -193,10 +199,10 @@ test('a snapshot that was renamed just before a crash replaces the log at startu
   expect([...disk.files.keys()]).not.toContain('snapshot-received-1.part');
   await single.receiveRaft(
     'n2',
-    appendEntries(3, [9, 3], { entries: [{ ...putEntry(10, 3, 'new') }] }),
+    makeAppendEntries(3, [9, 3], { entries: [{ ...putEntry(10, 3, 'new') }] }),
   );
   single.sent.length = 0;
-  await single.receiveRaft('n3', requestVote(2, 9, 99));
+  await single.receiveRaft('n3', makeRequestVote(2, 9, 99));
   expect(single.sent, 'no write is pending').toHaveLength(1);
   single.driver.stop();
   // The snapshot, the new log base and the term are all durable.
@@ -210,17 +216,17 @@ test('a snapshot that was renamed just before a crash replaces the log at startu
 
 test('vote responses wait for a slow fsync and are then sent without duplicates (§5.2)', async () => {
   const single = await SingleDriver.start();
-  await single.advanceClock(ELECTION_NS.minNs);
+  await single.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs);
   const gate = Promise.withResolvers<void>();
   single.disk.gate = gate.promise;
   single.sent.length = 0;
-  await single.receiveRaft('n2', requestVote(5, 0, 0));
-  await single.receiveRaft('n3', requestVote(5, 0, 0));
-  await single.receiveRaft('n3', requestVote(5, 0, 0, true));
-  await single.receiveRaft('n2', requestVote(5, 0, 0), requestVote(5, 0, 0, true));
-  await single.receiveRaft('n2', requestVote(6, 0, 0));
-  await single.receiveRaft('n3', requestVote(6, 0, 0));
-  await single.receiveRaft('n3', requestVote(6, 0, 0));
+  await single.receiveRaft('n2', makeRequestVote(5, 0, 0));
+  await single.receiveRaft('n3', makeRequestVote(5, 0, 0));
+  await single.receiveRaft('n3', makeRequestVote(5, 0, 0, true));
+  await single.receiveRaft('n2', makeRequestVote(5, 0, 0), makeRequestVote(5, 0, 0, true));
+  await single.receiveRaft('n2', makeRequestVote(6, 0, 0));
+  await single.receiveRaft('n3', makeRequestVote(6, 0, 0));
+  await single.receiveRaft('n3', makeRequestVote(6, 0, 0));
   expect(single.sent).toEqual([]);
   expect(single.driver.status().queues.held).toBe(6);
   gate.resolve();
@@ -235,19 +241,19 @@ test('vote responses wait for a slow fsync and are then sent without duplicates 
     sentTo(n3, voteResponse(6, false)),
   ]);
   expect(single.driver.status().queues.held).toBe(0);
-  await single.receiveRaft('n3', requestVote(6, 0, 0));
+  await single.receiveRaft('n3', makeRequestVote(6, 0, 0));
   expect(single.sent, 'this response needs no write').toHaveLength(7);
 });
 
 test('a candidate with a slow disk sends each peer one vote request (§5.2)', async () => {
   const single = await SingleDriver.start();
-  await single.advanceClock(ELECTION_NS.maxNs);
+  await single.advanceClock(ELECTION_TIMEOUT_RANGE_NS.maxNs);
   const gate = Promise.withResolvers<void>();
   single.disk.gate = gate.promise;
   single.sent.length = 0;
   await single.receiveRaft('n2', voteResponse(1, true, true));
   await single.advanceClock(3 * HEARTBEAT_NS);
-  await single.receiveRaft('n2', requestVote(1, 0, 0));
+  await single.receiveRaft('n2', makeRequestVote(1, 0, 0));
   expect(single.sent).toEqual([]);
   gate.resolve();
   await single.runUntilIdle();
@@ -262,12 +268,12 @@ const CHANGE: MembershipChange = { voters: [nodeId('n1'), n2], addresses: new Ma
 
 test('a follower forwards a membership change to its leader, or rejects it without a leader (§6)', async () => {
   const single = await SingleDriver.start({ changeTimeoutNs: 7 });
-  const answers: ChangeResponse[] = [];
+  const answers: MembershipChangeResponse[] = [];
   const ask = (change = CHANGE): void =>
     single.driver.changeMembers(change, (answer) => answers.push(answer));
   ask();
   expect(answers.splice(0)).toEqual([{ type: 'refused', error: 'no leader is known here' }]);
-  await single.receiveRaft('n2', appendEntries(1, [0, 0], {}));
+  await single.receiveRaft('n2', makeAppendEntries(1, [0, 0], {}));
   single.sent.length = 0;
   ask();
   const [forward] = single.takeForwardedTo('n2');
@@ -286,7 +292,7 @@ test('a follower forwards a membership change to its leader, or rejects it witho
 test('a leader performs local and forwarded membership changes, and requires addresses for new members (§6)', async () => {
   const single = await SingleDriver.start();
   await single.winElection();
-  const answers: ChangeResponse[] = [];
+  const answers: MembershipChangeResponse[] = [];
   const ask = (change: MembershipChange): void =>
     single.driver.changeMembers(change, (answer) => answers.push(answer));
   ask({ ...CHANGE, voters: [nodeId('n1'), nodeId('n9')] });
@@ -322,7 +328,7 @@ test('a write held during a leadership transfer is forwarded to the new leader (
   await single.runUntilIdle();
   expect([answers, transferred]).toEqual([[], []]);
   single.sent.length = 0;
-  await single.receiveRaft('n2', appendEntries(2, [1, 1], {}));
+  await single.receiveRaft('n2', makeAppendEntries(2, [1, 1], {}));
   expect(transferred).toMatchObject([{ type: 'ok', value: 'n2' }]);
   expect(single.takeForwardedTo('n2')).toMatchObject([{ type: 'forward', request: put('v') }]);
 });
@@ -333,7 +339,7 @@ test('the old leader commits a held write after the leadership transfer fails (t
   const transferred = single.submit({ type: 'transfer', to: n3 });
   await single.runUntilIdle();
   const answers = single.submit(put('v'));
-  await single.advanceClock(ELECTION_NS.minNs - 1);
+  await single.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs - 1);
   await single.receiveRaft('n2', appendAck(1, 1));
   expect([answers, transferred]).toEqual([[], []]);
   await single.advanceClock(1);
@@ -351,7 +357,7 @@ test('requests held during a leadership transfer are rejected if no new leader a
   expect(single.driver.status()).toMatchObject({ role: 'follower', leader: undefined });
   const answers = single.submit(put('v'), read('linearizable'));
   expect(answers).toEqual([]);
-  await single.advanceClock(ELECTION_NS.minNs);
+  await single.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs);
   expect(answers).toEqual([
     { type: 'refused', error: 'no leader is known here' },
     { type: 'refused', error: 'no leader is known here' },
@@ -400,16 +406,16 @@ test.each([true, false])(
   'a stopped node sends nothing and reports no error (pending fsync fails: %s)',
   async (fails) => {
     const single = await SingleDriver.start();
-    await single.advanceClock(ELECTION_NS.minNs);
+    await single.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs);
     const gate = Promise.withResolvers<void>();
     single.disk.gate = gate.promise;
-    await single.receiveRaft('n2', requestVote(5, 0, 0));
+    await single.receiveRaft('n2', makeRequestVote(5, 0, 0));
     single.sent.length = 0;
     single.driver.stop();
     single.disk.failsNextSync = fails;
     gate.resolve();
-    await single.receiveRaft('n3', requestVote(6, 0, 0));
-    await single.advanceClock(ELECTION_NS.maxNs);
+    await single.receiveRaft('n3', makeRequestVote(6, 0, 0));
+    await single.advanceClock(ELECTION_TIMEOUT_RANGE_NS.maxNs);
     expect(single.sent).toEqual([]);
     expect(single.fatal).toEqual([]);
     expect(single.driver.status().term).toBe(5);
@@ -419,9 +425,12 @@ test.each([true, false])(
 test('a fatal error is reported once and stops the node', async () => {
   const single = await SingleDriver.start();
   const entries = [putEntry(1, 1, 'v')];
-  await single.receiveRaft('n2', appendEntries(1, [0, 0], { entries, leaderCommit: logIndex(1) }));
-  await single.receiveRaft('n3', appendEntries(3, [1, 2], {}));
-  await single.receiveRaft('n3', appendEntries(3, [1, 2], {}));
+  await single.receiveRaft(
+    'n2',
+    makeAppendEntries(1, [0, 0], { entries, leaderCommit: logIndex(1) }),
+  );
+  await single.receiveRaft('n3', makeAppendEntries(3, [1, 2], {}));
+  await single.receiveRaft('n3', makeAppendEntries(3, [1, 2], {}));
   expect(single.fatal).toMatchObject([{ message: expect.stringContaining('from n3') }]);
 });
 
@@ -433,7 +442,7 @@ test('onConfiguration is called once per configuration (§6)', async () => {
 
 test('a forwarded request has an unknown outcome after the request timeout (thesis §6.3)', async () => {
   const single = await SingleDriver.start({ requestTimeoutNs: 7 });
-  await single.receiveRaft('n2', appendEntries(1, [0, 0], {}));
+  await single.receiveRaft('n2', makeAppendEntries(1, [0, 0], {}));
   const answers = single.submit(put('v'));
   await single.advanceClock(6);
   expect(answers).toEqual([]);
@@ -443,7 +452,7 @@ test('a forwarded request has an unknown outcome after the request timeout (thes
 
 test('a confirmed read waits for its read index, and an unconfirmed read is rejected (thesis §6.4)', async () => {
   const single = await SingleDriver.start();
-  await single.receiveRaft('n2', appendEntries(1, [0, 0], {}));
+  await single.receiveRaft('n2', makeAppendEntries(1, [0, 0], {}));
   single.sent.length = 0;
   const answers = single.submit(read('linearizable'));
   await single.runUntilIdle();
@@ -455,21 +464,24 @@ test('a confirmed read waits for its read index, and an unconfirmed read is reje
   await single.receiveRaft('n2', { ...answer, readIndex: logIndex(1), lease: false });
   expect(answers).toEqual([]);
   const entries = [putEntry(1, 1, 'v')];
-  await single.receiveRaft('n2', appendEntries(1, [0, 0], { entries, leaderCommit: logIndex(1) }));
+  await single.receiveRaft(
+    'n2',
+    makeAppendEntries(1, [0, 0], { entries, leaderCommit: logIndex(1) }),
+  );
   expect(answers.splice(0)).toMatchObject([{ type: 'ok', value: 'v' }]);
 
   const refused = single.submit(read('linearizable'));
-  await single.advanceClock(ELECTION_NS.maxNs);
+  await single.advanceClock(ELECTION_TIMEOUT_RANGE_NS.maxNs);
   expect(refused).toEqual([{ type: 'refused', error: 'no leader confirmed the read' }]);
 });
 
 test('a read that would wait for a snapshot transfer is rejected (RATIS-2511)', async () => {
   const single = await SingleDriver.start();
-  await single.receiveRaft('n2', appendEntries(3, [0, 0], {}));
+  await single.receiveRaft('n2', makeAppendEntries(3, [0, 0], {}));
   single.sent.length = 0;
   const answers = single.submit(read('linearizable'));
   await single.runUntilIdle();
-  await single.receiveRaft('n2', installSnapshot(3, positionAt(9)));
+  await single.receiveRaft('n2', makeFirstSnapshotChunk(3, positionAt(9)));
   expect(answers).toEqual([]);
   const answer = {
     type: 'read-index-response',
@@ -506,7 +518,7 @@ test('a lease read is not served if the lease expires between the step and the r
   const served = single.submit(read('lease'));
   await single.runUntilIdle();
   expect(served).toMatchObject([{ type: 'ok' }]);
-  stoodStillNs = ELECTION_NS.minNs - 10;
+  stoodStillNs = ELECTION_TIMEOUT_RANGE_NS.minNs - 10;
   const late = single.submit(read('lease'));
   await single.runUntilIdle();
   expect(late).toEqual([]);
@@ -525,12 +537,12 @@ test('a leader that is deposed in the turn in which a write arrives rejects the 
 
 test('syncing a vote does not acknowledge an entry of a later write (§5.3)', async () => {
   const single = await SingleDriver.start();
-  await single.advanceClock(ELECTION_NS.minNs);
+  await single.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs);
   const [vote5, entry] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   single.disk.gate = vote5.promise;
   single.sent.length = 0;
-  await single.receiveRaft('n2', requestVote(5, 0, 0));
-  await single.receiveRaft('n2', appendEntries(5, [0, 0], { entries: [putEntry(1, 5, 'v')] }));
+  await single.receiveRaft('n2', makeRequestVote(5, 0, 0));
+  await single.receiveRaft('n2', makeAppendEntries(5, [0, 0], { entries: [putEntry(1, 5, 'v')] }));
   single.disk.gate = entry.promise;
   vote5.resolve();
   await single.runUntilIdle();
@@ -559,7 +571,7 @@ test('log time continues from the last applied timestamp, also after a snapshot 
   });
   /** Returns the timestamp of the node's first write as leader. */
   const stampOf = async (single: SingleDriver): Promise<number | undefined> => {
-    await single.advanceClock(ELECTION_NS.maxNs);
+    await single.advanceClock(ELECTION_TIMEOUT_RANGE_NS.maxNs);
     const { term: at } = single.driver.status();
     await single.receiveRaft('n2', voteResponse(at + 1, true, true));
     await single.receiveRaft('n2', voteResponse(at + 1, true));
@@ -572,8 +584,11 @@ test('log time continues from the last applied timestamp, also after a snapshot 
   const data = encodeStamped({ timeMs, acknowledged: 0, command });
   const entries = [{ ...putEntry(1, 1, 'v'), data }];
   const single = await SingleDriver.start({ observer, snapshots: { threshold: 1, trailing: 0 } });
-  await single.receiveRaft('n2', appendEntries(1, [0, 0], { entries, leaderCommit: logIndex(1) }));
-  await single.advanceClock(ELECTION_NS.minNs / 2);
+  await single.receiveRaft(
+    'n2',
+    makeAppendEntries(1, [0, 0], { entries, leaderCommit: logIndex(1) }),
+  );
+  await single.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs / 2);
   expect(single.driver.status()).toMatchObject({
     snapshot: { taken: 1, lastIndex: 1 },
     log: { firstIndex: 2 },
@@ -589,8 +604,11 @@ test('log time continues from the last applied timestamp, also after a snapshot 
 test('startup does not rewrite a snapshot that the log already continues (§7)', async () => {
   const single = await SingleDriver.start({ snapshots: { threshold: 1, trailing: 0 } });
   const entries = [putEntry(1, 1, 'v')];
-  await single.receiveRaft('n2', appendEntries(1, [0, 0], { entries, leaderCommit: logIndex(1) }));
-  await single.advanceClock(ELECTION_NS.minNs / 2);
+  await single.receiveRaft(
+    'n2',
+    makeAppendEntries(1, [0, 0], { entries, leaderCommit: logIndex(1) }),
+  );
+  await single.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs / 2);
   single.driver.stop();
   const disk = single.disk.afterCrash();
   const written: string[] = [];
@@ -621,9 +639,9 @@ test.each(['begun', 'taken'])(
     const entries = [putEntry(1, 1, 'v')];
     await single.receiveRaft(
       'n2',
-      appendEntries(1, [0, 0], { entries, leaderCommit: logIndex(1) }),
+      makeAppendEntries(1, [0, 0], { entries, leaderCommit: logIndex(1) }),
     );
-    await single.advanceClock(ELECTION_NS.minNs / 2);
+    await single.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs / 2);
     single.driver.stop();
     const files = [...disk.files.keys()].filter((name) => !name.startsWith('snapshot'));
     const { length } = captured;
@@ -671,8 +689,11 @@ test('the observer sees restore, apply and snapshot events, and a rejected messa
   const rejected: unknown[] = [];
   const single = await SingleDriver.start({ observer, onRejected: (what) => rejected.push(what) });
   const entries = [putEntry(1, 1, 'v')];
-  await single.receiveRaft('n2', appendEntries(1, [0, 0], { entries, leaderCommit: logIndex(1) }));
-  await single.receiveRaft('n3', appendEntries(3, [1, 2], {}));
+  await single.receiveRaft(
+    'n2',
+    makeAppendEntries(1, [0, 0], { entries, leaderCommit: logIndex(1) }),
+  );
+  await single.receiveRaft('n3', makeAppendEntries(3, [1, 2], {}));
   expect(seen).toEqual(['restored', ['applied', 1]]);
   expect(rejected).toMatchObject([{ from: 'n3' }]);
   expect(single.fatal).toEqual([]);

@@ -3,7 +3,7 @@ import type { RestoredState } from '../core/core.ts';
 import { logOf } from '../core/testing/network.ts';
 import { type HardState, type LogPosition, nodeId, term } from '../core/types.ts';
 import { recoverState, rewriteSnapshot } from './snapshot-files.ts';
-import { snapshotName, SnapshotWriter } from './snapshot-format.ts';
+import { snapshotName, SnapshotEncoder } from './snapshot-format.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
 import { positionAt, SNAPSHOT_CONFIGURATION, snapshotOf } from './testing/snapshots.ts';
 
@@ -102,7 +102,7 @@ test.each([
 test('a snapshot without state records counts as corrupt', async () => {
   const disk = new MemoryDisk();
   const last = positionAt(3, 1);
-  const writer = new SnapshotWriter();
+  const writer = new SnapshotEncoder();
   const head = { clusterId: 'c', last, configuration: SNAPSHOT_CONFIGURATION };
   for (const record of [writer.encodeHeader(head), writer.encodeEnd()])
     disk.append(snapshotName(last), record);

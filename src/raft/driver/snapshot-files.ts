@@ -4,7 +4,7 @@ import type { LogPosition } from '../core/types.ts';
 import { assert } from '../../lib/assert.ts';
 import { DecodeError } from '../../lib/bytes.ts';
 import { StateMachine } from '../kv/state-machine.ts';
-import type { StateRules } from '../kv/state-rules.ts';
+import type { SessionAndLockRules } from '../kv/state-rules.ts';
 import type { Disk } from './ports.ts';
 import {
   isPartialSnapshotName,
@@ -13,15 +13,15 @@ import {
   CorruptSnapshotError,
   SnapshotReader,
 } from './snapshot-format.ts';
-import { PartialSnapshot } from './partial-snapshot.ts';
-import type { StoredWal } from './wal.ts';
+import { TemporarySnapshotFile } from './partial-snapshot.ts';
+import type { ReplayedWalDirectory } from './wal.ts';
 import { WalDamage } from './wal-segments.ts';
 
 /** The cluster that a snapshot must belong to, and the rules for the restored state machine. */
 export interface SnapshotRestoreOptions {
   readonly clusterId: string;
   /** Defaults to `STATE_RULES`. */
-  readonly stateRules?: StateRules | undefined;
+  readonly stateRules?: SessionAndLockRules | undefined;
 }
 
 export interface SnapshotFile {
@@ -67,7 +67,7 @@ const READ_CHUNK_BYTES = 256 * 1024;
 export async function recoverState(
   disk: Disk,
   owner: SnapshotRestoreOptions,
-  { names, restored: stored }: Pick<StoredWal, 'names' | 'restored'>,
+  { names, restored: stored }: Pick<ReplayedWalDirectory, 'names' | 'restored'>,
 ): Promise<RecoveredState> {
   const damages: string[] = [];
   const others: SnapshotFile[] = [];
@@ -88,7 +88,7 @@ export async function recoverState(
   const beside = { others, leftovers: names.filter(isPartialSnapshotName), damages };
   if (found !== undefined)
     return { ...found, ...reconcileLogWithSnapshot(stored, found.snapshot), ...beside };
-  rejectCompactedLog(stored, damages);
+  requireUncompactedLog(stored, damages);
   const machine = new StateMachine(owner.stateRules);
   return { machine, snapshot: undefined, restored: stored, isLogReplaced: false, ...beside };
 }
@@ -102,7 +102,7 @@ function listSnapshotsNewestFirst(names: readonly string[]): readonly SnapshotFi
     .toSorted((a, b) => b.last.index - a.last.index || b.last.term - a.last.term);
 }
 
-function rejectCompactedLog({ base }: RestoredState, damages: readonly string[]): void {
+function requireUncompactedLog({ base }: RestoredState, damages: readonly string[]): void {
   if (base.index === 0) return;
   const why =
     damages.length === 0
@@ -162,7 +162,7 @@ async function restoreSnapshot(
  * @throws disk errors, which lose no data
  */
 export async function rewriteSnapshot(disk: Disk, { name, bytes }: StoredSnapshot): Promise<void> {
-  const part = new PartialSnapshot(disk, partialSnapshotName('renewed', 1));
+  const part = new TemporarySnapshotFile(disk, partialSnapshotName('renewed', 1));
   while (part.bytes < bytes) {
     const read = await disk.readAt(name, part.bytes, READ_CHUNK_BYTES);
     assert(read.length > 0, 'the snapshot file must not shrink during startup');

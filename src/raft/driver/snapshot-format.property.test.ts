@@ -11,7 +11,7 @@ import {
   CorruptSnapshotError,
   type SnapshotHeader,
   SnapshotReader,
-  SnapshotWriter,
+  SnapshotEncoder,
 } from './snapshot-format.ts';
 
 const HEAD: SnapshotHeader = {
@@ -22,10 +22,10 @@ const HEAD: SnapshotHeader = {
 const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
 function encodeSnapshot(rows: readonly Uint8Array[]): Uint8Array {
-  const writer = new SnapshotWriter();
+  const writer = new SnapshotEncoder();
   const records = [
     writer.encodeHeader(HEAD),
-    ...rows.flatMap((one) => [writer.encodeStatePrefix(one), one]),
+    ...rows.flatMap((one) => [writer.encodeStateRecordHeader(one), one]),
   ];
   return Buffer.concat([...records, writer.encodeEnd()]);
 }

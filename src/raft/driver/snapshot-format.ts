@@ -19,7 +19,7 @@ import { type LogPosition, logIndex, term } from '../core/types.ts';
  * The payloads are:
  *
  *   header  version (1 byte), cluster id, last index and term (8 bytes each), configuration
- *   state   rows of the state machine, including sessions, from `FrozenState.next`
+ *   state   rows of the state machine, including sessions, from `FrozenStateEncoder.next`
  *   end     the number of bytes before this record (8 bytes)
  *
  * The chain ties each record to all earlier ones, so a mix of two snapshots is detected.
@@ -43,7 +43,7 @@ export interface SnapshotHeader {
 }
 
 /** Encodes a snapshot record by record. */
-export class SnapshotWriter {
+export class SnapshotEncoder {
   #number = 0;
   #chain = 0;
   /** The number of bytes encoded so far. */
@@ -59,9 +59,9 @@ export class SnapshotWriter {
   /**
    * Returns only the record header. The caller writes the rows after it, which avoids a copy.
    *
-   * @param rows - the result of one call of `FrozenState.next`
+   * @param rows - the result of one call of `FrozenStateEncoder.next`
    */
-  encodeStatePrefix(rows: Uint8Array): Uint8Array {
+  encodeStateRecordHeader(rows: Uint8Array): Uint8Array {
     return this.#encodeRecordHeader(RECORD_KIND_STATE, rows).viewWrittenBytes();
   }
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import type { NodeId } from '../core/types.ts';
 import type { Request } from './requests.ts';
-import { TestDrivers } from './testing/drivers.ts';
+import { TestDriverCluster } from './testing/drivers.ts';
 
 const MS = 1_000_000;
 
@@ -15,7 +15,9 @@ function put(key: string, value: string): Request {
  * Returns the number of snapshots that the follower has installed after five seconds.
  */
 async function installedAfterReturn(roundTripMs: number): Promise<number> {
-  const cluster = new TestDrivers(3, 'always', { snapshots: { threshold: 100, trailing: 0 } });
+  const cluster = new TestDriverCluster(3, 'always', {
+    snapshots: { threshold: 100, trailing: 0 },
+  });
   await cluster.startAll();
   const leader = await cluster.runUntilElected();
   const behind = defined(

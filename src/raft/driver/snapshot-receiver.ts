@@ -15,7 +15,7 @@ import {
   type StoredSnapshot,
 } from './snapshot-files.ts';
 import { partialSnapshotName, CorruptSnapshotError, snapshotName } from './snapshot-format.ts';
-import { DiskFullError, PartialSnapshot } from './partial-snapshot.ts';
+import { DiskFullError, TemporarySnapshotFile } from './partial-snapshot.ts';
 
 export interface SnapshotReceiverOptions {
   readonly disk: Disk;
@@ -33,7 +33,7 @@ export interface SnapshotReceiverOptions {
 
 interface IncomingSnapshot {
   readonly last: LogPosition;
-  readonly part: PartialSnapshot;
+  readonly part: TemporarySnapshotFile;
   readonly restoring: SnapshotRestorer;
   /** The term of the latest chunk. */
   term: Term;
@@ -113,7 +113,10 @@ export class SnapshotReceiver {
     this.#files += 1;
     this.#incoming = {
       last,
-      part: new PartialSnapshot(this.#options.disk, partialSnapshotName('received', this.#files)),
+      part: new TemporarySnapshotFile(
+        this.#options.disk,
+        partialSnapshotName('received', this.#files),
+      ),
       restoring: new SnapshotRestorer(this.#options.owner, last),
       term,
       from,

@@ -4,7 +4,7 @@ import type { CoreConfig } from '../core/core-config.ts';
 import type { NodeId } from '../core/types.ts';
 import type { DriverObserver, SnapshotEvent } from './ports.ts';
 import type { Request } from './requests.ts';
-import { TestDrivers } from './testing/drivers.ts';
+import { TestDriverCluster } from './testing/drivers.ts';
 
 const MS = 1_000_000;
 
@@ -23,7 +23,7 @@ test('a new leader resumes the snapshot transfer of its predecessor, although th
     onSnapshotEvent: (event) => void events.push(event),
   });
   const config: { configuration?: CoreConfig['configuration'] } = {};
-  const cluster = new TestDrivers(3, 'always', {
+  const cluster = new TestDriverCluster(3, 'always', {
     config,
     observer,
     snapshots: { threshold: 50, trailing: 0, sliceBytes: 512, chunkBytes: 256, windowBytes: 256 },
@@ -62,7 +62,7 @@ test('a new leader resumes the snapshot transfer of its predecessor, although th
 });
 
 test('a node that is receiving a snapshot rejects linearizable reads promptly (RATIS-2511)', async () => {
-  const cluster = new TestDrivers(3, 'always', {
+  const cluster = new TestDriverCluster(3, 'always', {
     snapshots: { threshold: 10, trailing: 0, chunkBytes: 64, windowBytes: 64 },
   });
   await cluster.startAll();

@@ -230,7 +230,7 @@ test('a snapshot from the leader is stored, reported to the core and installed (
     { type: 'snapshot-response', nextOffset: chunk.data.length },
   ]);
   expect(fixture.events.splice(0)).toEqual([['received', 20]]);
-  const machine: StateMachine = fixture.snapshots.install(positionAt(20));
+  const machine: StateMachine = fixture.snapshots.takeInstalledStateMachine(positionAt(20));
   expect(machine.read('k')).toBe('new');
   expect(fixture.events.splice(0)).toEqual([['installed', 20]]);
   expect(fixture.snapshots.status()).toMatchObject({ installed: 1, lastIndex: 20, taken: 0 });
@@ -252,7 +252,7 @@ test('installing a newer snapshot aborts a local snapshot in progress (§7)', as
     needSnapshot: [],
   };
   fixture.snapshots.afterStep([], ready as Partial<Ready> as Ready, state);
-  fixture.snapshots.install(positionAt(20));
+  fixture.snapshots.takeInstalledStateMachine(positionAt(20));
   expect(fixture.events).toEqual([
     ['begun', 8],
     ['abandoned', 8],

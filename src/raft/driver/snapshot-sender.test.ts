@@ -232,7 +232,7 @@ test('a slow transfer continues with its snapshot while other followers get a ne
   const sender = new SenderFixture();
   const older = sender.snapshot(9, 100);
   sender.needs(older, [n2, 0]);
-  expect(sender.sending.oldestIndex).toBe(9);
+  expect(sender.sending.oldestSendingSnapshotIndex).toBe(9);
   const newer = sender.snapshot(12, 100);
   sender.needs(newer, [n2, 8], [n3, 0]);
   expect(await sender.takeActions()).toEqual([
@@ -241,20 +241,23 @@ test('a slow transfer continues with its snapshot while other followers get a ne
     ['begun', n3, 12, 0],
     [n3, 12, 0, 10],
   ]);
-  expect(sender.sending.oldestIndex, 'the log is retained from the older snapshot on').toBe(9);
-  expect(['s9', 's12', 's13'].map((name) => sender.sending.isInUse(name))).toEqual([
+  expect(
+    sender.sending.oldestSendingSnapshotIndex,
+    'the log is retained from the older snapshot on',
+  ).toBe(9);
+  expect(['s9', 's12', 's13'].map((name) => sender.sending.isSendingSnapshotFile(name))).toEqual([
     true,
     true,
     false,
   ]);
   sender.needs(newer, [n3, 0]);
-  expect(sender.sending.isInUse('s9'), 'n2 no longer needs a snapshot').toBe(false);
-  expect(sender.sending.oldestIndex).toBe(12);
+  expect(sender.sending.isSendingSnapshotFile('s9'), 'n2 no longer needs a snapshot').toBe(false);
+  expect(sender.sending.oldestSendingSnapshotIndex).toBe(12);
   sender.needs(newer, [n2, 12]);
   expect(sender.sending.isBusy, 'a follower that already has the last index is sent nothing').toBe(
     false,
   );
-  expect(sender.sending.oldestIndex).toBe(Infinity);
+  expect(sender.sending.oldestSendingSnapshotIndex).toBe(Infinity);
 });
 
 test('a chunk is discarded if a response changes the offset while it is being read', async () => {
@@ -275,7 +278,7 @@ test('a read error of an earlier transfer does not abort a later one', async () 
   sender.needs(undefined);
   sender.needs(snapshot, [n2, 0]);
   await sender.takeActions();
-  expect(sender.sending.isInUse('s9')).toBe(true);
+  expect(sender.sending.isSendingSnapshotFile('s9')).toBe(true);
 });
 
 test('a chunk is not sent if the follower stopped needing the snapshot during the read', async () => {

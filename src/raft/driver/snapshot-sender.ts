@@ -151,13 +151,13 @@ export class SnapshotSender {
     return deadline;
   }
 
-  isInUse(name: string): boolean {
+  isSendingSnapshotFile(name: string): boolean {
     for (const { snapshot } of this.#transfers.values()) if (snapshot.name === name) return true;
     return false;
   }
 
   /** The last index of the oldest snapshot being sent. Its follower will need the log after it. */
-  get oldestIndex(): number {
+  get oldestSendingSnapshotIndex(): number {
     let oldest = Infinity;
     for (const { snapshot } of this.#transfers.values()) {
       if (snapshot.last.index < oldest) oldest = snapshot.last.index;

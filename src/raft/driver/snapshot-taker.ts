@@ -1,13 +1,13 @@
-import type { FrozenState } from '../kv/state-machine.ts';
+import type { FrozenStateEncoder } from '../kv/state-machine.ts';
 import type { Disk } from './ports.ts';
 import type { StoredSnapshot } from './snapshot-files.ts';
 import {
   partialSnapshotName,
   type SnapshotHeader,
   snapshotName,
-  SnapshotWriter,
+  SnapshotEncoder,
 } from './snapshot-format.ts';
-import { DiskFullError, PartialSnapshot } from './partial-snapshot.ts';
+import { DiskFullError, TemporarySnapshotFile } from './partial-snapshot.ts';
 
 /** The bytes encoded and written per event loop turn, which take less than 1 ms of CPU time. */
 const WRITE_SLICE_BYTES = 32 * 1024;
@@ -35,9 +35,9 @@ export interface SnapshotTakerOptions {
 
 interface SnapshotWriteJob {
   readonly head: SnapshotHeader;
-  readonly frozen: FrozenState;
-  readonly writer: SnapshotWriter;
-  readonly part: PartialSnapshot;
+  readonly frozen: FrozenStateEncoder;
+  readonly writer: SnapshotEncoder;
+  readonly part: TemporarySnapshotFile;
   /** Whether the final sync and rename have started, after which the job cannot be abandoned. */
   isFinishing: boolean;
 }
@@ -68,10 +68,13 @@ export class SnapshotTaker {
   }
 
   /** @param frozen - is disposed once it has been written or abandoned */
-  begin(head: SnapshotHeader, frozen: FrozenState): void {
+  begin(head: SnapshotHeader, frozen: FrozenStateEncoder): void {
     this.#files += 1;
-    const part = new PartialSnapshot(this.#options.disk, partialSnapshotName('taken', this.#files));
-    this.#job = { head, frozen, writer: new SnapshotWriter(), part, isFinishing: false };
+    const part = new TemporarySnapshotFile(
+      this.#options.disk,
+      partialSnapshotName('taken', this.#files),
+    );
+    this.#job = { head, frozen, writer: new SnapshotEncoder(), part, isFinishing: false };
     this.dueNs = this.#options.now();
     this.#options.wake();
   }
@@ -101,7 +104,7 @@ export class SnapshotTaker {
       if (writer.bytes === 0) part.append(writer.encodeHeader(head));
       if (rows === undefined) part.append(writer.encodeEnd());
       else {
-        part.append(writer.encodeStatePrefix(rows));
+        part.append(writer.encodeStateRecordHeader(rows));
         part.append(rows);
       }
     } catch (error) {

@@ -5,17 +5,17 @@ import { decodePeerMessage } from './peer-message.ts';
 import type { SnapshotEvent } from './ports.ts';
 import type { StoreResponse } from './requests.ts';
 import { parseSnapshotName } from './snapshot-format.ts';
-import { TestDrivers, type TestDriversOptions } from './testing/drivers.ts';
+import { TestDriverCluster, type TestDriverClusterOptions } from './testing/drivers.ts';
 import { parseSegmentName } from './wal-segments.ts';
 
 const MS = 1_000_000;
 
 function cluster(
   size: number,
-  more: Partial<TestDriversOptions> = {},
-): { drivers: TestDrivers; events: Map<NodeId, SnapshotEvent[]> } {
+  more: Partial<TestDriverClusterOptions> = {},
+): { drivers: TestDriverCluster; events: Map<NodeId, SnapshotEvent[]> } {
   const events = new Map<NodeId, SnapshotEvent[]>();
-  const drivers = new TestDrivers(size, 'always', {
+  const drivers = new TestDriverCluster(size, 'always', {
     snapshots: { threshold: 20, trailing: 5, sliceBytes: 64, chunkBytes: 100, windowBytes: 300 },
     segmentBytesMax: 800,
     observer: (id) => ({
@@ -31,7 +31,7 @@ function cluster(
 }
 
 async function put(
-  drivers: TestDrivers,
+  drivers: TestDriverCluster,
   key: string,
   value: string,
 ): Promise<StoreResponse | undefined> {
@@ -39,7 +39,7 @@ async function put(
   return drivers.request(leader, { type: 'command', command: { type: 'put', key, value } });
 }
 
-async function putMany(drivers: TestDrivers, from: number, to: number): Promise<void> {
+async function putMany(drivers: TestDriverCluster, from: number, to: number): Promise<void> {
   for (let i = from; i <= to; i++) {
     expect(await put(drivers, `k${i % 10}`, `v${i}`), `write ${i}`).toMatchObject({ type: 'ok' });
     // Time must pass because snapshot slices are separated by pauses.
@@ -47,12 +47,12 @@ async function putMany(drivers: TestDrivers, from: number, to: number): Promise<
   }
 }
 
-async function stale(drivers: TestDrivers, id: NodeId, key: string): Promise<unknown> {
+async function stale(drivers: TestDriverCluster, id: NodeId, key: string): Promise<unknown> {
   const answer = await drivers.request(id, { type: 'read', key, consistency: 'stale' });
   return answer?.type === 'ok' ? answer.value : answer;
 }
 
-function filesOf(drivers: TestDrivers, id: NodeId): string[] {
+function filesOf(drivers: TestDriverCluster, id: NodeId): string[] {
   return [...defined(drivers.disks.get(id), 'a disk').files.keys()].toSorted();
 }
 

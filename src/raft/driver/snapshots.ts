@@ -1,6 +1,6 @@
 import { defined } from '../../lib/assert.ts';
 import type { Configuration } from '../core/configuration.ts';
-import type { Rules } from '../core/rules.ts';
+import type { RaftSafetyRules } from '../core/rules.ts';
 import {
   type Input,
   type LogIndex,
@@ -40,7 +40,7 @@ export interface SnapshotSettings {
 
 export interface SnapshotManagerOptions {
   readonly settings: SnapshotSettings;
-  readonly rules: Pick<Rules, 'isSnapshotDue'>;
+  readonly rules: Pick<RaftSafetyRules, 'isSnapshotDue'>;
   readonly disk: Disk;
   readonly scheduler: Scheduler;
   readonly owner: SnapshotRestoreOptions;
@@ -75,7 +75,7 @@ export interface SnapshotStatus {
  */
 const LOG_RETENTION_FACTOR_WHILE_SENDING = 4;
 /** An abandoned snapshot is retried after this share of the threshold. */
-const RETRY_AT_THRESHOLD_SHARE = 0.25;
+const SNAPSHOT_RETRY_THRESHOLD_SHARE = 0.25;
 
 export interface AppliedState {
   readonly lastApplied: LogPosition;
@@ -155,7 +155,7 @@ export class SnapshotManager {
   }
 
   /** Returns the state machine of a received snapshot that the core has installed. */
-  install(last: LogPosition): StateMachine {
+  takeInstalledStateMachine(last: LogPosition): StateMachine {
     const machine = defined(
       this.#receiver.takeRestoredMachine(last),
       'the core may install only a snapshot that the receiver has completed',
@@ -263,13 +263,13 @@ export class SnapshotManager {
       upTo - retainedEntries,
       this.#applied.indexAtBytesBefore(last, retainedBytes),
     );
-    return Math.min(upTo, Math.max(this.#sender.oldestIndex, retentionFloor));
+    return Math.min(upTo, Math.max(this.#sender.oldestSendingSnapshotIndex, retentionFloor));
   }
 
   #onSnapshotAbandoned(last: LogPosition, why: string): void {
     this.#nextIndex =
-      last.index + Math.ceil(this.#options.settings.threshold * RETRY_AT_THRESHOLD_SHARE);
-    this.#nextBytes = this.#applied.total + this.#thresholdBytes * RETRY_AT_THRESHOLD_SHARE;
+      last.index + Math.ceil(this.#options.settings.threshold * SNAPSHOT_RETRY_THRESHOLD_SHARE);
+    this.#nextBytes = this.#applied.total + this.#thresholdBytes * SNAPSHOT_RETRY_THRESHOLD_SHARE;
     this.#unusable = undefined;
     this.#options.observer({ type: 'abandoned', was: 'taken', last, why });
   }
@@ -299,7 +299,7 @@ export class SnapshotManager {
   #removeOldSnapshots(): void {
     const newest = this.#newest?.last.index ?? 0;
     const older = this.#others
-      .filter(({ name, last }) => last.index < newest && !this.#sender.isInUse(name))
+      .filter(({ name, last }) => last.index < newest && !this.#sender.isSendingSnapshotFile(name))
       .toSorted((a, b) => b.last.index - a.last.index);
     const spare = older.find((file) => file.isDamaged !== true && file.last.index >= this.#base);
     const gone = older.filter((file) => file !== spare);

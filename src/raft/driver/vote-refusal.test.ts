@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import type { CoreConfig } from '../core/core-config.ts';
-import { appendEntries } from '../core/testing/messages.ts';
-import { ELECTION_NS } from '../core/testing/network.ts';
+import { makeAppendEntries } from '../core/testing/messages.ts';
+import { ELECTION_TIMEOUT_RANGE_NS } from '../core/testing/network.ts';
 import type { NodeId } from '../core/types.ts';
-import type { Consistency, Request } from './requests.ts';
-import { TestDrivers } from './testing/drivers.ts';
+import type { ReadConsistencyLevel, Request } from './requests.ts';
+import { TestDriverCluster } from './testing/drivers.ts';
 import { SingleDriver } from './testing/single-driver.ts';
 import { readWal } from './wal.ts';
 
@@ -17,19 +17,23 @@ const put = (value: string): Request => ({
   type: 'command',
   command: { type: 'put', key: 'k', value },
 });
-const read = (consistency: Consistency): Request => ({ type: 'read', key: 'k', consistency });
+const read = (consistency: ReadConsistencyLevel): Request => ({
+  type: 'read',
+  key: 'k',
+  consistency,
+});
 
 interface ClusterFixture {
   /** The settings for nodes that are started later. */
   readonly config: { electionTimeout: CoreConfig['electionTimeout'] };
-  readonly cluster: TestDrivers;
+  readonly cluster: TestDriverCluster;
   readonly leader: NodeId;
   readonly others: readonly [NodeId, NodeId];
 }
 
 async function startWithLongTimeout(): Promise<ClusterFixture> {
   const config = { electionTimeout: LONG_TIMEOUT };
-  const cluster = new TestDrivers(3, 'always', { config });
+  const cluster = new TestDriverCluster(3, 'always', { config });
   await cluster.startAll();
   const leader = await cluster.runUntilElected();
   expect(await cluster.request(leader, put('old'))).toMatchObject({ type: 'ok' });
@@ -103,11 +107,13 @@ test('a follower omits its vote refusal period from responses to a leader of an 
   const one = await SingleDriver.start();
   const responses = async (): Promise<unknown> => {
     one.sent.length = 0;
-    await one.receiveRaft('n2', appendEntries(1, [0, 0], { round: 3 }));
+    await one.receiveRaft('n2', makeAppendEntries(1, [0, 0], { round: 3 }));
     return one.sent.map(([, sent]) => sent.type === 'raft' && sent.message);
   };
   const answer = { type: 'append-response', round: 3, result: { success: true } };
-  expect(await responses()).toMatchObject([{ ...answer, patienceNs: ELECTION_NS.minNs }]);
+  expect(await responses()).toMatchObject([
+    { ...answer, patienceNs: ELECTION_TIMEOUT_RANGE_NS.minNs },
+  ]);
   one.supportsVoteRefusalField = false;
   expect(await responses()).toMatchObject([{ ...answer, patienceNs: undefined }]);
 });

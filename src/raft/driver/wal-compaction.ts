@@ -1,9 +1,9 @@
 import { defined } from '../../lib/assert.ts';
 import type { LogIndex } from '../core/types.ts';
-import type { ReplayedBatch } from './wal-records.ts';
+import type { BatchRetentionInfo } from './wal-records.ts';
 
 /** The metadata that decides when a WAL segment can be removed. */
-export interface Segment {
+export interface SegmentRetentionInfo {
   readonly name: string;
   /** The highest index of a live entry in the segment. */
   maxIndex: number;
@@ -13,15 +13,15 @@ export interface Segment {
 
 /** The segments of a WAL, oldest first. The last one is being written. */
 export class SegmentList {
-  readonly #all: Segment[] = [];
+  readonly #all: SegmentRetentionInfo[] = [];
   /** The segment with the latest record of the log base, if any. */
-  #withBase: Segment | undefined;
+  #withBase: SegmentRetentionInfo | undefined;
 
-  get all(): readonly Segment[] {
+  get all(): readonly SegmentRetentionInfo[] {
     return this.#all;
   }
 
-  get currentHasHead(): boolean {
+  get currentSegmentHasHeader(): boolean {
     return this.#all.at(-1)?.hasHead === true;
   }
 
@@ -30,7 +30,11 @@ export class SegmentList {
    * @param current - the segment to continue in; with `hasCopy` it starts with a copy of the last
    *   batch
    */
-  static resume(found: readonly Segment[], current: string, hasCopy: boolean): SegmentList {
+  static resume(
+    found: readonly SegmentRetentionInfo[],
+    current: string,
+    hasCopy: boolean,
+  ): SegmentList {
     const segments = new SegmentList();
     for (const segment of found) segments.#all.push({ ...segment });
     if (!hasCopy || segments.#all.at(-1)?.name === current) return segments;
@@ -43,7 +47,7 @@ export class SegmentList {
   }
 
   /** Records a batch that was written to, or replayed from, a segment. */
-  recordBatch(name: string, batch: ReplayedBatch): void {
+  recordBatch(name: string, batch: BatchRetentionInfo): void {
     let segment = this.#all.at(-1);
     if (segment?.name !== name) {
       segment = { name, maxIndex: 0, hasHead: batch.hasHead };

@@ -187,9 +187,9 @@ test('unneeded segments are removable from the oldest up to a segment with a hea
   segments.recordBatch('b', { ...batch, maxIndex: 8 });
   segments.recordBatch('c', { ...batch, hasHead: true, maxIndex: 12 });
   segments.recordBatch('c', { ...batch, hasBase: true });
-  expect(segments.currentHasHead).toBe(true);
+  expect(segments.currentSegmentHasHeader).toBe(true);
   segments.recordBatch('d', batch);
-  expect(segments.currentHasHead).toBe(false);
+  expect(segments.currentSegmentHasHeader).toBe(false);
   expect(segments.all).toEqual([
     { name: 'a', maxIndex: 5, hasHead: true },
     { name: 'b', maxIndex: 9, hasHead: false },

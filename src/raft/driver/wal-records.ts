@@ -54,7 +54,7 @@ const CONFIGURATION_RECORD_TAG = 5;
 const PREVIOUS_POSITION_RECORD_TAG = 6;
 const LOG_RESET_RECORD_TAG = 7;
 const NEWCOMER_FLAG_RECORD_TAG = 8;
-const VOTE_REFUSAL_RECORD_TAG = 9;
+const VOTE_REFUSAL_PERIOD_TAG = 9;
 
 /** A placeholder for the term of an entry in a removed segment. No real term is this high. */
 const UNKNOWN_TERM = term(Number.MAX_SAFE_INTEGER);
@@ -79,7 +79,7 @@ export function writeSegmentHeader(writer: ByteWriter, head: SegmentStartState):
 }
 
 function writeVoteRefusalPeriod(writer: ByteWriter, patienceNs: number): void {
-  writer.u8(VOTE_REFUSAL_RECORD_TAG).u53(patienceNs);
+  writer.u8(VOTE_REFUSAL_PERIOD_TAG).u53(patienceNs);
 }
 
 function writeNewcomerFlag(writer: ByteWriter, isNewcomer: boolean): void {
@@ -116,7 +116,7 @@ export function startsWithSegmentHead(payload: Uint8Array): boolean {
 }
 
 /** The facts about a batch that decide how long its segment is needed. */
-export interface ReplayedBatch {
+export interface BatchRetentionInfo {
   /** The highest entry index; 0 if the batch has no entries. */
   readonly maxIndex: number;
   /** Whether replay can start at this batch. */
@@ -146,7 +146,7 @@ export class WalContents {
   }
 
   /** @throws DecodeError if the batch does not continue the batches replayed so far */
-  replay(payload: Uint8Array): ReplayedBatch {
+  replay(payload: Uint8Array): BatchRetentionInfo {
     const reader = new ByteReader(payload);
     const found = {
       maxIndex: 0,
@@ -195,7 +195,7 @@ export class WalContents {
       case NEWCOMER_FLAG_RECORD_TAG:
         this.isNewcomer = reader.u8() === 1;
         return 0;
-      case VOTE_REFUSAL_RECORD_TAG:
+      case VOTE_REFUSAL_PERIOD_TAG:
         this.patienceNs = reader.u53();
         return 0;
       case PREVIOUS_POSITION_RECORD_TAG:

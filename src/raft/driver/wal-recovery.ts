@@ -6,7 +6,7 @@ import {
   type SegmentFile,
   segmentName,
   type StoredBatch,
-  type StoredLog,
+  type ParsedWalSegments,
 } from './wal-segments.ts';
 import { SPARE_SEGMENT_NAME } from './wal-spare.ts';
 
@@ -29,7 +29,7 @@ const RECOVERY_TEMP_FILE_NAME = 'wal-segment.new';
  */
 export async function readWalDirectory(
   disk: Disk,
-): Promise<{ readonly names: readonly string[]; readonly log: StoredLog }> {
+): Promise<{ readonly names: readonly string[]; readonly log: ParsedWalSegments }> {
   const files: SegmentFile[] = [];
   const names = await disk.list();
   for (const name of names) {
@@ -54,7 +54,7 @@ export async function readWalDirectory(
  */
 export async function rewriteUnsyncedTail(
   disk: Disk,
-  log: StoredLog,
+  log: ParsedWalSegments,
   salt: number,
 ): Promise<WalWritePosition> {
   const { batches, nextNumber, leftovers, beforeGap } = log;

@@ -10,9 +10,9 @@ export class WalDamage extends Error {
 /** "GWAL" */
 const WAL_MAGIC_NUMBER = 0x4757414c;
 const MAGIC_BYTES = [0x47, 0x57, 0x41, 0x4c] as const;
-/** Version 1 batches have only a payload, without a `BatchMetadata`. */
+/** Version 1 batches have only a payload, without a `BatchSaltAndSyncMark`. */
 const UNSALTED_BATCH_VERSION = 1;
-/** Version 2 batches have a `BatchMetadata` and a payload under one checksum. */
+/** Version 2 batches have a `BatchSaltAndSyncMark` and a payload under one checksum. */
 const SALTED_BATCH_VERSION = 2;
 /** The only kind of batch so far: a sequence of records. */
 const BATCH_KIND_RECORDS = 1;
@@ -45,7 +45,7 @@ const HEADER_CHECKSUM_OFFSET = 22;
 const writer = ByteWriter.shared();
 
 /** The metadata that precedes the records of a batch. */
-export interface BatchMetadata {
+export interface BatchSaltAndSyncMark {
   /**
    * A secret shared by all batches of one WAL; 0 in version 1. Clients control the payload, so
    * after a torn write a forged batch inside a value must not pass for a real one.
@@ -67,7 +67,7 @@ export interface BatchMetadata {
 export function encodeBatch(
   number: number,
   writePayload: (writer: ByteWriter) => void,
-  seal?: BatchMetadata,
+  seal?: BatchSaltAndSyncMark,
 ): Uint8Array {
   const version = seal === undefined ? UNSALTED_BATCH_VERSION : SALTED_BATCH_VERSION;
   writer
@@ -89,7 +89,7 @@ export function encodeBatch(
 }
 
 /** One atomic write to the WAL. */
-export interface Batch extends BatchMetadata {
+export interface Batch extends BatchSaltAndSyncMark {
   readonly number: number;
   readonly payload: Uint8Array;
   readonly end: number;
@@ -183,7 +183,7 @@ export interface TornWriteTail {
 }
 
 /** The combined contents of the segments in a directory. */
-export interface StoredLog {
+export interface ParsedWalSegments {
   /** The batches, with consecutive numbers. */
   readonly batches: readonly StoredBatch[];
   readonly nextNumber: number;
@@ -209,7 +209,7 @@ export interface StoredLog {
  * @param files - in any order; files that are not segments are ignored
  * @throws WalDamage if a later batch proves that a missing batch had been synced
  */
-export function parseWalSegments(files: readonly SegmentFile[]): StoredLog {
+export function parseWalSegments(files: readonly SegmentFile[]): ParsedWalSegments {
   const named = orderSegmentsAndReadSalts(files);
   const segments = named.filter(({ file, first, salt }) => {
     return findNextBatch(file.bytes, skipTornBatch(file.bytes, 0, first), salt) !== undefined;
@@ -246,7 +246,11 @@ export function parseWalSegments(files: readonly SegmentFile[]): StoredLog {
   );
   const torn = [...(last === undefined ? [] : [last]), ...leftovers]
     .map((file) => ({ file, at: ends.get(file) ?? 0 }))
-    .map(({ file, at }) => ({ file: file.name, at, bytes: countTrailingBytes(file.bytes, at) }))
+    .map(({ file, at }) => ({
+      file: file.name,
+      at,
+      bytes: countBytesBeforeZeroPadding(file.bytes, at),
+    }))
     .filter(({ bytes }) => bytes > 0);
   return { batches, nextNumber: next, torn, leftovers, beforeGap, gap };
 }
@@ -289,7 +293,7 @@ function formatLostBatchError(missing: number, later: number, file: string, at: 
 }
 
 /** Returns the number of bytes after `from`, not counting trailing preallocated zeros. */
-function countTrailingBytes(bytes: Uint8Array, from: number): number {
+function countBytesBeforeZeroPadding(bytes: Uint8Array, from: number): number {
   let end = bytes.length;
   while (end > from && bytes[end - 1] === 0) end -= 1;
   return end - from;

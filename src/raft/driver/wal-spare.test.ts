@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { MemoryDisk } from './testing/memory-disk.ts';
-import { SPARE_SEGMENT_NAME, PreallocatedSegment } from './wal-spare.ts';
+import { SPARE_SEGMENT_NAME, SegmentPreallocator } from './wal-spare.ts';
 
 const SEGMENT_BYTES = 1024 * 1024;
 const settled = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
 test('preallocation writes one chunk of zeros at a time and stops at the segment size', async () => {
   const disk = new MemoryDisk();
-  const spare = new PreallocatedSegment(disk, SEGMENT_BYTES);
+  const spare = new SegmentPreallocator(disk, SEGMENT_BYTES);
   const gate = Promise.withResolvers<void>();
   disk.gate = gate.promise;
   for (let i = 0; i < 3; i++) spare.onWritten(SEGMENT_BYTES);
@@ -26,7 +26,7 @@ test('preallocation is not retried after it fails', async () => {
     attempts += 1;
     throw new Error('ENOSPC');
   };
-  const spare = new PreallocatedSegment(disk, SEGMENT_BYTES);
+  const spare = new SegmentPreallocator(disk, SEGMENT_BYTES);
   for (let i = 0; i < 3; i++) {
     spare.onWritten(SEGMENT_BYTES);
     await settled();

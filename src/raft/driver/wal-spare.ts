@@ -18,7 +18,7 @@ const PREALLOCATION_TO_WRITE_RATIO = 3;
  * SAFETY: the file becomes a segment only when all its zeros are durable. It never held other data,
  * so no old batch can reappear. The first invalid batch ends the log, zeros or not.
  */
-export class PreallocatedSegment {
+export class SegmentPreallocator {
   readonly #disk: Disk;
   readonly #bytes: number;
   #owed = 0;

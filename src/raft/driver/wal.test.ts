@@ -408,10 +408,10 @@ test('a removed segment that reappears before a gap is harmless if a snapshot co
   const old = await disk.read(FIRST);
   for (let index = 4; index <= 6; index++) await persist(wal, { entries: [entry(index, 1)] });
   await persist(wal, { base: { index: logIndex(5), term: term(1) } });
-  const segments = wal.segments;
+  const segments = wal.segmentCount;
   wal.removeUpTo(logIndex(5));
   while (disk.files.has(segmentName(4))) await new Promise(setImmediate);
-  expect(wal.segments).toBeLessThan(segments);
+  expect(wal.segmentCount).toBeLessThan(segments);
   // The removal was lost in a failed sync, and the page cache that showed it is gone.
   disk.append(FIRST, old);
   await disk.sync(FIRST);
@@ -443,7 +443,7 @@ test('each segment head repeats the persistent state, so earlier segments can be
   wal.removeUpTo(logIndex(2));
   while (removed.length < 2) await new Promise(setImmediate);
   expect(removed, 'segments are removed oldest first').toEqual([segmentName(1), segmentName(2)]);
-  expect(wal.segments).toBe(2);
+  expect(wal.segmentCount).toBe(2);
   await persist(wal, { entries: [entry(4, 2)] });
   await persist(wal, { entries: [entry(5, 2)] });
   await persist(wal, { base: { index: logIndex(4), term: term(2) } });
@@ -549,18 +549,18 @@ test('a compaction starts a new segment if the current one is half full or has n
   const base = (index: number): WalRecords => ({ base: { index: logIndex(index), term: term(1) } });
   await persist(wal, { entries: [entry(1, 1, 100), entry(2, 1, 100), entry(3, 1, 30_000)] });
   await persist(wal, base(1));
-  expect(wal.segments, 'the segment is less than half full').toBe(1);
+  expect(wal.segmentCount, 'the segment is less than half full').toBe(1);
   await persist(wal, { entries: [entry(4, 1, 30_000)] });
   await persist(wal, { entries: [entry(5, 1, 10)] });
-  expect(wal.segments, 'nothing was compacted').toBe(1);
+  expect(wal.segmentCount, 'nothing was compacted').toBe(1);
   await persist(wal, base(2));
-  expect(wal.segments).toBe(2);
+  expect(wal.segmentCount).toBe(2);
   await wal.syncNow();
   await persist(wal, { entries: [entry(6, 1, 10)] });
   const again = await Wal.open(disk, large);
-  const { segments } = again.wal;
+  const { segmentCount: segments } = again.wal;
   await persist(again.wal, base(3));
-  expect(again.wal.segments, 'the recovered segment has no head').toBe(segments + 1);
+  expect(again.wal.segmentCount, 'the recovered segment has no head').toBe(segments + 1);
 });
 
 test('each segment removal is synced before the next one (§7)', async () => {

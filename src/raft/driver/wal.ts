@@ -7,7 +7,7 @@ import type { LogIndex } from '../core/types.ts';
 import type { Disk } from './ports.ts';
 import {
   startsWithSegmentHead,
-  type ReplayedBatch,
+  type BatchRetentionInfo,
   type SegmentStartState,
   WalContents,
   type WalIdentity,
@@ -21,11 +21,11 @@ import {
   encodeBatch,
   segmentName,
   type StoredBatch,
-  type StoredLog,
+  type ParsedWalSegments,
   WalDamage,
 } from './wal-segments.ts';
-import { type Segment, SegmentList } from './wal-compaction.ts';
-import { PreallocatedSegment } from './wal-spare.ts';
+import { type SegmentRetentionInfo, SegmentList } from './wal-compaction.ts';
+import { SegmentPreallocator } from './wal-spare.ts';
 
 export { WalDamage } from './wal-segments.ts';
 export type { WalIdentity, WalRecords } from './wal-records.ts';
@@ -55,7 +55,7 @@ export interface WalOptions {
   /** The vote refusal period that this node will promise to leaders; none by default. */
   readonly patienceNs?: number;
   readonly fsync: FsyncMode;
-  /** An unguessable value that marks the batches of a new WAL. See `BatchMetadata`. */
+  /** An unguessable value that marks the batches of a new WAL. See `BatchSaltAndSyncMark`. */
   readonly salt: number;
   readonly segmentBytesMax?: number | undefined;
   /** Called once after a disk failure. Nothing is written afterwards. */
@@ -99,14 +99,19 @@ export class Wal {
   #removing: Promise<void> = Promise.resolve();
   #segmentIsPreallocated = false;
   readonly #segmentBytesMax: number;
-  readonly #spare: PreallocatedSegment;
+  readonly #spare: SegmentPreallocator;
   #waiting: GroupCommitBatch = { records: [], done: [] };
   #isWriting = false;
   #hasFailed = false;
   /** The number of batches written, which shows the effect of group commit. */
   batches = 0;
 
-  private constructor(disk: Disk, options: WalOptions, end: WalWritePosition, stored: StoredWal) {
+  private constructor(
+    disk: Disk,
+    options: WalOptions,
+    end: WalWritePosition,
+    stored: ReplayedWalDirectory,
+  ) {
     this.#disk = disk;
     this.#options = options;
     this.#number = end.nextNumber;
@@ -125,7 +130,7 @@ export class Wal {
       stored.log.batches.length > 0,
     );
     this.#segmentBytesMax = options.segmentBytesMax ?? SEGMENT_BYTES_MAX;
-    this.#spare = new PreallocatedSegment(disk, this.#segmentBytesMax);
+    this.#spare = new SegmentPreallocator(disk, this.#segmentBytesMax);
   }
 
   /**
@@ -135,13 +140,16 @@ export class Wal {
    * @throws WalDamage if synced data is corrupt or belongs to another node; also disk errors, after
    *   which the call can be retried
    */
-  static async open(disk: Disk, options: WalOptions): Promise<StoredWal & { readonly wal: Wal }> {
+  static async open(
+    disk: Disk,
+    options: WalOptions,
+  ): Promise<ReplayedWalDirectory & { readonly wal: Wal }> {
     const stored = await readWal(disk, options);
     return { ...stored, wal: await Wal.resume(disk, options, stored) };
   }
 
   /** The second half of `open`. Only it writes, so a rejected directory stays intact. */
-  static async resume(disk: Disk, options: WalOptions, stored: StoredWal): Promise<Wal> {
+  static async resume(disk: Disk, options: WalOptions, stored: ReplayedWalDirectory): Promise<Wal> {
     const end = await rewriteUnsyncedTail(disk, stored.log, options.salt);
     const wal = new Wal(disk, options, end, stored);
     const { identity, configuration, patienceNs = 0 } = stored.contents;
@@ -198,7 +206,7 @@ export class Wal {
     return this.#head.isNewcomer;
   }
 
-  get segments(): number {
+  get segmentCount(): number {
     return this.#segments.all.length;
   }
 
@@ -285,7 +293,7 @@ export class Wal {
     if (this.#shouldRotateSegment()) return true;
     if (!records.some(({ base }) => base !== undefined)) return false;
     return (
-      !this.#segments.currentHasHead ||
+      !this.#segments.currentSegmentHasHeader ||
       this.#segmentBytes >= this.#segmentBytesMax * EARLY_ROTATION_FILL_SHARE
     );
   }
@@ -337,7 +345,7 @@ export class Wal {
     if (this.#options.fsync === 'always') this.#spare.onWritten(bytes.length);
   }
 
-  #updateHeadState(batch: readonly WalRecords[]): Omit<ReplayedBatch, 'hasHead'> {
+  #updateHeadState(batch: readonly WalRecords[]): Omit<BatchRetentionInfo, 'hasHead'> {
     const found = { maxIndex: 0, hasBase: false, isReplaced: false };
     for (const records of batch) {
       const { hardState, base, isReplaced, configuration, entries, isNewcomer } = records;
@@ -371,13 +379,13 @@ export class Wal {
   }
 }
 
-export interface StoredWal {
+export interface ReplayedWalDirectory {
   readonly names: readonly string[];
   readonly restored: RestoredState;
   readonly tornBytes: number;
-  readonly log: StoredLog;
+  readonly log: ParsedWalSegments;
   readonly contents: WalContents;
-  readonly segments: readonly Segment[];
+  readonly segments: readonly SegmentRetentionInfo[];
 }
 
 /**
@@ -392,7 +400,7 @@ export async function readWal(
     configuration: first,
     isOwn = isOwnDirectory,
   }: Pick<WalOptions, 'identity' | 'configuration'> & { readonly isOwn?: typeof isOwnDirectory },
-): Promise<StoredWal> {
+): Promise<ReplayedWalDirectory> {
   const { names, log } = await readWalDirectory(disk);
   const contents = new WalContents();
   const segments = new SegmentList();
@@ -401,7 +409,7 @@ export async function readWal(
   for (const [at, batch] of log.batches.entries()) {
     segments.recordBatch(
       batch.file.name,
-      at < head ? UNREPLAYED_BATCH : replayBatch(contents, batch),
+      at < head ? EMPTY_BATCH_RETENTION_INFO : replayBatch(contents, batch),
     );
   }
   if (contents.identity !== undefined) checkWalOwner(contents.identity, identity, isOwn);
@@ -432,14 +440,17 @@ export async function readWal(
   };
 }
 
-const UNREPLAYED_BATCH: ReplayedBatch = {
+const EMPTY_BATCH_RETENTION_INFO: BatchRetentionInfo = {
   maxIndex: 0,
   hasHead: false,
   hasBase: false,
   isReplaced: false,
 };
 
-function replayBatch(contents: WalContents, { payload, file, at }: StoredBatch): ReplayedBatch {
+function replayBatch(
+  contents: WalContents,
+  { payload, file, at }: StoredBatch,
+): BatchRetentionInfo {
   try {
     return contents.replay(payload);
   } catch (cause) {

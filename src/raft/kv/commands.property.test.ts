@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ByteReader, ByteWriter, DecodeError } from '../../lib/bytes.ts';
 import { decodeCommand, encodeCommand } from './commands.ts';
-import { type Datum, readDatum, writeDatum } from './datum.ts';
+import { type JsonResponseValue, readDatum, writeDatum } from './datum.ts';
 import { readResult, type Result, writeResult } from './result.ts';
 import { decodeStamped, encodeStamped } from './stamped-command.ts';
 import {
@@ -11,7 +11,7 @@ import {
   arbitraryTimestampedCommand,
 } from './testing/arbitrary-commands.ts';
 
-const datum: fc.Arbitrary<Datum> = fc.letrec<{ datum: Datum }>((tie) => ({
+const datum: fc.Arbitrary<JsonResponseValue> = fc.letrec<{ datum: JsonResponseValue }>((tie) => ({
   datum: fc.oneof(
     { maxDepth: 3 },
     fc.constantFrom(null, true, false),

@@ -1,14 +1,19 @@
 import { type ByteReader, type ByteWriter, DecodeError } from '../../lib/bytes.ts';
 
 /** A response value: JSON whose numbers are safe integers. */
-export type Datum =
-  null | string | boolean | number | readonly Datum[] | { readonly [name: string]: Datum };
+export type JsonResponseValue =
+  | null
+  | string
+  | boolean
+  | number
+  | readonly JsonResponseValue[]
+  | { readonly [name: string]: JsonResponseValue };
 
 const TYPE_TAGS = { null: 0, text: 1, natural: 2, negative: 3, no: 4, yes: 5, list: 6, record: 7 };
 /** The nesting limit, which is above that of any real value and prevents a stack overflow. */
 const NESTING_DEPTH_MAX = 8;
 
-export function writeDatum(writer: ByteWriter, datum: Datum): void {
+export function writeDatum(writer: ByteWriter, datum: JsonResponseValue): void {
   if (datum === null) writer.u8(TYPE_TAGS.null);
   else if (typeof datum === 'string') writer.u8(TYPE_TAGS.text).text(datum);
   else if (typeof datum === 'boolean') writer.u8(datum ? TYPE_TAGS.yes : TYPE_TAGS.no);
@@ -24,7 +29,7 @@ export function writeDatum(writer: ByteWriter, datum: Datum): void {
   }
 }
 
-export function readDatum(reader: ByteReader, depth: number = 0): Datum {
+export function readDatum(reader: ByteReader, depth: number = 0): JsonResponseValue {
   if (depth > NESTING_DEPTH_MAX) throw new DecodeError('the value is nested too deeply');
   const tag = reader.u8();
   switch (tag) {
@@ -40,13 +45,13 @@ export function readDatum(reader: ByteReader, depth: number = 0): Datum {
     case TYPE_TAGS.yes:
       return tag === TYPE_TAGS.yes;
     case TYPE_TAGS.list: {
-      const list: Datum[] = [];
+      const list: JsonResponseValue[] = [];
       // The count is untrusted, so nothing is preallocated; reading past the end throws.
       for (let left = reader.u32(); left > 0; left--) list.push(readDatum(reader, depth + 1));
       return list;
     }
     case TYPE_TAGS.record: {
-      const fields: [string, Datum][] = [];
+      const fields: [string, JsonResponseValue][] = [];
       for (let left = reader.u32(); left > 0; left--) {
         fields.push([reader.text(), readDatum(reader, depth + 1)]);
       }
@@ -58,7 +63,7 @@ export function readDatum(reader: ByteReader, depth: number = 0): Datum {
 }
 
 /** Returns the approximate size of a value in UTF-16 units. */
-export function estimateSize(datum: Datum): number {
+export function estimateSize(datum: JsonResponseValue): number {
   if (typeof datum === 'string') return datum.length;
   if (typeof datum !== 'object' || datum === null) return 1;
   let units = 1;
@@ -66,6 +71,6 @@ export function estimateSize(datum: Datum): number {
   return units;
 }
 
-function isList(datum: Datum): datum is readonly Datum[] {
+function isList(datum: JsonResponseValue): datum is readonly JsonResponseValue[] {
   return Array.isArray(datum);
 }

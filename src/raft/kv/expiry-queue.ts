@@ -1,4 +1,4 @@
-import { sortableNumber, KEY_ONLY_ROW_CODEC, Table } from './table.ts';
+import { encodeSortableNumber, KEY_ONLY_ROW_CODEC, Table } from './table.ts';
 
 /** The limit on expiry checks per command. Each removes at most one session's responses. */
 const EXPIRY_CHECKS_PER_COMMAND_MAX = 4;
@@ -12,11 +12,11 @@ export class ExpiryQueue {
 
   /** @param name - identifies the object; the caller must remember `atMs` in order to remove it */
   add(atMs: number, name: string): void {
-    this.table.set(sortableNumber(atMs) + name, true);
+    this.table.set(encodeSortableNumber(atMs) + name, true);
   }
 
   remove(atMs: number, name: string): void {
-    this.table.delete(sortableNumber(atMs) + name);
+    this.table.delete(encodeSortableNumber(atMs) + name);
   }
 
   /**
@@ -25,7 +25,7 @@ export class ExpiryQueue {
    * @param check - removes the object, or schedules it again for a later time
    */
   checkDueItems(nowMs: number, check: (name: string) => void): void {
-    const now = sortableNumber(nowMs);
+    const now = encodeSortableNumber(nowMs);
     for (let left = EXPIRY_CHECKS_PER_COMMAND_MAX; left > 0; left--) {
       const rows = this.table.cursor();
       if (!rows.next()) return;

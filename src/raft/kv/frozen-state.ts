@@ -5,7 +5,7 @@ import type { FrozenRows, FreezableTable } from './table.ts';
  * A copy-on-write view of the state, encoded in chunks while commands continue to be applied. The
  * bytes depend only on the state, not on chunk sizes, later commands or an earlier restore.
  */
-export interface FrozenState extends Disposable {
+export interface FrozenStateEncoder extends Disposable {
   /**
    * Returns about `bytesMax` more bytes as one or more complete rows, or undefined at the end. The
    * cost is proportional to the result, which the caller owns.
@@ -23,7 +23,10 @@ const HEADER_ROW_TAG = 0;
 const TRAILER_ROW_TAG = 255;
 
 /** @param tables - always in the same order, since the position is the encoded table number */
-export function freezeTables(timeMs: number, tables: readonly FreezableTable[]): FrozenState {
+export function freezeTables(
+  timeMs: number,
+  tables: readonly FreezableTable[],
+): FrozenStateEncoder {
   // All tables are frozen now, although they are read later.
   let frozen: readonly FrozenRows[] | undefined = tables.map((table) => table.freezeRows());
   let [at, rows, hasHeader] = [0, 0, false];

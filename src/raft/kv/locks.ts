@@ -1,8 +1,8 @@
 import type { CommandOf } from './commands.ts';
-import type { Datum } from './datum.ts';
+import type { JsonResponseValue } from './datum.ts';
 import { type ExpiryQueue, addSaturating } from './expiry-queue.ts';
-import { appliedResult, APPLIED, NOT_APPLIED, type Result } from './result.ts';
-import type { StateRules } from './state-rules.ts';
+import { appliedResult, APPLIED_NULL_RESULT, NOT_APPLIED, type Result } from './result.ts';
+import type { SessionAndLockRules } from './state-rules.ts';
 import { type RowCodec, Table } from './table.ts';
 
 interface Lock {
@@ -36,9 +36,9 @@ const LOCK_CODEC: RowCodec<Lock> = {
 export class LockTable {
   readonly table: Table<Lock> = new Table(LOCK_CODEC);
   readonly #deadlines: ExpiryQueue;
-  readonly #rules: StateRules;
+  readonly #rules: SessionAndLockRules;
 
-  constructor(deadlines: ExpiryQueue, rules: StateRules) {
+  constructor(deadlines: ExpiryQueue, rules: SessionAndLockRules) {
     this.#deadlines = deadlines;
     this.#rules = rules;
   }
@@ -66,7 +66,7 @@ export class LockTable {
       this.#deadlines.add(checkAtMs, expiryQueueKey(key));
     }
     this.table.set(key, { ...lock, deadlineMs, checkAtMs });
-    return APPLIED;
+    return APPLIED_NULL_RESULT;
   }
 
   release({ key, token }: CommandOf<'release'>, nowMs: number): Result {
@@ -74,11 +74,11 @@ export class LockTable {
     if (lock === undefined) return NOT_APPLIED;
     this.table.delete(key);
     this.#deadlines.remove(lock.checkAtMs, expiryQueueKey(key));
-    return APPLIED;
+    return APPLIED_NULL_RESULT;
   }
 
   /** Returns the holder, or null if the lock is free. */
-  read(key: string, nowMs: number): Datum {
+  read(key: string, nowMs: number): JsonResponseValue {
     const lock = this.table.get(key);
     if (lock === undefined || lock.deadlineMs <= nowMs) return null;
     return { owner: lock.owner, token: lock.token, leftMs: lock.deadlineMs - nowMs };

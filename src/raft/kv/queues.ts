@@ -1,6 +1,12 @@
 import { defined } from '../../lib/assert.ts';
-import { appliedResult, APPLIED, NOT_APPLIED, type Result } from './result.ts';
-import { sortableNumber, type RowCodec, rowKeyPrefix, Table, STRING_ROW_CODEC } from './table.ts';
+import { appliedResult, APPLIED_NULL_RESULT, NOT_APPLIED, type Result } from './result.ts';
+import {
+  encodeSortableNumber,
+  type RowCodec,
+  rowKeyPrefix,
+  Table,
+  STRING_ROW_CODEC,
+} from './table.ts';
 
 /** The position of the first element of a non-empty queue, and the position after its last. */
 interface QueueHeadAndTail {
@@ -24,7 +30,7 @@ export class QueueStore {
     const { head, tail } = this.ends.get(key) ?? EMPTY_QUEUE_POSITIONS;
     this.elements.set(elementKey(key, tail), element);
     this.ends.set(key, { head, tail: tail + 1 });
-    return APPLIED;
+    return APPLIED_NULL_RESULT;
   }
 
   dequeue(key: string): Result {
@@ -49,5 +55,5 @@ export class QueueStore {
 }
 
 function elementKey(key: string, position: number): string {
-  return rowKeyPrefix(key) + sortableNumber(position);
+  return rowKeyPrefix(key) + encodeSortableNumber(position);
 }

@@ -1,5 +1,5 @@
 import { type ByteReader, type ByteWriter, DecodeError } from '../../lib/bytes.ts';
-import { type Datum, readDatum, writeDatum } from './datum.ts';
+import { type JsonResponseValue, readDatum, writeDatum } from './datum.ts';
 
 /**
  * Why the state machine rejected a command. `conflict`: the command is invalid for the current
@@ -13,15 +13,15 @@ export type Result =
       readonly type: 'done';
       /** False if the command's condition did not hold. */
       readonly applied: boolean;
-      readonly value: Datum;
+      readonly value: JsonResponseValue;
     }
   /** The command had no effect. */
   | { readonly type: 'refused'; readonly reason: RefusalReason; readonly error: string };
 
-export const APPLIED: Result = { type: 'done', applied: true, value: null };
+export const APPLIED_NULL_RESULT: Result = { type: 'done', applied: true, value: null };
 export const NOT_APPLIED: Result = { type: 'done', applied: false, value: null };
 
-export function appliedResult(value: Datum): Result {
+export function appliedResult(value: JsonResponseValue): Result {
   return { type: 'done', applied: true, value };
 }
 

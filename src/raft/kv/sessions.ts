@@ -2,15 +2,15 @@ import { estimateSize } from './datum.ts';
 import { type ExpiryQueue, addSaturating } from './expiry-queue.ts';
 import { RESPONSE_CACHE_LIMITS } from './limits.ts';
 import {
-  APPLIED,
+  APPLIED_NULL_RESULT,
   appliedResult,
   NOT_APPLIED,
   readResult,
   type Result,
   writeResult,
 } from './result.ts';
-import type { StateRules } from './state-rules.ts';
-import { sortableNumber, type RowCodec, Table } from './table.ts';
+import type { SessionAndLockRules } from './state-rules.ts';
+import { encodeSortableNumber, type RowCodec, Table } from './table.ts';
 
 interface Session {
   readonly expiryMs: number;
@@ -41,7 +41,7 @@ const SESSION_CODEC: RowCodec<Session> = {
 const RESULT_CODEC: RowCodec<Result> = { write: writeResult, read: readResult };
 
 /** Identifies a write by its session id and sequence number. */
-export interface SessionWriteId {
+export interface SessionAndSequence {
   readonly id: number;
   readonly sequence: number;
 }
@@ -59,9 +59,9 @@ export class ClientSessionTable {
   /** The cached responses, keyed by session id and sequence number. */
   readonly answers: Table<Result> = new Table(RESULT_CODEC);
   readonly #deadlines: ExpiryQueue;
-  readonly #rules: StateRules;
+  readonly #rules: SessionAndLockRules;
 
-  constructor(deadlines: ExpiryQueue, rules: StateRules) {
+  constructor(deadlines: ExpiryQueue, rules: SessionAndLockRules) {
     this.#deadlines = deadlines;
     this.#rules = rules;
   }
@@ -70,7 +70,7 @@ export class ClientSessionTable {
   open(id: number, expiryMs: number, nowMs: number): Result {
     const deadlineMs = addSaturating(nowMs, expiryMs);
     const session = { expiryMs, deadlineMs, checkAtMs: deadlineMs, floor: 0, answers: 0, units: 0 };
-    this.table.set(sortableNumber(id), session);
+    this.table.set(encodeSortableNumber(id), session);
     this.#deadlines.add(deadlineMs, expiryQueueKey(id));
     return appliedResult(id);
   }
@@ -79,7 +79,7 @@ export class ClientSessionTable {
     const session = this.#findUnexpiredSession(id, nowMs);
     if (session === undefined) return NOT_APPLIED;
     this.#extendSessionDeadline(id, session, nowMs);
-    return APPLIED;
+    return APPLIED_NULL_RESULT;
   }
 
   close(id: number, nowMs: number): Result {
@@ -87,7 +87,7 @@ export class ClientSessionTable {
     if (session === undefined) return NOT_APPLIED;
     this.#deadlines.remove(session.checkAtMs, expiryQueueKey(id));
     this.#deleteSession(id);
-    return APPLIED;
+    return APPLIED_NULL_RESULT;
   }
 
   /**
@@ -97,7 +97,7 @@ export class ClientSessionTable {
    * @returns the response if the write must not be applied; otherwise undefined
    */
   deduplicateWrite(
-    { id, sequence }: SessionWriteId,
+    { id, sequence }: SessionAndSequence,
     acknowledged: number,
     nowMs: number,
   ): { readonly result: Result; readonly isRepeated: boolean } | undefined {
@@ -118,8 +118,8 @@ export class ClientSessionTable {
     return result === undefined ? undefined : { result, isRepeated: true };
   }
 
-  cacheResponse({ id, sequence }: SessionWriteId, result: Result): void {
-    const session = this.table.get(sortableNumber(id));
+  cacheResponse({ id, sequence }: SessionAndSequence, result: Result): void {
+    const session = this.table.get(encodeSortableNumber(id));
     // A write may have closed its own session.
     if (session === undefined) return;
     this.answers.set(responseKey(id, sequence), result);
@@ -129,25 +129,25 @@ export class ClientSessionTable {
 
   /** Removes an expired session and returns true, or reschedules its check. */
   removeIfExpired(id: number, nowMs: number): boolean {
-    const session = this.table.get(sortableNumber(id));
+    const session = this.table.get(encodeSortableNumber(id));
     if (session === undefined) return false;
     if (session.deadlineMs <= nowMs) {
       this.#deleteSession(id);
       return true;
     }
     this.#deadlines.add(session.deadlineMs, expiryQueueKey(id));
-    this.table.set(sortableNumber(id), { ...session, checkAtMs: session.deadlineMs });
+    this.table.set(encodeSortableNumber(id), { ...session, checkAtMs: session.deadlineMs });
     return false;
   }
 
   #findUnexpiredSession(id: number, nowMs: number): Session | undefined {
-    const session = this.table.get(sortableNumber(id));
+    const session = this.table.get(encodeSortableNumber(id));
     return session === undefined || session.deadlineMs <= nowMs ? undefined : session;
   }
 
   #extendSessionDeadline(id: number, session: Session, nowMs: number): Session {
     const touched = { ...session, deadlineMs: addSaturating(nowMs, session.expiryMs) };
-    this.table.set(sortableNumber(id), touched);
+    this.table.set(encodeSortableNumber(id), touched);
     return touched;
   }
 
@@ -158,7 +158,7 @@ export class ClientSessionTable {
       if (first === undefined || first.sequence >= session.floor) break;
       updated = this.#dropCachedResponse(id, updated, first);
     }
-    if (updated !== session) this.table.set(sortableNumber(id), updated);
+    if (updated !== session) this.table.set(encodeSortableNumber(id), updated);
     return updated;
   }
 
@@ -171,7 +171,7 @@ export class ClientSessionTable {
       if (first === undefined) break;
       updated = this.#dropCachedResponse(id, { ...updated, floor: first.sequence + 1 }, first);
     }
-    this.table.set(sortableNumber(id), updated);
+    this.table.set(encodeSortableNumber(id), updated);
   }
 
   #dropCachedResponse(id: number, session: Session, { sequence, result }: CachedResponse): Session {
@@ -184,14 +184,14 @@ export class ClientSessionTable {
   }
 
   #oldestCachedResponse(id: number): CachedResponse | undefined {
-    const prefix = sortableNumber(id);
+    const prefix = encodeSortableNumber(id);
     const rows = this.answers.cursor(prefix);
     if (!rows.next() || !rows.key.startsWith(prefix)) return undefined;
     return { sequence: Number.parseInt(rows.key.slice(prefix.length), 36), result: rows.value };
   }
 
   #deleteSession(id: number): void {
-    this.table.delete(sortableNumber(id));
+    this.table.delete(encodeSortableNumber(id));
     for (;;) {
       const first = this.#oldestCachedResponse(id);
       if (first === undefined) return;
@@ -208,7 +208,7 @@ interface CachedResponse {
 export const SESSION_EXPIRY_KEY_PREFIX = 's';
 
 function expiryQueueKey(id: number): string {
-  return SESSION_EXPIRY_KEY_PREFIX + sortableNumber(id);
+  return SESSION_EXPIRY_KEY_PREFIX + encodeSortableNumber(id);
 }
 
 /** Parses a session id from its name in the expiry queue, without the prefix. */
@@ -217,7 +217,7 @@ export function parseSessionId(name: string): number {
 }
 
 function responseKey(id: number, sequence: number): string {
-  return sortableNumber(id) + sortableNumber(sequence);
+  return encodeSortableNumber(id) + encodeSortableNumber(sequence);
 }
 
 function sessionRefusal(error: string): { readonly result: Result; readonly isRepeated: boolean } {

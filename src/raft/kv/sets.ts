@@ -1,5 +1,5 @@
 import { SET_SIZE_LIMITS } from './limits.ts';
-import { APPLIED, conflictResult, NOT_APPLIED, type Result } from './result.ts';
+import { APPLIED_NULL_RESULT, conflictResult, NOT_APPLIED, type Result } from './result.ts';
 import { KEY_ONLY_ROW_CODEC, type RowCodec, rowKeyPrefix, Table } from './table.ts';
 
 /** The size of a non-empty set. */
@@ -28,7 +28,7 @@ export class SetStore {
       return conflictResult('the set is full');
     this.sizes.set(key, { elements, units });
     this.elements.set(row, true);
-    return APPLIED;
+    return APPLIED_NULL_RESULT;
   }
 
   remove(key: string, element: string): Result {
@@ -36,7 +36,7 @@ export class SetStore {
     const size = this.#sizeAfterChange(key, -1, element);
     if (size.elements === 0) this.sizes.delete(key);
     else this.sizes.set(key, size);
-    return APPLIED;
+    return APPLIED_NULL_RESULT;
   }
 
   /** Returns the elements in UTF-16 code unit order. */

@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DecodeError } from '../../lib/bytes.ts';
 import type { Result } from './result.ts';
-import { type FrozenState, READABLE_OBJECT_TYPES, StateMachine } from './state-machine.ts';
+import { type FrozenStateEncoder, READABLE_OBJECT_TYPES, StateMachine } from './state-machine.ts';
 import { encodeStamped, type TimestampedCommand } from './stamped-command.ts';
-import { arbitraryCommand, COLLIDING_GENERATORS } from './testing/arbitrary-commands.ts';
+import { arbitraryCommand, SMALL_DOMAIN_GENERATORS } from './testing/arbitrary-commands.ts';
 import { NaiveMachine } from './testing/naive-machine.ts';
 
 const KEYS = ['a', 'b', '1:a', ''] as const;
@@ -18,7 +18,7 @@ const step: fc.Arbitrary<Step> = fc.record({
   timeMs: fc.nat(200),
   acknowledged: fc.oneof(fc.constant(0), fc.nat(4)),
   command: fc.oneof(
-    arbitraryCommand(COLLIDING_GENERATORS),
+    arbitraryCommand(SMALL_DOMAIN_GENERATORS),
     // Extra sessions and locks, because random ids and tokens rarely match otherwise.
     fc.record({
       type: fc.constant('open-session' as const),
@@ -26,8 +26,8 @@ const step: fc.Arbitrary<Step> = fc.record({
     }),
     fc.record({
       type: fc.constant('acquire' as const),
-      key: COLLIDING_GENERATORS.key,
-      owner: COLLIDING_GENERATORS.value,
+      key: SMALL_DOMAIN_GENERATORS.key,
+      owner: SMALL_DOMAIN_GENERATORS.value,
       ttlMs: fc.integer({ min: 10, max: 80 }),
     }),
   ),
@@ -49,7 +49,7 @@ function withoutText(result: Result): Result {
   return result.type === 'refused' ? { ...result, error: '' } : result;
 }
 
-function* readChunks(frozen: FrozenState, bytesMax: number): Generator<Uint8Array> {
+function* readChunks(frozen: FrozenStateEncoder, bytesMax: number): Generator<Uint8Array> {
   for (let chunk = frozen.next(bytesMax); chunk !== undefined; chunk = frozen.next(bytesMax)) {
     yield chunk;
   }

@@ -1,24 +1,24 @@
 import { assertNever } from '../../lib/assert.ts';
 import type { Command } from './commands.ts';
-import type { Datum } from './datum.ts';
+import type { JsonResponseValue } from './datum.ts';
 import { ExpiryQueue } from './expiry-queue.ts';
-import { freezeTables, type FrozenState, TableRestorer } from './frozen-state.ts';
+import { freezeTables, type FrozenStateEncoder, TableRestorer } from './frozen-state.ts';
 import { LOCK_EXPIRY_KEY_PREFIX, LockTable } from './locks.ts';
 import { QueueStore } from './queues.ts';
 import type { Result } from './result.ts';
-import { STATE_RULES, type StateRules } from './state-rules.ts';
-import { parseSessionId, ClientSessionTable, type SessionWriteId } from './sessions.ts';
+import { STATE_RULES, type SessionAndLockRules } from './state-rules.ts';
+import { parseSessionId, ClientSessionTable, type SessionAndSequence } from './sessions.ts';
 import { SetStore } from './sets.ts';
 import { decodeStamped } from './stamped-command.ts';
 import type { FreezableTable } from './table.ts';
 import { applyOperation, StringValueTable } from './values.ts';
 
-export type { FrozenState } from './frozen-state.ts';
+export type { FrozenStateEncoder } from './frozen-state.ts';
 
 /** The part of a log entry that the state machine needs. */
 export interface CommandEntry {
   readonly index: number;
-  readonly client?: SessionWriteId;
+  readonly client?: SessionAndSequence;
   /** An encoded `TimestampedCommand`. */
   readonly data: Uint8Array;
 }
@@ -33,7 +33,7 @@ export interface ApplyOutcome {
 }
 
 export const READABLE_OBJECT_TYPES = ['value', 'set', 'queue', 'lock'] as const;
-export type ReadableObjectType = (typeof READABLE_OBJECT_TYPES)[number];
+export type ReadableDataStructure = (typeof READABLE_OBJECT_TYPES)[number];
 
 const NOTHING_EXPIRED: ApplyOutcome['expired'] = { sessions: 0, locks: 0 };
 
@@ -53,7 +53,7 @@ export class StateMachine {
   readonly #sessions: ClientSessionTable;
   #timeMs = 0;
 
-  constructor(rules: StateRules = STATE_RULES) {
+  constructor(rules: SessionAndLockRules = STATE_RULES) {
     this.#locks = new LockTable(this.#deadlines, rules);
     this.#sessions = new ClientSessionTable(this.#deadlines, rules);
   }
@@ -74,7 +74,7 @@ export class StateMachine {
   }
 
   /** Returns a key's value, a set's sorted elements, a queue's length or a lock's holder. */
-  read(key: string, of: ReadableObjectType = 'value'): Datum {
+  read(key: string, of: ReadableDataStructure = 'value'): JsonResponseValue {
     switch (of) {
       case 'value':
         return this.#values.read(key);
@@ -105,12 +105,12 @@ export class StateMachine {
   }
 
   /** Runs in constant time. The frozen state retains replaced tree nodes until it is disposed. */
-  freeze(): FrozenState {
+  freeze(): FrozenStateEncoder {
     return freezeTables(this.#timeMs, this.#tables());
   }
 
   /** Builds a state machine from the chunks of a frozen state, in order and split at any rows. */
-  static createRestorer(rules?: StateRules): {
+  static createRestorer(rules?: SessionAndLockRules): {
     /** Takes time proportional to the chunk. Throws a DecodeError for invalid rows. */
     push(chunk: Uint8Array): void;
     /** @throws DecodeError if the state is incomplete */

@@ -4,7 +4,7 @@ import type { Result } from './result.ts';
  * The safety rules of sessions and locks: the functions that this file exports. The state machine
  * receives them as an object, so that a planted defect can replace one rule.
  */
-export type StateRules = Readonly<Omit<typeof import('./state-rules.ts'), 'STATE_RULES'>>;
+export type SessionAndLockRules = Readonly<Omit<typeof import('./state-rules.ts'), 'STATE_RULES'>>;
 
 /** An expired session's write is rejected, as it may already have taken effect (thesis §6.3). */
 export function refusesUnknownSession(): boolean {
@@ -54,7 +54,7 @@ export function fencingToken(grant: {
 }
 
 /** The correct rules, without any planted defect. */
-export const STATE_RULES: StateRules = {
+export const STATE_RULES: SessionAndLockRules = {
   refusesUnknownSession,
   cachedResponse,
   isDiscardedSequence,

@@ -58,7 +58,7 @@ export const STRING_ROW_CODEC: RowCodec<string> = {
 export const KEY_ONLY_ROW_CODEC: RowCodec<true> = { write() {}, read: () => true };
 
 /** Encodes a number for use in a key, so that string order equals numeric order. */
-export function sortableNumber(value: number): string {
+export function encodeSortableNumber(value: number): string {
   return value.toString(36).padStart(11, '0');
 }
 

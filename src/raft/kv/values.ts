@@ -1,7 +1,13 @@
 import { assertNever } from '../../lib/assert.ts';
-import { estimateSize, type Datum } from './datum.ts';
+import { estimateSize, type JsonResponseValue } from './datum.ts';
 import { APPENDED_VALUE_LENGTH_MAX, TXN_RESPONSE_CHARS_MAX } from './limits.ts';
-import { appliedResult, APPLIED, conflictResult, NOT_APPLIED, type Result } from './result.ts';
+import {
+  appliedResult,
+  APPLIED_NULL_RESULT,
+  conflictResult,
+  NOT_APPLIED,
+  type Result,
+} from './result.ts';
 import { Table, STRING_ROW_CODEC } from './table.ts';
 import type { TransactionCondition, Operation, Transaction } from './transaction.ts';
 import type { Value } from './value.ts';
@@ -27,13 +33,13 @@ export class StringValueTable implements ValueStorage {
   cas(key: string, from: Value, to: Value): Result {
     if (this.read(key) !== from) return NOT_APPLIED;
     this.write(key, to);
-    return APPLIED;
+    return APPLIED_NULL_RESULT;
   }
 
   applyTransaction({ compares, success, failure }: Transaction): Result {
     const holds = compares.every((compare) => this.#conditionHolds(compare));
     const draft = new TransactionBuffer(this);
-    const results: Datum[] = [];
+    const results: JsonResponseValue[] = [];
     let units = 0;
     for (const operation of holds ? success : failure) {
       const result = applyOperation(draft, operation);
@@ -58,10 +64,10 @@ export function applyOperation(store: ValueStorage, operation: Operation): Resul
       return appliedResult(store.read(operation.key));
     case 'put':
       store.write(operation.key, operation.value);
-      return APPLIED;
+      return APPLIED_NULL_RESULT;
     case 'delete':
       store.write(operation.key, null);
-      return APPLIED;
+      return APPLIED_NULL_RESULT;
     case 'incr':
       return incrementValue(store, operation.key, operation.by);
     case 'append':

@@ -1,16 +1,16 @@
 import { formatDuration } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { READ_CONSISTENCY_LEVELS, type Consistency } from '../driver/requests.ts';
+import { READ_CONSISTENCY_LEVELS, type ReadConsistencyLevel } from '../driver/requests.ts';
 import type { FsyncMode } from '../driver/wal.ts';
 import {
-  duration,
+  durationParser,
   durationRangeParser,
-  type Form,
-  integer,
+  type SettingValueParser,
+  integerParser,
   choiceParser,
-  partsPerMillion,
+  partsPerMillionParser,
   byteSizeParser,
-  TRUE_OR_FALSE,
+  BOOLEAN_PARSER,
 } from '../../lib/setting-forms.ts';
 
 /** The parsed settings of a node. Field names end with their unit. */
@@ -27,14 +27,14 @@ export interface NodeSettings {
   readonly snapshotTrailing: number;
   readonly snapshotThresholdBytes: number;
   readonly snapshotTrailingBytes: number;
-  readonly readMode: Consistency;
+  readonly readMode: ReadConsistencyLevel;
   readonly sessionExpiryNs: number;
   readonly requestTimeoutNs: number;
   readonly preVote: boolean;
   readonly checkQuorum: boolean;
   readonly leaseDriftPpm: number;
   readonly changeTimeoutNs: number;
-  readonly followers: FollowerMode;
+  readonly followers: FollowerRequestMode;
   readonly maxKeyBytes: number;
   readonly maxValueBytes: number;
   readonly maxBodyBytes: number;
@@ -52,21 +52,23 @@ export const NODEJS_RUNTIME_FLAGS: readonly string[] = ['--max-semi-space-size=8
 
 const FSYNC_MODES = ['always', 'interval', 'never'] as const satisfies readonly FsyncMode[];
 
-interface SettingDefinition<K extends keyof NodeSettings> extends Form<NodeSettings[K]> {
+interface SettingDefinition<K extends keyof NodeSettings> extends SettingValueParser<
+  NodeSettings[K]
+> {
   readonly name: string;
   readonly fallback: string;
   readonly meaning: string;
 }
 
 export const FOLLOWER_REQUEST_MODES = ['forward', 'redirect'] as const;
-export type FollowerMode = (typeof FOLLOWER_REQUEST_MODES)[number];
+export type FollowerRequestMode = (typeof FOLLOWER_REQUEST_MODES)[number];
 
 const SETTINGS_BY_FIELD: { readonly [K in keyof NodeSettings]: SettingDefinition<K> } = {
   heartbeatIntervalNs: {
     name: 'raft.heartbeatInterval',
     fallback: '100ms',
     meaning: 'the interval between heartbeats of an idle leader',
-    ...duration('1ms', '10s'),
+    ...durationParser('1ms', '10s'),
   },
   electionTimeout: {
     name: 'raft.electionTimeout',
@@ -78,7 +80,7 @@ const SETTINGS_BY_FIELD: { readonly [K in keyof NodeSettings]: SettingDefinition
     name: 'raft.maxEntriesPerAppend',
     fallback: '64',
     meaning: 'the maximum number of log entries per AppendEntries message',
-    ...integer(1, 65_536),
+    ...integerParser(1, 65_536),
   },
   maxBytesPerAppend: {
     name: 'raft.maxBytesPerAppend',
@@ -91,14 +93,14 @@ const SETTINGS_BY_FIELD: { readonly [K in keyof NodeSettings]: SettingDefinition
     name: 'raft.maxInflightAppends',
     fallback: '16',
     meaning: 'the maximum number of unacknowledged AppendEntries messages per follower',
-    ...integer(1, 4096),
+    ...integerParser(1, 4096),
   },
   batchDelayNs: {
     name: 'raft.batchDelay',
     fallback: '0ms',
     meaning:
       'how long a leader waits to batch more writes; group commit batches them even without a delay',
-    ...duration('0ms', '1s'),
+    ...durationParser('0ms', '1s'),
   },
   fsync: {
     name: 'raft.fsync',
@@ -112,13 +114,13 @@ const SETTINGS_BY_FIELD: { readonly [K in keyof NodeSettings]: SettingDefinition
     name: 'raft.fsyncInterval',
     fallback: '100ms',
     meaning: 'the interval between syncs with raft.fsync=interval',
-    ...duration('1ms', '60s'),
+    ...durationParser('1ms', '60s'),
   },
   snapshotThreshold: {
     name: 'raft.snapshotThreshold',
     fallback: '10000',
     meaning: 'the number of applied entries that triggers a snapshot',
-    ...integer(100, 1_000_000_000),
+    ...integerParser(100, 1_000_000_000),
   },
   snapshotTrailing: {
     name: 'raft.snapshotTrailing',
@@ -126,7 +128,7 @@ const SETTINGS_BY_FIELD: { readonly [K in keyof NodeSettings]: SettingDefinition
     meaning:
       'the number of log entries retained before a snapshot, so that a slow follower needs no ' +
       'snapshot and a node can fall back from a corrupt snapshot to the previous one',
-    ...integer(0, 1_000_000_000),
+    ...integerParser(0, 1_000_000_000),
   },
   snapshotThresholdBytes: {
     name: 'raft.snapshotThresholdBytes',
@@ -152,7 +154,7 @@ const SETTINGS_BY_FIELD: { readonly [K in keyof NodeSettings]: SettingDefinition
     name: 'raft.requestTimeout',
     fallback: '1s',
     meaning: 'how long a request waits before the node reports its outcome as unknown',
-    ...duration('10ms', '60s'),
+    ...durationParser('10ms', '60s'),
   },
   preVote: {
     name: 'raft.preVote',
@@ -160,7 +162,7 @@ const SETTINGS_BY_FIELD: { readonly [K in keyof NodeSettings]: SettingDefinition
     meaning:
       'whether a node starts an election only if a majority would vote for it (PreVote); ' +
       'without this, a partitioned node forces an election when it rejoins',
-    ...TRUE_OR_FALSE,
+    ...BOOLEAN_PARSER,
   },
   checkQuorum: {
     name: 'raft.checkQuorum',
@@ -168,7 +170,7 @@ const SETTINGS_BY_FIELD: { readonly [K in keyof NodeSettings]: SettingDefinition
     meaning:
       'whether a leader steps down without a quorum and a follower in contact with a leader ' +
       'rejects votes (CheckQuorum); leases require it, and it must be the same on all nodes',
-    ...TRUE_OR_FALSE,
+    ...BOOLEAN_PARSER,
   },
   leaseDriftPpm: {
     name: 'raft.leaseDrift',
@@ -176,19 +178,19 @@ const SETTINGS_BY_FIELD: { readonly [K in keyof NodeSettings]: SettingDefinition
     meaning:
       'the maximum clock drift; leases are shortened accordingly, and lease reads are ' +
       'linearizable only while all clocks stay within it',
-    ...partsPerMillion(500_000),
+    ...partsPerMillionParser(500_000),
   },
   changeTimeoutNs: {
     name: 'raft.changeTimeout',
     fallback: '60s',
     meaning: 'the timeout of a membership change; new members have half of it to catch up',
-    ...duration('100ms', '1h'),
+    ...durationParser('100ms', '1h'),
   },
   sessionExpiryNs: {
     name: 'raft.sessionExpiry',
     fallback: '60s',
     meaning: 'how long a session lasts after its last write, measured in log time',
-    ...duration('1s', '24h'),
+    ...durationParser('1s', '24h'),
   },
   followers: {
     name: 'raft.followers',
@@ -220,13 +222,13 @@ const SETTINGS_BY_FIELD: { readonly [K in keyof NodeSettings]: SettingDefinition
     name: 'raft.maxPendingRequests',
     fallback: '10000',
     meaning: 'the maximum number of pending client requests; further requests get status 503',
-    ...integer(1, 1_000_000),
+    ...integerParser(1, 1_000_000),
   },
   maxClientConnections: {
     name: 'raft.maxClientConnections',
     fallback: '4096',
     meaning: 'the maximum number of client connections; further connections are closed',
-    ...integer(1, 65_536),
+    ...integerParser(1, 65_536),
   },
 };
 

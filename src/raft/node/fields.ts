@@ -12,7 +12,11 @@ export function getField(body: object, name: string): unknown {
   return Object.hasOwn(body, name) ? (body as Record<string, unknown>)[name] : undefined;
 }
 
-export function parseValue(body: object, name: string, { maxValueBytes }: ApiLimits): Value {
+export function parseNullableStringField(
+  body: object,
+  name: string,
+  { maxValueBytes }: ApiLimits,
+): Value {
   const value = getField(body, name);
   if (value === null) return null;
   // A lone surrogate cannot be encoded as UTF-8, so it would not round-trip.
@@ -26,12 +30,12 @@ export function parseValue(body: object, name: string, { maxValueBytes }: ApiLim
 }
 
 export function parseString(body: object, name: string, limits: ApiLimits): string {
-  const value = parseValue(body, name, limits);
+  const value = parseNullableStringField(body, name, limits);
   if (value === null) throw new BadRequest(400, `${name} must be a string`);
   return value;
 }
 
-export function parseKey(encoded: string, limits: ApiLimits): string {
+export function parseUrlEncodedKey(encoded: string, limits: ApiLimits): string {
   let key: string;
   try {
     key = decodeURIComponent(encoded);

@@ -2,7 +2,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { openVolatileDirectory } from '../defects/process/volatile-disk.ts';
+import { openDiskLosingUnsyncedData } from '../defects/process/volatile-disk.ts';
 import { openDirectoryAsDisk } from './files.ts';
 
 let root = '';
@@ -13,7 +13,7 @@ afterAll(() => fs.rmSync(root, { recursive: true }));
 
 test.each([
   ['a directory', openDirectoryAsDisk],
-  ['a volatile directory', openVolatileDirectory],
+  ['a volatile directory', openDiskLosingUnsyncedData],
 ])('in %s, an append after a rename goes to the renamed file', async (name, open) => {
   const directory = path.join(root, name);
   fs.mkdirSync(directory);
@@ -36,7 +36,7 @@ test.each([
 
 test.each([
   ['a real disk', openDirectoryAsDisk],
-  ['a volatile disk', openVolatileDirectory],
+  ['a volatile disk', openDiskLosingUnsyncedData],
 ])(
   'on %s, appends overwrite preallocated zeros and then extend the file, even after a rename',
   async (name, open) => {
@@ -67,14 +67,14 @@ test.each([
 
 test('a volatile directory loses unsynced bytes and file names when it is reopened', async () => {
   const directory = path.join(root, 'volatile');
-  const disk = openVolatileDirectory(directory);
+  const disk = openDiskLosingUnsyncedData(directory);
   disk.append('kept', Buffer.from('synced'));
   await disk.sync('kept');
   await disk.syncDirectory();
   disk.append('kept', Buffer.from(', and not'));
   disk.append('nameless', Buffer.from('synced'));
   await disk.sync('nameless');
-  const next = openVolatileDirectory(directory);
+  const next = openDiskLosingUnsyncedData(directory);
   expect(await next.list()).toEqual(['kept']);
   expect(Buffer.from(await next.read('kept')).toString()).toBe('synced');
 });

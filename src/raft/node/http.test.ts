@@ -2,13 +2,13 @@ import { once } from 'node:events';
 import http from 'node:http';
 import net from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TestDrivers } from '../driver/testing/drivers.ts';
+import { TestDriverCluster } from '../driver/testing/drivers.ts';
 import { nodeId } from '../core/types.ts';
 import { TTL_MS_MAX, TXN_OPERATIONS_MAX } from '../kv/limits.ts';
 import type { StoreResponse, Request } from '../driver/requests.ts';
 import { ClientHttpServer } from './client-server.ts';
 import { parseNodeSettings } from './config.ts';
-import { createApiRequestHandler, type StoreDriver } from './http.ts';
+import { createApiRequestHandler, type ApiDriverMethods } from './http.ts';
 
 const settings = parseNodeSettings({});
 const { maxKeyBytes, maxValueBytes } = settings;
@@ -25,10 +25,10 @@ const CLIENT_URLS: ReadonlyMap<string, string> = new Map([
 ]);
 
 beforeAll(async () => {
-  const drivers = new TestDrivers(1);
+  const drivers = new TestDriverCluster(1);
   await drivers.startAll();
   const status = drivers.driver(nodeId('n1')).status();
-  const driver: StoreDriver = {
+  const driver: ApiDriverMethods = {
     submit(request, done) {
       submitted.push(request);
       done(answer);

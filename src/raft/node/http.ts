@@ -11,7 +11,7 @@ import { serveClusterMembers, type ClusterControl } from './routes/cluster.ts';
 import { ROUTES } from './routes/index.ts';
 
 /** The driver methods that the API uses. */
-export type StoreDriver = Pick<Driver, 'submit'> & ClusterControl;
+export type ApiDriverMethods = Pick<Driver, 'submit'> & ClusterControl;
 
 export interface ApiOptions extends RouteOptions {
   /** Return the bodies of `GET /status` and `GET /config`. */
@@ -28,7 +28,7 @@ export interface ApiOptions extends RouteOptions {
  * (`"definite":true`) or may have had one.
  */
 export function createApiRequestHandler(
-  store: StoreDriver,
+  store: ApiDriverMethods,
   options: ApiOptions,
 ): http.RequestListener {
   const api = { store, options, bodies: new JsonBodyReader(options.limits.maxBodyBytes) };
@@ -42,7 +42,7 @@ export function createApiRequestHandler(
 }
 
 interface ApiContext {
-  readonly store: StoreDriver;
+  readonly store: ApiDriverMethods;
   readonly options: ApiOptions;
   readonly bodies: JsonBodyReader;
 }
@@ -137,7 +137,7 @@ function sendStoreResponse(
   const { leader, reason } =
     result.type === 'refused' ? result : { leader: undefined, reason: undefined };
   if (leader === undefined) {
-    const status = reason === undefined ? 503 : REFUSAL_STATUSES[reason];
+    const status = reason === undefined ? 503 : HTTP_STATUS_BY_REFUSAL[reason];
     return sendJsonResponse(response, status, { error: result.error, definite });
   }
   const body = { error: result.error, definite, leader };
@@ -154,7 +154,10 @@ function hasWildcardHost(url: string): boolean {
 }
 
 /** A state machine rejection (4xx) is final, while a 503 can be retried on another node. */
-const REFUSAL_STATUSES: Readonly<Record<RefusalReason, number>> = { conflict: 409, session: 410 };
+const HTTP_STATUS_BY_REFUSAL: Readonly<Record<RefusalReason, number>> = {
+  conflict: 409,
+  session: 410,
+};
 
 export function sendJsonResponse(
   response: http.ServerResponse,

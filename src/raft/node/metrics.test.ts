@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
-import { TestDrivers } from '../driver/testing/drivers.ts';
+import { TestDriverCluster } from '../driver/testing/drivers.ts';
 import type { NodeId } from '../core/types.ts';
 import { NodeMetrics } from './metrics.ts';
 
@@ -20,7 +20,7 @@ function parse(text: string): Samples {
 
 async function clusterWithMetrics() {
   const metrics = new Map<NodeId, NodeMetrics>();
-  const drivers = new TestDrivers(3, 'always', {
+  const drivers = new TestDriverCluster(3, 'always', {
     observer: (id) => {
       const own = new NodeMetrics();
       metrics.set(id, own);
@@ -116,7 +116,7 @@ test('scraping does not change the values of the metrics', async () => {
 
 test('the fsync histogram counts successful syncs, and a failed sync still rejects', async () => {
   const metrics = new NodeMetrics();
-  const drivers = new TestDrivers(1);
+  const drivers = new TestDriverCluster(1);
   const disk = defined([...drivers.disks.values()][0], 'the node must have a disk');
   const timed = metrics.instrumentDisk({
     list: () => disk.list(),

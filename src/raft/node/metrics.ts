@@ -15,7 +15,7 @@ export interface MetricSources {
 type ValuesByLabel = Readonly<Record<string, number>>;
 
 /** The help text and label of each metric. A name with `_total` is a counter, any other a gauge. */
-const SCRAPED_METRICS = {
+const METRIC_HELP_AND_LABELS = {
   term: ['the current term'],
   commit_index: ['the index of the last entry known to be committed'],
   applied_index: ['the index of the last applied entry'],
@@ -217,8 +217,11 @@ export class NodeMetrics {
   }
 
   /** The values are maintained elsewhere, so the metric is reset and refilled at each scrape. */
-  #registerScraped(name: keyof typeof SCRAPED_METRICS, read: () => number | ValuesByLabel): void {
-    const [help, label] = SCRAPED_METRICS[name];
+  #registerScraped(
+    name: keyof typeof METRIC_HELP_AND_LABELS,
+    read: () => number | ValuesByLabel,
+  ): void {
+    const [help, label] = METRIC_HELP_AND_LABELS[name];
     const options = {
       name: `gong_raft_${name}`,
       help,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { makeNodeClock } from './node-clock.ts';
+import { makeSuspendAwareClock } from './node-clock.ts';
 
 /** Returns fake machine clocks, since a test cannot suspend the real machine. */
 function machine() {
@@ -28,7 +28,7 @@ function machine() {
 
 test('the node clock includes the time in which the machine was suspended', () => {
   const { clocks, runs, sleeps } = machine();
-  const now = makeNodeClock(clocks);
+  const now = makeSuspendAwareClock(clocks);
   const start = now();
   runs(10);
   sleeps(3_000);
@@ -41,7 +41,7 @@ test('the node clock includes the time in which the machine was suspended', () =
 
 test('setting the wall clock forward or back does not affect the node clock', () => {
   const { clocks, runs, isSet, looks: uptimeReads } = machine();
-  const now = makeNodeClock(clocks);
+  const now = makeSuspendAwareClock(clocks);
   const start = now();
   for (const ms of [3_600_000, -7_200_000, 500]) {
     isSet(ms);
@@ -55,7 +55,7 @@ test('setting the wall clock forward or back does not affect the node clock', ()
 });
 
 test('the node clock advances on the real machine', async () => {
-  const now = makeNodeClock();
+  const now = makeSuspendAwareClock();
   const start = now();
   await new Promise((resolve) => setTimeout(resolve, 2));
   expect(now()).toBeGreaterThan(start);

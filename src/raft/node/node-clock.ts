@@ -29,7 +29,7 @@ const DETECTABLE_SUSPEND_MS_MIN = 50;
  * A wall clock jump only triggers a check of the uptime, so setting it never adds time. A virtual
  * machine paused by its host has no clock that kept running, so leases are unsafe there.
  */
-export function makeNodeClock(clocks: MachineClocks = SYSTEM_CLOCKS): () => number {
+export function makeSuspendAwareClock(clocks: MachineClocks = SYSTEM_CLOCKS): () => number {
   const { monotonicMs, wallMs, sinceBootMs } = clocks;
   let wallAheadMs = wallMs() - monotonicMs();
   const bootAheadMs = sinceBootMs() - monotonicMs();

@@ -46,12 +46,12 @@ interface PeerCallbacks {
 
 const HANDSHAKE_TIMEOUT_MS = 5000;
 /** The maximum delay before received data is acknowledged with a one-byte receipt. */
-const RECEIPT_DELAY_MS_MAX = 200;
+const ACK_DELAY_MS_MAX = 200;
 /**
  * The receipt's value is a feature level: 0 is commit c8fea27, and 1 can decode
  * `AppendResponse.patienceNs`. All versions accept any byte as a receipt.
  */
-const RECEIPT_BYTE = Uint8Array.of(1);
+const FEATURE_LEVEL_ACK_BYTE = Uint8Array.of(1);
 /** The limit on connections without a handshake. The oldest one is closed to make room. */
 const PENDING_HANDSHAKES_MAX = 64;
 /** A peer may have several connections, so that it can reconnect before its old one is closed. */
@@ -181,7 +181,7 @@ export class PeerListener implements AsyncDisposable {
     let receipt: NodeJS.Timeout | undefined;
     const acknowledge = (): void => {
       receipt = undefined;
-      socket.write(RECEIPT_BYTE);
+      socket.write(FEATURE_LEVEL_ACK_BYTE);
     };
     socket.on('close', () => clearTimeout(receipt));
     socket.on('data', (chunk: Buffer) => {
@@ -197,12 +197,12 @@ export class PeerListener implements AsyncDisposable {
             this.#endPendingHandshake(address);
             this.#registerPeerSocket(from, socket);
             // The first receipt is sent immediately because it announces this node's feature level.
-            socket.write(RECEIPT_BYTE);
+            socket.write(FEATURE_LEVEL_ACK_BYTE);
           }
           // Handling the frame may have closed the connection.
           if (socket.destroyed) return;
         }
-        if (from !== undefined) receipt ??= setTimeout(acknowledge, RECEIPT_DELAY_MS_MAX);
+        if (from !== undefined) receipt ??= setTimeout(acknowledge, ACK_DELAY_MS_MAX);
       } catch (error) {
         const reason = error instanceof ConnectionRejected ? error.reason : 'malformed';
         this.#closeConnection(socket, reason, errorMessage(error), from);

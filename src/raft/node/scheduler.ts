@@ -1,5 +1,5 @@
 import type { Scheduler } from '../driver/ports.ts';
-import { makeNodeClock } from './node-clock.ts';
+import { makeSuspendAwareClock } from './node-clock.ts';
 
 /**
  * A step is deferred for at most this many event loop turns while client requests keep arriving,
@@ -19,7 +19,7 @@ const STEP_DEFERRAL_TURNS_MAX = 6;
  * paused would start an election before reading the heartbeats that had arrived in the meantime.
  */
 export function makeScheduler(): Scheduler & Disposable {
-  const now = makeNodeClock();
+  const now = makeSuspendAwareClock();
   let wakeup: { readonly atNs: number; readonly run: () => void } | undefined;
   let timer: NodeJS.Timeout | undefined;
   let timerAtNs = Infinity;

@@ -15,7 +15,7 @@ export interface UnparsedSetting {
 }
 
 /** The effective settings of a node and their sources. */
-export interface Settings {
+export interface SettingsWithSources {
   readonly values: NodeSettings;
   /** The settings that were given, by name. All others have their defaults. */
   readonly given: ReadonlyMap<string, UnparsedSetting>;
@@ -39,7 +39,7 @@ export function gatherSettings(sources: {
   readonly file?: string | undefined;
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly flags: readonly (readonly [name: string, text: string])[];
-}): Settings {
+}): SettingsWithSources {
   const given = sources.file === undefined ? [] : [...readSettingsFile(sources.file)];
   given.push(...readEnvironment(sources.environment));
   for (const [name, text] of sources.flags) given.push({ name, text, source: { type: 'flag' } });
@@ -107,7 +107,7 @@ export function describeSource(source: SettingSource): string {
 }
 
 /** Returns the `settings` object of `GET /config`. */
-export function describeSettings(settings: Settings): Readonly<Record<string, object>> {
+export function describeSettings(settings: SettingsWithSources): Readonly<Record<string, object>> {
   return Object.fromEntries(
     SETTING_DEFINITIONS.map(({ name, fallback, form, meaning }) => {
       const given = settings.given.get(name);

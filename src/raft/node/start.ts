@@ -5,12 +5,12 @@ import packageJson from '../../../package.json' with { type: 'json' };
 import { UserError } from '../../lib/user-error.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { type Configuration, makeConfiguration, NO_CONFIGURATION } from '../core/configuration.ts';
-import { PAPER_RULES, type Rules } from '../core/rules.ts';
+import { PAPER_RULES, type RaftSafetyRules } from '../core/rules.ts';
 import { type NodeId, nodeId } from '../core/types.ts';
 import { Driver } from '../driver/driver.ts';
 import type { Disk, Network } from '../driver/ports.ts';
 import { WalDamage } from '../driver/wal.ts';
-import { STATE_RULES, type StateRules } from '../kv/state-rules.ts';
+import { STATE_RULES, type SessionAndLockRules } from '../kv/state-rules.ts';
 import { DirectoryInUse, lockDirectory } from './directory-lock.ts';
 import { openDirectoryAsDisk } from './files.ts';
 import { ClientHttpServer } from './client-server.ts';
@@ -20,7 +20,12 @@ import { parseAddress } from './peer-address.ts';
 import { settingWarnings } from './config.ts';
 import { makeScheduler } from './scheduler.ts';
 import { readCredentials, type NodeCredentials } from './security.ts';
-import { describeSettings, gatherSettings, type Settings, settingsHelp } from './settings.ts';
+import {
+  describeSettings,
+  gatherSettings,
+  type SettingsWithSources,
+  settingsHelp,
+} from './settings.ts';
 import { type PeerAddress, PEER_SILENCE_TIMEOUT_MS, Transport } from './transport.ts';
 
 /** The exit codes of a node. 1 is avoided because Node.js uses it for any uncaught error. */
@@ -35,14 +40,14 @@ export const NODE_EXIT_CODES = {
 } as const;
 
 /** The components that a planted defect can replace. */
-export interface NodeComponents {
-  readonly rules: Rules;
-  readonly stateRules: StateRules;
+export interface ReplaceableNodeComponents {
+  readonly rules: RaftSafetyRules;
+  readonly stateRules: SessionAndLockRules;
   readonly openDisk: (directory: string) => Disk;
   readonly wrapNetwork: (network: Network) => Network;
 }
 
-export const PRODUCTION_COMPONENTS: NodeComponents = {
+export const PRODUCTION_COMPONENTS: ReplaceableNodeComponents = {
   rules: PAPER_RULES,
   stateRules: STATE_RULES,
   openDisk: openDirectoryAsDisk,
@@ -78,7 +83,7 @@ interface NodeArguments {
   readonly peers: readonly PeerAddress[];
   /** The configuration to use if the data directory is empty. */
   readonly initial: Configuration;
-  readonly settings: Settings;
+  readonly settings: SettingsWithSources;
   readonly stopWithStdin: boolean;
   readonly security: NodeCredentials;
   readonly clientUrl: string;
@@ -202,7 +207,7 @@ function parseSetting(text: string): [string, string] {
 /** Runs a node until a signal, a fatal error or, with `--stop-with-stdin`, the end of stdin. */
 export async function startNode(
   argv: readonly string[],
-  components: NodeComponents,
+  components: ReplaceableNodeComponents,
 ): Promise<void> {
   let args: NodeArguments;
   try {

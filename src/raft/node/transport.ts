@@ -38,7 +38,7 @@ export const PEER_SILENCE_TIMEOUT_MS = 1500;
 const REMOVED_PEER_LINGER_MS = 10_000;
 /** The limit on connected peers that are neither in `peers` nor in a configuration. */
 const UNKNOWN_PEERS_MAX = 64;
-const CLIENT_URLS_MAX = 1024;
+const CACHED_CLIENT_URLS_MAX = 1024;
 
 /**
  * Manages one connection per peer and direction. A node sends on the connections that it opens and
@@ -127,7 +127,7 @@ export class Transport implements Network, AsyncDisposable {
 
   /** The map is bounded because a peer could connect under ever new names. */
   #rememberClientUrl(peer: NodeId, url: string): void {
-    const hasRoom = this.#clientUrls.has(peer) || this.#clientUrls.size < CLIENT_URLS_MAX;
+    const hasRoom = this.#clientUrls.has(peer) || this.#clientUrls.size < CACHED_CLIENT_URLS_MAX;
     if (hasRoom || this.knowsAddressOf(peer)) this.#clientUrls.set(peer, url);
   }
 

@@ -1,5 +1,5 @@
 import type uPlot from 'uplot';
-import { colour } from './theme.ts';
+import { readCssColourVariable } from './theme.ts';
 import { formatDuration } from '../../lib/duration.ts';
 
 const AXIS_FONT = '12px system-ui, sans-serif';
@@ -22,9 +22,9 @@ function formatTimeTick(seconds: number, step: number): string {
 export function createChartAxes(vertical: uPlot.Axis): uPlot.Axis[] {
   const style = {
     font: AXIS_FONT,
-    stroke: () => colour('faint'),
-    grid: { stroke: () => colour('rule'), width: 1 },
-    ticks: { stroke: () => colour('rule'), width: 1 },
+    stroke: () => readCssColourVariable('faint'),
+    grid: { stroke: () => readCssColourVariable('rule'), width: 1 },
+    ticks: { stroke: () => readCssColourVariable('rule'), width: 1 },
   };
   const time: uPlot.Axis = {
     ...style,
@@ -41,7 +41,7 @@ export function logarithmicAxes(): uPlot.Axis[] {
   return createChartAxes({
     splits: (_, __, min, max) => logarithmicTicks(min, max),
     filter: (_, splits) => splits,
-    grid: { stroke: () => colour('rule'), width: 1, filter: (_, splits) => splits },
+    grid: { stroke: () => readCssColourVariable('rule'), width: 1, filter: (_, splits) => splits },
     values: (_, splits) => splits.map((ns) => (ns === null ? '' : formatDurationTick(ns))),
   });
 }

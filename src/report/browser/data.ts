@@ -13,18 +13,18 @@ export interface PageData {
   /** Lines that describe the run's setup and totals. */
   readonly facts: readonly string[];
   /** The standard questions about a violation, with answers; empty if the run has no violation. */
-  readonly answers: readonly QuestionAndAnswer[];
+  readonly answers: readonly ViolationFaqEntry[];
   /** The isolation report. It is the only markup in the data and is already escaped. */
   readonly isolationHtml?: string;
-  readonly violations: readonly Violation[];
+  readonly violations: readonly ViolationTimelineData[];
   readonly violationsLeftOut: number;
   /** Sanity checks, thresholds, crashes and other results. */
   readonly findings: readonly FindingBox[];
   readonly charts: ChartData | null;
   /** Null if staleness was not measured. */
-  readonly staleReads: StaleReads | null;
+  readonly staleReads: StaleReadsSectionData | null;
   readonly tables: readonly Table[];
-  readonly settings: readonly Setting[];
+  readonly settings: readonly SettingsTableRow[];
   readonly commands: readonly SuggestedCommand[];
   readonly files: readonly string[];
 }
@@ -47,7 +47,7 @@ export interface SideBySideRun extends Pick<PageData, 'headline' | 'tone' | 'fac
 
 export type VerdictSeverity = 'good' | 'bad' | 'doubt';
 
-export interface QuestionAndAnswer {
+export interface ViolationFaqEntry {
   readonly question: string;
   readonly answer: readonly string[];
   /** A link to a section with details, such as `#violations`. */
@@ -69,7 +69,7 @@ export interface Table {
   readonly note?: string;
 }
 
-export interface StaleReads {
+export interface StaleReadsSectionData {
   /** A summary such as `380 of 1673 reads were stale, 22.7 %: by up to 1.52 s`. */
   readonly headline: string;
   /** One row for all nodes, then one per node; null if no read was stale. */
@@ -79,7 +79,7 @@ export interface StaleReads {
   readonly worst: readonly string[];
 }
 
-export interface Setting {
+export interface SettingsTableRow {
   readonly name: string;
   readonly value: string;
   /** The default value; undefined if it equals `value` or is unknown. */
@@ -91,7 +91,7 @@ export interface SuggestedCommand {
   readonly command: string;
 }
 
-export interface PageFault {
+export interface ChartFaultBand {
   /** The fault's number, from 1. */
   readonly number: number;
   readonly name: string;
@@ -104,13 +104,13 @@ export interface PageFault {
   readonly dark: string;
 }
 
-export const OUTCOMES = ['ok', 'fail', 'info'] as const;
+export const OPERATION_OUTCOMES = ['ok', 'fail', 'info'] as const;
 
 export interface ChartData {
   readonly startNs: number;
   readonly endNs: number;
   readonly functions: readonly string[];
-  readonly faults: readonly PageFault[];
+  readonly faults: readonly ChartFaultBand[];
   /** The individual operations; null if there are too many. */
   readonly points: LatencyPoints | null;
   /** Operation counts by time and latency; null if `points` is set. */
@@ -164,7 +164,7 @@ export interface ThroughputSeries {
   /** The index of the first interval, counted from the start of the run. */
   readonly first: number;
   /** The number of completed operations per interval, by outcome. */
-  readonly counts: Readonly<Record<(typeof OUTCOMES)[number], readonly number[]>>;
+  readonly counts: Readonly<Record<(typeof OPERATION_OUTCOMES)[number], readonly number[]>>;
 }
 
 /** Latency quantiles of successful operations over time; null for intervals without any. */
@@ -197,12 +197,12 @@ export interface OutageInterval {
 }
 
 /** A failed key and the operations around its violation. */
-export interface Violation {
+export interface ViolationTimelineData {
   readonly key: string;
   readonly explanation: string;
   /** Further details from the checker, one per line. */
   readonly notes: readonly string[];
-  readonly operations: readonly PageOperation[];
+  readonly operations: readonly TimelineOperation[];
   /** The history lines of the last operations in the longest valid linearization. */
   readonly order: readonly number[];
   /** The line of the operation that cannot be linearized. */
@@ -218,7 +218,7 @@ export interface Violation {
   }[];
 }
 
-export interface PageOperation {
+export interface TimelineOperation {
   /** The line of the invocation in `history.jsonl`, from 1; negative for a synthetic operation. */
   readonly line: number;
   /** A label such as `process 4`. */
@@ -226,7 +226,7 @@ export interface PageOperation {
   readonly text: string;
   /** The node that received the request, and the node that served it if different. */
   readonly node: string;
-  readonly outcome: (typeof OUTCOMES)[number];
+  readonly outcome: (typeof OPERATION_OUTCOMES)[number];
   /** The history positions of the invocation and of the completion, if there is one. */
   readonly begin: number;
   readonly end: number | null;

@@ -38,7 +38,11 @@ export function createButton(text: string, label: string, onClick: () => void): 
   return element;
 }
 
-export function section(id: string, title: string, ...children: readonly DomChild[]): HTMLElement {
+export function createTitledSection(
+  id: string,
+  title: string,
+  ...children: readonly DomChild[]
+): HTMLElement {
   return h(
     'section',
     { id, 'aria-labelledby': `${id}-title` },

@@ -4,8 +4,8 @@ import { createChartAxes } from './axes.ts';
 import type { TimeChart } from './time-axis.ts';
 import type { ChartData, NodeRoleTimeline, RoleInterval } from './data.ts';
 import { h } from './dom.ts';
-import { colour } from './theme.ts';
-import { drawClipped, visibleSpan } from './points.ts';
+import { readCssColourVariable } from './theme.ts';
+import { drawClipped, timeRangeToCanvasX } from './points.ts';
 
 const LANE_HEIGHT = 26;
 const AXIS_HEIGHT = 48;
@@ -53,7 +53,7 @@ function drawNodeRoleLanes(plot: uPlot, lanes: readonly NodeRoleTimeline[]): voi
   for (const [i, { intervals, restartsNs }] of lanes.entries()) {
     const middle = bbox.top + (i + 0.5) * height;
     for (const interval of intervals) drawRoleInterval(plot, interval, middle, height);
-    ctx.fillStyle = colour('text');
+    ctx.fillStyle = readCssColourVariable('text');
     for (const ns of restartsNs) ctx.fillText('↻', plot.valToPos(ns / 1e9, 'x', true), middle);
   }
 }
@@ -61,19 +61,21 @@ function drawNodeRoleLanes(plot: uPlot, lanes: readonly NodeRoleTimeline[]): voi
 function drawRoleInterval(plot: uPlot, interval: RoleInterval, middle: number, lane: number): void {
   const { ctx } = plot;
   const { role, term, startNs, endNs } = interval;
-  const [from, to] = visibleSpan(plot, startNs, endNs);
+  const [from, to] = timeRangeToCanvasX(plot, startNs, endNs);
   if (role === 'silent' || to < from) return;
   const width = Math.max(devicePixelRatio, to - from);
   const isLeader = role === 'leader';
   const isFollower = role === 'follower' || role === 'running' || role === 'learner';
   const height = isLeader ? lane * 0.72 : isFollower ? lane * 0.16 : lane * 0.5;
-  ctx.fillStyle = colour(isLeader ? 'leader' : isFollower ? 'follower' : 'candidate');
+  ctx.fillStyle = readCssColourVariable(
+    isLeader ? 'leader' : isFollower ? 'follower' : 'candidate',
+  );
   ctx.fillRect(from, middle - height / 2, width, height);
   const text = `term ${term ?? '?'}`;
   const brief = String(term ?? '?');
   const availableWidth = width - 8 * devicePixelRatio;
   if (!isLeader) return;
-  ctx.fillStyle = colour('on-leader');
+  ctx.fillStyle = readCssColourVariable('on-leader');
   const shown = [text, brief].find((each) => ctx.measureText(each).width <= availableWidth);
   if (shown !== undefined) ctx.fillText(shown, from + 4 * devicePixelRatio, middle);
 }

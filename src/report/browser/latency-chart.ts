@@ -1,12 +1,17 @@
 import type uPlot from 'uplot';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import type { TimeChart } from './time-axis.ts';
-import { type ChartData, type LatencyDensityGrid, OUTCOMES, type LatencyPoints } from './data.ts';
+import {
+  type ChartData,
+  type LatencyDensityGrid,
+  OPERATION_OUTCOMES,
+  type LatencyPoints,
+} from './data.ts';
 import { h } from './dom.ts';
 import { logarithmicAxes } from './axes.ts';
 import { addMarkerToPath, markerSymbol } from './marks.ts';
 import { drawClipped, nearestPoint } from './points.ts';
-import { colour } from './theme.ts';
+import { readCssColourVariable } from './theme.ts';
 
 const CHART_HEIGHT_PX = 300;
 const OUTCOME_LABELS = { ok: 'ok', fail: 'failed', info: 'outcome unknown' } as const;
@@ -21,7 +26,9 @@ export function latencyChart(charts: ChartData, all: readonly ChartData[]): Time
     title: 'Latency',
     height: CHART_HEIGHT_PX,
     legend: [
-      ...OUTCOMES.map((outcome) => h('span', { class: `key ${outcome}` }, OUTCOME_LABELS[outcome])),
+      ...OPERATION_OUTCOMES.map((outcome) =>
+        h('span', { class: `key ${outcome}` }, OUTCOME_LABELS[outcome]),
+      ),
       ...shapes,
       ...(density === null ? [] : [h('span', {}, 'darker cells contain more operations')]),
       ...(quantiles === null
@@ -38,8 +45,13 @@ export function latencyChart(charts: ChartData, all: readonly ChartData[]): Time
       axes: logarithmicAxes(),
       series: [
         {},
-        { stroke: () => colour('text'), width: 2, points: { show: false } },
-        { stroke: () => colour('text'), width: 1.5, dash: [6, 4], points: { show: false } },
+        { stroke: () => readCssColourVariable('text'), width: 2, points: { show: false } },
+        {
+          stroke: () => readCssColourVariable('text'),
+          width: 1.5,
+          dash: [6, 4],
+          points: { show: false },
+        },
       ],
       hooks: {
         drawAxes: [
@@ -82,15 +94,21 @@ function drawLatencyPoints(plot: uPlot, { timeUs, latencyUs, kind }: LatencyPoin
     const of = kind[i] ?? 0;
     const path = paths.get(of) ?? new Path2D();
     paths.set(of, path);
-    const outcome = of % OUTCOMES.length;
-    addMarkerToPath(path, Math.floor(of / OUTCOMES.length), [x, y, outcome === 0 ? r : r * 1.4]);
+    const outcome = of % OPERATION_OUTCOMES.length;
+    addMarkerToPath(path, Math.floor(of / OPERATION_OUTCOMES.length), [
+      x,
+      y,
+      outcome === 0 ? r : r * 1.4,
+    ]);
   }
   drawClipped(plot, () => {
     const { ctx } = plot;
     // Failed operations are drawn on top of successful ones.
     for (const [of, path] of [...paths].toSorted(([a], [b]) => (a % 3) - (b % 3))) {
-      ctx.globalAlpha = of % OUTCOMES.length === 0 ? 0.5 : 0.9;
-      ctx.fillStyle = colour(OUTCOMES[of % OUTCOMES.length] ?? 'ok');
+      ctx.globalAlpha = of % OPERATION_OUTCOMES.length === 0 ? 0.5 : 0.9;
+      ctx.fillStyle = readCssColourVariable(
+        OPERATION_OUTCOMES[of % OPERATION_OUTCOMES.length] ?? 'ok',
+      );
       ctx.fill(path);
     }
   });
@@ -102,10 +120,10 @@ function drawLatencyHeatmap(plot: uPlot, density: LatencyDensityGrid): void {
   const latencyNs = (of: number): number => 1e3 * 10 ** (of / rowsPerDecade);
   drawClipped(plot, () => {
     const { ctx } = plot;
-    for (const [outcome, name] of OUTCOMES.entries()) {
-      ctx.fillStyle = colour(name);
+    for (const [outcome, name] of OPERATION_OUTCOMES.entries()) {
+      ctx.fillStyle = readCssColourVariable(name);
       for (const [i, at] of time.entries()) {
-        if ((kind[i] ?? 0) % OUTCOMES.length !== outcome) continue;
+        if ((kind[i] ?? 0) % OPERATION_OUTCOMES.length !== outcome) continue;
         const x = plot.valToPos((at * widthNs) / 1e9, 'x', true);
         const end = plot.valToPos(((at + 1) * widthNs) / 1e9, 'x', true);
         const low = plot.valToPos(latencyNs(row[i] ?? 0), 'y', true);
@@ -134,8 +152,8 @@ function describeNearestPoint(
   const found = nearestPoint(plot, points.timeUs, points.latencyUs);
   if (found === undefined) return '';
   const kind = points.kind[found] ?? 0;
-  const f = functions[Math.floor(kind / OUTCOMES.length)] ?? '?';
-  const outcome = OUTCOME_LABELS[OUTCOMES[kind % OUTCOMES.length] ?? 'ok'];
+  const f = functions[Math.floor(kind / OPERATION_OUTCOMES.length)] ?? '?';
+  const outcome = OUTCOME_LABELS[OPERATION_OUTCOMES[kind % OPERATION_OUTCOMES.length] ?? 'ok'];
   const took = formatDuration((points.latencyUs[found] ?? 0) * 1e3);
   const at = formatTimestamp((points.timeUs[found] ?? 0) * 1e3);
   return `${f}, ${outcome}, ${took}, completed at ${at}: line ${points.line[found]} of history.jsonl`;

@@ -1,5 +1,5 @@
 import type { ChartData, PageData, SideBySideData } from './data.ts';
-import { h, renderList, section } from './dom.ts';
+import { h, renderList, createTitledSection } from './dom.ts';
 import {
   renderViolationFaq,
   renderFindingsSection,
@@ -7,7 +7,12 @@ import {
   renderIsolationSection,
 } from './overview.ts';
 import { renderSideBySide } from './side-by-side.ts';
-import { renderCommands, renderSettings, renderStaleReads, renderTables } from './tables.ts';
+import {
+  renderCommandsAndFileLinks,
+  renderSettings,
+  renderStaleReads,
+  renderTables,
+} from './tables.ts';
 import { renderViolations } from './violations.ts';
 import { SyncedTimeCharts } from './time-axis.ts';
 
@@ -31,7 +36,7 @@ function renderRunPage(run: PageData): readonly HTMLElement[] {
     renderStaleReads(run),
     ...renderTables(run),
     renderSettings(run),
-    renderCommands(run),
+    renderCommandsAndFileLinks(run),
   ].filter((part) => part !== undefined);
   const links = parts.map((part) =>
     h('a', { href: `#${part.id}` }, part.querySelector('h2')?.textContent ?? ''),
@@ -51,12 +56,14 @@ function renderTimeCharts(charts: ChartData | null): readonly HTMLElement[] {
   const time = new SyncedTimeCharts([{ charts }]);
   const outages = charts.unavailable.slice(0, 12).map(({ explanation }) => explanation);
   const outageList = renderList(outages, { class: 'unavailable' });
-  const parts = [section('time', 'Over time', time.element, outageList)];
+  const parts = [createTitledSection('time', 'Over time', time.element, outageList)];
   if (charts.faults.length > 0) {
     const list = charts.faults.map(({ number, evidence }) =>
       h('li', { id: `fault-${number}`, tabindex: -1 }, evidence),
     );
-    parts.push(section('faults', 'Faults and their observed effects', h('ul', {}, ...list)));
+    parts.push(
+      createTitledSection('faults', 'Faults and their observed effects', h('ul', {}, ...list)),
+    );
   }
   return parts;
 }

@@ -1,5 +1,5 @@
-import type { QuestionAndAnswer, PageData, VerdictSeverity } from './data.ts';
-import { type DomChild, h, renderList, section } from './dom.ts';
+import type { ViolationFaqEntry, PageData, VerdictSeverity } from './data.ts';
+import { type DomChild, h, renderList, createTitledSection } from './dom.ts';
 import { renderCopyableCommand } from './command-line.ts';
 
 /** Each tone also has a symbol, for readers who cannot distinguish the colours. */
@@ -27,10 +27,10 @@ export function renderHeader(
 export function renderViolationFaq({ answers: all }: PageData): HTMLElement | undefined {
   if (all.length === 0) return undefined;
   const list = h('dl', { class: 'answers' }, ...all.flatMap(renderAnswerRow));
-  return section('answers', 'What went wrong', list);
+  return createTitledSection('answers', 'What went wrong', list);
 }
 
-function renderAnswerRow({ question, answer, more, command }: QuestionAndAnswer): HTMLElement[] {
+function renderAnswerRow({ question, answer, more, command }: ViolationFaqEntry): HTMLElement[] {
   const lines = answer.map((line) => h('p', {}, line));
   if (more !== undefined) lines.at(-1)?.append(' ', h('a', { href: more.href }, more.text));
   return [
@@ -42,7 +42,7 @@ function renderAnswerRow({ question, answer, more, command }: QuestionAndAnswer)
 /** Returns undefined unless the run was checked against an isolation level. */
 export function renderIsolationSection({ isolationHtml }: PageData): HTMLElement | undefined {
   if (isolationHtml === undefined) return undefined;
-  const part = section('isolation', 'Isolation');
+  const part = createTitledSection('isolation', 'Isolation');
   part.insertAdjacentHTML('beforeend', isolationHtml);
   return part;
 }
@@ -53,5 +53,5 @@ export function renderFindingsSection({ findings }: PageData): HTMLElement | und
     const heading = h('h3', {}, renderSeveritySymbol(tone), title);
     return h('div', { class: `finding ${tone}` }, heading, renderList(lines));
   });
-  return section('findings', 'Sanity checks, thresholds and findings', ...boxes);
+  return createTitledSection('findings', 'Sanity checks, thresholds and findings', ...boxes);
 }

@@ -14,7 +14,7 @@ export function drawClipped(plot: uPlot, draw: () => void): void {
 }
 
 /** Returns the canvas x coordinates of a time range, limited to the visible part of the plot. */
-export function visibleSpan(plot: uPlot, startNs: number, endNs: number): [number, number] {
+export function timeRangeToCanvasX(plot: uPlot, startNs: number, endNs: number): [number, number] {
   const { left, width } = plot.bbox;
   const xOf = (ns: number): number => plot.valToPos(ns / 1e9, 'x', true);
   return [Math.max(left, xOf(startNs)), Math.min(left + width, xOf(endNs))];

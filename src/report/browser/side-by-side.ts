@@ -1,5 +1,5 @@
 import type { SideBySideData } from './data.ts';
-import { h, section } from './dom.ts';
+import { h, createTitledSection } from './dom.ts';
 import { renderHeader } from './overview.ts';
 import { renderTable } from './tables.ts';
 import { type ChartedRun, SyncedTimeCharts } from './time-axis.ts';
@@ -17,13 +17,13 @@ export function renderSideBySide({
     charts === null ? [] : [{ name, charts }],
   );
   const parts = [
-    section('figures', 'Statistics', renderTable(figures, figures.title)),
-    section(
+    createTitledSection('figures', 'Statistics', renderTable(figures, figures.title)),
+    createTitledSection(
       'settings',
       'Settings that differ',
       settings.rows.length === 0 ? h('p', {}, 'None.') : renderTable(settings, settings.title),
     ),
-    section(
+    createTitledSection(
       'time',
       'Over time',
       h('p', { class: 'fact' }, 'Time counts from the first operation of each run.'),

@@ -6,12 +6,16 @@ import { h } from './dom.ts';
 import { logarithmicAxes } from './axes.ts';
 import { addMarkerToPath, markerSymbol } from './marks.ts';
 import { drawClipped, nearestPoint } from './points.ts';
-import { colour } from './theme.ts';
+import { readCssColourVariable } from './theme.ts';
 
 const CHART_HEIGHT_PX = 160;
 
 /** Draws the staleness of each stale read over time, with one marker shape per node. */
-export function staleChart({ staleReads, startNs, endNs }: ChartData): TimeChart | undefined {
+export function createStaleReadsChart({
+  staleReads,
+  startNs,
+  endNs,
+}: ChartData): TimeChart | undefined {
   if (staleReads === null) return undefined;
   const { nodes, lateUs, leftOut } = staleReads;
   const [low, high] = lateUs.reduce(
@@ -49,7 +53,7 @@ function drawStaleReads(plot: uPlot, reads: StaleReadPoints): void {
   drawClipped(plot, () => {
     const { ctx } = plot;
     ctx.globalAlpha = 0.6;
-    ctx.fillStyle = colour('fail');
+    ctx.fillStyle = readCssColourVariable('fail');
     ctx.fill(marks);
   });
 }

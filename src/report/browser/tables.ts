@@ -1,10 +1,10 @@
 import { renderCopyableCommand } from './command-line.ts';
 import type { PageData, Table } from './data.ts';
-import { h, renderList, section } from './dom.ts';
+import { h, renderList, createTitledSection } from './dom.ts';
 
 export function renderTables({ tables: all }: PageData): readonly HTMLElement[] {
   return all.map(({ title, note, ...table }, i) =>
-    section(
+    createTitledSection(
       i === 0 ? 'phases' : `table-${i}`,
       title,
       note === undefined ? undefined : h('p', {}, note),
@@ -17,7 +17,7 @@ export function renderTables({ tables: all }: PageData): readonly HTMLElement[] 
 export function renderStaleReads({ staleReads: staleness }: PageData): HTMLElement | undefined {
   if (staleness === null) return undefined;
   const { headline, table, properties, worst } = staleness;
-  return section(
+  return createTitledSection(
     'stale',
     'Stale reads',
     h('p', { class: 'sentence' }, headline),
@@ -58,14 +58,19 @@ export function renderSettings({ settings }: PageData): HTMLElement | undefined 
     { header: ['setting', 'value'], rows: unchanged },
     'Other settings',
   );
-  return section('settings', 'Settings', changedTable, h('details', {}, summary, otherTable));
+  return createTitledSection(
+    'settings',
+    'Settings',
+    changedTable,
+    h('details', {}, summary, otherTable),
+  );
 }
 
-export function renderCommands({ commands, files }: PageData): HTMLElement {
+export function renderCommandsAndFileLinks({ commands, files }: PageData): HTMLElement {
   const list = commands.map(({ about, command }) =>
     h('div', { class: 'again' }, h('p', {}, about), renderCopyableCommand(command)),
   );
   const links = files.flatMap((file) => [h('a', { href: file }, file), ' ']);
   const fileList = h('p', {}, 'Files in the run directory: ', ...links);
-  return section('again', 'Reproduce', ...list, fileList);
+  return createTitledSection('again', 'Reproduce', ...list, fileList);
 }

@@ -1,5 +1,5 @@
 /** Returns the current value of a style sheet colour, for drawing on a canvas. */
-export function colour(name: string): string {
+export function readCssColourVariable(name: string): string {
   return getComputedStyle(document.documentElement).getPropertyValue(`--${name}`).trim();
 }
 

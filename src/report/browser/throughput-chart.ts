@@ -3,8 +3,8 @@ import { createChartAxes } from './axes.ts';
 import type { TimeChart } from './time-axis.ts';
 import type { ChartData } from './data.ts';
 import { h } from './dom.ts';
-import { colour } from './theme.ts';
-import { visibleSpan } from './points.ts';
+import { readCssColourVariable } from './theme.ts';
+import { timeRangeToCanvasX } from './points.ts';
 
 const CHART_HEIGHT_PX = 180;
 const OUTAGE_STRIP_HEIGHT_PX = 8;
@@ -36,9 +36,19 @@ export function throughputChart(
       axes: createChartAxes({ values: (_, splits) => splits.map((each) => `${each}/s`) }),
       series: [
         {},
-        { stroke: () => colour('ok'), width: 2, points: { show: false } },
-        { stroke: () => colour('fail'), width: 2, dash: [6, 4], points: { show: false } },
-        { stroke: () => colour('info'), width: 2, dash: [2, 3], points: { show: false } },
+        { stroke: () => readCssColourVariable('ok'), width: 2, points: { show: false } },
+        {
+          stroke: () => readCssColourVariable('fail'),
+          width: 2,
+          dash: [6, 4],
+          points: { show: false },
+        },
+        {
+          stroke: () => readCssColourVariable('info'),
+          width: 2,
+          dash: [2, 3],
+          points: { show: false },
+        },
       ],
       hooks: { draw: [(plot) => drawOutageStrips(plot, unavailable)] },
     },
@@ -63,9 +73,9 @@ function drawOutageStrips(plot: uPlot, unavailable: ChartData['unavailable']): v
   const { ctx, bbox } = plot;
   const height = OUTAGE_STRIP_HEIGHT_PX * devicePixelRatio;
   ctx.save();
-  ctx.fillStyle = colour('none');
+  ctx.fillStyle = readCssColourVariable('none');
   for (const { startNs, endNs } of unavailable) {
-    const [from, to] = visibleSpan(plot, startNs, endNs);
+    const [from, to] = timeRangeToCanvasX(plot, startNs, endNs);
     if (to > from) ctx.fillRect(from, bbox.top + bbox.height - height, to - from, height);
   }
   ctx.restore();

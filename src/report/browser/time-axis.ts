@@ -1,10 +1,10 @@
 import uPlot from 'uplot';
-import type { ChartData, PageFault } from './data.ts';
+import type { ChartData, ChartFaultBand } from './data.ts';
 import { createButton, h } from './dom.ts';
 import { createNodeRoleChart } from './lanes-chart.ts';
 import { latencyChart } from './latency-chart.ts';
-import { visibleSpan } from './points.ts';
-import { staleChart } from './stale-chart.ts';
+import { timeRangeToCanvasX } from './points.ts';
+import { createStaleReadsChart } from './stale-chart.ts';
 import { isDarkTheme, onThemeChange } from './theme.ts';
 import { throughputChart } from './throughput-chart.ts';
 
@@ -29,7 +29,12 @@ export interface ChartedRun {
 }
 
 /** Charts are grouped by kind rather than by run, so that runs are easy to compare. */
-const CHART_BUILDERS = [latencyChart, staleChart, throughputChart, createNodeRoleChart] as const;
+const CHART_BUILDERS = [
+  latencyChart,
+  createStaleReadsChart,
+  throughputChart,
+  createNodeRoleChart,
+] as const;
 
 export class SyncedTimeCharts {
   readonly element: HTMLElement;
@@ -151,15 +156,15 @@ export class SyncedTimeCharts {
   }
 }
 
-function faultColour({ light, dark }: PageFault): string {
+function faultColour({ light, dark }: ChartFaultBand): string {
   return isDarkTheme() ? dark : light;
 }
 
-function drawFaultBands(plot: uPlot, faults: readonly PageFault[]): void {
+function drawFaultBands(plot: uPlot, faults: readonly ChartFaultBand[]): void {
   const { ctx, bbox } = plot;
   ctx.save();
   for (const fault of faults) {
-    const [from, to] = visibleSpan(plot, fault.startNs, fault.healNs);
+    const [from, to] = timeRangeToCanvasX(plot, fault.startNs, fault.healNs);
     if (to <= from) continue;
     ctx.globalAlpha = 0.14;
     ctx.fillStyle = faultColour(fault);
@@ -171,9 +176,9 @@ function drawFaultBands(plot: uPlot, faults: readonly PageFault[]): void {
 /** The row of fault labels above the charts. Each label links to the fault's details. */
 class FaultLabelRow {
   readonly element: HTMLElement;
-  readonly #links: ReadonlyMap<PageFault, HTMLElement>;
+  readonly #links: ReadonlyMap<ChartFaultBand, HTMLElement>;
 
-  constructor(faults: readonly PageFault[]) {
+  constructor(faults: readonly ChartFaultBand[]) {
     this.#links = new Map(
       faults.map((fault) => {
         const { number, name, victims } = fault;

@@ -1,4 +1,4 @@
-import type { PageOperation, Violation } from './data.ts';
+import type { TimelineOperation, ViolationTimelineData } from './data.ts';
 
 const CHARACTER_WIDTH_PX = 6.7;
 const LABEL_LENGTH_MAX = 34;
@@ -11,7 +11,7 @@ const EVENT_SPACING_PX_MIN = 1.5;
 const EVENT_SPACING_PX_MAX = 24;
 
 export interface TimelineBar {
-  readonly operation: PageOperation;
+  readonly operation: TimelineOperation;
   readonly x: number;
   readonly width: number;
   readonly y: number;
@@ -40,17 +40,26 @@ export interface TimelineLayout {
   }[];
 }
 
-function isHighlighted({ isProof, isWeak, line }: PageOperation, { culprit }: Violation): boolean {
+function isInCounterexample(
+  { isProof, isWeak, line }: TimelineOperation,
+  { culprit }: ViolationTimelineData,
+): boolean {
   return isProof || isWeak || line === culprit;
 }
 
-function formatBarLabel({ text, line }: PageOperation, { culprit }: Violation): string {
+function formatBarLabel(
+  { text, line }: TimelineOperation,
+  { culprit }: ViolationTimelineData,
+): string {
   const short = text.length <= LABEL_LENGTH_MAX ? text : `${text.slice(0, LABEL_LENGTH_MAX - 1)}…`;
   return line === culprit ? `✕ ${short}` : short;
 }
 
 /** Returns the node and the faults that were active during the operation. */
-function formatBarCaption({ node, begin, end }: PageOperation, { faults }: Violation): string {
+function formatNodeAndFaultsCaption(
+  { node, begin, end }: TimelineOperation,
+  { faults }: ViolationTimelineData,
+): string {
   const active = faults
     .filter((fault) => fault.begin < (end ?? Infinity) && (fault.end ?? Infinity) > begin)
     .map(({ shortName, victims }) => `${shortName}${victims.includes(node) ? ' (affected)' : ''}`);
@@ -58,15 +67,18 @@ function formatBarCaption({ node, begin, end }: PageOperation, { faults }: Viola
 }
 
 /** Returns the width that a bar needs for its texts, or for its position in the linearization. */
-function minimumBarWidth(operation: PageOperation, violation: Violation): number {
-  if (!isHighlighted(operation, violation))
+function minimumBarWidth(operation: TimelineOperation, violation: ViolationTimelineData): number {
+  if (!isInCounterexample(operation, violation))
     return violation.order.includes(operation.line) ? 18 : 0;
-  const texts = [formatBarLabel(operation, violation), formatBarCaption(operation, violation)];
+  const texts = [
+    formatBarLabel(operation, violation),
+    formatNodeAndFaultsCaption(operation, violation),
+  ];
   return Math.max(...texts.map(({ length }) => length)) * CHARACTER_WIDTH_PX + 28;
 }
 
 /** Returns the event spacing at which the timeline fits `width` pixels, if possible. */
-export function fitEventSpacing(violation: Violation, width: number): number {
+export function fitEventSpacing(violation: ViolationTimelineData, width: number): number {
   const events = 2 * violation.operations.length;
   const availableWidth = width - layoutTimeline(violation, 0).width;
   const spacing = availableWidth / Math.max(1, events);
@@ -80,7 +92,7 @@ export function fitEventSpacing(violation: Violation, width: number): number {
  *
  * @param step - the pixels between two events
  */
-export function layoutTimeline(violation: Violation, step: number): TimelineLayout {
+export function layoutTimeline(violation: ViolationTimelineData, step: number): TimelineLayout {
   const { operations, order, faults } = violation;
   const closings = findBarEndPositions(operations);
   const places = layoutEvents(violation, step, closings);
@@ -97,7 +109,7 @@ export function layoutTimeline(violation: Violation, step: number): TimelineLayo
     const closing = closings.get(operation);
     const end =
       closing === undefined ? width : xOf(closing) - (operation.outcome === 'info' ? 2 : 0);
-    const isKeyOperation = isHighlighted(operation, violation);
+    const isKeyOperation = isInCounterexample(operation, violation);
     const place = order.indexOf(operation.line);
     const label = formatBarLabel(operation, violation);
     const hasSpace = isKeyOperation || end - x > label.length * CHARACTER_WIDTH_PX + 24;
@@ -108,7 +120,7 @@ export function layoutTimeline(violation: Violation, step: number): TimelineLayo
       y: (lane?.y ?? 0) + (isKeyOperation ? 3 : lane?.height === TALL_LANE_HEIGHT_PX ? 6 : 2),
       height: isKeyOperation ? 22 : 15,
       label: hasSpace ? label : '',
-      caption: formatBarCaption(operation, violation),
+      caption: formatNodeAndFaultsCaption(operation, violation),
       place: place < 0 ? undefined : place + 1,
       isCulprit: operation.line === violation.culprit,
       isKeyOperation,
@@ -127,11 +139,13 @@ export function layoutTimeline(violation: Violation, step: number): TimelineLayo
 }
 
 /** Assigns one lane per client. Lanes with highlighted operations come first and are taller. */
-function layoutLanes(violation: Violation): ReadonlyMap<string, { y: number; height: number }> {
+function layoutLanes(
+  violation: ViolationTimelineData,
+): ReadonlyMap<string, { y: number; height: number }> {
   const byClient = Map.groupBy(violation.operations, ({ client }) => client);
   const clients = [...byClient].map(([name, own]) => ({
     name,
-    isHigh: own.some((operation) => isHighlighted(operation, violation)),
+    isHigh: own.some((operation) => isInCounterexample(operation, violation)),
   }));
   let y = TOP_MARGIN_PX;
   const lanes = new Map<string, { y: number; height: number }>();
@@ -145,9 +159,9 @@ function layoutLanes(violation: Violation): ReadonlyMap<string, { y: number; hei
 
 /** Returns where each bar ends. An unknown outcome lasts until the client's next invocation. */
 function findBarEndPositions(
-  operations: readonly PageOperation[],
-): ReadonlyMap<PageOperation, number> {
-  const closings = new Map<PageOperation, number>();
+  operations: readonly TimelineOperation[],
+): ReadonlyMap<TimelineOperation, number> {
+  const closings = new Map<TimelineOperation, number>();
   for (const own of Map.groupBy(operations, ({ client }) => client).values()) {
     for (const [i, operation] of own.entries()) {
       const closing = (operation.outcome === 'info' ? null : operation.end) ?? own[i + 1]?.begin;
@@ -159,9 +173,9 @@ function findBarEndPositions(
 
 /** Returns the x coordinate of each event, by its position in the history. */
 function layoutEvents(
-  violation: Violation,
+  violation: ViolationTimelineData,
   step: number,
-  closings: ReadonlyMap<PageOperation, number>,
+  closings: ReadonlyMap<TimelineOperation, number>,
 ): ReadonlyMap<number, number> {
   const { operations } = violation;
   const ends = new Map([...closings].map(([operation, closing]) => [closing, operation]));

@@ -1,19 +1,19 @@
-import type { PageOperation, Violation } from './data.ts';
+import type { TimelineOperation, ViolationTimelineData } from './data.ts';
 import { h, s } from './dom.ts';
 import { layoutTimeline, type TimelineBar, type TimelineLayout } from './timeline-layout.ts';
 
-export function laneLabelsWidth({ operations }: Violation): number {
+export function laneLabelsWidth({ operations }: ViolationTimelineData): number {
   return Math.min(130, Math.max(...operations.map(({ client }) => client.length)) * 6.6 + 14);
 }
 
 export interface TimelineOptions {
-  readonly violation: Violation;
+  readonly violation: ViolationTimelineData;
   /** The pixels between two events. */
   readonly step: number;
   /** The minimum width, in pixels. */
   readonly availableWidth: number;
   readonly selected: number | undefined;
-  readonly onSelect: (operation: PageOperation) => void;
+  readonly onSelect: (operation: TimelineOperation) => void;
 }
 
 /** Draws the operations around a violation, with one lane per client and fixed lane labels. */

@@ -1,5 +1,5 @@
-import type { PageData, PageOperation, Violation } from './data.ts';
-import { createButton, h, section } from './dom.ts';
+import type { PageData, TimelineOperation, ViolationTimelineData } from './data.ts';
+import { createButton, h, createTitledSection } from './dom.ts';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import { drawTimeline, laneLabelsWidth } from './timeline.ts';
 import { fitEventSpacing } from './timeline-layout.ts';
@@ -16,11 +16,16 @@ export function renderViolations(page: PageData): HTMLElement | undefined {
     violationsLeftOut === 0
       ? undefined
       : h('p', { class: 'fact' }, `${violationsLeftOut} more keys failed: see verdict.json`);
-  return section('violations', 'History around the violation', ...view.createElements(), more);
+  return createTitledSection(
+    'violations',
+    'History around the violation',
+    ...view.createElements(),
+    more,
+  );
 }
 
 class ViolationView {
-  readonly #all: readonly Violation[];
+  readonly #all: readonly ViolationTimelineData[];
   readonly #choice = h('select', { 'aria-label': 'Failed key' });
   readonly #explanation = h('p', { class: 'sentence' });
   readonly #drawing = h('div');
@@ -30,7 +35,7 @@ class ViolationView {
   #zoom = 0;
   #line: number | undefined;
 
-  constructor(all: readonly Violation[]) {
+  constructor(all: readonly ViolationTimelineData[]) {
     this.#all = all;
     for (const [i, { key }] of all.entries()) {
       this.#choice.append(
@@ -125,10 +130,10 @@ class ViolationView {
     const scroll = drawing.querySelector('.scroll');
     if (scroll !== null) scroll.scrollLeft = scrolled;
     const chosen = violation.operations.find(({ line }) => line === this.#line);
-    this.#details.replaceChildren(...(chosen === undefined ? [] : renderDetails(chosen)));
+    this.#details.replaceChildren(...(chosen === undefined ? [] : renderOperationDetails(chosen)));
   }
 
-  #selectOperation(operation: PageOperation): void {
+  #selectOperation(operation: TimelineOperation): void {
     this.#line = operation.line;
     this.#redrawTimeline();
     this.#drawing.querySelector<SVGElement>('.chosen')?.focus({ preventScroll: true });
@@ -152,7 +157,8 @@ class ViolationView {
   #followUrlFragment(): void {
     const line = Number(/^#line-(\d+)$/.exec(location.hash)?.[1]);
     if (!Number.isInteger(line)) return;
-    const has = ({ operations }: Violation): boolean => operations.some((one) => one.line === line);
+    const has = ({ operations }: ViolationTimelineData): boolean =>
+      operations.some((one) => one.line === line);
     const here = this.#all[this.#index];
     const index = here !== undefined && has(here) ? this.#index : this.#all.findIndex(has);
     if (index >= 0) this.#showViolation(index, line);
@@ -161,12 +167,12 @@ class ViolationView {
   }
 }
 
-function linkToOperation({ line, text, client, node }: PageOperation): HTMLElement {
+function linkToOperation({ line, text, client, node }: TimelineOperation): HTMLElement {
   const label = `${text}, ${client} on ${node}`;
   return line > 0 ? h('a', { href: `#line-${line}` }, label) : h('span', {}, label);
 }
 
-function renderDetails(operation: PageOperation): readonly Node[] {
+function renderOperationDetails(operation: TimelineOperation): readonly Node[] {
   const { line, text, client, node, outcome, beginNs, endNs, isWeak } = operation;
   const from = beginNs === null ? '' : `, ${formatTimestamp(beginNs)}`;
   const to = endNs === null ? '' : ` to ${formatTimestamp(endNs)}`;

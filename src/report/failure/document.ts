@@ -14,7 +14,7 @@ import { timelineText } from '../text/timeline.ts';
 import type {
   JudgeVerdict,
   ReportedCounterexample,
-  ReportedFailure,
+  NonLinearizableKeyReport,
   ReportedOperation,
   CounterexampleOperation,
 } from '../../results/verdict.ts';
@@ -22,15 +22,15 @@ import type {
 const SHOWN_OPERATIONS_MAX = 24;
 const LAST_LINEARIZED_OPS_MAX = 5;
 
-export interface ExplainedFailure {
-  readonly failure: ReportedFailure;
+export interface FailureWithHistoryFiles {
+  readonly failure: NonLinearizableKeyReport;
   /** The description and name of each file, which `gong check` can read. */
   readonly histories: readonly { readonly what: string; readonly file: string }[];
 }
 
 export interface ExplanationInput {
   readonly verdict: JudgeVerdict;
-  readonly failures: readonly ExplainedFailure[];
+  readonly failures: readonly FailureWithHistoryFiles[];
   readonly plantedBug?: string | undefined;
   /** The prefix of the image files: `explain` gives `explain-1.svg`. */
   readonly stem: string;
@@ -81,7 +81,7 @@ function formatVerdictCounts(verdict: JudgeVerdict): readonly string[] {
 }
 
 function renderTimelineImage(
-  { counterexample, couldNotPlace, key }: ReportedFailure,
+  { counterexample, couldNotPlace, key }: NonLinearizableKeyReport,
   plantedBug: string | undefined,
 ): string | undefined {
   if (!counterexample) return undefined;
@@ -102,7 +102,7 @@ function selectDrawnOperations({ operations }: ReportedCounterexample) {
 }
 
 function renderFailureSection(
-  { failure, histories }: ExplainedFailure,
+  { failure, histories }: FailureWithHistoryFiles,
   model: string,
   picture: string,
 ): readonly string[] {
@@ -211,7 +211,7 @@ function formatNodeCell({ node, servedBy }: ReportedOperation): string {
 }
 
 /** Describes the point at which the history stops being linearizable. */
-function describeFirstNonLinearizable(failure: ReportedFailure): readonly string[] {
+function describeFirstNonLinearizable(failure: NonLinearizableKeyReport): readonly string[] {
   const { couldNotPlace, stuck, instantForm } = failure;
   const where = stuck.isExact
     ? 'The history is linearizable up to this operation, which cannot be linearized:'

@@ -2,11 +2,11 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { judgeFile } from '../../analysis/judge/index.ts';
-import { HOSTILE_TEXT, sampleRun } from '../testing/sample-run.ts';
-import { explainHistoryFile, writeFailureDirectory } from './files.ts';
+import { HOSTILE_TEXT, createSampleRunDirectory } from '../testing/sample-run.ts';
+import { writeHistoryExplanation, writeFailureDirectory } from './files.ts';
 
 test('failure/ contains the history of each failed key, which includes the faults and fails on its own', async () => {
-  using run = await sampleRun({ isStale: true });
+  using run = await createSampleRunDirectory({ isStale: true });
   const { verdict } = await judgeFile(run.paths.history);
   await writeFailureDirectory(run.paths, verdict);
   const { failureDir } = run.paths;
@@ -26,7 +26,7 @@ test('failure/ contains the history of each failed key, which includes the fault
 });
 
 test('the written counterexample is minimal and fails when checked on its own', async () => {
-  using run = await sampleRun({ isStale: true });
+  using run = await createSampleRunDirectory({ isStale: true });
   const { verdict } = await judgeFile(run.paths.history);
   await writeFailureDirectory(run.paths, verdict);
   const file = join(run.paths.failureDir, 'explain-1.jsonl');
@@ -40,10 +40,10 @@ test('the written counterexample is minimal and fails when checked on its own', 
 });
 
 test('the explanation of a history file goes to the given directory, and its images contain no script', async () => {
-  using run = await sampleRun({ isStale: true, key: HOSTILE_TEXT });
+  using run = await createSampleRunDirectory({ isStale: true, key: HOSTILE_TEXT });
   const { verdict } = await judgeFile(run.paths.history);
   const directory = join(run.paths.root, 'here');
-  const written = await explainHistoryFile(run.paths.history, verdict, {
+  const written = await writeHistoryExplanation(run.paths.history, verdict, {
     directory,
     stem: 'explain',
   });
@@ -65,7 +65,7 @@ test('the explanation of a history file goes to the given directory, and its ima
 });
 
 test('writing failure/ twice produces identical files', async () => {
-  using run = await sampleRun({ isStale: true, key: HOSTILE_TEXT });
+  using run = await createSampleRunDirectory({ isStale: true, key: HOSTILE_TEXT });
   const { verdict } = await judgeFile(run.paths.history, { now: () => 0 });
   const read = (): readonly string[] =>
     readdirSync(run.paths.failureDir)
@@ -79,7 +79,7 @@ test('writing failure/ twice produces identical files', async () => {
 });
 
 test('two keys that map to the same file name get separate files', async () => {
-  using run = await sampleRun({ isStale: true, key: 'a/b' });
+  using run = await createSampleRunDirectory({ isStale: true, key: 'a/b' });
   const { verdict } = await judgeFile(run.paths.history);
   const [failure] = verdict.failures;
   if (failure === undefined) throw new Error('the sample fails');
@@ -93,7 +93,7 @@ test('two keys that map to the same file name get separate files', async () => {
 });
 
 test('after an interruption the explanation is written without the histories of the keys', async () => {
-  using run = await sampleRun({ isStale: true });
+  using run = await createSampleRunDirectory({ isStale: true });
   const { verdict } = await judgeFile(run.paths.history);
   await writeFailureDirectory(run.paths, verdict, AbortSignal.abort());
   const { failureDir } = run.paths;

@@ -3,14 +3,14 @@ import path from 'node:path';
 import { type HistoryEvent, writeJsonlLine } from '../../../checker/index.ts';
 import { streamHistoryEvents } from '../../analysis/histories/events.ts';
 import { type HistoryReadSettings } from '../../analysis/histories/read.ts';
-import { STANDARD_INPUT } from '../../analysis/histories/source.ts';
-import { renderExplanationFiles, type ExplainedFailure } from './document.ts';
+import { STDIN_PATH } from '../../analysis/histories/source.ts';
+import { renderExplanationFiles, type FailureWithHistoryFiles } from './document.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { LineWriter } from '../../results/line-writer.ts';
 import { makeDirectories } from '../../results/make-directories.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
-import { writeError } from '../../results/write-error.ts';
+import { makeFileWriteError } from '../../results/write-error.ts';
 import { MinimalHistory } from './minimal-history.ts';
 import { type JudgeVerdict, failuresInOrder } from '../../results/verdict.ts';
 import { isolationMarkdown } from '../isolation/documents.ts';
@@ -63,7 +63,7 @@ export async function writeFailureDirectory(
  * @returns the path of the explanation
  * @throws UserError (`infrastructure`, GONG-E041)
  */
-export async function explainHistoryFile(
+export async function writeHistoryExplanation(
   history: string,
   verdict: JudgeVerdict,
   { directory, stem, reading, signal }: ExplainOptions,
@@ -77,7 +77,7 @@ export async function explainHistoryFile(
   const failures = failuresInOrder(verdict).slice(0, EXPLAINED_KEYS_MAX);
   const minimal = failures.map((failure) => new MinimalHistory(failure.counterexample));
   // A pipe cannot be read again, and the ids of a rearranged history are not positions in the file.
-  if (history !== STANDARD_INPUT && verdict.isRearranged !== true) {
+  if (history !== STDIN_PATH && verdict.isRearranged !== true) {
     let chunks = 0;
     for await (const events of readEventChunks(history, reading)) {
       for (const event of events) for (const each of minimal) each.recordOriginalEvent(event);
@@ -93,7 +93,7 @@ export async function explainHistoryFile(
 /** @throws UserError (`infrastructure`, GONG-E041) */
 export async function makeDirectory(directory: string, fix?: string): Promise<void> {
   await makeDirectories(directory).catch((cause: unknown) => {
-    throw writeError(directory, cause, fix);
+    throw makeFileWriteError(directory, cause, fix);
   });
 }
 
@@ -105,7 +105,7 @@ async function writeExplanation(
   files?: ReadonlyMap<string | null, string>,
 ): Promise<void> {
   const failures = failuresInOrder(verdict).slice(0, EXPLAINED_KEYS_MAX);
-  const explained: ExplainedFailure[] = [];
+  const explained: FailureWithHistoryFiles[] = [];
   for (const [i, failure] of failures.entries()) {
     const lines = minimal[i]?.toJsonlLines() ?? [];
     const histories: { what: string; file: string }[] = [];

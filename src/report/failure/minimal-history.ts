@@ -1,5 +1,5 @@
 import { writeJsonlLine, type HistoryEvent } from '../../../checker/index.ts';
-import type { ReportedFailure, CounterexampleOperation } from '../../results/verdict.ts';
+import type { NonLinearizableKeyReport, CounterexampleOperation } from '../../results/verdict.ts';
 import { findPlantedBug } from '../../results/planted-bug.ts';
 
 /** A process id far above those of any real history. */
@@ -18,7 +18,7 @@ export class MinimalHistory {
   /** The event that names a planted bug. */
   #mark: HistoryEvent | undefined;
 
-  constructor(counterexample: ReportedFailure['counterexample'] | undefined) {
+  constructor(counterexample: NonLinearizableKeyReport['counterexample'] | undefined) {
     this.#parts = counterexample?.operations ?? [];
     const recorded = this.#parts.filter(({ isOwn }) => !isOwn);
     this.#wanted = new Set(recorded.flatMap(({ id, returnIndex }) => [id, returnIndex ?? id]));

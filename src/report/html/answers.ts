@@ -1,4 +1,4 @@
-import type { QuestionAndAnswer } from '../browser/data.ts';
+import type { ViolationFaqEntry } from '../browser/data.ts';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import { formatProcess } from '../../results/operation-text.ts';
 import {
@@ -10,9 +10,9 @@ import {
   worstStaleRead,
 } from '../../results/verdict.ts';
 import { formatRunCommand, withoutFaultFlags } from '../command-line.ts';
-import type { RunRecord } from '../record.ts';
+import type { LoadedRunDirectory } from '../record.ts';
 import { describeActiveFault } from '../text/faults.ts';
-import { displayText } from './texts.ts';
+import { truncateAndSanitize } from './texts.ts';
 
 const NODES_LISTED_MAX = 8;
 
@@ -21,17 +21,17 @@ const NODES_LISTED_MAX = 8;
  *
  * @param fateOfMissedWrite - whether other operations saw the write that the stalest read missed
  */
-export function buildViolationAnswers(
-  { verdict, manifest, faults }: RunRecord,
+export function buildViolationFaq(
+  { verdict, manifest, faults }: LoadedRunDirectory,
   fateOfMissedWrite: string | undefined,
-): readonly QuestionAndAnswer[] {
+): readonly ViolationFaqEntry[] {
   if (verdict === undefined) return [];
   const all = findViolatingOperations(verdict);
   const [first] = all;
   if (first === undefined) return [];
   const hadFaults = faults.some(({ outcome }) => outcome === 'injected');
   const stale = worstStaleRead(verdict, first.key);
-  const answers: QuestionAndAnswer[] = [
+  const answers: ViolationFaqEntry[] = [
     answerWhatWentWrong(first, stale, fateOfMissedWrite),
     { question: 'Which node served the operation?', answer: describeServingNodes(first, all) },
     {
@@ -43,7 +43,7 @@ export function buildViolationAnswers(
     },
     {
       question: 'Does the violation occur without faults?',
-      answer: answerIfFaultsMatter(all, verdict, hadFaults),
+      answer: describeFaultFreeViolations(all, verdict, hadFaults),
       ...(manifest === undefined || !hadFaults
         ? undefined
         : { command: formatRunCommand(withoutFaultFlags(manifest)) }),
@@ -61,7 +61,7 @@ export function buildViolationAnswers(
   }
   return answers.map((each) => ({
     ...each,
-    answer: each.answer.map((line) => displayText(line, 1_000)),
+    answer: each.answer.map((line) => truncateAndSanitize(line, 1_000)),
   }));
 }
 
@@ -69,7 +69,7 @@ function answerWhatWentWrong(
   { operation, sentence }: ViolatingOperation,
   stale: ReportedStaleRead | undefined,
   fate: string | undefined,
-): QuestionAndAnswer {
+): ViolationFaqEntry {
   const more = { text: 'show in the timeline', href: `#line-${operation.line}` };
   if (stale === undefined) {
     return {
@@ -125,7 +125,7 @@ function describeActiveFaults({ faults, node }: ViolatingOperation): string {
   return `${text}${isVictim ? `; ${node} was affected` : ''}.`;
 }
 
-function answerIfFaultsMatter(
+function describeFaultFreeViolations(
   all: readonly ViolatingOperation[],
   { keys }: JudgeVerdict,
   hadFaults: boolean,

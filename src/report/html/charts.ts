@@ -2,7 +2,7 @@ import { nemeses } from '../../../nemesis/index.ts';
 import type {
   ChartData,
   NodeRoleTimeline,
-  PageFault,
+  ChartFaultBand,
   LatencyQuantileSeries,
   OutageInterval,
 } from '../browser/data.ts';
@@ -15,12 +15,12 @@ import {
 } from '../../analysis/statistics/interval-histogram.ts';
 import type { RunStatisticsSnapshot } from '../../analysis/statistics/snapshot.ts';
 import type { StalenessReport } from '../../analysis/staleness/report.ts';
-import type { RunRecord } from '../record.ts';
+import type { LoadedRunDirectory } from '../record.ts';
 import { describeFault, formatVictims } from '../text/faults.ts';
 import type { FaultSpan } from './fault-spans.ts';
-import type { PageHistoryData } from './history-pass.ts';
+import type { HistoryScanResult } from './history-pass.ts';
 import { buildStalePoints } from './stale-reads.ts';
-import { displayText } from './texts.ts';
+import { truncateAndSanitize } from './texts.ts';
 import { type ClusterEvent, readClusterLog } from '../../results/cluster-log.ts';
 
 /** The maximum number of role changes per node. An election loop would otherwise fill the page. */
@@ -28,9 +28,9 @@ const ROLE_CHANGES_MAX = 1_000;
 const CHARTED_FAULTS_MAX = 500;
 
 /** Builds the data of all charts; null if there is nothing to draw. */
-export async function buildCharts(
-  record: RunRecord,
-  { cells, faults }: Pick<PageHistoryData, 'cells' | 'faults'>,
+export async function buildChartData(
+  record: LoadedRunDirectory,
+  { cells, faults }: Pick<HistoryScanResult, 'cells' | 'faults'>,
   staleness: StalenessReport | undefined,
 ): Promise<ChartData | null> {
   const { statistics, paths } = record;
@@ -45,7 +45,7 @@ export async function buildCharts(
     ...drawn,
     startNs: isCounted ? Math.min(startNs, statistics.startNs) : startNs,
     endNs: isCounted ? Math.max(endNs, statistics.endNs) : endNs,
-    functions: drawn.functions.map((f) => displayText(f, 40)),
+    functions: drawn.functions.map((f) => truncateAndSanitize(f, 40)),
     // Fault records are written when a run ends. Until then, only the history has the times.
     faults:
       record.faults.length > 0
@@ -58,29 +58,29 @@ export async function buildCharts(
   };
 }
 
-function faultColours(kind: string): Pick<PageFault, 'light' | 'dark'> {
+function faultColours(kind: string): Pick<ChartFaultBand, 'light' | 'dark'> {
   const { light, dark } = nemeses.get(kind)?.band ?? { light: '#57606a', dark: '#9da7b3' };
   return { light, dark };
 }
 
-function toPageFaults({ faults }: RunRecord): readonly PageFault[] {
+function toPageFaults({ faults }: LoadedRunDirectory): readonly ChartFaultBand[] {
   return faults.slice(0, CHARTED_FAULTS_MAX).flatMap((fault) => {
     if (fault.outcome !== 'injected') return [];
     return {
       number: fault.fault + 1,
-      name: displayText(`${fault.kind}:${fault.shape}`, 80),
+      name: truncateAndSanitize(`${fault.kind}:${fault.shape}`, 80),
       victims: fault.victims,
       startNs: fault.startedNs,
       healNs: fault.healedNs,
-      evidence: displayText(describeFault(fault), 1_000),
+      evidence: truncateAndSanitize(describeFault(fault), 1_000),
       ...faultColours(fault.kind),
     };
   });
 }
 
-function spanToPageFault(span: FaultSpan, endNs: number): PageFault {
+function spanToPageFault(span: FaultSpan, endNs: number): ChartFaultBand {
   const { fault = 0, kind, victims, beginNs, endNs: healNs } = span;
-  const name = displayText(span.name, 80);
+  const name = truncateAndSanitize(span.name, 80);
   const until = healNs === null ? 'still active' : `until ${formatTimestamp(healNs)}`;
   return {
     number: fault + 1,
@@ -121,7 +121,7 @@ function listOutages(statistics: RunStatisticsSnapshot): readonly OutageInterval
       `unavailable for ${formatDuration(durationNs)}, from ${formatTimestamp(startNs)}` +
       (fault === null
         ? ''
-        : `, ${fault.when} fault ${fault.fault + 1}, ${displayText(fault.name, 80)}`),
+        : `, ${fault.when} fault ${fault.fault + 1}, ${truncateAndSanitize(fault.name, 80)}`),
   }));
 }
 

@@ -1,6 +1,6 @@
 import type { HistoryEvent } from '../../../checker/index.ts';
-import type { Violation } from '../browser/data.ts';
-import { displayText } from './texts.ts';
+import type { ViolationTimelineData } from '../browser/data.ts';
+import { truncateAndSanitize } from './texts.ts';
 
 /** The span from the start of a fault to its healing, as recorded in the history. */
 export interface FaultSpan {
@@ -29,7 +29,9 @@ export function recordFaultEvent(spans: FaultSpan[], event: HistoryEvent): void 
       fault,
       kind,
       name: typeof shape === 'string' ? `${kind}:${shape}` : kind,
-      victims: Array.isArray(victims) ? victims.map((one) => displayText(String(one), 40)) : [],
+      victims: Array.isArray(victims)
+        ? victims.map((one) => truncateAndSanitize(String(one), 40))
+        : [],
       begin: index,
       beginNs: time,
       end: null,
@@ -41,9 +43,15 @@ export function recordFaultEvent(spans: FaultSpan[], event: HistoryEvent): void 
   }
 }
 
-export function toTimelineFault(span: FaultSpan): Violation['faults'][number] {
+export function toTimelineFault(span: FaultSpan): ViolationTimelineData['faults'][number] {
   const { fault, kind, name, victims, begin, end } = span;
   const number = fault === undefined ? undefined : `fault ${fault + 1}`;
-  const fullName = displayText(number === undefined ? name : `${number}, ${name}`, 80);
-  return { name: fullName, shortName: number ?? displayText(kind, 80), victims, begin, end };
+  const fullName = truncateAndSanitize(number === undefined ? name : `${number}, ${name}`, 80);
+  return {
+    name: fullName,
+    shortName: number ?? truncateAndSanitize(kind, 80),
+    victims,
+    begin,
+    end,
+  };
 }

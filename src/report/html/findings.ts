@@ -1,24 +1,24 @@
 import { plural } from '../../lib/text.ts';
 import type { FindingBox } from '../browser/data.ts';
 import { summarizeCrashes } from '../node-exit.ts';
-import { listKnownFailures } from '../known-failures.ts';
-import type { RunRecord } from '../record.ts';
+import { formatKnownFailureLines } from '../known-failures.ts';
+import type { LoadedRunDirectory } from '../record.ts';
 import { describeAnomaly } from '../text/anomalies.ts';
 import { describeThreshold, listThresholdResults } from '../thresholds.ts';
-import { displayText } from './texts.ts';
-import { keyName, listProblems } from '../text/run-details.ts';
+import { truncateAndSanitize } from './texts.ts';
+import { formatKeyLabel, listRunErrorsAndWarnings } from '../text/run-details.ts';
 
 const FINDING_LINES_MAX = 60;
 
 /** Lists the results of a run other than the verdict, with problems first. */
-export function buildFindings(record: RunRecord): readonly FindingBox[] {
+export function buildNonVerdictFindings(record: LoadedRunDirectory): readonly FindingBox[] {
   const findings = [
     summarizeAnomalyKinds(record),
     summarizeNodeCrashes(record),
     summarizeSanityChecks(record),
     summarizeThresholds(record),
     summarizeOtherProblems(record),
-    { title: 'Known failures', tone: 'doubt', lines: listKnownFailures(record) } as const,
+    { title: 'Known failures', tone: 'doubt', lines: formatKnownFailureLines(record) } as const,
     { title: 'Missing data', tone: 'doubt', lines: record.missing } as const,
   ];
   return findings
@@ -27,13 +27,13 @@ export function buildFindings(record: RunRecord): readonly FindingBox[] {
     .toSorted((a, b) => Number(a.tone === 'good') - Number(b.tone === 'good'));
 }
 
-function summarizeAnomalyKinds({ outcome }: RunRecord): FindingBox {
+function summarizeAnomalyKinds({ outcome }: LoadedRunDirectory): FindingBox {
   const found = outcome?.anomalies ?? [];
   const tone = found.every(({ excusedBy }) => excusedBy === 'expectation') ? 'doubt' : 'bad';
   return { title: 'Violations by kind', tone, lines: found.map(describeAnomaly) };
 }
 
-function summarizeNodeCrashes({ exits }: RunRecord): FindingBox {
+function summarizeNodeCrashes({ exits }: LoadedRunDirectory): FindingBox {
   const { listed: crashed, more } = summarizeCrashes(exits);
   const lines = crashed.flatMap(({ node, description, lastLines = [] }) => [
     `${description}${lastLines.length === 0 ? '' : `; last lines of logs/${node}.log:`}`,
@@ -43,7 +43,7 @@ function summarizeNodeCrashes({ exits }: RunRecord): FindingBox {
   return { title: 'Node crashes', tone: 'bad', lines };
 }
 
-function summarizeSanityChecks({ gateFailures, outcome }: RunRecord): FindingBox {
+function summarizeSanityChecks({ gateFailures, outcome }: LoadedRunDirectory): FindingBox {
   const kept = outcome?.gatesKept ?? [];
   if (gateFailures.length === 0) {
     const lines = kept.length === 0 ? [] : [`${kept.length} passed: ${kept.join(', ')}`];
@@ -54,22 +54,22 @@ function summarizeSanityChecks({ gateFailures, outcome }: RunRecord): FindingBox
   return { title: 'Sanity checks failed: this run proved nothing', tone: 'bad', lines };
 }
 
-function summarizeThresholds({ statistics }: RunRecord): FindingBox {
+function summarizeThresholds({ statistics }: LoadedRunDirectory): FindingBox {
   const results = listThresholdResults(statistics);
   const tone = results.every(({ kept }) => kept) ? 'good' : 'bad';
   return { title: 'Thresholds', tone, lines: results.map(describeThreshold) };
 }
 
-function summarizeOtherProblems(record: RunRecord): FindingBox {
-  const lines = listProblems(record);
+function summarizeOtherProblems(record: LoadedRunDirectory): FindingBox {
+  const lines = listRunErrorsAndWarnings(record);
   for (const { key, reason } of record.verdict?.unknown ?? []) {
-    lines.push(`${keyName(key && displayText(key))} was not decided (${reason})`);
+    lines.push(`${formatKeyLabel(key && truncateAndSanitize(key))} was not decided (${reason})`);
   }
   return { title: 'Other problems', tone: 'doubt', lines };
 }
 
 function limitLines(lines: readonly string[]): readonly string[] {
-  const shown = lines.slice(0, FINDING_LINES_MAX).map((line) => displayText(line, 1_000));
+  const shown = lines.slice(0, FINDING_LINES_MAX).map((line) => truncateAndSanitize(line, 1_000));
   const more = lines.length - shown.length;
   return more === 0 ? shown : [...shown, `… and ${more} more`];
 }

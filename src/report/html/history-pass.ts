@@ -1,10 +1,10 @@
 import type { HistoryEvent } from '../../../checker/index.ts';
-import type { Violation } from '../browser/data.ts';
+import type { ViolationTimelineData } from '../browser/data.ts';
 import { failuresInOrder, type JudgeVerdict, worstStaleRead } from '../../results/verdict.ts';
 import { readHistoryChunks } from '../history-chunks.ts';
 import { type FaultSpan, recordFaultEvent, toTimelineFault } from './fault-spans.ts';
-import { OperationBuckets } from './operation-buckets.ts';
-import { ViolationContext } from './violation-context.ts';
+import { TimeLatencyHistogram } from './operation-buckets.ts';
+import { NearbyOperationCollector } from './violation-context.ts';
 
 /** The maximum number of failed keys on the page. `verdict.json` may list more. */
 const SHOWN_VIOLATIONS_MAX = 50;
@@ -12,9 +12,9 @@ const SHOWN_VIOLATIONS_MAX = 50;
 const CONTEXT_OPERATIONS_MAX = 6_000;
 const CONTEXT_OPS_PER_KEY_MAX = 200;
 
-export interface PageHistoryData {
-  readonly cells: OperationBuckets;
-  readonly violations: readonly Violation[];
+export interface HistoryScanResult {
+  readonly cells: TimeLatencyHistogram;
+  readonly violations: readonly ViolationTimelineData[];
   readonly faults: readonly FaultSpan[];
   /** Whether other operations saw the write that the stalest read missed. */
   readonly fateOfMissedWrite: string | undefined;
@@ -25,7 +25,7 @@ export interface PageHistoryData {
 export async function readHistoryForPage(
   history: string | undefined,
   verdict: JudgeVerdict | undefined,
-): Promise<PageHistoryData> {
+): Promise<HistoryScanResult> {
   const failures =
     verdict === undefined ? [] : failuresInOrder(verdict).slice(0, SHOWN_VIOLATIONS_MAX);
   const each = Math.min(
@@ -35,10 +35,10 @@ export async function readHistoryForPage(
   const contexts = new Map(
     failures.map((failure) => [
       failure.key,
-      new ViolationContext(failure, verdict && worstStaleRead(verdict, failure.key), each),
+      new NearbyOperationCollector(failure, verdict && worstStaleRead(verdict, failure.key), each),
     ]),
   );
-  const cells = new OperationBuckets();
+  const cells = new TimeLatencyHistogram();
   const faults: FaultSpan[] = [];
   const pending = new Map<number, HistoryEvent>();
   const recordEvent = (event: HistoryEvent): void => {
@@ -58,7 +58,15 @@ export async function readHistoryForPage(
     problem = chunk.problem;
   }
   const timelineFaults = faults.map(toTimelineFault);
-  const violations = [...contexts.values()].map((each) => each.buildViolation(timelineFaults));
+  const violations = [...contexts.values()].map((each) =>
+    each.buildViolationTimeline(timelineFaults),
+  );
   const [first] = contexts.values();
-  return { cells, violations, faults, fateOfMissedWrite: first?.fateOfMissedWrite, problem };
+  return {
+    cells,
+    violations,
+    faults,
+    fateOfMissedWrite: first?.missedWriteVisibilityText,
+    problem,
+  };
 }

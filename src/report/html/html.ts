@@ -1,5 +1,5 @@
 /** Markup that is already safe and is not escaped again. */
-export class Html {
+export class SafeHtml {
   readonly text: string;
 
   constructor(text: string) {
@@ -7,7 +7,7 @@ export class Html {
   }
 }
 
-type TemplateValue = Html | string | number | null | undefined | readonly TemplateValue[];
+type TemplateValue = SafeHtml | string | number | null | undefined | readonly TemplateValue[];
 
 const HTML_ENTITIES: Readonly<Record<string, string>> = {
   '&': '&amp;',
@@ -18,13 +18,13 @@ const HTML_ENTITIES: Readonly<Record<string, string>> = {
 };
 
 /** A template tag that escapes every value except `Html`, because recorded data is untrusted. */
-export function html(strings: TemplateStringsArray, ...parts: readonly TemplateValue[]): Html {
-  return new Html(strings.map((text, i) => text + renderValue(parts[i])).join(''));
+export function html(strings: TemplateStringsArray, ...parts: readonly TemplateValue[]): SafeHtml {
+  return new SafeHtml(strings.map((text, i) => text + renderValue(parts[i])).join(''));
 }
 
 function renderValue(part: TemplateValue): string {
   if (part === null || part === undefined) return '';
-  if (part instanceof Html) return part.text;
+  if (part instanceof SafeHtml) return part.text;
   if (typeof part === 'object') return part.map(renderValue).join('');
   return String(part).replaceAll(/[&<>"']/g, (character) => HTML_ENTITIES[character] ?? '');
 }

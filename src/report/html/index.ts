@@ -1,11 +1,11 @@
 import type { PageData } from '../browser/data.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
-import type { ReportFormat, ReportOptions } from '../format.ts';
-import type { RunRecord } from '../record.ts';
+import type { ReportFileWriter, ReportOptions } from '../format.ts';
+import type { LoadedRunDirectory } from '../record.ts';
 import { renderScriptedPage } from './shell.ts';
 import { buildPageData } from './page-data.ts';
 
-export const reportPage: ReportFormat = {
+export const reportPage: ReportFileWriter = {
   name: 'report.html',
   shouldWrite: (_, { html = true }) => html,
   async write(path, record, { defaultSettings }) {
@@ -17,7 +17,7 @@ export const reportPage: ReportFormat = {
 
 /** Renders the report page. `changes` overrides its data, and `problem` explains missing data. */
 export async function renderReportPage(
-  record: RunRecord,
+  record: LoadedRunDirectory,
   defaultSettings: ReportOptions['defaultSettings'] = {},
   changes: Partial<PageData> = {},
 ): Promise<{ readonly text: string; readonly problem: string | undefined }> {

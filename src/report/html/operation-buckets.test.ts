@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../../checker/index.ts';
-import { OperationBuckets, SCATTER_POINTS_MAX } from './operation-buckets.ts';
+import { TimeLatencyHistogram, SCATTER_POINTS_MAX } from './operation-buckets.ts';
 
 /** Counts sequential operations that start 100 ms apart and take 2 ms each. */
-function cellsOf(operations: number): OperationBuckets {
-  const cells = new OperationBuckets();
+function cellsOf(operations: number): TimeLatencyHistogram {
+  const cells = new TimeLatencyHistogram();
   for (let i = 0; i < operations; i++) {
     const invoke = { index: i, time: i * 1e8, process: 1, f: 'read', value: null } as const;
     const type = i % 10 === 0 ? 'fail' : 'ok';

@@ -1,7 +1,7 @@
 import {
   type ChartData,
   type LatencyDensityGrid,
-  OUTCOMES,
+  OPERATION_OUTCOMES,
   type ThroughputSeries,
 } from '../browser/data.ts';
 import type { HistoryEvent } from '../../../checker/index.ts';
@@ -11,15 +11,15 @@ export const SCATTER_POINTS_MAX = 20_000;
 /** The maximum number of time intervals. Beyond it, adjacent intervals are merged. */
 const TIME_BUCKETS_MAX = 480;
 const INITIAL_BUCKET_WIDTH_NS = 1_000_000;
-const LATENCY_ROWS_PER_DECADE = 10;
+const LATENCY_BUCKETS_PER_DECADE = 10;
 /** The latency rows range from one microsecond to a thousand seconds. */
-const LATENCY_ROWS_MAX = 9 * LATENCY_ROWS_PER_DECADE;
+const LATENCY_BUCKETS_MAX = 9 * LATENCY_BUCKETS_PER_DECADE;
 /** The maximum number of distinct functions. Further functions are grouped together. */
 const CHARTED_FUNCTIONS_MAX = 12;
 const OTHER_FUNCTIONS_LABEL = '(others)';
 
 /** Counts operations by time, latency and kind, with bounded memory. */
-export class OperationBuckets {
+export class TimeLatencyHistogram {
   readonly #functions: string[] = [];
   readonly #points = {
     timeUs: [] as number[],
@@ -34,9 +34,9 @@ export class OperationBuckets {
   #total = 0;
 
   recordOperation(invoke: HistoryEvent, completion: HistoryEvent): void {
-    const outcome = OUTCOMES.findIndex((one) => one === completion.type);
+    const outcome = OPERATION_OUTCOMES.findIndex((one) => one === completion.type);
     if (outcome < 0) return;
-    const kind = this.#functionIndexOf(invoke.f) * OUTCOMES.length + outcome;
+    const kind = this.#functionIndexOf(invoke.f) * OPERATION_OUTCOMES.length + outcome;
     const latencyNs = Math.max(0, completion.time - (invoke.intended ?? invoke.time));
     if (++this.#total <= SCATTER_POINTS_MAX) {
       this.#points.timeUs.push(Math.round(completion.time / 1e3));
@@ -51,7 +51,7 @@ export class OperationBuckets {
       this.#doubleBucketWidth();
       time = Math.floor(completion.time / this.#widthNs);
     }
-    const cell = encodeBucketKey(time, latencyRowOf(latencyNs), kind);
+    const cell = encodeBucketKey(time, latencyBucketIndex(latencyNs), kind);
     this.#cells.set(cell, (this.#cells.get(cell) ?? 0) + 1);
   }
 
@@ -95,7 +95,7 @@ export class OperationBuckets {
     const cells = Array.from(this.#cells, ([cell, count]) => ({ ...decodeBucketKey(cell), count }));
     return {
       widthNs: this.#widthNs,
-      rowsPerDecade: LATENCY_ROWS_PER_DECADE,
+      rowsPerDecade: LATENCY_BUCKETS_PER_DECADE,
       time: cells.map(({ time }) => time),
       row: cells.map(({ row }) => row),
       kind: cells.map(({ kind }) => kind),
@@ -113,7 +113,7 @@ export class OperationBuckets {
     const counts = { ok: empty(), fail: empty(), info: empty() };
     for (const [cell, count] of this.#cells) {
       const { time, kind } = decodeBucketKey(cell);
-      const of = counts[OUTCOMES[kind % OUTCOMES.length] ?? 'ok'];
+      const of = counts[OPERATION_OUTCOMES[kind % OPERATION_OUTCOMES.length] ?? 'ok'];
       const at = Math.floor(time / step) - start;
       of[at] = (of[at] ?? 0) + count;
     }
@@ -121,22 +121,22 @@ export class OperationBuckets {
   }
 }
 
-const OPERATION_KINDS_MAX = CHARTED_FUNCTIONS_MAX * OUTCOMES.length;
+const FUNCTION_OUTCOME_PAIRS_MAX = CHARTED_FUNCTIONS_MAX * OPERATION_OUTCOMES.length;
 
-function latencyRowOf(latencyNs: number): number {
-  const row = Math.floor(Math.log10(Math.max(1, latencyNs / 1e3)) * LATENCY_ROWS_PER_DECADE);
-  return Math.min(LATENCY_ROWS_MAX - 1, row);
+function latencyBucketIndex(latencyNs: number): number {
+  const row = Math.floor(Math.log10(Math.max(1, latencyNs / 1e3)) * LATENCY_BUCKETS_PER_DECADE);
+  return Math.min(LATENCY_BUCKETS_MAX - 1, row);
 }
 
 function encodeBucketKey(time: number, row: number, kind: number): number {
-  return (time * LATENCY_ROWS_MAX + row) * OPERATION_KINDS_MAX + kind;
+  return (time * LATENCY_BUCKETS_MAX + row) * FUNCTION_OUTCOME_PAIRS_MAX + kind;
 }
 
 function decodeBucketKey(cell: number): Readonly<Record<'time' | 'row' | 'kind', number>> {
-  const position = Math.floor(cell / OPERATION_KINDS_MAX);
+  const position = Math.floor(cell / FUNCTION_OUTCOME_PAIRS_MAX);
   return {
-    time: Math.floor(position / LATENCY_ROWS_MAX),
-    row: position % LATENCY_ROWS_MAX,
-    kind: cell % OPERATION_KINDS_MAX,
+    time: Math.floor(position / LATENCY_BUCKETS_MAX),
+    row: position % LATENCY_BUCKETS_MAX,
+    kind: cell % FUNCTION_OUTCOME_PAIRS_MAX,
   };
 }

@@ -2,7 +2,7 @@ import { plural } from '../../lib/text.ts';
 import type {
   SuggestedCommand,
   PageData,
-  Setting,
+  SettingsTableRow,
   Table,
   VerdictSeverity,
 } from '../browser/data.ts';
@@ -12,19 +12,19 @@ import { formatProgram } from '../../results/program.ts';
 import { verdictHeadline } from '../../results/verdict-headline.ts';
 import {
   formatRunCommand,
-  formatOption,
+  formatManifestOptionValue,
   withoutDefectFlag,
   withoutFaultFlags,
 } from '../command-line.ts';
-import type { RunRecord } from '../record.ts';
+import type { LoadedRunDirectory } from '../record.ts';
 import { cachedRunStaleness } from '../run-staleness.ts';
 import { describeWorkloadStaleness } from '../text/staleness.ts';
-import { buildViolationAnswers } from './answers.ts';
-import { buildCharts } from './charts.ts';
-import { buildFindings } from './findings.ts';
+import { buildViolationFaq } from './answers.ts';
+import { buildChartData } from './charts.ts';
+import { buildNonVerdictFindings } from './findings.ts';
 import { readHistoryForPage } from './history-pass.ts';
-import { buildStaleReads } from './stale-reads.ts';
-import { displayText } from './texts.ts';
+import { buildStaleReadsSection } from './stale-reads.ts';
+import { truncateAndSanitize } from './texts.ts';
 import { isolationHtml } from '../isolation/documents.ts';
 import { formatTransactionCounts } from '../isolation/wording.ts';
 import type { Json } from '../../../checker/index.ts';
@@ -36,7 +36,7 @@ const TABLE_ROWS_MAX = 100;
 
 /** Builds the data of the report page. `problem` is set if the history is partly unreadable. */
 export async function buildPageData(
-  record: RunRecord,
+  record: LoadedRunDirectory,
   defaults: DefaultSettings,
 ): Promise<{ readonly data: PageData; readonly problem: string | undefined }> {
   const { verdict, paths, historyBytes } = record;
@@ -46,18 +46,18 @@ export async function buildPageData(
   const { staleness } = await cachedRunStaleness(record);
   const verdictText = verdict === undefined ? 'NO VERDICT' : verdictHeadline(verdict);
   const data: PageData = {
-    title: `${displayText(verdictText)}: Gong`,
-    headline: displayText(verdictText),
+    title: `${truncateAndSanitize(verdictText)}: Gong`,
+    headline: truncateAndSanitize(verdictText),
     tone: verdictSeverityOf(record),
     explanation: describeVerdict(record),
-    facts: listRunFacts(record),
-    answers: buildViolationAnswers(record, pass.fateOfMissedWrite),
+    facts: formatRunHeaderFacts(record),
+    answers: buildViolationFaq(record, pass.fateOfMissedWrite),
     ...(verdict?.transactions && { isolationHtml: isolationHtml(verdict.transactions) }),
     violations,
     violationsLeftOut: (verdict?.keys.invalid ?? 0) - violations.length,
-    findings: buildFindings(record),
-    charts: await buildCharts(record, pass, staleness),
-    staleReads: staleness === undefined ? null : buildStaleReads(staleness),
+    findings: buildNonVerdictFindings(record),
+    charts: await buildChartData(record, pass, staleness),
+    staleReads: staleness === undefined ? null : buildStaleReadsSection(staleness),
     // If the history was not measured, the staleness that the workload recorded is shown.
     tables: buildStatisticsTables(record, staleness === undefined),
     settings: record.manifest === undefined ? [] : listSettings(record.manifest, defaults),
@@ -67,12 +67,12 @@ export async function buildPageData(
   return { data, problem };
 }
 
-function verdictSeverityOf({ verdict, outcome }: RunRecord): VerdictSeverity {
+function verdictSeverityOf({ verdict, outcome }: LoadedRunDirectory): VerdictSeverity {
   if (verdict?.valid === false && outcome?.expectations?.excuses !== true) return 'bad';
   return outcome?.exit === 0 ? 'good' : outcome?.exit === 6 ? 'bad' : 'doubt';
 }
 
-function describeVerdict(record: RunRecord): string {
+function describeVerdict(record: LoadedRunDirectory): string {
   const { verdict, outcome } = record;
   const exit = describeRunExit(record);
   if (verdict === undefined) return `The history was not checked: ${exit}.`;
@@ -91,15 +91,19 @@ function describeVerdict(record: RunRecord): string {
   return `All ${completed} operations are linearizable (${exit}).`;
 }
 
-function listRunFacts({ manifest, verdict, statistics }: RunRecord): readonly string[] {
+function formatRunHeaderFacts({
+  manifest,
+  verdict,
+  statistics,
+}: LoadedRunDirectory): readonly string[] {
   const facts: string[] = [];
   if (manifest?.plantedBug !== undefined) facts.push(describePlantedBug(manifest.plantedBug));
   if (manifest !== undefined) {
     const { target, cluster, nodes, workload, seed, config, startedAt, gong } = manifest;
     const where = cluster === 'docker' ? ' in containers' : '';
     facts.push(
-      `${workload} on ${nodes} ${target} nodes${where} for ${formatOption(config, 'duration')}, ` +
-        `reads ${formatOption(config, 'readMode')}, nemesis ${formatOption(config, 'nemesis')}`,
+      `${workload} on ${nodes} ${target} nodes${where} for ${formatManifestOptionValue(config, 'duration')}, ` +
+        `reads ${formatManifestOptionValue(config, 'readMode')}, nemesis ${formatManifestOptionValue(config, 'nemesis')}`,
       `tested ${formatProgram(manifest)}`,
       `seed ${seed}, started ${startedAt}, Gong ${gong}`,
     );
@@ -116,14 +120,17 @@ function listRunFacts({ manifest, verdict, statistics }: RunRecord): readonly st
   if (verdict !== undefined && verdict.stale.total > 0) {
     facts.push(plural(verdict.stale.total, 'proven stale read'));
   }
-  return facts.map((fact) => displayText(fact, 1_000));
+  return facts.map((fact) => truncateAndSanitize(fact, 1_000));
 }
 
-function buildStatisticsTables({ statistics }: RunRecord, hasAges: boolean): readonly Table[] {
+function buildStatisticsTables(
+  { statistics }: LoadedRunDirectory,
+  hasAges: boolean,
+): readonly Table[] {
   if (statistics === undefined) return [];
   const header = ['operation', 'count', 'per s', 'p50', 'p99', 'max'];
   const rows = statistics.rows.map(({ f, outcome, perSecond, latency }) => [
-    `${displayText(f, 40)} ${outcome}`,
+    `${truncateAndSanitize(f, 40)} ${outcome}`,
     String(latency.count),
     perSecond.toFixed(1),
     ...[latency.p50Ns, latency.p99Ns, latency.maxNs].map(formatDuration),
@@ -159,10 +166,10 @@ function listReproduceCommands({
   manifest,
   historyBytes,
   faults,
-}: RunRecord): readonly SuggestedCommand[] {
+}: LoadedRunDirectory): readonly SuggestedCommand[] {
   const commands: SuggestedCommand[] = [];
   const suggest = (about: string, run: Pick<Manifest, 'argv' | 'seed'>): void => {
-    commands.push({ about, command: displayText(formatRunCommand(run), 4_000) });
+    commands.push({ about, command: truncateAndSanitize(formatRunCommand(run), 4_000) });
   };
   if (manifest !== undefined) suggest('repeat the run with the same fault plan', manifest);
   if (manifest !== undefined && faults.length > 0) {
@@ -177,7 +184,7 @@ function listReproduceCommands({
   return [...commands, { about: 'check the history again', command: 'npx gong check DIR' }];
 }
 
-function listLinkedFiles({ verdict, historyBytes }: RunRecord): readonly string[] {
+function listLinkedFiles({ verdict, historyBytes }: LoadedRunDirectory): readonly string[] {
   return [
     ...(verdict?.valid === false ? ['failure/explain.md'] : []),
     ...(historyBytes === undefined ? [] : ['history.jsonl']),
@@ -195,14 +202,19 @@ const LISTED_SETTINGS_MAX = 300;
 export type DefaultSettings = Readonly<Record<string, Json>>;
 
 /** Lists every option with its value. Options that differ from their defaults come first. */
-function listSettings({ config }: Manifest, defaults: DefaultSettings): readonly Setting[] {
-  const settings = Object.entries(flattenWorkloadOptions(config)).map(([name, value]): Setting => {
-    const before = flattenWorkloadOptions(defaults)[name];
-    const isDefault =
-      before === undefined || formatSettingValue(before) === formatSettingValue(value);
-    const setting = { name: displayText(name, 80), value: formatSettingValue(value) };
-    return isDefault ? setting : { ...setting, defaultValue: formatSettingValue(before) };
-  });
+function listSettings(
+  { config }: Manifest,
+  defaults: DefaultSettings,
+): readonly SettingsTableRow[] {
+  const settings = Object.entries(flattenWorkloadOptions(config)).map(
+    ([name, value]): SettingsTableRow => {
+      const before = flattenWorkloadOptions(defaults)[name];
+      const isDefault =
+        before === undefined || formatSettingValue(before) === formatSettingValue(value);
+      const setting = { name: truncateAndSanitize(name, 80), value: formatSettingValue(value) };
+      return isDefault ? setting : { ...setting, defaultValue: formatSettingValue(before) };
+    },
+  );
   return settings
     .toSorted((a, b) => Number(b.defaultValue !== undefined) - Number(a.defaultValue !== undefined))
     .slice(0, LISTED_SETTINGS_MAX);
@@ -218,5 +230,5 @@ function flattenWorkloadOptions(config: DefaultSettings): DefaultSettings {
 
 function formatSettingValue(value: Json): string {
   if (value === null || (Array.isArray(value) && value.length === 0)) return '–';
-  return displayText(typeof value === 'string' ? value : JSON.stringify(value));
+  return truncateAndSanitize(typeof value === 'string' ? value : JSON.stringify(value));
 }

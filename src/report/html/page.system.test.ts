@@ -5,11 +5,11 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { judgeRunIsolation } from '../../analysis/judge/isolation/judge.ts';
 import { formatJsonLines, recordPlantedBugHistory } from '../../dev/testing/record-planted.ts';
 import type { PageData } from '../browser/data.ts';
-import { present } from '../../dev/testing/present.ts';
+import { isTestDependencyAvailable } from '../../dev/testing/present.ts';
 import { readRunRecord } from '../record.ts';
-import { openBrowser, openPage, type OpenPage } from '../../dev/testing/browser.ts';
+import { openBrowser, openPage, type BrowserPageHandle } from '../../dev/testing/browser.ts';
 import { createLargeRun } from '../testing/large-run.ts';
-import { type SampleRun, sampleRun } from '../testing/sample-run.ts';
+import { type SampleRun, createSampleRunDirectory } from '../testing/sample-run.ts';
 import { reportPage } from './index.ts';
 import { sideBySidePage } from './side-by-side.ts';
 
@@ -32,7 +32,7 @@ async function write({ paths }: SampleRun): Promise<string> {
   return paths.report;
 }
 
-describe.runIf(await present('chromium'))('report.html in a browser', () => {
+describe.runIf(await isTestDependencyAvailable('chromium'))('report.html in a browser', () => {
   let browser: Browser;
 
   beforeAll(async () => {
@@ -40,12 +40,12 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
   });
   afterAll(() => browser.close());
 
-  async function shown(run: SampleRun): Promise<OpenPage> {
+  async function shown(run: SampleRun): Promise<BrowserPageHandle> {
     return openPage(browser, pathToFileURL(await write(run)).href);
   }
 
   test('the page of a passed run shows the verdict, the charts and the settings', async () => {
-    using run = await sampleRun();
+    using run = await createSampleRunDirectory();
     await using opened = await shown(run);
     const { page, problems } = opened;
     expect(await page.title()).toBe('LINEARIZABLE: Gong');
@@ -60,7 +60,7 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
   });
 
   test('a run with transactions draws its cycle, and shows markup in keys as text', async () => {
-    using run = await sampleRun();
+    using run = await createSampleRunDirectory();
     const events = await recordPlantedBugHistory({ store: 'txn-g2-item', workload: 'write-skew' });
     const { history: path, verdict } = run.paths;
     writeFileSync(
@@ -82,7 +82,7 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
   });
 
   test('the page of a failed run names the lost write, the node, the fault and the reproduction command', async () => {
-    using run = await sampleRun({ isStale: true });
+    using run = await createSampleRunDirectory({ isStale: true });
     await using opened = await shown(run);
     const { page, problems } = opened;
     const answers = await page.locator('.answers dd').allInnerTexts();
@@ -103,7 +103,7 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
   });
 
   test('the page charts stale reads over time and lists the stalest ones', async () => {
-    using run = await sampleRun({ isStale: true });
+    using run = await createSampleRunDirectory({ isStale: true });
     await using opened = await shown(run);
     const { page, problems } = opened;
     expect(await page.locator('#time').innerText()).toContain('Staleness of reads');
@@ -116,7 +116,7 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
   });
 
   test('a #line link selects its operation, and arrow keys move to the next', async () => {
-    using run = await sampleRun({ isStale: true });
+    using run = await createSampleRunDirectory({ isStale: true });
     const url = pathToFileURL(await write(run)).href;
     await using opened = await openPage(browser, `${url}#line-4`);
     const { page } = opened;
@@ -129,7 +129,7 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
   });
 
   test('every control is reachable with the Tab key and has an accessible name', async () => {
-    using run = await sampleRun({ isStale: true });
+    using run = await createSampleRunDirectory({ isStale: true });
     await using opened = await shown(run);
     const { page } = opened;
     // Controls in a closed details element are reachable only after it is opened.
@@ -157,7 +157,7 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
 
   test('keys and values with markup, scripts and a megabyte of text are escaped and truncated', async () => {
     const long = 'x'.repeat(2 ** 20);
-    using run = await sampleRun({
+    using run = await createSampleRunDirectory({
       isStale: true,
       key: MARKUP + long,
       written: (number) => `${number}${MARKUP}${long}`,
@@ -184,8 +184,8 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
   });
 
   test('two runs side by side share one time axis', async () => {
-    using first = await sampleRun();
-    using second = await sampleRun({ isStale: true });
+    using first = await createSampleRunDirectory();
+    using second = await createSampleRunDirectory({ isStale: true });
     const records = await Promise.all(
       [first, second].map(({ paths }) => readRunRecord(paths.root)),
     );
@@ -230,7 +230,7 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
 });
 
 test('the report page allows only its own script and loads no external resources', async () => {
-  using run = await sampleRun({ isStale: true, key: MARKUP });
+  using run = await createSampleRunDirectory({ isStale: true, key: MARKUP });
   const text = readFileSync(await write(run), 'utf8');
   expect(text).toMatch(/Content-Security-Policy" content="default-src 'none'; script-src 'sha256-/);
   expect(text.match(/<script/g)).toHaveLength(2);
@@ -238,7 +238,7 @@ test('the report page allows only its own script and loads no external resources
 });
 
 test('a run directory of the first release produces a complete page', async () => {
-  using scratch = await sampleRun();
+  using scratch = await createSampleRunDirectory();
   const record = await readRunRecord(FIRST_RELEASE);
   await reportPage.write(scratch.paths.report, record, { opsCsvHistoryBytesMax: 0 });
   const text = readFileSync(scratch.paths.report, 'utf8');

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { Html, html } from './html.ts';
+import { SafeHtml, html } from './html.ts';
 import type { PageData, SideBySideData } from '../browser/data.ts';
 import type { PageBundle } from './bundle.ts';
 
@@ -9,7 +9,7 @@ export interface HtmlPage {
   readonly style: string | { readonly href: string };
   /** Trusted JavaScript, which runs after the body is parsed. */
   readonly script?: string;
-  readonly body: Html;
+  readonly body: SafeHtml;
 }
 
 /**
@@ -61,7 +61,7 @@ function escapeScriptOrStyle(text: string): string {
 export function renderScriptedPage(data: PageData | SideBySideData, bundle: PageBundle): string {
   // SAFETY: history data is untrusted. Without a `<`, it cannot end the element or open a tag.
   const json = JSON.stringify(data).replaceAll('<', String.raw`\u003c`);
-  const body = new Html(
+  const body = new SafeHtml(
     '<noscript>This page requires JavaScript. See summary.md for a text version.</noscript>\n' +
       `<script type="application/json" id="data">${json}</script>`,
   );

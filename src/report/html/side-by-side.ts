@@ -1,6 +1,6 @@
 import {
   type ChartData,
-  OUTCOMES,
+  OPERATION_OUTCOMES,
   type PageData,
   type SideBySideData,
   type SideBySideRun,
@@ -8,26 +8,26 @@ import {
 } from '../browser/data.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { LatencyHistogram } from '../../analysis/statistics/latency.ts';
-import type { RunRecord } from '../record.ts';
+import type { LoadedRunDirectory } from '../record.ts';
 import { cachedRunStaleness } from '../run-staleness.ts';
 import { formatStaleShare } from '../text/stale-reads.ts';
 import { cachedPageBundle } from './bundle.ts';
 import { renderScriptedPage } from './shell.ts';
 import { buildPageData } from './page-data.ts';
-import { displayText } from './texts.ts';
+import { truncateAndSanitize } from './texts.ts';
 
 export interface NamedRun {
   readonly name: string;
   readonly href: string;
-  readonly record: RunRecord;
+  readonly record: LoadedRunDirectory;
 }
 
 export async function sideBySidePage(runs: readonly NamedRun[]): Promise<string> {
   const pages: PageData[] = [];
   // The runs are read in sequence to limit memory use.
   for (const { record } of runs) pages.push((await buildPageData(record, {})).data);
-  const figures = await Promise.all(runs.map(({ record }) => collectStatistics(record)));
-  const names = runs.map(({ name }) => displayText(name, 80));
+  const figures = await Promise.all(runs.map(({ record }) => formatComparedStatistics(record)));
+  const names = runs.map(({ name }) => truncateAndSanitize(name, 80));
   const functions = [...new Set(pages.flatMap(({ charts }) => charts?.functions ?? []))];
   const data: SideBySideData = {
     title: `${names.join(' and ')}: Gong`,
@@ -65,7 +65,9 @@ function diffSettings(names: readonly string[], pages: readonly PageData[]): Tab
   return { ...table, rows: table.rows.filter(([, ...values]) => new Set(values).size > 1) };
 }
 
-async function collectStatistics(record: RunRecord): Promise<ReadonlyMap<string, string>> {
+async function formatComparedStatistics(
+  record: LoadedRunDirectory,
+): Promise<ReadonlyMap<string, string>> {
   const figures = new Map<string, string>();
   const { statistics } = record;
   if (statistics !== undefined) {
@@ -130,9 +132,9 @@ function shiftToFirstOperation(charts: ChartData): ChartData {
 function unifyFunctionIndexes(functions: readonly string[], charts: ChartData): ChartData {
   const renumbered = (kinds: readonly number[]): readonly number[] =>
     kinds.map((kind) => {
-      const outcome = kind % OUTCOMES.length;
-      const f = charts.functions[(kind - outcome) / OUTCOMES.length] ?? '';
-      return functions.indexOf(f) * OUTCOMES.length + outcome;
+      const outcome = kind % OPERATION_OUTCOMES.length;
+      const f = charts.functions[(kind - outcome) / OPERATION_OUTCOMES.length] ?? '';
+      return functions.indexOf(f) * OPERATION_OUTCOMES.length + outcome;
     });
   const { points, density } = charts;
   return {

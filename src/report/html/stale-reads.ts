@@ -1,20 +1,20 @@
-import type { StaleReadPoints, StaleReads } from '../browser/data.ts';
+import type { StaleReadPoints, StaleReadsSectionData } from '../browser/data.ts';
 import type { StalenessReport } from '../../analysis/staleness/report.ts';
-import { describeStaleReads, hasReadAnomalies } from '../text/stale-reads.ts';
-import { displayText } from './texts.ts';
+import { formatStalenessReport, deviatesFromSingleCopy } from '../text/stale-reads.ts';
+import { truncateAndSanitize } from './texts.ts';
 
 /** The maximum number of drawn points. More would only hide each other. */
 const PLOTTED_READS_MAX = 5_000;
 
-export function buildStaleReads(report: StalenessReport): StaleReads {
-  const { headline, header, rows, properties, worst } = describeStaleReads(report);
-  const isAny = hasReadAnomalies(report);
+export function buildStaleReadsSection(report: StalenessReport): StaleReadsSectionData {
+  const { headline, header, rows, properties, worst } = formatStalenessReport(report);
+  const isAny = deviatesFromSingleCopy(report);
   const table = { title: 'Stale reads by node', header, rows };
   return {
-    headline: displayText(headline, 1_000),
+    headline: truncateAndSanitize(headline, 1_000),
     table: isAny && rows.length > 0 ? table : null,
-    properties: isAny ? properties.map((line) => displayText(line, 1_000)) : [],
-    worst: worst.map((line) => displayText(line, 1_000)),
+    properties: isAny ? properties.map((line) => truncateAndSanitize(line, 1_000)) : [],
+    worst: worst.map((line) => truncateAndSanitize(line, 1_000)),
   };
 }
 
@@ -33,7 +33,7 @@ export function buildStalePoints({ stale }: StalenessReport): StaleReadPoints | 
     lateUs: drawn.map(({ lateNs }) => Math.round(lateNs / 1e3)),
     node: drawn.map(({ node }) => nodes.indexOf(node)),
     line: drawn.map(({ line }) => line),
-    nodes: nodes.map((node) => displayText(node, 40)),
+    nodes: nodes.map((node) => truncateAndSanitize(node, 40)),
     leftOut: timed.length - drawn.length,
   };
 }

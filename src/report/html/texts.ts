@@ -5,7 +5,7 @@ import { sanitizeLine, truncate } from '../markdown.ts';
 const TEXT_LENGTH_MAX = 300;
 
 /** Truncates untrusted text and reduces it to one printable line. */
-export function displayText(text: string, lengthMax: number = TEXT_LENGTH_MAX): string {
+export function truncateAndSanitize(text: string, lengthMax: number = TEXT_LENGTH_MAX): string {
   return sanitizeLine(truncate(text, lengthMax));
 }
 
@@ -20,10 +20,13 @@ export function formatBriefOperation(
     output !== undefined &&
     (input === null || formatShortValue(output) !== formatShortValue(input));
   const result = isAnswer ? ` → ${formatShortValue(output)}` : '';
-  return `${displayText(f, 40)}${argument}${result}${isApplied ? '' : ' (not applied)'}`;
+  return `${truncateAndSanitize(f, 40)}${argument}${result}${isApplied ? '' : ' (not applied)'}`;
 }
 
 function formatShortValue(value: Json): string {
   // A long string is cut before it is serialized.
-  return displayText(JSON.stringify(typeof value === 'string' ? value.slice(0, 100) : value), 60);
+  return truncateAndSanitize(
+    JSON.stringify(typeof value === 'string' ? value.slice(0, 100) : value),
+    60,
+  );
 }

@@ -1,14 +1,14 @@
 import { plural } from '../../lib/text.ts';
 import type { HistoryEvent, Json } from '../../../checker/index.ts';
-import type { PageOperation, Violation } from '../browser/data.ts';
+import type { TimelineOperation, ViolationTimelineData } from '../browser/data.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatProcess } from '../../results/operation-text.ts';
 import type {
-  ReportedFailure,
+  NonLinearizableKeyReport,
   ReportedOperation,
   ReportedStaleRead,
 } from '../../results/verdict.ts';
-import { formatBriefOperation, displayText } from './texts.ts';
+import { formatBriefOperation, truncateAndSanitize } from './texts.ts';
 
 /** The number of operations shown after the last one that the verdict names. */
 const TRAILING_OPERATIONS_MAX = 12;
@@ -19,26 +19,30 @@ const LAST_LINEARIZED_OPS_MAX = 20;
 /** The labels of the synthetic operation that summarizes the earlier history. */
 const SYNTHETIC_OP_LABELS = { client: 'before', node: 'synthetic' } as const;
 
-interface OperationEvents {
+interface InvokeCompletionPair {
   readonly invoke: HistoryEvent;
   completion: HistoryEvent | undefined;
 }
 
 /** Collects the operations around one failed key from a stream of events, with bounded memory. */
-export class ViolationContext {
-  readonly #failure: ReportedFailure;
+export class NearbyOperationCollector {
+  readonly #failure: NonLinearizableKeyReport;
   /** The stale read that the page presents for this key. */
   readonly #stale: ReportedStaleRead | undefined;
   readonly #othersMax: number;
   /** The operations that the verdict names, by invocation position. */
-  readonly #named = new Map<number, OperationEvents | undefined>();
-  readonly #pending = new Map<number | string, OperationEvents>();
-  #others: OperationEvents[] = [];
+  readonly #named = new Map<number, InvokeCompletionPair | undefined>();
+  readonly #pending = new Map<number | string, InvokeCompletionPair>();
+  #others: InvokeCompletionPair[] = [];
   readonly #lastNamed: number;
   #after = 0;
   #foundAgain: number | undefined;
 
-  constructor(failure: ReportedFailure, stale: ReportedStaleRead | undefined, othersMax: number) {
+  constructor(
+    failure: NonLinearizableKeyReport,
+    stale: ReportedStaleRead | undefined,
+    othersMax: number,
+  ) {
     this.#failure = failure;
     this.#stale = stale;
     this.#othersMax = othersMax;
@@ -56,7 +60,7 @@ export class ViolationContext {
       if (type === 'ok') this.#checkIfMissedWriteSeen(events.invoke, event);
       return;
     }
-    const events: OperationEvents = { invoke: event, completion: undefined };
+    const events: InvokeCompletionPair = { invoke: event, completion: undefined };
     this.#pending.set(process, events);
     if (index > this.#lastNamed && ++this.#after > TRAILING_OPERATIONS_MAX) return;
     if (this.#named.has(index)) {
@@ -70,10 +74,10 @@ export class ViolationContext {
   }
 
   /** Describes whether other operations saw the write that the stalest read missed. */
-  get fateOfMissedWrite(): string | undefined {
+  get missedWriteVisibilityText(): string | undefined {
     const worst = this.#stale;
     if (worst === undefined) return undefined;
-    const value = displayText(JSON.stringify(worst.newerValue), 80);
+    const value = truncateAndSanitize(JSON.stringify(worst.newerValue), 80);
     return this.#foundAgain === undefined
       ? `No operation that started after the write was acknowledged found ${value}.`
       : 'The write was not lost permanently: an operation that started after its acknowledgement ' +
@@ -94,12 +98,12 @@ export class ViolationContext {
     }
   }
 
-  buildViolation(faults: Violation['faults']): Violation {
+  buildViolationTimeline(faults: ViolationTimelineData['faults']): ViolationTimelineData {
     const failure = this.#failure;
     const { key, couldNotPlace, stuck, counterexample } = failure;
     const parts = (counterexample?.operations ?? []).slice(-COUNTEREXAMPLE_OPS_MAX);
     const proof = new Map(parts.map((part) => [part.id, part]));
-    const operations = new Map<number, PageOperation>();
+    const operations = new Map<number, TimelineOperation>();
     for (const events of this.#others.slice(-this.#othersMax - TRAILING_OPERATIONS_MAX)) {
       operations.set(events.invoke.index, operationFromHistory(events));
     }
@@ -118,8 +122,8 @@ export class ViolationContext {
     const from = shown[0]?.begin ?? 0;
     const to = Math.max(...shown.map(({ begin, end }) => end ?? begin));
     return {
-      key: key === null ? '(the object)' : displayText(key),
-      explanation: displayText(failure.sentence, 1_000),
+      key: key === null ? '(the object)' : truncateAndSanitize(key),
+      explanation: truncateAndSanitize(failure.sentence, 1_000),
       notes: listViolationNotes(failure),
       operations: shown,
       order: stuck.lastPlaced.slice(-LAST_LINEARIZED_OPS_MAX).map(historyLineOf),
@@ -131,7 +135,7 @@ export class ViolationContext {
 
 /** Lists the operations that the verdict names, which the page always shows. */
 function listVerdictOperations(
-  { counterexample, stuck, couldNotPlace }: ReportedFailure,
+  { counterexample, stuck, couldNotPlace }: NonLinearizableKeyReport,
   worst: ReportedStaleRead | undefined,
 ): readonly ReportedOperation[] {
   return [
@@ -149,13 +153,13 @@ function historyLineOf({ line, id }: ReportedOperation): number {
 
 function operationFromVerdict(
   operation: ReportedOperation,
-): Omit<PageOperation, 'end' | 'endNs' | 'isProof' | 'isWeak'> {
+): Omit<TimelineOperation, 'end' | 'endNs' | 'isProof' | 'isWeak'> {
   const { id, key, description, node, servedBy, outcome, invokeTime } = operation;
   const isServedElsewhere = servedBy !== null && servedBy !== node;
   return {
     line: historyLineOf(operation),
     client: formatProcess(operation),
-    text: displayText(key === null ? description : description.replace(` of ${key}`, '')),
+    text: truncateAndSanitize(key === null ? description : description.replace(` of ${key}`, '')),
     node: `${node ?? '?'}${isServedElsewhere ? ` → ${servedBy}` : ''}`,
     outcome,
     begin: id,
@@ -163,7 +167,7 @@ function operationFromVerdict(
   };
 }
 
-function operationFromHistory({ invoke, completion }: OperationEvents): PageOperation {
+function operationFromHistory({ invoke, completion }: InvokeCompletionPair): TimelineOperation {
   const { index, process, node = '?', time } = invoke;
   const type = completion?.type ?? 'info';
   const outcome = type === 'ok' || type === 'fail' ? type : 'info';
@@ -173,7 +177,7 @@ function operationFromHistory({ invoke, completion }: OperationEvents): PageOper
     line: index + 1,
     client: `process ${process}`,
     text: formatBriefOperation(invoke, output, completion?.applied !== false),
-    node: displayText(servedBy === node ? node : `${node} → ${servedBy}`, 80),
+    node: truncateAndSanitize(servedBy === node ? node : `${node} → ${servedBy}`, 80),
     outcome,
     begin: index,
     end: completion?.index ?? null,
@@ -184,7 +188,7 @@ function operationFromHistory({ invoke, completion }: OperationEvents): PageOper
   };
 }
 
-function listViolationNotes(failure: ReportedFailure): readonly string[] {
+function listViolationNotes(failure: NonLinearizableKeyReport): readonly string[] {
   const { counterexample, stuck, couldNotPlace, staleReadsTotal, staleReads } = failure;
   const notes: string[] = [];
   const proof = (counterexample?.operations ?? []).filter(({ isWeak }) => !isWeak).length;
@@ -211,5 +215,5 @@ function listViolationNotes(failure: ReportedFailure): readonly string[] {
     const stalest = `the stalest${by} is in line ${worst.read.line}`;
     notes.push(`Proven stale reads of this key: ${staleReadsTotal}; ${stalest}.`);
   }
-  return notes.map((note) => displayText(note, 1_000));
+  return notes.map((note) => truncateAndSanitize(note, 1_000));
 }

@@ -3,7 +3,7 @@ import { sanitizeLine } from '../markdown.ts';
 import type { XmlElement } from '../xml.ts';
 import { DEPENDENCY_EDGE_LABELS } from './wording.ts';
 
-const CYCLE_NODES_MAX = 6;
+const DRAWN_TRANSACTIONS_MAX = 6;
 const KEY_LENGTH_MAX = 12;
 
 /** One transaction of a cycle and the label of its outgoing edge. */
@@ -22,9 +22,9 @@ function toCycleNodes(edges: readonly ReportedEdge[]): readonly CycleNode[] {
       label: sanitizeLine(`${DEPENDENCY_EDGE_LABELS[type]} ${short}`).trim(),
     };
   });
-  if (stops.length <= CYCLE_NODES_MAX) return stops;
+  if (stops.length <= DRAWN_TRANSACTIONS_MAX) return stops;
   const gap = { name: '...', label: stops.at(-3)?.label ?? '' };
-  return [...stops.slice(0, CYCLE_NODES_MAX - 3), gap, ...stops.slice(-2)];
+  return [...stops.slice(0, DRAWN_TRANSACTIONS_MAX - 3), gap, ...stops.slice(-2)];
 }
 
 /** Draws a cycle in ASCII: horizontally if it fits `width`, otherwise vertically. */

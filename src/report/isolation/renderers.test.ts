@@ -7,14 +7,16 @@ import {
 import {
   parseAndCheckHistory,
   toJsonLines,
-  parseTransactions,
+  parseTransactionShorthand,
 } from '../../../checker/transactions/testing/small-history.ts';
 import { isolationHtml, isolationMarkdown } from './documents.ts';
 import { drawCycleAsText } from './picture.ts';
 import { isolationText } from './text.ts';
 
 function writeSkew(level: IsolationLevel, key: string = 'x'): IsolationResult {
-  const lines = toJsonLines(parseTransactions(['rx ay1', 'ry ax1'], { isConcurrent: true }));
+  const lines = toJsonLines(
+    parseTransactionShorthand(['rx ay1', 'ry ax1'], { isConcurrent: true }),
+  );
   const result = judgeIsolation(
     parseAndCheckHistory(lines.replaceAll('"x"', JSON.stringify(key))).history,
     level,

@@ -2,7 +2,7 @@ import path from 'node:path';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatSize } from '../../lib/size.ts';
 import type { ListedRun } from '../json.ts';
-import { Html, html } from '../html/html.ts';
+import { SafeHtml, html } from '../html/html.ts';
 import { type RunFilter, type RunListPage, verdictOf } from './run-index.ts';
 import { renderHtmlPage } from '../html/shell.ts';
 
@@ -16,7 +16,7 @@ function verdictLabels(property = 'linearizable'): Record<ReturnType<typeof verd
   };
 }
 
-function renderPage(title: string, body: Html): string {
+function renderPage(title: string, body: SafeHtml): string {
   return renderHtmlPage({ title, style: { href: '/style.css' }, body });
 }
 
@@ -30,7 +30,7 @@ export function renderRunListPage(
   const labels = { '': 'all', ...verdictLabels(), valid: '✓ valid', invalid: '✗ violation' };
   const options = Object.entries(labels).map(
     ([value, label]) =>
-      html`<option value="${value}" ${new Html(value === filter.verdict ? 'selected' : '')}>
+      html`<option value="${value}" ${new SafeHtml(value === filter.verdict ? 'selected' : '')}>
         ${label}
       </option>`,
   );
@@ -85,7 +85,7 @@ function verdictText(run: ListedRun): string {
   return verdictLabels(run.isolation)[verdictOf(run)];
 }
 
-function paginationLink({ verdict, text }: RunFilter, from: number, label: string): Html {
+function paginationLink({ verdict, text }: RunFilter, from: number, label: string): SafeHtml {
   const query = new URLSearchParams({ verdict, text, from: String(Math.max(0, from)) });
   return html`<a href="/?${query.toString()}">${label}</a>`;
 }
@@ -93,12 +93,12 @@ function paginationLink({ verdict, text }: RunFilter, from: number, label: strin
 interface RunTableColumn {
   readonly title: string;
   readonly isNumber?: true;
-  readonly cell: (run: ListedRun) => Html;
+  readonly cell: (run: ListedRun) => SafeHtml;
 }
 
-const textCell = (text: string | number | null): Html => html`<td>${text ?? '?'}</td>`;
-const numberCell = (text: string | null): Html => html`<td class="number">${text ?? '?'}</td>`;
-const durationCell = (ns: number | null): Html =>
+const textCell = (text: string | number | null): SafeHtml => html`<td>${text ?? '?'}</td>`;
+const numberCell = (text: string | null): SafeHtml => html`<td class="number">${text ?? '?'}</td>`;
+const durationCell = (ns: number | null): SafeHtml =>
   numberCell(ns === null ? null : formatDuration(ns));
 
 const RUN_TABLE_COLUMNS: readonly RunTableColumn[] = [
@@ -158,7 +158,7 @@ function runUrlOf(run: ListedRun): string {
 const [BAR_WIDTH_PX, BAR_HEIGHT_PX_MAX] = [10, 60];
 
 /** Draws the throughput of the listed runs as a bar chart, oldest first. */
-function renderThroughputTrend(runs: readonly ListedRun[]): Html {
+function renderThroughputTrend(runs: readonly ListedRun[]): SafeHtml {
   const known = runs.filter(({ okPerSecond }) => okPerSecond !== null).toReversed();
   if (known.length < 2) return html``;
   const most = Math.max(...known.map(({ okPerSecond }) => okPerSecond ?? 0), 1);

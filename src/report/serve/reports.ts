@@ -1,11 +1,11 @@
 import { renderReportPage } from '../html/index.ts';
 import { type NamedRun, sideBySidePage } from '../html/side-by-side.ts';
-import { readRunRecord, timeSinceLastWrite } from '../record.ts';
+import { readRunRecord, formatLiveRunIdleTime } from '../record.ts';
 import { resolveServedFile } from './run-files.ts';
 
 /** A live page reloads at most this often, and rarely enough to use at most a fifth of one core. */
 const PAGE_REFRESH_S_MIN = 2;
-const REFRESH_PER_RENDER_TIME = 5;
+const REFRESH_TO_RENDER_TIME_RATIO = 5;
 
 export interface RenderedReport {
   readonly text: string;
@@ -26,7 +26,7 @@ export async function renderReportOnDemand(
 ): Promise<RenderedReport> {
   const beganMs = performance.now();
   const record = await readRunRecord(directory);
-  const idleTime = await timeSinceLastWrite(record);
+  const idleTime = await formatLiveRunIdleTime(record);
   if (idleTime === undefined) return renderReportPage(record);
   const inProgress = {
     title: 'in progress: Gong',
@@ -40,7 +40,7 @@ export async function renderReportOnDemand(
   };
   const { text } = await renderReportPage(record, {}, inProgress);
   if (!isFollowed) return { text };
-  const seconds = Math.ceil((REFRESH_PER_RENDER_TIME * (performance.now() - beganMs)) / 1000);
+  const seconds = Math.ceil((REFRESH_TO_RENDER_TIME_RATIO * (performance.now() - beganMs)) / 1000);
   return { text, refreshS: Math.max(PAGE_REFRESH_S_MIN, seconds) };
 }
 

@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { MANIFEST } from '../testing/sample-run.ts';
-import { type RunServer, serveRuns } from './server.ts';
+import { type ResultsHttpServer, serveRuns } from './server.ts';
 
 const scratch = mkdtempSync(path.join(tmpdir(), 'gong-serve-'));
 const results = path.join(scratch, 'results');
-let server: RunServer;
+let server: ResultsHttpServer;
 
 /** Writes a minimal run directory. */
 function writeRun(name: string, config: object, verdict?: boolean): void {

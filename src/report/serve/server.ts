@@ -24,7 +24,7 @@ const DEFAULT_CSP =
 const SANDBOX_CSP = "default-src 'none'; sandbox";
 const HTML_CONTENT_TYPE = 'text/html; charset=utf-8';
 
-export interface RunServer extends AsyncDisposable {
+export interface ResultsHttpServer extends AsyncDisposable {
   readonly url: string;
 }
 
@@ -37,7 +37,7 @@ export interface RunServer extends AsyncDisposable {
  * @param port - 0 selects a free port
  * @throws UserError (`infrastructure`, GONG-E298) if it cannot listen on the port
  */
-export async function serveRuns(resultsDir: string, port: number): Promise<RunServer> {
+export async function serveRuns(resultsDir: string, port: number): Promise<ResultsHttpServer> {
   const site = { resultsDir, runs: new RunIndex(resultsDir) };
   const server = http.createServer((request, response) => {
     handleRequest(site, request, response).catch((error: unknown) => {
@@ -77,13 +77,13 @@ function httpStatusOf(error: unknown): number {
   return error instanceof UserError && error.kind === 'usage' ? 404 : 500;
 }
 
-interface ResultsDirectory {
+interface RunServerContext {
   readonly resultsDir: string;
   readonly runs: RunIndex;
 }
 
 async function handleRequest(
-  site: ResultsDirectory,
+  site: RunServerContext,
   request: http.IncomingMessage,
   response: http.ServerResponse,
 ): Promise<void> {
@@ -115,7 +115,7 @@ async function handleRequest(
   }
   if (found === undefined) return sendError(response, 404, 'page not found');
   if (!found.isDirectory) return sendFile(found, query === 'download', request, response);
-  if (target.endsWith('/')) return sendDirectory(found, target, response);
+  if (target.endsWith('/')) return sendDirectoryListing(found, target, response);
   response.writeHead(308, { location: `${target}/` }).end();
 }
 
@@ -125,7 +125,7 @@ function hasLocalHostHeader({ headers, socket }: http.IncomingMessage): boolean 
 }
 
 async function sendRunList(
-  { resultsDir, runs }: ResultsDirectory,
+  { resultsDir, runs }: RunServerContext,
   query: URLSearchParams,
   response: http.ServerResponse,
 ): Promise<void> {
@@ -148,7 +148,7 @@ function sendReport(text: string, response: http.ServerResponse): void {
 }
 
 async function sendSideBySide(
-  { resultsDir }: ResultsDirectory,
+  { resultsDir }: RunServerContext,
   names: readonly string[],
   response: http.ServerResponse,
 ): Promise<void> {
@@ -160,7 +160,7 @@ async function sendSideBySide(
   else sendReport(text, response);
 }
 
-async function sendDirectory(
+async function sendDirectoryListing(
   { file }: ServedFile,
   address: string,
   response: http.ServerResponse,

@@ -31,26 +31,26 @@ const INITIAL_STATES: Readonly<Record<string, Json>> = {
   mutex: true,
 };
 
-export interface RecordedEvent extends HistoryEvent {
+export interface EventWithLineNumber extends HistoryEvent {
   readonly line: number;
 }
 
 /** An operation or a fault. */
-export interface RecordedEventPair {
-  readonly begin: RecordedEvent;
+export interface OperationOrFaultSpan {
+  readonly begin: EventWithLineNumber;
   /** The `ok`, `fail` or `info` of an operation, or the heal of a fault. */
-  readonly end: RecordedEvent | undefined;
+  readonly end: EventWithLineNumber | undefined;
 }
 
 /** A history file and the facts that it records. None of them come from Gong's readers. */
-export interface RecordedHistory {
+export interface GeneratedHistoryFile {
   readonly model: Model;
   readonly style: (typeof HISTORY_FILE_STYLES)[number];
   readonly text: string;
   readonly reading: HistoryReadSettings;
-  readonly events: readonly RecordedEvent[];
-  readonly operations: readonly RecordedEventPair[];
-  readonly faults: readonly RecordedEventPair[];
+  readonly events: readonly EventWithLineNumber[];
+  readonly operations: readonly OperationOrFaultSpan[];
+  readonly faults: readonly OperationOrFaultSpan[];
 }
 
 type Random = () => number;
@@ -60,14 +60,14 @@ function pickRandom<T>(random: Random, from: readonly T[]): T {
 }
 
 /** Generates a history with wrong results, unsuccessful operations and overlapping faults. */
-export function generateRecordedHistory(name: string, seed: number): RecordedHistory {
+export function generateRecordedHistory(name: string, seed: number): GeneratedHistoryFile {
   const model = defined(MODELS.get(name), `there is no model named ${name}`);
   const random = mulberry32(seed ^ 0x5eed);
   const style = pickRandom(random, HISTORY_FILE_STYLES);
   const served = assignNodes(generateCorruptedEvents(name, seed), random);
   let time = 0;
   const timed = (style === 'intervals' ? served : insertFaults(served, random)).map(
-    (event, index): RecordedEvent => {
+    (event, index): EventWithLineNumber => {
       if (index > 0) time += Math.ceil(random() * 9) * MILLISECOND;
       return { ...event, index, time, line: index + 1 };
     },
@@ -115,7 +115,10 @@ function insertFaults(events: readonly HistoryEvent[], random: Random): readonly
   });
 }
 
-function formatEventLine(recorded: RecordedEvent, style: RecordedHistory['style']): string {
+function formatEventLine(
+  recorded: EventWithLineNumber,
+  style: GeneratedHistoryFile['style'],
+): string {
   const { line: _line, ...event } = recorded;
   if (style === 'run') return writeJsonlLine(event);
   const { index: _index, time, ...untimed } = event;
@@ -124,9 +127,9 @@ function formatEventLine(recorded: RecordedEvent, style: RecordedHistory['style'
 }
 
 function formatAsIntervalRows(
-  events: readonly RecordedEvent[],
+  events: readonly EventWithLineNumber[],
   random: Random,
-): Pick<RecordedHistory, 'text' | 'events'> {
+): Pick<GeneratedHistoryFile, 'text' | 'events'> {
   const rows = pairEvents(events)
     .operations.map((operation) => ({ ...operation, rank: random() }))
     .toSorted((a, b) => a.rank - b.rank);
@@ -137,7 +140,7 @@ function formatAsIntervalRows(
     const row = { process, type, f, key, input, output, applied, node, servedBy, ...times };
     return `${JSON.stringify(row)}\n`;
   });
-  const lineOf = (event: RecordedEvent): number =>
+  const lineOf = (event: EventWithLineNumber): number =>
     1 + rows.findIndex(({ begin, end }) => event === begin || event === end);
   return {
     text: lines.join(''),
@@ -146,12 +149,12 @@ function formatAsIntervalRows(
 }
 
 function pairEvents(
-  events: readonly RecordedEvent[],
-): Pick<RecordedHistory, 'operations' | 'faults'> {
+  events: readonly EventWithLineNumber[],
+): Pick<GeneratedHistoryFile, 'operations' | 'faults'> {
   const pairs = (
-    isBegin: (event: RecordedEvent) => boolean,
-    isEnd: (event: RecordedEvent, begin: RecordedEvent) => boolean,
-  ): readonly RecordedEventPair[] =>
+    isBegin: (event: EventWithLineNumber) => boolean,
+    isEnd: (event: EventWithLineNumber, begin: EventWithLineNumber) => boolean,
+  ): readonly OperationOrFaultSpan[] =>
     events.filter(isBegin).map((begin) => ({
       begin,
       end: events.find((event) => event.index > begin.index && isEnd(event, begin)),

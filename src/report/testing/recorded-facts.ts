@@ -5,9 +5,9 @@ import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import {
   victimsOf,
-  type RecordedEvent,
-  type RecordedEventPair,
-  type RecordedHistory,
+  type EventWithLineNumber,
+  type OperationOrFaultSpan,
+  type GeneratedHistoryFile,
 } from './random-recording.ts';
 
 /** The process that represents the initial state when explanations are checked. */
@@ -18,38 +18,38 @@ function formatSeconds(ns: number): string {
 }
 
 /** The oracle for statements about a recording. It shares no code with the reports. */
-export class RecordedFacts {
-  readonly recording: RecordedHistory;
+export class ExplanationOracle {
+  readonly recording: GeneratedHistoryFile;
   readonly isTimed: boolean;
   readonly #spellings = new Map<string, Json>();
 
-  constructor(recording: RecordedHistory) {
+  constructor(recording: GeneratedHistoryFile) {
     this.recording = recording;
     this.isTimed = recording.style !== 'untimed';
   }
 
   /** Returns the operation that was invoked in a line. */
-  operationAtLine(line: number | string | undefined): RecordedEventPair {
+  operationAtLine(line: number | string | undefined): OperationOrFaultSpan {
     const found = this.recording.operations.find(({ begin }) => begin.line === Number(line));
     return defined(found, `no operation is invoked in line ${line}`);
   }
 
   /** Undefined unless the operation was acknowledged. */
-  okCompletionOf({ end }: RecordedEventPair): RecordedEvent | undefined {
+  okCompletionOf({ end }: OperationOrFaultSpan): EventWithLineNumber | undefined {
     return end?.type === 'ok' ? end : undefined;
   }
 
-  formatProcess({ begin }: RecordedEventPair): string {
+  formatProcess({ begin }: OperationOrFaultSpan): string {
     return `${this.recording.style === 'named' ? 'client-' : 'process '}${begin.process}`;
   }
 
   /** The reader may reorder the members of an object. Descriptions then use the order of this value. */
-  useKeyOrderOf(value: Json): void {
+  rememberJsonPropertyOrder(value: Json): void {
     this.#spellings.set(canonicalJson(value), value);
   }
 
   /** The model's description of the recorded call and result. */
-  describeOperation(operation: RecordedEventPair): string {
+  describeOperation(operation: OperationOrFaultSpan): string {
     const { f, key, value, process } = operation.begin;
     const spelled = (each: Json): Json => this.#spellings.get(canonicalJson(each)) ?? each;
     const ok = this.okCompletionOf(operation);
@@ -72,7 +72,7 @@ export class RecordedFacts {
   }
 
   /** Returns the line with which the terminal and `explain.md` present an operation. */
-  formatOperationLine(operation: RecordedEventPair): string {
+  formatOperationLine(operation: OperationOrFaultSpan): string {
     const { begin } = operation;
     const ok = this.okCompletionOf(operation);
     const servedBy = ok?.servedBy ?? begin.node;
@@ -84,12 +84,12 @@ export class RecordedFacts {
     return `${this.describeOperation(operation)}, ${this.formatProcess(operation)} on ${begin.node}${served}, ${when}`;
   }
 
-  formatEventTime({ time, line }: RecordedEvent): string {
+  formatEventTime({ time, line }: EventWithLineNumber): string {
     return this.isTimed ? formatSeconds(time) : `line ${line}`;
   }
 
   /** Returns the faults that were active between an operation's invocation and its response. */
-  faultsDuring({ begin, end }: RecordedEventPair): readonly RecordedEventPair[] {
+  faultsDuring({ begin, end }: OperationOrFaultSpan): readonly OperationOrFaultSpan[] {
     return this.recording.faults.filter(
       (fault) =>
         fault.begin.index < (end?.index ?? Infinity) &&
@@ -98,7 +98,7 @@ export class RecordedFacts {
   }
 
   /** Formats each fault during an operation as `kill of n1, 0.004 s to the end`. */
-  formatFaultsDuring(operation: RecordedEventPair): readonly string[] {
+  formatFaultsDuring(operation: OperationOrFaultSpan): readonly string[] {
     return this.faultsDuring(operation).map(({ begin, end }) => {
       const until = end === undefined ? 'the end' : this.formatEventTime(end);
       return `${begin.f} of ${victimsOf(begin).join(', ')}, ${this.formatEventTime(begin)} to ${until}`;

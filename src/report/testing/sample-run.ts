@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { writeJsonlLine, type HistoryEvent, type Json } from '../../../checker/index.ts';
 import { judgeFile } from '../../analysis/judge/index.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
-import { ClusterLog, type RunOutcome } from '../../results/cluster-log.ts';
+import { ClusterEventLogWriter, type RunOutcome } from '../../results/cluster-log.ts';
 import { type Manifest, writeManifest } from '../../results/manifest.ts';
 import { type RunPaths, runPaths } from '../../results/paths.ts';
 import {
@@ -145,7 +145,7 @@ function sampleStatistics(): RunStatisticsSnapshot {
 export const SAMPLE_STATISTICS: RunStatisticsSnapshot = sampleStatistics();
 
 /** Creates a checked run directory like that of `gong run`. Disposal deletes it. */
-export async function sampleRun(options: SampleOptions = {}): Promise<SampleRun> {
+export async function createSampleRunDirectory(options: SampleOptions = {}): Promise<SampleRun> {
   const base = mkdtempSync(join(tmpdir(), 'gong-report-'));
   const root = join(base, 'results', 'run', '20261121T082207Z-7');
   mkdirSync(root, { recursive: true });
@@ -156,7 +156,7 @@ export async function sampleRun(options: SampleOptions = {}): Promise<SampleRun>
   await writeJson(paths.verdict, verdict);
   const { thresholds, gateFailures = [], outcome } = options;
   await writeJson(paths.stats, { ...SAMPLE_STATISTICS, ...(thresholds && { thresholds }) });
-  using log = new ClusterLog(paths.cluster);
+  using log = new ClusterEventLogWriter(paths.cluster);
   log.append({ time: 1, type: 'stage', stage: 'up' });
   log.append({ time: 9e9, type: 'fault', ...SAMPLE_FAULT });
   for (const failure of gateFailures) log.append({ time: 9e9, type: 'gate', ...failure });

@@ -1,13 +1,13 @@
 import { escapeToOneLine } from '../../lib/one-line.ts';
-import type { FoundAnomaly } from '../../results/anomalies.ts';
+import type { AnomalyKindTally } from '../../results/anomalies.ts';
 
 /** Formats a count such as `412 × stale-read`. */
-export function formatAnomalyCount({ count, kind }: FoundAnomaly): string {
+export function formatAnomalyCount({ count, kind }: AnomalyKindTally): string {
   return `${count} × ${kind}`;
 }
 
 /** Formats the count and kind, followed by the excuse or else by an example. */
-export function describeAnomaly(anomaly: FoundAnomaly): string {
+export function describeAnomaly(anomaly: AnomalyKindTally): string {
   const { excusedBy, excuse = '', explanation } = anomaly;
   const counted = formatAnomalyCount(anomaly);
   if (excusedBy === null) return `${counted}: ${explanation}`;
@@ -15,7 +15,7 @@ export function describeAnomaly(anomaly: FoundAnomaly): string {
 }
 
 /** Formats the violations by kind for the terminal; empty if there are none. */
-export function describeAnomalies(anomalies: readonly FoundAnomaly[] = []): string {
+export function describeAnomalies(anomalies: readonly AnomalyKindTally[] = []): string {
   if (anomalies.length === 0) return '';
   const lines = anomalies.map((anomaly) => `  ${escapeToOneLine(describeAnomaly(anomaly))}\n`);
   return `\nviolations by kind:\n${lines.join('')}`;

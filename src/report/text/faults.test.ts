@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { AdminRequest, DiskObservation } from '../../contracts/cluster.ts';
+import type { AdminOperationRecord, DiskObservation } from '../../contracts/cluster.ts';
 import { nodeId } from '../../contracts/names.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
@@ -28,7 +28,7 @@ function fault(change: Partial<Injected>): FaultRecord {
   };
 }
 
-const request = (change: Partial<AdminRequest>): AdminRequest => ({
+const request = (change: Partial<AdminOperationRecord>): AdminOperationRecord => ({
   asked: ['n1', 'n3', 'n6'],
   outcome: { type: 'done' },
   attempts: 1,

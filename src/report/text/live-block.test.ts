@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { RunProgress } from '../../harness/progress.ts';
-import { progressBar, LiveBlock } from './live-block.ts';
+import { progressBar, RedrawableTerminalLines } from './live-block.ts';
 import { makeRunView, progressLines } from '../../experiments/run/view.ts';
 import { FakeTerminal } from '../../dev/testing/fake-terminal.ts';
 
@@ -60,7 +60,7 @@ test('only the last drawn block is on the screen, for any width and content', ()
   fc.assert(
     fc.property(fc.integer({ min: 2, max: 100 }), steps, (columns, list) => {
       const terminal = new FakeTerminal(columns);
-      const block = new LiveBlock(terminal);
+      const block = new RedrawableTerminalLines(terminal);
       let messageCount = 0;
       for (const { lines, hasMessage } of list) {
         if (hasMessage) {
@@ -78,7 +78,7 @@ test('only the last drawn block is on the screen, for any width and content', ()
 
 test('erasing the live block removes all wrapped rows after the terminal is narrowed', () => {
   const terminal = new FakeTerminal(40);
-  const block = new LiveBlock(terminal);
+  const block = new RedrawableTerminalLines(terminal);
   block.draw(['x'.repeat(30), 'y']);
   terminal.columns = 10;
   terminal.written = '';
@@ -88,7 +88,7 @@ test('erasing the live block removes all wrapped rows after the terminal is narr
 
 test('the live block replaces escape sequences and wide characters', () => {
   const terminal = new FakeTerminal(40);
-  new LiveBlock(terminal).draw(['a\u001B[31mb\t\u4E2D\u0301']);
+  new RedrawableTerminalLines(terminal).draw(['a\u001B[31mb\t\u4E2D\u0301']);
   expect(terminal.screen).toBe('a?[31mb???');
 });
 

@@ -21,7 +21,7 @@ const ANSI_CLEAR_BELOW = '\r\u001B[J';
  * at the start of the line below, so the terminal is left intact however the process ends, and
  * stray output starts on its own line.
  */
-export class LiveBlock {
+export class RedrawableTerminalLines {
   readonly #screen: TerminalOutput;
   #drawn: readonly string[] = [];
 

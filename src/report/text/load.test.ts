@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import type { LoadReport } from '../../analysis/statistics/load.ts';
+import type { LoadGenerationStats } from '../../analysis/statistics/load.ts';
 import { describeLoad } from './result.ts';
 
-const OPEN: LoadReport = {
+const OPEN: LoadGenerationStats = {
   askedPerSecond: 5_000,
   due: 50_000,
   started: 49_990,
@@ -13,7 +13,7 @@ const OPEN: LoadReport = {
   concurrency: 64,
   generatorCpuShare: 0.41,
 };
-const CLOSED: LoadReport = {
+const CLOSED: LoadGenerationStats = {
   ...OPEN,
   askedPerSecond: null,
   due: null,

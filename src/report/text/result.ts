@@ -4,14 +4,14 @@ import { describeNodeExit, hasCrashed, summarizeCrashes } from '../node-exit.ts'
 import type { RunResults } from '../record.ts';
 import { describeEarlyStop } from './run-details.ts';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
-import type { AppliedExpectations } from '../../results/expectations.ts';
+import type { KnownViolationsReport } from '../../results/expectations.ts';
 import { describeFault, formatVictims } from './faults.ts';
 import { describeStatistics } from './statistics.ts';
-import { countUnsentOperations, type LoadReport } from '../../analysis/statistics/load.ts';
+import { countUnsentOperations, type LoadGenerationStats } from '../../analysis/statistics/load.ts';
 
 /** Above this CPU share, the load generator is the bottleneck. */
 const SATURATED_CPU_SHARE = 0.9;
-const SATURATED_CLIENTS_SHARE = 0.9;
+const BUSY_CLIENTS_THRESHOLD_RATIO = 0.9;
 /** A smaller shortfall counts as reaching the requested rate. */
 const RATE_SHORTFALL_TOLERANCE = 0.01;
 const PRE_CRASH_FAULTS_SHOWN_MAX = 3;
@@ -83,7 +83,7 @@ function describeFaultsBeforeCrash(
 }
 
 /** Formats one line per known failure; empty without `--expect`. */
-export function describeKnownFailures(applied: AppliedExpectations | undefined): string {
+export function describeKnownFailures(applied: KnownViolationsReport | undefined): string {
   if (applied === undefined) return '';
   const lines = describeExpectations(applied).map((line) => `KNOWN FAILURES  ${line}\n`);
   const excused = 'KNOWN FAILURES  all violations are known failures and do not fail this run\n';
@@ -91,7 +91,7 @@ export function describeKnownFailures(applied: AppliedExpectations | undefined):
 }
 
 /** Describes the generated load and any shortfall from the requested rate. */
-export function describeLoad(load: LoadReport): string[] {
+export function describeLoad(load: LoadGenerationStats): string[] {
   const { askedPerSecond, startedPerSecond, lateNs, generatorCpuShare } = load;
   const late =
     askedPerSecond === null
@@ -108,14 +108,14 @@ export function describeLoad(load: LoadReport): string[] {
   ];
 }
 
-function isBelowRequestedRate(load: LoadReport): boolean {
+function isBelowRequestedRate(load: LoadGenerationStats): boolean {
   return load.due !== null && countUnsentOperations(load) > load.due * RATE_SHORTFALL_TOLERANCE;
 }
 
-function describeRateShortfall(load: LoadReport): string {
+function describeRateShortfall(load: LoadGenerationStats): string {
   const { askedPerSecond, startedPerSecond, neverStarted, clientsBusyShare, concurrency } = load;
   const clients =
-    clientsBusyShare >= SATURATED_CLIENTS_SHARE
+    clientsBusyShare >= BUSY_CLIENTS_THRESHOLD_RATIO
       ? `all clients were busy (${formatPercent(clientsBusyShare, 0)} of the time), so a higher ` +
         `--concurrency (now ${concurrency}) may help if the store has spare capacity`
       : `the clients were busy ${formatPercent(clientsBusyShare, 0)} of the time`;

@@ -3,7 +3,7 @@ import { describeNodeExit, hasCrashed } from '../node-exit.ts';
 import type { RunResults } from '../record.ts';
 import { exitCodeName } from './exit.ts';
 import { describeActiveFaults } from './faults.ts';
-import type { EarlyEnd } from '../../results/cluster-log.ts';
+import type { EarlyStopReason } from '../../results/cluster-log.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { formatTimestamp } from '../../lib/duration.ts';
 
@@ -14,7 +14,7 @@ export function describeRunExit({ outcome }: RunResults): string {
 }
 
 /** Lists the problems of a run other than violations, crashes and undecided keys. */
-export function listProblems({ exits, outcome }: RunResults): string[] {
+export function listRunErrorsAndWarnings({ exits, outcome }: RunResults): string[] {
   const lines = (outcome?.errors ?? []).map(({ code, what, why }) => `${code} ${what}: ${why}`);
   for (const exit of exits) if (!hasCrashed(exit)) lines.push(describeNodeExit(exit));
   const silent = outcome?.silentNodes ?? [];
@@ -25,7 +25,11 @@ export function listProblems({ exits, outcome }: RunResults): string[] {
 }
 
 /** Lists the operation, the node and the active faults of a violation. */
-export function describeViolationSite({ operation, node, faults }: ViolatingOperation): string[] {
+export function describeViolatingOperation({
+  operation,
+  node,
+  faults,
+}: ViolatingOperation): string[] {
   return [
     `operation: ${operation.description}, line ${operation.line} of history.jsonl`,
     `node: ${node ?? 'unknown'}`,
@@ -34,11 +38,11 @@ export function describeViolationSite({ operation, node, faults }: ViolatingOper
 }
 
 /** Names a key. JUnit test cases have this name, so it must not change. */
-export function keyName(key: string | null): string {
+export function formatKeyLabel(key: string | null): string {
   return key === null ? 'the object' : `key ${key}`;
 }
 
-export function describeEarlyStop(end: EarlyEnd): string {
+export function describeEarlyStop(end: EarlyStopReason): string {
   const at = formatTimestamp(end.atNs);
   switch (end.type) {
     case 'violation':

@@ -1,7 +1,7 @@
 import { plural } from '../../lib/text.ts';
 import { formatDuration, formatTimestamp, SECOND } from '../../lib/duration.ts';
 import { truncate } from '../markdown.ts';
-import type { LowerBound } from '../../analysis/staleness/delta.ts';
+import type { ExactValueOrLowerBound } from '../../analysis/staleness/delta.ts';
 import {
   SESSION_GUARANTEES,
   type Guarantee,
@@ -51,7 +51,7 @@ const CORRUPT_READ_REASONS = {
   'write-failed': 'was written only by a failed operation',
 } as const;
 
-export function describeStaleReads(report: StalenessReport): StaleReadsText {
+export function formatStalenessReport(report: StalenessReport): StaleReadsText {
   const { rows, stale, corrupt, unmeasured } = report;
   const isMeasured = (rows[0]?.reads ?? 0) > 0 || corrupt.length > 0;
   const worst = stale.toSorted(
@@ -74,7 +74,7 @@ export function describeStaleReads(report: StalenessReport): StaleReadsText {
         ({ why, reads }) =>
           `${plural(reads, 'read')} not measured: ${UNMEASURED_REASON_TEXTS[why]}`,
       ),
-      ...(isMeasured || unmeasured.length > 0 || hasReadAnomalies(report)
+      ...(isMeasured || unmeasured.length > 0 || deviatesFromSingleCopy(report)
         ? describeConsistency(report)
         : []),
     ],
@@ -83,7 +83,7 @@ export function describeStaleReads(report: StalenessReport): StaleReadsText {
 }
 
 /** Returns true if the history deviates from single-copy behaviour in any way. */
-export function hasReadAnomalies({ k }: StalenessReport): boolean {
+export function deviatesFromSingleCopy({ k }: StalenessReport): boolean {
   return k.value !== 1;
 }
 
@@ -135,7 +135,7 @@ export function formatStaleShare({ stale, reads }: { stale: number; reads: numbe
   return `${percent < 0.1 ? '<0.1' : percent.toFixed(1)} %`;
 }
 
-function describeDeltaAtomicity(delta: LowerBound | null): string {
+function describeDeltaAtomicity(delta: ExactValueOrLowerBound | null): string {
   if (delta === null) return 'Δ-atomicity: unknown, because the history has no timestamps';
   if (delta.value === null)
     return (
@@ -151,7 +151,7 @@ function describeDeltaAtomicity(delta: LowerBound | null): string {
   return `Δ-atomicity: reads were at most ${formatStaleness(delta.value)} stale`;
 }
 
-function describeKAtomicity({ value, isExact }: LowerBound): string {
+function describeKAtomicity({ value, isExact }: ExactValueOrLowerBound): string {
   if (value === null) return 'k-atomicity: violated for every k';
   return isExact
     ? `k-atomicity: k = ${value}, each read returned ` +

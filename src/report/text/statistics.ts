@@ -1,7 +1,7 @@
 import { plural } from '../../lib/text.ts';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import { describeWorkloadStaleness } from './staleness.ts';
-import { summarizeErrors } from '../../analysis/statistics/operation-counts.ts';
+import { formatErrorSummary } from '../../analysis/statistics/operation-counts.ts';
 import { RUN_PHASES } from '../../analysis/statistics/phase.ts';
 import type { RunStatisticsSnapshot } from '../../analysis/statistics/snapshot.ts';
 import type {
@@ -12,13 +12,13 @@ import { formatTable } from './table.ts';
 
 const OUTAGES_SHOWN_MAX = 3;
 /** Write outages are listed separately if they exceed overall outages by this factor. */
-const WRITE_OUTAGE_SHOWN_RATIO = 1.1;
+const WRITE_TO_ALL_OUTAGE_RATIO_MIN = 1.1;
 
 /** Formats the client statistics: totals, latencies per function, and periods of unavailability. */
 export function describeStatistics(statistics: RunStatisticsSnapshot): string[] {
   const { operations, okPerSecond, unavailabilityWindows, staleness = [] } = statistics;
   const { all, mutations } = unavailabilityWindows;
-  const errors = summarizeErrors(statistics.counts);
+  const errors = formatErrorSummary(statistics.counts);
   return [
     `operations  ${operations.ok} ok, ${operations.fail} fail, ${operations.info} info; ` +
       `${Math.round(okPerSecond)} ok/s`,
@@ -27,7 +27,7 @@ export function describeStatistics(statistics: RunStatisticsSnapshot): string[] 
     ...describeUnavailability('unavailable', all),
     // The overall figures hide a period in which only writes failed.
     ...(mutations === null ||
-    mutations.longest.durationNs <= WRITE_OUTAGE_SHOWN_RATIO * all.longest.durationNs
+    mutations.longest.durationNs <= WRITE_TO_ALL_OUTAGE_RATIO_MIN * all.longest.durationNs
       ? []
       : describeUnavailability('  mutations', mutations)),
     ...describeWorkloadStaleness(staleness).flatMap(({ headline, header, rows }) => [

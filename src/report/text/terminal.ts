@@ -6,7 +6,7 @@ export type OutputStream = NodeJS.WritableStream & {
   readonly columns?: number;
 };
 
-const LINE_STYLES: readonly (readonly [RegExp, Parameters<typeof styleText>[0]])[] = [
+const COLOURS_BY_LINE_PATTERN: readonly (readonly [RegExp, Parameters<typeof styleText>[0]])[] = [
   [/^LINEARIZABLE( BUT FOR .*)?$/, ['bold', 'green']],
   [/^NOT LINEARIZABLE$/, ['bold', 'red']],
   [/^ISOLATION KEPT\b/, ['bold', 'green']],
@@ -22,7 +22,7 @@ export function formatForTerminal(text: string, stream: OutputStream): string {
   const lines = (isTerminal && !isUnicodeLocale() ? toAscii(text) : text).split('\n');
   const broken = isTerminal ? lines.flatMap((line) => wrapLine(line, stream.columns ?? 80)) : lines;
   const styled = broken.map((line) => {
-    const [pattern, style] = LINE_STYLES.find(([each]) => each.test(line)) ?? [];
+    const [pattern, style] = COLOURS_BY_LINE_PATTERN.find(([each]) => each.test(line)) ?? [];
     if (pattern === undefined || style === undefined) return line;
     return line.replace(pattern, (found) => styleText(style, found, { stream }));
   });

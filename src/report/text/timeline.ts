@@ -6,7 +6,7 @@ import {
   type OperationBar,
   type Timeline,
 } from '../failure/timeline.ts';
-import type { ReportedFailure } from '../../results/verdict.ts';
+import type { NonLinearizableKeyReport } from '../../results/verdict.ts';
 
 const EVENT_GAP_COLUMNS = 3;
 const TIMELINE_COLUMNS_MAX = 118;
@@ -39,7 +39,7 @@ function drawWithNumberedBars(timeline: Timeline): readonly string[] {
 
 /** Draws a counterexample for a terminal, unless it has too few or too many operations. */
 export function drawCounterexample(
-  { counterexample, couldNotPlace }: ReportedFailure,
+  { counterexample, couldNotPlace }: NonLinearizableKeyReport,
   widthMax: number,
 ): readonly string[] {
   const operations = counterexample?.operations ?? [];

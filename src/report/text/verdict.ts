@@ -15,7 +15,7 @@ import { describeActiveFault } from './faults.ts';
 import {
   type FaultWindow,
   type JudgeVerdict,
-  type ReportedFailure,
+  type NonLinearizableKeyReport,
   type ReportedOperation,
   type UndecidedReason,
   failuresInOrder,
@@ -33,7 +33,7 @@ const COUNTEREXAMPLE_OPS_MAX = 12;
 const STALE_READS_SHOWN_MAX = 3;
 
 /** Draws a counterexample as lines of text, or returns no lines if a drawing would not help. */
-export type CounterexampleRenderer = (failure: ReportedFailure) => readonly string[];
+export type CounterexampleRenderer = (failure: NonLinearizableKeyReport) => readonly string[];
 
 export interface ExplainOptions {
   readonly draw?: CounterexampleRenderer;
@@ -48,7 +48,7 @@ export function explainVerdict(verdict: JudgeVerdict, options: ExplainOptions = 
   const { draw, notes = [], elements } = options;
   const lines = [verdictHeadline(verdict), formatCheckSummary(verdict)];
   lines.push(...notes.map((note) => `  note: ${note}`));
-  if (elements !== undefined) lines.push(...explainElements(elements));
+  if (elements !== undefined) lines.push(...summarizeSetOrQueueElements(elements));
   const { total, worst } = verdict.stale;
   const [first, ...others] = failuresInOrder(verdict);
   // If the only stale read is the failing operation, the evidence for its key already covers it.
@@ -99,7 +99,10 @@ function formatCheckSummary(verdict: JudgeVerdict): string {
 }
 
 /** Explains one failed key with its counterexample, stale reads and active faults. */
-export function explainFailure(failure: ReportedFailure, draw?: CounterexampleRenderer): string[] {
+export function explainFailure(
+  failure: NonLinearizableKeyReport,
+  draw?: CounterexampleRenderer,
+): string[] {
   const { stuck, couldNotPlace, instantForm: form } = failure;
   const drawing = draw?.(failure) ?? [];
   const lines = [
@@ -139,7 +142,7 @@ export function explainFailure(failure: ReportedFailure, draw?: CounterexampleRe
   return lines;
 }
 
-function explainCounterexample(failure: ReportedFailure): readonly string[] {
+function explainCounterexample(failure: NonLinearizableKeyReport): readonly string[] {
   const { counterexample, couldNotPlace, instantForm: form } = failure;
   if (!counterexample) return [];
   const { isMinimal, before, operations } = counterexample;
@@ -167,7 +170,7 @@ function explainCounterexample(failure: ReportedFailure): readonly string[] {
 }
 
 /** Formats one line per key with the line and the explanation of its violation. */
-function formatFailedKeyTable(failures: readonly ReportedFailure[]): readonly string[] {
+function formatFailedKeyTable(failures: readonly NonLinearizableKeyReport[]): readonly string[] {
   const rows = failures.map(({ key, sentence, couldNotPlace }) => [
     key ?? '(no key)',
     `line ${couldNotPlace.line}: ${abbreviate(sentence, EXPLANATION_LENGTH_MAX)}`,
@@ -175,7 +178,7 @@ function formatFailedKeyTable(failures: readonly ReportedFailure[]): readonly st
   return formatTable(rows, { indent: '  ' });
 }
 
-function explainStaleReads(failure: ReportedFailure): readonly string[] {
+function explainStaleReads(failure: NonLinearizableKeyReport): readonly string[] {
   if (failure.staleReadsTotal === 0) return [];
   const shownReads = failure.staleReads.slice(0, STALE_READS_SHOWN_MAX).map((stale) => {
     const { staleByNs } = stale;
@@ -239,20 +242,22 @@ function abbreviate(text: string, lengthMax: number): string {
 }
 
 /** Summarizes what happened to the elements of a queue or set. Empty kinds are omitted. */
-export function explainElements(elements: QueueElements | SetElements): readonly string[] {
+export function summarizeSetOrQueueElements(
+  elements: QueueElements | SetElements,
+): readonly string[] {
   const { attempted, acknowledged } = elements;
   const totals = `elements: ${attempted} attempted, ${acknowledged} acknowledged`;
   if (elements.type === 'queue') {
     const { lost, left, duplicated, recovered, unexpected } = elements;
     const recoveredLabel = 'recovered (enqueue outcome unknown)';
     const groups = { lost, duplicated, unexpected, [recoveredLabel]: recovered };
-    return [formatElementGroups(totals, { ...groups, 'not dequeued': left })];
+    return [formatElementCountsLine(totals, { ...groups, 'not dequeued': left })];
   }
   const { stable, stale, lost, neverRead, unexpected, stableLatency, lostLatency } = elements;
   const isLate = stableLatency !== null && stableLatency.maxNs > 0;
   const groups = { lost, unexpected, stale, 'never read': neverRead };
   return [
-    formatElementGroups(`${totals} · ${stable} stable`, groups),
+    formatElementCountsLine(`${totals} · ${stable} stable`, groups),
     ...(isLate
       ? [`  time until an element appeared in all reads: ${formatLatencies(stableLatency)}`]
       : []),
@@ -260,7 +265,7 @@ export function explainElements(elements: QueueElements | SetElements): readonly
   ];
 }
 
-function formatElementGroups(totals: string, groups: Record<string, SomeElements>): string {
+function formatElementCountsLine(totals: string, groups: Record<string, SomeElements>): string {
   const nonEmpty = Object.entries(groups).filter(([, { count }]) => count !== 0);
   return `  ${[totals, ...nonEmpty.map((group) => formatElementGroup(...group))].join(' · ')}`;
 }

@@ -43,7 +43,7 @@ export function findUnreachedCounters(
   return COVERAGE_NAMES.filter((name) => counts[name] === 0 && nodes >= NODES_MIN_BY_COUNTER[name]);
 }
 
-interface TrackedIncarnation extends TrackedNode {
+interface IncarnationCoverageState extends TrackedNode {
   /** The segment that the node last wrote to. */
   file: string | undefined;
   /** Whether the node has finished recovery. */
@@ -61,7 +61,10 @@ export function makeCoverageObserver(options: {
 }): CoverageObserver {
   const counts = zeroCounts();
   const incarnations = new Map(
-    options.nodes.map((node): [NodeId, TrackedIncarnation] => [node, newTrackedIncarnation(node)]),
+    options.nodes.map((node): [NodeId, IncarnationCoverageState] => [
+      node,
+      newTrackedIncarnation(node),
+    ]),
   );
   const cluster: TrackedCluster = {
     nodes: [...incarnations.values()],
@@ -71,7 +74,7 @@ export function makeCoverageObserver(options: {
   let lastApplied = 0;
   /** The session writes that were submitted so far, as `session/sequence`. */
   const sessionWrites = new Set<string>();
-  const of = (node: NodeId): TrackedIncarnation =>
+  const of = (node: NodeId): IncarnationCoverageState =>
     defined(incarnations.get(node), 'an event names a node that is not in the cluster');
   return {
     counts: () => ({ ...counts }),
@@ -168,7 +171,7 @@ export function makeCoverageObserver(options: {
   };
 }
 
-function newTrackedIncarnation(node: NodeId): TrackedIncarnation {
+function newTrackedIncarnation(node: NodeId): IncarnationCoverageState {
   return {
     node,
     role: 'follower',
@@ -194,7 +197,7 @@ function newTrackedIncarnation(node: NodeId): TrackedIncarnation {
 
 function countNodeStop(
   counts: CoverageCounts,
-  { isServing }: TrackedIncarnation,
+  { isServing }: IncarnationCoverageState,
   stop: StopReason,
 ): void {
   if (!isServing) counts['crashed-in-recovery'] += 1;

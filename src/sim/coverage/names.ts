@@ -2,7 +2,7 @@ import { PORT_CALLS, type PortCall } from '../node-ports.ts';
 
 // Each table maps a coverage counter to the smallest cluster in which its event can occur.
 
-const RAFT_NODE_COUNTERS = {
+const NODES_MIN_BY_RAFT_COUNTER = {
   // Steps of the Raft core
   'pre-vote-started': 2, // a node started a pre-vote
   'pre-vote-failed': 2, // a pre-vote timed out and was repeated
@@ -129,7 +129,7 @@ const RAFT_NODE_COUNTERS = {
   'crash-while-installing': 2, // a node went down between storing a snapshot and resetting its log
 } as const;
 
-const ENVIRONMENT_COUNTERS = {
+const NODES_MIN_BY_FAULT_COUNTER = {
   // Disks
   'torn-none': 1, // a power failure lost an unsynced write
   'torn-prefix': 1, // a power failure kept a prefix of an unsynced write
@@ -173,21 +173,21 @@ const ENVIRONMENT_COUNTERS = {
   'fault-ended': 1, // a scheduled fault ended
 } as const;
 
-export type EnvironmentEventKind = keyof typeof ENVIRONMENT_COUNTERS;
+export type EnvironmentEventKind = keyof typeof NODES_MIN_BY_FAULT_COUNTER;
 export type CoverageName =
-  keyof typeof RAFT_NODE_COUNTERS | EnvironmentEventKind | CrashCounterName;
+  keyof typeof NODES_MIN_BY_RAFT_COUNTER | EnvironmentEventKind | CrashCounterName;
 /** Counts the processes that died in one kind of port call. */
 type CrashCounterName = `crashed-at-${PortCall}`;
 
-const CRASH_POINT_COUNTERS = Object.fromEntries(
+const NODES_MIN_BY_CRASH_COUNTER = Object.fromEntries(
   PORT_CALLS.map((call) => [`crashed-at-${call}`, call === 'Network.send' ? 2 : 1]),
 ) as Record<CrashCounterName, number>;
 
 /** All counters that a large search must reach. */
 export const NODES_MIN_BY_COUNTER: Readonly<Record<CoverageName, number>> = {
-  ...RAFT_NODE_COUNTERS,
-  ...ENVIRONMENT_COUNTERS,
-  ...CRASH_POINT_COUNTERS,
+  ...NODES_MIN_BY_RAFT_COUNTER,
+  ...NODES_MIN_BY_FAULT_COUNTER,
+  ...NODES_MIN_BY_CRASH_COUNTER,
 };
 
 export const COVERAGE_NAMES: readonly CoverageName[] = Object.keys(

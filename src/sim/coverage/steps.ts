@@ -44,10 +44,10 @@ export interface TrackedCluster {
   /** The highest index that any node has committed. */
   committed: number;
   /** The elections by term. */
-  readonly candidacies: Map<number, ElectionOutcome>;
+  readonly candidacies: Map<number, TermElectionTally>;
 }
 
-interface ElectionOutcome {
+interface TermElectionTally {
   /** The number of candidates that timed out. */
   failed: number;
   isWon: boolean;
@@ -138,7 +138,7 @@ function countRoleChanges(
 ): void {
   const { node, role, term } = seen;
   const isNewTerm = ready.term > term;
-  const candidacyOf = (at: number): ElectionOutcome => {
+  const candidacyOf = (at: number): TermElectionTally => {
     const candidacy = cluster.candidacies.get(at) ?? { failed: 0, isWon: false };
     cluster.candidacies.set(at, candidacy);
     return candidacy;

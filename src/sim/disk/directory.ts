@@ -68,7 +68,7 @@ export class SimDirectory {
   }
 
   /** Returns every file that is visible or could reappear after a crash, with one of its names. */
-  recoverableFiles(): ReadonlyMap<SimFile, string> {
+  listVisibleOrRevivableFiles(): ReadonlyMap<SimFile, string> {
     const files = new Map<SimFile, string>();
     for (const { name, file } of this.#dirty) if (file !== undefined) files.set(file, name);
     for (const [name, file] of this.#durable) files.set(file, name);

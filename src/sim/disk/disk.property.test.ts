@@ -167,7 +167,7 @@ test('the simulated disk matches a reference model in names, sizes and sectors a
     const model = new Model();
     let named = 0;
     for (let incarnation = 0; incarnation < 4; incarnation++) {
-      const handle = lone.disk.openHandle();
+      const handle = lone.disk.attachNewProcess();
       await lone.runUntilDone(async () => {
         expect((await handle.list()).toSorted(), `seed ${seed}`).toEqual(
           [...model.names.keys()].toSorted(),

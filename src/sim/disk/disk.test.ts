@@ -8,7 +8,7 @@ function bytes(random: Random, size: number): Uint8Array {
 }
 
 async function contents(lone: DiskFixture): Promise<Map<string, Uint8Array>> {
-  const handle = lone.disk.openHandle();
+  const handle = lone.disk.attachNewProcess();
   return lone.runUntilDone(async () => {
     const found = new Map<string, Uint8Array>();
     for (const name of await handle.list()) found.set(name, await handle.read(name));
@@ -20,7 +20,7 @@ test('synced data with a synced name survives a power failure, while unsynced da
   const sizes = new Set<number>();
   for (let seed = 1; seed <= 60; seed++) {
     const lone = new DiskFixture(seed);
-    const handle = lone.disk.openHandle();
+    const handle = lone.disk.attachNewProcess();
     const random = makeRandom(seed);
     const [first, second] = [bytes(random, 700), bytes(random, 1500)];
     await lone.runUntilDone(async () => {
@@ -47,7 +47,7 @@ test('synced data with a synced name survives a power failure, while unsynced da
 
 test("a kill keeps the page cache, and the old handle's calls are ignored and never settle", async () => {
   const lone = new DiskFixture(1);
-  const old = lone.disk.openHandle();
+  const old = lone.disk.attachNewProcess();
   old.append('a', Uint8Array.of(1, 2, 3));
   let hasSettled = false;
   const settled = (): void => void (hasSettled = true);
@@ -62,7 +62,7 @@ test("a kill keeps the page cache, and the old handle's calls are ignored and ne
 
 test('a disk call has no effect if an observer detaches the handle during the call', async () => {
   const lone = new DiskFixture(1);
-  const handle = lone.disk.openHandle();
+  const handle = lone.disk.attachNewProcess();
   lone.tap = (event) => {
     if (event.type === 'call') handle.detach();
   };
@@ -73,7 +73,7 @@ test('a disk call has no effect if an observer detaches the handle during the ca
 
 test('a full disk writes a prefix and throws ENOSPC, and freed space can be reused', async () => {
   const lone = new DiskFixture(1);
-  const handle = lone.disk.openHandle();
+  const handle = lone.disk.attachNewProcess();
   const heal = lone.disk.limitFreeSpace(5);
   handle.append('a', Uint8Array.of(1, 2, 3));
   expect(() => handle.append('a', Uint8Array.of(4, 5, 6))).toThrow(/ENOSPC/);
@@ -93,7 +93,7 @@ test('after a failed sync the next sync succeeds, but the data may still be lost
   let lost = 0;
   for (let seed = 1; seed <= 40; seed++) {
     const lone = new DiskFixture(seed);
-    const handle = lone.disk.openHandle();
+    const handle = lone.disk.attachNewProcess();
     const written = bytes(makeRandom(seed), 2000);
     await lone.runUntilDone(async () => {
       handle.append('a', new Uint8Array(0));
@@ -114,7 +114,7 @@ test('after a failed sync the next sync succeeds, but the data may still be lost
 
 test('a cancelled sync fault has no effect, and reads succeed again after a read fault ends', async () => {
   const lone = new DiskFixture(1);
-  const handle = lone.disk.openHandle();
+  const handle = lone.disk.attachNewProcess();
   handle.append('a', Uint8Array.of(1));
   lone.disk.failNextSync()();
   const heal = lone.disk.injectReadErrors(1);
@@ -128,7 +128,7 @@ test('a cancelled sync fault has no effect, and reads succeed again after a read
 
 test('a slow disk adds latency until it is healed', async () => {
   const lone = new DiskFixture(1);
-  const handle = lone.disk.openHandle();
+  const handle = lone.disk.attachNewProcess();
   const time = async (): Promise<number> => {
     const before = lone.sim.now();
     await lone.runUntilDone(() => handle.list());
@@ -143,7 +143,7 @@ test('a slow disk adds latency until it is healed', async () => {
 
 test('a flipped bit is visible to the next reader and survives a power failure', async () => {
   const lone = new DiskFixture(1);
-  const handle = lone.disk.openHandle();
+  const handle = lone.disk.attachNewProcess();
   handle.append('a', Uint8Array.of(1, 2, 3));
   await lone.runUntilDone(async () => {
     await handle.sync('a');

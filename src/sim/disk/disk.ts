@@ -17,7 +17,11 @@ export interface DiskLatencyProfile {
 }
 
 /** The operations that have the latency of a sync. */
-const SYNC_LATENCY_OPERATIONS: readonly DiskOperation[] = ['sync', 'sync-directory', 'allocate'];
+const OPERATIONS_WITH_SYNC_LATENCY: readonly DiskOperation[] = [
+  'sync',
+  'sync-directory',
+  'allocate',
+];
 
 /** A pending disk call. It takes effect at its end or not at all. */
 interface PendingDiskCall {
@@ -75,7 +79,7 @@ export class SimDisk {
    * Returns the disk handle for a new process. The previous handle is dead from now on: its calls
    * are ignored and never settle. `detach`, a kill and a power failure also invalidate the handle.
    */
-  openHandle(): Disk & { detach(): void } {
+  attachNewProcess(): Disk & { detach(): void } {
     this.onProcessKilled();
     this.#incarnation += 1;
     this.#isAttached = true;
@@ -130,7 +134,7 @@ export class SimDisk {
       if (bytes > 0) this.#emit({ type: 'cache-kept', name, bytes });
       // After a failed sync the cached pages count as clean, so the kernel may evict them.
       const isEvicted =
-        file.hasDataLostBySync && random.integer(0, 1) === 1 && file.evictCleanCache();
+        file.lostDataInFailedSync && random.integer(0, 1) === 1 && file.evictCleanCache();
       if (isEvicted) this.#emit({ type: 'evicted', name });
     }
   }
@@ -140,7 +144,7 @@ export class SimDisk {
     this.#isAttached = false;
     const random = this.#forkRandomForEvent('power failure');
     this.#applyOrDropPendingCalls(random);
-    const writes = [...this.#directory.recoverableFiles()].flatMap(([file, name]) =>
+    const writes = [...this.#directory.listVisibleOrRevivableFiles()].flatMap(([file, name]) =>
       file.losePower(name, random),
     );
     const names = this.#directory.losePower(random);
@@ -275,7 +279,7 @@ export class SimDisk {
 
   #drawLatencyNs(operation: DiskOperation, name: string): number {
     const { read, sync } = this.#profile;
-    const isSync = SYNC_LATENCY_OPERATIONS.includes(operation);
+    const isSync = OPERATIONS_WITH_SYNC_LATENCY.includes(operation);
     const range = isSync ? sync : read;
     let ns = this.#latency.integer(range.minNs, range.maxNs);
     for (const { addNs } of this.#slow) ns += this.#slowness.integer(addNs.minNs, addNs.maxNs);
@@ -308,7 +312,7 @@ export class SimDisk {
     for (const { probability } of this.#readErrors) {
       if (this.#readErrorRandom.float() < probability) throw new DiskError('EIO', 'read', name);
     }
-    if (file.hasDataLostBySync) this.#emit({ type: 'ghost-read', name });
+    if (file.lostDataInFailedSync) this.#emit({ type: 'ghost-read', name });
     return file.read(from, to);
   }
 

@@ -40,7 +40,7 @@ export class SimFile {
     return sum;
   }
 
-  get hasDataLostBySync(): boolean {
+  get lostDataInFailedSync(): boolean {
     return this.#hasDroppedData;
   }
 

@@ -24,7 +24,7 @@ export interface FlippedBit {
  */
 export function flipWalBits(disk: SimDisk, random: Random, count: number): readonly FlippedBit[] {
   const batches = random
-    .shuffle(findDamageableBatches(disk.durableFiles(isWalSegment) ?? []))
+    .shuffle(findCorruptibleWalBatches(disk.durableFiles(isWalSegment) ?? []))
     .slice(0, count);
   return batches.map(({ file, at, end }) => {
     const offset = random.integer(at, end - 1);
@@ -54,7 +54,7 @@ export function flipSnapshotBit(disk: SimDisk, random: Random, which?: string): 
   return true;
 }
 
-function findDamageableBatches(
+function findCorruptibleWalBatches(
   files: readonly SegmentFile[],
 ): { file: SegmentFile; at: number; end: number }[] {
   try {

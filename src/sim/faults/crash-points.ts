@@ -1,11 +1,11 @@
-import type { CrashMoment, PortCall } from '../node-ports.ts';
+import type { CrashSideOfCall, PortCall } from '../node-ports.ts';
 
 /** A planned crash of a process at a port call. */
 export interface CrashPoint {
   readonly call: PortCall | 'any';
   /** The number of the matching call that crashes, counted from 1 and across restarts. */
   readonly nth: number;
-  readonly moment: CrashMoment;
+  readonly moment: CrashSideOfCall;
   readonly how: 'kill' | 'power-failure';
   /** Called after the process has died. */
   readonly onCrash: () => void;
@@ -22,7 +22,7 @@ export class CrashPointTracker {
   }
 
   /** Counts a call, and removes and returns the crash point that it triggers, if any. */
-  countPortCall(call: PortCall): CrashPoint | undefined {
+  countDownToCrashPoint(call: PortCall): CrashPoint | undefined {
     if (this.#left.size === 0) return undefined;
     let due: CrashPoint | undefined;
     for (const [point, left] of this.#left) {

@@ -1,6 +1,6 @@
 import type { Random } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
-import { type CrashMoment, type PortCall, RECOVERY_IO_CALLS } from '../node-ports.ts';
+import { type CrashSideOfCall, type PortCall, RECOVERY_IO_CALLS } from '../node-ports.ts';
 import type { SimNode } from '../node.ts';
 import { type VictimSelector, chooseVictims, toFaultHandle } from './victims.ts';
 
@@ -16,7 +16,7 @@ export interface CrashFault {
   readonly call: PortCall | 'any';
   /** The number of the matching call that crashes, counted from 1 at the start of the fault. */
   readonly nth: number;
-  readonly moment: CrashMoment;
+  readonly moment: CrashSideOfCall;
   /** How many further incarnations also crash, each within its first `nth` calls. */
   readonly again: number;
 }

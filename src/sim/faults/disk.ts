@@ -18,7 +18,7 @@ export interface DiskFault {
  * snapshot replaces the damaged one. `read` corrupts the snapshot that a victim is about to read
  * for sending.
  */
-export type SnapshotCorruptionTime = 'now' | 'restart' | 'read';
+export type SnapshotCorruptionTrigger = 'now' | 'restart' | 'read';
 
 export type DiskFaultMode =
   /** Every call takes `addNs` longer. */
@@ -38,7 +38,7 @@ export type DiskFaultMode =
    * Permanently flips a bit in a snapshot, which the next start or a receiving follower must
    * detect. The same minority limit applies.
    */
-  | { readonly type: 'snapshot-flip'; readonly when: SnapshotCorruptionTime };
+  | { readonly type: 'snapshot-flip'; readonly when: SnapshotCorruptionTrigger };
 
 export async function injectDiskFault(
   cluster: SimCluster,
@@ -112,7 +112,7 @@ function corruptSnapshot(
  * wrong disk or restoring the wrong backup. When the fault ends, the node restarts on its own
  * directory.
  */
-export interface CopiedDirectoryFault {
+export interface WrongDataDirectoryFault {
   readonly type: 'copied-directory';
   /** The first victim gets the copy. */
   readonly victims: VictimSelector;
@@ -120,7 +120,7 @@ export interface CopiedDirectoryFault {
 
 export function injectCopiedDirectoryFault(
   cluster: SimCluster,
-  { victims }: CopiedDirectoryFault,
+  { victims }: WrongDataDirectoryFault,
   random: Random,
 ): AsyncDisposable {
   const [victim] = chooseVictims(cluster, victims, random);

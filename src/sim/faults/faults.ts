@@ -8,7 +8,7 @@ import {
   type NetworkFault,
 } from './network.ts';
 import {
-  type CopiedDirectoryFault,
+  type WrongDataDirectoryFault,
   injectCopiedDirectoryFault,
   type DiskFault,
   injectDiskFault,
@@ -16,7 +16,7 @@ import {
   type LostDirectoryFault,
 } from './disk.ts';
 import { type CrashFault, injectCrashFault } from './crash.ts';
-import { type ForgedValuesFault, injectForgedValuesFault } from './forged-values.ts';
+import { type WalLookalikeValuesFault, writeWalLookalikeValues } from './forged-values.ts';
 import { injectMembershipFault, type MembershipFault } from './membership.ts';
 import { injectMuteLeaderFault, type MuteLeaderFault } from './mute-leader.ts';
 import { type VictimSelector, chooseVictims, toFaultHandle } from './victims.ts';
@@ -33,9 +33,9 @@ export type SimFault =
   | PowerFailureFault
   | DiskFault
   | LostDirectoryFault
-  | ForgedValuesFault
+  | WalLookalikeValuesFault
   | AbsurdTermFault
-  | CopiedDirectoryFault
+  | WrongDataDirectoryFault
   | TriggeredCrashFault
   | MuteLeaderFault
   | LeaderTransferFault
@@ -83,7 +83,7 @@ export async function injectFault(
     case 'copied-directory':
       return injectCopiedDirectoryFault(cluster, fault, random);
     case 'forged-values':
-      return injectForgedValuesFault(cluster, fault, random);
+      return writeWalLookalikeValues(cluster, fault, random);
     case 'lost-directory':
       return injectLostDirectoryFault(cluster, fault, random);
     case 'membership':

@@ -15,7 +15,7 @@ function saltsIn(value: string): readonly number[] {
 test('forged values contain valid WAL batches, both unsalted and with a guessable salt', () => {
   const forger = new WalPayloadForger();
   const salts = Array.from({ length: 20 }, (_, i) =>
-    saltsIn(forger.drawForgedValue(makeRandom(i))),
+    saltsIn(forger.generateWalLookalikeValue(makeRandom(i))),
   );
   expect(salts.every((found) => found.length > 0)).toBe(true);
   expect(new Set(salts.flat())).toEqual(new Set([0, 1]));

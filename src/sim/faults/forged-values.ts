@@ -1,5 +1,5 @@
 import type { Random } from '../../lib/prng.ts';
-import { encodeBatch, type BatchMetadata } from '../../raft/driver/wal-segments.ts';
+import { encodeBatch, type BatchSaltAndSyncMark } from '../../raft/driver/wal-segments.ts';
 import type { SimCluster } from '../cluster.ts';
 
 /** The salt that an attacker would guess first. */
@@ -16,7 +16,7 @@ export class WalPayloadForger {
   ];
 
   /** Returns a value with a batch in each of several sectors, so some survive a torn write. */
-  drawForgedValue(random: Random, bytesMin: number = 0): string {
+  generateWalLookalikeValue(random: Random, bytesMin: number = 0): string {
     const batch = random.pick(this.#batches);
     const filler = 'x'.repeat(random.integer(0, 400));
     const chunk = `${filler}${batch}`;
@@ -26,7 +26,7 @@ export class WalPayloadForger {
 }
 
 /** Searches for an all-ASCII batch, which survives UTF-8. One in several hundred qualifies. */
-function forgeWalBatch(sealOf: (number: number) => BatchMetadata | undefined): string {
+function forgeWalBatch(sealOf: (number: number) => BatchSaltAndSyncMark | undefined): string {
   for (let low = 1; ; low++) {
     const ascii = (low & 0x7f) + ((low >> 7) & 0x7f) * 2 ** 8 + (low >> 14) * 2 ** 16;
     const number = 0x7f * 2 ** 32 + ascii;
@@ -36,7 +36,7 @@ function forgeWalBatch(sealOf: (number: number) => BatchMetadata | undefined): s
 }
 
 /** Writes adversarial values that look like batches of a node's WAL. */
-export interface ForgedValuesFault {
+export interface WalLookalikeValuesFault {
   readonly type: 'forged-values';
   /** The mean interval between writes. */
   readonly everyNs: number;
@@ -46,9 +46,9 @@ export interface ForgedValuesFault {
 
 const KV_CLIENT_OPTIONS = { model: 'kv', inSessions: false };
 
-export function injectForgedValuesFault(
+export function writeWalLookalikeValues(
   cluster: SimCluster,
-  { everyNs, bytesMin }: ForgedValuesFault,
+  { everyNs, bytesMin }: WalLookalikeValuesFault,
   random: Random,
 ): AsyncDisposable {
   const forger = new WalPayloadForger();
@@ -60,7 +60,11 @@ export function injectForgedValuesFault(
         `forger/${random.float()}`,
         KV_CLIENT_OPTIONS,
       );
-      const put = { f: 'put', key: 'forged', value: forger.drawForgedValue(random, bytesMin) };
+      const put = {
+        f: 'put',
+        key: 'forged',
+        value: forger.generateWalLookalikeValue(random, bytesMin),
+      };
       await client.invoke(put, cluster.profile.node.requestTimeoutNs);
       await cluster.sleep(random.integer(1, 2 * everyNs));
     }

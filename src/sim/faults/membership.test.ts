@@ -5,7 +5,7 @@ import { isJoint, isSameSet } from '../../raft/core/configuration.ts';
 import { nodeId } from '../../raft/core/types.ts';
 import { makeCoverageObserver } from '../coverage/coverage.ts';
 import { injectFault } from './faults.ts';
-import type { MembershipFault, MembershipGoal } from './membership.ts';
+import type { MembershipFault, RelativeMembershipChange } from './membership.ts';
 import { checkLiveness } from '../liveness/liveness.ts';
 import { startTestCluster } from '../testing/small-cluster.ts';
 
@@ -30,7 +30,7 @@ test('a spare node knows no leader and rejects requests', async () => {
   expect(read).toEqual({ type: 'fail', error: 'no leader is known here' });
 });
 
-test.each<[string, MembershipGoal, number]>([
+test.each<[string, RelativeMembershipChange, number]>([
   ['added', { type: 'add', count: 2 }, 5],
   ['removed, starting with the leader', { type: 'remove', count: 1, of: 'leader' }, 2],
   ['removed down to one', { type: 'remove', count: 9, of: 'any' }, 1],
@@ -60,7 +60,7 @@ test.each<[string, MembershipGoal, number]>([
 test('a cluster that was shrunk grows back when the membership fault is undone', async () => {
   const { sim, cluster, pass, play, voters, inject } = await threeAndThree('back');
   const before = voters();
-  const aim: MembershipGoal = { type: 'remove', count: 2, of: 'any' };
+  const aim: RelativeMembershipChange = { type: 'remove', count: 2, of: 'any' };
   const fault = await play(() => inject({ type: 'membership', aim, isUndone: true }));
   await pass(20 * SECOND);
   expect(cluster.configuration.voters.length).toBe(1);
@@ -73,7 +73,7 @@ test('a cluster that was shrunk grows back when the membership fault is undone',
 test('adding an unreachable member is aborted and leaves the voters unchanged', async () => {
   const { cluster, pass, play, voters, inject, coverage } = await threeAndThree('gone');
   for (const node of ['n4', 'n5', 'n6']) cluster.node(node).stop({ type: 'killed' });
-  const aim: MembershipGoal = { type: 'add', count: 1 };
+  const aim: RelativeMembershipChange = { type: 'add', count: 1 };
   const fault = await play(() => inject({ type: 'membership', aim, isUndone: false }));
   await pass(SECOND);
   expect(cluster.configuration.learners.length).toBe(1);
@@ -86,7 +86,7 @@ test('adding an unreachable member is aborted and leaves the voters unchanged', 
 
 test('a restarted node takes its configuration from its disk, not from its initial settings', async () => {
   const { cluster, pass, play, inject } = await threeAndThree('restart');
-  const aim: MembershipGoal = { type: 'set', voters: ['n1', 'n4', 'n5'] };
+  const aim: RelativeMembershipChange = { type: 'set', voters: ['n1', 'n4', 'n5'] };
   await play(() => inject({ type: 'membership', aim, isUndone: false }));
   await pass(20 * SECOND);
   for (const node of ['n2', 'n4']) {
@@ -113,7 +113,7 @@ test('a membership change never gives damaged disks a majority, and no disk is d
   await pass(5 * SECOND);
   expect(voters()).toBe('n1 n2 n3');
   cluster.damaged.clear();
-  const aim: MembershipGoal = { type: 'set', voters: ['n2', 'n3', 'n4'] };
+  const aim: RelativeMembershipChange = { type: 'set', voters: ['n2', 'n3', 'n4'] };
   await play(() => inject({ type: 'membership', aim, isUndone: false }));
   expect(cluster.mayCorruptDisk(nodeId('n3'))).toBe(false);
 });

@@ -5,14 +5,14 @@ import type { NodeId } from '../../raft/core/types.ts';
 import type { SimCluster } from '../cluster.ts';
 
 /** Which voters a change removes: the leader first, only followers, or any. */
-export type RemovalTarget = 'leader' | 'follower' | 'any';
+export type RemovedVoterRole = 'leader' | 'follower' | 'any';
 
 /** A membership change relative to the current voters. The available nodes cap the counts. */
-export type MembershipGoal =
+export type RelativeMembershipChange =
   | { readonly type: 'add'; readonly count: number }
-  | { readonly type: 'remove'; readonly count: number; readonly of: RemovalTarget }
+  | { readonly type: 'remove'; readonly count: number; readonly of: RemovedVoterRole }
   /** Adds as many voters as it removes. */
-  | { readonly type: 'replace'; readonly count: number; readonly of: RemovalTarget }
+  | { readonly type: 'replace'; readonly count: number; readonly of: RemovedVoterRole }
   /** Sets the voters regardless of the current ones. */
   | { readonly type: 'set'; readonly voters: readonly string[] };
 
@@ -22,7 +22,7 @@ export type MembershipGoal =
  */
 export interface MembershipFault {
   readonly type: 'membership';
-  readonly aim: MembershipGoal;
+  readonly aim: RelativeMembershipChange;
   /** Whether the previous voters are requested again when the fault ends. */
   readonly isUndone: boolean;
 }
@@ -44,7 +44,7 @@ export function injectMembershipFault(
   return {
     [Symbol.asyncDispose]: async () => {
       isOver = true;
-      const isBack = isUndone && voters !== undefined && hasHealthyMajority(cluster, before);
+      const isBack = isUndone && voters !== undefined && hasUndamagedDiskMajority(cluster, before);
       if (isBack) void requestChangeWithRetries(cluster, before, random.fork('undo'), () => false);
     },
   };
@@ -55,7 +55,10 @@ function currentVoters({ nodes, configuration }: SimCluster): readonly NodeId[] 
 }
 
 /** Returns whether damaged disks would be a minority of `voters`, as Raft requires. */
-export function hasHealthyMajority({ damaged }: SimCluster, voters: readonly NodeId[]): boolean {
+export function hasUndamagedDiskMajority(
+  { damaged }: SimCluster,
+  voters: readonly NodeId[],
+): boolean {
   const lost = voters.filter((voter) => damaged.has(voter)).length;
   return voters.length > 0 && 2 * lost < voters.length;
 }
@@ -63,7 +66,7 @@ export function hasHealthyMajority({ damaged }: SimCluster, voters: readonly Nod
 /** Returns the new voters, or undefined if they are unchanged or mostly damaged. */
 function chooseNewVoters(
   cluster: SimCluster,
-  aim: MembershipGoal,
+  aim: RelativeMembershipChange,
   random: Random,
 ): readonly NodeId[] | undefined {
   const { nodes, damaged } = cluster;
@@ -82,13 +85,13 @@ function chooseNewVoters(
   }
   const voters = nodes.filter((node) => wished.includes(node));
   const isSame = voters.length === current.length && voters.every((one) => current.includes(one));
-  return isSame || !hasHealthyMajority(cluster, voters) ? undefined : voters;
+  return isSame || !hasUndamagedDiskMajority(cluster, voters) ? undefined : voters;
 }
 
 function pickLeavingVoters(
   { leader }: SimCluster,
   current: readonly NodeId[],
-  { count, of }: { readonly count: number; readonly of: RemovalTarget },
+  { count, of }: { readonly count: number; readonly of: RemovedVoterRole },
   random: Random,
 ): readonly NodeId[] {
   const shuffled = random.shuffle(current);

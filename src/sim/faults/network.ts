@@ -2,7 +2,7 @@ import type { Link } from '../../contracts/names.ts';
 import { assertNever } from '../../lib/assert.ts';
 import type { Random } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
-import type { MessageFault } from '../network/message-faults.ts';
+import type { MessageFaultRates } from '../network/message-faults.ts';
 import { type VictimSelector, chooseVictims, toFaultHandle } from './victims.ts';
 import { LOG_START } from '../../raft/core/log.ts';
 import { type Message, type Term, term } from '../../raft/core/types.ts';
@@ -26,7 +26,7 @@ export type LinkSelector =
 /** The ways in which a link can be disturbed. */
 export type LinkFaultMode =
   /** Messages are randomly lost, duplicated or delayed. */
-  | ({ readonly type: 'messages' } & MessageFault)
+  | ({ readonly type: 'messages' } & MessageFaultRates)
   /** The link is cut, and messages in flight are held. */
   | { readonly type: 'cut' }
   /** Messages are delayed by `delayNs` ± `jitterNs`. The jitter is at most the delay. */

@@ -1,7 +1,7 @@
 import { MILLISECOND } from '../../lib/duration.ts';
 import type { Random } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
-import type { CrashMoment, PortCall } from '../node-ports.ts';
+import type { CrashSideOfCall, PortCall } from '../node-ports.ts';
 
 /**
  * Crashes each node in the step of a trigger event or a few port calls later. A crash at a random
@@ -19,7 +19,7 @@ export interface TriggeredCrashFault {
   readonly call: PortCall | 'any';
   /** The crash happens at a random one of the next `nthMax` matching calls. */
   readonly nthMax: number;
-  readonly moment: CrashMoment;
+  readonly moment: CrashSideOfCall;
 }
 
 const TRIGGER_BY_FAULT_TYPE = {

@@ -7,8 +7,8 @@ import {
 import type { LogPosition, NodeId, AppendResponse } from '../../raft/core/types.ts';
 import type { CommittedEntries } from './state-machine-safety.ts';
 import { formatPosition } from './log-view.ts';
-import type { ObservedNode } from './node-view.ts';
-import type { ReportViolation } from './report.ts';
+import type { NodeStateMirror } from './node-view.ts';
+import type { ViolationCallback } from './report.ts';
 
 /**
  * Checks that an entry is on a majority of disks (of both halves of a joint configuration, §6) when
@@ -18,8 +18,8 @@ import type { ReportViolation } from './report.ts';
  * vote again.
  */
 export function makeMajorityDurabilityCheck(
-  report: ReportViolation,
-  views: readonly ObservedNode[],
+  report: ViolationCallback,
+  views: readonly NodeStateMirror[],
   committed: CommittedEntries,
   first: Configuration,
 ): {
@@ -29,13 +29,13 @@ export function makeMajorityDurabilityCheck(
    * @param configuration - the configuration before the step; one appended in the step either
    *   applies later or is stricter
    */
-  onLeaderCommit(view: ObservedNode, configuration: Configuration): void;
+  onLeaderCommit(view: NodeStateMirror, configuration: Configuration): void;
   /** Called when a response to a client reflects all entries up to `index`. */
   onClientAcknowledged(node: NodeId, index: number): void;
   /** Called when a disk's log was replaced or truncated from index `from`. */
-  onDurableLogReplaced(view: ObservedNode, from: number): void;
+  onDurableLogReplaced(view: NodeStateMirror, from: number): void;
   /** Called when a node that lost its directory may vote again. */
-  onErasedNodeRejoined(view: ObservedNode): void;
+  onErasedNodeRejoined(view: NodeStateMirror): void;
 } {
   let acknowledgedIndex = 0;
   /**
@@ -124,9 +124,9 @@ function findFirstLostEntry(
  * @param leader - the receiver of the response
  */
 export function checkAcknowledgementOnDisk(
-  report: ReportViolation,
-  leader: ObservedNode,
-  follower: ObservedNode | undefined,
+  report: ViolationCallback,
+  leader: NodeStateMirror,
+  follower: NodeStateMirror | undefined,
   { term, result }: AppendResponse,
 ): void {
   if (!result.success || leader.role !== 'leader' || leader.term !== term) return;

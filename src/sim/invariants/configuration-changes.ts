@@ -8,10 +8,10 @@ import {
 } from '../../raft/core/configuration.ts';
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
 import type { Ready, NodeId } from '../../raft/core/types.ts';
-import type { ObservedNode } from './node-view.ts';
+import type { NodeStateMirror } from './node-view.ts';
 import { formatConfiguration } from '../trace/format.ts';
-import type { ReportViolation } from './report.ts';
-import type { ChangeResponse, MembershipChange } from '../../raft/driver/membership.ts';
+import type { ViolationCallback } from './report.ts';
+import type { MembershipChangeResponse, MembershipChange } from '../../raft/driver/membership.ts';
 import type { CommittedEntries } from './state-machine-safety.ts';
 
 /**
@@ -24,8 +24,8 @@ import type { CommittedEntries } from './state-machine-safety.ts';
  * @param view - the state before the step
  */
 export function checkOneChangeAtATime(
-  report: ReportViolation,
-  view: ObservedNode,
+  report: ViolationCallback,
+  view: NodeStateMirror,
   ready: Ready,
 ): void {
   if (ready.role !== 'leader') return;
@@ -67,9 +67,9 @@ function isValidNextConfiguration(before: Configuration, after: Configuration): 
  * @param view - the state after the election
  */
 export function checkElectedByQuorum(
-  report: ReportViolation,
-  view: ObservedNode,
-  views: readonly ObservedNode[],
+  report: ViolationCallback,
+  view: NodeStateMirror,
+  views: readonly NodeStateMirror[],
 ): void {
   const { node, term, log } = view;
   const { configuration } = log;
@@ -90,8 +90,8 @@ export function checkElectedByQuorum(
  * @param view - the state before the step
  */
 export function checkRemovedLeaderStepsDown(
-  report: ReportViolation,
-  view: ObservedNode,
+  report: ViolationCallback,
+  view: NodeStateMirror,
   ready: Ready,
 ): void {
   const { node, role, term, log, commitIndex } = view;
@@ -115,11 +115,11 @@ interface PendingMembershipChange {
  * (Raft §6). Operators decommission machines based on that confirmation.
  */
 export function makeConfirmedChangeCheck(
-  report: ReportViolation,
+  report: ViolationCallback,
   committed: CommittedEntries,
 ): {
   onChangeRequest(node: NodeId, request: number, change: MembershipChange): void;
-  onChangeResponse(node: NodeId, request: number, answer: ChangeResponse): void;
+  onChangeResponse(node: NodeId, request: number, answer: MembershipChangeResponse): void;
   onNodeStopped(node: NodeId): void;
 } {
   const open = new Map<NodeId, Map<number, PendingMembershipChange>>();

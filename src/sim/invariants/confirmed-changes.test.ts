@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { nodeId } from '../../raft/core/types.ts';
-import type { ChangeResponse } from '../../raft/driver/membership.ts';
+import type { MembershipChangeResponse } from '../../raft/driver/membership.ts';
 import { logFromTerms, configurationEntry, ScriptedCluster } from './testing/scripted-cluster.ts';
 
 const ALL = ['n1', 'n2', 'n3'];
@@ -8,7 +8,7 @@ const ALL = ['n1', 'n2', 'n3'];
 /** Creates three nodes whose leader n1 has received a request for the voters n1 and n2. */
 function withPendingChange(): {
   readonly cluster: ScriptedCluster;
-  readonly answer: (answer: ChangeResponse) => void;
+  readonly answer: (answer: MembershipChangeResponse) => void;
 } {
   const cluster = new ScriptedCluster(3).elect('n1', 1);
   cluster.stepAndSyncAll(['n2', 'n3'], { term: 1, entries: logFromTerms(1) });

@@ -21,14 +21,14 @@ test('the disk view accepts any prefix of the records that were pending when the
   ] as const) {
     const view = new DurableDiskState();
     for (const entry of logFromTerms(1, 1, 1))
-      view.addPendingWalRecords({ write: 1, hardState: undefined, entries: [entry] });
+      view.trackUnwrittenWalRecords({ write: 1, hardState: undefined, entries: [entry] });
     expect(view.tryMatchRecoveredState(found(...there)), there.join()).toBe(isExplained);
   }
 });
 
 test('a settings record does not consume the pending records of the disk view', () => {
   const view = new DurableDiskState();
-  view.addPendingWalRecords({ write: 1, hardState: undefined, entries: logFromTerms(1) });
+  view.trackUnwrittenWalRecords({ write: 1, hardState: undefined, entries: logFromTerms(1) });
   view.onWalWritten('wal', 10, [{ patienceNs: 5 }]);
   expect(view.tryMatchRecoveredState(found(1))).toBe(true);
 });

@@ -46,7 +46,9 @@ export class DurableDiskState {
   }
 
   /** Tracks the records that a step passes to the WAL, if any. */
-  addPendingWalRecords(step: Pick<Ready, 'write' | 'hardState' | 'logChange' | 'entries'>): void {
+  trackUnwrittenWalRecords(
+    step: Pick<Ready, 'write' | 'hardState' | 'logChange' | 'entries'>,
+  ): void {
     const { write, hardState, logChange, entries } = step;
     if (logChange !== undefined) {
       const { type, base, configuration } = logChange;

@@ -15,7 +15,7 @@ interface AppendedLogEntry {
  * predecessor, all logs are branches of one tree and a position identifies the entire log up to it.
  * By induction, that is the log matching property (§5.3).
  */
-export class AppendedEntryTree {
+export class AllAppendedEntriesIndex {
   #known: (AppendedLogEntry | undefined)[] = [];
 
   findEntry({ index, term }: LogPosition): AppendedLogEntry | undefined {

@@ -1,5 +1,11 @@
 import { defined } from '../../lib/assert.ts';
-import type { HardState, Input, LogChange, NodeId, Ready } from '../../raft/core/types.ts';
+import type {
+  HardState,
+  Input,
+  LogCompactionOrReset,
+  NodeId,
+  Ready,
+} from '../../raft/core/types.ts';
 import type { Incarnation, SimObserver } from '../observer.ts';
 import {
   makeMajorityDurabilityCheck,
@@ -28,19 +34,15 @@ import {
   makeExclusiveLeaseCheck,
 } from './leadership.ts';
 import { INITIAL_HARD_STATE } from './disk-view.ts';
-import { AppendedEntryTree } from './entry-tree.ts';
+import { AllAppendedEntriesIndex } from './entry-tree.ts';
 import { makeLeaderCompletenessCheck } from './leader-completeness.ts';
 import { checkLogSizeLimit } from './log-bounded.ts';
 import { checkLogMatching, checkRestoredLogMatching } from './log-matching.ts';
 import { checkRecovery, DiskFaultTracker } from './recovery.ts';
-import { ObservedNode } from './node-view.ts';
+import { NodeStateMirror } from './node-view.ts';
 import { makeReadQuorumCheck } from './read-confirmed.ts';
 import { makeReadFreshnessCheck } from './reads.ts';
-import {
-  makeViolationReporter,
-  type InvariantDependencies,
-  type ReportViolation,
-} from './report.ts';
+import { makeViolationReporter, type SimClockAndAbort, type ViolationCallback } from './report.ts';
 import { makeStateMachineInvariants } from './state-machine.ts';
 import { makeSnapshotSafetyCheck } from './snapshots.ts';
 import {
@@ -51,7 +53,7 @@ import {
 } from './votes.ts';
 
 export interface InvariantOptions {
-  readonly sim: InvariantDependencies;
+  readonly sim: SimClockAndAbort;
   /** All nodes, including stopped nodes and non-members. */
   readonly nodes: readonly NodeId[];
   /** The initial configuration. Defaults to all nodes. */
@@ -67,11 +69,11 @@ export interface InvariantOptions {
 export function makeInvariantChecker(options: InvariantOptions): SimObserver {
   const { initial = makeConfiguration(options.nodes), logBytesMax = Infinity } = options;
   const report = makeViolationReporter(options.sim);
-  const views = options.nodes.map((node) => new ObservedNode(node, initial));
+  const views = options.nodes.map((node) => new NodeStateMirror(node, initial));
   const byNode = new Map(views.map((view) => [view.node, view]));
-  const of = (node: NodeId): ObservedNode =>
+  const of = (node: NodeId): NodeStateMirror =>
     defined(byNode.get(node), 'an event names a node that is not in the cluster');
-  const tree = new AppendedEntryTree();
+  const tree = new AllAppendedEntriesIndex();
   const committed = new CommittedEntries();
   const elections = makeElectionSafetyCheck(report);
   const completeness = makeLeaderCompletenessCheck(report, tree, views);
@@ -85,7 +87,7 @@ export function makeInvariantChecker(options: InvariantOptions): SimObserver {
   const lastHard = new Map<NodeId, HardState>();
   const diskFaults = new DiskFaultTracker();
 
-  const received = (view: ObservedNode, inputs: readonly Input[]): void => {
+  const received = (view: NodeStateMirror, inputs: readonly Input[]): void => {
     for (const input of inputs) {
       if (input.type !== 'message') continue;
       const { message } = input;
@@ -98,7 +100,7 @@ export function makeInvariantChecker(options: InvariantOptions): SimObserver {
       }
     }
   };
-  const isSoleVoter = ({ node, disk }: ObservedNode): boolean =>
+  const isSoleVoter = ({ node, disk }: NodeStateMirror): boolean =>
     isSameSet(allVoters(disk.log.configuration), [node]);
   const onRaftStep = ({ node }: Incarnation, inputs: readonly Input[], ready: Ready): void => {
     const view = of(node);
@@ -111,7 +113,7 @@ export function makeInvariantChecker(options: InvariantOptions): SimObserver {
     if (ready.logChange !== undefined) applyLogChange(view, ready.logChange);
     if (ready.entries.length > 0) checkLogMatching(report, tree, view, ready.entries);
     checkLogSizeLimit(report, view, logBytesMax);
-    view.disk.addPendingWalRecords(ready);
+    view.disk.trackUnwrittenWalRecords(ready);
     if (ready.installed !== undefined) {
       snapshots.onSnapshotInstalled(view, ready.installed, ready.logChange?.configuration);
       view.commitIndex = ready.installed.index;
@@ -164,7 +166,7 @@ export function makeInvariantChecker(options: InvariantOptions): SimObserver {
       rounds.onNodeStopped(incarnation.node);
       machines.onNodeStopped(incarnation.node);
       changes.onNodeStopped(incarnation.node);
-      diskFaults.checkStopReason(report, incarnation, stop);
+      diskFaults.checkNodeStopIsJustified(report, incarnation, stop);
     },
     onRaftStep,
     onWalWritten({ node }, file, end, records) {
@@ -213,13 +215,20 @@ export function makeInvariantChecker(options: InvariantOptions): SimObserver {
   };
 }
 
-function applyLogChange({ log }: ObservedNode, { type, base, configuration }: LogChange): void {
+function applyLogChange(
+  { log }: NodeStateMirror,
+  { type, base, configuration }: LogCompactionOrReset,
+): void {
   if (type === 'replaced') log.reset(base, [], configuration);
   else log.compactUpTo(base);
 }
 
 /** Checks that the commit index never decreases within an incarnation (Raft, Figure 2). */
-function checkCommitMonotonic(report: ReportViolation, view: ObservedNode, ready: Ready): void {
+function checkCommitMonotonic(
+  report: ViolationCallback,
+  view: NodeStateMirror,
+  ready: Ready,
+): void {
   if (ready.commitIndex >= view.commitIndex) return;
   const explanation =
     `${view.node} lowered its commit index from ${view.commitIndex} to ${ready.commitIndex} ` +
@@ -228,7 +237,7 @@ function checkCommitMonotonic(report: ReportViolation, view: ObservedNode, ready
 }
 
 /** Checks that the term never decreases, starting from the recovered term (Raft §5.1, Figure 2). */
-function checkTermMonotonic(report: ReportViolation, view: ObservedNode, ready: Ready): void {
+function checkTermMonotonic(report: ViolationCallback, view: NodeStateMirror, ready: Ready): void {
   if (ready.term >= view.term) return;
   const explanation = `${view.node} went back from term ${view.term} to term ${ready.term}`;
   report('disk-term-never-back', [view.node], explanation);

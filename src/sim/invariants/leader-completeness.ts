@@ -1,12 +1,12 @@
 import { hasQuorum, isVoter } from '../../raft/core/configuration.ts';
 import type { LogPosition, NodeId } from '../../raft/core/types.ts';
 import { isCandidateLogUpToDate } from './votes.ts';
-import type { AppendedEntryTree } from './entry-tree.ts';
+import type { AllAppendedEntriesIndex } from './entry-tree.ts';
 import { formatPosition } from './log-view.ts';
-import type { ObservedNode } from './node-view.ts';
-import type { ReportViolation } from './report.ts';
+import type { NodeStateMirror } from './node-view.ts';
+import type { ViolationCallback } from './report.ts';
 
-interface ElectedLeader {
+interface LeaderElectionRecord {
   readonly node: NodeId;
   readonly term: number;
   /** The end of the leader's log at its election, including its first own entry. */
@@ -19,20 +19,25 @@ interface ElectedLeader {
  * nodes when a leader commits an older-term entry (§5.4.2, Figure 8).
  */
 export function makeLeaderCompletenessCheck(
-  report: ReportViolation,
-  tree: AppendedEntryTree,
-  views: readonly ObservedNode[],
+  report: ViolationCallback,
+  tree: AllAppendedEntriesIndex,
+  views: readonly NodeStateMirror[],
 ): {
-  onLeaderElected(view: ObservedNode): void;
+  onLeaderElected(view: NodeStateMirror): void;
   /** Called when a leader has advanced its commit index. */
-  onLeaderCommit(view: ObservedNode): void;
+  onLeaderCommit(view: NodeStateMirror): void;
 } {
   /** The leaders by term, in the order observed. */
-  const leaderships = new Map<number, ElectedLeader>();
+  const leaderships = new Map<number, LeaderElectionRecord>();
   /** The last position that each term's leader committed. */
   const commits = new Map<number, LogPosition & { readonly node: NodeId }>();
   let newestTerm = 0;
-  const lacks = (leader: ElectedLeader, term: number, lost: LogPosition, by: NodeId): void => {
+  const lacks = (
+    leader: LeaderElectionRecord,
+    term: number,
+    lost: LogPosition,
+    by: NodeId,
+  ): void => {
     const explanation =
       `${leader.node} was elected in term ${leader.term} without ${formatPosition(lost)}, ` +
       `which ${by} committed in term ${term}`;
@@ -40,7 +45,7 @@ export function makeLeaderCompletenessCheck(
   };
   return {
     onLeaderElected({ node, term, log }) {
-      const leader: ElectedLeader = { node, term, last: log.lastPosition };
+      const leader: LeaderElectionRecord = { node, term, last: log.lastPosition };
       leaderships.set(term, leader);
       newestTerm = Math.max(newestTerm, term);
       for (const [earlier, commit] of commits) {
@@ -68,8 +73,8 @@ export function makeLeaderCompletenessCheck(
  * on a majority and still be overwritten (Raft §5.4.2, Figure 8).
  */
 function checkElectableNodesHaveEntry(
-  report: ReportViolation,
-  views: readonly ObservedNode[],
+  report: ViolationCallback,
+  views: readonly NodeStateMirror[],
   leader: { readonly node: NodeId; readonly term: number },
   committed: LogPosition,
 ): void {

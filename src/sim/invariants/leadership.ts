@@ -1,18 +1,18 @@
 import type { NodeId, Ready } from '../../raft/core/types.ts';
-import type { ObservedNode } from './node-view.ts';
-import type { ReportViolation } from './report.ts';
+import type { NodeStateMirror } from './node-view.ts';
+import type { ViolationCallback } from './report.ts';
 
 /**
  * Checks that at most one leader is elected per term (Raft §5.2, Figure 3). A later incarnation of
  * the same node counts as a different leader, because it has forgotten its leadership and its
  * messages.
  */
-export function makeElectionSafetyCheck(report: ReportViolation): {
-  onLeaderElected(view: ObservedNode): void;
+export function makeElectionSafetyCheck(report: ViolationCallback): {
+  onLeaderElected(view: NodeStateMirror): void;
   /** Forgets the terms after `above` that a sole voter led but never made durable. */
   forgetUnsyncedTerms(node: NodeId, above: number): void;
 } {
-  const leaders = new Map<number, Pick<ObservedNode, 'node' | 'incarnation'>>();
+  const leaders = new Map<number, Pick<NodeStateMirror, 'node' | 'incarnation'>>();
   return {
     onLeaderElected({ node, incarnation, term }) {
       const other = leaders.get(term);
@@ -41,8 +41,8 @@ export function makeElectionSafetyCheck(report: ReportViolation): {
  * @param view - the state before the step
  */
 export function checkLeaderAppendOnly(
-  report: ReportViolation,
-  view: ObservedNode,
+  report: ViolationCallback,
+  view: NodeStateMirror,
   ready: Ready,
 ): void {
   if (view.role !== 'leader' || ready.role !== 'leader' || ready.term !== view.term) return;
@@ -66,10 +66,10 @@ export function checkLeaderAppendOnly(
  * Checks that no other leader is elected while a lease is held (thesis §6.4.1). The check runs
  * whenever a lease serves a read, whether or not that read happens to miss a write.
  */
-export function makeExclusiveLeaseCheck(report: ReportViolation): {
-  onLeaderElected(view: Pick<ObservedNode, 'node' | 'term'>): void;
+export function makeExclusiveLeaseCheck(report: ViolationCallback): {
+  onLeaderElected(view: Pick<NodeStateMirror, 'node' | 'term'>): void;
   /** Called with the output of a step and the view after it. */
-  onRaftStep(view: Pick<ObservedNode, 'node' | 'term' | 'role'>, ready: Ready): void;
+  onRaftStep(view: Pick<NodeStateMirror, 'node' | 'term' | 'role'>, ready: Ready): void;
 } {
   let electedTerm = 0;
   let elected: NodeId | undefined;

@@ -1,6 +1,6 @@
 import type { SnapshotSettings } from '../../raft/driver/snapshots.ts';
-import type { ObservedNode } from './node-view.ts';
-import type { ReportViolation } from './report.ts';
+import type { NodeStateMirror } from './node-view.ts';
+import type { ViolationCallback } from './report.ts';
 
 /**
  * The allowed multiple of the configured log size: four times while a snapshot is sent, so that the
@@ -22,8 +22,8 @@ export function logBytesMax(settings: SnapshotSettings | undefined): number {
  * waiting.
  */
 export function checkLogSizeLimit(
-  report: ReportViolation,
-  { node, log, commitIndex }: ObservedNode,
+  report: ViolationCallback,
+  { node, log, commitIndex }: NodeStateMirror,
   bytesMax: number,
 ): void {
   if (log.entryBytes <= bytesMax) return;

@@ -1,9 +1,9 @@
 import type { RestoredState } from '../../raft/core/core.ts';
 import type { Entry } from '../../raft/core/types.ts';
-import type { AppendedEntryTree } from './entry-tree.ts';
+import type { AllAppendedEntriesIndex } from './entry-tree.ts';
 import { formatPosition } from './log-view.ts';
-import type { ObservedNode } from './node-view.ts';
-import type { ReportViolation } from './report.ts';
+import type { NodeStateMirror } from './node-view.ts';
+import type { ViolationCallback } from './report.ts';
 
 /**
  * Checks that two logs with an entry of the same index and term are equal up to that entry (Raft
@@ -13,9 +13,9 @@ import type { ReportViolation } from './report.ts';
  * @param view - its log is updated with the entries
  */
 export function checkLogMatching(
-  report: ReportViolation,
-  tree: AppendedEntryTree,
-  view: ObservedNode,
+  report: ViolationCallback,
+  tree: AllAppendedEntriesIndex,
+  view: NodeStateMirror,
   entries: readonly Entry[],
 ): void {
   const { node, log } = view;
@@ -26,30 +26,30 @@ export function checkLogMatching(
       report('log-matching', [node], explanation);
       return;
     }
-    checkSameEntry(report, tree, view, entry, previousTerm);
+    recordOrCompareEntry(report, tree, view, entry, previousTerm);
     log.putEntry(entry);
   }
 }
 
 /** Checks log matching for a log that a node recovered from disk. */
 export function checkRestoredLogMatching(
-  report: ReportViolation,
-  tree: AppendedEntryTree,
-  view: ObservedNode,
+  report: ViolationCallback,
+  tree: AllAppendedEntriesIndex,
+  view: NodeStateMirror,
   { base, entries }: RestoredState,
 ): void {
   let previousTerm: number = base.term;
   for (const entry of entries) {
-    checkSameEntry(report, tree, view, entry, previousTerm);
+    recordOrCompareEntry(report, tree, view, entry, previousTerm);
     previousTerm = entry.term;
   }
 }
 
 /** Records an entry, or compares it with the one recorded at its position. */
-function checkSameEntry(
-  report: ReportViolation,
-  tree: AppendedEntryTree,
-  { node }: ObservedNode,
+function recordOrCompareEntry(
+  report: ViolationCallback,
+  tree: AllAppendedEntriesIndex,
+  { node }: NodeStateMirror,
   entry: Entry,
   previousTerm: number,
 ): void {

@@ -6,7 +6,7 @@ import { DurableDiskState } from './disk-view.ts';
 import { LogMirror } from './log-view.ts';
 
 /** An observer's model of one node: its current incarnation and its disk. */
-export class ObservedNode {
+export class NodeStateMirror {
   readonly node: NodeId;
   disk: DurableDiskState;
   /**

@@ -1,7 +1,7 @@
 import { allVoters, hasQuorum } from '../../raft/core/configuration.ts';
 import type { Input, NodeId, Ready, RequestId } from '../../raft/core/types.ts';
-import type { ObservedNode } from './node-view.ts';
-import type { ReportViolation } from './report.ts';
+import type { NodeStateMirror } from './node-view.ts';
+import type { ViolationCallback } from './report.ts';
 
 /**
  * Checks that a leader confirms a linearizable read only after a majority, including itself, has
@@ -11,13 +11,13 @@ import type { ReportViolation } from './report.ts';
  * covered by `lease-exclusive`.
  */
 export function makeReadQuorumCheck(
-  report: ReportViolation,
-  views: readonly ObservedNode[],
+  report: ViolationCallback,
+  views: readonly NodeStateMirror[],
 ): {
   /** Called with the inputs of a step. */
-  onStepInputs(view: ObservedNode, inputs: readonly Input[]): void;
+  onStepInputs(view: NodeStateMirror, inputs: readonly Input[]): void;
   /** Called with the output of a step and the view after it. */
-  onStepOutput(view: ObservedNode, ready: Ready): void;
+  onStepOutput(view: NodeStateMirror, ready: Ready): void;
   onNodeStopped(node: NodeId): void;
 } {
   /** A logical clock that counts the steps of all nodes. */
@@ -30,7 +30,7 @@ export function makeReadQuorumCheck(
   /** The step that sent the newest read index request answered in the current step. */
   let answeredAt = 0;
   const checkHeardByQuorum = (
-    { node, term, log }: ObservedNode,
+    { node, term, log }: NodeStateMirror,
     since: number,
     reader: NodeId,
   ): void => {
@@ -46,7 +46,7 @@ export function makeReadQuorumCheck(
       `${names} (of ${all.length} voters) heard from it after the read arrived`;
     report('read-confirmed', [node], explanation);
   };
-  const leaderStepped = (view: ObservedNode, { reads, messages }: Ready): void => {
+  const leaderStepped = (view: NodeStateMirror, { reads, messages }: Ready): void => {
     for (const { id, leaseEndNs } of reads) {
       if (leaseEndNs !== undefined) continue;
       checkHeardByQuorum(view, arrivalSteps.get(view.node)?.get(id) ?? Infinity, view.node);
@@ -60,7 +60,7 @@ export function makeReadQuorumCheck(
       if (since !== undefined) checkHeardByQuorum(view, since, to);
     }
   };
-  const followerStepped = ({ node }: ObservedNode, { reads, messages }: Ready): void => {
+  const followerStepped = ({ node }: NodeStateMirror, { reads, messages }: Ready): void => {
     for (const { id } of reads) {
       if ((arrivalSteps.get(node)?.get(id) ?? Infinity) <= answeredAt) continue;
       const explanation = `${node} served a read with a read index that it had requested before the read arrived`;

@@ -1,10 +1,10 @@
 import type { NodeId } from '../../raft/core/types.ts';
 import type { StoreResponse, Request, ServingNodeInfo } from '../../raft/driver/requests.ts';
-import type { ObservedNode } from './node-view.ts';
-import type { ReportViolation } from './report.ts';
+import type { NodeStateMirror } from './node-view.ts';
+import type { ViolationCallback } from './report.ts';
 
 /** A pending request. For a linearizable read, it records what the read must reflect. */
-type PendingRequest = 'command' | 'something else' | ReadFreshnessBound;
+type RequestFreshnessRequirement = 'command' | 'something else' | ReadFreshnessBound;
 
 interface ReadFreshnessBound {
   readonly acknowledgedIndex: number;
@@ -25,8 +25,8 @@ interface ReadFreshnessBound {
  * A leader must also not serve a read in a term that ended before the read arrived: a quorum has
  * voted in a later term, so no round can confirm the read.
  */
-export function makeReadFreshnessCheck(report: ReportViolation): {
-  onLeaderElected(view: Pick<ObservedNode, 'node' | 'term'>): void;
+export function makeReadFreshnessCheck(report: ViolationCallback): {
+  onLeaderElected(view: Pick<NodeStateMirror, 'node' | 'term'>): void;
   onClientRequest(node: NodeId, request: number, what: Request): void;
   /** Returns the index that the response reveals to the client, or 0 if none. */
   onClientResponse(node: NodeId, request: number, answer: StoreResponse): number;
@@ -36,8 +36,8 @@ export function makeReadFreshnessCheck(report: ReportViolation): {
   let [acknowledgedIndex, electedTerm] = [0, 0];
   let acknowledgedBy: NodeId | undefined;
   let elected: NodeId | undefined;
-  const open = new Map<NodeId, Map<number, PendingRequest>>();
-  const openAt = (node: NodeId): Map<number, PendingRequest> => {
+  const open = new Map<NodeId, Map<number, RequestFreshnessRequirement>>();
+  const openAt = (node: NodeId): Map<number, RequestFreshnessRequirement> => {
     let pending = open.get(node);
     if (pending === undefined) open.set(node, (pending = new Map()));
     return pending;
@@ -75,7 +75,7 @@ export function makeReadFreshnessCheck(report: ReportViolation): {
 }
 
 function checkReadIsFresh(
-  report: ReportViolation,
+  report: ViolationCallback,
   node: NodeId,
   { acknowledgedIndex, acknowledgedBy, electedTerm, elected }: ReadFreshnessBound,
   { appliedIndex, servedBy, term }: ServingNodeInfo,

@@ -1,7 +1,7 @@
 import type { RestoredState } from '../../raft/core/core.ts';
 import { formatPosition } from './log-view.ts';
-import type { ObservedNode } from './node-view.ts';
-import type { ReportViolation } from './report.ts';
+import type { NodeStateMirror } from './node-view.ts';
+import type { ViolationCallback } from './report.ts';
 import type { Incarnation, StopReason, EnvironmentEvent } from '../observer.ts';
 import { DiskError } from '../disk/disk.ts';
 import type { NodeId } from '../../raft/core/types.ts';
@@ -11,8 +11,8 @@ import type { NodeId } from '../../raft/core/types.ts';
  * wrote (Raft §5.1, §5.2, Figure 2: persistent state).
  */
 export function checkRecovery(
-  report: ReportViolation,
-  view: ObservedNode,
+  report: ViolationCallback,
+  view: NodeStateMirror,
   restored: RestoredState,
 ): void {
   const { node, disk } = view;
@@ -59,7 +59,7 @@ export class DiskFaultTracker {
   }
 
   /** Checks that a starting node is on its own directory (Raft, Figure 2: persistent state). */
-  checkStartOnOwnDirectory(report: ReportViolation, node: NodeId): void {
+  checkStartOnOwnDirectory(report: ViolationCallback, node: NodeId): void {
     if (!this.#copied.has(node)) return;
     report('own-directory', [node], `${node} started on a copy of another node's directory`);
   }
@@ -68,7 +68,11 @@ export class DiskFaultTracker {
    * Checks that a node exits only on a disk error and refuses to start only on a damaged disk. Any
    * other stop is a bug. ENOENT does not count as a disk error.
    */
-  checkStopReason(report: ReportViolation, { node, number }: Incarnation, stop: StopReason): void {
+  checkNodeStopIsJustified(
+    report: ViolationCallback,
+    { node, number }: Incarnation,
+    stop: StopReason,
+  ): void {
     if (stop.type === 'killed' || stop.type === 'power-failure') return;
     const { error } = stop;
     const cause = error instanceof Error ? `${error.name}: ${error.message}` : String(error);

@@ -2,7 +2,7 @@ import type { NodeId } from '../../raft/core/types.ts';
 import { ViolationError } from '../violation.ts';
 
 /** The invariants that are checked after every event of a simulated run. */
-export const INVARIANTS = {
+export const INVARIANT_DESCRIPTIONS = {
   'election-safety': {
     section: 'Raft §5.2, Figure 3',
     description: 'at most one leader is elected in a term',
@@ -142,14 +142,14 @@ export const INVARIANTS = {
 } as const;
 
 /** Reports a violated invariant with the nodes involved and an explanation. */
-export type ReportViolation = (
-  invariant: keyof typeof INVARIANTS,
+export type ViolationCallback = (
+  invariant: keyof typeof INVARIANT_DESCRIPTIONS,
   nodes: readonly NodeId[],
   explanation: string,
 ) => void;
 
 /** The simulation services that invariants use. */
-export interface InvariantDependencies {
+export interface SimClockAndAbort {
   /** Returns the simulated time in nanoseconds. */
   now(): number;
   /** Ends the run after the current event. */
@@ -157,12 +157,12 @@ export interface InvariantDependencies {
 }
 
 /** Creates a reporter that ends the run at the first violation and ignores its consequences. */
-export function makeViolationReporter(sim: InvariantDependencies): ReportViolation {
+export function makeViolationReporter(sim: SimClockAndAbort): ViolationCallback {
   let hasBroken = false;
   return (invariant, nodes, sentence) => {
     if (hasBroken) return;
     hasBroken = true;
-    const { section } = INVARIANTS[invariant];
+    const { section } = INVARIANT_DESCRIPTIONS[invariant];
     sim.abortRun(new ViolationError({ invariant, section, sentence, atNs: sim.now(), nodes }));
   };
 }

@@ -14,8 +14,8 @@ import type { StateMachine } from '../../raft/kv/state-machine.ts';
 import { hasSameMembers } from '../same-members.ts';
 import type { CommittedEntries } from './state-machine-safety.ts';
 import { formatPosition } from './log-view.ts';
-import type { ObservedNode } from './node-view.ts';
-import type { ReportViolation } from './report.ts';
+import type { NodeStateMirror } from './node-view.ts';
+import type { ViolationCallback } from './report.ts';
 
 /**
  * Checks the snapshot rules of Raft §7: a snapshot covers only committed entries and holds the
@@ -23,35 +23,39 @@ import type { ReportViolation } from './report.ts';
  * its newest snapshot.
  */
 export function makeSnapshotSafetyCheck(
-  report: ReportViolation,
+  report: ViolationCallback,
   committed: CommittedEntries,
   initial: Configuration,
 ): {
   /** Called when the first `bytes` of a file are durable under its name. */
-  onFileSynced(view: ObservedNode, file: string, bytes: number, atNs: number): void;
-  onWalWritten(view: ObservedNode, records: readonly WalRecords[]): void;
+  onFileSynced(view: NodeStateMirror, file: string, bytes: number, atNs: number): void;
+  onWalWritten(view: NodeStateMirror, records: readonly WalRecords[]): void;
   onSnapshotEvent(
-    view: ObservedNode,
+    view: NodeStateMirror,
     event: SnapshotEvent,
     damagedDisks: ReadonlySet<NodeId>,
   ): void;
   /** Called when the core replaces its log with a received snapshot. */
   onSnapshotInstalled(
-    view: ObservedNode,
+    view: NodeStateMirror,
     last: LogPosition,
     configuration: Configuration | undefined,
   ): void;
 } {
   /** The digest of the state at each index, from the first node that reported it. */
   const states = new Map<number, { readonly node: NodeId; readonly digest: string }>();
-  const checkCommitted = ({ node }: ObservedNode, last: LogPosition, does: string): void => {
+  const checkCommitted = ({ node }: NodeStateMirror, last: LogPosition, does: string): void => {
     const known = committed.entryAt(last.index);
     if (last.index === 0 || known?.term === last.term) return;
     const there = known === undefined ? 'no entry' : formatPosition(known);
     const explanation = `${node} ${does} a snapshot up to ${formatPosition(last)}, but ${there} is committed at that index`;
     report('snapshot-of-committed', [node], explanation);
   };
-  const checkState = ({ node }: ObservedNode, last: LogPosition, machine: StateMachine): void => {
+  const checkState = (
+    { node }: NodeStateMirror,
+    last: LogPosition,
+    machine: StateMachine,
+  ): void => {
     const digest = checksumStateMachine(machine);
     const known = states.get(last.index);
     if (known === undefined) states.set(last.index, { node, digest });

@@ -1,7 +1,7 @@
 import type { Entry, LogPosition, NodeId } from '../../raft/core/types.ts';
 import { formatPosition } from './log-view.ts';
-import type { ObservedNode } from './node-view.ts';
-import type { ReportViolation } from './report.ts';
+import type { NodeStateMirror } from './node-view.ts';
+import type { ViolationCallback } from './report.ts';
 
 /** The committed entries by index, as seen at the node that committed each one first. */
 export class CommittedEntries {
@@ -39,9 +39,9 @@ export class CommittedEntries {
  * @param from - the node's previous commit index
  */
 export function checkCommittedEntries(
-  report: ReportViolation,
+  report: ViolationCallback,
   committed: CommittedEntries,
-  { node, role, term, log, commitIndex }: ObservedNode,
+  { node, role, term, log, commitIndex }: NodeStateMirror,
   from: number,
 ): void {
   for (let index = from + 1; index <= commitIndex; index++) {
@@ -75,9 +75,9 @@ export function checkCommittedEntries(
  * committed.
  */
 export function checkAppliedEntry(
-  report: ReportViolation,
+  report: ViolationCallback,
   committed: CommittedEntries,
-  view: ObservedNode,
+  view: NodeStateMirror,
   entry: Entry,
 ): void {
   const { node, log, applied, commitIndex } = view;

@@ -3,7 +3,7 @@ import type { StoreResponse, Request, SessionSequenceNumber } from '../../raft/d
 import type { Result } from '../../raft/kv/result.ts';
 import type { ApplyOutcome } from '../../raft/kv/state-machine.ts';
 import { decodeStamped, type TimestampedCommand } from '../../raft/kv/stamped-command.ts';
-import type { ReportViolation } from './report.ts';
+import type { ViolationCallback } from './report.ts';
 
 /** The first application of an entry in the cluster. */
 interface FirstApplyRecord {
@@ -23,7 +23,7 @@ interface AppliedSessionWrite {
  * (thesis §6.3), and that locks have one holder and increasing tokens. The last two checks run only
  * on an entry's first application, since the first check covers the other nodes.
  */
-export function makeStateMachineInvariants(report: ReportViolation): {
+export function makeStateMachineInvariants(report: ViolationCallback): {
   onEntryApplied(node: NodeId, entry: Entry, applied: ApplyOutcome): void;
   onClientRequest(node: NodeId, request: number, what: Request): void;
   onClientResponse(node: NodeId, request: number, answer: StoreResponse): void;
@@ -72,7 +72,7 @@ export function makeStateMachineInvariants(report: ReportViolation): {
 }
 
 function checkSameApplyResult(
-  report: ReportViolation,
+  report: ViolationCallback,
   index: number,
   first: FirstApplyRecord,
   second: FirstApplyRecord,
@@ -89,7 +89,7 @@ function checkSameApplyResult(
 }
 
 function checkAppliedOnce(
-  report: ReportViolation,
+  report: ViolationCallback,
   effects: Map<string, AppliedSessionWrite>,
   { index, client }: Entry,
   { node, applied }: FirstApplyRecord,
@@ -116,7 +116,7 @@ function checkAppliedOnce(
 
 /** Tracks the lock holders from applied entries and checks the fencing tokens. */
 function makeLockChecker(
-  report: ReportViolation,
+  report: ViolationCallback,
 ): (node: NodeId, applied: ApplyOutcome, stamped: TimestampedCommand) => void {
   const held = new Map<string, { readonly token: number; readonly untilMs: number }>();
   let [nowMs, greatest] = [0, -1];

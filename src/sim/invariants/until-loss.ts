@@ -5,7 +5,7 @@ import type { EnvironmentEventKind } from '../coverage/names.ts';
 import { type SimObserver, combineObservers } from '../observer.ts';
 import { type InvariantOptions, makeInvariantChecker } from './invariants.ts';
 import { checkRecovery, DiskFaultTracker } from './recovery.ts';
-import { ObservedNode } from './node-view.ts';
+import { NodeStateMirror } from './node-view.ts';
 import { makeViolationReporter } from './report.ts';
 
 const DATA_LOSS_EVENT_KINDS: ReadonlySet<EnvironmentEventKind> = new Set<EnvironmentEventKind>([
@@ -56,16 +56,17 @@ export function makeLazyFsyncInvariants(
 function makeRecoveryInvariants({ sim, nodes, initial }: LazyFsyncInvariantOptions): SimObserver {
   const report = makeViolationReporter(sim);
   const diskFaults = new DiskFaultTracker();
-  const views = new Map(nodes.map((node) => [node, new ObservedNode(node, initial)]));
-  const of = (node: NodeId): ObservedNode =>
+  const views = new Map(nodes.map((node) => [node, new NodeStateMirror(node, initial)]));
+  const of = (node: NodeId): NodeStateMirror =>
     defined(views.get(node), 'an event names a node that is not in the cluster');
   return {
     onNodeStarted({ node }, restored) {
       diskFaults.checkStartOnOwnDirectory(report, node);
       if (!diskFaults.damaged.has(node)) checkRecovery(report, of(node), restored);
     },
-    onNodeStopped: (incarnation, stop) => diskFaults.checkStopReason(report, incarnation, stop),
-    onRaftStep: ({ node }, _, ready) => of(node).disk.addPendingWalRecords(ready),
+    onNodeStopped: (incarnation, stop) =>
+      diskFaults.checkNodeStopIsJustified(report, incarnation, stop),
+    onRaftStep: ({ node }, _, ready) => of(node).disk.trackUnwrittenWalRecords(ready),
     onWalWritten: ({ node }, file, end, records) => of(node).disk.onWalWritten(file, end, records),
     onFileSynced: (node, file, bytes) => void of(node).disk.onFileSynced(file, bytes),
     onEnvironmentEvent(what) {

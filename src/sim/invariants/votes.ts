@@ -9,8 +9,8 @@ import type {
 } from '../../raft/core/types.ts';
 import type { WalRecords } from '../../raft/driver/wal.ts';
 import { formatPosition } from './log-view.ts';
-import type { ObservedNode } from './node-view.ts';
-import type { ReportViolation } from './report.ts';
+import type { NodeStateMirror } from './node-view.ts';
+import type { ViolationCallback } from './report.ts';
 
 const nobody = 'nobody';
 
@@ -22,7 +22,7 @@ const nobody = 'nobody';
  * @returns the new last hard state
  */
 export function checkHardStateWrites(
-  report: ReportViolation,
+  report: ViolationCallback,
   node: NodeId,
   last: HardState,
   records: readonly WalRecords[],
@@ -54,9 +54,9 @@ export function checkHardStateWrites(
  * voter's disk when it arrives, unless the voter has moved to a later term.
  */
 export function checkVoteOnDisk(
-  report: ReportViolation,
+  report: ViolationCallback,
   candidate: NodeId,
-  voter: ObservedNode | undefined,
+  voter: NodeStateMirror | undefined,
   message: VoteResponse,
 ): void {
   if (message.preVote || !message.granted) return;
@@ -73,8 +73,8 @@ export function checkVoteOnDisk(
  * Otherwise it could win the term, forget that, and vote for another candidate in the same term.
  */
 export function checkOwnVoteOnDisk(
-  report: ReportViolation,
-  candidate: ObservedNode | undefined,
+  report: ViolationCallback,
+  candidate: NodeStateMirror | undefined,
   message: RequestVote,
 ): void {
   if (message.preVote || candidate === undefined) return;
@@ -100,9 +100,9 @@ export function isCandidateLogUpToDate(candidate: LogPosition, voter: LogPositio
  * @param voter - the state after the step, which may include entries from the term's winner
  */
 export function checkVoteForUpToDateLog(
-  report: ReportViolation,
+  report: ViolationCallback,
   before: LogPosition,
-  { node, log }: ObservedNode,
+  { node, log }: NodeStateMirror,
   inputs: readonly Input[],
   ready: Ready,
 ): void {

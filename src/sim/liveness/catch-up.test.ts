@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { needsSnapshot, type Rules } from '../../raft/core/rules.ts';
+import { needsSnapshot, type RaftSafetyRules } from '../../raft/core/rules.ts';
 import { checkSnapshotCatchUp } from './catch-up.ts';
 import type { SimProfile } from '../profile.ts';
 import { TEST_PROFILE } from '../testing/test-profile.ts';
@@ -24,7 +24,7 @@ const PROFILE: SimProfile = {
 };
 
 async function runCheck(
-  rules: Partial<Rules> = {},
+  rules: Partial<RaftSafetyRules> = {},
   profile: SimProfile = PROFILE,
 ): Promise<number> {
   const { sim, cluster, play } = startTestCluster({ profile, rules });
@@ -42,7 +42,7 @@ test('a restarted follower receives a snapshot despite fast compaction and rejec
 });
 
 test('a leader that ignores late rejections never sends a snapshot and violates liveness-catch-up', async () => {
-  const rule: Rules['needsSnapshot'] = (state) => !state.isLate && needsSnapshot(state);
+  const rule: RaftSafetyRules['needsSnapshot'] = (state) => !state.isLate && needsSnapshot(state);
   await expect(runCheck({ needsSnapshot: rule })).rejects.toMatchObject({
     violation: { invariant: 'liveness-catch-up' },
   });

@@ -13,8 +13,8 @@ import type { SimProfile } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 
 /** Under the writers' load, a log of at most this many entries is compacted every round trip. */
-const CATCH_UP_CHECK_LOG_ENTRIES_MAX = 30;
-const WRITER_CLIENT_COUNT = 2 * CATCH_UP_CHECK_LOG_ENTRIES_MAX;
+const COMPACTION_THRESHOLD_MAX = 30;
+const WRITER_CLIENT_COUNT = 2 * COMPACTION_THRESHOLD_MAX;
 
 /**
  * Checks that a restarted follower receives a snapshot even while the log is compacted faster than
@@ -25,7 +25,7 @@ const WRITER_CLIENT_COUNT = 2 * CATCH_UP_CHECK_LOG_ENTRIES_MAX;
 export async function checkSnapshotCatchUp(sim: Simulation, cluster: SimCluster): Promise<void> {
   const { profile, configuration, damaged, nodes } = cluster;
   const { threshold, trailing } = profile.node.snapshots ?? { threshold: Infinity, trailing: 0 };
-  if (threshold + trailing > CATCH_UP_CHECK_LOG_ENTRIES_MAX) return;
+  if (threshold + trailing > COMPACTION_THRESHOLD_MAX) return;
   await checkLiveness(sim, cluster);
   const leader = findQuorumLeader(cluster);
   const behind = nodes.find(

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import type { Rules } from '../../raft/core/rules.ts';
+import type { RaftSafetyRules } from '../../raft/core/rules.ts';
 import { makeConfiguration } from '../../raft/core/configuration.ts';
 import { LOG_START } from '../../raft/core/log.ts';
 import { type Input, nodeId, term } from '../../raft/core/types.ts';
@@ -20,7 +20,7 @@ import { startTestCluster } from '../testing/small-cluster.ts';
 const ms = (min: number, max: number) => ({ minNs: min * MILLISECOND, maxNs: max * MILLISECOND });
 
 async function prove(
-  rules: Partial<Rules>,
+  rules: Partial<RaftSafetyRules>,
   before: (cluster: SimCluster) => Promise<unknown> = async () => {},
 ): Promise<LivenessResult | undefined> {
   const { sim, cluster, play } = startTestCluster({

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
-import type { Rules } from '../../raft/core/rules.ts';
+import type { RaftSafetyRules } from '../../raft/core/rules.ts';
 import type { SimCluster } from '../cluster.ts';
-import { transferBoundNs, checkLeadershipTransfer } from './transfer.ts';
+import { leaderlessTimeBoundNs, checkLeadershipTransfer } from './transfer.ts';
 import { checkLivenessDuringReconfiguration } from './membership.ts';
 import type { Simulation } from '../simulation.ts';
 import { QUICK_RESTART_PROFILE } from '../testing/test-profile.ts';
@@ -11,7 +11,7 @@ import { startTestCluster } from '../testing/small-cluster.ts';
 /** Runs a liveness check and returns the cluster if it passes. */
 async function runCheck(
   what: (sim: Simulation, cluster: SimCluster) => Promise<void>,
-  { size, rules }: { readonly size: number; readonly rules?: Partial<Rules> },
+  { size, rules }: { readonly size: number; readonly rules?: Partial<RaftSafetyRules> },
 ): Promise<SimCluster> {
   const profile = QUICK_RESTART_PROFILE;
   const { sim, cluster, play } = startTestCluster({ size, profile, rules: rules ?? {} });
@@ -57,7 +57,7 @@ test('a leader that keeps appending while it leaves violates liveness-hand-over'
 
 test('there is no transfer bound if network and disk latency exceed the election timeout', () => {
   const sync = { minNs: 0, maxNs: SECOND };
-  expect(transferBoundNs(QUICK_RESTART_PROFILE)).toBeGreaterThan(0);
+  expect(leaderlessTimeBoundNs(QUICK_RESTART_PROFILE)).toBeGreaterThan(0);
   const slow = { ...QUICK_RESTART_PROFILE, disk: { ...QUICK_RESTART_PROFILE.disk, sync } };
-  expect(transferBoundNs(slow)).toBeUndefined();
+  expect(leaderlessTimeBoundNs(slow)).toBeUndefined();
 });

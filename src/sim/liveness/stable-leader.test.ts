@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { allVoters } from '../../raft/core/configuration.ts';
-import type { Rules } from '../../raft/core/rules.ts';
+import type { RaftSafetyRules } from '../../raft/core/rules.ts';
 import { logIndex } from '../../raft/core/types.ts';
 import { SimCluster } from '../cluster.ts';
 import { findQuorumLeader } from './liveness.ts';
@@ -15,7 +15,7 @@ import { QUICK_RESTART_PROFILE } from '../testing/test-profile.ts';
 import { startTestCluster } from '../testing/small-cluster.ts';
 
 async function runCheck(
-  rules: Partial<Rules>,
+  rules: Partial<RaftSafetyRules>,
   what: (sim: Simulation, cluster: SimCluster) => Promise<unknown>,
 ): Promise<SimCluster> {
   const { sim, cluster, play } = startTestCluster({
@@ -41,7 +41,7 @@ test('a leader stays in office while there are no faults (thesis §6.2)', async 
 
 test('a leader that steps down without cause violates liveness-steady', async () => {
   // A response can take longer than this limit.
-  const mustStepDown: Rules['mustStepDown'] = ({ nowNs, quorumHeardNs }) =>
+  const mustStepDown: RaftSafetyRules['mustStepDown'] = ({ nowNs, quorumHeardNs }) =>
     nowNs - quorumHeardNs >= 8 * MILLISECOND;
   const checking = runCheck({ mustStepDown }, async (sim, cluster) => {
     while (findQuorumLeader(cluster) === undefined) await sim.sleep(MILLISECOND);
@@ -71,7 +71,7 @@ test('the remaining quorum serves while the leader is down, and the leader is re
 });
 
 test('a commit or read rule that needs all nodes violates liveness-progress while one is down', async () => {
-  const leaderCommitIndex: Rules['leaderCommitIndex'] = ({
+  const leaderCommitIndex: RaftSafetyRules['leaderCommitIndex'] = ({
     configuration,
     matchIndex,
     commitIndex,
@@ -81,8 +81,11 @@ test('a commit or read rule that needs all nodes violates liveness-progress whil
       violation: { invariant: 'liveness-progress' },
     },
   );
-  const isReadConfirmed: Rules['isReadConfirmed'] = ({ configuration, round, acknowledgedRound }) =>
-    allVoters(configuration).every((voter) => acknowledgedRound(voter) >= round);
+  const isReadConfirmed: RaftSafetyRules['isReadConfirmed'] = ({
+    configuration,
+    round,
+    acknowledgedRound,
+  }) => allVoters(configuration).every((voter) => acknowledgedRound(voter) >= round);
   await expect(runCheck({ isReadConfirmed }, checkLivenessAfterLeaderKill)).rejects.toMatchObject({
     violation: { invariant: 'liveness-progress' },
   });

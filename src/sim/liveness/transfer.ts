@@ -4,7 +4,7 @@ import { isJoint } from '../../raft/core/configuration.ts';
 import type { NodeId } from '../../raft/core/types.ts';
 import type { SimCluster } from '../cluster.ts';
 import { findQuorumLeader, failWithViolation, describeNodes } from './liveness.ts';
-import { hasHealthyMajority } from '../faults/membership.ts';
+import { hasUndamagedDiskMajority } from '../faults/membership.ts';
 import type { SimProfile } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 import { guaranteesStableLeader } from './stable-leader.ts';
@@ -21,7 +21,7 @@ const TRANSFER_START_ELECTION_TIMEOUTS = 4;
  *
  * @returns undefined if a transfer may take as long as an election timeout
  */
-export function transferBoundNs(profile: SimProfile): number | undefined {
+export function leaderlessTimeBoundNs(profile: SimProfile): number | undefined {
   const { latency, turnNs, disk, driftPpmMax = 0, node } = profile;
   const { minNs } = node.nextElectionTimeout ?? node.electionTimeout;
   const timeoutNs = minNs / (1 + driftPpmMax / 1e6);
@@ -36,7 +36,7 @@ export function transferBoundNs(profile: SimProfile): number | undefined {
  */
 export async function checkLeadershipTransfer(sim: Simulation, cluster: SimCluster): Promise<void> {
   const { profile } = cluster;
-  const boundNs = transferBoundNs(profile);
+  const boundNs = leaderlessTimeBoundNs(profile);
   if (boundNs === undefined || !guaranteesStableLeader(profile)) return;
   const work = { isOver: false };
   const writers = Array.from({ length: WRITER_CLIENT_COUNT }, (_, i) =>
@@ -64,7 +64,7 @@ const leave: LeaderStepDownAction = (sim, cluster, leader) => {
   const { configuration, nodes, profile } = cluster;
   const staying = nodes.filter((node) => configuration.voters.includes(node) && node !== leader);
   const areUp = staying.every((node) => cluster.node(node).isServing);
-  if (isJoint(configuration) || !areUp || !hasHealthyMajority(cluster, staying)) return false;
+  if (isJoint(configuration) || !areUp || !hasUndamagedDiskMajority(cluster, staying)) return false;
   const deadlineNs = TRANSFER_START_ELECTION_TIMEOUTS * profile.node.electionTimeout.maxNs;
   const random = sim.forkRandom('hand over');
   void cluster.changeMembers(leader, staying, { deadlineNs, random });

@@ -15,10 +15,10 @@ const BACKOFF_RESET_UPTIME_NS = SECOND;
 const DIAL_TIMEOUT_NS = SECOND;
 const STALL_TIMEOUT_NS = 5 * SECOND;
 /** The longest time until a TCP retransmission discovers a half-open connection. */
-const RETRANSMIT_NS_MAX = SECOND;
+const HALF_OPEN_DETECTION_NS_MAX = SECOND;
 /** The longest time until a healed link has a working connection again. */
 export const RECONNECT_NS_MAX: number =
-  STALL_TIMEOUT_NS + RETRANSMIT_NS_MAX + DIAL_TIMEOUT_NS + 2 * RECONNECT_BACKOFF_NS.max;
+  STALL_TIMEOUT_NS + HALF_OPEN_DETECTION_NS_MAX + DIAL_TIMEOUT_NS + 2 * RECONNECT_BACKOFF_NS.max;
 
 /** The network's interface to a node. */
 export interface Endpoint {
@@ -106,7 +106,7 @@ export class Link {
   onReceiverRestarted(): void {
     for (const connection of this.#connections) {
       if (connection.isReceiving || !connection.hasUnacknowledgedBytes) continue;
-      const waitNs = this.#dials.integer(0, RETRANSMIT_NS_MAX);
+      const waitNs = this.#dials.integer(0, HALF_OPEN_DETECTION_NS_MAX);
       this.#options.sim.scheduleAfter(waitNs, () => this.#sendReset(connection));
     }
   }

@@ -5,7 +5,7 @@ import type { Random } from '../../lib/prng.ts';
  * Forwarded client requests and their responses are never duplicated, as the driver's `Network`
  * port guarantees.
  */
-export interface MessageFault {
+export interface MessageFaultRates {
   /** The three rates are per-message probabilities from 0 to 1. */
   readonly lossRate: number;
   readonly duplicateRate: number;
@@ -15,7 +15,7 @@ export interface MessageFault {
 }
 
 /** The faults drawn for one message. */
-export interface MessageOutcome {
+export interface DrawnMessageFaults {
   readonly isLost: boolean;
   /** The extra delay of the duplicate, or undefined if there is none. */
   readonly copyLateNs: number | undefined;
@@ -23,20 +23,24 @@ export interface MessageOutcome {
   readonly lateNs: number | undefined;
 }
 
-const NORMAL_DELIVERY: MessageOutcome = { isLost: false, copyLateNs: undefined, lateNs: undefined };
+const NORMAL_DELIVERY: DrawnMessageFaults = {
+  isLost: false,
+  copyLateNs: undefined,
+  lateNs: undefined,
+};
 
 /** The active message faults of one link, each with its own PRNG stream. */
 export class ActiveMessageFaults {
-  readonly #troubles = new Map<MessageFault, Random>();
+  readonly #troubles = new Map<MessageFaultRates, Random>();
 
   /** Returns a function that removes the fault. `random` must serve only this fault and link. */
-  addFault(trouble: MessageFault, random: Random): () => void {
+  addFault(trouble: MessageFaultRates, random: Random): () => void {
     const own = { ...trouble };
     this.#troubles.set(own, random);
     return () => void this.#troubles.delete(own);
   }
 
-  drawMessageOutcome(mayArriveTwice: boolean): MessageOutcome {
+  drawMessageOutcome(mayArriveTwice: boolean): DrawnMessageFaults {
     if (this.#troubles.size === 0) return NORMAL_DELIVERY;
     let fate = NORMAL_DELIVERY;
     for (const [{ lossRate, duplicateRate, reorderRate, lateNsMax }, random] of this.#troubles) {

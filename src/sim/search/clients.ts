@@ -2,14 +2,18 @@ import { workloads } from '../../../workloads/index.ts';
 import type { Client, Invocation } from '../../contracts/client.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import type { Workload } from '../../contracts/workload.ts';
-import { interpret } from '../../harness/interpreter/interpreter.ts';
-import { closedLoop, openLoop, type OperationPacer } from '../../harness/interpreter/pace.ts';
+import { runGeneratorOnClients } from '../../harness/interpreter/interpreter.ts';
+import {
+  createClosedLoopPacer,
+  createOpenLoopPacer,
+  type OperationPacer,
+} from '../../harness/interpreter/pace.ts';
 import type { ClientDependencies } from '../../harness/interpreter/ports.ts';
 import { defined } from '../../lib/assert.ts';
-import type { ClientRequestOptions } from '../client.ts';
+import type { ClientWorkloadOptions } from '../client.ts';
 import type { SimCluster } from '../cluster.ts';
 import type { Simulation } from '../simulation.ts';
-import type { ScenarioLoad, ScheduledOperation } from './scenario.ts';
+import type { ClientLoadSettings, ScheduledOperation } from './scenario.ts';
 import { LogicalClient } from '../../harness/interpreter/logical-client.ts';
 
 export interface RunningClients {
@@ -18,17 +22,17 @@ export interface RunningClients {
   readonly finalReads: () => readonly Invocation[];
 }
 
-export function clientOptionsFor(load: ScenarioLoad): ClientRequestOptions {
+export function clientOptionsFor(load: ClientLoadSettings): ClientWorkloadOptions {
   const { model, inSessions = false } = requireWorkload(load);
   const { leaseShare = 0 } = load;
   return { model, inSessions, leaseShare };
 }
 
-function requireWorkload({ workload }: ScenarioLoad): Workload {
+function requireWorkload({ workload }: ClientLoadSettings): Workload {
   return defined(workloads.get(workload), `there is no workload ${workload}`);
 }
 
-interface ClientsOptions {
+interface StartClientsOptions {
   readonly sim: Simulation;
   readonly cluster: SimCluster;
   readonly ports: ClientDependencies;
@@ -36,7 +40,10 @@ interface ClientsOptions {
   readonly ended: AbortSignal;
 }
 
-export function startClients(load: ScenarioLoad, options: ClientsOptions): RunningClients {
+export function startClients(
+  load: ClientLoadSettings,
+  options: StartClientsOptions,
+): RunningClients {
   const { sim, cluster, ports, ended } = options;
   const workload = requireWorkload(load);
   const { operations } = load;
@@ -60,7 +67,7 @@ export function startClients(load: ScenarioLoad, options: ClientsOptions): Runni
     },
     sim.forkRandom('workload'),
   );
-  const working = interpret({
+  const working = runGeneratorOnClients({
     ...ports,
     generator,
     pace: makeRequestPacer(sim, load),
@@ -73,13 +80,13 @@ export function startClients(load: ScenarioLoad, options: ClientsOptions): Runni
 
 function makeRequestPacer(
   sim: Simulation,
-  { ratePerSecond, thinkNs = 0 }: ScenarioLoad,
+  { ratePerSecond, thinkNs = 0 }: ClientLoadSettings,
 ): OperationPacer {
-  if (ratePerSecond !== null) return openLoop(sim, ratePerSecond);
-  if (thinkNs === 0) return closedLoop();
+  if (ratePerSecond !== null) return createOpenLoopPacer(sim, ratePerSecond);
+  if (thinkNs === 0) return createClosedLoopPacer();
   const random = sim.forkRandom('thinking');
   return {
-    ...closedLoop(),
+    ...createClosedLoopPacer(),
     async waitForNextStart(signal) {
       await sim.sleep(random.integer(0, 2 * thinkNs), signal);
       return undefined;
@@ -91,8 +98,8 @@ function makeRequestPacer(
 async function runScriptedOperation(
   { atNs, node, f, key, value }: ScheduledOperation,
   process: number,
-  kind: ClientRequestOptions,
-  { cluster, ports, ended }: ClientsOptions,
+  kind: ClientWorkloadOptions,
+  { cluster, ports, ended }: StartClientsOptions,
 ): Promise<void> {
   await ports.clock.sleep(atNs, ended);
   if (ended.aborted) return;

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import type { Scenario } from './scenario.ts';
-import { plantDefect, readCorpus, runCorpus, runScenario } from './index.ts';
+import { makeDefectOptions, readCorpus, runCorpus, runScenario } from './index.ts';
 
 const corpus = readCorpus();
 
@@ -17,7 +17,7 @@ test.each(corpus)('corpus scenario $name passes on the correct node', async (ent
 test.each(corpus.filter(({ defect }) => defect !== null))(
   'corpus scenario $name still fails with its planted bug',
   async ({ defect, finds, scenario }) => {
-    const { violation } = await runScenario(scenario, plantDefect(defect ?? undefined));
+    const { violation } = await runScenario(scenario, makeDefectOptions(defect ?? undefined));
     expect(violation?.invariant).toBe(finds);
   },
 );
@@ -28,7 +28,7 @@ test('every planted bug has a scenario in the corpus', () => {
 });
 
 test('a corpus run stops at the first failing entry or when its signal is aborted', async () => {
-  const run = (scenario: Scenario) => runScenario(scenario, plantDefect('vote-twice'));
+  const run = (scenario: Scenario) => runScenario(scenario, makeDefectOptions('vote-twice'));
   const { ran, failure } = await runCorpus({ entries: corpus, run });
   expect(failure?.entry).toBe(corpus[ran - 1]);
   expect(failure?.violation.invariant).toBe('vote-kept');

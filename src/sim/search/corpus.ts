@@ -4,7 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { z } from 'zod';
 import { DEFECTS } from '../../raft/defects/index.ts';
-import { INVARIANTS } from '../invariants/report.ts';
+import { INVARIANT_DESCRIPTIONS } from '../invariants/report.ts';
 import type { Violation } from '../violation.ts';
 import { runScenario, type ScenarioResult } from './run-scenario.ts';
 import type { Scenario } from './scenario.ts';
@@ -34,7 +34,7 @@ const entrySchema = z.strictObject({
   foundIn: z.string(),
   defect: z.enum([...DEFECTS.keys()]).nullable(),
   finds: z.enum([
-    ...Object.keys(INVARIANTS),
+    ...Object.keys(INVARIANT_DESCRIPTIONS),
     'linearizability',
     'liveness-leader',
     'liveness-progress',

@@ -3,10 +3,10 @@ import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
 import { nodeId } from '../../raft/core/types.ts';
-import { Trace } from '../trace/trace.ts';
+import { TraceWriter } from '../trace/trace.ts';
 import { digestRun, drawScenario, runSeed } from './index.ts';
 import { scenarioNodeNames } from './scenario.ts';
-import { traceOnThread } from './testing/traced-on-thread.ts';
+import { traceSeedInWorker } from './testing/traced-on-thread.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
 
@@ -113,7 +113,7 @@ test('a seed produces the same events and trace regardless of the order in which
     const trace: string[] = [];
     const { history, events, simulatedNs, violation, coverage } = await runSeed(seed, constraints, {
       observe: (sim) => [
-        new Trace({
+        new TraceWriter({
           nodes: scenarioNodeNames(drawScenario(seed, constraints)).map(nodeId),
           level: 'full',
           now: () => sim.now(),
@@ -133,13 +133,13 @@ const TRACED = { seed: '5', constraints: { simTimeNs: 15 * SECOND } };
 
 async function traceOf(yieldToEventLoop?: () => Promise<void>): Promise<string> {
   const lines: string[] = [];
-  const traces: Trace[] = [];
+  const traces: TraceWriter[] = [];
   const { violation } = await runSeed(TRACED.seed, TRACED.constraints, {
     yieldToEventLoop,
     observe: (sim) => {
       const nodes = scenarioNodeNames(drawScenario(TRACED.seed, TRACED.constraints)).map(nodeId);
       const sink = (line: string): void => void lines.push(line);
-      traces.push(new Trace({ nodes, level: 'full', now: () => sim.now(), sink }));
+      traces.push(new TraceWriter({ nodes, level: 'full', now: () => sim.now(), sink }));
       return traces;
     },
   });
@@ -166,6 +166,6 @@ test('a seed produces the same trace on worker threads as on the main thread', a
   const here = await traceOf();
   expect(here.length).toBeGreaterThan(100_000);
   const { seed, constraints } = TRACED;
-  const there = await Promise.all([1, 2].map(() => traceOnThread(seed, constraints)));
+  const there = await Promise.all([1, 2].map(() => traceSeedInWorker(seed, constraints)));
   expect(there.map((trace) => trace === here)).toEqual([true, true]);
 });

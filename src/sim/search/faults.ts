@@ -10,7 +10,7 @@ import { injectFault } from '../faults/faults.ts';
 import type { VictimSelector } from '../faults/victims.ts';
 import type { SimObserver } from '../observer.ts';
 import type { Simulation } from '../simulation.ts';
-import type { NemesisOrSimFault, FaultWithFixedVictims, ScheduledFault } from './scenario.ts';
+import type { NemesisOrSimFault, PinnedVictimsAndValue, ScheduledFault } from './scenario.ts';
 
 interface FaultRunOptions {
   readonly ended: AbortSignal;
@@ -139,7 +139,7 @@ async function injectScheduledFault(
   const resolved =
     what.pinned === undefined
       ? resolveFaultVictims(cluster, what, random)
-      : resolvePinnedFault(what.pinned);
+      : pinnedToResolvedFault(what.pinned);
   if (resolved === undefined || !namesOnlyExistingNodes(cluster.nodes, what.kind, resolved)) {
     return undefined;
   }
@@ -182,6 +182,6 @@ function resolveFaultVictims(
 }
 
 /** Converts fixed victims into a resolved fault that is independent of the leader. */
-export function resolvePinnedFault({ victims, value }: FaultWithFixedVictims): ResolvedFault {
+export function pinnedToResolvedFault({ victims, value }: PinnedVictimsAndValue): ResolvedFault {
   return { victims: victims.map(nodeId), leader: undefined, value };
 }

@@ -1,5 +1,5 @@
 export { readCorpus, runCorpus } from './corpus.ts';
-export { plantDefect, constrainForDefect } from './planted.ts';
+export { makeDefectOptions, constrainForDefect } from './planted.ts';
 export { runScenario, type ScenarioOptions, type ScenarioResult } from './run-scenario.ts';
 export { digestRun, runSeed } from './run-seed.ts';
 export { scenarioNodeNames, type Scenario } from './scenario.ts';
@@ -13,6 +13,6 @@ export {
   type SearchResult,
 } from './search.ts';
 export { shrink, SHRINK_BUDGET } from './shrink/shrink.ts';
-export type { ScheduleSize, ShrinkOptions, ShrinkResult } from './shrink/shrink.ts';
+export type { FailingRunSize, ShrinkOptions, ShrinkResult } from './shrink/shrink.ts';
 export { type ScenarioConstraints, drawScenario } from './swarm/swarm.ts';
 export { SIMULATED_WORKLOADS } from './workloads.ts';

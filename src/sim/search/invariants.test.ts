@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import type { SimFault } from '../faults/faults.ts';
-import { plantDefect } from './planted.ts';
+import { makeDefectOptions } from './planted.ts';
 import { runScenario } from './run-scenario.ts';
 import type { Scenario, ScheduledFault } from './scenario.ts';
 import { QUICK_RESTART_PROFILE } from '../testing/test-profile.ts';
@@ -31,7 +31,7 @@ function scenario(seed: string, faults: readonly ScheduledFault[]): Scenario {
 
 test('an invariant catches acknowledging before fsync although the client history is linearizable', async () => {
   const calm = scenario('1', []);
-  const defect = plantDefect('acknowledge-before-fsync');
+  const defect = makeDefectOptions('acknowledge-before-fsync');
   const { violation, verdict } = await runScenario(calm, defect);
   expect(violation).toMatchObject({
     invariant: 'acknowledgement-on-disk',
@@ -118,7 +118,7 @@ test.each([
   const [name, invariant, first, of] = row;
   for (let seed = first; seed < first + SEEDS_MAX; seed++) {
     const drawn = of(String(seed));
-    const { violation } = await runScenario(drawn, plantDefect(name));
+    const { violation } = await runScenario(drawn, makeDefectOptions(name));
     if (violation === undefined) continue;
     expect(violation.invariant, violation.sentence).toBe(invariant);
     const sound = await runScenario(drawn);

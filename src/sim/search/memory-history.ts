@@ -2,7 +2,7 @@ import type { HistoryEvent } from '../../../checker/index.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { Completion } from '../../contracts/client.ts';
 import type {
-  IntendedOperation,
+  OperationToInvoke,
   OperationRecorder,
   StartedOperation,
 } from '../../harness/interpreter/ports.ts';
@@ -16,7 +16,7 @@ export class MemoryHistory implements OperationRecorder {
     this.#clock = clock;
   }
 
-  invoke(operation: IntendedOperation): StartedOperation {
+  invoke(operation: OperationToInvoke): StartedOperation {
     const time = this.#clock.now();
     const { process, node, invocation } = operation;
     const { f, key, value } = invocation;

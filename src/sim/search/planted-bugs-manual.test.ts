@@ -6,10 +6,10 @@ import { defined } from '../../lib/assert.ts';
 import { nodeId } from '../../raft/core/types.ts';
 import type { Defect } from '../../raft/defects/defect.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
-import { Trace } from '../trace/trace.ts';
+import { TraceWriter } from '../trace/trace.ts';
 import { replaceBlock, formatMarkdownTable } from '../../dev/testing/markdown.ts';
 import { readCorpus } from './corpus.ts';
-import { plantDefect } from './planted.ts';
+import { makeDefectOptions } from './planted.ts';
 import { runScenario, type ScenarioResult } from './run-scenario.ts';
 import { scenarioNodeNames, type Scenario } from './scenario.ts';
 import { readScenarioFile } from './scenario-file.ts';
@@ -28,11 +28,11 @@ async function traced(
   const nodes = scenarioNodeNames(scenario).map(nodeId);
   const lines: string[] = [];
   const sink = (line: string): void => void lines.push(line);
-  const traces: Trace[] = [];
+  const traces: TraceWriter[] = [];
   const run = await runScenario(scenario, {
-    ...plantDefect(defect),
+    ...makeDefectOptions(defect),
     observe: (sim) => {
-      traces.push(new Trace({ nodes, level: 'story', now: () => sim.now(), sink }));
+      traces.push(new TraceWriter({ nodes, level: 'story', now: () => sim.now(), sink }));
       return traces;
     },
   });

@@ -9,7 +9,9 @@ import type { ScenarioConstraints } from './swarm/swarm.ts';
  *
  * @throws InvariantError if the bug does not exist
  */
-export function plantDefect(name: string | undefined): Pick<ScenarioOptions, 'rules' | 'planted'> {
+export function makeDefectOptions(
+  name: string | undefined,
+): Pick<ScenarioOptions, 'rules' | 'planted'> {
   if (name === undefined) return {};
   const defect = requireDefect(name);
   const { rules, stateRules } = rulesWithDefect(defect);

@@ -1,13 +1,13 @@
 // The worker thread that runs seeds. A simulated run is independent of the thread that runs it.
 import { MICROSECOND } from '../../lib/duration.ts';
-import { Host } from '../../lib/threads/host.ts';
-import { plantDefect } from './planted.ts';
+import { WorkerRequestServer } from '../../lib/threads/host.ts';
+import { makeDefectOptions } from './planted.ts';
 import type { SeedWorkerProtocol } from './pool.ts';
 import { summarizeRun, runSeed } from './run-seed.ts';
 
 const PROGRESS_INTERVAL_MS = 200;
 
-const host = new Host<SeedWorkerProtocol>();
+const host = new WorkerRequestServer<SeedWorkerProtocol>();
 host.serve(async ({ seed, constraints, defect }) => {
   const before = threadCpuTimeNs();
   let reportedMs = performance.now();
@@ -17,7 +17,7 @@ host.serve(async ({ seed, constraints, defect }) => {
     reportedMs = nowMs;
     host.reportProgress(simulatedNs);
   };
-  const run = await runSeed(seed, constraints, { ...plantDefect(defect), onProgress });
+  const run = await runSeed(seed, constraints, { ...makeDefectOptions(defect), onProgress });
   return summarizeRun(seed, run, threadCpuTimeNs() - before);
 });
 

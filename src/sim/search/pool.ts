@@ -1,8 +1,12 @@
 import { InvariantError } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { Thread, ThreadLostError, type ThreadProtocol } from '../../lib/threads/thread.ts';
-import type { SeedOutcome } from './run-seed.ts';
+import {
+  WorkerThreadClient,
+  ThreadLostError,
+  type ThreadProtocol,
+} from '../../lib/threads/thread.ts';
+import type { SeedRunSummary } from './run-seed.ts';
 import type { ScenarioConstraints } from './swarm/swarm.ts';
 
 /** The protocol of a worker thread that runs a seed and returns its outcome. */
@@ -13,7 +17,7 @@ export interface SeedWorkerProtocol extends ThreadProtocol {
     /** The name of the planted bug, if any. */
     readonly defect: string | undefined;
   };
-  readonly answer: SeedOutcome;
+  readonly answer: SeedRunSummary;
   /** The simulated time that the run has reached, in nanoseconds. */
   readonly progress: number;
 }
@@ -38,13 +42,13 @@ export interface SeedWorkerOptions {
 export class SeedWorker implements AsyncDisposable {
   readonly #options: SeedWorkerOptions;
   readonly #patienceNs: number;
-  readonly #thread: Thread<SeedWorkerProtocol>;
+  readonly #thread: WorkerThreadClient<SeedWorkerProtocol>;
 
   /** @param onProgress - called with the simulated time of the current run */
   constructor(options: SeedWorkerOptions, onProgress: (simulatedNs: number) => void) {
     this.#options = options;
     this.#patienceNs = options.patienceNs ?? WORKER_SILENCE_TIMEOUT_NS;
-    this.#thread = new Thread(options.program ?? WORKER_SCRIPT_URL, {
+    this.#thread = new WorkerThreadClient(options.program ?? WORKER_SCRIPT_URL, {
       name: 'simulate',
       heapMebibytesMax: HEAP_MEBIBYTES_MAX,
       onProgress: (simulatedNs) => {
@@ -60,7 +64,7 @@ export class SeedWorker implements AsyncDisposable {
    * @throws UserError (`infrastructure`, GONG-E158) if the thread dies or is stuck; InvariantError
    *   if the run throws anything but a violation
    */
-  async run(seed: string): Promise<SeedOutcome> {
+  async run(seed: string): Promise<SeedRunSummary> {
     const { constraints = {}, defect } = this.#options;
     try {
       return await this.#thread.request({ seed, constraints, defect }, this.#patienceNs);

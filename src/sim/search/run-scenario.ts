@@ -3,10 +3,10 @@ import type { ResolvedFault } from '../../contracts/nemesis.ts';
 import { readFromEveryNode } from '../../harness/interpreter/final-reads.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeConfiguration } from '../../raft/core/configuration.ts';
-import { PAPER_RULES, type Rules } from '../../raft/core/rules.ts';
+import { PAPER_RULES, type RaftSafetyRules } from '../../raft/core/rules.ts';
 import { nodeId, type NodeId } from '../../raft/core/types.ts';
 import { SimCluster } from '../cluster.ts';
-import type { PlantedBugs } from '../node.ts';
+import type { NonRaftPlantedBugs } from '../node.ts';
 import { checkLivenessAfterLeaderKill, checkStableLeader } from '../liveness/stable-leader.ts';
 import { type CoverageCounts, makeCoverageObserver } from '../coverage/coverage.ts';
 import { makeInvariantChecker } from '../invariants/invariants.ts';
@@ -25,7 +25,7 @@ import { startClients, clientOptionsFor } from './clients.ts';
 import { healAllFaults, injectAndHealFault } from './faults.ts';
 import { MemoryHistory } from './memory-history.ts';
 import { scenarioNodeNames, type Scenario, type ScheduledFault } from './scenario.ts';
-import { decideHistory, type HistoryVerdict } from './verdict.ts';
+import { checkHistoryLinearizability, type HistoryVerdict } from './verdict.ts';
 
 /** The invariant id reported for a non-linearizable client history. */
 export const LINEARIZABILITY_INVARIANT = 'linearizability';
@@ -36,8 +36,8 @@ const FIRST_LEADER_WAIT_ELECTION_TIMEOUTS = 20;
 const EVENTS_PER_SIMULATED_SECOND_MAX = 200_000;
 
 export interface ScenarioOptions {
-  readonly rules?: Rules;
-  readonly planted?: PlantedBugs;
+  readonly rules?: RaftSafetyRules;
+  readonly planted?: NonRaftPlantedBugs;
   readonly observers?: readonly SimObserver[];
   /** Creates further observers that need the simulation's clock. */
   readonly observe?: (sim: Simulation) => readonly SimObserver[];
@@ -106,7 +106,7 @@ export async function runScenario(
     liveness,
     ...(options.observers ?? []),
     ...(options.observe?.(sim) ?? []),
-    ...progressObservers(sim, options.onProgress),
+    ...makeProgressObservers(sim, options.onProgress),
   ];
   const cluster: SimCluster = new SimCluster(sim, {
     size: scenario.nodes,
@@ -143,7 +143,9 @@ export async function runScenario(
   }
   const { history, injected, clientsBeganNs } = context;
   const isDecided = broken === undefined && options.isHistoryDecided !== false && !hasLost();
-  const verdict = isDecided ? decideHistory(scenario.load.workload, history.events) : undefined;
+  const verdict = isDecided
+    ? checkHistoryLinearizability(scenario.load.workload, history.events)
+    : undefined;
   return {
     violation: broken ?? linearizabilityViolation(verdict, sim.now()),
     history: history.events,
@@ -173,7 +175,7 @@ function linearizabilityViolation(
 }
 
 /** Reports progress once per simulated second, without scheduling any event. */
-function progressObservers(
+function makeProgressObservers(
   sim: Simulation,
   listener: ScenarioOptions['onProgress'],
 ): readonly SimObserver[] {

@@ -9,7 +9,7 @@ import type { Scenario } from './scenario.ts';
 import { type ScenarioConstraints, drawScenario } from './swarm/swarm.ts';
 
 /** The full result of one seed, including the scenario that reproduces it. */
-export interface SeedRun extends ScenarioResult {
+export interface ScenarioWithResult extends ScenarioResult {
   readonly scenario: Scenario;
 }
 
@@ -18,13 +18,13 @@ export async function runSeed(
   seed: string,
   constraints: ScenarioConstraints = {},
   options: ScenarioOptions = {},
-): Promise<SeedRun> {
+): Promise<ScenarioWithResult> {
   const scenario = drawScenario(seed, constraints);
   return { scenario, ...(await runScenario(scenario, options)) };
 }
 
 /** The summary of one run that a search keeps. */
-export interface SeedOutcome {
+export interface SeedRunSummary {
   readonly seed: string;
   readonly violation: Violation | undefined;
   readonly simulatedNs: number;
@@ -40,7 +40,7 @@ export interface SeedOutcome {
   readonly digest: string;
 }
 
-export function summarizeRun(seed: string, run: ScenarioResult, cpuNs: number): SeedOutcome {
+export function summarizeRun(seed: string, run: ScenarioResult, cpuNs: number): SeedRunSummary {
   const { violation, simulatedNs, events, history, verdict } = run;
   return {
     seed,
@@ -64,7 +64,7 @@ export function digestRun(history: readonly HistoryEvent[], events: number): str
 }
 
 /** Hashes the digests of several runs, in order. */
-export function digestRuns(outcomes: readonly SeedOutcome[]): string {
+export function digestRuns(outcomes: readonly SeedRunSummary[]): string {
   const hash = createHash('sha256');
   for (const { seed, digest } of outcomes) hash.update(`${seed} ${digest}\n`);
   return hash.digest('hex').slice(0, 16);

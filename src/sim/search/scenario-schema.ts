@@ -5,7 +5,7 @@ import { plural } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { SimFault } from '../faults/faults.ts';
 import { PORT_CALLS } from '../node-ports.ts';
-import { namesOnlyExistingNodes, resolvePinnedFault } from './faults.ts';
+import { namesOnlyExistingNodes, pinnedToResolvedFault } from './faults.ts';
 import { type NemesisOrSimFault, scenarioNodeNames, type Scenario } from './scenario.ts';
 import { SIMULATED_WORKLOADS } from './workloads.ts';
 
@@ -238,7 +238,7 @@ function findFaultProblem(scenario: Scenario, what: NemesisOrSimFault): Validati
   if ((scenario.spares ?? 0) < sparesMin)
     return [`${name} needs ${plural(sparesMin, 'spare node')}`];
   if (pinned === undefined) return undefined;
-  const resolved = resolvePinnedFault(pinned);
+  const resolved = pinnedToResolvedFault(pinned);
   try {
     nemesis.links?.(resolved);
     nemesis.validateFault?.(resolved);

@@ -18,13 +18,13 @@ export type NemesisOrSimFault =
       readonly kind: string;
       readonly shape: string;
       /** Fixed victims. If absent, the shape chooses the victims at injection. */
-      readonly pinned?: FaultWithFixedVictims;
+      readonly pinned?: PinnedVictimsAndValue;
     }
   /** A simulator-only fault. */
   | { readonly type: 'sim'; readonly fault: SimFault };
 
 /** The fixed victims and value of a nemesis fault, as its shape once resolved them. */
-export interface FaultWithFixedVictims {
+export interface PinnedVictimsAndValue {
   readonly victims: readonly string[];
   readonly value: Json;
 }
@@ -40,7 +40,7 @@ export interface ScheduledOperation {
   readonly value: Json;
 }
 
-export interface ScenarioLoad {
+export interface ClientLoadSettings {
   readonly workload: string;
   readonly concurrency: number;
   readonly keyOps: number;
@@ -75,7 +75,7 @@ export interface Scenario {
   /** The simulated time for which clients and faults run. */
   readonly durationNs: number;
   readonly profile: SimProfile;
-  readonly load: ScenarioLoad;
+  readonly load: ClientLoadSettings;
   /** The faults, in any order. They may overlap. */
   readonly faults: readonly ScheduledFault[];
 }

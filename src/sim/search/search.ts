@@ -4,7 +4,7 @@ import { addCounts, type CoverageCounts, zeroCounts } from '../coverage/coverage
 import type { LivenessStats } from '../liveness/availability.ts';
 import type { Violation } from '../violation.ts';
 import { SeedWorker, type SeedWorkerOptions } from './pool.ts';
-import { digestRuns, type SeedOutcome } from './run-seed.ts';
+import { digestRuns, type SeedRunSummary } from './run-seed.ts';
 import type { Scenario } from './scenario.ts';
 import { drawScenario } from './swarm/swarm.ts';
 import { constrainForDefect } from './planted.ts';
@@ -55,7 +55,7 @@ export interface SearchResult {
   /** A hash of all runs in order, identical for any thread count and on every machine. */
   readonly digest: string;
   /** The outcome of each seed, in order. */
-  readonly outcomes: readonly SeedOutcome[];
+  readonly outcomes: readonly SeedRunSummary[];
 }
 
 /**
@@ -68,7 +68,7 @@ export interface SearchResult {
 export async function searchSeeds(options: SearchOptions): Promise<SearchResult> {
   const began = performance.now();
   const wallNs = (): number => Math.round((performance.now() - began) * MILLISECOND);
-  const search = new SeedSearch(options, wallNs);
+  const search = new SeedSearchCoordinator(options, wallNs);
   await using workers = new AsyncDisposableStack();
   const threads = Math.max(1, options.threads ?? availableParallelism());
   const working = Array.from({ length: threads }, async (_, number) => {
@@ -83,11 +83,11 @@ export async function searchSeeds(options: SearchOptions): Promise<SearchResult>
 
 interface FinishedSeed {
   readonly index: number;
-  readonly outcome: SeedOutcome;
+  readonly outcome: SeedRunSummary;
 }
 
 /** The shared state of a search, which hands out seeds to the workers. */
-class SeedSearch {
+class SeedSearchCoordinator {
   readonly #options: SearchOptions;
   readonly #wallNs: () => number;
   readonly #seeds: Iterator<string>;
@@ -150,7 +150,7 @@ class SeedSearch {
       .filter(({ index }) => index <= this.#failed)
       .toSorted((a, b) => a.index - b.index)
       .map(({ outcome }) => outcome);
-    const sum = (of: (outcome: SeedOutcome) => number): number =>
+    const sum = (of: (outcome: SeedRunSummary) => number): number =>
       counted.reduce((total, outcome) => total + of(outcome), 0);
     const coverage = zeroCounts();
     for (const outcome of counted) addCounts(coverage, outcome.coverage);

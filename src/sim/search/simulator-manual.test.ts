@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { INVARIANTS } from '../invariants/report.ts';
+import { INVARIANT_DESCRIPTIONS } from '../invariants/report.ts';
 import { replaceBlock, formatMarkdownTable } from '../../dev/testing/markdown.ts';
 
 const PAGE = join(import.meta.dirname, '../../../docs/raft/simulator.md');
@@ -9,7 +9,7 @@ const PAGE = join(import.meta.dirname, '../../../docs/raft/simulator.md');
 test('the invariant table in docs/raft/simulator.md matches the code (vitest -u updates it)', async () => {
   const invariants = formatMarkdownTable([
     ['invariant', 'what must hold', 'source'],
-    ...Object.entries(INVARIANTS).map(([name, { description, section }]) => [
+    ...Object.entries(INVARIANT_DESCRIPTIONS).map(([name, { description, section }]) => [
       `\`${name}\``,
       description,
       section,

@@ -4,7 +4,7 @@ import type {
   SearchResult,
   Scenario,
   ScenarioResult,
-  ScheduleSize,
+  FailingRunSize,
   ShrinkResult,
 } from './index.ts';
 import { formatDuration, formatTimestamp, SECOND } from '../../lib/duration.ts';
@@ -14,7 +14,7 @@ import type { Defect } from '../../raft/defects/index.ts';
 import type { LivenessStats } from '../liveness/availability.ts';
 import type { Violation } from '../violation.ts';
 import { countInvocations } from './memory-history.ts';
-import { measureScheduleSize } from './shrink/shrink.ts';
+import { measureFailingRunSize } from './shrink/shrink.ts';
 
 /** A failure and the paths of its files. A path is null if the file could not be written. */
 export interface FailureReport {
@@ -27,8 +27,8 @@ export interface FailureReport {
     | {
         readonly file: string;
         readonly again: string;
-        readonly before: ScheduleSize;
-        readonly after: ScheduleSize;
+        readonly before: FailingRunSize;
+        readonly after: FailingRunSize;
         readonly tried: number;
       }
     | undefined;
@@ -48,7 +48,9 @@ export function describeRun(
   traceFile: string | undefined,
 ): string {
   const { violation, verdict } = run;
-  const lines = [`${nameOf(name)}  ${describeSize(measureScheduleSize(scenario, run))} simulated`];
+  const lines = [
+    `${nameOf(name)}  ${formatRunSizeAndDuration(measureFailingRunSize(scenario, run))} simulated`,
+  ];
   if (traceFile !== undefined) lines.push(`trace  ${traceFile}`);
   if (violation === undefined) {
     const undecided = verdict?.undecided.length ?? 0;
@@ -76,8 +78,8 @@ export function describeFailure(report: FailureReport): string {
   ];
   if (shrunk !== undefined) {
     lines.push(
-      `shrunk    ${describeSize(shrunk.before)}`,
-      `       to ${describeSize(shrunk.after)}, in ${shrunk.tried} runs`,
+      `shrunk    ${formatRunSizeAndDuration(shrunk.before)}`,
+      `       to ${formatRunSizeAndDuration(shrunk.after)}, in ${shrunk.tried} runs`,
       `          ${shrunk.again}`,
     );
   }
@@ -87,9 +89,9 @@ export function describeFailure(report: FailureReport): string {
   return `${lines.join('\n')}\n`;
 }
 
-function describeSize(size: ScheduleSize): string {
+function formatRunSizeAndDuration(size: FailingRunSize): string {
   const { nodes, simulatedNs } = size;
-  return `${plural(nodes, 'node')}, ${formatScheduleSize(size)}, ${formatDuration(simulatedNs)}`;
+  return `${plural(nodes, 'node')}, ${formatFaultOpEventCounts(size)}, ${formatDuration(simulatedNs)}`;
 }
 
 /** The most counter names to print. The JSON output lists all of them. */
@@ -147,7 +149,7 @@ export function describeSearch(
 }
 
 /** The result of searching for one planted bug. */
-export interface DefectRow {
+export interface DefectSearchSummary {
   readonly defect: string;
   readonly source: string;
   readonly clientSees: string;
@@ -160,15 +162,15 @@ export interface DefectRow {
   readonly simulatedNs: number;
   readonly wallNs: number;
   /** The size of the failing run before and after shrinking. Null if it was not shrunk. */
-  readonly before: ScheduleSize | null;
-  readonly after: ScheduleSize | null;
+  readonly before: FailingRunSize | null;
+  readonly after: FailingRunSize | null;
 }
 
-export function defectRow(
+export function summarizeDefectSearch(
   defect: Defect,
   searched: DefectSearchResult,
   shrunk: ShrinkResult | undefined,
-): DefectRow {
+): DefectSearchSummary {
   const { found, seeds, simulatedNs, wallNs } = searched;
   return {
     defect: defect.name,
@@ -186,12 +188,12 @@ export function defectRow(
 }
 
 /** Formats a size as `2 faults, 5 operations, 318 events`. */
-function formatScheduleSize({ faults, operations, events }: ScheduleSize): string {
+function formatFaultOpEventCounts({ faults, operations, events }: FailingRunSize): string {
   return `${plural(faults, 'fault')}, ${plural(operations, 'operation')}, ${plural(events, 'event')}`;
 }
 
 /** Formats a table of the planted bugs, with the invariant that found each and the search cost. */
-export function defectsTable(found: readonly DefectRow[]): string {
+export function formatDefectsTable(found: readonly DefectSearchSummary[]): string {
   const rows = [
     ['DEFECT', 'FOUND BY', 'SEED', 'SEEDS', 'SIMULATED', 'WALL', 'SHRUNK TO', 'SOURCE'],
     ...found.map((one) => [
@@ -201,7 +203,7 @@ export function defectsTable(found: readonly DefectRow[]): string {
       String(one.seeds),
       formatDuration(one.simulatedNs),
       formatDuration(one.wallNs),
-      one.after === null ? '-' : formatScheduleSize(one.after),
+      one.after === null ? '-' : formatFaultOpEventCounts(one.after),
       one.source,
     ]),
   ];
@@ -233,7 +235,7 @@ export interface FailureJson extends Omit<FailureReport, 'shrunk'> {
   readonly shrunk: FailureReport['shrunk'] | null;
 }
 
-export function searchJson(
+export function buildSearchJson(
   result: SearchResult,
   zero: readonly string[],
   report: FailureReport | undefined,
@@ -296,7 +298,7 @@ function seedAndScheduleFields(name: SeedOrSchedule): Pick<RunJson, 'seed' | 'sc
     : { seed: null, schedule: name.schedule };
 }
 
-export function runJson(
+export function buildRunJson(
   name: SeedOrSchedule,
   run: ScenarioResult,
   report: FailureReport | undefined,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { HistoryEvent, Json } from '../../../checker/index.ts';
 import { InvariantError } from '../../lib/assert.ts';
-import { decideHistory } from './verdict.ts';
+import { checkHistoryLinearizability } from './verdict.ts';
 
 /** Creates a sequential history from `[f, key, value]` triples, with one process per operation. */
 function sequential(operations: readonly (readonly [string, string, Json])[]): HistoryEvent[] {
@@ -21,7 +21,7 @@ test('a simulated history is checked per key, and the first non-linearizable key
     ['write', 'b', 1],
     ['read', 'a', 1],
   ]);
-  expect(decideHistory('rw-register', legal)).toMatchObject({
+  expect(checkHistoryLinearizability('rw-register', legal)).toMatchObject({
     valid: true,
     keys: 2,
     operations: 3,
@@ -32,7 +32,7 @@ test('a simulated history is checked per key, and the first non-linearizable key
     ['write', 'b', 2],
     ['read', 'b', 1],
   ]);
-  const { valid, illegal } = decideHistory('rw-register', stale);
+  const { valid, illegal } = checkHistoryLinearizability('rw-register', stale);
   expect(valid).toBe(false);
   expect(illegal).toMatchObject({ key: 'b', sentence: expect.stringContaining('read') as unknown });
 });
@@ -46,12 +46,18 @@ test('a key that exceeds the work budget is reported as undecided', () => {
       Math.floor(i / 2) % 3,
     ]),
   );
-  expect(decideHistory('register', long, 0)).toMatchObject({ valid: 'unknown', undecided: ['k'] });
-  expect(decideHistory('register', long)).toMatchObject({ valid: true, undecided: [] });
+  expect(checkHistoryLinearizability('register', long, 0)).toMatchObject({
+    valid: 'unknown',
+    undecided: ['k'],
+  });
+  expect(checkHistoryLinearizability('register', long)).toMatchObject({
+    valid: true,
+    undecided: [],
+  });
 });
 
 test('a malformed simulated history throws an invariant error', () => {
   const [first, second] = sequential([['write', 'a', 1]]);
   if (first === undefined || second === undefined) throw new Error('one operation has two events');
-  expect(() => decideHistory('register', [second, first])).toThrow(InvariantError);
+  expect(() => checkHistoryLinearizability('register', [second, first])).toThrow(InvariantError);
 });

@@ -22,7 +22,7 @@ export interface HistoryVerdict {
 }
 
 /** The work budget per key, in deadline checks of a few thousand search steps each. */
-const WORK_BUDGET_PER_KEY = 400;
+const DEADLINE_CHECKS_PER_KEY_MAX = 400;
 const MEMORY_BYTES_MAX = 256 * 1024 * 1024;
 
 /**
@@ -32,10 +32,10 @@ const MEMORY_BYTES_MAX = 256 * 1024 * 1024;
  * @param deadlineChecksMax - overrides the budget in tests
  * @throws InvariantError if the history is malformed
  */
-export function decideHistory(
+export function checkHistoryLinearizability(
   workload: string,
   events: readonly HistoryEvent[],
-  deadlineChecksMax: number = WORK_BUDGET_PER_KEY,
+  deadlineChecksMax: number = DEADLINE_CHECKS_PER_KEY_MAX,
 ): HistoryVerdict {
   const paired = pair(events);
   if (!paired.ok) throw new InvariantError(`the history is malformed: ${paired.error.message}`);

@@ -1,5 +1,5 @@
 import type { Workload } from '../../contracts/workload.ts';
-import { SUPPORTED_FUNCTIONS } from '../../raft/client/calls.ts';
+import { SUPPORTED_OPERATION_NAMES } from '../../raft/client/calls.ts';
 import { workloads } from '../../../workloads/index.ts';
 
 /**
@@ -9,6 +9,7 @@ import { workloads } from '../../../workloads/index.ts';
 export const SIMULATED_WORKLOADS: ReadonlyMap<string, Workload> = new Map(
   [...workloads].filter(
     ([, { functions, isolationBy }]) =>
-      isolationBy !== 'dependencies' && functions.every((f) => SUPPORTED_FUNCTIONS.includes(f)),
+      isolationBy !== 'dependencies' &&
+      functions.every((f) => SUPPORTED_OPERATION_NAMES.includes(f)),
   ),
 );

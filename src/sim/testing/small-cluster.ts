@@ -1,4 +1,4 @@
-import { PAPER_RULES, type Rules } from '../../raft/core/rules.ts';
+import { PAPER_RULES, type RaftSafetyRules } from '../../raft/core/rules.ts';
 import type { Disk } from '../../raft/driver/ports.ts';
 import { SimCluster } from '../cluster.ts';
 import type { EnvironmentEvent, SimObserver } from '../observer.ts';
@@ -32,7 +32,7 @@ export function startTestCluster(
     readonly size?: number;
     readonly spares?: number;
     readonly profile?: Partial<SimProfile>;
-    readonly rules?: Partial<Rules>;
+    readonly rules?: Partial<RaftSafetyRules>;
     readonly wrapDisk?: (disk: Disk) => Disk;
     readonly observers?: readonly SimObserver[];
   } = {},

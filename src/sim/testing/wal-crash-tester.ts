@@ -102,7 +102,7 @@ export class WalCrashTester {
   /** Removes a random segment other than the last. Returns false if there is only one. */
   async removeRandomSegment(): Promise<boolean> {
     this.#crash = { at: 'end' };
-    const handle = this.fixture.disk.openHandle();
+    const handle = this.fixture.disk.attachNewProcess();
     return this.fixture.runUntilDone(async () => {
       const names = (await handle.list()).filter((name) => parseSegmentName(name) !== undefined);
       if (names.length < 2) return false;
@@ -114,7 +114,7 @@ export class WalCrashTester {
 
   #openWal(onFailure: (error: unknown) => void = () => {}): ReturnType<typeof Wal.open> {
     this.#isDown = false;
-    return Wal.open(this.fixture.disk.openHandle(), {
+    return Wal.open(this.fixture.disk.attachNewProcess(), {
       identity: WAL_NODE_IDENTITY,
       fsync: 'always',
       salt: 7,
@@ -335,7 +335,7 @@ function stateAfterRecords(
 }
 
 /** Returns whether recovery rejects the disk as damaged. */
-export async function isRecoveryRejected(tester: WalCrashTester): Promise<boolean> {
+export async function doesRecoveryDetectDamage(tester: WalCrashTester): Promise<boolean> {
   try {
     await tester.recoverAndCheck();
     return false;

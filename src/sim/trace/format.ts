@@ -14,7 +14,7 @@ import type { Configuration } from '../../raft/core/configuration.ts';
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
 import { decodePeerMessage } from '../../raft/driver/peer-message.ts';
 import type { StoreResponse, Request } from '../../raft/driver/requests.ts';
-import type { Datum } from '../../raft/kv/datum.ts';
+import type { JsonResponseValue } from '../../raft/kv/datum.ts';
 import type { Command } from '../../raft/kv/commands.ts';
 import { decodeStamped } from '../../raft/kv/stamped-command.ts';
 import type { SnapshotEvent } from '../../raft/driver/ports.ts';
@@ -34,7 +34,7 @@ export function formatIndexRange(from: number, to: number): string {
 }
 
 /** Formats entry positions, grouped by term: `5@2 6..7@3`. */
-export function formatPositions(entries: readonly Entry[]): string {
+export function formatEntryRangesByTerm(entries: readonly Entry[]): string {
   const runs: { from: number; to: number; term: number }[] = [];
   for (const { index, term } of entries) {
     const last = runs.at(-1);
@@ -46,7 +46,7 @@ export function formatPositions(entries: readonly Entry[]): string {
 
 /** Formats entries as `5@3 put r0=1, 6@3 noop`, or only their positions if there are many. */
 export function formatEntries(entries: readonly Entry[]): string {
-  if (entries.length > ENTRIES_LISTED_MAX) return formatPositions(entries);
+  if (entries.length > ENTRIES_LISTED_MAX) return formatEntryRangesByTerm(entries);
   return entries.map((entry) => `${formatPosition(entry)} ${formatEntryContent(entry)}`).join(', ');
 }
 
@@ -143,7 +143,7 @@ export function formatResponse(what: StoreResponse, isRead: boolean): string {
   }
 }
 
-function formatValue(value: Datum): string {
+function formatValue(value: JsonResponseValue): string {
   if (value === null) return 'absent';
   return typeof value === 'string' ? value : JSON.stringify(value);
 }

@@ -13,7 +13,7 @@ import {
   formatIndexRange,
   formatNodeNames,
   formatPosition,
-  formatPositions,
+  formatEntryRangesByTerm,
   formatRaftMessage,
   formatReadIndexResponse,
   formatTransferOutcome,
@@ -40,7 +40,12 @@ const ROLE_LETTERS: Readonly<Record<Role, string>> = {
 };
 
 /** Formats a node's lane: `L3 12/14` leads term 3 with commit index 12 and last index 14. */
-export function formatLane({ role, term, commitIndex, lastIndex }: TracedNodeState): string {
+export function formatRoleTermAndIndexes({
+  role,
+  term,
+  commitIndex,
+  lastIndex,
+}: TracedNodeState): string {
   return `${ROLE_LETTERS[role]}${term} ${commitIndex}/${lastIndex}`;
 }
 
@@ -108,10 +113,10 @@ function describeLogChanges(
     }
     // A follower's entries are already shown in the message that delivered them.
     descriptions.push(
-      `appends ${role === 'leader' ? formatEntries(entries) : formatPositions(entries)}`,
+      `appends ${role === 'leader' ? formatEntries(entries) : formatEntryRangesByTerm(entries)}`,
     );
   }
-  if (committed.length > 0) descriptions.push(`commits ${formatPositions(committed)}`);
+  if (committed.length > 0) descriptions.push(`commits ${formatEntryRangesByTerm(committed)}`);
   return descriptions;
 }
 

@@ -5,7 +5,7 @@ import { PAPER_RULES } from '../../raft/core/rules.ts';
 import { nodeId } from '../../raft/core/types.ts';
 import { SimCluster } from '../cluster.ts';
 import { Simulation } from '../simulation.ts';
-import { Trace, type TraceLevel } from './trace.ts';
+import { TraceWriter, type TraceLevel } from './trace.ts';
 import { TEST_PROFILE } from '../testing/test-profile.ts';
 
 /**
@@ -25,7 +25,7 @@ async function runTraced(
   const nodes = Array.from({ length: size }, (_, i) => nodeId(`n${i + 1}`));
   const sink = (line: string): void => void lines.push(line);
   const traces =
-    level === undefined ? [] : [new Trace({ nodes, level, now: () => sim.now(), sink })];
+    level === undefined ? [] : [new TraceWriter({ nodes, level, now: () => sim.now(), sink })];
   const cluster = new SimCluster(sim, {
     size,
     profile: TEST_PROFILE,
@@ -90,7 +90,7 @@ test('a trace of five nodes fits 160 ASCII columns and has no trailing spaces', 
 
 test('a trace ends with the violated invariant and its source', () => {
   const lines: string[] = [];
-  const trace = new Trace({
+  const trace = new TraceWriter({
     nodes: [nodeId('n1'), nodeId('n2')],
     level: 'story',
     now: () => 1_500_000_000,
@@ -115,7 +115,7 @@ test('each trace line is written at the simulated time of its event', async () =
     times.push({ writtenNs: sim.now(), line });
   };
   const nodes = [nodeId('n1')];
-  const trace = new Trace({ nodes, level: 'full', now: () => sim.now(), sink });
+  const trace = new TraceWriter({ nodes, level: 'full', now: () => sim.now(), sink });
   const cluster = new SimCluster(sim, {
     size: 1,
     profile: TEST_PROFILE,

@@ -2,14 +2,14 @@ import type { RestoredState } from '../../raft/core/core.ts';
 import type { Entry, HardState, Input, NodeId, Ready } from '../../raft/core/types.ts';
 import { decodePeerMessage } from '../../raft/driver/peer-message.ts';
 import type { ApplyOutcome } from '../../raft/kv/state-machine.ts';
-import type { ChangeResponse, MembershipChange } from '../../raft/driver/membership.ts';
+import type { MembershipChangeResponse, MembershipChange } from '../../raft/driver/membership.ts';
 import type { StoreResponse, Request } from '../../raft/driver/requests.ts';
 import type { SnapshotEvent } from '../../raft/driver/ports.ts';
 import type { WalRecords } from '../../raft/driver/wal.ts';
 import type { EnvironmentEvent, Incarnation, SimObserver, StopReason } from '../observer.ts';
 import { TraceLaneLayout } from './lanes.ts';
 import {
-  formatLane,
+  formatRoleTermAndIndexes,
   describeStepEffects,
   didInputCauseEffects,
   isShownInBriefTrace,
@@ -22,7 +22,7 @@ import {
   formatHardState,
   formatPeerMessage,
   formatPosition,
-  formatPositions,
+  formatEntryRangesByTerm,
   formatRaftInput,
   formatRequest,
   formatResponse,
@@ -94,7 +94,7 @@ interface NodeLaneState {
  * Writes the events of a simulated cluster as lines of text. The same run always gives the same
  * bytes. docs/raft/simulator.md describes the format.
  */
-export class Trace implements SimObserver {
+export class TraceWriter implements SimObserver {
   readonly #options: TraceOptions;
   readonly #lanes: TraceLaneLayout;
   readonly #nodes = new Map<NodeId, NodeLaneState>();
@@ -126,11 +126,11 @@ export class Trace implements SimObserver {
       isRead: new Map(),
     });
     this.#lanes.setNodeState(node, 'up');
-    const log = entries.length === 0 ? 'empty log' : `log ${formatPositions(entries)}`;
+    const log = entries.length === 0 ? 'empty log' : `log ${formatEntryRangesByTerm(entries)}`;
     const torn = tornBytes === 0 ? [] : [`truncates a torn WAL tail of ${tornBytes} bytes`];
     this.#writeLine(node, [
       number === 1 ? 'STARTS:' : `RESTARTS (incarnation ${number}):`,
-      ...formatList([formatHardState(hardState), log, ...torn]),
+      ...formatItemsWithCounts([formatHardState(hardState), log, ...torn]),
     ]);
   }
 
@@ -160,9 +160,9 @@ export class Trace implements SimObserver {
       );
     const arrow = causes.length > 0 && did.length > 0 ? ['=>'] : [];
     this.#writeLine(node, [
-      ...formatList(causes.map(formatRaftInput)),
+      ...formatItemsWithCounts(causes.map(formatRaftInput)),
       ...arrow,
-      ...formatList(did),
+      ...formatItemsWithCounts(did),
     ]);
   }
 
@@ -217,7 +217,11 @@ export class Trace implements SimObserver {
     this.#writeLine(node, [`client asks #${number} members ${voters.join(' ')}`]);
   }
 
-  onMembershipResponse({ node }: Incarnation, number: number, answer: ChangeResponse): void {
+  onMembershipResponse(
+    { node }: Incarnation,
+    number: number,
+    answer: MembershipChangeResponse,
+  ): void {
     const text =
       answer.type === 'ok' ? `ok (index ${answer.index})` : `${answer.type}: ${answer.error}`;
     this.#writeLine(node, [`answers #${number} ${text}`]);
@@ -232,7 +236,7 @@ export class Trace implements SimObserver {
     );
     this.#writeLine(node, [
       details.length === 0 ? `* ${label}` : `* ${label}:`,
-      ...formatList(details),
+      ...formatItemsWithCounts(details),
     ]);
   }
 
@@ -246,7 +250,7 @@ export class Trace implements SimObserver {
   #writeLine(node: NodeId | undefined, parts: readonly string[], mark?: string): void {
     const { now, sink } = this.#options;
     const known = node === undefined ? undefined : this.#nodes.get(node)?.known;
-    const shown = mark ?? (known === undefined ? undefined : formatLane(known));
+    const shown = mark ?? (known === undefined ? undefined : formatRoleTermAndIndexes(known));
     for (const line of this.#lanes.formatLines(now(), { node, cell: shown }, parts)) sink(line);
   }
 }
@@ -260,12 +264,12 @@ function summarizeRecords(records: readonly WalRecords[]): string[] {
   return [
     ...(hard === undefined ? [] : [formatHardState(hard)]),
     ...bases.map((base) => `log starting after ${formatPosition(base)}`),
-    ...(entries.length === 0 ? [] : [formatPositions(entries)]),
+    ...(entries.length === 0 ? [] : [formatEntryRangesByTerm(entries)]),
   ];
 }
 
 /** Formats items as `a; b (3 times); c`, in parts that are not wrapped. */
-function formatList(items: readonly string[]): string[] {
+function formatItemsWithCounts(items: readonly string[]): string[] {
   const counts = new Map<string, number>();
   for (const item of items) counts.set(item, (counts.get(item) ?? 0) + 1);
   return [...counts].map(([item, count], i) => {

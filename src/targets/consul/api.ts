@@ -58,7 +58,7 @@ export class ConsulApi {
     const error = response?.Errors?.[0]?.What;
     if (typeof error === 'string') return { type: 'rolled-back', error };
     const results = response?.Results;
-    if (reply.status !== 200 || results === undefined) return unexpectedResponse(reply.body);
+    if (reply.status !== 200 || results === undefined) return unparsableResponseFailure(reply.body);
     return { type: 'committed', results: Array.isArray(results) ? results : [] };
   }
 
@@ -88,7 +88,7 @@ export function keyPath(key: string): string {
 }
 
 /** An unparsable response leaves the outcome unknown. */
-export function unexpectedResponse(body: string): ApiFailure {
+export function unparsableResponseFailure(body: string): ApiFailure {
   return { type: 'unknown', error: `unexpected response: ${body.slice(0, 200)}` };
 }
 

@@ -1,16 +1,20 @@
-import type { Client, Served } from '../../contracts/client.ts';
+import type { Client, ServedByMetadata } from '../../contracts/client.ts';
 import type { ConnectOptions, HttpRequest } from '../../contracts/target.ts';
 import { type Call, toStoreCall } from '../../raft/client/calls.ts';
 import { type AttemptOutcome, outcomeToCompletion } from '../../raft/client/session-client.ts';
 import { Connection } from '../http/connection.ts';
 import { unsupportedOperationError } from '../unsupported-operation.ts';
-import { ConsulApi, okResult, keyPath, unexpectedResponse } from './api.ts';
+import { ConsulApi, okResult, keyPath, unparsableResponseFailure } from './api.ts';
 import { ConsulLocks } from './locks.ts';
 
 type CasCommand = Extract<Extract<Call, { type: 'command' }>['command'], { type: 'cas' }>;
 
 export const SUPPORTED_MODELS: readonly string[] = ['register', 'cas-register', 'lease-lock'];
-const UNSUPPORTED_ERROR_FIELDS = { target: 'consul', code: 'GONG-E404', models: SUPPORTED_MODELS };
+const UNSUPPORTED_OP_ERROR_CONTEXT = {
+  target: 'consul',
+  code: 'GONG-E404',
+  models: SUPPORTED_MODELS,
+};
 
 const CAS_CONFLICT_OUTCOME: AttemptOutcome = {
   type: 'refused',
@@ -37,7 +41,7 @@ export function connectTo(
     const entry = await api.readEntry(key, readMode, endMs);
     if ('error' in entry) return entry;
     const name = readMode === 'stale' ? server.nameOf() : undefined;
-    const served: Served = name === undefined ? {} : { servedBy: name };
+    const served: ServedByMetadata = name === undefined ? {} : { servedBy: name };
     return { type: 'ok', value: entry.value, applied: true, served };
   }
 
@@ -59,7 +63,7 @@ export function connectTo(
       const call = toStoreCall(model, invocation);
       const attempted = call && performCall(call, performance.now() + deadlineNs / 1e6);
       if (attempted === undefined)
-        throw unsupportedOperationError(invocation, model, UNSUPPORTED_ERROR_FIELDS);
+        throw unsupportedOperationError(invocation, model, UNSUPPORTED_OP_ERROR_CONTEXT);
       return outcomeToCompletion(model, invocation, await attempted);
     },
     [Symbol.asyncDispose]: () => connection[Symbol.asyncDispose](),
@@ -70,7 +74,9 @@ export function connectTo(
 async function sendWrite(api: ConsulApi, request: HttpRequest, endMs: number) {
   const response = await api.send(request, endMs);
   if (response.type !== 'answer') return response;
-  return response.body.trim() === 'true' ? okResult(true) : unexpectedResponse(response.body);
+  return response.body.trim() === 'true'
+    ? okResult(true)
+    : unparsableResponseFailure(response.body);
 }
 
 /**
@@ -95,7 +101,7 @@ async function compareAndSet(
   if (response.type !== 'answer') return response;
   const body = response.body.trim();
   if (body === 'true') return okResult(true);
-  return body === 'false' ? CAS_CONFLICT_OUTCOME : unexpectedResponse(response.body);
+  return body === 'false' ? CAS_CONFLICT_OUTCOME : unparsableResponseFailure(response.body);
 }
 
 /**

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { nodeId } from '../../contracts/names.ts';
 import type { LaunchRequest } from '../../contracts/target.ts';
 import { makeConsulTarget } from './index.ts';
-import { consulLaunchSpec, type ConsulLaunch } from './launch.ts';
+import { consulLaunchSpec, type ConsulWrapperConfig } from './launch.ts';
 
 const [n1, n2] = [nodeId('n1'), nodeId('n2')];
 const REQUEST: LaunchRequest = {
@@ -47,7 +47,7 @@ test('with link proxies, the relay identifies each Consul node by its listen add
     proxy: 'socks5://n1:gong@127.0.0.1:7110',
     hosts: { n1: '192.0.2.1', n2: '192.0.2.2' },
   };
-  const wrapperArgument = (request: LaunchRequest): ConsulLaunch =>
+  const wrapperArgument = (request: LaunchRequest): ConsulWrapperConfig =>
     JSON.parse(launch(request).args[1] ?? '');
   const one = wrapperArgument({ ...REQUEST, common });
   const other = wrapperArgument({

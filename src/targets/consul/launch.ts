@@ -10,7 +10,7 @@ import { consulSettings } from './settings.ts';
 const VERSION_TIMEOUT_MS = 30_000;
 
 /** The argument of `wrapper.ts`. */
-export interface ConsulLaunch extends WrappedProgram {
+export interface ConsulWrapperConfig extends WrappedProgram {
   readonly relay: RelayConfig;
 }
 
@@ -49,7 +49,7 @@ export function consulLaunchSpec(
   const announced = announcedAddress(request.node);
   const listens = sourceAddress(request.node);
   const others = peers.map(({ id }) => gossipAddress(announcedAddress(id)));
-  const launch: ConsulLaunch = {
+  const launch: ConsulWrapperConfig = {
     command,
     args: [...buildArgs(request, { listens, announced, others }), ...versionArgs],
     env,

@@ -2,7 +2,13 @@ import type { Call } from '../../raft/client/calls.ts';
 import type { AttemptOutcome } from '../../raft/client/session-client.ts';
 import { TTL_MS_MAX } from '../../raft/kv/limits.ts';
 import { tryParseJson } from '../responses.ts';
-import { type ApiResult, type ConsulApi, okResult, keyPath, unexpectedResponse } from './api.ts';
+import {
+  type ApiResult,
+  type ConsulApi,
+  okResult,
+  keyPath,
+  unparsableResponseFailure,
+} from './api.ts';
 
 type Command = Extract<Call, { type: 'command' }>['command'];
 type LockCommand = Extract<Command, { type: 'acquire' | 'renew' | 'release' }>;
@@ -62,7 +68,8 @@ export class ConsulLocks {
     const result = await this.#api.runTransaction([lock], endMs);
     if (result.type === 'committed') {
       const token = result.results[0]?.KV?.LockIndex;
-      if (typeof token !== 'number') return unexpectedResponse(JSON.stringify(result.results));
+      if (typeof token !== 'number')
+        return unparsableResponseFailure(JSON.stringify(result.results));
       return { type: 'ok', value: token, applied: true, served: {} };
     }
     if (result.type !== 'rolled-back') return result;
@@ -98,7 +105,7 @@ export class ConsulLocks {
     if (response.type !== 'answer') return response;
     const sessions = tryParseJson(response.body) as { readonly TTL?: unknown }[] | undefined;
     const ttl = sessions?.[0]?.TTL;
-    if (typeof ttl !== 'string') return unexpectedResponse(response.body);
+    if (typeof ttl !== 'string') return unparsableResponseFailure(response.body);
     if ((ttl === '') === ttlMs >= TTL_MS_MAX) return okResult(true);
     // The lock is unchanged.
     return {
@@ -112,7 +119,7 @@ export class ConsulLocks {
     const response = await this.#sendPut(path, endMs);
     if (response.type !== 'answer') return response;
     const isReleased = tryParseJson(response.body);
-    if (typeof isReleased !== 'boolean') return unexpectedResponse(response.body);
+    if (typeof isReleased !== 'boolean') return unparsableResponseFailure(response.body);
     if (isReleased) await this.#destroySession(session, endMs);
     return okResult(isReleased);
   }

@@ -1,4 +1,4 @@
-import { integer } from '../../lib/setting-forms.ts';
+import { integerParser } from '../../lib/setting-forms.ts';
 import { defineSettings, type SettingsParser } from '../define-settings.ts';
 
 export const consulSettings: SettingsParser<{ readonly raftMultiplier: number }> = defineSettings(
@@ -6,7 +6,7 @@ export const consulSettings: SettingsParser<{ readonly raftMultiplier: number }>
   'GONG-E403',
   {
     raftMultiplier: {
-      type: integer(1, 10),
+      type: integerParser(1, 10),
       default: '1',
       help: 'the factor that scales all Raft timeouts',
       format: String,

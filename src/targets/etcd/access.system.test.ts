@@ -9,9 +9,9 @@ import type { Json } from '../../../checker/index.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { certificateFile } from '../../raft/node/testing/identities.ts';
 import { freePort } from '../../raft/node/testing/ports.ts';
-import { present } from '../../dev/testing/present.ts';
+import { isTestDependencyAvailable } from '../../dev/testing/present.ts';
 import { type EtcdCredentials, anonymousCredentials, readCredentials } from './access.ts';
-import { Gateway } from './gateway.ts';
+import { JsonGatewayClient } from './gateway.ts';
 import { makeEtcdTarget } from './index.ts';
 import { parseSettings } from './settings.ts';
 
@@ -61,7 +61,7 @@ async function enableAuthentication(
   url: string,
   access: EtcdCredentials = anonymousCredentials(),
 ): Promise<void> {
-  await using gateway = new Gateway(url, access);
+  await using gateway = new JsonGatewayClient(url, access);
   const send = async (what: string, body: object): Promise<void> => {
     const result = await gateway.send(`/v3/auth/${what}`, body, 20 * SECOND);
     expect(result).toMatchObject({ type: 'answer' });
@@ -85,101 +85,118 @@ const refusal = (why: string) =>
     why: expect.stringContaining(why) as unknown,
   }) as Error;
 
-describe.runIf(await present('etcd'))('an etcd cluster with authentication', () => {
-  test('a cluster with users serves valid credentials, and the probe explains each rejection', async () => {
-    const { url, restart } = await startEtcd('http');
-    await enableAuthentication(url);
-    const probe = (settings: Readonly<Record<string, string>>) =>
-      targetWith(settings).probe(url, 20 * SECOND);
-    await expect(probe({})).rejects.toThrow(refusal('requires a user'));
-    const passwordFile = path.join(temporaryDirectory(), 'password');
-    const as = (name: string, password = PASSWORD) => {
-      writeFileSync(passwordFile, `${password}\n`);
-      return { 'etcd.user': name, 'etcd.passwordFile': passwordFile };
-    };
-    await expect(probe(as('root', 'wrong'))).rejects.toThrow(refusal('password is wrong'));
-    await expect(probe(as('guest'))).rejects.toThrow(refusal('permission'));
+describe.runIf(await isTestDependencyAvailable('etcd'))(
+  'an etcd cluster with authentication',
+  () => {
+    test('a cluster with users serves valid credentials, and the probe explains each rejection', async () => {
+      const { url, restart } = await startEtcd('http');
+      await enableAuthentication(url);
+      const probe = (settings: Readonly<Record<string, string>>) =>
+        targetWith(settings).probe(url, 20 * SECOND);
+      await expect(probe({})).rejects.toThrow(refusal('requires a user'));
+      const passwordFile = path.join(temporaryDirectory(), 'password');
+      const as = (name: string, password = PASSWORD) => {
+        writeFileSync(passwordFile, `${password}\n`);
+        return { 'etcd.user': name, 'etcd.passwordFile': passwordFile };
+      };
+      await expect(probe(as('root', 'wrong'))).rejects.toThrow(refusal('password is wrong'));
+      await expect(probe(as('guest'))).rejects.toThrow(refusal('permission'));
 
-    const target = targetWith(as('root'));
-    expect(await target.probe(url, 20 * SECOND)).toMatchObject({ role: 'leader' });
-    const options = { readMode: 'linearizable', model: 'append-list', inSessions: false };
-    await using client = target.connect(url, options);
-    const send = (f: string, value: Json) => client.invoke({ f, key: 'k', value }, 20 * SECOND);
-    expect(await send('append', 1)).toMatchObject({ type: 'ok' });
-    expect(await send('watch', null)).toMatchObject({ type: 'ok', value: [1] });
-    // A restarted member may have forgotten its auth tokens.
-    await restart();
-    await vi.waitFor(async () => {
-      expect(await send('watch', null)).toMatchObject({ type: 'ok', value: [1] });
-    }, WAIT);
-  });
-
-  test('a cluster with client TLS serves a valid certificate, and the probe explains each rejection', async () => {
-    const { url } = await startEtcd('https', [
-      '--client-cert-auth',
-      `--cert-file=${certificateFile('n1.pem')}`,
-      `--key-file=${certificateFile('n1.key')}`,
-      `--trusted-ca-file=${certificateFile('ca.pem')}`,
-    ]);
-    const cacert = { 'etcd.cacert': certificateFile('ca.pem') };
-    const own = {
-      ...cacert,
-      'etcd.cert': certificateFile('client.pem'),
-      'etcd.key': certificateFile('client.key'),
-    };
-    const target = targetWith(own);
-    await vi.waitFor(async () => {
+      const target = targetWith(as('root'));
       expect(await target.probe(url, 20 * SECOND)).toMatchObject({ role: 'leader' });
-    }, WAIT);
-    const options = { readMode: 'linearizable', model: 'register', inSessions: false };
-    await using client = target.connect(url, options);
-    const written = await client.invoke({ f: 'write', key: 'k', value: 1 }, 20 * SECOND);
-    expect(written).toMatchObject({ type: 'ok' });
-
-    const plain = await target.probe(url.replace('https', 'http'), 20 * SECOND);
-    expect(plain).toMatchObject({ failure: expect.stringContaining('https://') as unknown });
-
-    const probe = (settings: Readonly<Record<string, string>>) =>
-      targetWith(settings).probe(url, 20 * SECOND);
-    await expect(probe({})).rejects.toThrow(refusal('is not trusted'));
-    await expect(probe(cacert)).rejects.toThrow(refusal('requires a client certificate'));
-    // The gateway would use the certificate's common name as the user name.
-    vi.stubEnv('ETCDCTL_PASSWORD', PASSWORD);
-    onTestFinished(() => void vi.unstubAllEnvs());
-    await enableAuthentication(url, readCredentials(parseSettings(own)));
-    const both = probe({ ...own, 'etcd.user': 'root' });
-    await expect(both).rejects.toThrow(refusal('common name'));
-  });
-
-  test('the etcd password appears neither in the output nor in the run directory', async () => {
-    const { url } = await startEtcd('http');
-    await enableAuthentication(url);
-    const directory = temporaryDirectory();
-    const entryPoint = path.resolve(import.meta.dirname, '../../cli/gong.mjs');
-    const flags = ['--target', 'etcd', '--endpoints', url, '--duration', '2s', '--nemesis', 'none'];
-    const gong = spawn(process.execPath, [entryPoint, 'run', ...flags, '--set', 'etcd.user=root'], {
-      cwd: directory,
-      env: { ...process.env, ETCDCTL_PASSWORD: PASSWORD },
-      stdio: ['ignore', 'pipe', 'pipe'],
+      const options = { readMode: 'linearizable', model: 'append-list', inSessions: false };
+      await using client = target.connect(url, options);
+      const send = (f: string, value: Json) => client.invoke({ f, key: 'k', value }, 20 * SECOND);
+      expect(await send('append', 1)).toMatchObject({ type: 'ok' });
+      expect(await send('watch', null)).toMatchObject({ type: 'ok', value: [1] });
+      // A restarted member may have forgotten its auth tokens.
+      await restart();
+      await vi.waitFor(async () => {
+        expect(await send('watch', null)).toMatchObject({ type: 'ok', value: [1] });
+      }, WAIT);
     });
-    onTestFinished(() => void gong.kill('SIGKILL'));
-    let output = '';
-    for (const stream of [gong.stdout, gong.stderr]) stream.on('data', (text) => (output += text));
-    await once(gong, 'close');
-    expect(output).toContain('LINEARIZABLE');
-    expect(output).not.toContain(PASSWORD);
-    const files = readdirSync(path.join(directory, 'results'), {
-      recursive: true,
-      withFileTypes: true,
-    }).filter((entry) => entry.isFile());
-    expect(files.map(({ name }) => name)).toContain('manifest.json');
-    for (const { name, parentPath } of files) {
-      const bytes = readFileSync(path.join(parentPath, name));
-      const text = String(name.endsWith('.gz') ? gunzipSync(bytes) : bytes);
-      expect(text.includes(PASSWORD), name).toBe(false);
-    }
-  });
-});
+
+    test('a cluster with client TLS serves a valid certificate, and the probe explains each rejection', async () => {
+      const { url } = await startEtcd('https', [
+        '--client-cert-auth',
+        `--cert-file=${certificateFile('n1.pem')}`,
+        `--key-file=${certificateFile('n1.key')}`,
+        `--trusted-ca-file=${certificateFile('ca.pem')}`,
+      ]);
+      const cacert = { 'etcd.cacert': certificateFile('ca.pem') };
+      const own = {
+        ...cacert,
+        'etcd.cert': certificateFile('client.pem'),
+        'etcd.key': certificateFile('client.key'),
+      };
+      const target = targetWith(own);
+      await vi.waitFor(async () => {
+        expect(await target.probe(url, 20 * SECOND)).toMatchObject({ role: 'leader' });
+      }, WAIT);
+      const options = { readMode: 'linearizable', model: 'register', inSessions: false };
+      await using client = target.connect(url, options);
+      const written = await client.invoke({ f: 'write', key: 'k', value: 1 }, 20 * SECOND);
+      expect(written).toMatchObject({ type: 'ok' });
+
+      const plain = await target.probe(url.replace('https', 'http'), 20 * SECOND);
+      expect(plain).toMatchObject({ failure: expect.stringContaining('https://') as unknown });
+
+      const probe = (settings: Readonly<Record<string, string>>) =>
+        targetWith(settings).probe(url, 20 * SECOND);
+      await expect(probe({})).rejects.toThrow(refusal('is not trusted'));
+      await expect(probe(cacert)).rejects.toThrow(refusal('requires a client certificate'));
+      // The gateway would use the certificate's common name as the user name.
+      vi.stubEnv('ETCDCTL_PASSWORD', PASSWORD);
+      onTestFinished(() => void vi.unstubAllEnvs());
+      await enableAuthentication(url, readCredentials(parseSettings(own)));
+      const both = probe({ ...own, 'etcd.user': 'root' });
+      await expect(both).rejects.toThrow(refusal('common name'));
+    });
+
+    test('the etcd password appears neither in the output nor in the run directory', async () => {
+      const { url } = await startEtcd('http');
+      await enableAuthentication(url);
+      const directory = temporaryDirectory();
+      const entryPoint = path.resolve(import.meta.dirname, '../../cli/gong.mjs');
+      const flags = [
+        '--target',
+        'etcd',
+        '--endpoints',
+        url,
+        '--duration',
+        '2s',
+        '--nemesis',
+        'none',
+      ];
+      const gong = spawn(
+        process.execPath,
+        [entryPoint, 'run', ...flags, '--set', 'etcd.user=root'],
+        {
+          cwd: directory,
+          env: { ...process.env, ETCDCTL_PASSWORD: PASSWORD },
+          stdio: ['ignore', 'pipe', 'pipe'],
+        },
+      );
+      onTestFinished(() => void gong.kill('SIGKILL'));
+      let output = '';
+      for (const stream of [gong.stdout, gong.stderr])
+        stream.on('data', (text) => (output += text));
+      await once(gong, 'close');
+      expect(output).toContain('LINEARIZABLE');
+      expect(output).not.toContain(PASSWORD);
+      const files = readdirSync(path.join(directory, 'results'), {
+        recursive: true,
+        withFileTypes: true,
+      }).filter((entry) => entry.isFile());
+      expect(files.map(({ name }) => name)).toContain('manifest.json');
+      for (const { name, parentPath } of files) {
+        const bytes = readFileSync(path.join(parentPath, name));
+        const text = String(name.endsWith('.gz') ? gunzipSync(bytes) : bytes);
+        expect(text.includes(PASSWORD), name).toBe(false);
+      }
+    });
+  },
+);
 
 test.each([
   [{ 'etcd.user': 'root:secret' }, 'GONG-E227'],

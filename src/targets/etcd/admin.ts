@@ -2,15 +2,18 @@ import type { AdminOutcome } from '../../contracts/cluster.ts';
 import { nodeId } from '../../contracts/names.ts';
 import type { TargetAdmin } from '../../contracts/target.ts';
 import { assertNever } from '../../lib/assert.ts';
-import { Gateway, type GatewayResult, asObjects } from './gateway.ts';
-import type { LaunchedNodes, MemberNames } from './members.ts';
+import { JsonGatewayClient, type GatewayResult, asObjects } from './gateway.ts';
+import type { LaunchedNodeUrls, MemberIdNameMap } from './members.ts';
 import { type JoinInvitation, JOIN_INVITATION_PATH } from './standby.ts';
 
 /** Implements membership changes and leadership transfers for etcd. */
-export function etcdAdmin(names: MemberNames, nodes: LaunchedNodes): Required<TargetAdmin> {
+export function makeEtcdAdmin(
+  names: MemberIdNameMap,
+  nodes: LaunchedNodeUrls,
+): Required<TargetAdmin> {
   return {
     async members(url, timeoutNs) {
-      await using gateway = new Gateway(url);
+      await using gateway = new JsonGatewayClient(url);
       const members = await listMembers(gateway, nodes, timeoutNs);
       if (members === undefined) return undefined;
       const voters = members.filter(({ hasStarted }) => hasStarted).map(({ name }) => nodeId(name));
@@ -19,7 +22,7 @@ export function etcdAdmin(names: MemberNames, nodes: LaunchedNodes): Required<Ta
 
     // etcd changes one member at a time, so each call makes one step and the caller repeats it.
     async changeMembers(url, voters, timeoutNs) {
-      await using gateway = new Gateway(url);
+      await using gateway = new JsonGatewayClient(url);
       const members = await listMembers(gateway, nodes, timeoutNs);
       if (members === undefined)
         return { type: 'refused', error: 'the node did not return the member list' };
@@ -28,14 +31,14 @@ export function etcdAdmin(names: MemberNames, nodes: LaunchedNodes): Required<Ta
         case 'add': {
           const peerURLs = [nodes.peerUrls.get(step.name)];
           const added = await gateway.send('/v3/cluster/member/add', { peerURLs }, timeoutNs);
-          return intermediateStepOutcome(added, `${step.name} was added but has not started`);
+          return toUnfinishedChangeOutcome(added, `${step.name} was added but has not started`);
         }
         case 'invite':
           return await inviteStandbyNode(step.member, members, { nodes, timeoutNs });
         case 'remove': {
           const { id: ID, name } = step.member;
           const removed = await gateway.send('/v3/cluster/member/remove', { ID }, timeoutNs);
-          return intermediateStepOutcome(removed, `${name} was removed`);
+          return toUnfinishedChangeOutcome(removed, `${name} was removed`);
         }
         case 'none':
           return { type: 'done' };
@@ -45,7 +48,7 @@ export function etcdAdmin(names: MemberNames, nodes: LaunchedNodes): Required<Ta
     },
 
     async transferLeadership(url, to, timeoutNs) {
-      await using gateway = new Gateway(url);
+      await using gateway = new JsonGatewayClient(url);
       // Refresh the ids, because a member that was removed and added again has a new one.
       await names.loadMemberList(gateway, timeoutNs);
       const targetID = names.idOf(to);
@@ -68,8 +71,8 @@ interface Member {
 }
 
 async function listMembers(
-  gateway: Gateway,
-  nodes: LaunchedNodes,
+  gateway: JsonGatewayClient,
+  nodes: LaunchedNodeUrls,
   timeoutNs: number,
 ): Promise<readonly Member[] | undefined> {
   const result = await gateway.send('/v3/cluster/member/list', {}, timeoutNs);
@@ -103,7 +106,7 @@ function nextMembershipStep(members: readonly Member[], voters: readonly string[
 async function inviteStandbyNode(
   { id, name }: Member,
   members: readonly Member[],
-  { nodes, timeoutNs }: { readonly nodes: LaunchedNodes; readonly timeoutNs: number },
+  { nodes, timeoutNs }: { readonly nodes: LaunchedNodeUrls; readonly timeoutNs: number },
 ): Promise<AdminOutcome> {
   const url = nodes.standbyUrls.get(name);
   if (url === undefined)
@@ -112,13 +115,13 @@ async function inviteStandbyNode(
     id,
     members: members.map((member) => `${member.name}=${member.peerUrl}`).join(','),
   };
-  await using gateway = new Gateway(url);
+  await using gateway = new JsonGatewayClient(url);
   const result = await gateway.send(JOIN_INVITATION_PATH, invitation, timeoutNs);
   const why = result.type === 'answer' ? '' : `: ${result.error}`;
   return { type: 'unknown', error: `${name} was added but has not started${why}` };
 }
 
 /** Reports a successful step as `unknown`, because further steps may be needed. */
-function intermediateStepOutcome(result: GatewayResult, progress: string): AdminOutcome {
+function toUnfinishedChangeOutcome(result: GatewayResult, progress: string): AdminOutcome {
   return result.type === 'answer' ? { type: 'unknown', error: progress } : result;
 }

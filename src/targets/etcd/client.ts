@@ -1,13 +1,13 @@
-import type { Client, Served, Completion } from '../../contracts/client.ts';
+import type { Client, ServedByMetadata, Completion } from '../../contracts/client.ts';
 import type { ConnectOptions } from '../../contracts/target.ts';
 import { toStoreCall } from '../../raft/client/calls.ts';
 import { type AttemptOutcome, outcomeToCompletion } from '../../raft/client/session-client.ts';
 import { unsupportedOperationError } from '../unsupported-operation.ts';
 import type { JsonObject } from '../responses.ts';
 import type { EtcdCredentials } from './access.ts';
-import { Gateway, asNumber, asObjects } from './gateway.ts';
+import { JsonGatewayClient, asNumber, asObjects } from './gateway.ts';
 import { KubernetesClient } from './kubernetes/client.ts';
-import { headerOf, type MemberNames } from './members.ts';
+import { headerOf, type MemberIdNameMap } from './members.ts';
 import {
   type GatewayRequest,
   SUPPORTED_MODELS,
@@ -18,16 +18,20 @@ import { Watcher } from './watcher.ts';
 
 /** The maximum number of lists that a client watches at once. Each needs a connection. */
 const WATCHERS_MAX = 8;
-const UNSUPPORTED_ERROR_FIELDS = { target: 'etcd', code: 'GONG-E228', models: SUPPORTED_MODELS };
+const UNSUPPORTED_OP_ERROR_CONTEXT = {
+  target: 'etcd',
+  code: 'GONG-E228',
+  models: SUPPORTED_MODELS,
+};
 
 export function connectTo(
   url: string,
   { readMode, model }: ConnectOptions,
-  { names, access }: { readonly names: MemberNames; readonly access: EtcdCredentials },
+  { names, access }: { readonly names: MemberIdNameMap; readonly access: EtcdCredentials },
 ): Client {
-  const gateway = new Gateway(url, access);
+  const gateway = new JsonGatewayClient(url, access);
   const isSerializable = readMode === 'serializable';
-  const served = (response: JsonObject): Served => parseRespondingNode(response, names);
+  const served = (response: JsonObject): ServedByMetadata => parseRespondingNode(response, names);
   if (model === 'kubernetes') {
     return new KubernetesClient({ url, access, gateway, isSerializable, served });
   }
@@ -73,7 +77,8 @@ export function connectTo(
       if (f === 'watch') return readWatchedList(key, deadlineNs);
       const call = toStoreCall(model, invocation);
       const request = call && toGatewayRequest(model, call, { isSerializable });
-      if (!request) throw unsupportedOperationError(invocation, model, UNSUPPORTED_ERROR_FIELDS);
+      if (!request)
+        throw unsupportedOperationError(invocation, model, UNSUPPORTED_OP_ERROR_CONTEXT);
       const outcome = await sendGatewayRequest(gateway, request, deadlineNs, served);
       return outcomeToCompletion(model, invocation, outcome);
     },
@@ -85,10 +90,10 @@ export function connectTo(
 }
 
 async function sendGatewayRequest(
-  gateway: Gateway,
+  gateway: JsonGatewayClient,
   request: GatewayRequest,
   deadlineNs: number,
-  served: (response: JsonObject) => Served,
+  served: (response: JsonObject) => ServedByMetadata,
 ): Promise<AttemptOutcome> {
   const { path, leaseSeconds, body, parseResponse } = request;
   let lease: string | undefined;
@@ -115,7 +120,7 @@ async function sendGatewayRequest(
 }
 
 /** Reads the responding node, its term and the store's revision from a response header. */
-function parseRespondingNode(response: JsonObject, names: MemberNames): Served {
+function parseRespondingNode(response: JsonObject, names: MemberIdNameMap): ServedByMetadata {
   const header = headerOf(response);
   const name = names.nameOf(header['member_id']);
   const term = asNumber(header['raft_term']);

@@ -19,7 +19,7 @@ export interface GatewayFailure {
  * A client for one node's JSON gateway. It connects lazily, sends one request at a time and never
  * retries. The gateway does not retry a request that etcd may have started either.
  */
-export class Gateway implements AsyncDisposable {
+export class JsonGatewayClient implements AsyncDisposable {
   readonly #url: string;
   readonly #access: EtcdCredentials;
   readonly #connection: Connection;

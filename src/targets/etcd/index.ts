@@ -8,7 +8,7 @@ import type {
   ProbeFailure,
   Target,
 } from '../../contracts/target.ts';
-import { debianVersions } from '../install/versions.ts';
+import { makeDebianVersionProvider } from '../install/versions.ts';
 import { toStoreCall } from '../../raft/client/calls.ts';
 import { readMetric } from '../http/metrics.ts';
 import {
@@ -17,11 +17,17 @@ import {
   readCredentials,
   explainAccessError,
 } from './access.ts';
-import { etcdAdmin } from './admin.ts';
+import { makeEtcdAdmin } from './admin.ts';
 import { connectTo } from './client.ts';
-import { Gateway, type GatewayFailure, type GatewayResult, asNumber, toBase64 } from './gateway.ts';
-import { etcdLaunchSpec, requireEtcd } from './launch.ts';
-import { headerOf, LaunchedNodes, MemberNames } from './members.ts';
+import {
+  JsonGatewayClient,
+  type GatewayFailure,
+  type GatewayResult,
+  asNumber,
+  toBase64,
+} from './gateway.ts';
+import { etcdLaunchSpec, resolveEtcdEnvironment } from './launch.ts';
+import { headerOf, LaunchedNodeUrls, MemberIdNameMap } from './members.ts';
 import { SUPPORTED_FUNCTIONS, SUPPORTED_MODELS, toGatewayRequest } from './requests.ts';
 import { parseSettings, resolveSettings } from './settings.ts';
 import { STANDBY_STATUS_FIELD } from './standby.ts';
@@ -47,8 +53,8 @@ export type EtcdTarget = Target & LaunchableTarget;
 
 /** Creates the target for etcd 3.4 and later, which uses the JSON gateway of the v3 API. */
 export function makeEtcdTarget(): EtcdTarget {
-  const names = new MemberNames();
-  const nodes = new LaunchedNodes();
+  const names = new MemberIdNameMap();
+  const nodes = new LaunchedNodeUrls();
   const admitted = new Set<string>();
   let access = anonymousCredentials();
   return {
@@ -61,12 +67,12 @@ export function makeEtcdTarget(): EtcdTarget {
     promises: ({ readMode, model }) =>
       promisedConsistency(model === 'lease-lock' ? 'linearizable' : readMode),
     launch(request) {
-      const found = requireEtcd(request.version);
+      const found = resolveEtcdEnvironment(request.version);
       const spec = etcdLaunchSpec(request, { nodes, wrapper: [process.execPath, WRAPPER_PATH] });
       return { ...spec, env: { ...spec.env, ...found } };
     },
     versions: {
-      ...debianVersions('etcd'),
+      ...makeDebianVersionProvider('etcd'),
       whyNoDowngrade: 'an etcd 3.4.23 member refuses to start in a cluster whose version is 3.5',
     },
     container: {
@@ -83,7 +89,7 @@ export function makeEtcdTarget(): EtcdTarget {
     electionTimeoutNsMax: (settings) => 2 * parseSettings(settings).electionTimeoutNs,
     probe: (url, timeoutNs) =>
       probeMemberStatus(url, timeoutNs, { names, nodes, access, admitted }),
-    admin: etcdAdmin(names, nodes),
+    admin: makeEtcdAdmin(names, nodes),
     connect: (url, options) => connectTo(url, options, { names, access }),
     requests: {
       // A prepared request cannot carry a login or a client certificate.
@@ -131,8 +137,8 @@ function promisedConsistency(readMode: string): ConsistencyPromise {
 }
 
 interface ProbeContext {
-  readonly names: MemberNames;
-  readonly nodes: LaunchedNodes;
+  readonly names: MemberIdNameMap;
+  readonly nodes: LaunchedNodeUrls;
   readonly access: EtcdCredentials;
   /** The URLs of nodes that have accepted Gong's credentials. */
   readonly admitted: Set<string>;
@@ -149,7 +155,7 @@ async function probeMemberStatus(
   timeoutNs: number,
   { names, nodes, access, admitted }: ProbeContext,
 ): Promise<NodeStatus | ProbeFailure | undefined> {
-  await using gateway = new Gateway(url, access);
+  await using gateway = new JsonGatewayClient(url, access);
   const mustCheckAccess = nodes.peerUrls.size === 0 && !admitted.has(url);
   const requireAccess = (result: GatewayResult): void => {
     const refusal =

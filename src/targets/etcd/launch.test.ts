@@ -4,11 +4,11 @@ import type { LaunchRequest } from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { makeEtcdTarget } from './index.ts';
 import { etcdLaunchSpec } from './launch.ts';
-import { LaunchedNodes } from './members.ts';
+import { LaunchedNodeUrls } from './members.ts';
 
 const [n1, n2] = ['n1', 'n2'].map(nodeId) as [LaunchRequest['node'], LaunchRequest['node']];
 const nodeOf = (request: LaunchRequest) =>
-  etcdLaunchSpec(request, { nodes: new LaunchedNodes(), wrapper: ['node', 'wrapper.ts'] });
+  etcdLaunchSpec(request, { nodes: new LaunchedNodeUrls(), wrapper: ['node', 'wrapper.ts'] });
 const REQUEST: LaunchRequest = {
   node: n1,
   clusterId: 'c',

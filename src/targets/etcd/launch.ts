@@ -5,13 +5,13 @@ import { usageError } from '../../lib/failure-message.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { findInCatalog } from '../install/catalog.ts';
 import { findProgram } from '../install/find.ts';
-import type { LaunchedNodes } from './members.ts';
+import type { LaunchedNodeUrls } from './members.ts';
 import { AUTH_SETTING_NAMES, parseSettings } from './settings.ts';
-import type { EtcdLaunch } from './standby.ts';
+import type { EtcdWrapperConfig } from './standby.ts';
 
 export interface EtcdNodeOptions {
   /** The registry in which the node's peer URL is recorded. */
-  readonly nodes: LaunchedNodes;
+  readonly nodes: LaunchedNodeUrls;
   /** The command that runs `wrapper.ts`. */
   readonly wrapper: readonly [command: string, program: string];
 }
@@ -58,7 +58,7 @@ export function etcdLaunchSpec(
     const founding = toFlags({ 'initial-cluster': founders, 'initial-cluster-state': 'new' });
     return { command: 'etcd', args: [...flags, ...founding], env };
   }
-  const launch: EtcdLaunch = {
+  const launch: EtcdWrapperConfig = {
     name: node,
     dataDir,
     host,
@@ -101,7 +101,7 @@ function proxyEnvironment(proxy: string): Readonly<Record<string, string>> {
  *
  * @throws UserError GONG-E225 when etcd is not installed
  */
-export function requireEtcd(version?: string): Readonly<Record<string, string>> {
+export function resolveEtcdEnvironment(version?: string): Readonly<Record<string, string>> {
   const program = findInCatalog('etcd', version);
   const found = program === undefined ? undefined : findProgram(program);
   if (found?.isFetched === true) {

@@ -1,8 +1,8 @@
 import type { JsonObject } from '../responses.ts';
-import { asObject, type Gateway, asObjects } from './gateway.ts';
+import { asObject, type JsonGatewayClient, asObjects } from './gateway.ts';
 
 /** The URLs of launched nodes by name. etcd's member list omits non-members. */
-export class LaunchedNodes {
+export class LaunchedNodeUrls {
   /** The advertised URLs, by which etcd identifies a member that has not started. */
   readonly peerUrls: Map<string, string> = new Map();
   /** The client URLs at which nodes were seen in standby. */
@@ -10,7 +10,7 @@ export class LaunchedNodes {
 }
 
 /** Maps etcd's numeric member ids to the node names that histories use. */
-export class MemberNames {
+export class MemberIdNameMap {
   readonly #names = new Map<string, string>();
 
   /** Returns undefined until the member list has been loaded. */
@@ -24,7 +24,7 @@ export class MemberNames {
   }
 
   /** Loads the member list from one node. A stale list is fine, because names never change. */
-  async loadMemberList(gateway: Gateway, timeoutNs: number): Promise<void> {
+  async loadMemberList(gateway: JsonGatewayClient, timeoutNs: number): Promise<void> {
     const result = await gateway.send('/v3/cluster/member/list', {}, timeoutNs);
     if (result.type !== 'answer') return;
     for (const { ID: id, name } of asObjects(result.response['members'])) {

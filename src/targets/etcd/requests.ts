@@ -148,11 +148,11 @@ function commandRequest(
       };
     case 'renew': {
       const { key, token, ttlMs } = command;
-      return putLockRequest(key, createRevisionCondition(key, token), ttlMs);
+      return putLockRequest(key, createdAtRevisionCondition(key, token), ttlMs);
     }
     case 'release':
       return conditionalTxnRequest(
-        [createRevisionCondition(command.key, command.token)],
+        [createdAtRevisionCondition(command.key, command.token)],
         [deleteOperation(command.key)],
       );
     // etcd cannot find and delete the first key of a range in one request, and has no sessions.
@@ -207,7 +207,7 @@ function keyAbsentCondition(key: string): object {
   return { key: toBase64(key), target: 'VERSION', result: 'EQUAL', version: '0' };
 }
 
-function createRevisionCondition(key: string, revision: number): object {
+function createdAtRevisionCondition(key: string, revision: number): object {
   const create_revision = String(revision);
   return { key: toBase64(key), target: 'CREATE', result: 'EQUAL', create_revision };
 }

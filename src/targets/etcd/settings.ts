@@ -1,11 +1,11 @@
 import { formatDuration, MILLISECOND } from '../../lib/duration.ts';
 import {
-  duration,
-  type Form,
-  integer,
+  durationParser,
+  type SettingValueParser,
+  integerParser,
   choiceParser,
   byteSizeParser,
-  TRUE_OR_FALSE,
+  BOOLEAN_PARSER,
 } from '../../lib/setting-forms.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { defineSettings, type RawSettings } from '../define-settings.ts';
@@ -27,7 +27,7 @@ export interface EtcdSettings {
   readonly cacert: string;
 }
 
-const STRING_PARSER: Form<string> = { form: 'a string', parse: (text) => text };
+const STRING_PARSER: SettingValueParser<string> = { form: 'a string', parse: (text) => text };
 
 const AUTH_SETTING_DEFINITIONS = {
   user: { type: STRING_PARSER, default: '', help: 'the user name for authentication' },
@@ -49,23 +49,23 @@ export const AUTH_SETTING_NAMES: readonly string[] = Object.keys(AUTH_SETTING_DE
 const SETTING_DEFINITIONS = {
   heartbeatIntervalNs: {
     name: 'heartbeatInterval',
-    type: duration('1ms', '10s'),
+    type: durationParser('1ms', '10s'),
     default: '100ms',
     help: 'the time between heartbeats of the leader',
   },
   electionTimeoutNs: {
     name: 'electionTimeout',
-    type: duration('5ms', '50s'), // etcd enforces both bounds.
+    type: durationParser('5ms', '50s'), // etcd enforces both bounds.
     default: '1000ms',
     help: 'the minimum election timeout; the maximum is twice as long',
   },
   snapshotCount: {
-    type: integer(10, 1_000_000_000),
+    type: integerParser(10, 1_000_000_000),
     default: '100000',
     help: 'the number of committed entries between snapshots',
   },
   preVote: {
-    type: TRUE_OR_FALSE,
+    type: BOOLEAN_PARSER,
     default: 'true',
     help: "whether Raft uses pre-vote; etcd's own default is false in 3.4 and true in 3.5",
   },

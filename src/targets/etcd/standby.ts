@@ -3,7 +3,7 @@ import { createServer, get, type IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 
 /** The argument of `wrapper.ts`, for a node that may join and leave the cluster. */
-export interface EtcdLaunch {
+export interface EtcdWrapperConfig {
   readonly name: string;
   readonly dataDir: string;
   /** The address on which the node serves clients. */
@@ -35,7 +35,7 @@ export const NOT_A_MEMBER_ERROR = 'gong: this node is not a cluster member';
 const REQUEST_TIMEOUT_MS = 2_000;
 
 /** Serves etcd's client port without performing any request, until the node is invited. */
-export async function waitForInvitation(node: EtcdLaunch): Promise<JoinInvitation> {
+export async function waitForInvitation(node: EtcdWrapperConfig): Promise<JoinInvitation> {
   const invited = Promise.withResolvers<JoinInvitation>();
   const server = createServer((request, response) => {
     const responded = handleRequest(node, request).then(({ status, body, invitation }) => {
@@ -64,7 +64,10 @@ interface StandbyResponse {
   readonly invitation?: JoinInvitation;
 }
 
-async function handleRequest(node: EtcdLaunch, request: IncomingMessage): Promise<StandbyResponse> {
+async function handleRequest(
+  node: EtcdWrapperConfig,
+  request: IncomingMessage,
+): Promise<StandbyResponse> {
   const message = await text(request);
   if (request.url === '/v3/maintenance/status') {
     return { status: 200, body: { header: {}, [STANDBY_STATUS_FIELD]: node.name } };
@@ -84,7 +87,7 @@ async function handleRequest(node: EtcdLaunch, request: IncomingMessage): Promis
  * that id and no data, the node could vote twice in one term.
  */
 async function findLaggingMembers(
-  { name, peers }: EtcdLaunch,
+  { name, peers }: EtcdWrapperConfig,
   { id, members }: JoinInvitation,
 ): Promise<readonly string[]> {
   const others = members.split(',').flatMap((member) => {

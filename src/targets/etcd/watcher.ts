@@ -1,7 +1,7 @@
 import { Connection } from '../http/connection.ts';
 import type { JsonObject } from '../responses.ts';
 import { type EtcdCredentials, authHeaders, anonymousCredentials } from './access.ts';
-import { asObject, fromBase64, Gateway, asNumber, asObjects } from './gateway.ts';
+import { asObject, fromBase64, JsonGatewayClient, asNumber, asObjects } from './gateway.ts';
 import { streamWatch } from './watch-stream.ts';
 
 export interface PutEvent {
@@ -74,7 +74,7 @@ export class Watcher implements AsyncDisposable {
     const to = this.#firstRevision - 1;
     const revisions = { min_mod_revision: this.#lastRevision + 1, max_mod_revision: to };
     const body = { ...this.#range, ...revisions, sort_order: 'ASCEND', sort_target: 'MOD' };
-    await using gateway = new Gateway(this.#url, this.#access);
+    await using gateway = new JsonGatewayClient(this.#url, this.#access);
     const found = await gateway.send('/v3/kv/range', body, deadlineNs);
     if (found.type !== 'answer') {
       return `events before revision ${to + 1} were compacted, and reading their keys failed: ${found.error}`;

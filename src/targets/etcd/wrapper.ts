@@ -9,10 +9,10 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { type EtcdLaunch, waitForInvitation } from './standby.ts';
+import { type EtcdWrapperConfig, waitForInvitation } from './standby.ts';
 
 // Gong generated this argument, so it needs no validation.
-const node = JSON.parse(process.argv[2] ?? '') as EtcdLaunch;
+const node = JSON.parse(process.argv[2] ?? '') as EtcdWrapperConfig;
 const memberDir = path.join(node.dataDir, 'member');
 /** The data of a former membership. Its presence keeps the node from bootstrapping again. */
 const formerMemberDir = path.join(node.dataDir, 'left');
@@ -34,7 +34,7 @@ function hasJoinedCluster(): boolean {
 }
 
 /** Returns etcd's initial-cluster flags, waiting for an invitation if the node is not a member. */
-async function waitForClusterFlags(): Promise<{ flags: string[]; isInvited: boolean }> {
+async function awaitInitialClusterFlags(): Promise<{ flags: string[]; isInvited: boolean }> {
   if (hasJoinedCluster()) return { flags: [], isInvited: false };
   const isFounder = node.founders !== null && !existsSync(formerMemberDir);
   const members = isFounder ? node.founders : (await waitForInvitation(node)).members;
@@ -59,7 +59,7 @@ async function runEtcd(flags: readonly string[]): Promise<boolean> {
 }
 
 for (;;) {
-  const { flags, isInvited } = await waitForClusterFlags();
+  const { flags, isInvited } = await awaitInitialClusterFlags();
   const isRemoved = await runEtcd(flags);
   if (isEnding) process.exit(0);
   const isJoinRejected = isInvited && !hasJoinedCluster();

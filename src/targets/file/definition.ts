@@ -144,13 +144,13 @@ export function asConsistencyPromise(value: unknown): ConsistencyPromise | undef
 }
 
 /** Describes a malformed `allows` or `weaknesses` field. Returns undefined if both are valid. */
-export function findWeaknessProblem(promise: ConsistencyPromise): string | undefined {
+export function findMalformedWeakness(promise: ConsistencyPromise): string | undefined {
   const { consistency, allows, weaknesses = [] }: Record<string, unknown> = { ...promise };
   if (allows !== undefined && consistency === 'linearizable') {
     return "allows requires consistency: 'weaker'; a linearizable guarantee may only have weaknesses";
   }
   if (allows !== undefined && !areAnomalyKinds(allows))
-    return `allows ${ANOMALY_KINDS_REQUIREMENT}`;
+    return `allows ${INVALID_ANOMALIES_MESSAGE}`;
   if (!Array.isArray(weaknesses)) return 'weaknesses must be an array';
   for (const [i, weakness] of weaknesses.entries()) {
     const label = `weaknesses[${i}]`;
@@ -159,7 +159,7 @@ export function findWeaknessProblem(promise: ConsistencyPromise): string | undef
     const [unknown] = Object.keys(rest);
     if (unknown !== undefined)
       return `${label}.${unknown} is not a known member (allows, note, faults)`;
-    if (!areAnomalyKinds(kinds)) return `${label}.allows ${ANOMALY_KINDS_REQUIREMENT}`;
+    if (!areAnomalyKinds(kinds)) return `${label}.allows ${INVALID_ANOMALIES_MESSAGE}`;
     if (!isNonEmptyString(note)) return `${label}.note must be a string`;
     if (faults !== undefined && !isStringList(faults)) {
       return `${label}.faults must be an array of fault kinds, such as ['kill']`;
@@ -168,7 +168,7 @@ export function findWeaknessProblem(promise: ConsistencyPromise): string | undef
   return undefined;
 }
 
-const ANOMALY_KINDS_REQUIREMENT = `must be an array of anomaly kinds: ${ANOMALY_KINDS.join(', ')}`;
+const INVALID_ANOMALIES_MESSAGE = `must be an array of anomaly kinds: ${ANOMALY_KINDS.join(', ')}`;
 
 function areAnomalyKinds(value: unknown): boolean {
   return Array.isArray(value) && value.every((name) => ANOMALY_KINDS.some((kind) => kind === name));

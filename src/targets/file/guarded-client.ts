@@ -56,7 +56,7 @@ export class GuardedClient implements Client {
     const leftMs = endMs - performance.now();
     if (client === undefined || leftMs <= 0)
       return { type: 'fail', error: 'timed out while connecting' };
-    const hasTurned = watchEventLoopTurn();
+    const hasTurned = makeEventLoopTurnDetector();
     let response: unknown;
     this.#written.recordWrittenValue(invocation.value);
     try {
@@ -187,7 +187,7 @@ let turns = 0;
 let isTurnAwaited = false;
 
 /** Returns a function that reports whether the event loop has run since this call. */
-function watchEventLoopTurn(): () => boolean {
+function makeEventLoopTurnDetector(): () => boolean {
   const before = turns;
   if (!isTurnAwaited) {
     isTurnAwaited = true;

@@ -1,4 +1,4 @@
-import type { AdminOutcome, Members } from '../../contracts/cluster.ts';
+import type { AdminOutcome, MembershipConfig } from '../../contracts/cluster.ts';
 import type {
   ConsistencyPromise,
   LaunchRequest,
@@ -16,8 +16,8 @@ import { UserError } from '../../lib/user-error.ts';
 import type { RawSettings } from '../define-settings.ts';
 import { NeverSentError } from '../http/http-client.ts';
 import { isRecord, parseMembers } from '../responses.ts';
-import { roleNames } from '../roles.ts';
-import { asConsistencyPromise, findWeaknessProblem, isStringRecord } from './definition.ts';
+import { mapNodesToRoleNames } from '../roles.ts';
+import { asConsistencyPromise, findMalformedWeakness, isStringRecord } from './definition.ts';
 import { formatError, firstLine, formatValue } from './error-text.ts';
 import { GuardedClient } from './guarded-client.ts';
 import { resolveLaunchPaths } from './launch-paths.ts';
@@ -28,7 +28,7 @@ import { WrittenTypeTracker } from './values.ts';
 const TIMEOUT_GRACE_MS = 250;
 
 /** A target file's definition, and the error boundary in which its functions must run. */
-interface TargetFile {
+interface DefinitionWithErrorBoundary {
   readonly definition: TargetDefinition;
   readonly code: UserCodeBoundary;
 }
@@ -49,7 +49,7 @@ export function guardTarget(
   const roleByUrl = new Map<string, string | undefined>();
   const withRoles = (request: LaunchRequest): LaunchRequest => {
     if (roles === undefined) return request;
-    const names = roleNames(roles, request);
+    const names = mapNodesToRoleNames(roles, request);
     roleByUrl.set(`http://${request.host}:${request.clientPort}`, names[request.node]);
     return { ...request, roles: names };
   };
@@ -104,7 +104,7 @@ function targetFileError(code: UserCodeBoundary, what: string, cause?: unknown):
 }
 
 function readPromisedConsistency(
-  { definition, code }: TargetFile,
+  { definition, code }: DefinitionWithErrorBoundary,
   context: PromiseContext,
 ): ConsistencyPromise {
   const promise = asConsistencyPromise(
@@ -116,13 +116,16 @@ function readPromisedConsistency(
       "promises returned neither { consistency: 'linearizable' } nor { consistency: 'weaker', note }",
     );
   }
-  const problem = findWeaknessProblem(promise);
+  const problem = findMalformedWeakness(promise);
   if (problem !== undefined) throw targetFileError(code, `in the result of promises, ${problem}`);
   return promise;
 }
 
 /** An exception from the file's `resolveSettings` means invalid settings, not a broken file. */
-function resolveSettings({ definition, code }: TargetFile, settings: RawSettings): RawSettings {
+function resolveSettings(
+  { definition, code }: DefinitionWithErrorBoundary,
+  settings: RawSettings,
+): RawSettings {
   const [first] = Object.keys(settings);
   if (definition.resolveSettings === undefined) {
     if (first === undefined) return settings;
@@ -151,7 +154,10 @@ function resolveSettings({ definition, code }: TargetFile, settings: RawSettings
   throw targetFileError(code, 'resolveSettings must return an object of strings');
 }
 
-function readLaunchSpec({ definition, code }: TargetFile, request: LaunchRequest): LaunchSpec {
+function readLaunchSpec(
+  { definition, code }: DefinitionWithErrorBoundary,
+  request: LaunchRequest,
+): LaunchSpec {
   const spec: unknown = callUserFunction(code, 'launch', () => definition.launch?.(request));
   if (!isRecord(spec)) throw targetFileError(code, 'launch must return an object with a command');
   const { command, args = [], env = {}, cwd } = spec;
@@ -169,7 +175,10 @@ function readLaunchSpec({ definition, code }: TargetFile, request: LaunchRequest
   return { command, args, env, ...(cwd === undefined ? {} : { cwd }) };
 }
 
-function readElectionTimeout({ definition, code }: TargetFile, settings: RawSettings): number {
+function readElectionTimeout(
+  { definition, code }: DefinitionWithErrorBoundary,
+  settings: RawSettings,
+): number {
   const ns: unknown = callUserFunction(code, 'electionTimeoutNsMax', () =>
     definition.electionTimeoutNsMax?.(settings),
   );
@@ -179,7 +188,10 @@ function readElectionTimeout({ definition, code }: TargetFile, settings: RawSett
 
 /** @throws UserError (`usage`, GONG-E146) only after an uncaught error in the target file */
 async function probeNodeStatus(
-  setup: TargetFile & { readonly hasLeader: boolean; readonly role: string | undefined },
+  setup: DefinitionWithErrorBoundary & {
+    readonly hasLeader: boolean;
+    readonly role: string | undefined;
+  },
   url: string,
   timeoutNs: number,
 ): Promise<NodeStatus | ProbeFailure | undefined> {
@@ -270,7 +282,7 @@ async function toAdminOutcome(request: Promise<unknown>): Promise<AdminOutcome> 
 }
 
 /** Returns undefined for an invalid result. `outgoing` and `learners` are optional. */
-function parseClusterMembers(returned: unknown): Members | undefined {
+function parseClusterMembers(returned: unknown): MembershipConfig | undefined {
   if (!isRecord(returned)) return undefined;
   const { voters, outgoing = [], learners = [] } = returned;
   return parseMembers({ voters, outgoing, learners });

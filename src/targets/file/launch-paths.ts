@@ -11,7 +11,7 @@ export interface SearchDirectories {
   readonly folder: string;
 }
 
-export interface ResolvedLaunch {
+export interface LaunchPathResolution {
   readonly spec: LaunchSpec;
   /** A note for each path argument that does not exist. The node may create it itself. */
   readonly missing: readonly string[];
@@ -26,7 +26,7 @@ export interface ResolvedLaunch {
 export function resolveLaunchPaths(
   spec: LaunchSpec,
   searchDirs: SearchDirectories,
-): ResolvedLaunch {
+): LaunchPathResolution {
   const { workingDir, folder } = searchDirs;
   const cwd =
     spec.cwd === undefined ? workingDir : requireExistingPath('cwd', spec.cwd, searchDirs);

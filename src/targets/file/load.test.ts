@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { nodeId } from '../../contracts/names.ts';
-import { isTargetFile, loadTargetFile } from './load.ts';
+import { isTargetFileSpecifier, loadTargetFile } from './load.ts';
 
 /** Writes a target file outside the project and loads it. */
 async function load(source: string) {
@@ -32,8 +32,9 @@ const literal = (change: Readonly<Record<string, string>> = {}): string =>
 
 test('isTargetFile distinguishes file paths from target names', () => {
   for (const specifier of ['./x', '/a/b.ts', 'x.ts', 'x.mjs', 'a/b'])
-    expect(isTargetFile(specifier)).toBe(true);
-  for (const specifier of ['raft', 'etcd', 'my-store']) expect(isTargetFile(specifier)).toBe(false);
+    expect(isTargetFileSpecifier(specifier)).toBe(true);
+  for (const specifier of ['raft', 'etcd', 'my-store'])
+    expect(isTargetFileSpecifier(specifier)).toBe(false);
 });
 
 test('a target loads from the named or default export, with defaults for omitted members', async () => {

@@ -18,7 +18,7 @@ const MODULE_ALIASES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Returns whether a `--target` value is a file path instead of a built-in target's name. */
-export function isTargetFile(specifier: string): boolean {
+export function isTargetFileSpecifier(specifier: string): boolean {
   return isModulePath(specifier);
 }
 

@@ -68,7 +68,7 @@ export class UserCodeBoundary {
 }
 
 /** Records an uncaught error if a target file's code caused it, and returns whether it did. */
-export function recordIfFromUserCode(error: unknown): boolean {
+export function recordUncaughtUserCodeError(error: unknown): boolean {
   const code = currentUserCode.getStore();
   code?.recordUncaught(error);
   return code !== undefined;

@@ -1,5 +1,5 @@
 /** One version of a server program, and the Debian packages that contain it. */
-export interface ServerProgram {
+export interface ServerPackageSpec {
   /** The target that uses the program. */
   readonly target: string;
   /** The version as passed to `--from` and `--to`, such as `3.5`. */
@@ -16,13 +16,13 @@ export interface ServerProgram {
   /** The Debian release that contains the packages. */
   readonly suite: string;
   /** The runtime that executes this program, such as Java. It is fetched too. */
-  readonly runtime?: ServerProgram;
+  readonly runtime?: ServerPackageSpec;
 }
 
 /** Matches library packages, except large ones that none of these servers loads. */
 const LIBRARY_PACKAGE_PATTERN = /^(?!lib(llvm|z3|perl|db5|pam)|.*-perl$)z?lib/;
 
-const JAVA_PROGRAM: ServerProgram = {
+const JAVA_PROGRAM: ServerPackageSpec = {
   target: 'java',
   version: '17',
   command: 'java',
@@ -55,7 +55,7 @@ const ZOOKEEPER_PROGRAM = {
 };
 
 /** The first entry of each target is its default version. */
-const PROGRAM_CATALOG: readonly ServerProgram[] = [
+const PROGRAM_CATALOG: readonly ServerPackageSpec[] = [
   { ...ETCD_PROGRAM, version: '3.5', suite: 'trixie' },
   { ...ETCD_PROGRAM, version: '3.4', suite: 'bookworm' },
   // Later Debian releases do not package Consul.
@@ -120,7 +120,7 @@ const PROGRAM_CATALOG: readonly ServerProgram[] = [
 ];
 
 /** The default version of each program, by target name. */
-export const DEFAULT_PROGRAMS: ReadonlyMap<string, ServerProgram> = new Map(
+export const DEFAULT_PROGRAMS: ReadonlyMap<string, ServerPackageSpec> = new Map(
   PROGRAM_CATALOG.filter((one) => one === findInCatalog(one.target)).map((one) => [
     one.target,
     one,
@@ -135,7 +135,7 @@ export function listVersions(target: string): readonly string[] {
 }
 
 /** Looks up a target's program. An explicit version never comes from PATH, which may hold any. */
-export function findInCatalog(target: string, version?: string): ServerProgram | undefined {
+export function findInCatalog(target: string, version?: string): ServerPackageSpec | undefined {
   // Redlock is a client library whose nodes are Redis servers.
   const name = target === 'redlock' ? 'redis' : target;
   const all = PROGRAM_CATALOG.filter((one) => one.target === name);

@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { debianMirror } from '../../clusters/docker/images/debian-packages.ts';
-import type { ServerProgram } from './catalog.ts';
+import type { ServerPackageSpec } from './catalog.ts';
 import { fetchProgram } from './fetch.ts';
-import { unpackDirectory, findProgram, requireProgram } from './find.ts';
+import { unpackedPackagesDirectory, findProgram, requireProgram } from './find.ts';
 
-const STORE: ServerProgram = {
+const STORE: ServerPackageSpec = {
   target: 'store',
   version: '1.0',
   command: 'gong-test-store',
@@ -80,16 +80,18 @@ describe.runIf((await debianMirror()) !== undefined)('on a machine with a Debian
     );
     expect(aptCalls()).toHaveLength(2);
     expect(aptCalls()[1]).toMatch(/^download .* store libstore1$/);
-    const libraries = path.join(unpackDirectory(STORE), 'usr/lib/x86_64-linux-gnu');
+    const libraries = path.join(unpackedPackagesDirectory(STORE), 'usr/lib/x86_64-linux-gnu');
     expect(findProgram(STORE)).toEqual({
       file,
       env: { LD_LIBRARY_PATH: libraries },
       isFetched: true,
-      root: unpackDirectory(STORE),
+      root: unpackedPackagesDirectory(STORE),
     });
     expect(await fetchProgram(STORE)).toBe(file);
     expect(aptCalls(), 'the second call does not run apt-get').toHaveLength(2);
-    expect(await readdir(path.dirname(unpackDirectory(STORE)))).toEqual(['store-bullseye']);
+    expect(await readdir(path.dirname(unpackedPackagesDirectory(STORE)))).toEqual([
+      'store-bullseye',
+    ]);
   });
 
   test("a release that the mirror no longer has is fetched from Debian's archive", async () => {
@@ -111,6 +113,6 @@ describe.runIf((await debianMirror()) !== undefined)('on a machine with a Debian
       why: 'Failed to fetch http://mirror/x  Could not resolve',
     });
     expect(aptCalls(), 'the archive is not tried').toHaveLength(1);
-    expect(await readdir(path.dirname(unpackDirectory(STORE)))).toEqual([]);
+    expect(await readdir(path.dirname(unpackedPackagesDirectory(STORE)))).toEqual([]);
   });
 });

@@ -16,9 +16,9 @@ import { aptOptions, debianMirror } from '../../clusters/docker/images/debian-pa
 import { defined } from '../../lib/assert.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
-import type { ServerProgram } from './catalog.ts';
+import type { ServerPackageSpec } from './catalog.ts';
 import {
-  unpackDirectory,
+  unpackedPackagesDirectory,
   findExecutableIn,
   findProgram,
   LAUNCHERS_DIRECTORY,
@@ -40,13 +40,13 @@ const DEBIAN_ARCHIVE_URL = 'http://archive.debian.org/debian';
  * @throws UserError (`infrastructure`, GONG-E400) when a package cannot be downloaded
  */
 export async function fetchProgram(
-  program: ServerProgram,
+  program: ServerPackageSpec,
   options: FetchOptions = {},
 ): Promise<string> {
   if (program.runtime !== undefined) await fetchProgram(program.runtime, options);
   const found = findProgram(program);
   if (found !== undefined) return found.file;
-  const to = unpackDirectory(program);
+  const to = unpackedPackagesDirectory(program);
   await mkdir(path.dirname(to), { recursive: true });
   const scratch = await mkdtemp(`${to}-`);
   try {
@@ -74,7 +74,7 @@ export async function fetchProgram(
 
 /** Tries the machine's own mirror, then Debian's archive. */
 async function downloadPackages(
-  program: ServerProgram,
+  program: ServerPackageSpec,
   scratch: string,
   { signal, onProgress }: FetchOptions,
 ): Promise<void> {
@@ -115,7 +115,7 @@ async function downloadPackages(
 
 /** Lists the dependencies to fetch. This includes the C library if the machine's is older. */
 async function listDependencies(
-  { packages, dependencies }: ServerProgram,
+  { packages, dependencies }: ServerPackageSpec,
   flags: readonly string[],
   signal: AbortSignal | undefined,
 ): Promise<readonly string[]> {
@@ -129,7 +129,7 @@ async function listDependencies(
     .filter((name) => dependencies.test(name));
 }
 
-function fetchError({ target, packages, suite }: ServerProgram, cause: unknown): UserError {
+function fetchError({ target, packages, suite }: ServerPackageSpec, cause: unknown): UserError {
   const hasApt = existsSync('/usr/bin/apt-get');
   const message = errorMessage(cause);
   const line =

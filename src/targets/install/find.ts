@@ -2,7 +2,7 @@ import { existsSync, globSync, readdirSync } from 'node:fs';
 import { homedir } from 'node:os';
 import path from 'node:path';
 import { UserError } from '../../lib/user-error.ts';
-import { type ServerProgram, findInCatalog } from './catalog.ts';
+import { type ServerPackageSpec, findInCatalog } from './catalog.ts';
 import { isExecutable } from './command.ts';
 
 export interface FoundProgram {
@@ -27,27 +27,30 @@ export function programsCacheDirectory(): string {
 }
 
 /** Returns the root directory into which a program's packages are unpacked. */
-export function unpackDirectory({ target, suite }: ServerProgram): string {
+export function unpackedPackagesDirectory({ target, suite }: ServerPackageSpec): string {
   return path.join(programsCacheDirectory(), `${target}-${suite}`);
 }
 
 /** Searches PATH and then the cache. Returns undefined if the program or its runtime is missing. */
-export function findProgram(program: ServerProgram): FoundProgram | undefined {
+export function findProgram(program: ServerPackageSpec): FoundProgram | undefined {
   const found = findProgramInPath(program) ?? findCachedProgram(program);
   if (found === undefined || program.runtime === undefined) return found;
   const runtime = findProgram(program.runtime);
   return runtime === undefined ? undefined : { ...found, runtime };
 }
 
-function findProgramInPath({ command, isOnlyFetched }: ServerProgram): FoundProgram | undefined {
+function findProgramInPath({
+  command,
+  isOnlyFetched,
+}: ServerPackageSpec): FoundProgram | undefined {
   if (isOnlyFetched === true) return undefined;
   const folders = (process.env['PATH'] ?? '').split(path.delimiter).filter((one) => one !== '');
   const file = folders.map((folder) => path.join(folder, command)).find(isExecutable);
   return file === undefined ? undefined : { file, env: {}, isFetched: false };
 }
 
-function findCachedProgram(program: ServerProgram): FoundProgram | undefined {
-  const root = unpackDirectory(program);
+function findCachedProgram(program: ServerPackageSpec): FoundProgram | undefined {
+  const root = unpackedPackagesDirectory(program);
   const file = findExecutableIn(root, program);
   if (file === undefined) return undefined;
   const launcher = path.join(root, LAUNCHERS_DIRECTORY, program.command);
@@ -60,7 +63,7 @@ function findCachedProgram(program: ServerProgram): FoundProgram | undefined {
 /** Returns the executable's path relative to the unpacked packages, if they contain it. */
 export function findExecutableIn(
   root: string,
-  { folder = 'usr/bin', command }: ServerProgram,
+  { folder = 'usr/bin', command }: ServerPackageSpec,
 ): string | undefined {
   const files = globSync(`${folder}/${command}`, { cwd: root });
   return files.find((file) => isExecutable(path.join(root, file)));

@@ -3,7 +3,7 @@ import { defined } from '../../lib/assert.ts';
 import { findInCatalog, listVersions } from './catalog.ts';
 
 /** Lists a target's versions in Debian's releases. A run fetches those that it needs. */
-export function debianVersions(target: string): TargetVersions {
+export function makeDebianVersionProvider(target: string): TargetVersions {
   return {
     known: listVersions(target),
     async prepare(version, options) {

@@ -1,10 +1,10 @@
 import type { LaunchRequest } from '../../contracts/target.ts';
 import { planRelayAddresses, unproxiedPeerAddress } from '../relay/announced.ts';
 import type { TcpAddress } from '../relay/tcp.ts';
-import type { GaleraMember, RelayConfig } from './relay.ts';
+import type { GaleraMemberAddresses, RelayConfig } from './relay.ts';
 
 /** The additional configuration of a node in a Galera cluster. */
-export interface GaleraNode {
+export interface GaleraNodeConfig {
   readonly args: readonly string[];
   /** True for the node that bootstraps the cluster. The others copy their data from it. */
   readonly isFounder: boolean;
@@ -24,7 +24,7 @@ const GALERA_TIMEOUT_OPTIONS = [
 ];
 
 /** @param base - the `usr` directory of the unpacked packages */
-export function galeraNodeConfig(request: LaunchRequest, base: string): GaleraNode {
+export function galeraNodeConfig(request: LaunchRequest, base: string): GaleraNodeConfig {
   const { listens, others, relay } = assignAddresses(request);
   const { host, port } = listens;
   const provider = [
@@ -66,7 +66,7 @@ function assignAddresses(request: LaunchRequest): GaleraAddresses {
     return { listens: unproxiedPeerAddress(peerPort), others, relay: undefined };
   }
   const { announcedAddress, sourceAddress, relayConfigFor } = addresses;
-  const memberOf = (name: string): GaleraMember => ({
+  const memberOf = (name: string): GaleraMemberAddresses => ({
     name,
     announced: announcedAddress(name).host,
     listens: sourceAddress(name),

@@ -6,11 +6,11 @@ import type { SqlSettings } from '../sql/settings.ts';
 import {
   LOST_COMMIT_ANOMALIES,
   CRASH_FAULT_KINDS,
-  type Deployment,
+  type GuaranteeContext,
   type DocumentedGuarantee,
-  sqlTarget,
+  makeSqlTarget,
 } from '../sql/target.ts';
-import type { Query } from '../sql/wire.ts';
+import type { QueryFunction } from '../sql/wire.ts';
 import { mariadbLaunchSpec } from './launch.ts';
 import {
   isVariableEnabled,
@@ -30,7 +30,7 @@ const UNSYNCED_COMMIT_WEAKNESS: Weakness = {
 
 /** Creates the MariaDB target: one server, or a multi-primary Galera cluster. */
 export function makeMariadbTarget(): Target {
-  return sqlTarget({
+  return makeSqlTarget({
     name: 'mariadb',
     wire: MYSQL_WIRE,
     portDefault: 3306,
@@ -55,7 +55,7 @@ export function makeMariadbTarget(): Target {
 
 /** Creates the TiDB target. Repeatable read, its strongest level, is snapshot isolation. */
 export function makeTidbTarget(): Target {
-  return sqlTarget({
+  return makeSqlTarget({
     name: 'tidb',
     wire: MYSQL_WIRE,
     portDefault: 4000,
@@ -80,13 +80,13 @@ export function makeTidbTarget(): Target {
   });
 }
 
-async function readVersion(query: Query): Promise<string | undefined> {
+async function readVersion(query: QueryFunction): Promise<string | undefined> {
   return (await query('SELECT VERSION()')).value;
 }
 
 /** @throws UserError (`usage`, GONG-E572) when snapshot isolation is requested but unsupported */
 async function readSettings(
-  query: Query,
+  query: QueryFunction,
   _: SqlSettings,
   { snapshotIsolation: requested }: ServerSettings,
 ): Promise<ServerSettings> {
@@ -112,7 +112,7 @@ async function readSettings(
 
 function documentedGuarantee(
   config: SqlSettings,
-  { nodes, readMode, servers }: Deployment,
+  { nodes, readMode, servers }: GuaranteeContext,
 ): DocumentedGuarantee {
   const isOwnCluster = nodes > 1 && servers['syncedBinlog'] === undefined;
   // Galera nodes that Gong starts have no binary log. A commit survives as long as one node does.

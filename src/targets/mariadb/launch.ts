@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { requireServerProgram } from '../sql/program.ts';
-import { galeraNodeConfig, type GaleraNode } from './galera.ts';
+import { galeraNodeConfig, type GaleraNodeConfig } from './galera.ts';
 
 const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
@@ -22,7 +22,7 @@ const SYNC_BINLOG_FLAGS = [
 ];
 
 /** The argument of `wrapper.ts`. */
-export interface MariadbLaunch {
+export interface MariadbWrapperConfig {
   readonly command: string;
   readonly env: Readonly<Record<string, string>>;
   /** The `usr` directory of the unpacked packages. */
@@ -32,7 +32,7 @@ export interface MariadbLaunch {
   /** The server's options, except for its data directory. */
   readonly args: readonly string[];
   /** Undefined for a single server. */
-  readonly galera: GaleraNode | undefined;
+  readonly galera: GaleraNodeConfig | undefined;
 }
 
 /** Returns a node's command. Two or more nodes form a Galera cluster. */
@@ -62,7 +62,7 @@ export function mariadbLaunchSpec(request: LaunchRequest): LaunchSpec {
     ...(request.peers.length === 0 ? SYNC_BINLOG_FLAGS : []),
   ];
   const galera = request.peers.length === 0 ? undefined : galeraNodeConfig(request, base);
-  const launch: MariadbLaunch = { command, env, base, home, args, galera };
+  const launch: MariadbWrapperConfig = { command, env, base, home, args, galera };
   // Galera's state transfer scripts create their own process groups.
   return {
     command: process.execPath,

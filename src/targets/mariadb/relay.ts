@@ -4,7 +4,7 @@ import { connectThroughLink } from '../relay/announced.ts';
 import type { TcpAddress } from '../relay/tcp.ts';
 
 /** The addresses of one Galera node. */
-export interface GaleraMember {
+export interface GaleraMemberAddresses {
   readonly name: string;
   /** The address on which Galera listens and from which it connects. */
   readonly listens: string;
@@ -15,8 +15,8 @@ export interface GaleraMember {
 }
 
 export interface RelayConfig {
-  readonly own: GaleraMember;
-  readonly others: readonly GaleraMember[];
+  readonly own: GaleraMemberAddresses;
+  readonly others: readonly GaleraMemberAddresses[];
   /** The port that all member addresses use. */
   readonly port: number;
   /** The SOCKS5 proxy that leads to the links. */

@@ -1,6 +1,6 @@
-import type { RollbackCheck } from '../sql/client.ts';
+import type { ProvenRollbackPredicate } from '../sql/client.ts';
 import type { SqlSettings } from '../sql/settings.ts';
-import { type Query, levelToSql } from '../sql/wire.ts';
+import { type QueryFunction, levelToSql } from '../sql/wire.ts';
 import { MYSQL_WIRE } from './wire.ts';
 
 const UNKNOWN_VARIABLE_ERRNO = '1193';
@@ -17,17 +17,20 @@ WHERE id.VARIABLE_NAME = 'wsrep_cluster_conf_id'
 AND state.VARIABLE_NAME = 'wsrep_cluster_status' AND state.VARIABLE_VALUE = 'Primary'`;
 
 /** Sets autocommit and the isolation level, in MariaDB and in TiDB. */
-export async function setSessionDefaults(query: Query, { isolation }: SqlSettings): Promise<void> {
+export async function setSessionDefaults(
+  query: QueryFunction,
+  { isolation }: SqlSettings,
+): Promise<void> {
   await query('SET SESSION autocommit = 1');
   await query(`SET SESSION TRANSACTION ISOLATION LEVEL ${levelToSql(isolation)}`);
 }
 
-/** Sets up a client's session in MariaDB. See `SqlSystem.prepareSession`. */
+/** Sets up a client's session in MariaDB. See `SqlDatabaseDefinition.prepareSession`. */
 export async function prepareMariadbSession(
-  query: Query,
+  query: QueryFunction,
   config: SqlSettings,
   { readMode, endpoints }: { readonly readMode: string; readonly endpoints: number },
-): Promise<RollbackCheck | undefined> {
+): Promise<ProvenRollbackPredicate | undefined> {
   await setSessionDefaults(query, config);
   if (config['snapshotIsolation'] === 'true')
     await query('SET SESSION innodb_snapshot_isolation = ON');
@@ -50,7 +53,10 @@ export async function prepareMariadbSession(
  * SAFETY: a read with `wsrep_sync_wait` runs after every view change that the node has seen. If that read still
  * finds the primary view in which the session began, the node has not lost its group in between.
  */
-function createGaleraRollbackCheck(viewId: string | undefined, syncWait: number): RollbackCheck {
+function createGaleraRollbackCheck(
+  viewId: string | undefined,
+  syncWait: number,
+): ProvenRollbackPredicate {
   return async (error, query) => {
     if (MYSQL_WIRE.classifyError(error)?.code !== DEADLOCK_ERRNO) return true;
     if (viewId === undefined) return false;
@@ -63,7 +69,7 @@ function createGaleraRollbackCheck(viewId: string | undefined, syncWait: number)
 }
 
 /** Returns the number of Galera's current view; undefined outside a primary component. */
-async function readGaleraViewId(query: Query): Promise<string | undefined> {
+async function readGaleraViewId(query: QueryFunction): Promise<string | undefined> {
   try {
     return (await query(PRIMARY_VIEW_ID_SQL)).value;
   } catch (error) {
@@ -72,13 +78,13 @@ async function readGaleraViewId(query: Query): Promise<string | undefined> {
   }
 }
 
-async function setSyncWait(query: Query, syncWait: number): Promise<void> {
+async function setSyncWait(query: QueryFunction, syncWait: number): Promise<void> {
   await queryIfVariableExists(query, `SET SESSION wsrep_sync_wait = ${syncWait}`);
 }
 
 /** Reads a boolean variable; undefined when the server does not have it. */
 export async function isVariableEnabled(
-  query: Query,
+  query: QueryFunction,
   variable: string,
 ): Promise<boolean | undefined> {
   const value = await queryIfVariableExists(query, `SELECT @@${variable}`);
@@ -87,7 +93,7 @@ export async function isVariableEnabled(
 
 /** Returns undefined for a variable that an older server or a build without Galera lacks. */
 export async function queryIfVariableExists(
-  query: Query,
+  query: QueryFunction,
   sql: string,
 ): Promise<string | undefined> {
   try {

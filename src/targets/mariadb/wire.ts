@@ -13,7 +13,7 @@ import {
  * and 1205 (Galera lost quorum or timed out), 1053 and 1927 (shutdown), and TiDB's 1105 ("execution
  * result undetermined") and 9001 to 9005 (PD or TiKV did not respond).
  */
-const ERROR_KINDS: ReadonlyMap<number, ErrorKind> = new Map([
+const DEFINITE_ERROR_KIND_BY_ERRNO: ReadonlyMap<number, ErrorKind> = new Map([
   [1213, 'aborted'], // Deadlock: the server rolled back. For Galera, see `session.ts`.
   [1020, 'aborted'], // The row changed after the snapshot: the server rolled back.
   [1290, 'aborted'], // A read-only server refuses the write.
@@ -49,7 +49,7 @@ export const MYSQL_WIRE: SqlProtocol = {
     const number = error instanceof Error && 'errno' in error ? Number(error.errno) : 0;
     // Socket errors have negative numbers.
     return number > 0
-      ? { code: String(number), kind: ERROR_KINDS.get(number) ?? 'other' }
+      ? { code: String(number), kind: DEFINITE_ERROR_KIND_BY_ERRNO.get(number) ?? 'other' }
       : undefined;
   },
 };

@@ -3,14 +3,14 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync 
 import path from 'node:path';
 import { DEFAULT_LOGIN_NAME } from '../sql/settings.ts';
 import { ProgramRunner } from '../sql/steps.ts';
-import type { GaleraNode } from './galera.ts';
-import type { MariadbLaunch } from './launch.ts';
+import type { GaleraNodeConfig } from './galera.ts';
+import type { MariadbWrapperConfig } from './launch.ts';
 import { startRelay } from './relay.ts';
 
 // Gong generated this argument, so it needs no validation.
 const { command, env, base, home, args, galera } = JSON.parse(
   process.argv[2] ?? '',
-) as MariadbLaunch;
+) as MariadbWrapperConfig;
 const data = path.join(home, 'data');
 const wrappers = path.join(home, 'bin');
 const EXECUTABLE_SEARCH_PATH = [path.join(base, 'bin'), process.env['PATH']].join(path.delimiter);
@@ -57,7 +57,7 @@ async function initializeDatabase(): Promise<void> {
   renameSync(draft, data);
 }
 
-async function runGaleraNode({ isFounder, relay }: GaleraNode): Promise<number> {
+async function runGaleraNode({ isFounder, relay }: GaleraNodeConfig): Promise<number> {
   if (relay !== undefined) await startRelay(relay);
   if (process.getuid?.() === 0) writeRsyncWrapper();
   const isNew = !existsSync(path.join(data, 'grastate.dat'));

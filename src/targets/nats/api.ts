@@ -44,13 +44,13 @@ export async function requestApi(send: SendRequest, request: Request): Promise<J
   const text = (await send(request)).string();
   const reply = tryParseJson(text);
   if (typeof reply === 'object' && reply !== null) return reply;
-  throw toStepError(request, {
+  throw toOperationError(request, {
     error: { description: `unexpected response: ${text.slice(0, 200)}` },
   });
 }
 
 /** Classifies a response that lacks the expected result as `fail` or `info`. */
-export function toStepError({ isChange }: Request, { error }: JetStreamReply): OperationError {
+export function toOperationError({ isChange }: Request, { error }: JetStreamReply): OperationError {
   const outcome = isChange && !DEFINITE_ERRORS.has(error?.err_code) ? 'info' : 'fail';
   const text =
     typeof error?.description === 'string' ? error.description : 'the response contains no result';
@@ -65,7 +65,8 @@ export async function publish(
 ): Promise<void> {
   const request = { ...message, isChange: true };
   const reply = await requestApi(send, request);
-  if (reply.error !== undefined || typeof reply.seq !== 'number') throw toStepError(request, reply);
+  if (reply.error !== undefined || typeof reply.seq !== 'number')
+    throw toOperationError(request, reply);
 }
 
 /** Reads a message from the stream's leader. Returns undefined if there is none. */
@@ -80,6 +81,6 @@ export async function getFromLeader(
   const reply = await requestApi(send, request);
   if (reply.error?.err_code === NO_MESSAGE_FOUND_CODE) return undefined;
   const { seq, data = '' } = reply.message ?? {};
-  if (typeof seq !== 'number' || typeof data !== 'string') throw toStepError(request, reply);
+  if (typeof seq !== 'number' || typeof data !== 'string') throw toOperationError(request, reply);
   return { sequence: seq, text: Buffer.from(data, 'base64').toString() };
 }

@@ -12,7 +12,7 @@ import {
   publish,
   type StoredMessage,
   requestApi,
-  toStepError,
+  toOperationError,
   type JetStreamReply,
 } from './api.ts';
 import { type SendRequest, Connection } from './connection.ts';
@@ -135,7 +135,7 @@ async function dequeue(send: SendRequest, key: string): Promise<AttemptOutcome> 
     };
     const reply = await requestApi(send, request);
     if (reply.success === true) return okResult(oldest.text);
-    if (!wasAlreadyDeleted(reply)) throw toStepError(request, reply);
+    if (!wasAlreadyDeleted(reply)) throw toOperationError(request, reply);
     seq = oldest.sequence + 1;
   }
 }

@@ -9,28 +9,28 @@ import type {
 import { SECOND } from '../../lib/duration.ts';
 import { defineSettings } from '../define-settings.ts';
 import { type FoundProgram, requireProgram } from '../install/find.ts';
-import { debianVersions } from '../install/versions.ts';
+import { makeDebianVersionProvider } from '../install/versions.ts';
 import { connectTo, SUPPORTED_MODELS } from './client.ts';
-import { StreamProbe } from './probe.ts';
+import { StreamSetupAndLeaderProber } from './probe.ts';
 import { KV_BUCKET_STREAM, QUEUE_STREAM } from './streams.ts';
 
 const unknownFix = (): string => 'remove --set; to enable direct get, pass --read-mode direct';
 
 /** Creates the NATS JetStream target, with a key-value bucket and a stream for queues. */
 export function makeNatsTarget(): Target & LaunchableTarget {
-  let streams = new StreamProbe();
+  let streams = new StreamSetupAndLeaderProber();
   return {
     name: 'nats',
     readModes: ['leader', 'direct'],
     functions: ['read', 'write', 'cas', 'enqueue', 'dequeue'],
     hasLeader: true,
     nodesDefault: () => 3,
-    versions: debianVersions('nats'),
+    versions: makeDebianVersionProvider('nats'),
     fatalPatterns: [/^panic: /, /^fatal error: /, /\[FTL\]/],
     promises: promisedConsistency,
     launch(request) {
       // A launch means a new cluster, which has no streams yet.
-      streams = new StreamProbe();
+      streams = new StreamSetupAndLeaderProber();
       return natsLaunchSpec(request, requireProgram('nats', request.version));
     },
     resolveSettings: defineSettings('nats', 'GONG-E440', {}, { unknownFix }).resolve,

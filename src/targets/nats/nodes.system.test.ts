@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { present } from '../../dev/testing/present.ts';
+import { isTestDependencyAvailable } from '../../dev/testing/present.ts';
 import {
   expectQueueSemantics,
   expectRegisterSemantics,
@@ -8,7 +8,7 @@ import {
 } from '../testing/three-nodes.ts';
 import { makeNatsTarget } from './index.ts';
 
-describe.runIf(await present('nats'))('a NATS cluster of three servers', () => {
+describe.runIf(await isTestDependencyAvailable('nats'))('a NATS cluster of three servers', () => {
   const servers = new ThreeNodeCluster(makeNatsTarget());
   beforeAll(() => servers.start());
   afterAll(() => servers[Symbol.asyncDispose]());
@@ -23,7 +23,7 @@ describe.runIf(await present('nats'))('a NATS cluster of three servers', () => {
 
   test('direct get reads a key as absent, and later reads its written value', async () => {
     const { leader, follower } = await servers.waitForLeader();
-    const operate = servers.operationRunner(servers.newKey(), 'register', 'direct');
+    const operate = servers.makeOperationRunner(servers.newKey(), 'register', 'direct');
     const read = () => operate(follower, 'read');
     await eventually(async () => expect(await read()).toEqual({ type: 'ok', value: null }));
     await eventually(async () => expect((await operate(leader, 'write', 1)).type).toBe('ok'));

@@ -2,9 +2,14 @@ import type { ServerInfo } from '@nats-io/transport-node';
 import type { NodeStatus, ProbeFailure } from '../../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { OperationError } from '../stepwise/client.ts';
-import { requestApi, toStepError, type JetStreamReply } from './api.ts';
+import { requestApi, toOperationError, type JetStreamReply } from './api.ts';
 import { type SendRequest, Connection, type Request } from './connection.ts';
-import { KV_BUCKET_STREAM, streamConfigJson, QUEUE_STREAM, type Stream } from './streams.ts';
+import {
+  KV_BUCKET_STREAM,
+  streamConfigJson,
+  QUEUE_STREAM,
+  type StreamDefinition,
+} from './streams.ts';
 
 const STREAM_NOT_FOUND_CODE = 10_059;
 /** The maximum number of replicas that NATS allows. */
@@ -15,14 +20,14 @@ const REPLICA_SILENCE_NS_MAX = 3 * SECOND;
 const STREAM_CREATE_RETRY_MS = 1_000;
 
 /** Creates a cluster's streams, and reports the leader of the stream that clients use. */
-export class StreamProbe {
+export class StreamSetupAndLeaderProber {
   /** The stream whose leader is reported. Each stream has its own leader. */
-  watched: Stream = KV_BUCKET_STREAM;
+  watched: StreamDefinition = KV_BUCKET_STREAM;
   readonly #terms = new InferredRaftTerms();
   readonly #urls = new Set<string>();
   /** Streams that have had a leader. Recreating a lost stream would hide the loss. */
-  readonly #seen = new Set<Stream>();
-  readonly #createdAtMs = new Map<Stream, number>();
+  readonly #seen = new Set<StreamDefinition>();
+  readonly #createdAtMs = new Map<StreamDefinition, number>();
   #creationError: NonNullable<JetStreamReply['error']> | undefined;
 
   /** A server counts as serving when the stream's leader responds through it. */
@@ -47,7 +52,7 @@ export class StreamProbe {
     }
   }
 
-  async #ensureStreamExists(send: SendRequest, stream: Stream): Promise<void> {
+  async #ensureStreamExists(send: SendRequest, stream: StreamDefinition): Promise<void> {
     let reply = await requestApi(send, streamInfoRequest(stream));
     const waitedMs = performance.now() - (this.#createdAtMs.get(stream) ?? -Infinity);
     if (reply.error?.err_code === STREAM_NOT_FOUND_CODE && waitedMs > STREAM_CREATE_RETRY_MS) {
@@ -78,13 +83,13 @@ export class StreamProbe {
   }
 }
 
-function streamInfoRequest({ name }: Stream): Request {
+function streamInfoRequest({ name }: StreamDefinition): Request {
   return { subject: `$JS.API.STREAM.INFO.${name}`, isChange: false };
 }
 
-function requireLeader(stream: Stream, reply: JetStreamReply): void {
+function requireLeader(stream: StreamDefinition, reply: JetStreamReply): void {
   if (reply.error !== undefined || reply.state === undefined)
-    throw toStepError(streamInfoRequest(stream), reply);
+    throw toOperationError(streamInfoRequest(stream), reply);
   // A standalone server reports no leader.
   if (reply.cluster !== undefined && reply.cluster.leader === undefined) {
     throw new OperationError('fail', `the stream ${stream.name} has no leader`);

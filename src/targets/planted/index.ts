@@ -4,12 +4,12 @@ import { usageError } from '../../lib/failure-message.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import { Connection } from '../http/connection.ts';
 import { connectTo } from '../raft/client.ts';
-import type { PlantedStore } from './stores.ts';
+import type { IsolationBugDefinition } from './stores.ts';
 
 const SERVER_SCRIPT_PATH = fileURLToPath(new URL('./main.ts', import.meta.url));
 
 /** Wraps a store with a planted bug as a single-process target that uses the Raft node's client. */
-export function makePlantedTarget({ name, promises }: PlantedStore): Target {
+export function makePlantedTarget({ name, promises }: IsolationBugDefinition): Target {
   return {
     name: 'planted-store',
     readModes: ['default'],

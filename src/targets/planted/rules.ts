@@ -1,5 +1,5 @@
 /** The store's concurrency control rules. Each planted bug changes a few of them. */
-export interface ConcurrencyRules {
+export interface ConcurrencyControlRules {
   /** Whether a transaction reads the snapshot from its start, or the newest state. */
   readonly reads: 'snapshot' | 'newest';
   /** Whether writes become visible together at commit, or each immediately. */
@@ -26,7 +26,7 @@ export interface ConcurrencyRules {
 }
 
 /** Optimistic concurrency control over snapshots, which is strictly serializable (Kung and Robinson 1981). */
-export const STRICT_SERIALIZABLE_RULES: ConcurrencyRules = {
+export const STRICT_SERIALIZABLE_RULES: ConcurrencyControlRules = {
   reads: 'snapshot',
   writes: 'at-commit',
   locks: 'none',

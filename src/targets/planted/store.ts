@@ -4,7 +4,7 @@ import type { CallResponse } from '../../raft/client/calls.ts';
 import type { Operation, Transaction } from '../../raft/kv/transaction.ts';
 import type { Value } from '../../raft/kv/value.ts';
 import { applyOperation } from '../../raft/kv/values.ts';
-import type { ConcurrencyRules } from './rules.ts';
+import type { ConcurrencyControlRules } from './rules.ts';
 
 /** The number of revisions by which a replica lags. */
 const REPLICA_LAG_REVISIONS = 5;
@@ -33,7 +33,7 @@ interface TxnState {
  * arise from the rules and the interleaving.
  */
 export class TransactionalStore {
-  readonly #rules: ConcurrencyRules;
+  readonly #rules: ConcurrencyControlRules;
   readonly #random: Random;
   readonly #pause: () => Promise<unknown>;
   readonly #versions = new VersionStore();
@@ -42,7 +42,7 @@ export class TransactionalStore {
   readonly #locks = new Map<string, Promise<void>>();
 
   /** @param pause - yields to other transactions */
-  constructor(rules: ConcurrencyRules, random: Random, pause: () => Promise<unknown>) {
+  constructor(rules: ConcurrencyControlRules, random: Random, pause: () => Promise<unknown>) {
     this.#rules = rules;
     this.#random = random;
     this.#pause = pause;
@@ -91,7 +91,7 @@ export class TransactionalStore {
     return { [Symbol.dispose]: resolve };
   }
 
-  #makeReadView(replica: ConcurrencyRules['replica'], session: Session): TxnState['view'] {
+  #makeReadView(replica: ConcurrencyControlRules['replica'], session: Session): TxnState['view'] {
     const versions = this.#versions;
     const { revision } = versions;
     switch (replica) {

@@ -1,8 +1,8 @@
 import type { IsolationLevel } from '../../../checker/index.ts';
-import { STRICT_SERIALIZABLE_RULES, type ConcurrencyRules } from './rules.ts';
+import { STRICT_SERIALIZABLE_RULES, type ConcurrencyControlRules } from './rules.ts';
 
 /** A store whose transactions have a weaker isolation level than it claims. */
-export interface PlantedStore {
+export interface IsolationBugDefinition {
   /** The value for `--defect`. */
   readonly name: string;
   /** The anomaly that the checker must find, or undefined for the correct store. */
@@ -12,17 +12,17 @@ export interface PlantedStore {
   readonly workload: string;
   readonly clientSees: string;
   readonly source: string;
-  readonly rules: ConcurrencyRules;
+  readonly rules: ConcurrencyControlRules;
 }
 
-const IN_PLACE_WRITE_RULES: ConcurrencyRules = {
+const IN_PLACE_WRITE_RULES: ConcurrencyControlRules = {
   ...STRICT_SERIALIZABLE_RULES,
   reads: 'newest',
   writes: 'in-place',
   validates: 'none',
 };
 
-const PLANTED_STORE_LIST: readonly PlantedStore[] = [
+const PLANTED_STORE_LIST: readonly IsolationBugDefinition[] = [
   {
     name: 'txn-g0',
     anomaly: 'G0',
@@ -165,6 +165,6 @@ const PLANTED_STORE_LIST: readonly PlantedStore[] = [
   },
 ];
 
-export const PLANTED_STORES: ReadonlyMap<string, PlantedStore> = new Map(
+export const PLANTED_STORES: ReadonlyMap<string, IsolationBugDefinition> = new Map(
   PLANTED_STORE_LIST.map((store) => [store.name, store]),
 );

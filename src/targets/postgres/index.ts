@@ -7,22 +7,22 @@ import {
   LOST_COMMIT_ANOMALIES,
   CRASH_FAULT_KINDS,
   type DocumentedGuarantee,
-  type SqlSystem,
-  sqlTarget,
+  type SqlDatabaseDefinition,
+  makeSqlTarget,
 } from '../sql/target.ts';
-import { type Query, type SqlIsolationLevel } from '../sql/wire.ts';
+import { type QueryFunction, type SqlIsolationLevel } from '../sql/wire.ts';
 import {
-  COCKROACH_LEVEL_LOOKUP,
+  COCKROACH_ISOLATION_QUERIES,
   requireIsolationLevel,
   setIsolationLevel,
-  YUGABYTE_LEVEL_LOOKUP,
+  YUGABYTE_ISOLATION_QUERIES,
 } from './isolation.ts';
 import { containerLaunchSpec, localLaunchSpec } from './launch.ts';
 import { isYugabyteOutcomeUnknown, POSTGRES_WIRE } from './wire.ts';
 
 /** The defaults shared by all systems that use PostgreSQL's protocol. */
-export const POSTGRES_DEFAULTS: Pick<
-  SqlSystem,
+export const PG_COMPATIBLE_SYSTEM_BASE: Pick<
+  SqlDatabaseDefinition,
   'wire' | 'levels' | 'documentedGuarantee' | 'prepareSession' | 'readVersion'
 > = {
   wire: POSTGRES_WIRE,
@@ -43,15 +43,15 @@ export const FATAL_LOG_PATTERNS: readonly RegExp[] = [/\bPANIC: /, /^TRAP: /];
 
 /** Creates the PostgreSQL target: one primary without failover, plus hot standbys. */
 export function makePostgresTarget(): Target {
-  return sqlTarget({
-    ...POSTGRES_DEFAULTS,
+  return makeSqlTarget({
+    ...PG_COMPATIBLE_SYSTEM_BASE,
     name: 'postgres',
     portDefault: 5432,
     choices: { replication: ['async', 'sync', 'apply'] },
     documentedGuarantee(config, deployment) {
       const weaknesses = durabilityWeaknesses(deployment.servers);
       return deployment.nodes === 1
-        ? { ...POSTGRES_DEFAULTS.documentedGuarantee(config, deployment), weaknesses }
+        ? { ...PG_COMPATIBLE_SYSTEM_BASE.documentedGuarantee(config, deployment), weaknesses }
         : { ...guaranteeWithStandbys(config), weaknesses: [STANDBY_ORDER_WEAKNESS, ...weaknesses] };
     },
     prepareSession: async (query, { isolation }) =>
@@ -70,8 +70,8 @@ export function makePostgresTarget(): Target {
 
 /** CockroachDB documents linearizable keys and serializability, but not strict serializability. */
 export function makeCockroachTarget(): Target {
-  return sqlTarget({
-    ...POSTGRES_DEFAULTS,
+  return makeSqlTarget({
+    ...PG_COMPATIBLE_SYSTEM_BASE,
     name: 'cockroachdb',
     portDefault: 26_257,
     async readVersion(query) {
@@ -80,7 +80,7 @@ export function makeCockroachTarget(): Target {
       return /^CockroachDB \S+ v(\S+)/.exec(value ?? '')?.[1] ?? value;
     },
     async readSettings(query, { isolation }) {
-      await requireIsolationLevel(query, isolation, COCKROACH_LEVEL_LOOKUP);
+      await requireIsolationLevel(query, isolation, COCKROACH_ISOLATION_QUERIES);
       return {};
     },
   });
@@ -88,8 +88,8 @@ export function makeCockroachTarget(): Target {
 
 /** Creates the YugabyteDB target, which uses the YSQL interface. */
 export function makeYugabyteTarget(): Target {
-  return sqlTarget({
-    ...POSTGRES_DEFAULTS,
+  return makeSqlTarget({
+    ...PG_COMPATIBLE_SYSTEM_BASE,
     name: 'yugabytedb',
     portDefault: 5433,
     async prepareSession(query, { isolation }) {
@@ -97,7 +97,7 @@ export function makeYugabyteTarget(): Target {
       return async (error) => !isYugabyteOutcomeUnknown(error);
     },
     async readSettings(query, { isolation }) {
-      await requireIsolationLevel(query, isolation, YUGABYTE_LEVEL_LOOKUP);
+      await requireIsolationLevel(query, isolation, YUGABYTE_ISOLATION_QUERIES);
       return {};
     },
   });
@@ -129,7 +129,7 @@ function guaranteeWithStandbys(config: SqlSettings): DocumentedGuarantee {
 const DURABILITY_SETTINGS = ['fsync', 'synchronous_commit'];
 
 /** Reads the settings that decide whether a commit survives a crash. */
-export async function readDurabilitySettings(query: Query): Promise<ServerSettings> {
+export async function readDurabilitySettings(query: QueryFunction): Promise<ServerSettings> {
   const settings: Record<string, string> = {};
   for (const name of DURABILITY_SETTINGS)
     settings[name] = (await query(`SHOW ${name}`)).value ?? '';
@@ -147,6 +147,6 @@ export function durabilityWeaknesses(servers: ServerSettings): readonly Weakness
   );
 }
 
-export async function isStandby(query: Query): Promise<boolean> {
+export async function isStandby(query: QueryFunction): Promise<boolean> {
   return (await query('SELECT pg_is_in_recovery()::text')).value === 'true';
 }

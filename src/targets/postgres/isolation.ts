@@ -1,9 +1,9 @@
 import { usageError } from '../../lib/failure-message.ts';
-import { type Query, levelToSql, type SqlIsolationLevel } from '../sql/wire.ts';
+import { type QueryFunction, levelToSql, type SqlIsolationLevel } from '../sql/wire.ts';
 import { POSTGRES_WIRE } from './wire.ts';
 
 /** Describes how to read the effective isolation level of a system that may substitute another. */
-export interface IsolationLevelLookup {
+export interface EffectiveIsolationQueries {
   /** Gong uses the first query that the server knows. */
   readonly queries: readonly string[];
   /** How an administrator enables a level that is off by default. */
@@ -13,7 +13,7 @@ export interface IsolationLevelLookup {
 const SHOW_ISOLATION_SQL = 'SHOW transaction_isolation';
 
 /** CockroachDB runs a disabled level as serializable. */
-export const COCKROACH_LEVEL_LOOKUP: IsolationLevelLookup = {
+export const COCKROACH_ISOLATION_QUERIES: EffectiveIsolationQueries = {
   queries: [SHOW_ISOLATION_SQL],
   remedies: {
     'read-committed': 'run SET CLUSTER SETTING sql.txn.read_committed_isolation.enabled = true',
@@ -22,7 +22,7 @@ export const COCKROACH_LEVEL_LOOKUP: IsolationLevelLookup = {
 };
 
 /** YugabyteDB runs read committed as repeatable read unless it is enabled. */
-export const YUGABYTE_LEVEL_LOOKUP: IsolationLevelLookup = {
+export const YUGABYTE_ISOLATION_QUERIES: EffectiveIsolationQueries = {
   queries: [
     'SELECT yb_get_effective_transaction_isolation_level()',
     'SHOW yb_effective_transaction_isolation_level',
@@ -38,7 +38,7 @@ export const YUGABYTE_LEVEL_LOOKUP: IsolationLevelLookup = {
 const UNDEFINED_NAME_SQLSTATES: ReadonlySet<string> = new Set(['42883', '42704']);
 
 export async function setIsolationLevel(
-  query: Query,
+  query: QueryFunction,
   level: SqlIsolationLevel,
 ): Promise<undefined> {
   await query(`SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL ${levelToSql(level)}`);
@@ -46,9 +46,9 @@ export async function setIsolationLevel(
 
 /** @throws UserError (`usage`, GONG-E570) when the server would run transactions at another level */
 export async function requireIsolationLevel(
-  query: Query,
+  query: QueryFunction,
   requested: SqlIsolationLevel,
-  { queries, remedies }: IsolationLevelLookup,
+  { queries, remedies }: EffectiveIsolationQueries,
 ): Promise<void> {
   await setIsolationLevel(query, requested);
   const effective = await readEffectiveIsolation(query, queries);
@@ -64,7 +64,7 @@ export async function requireIsolationLevel(
 
 /** Returns the level of a new transaction, from the first query that the server knows. */
 async function readEffectiveIsolation(
-  query: Query,
+  query: QueryFunction,
   queries: readonly string[],
 ): Promise<string | undefined> {
   for (const sql of queries) {

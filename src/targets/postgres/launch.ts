@@ -27,7 +27,7 @@ export const SERVER_OPTIONS = {
 };
 
 /** The location of `postgres`, `initdb` and `pg_basebackup`. */
-export interface PostgresPrograms {
+export interface PostgresBinaryLocation {
   /** Empty when the programs are in PATH. */
   readonly folder: string;
   readonly env: Readonly<Record<string, string>>;
@@ -38,8 +38,8 @@ export interface PostgresPrograms {
 }
 
 /** The argument of `wrapper.ts`. */
-export interface PostgresLaunch {
-  readonly programs: PostgresPrograms;
+export interface PostgresWrapperConfig {
+  readonly programs: PostgresBinaryLocation;
   /** The user that runs the programs if the wrapper runs as root. */
   readonly user: string;
   readonly dataDir: string;
@@ -57,7 +57,11 @@ export function localLaunchSpec(request: LaunchRequest, config: SqlSettings): La
   const { file, env, root } = requireServerProgram('postgres', request.version);
   // PATH often has links to only some of the programs.
   const folder = path.dirname(root === undefined ? realpathSync(file) : file);
-  const launch: PostgresLaunch = { ...node, programs: { folder, env, root }, user: 'nobody' };
+  const launch: PostgresWrapperConfig = {
+    ...node,
+    programs: { folder, env, root },
+    user: 'nobody',
+  };
   // Each backend calls setsid, which detaches it from the process group.
   return {
     command: process.execPath,
@@ -70,14 +74,18 @@ export function localLaunchSpec(request: LaunchRequest, config: SqlSettings): La
 /** Returns the command of a node in the `postgres` image. */
 export function containerLaunchSpec(request: LaunchRequest, config: SqlSettings): LaunchSpec {
   const node = buildNodeConfig(request, config);
-  const launch: PostgresLaunch = { ...node, programs: { folder: '', env: {} }, user: 'postgres' };
+  const launch: PostgresWrapperConfig = {
+    ...node,
+    programs: { folder: '', env: {} },
+    user: 'postgres',
+  };
   return { command: 'node', args: ['/gong/postgres-keeper.mjs', JSON.stringify(launch)], env: {} };
 }
 
 function buildNodeConfig(
   request: LaunchRequest,
   config: SqlSettings,
-): Omit<PostgresLaunch, 'programs' | 'user'> {
+): Omit<PostgresWrapperConfig, 'programs' | 'user'> {
   const { node, dataDir, host, clientPort, peerPort, peers, initial } = request;
   const link = peers.find(({ id }) => id === initial[0]);
   const primary =

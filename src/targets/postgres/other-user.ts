@@ -11,14 +11,14 @@ import {
 } from 'node:fs';
 import path from 'node:path';
 import type { ProgramRunnerOptions } from '../sql/steps.ts';
-import type { PostgresPrograms } from './launch.ts';
+import type { PostgresBinaryLocation } from './launch.ts';
 
 /** The id of the user nobody on Linux. */
 const NOBODY_USER_ID = 65_534;
 
 /** The process options for PostgreSQL's programs, and the paths that their user can access. */
 export interface NonRootUserSetup {
-  readonly programs: PostgresPrograms;
+  readonly programs: PostgresBinaryLocation;
   readonly home: string;
   readonly options: Pick<ProgramRunnerOptions, 'uid' | 'gid' | 'descriptors'>;
 }
@@ -30,7 +30,7 @@ export interface NonRootUserSetup {
  */
 export async function prepareNonRootUser(
   user: string,
-  programs: PostgresPrograms,
+  programs: PostgresBinaryLocation,
   home: string,
 ): Promise<NonRootUserSetup> {
   if (process.getuid?.() !== 0) return { programs, home, options: {} };
@@ -47,7 +47,9 @@ export async function prepareNonRootUser(
 }
 
 /** Copies the programs, which locate their files by real path and cannot use a descriptor. */
-async function copyToAccessiblePath(programs: PostgresPrograms): Promise<PostgresPrograms> {
+async function copyToAccessiblePath(
+  programs: PostgresBinaryLocation,
+): Promise<PostgresBinaryLocation> {
   const { root, folder, env, moreFolders = [] } = programs;
   if (root === undefined) return programs;
   // TMPDIR may be private too, so use /tmp.

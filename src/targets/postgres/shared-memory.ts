@@ -9,7 +9,7 @@ import type { NonRootUserSetup } from './other-user.ts';
  *
  * @param released - the id that the previous call returned, to wait for the next server
  */
-export async function releaseSharedMemory(
+export async function markSharedMemoryForRemoval(
   lockFile: string,
   access: NonRootUserSetup,
   released?: string,

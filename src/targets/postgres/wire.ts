@@ -14,7 +14,7 @@ import {
  * 57014 (shutdown or cancellation, possibly while a finished commit waits for a standby).
  * YugabyteDB's 40001 can be ambiguous too: see `isYugabyteOutcomeUnknown`.
  */
-const ERROR_KINDS: ReadonlyMap<string, ErrorKind> = new Map([
+const DEFINITE_ERRORS_BY_SQLSTATE: ReadonlyMap<string, ErrorKind> = new Map([
   ['40001', 'aborted'], // Serialization failure: the server rolled back.
   ['40P01', 'aborted'], // Deadlock: the server rolled back.
   ['55P03', 'aborted'], // The statement did not get its lock.
@@ -47,7 +47,7 @@ export const POSTGRES_WIRE: SqlProtocol = {
     // Socket errors also have a code, but no severity.
     if (!(error instanceof Error && 'severity' in error && 'code' in error)) return undefined;
     const code = String(error.code);
-    const kind = ERROR_KINDS.get(code) ?? 'other';
+    const kind = DEFINITE_ERRORS_BY_SQLSTATE.get(code) ?? 'other';
     // FATAL can end the session at any point, so it does not prove a rollback.
     return { code, kind: kind === 'aborted' && error.severity === 'FATAL' ? 'other' : kind };
   },

@@ -2,15 +2,15 @@
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { open, relay } from '../relay/tcp.ts';
+import { openTcpConnection, startTcpRelay } from '../relay/tcp.ts';
 import { DEFAULT_LOGIN_NAME } from '../sql/settings.ts';
 import { ProgramRunner } from '../sql/steps.ts';
-import type { PostgresLaunch } from './launch.ts';
+import type { PostgresWrapperConfig } from './launch.ts';
 import { prepareNonRootUser } from './other-user.ts';
-import { releaseSharedMemory } from './shared-memory.ts';
+import { markSharedMemoryForRemoval } from './shared-memory.ts';
 
 // Gong generated this argument, so it needs no validation.
-const launch = JSON.parse(process.argv[2] ?? '') as PostgresLaunch;
+const launch = JSON.parse(process.argv[2] ?? '') as PostgresWrapperConfig;
 const home = path.join(launch.dataDir, 'postgres');
 mkdirSync(home, { recursive: true });
 const access = await prepareNonRootUser(launch.user, launch.programs, home);
@@ -28,7 +28,7 @@ const [data, draft] = [path.join(home, 'data'), path.join(home, 'draft')];
 const inDraft = ['-D', path.join(access.home, 'draft')];
 const lockFile = path.join(data, 'postmaster.pid');
 
-await relay(launch.behindLinks, () => open(launch.server));
+await startTcpRelay(launch.behindLinks, () => openTcpConnection(launch.server));
 if (!existsSync(data)) {
   // Use a draft directory, so that a node that is killed meanwhile starts over.
   rmSync(draft, { recursive: true, force: true });
@@ -37,7 +37,7 @@ if (!existsSync(data)) {
 }
 // The previous server has exited, but its pid may now belong to a zombie or another process.
 rmSync(lockFile, { force: true });
-void releaseSharedMemory(lockFile, access);
+void markSharedMemoryForRemoval(lockFile, access);
 process.exit(
   await steps.run(program('postgres'), ['-D', path.join(access.home, 'data'), ...launch.args]),
 );

@@ -1,5 +1,5 @@
 import type { DataFile } from '../../contracts/cluster.ts';
-import type { DataFileDamage, DamageKind, StoredFiles } from '../../contracts/target.ts';
+import type { DataFileDamage, DamageKind, ReadOnlyNodeFiles } from '../../contracts/target.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { parseSnapshotName } from '../../raft/driver/snapshot-format.ts';
 import { batchAt, parseSegmentName } from '../../raft/driver/wal-segments.ts';
@@ -21,7 +21,7 @@ interface WalSegmentFile {
  */
 export async function chooseFileCorruption(
   kind: DamageKind,
-  files: StoredFiles,
+  files: ReadOnlyNodeFiles,
 ): Promise<DataFileDamage | undefined> {
   const all = await files.list();
   switch (kind) {
@@ -51,7 +51,7 @@ function listSegments(files: readonly DataFile[]): readonly WalSegmentFile[] {
 
 async function chooseWalByteToFlip(
   segments: readonly WalSegmentFile[],
-  files: StoredFiles,
+  files: ReadOnlyNodeFiles,
 ): Promise<DataFileDamage | undefined> {
   for (const { path, first } of segments) {
     const bytes = await files.read(path, 0, SEGMENT_READ_BYTES_MAX);

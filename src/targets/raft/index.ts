@@ -20,7 +20,7 @@ import {
 } from '../../raft/node/config.ts';
 import {
   toStoreCall,
-  SUPPORTED_FUNCTIONS,
+  SUPPORTED_OPERATION_NAMES,
   modelHasReads,
   SUPPORTED_MODELS,
 } from '../../raft/client/calls.ts';
@@ -63,7 +63,7 @@ export function makeRaftTarget(
   return {
     name: 'raft',
     readModes: ['linearizable', 'lease', 'stale'],
-    functions: SUPPORTED_FUNCTIONS,
+    functions: SUPPORTED_OPERATION_NAMES,
     hasLeader: true,
     hasSessions: true,
     promises: ({ readMode, model = 'register' }) =>

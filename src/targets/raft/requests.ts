@@ -1,7 +1,7 @@
 import type { HttpRequest } from '../../contracts/target.ts';
 import { assertNever } from '../../lib/assert.ts';
 import type { Call } from '../../raft/client/calls.ts';
-import type { SessionWriteId } from '../../raft/client/session-client.ts';
+import type { SessionAndSequence } from '../../raft/client/session-client.ts';
 
 type Command = Extract<Call, { type: 'command' }>['command'];
 
@@ -11,7 +11,10 @@ const READ_ROUTES = { value: 'kv', set: 'set', queue: 'queue', lock: 'lock' } as
 /** Converts a call to a request of the node's HTTP API. */
 export function toHttpRequest(
   call: Call,
-  { readMode, stamp }: { readonly readMode: string; readonly stamp: SessionWriteId | undefined },
+  {
+    readMode,
+    stamp,
+  }: { readonly readMode: string; readonly stamp: SessionAndSequence | undefined },
 ): HttpRequest {
   if (call.type === 'read') {
     const path = `/${READ_ROUTES[call.of]}/${encodeURIComponent(call.key)}?consistency=${readMode}`;

@@ -5,10 +5,14 @@ import { toStoreCall } from '../../raft/client/calls.ts';
 import { type AttemptOutcome, outcomeToCompletion } from '../../raft/client/session-client.ts';
 import { unsupportedOperationError } from '../unsupported-operation.ts';
 import { toRedisCommand, SUPPORTED_MODELS } from './commands.ts';
-import { Connection, type RequestResult, startSharedTimeout } from './connection.ts';
+import { Connection, type RequestResult, makeRemainingTimeGetter } from './connection.ts';
 import { isErrorReply } from './reply.ts';
 
-const UNSUPPORTED_ERROR_FIELDS = { target: 'redis', code: 'GONG-E405', models: SUPPORTED_MODELS };
+const UNSUPPORTED_OP_ERROR_CONTEXT = {
+  target: 'redis',
+  code: 'GONG-E405',
+  models: SUPPORTED_MODELS,
+};
 
 /** Creates a client of one server. Each write waits for `wait` replicas to confirm it. */
 export function connectTo(
@@ -22,9 +26,9 @@ export function connectTo(
       const call = SUPPORTED_MODELS.includes(model) ? toStoreCall(model, invocation) : undefined;
       const command = call === undefined ? undefined : toRedisCommand(call, readMode);
       if (call === undefined || command === undefined)
-        throw unsupportedOperationError(invocation, model, UNSUPPORTED_ERROR_FIELDS);
+        throw unsupportedOperationError(invocation, model, UNSUPPORTED_OP_ERROR_CONTEXT);
       const isCompared = call.type === 'command' && call.command.type === 'cas';
-      const leftNs = startSharedTimeout(deadlineNs);
+      const leftNs = makeRemainingTimeGetter(deadlineNs);
       const result = await connection.exchange(command, deadlineNs);
       const attempted = toAttemptOutcome(result, isCompared);
       if (wait > 0 && call.type === 'command' && attempted.type === 'ok' && attempted.applied) {

@@ -106,7 +106,7 @@ export class Connection implements AsyncDisposable {
 }
 
 /** Starts a timeout that several commands share. The result returns the remaining nanoseconds. */
-export function startSharedTimeout(limitNs: number): () => number {
+export function makeRemainingTimeGetter(limitNs: number): () => number {
   const startedMs = performance.now();
   return () => Math.max(0, limitNs - (performance.now() - startedMs) * MILLISECOND);
 }

@@ -4,7 +4,7 @@ import type {
   LaunchSpec,
   Target,
 } from '../../contracts/target.ts';
-import { debianVersions } from '../install/versions.ts';
+import { makeDebianVersionProvider } from '../install/versions.ts';
 import { connectTo } from './client.ts';
 import { SUPPORTED_FUNCTIONS } from './commands.ts';
 import {
@@ -17,9 +17,9 @@ import {
 } from './launch.ts';
 import { RedisStatusProber } from './probe.ts';
 import { promisedConsistency } from './promises.ts';
-import { electionTimeoutNsMax, nodeRolesFor } from './sentinel.ts';
+import { sentinelFailoverNsMax, nodeRolesFor } from './sentinel.ts';
 import { readServerSettings } from './server-settings.ts';
-import { redisSettings } from './settings.ts';
+import { makeRedisSettingsParser } from './settings.ts';
 import type { RawSettings } from '../define-settings.ts';
 
 /** Creates the Redis or Valkey target: a primary, replicas, and optional Sentinels for failover. */
@@ -27,7 +27,7 @@ export function makeRedisTarget(
   flavor: 'redis' | 'valkey' = 'redis',
   runSettings: RawSettings = {},
 ): Target & LaunchableTarget {
-  const config = redisSettings(flavor).parse(runSettings);
+  const config = makeRedisSettingsParser(flavor).parse(runSettings);
   const hasFailover = config.sentinels > 0;
   const prober = new RedisStatusProber();
   const launch = (request: LaunchRequest, setup: RedisNodeOptions): LaunchSpec => {
@@ -46,7 +46,7 @@ export function makeRedisTarget(
     needsLeader: (f, readMode) => f !== 'read' || readMode === 'primary',
     withSettings: (settings) => makeRedisTarget(flavor, settings),
     nodesDefault(settings) {
-      const { sentinels } = redisSettings(flavor).parse(settings);
+      const { sentinels } = makeRedisSettingsParser(flavor).parse(settings);
       return flavor === 'redis' && sentinels === 0 ? 5 : 3 + sentinels;
     },
     promises: (context) => promisedConsistency(flavor, context),
@@ -54,14 +54,14 @@ export function makeRedisTarget(
     launch: (request) => launch(request, localNodeOptions(flavor, request)),
     ...(flavor === 'redis' && {
       versions: {
-        ...debianVersions('redis'),
+        ...makeDebianVersionProvider('redis'),
         whyNoDowngrade:
           'Redis 7.0 cannot read the snapshots of 8.0, either from disk or from a primary',
       },
       container: { image: 'redis', launch: (request) => launch(request, CONTAINER_OPTIONS) },
     }),
-    resolveSettings: redisSettings(flavor).resolve,
-    ...(hasFailover && { electionTimeoutNsMax: () => electionTimeoutNsMax(config) }),
+    resolveSettings: makeRedisSettingsParser(flavor).resolve,
+    ...(hasFailover && { electionTimeoutNsMax: () => sentinelFailoverNsMax(config) }),
     probe: (url, timeoutNs) => prober.probe(url, timeoutNs),
     connect: (url, options) => connectTo(url, options, config.wait),
   };

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { nodeId } from '../../contracts/names.ts';
 import type { LaunchRequest } from '../../contracts/target.ts';
 import { makeRedisTarget } from './index.ts';
-import { type RedisLaunch, redisLaunchSpec } from './launch.ts';
+import { type RedisWrapperConfig, redisLaunchSpec } from './launch.ts';
 
 const [n1, n2] = [nodeId('n1'), nodeId('n2')];
 const REQUEST: LaunchRequest = {
@@ -20,7 +20,7 @@ const REQUEST: LaunchRequest = {
 function argsOf(request: LaunchRequest): string {
   const program = { file: '/bin/redis-server', env: {}, isFetched: false };
   const { args } = redisLaunchSpec(request, { program, wrapper: ['node', 'wrapper.ts'] });
-  const launch: RedisLaunch = JSON.parse(args[1] ?? '');
+  const launch: RedisWrapperConfig = JSON.parse(args[1] ?? '');
   return launch.args.join(' ');
 }
 

@@ -7,14 +7,14 @@ import { type FoundProgram, requireProgram } from '../install/find.ts';
 import { planRelayAddresses, type RelayConfig } from '../relay/announced.ts';
 import type { WrappedProgram } from '../relay/run-and-exit.ts';
 import type { TcpAddress } from '../relay/tcp.ts';
-import { roleNames } from '../roles.ts';
+import { mapNodesToRoleNames } from '../roles.ts';
 import {
   nodeRolesFor,
   sentinelConfig,
-  SHORTEN_SENTINEL_TIMERS,
+  SHORTEN_TIMERS_COMMAND,
   formatHostPort,
 } from './sentinel.ts';
-import { type RedisVariant, redisSettings, type RedisSettings } from './settings.ts';
+import { type RedisVariant, makeRedisSettingsParser, type RedisSettings } from './settings.ts';
 
 const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
@@ -22,7 +22,7 @@ const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 export const FATAL_LOG_PATTERNS: readonly RegExp[] = [/=== ASSERTION FAILED/, /Guru Meditation/];
 
 /** The argument of `wrapper.ts`. */
-export interface RedisLaunch extends WrappedProgram {
+export interface RedisWrapperConfig extends WrappedProgram {
   /** The address on which the server serves clients. */
   readonly server: TcpAddress;
   /** The address at which connections arrive from a link, since Redis has no separate peer port. */
@@ -66,13 +66,13 @@ export function redisLaunchSpec(
   flavor: RedisVariant = 'redis',
 ): LaunchSpec {
   const { dataDir, host, clientPort, peerPort, initial, settings } = request;
-  const parsed = redisSettings(flavor).parse(settings);
+  const parsed = makeRedisSettingsParser(flavor).parse(settings);
   requireEnoughNodes(flavor, parsed, initial.length);
   const own =
     parsed.sentinels > 0
       ? sentinelLaunchOptions(request, parsed)
       : { args: [...serverArgs(parsed), ...(flavor === 'redlock' ? [] : replicaArgs(request))] };
-  const launch: RedisLaunch = {
+  const launch: RedisWrapperConfig = {
     ...own,
     command: program.file,
     args: [
@@ -99,9 +99,9 @@ export function announcedAddress(request: LaunchRequest, node: string): TcpAddre
 function sentinelLaunchOptions(
   request: LaunchRequest,
   parsed: RedisSettings,
-): Pick<RedisLaunch, 'args' | 'relay' | 'config' | 'setup'> {
+): Pick<RedisWrapperConfig, 'args' | 'relay' | 'config' | 'setup'> {
   const { node, initial, dataDir, host, clientPort } = request;
-  const roles = roleNames(nodeRolesFor(parsed), request);
+  const roles = mapNodesToRoleNames(nodeRolesFor(parsed), request);
   const addresses = planRelayAddresses(request);
   const relay = addresses?.relayConfigFor({ host, port: clientPort });
   const source =
@@ -125,7 +125,7 @@ function sentinelLaunchOptions(
       .map((one) => announcedAddress(request, one));
   const watched = { own, primary, replicas: others('server'), otherSentinels: others('sentinel') };
   const config = { file, lines: sentinelConfig(watched, parsed) };
-  return { args: [file, '--sentinel', ...source], relay, config, setup: SHORTEN_SENTINEL_TIMERS };
+  return { args: [file, '--sentinel', ...source], relay, config, setup: SHORTEN_TIMERS_COMMAND };
 }
 
 function replicaArgs({ peers, initial }: LaunchRequest): readonly string[] {

@@ -1,6 +1,6 @@
 import type { NodeStatus, ProbeFailure } from '../../contracts/target.ts';
 import type { TcpAddress } from '../relay/tcp.ts';
-import { Connection, startSharedTimeout } from './connection.ts';
+import { Connection, makeRemainingTimeGetter } from './connection.ts';
 import { isErrorReply, type Reply } from './reply.ts';
 import { SENTINEL_MASTER_NAME, formatHostPort } from './sentinel.ts';
 
@@ -25,7 +25,7 @@ export class RedisStatusProber {
 
   async probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure | undefined> {
     await using connection = new Connection(url);
-    const leftNs = startSharedTimeout(timeoutNs);
+    const leftNs = makeRemainingTimeGetter(timeoutNs);
     const send: SendCommand = async (...items) => {
       const result = await connection.exchange(items, leftNs());
       return result.type === 'reply' ? result.reply : null;

@@ -2,7 +2,7 @@ import type { AnomalyKind, Weakness } from '../../contracts/anomaly.ts';
 import type { ConsistencyPromise, PromiseContext } from '../../contracts/target.ts';
 import { modelHasReads } from '../../raft/client/calls.ts';
 import { SUPPORTED_MODELS } from './commands.ts';
-import { type RedisVariant, redisSettings } from './settings.ts';
+import { type RedisVariant, makeRedisSettingsParser } from './settings.ts';
 
 /** The kinds of fault that can restart a server. */
 const RESTART_FAULT_KINDS = ['kill', 'power', 'rolling', 'memory', 'disk', 'exec'];
@@ -13,7 +13,7 @@ export function promisedConsistency(
   context: PromiseContext,
 ): ConsistencyPromise {
   const { readMode, settings, serverSettings, model = 'register' } = context;
-  const { sentinels, wait } = redisSettings(flavor).parse(settings);
+  const { sentinels, wait } = makeRedisSettingsParser(flavor).parse(settings);
   // A write may be read before it is lost. An element whose removal is lost is delivered again.
   const loss: readonly AnomalyKind[] = [
     'lost-write',
@@ -52,7 +52,7 @@ export function restartWeaknesses(
   consequence: string,
 ): Weakness[] {
   if (serverSettings === undefined) {
-    const isSynced = redisSettings(flavor).parse(settings).fsync === 'always';
+    const isSynced = makeRedisSettingsParser(flavor).parse(settings).fsync === 'always';
     return isSynced ? [] : [{ allows, note: consequence, faults: RESTART_FAULT_KINDS }];
   }
   if (serverSettings[`${flavor}.fsync`] === 'always') return [];

@@ -2,14 +2,14 @@ import { expect, test, vi } from 'vitest';
 import type { NodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { present } from '../../dev/testing/present.ts';
+import { isTestDependencyAvailable } from '../../dev/testing/present.ts';
 import { connectTo } from './client.ts';
 import { makeRedisTarget } from './index.ts';
 import { startCluster, waitUntilServing, WAIT_FOR_OPTIONS } from './testing/cluster.ts';
 
 vi.setConfig({ testTimeout: 300_000 });
 
-test.runIf(await present('redis'))(
+test.runIf(await isTestDependencyAvailable('redis'))(
   'a Redis failover loses the writes that a partitioned primary acknowledged',
   async () => {
     // `downAfter` is long enough that a busy machine does not trigger a failover.

@@ -12,7 +12,7 @@ export const SENTINEL_MASTER_NAME = 'gong';
  * after a pause, and an old primary keeps its role for up to 20 s: longer than the time between
  * faults. Pings must come well within `downAfter`, or a new primary would count as down.
  */
-export const SHORTEN_SENTINEL_TIMERS: readonly string[] =
+export const SHORTEN_TIMERS_COMMAND: readonly string[] =
   'SENTINEL DEBUG tilt-period 1000 info-period 1000 publish-period 500 ping-period 500'.split(' ');
 
 /** A failed failover, for example after a split vote, is retried after twice this time. */
@@ -24,7 +24,7 @@ export function nodeRolesFor({ sentinels }: RedisSettings): readonly NodeRole[] 
 }
 
 /** Returns the time that Sentinels need to detect a dead primary and hold a second vote. */
-export function electionTimeoutNsMax({ downAfterNs }: RedisSettings): number {
+export function sentinelFailoverNsMax({ downAfterNs }: RedisSettings): number {
   return downAfterNs + 2 * FAILOVER_TIMEOUT_NS;
 }
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { present } from '../../dev/testing/present.ts';
+import { isTestDependencyAvailable } from '../../dev/testing/present.ts';
 import { startScriptedRawServer } from '../testing/raw-server.ts';
 import { Connection } from './connection.ts';
 import { makeRedlockTarget } from './redlock/index.ts';
@@ -29,7 +29,7 @@ test('reading the settings of an unresponsive server fails with an error that na
   await expect(readServerSettings('redis', request)).rejects.toThrow(new URL(server.url).host);
 });
 
-describe.runIf(await present('redis'))('two running Redis servers', () => {
+describe.runIf(await isTestDependencyAvailable('redis'))('two running Redis servers', () => {
   test(
     'running servers report the least durable fsync setting, Sentinels and their version',
     { timeout: 120_000 },

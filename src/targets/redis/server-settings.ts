@@ -1,5 +1,5 @@
-import type { ServerSettingsRequest } from '../../contracts/target.ts';
-import { Connection, startSharedTimeout } from './connection.ts';
+import type { ReadServerSettingsArgs } from '../../contracts/target.ts';
+import { Connection, makeRemainingTimeGetter } from './connection.ts';
 import { parseFields } from './probe.ts';
 import type { Reply } from './reply.ts';
 import type { RedisVariant, RedisSettings } from './settings.ts';
@@ -22,7 +22,7 @@ const SENTINEL_CHANNEL = '__sentinel__:hello';
  */
 export async function readServerSettings(
   flavor: RedisVariant,
-  { endpoints, explicitSettings, timeoutNs }: ServerSettingsRequest,
+  { endpoints, explicitSettings, timeoutNs }: ReadServerSettingsArgs,
 ): Promise<RawSettings> {
   const servers = await Promise.all(endpoints.map((url) => readServerConfig(url, timeoutNs)));
   const levels = servers.map(
@@ -39,7 +39,7 @@ async function readServerConfig(
   timeoutNs: number,
 ): Promise<{ readonly fsync: FsyncPolicy | undefined; readonly hasSentinels: boolean }> {
   await using connection = new Connection(url);
-  const leftNs = startSharedTimeout(timeoutNs);
+  const leftNs = makeRemainingTimeGetter(timeoutNs);
   const request = async (...args: readonly string[]): Promise<Reply> => {
     const result = await connection.exchange(args, leftNs());
     if (result.type === 'reply') return result.reply;

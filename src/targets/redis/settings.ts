@@ -1,4 +1,4 @@
-import { duration, integer, choiceParser } from '../../lib/setting-forms.ts';
+import { durationParser, integerParser, choiceParser } from '../../lib/setting-forms.ts';
 import { defineSettings, type SettingsParser } from '../define-settings.ts';
 
 /** The target's name, which is also the prefix of its settings. */
@@ -22,26 +22,26 @@ const FSYNC_SETTING = {
 
 const SETTING_DEFINITIONS = {
   fsync: FSYNC_SETTING,
-  sentinels: { type: integer(0, 7), default: '0', help: 'the number of Sentinel nodes' },
+  sentinels: { type: integerParser(0, 7), default: '0', help: 'the number of Sentinel nodes' },
   wait: {
-    type: integer(0, 14),
+    type: integerParser(0, 14),
     default: '0',
     help: 'the number of replicas that must confirm a write',
   },
   minReplicas: {
-    type: integer(0, 14),
+    type: integerParser(0, 14),
     default: '0',
     help: 'the number of replicas that a primary requires to accept writes',
   },
   downAfterNs: {
     name: 'downAfter',
-    type: duration('1s', '60s'),
+    type: durationParser('1s', '60s'),
     default: '1s',
     help: 'the time after which Sentinel considers an unresponsive server down',
   },
 };
 
-export function redisSettings(flavor: RedisVariant): SettingsParser<RedisSettings> {
+export function makeRedisSettingsParser(flavor: RedisVariant): SettingsParser<RedisSettings> {
   const all = defineSettings<RedisSettings>(flavor, 'GONG-E406', SETTING_DEFINITIONS);
   if (flavor !== 'redlock') return all;
   // Redlock servers have no replicas, so only `fsync` can be set.

@@ -4,20 +4,21 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { SECOND } from '../../lib/duration.ts';
 import { startRelay } from '../relay/announced.ts';
 import { runAndExit } from '../relay/run-and-exit.ts';
-import { open, relay } from '../relay/tcp.ts';
+import { openTcpConnection, startTcpRelay } from '../relay/tcp.ts';
 import { Connection } from './connection.ts';
-import type { RedisLaunch } from './launch.ts';
+import type { RedisWrapperConfig } from './launch.ts';
 import { isErrorReply } from './reply.ts';
 
 // Gong generated this argument, so it needs no validation.
-const launch = JSON.parse(process.argv[2] ?? '') as RedisLaunch;
+const launch = JSON.parse(process.argv[2] ?? '') as RedisWrapperConfig;
 const { config, server, setup } = launch;
 if (config !== undefined && !existsSync(config.file)) {
   // Write atomically: with an empty file after a kill, a replica would start as a primary.
   writeFileSync(`${config.file}.new`, `${config.lines.join('\n')}\n`, { flush: true });
   renameSync(`${config.file}.new`, config.file);
 }
-if (launch.relay === undefined) await relay(launch.behindLinks, () => open(server));
+if (launch.relay === undefined)
+  await startTcpRelay(launch.behindLinks, () => openTcpConnection(server));
 else await startRelay(launch.relay);
 await Promise.all([runAndExit(launch), sendSetupCommand()]);
 

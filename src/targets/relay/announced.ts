@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import type { LaunchRequest } from '../../contracts/target.ts';
-import { open, type TcpAddress, relay } from './tcp.ts';
+import { openTcpConnection, type TcpAddress, startTcpRelay } from './tcp.ts';
 
 /** The configuration of a relay that routes a node's incoming peer traffic through the links. */
 export interface RelayConfig {
@@ -21,7 +21,7 @@ export interface RelayConfig {
 }
 
 /** The loopback addresses of a cluster whose nodes advertise their addresses to each other. */
-export interface ClusterAddresses {
+export interface RelayAddressPlan {
   /** Returns the address to which other nodes connect. */
   readonly announcedAddress: (node: string) => TcpAddress;
   /** Returns the source address that a node must use. */
@@ -37,7 +37,7 @@ export interface ClusterAddresses {
  *
  * @returns undefined if the cluster has no link proxies
  */
-export function planRelayAddresses(request: LaunchRequest): ClusterAddresses | undefined {
+export function planRelayAddresses(request: LaunchRequest): RelayAddressPlan | undefined {
   const { node, common, host, peerPort } = request;
   if (common === undefined) return undefined;
   const names = Object.keys(common.hosts);
@@ -73,13 +73,13 @@ export function unproxiedPeerAddress(peerPort: number): TcpAddress {
 
 /** Listens on the advertised address instead of the server. Rejects when a port is in use. */
 export async function startRelay(plan: RelayConfig): Promise<void> {
-  await relay(plan.announced, async (socket) => {
+  await startTcpRelay(plan.announced, async (socket) => {
     const caller = plan.callers[socket.remoteAddress ?? ''];
     if (caller === undefined)
       throw new Error(`${socket.remoteAddress} is not the address of a node`);
-    return caller === plan.node ? open(plan.server) : connectThroughLink(plan, caller);
+    return caller === plan.node ? openTcpConnection(plan.server) : connectThroughLink(plan, caller);
   });
-  await relay(plan.behindLinks, () => open(plan.server));
+  await startTcpRelay(plan.behindLinks, () => openTcpConnection(plan.server));
 }
 
 /** Connects through a link, as a SOCKS5 client with a user name (RFC 1928, RFC 1929). */
@@ -87,7 +87,7 @@ export async function connectThroughLink(
   { proxy, proxyHost }: Pick<RelayConfig, 'proxy' | 'proxyHost'>,
   caller: string,
 ): Promise<Socket> {
-  const socket = await open(proxy);
+  const socket = await openTcpConnection(proxy);
   try {
     const user = Buffer.from(caller);
     await sendAndReadBytes(socket, [5, 1, 2], 2);

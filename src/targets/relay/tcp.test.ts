@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
-import { open, type TcpAddress, relay } from './tcp.ts';
+import { openTcpConnection, type TcpAddress, startTcpRelay } from './tcp.ts';
 
 const host = '127.0.0.1';
 const serverAddress = (server: Server): TcpAddress => ({
@@ -15,12 +15,12 @@ test('the relay delivers bytes that are queued for a slow caller after the serve
     socket.resume().on('end', () => socket.end('last words'));
   });
   await once(server.listen(0, host), 'listening');
-  await using between = await relay({ host, port: 0 }, async (caller) => {
-    const upstream = await open(serverAddress(server));
+  await using between = await startTcpRelay({ host, port: 0 }, async (caller) => {
+    const upstream = await openTcpConnection(serverAddress(server));
     holdWrites(caller, once(upstream, 'close'));
     return upstream;
   });
-  const client = await open(serverAddress(between));
+  const client = await openTcpConnection(serverAddress(between));
   client.end();
   expect(await text(client)).toBe('last words');
 });

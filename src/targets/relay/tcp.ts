@@ -10,7 +10,7 @@ export interface TcpAddress {
  * Listens and pipes each connection to the one that `dial` opens. Nothing is read before that, and
  * half-closes are forwarded. Rejects when the port is in use.
  */
-export async function relay(
+export async function startTcpRelay(
   address: TcpAddress,
   dial: (socket: Socket) => Promise<Socket>,
 ): Promise<Server> {
@@ -27,7 +27,7 @@ export async function relay(
   return server;
 }
 
-export async function open({ host, port }: TcpAddress): Promise<Socket> {
+export async function openTcpConnection({ host, port }: TcpAddress): Promise<Socket> {
   const socket = connect({ host, port, noDelay: true, allowHalfOpen: true });
   await once(socket, 'connect');
   return socket;

@@ -5,7 +5,7 @@ import { MYSQL_WIRE } from '../mariadb/wire.ts';
 import { POSTGRES_WIRE } from '../postgres/wire.ts';
 import { startRawServer } from '../testing/raw-server.ts';
 import { connectTo } from './client.ts';
-import type { Query, SqlProtocol } from './wire.ts';
+import type { QueryFunction, SqlProtocol } from './wire.ts';
 
 const APPEND: Invocation = { f: 'txn', value: [['append', 1, 1]] };
 const LOGIN = { user: 'gong', database: 'gong', password: '', hasTls: false };
@@ -15,7 +15,7 @@ const WIRES = { postgres: POSTGRES_WIRE, mysql: MYSQL_WIRE };
 async function failingAt(statements: readonly string[], real: SqlProtocol, code: string | number) {
   const sent: string[] = [];
   const fields = typeof code === 'string' ? { code, severity: 'ERROR' } : { errno: code };
-  const query: Query = async (sql) => {
+  const query: QueryFunction = async (sql) => {
     const [keyword = ''] = sql.split(' ');
     sent.push(keyword);
     if (statements.includes(keyword)) throw Object.assign(new Error('no'), fields);

@@ -2,29 +2,30 @@ import type { Client, Completion } from '../../contracts/client.ts';
 import { Connection, type ConnectionOptions, describeError } from './connection.ts';
 import { type SqlOperation, toSqlOperation } from './operations.ts';
 import { Table } from './table.ts';
-import type { Query, SqlProtocol } from './wire.ts';
+import type { QueryFunction, SqlProtocol } from './wire.ts';
 
 /**
  * Decides whether an abort error at commit really proves a rollback. It is called only for errors
  * that do in most systems, and may use the session. If it rejects, the outcome is unknown.
  */
-export type RollbackCheck = (error: unknown, query: Query) => Promise<boolean>;
+export type ProvenRollbackPredicate = (error: unknown, query: QueryFunction) => Promise<boolean>;
 
 export interface ClientOptions extends Omit<ConnectionOptions, 'prepare'> {
   /** Sets up each new session. Returns a check if the server's abort errors can be ambiguous. */
-  readonly prepare?: (query: Query) => Promise<RollbackCheck | undefined>;
+  readonly prepare?: (query: QueryFunction) => Promise<ProvenRollbackPredicate | undefined>;
 }
 
 /** Creates a client of one server. A register operation is a single autocommit statement. */
 export function connectTo(options: ClientOptions, model: string): Client {
-  let check: RollbackCheck | undefined;
+  let check: ProvenRollbackPredicate | undefined;
   const connection = new Connection({
     ...options,
     async prepare(query) {
       check = await options.prepare?.(query);
     },
   });
-  const isRolledBack: RollbackCheck = async (error, query) => (await check?.(error, query)) ?? true;
+  const isRolledBack: ProvenRollbackPredicate = async (error, query) =>
+    (await check?.(error, query)) ?? true;
   return {
     async invoke(invocation, deadlineNs) {
       const operation = toSqlOperation(model, invocation);
@@ -55,15 +56,15 @@ class OperationAttempt {
   #mayHaveCommitted = false;
   readonly #wire: SqlProtocol;
   readonly #operation: SqlOperation;
-  readonly #isRolledBack: RollbackCheck;
+  readonly #isRolledBack: ProvenRollbackPredicate;
 
-  constructor(wire: SqlProtocol, operation: SqlOperation, isRolledBack: RollbackCheck) {
+  constructor(wire: SqlProtocol, operation: SqlOperation, isRolledBack: ProvenRollbackPredicate) {
     this.#wire = wire;
     this.#operation = operation;
     this.#isRolledBack = isRolledBack;
   }
 
-  async runAsStatement(query: Query, isMutation: boolean): Promise<Completion> {
+  async runAsStatement(query: QueryFunction, isMutation: boolean): Promise<Completion> {
     this.#mayHaveCommitted = isMutation;
     try {
       return await this.#operation(new Table(this.#wire, query));
@@ -73,7 +74,7 @@ class OperationAttempt {
     }
   }
 
-  async runAsTransaction(query: Query): Promise<Completion> {
+  async runAsTransaction(query: QueryFunction): Promise<Completion> {
     this.isOpen = true;
     try {
       await query('BEGIN');
@@ -100,7 +101,7 @@ class OperationAttempt {
     return { type, error: describeError(this.#wire, error) };
   }
 
-  async #confirmRollback(error: unknown, query: Query): Promise<void> {
+  async #confirmRollback(error: unknown, query: QueryFunction): Promise<void> {
     this.#mayHaveCommitted &&= !(await this.#isRolledBack(error, query).catch(() => false));
   }
 

@@ -1,7 +1,7 @@
 import { Socket } from 'node:net';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { errorMessage } from '../../lib/text.ts';
-import type { LoginFunction, LoginCredentials, Query, SqlProtocol } from './wire.ts';
+import type { LoginFunction, LoginCredentials, QueryFunction, SqlProtocol } from './wire.ts';
 
 export interface ConnectionOptions {
   readonly url: string;
@@ -9,7 +9,7 @@ export interface ConnectionOptions {
   readonly wire: SqlProtocol;
   readonly login: LoginCredentials;
   /** Sets up each new session. */
-  readonly prepare?: (query: Query) => Promise<void>;
+  readonly prepare?: (query: QueryFunction) => Promise<void>;
 }
 
 type Session = Awaited<ReturnType<LoginFunction>>;
@@ -28,7 +28,10 @@ export class Connection implements Disposable {
    * Runs `work` in a session. On timeout or an unclassified error the socket is destroyed, so that
    * `work` can send nothing more and the server rolls back any open transaction.
    */
-  async runInSession<T>(deadlineNs: number, work: (query: Query) => Promise<T>): Promise<T> {
+  async runInSession<T>(
+    deadlineNs: number,
+    work: (query: QueryFunction) => Promise<T>,
+  ): Promise<T> {
     const logIn = await this.#options.wire.loadDriver();
     const late = Promise.withResolvers<never>();
     const timer = setTimeout(() => late.reject(new Error('timeout')), deadlineNs / MILLISECOND);

@@ -6,12 +6,12 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { Json } from '../../../checker/index.ts';
 import { launchLocalCluster } from '../../clusters/local/launch.ts';
 import type { LocalCluster } from '../../clusters/local/local-cluster.ts';
-import { identifyProcess, isAlive, isStopped } from '../../clusters/local/proc.ts';
+import { identifyProcess, isAlive, isSuspendedBySignal } from '../../clusters/local/proc.ts';
 import type { Invocation } from '../../contracts/client.ts';
 import { type NodeId, nodeId } from '../../contracts/names.ts';
 import type { LaunchableTarget, Target } from '../../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { present } from '../../dev/testing/present.ts';
+import { isTestDependencyAvailable } from '../../dev/testing/present.ts';
 import { makeMariadbTarget } from '../mariadb/index.ts';
 import { prepareMariadbSession } from '../mariadb/session.ts';
 import { MYSQL_WIRE } from '../mariadb/wire.ts';
@@ -210,7 +210,7 @@ function testKill(fixture: ClusterFixture): void {
   });
 }
 
-describe.runIf(await present('postgres'))('PostgreSQL with a standby', () => {
+describe.runIf(await isTestDependencyAvailable('postgres'))('PostgreSQL with a standby', () => {
   const fixture = useCluster(makePostgresTarget(), POSTGRES_WIRE, 2);
   testOperations(fixture);
   testDrops(fixture);
@@ -278,7 +278,7 @@ describe.runIf(await present('postgres'))('PostgreSQL with a standby', () => {
     const marked = new RegExp(`^ *0 +${id} `, 'm');
     await vi.waitFor(() => expect(segments()).toMatch(marked), WAIT);
     await fixture.cluster().processes.pause(n2);
-    await vi.waitFor(async () => expect(await isStopped(backend.pid)).toBe(true), WAIT);
+    await vi.waitFor(async () => expect(await isSuspendedBySignal(backend.pid)).toBe(true), WAIT);
     await fixture.cluster().processes.kill(n2);
     expect(isAlive(backend)).toBe(false);
     await vi.waitFor(() => expect(segments()).not.toMatch(marked), WAIT);
@@ -291,7 +291,7 @@ describe.runIf(await present('postgres'))('PostgreSQL with a standby', () => {
   testKill(fixture);
 });
 
-describe.runIf(await present('mariadb'))('a single MariaDB server', () => {
+describe.runIf(await isTestDependencyAvailable('mariadb'))('a single MariaDB server', () => {
   const fixture = useCluster(makeMariadbTarget(), MYSQL_WIRE, 1);
   testOperations(fixture);
   testDrops(fixture);
@@ -308,7 +308,7 @@ describe.runIf(await present('mariadb'))('a single MariaDB server', () => {
   testKill(fixture);
 });
 
-describe.runIf(await present('mariadb'))('a Galera cluster of two nodes', () => {
+describe.runIf(await isTestDependencyAvailable('mariadb'))('a Galera cluster of two nodes', () => {
   const fixture = useCluster(makeMariadbTarget(), MYSQL_WIRE, 2);
   let keys = 0;
 

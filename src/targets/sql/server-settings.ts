@@ -1,7 +1,7 @@
 import { usageError } from '../../lib/failure-message.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { Connection, type ConnectionOptions, describeError } from './connection.ts';
-import type { Query, SqlProtocol } from './wire.ts';
+import type { QueryFunction, SqlProtocol } from './wire.ts';
 
 /** The configuration of running servers, by names without the target's prefix. */
 export type ServerSettings = Readonly<Record<string, string>>;
@@ -14,7 +14,7 @@ export type ServerSettings = Readonly<Record<string, string>>;
 export async function withServerSession<T>(
   target: string,
   options: ConnectionOptions & { readonly timeoutNs: number },
-  work: (query: Query) => Promise<T>,
+  work: (query: QueryFunction) => Promise<T>,
 ): Promise<T> {
   const { url, wire, timeoutNs } = options;
   try {

@@ -1,5 +1,5 @@
 import { usageError } from '../../lib/failure-message.ts';
-import { type Form, choiceParser } from '../../lib/setting-forms.ts';
+import { type SettingValueParser, choiceParser } from '../../lib/setting-forms.ts';
 import { defineSettings, type SettingsParser } from '../define-settings.ts';
 import type { SqlIsolationLevel, SqlProtocol } from './wire.ts';
 
@@ -24,12 +24,12 @@ export type SqlSettings = Readonly<Record<string, string>> & {
   readonly tls: string;
 };
 
-const IDENTIFIER_PARSER: Form<string> = {
+const IDENTIFIER_PARSER: SettingValueParser<string> = {
   form: 'a name without a colon or control characters',
   parse: (text) => (/^[^:\p{Cc}]+$/u.test(text) ? text : undefined),
 };
 
-export function sqlSettings(spec: SqlSettingsSpec): SettingsParser<SqlSettings> {
+export function makeSqlSettingsParser(spec: SqlSettingsSpec): SettingsParser<SqlSettings> {
   const { name, wire, levels, choices = {} } = spec;
   const extra = Object.entries(choices).map(([key, values]) => {
     const type = choiceParser(values);

@@ -11,7 +11,7 @@ import type {
 } from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { connectTo, type RollbackCheck } from './client.ts';
+import { connectTo, type ProvenRollbackPredicate } from './client.ts';
 import { Connection, type ConnectionOptions, describeError } from './connection.ts';
 import { SUPPORTED_FUNCTIONS, SUPPORTED_MODELS } from './operations.ts';
 import {
@@ -24,11 +24,11 @@ import {
 import {
   requireDefaultLogin,
   type SqlSettingsSpec,
-  sqlSettings,
+  makeSqlSettingsParser,
   type SqlSettings,
 } from './settings.ts';
 import { Table } from './table.ts';
-import type { Query } from './wire.ts';
+import type { QueryFunction } from './wire.ts';
 
 type LaunchSpecBuilder = (request: LaunchRequest, config: SqlSettings) => LaunchSpec;
 
@@ -42,12 +42,12 @@ export interface DocumentedGuarantee {
 }
 
 /** The properties of a run, besides its settings, that determine a system's guarantee. */
-export interface Deployment {
+export interface GuaranteeContext {
   readonly nodes: number;
   readonly readMode: string;
   /** See `PromiseContext.model`. */
   readonly model: string | undefined;
-  /** The result of `SqlSystem.readSettings`. Empty for servers that Gong starts. */
+  /** The result of `SqlDatabaseDefinition.readSettings`. Empty for servers that Gong starts. */
   readonly servers: ServerSettings;
 }
 
@@ -62,38 +62,38 @@ export const LOST_COMMIT_ANOMALIES: readonly AnomalyKind[] = [
 export const CRASH_FAULT_KINDS: readonly string[] = ['kill', 'power', 'memory', 'exec'];
 
 /** The definition of one SQL database system. */
-export interface SqlSystem extends SqlSettingsSpec {
+export interface SqlDatabaseDefinition extends SqlSettingsSpec {
   readonly portDefault: number;
   readonly readModes?: readonly string[];
-  documentedGuarantee(config: SqlSettings, deployment: Deployment): DocumentedGuarantee;
+  documentedGuarantee(config: SqlSettings, deployment: GuaranteeContext): DocumentedGuarantee;
   /**
    * Sets up a client's session: its isolation level, at least.
    *
    * @param client - `endpoints` is the number of `--endpoints`, and 0 for servers that Gong starts
    */
   prepareSession(
-    query: Query,
+    query: QueryFunction,
     config: SqlSettings,
     client: { readonly readMode: string; readonly endpoints: number },
-  ): Promise<RollbackCheck | undefined>;
-  readVersion(query: Query): Promise<string | undefined>;
+  ): Promise<ProvenRollbackPredicate | undefined>;
+  readVersion(query: QueryFunction): Promise<string | undefined>;
   /**
    * Reads one server of `--endpoints`: see `Target.readServerSettings`.
    *
    * @param explicit - the settings that the user passed
    */
   readSettings?(
-    query: Query,
+    query: QueryFunction,
     config: SqlSettings,
     explicit: ServerSettings,
   ): Promise<ServerSettings>;
   /** See `Target.answersAlone`. */
   answersAlone?(config: SqlSettings): boolean;
   /** Defined for a system whose standbys connect to one primary. */
-  readonly isStandby?: (query: Query) => Promise<boolean>;
+  readonly isStandby?: (query: QueryFunction) => Promise<boolean>;
   /** Defined for a system with failover, where only the primary serves clients. */
   readonly failover?: {
-    readNodeStatus(query: Query): Promise<NodeStatus>;
+    readNodeStatus(query: QueryFunction): Promise<NodeStatus>;
     electionTimeoutNs(config: SqlSettings): number;
   };
   /** Undefined for a system that can be tested only through `--endpoints`. */
@@ -108,13 +108,13 @@ export interface SqlSystem extends SqlSettingsSpec {
 }
 
 /** Creates the target for a SQL database. `configured` recreates it with a run's settings. */
-export function sqlTarget(
-  system: SqlSystem,
+export function makeSqlTarget(
+  system: SqlDatabaseDefinition,
   settings: Readonly<Record<string, string>> = {},
   endpoints?: readonly string[],
 ): Target {
   const { name, wire, portDefault, launch, launchInContainer } = system;
-  const parser = sqlSettings(system);
+  const parser = makeSqlSettingsParser(system);
   const config = parser.parse(settings);
   const isLaunched = endpoints === undefined;
   for (const url of endpoints ?? []) rejectUrlPathOrQuery(system, url);
@@ -125,8 +125,11 @@ export function sqlTarget(
     const password = isLaunched ? '' : (process.env[wire.passwordVariable] ?? '');
     return { url, portDefault, wire, login: { user, database, password, hasTls: tls === 'true' } };
   };
-  const withSession = <T>(url: string, timeoutNs: number, work: (query: Query) => Promise<T>) =>
-    withServerSession(name, { ...connectionOptions(url), timeoutNs }, work);
+  const withSession = <T>(
+    url: string,
+    timeoutNs: number,
+    work: (query: QueryFunction) => Promise<T>,
+  ) => withServerSession(name, { ...connectionOptions(url), timeoutNs }, work);
   const withParsedSettings = (how: LaunchSpecBuilder) => (request: LaunchRequest) => {
     const launchConfig = parser.parse(request.settings);
     requireDefaultLogin(name, launchConfig);
@@ -137,7 +140,7 @@ export function sqlTarget(
     readModes: system.readModes ?? ['default'],
     functions: SUPPORTED_FUNCTIONS,
     isolation: { setting: `${name}.isolation`, levels: system.levels },
-    ...leadershipOptions(system),
+    ...failoverTargetProperties(system),
     // Nodes copy their data from each other, one at a time.
     startNsMax: 90 * SECOND,
     answersAlone: system.answersAlone?.(config) ?? false,
@@ -150,7 +153,7 @@ export function sqlTarget(
     ...(launchInContainer && {
       container: { image: name, switchesUser: true, launch: withParsedSettings(launchInContainer) },
     }),
-    withSettings: (...run) => sqlTarget(system, ...run),
+    withSettings: (...run) => makeSqlTarget(system, ...run),
     resolveSettings: parser.resolve,
     async probe(url, timeoutNs): Promise<NodeStatus | ProbeFailure> {
       try {
@@ -172,7 +175,7 @@ export function sqlTarget(
       withSession(url, timeoutNs, (query) => system.readVersion(query)),
     ...(system.readSettings && {
       async readServerSettings({ endpoints: urls, explicitSettings, timeoutNs }) {
-        const read = async (query: Query): Promise<ServerSettings> =>
+        const read = async (query: QueryFunction): Promise<ServerSettings> =>
           (await system.readSettings?.(query, config, stripTargetPrefix(name, explicitSettings))) ??
           {};
         const servers = await Promise.all(urls.map((url) => withSession(url, timeoutNs, read)));
@@ -181,13 +184,13 @@ export function sqlTarget(
     }),
     connect(url, { readMode, model }) {
       const client = { readMode, endpoints: endpoints?.length ?? 0 };
-      const prepare = (query: Query) => system.prepareSession(query, config, client);
+      const prepare = (query: QueryFunction) => system.prepareSession(query, config, client);
       return connectTo({ ...connectionOptions(url), prepare }, model);
     },
   };
 }
 
-function leadershipOptions(system: SqlSystem): Partial<Target> {
+function failoverTargetProperties(system: SqlDatabaseDefinition): Partial<Target> {
   const { failover } = system;
   if (failover === undefined) return { nodesDefault: () => 1 };
   return {
@@ -195,11 +198,14 @@ function leadershipOptions(system: SqlSystem): Partial<Target> {
     hasLeader: true,
     needsLeader: () => true,
     electionTimeoutNsMax: (settings) =>
-      failover.electionTimeoutNs(sqlSettings(system).parse(settings)),
+      failover.electionTimeoutNs(makeSqlSettingsParser(system).parse(settings)),
   };
 }
 
-function promisedConsistency(system: SqlSystem, context: PromiseContext): ConsistencyPromise {
+function promisedConsistency(
+  system: SqlDatabaseDefinition,
+  context: PromiseContext,
+): ConsistencyPromise {
   const { settings, readMode, model, nodes = 1, serverSettings = {} } = context;
   const deployment = {
     nodes,
@@ -207,7 +213,10 @@ function promisedConsistency(system: SqlSystem, context: PromiseContext): Consis
     model,
     servers: stripTargetPrefix(system.name, serverSettings),
   };
-  const documented = system.documentedGuarantee(sqlSettings(system).parse(settings), deployment);
+  const documented = system.documentedGuarantee(
+    makeSqlSettingsParser(system).parse(settings),
+    deployment,
+  );
   const { isolation, weaker } = documented;
   const weaknesses = [...(documented.weaknesses ?? [])];
   // This model is checked for linearizability, which does not classify isolation anomalies.
@@ -227,8 +236,8 @@ function promisedConsistency(system: SqlSystem, context: PromiseContext): Consis
 
 /** A node serves once it has the table, which the first probe of a writable node creates. */
 async function readStatus(
-  { wire, isStandby, failover }: SqlSystem,
-  query: Query,
+  { wire, isStandby, failover }: SqlDatabaseDefinition,
+  query: QueryFunction,
 ): Promise<NodeStatus> {
   try {
     await new Table(wire, query).read('gong-probe');
@@ -242,7 +251,7 @@ async function readStatus(
 }
 
 /** Rejects a path or query: a password would be saved with the run, and `sslmode` ignored. */
-function rejectUrlPathOrQuery({ name, wire }: SqlSystem, url: string): void {
+function rejectUrlPathOrQuery({ name, wire }: SqlDatabaseDefinition, url: string): void {
   const { host, pathname, search } = new URL(url);
   if (pathname.length <= 1 && search === '') return;
   throw usageError({

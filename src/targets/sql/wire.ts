@@ -26,17 +26,17 @@ export interface QueryResult {
 }
 
 /** Sends one statement without retrying. Rejects with the driver's error. */
-export type Query = (sql: string, parameters?: readonly string[]) => Promise<QueryResult>;
+export type QueryFunction = (sql: string, parameters?: readonly string[]) => Promise<QueryResult>;
 
 /** Logs in over a socket that is not connected yet. The caller owns the socket, and closes it. */
 export type LoginFunction = (
   socket: Socket,
   to: LoginCredentials & { readonly host: string; readonly port: number },
-) => Promise<{ readonly query: Query; readonly logOut: () => void }>;
+) => Promise<{ readonly query: QueryFunction; readonly logOut: () => void }>;
 
 /**
  * The category of a server error. All except `other` prove that the statement had no effect, unless
- * the session's `RollbackCheck` disagrees.
+ * the session's `ProvenRollbackPredicate` disagrees.
  */
 export type ErrorKind = 'aborted' | 'duplicate' | 'no-table' | 'denied' | 'other';
 

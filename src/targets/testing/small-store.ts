@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net';
 
 /** The bugs to plant in a small store. By default there are none. */
-export interface PlantedFaults {
+export interface PlantedStoreBugs {
   /** Every nth write is acknowledged but lost. */
   readonly loseEvery?: number;
   /** Every `everyMs`, the store stalls for `forMs` and then handles queued requests in order. */
@@ -25,7 +25,7 @@ export interface StoreRequestCounts {
   readonly cas: number;
 }
 
-export interface SmallStore extends AsyncDisposable {
+export interface RunningTestStore extends AsyncDisposable {
   readonly url: string;
   readonly counts: () => StoreRequestCounts;
 }
@@ -41,8 +41,8 @@ export interface SmallStore extends AsyncDisposable {
  */
 export async function startSmallStore(
   port: number = 0,
-  planted: PlantedFaults = {},
-): Promise<SmallStore> {
+  planted: PlantedStoreBugs = {},
+): Promise<RunningTestStore> {
   const store = new Store(planted);
   const server = createServer((request, response) => store.serveRequest(request, response));
   server.keepAliveTimeout = 60_000;
@@ -61,12 +61,12 @@ export async function startSmallStore(
 
 class Store {
   readonly counts: { reads: number; writes: number; cas: number } = { reads: 0, writes: 0, cas: 0 };
-  readonly #planted: PlantedFaults;
+  readonly #planted: PlantedStoreBugs;
   readonly #values = new Map<string, string>();
   readonly #startedMs = performance.now();
   #operations = 0;
 
-  constructor(planted: PlantedFaults) {
+  constructor(planted: PlantedStoreBugs) {
     this.#planted = planted;
   }
 

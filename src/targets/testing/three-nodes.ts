@@ -63,7 +63,7 @@ export class ThreeNodeCluster implements AsyncDisposable {
     return `../a b.*>ä${this.#keys++}`;
   }
 
-  operationRunner(key: string, model: string, readMode: string): OperationRunner {
+  makeOperationRunner(key: string, model: string, readMode: string): OperationRunner {
     return async (node, f, value = null) => {
       const options = { readMode, model, inSessions: false };
       await using client = this.#target.connect(this.#cluster.url(node), options);
@@ -81,7 +81,7 @@ export class ThreeNodeCluster implements AsyncDisposable {
   ): Promise<void> {
     const { nodes } = this.#cluster;
     for (let attempt = 1; ; attempt++) {
-      const operate = this.operationRunner(this.newKey(), model, readMode);
+      const operate = this.makeOperationRunner(this.newKey(), model, readMode);
       const ended: Completion[] = [];
       let turn = 0;
       await this.waitForLeader();

@@ -12,7 +12,7 @@ import {
   setData,
   type VersionedContent,
   createZnodeRequest,
-  getChildren,
+  getChildrenRequest,
   deleteZnodeRequest,
   multiRequest,
 } from './requests.ts';
@@ -82,7 +82,7 @@ async function write(
   value: string | null,
   version: number = ANY_VERSION,
 ): Promise<AttemptOutcome> {
-  requireValue(await sendEnsuringZnode(send, path, setData(path, value ?? '', version)));
+  requireValue(await sendCreatingMissingZnode(send, path, setData(path, value ?? '', version)));
   return okResult();
 }
 
@@ -114,14 +114,14 @@ async function readVersioned(
 
 async function enqueue(send: SendRequest, path: string, element: string): Promise<AttemptOutcome> {
   const create = createZnodeRequest(`${path}/element-`, element, 'sequential');
-  requireValue(await sendEnsuringZnode(send, path, create));
+  requireValue(await sendCreatingMissingZnode(send, path, create));
   return okResult();
 }
 
 /** The client that deletes a child has dequeued it. Children are tried from oldest to newest. */
 async function dequeue(send: SendRequest, path: string): Promise<AttemptOutcome> {
   requireValue(await send(NO_OP_WRITE_REQUEST));
-  const listed = await send(getChildren(path));
+  const listed = await send(getChildrenRequest(path));
   const names = listed === 'NoNode' ? [] : requireValue(listed).content;
   if (names.length === 0) return okResult(null);
   for (const name of names) {
@@ -148,7 +148,7 @@ async function acquire(send: SendRequest, path: string, ttlMs: number): Promise<
   requireValue(await send(NO_OP_WRITE_REQUEST));
   // Each grant increments the lock znode's version, so only one of two racing clients wins.
   const { content: holders, version } = requireValue(
-    await sendEnsuringZnode(send, path, getChildren(path)),
+    await sendCreatingMissingZnode(send, path, getChildrenRequest(path)),
   );
   const guards: Request<unknown>[] = [setData(path, '', version)];
   for (const name of holders) {
@@ -174,14 +174,16 @@ async function renew(
   { token, ttlMs }: { readonly token: number; readonly ttlMs: number },
 ): Promise<AttemptOutcome> {
   const extend = setData(holderPath(path, token), formatLeaseExpiry(ttlMs), ANY_VERSION);
-  return appliedIfLockHeld(await send(extend));
+  return toLockOperationOutcome(await send(extend));
 }
 
 async function release(send: SendRequest, path: string, token: number): Promise<AttemptOutcome> {
-  return appliedIfLockHeld(await send(deleteZnodeRequest(holderPath(path, token), ANY_VERSION)));
+  return toLockOperationOutcome(
+    await send(deleteZnodeRequest(holderPath(path, token), ANY_VERSION)),
+  );
 }
 
-function appliedIfLockHeld(result: ValueOrConflict<unknown>): AttemptOutcome {
+function toLockOperationOutcome(result: ValueOrConflict<unknown>): AttemptOutcome {
   if (result === 'NoNode') return NOT_APPLIED_OUTCOME;
   requireValue(result);
   return okResult();
@@ -209,7 +211,7 @@ function znodePathOf(key: string): string {
  * An empty znode means the same as no znode, so creating it is invisible in a history. It is never
  * deleted, because versions and sequence numbers would restart.
  */
-async function sendEnsuringZnode<T>(
+async function sendCreatingMissingZnode<T>(
   send: SendRequest,
   path: string,
   request: Request<T>,

@@ -9,10 +9,10 @@ import type {
 } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { requireProgram } from '../install/find.ts';
-import { debianVersions } from '../install/versions.ts';
+import { makeDebianVersionProvider } from '../install/versions.ts';
 import { errorMessageOrName } from '../stepwise/client.ts';
 import { BARRIER_BY_READ_MODE, connectTo, SUPPORTED_MODELS } from './client.ts';
-import { zooKeeperNodeLaunch } from './launch.ts';
+import { buildWrapperConfig } from './launch.ts';
 import { NO_OP_WRITE_REQUEST } from './requests.ts';
 import { Session } from './session.ts';
 import { INIT_LIMIT_TICKS, resolveSettings, SYNC_LIMIT_TICKS, tickTimeMs } from './settings.ts';
@@ -28,7 +28,7 @@ export function makeZooKeeperTarget(): Target & LaunchableTarget {
     functions: ['read', 'write', 'cas', 'enqueue', 'dequeue', 'acquire', 'renew', 'release'],
     hasLeader: true,
     nodesDefault: () => 3,
-    versions: debianVersions('zookeeper'),
+    versions: makeDebianVersionProvider('zookeeper'),
     // "Severe unrecoverable error" is excluded: a follower may log it on leader loss and recover.
     fatalPatterns: [
       /Unable to load database on disk/,
@@ -38,7 +38,7 @@ export function makeZooKeeperTarget(): Target & LaunchableTarget {
     promises: ({ readMode, model = 'register' }) =>
       promisedConsistency(model.endsWith('register') ? readMode : 'quorum'),
     launch(request) {
-      const launch = zooKeeperNodeLaunch(request, requireProgram('zookeeper', request.version));
+      const launch = buildWrapperConfig(request, requireProgram('zookeeper', request.version));
       return { command: process.execPath, args: [WRAPPER_PATH, JSON.stringify(launch)], env: {} };
     },
     resolveSettings,

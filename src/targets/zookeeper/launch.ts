@@ -9,7 +9,7 @@ import { SESSION_TIMEOUT_MS } from './session.ts';
 import { INIT_LIMIT_TICKS, SYNC_LIMIT_TICKS, tickTimeMs } from './settings.ts';
 
 /** The argument of `wrapper.ts`. */
-export interface ZooKeeperLaunch extends WrappedProgram {
+export interface ZooKeeperWrapperConfig extends WrappedProgram {
   /** The server's working directory, so that configuration files need no quoted paths. */
   readonly dataDir: string;
   /** The lines of each configuration file, by file name. */
@@ -57,10 +57,10 @@ const JVM_FLAGS = [
  *
  * @throws UserError for invalid settings
  */
-export function zooKeeperNodeLaunch(
+export function buildWrapperConfig(
   request: LaunchRequest,
   program: FoundProgram,
-): ZooKeeperLaunch {
+): ZooKeeperWrapperConfig {
   const { node, dataDir, host, peerPort, initial, common } = request;
   const root = defined(program.root, 'ZooKeeper has no directory of unpacked packages');
   const java = defined(program.runtime, 'ZooKeeper has no Java runtime');

@@ -3,7 +3,7 @@ import { createServer, type Socket } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { describe, expect, test } from 'vitest';
 import { claimPorts } from '../../clusters/local/ports.ts';
-import { open } from '../relay/tcp.ts';
+import { openTcpConnection } from '../relay/tcp.ts';
 import { encodeField, type JuteField } from './jute.ts';
 import { loopbackHostForPort } from './launch.ts';
 import { type ServerPorts, startRelay } from './relay.ts';
@@ -22,7 +22,7 @@ async function relayed(kind: keyof ServerPorts, fields: readonly JuteField[]) {
   await once(closing.use(createServer(accepted.resolve)).listen(port, server), 'listening');
   const plan = { server, ports, behindLinks: link, peers: [{ id: 2, host: peer, link }] };
   for (const listener of await startRelay(plan)) closing.use(listener);
-  (await open({ host: peer, port })).end(bytes(fields)).resume();
+  (await openTcpConnection({ host: peer, port })).end(bytes(fields)).resume();
   return { peer: `${peer}:${port}`, received: await buffer(await accepted.promise) };
 }
 

@@ -1,6 +1,6 @@
 import type { Server, Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { open, type TcpAddress, relay } from '../relay/tcp.ts';
+import { openTcpConnection, type TcpAddress, startTcpRelay } from '../relay/tcp.ts';
 import { encodeField } from './jute.ts';
 
 /** The ports on which a server listens for the other servers. */
@@ -36,9 +36,9 @@ const LEADER_CONNECT_RETRY_MS = 50;
 export function startRelay(plan: RelayConfig): Promise<Server[]> {
   const { quorum, election } = plan.ports;
   const outgoing = plan.peers.flatMap(({ host, link }) =>
-    [quorum, election].map((port) => relay({ host, port }, () => open(link))),
+    [quorum, election].map((port) => startTcpRelay({ host, port }, () => openTcpConnection(link))),
   );
-  const incoming = relay(plan.behindLinks, (socket) => connectToLocalServer(socket, plan));
+  const incoming = startTcpRelay(plan.behindLinks, (socket) => connectToLocalServer(socket, plan));
   return Promise.all([...outgoing, incoming]);
 }
 
@@ -58,7 +58,7 @@ async function connectToLocalServer(
   const caller = peers.find(({ id }) => id === Number(start.readBigInt64BE(8)));
   if (caller === undefined) throw new Error('the connecting peer is not a cluster member');
   const address = encodeField(`${caller.host}:${ports.election}`);
-  const election = await open({ host: server, port: ports.election });
+  const election = await openTcpConnection({ host: server, port: ports.election });
   election.write(Buffer.concat([start, address]));
   return election;
 }
@@ -87,7 +87,7 @@ function readExactly(socket: Socket, count: number): Promise<Buffer> {
 async function connectToLeader(address: TcpAddress): Promise<Socket> {
   for (let dials = 1; ; dials++) {
     try {
-      return await open(address);
+      return await openTcpConnection(address);
     } catch (error) {
       if (dials === LEADER_CONNECT_TRIES_MAX) throw error;
       await sleep(LEADER_CONNECT_RETRY_MS);

@@ -54,7 +54,7 @@ export function setData(
 }
 
 /** The result is the sorted list of child names. */
-export function getChildren(path: string): Request<VersionedContent<readonly string[]>> {
+export function getChildrenRequest(path: string): Request<VersionedContent<readonly string[]>> {
   const read = (reader: PacketReader) =>
     withVersionFromStat(reader.readStringList().toSorted(), reader);
   return { opCode: 12, fields: [path, DO_NOT_WATCH], isChange: false, read };

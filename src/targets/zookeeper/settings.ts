@@ -1,5 +1,5 @@
 import { MILLISECOND } from '../../lib/duration.ts';
-import { duration } from '../../lib/setting-forms.ts';
+import { durationParser } from '../../lib/setting-forms.ts';
 import { defineSettings, type RawSettings } from '../define-settings.ts';
 
 /** The leader and a follower disconnect after this many ticks without a message. */
@@ -9,7 +9,7 @@ export const INIT_LIMIT_TICKS = 10;
 
 const { parse } = defineSettings('zookeeper', 'GONG-E431', {
   tickTime: {
-    type: duration('50ms', '10s'),
+    type: durationParser('50ms', '10s'),
     default: '400ms',
     help: 'the length of a tick, in which ZooKeeper measures its timeouts',
   },

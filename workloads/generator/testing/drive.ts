@@ -1,7 +1,7 @@
 import type { Completion, Invocation } from '../../../src/contracts/client.ts';
 import type {
   NextOperationRequest,
-  Draw,
+  GeneratorDecision,
   OperationSource,
 } from '../../../src/contracts/workload.ts';
 import { assert, assertNever } from '../../../src/lib/assert.ts';
@@ -99,7 +99,7 @@ class SourceDriver {
   }
 
   #clientStateAfterDraw(
-    draw: Exclude<Draw, { type: 'done' }>,
+    draw: Exclude<GeneratorDecision, { type: 'done' }>,
     { process, client, nowNs }: NextOperationRequest,
   ): ClientState {
     if (draw.type === 'wait') {

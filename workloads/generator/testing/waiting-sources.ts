@@ -2,7 +2,7 @@
 import type { Invocation } from '../../../src/contracts/client.ts';
 import type { NextOperationRequest, OperationSource } from '../../../src/contracts/workload.ts';
 import type { Random } from '../../../src/lib/prng.ts';
-import { DONE, invokeInstruction, WAIT_FOR_COMPLETION } from '../base.ts';
+import { SOURCE_DONE_INSTRUCTION, invokeInstruction, WAIT_FOR_COMPLETION } from '../base.ts';
 
 export function endlessSource(
   draw: (request: NextOperationRequest) => Invocation,
@@ -32,12 +32,12 @@ export function runSourcesInSequence(...sources: OperationSource[]): OperationSo
   return {
     next(request) {
       for (; sources.length > 0; sources.shift()) {
-        const draw = sources[0]?.next(request) ?? DONE;
+        const draw = sources[0]?.next(request) ?? SOURCE_DONE_INSTRUCTION;
         if (draw.type === 'invoke') pending++;
         if (draw.type !== 'done') return draw;
         if (pending > 0) return WAIT_FOR_COMPLETION;
       }
-      return DONE;
+      return SOURCE_DONE_INSTRUCTION;
     },
     onCompletion(...args) {
       pending--;
@@ -50,7 +50,7 @@ export function runSourcesInSequence(...sources: OperationSource[]): OperationSo
 export function repeatUntilOk(source: OperationSource): OperationSource {
   let isOk = false;
   return {
-    next: (request) => (isOk ? DONE : source.next(request)),
+    next: (request) => (isOk ? SOURCE_DONE_INSTRUCTION : source.next(request)),
     onCompletion: (_process, _invocation, { type }) => void (isOk ||= type === 'ok'),
   };
 }

@@ -15,9 +15,9 @@ import type { Completion, Invocation } from '../../../contracts/client.ts';
 import { nodeId } from '../../../contracts/names.ts';
 import { FinishedKeyTracker } from '../../../harness/finished-keys.ts';
 import { readFromEveryNode } from '../../../harness/interpreter/final-reads.ts';
-import { interpret } from '../../../harness/interpreter/interpreter.ts';
-import { closedLoop } from '../../../harness/interpreter/pace.ts';
-import { LostWriteCheck } from '../../../harness/loss-check.ts';
+import { runGeneratorOnClients } from '../../../harness/interpreter/interpreter.ts';
+import { createClosedLoopPacer } from '../../../harness/interpreter/pace.ts';
+import { LostWriteProber } from '../../../harness/loss-check.ts';
 import { HistoryRecorder } from '../../../harness/recorder.ts';
 import { SimulatedClock } from '../../../harness/testing/simulated-clock.ts';
 import { assert, defined } from '../../../lib/assert.ts';
@@ -26,7 +26,7 @@ import { makeRandom, type Random } from '../../../lib/prng.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
 import { classifyInvalidKeys } from '../classify.ts';
 import { isRead, type SearchLimits } from '../relaxation.ts';
-import type { Violation } from '../violation.ts';
+import type { ViolationGroup } from '../violation.ts';
 
 /** The bugs of the simulated store. Rates are probabilities per operation. */
 export interface SimulatedStoreBugs {
@@ -88,7 +88,7 @@ export async function simulateRun(options: {
     .map(({ fromNs, untilNs }) => {
       return { fault: 0, name: 'partition', beganNs: fromNs, healedNs: untilNs };
     });
-  const losses = new LostWriteCheck({
+  const losses = new LostWriteProber({
     workload,
     hasFaults: faults.length > 0,
     nowNs: () => clock.now(),
@@ -129,7 +129,13 @@ export async function simulateRun(options: {
   const play = async (): Promise<void> => {
     const stop = new AbortController();
     const [firstProcess] = await Promise.all([
-      interpret({ ...ports, generator, pace: closedLoop(), concurrency: 4, signal: stop.signal }),
+      runGeneratorOnClients({
+        ...ports,
+        generator,
+        pace: createClosedLoopPacer(),
+        concurrency: 4,
+        signal: stop.signal,
+      }),
       clock.sleep(durationNs).then(() => stop.abort()),
     ]);
     await clock.sleep(MILLISECOND);
@@ -150,7 +156,7 @@ export async function classifyEvents(
   events: readonly HistoryEvent[],
   run: { readonly finalReadsNs?: number; readonly hasWeakReads?: boolean } = {},
   limits: SearchLimits = UNBOUNDED_SEARCH_LIMITS,
-): Promise<readonly Violation[]> {
+): Promise<readonly ViolationGroup[]> {
   const paired = pair(events);
   assert(paired.ok, 'the events do not pair up into operations');
   const { operations, refused } = paired.history;

@@ -15,7 +15,7 @@ import { makeRandom, type Random } from '../../../lib/prng.ts';
 import { usageError } from '../../../lib/failure-message.ts';
 import { type ByteSource, byteSourceFromStream, decodeHead } from '../byte-source.ts';
 import { type LoadedHistory, type HistoryReadSettings, readHistoryWithFallback } from '../read.ts';
-import { generateRecording, type Recording } from './generate-recording.ts';
+import { generateRecording, type GeneratedHistory } from './generate-recording.ts';
 import { serializeRecording, type SerializedHistory } from './serialize.ts';
 
 /** The code path that a test case took, so that callers can assert coverage of all paths. */
@@ -62,7 +62,7 @@ function disableFastPaths(reading: HistoryReadSettings): HistoryReadSettings {
 }
 
 async function compareReadOperations(
-  { operations }: Recording,
+  { operations }: GeneratedHistory,
   serialized: SerializedHistory,
   bytes: Uint8Array,
 ): Promise<ReaderCodePath> {
@@ -120,7 +120,7 @@ async function compareReadOperations(
 }
 
 async function compareTransactions(
-  { operations }: Recording,
+  { operations }: GeneratedHistory,
   serialized: SerializedHistory,
   bytes: Uint8Array,
   random: Random,
@@ -194,7 +194,7 @@ function toComparableView(history: TransactionHistory) {
 }
 
 function describeExpectedTxn(
-  { client, outcome, input, output }: Recording['operations'][number],
+  { client, outcome, input, output }: GeneratedHistory['operations'][number],
   serialized: SerializedHistory,
 ): string {
   const name = (value: Json = null): string => {

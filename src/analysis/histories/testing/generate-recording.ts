@@ -1,13 +1,13 @@
 import type { Json } from '../../../../checker/index.ts';
 import type { Random } from '../../../lib/prng.ts';
 
-export const RECORDING_KINDS = [
+export const GENERATED_WORKLOAD_KINDS = [
   'registers',
   'lists',
   'list transactions',
   'register transactions',
 ] as const;
-export type RecordingKind = (typeof RECORDING_KINDS)[number];
+export type GeneratedWorkloadKind = (typeof GENERATED_WORKLOAD_KINDS)[number];
 
 /** An operation of a generated history. No two events have the same timestamp. */
 export interface RecordedOperation {
@@ -22,12 +22,12 @@ export interface RecordedOperation {
 }
 
 /** Generated operations in invocation order. They need not be linearizable. */
-export interface Recording {
-  readonly kind: RecordingKind;
+export interface GeneratedHistory {
+  readonly kind: GeneratedWorkloadKind;
   readonly operations: readonly RecordedOperation[];
 }
 
-const SIMPLE_KEYS: readonly Json[] = ['x', 'y', 0, 7, 'k-1'];
+const ORDINARY_SAMPLE_KEYS: readonly Json[] = ['x', 'y', 0, 7, 'k-1'];
 const EDGE_CASE_KEYS: readonly Json[] = [
   '7',
   ['users', 7],
@@ -38,10 +38,10 @@ const EDGE_CASE_KEYS: readonly Json[] = [
   true,
 ];
 
-export function generateRecording(random: Random): Recording {
-  const kind = random.pick(RECORDING_KINDS);
+export function generateRecording(random: Random): GeneratedHistory {
+  const kind = random.pick(GENERATED_WORKLOAD_KINDS);
   const isOdd = random.float() < 0.4;
-  const keys = isOdd ? [...SIMPLE_KEYS, ...EDGE_CASE_KEYS] : SIMPLE_KEYS;
+  const keys = isOdd ? [...ORDINARY_SAMPLE_KEYS, ...EDGE_CASE_KEYS] : ORDINARY_SAMPLE_KEYS;
   let count = 0;
   const fresh = (): Json => {
     const n = ++count;
@@ -83,9 +83,9 @@ export function generateRecording(random: Random): Recording {
     const start = after(free[client] ?? 0);
     const end = after(start);
     free[client] = end;
-    return { client, start, end, outcome: random.pick(OUTCOMES_BY_FREQUENCY), ...call() };
+    return { client, start, end, outcome: random.pick(WEIGHTED_OUTCOME_CHOICES), ...call() };
   });
   return { kind, operations: operations.toSorted((a, b) => a.start - b.start) };
 }
 
-const OUTCOMES_BY_FREQUENCY = ['ok', 'ok', 'ok', 'ok', 'ok', 'fail', 'info'] as const;
+const WEIGHTED_OUTCOME_CHOICES = ['ok', 'ok', 'ok', 'ok', 'ok', 'fail', 'info'] as const;

@@ -1,6 +1,6 @@
 import type { Json } from '../../../../checker/index.ts';
 import type { Random } from '../../../lib/prng.ts';
-import type { RecordedOperation, Recording } from './generate-recording.ts';
+import type { RecordedOperation, GeneratedHistory } from './generate-recording.ts';
 
 /** A generated history, serialized as a third-party program might write it. */
 export interface SerializedHistory {
@@ -32,7 +32,7 @@ const FIELD_NAME_ALIASES: Readonly<Partial<Record<EventFieldName, readonly strin
 const FIELD_INFERENCE_PREFIX_CHARS = 1 << 15;
 
 export function serializeRecording(
-  { kind, operations }: Recording,
+  { kind, operations }: GeneratedHistory,
   random: Random,
 ): SerializedHistory {
   const chance = (share: number): boolean => random.float() < share;
@@ -69,7 +69,7 @@ export function serializeRecording(
     (time) => String(1_700_000_000_000_000_000n + BigInt(time)),
     (time) => (oddity > 0 ? String(time / 8) : String(1000 * time)),
   ]);
-  const writer = new ValueWriter(format === 'edn', random, oddity);
+  const writer = new RandomNotationSerializer(format === 'edn', random, oddity);
   const events = operations
     .flatMap((operation) => [
       { operation, time: operation.start, type: 'invoke' },
@@ -96,7 +96,7 @@ export function serializeRecording(
     if (format === 'csv') return order.map((field) => formatCsvCell(field, cells[field])).join(',');
     const members = order.flatMap((field) => {
       const cell = cells[field];
-      return cell === undefined ? [] : [writer.member(names.get(field) ?? field, cell)];
+      return cell === undefined ? [] : [writer.formatObjectField(names.get(field) ?? field, cell)];
     });
     return `${format === 'edn' && chance(0.2) ? '#jepsen.history.Op' : ''}{${writer.join(members)}}`;
   });
@@ -128,7 +128,7 @@ function formatCsvCell(field: EventFieldName, json = ''): string {
 }
 
 /** Serializes values, randomly choosing among equivalent notations. */
-class ValueWriter {
+class RandomNotationSerializer {
   readonly #isEdn: boolean;
   readonly #random: Random;
   readonly #oddity: number;
@@ -145,7 +145,7 @@ class ValueWriter {
     return this.#isEdn ? `:${word}` : `"${word}"`;
   }
 
-  member(name: string, value: string): string {
+  formatObjectField(name: string, value: string): string {
     return this.#isEdn
       ? `:${name} ${value}`
       : `"${name}"${this.#pickNotation(':', ': ', ' :\t')}${value}`;
@@ -164,7 +164,9 @@ class ValueWriter {
       const inner = this.join(value.map((element: Json) => this.write(element)));
       return this.#pickNotation(`[${inner}]`, this.#isEdn ? `(${inner})` : `[ ${inner} ]`);
     }
-    const members = Object.entries(value).map(([name, its]) => this.member(name, this.write(its)));
+    const members = Object.entries(value).map(([name, its]) =>
+      this.formatObjectField(name, this.write(its)),
+    );
     return `{${this.join(this.#random.shuffle(members))}}`;
   }
 

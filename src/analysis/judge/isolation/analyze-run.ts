@@ -1,8 +1,8 @@
 import { assert } from '../../../lib/assert.ts';
 import { usageError } from '../../../lib/failure-message.ts';
-import type { IsolationInterpretation } from '../../../results/interpretation.ts';
+import type { IsolationCheckMode } from '../../../results/interpretation.ts';
 import { DEFAULT_TIME_BUDGET_NS, MEMORY_BYTES_MAX } from '../analysis-budget.ts';
-import type { AnalysisRequest, ModelAnalysis } from '../analysis.ts';
+import type { AnalysisRequest, ModelVerdictResult } from '../analysis.ts';
 import { judgeRunIsolation } from './judge.ts';
 import { makeIsolationTask } from './verdict.ts';
 
@@ -12,10 +12,10 @@ import { makeIsolationTask } from './verdict.ts';
  * @throws UserError GONG-E392 for a flag that does not apply, since ignoring it could change the
  *   verdict
  */
-export async function analyzeRun(
-  interpretation: IsolationInterpretation,
+export async function analyzeRunTransactions(
+  interpretation: IsolationCheckMode,
   request: AnalysisRequest,
-): Promise<ModelAnalysis> {
+): Promise<ModelVerdictResult> {
   const { name, paths, run, reading, signal } = request;
   const { budgetNs = DEFAULT_TIME_BUDGET_NS, memoryBytesMax = MEMORY_BYTES_MAX } = request;
   const given = {

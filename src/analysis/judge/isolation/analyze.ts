@@ -5,7 +5,7 @@ import { formatDuration, SECOND } from '../../../lib/duration.ts';
 import { UserError } from '../../../lib/user-error.ts';
 import { formatWorstAnomaly } from '../../../results/run-isolation.ts';
 import { AnalysisBudget, ReadAbortedError } from '../analysis-budget.ts';
-import type { AnalysisRequest, IsolationAnalysis, ModelAnalysis } from '../analysis.ts';
+import type { AnalysisRequest, IsolationAnalysis, ModelVerdictResult } from '../analysis.ts';
 import type { LoadedTransactions } from './load.ts';
 import { checkIsolationLevels } from './decide.ts';
 
@@ -106,7 +106,7 @@ async function checkWithMultiRegister(
   loaded: LoadedTransactions,
   request: AnalysisRequest,
   allowance: AnalysisBudget,
-): Promise<ModelAnalysis | undefined> {
+): Promise<ModelVerdictResult | undefined> {
   const { analyzeOperations } = await import('../analyze-operations.ts');
   try {
     const operations = await loaded.asOperations();

@@ -6,7 +6,7 @@ import type {
 } from '../../../../checker/index.ts';
 import { type FoundAnomalies, resultFromAnomalies } from './verdict.ts';
 
-type BalanceStep = readonly [word: string, account: string, balance: Json];
+type BalanceMicroOp = readonly [word: string, account: string, balance: Json];
 
 /** The weakest levels that forbid each anomaly, the worst anomaly first. */
 const LEVELS_BROKEN_BY_ANOMALY = {
@@ -20,7 +20,7 @@ const BALANCES_ONLY_CAVEAT =
   'only balances were checked; they can refute an isolation level, but proving one requires the list-append workload';
 
 /** The uses of one balance value in one account. Several transactions may write the same value. */
-interface WrittenBalance {
+interface BalanceWritersAndReaders {
   /** The number of transactions that wrote this balance and have not aborted. */
   writers: number;
   aborted?: HistoryEvent;
@@ -47,7 +47,7 @@ export class BalanceCheck {
   /** The opening total of each bank. */
   readonly #totals = new Map<string | undefined, number>();
   /** Keyed by `describeBalance`. */
-  readonly #written = new Map<string, WrittenBalance>();
+  readonly #written = new Map<string, BalanceWritersAndReaders>();
   /** The committed transactions that found an account absent, keyed by `describeAccount`. */
   readonly #openers = new Map<string, HistoryEvent[]>();
   readonly #found = new Map<string, FoundAnomalies['anomalies'][number]>();
@@ -132,7 +132,10 @@ export class BalanceCheck {
   }
 
   /** Records that a committed transaction found a balance. */
-  #recordObservedBalance(reader: HistoryEvent, part: BalanceStep): WrittenBalance | undefined {
+  #recordObservedBalance(
+    reader: HistoryEvent,
+    part: BalanceMicroOp,
+  ): BalanceWritersAndReaders | undefined {
     const balance = describeBalance(reader, part);
     const written = this.#written.get(balance);
     if (written === undefined) {
@@ -162,20 +165,20 @@ export class BalanceCheck {
   }
 }
 
-function selectBalanceSteps({ value }: HistoryEvent, stepType?: string): readonly BalanceStep[] {
-  const parts = Array.isArray(value) ? (value as readonly BalanceStep[]) : [];
+function selectBalanceSteps({ value }: HistoryEvent, stepType?: string): readonly BalanceMicroOp[] {
+  const parts = Array.isArray(value) ? (value as readonly BalanceMicroOp[]) : [];
   return parts.filter((part) => stepType === undefined || part[0] === stepType);
 }
 
-function sumBalances(parts: readonly BalanceStep[]): number {
+function sumBalances(parts: readonly BalanceMicroOp[]): number {
   return parts.reduce((sum, [, , balance]) => sum + Number(balance), 0);
 }
 
-function describeAccount({ key }: HistoryEvent, [, account]: BalanceStep): string {
+function describeAccount({ key }: HistoryEvent, [, account]: BalanceMicroOp): string {
   return `account ${account} of bank ${key}`;
 }
 
-function describeBalance(event: HistoryEvent, part: BalanceStep): string {
+function describeBalance(event: HistoryEvent, part: BalanceMicroOp): string {
   return `${JSON.stringify(part[2])} in ${describeAccount(event, part)}`;
 }
 

@@ -4,7 +4,7 @@ import type {
   IsolationResult,
   TransactionHistory,
 } from '../../../../checker/index.ts';
-import { decideIsolation } from '../../../../checker/transactions/index.ts';
+import { judgeIsolationInSlices } from '../../../../checker/transactions/index.ts';
 import { notTransactionsError } from '../../histories/transactions.ts';
 import { type AnalysisBudget, YIELD_INTERVAL_NS } from '../analysis-budget.ts';
 
@@ -37,7 +37,7 @@ export async function checkIsolationLevels(
 ): Promise<{ readonly result: IsolationResult; readonly verifyNs: number }> {
   const { now, memoryBytesMax } = allowance;
   let decided: number | undefined;
-  const task = decideIsolation(history, isolation, {
+  const task = judgeIsolationInSlices(history, isolation, {
     isVerified,
     memoryBytesMax,
     isOver: () => allowance.findStopReason() !== undefined,

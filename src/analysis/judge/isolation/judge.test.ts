@@ -6,7 +6,7 @@ import { afterAll, expect, test } from 'vitest';
 import { SECOND } from '../../../lib/duration.ts';
 import { formatJsonLines, recordPlantedBugHistory } from '../../../dev/testing/record-planted.ts';
 import { judgeRunIsolation } from './judge.ts';
-import { IsolationJudge } from './running-judge.ts';
+import { LiveIsolationJudge } from './running-judge.ts';
 import type { IsolationTask } from './verdict.ts';
 
 const BUDGET = { budgetNs: 600 * SECOND, memoryBytesMax: 1024 ** 3 };
@@ -51,7 +51,7 @@ test('an interrupted isolation check returns an unknown verdict', async () => {
 
 test('an anomaly found during the run counts even if the final check is interrupted', async () => {
   const options = { ...BUDGET, isWatching: true, now: () => 0, note: expect.unreachable };
-  await using judge = new IsolationJudge(await taskOf('txn-g2-item'), options);
+  await using judge = new LiveIsolationJudge(await taskOf('txn-g2-item'), options);
   await once(judge.violated, 'abort');
   expect(judge.violation?.sentence).toMatch(/^G2-item: T1 /);
   expect((await judge.verdict({ ...BUDGET, signal: AbortSignal.abort() })).valid).toBe(false);

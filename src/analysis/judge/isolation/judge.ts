@@ -1,7 +1,11 @@
 import { addAbortListener } from 'node:events';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
-import { type ThreadProtocol, Thread, ThreadLostError } from '../../../lib/threads/thread.ts';
+import {
+  type ThreadProtocol,
+  WorkerThreadClient,
+  ThreadLostError,
+} from '../../../lib/threads/thread.ts';
 import type { AnalysisLimits } from '../analysis-budget.ts';
 import { type TransactionCounts, type IsolationTask, partialVerdict } from './verdict.ts';
 
@@ -17,7 +21,7 @@ export interface IsolationBudget extends Pick<AnalysisLimits, 'freeReadNs' | 'si
   readonly memoryBytesMax: number;
 }
 
-export interface IsolationThread extends ThreadProtocol {
+export interface IsolationThreadProtocol extends ThreadProtocol {
   readonly question: IsolationTask & Omit<IsolationBudget, 'signal'>;
   readonly answer: JudgeVerdict;
   readonly progress: TransactionCounts;
@@ -34,14 +38,17 @@ export async function judgeRunIsolation(
 ): Promise<JudgeVerdict> {
   const begin = performance.now();
   let counts: TransactionCounts = { completed: 0, crashed: 0, failed: 0 };
-  await using thread: Thread<IsolationThread> = new Thread(ISOLATION_THREAD_URL, {
-    name: 'isolation',
-    heapMebibytesMax: Math.max(HEAP_MEBIBYTES_MIN, Math.ceil(budget.memoryBytesMax / MEBIBYTE)),
-    onProgress(read) {
-      counts = read;
-      thread.setResponseTimeout(budget.budgetNs + BUDGET_OVERRUN_NS_MAX);
+  await using thread: WorkerThreadClient<IsolationThreadProtocol> = new WorkerThreadClient(
+    ISOLATION_THREAD_URL,
+    {
+      name: 'isolation',
+      heapMebibytesMax: Math.max(HEAP_MEBIBYTES_MIN, Math.ceil(budget.memoryBytesMax / MEBIBYTE)),
+      onProgress(read) {
+        counts = read;
+        thread.setResponseTimeout(budget.budgetNs + BUDGET_OVERRUN_NS_MAX);
+      },
     },
-  });
+  );
   using _listening = signal && addAbortListener(signal, () => void thread[Symbol.asyncDispose]());
   try {
     return await thread.request({ ...task, ...budget });

@@ -8,7 +8,7 @@ import {
 } from '../../histories/transactions.ts';
 import { usageError } from '../../../lib/failure-message.ts';
 import type { UserError } from '../../../lib/user-error.ts';
-import type { IsolationInterpretation } from '../../../results/interpretation.ts';
+import type { IsolationCheckMode } from '../../../results/interpretation.ts';
 import { STRICT_SERIALIZABLE } from '../interpretation.ts';
 import {
   type LoadedOperations,
@@ -20,12 +20,12 @@ import {
 import type { HistoryFiles } from '../history-files.ts';
 import { inferZeroMeaning, needsMultiRegisterModel } from './shape.ts';
 import type { Json } from '../../../../checker/index.ts';
-import { InitialCellStates, makeUnusedKeysNote } from '../cell-states.ts';
+import { InitialTxnKeyStates, makeUnusedKeysNote } from '../cell-states.ts';
 
 /** A transaction history that is ready for isolation checking. */
 export interface LoadedTransactions {
   readonly type: 'transactions';
-  readonly interpretation: IsolationInterpretation;
+  readonly interpretation: IsolationCheckMode;
   readonly read: TransactionReadResult;
   withClockError(slackNs: number): Promise<TransactionReadResult>;
   /** Whether the file format treats a nil read as "unknown value", unlike the isolation checker. */
@@ -49,7 +49,7 @@ export async function loadTransactions(
   // In Elle histories, a read of nil means that the key was absent.
   const byElle = async (): Promise<HistoryReadSettings> => ({
     ...byModel,
-    ...((await logs.isNilUnknown(reading)) && { nil: 'absent' }),
+    ...((await logs.treatsNilReadAsUnknown(reading)) && { nil: 'absent' }),
     ...(isRequired && { isTransactional: true }),
   });
   const convert = (merged: MergedHistory, slackNs: number) => {
@@ -78,7 +78,7 @@ export async function loadTransactions(
       guard(() => needsMultiRegisterModel(name, history, reading, hasEventKeys))
     ) {
       const isZeroValue =
-        inferZeroMeaning(history) === 'value' && !(await logs.isNilUnknown(reading));
+        inferZeroMeaning(history) === 'value' && !(await logs.treatsNilReadAsUnknown(reading));
       return loadOperationsForModel(logs, request, byModel, { isZeroValue });
     }
   }
@@ -91,7 +91,7 @@ export async function loadTransactions(
       if ('message' in apart) throw notTransactionsError(name, apart);
       return withInitialState(apart, reading.firstStates, hasEventKeys);
     },
-    formatReadsNilAsUnknown: () => logs.isNilUnknown(reading),
+    formatReadsNilAsUnknown: () => logs.treatsNilReadAsUnknown(reading),
     asOperations: async () =>
       loadOperationsForModel(logs, request, await byElle(), { isZeroValue: true }),
   };
@@ -102,7 +102,7 @@ function chooseIsolationCheck(
   request: LoadRequest,
   { history }: TransactionReadResult,
   isRequired: boolean,
-): IsolationInterpretation {
+): IsolationCheckMode {
   const { name, choice, engine } = request;
   const { isolation = STRICT_SERIALIZABLE } = choice;
   const objects = history.hasRegisters === true ? 'registers' : 'lists';
@@ -147,14 +147,14 @@ function withInitialState(
   if (states === undefined) return read;
   const { history } = read;
   const { values, hasRegisters = false } = history;
-  const cells = new InitialCellStates(states);
+  const cells = new InitialTxnKeyStates(states);
   const initial = new Map<number, readonly number[] | 'unknown'>();
   for (let key = 0; key < history.keys; key++) {
     const name = history.keyAt(key);
     const [database, cell] = hasEventKeys ? (name as readonly [string, Json]) : [undefined, name];
     const own = database === undefined ? undefined : states.byKey?.get(database);
     if (database !== undefined) cells.used.add(database);
-    const first = cells.stateOfCell(cell, own ?? states.all, !hasRegisters);
+    const first = cells.initialStateOfKey(cell, own ?? states.all, !hasRegisters);
     if (first?.type === 'unknown') initial.set(key, 'unknown');
     if (first?.type !== 'known' || first.state === null) continue;
     const { state } = first;

@@ -4,7 +4,7 @@ import { assert } from '../../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { formatWorstAnomaly } from '../../../results/run-isolation.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
-import type { Violation } from '../live-judge.ts';
+import type { FirstLiveViolation } from '../live-judge.ts';
 import { type IsolationBudget, judgeRunIsolation } from './judge.ts';
 import { type FoundAnomalies, type IsolationTask, partialVerdict } from './verdict.ts';
 
@@ -30,14 +30,14 @@ export interface IsolationJudgeOptions {
  * anomaly in a growing history is final: pending transactions count as indeterminate, and their
  * outcomes can only add information.
  */
-export class IsolationJudge implements AsyncDisposable {
+export class LiveIsolationJudge implements AsyncDisposable {
   readonly #task: IsolationTask;
   readonly #violated = new AbortController();
   readonly #ended = new AbortController();
   readonly #watching: Promise<void> | undefined;
   /** The result of the live check that found `violation`. */
   #seen: FoundAnomalies | undefined;
-  violation: Violation | undefined;
+  violation: FirstLiveViolation | undefined;
   readonly violated: AbortSignal = this.#violated.signal;
 
   constructor(task: IsolationTask, options: IsolationJudgeOptions) {

@@ -1,9 +1,9 @@
 import {
-  APPEND,
+  WRITE_VERSION_MARKER,
   COMMITTED,
   findRepeatedWrite,
-  type RecordedTransactions,
-  valueAt,
+  type DecodableTransactionHistory,
+  writtenOrLastReadValue,
 } from '../../../../checker/transactions/index.ts';
 import type { HistoryReadSettings } from '../../histories/read.ts';
 import { usageError } from '../../../lib/failure-message.ts';
@@ -19,13 +19,13 @@ import { usageError } from '../../../lib/failure-message.ts';
  */
 export type ZeroReadMeaning = 'absent' | 'value' | 'unstated' | 'mixed';
 
-export function inferZeroMeaning(history: RecordedTransactions): ZeroReadMeaning {
+export function inferZeroMeaning(history: DecodableTransactionHistory): ZeroReadMeaning {
   const { appended, detail, key, version, versions } = history;
   const [written, read] = [new Set<number>(), new Set<number>()];
   let hasNil = false;
   for (let row = 0; row < version.length; row++) {
     const its = version[row] as number;
-    if (its === APPEND) {
+    if (its === WRITE_VERSION_MARKER) {
       if (appended[detail[row] as number] === 0) written.add(key[row] as number);
     } else if (its >= 0 && detail[row] === 0) hasNil = true;
     else if (its >= 0 && versions[its]?.values[0] === 0) read.add(key[row] as number);
@@ -38,7 +38,7 @@ export function inferZeroMeaning(history: RecordedTransactions): ZeroReadMeaning
 }
 
 /** Whether a read of 0 started before any committed write to its key had completed. */
-function mayReadInitialZero(history: RecordedTransactions): boolean {
+function mayReadInitialZero(history: DecodableTransactionHistory): boolean {
   const { size, begin, end, invoke, complete, outcome, key, version } = history;
   const firstWrite = new Float64Array(history.keys).fill(Infinity);
   const firstRead = new Float64Array(history.keys).fill(Infinity);
@@ -47,10 +47,10 @@ function mayReadInitialZero(history: RecordedTransactions): boolean {
     if (outcome[txn] !== COMMITTED) continue;
     for (let row = begin[txn] as number; row < (end[txn] as number); row++) {
       const its = key[row] as number;
-      if (version[row] === APPEND) {
+      if (version[row] === WRITE_VERSION_MARKER) {
         firstWrite[its] = Math.min(firstWrite[its] as number, complete[txn] as number);
         lastWriter[its] = txn;
-      } else if (lastWriter[its] !== txn && valueAt(history, row) === 0) {
+      } else if (lastWriter[its] !== txn && writtenOrLastReadValue(history, row) === 0) {
         firstRead[its] = Math.min(firstRead[its] as number, invoke[txn] as number);
       }
     }
@@ -67,7 +67,7 @@ function mayReadInitialZero(history: RecordedTransactions): boolean {
  */
 export function needsMultiRegisterModel(
   name: string,
-  history: RecordedTransactions,
+  history: DecodableTransactionHistory,
   reading: HistoryReadSettings,
   hasEventKeys: boolean,
 ): boolean {

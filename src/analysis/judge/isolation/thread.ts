@@ -1,22 +1,22 @@
 // The worker thread that checks the transactions of a run.
 import { streamHistoryEvents } from '../../histories/events.ts';
-import { HistoryInput } from '../../histories/input.ts';
+import { RewindableHistoryInput } from '../../histories/input.ts';
 import { readTransactions } from '../../histories/transactions.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
-import { Host } from '../../../lib/threads/host.ts';
+import { WorkerRequestServer } from '../../../lib/threads/host.ts';
 import { AnalysisBudget, type StopReason } from '../analysis-budget.ts';
 import { BalanceCheck } from './balances.ts';
 import { checkIsolationLevels } from './decide.ts';
-import type { IsolationThread } from './judge.ts';
+import type { IsolationThreadProtocol } from './judge.ts';
 import { isolationVerdict, partialVerdict } from './verdict.ts';
 
-type IsolationRequest = IsolationThread['question'];
+type IsolationRequest = IsolationThreadProtocol['question'];
 
 /** The approximate memory that the checker needs per byte of history file. */
 const MEMORY_PER_HISTORY_BYTE = { lists: 2, registers: 4 };
 
-const host = new Host<IsolationThread>();
+const host = new WorkerRequestServer<IsolationThreadProtocol>();
 const now = (): number => Math.round(performance.now() * MILLISECOND);
 
 host.serve((task) => (task.by === 'balances' ? judgeBalances(task) : judgeDependencies(task)));
@@ -40,7 +40,7 @@ async function judgeDependencies(task: IsolationRequest): Promise<JudgeVerdict> 
   const perByte = MEMORY_PER_HISTORY_BYTE[task.model === 'list-append' ? 'lists' : 'registers'];
   const full = new AbortController();
   const allowance = new AnalysisBudget({ ...task, isMemoryShared: true });
-  await using input = await HistoryInput.open(task.path);
+  await using input = await RewindableHistoryInput.open(task.path);
   const { history, isTorn, isWhole } = await readTransactions(input, {
     signal: full.signal,
     onRead({ position }) {
@@ -49,7 +49,7 @@ async function judgeDependencies(task: IsolationRequest): Promise<JudgeVerdict> 
       if (reason !== undefined) full.abort(reason);
     },
   });
-  allowance.endReading();
+  allowance.recordReadTime();
   const read = now();
   const outcomes = [0, 0, 0];
   for (const outcome of history.outcome) outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;

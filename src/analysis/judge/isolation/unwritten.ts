@@ -1,12 +1,12 @@
 import { type Json, plainTexts } from '../../../../checker/index.ts';
 import {
   CRASHED,
-  type RecordedTransactions,
+  type DecodableTransactionHistory,
   findUnwrittenValues,
 } from '../../../../checker/transactions/index.ts';
 import { usageError } from '../../../lib/failure-message.ts';
 import type { AnalysisBudget } from '../analysis-budget.ts';
-import type { HistoryRequest } from '../analysis.ts';
+import type { HistoryFilesAndOptions } from '../analysis.ts';
 import { runCooperatively } from './decide.ts';
 
 /**
@@ -15,8 +15,8 @@ import { runCooperatively } from './decide.ts';
  * @throws UserError GONG-E391 if a transaction without recorded steps may have written the value
  */
 export async function suggestFlagsForUnwritten(
-  history: RecordedTransactions,
-  { name, reading }: HistoryRequest,
+  history: DecodableTransactionHistory,
+  { name, reading }: HistoryFilesAndOptions,
   allowance: AnalysisBudget,
 ): Promise<readonly string[]> {
   const { begin, end, line, outcome, values } = history;

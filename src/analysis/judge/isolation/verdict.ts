@@ -4,12 +4,12 @@ import type {
   ReportedAnomaly,
 } from '../../../../checker/index.ts';
 import { includesIsolation, ISOLATION_LEVELS } from '../../../../checker/startup.ts';
-import type { IsolationInterpretation } from '../../../results/interpretation.ts';
-import type { RunIsolation } from '../../../results/run-isolation.ts';
+import type { IsolationCheckMode } from '../../../results/interpretation.ts';
+import type { RunIsolationResult } from '../../../results/run-isolation.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
 
 /** The history to check for isolation, with the level and the method. */
-export interface IsolationTask extends Pick<RunIsolation, 'isolation' | 'by'> {
+export interface IsolationTask extends Pick<RunIsolationResult, 'isolation' | 'by'> {
   readonly path: string;
   readonly model: string;
 }
@@ -17,7 +17,7 @@ export interface IsolationTask extends Pick<RunIsolation, 'isolation' | 'by'> {
 export function makeIsolationTask(
   path: string,
   model: string,
-  { isolation, objects }: IsolationInterpretation,
+  { isolation, objects }: IsolationCheckMode,
 ): IsolationTask {
   return { path, model, isolation, by: objects === 'balances' ? 'balances' : 'dependencies' };
 }

@@ -1,9 +1,9 @@
 // A pool worker that takes a key and exits.
-import { Host } from '../../../lib/threads/host.ts';
+import { WorkerRequestServer } from '../../../lib/threads/host.ts';
 import type { PoolThreadProtocol } from '../pool.ts';
 import { claimNextKey } from '../work-queue.ts';
 
-new Host<PoolThreadProtocol>().serve(({ queue }) => {
+new WorkerRequestServer<PoolThreadProtocol>().serve(({ queue }) => {
   claimNextKey(queue);
   process.exit(1);
 });

@@ -1,12 +1,12 @@
 // A live checking thread that reports a violation and then throws when the verdict is requested.
 import { readFileSync } from 'node:fs';
-import { Host } from '../../../lib/threads/host.ts';
+import { WorkerRequestServer } from '../../../lib/threads/host.ts';
 import { monotonicNs as now } from '../analysis-budget.ts';
 import { findModel } from '../choose-model.ts';
 import { LiveJudge } from '../live-judge.ts';
-import type { LiveThread } from '../background-judge.ts';
+import type { LiveThreadProtocol } from '../background-judge.ts';
 
-const host = new Host<LiveThread>();
+const host = new WorkerRequestServer<LiveThreadProtocol>();
 const { path, model } = host.data;
 const judge = new LiveJudge({
   model: findModel(model),

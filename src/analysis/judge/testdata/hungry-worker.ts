@@ -1,8 +1,8 @@
 // A live checking thread that allocates until its heap is exhausted.
-import { Host } from '../../../lib/threads/host.ts';
-import type { LiveThread } from '../background-judge.ts';
+import { WorkerRequestServer } from '../../../lib/threads/host.ts';
+import type { LiveThreadProtocol } from '../background-judge.ts';
 
 const held: object[] = [];
-new Host<LiveThread>().serve(() => {
+new WorkerRequestServer<LiveThreadProtocol>().serve(() => {
   for (;;) held.push({ held: [held.length] });
 });

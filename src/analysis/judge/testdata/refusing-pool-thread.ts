@@ -1,8 +1,8 @@
 // A pool worker that takes every key and reports no result, as if each had thrown.
-import { Host } from '../../../lib/threads/host.ts';
+import { WorkerRequestServer } from '../../../lib/threads/host.ts';
 import type { PoolThreadProtocol } from '../pool.ts';
 import { claimNextKey } from '../work-queue.ts';
 
-new Host<PoolThreadProtocol>().serve(({ queue }) => {
+new WorkerRequestServer<PoolThreadProtocol>().serve(({ queue }) => {
   while (claimNextKey(queue) !== undefined);
 });

@@ -2,10 +2,10 @@ import { buffer } from 'node:stream/consumers';
 import { crc32, deflateRawSync } from 'node:zlib';
 import { pack } from 'tar-stream';
 
-export type FileContents = Readonly<Record<string, string | Uint8Array>>;
+export type ContentsByPath = Readonly<Record<string, string | Uint8Array>>;
 
 /** Builds a zip archive. `flags` are the general-purpose bits of each entry; 1 means encrypted. */
-export function buildZip(files: FileContents, flags = 0): Buffer {
+export function buildZip(files: ContentsByPath, flags = 0): Buffer {
   const parts: Buffer[] = [];
   const directory: Buffer[] = [];
   let offset = 0;
@@ -40,7 +40,7 @@ export function buildZip(files: FileContents, flags = 0): Buffer {
 
 /** Builds a tar archive. `links` maps the path of each symbolic link to its target. */
 export async function buildTar(
-  files: FileContents,
+  files: ContentsByPath,
   links: Readonly<Record<string, string>> = {},
 ): Promise<Buffer> {
   const tar = pack();

@@ -5,7 +5,7 @@ import type { Json } from '../../../../checker/index.ts';
 /** The largest int64, as a string because a JavaScript number cannot represent it. */
 export const INT64_MAX_TEXT = '9223372036854775807';
 
-export type Members = { readonly [name: string]: Json };
+export type JsonObject = { readonly [name: string]: Json };
 /** One operation as JSON text. */
 export type Operation = string;
 
@@ -13,7 +13,7 @@ export type Operation = string;
 function formatOperation(
   client: number,
   [start, end]: readonly [Json, Json],
-  parts: Members,
+  parts: JsonObject,
 ): Operation {
   const { Input = null, Output = null, ...more } = parts;
   const operation = { ClientId: client, Input, Call: start, Output, Return: end, ...more };
@@ -22,11 +22,11 @@ function formatOperation(
 }
 
 /** Formats an operation as etcd 3.7 does, including unset members outside of values. */
-export function operation(
+export function formatEtcd37Operation(
   client: number,
   times: readonly [Json, Json],
-  input: Members,
-  output: Members,
+  input: JsonObject,
+  output: JsonObject,
 ): Operation {
   const none = {
     Txn: null,
@@ -49,8 +49,8 @@ export function operation(
 export function formatEtcd35Operation(
   client: number,
   times: readonly [Json, Json],
-  txn: Members,
-  output: Members,
+  txn: JsonObject,
+  output: JsonObject,
 ): Operation {
   const none = { LeaseGrant: null, LeaseRevoke: null, Defragment: null };
   const Input = { Type: 'txn', ...none, Txn: { Conds: null, ...txn } };
@@ -67,7 +67,7 @@ const EMPTY_OP = {
   Delete: { Key: '' },
 };
 
-export function rangeOp(options: Members): Json {
+export function rangeOp(options: JsonObject): Json {
   return { ...EMPTY_OP, Type: 'range-operation', Range: { ...DEFAULT_RANGE_OPTIONS, ...options } };
 }
 
@@ -79,20 +79,25 @@ export function deleteOp(Key: string): Json {
   return { ...EMPTY_OP, Type: 'delete-operation', Delete: { Key } };
 }
 
-export function txn(
+export function makeTxnRequest(
   onSuccess: readonly Json[],
   conditions: readonly Json[] | null = null,
   onFailure: readonly Json[] | null = null,
-): Members {
+): JsonObject {
   const parts = { OperationsOnSuccess: onSuccess, OperationsOnFailure: onFailure };
   return { Type: 'txn', Txn: { Conditions: conditions, ...parts } };
 }
 
-export function rangeRequest(options: Members, Revision: number = 0): Members {
+export function rangeRequest(options: JsonObject, Revision: number = 0): JsonObject {
   return { Type: 'range', Range: { ...DEFAULT_RANGE_OPTIONS, ...options, Revision } };
 }
 
-export function kv(Key: string, text: string, ModRevision: number, Version: number = 1): Json {
+export function makeKeyValueRecord(
+  Key: string,
+  text: string,
+  ModRevision: number,
+  Version: number = 1,
+): Json {
   return { Key, Value: text === '' ? {} : { Value: text }, ModRevision, Version };
 }
 
@@ -100,12 +105,12 @@ export function rangeResponse(
   Revision: number,
   KVs: readonly Json[],
   Count: number = KVs.length,
-): Members {
+): JsonObject {
   return { Revision, Range: { KVs, Count } };
 }
 
 /** Returns the output of a successful transaction. */
-export function txnResponse(Revision: number, ...results: readonly Members[]): Members {
+export function txnResponse(Revision: number, ...results: readonly JsonObject[]): JsonObject {
   const Results = results.map((each) => ({ KVs: null, Count: 0, Deleted: 0, ...each }));
   return { Revision, Txn: { Failure: false, Results } };
 }

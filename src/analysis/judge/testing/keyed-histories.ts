@@ -6,7 +6,10 @@ import {
   type GroupedColumns,
   type Model,
 } from '../../../../checker/index.ts';
-import { generateHistory, type GenerateOptions } from '../../../../checker/testing/generate.ts';
+import {
+  generateRegisterHistory,
+  type GenerateOptions,
+} from '../../../../checker/testing/generate.ts';
 import { assert, defined } from '../../../lib/assert.ts';
 import { partitionByKey, type KeyPartition } from '../key-partition.ts';
 
@@ -17,7 +20,7 @@ export interface KeyedHistory {
 }
 
 export function keyedHistory(options: GenerateOptions): KeyedHistory {
-  const paired = pair(generateHistory(options));
+  const paired = pair(generateRegisterHistory(options));
   assert(paired.ok, 'the generated events do not pair up into operations');
   const grouped = groupByKey(columnsOf(paired.history.operations));
   const model = defined(MODELS.get(options.model), 'the model is unknown');

@@ -20,7 +20,7 @@ import {
 import { servingNodeOf, buildStaleRows } from '../rows.ts';
 import type { NodeStateTimeline } from './node-states.ts';
 
-export interface StalenessContext {
+export interface StalenessReportOptions {
   /** The read mode of the run; null if the history does not record it. */
   readonly readMode: string | null;
   /** Absent if the nodes were not monitored. */
@@ -50,7 +50,7 @@ export function findRegisterModel(model: Model): Model | undefined {
 export function reportStaleness(
   history: LoadedHistory,
   model: Model,
-  { readMode, nodes, firstStates }: StalenessContext,
+  { readMode, nodes, firstStates }: StalenessReportOptions,
 ): StalenessReport {
   const { columns, lines, nemesis } = history;
   const hasTimes = columns.linesForTimes === undefined;

@@ -11,13 +11,13 @@ import {
 } from '../../../../checker/index.ts';
 import { assert, defined } from '../../../lib/assert.ts';
 import { SESSION_GUARANTEES, type Guarantee, type GuaranteeResult } from '../guarantees.ts';
-import { measureStaleness, type Staleness } from '../measure.ts';
+import { measureStaleness, type StalenessMeasurements } from '../measure.ts';
 import {
-  oracleRegister,
+  buildRegisterCallHistory,
   satisfiableGuarantees,
   smallestAtomicityDelta,
   smallestAtomicityK,
-  type OracleRegister,
+  type RegisterCallHistory,
 } from './oracle.ts';
 import { randomHistory, type Call, type RandomHistory } from './random-history.ts';
 
@@ -54,7 +54,7 @@ function compareWithOracle(history: RandomHistory): readonly string[] {
   };
   const measured = measureStaleness(columns, model, { initialOf: () => initial });
   const registers = [...Map.groupBy(calls, ({ key }) => key).values()].map((its) =>
-    oracleRegister(its, initial),
+    buildRegisterCallHistory(its, initial),
   );
   const isLinearizable = isAcceptedByChecker(paired, model, history);
   assert((measured.delta?.value === 0) === isLinearizable, 'Δ = 0 agrees with the checker');
@@ -72,7 +72,7 @@ function compareWithOracle(history: RandomHistory): readonly string[] {
   ];
 }
 
-function compareKAtomicity({ k: { value, isExact } }: Staleness, k: number): string {
+function compareKAtomicity({ k: { value, isExact } }: StalenessMeasurements, k: number): string {
   if (k <= 2 || k === Infinity) {
     assert(isExact && (value ?? Infinity) === k, `k is exactly ${k}`);
     return k === Infinity ? 'k: none' : `k = ${k}`;
@@ -82,8 +82,8 @@ function compareKAtomicity({ k: { value, isExact } }: Staleness, k: number): str
 }
 
 function compareDeltaAtomicity(
-  { delta }: Staleness,
-  registers: readonly OracleRegister[],
+  { delta }: StalenessMeasurements,
+  registers: readonly RegisterCallHistory[],
   times: readonly number[] | undefined,
   k: number,
 ): string {
@@ -104,7 +104,7 @@ function compareDeltaAtomicity(
 function compareGuarantee(
   name: Guarantee,
   { tested, broken, undecided }: GuaranteeResult,
-  registers: readonly OracleRegister[],
+  registers: readonly RegisterCallHistory[],
   orders: readonly (ReadonlySet<Guarantee> | undefined)[],
 ): string {
   if (orders.some((satisfied) => satisfied?.has(name) === false)) {
@@ -136,7 +136,7 @@ function compareGuarantee(
  * Without a version order every guarantee is violated vacuously. A real violation remains when the
  * contradictory evidence is removed: the operations that were not applied, or all lost writes.
  */
-function isViolatedWithoutVersionOrder(name: Guarantee, register: OracleRegister): boolean {
+function isViolatedWithoutVersionOrder(name: Guarantee, register: RegisterCallHistory): boolean {
   const calls = register.calls.filter(({ outcome }) => outcome !== 'mismatch');
   if (satisfiableGuarantees({ ...register, calls }, false)?.has(name) === false) return true;
   return satisfiableGuarantees(register, true)?.has(name) !== true;

@@ -5,13 +5,16 @@ import type { Guarantee } from '../guarantees.ts';
 import { appendSuffix, type Call } from './random-history.ts';
 
 /** The operations on one key that may have had an effect or a result, and its possible initial values. */
-export interface OracleRegister {
+export interface RegisterCallHistory {
   readonly calls: readonly Call[];
   readonly initialValues: readonly Json[];
 }
 
 /** @param initial - undefined if the initial value is unknown */
-export function oracleRegister(all: readonly Call[], initial: Json | undefined): OracleRegister {
+export function buildRegisterCallHistory(
+  all: readonly Call[],
+  initial: Json | undefined,
+): RegisterCallHistory {
   const calls = all.filter(
     ({ f, outcome }) => outcome !== 'fail' && (f !== 'read' || outcome === 'ok'),
   );
@@ -68,7 +71,7 @@ function* enumerateLegalOrders(
 
 /** Whether an order that respects `order` lets each read return one of the k newest versions. */
 function isKAtomic(
-  { calls, initialValues }: OracleRegister,
+  { calls, initialValues }: RegisterCallHistory,
   k: number,
   order = precedesInRealTime,
 ): boolean {
@@ -83,13 +86,16 @@ function isKAtomic(
 }
 
 /** The smallest k for which the register is k-atomic (Aiyer, Alvisi, Bazzi 2005), or Infinity. */
-export function smallestAtomicityK(register: OracleRegister): number {
+export function smallestAtomicityK(register: RegisterCallHistory): number {
   for (let k = 1; k <= register.calls.length + 1; k++) if (isKAtomic(register, k)) return k;
   return Infinity;
 }
 
 /** The smallest Δ for which the register is Δ-atomic (Golab, Li, Shah 2011), or Infinity. */
-export function smallestAtomicityDelta(register: OracleRegister, times: readonly number[]): number {
+export function smallestAtomicityDelta(
+  register: RegisterCallHistory,
+  times: readonly number[],
+): number {
   if (isKAtomic(register, 1)) return 0;
   const gap = (a: Call, b: Call): number => (times[b.invoke] ?? 0) - (times[a.complete] ?? 0);
   const gaps = register.calls.flatMap((a) => register.calls.map((b) => Math.max(1, gap(a, b))));
@@ -140,7 +146,7 @@ function isAppliedBefore(
  *   have found. A violation that remains does not depend on how the store lost writes
  */
 export function satisfiableGuarantees(
-  register: OracleRegister,
+  register: RegisterCallHistory,
   isRelaxed: boolean,
 ): ReadonlySet<Guarantee> | undefined {
   const completed = register.calls.filter(({ outcome }) => outcome === 'ok');
@@ -159,7 +165,7 @@ export function satisfiableGuarantees(
 }
 
 function* enumerateExecutions(
-  { calls, initialValues }: OracleRegister,
+  { calls, initialValues }: RegisterCallHistory,
   isRelaxed: boolean,
 ): Generator<VersionAssignment> {
   const writes = calls.filter((call) => (isRelaxed ? isMutation(call) : call.f !== 'read'));

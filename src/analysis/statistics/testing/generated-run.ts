@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { OUTCOMES } from '../outcome.ts';
 import { type FaultInterval, PhaseTracker } from '../phase.ts';
 import { type OperationMeasurement, RunStatistics } from '../run-statistics.ts';
-import type { SeriesBounds } from '../series.ts';
+import type { SeriesResolutionLimits } from '../series.ts';
 
 export const RUN_START_NS = 1_000_000_000;
 
@@ -75,9 +75,9 @@ function formatFaultName(fault: number): string {
 }
 
 /** Feeds a generated run into a new `RunStatistics`. */
-export function recordRun(
+export function buildRunStatistics(
   { events }: GeneratedRun,
-  options: { readonly recoveryNs?: number; readonly seriesBounds?: SeriesBounds } = {},
+  options: { readonly recoveryNs?: number; readonly seriesBounds?: SeriesResolutionLimits } = {},
 ): RunStatistics {
   const { recoveryNs, ...bounds } = options;
   const phases = new PhaseTracker(recoveryNs);

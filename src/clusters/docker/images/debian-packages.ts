@@ -6,7 +6,7 @@ import { UserError } from '../../../lib/user-error.ts';
 import { runCommand, isPromiseFulfilled } from './command.ts';
 
 /** The Debian packages that an image needs. */
-export interface Packages {
+export interface DebianPackageSelection {
   readonly names: readonly string[];
   /** A Debian suite such as `trixie`. The default is this machine's suite. */
   readonly suite?: string;
@@ -20,7 +20,7 @@ export interface Packages {
  * @throws UserError (`infrastructure`, GONG-E205) when the packages cannot be downloaded
  */
 export async function unpackPackages(
-  packages: Packages,
+  packages: DebianPackageSelection,
   scratch: string,
   signal?: AbortSignal,
 ): Promise<string> {
@@ -62,7 +62,7 @@ export function aptOptions(scratch: string): readonly string[] {
 }
 
 async function downloadPackages(
-  packages: Packages,
+  packages: DebianPackageSelection,
   scratch: string,
   signal: AbortSignal | undefined,
 ): Promise<void> {
@@ -113,7 +113,7 @@ export async function debianMirror(): Promise<string | undefined> {
   return undefined;
 }
 
-function downloadError({ names, suite }: Packages, cause: unknown): UserError {
+function downloadError({ names, suite }: DebianPackageSelection, cause: unknown): UserError {
   const message = errorMessage(cause);
   const isDebian = existsSync('/usr/bin/apt-get');
   return new UserError({

@@ -18,7 +18,7 @@ import {
 import { homedir } from 'node:os';
 import path from 'node:path';
 import { assert } from '../../../lib/assert.ts';
-import type { Engine } from '../engine.ts';
+import type { DockerEngineConnection } from '../engine.ts';
 import { runCommand, isPromiseFulfilled } from './command.ts';
 import { unpackPackages } from './debian-packages.ts';
 import { type Layer, hashLayer, loadImage, packLayer } from './image-archive.ts';
@@ -26,12 +26,12 @@ import type { BuildContext, ImageInputs } from './index.ts';
 
 /** Builds an image without a registry, from Debian packages, this Node and Gong's programs. */
 export async function buildFromPackages(
-  engine: Engine,
+  engine: DockerEngineConnection,
   inputs: ImageInputs,
   context: BuildContext,
 ): Promise<void> {
   const { recipe, tag, programs, name } = inputs;
-  const layers: Layer[] = [await packagesLayer(engine, inputs, context)];
+  const layers: Layer[] = [await buildCachedPackagesLayer(engine, inputs, context)];
   if (recipe.hasNode) {
     const directory = path.join(context.scratch, 'node');
     const program = path.join(directory, 'usr/local/bin/node');
@@ -60,8 +60,8 @@ export async function buildFromPackages(
  * Builds the layer of Debian packages and caches it. Rebuilding an image after a code change then
  * takes a second, works offline and is reproducible.
  */
-async function packagesLayer(
-  engine: Engine,
+async function buildCachedPackagesLayer(
+  engine: DockerEngineConnection,
   inputs: ImageInputs,
   context: BuildContext,
 ): Promise<Layer> {
@@ -85,7 +85,7 @@ async function packagesLayer(
     await appendFile(path.join(to, 'etc/passwd'), `${user}:x:${id}:${id}::/:/bin/sh\n`);
     await appendFile(path.join(to, 'etc/group'), `${user}:x:${id}:\n`);
   }
-  const root = await RootFileSystem.open({ from, to });
+  const root = await LayerFileCopier.open({ from, to });
   await root.addMatchingFiles(recipe.files);
   if (recipe.hasNode) await root.addLibrariesOf(process.execPath);
   await linkBusyboxApplets(to);
@@ -124,7 +124,7 @@ async function linkBusyboxApplets(root: string): Promise<void> {
 }
 
 /** Copies programs and the shared libraries that they need from unpacked packages to a layer. */
-class RootFileSystem {
+class LayerFileCopier {
   readonly #from: string;
   readonly #to: string;
   /** The packages' own dynamic loader, which resolves libraries independently of this machine. */
@@ -138,11 +138,11 @@ class RootFileSystem {
   }
 
   /** @param from - unpacked packages that include `libc6`; `to` is the layer's directory */
-  static async open({ from, to }: { from: string; to: string }): Promise<RootFileSystem> {
+  static async open({ from, to }: { from: string; to: string }): Promise<LayerFileCopier> {
     const root = await realpath(from);
     const [loader] = globSync('usr/lib/*/ld-linux*.so.*', { cwd: root });
     assert(loader !== undefined, 'the packages contain no dynamic loader');
-    const layer = new RootFileSystem(root, to, path.join(root, loader));
+    const layer = new LayerFileCopier(root, to, path.join(root, loader));
     // Programs refer to the loader through a symlink.
     await layer.addMatchingFiles(['usr/lib*/ld-linux*']);
     return layer;

@@ -4,7 +4,7 @@ import path from 'node:path';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
-import type { Engine } from '../engine.ts';
+import type { DockerEngineConnection } from '../engine.ts';
 import { walkDirectory, type TarEntry, createTarStream, writeTar } from './tar.ts';
 
 export interface Layer {
@@ -44,7 +44,7 @@ const IMAGE_CREATION_TIME = '1970-01-01T00:00:00Z';
  * `docker import` and `docker build` would record the current time.
  */
 export async function loadImage(
-  { docker }: Engine,
+  { docker }: DockerEngineConnection,
   { tag, layers, architecture, labels, command, env = {} }: ImageOptions,
   signal?: AbortSignal,
 ): Promise<void> {
@@ -68,7 +68,7 @@ export async function loadImage(
   const manifest = [
     { Config: `${id}.json`, RepoTags: [tag], Layers: files.map(({ name }) => name) },
   ];
-  const why = await sendTar(
+  const why = await streamTarToEngine(
     [
       { name: `${id}.json`, text: config },
       { name: 'manifest.json', text: JSON.stringify(manifest) },
@@ -83,7 +83,7 @@ export async function loadImage(
  * Streams a tar archive to the engine and returns its error message, if any. The engine sends
  * status 200 before it reads the archive, so errors appear only in the response body.
  */
-export async function sendTar(
+export async function streamTarToEngine(
   entries: Iterable<TarEntry> | AsyncIterable<TarEntry>,
   send: (tar: Readable) => Promise<NodeJS.ReadableStream>,
 ): Promise<string | undefined> {

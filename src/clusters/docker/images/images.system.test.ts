@@ -4,7 +4,7 @@ import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { extract, type Extract, type Header } from 'tar-stream';
 import { afterAll, describe, expect, test, vi } from 'vitest';
-import { localEngine, hasEngine } from '../../../dev/testing/local-engine.ts';
+import { requireLocalDockerEngine, hasEngine } from '../../../dev/testing/local-engine.ts';
 import { runInContainer } from '../testing/run-in-container.ts';
 import { bundleProgram } from './bundle.ts';
 import {
@@ -132,7 +132,7 @@ describe.skipIf(!hasEngine)('with a Docker engine', () => {
     'two clean builds from the same inputs give the same image id',
     { timeout: BUILD_MS_MAX },
     async () => {
-      const engine = localEngine();
+      const engine = requireLocalDockerEngine();
       const inputs = (tag: string, text: string): ImageInputs => ({
         name: 'raft',
         tag: `gong-test/same:${tag}`,
@@ -179,7 +179,7 @@ describe.skipIf(!hasEngine)('with a Docker engine', () => {
     "every recipe's Dockerfile builds on a stub base image",
     { timeout: BUILD_MS_MAX },
     async () => {
-      const engine = localEngine();
+      const engine = requireLocalDockerEngine();
       const base = await ensureImage(engine, 'raft');
       const tags: string[] = [];
       const build = async (
@@ -252,7 +252,7 @@ describe.skipIf(!hasEngine)('with a Docker engine', () => {
         programs: new Map<string, string>(),
       } as const;
       const why = await buildFromOfficial(
-        localEngine(),
+        requireLocalDockerEngine(),
         { ...inputs, recipe: RECIPES.reaper },
         { scratch },
         (image) => `127.0.0.1:1/${image}`,
@@ -265,7 +265,7 @@ describe.skipIf(!hasEngine)('with a Docker engine', () => {
     'the raft image contains this Node version, the reference node and libfaketime',
     { timeout: BUILD_MS_MAX },
     async () => {
-      const engine = localEngine();
+      const engine = requireLocalDockerEngine();
       const [image, same] = await Promise.all([
         ensureImage(engine, 'raft'),
         ensureImage(engine, 'raft'),
@@ -286,7 +286,7 @@ describe.skipIf(!hasEngine)('with a Docker engine', () => {
     'the tools image contains working iptables, ip, tc and file system tools',
     { timeout: BUILD_MS_MAX },
     async () => {
-      const engine = localEngine();
+      const engine = requireLocalDockerEngine();
       const { tag } = await ensureImage(engine, 'tools');
       const printed = await runInContainer(
         engine,

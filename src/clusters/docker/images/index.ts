@@ -3,12 +3,12 @@ import { mkdtemp, readdir, rm, stat, mkdir, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { UserError } from '../../../lib/user-error.ts';
-import type { Engine } from '../engine.ts';
+import type { DockerEngineConnection } from '../engine.ts';
 import { isAlive } from '../../local/proc.ts';
 import { bundleProgram } from './bundle.ts';
 import { isPromiseFulfilled } from './command.ts';
 import { buildFromPackages } from './from-packages.ts';
-import { abortOption, sendTar } from './image-archive.ts';
+import { abortOption, streamTarToEngine } from './image-archive.ts';
 import { type ImageName, type Recipe, recipeFor, RECIPES } from './recipes.ts';
 import { walkDirectory } from './tar.ts';
 
@@ -52,7 +52,7 @@ export interface ImageInputs {
 /** Increment this when the way images are assembled changes, to invalidate old tags. */
 const IMAGE_LAYOUT_VERSION = 2;
 
-const buildsByEngine = new WeakMap<Engine, Map<ImageName, Promise<Image>>>();
+const buildsByEngine = new WeakMap<DockerEngineConnection, Map<ImageName, Promise<Image>>>();
 
 /**
  * Builds an image unless the engine has one with the same inputs. Concurrent builds in other
@@ -63,7 +63,7 @@ const buildsByEngine = new WeakMap<Engine, Map<ImageName, Promise<Image>>>();
  *   packages cannot be downloaded
  */
 export async function ensureImage(
-  engine: Engine,
+  engine: DockerEngineConnection,
   name: string,
   options: EnsureImageOptions = {},
 ): Promise<Image> {
@@ -83,7 +83,10 @@ export async function ensureImage(
 }
 
 /** Returns the image that a run would use, if it exists. Never builds. */
-export async function findImage(engine: Engine, name: ImageName): Promise<Image | undefined> {
+export async function findImage(
+  engine: DockerEngineConnection,
+  name: ImageName,
+): Promise<Image | undefined> {
   const { tag } = await readImageInputs(engine, name);
   const id = await findImageId(engine, tag);
   return id === undefined ? undefined : { name, tag, id, isNew: false };
@@ -104,7 +107,7 @@ export function parseImageName(name: string): ImageName {
 }
 
 async function findOrBuildImage(
-  engine: Engine,
+  engine: DockerEngineConnection,
   name: ImageName,
   options: EnsureImageOptions,
 ): Promise<Image> {
@@ -135,7 +138,7 @@ async function findOrBuildImage(
 }
 
 async function buildImage(
-  engine: Engine,
+  engine: DockerEngineConnection,
   inputs: ImageInputs,
   context: BuildContext,
 ): Promise<void> {
@@ -171,7 +174,10 @@ async function removeStaleScratchDirectories(): Promise<void> {
   }
 }
 
-async function readImageInputs({ architecture }: Engine, name: ImageName): Promise<ImageInputs> {
+async function readImageInputs(
+  { architecture }: DockerEngineConnection,
+  name: ImageName,
+): Promise<ImageInputs> {
   const recipe = recipeFor(name, architecture);
   const programs = new Map<string, string>();
   for (const [file, source] of Object.entries(recipe.programs)) {
@@ -189,7 +195,10 @@ async function readImageInputs({ architecture }: Engine, name: ImageName): Promi
   return { name, recipe, tag, programs };
 }
 
-async function findImageId({ docker }: Engine, tag: string): Promise<string | undefined> {
+async function findImageId(
+  { docker }: DockerEngineConnection,
+  tag: string,
+): Promise<string | undefined> {
   try {
     return (await docker.getImage(tag).inspect()).Id;
   } catch (error) {
@@ -208,7 +217,7 @@ const REGISTRY_TIMEOUT_MS = 3_000;
  * @returns the reason for a failure (no registry, or a build error), or undefined on success
  */
 export async function buildFromOfficial(
-  engine: Engine,
+  engine: DockerEngineConnection,
   { recipe, tag, programs, name }: ImageInputs,
   context: BuildContext,
   mirror: (image: string) => string = applyHubMirror,
@@ -223,7 +232,7 @@ export async function buildFromOfficial(
     )
     .join('\n');
   for (const base of bases) {
-    const why = await checkImageAvailable(engine, base, context.signal);
+    const why = await findImageUnavailableReason(engine, base, context.signal);
     if (why !== undefined) return why;
   }
   context.onProgress?.(`${name}: building from ${bases.join(', ')}`);
@@ -234,7 +243,7 @@ export async function buildFromOfficial(
     await mkdir(path.dirname(path.join(directory, file)), { recursive: true });
     await writeFile(path.join(directory, file), text);
   }
-  return sendTar(walkDirectory(directory), (tar) =>
+  return streamTarToEngine(walkDirectory(directory), (tar) =>
     engine.docker.buildImage(tar, {
       t: tag,
       forcerm: true,
@@ -252,8 +261,8 @@ export function applyHubMirror(image: string): string {
   return prefix === undefined || !isOnHub ? image : `${prefix.replace(/\/?$/, '/')}${image}`;
 }
 
-async function checkImageAvailable(
-  { docker }: Engine,
+async function findImageUnavailableReason(
+  { docker }: DockerEngineConnection,
   image: string,
   signal: AbortSignal | undefined,
 ): Promise<string | undefined> {

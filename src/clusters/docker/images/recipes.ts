@@ -1,9 +1,9 @@
-import type { Packages } from './debian-packages.ts';
+import type { DebianPackageSelection } from './debian-packages.ts';
 
 /** Describes how to build an image. All fields are hashed into the image tag. */
 export interface Recipe {
   readonly about: string;
-  readonly packages: Packages;
+  readonly packages: DebianPackageSelection;
   /** Globs of the package files to include. Their shared libraries are added automatically. */
   readonly files: readonly string[];
   /** Whether the Node binary that runs Gong is installed as `/usr/local/bin/node`. */

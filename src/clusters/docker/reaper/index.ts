@@ -3,12 +3,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type Dockerode from 'dockerode';
 import { errorMessage } from '../../../lib/text.ts';
 import { UserError } from '../../../lib/user-error.ts';
-import type { Engine } from '../engine.ts';
+import type { DockerEngineConnection } from '../engine.ts';
 import { ensureImage } from '../images/index.ts';
-import { isOwnerAlive, LABEL, createRunLabels } from '../labels.ts';
+import { isOwnerAlive, DOCKER_LABEL_KEYS, createRunLabels } from '../labels.ts';
 import { LOOPBACK, loopbackBinding, publishedPort } from '../loopback.ts';
 import type { EnclosingContainer } from '../enclosing-container.ts';
-import { removeRun } from '../removal.ts';
+import { removeRunResources } from '../removal.ts';
 
 const REAPER_PORT = 8080;
 const REAPER_START_TIMEOUT_MS = 30_000;
@@ -20,15 +20,21 @@ const REAPER_START_TIMEOUT_MS = 30_000;
  *
  * @throws UserError (`infrastructure`, GONG-E207) when the reaper does not start
  */
-export async function startReaper(engine: Engine, runId: string): Promise<AsyncDisposable> {
-  const [image] = await Promise.all([ensureImage(engine, 'reaper'), removeLeftovers(engine)]);
+export async function startReaper(
+  engine: DockerEngineConnection,
+  runId: string,
+): Promise<AsyncDisposable> {
+  const [image] = await Promise.all([
+    ensureImage(engine, 'reaper'),
+    removeDeadRunResources(engine),
+  ]);
   const shared = engine.inside && (await findBridgeNetwork(engine, engine.inside));
-  const { [LABEL.run]: _run, ...labels } = createRunLabels(runId);
+  const { [DOCKER_LABEL_KEYS.run]: _run, ...labels } = createRunLabels(runId);
   const container = await engine.docker.createContainer({
     name: `${runId}-reaper`,
     Image: image.id,
     // Omit the run label, or the reaper would remove itself.
-    Labels: { ...labels, [LABEL.reaper]: runId },
+    Labels: { ...labels, [DOCKER_LABEL_KEYS.reaper]: runId },
     ExposedPorts: { [`${REAPER_PORT}/tcp`]: {} },
     HostConfig: {
       AutoRemove: true,
@@ -47,7 +53,7 @@ export async function startReaper(engine: Engine, runId: string): Promise<AsyncD
       shared === undefined
         ? { host: LOOPBACK, port: await publishedPort(container, `${REAPER_PORT}/tcp`) }
         : { host: await containerIpOnNetwork(shared, container), port: REAPER_PORT };
-    const connection = new ReaperConnection(address, `label=${LABEL.run}=${runId}\n`);
+    const connection = new ReaperConnection(address, `label=${DOCKER_LABEL_KEYS.run}=${runId}\n`);
     await connection.connectAndRegister();
     return {
       [Symbol.asyncDispose]: async () => {
@@ -82,7 +88,10 @@ export async function startReaper(engine: Engine, runId: string): Promise<AsyncD
  *
  * @throws UserError (`infrastructure`, GONG-E215) when there is none
  */
-async function findBridgeNetwork({ docker }: Engine, inside: EnclosingContainer): Promise<string> {
+async function findBridgeNetwork(
+  { docker }: DockerEngineConnection,
+  inside: EnclosingContainer,
+): Promise<string> {
   for (const name of inside.networks) {
     const { Driver } = await docker.getNetwork(name).inspect();
     if (Driver === 'bridge') return name;
@@ -165,7 +174,10 @@ class ReaperConnection {
 type Labels = Readonly<Record<string, string>>;
 
 /** Returns the labels of every container, network and volume that matches a label filter. */
-async function listResourceLabels({ docker }: Engine, label: string): Promise<readonly Labels[]> {
+async function listResourceLabels(
+  { docker }: DockerEngineConnection,
+  label: string,
+): Promise<readonly Labels[]> {
   const filters = { label: [label] };
   const containers = await docker.listContainers({ all: true, filters });
   const networks = await docker.listNetworks({ filters });
@@ -174,22 +186,31 @@ async function listResourceLabels({ docker }: Engine, label: string): Promise<re
 }
 
 /** Returns whether any Docker resource of the run still exists. */
-export async function hasLeftoverResources(engine: Engine, runId: string): Promise<boolean> {
-  return (await listResourceLabels(engine, `${LABEL.run}=${runId}`)).length > 0;
+export async function hasLeftoverResources(
+  engine: DockerEngineConnection,
+  runId: string,
+): Promise<boolean> {
+  return (await listResourceLabels(engine, `${DOCKER_LABEL_KEYS.run}=${runId}`)).length > 0;
 }
 
 /** Removes the resources of runs whose process and reaper both died, and returns their run ids. */
-export async function removeLeftovers(engine: Engine): Promise<readonly string[]> {
+export async function removeDeadRunResources(
+  engine: DockerEngineConnection,
+): Promise<readonly string[]> {
   // A run on another machine counts as alive while any of its containers is running.
-  const containers = await engine.docker.listContainers({ filters: { label: [LABEL.managed] } });
+  const containers = await engine.docker.listContainers({
+    filters: { label: [DOCKER_LABEL_KEYS.managed] },
+  });
   const running = new Set(
-    containers.map(({ Labels: labels }) => labels[LABEL.run] ?? labels[LABEL.reaper]),
+    containers.map(
+      ({ Labels: labels }) => labels[DOCKER_LABEL_KEYS.run] ?? labels[DOCKER_LABEL_KEYS.reaper],
+    ),
   );
   const dead = new Set<string>();
-  for (const labels of await listResourceLabels(engine, `${LABEL.managed}=1`)) {
-    const run = labels[LABEL.run];
+  for (const labels of await listResourceLabels(engine, `${DOCKER_LABEL_KEYS.managed}=1`)) {
+    const run = labels[DOCKER_LABEL_KEYS.run];
     if (run !== undefined && !(isOwnerAlive(labels) ?? running.has(run))) dead.add(run);
   }
-  await Promise.all([...dead].map((run) => removeRun(engine, run)));
+  await Promise.all([...dead].map((run) => removeRunResources(engine, run)));
   return [...dead];
 }

@@ -5,15 +5,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, test } from 'vitest';
 import { ensureImage } from '../images/index.ts';
 import { createRunLabels } from '../labels.ts';
-import { removeRun } from '../removal.ts';
-import { localEngine, hasEngine } from '../../../dev/testing/local-engine.ts';
+import { removeRunResources } from '../removal.ts';
+import { requireLocalDockerEngine, hasEngine } from '../../../dev/testing/local-engine.ts';
 import { listRunResources } from '../testing/run-resources.ts';
-import { hasLeftoverResources, removeLeftovers, startReaper } from './index.ts';
+import { hasLeftoverResources, removeDeadRunResources, startReaper } from './index.ts';
 
 const LIMIT_MS = 240_000;
 
 async function isGone(runId: string): Promise<boolean> {
-  return (await listRunResources(localEngine(), runId)).length === 0;
+  return (await listRunResources(requireLocalDockerEngine(), runId)).length === 0;
 }
 
 describe.runIf(hasEngine)('the reaper', () => {
@@ -22,8 +22,8 @@ describe.runIf(hasEngine)('the reaper', () => {
   afterEach(async () => {
     for (const owner of owners.splice(0)) owner.kill('SIGKILL');
     for (const run of runs.splice(0)) {
-      await removeRun(localEngine(), run);
-      await localEngine()
+      await removeRunResources(requireLocalDockerEngine(), run);
+      await requireLocalDockerEngine()
         .docker.getContainer(`${run}-reaper`)
         .remove({ force: true })
         .catch(() => {});
@@ -53,7 +53,7 @@ describe.runIf(hasEngine)('the reaper', () => {
       const run = newRun('killed');
       const owner = await startOwner(run, true);
       // The reaper removes nothing while its owner is connected.
-      expect(await hasLeftoverResources(localEngine(), run)).toBe(true);
+      expect(await hasLeftoverResources(requireLocalDockerEngine(), run)).toBe(true);
       owner.kill('SIGKILL');
       // A loaded engine is slow.
       const deadline = performance.now() + 120_000;
@@ -68,7 +68,7 @@ describe.runIf(hasEngine)('the reaper', () => {
     async () => {
       const run = newRun('clean');
       {
-        await using _reaper = await startReaper(localEngine(), run);
+        await using _reaper = await startReaper(requireLocalDockerEngine(), run);
         expect(await isGone(run)).toBe(false);
       }
       expect(await isGone(run)).toBe(true);
@@ -79,16 +79,19 @@ describe.runIf(hasEngine)('the reaper', () => {
     'the next run removes leftovers of dead processes and keeps resources of live ones',
     { timeout: LIMIT_MS },
     async () => {
-      const engine = localEngine();
+      const engine = requireLocalDockerEngine();
       await ensureImage(engine, 'tools');
       const [dead, alive] = [newRun('dead'), newRun('alive')];
       const owner = await startOwner(dead, false);
       await engine.docker.createVolume({ Name: alive, Labels: createRunLabels(alive) });
-      expect(await removeLeftovers(engine)).not.toContain(dead);
+      expect(await removeDeadRunResources(engine)).not.toContain(dead);
       owner.kill('SIGKILL');
       await once(owner, 'exit');
       // Simulate two runs that start concurrently. Other runs on this machine may also clean up.
-      const removed = await Promise.all([removeLeftovers(engine), removeLeftovers(engine)]);
+      const removed = await Promise.all([
+        removeDeadRunResources(engine),
+        removeDeadRunResources(engine),
+      ]);
       expect(removed.flat()).not.toContain(alive);
       expect(await hasLeftoverResources(engine, dead)).toBe(false);
       expect(await hasLeftoverResources(engine, alive)).toBe(true);

@@ -37,7 +37,7 @@ export function until<T>(assertion: () => T | Promise<T>): Promise<T> {
   return vi.waitFor(assertion, { timeout: 30_000, interval: 20 });
 }
 
-export async function requestNode(
+export async function fetchFakeNodeStatus(
   cluster: Cluster,
   node: NodeId,
   { path = '/status', limitMs = 10_000 }: { path?: string; limitMs?: number } = {},
@@ -47,5 +47,5 @@ export async function requestNode(
 }
 
 export function waitForNodeStatus(cluster: Cluster, node: NodeId): Promise<FakeStatus> {
-  return until(() => requestNode(cluster, node));
+  return until(() => fetchFakeNodeStatus(cluster, node));
 }

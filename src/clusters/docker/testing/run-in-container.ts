@@ -1,12 +1,12 @@
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type Dockerode from 'dockerode';
-import type { Engine } from '../engine.ts';
+import type { DockerEngineConnection } from '../engine.ts';
 import { createRunLabels } from '../labels.ts';
 
 /** Runs a shell script in a new container and returns its stdout and stderr. */
 export async function runInContainer(
-  { docker }: Engine,
+  { docker }: DockerEngineConnection,
   image: string,
   script: string,
   host: Dockerode.HostConfig = {},

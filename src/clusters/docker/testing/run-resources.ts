@@ -1,13 +1,13 @@
-import type { Engine } from '../engine.ts';
-import { LABEL } from '../labels.ts';
+import type { DockerEngineConnection } from '../engine.ts';
+import { DOCKER_LABEL_KEYS } from '../labels.ts';
 
 /** Lists the names of a run's containers (including the reaper), networks and volumes. */
 export async function listRunResources(
-  { docker }: Engine,
+  { docker }: DockerEngineConnection,
   runId: string,
 ): Promise<readonly string[]> {
-  const filters = { label: [`${LABEL.run}=${runId}`] };
-  const reapers = { label: [`${LABEL.reaper}=${runId}`] };
+  const filters = { label: [`${DOCKER_LABEL_KEYS.run}=${runId}`] };
+  const reapers = { label: [`${DOCKER_LABEL_KEYS.reaper}=${runId}`] };
   const containers = [
     ...(await docker.listContainers({ all: true, filters })),
     ...(await docker.listContainers({ all: true, filters: reapers })),

@@ -9,7 +9,7 @@ import { launchLocalCluster } from '../launch.ts';
 import { fakeTarget } from './fake-target.ts';
 
 /** The JSON line that the fake harness prints. */
-export interface FakeHarnessLine {
+export interface FakeHarnessStartupJson {
   readonly supervisor: number;
   readonly nodes: readonly number[];
   readonly urls: readonly string[];
@@ -26,7 +26,7 @@ const cluster = await launchLocalCluster({
   removeOnExit: [defined(temporary, 'third argument')],
 });
 if (paused !== undefined) await cluster.processes.pause(nodeId(paused));
-const line: FakeHarnessLine = {
+const line: FakeHarnessStartupJson = {
   supervisor: defined(cluster.supervisorPid, 'the supervisor is running'),
   nodes: cluster.nodes.map((node) => defined(cluster.processes.pid(node), 'the node is running')),
   urls: cluster.nodes.map((node) => cluster.url(node)),

@@ -48,9 +48,9 @@ createTcpServer((socket) => {
 // Disable the keep-alive timeout, which after a long pause would drop unread requests.
 createServer({ keepAliveTimeout: 0 }, (http, response) => {
   const url = new URL(http.url ?? '/', 'http://fake');
-  if (url.pathname === '/send') send(url);
+  if (url.pathname === '/send') handleSendToPeer(url);
   if (url.pathname === '/exit') process.exit(3);
-  if (url.pathname === '/work') work(Number(url.searchParams.get('ms')));
+  if (url.pathname === '/work') burnCpu(Number(url.searchParams.get('ms')));
   if (url.pathname === '/grow') grown.push(Buffer.alloc(Number(url.searchParams.get('bytes')), 1));
   const status: FakeStatus = {
     node: request.node,
@@ -65,7 +65,7 @@ createServer({ keepAliveTimeout: 0 }, (http, response) => {
 }).listen(request.clientPort, request.host);
 
 /** Handles `/send?to=n2&text=…`, reusing one connection per peer. */
-function send(url: URL): void {
+function handleSendToPeer(url: URL): void {
   const to = url.searchParams.get('to') ?? '';
   let socket = outgoing.get(to);
   if (socket === undefined) {
@@ -81,7 +81,7 @@ function send(url: URL): void {
 }
 
 /** Handles `/work?ms=…` by consuming that much CPU time. */
-function work(ms: number): void {
+function burnCpu(ms: number): void {
   const before = process.cpuUsage();
   const usedUs = (): number => {
     const { user, system } = process.cpuUsage(before);

@@ -35,7 +35,7 @@ export class ConnectionEnd {
 }
 
 /** Listens on the peer port of the destination node and records each connection. */
-export async function openServer(
+export async function startRecordingServer(
   port: number,
 ): Promise<{ ends: ConnectionEnd[]; close: () => void }> {
   const ends: ConnectionEnd[] = [];
@@ -69,11 +69,11 @@ export interface TestLinkFixture {
   readonly proxy: LinkProxy;
 }
 
-export async function openLink(): Promise<TestLinkFixture> {
+export async function createTestLinkFixture(): Promise<TestLinkFixture> {
   const claimed = await claimPorts(2);
   onTestFinished(() => claimed[Symbol.asyncDispose]());
   const [port = 0, targetPort = 0] = claimed.ports;
-  const server = await openServer(targetPort);
+  const server = await startRecordingServer(targetPort);
   const proxy = await LinkProxy.listen({ port, targetPort });
   onTestFinished(() => proxy[Symbol.asyncDispose]());
   return { port, targetPort, server, proxy };
@@ -98,8 +98,8 @@ export async function connectThrough(
 }
 
 /** Runs round trips through another link, so that any data that could cross a proxy has crossed. */
-export async function drainProxies(): Promise<void> {
-  const link = await openLink();
+export async function waitForInFlightData(): Promise<void> {
+  const link = await createTestLinkFixture();
   const { from, to } = await connectThrough(link);
   to.socket.on('data', (chunk) => to.socket.write(chunk));
   for (let i = 1; i <= 20; i++) {

@@ -8,7 +8,7 @@ const COMMAND_LIST_FILES = ['programs/commands.txt', 'more-commands.txt'];
 const COMMANDS_USING_SEED = new Set(['run', 'bench', 'compare', 'sweep', 'stale']);
 const LIVE_CLUSTER_COMMANDS = new Set(['run', 'bench', 'nightly']);
 
-export interface CommandLine {
+export interface KitCommandCase {
   /** The line without its exit code: the key of its recorded outputs. */
   readonly text: string;
   readonly exit: number;
@@ -22,7 +22,7 @@ export interface CommandLine {
  * Reads a kit's command lines: an exit code, then the arguments of `gong`, quoted if they contain
  * spaces.
  */
-export function readCommandLines(kit: string): readonly CommandLine[] {
+export function readCommandLines(kit: string): readonly KitCommandCase[] {
   return COMMAND_LIST_FILES.flatMap((file) =>
     readFileSync(path.join(kit, file), 'utf8').split('\n'),
   )
@@ -30,7 +30,7 @@ export function readCommandLines(kit: string): readonly CommandLine[] {
     .map(parseLine);
 }
 
-function parseLine(line: string): CommandLine {
+function parseLine(line: string): KitCommandCase {
   const [code = '', ...args] = Array.from(
     line.matchAll(/"([^"]*)"|\S+/g),
     ([word, quoted]) => quoted ?? word,
@@ -45,7 +45,7 @@ function parseLine(line: string): CommandLine {
   return { text: line.slice(code.length + 1), exit: Number(code), args: [...args, ...seed], type };
 }
 
-function classifyCommand(args: readonly string[]): CommandLine['type'] {
+function classifyCommand(args: readonly string[]): KitCommandCase['type'] {
   if (args.includes('--dry-run')) return 'plan';
   if (LIVE_CLUSTER_COMMANDS.has(args[0] ?? '')) return 'live';
   return args.some((arg) => arg.startsWith('DIR/')) ? 'stored' : 'other';
@@ -56,9 +56,9 @@ function classifyCommand(args: readonly string[]): CommandLine['type'] {
  * continues the log that `gong merge` wrote.
  */
 export function findPrerequisites(
-  line: CommandLine,
-  all: readonly CommandLine[],
-): readonly CommandLine[] {
+  line: KitCommandCase,
+  all: readonly KitCommandCase[],
+): readonly KitCommandCase[] {
   const directories = line.args.filter((arg) => arg.startsWith('OUT/'));
   return all
     .slice(0, all.indexOf(line))

@@ -113,7 +113,7 @@ export async function verifyReleasedNodeData({
       await verifySession(sendJson, held);
       await verifyLock(sendJson, held);
     }
-    return await callRoutes(send);
+    return await collectRouteOutputs(send);
   } finally {
     node.child.kill('SIGTERM');
     await node.ended;
@@ -169,7 +169,7 @@ async function verifyLock(
   expectResponse('the next token', taken, typeof taken.value === 'number' && taken.value > token);
 }
 
-async function callRoutes(
+async function collectRouteOutputs(
   send: RequestSender,
 ): Promise<Readonly<Record<string, StableOutputFields>>> {
   const outputs: Record<string, StableOutputFields> = {};

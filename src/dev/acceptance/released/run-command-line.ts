@@ -8,7 +8,7 @@ import {
   collectValuesAtPaths,
 } from '../documents.ts';
 import { type ProcessResult, startProcess, createTempDirectory } from '../gong.ts';
-import { type CommandLine, findPrerequisites } from './command-lines.ts';
+import { type KitCommandCase, findPrerequisites } from './command-lines.ts';
 import type { ReleaseKitTestContext } from './kit.ts';
 
 /** JSON fields whose values depend on neither the machine nor the date, for any command. */
@@ -26,8 +26,8 @@ const VERDICT_HEADLINE_REGEX = /^((NOT )?LINEARIZABLE|ISOLATION (KEPT|BROKEN)|UN
  * @throws if the exit code is not the expected one
  */
 export async function runCommandLine(
-  line: CommandLine,
-  all: readonly CommandLine[],
+  line: KitCommandCase,
+  all: readonly KitCommandCase[],
   { kit, root, id }: ReleaseKitTestContext,
 ): Promise<StableOutputFields> {
   await using directory = await createTempDirectory();
@@ -39,7 +39,7 @@ export async function runCommandLine(
     /^DIR\b.*\*/.test(arg)
       ? globSync(arg.slice('DIR/'.length), { cwd: copy }).map((name) => path.join(copy, name))
       : [arg.replace(/^DIR\b/, copy).replace(/^OUT\b/, out)];
-  const run = async ({ args, exit }: CommandLine): Promise<ProcessResult> => {
+  const run = async ({ args, exit }: KitCommandCase): Promise<ProcessResult> => {
     // In CI, the violations of the kit must not appear in the job's own summary.
     const env = { GITHUB_ACTIONS: '', GITHUB_STEP_SUMMARY: '' };
     const argv = [path.join(root, 'src/cli/gong.mjs'), ...args.flatMap(expand)];
@@ -76,7 +76,7 @@ function assignBaselineToMachine(file: string): void {
 
 /** Extracts the parts of the text output that scripts rely on. Prose may change and is left out. */
 function extractTextValues(
-  { args, type }: CommandLine,
+  { args, type }: KitCommandCase,
   { code, stdout, stderr }: ProcessResult,
 ): JsonValuesByPath {
   const [headline] = VERDICT_HEADLINE_REGEX.exec(stdout) ?? [];

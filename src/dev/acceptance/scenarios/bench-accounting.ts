@@ -134,7 +134,9 @@ async function runTrial(
     const counts = checkCounts(subject, sumCounts([one.leadIn, one]), log);
     must(one.latency.count === one.succeeded, `${subject}: a success has no latency`);
     print(`${subject}: ${counts}, as in the log`);
-    return isShort ? [] : compareTimings(one, log, print).map((text) => `${subject}: ${text}`);
+    return isShort
+      ? []
+      : findTimingMismatches(one, log, print).map((text) => `${subject}: ${text}`);
   });
 }
 
@@ -200,7 +202,7 @@ function checkCounts(
 }
 
 /** Returns the figures that are out of tolerance. */
-function compareTimings(
+function findTimingMismatches(
   figures: Measurement,
   log: readonly MockRequestRecord[],
   print: ScenarioContext['log'],

@@ -35,7 +35,7 @@ export const bench: Scenario = {
     const runBench = (args: readonly string[]): Promise<ProcessResult> =>
       gong(['bench', ...args, '--results-dir', results.path], { id: context.id });
     await checkBenchResultTable(context, runBench);
-    await checkViolation(context, runBench);
+    await checkBenchFindsPlantedBug(context, runBench);
     await checkInterruption(context, results.path);
     if (!context.isShort) {
       await compareWithAutocannon(context, runBench, path.join(results.path, 'nodes'));
@@ -66,7 +66,10 @@ async function checkBenchResultTable(
   await assertNoProcessLeft(id);
 }
 
-async function checkViolation({ log }: ScenarioContext, runBench: RunBench): Promise<void> {
+async function checkBenchFindsPlantedBug(
+  { log }: ScenarioContext,
+  runBench: RunBench,
+): Promise<void> {
   const planted = ['--defect', 'client-reads-old-values'];
   const ended = await runBench([...planted, ...SHORT_LOAD_FLAGS]);
   must(ended.code === 1, `a planted bug ended with ${ended.code}\n${ended.stdout}${ended.stderr}`);

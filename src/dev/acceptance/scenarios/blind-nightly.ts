@@ -1,6 +1,6 @@
 import path from 'node:path';
 import type { NightlyResult } from '../../../experiments/nightly/result.ts';
-import { gong, ROOT, createTempDirectory, SOURCES_ENV } from '../gong.ts';
+import { gong, ROOT, createTempDirectory, RUN_FROM_SOURCE_ENV } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const ALWAYS_VALID_STUB_PATH = path.join(ROOT, 'src/dev/acceptance/testdata/always-valid.mjs');
@@ -18,7 +18,7 @@ export const blindNightly: Scenario = {
     const args = ['nightly', '--budget', isShort ? '50s' : '3m', '--json'];
     const { stdout } = await gong([...args, '--results-dir', results.path], {
       id,
-      env: { ...SOURCES_ENV, NODE_OPTIONS: `--import=${ALWAYS_VALID_STUB_PATH}` },
+      env: { ...RUN_FROM_SOURCE_ENV, NODE_OPTIONS: `--import=${ALWAYS_VALID_STUB_PATH}` },
       exit: 5,
     });
     const { controls, findings, blind } = JSON.parse(stdout) as NightlyResult;

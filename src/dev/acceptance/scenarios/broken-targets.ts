@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { PlantedFaults } from '../../../targets/testing/small-store.ts';
+import type { PlantedStoreBugs } from '../../../targets/testing/small-store.ts';
 import { gong, createTempDirectory, formatResult } from '../gong.ts';
 import { readExampleTarget, startStore, STORE_PROGRAM } from '../external-store.ts';
 import { assertNoProcessLeft } from '../processes.ts';
@@ -20,18 +20,18 @@ interface BrokenTargetCase {
   /** The output must match this pattern. */
   readonly expected: RegExp;
   /** The external store to run against. By default Gong starts the store. */
-  readonly store?: PlantedFaults | 'nobody';
+  readonly store?: PlantedStoreBugs | 'nobody';
   /** Only the long form runs the case, because it waits for the same timeout as another case. */
   readonly isLong?: boolean;
 }
 
-function targetWithLaunch(command: string, args: string): string {
+function buildLaunchTargetSource(command: string, args: string): string {
   const launch = `launch: ({ clientPort }) => ({ command: ${command}, args: ${args} }),`;
   return readExampleTarget().replace('  promises:', `  ${launch}\n  promises:`);
 }
 
-const storeWith = (planted: PlantedFaults): string =>
-  targetWithLaunch(
+const storeWith = (planted: PlantedStoreBugs): string =>
+  buildLaunchTargetSource(
     'process.execPath',
     `[${JSON.stringify(STORE_PROGRAM)}, String(clientPort), ${JSON.stringify(JSON.stringify(planted))}]`,
   );
@@ -45,20 +45,20 @@ const exit = 'process.execPath';
 const BROKEN_TARGET_CASES: readonly BrokenTargetCase[] = [
   {
     name: 'a command that does not exist',
-    source: targetWithLaunch(`'/nowhere/store'`, '[]'),
+    source: buildLaunchTargetSource(`'/nowhere/store'`, '[]'),
     exits: [75],
     expected: /GONG-E035/,
   },
   {
     name: 'a store that ends at once',
-    source: targetWithLaunch(exit, `['-e', 'process.exit(3)']`),
+    source: buildLaunchTargetSource(exit, `['-e', 'process.exit(3)']`),
     exits: [75],
     expected: /GONG-E033[\s\S]*n1/,
   },
   {
     name: 'a store that never listens',
     isLong: true,
-    source: targetWithLaunch(exit, `['-e', 'setInterval(() => {}, 1000)']`),
+    source: buildLaunchTargetSource(exit, `['-e', 'setInterval(() => {}, 1000)']`),
     exits: [75],
     expected: /GONG-E033[\s\S]*ECONNREFUSED/,
   },

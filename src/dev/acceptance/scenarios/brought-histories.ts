@@ -10,7 +10,7 @@ import { BalanceCheck } from '../../../analysis/judge/isolation/balances.ts';
 import { USER_HISTORIES_DIR, isDependencyPresent } from '../../testing/needs.ts';
 import { gong, createTempDirectory } from '../gong.ts';
 import { buildLargeHistories } from '../large-cases.ts';
-import { RECORDED_CASES } from '../recorded-cases.ts';
+import { CLI_REGRESSION_CASES } from '../recorded-cases.ts';
 import { hasExpectedResult, prepareCaseRuns } from '../run-case.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { runConcurrently } from '../concurrency.ts';
@@ -139,14 +139,14 @@ export const broughtHistories: Scenario = {
       `${wrong.length} of ${all.length} are wrong: ${wrong.map(({ file }) => file).join(', ')}`,
     );
     await checkRecordedCases(context);
-    checkBankOpenedTwice(context);
+    checkDuplicateAccountOpen(context);
   },
 };
 
 /** Runs each case on the project's own input and on that of the shared collection. */
 async function checkRecordedCases({ id, log }: ScenarioContext): Promise<void> {
   await using directory = await createTempDirectory();
-  const cases = [...RECORDED_CASES, ...buildLargeHistories()];
+  const cases = [...CLI_REGRESSION_CASES, ...buildLargeHistories()];
   const runs = prepareCaseRuns(cases, directory.path, await isDependencyPresent('cases', log));
   const wrong: string[] = [];
   await runConcurrently(runs, availableParallelism(), async (run) => {
@@ -159,7 +159,7 @@ async function checkRecordedCases({ id, log }: ScenarioContext): Promise<void> {
 }
 
 /** This case has no file: only the workload `bank` records conditions on absent accounts. */
-function checkBankOpenedTwice({ log }: ScenarioContext): void {
+function checkDuplicateAccountOpen({ log }: ScenarioContext): void {
   const value = [
     ['if', 'a', null],
     ['write', 'a', 9],

@@ -147,7 +147,7 @@ async function writeDerivedHistories(
   const model = MODELS.get(modelName);
   must(model !== undefined, `there is a model ${modelName}`);
   const byId = new Map(members.map((member) => [member.id, member]));
-  const own = members.filter(({ isOwn }) => isOwn).flatMap(syntheticInitialEvents);
+  const own = members.filter(({ isOwn }) => isOwn).flatMap(buildInitialStateEvents);
   // Events are ordered by their original index. Those that the checker added come first.
   const chosen = [...own, ...selectEvents(events, byId)]
     .toSorted((a, b) => a.index - b.index)
@@ -218,7 +218,7 @@ function assignUniqueProcess(
 }
 
 /** Returns the events of an operation that the checker added before the start of the history. */
-function syntheticInitialEvents(
+function buildInitialStateEvents(
   { id, f, key, input, output, returnIndex }: CounterexampleOperation,
   at: number,
 ): readonly HistoryEvent[] {

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { connectEngine, type Engine } from '../../../clusters/docker/engine.ts';
+import { connectEngine, type DockerEngineConnection } from '../../../clusters/docker/engine.ts';
 import { createRunId } from '../../../clusters/docker/labels.ts';
 import { listRunResources } from '../../../clusters/docker/testing/run-resources.ts';
 import { isDependencyPresent } from '../../testing/needs.ts';
@@ -53,7 +53,7 @@ export const dockerKilled: Scenario = {
 };
 
 /** Starts a run in containers, and waits until its clients have been served for a while. */
-async function startBusyRun(engine: Engine, id: string, results: string) {
+async function startBusyRun(engine: DockerEngineConnection, id: string, results: string) {
   const args = ['--cluster', 'docker', '--nodes', '3', '--seed', SEED, '--duration', '10m'];
   args.push('--nemesis', 'partition,pause', '--results-dir', results);
   const run = startProcess([GONG_PROGRAM, 'run', ...args], { id });

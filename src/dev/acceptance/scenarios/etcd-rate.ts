@@ -37,7 +37,7 @@ export const etcdRate: Scenario = {
     const seconds = isShort ? 2 : 8;
     const leadIn = isShort ? 3 : WARM_UP_SECONDS;
 
-    const record = async (connections: number): Promise<RecordedRun> => {
+    const record = async (connections: number): Promise<RunRateAndInvocations> => {
       const duration = `${leadIn + seconds}s`;
       const load = ['--concurrency', String(connections), '--duration', duration];
       const args = ['run', '--target', 'etcd', '--endpoints', url, ...load, '--json'];
@@ -80,7 +80,7 @@ export const etcdRate: Scenario = {
   },
 };
 
-interface RecordedRun {
+interface RunRateAndInvocations {
   /** The rate of completed operations after the lead-in. */
   readonly perSecond: number;
   /** All invocations, in their order. */
@@ -96,7 +96,7 @@ interface HistoryLine extends Invocation {
 async function readRecordedRun(
   directory: string,
   { leadIn, seconds }: { readonly leadIn: number; readonly seconds: number },
-): Promise<RecordedRun> {
+): Promise<RunRateAndInvocations> {
   const history = await readFile(path.join(directory, 'history.jsonl'), 'utf8');
   const events = history
     .trimEnd()

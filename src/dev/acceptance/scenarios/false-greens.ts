@@ -83,7 +83,7 @@ export const falseGreens: Scenario = {
         [path.join(CASE_SCRIPTS_DIR, `${name}.sh`)],
         options,
       ).ended;
-      const problems = findProblems(expected, stdout, stderr);
+      const problems = findOutputMismatches(expected, stdout, stderr);
       log(`${name}: ${problems.join('; ') || 'right'} (${seconds.toFixed(0)} s)`);
       if (problems.length > 0) failures.push(`${name}:\n${stdout}${stderr}`);
     }
@@ -95,7 +95,7 @@ export const falseGreens: Scenario = {
   },
 };
 
-function findProblems(
+function findOutputMismatches(
   { exits, orExits = exits, shows = [], lacks }: ExpectedScriptResult,
   stdout: string,
   stderr: string,

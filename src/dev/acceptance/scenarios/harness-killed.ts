@@ -1,6 +1,12 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { GONG_PROGRAM, gong, findOldNode, startProcess, createTempDirectory } from '../gong.ts';
+import {
+  GONG_PROGRAM,
+  gong,
+  findOutdatedNodeJs,
+  startProcess,
+  createTempDirectory,
+} from '../gong.ts';
 import { assertNoProcessLeft, listTaggedProcesses, waitUntil } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
@@ -23,7 +29,7 @@ export const harnessKilled: Scenario = {
       must(node !== undefined, 'no node runs');
       process.kill(node.pid, 'SIGSTOP');
     });
-    const old = findOldNode();
+    const old = findOutdatedNodeJs();
     if (old === undefined)
       context.log('no older Node is installed: the switch to the pinned runtime is not tested');
     else

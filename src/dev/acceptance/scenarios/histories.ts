@@ -1,7 +1,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { measureProcess, median, writeHistory } from '../../benchmarks/checker/measure.ts';
-import { readCheckLine } from '../../testing/check-line-schema.ts';
+import { parseCheckJsonLine } from '../../testing/check-line-schema.ts';
 import { HISTORY_CORPUS_DIR, isDependencyPresent } from '../../testing/needs.ts';
 import { GONG_PROGRAM, gong, startProcess, createTempDirectory } from '../gong.ts';
 import { createTaggedEnv } from '../processes.ts';
@@ -80,7 +80,7 @@ async function checkVerdictsUnchanged(
     const lines = stdout.trimEnd().split('\n');
     must(lines.length === files.length, `a file has no verdict\n${stderr}`);
     for (const [i, { source, format, valid }] of some.entries()) {
-      const verdict = readCheckLine(lines[i] ?? '');
+      const verdict = parseCheckJsonLine(lines[i] ?? '');
       must(
         verdict.valid === valid,
         `${source} as ${format}: ${String(verdict.valid)}, expected ${valid}`,

@@ -1,7 +1,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import path from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
-import { ROOT, createTempDirectory, runShellScript, SOURCES_ENV } from '../gong.ts';
+import { ROOT, createTempDirectory, runShellScript, RUN_FROM_SOURCE_ENV } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const EXPECTED_RUN_FILES =
@@ -14,7 +14,8 @@ export const mainJob: Scenario = {
   async run({ isShort, id, log }) {
     await using directory = await createTempDirectory();
     const clone = isShort ? ROOT : path.join(directory.path, 'gong');
-    const sh = (script: string, cwd: string) => runShellScript(script, cwd, id, SOURCES_ENV);
+    const sh = (script: string, cwd: string) =>
+      runShellScript(script, cwd, id, RUN_FROM_SOURCE_ENV);
     if (!isShort) await sh(`git clone -q ${ROOT} ${clone}`, directory.path);
     const install = isShort ? '' : 'npm ci --ignore-scripts && ';
     const started = await sh(`node --version && ${install}npm start`, clone);

@@ -17,7 +17,7 @@ const LATENCY_DEVIATION_MAX = 0.05;
  * In the short form, p99 must exceed this share of the stall in an open loop, and stay below it in
  * a closed loop.
  */
-const P99_TO_STALL_THRESHOLD = 0.5;
+const P99_STALL_RATIO_THRESHOLD = 0.5;
 
 interface LatencyMeasurement {
   readonly stats: StatsFile;
@@ -40,7 +40,7 @@ export const openLoop: Scenario = {
     log(
       `closed loop: ${Math.round(closedRate)}/s, p99 ${formatP99(closed)}, which hides the stalls`,
     );
-    const hiddenSeconds = STALL_SECONDS * (isShort ? P99_TO_STALL_THRESHOLD : 0.1);
+    const hiddenSeconds = STALL_SECONDS * (isShort ? P99_STALL_RATIO_THRESHOLD : 0.1);
     must(closed.p99Seconds < hiddenSeconds, `the closed loop shows a p99 of ${formatP99(closed)}`);
 
     const half = Math.floor(closedRate / 2);
@@ -85,7 +85,7 @@ async function compareOpenAndClosedLoop(
   if (context.isShort) {
     // A shared machine adds stalls of its own, so the short form checks only a lower bound.
     must(
-      open.p99Seconds >= P99_TO_STALL_THRESHOLD * STALL_SECONDS,
+      open.p99Seconds >= P99_STALL_RATIO_THRESHOLD * STALL_SECONDS,
       'the open loop hides the stalls, too',
     );
   } else must(deviation <= LATENCY_DEVIATION_MAX, 'more than 5 % off');

@@ -4,9 +4,13 @@ import net from 'node:net';
 import path from 'node:path';
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { connectEngine, type Engine } from '../../../clusters/docker/engine.ts';
+import { connectEngine, type DockerEngineConnection } from '../../../clusters/docker/engine.ts';
 import { ensureImage } from '../../../clusters/docker/images/index.ts';
-import { LABEL, createRunLabels, createRunId } from '../../../clusters/docker/labels.ts';
+import {
+  DOCKER_LABEL_KEYS,
+  createRunLabels,
+  createRunId,
+} from '../../../clusters/docker/labels.ts';
 import { listRunResources } from '../../../clusters/docker/testing/run-resources.ts';
 import { isDependencyPresent } from '../../testing/needs.ts';
 import {
@@ -36,7 +40,7 @@ export const outside: Scenario = {
     await using stack = new AsyncDisposableStack();
     const socket = path.join(directory.path, 'engine.sock');
     const forward = async (at: net.ListenOptions): Promise<number> =>
-      stack.use(await startForwarder(engine, at)).port;
+      stack.use(await startDockerSocketProxy(engine, at)).port;
     await forward({ path: socket });
     const [v4, v6] = [
       await forward({ host: '127.0.0.1', port: 0 }),
@@ -85,8 +89,8 @@ export const outside: Scenario = {
 };
 
 /** Forwards connections from a loopback port or a Unix socket to the Docker engine. */
-async function startForwarder(
-  { address }: Engine,
+async function startDockerSocketProxy(
+  { address }: DockerEngineConnection,
   at: net.ListenOptions,
 ): Promise<{ readonly port: number } & AsyncDisposable> {
   const sockets = new Set<net.Socket>();
@@ -120,12 +124,12 @@ async function startForwarder(
 
 /** Lists the addresses on which the processes and containers of a run listen. */
 async function listOpenPorts(
-  { docker }: Engine,
+  { docker }: DockerEngineConnection,
   runId: string,
   id: string,
 ): Promise<readonly string[]> {
   const containers = await Promise.all(
-    [LABEL.run, LABEL.reaper].map((label) =>
+    [DOCKER_LABEL_KEYS.run, DOCKER_LABEL_KEYS.reaper].map((label) =>
       docker.listContainers({ filters: { label: [`${label}=${runId}`] } }),
     ),
   );
@@ -188,7 +192,10 @@ function listListeners(
  * Runs Gong in a container that mounts the Docker socket, as dev containers and CI agents do. Gong
  * has another path there and cannot build images, so it must find those built outside.
  */
-async function runInsideContainer(engine: Engine, isShort: boolean): Promise<string> {
+async function runInsideContainer(
+  engine: DockerEngineConnection,
+  isShort: boolean,
+): Promise<string> {
   const { docker, socketPath } = engine;
   const { id: Image } = await ensureImage(engine, 'raft');
   const nemesis = isShort ? [] : ['--nemesis', 'partition,kill', '--duration', '30s'];

@@ -12,7 +12,12 @@ import {
   runShellScript,
   type StartOptions,
 } from '../gong.ts';
-import { readScriptCalls, readExampleTarget, startStore, writeScript } from '../external-store.ts';
+import {
+  readScriptCalls,
+  readExampleTarget,
+  startStore,
+  writeCallLoggingScript,
+} from '../external-store.ts';
 import { assertNoProcessLeft, waitUntil } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
@@ -91,7 +96,11 @@ const buildStopAndContinueScript = (pid: number): string =>
 async function checkScriptFault({ id, log }: ScenarioContext): Promise<void> {
   await using store = await startStore(id);
   await withProject(async (project) => {
-    const script = await writeScript(project.path, 'cut.sh', buildStopAndContinueScript(store.pid));
+    const script = await writeCallLoggingScript(
+      project.path,
+      'cut.sh',
+      buildStopAndContinueScript(store.pid),
+    );
     const options = '--duration 8s --nemesis exec:./cut.sh --nemesis-interval 3s --seed 3';
     await runGongInProject(project, store.url, options, { id, exit: 0 });
     const history = readJsonLines(
@@ -127,7 +136,7 @@ async function checkFailingScripts({ id, isShort, log }: ScenarioContext): Promi
     ? FAILING_FAULT_SCRIPTS.slice(-1)
     : FAILING_FAULT_SCRIPTS) {
     await withProject(async (project) => {
-      const script = await writeScript(project.path, 'cut.sh', body);
+      const script = await writeCallLoggingScript(project.path, 'cut.sh', body);
       const options = '--duration 6s --nemesis exec:./cut.sh --nemesis-interval 2s';
       const impatience = what === 'hangs' ? ' --hook-timeout 2s' : '';
       const ended = await runGongInProject(project, store.url, options + impatience, {
@@ -166,7 +175,11 @@ async function startScriptedRun(project: Project, url: string, id: string, scrip
 async function checkInterruption({ id, log }: ScenarioContext): Promise<void> {
   await using store = await startStore(id);
   await withProject(async (project) => {
-    const script = await writeScript(project.path, 'cut.sh', '[ $1 = heal ] || sleep 300');
+    const script = await writeCallLoggingScript(
+      project.path,
+      'cut.sh',
+      '[ $1 = heal ] || sleep 300',
+    );
     const running = await startScriptedRun(project, store.url, id, script);
     running.child.kill('SIGINT');
     const ended = await running.ended;
@@ -189,7 +202,7 @@ async function checkHealAfterKill({ id, isShort, log }: ScenarioContext): Promis
     await using store = await startStore(id);
     await withProject(async (project) => {
       const body = `${buildStopAndContinueScript(store.pid)}\n[ $1 = heal ] || ${hang || 'true'}`;
-      const script = await writeScript(project.path, 'cut.sh', body);
+      const script = await writeCallLoggingScript(project.path, 'cut.sh', body);
       const running = await startScriptedRun(project, store.url, id, script);
       running.child.kill('SIGKILL');
       await running.ended;

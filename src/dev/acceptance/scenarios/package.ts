@@ -1,6 +1,6 @@
 import { cp, mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { findOldNode, ROOT, runShellScript as shell, createTempDirectory } from '../gong.ts';
+import { findOutdatedNodeJs, ROOT, runShellScript as shell, createTempDirectory } from '../gong.ts';
 import { isDependencyPresent } from '../../testing/needs.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { packTarball } from '../tarball.ts';
@@ -101,7 +101,7 @@ async function checkLibrary(home: string, { id, log }: ScenarioContext): Promise
   await shell('cp results/latest/history.jsonl .', home, id);
   const { stdout } = await shell(`${TSX} judge.mts`, home, id);
   must(stdout.trim() === 'true', `the library says ${stdout}`);
-  log(`the library, in ${findOldNode() === undefined ? 'this' : 'an older'} Node: true`);
+  log(`the library, in ${findOutdatedNodeJs() === undefined ? 'this' : 'an older'} Node: true`);
 }
 
 /** Checks that Gong runs for a user who cannot write to `node_modules`. */

@@ -36,7 +36,7 @@ export const plantedBugs: Scenario = {
     for (const defect of chosen) {
       const seconds: number[] = [];
       for (let round = 1; round <= (isShort ? 1 : RUNS_PER_DEFECT); round++) {
-        const found = await findDefect(defect, results.path, context);
+        const found = await timeDefectDetection(defect, results.path, context);
         seconds.push(found.seconds);
         if (round === 1) commands.push(found.withoutIt);
       }
@@ -53,7 +53,7 @@ export const plantedBugs: Scenario = {
 /**
  * Runs a planted bug, and returns the duration and the command for the same run without the bug.
  */
-async function findDefect(
+async function timeDefectDetection(
   { name, breaks }: Defect,
   resultsDir: string,
   { id, isShort }: ScenarioContext,

@@ -3,7 +3,7 @@ import path from 'node:path';
 import type { ReportedAnomaly } from '../../../../checker/index.ts';
 import type { RunJson } from '../../../report/json.ts';
 import { runPaths } from '../../../results/paths.ts';
-import { PLANTED_STORES, type PlantedStore } from '../../../targets/planted/stores.ts';
+import { PLANTED_STORES, type IsolationBugDefinition } from '../../../targets/planted/stores.ts';
 import { gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
@@ -32,7 +32,7 @@ export const plantedIsolation: Scenario = {
 
 /** Runs a planted store, checks the result, and returns the duration in seconds. */
 async function runPlantedStore(
-  { name, anomaly }: PlantedStore,
+  { name, anomaly }: IsolationBugDefinition,
   args: readonly string[],
   { id, isShort }: ScenarioContext,
 ): Promise<number> {

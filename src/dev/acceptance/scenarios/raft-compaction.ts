@@ -5,7 +5,7 @@ import { DevCluster } from '../../nodes.ts';
 import {
   readHistogramBuckets,
   readPeakMemory,
-  readStatus,
+  waitForAppliedStatus,
   sumFileBytes,
   type HttpWriteRequest,
   sendWritesInLoop,
@@ -16,7 +16,7 @@ const MEMORY_BYTES_MAX = 300e6;
 /** The bound allows two needed segments, the active one, a preallocated one, and some margin. */
 const WAL_BYTES_MAX = 350e6;
 const SNAPSHOT_STEP_CPU_MS_MAX = 10;
-const GAP_RATIO_MAX = 2;
+const HEARTBEAT_GAP_RATIO_MAX = 2;
 const CONNECTION_COUNT = 32;
 /** Long timeouts keep the leader stable and writes from failing on a busy machine. */
 const LONG_TIMEOUTS = {
@@ -52,7 +52,11 @@ export const raftCompaction: Scenario = {
 };
 
 /** Returns a source of `count` writes to distinct keys. */
-function makePutSource(count: number, value: string, from = 0): () => HttpWriteRequest | undefined {
+function makePutRequestGenerator(
+  count: number,
+  value: string,
+  from = 0,
+): () => HttpWriteRequest | undefined {
   let next = from;
   return () => {
     if (next >= from + count) return undefined;
@@ -73,22 +77,22 @@ async function checkCatchUp({ isShort, log }: ScenarioContext): Promise<void> {
   const before = await sendWritesInLoop(
     nodes.cluster.url(leader),
     CONNECTION_COUNT,
-    makePutSource(count, value),
+    makePutRequestGenerator(count, value),
   );
   must(before.failed === 0, `${before.failed} of ${count} writes failed while a follower was down`);
-  const target = (await readStatus(nodes, leader)).lastApplied;
+  const target = (await waitForAppliedStatus(nodes, leader)).lastApplied;
 
   const began = performance.now();
   await nodes.cluster.processes.start(follower);
   const goesOn = new AbortController();
-  const more = makePutSource(Infinity, value, count);
+  const more = makePutRequestGenerator(Infinity, value, count);
   const writing = sendWritesInLoop(nodes.cluster.url(leader), 4, () =>
     goesOn.signal.aborted ? undefined : more(),
   );
-  await readStatus(nodes, follower, target).finally(() => goesOn.abort());
+  await waitForAppliedStatus(nodes, follower, target).finally(() => goesOn.abort());
   const seconds = (performance.now() - began) / 1000;
   const during = await writing;
-  const { snapshot } = await readStatus(nodes, follower);
+  const { snapshot } = await waitForAppliedStatus(nodes, follower);
   const megabytes = [leader, follower].map((node) => readPeakMemory(nodes, node) / 1e6);
   log(
     `${count} writes behind, a follower caught up in ${seconds.toFixed(1)} s by ` +
@@ -117,7 +121,7 @@ async function checkBoundedLog({ isShort, log }: ScenarioContext): Promise<void>
       walBytesMax = Math.max(walBytesMax, sumFileBytes(nodes, node, 'wal-'));
   }, 500);
   // The writes repeat a thousand keys, so the log grows and the state does not.
-  const all = makePutSource(count, value);
+  const all = makePutRequestGenerator(count, value);
   const written = await sendWritesInLoop(nodes.cluster.url(leader), 64, () => {
     const one = all();
     return one && { ...one, path: `/kv/key-${Math.floor(Math.random() * 1000)}` };
@@ -128,7 +132,7 @@ async function checkBoundedLog({ isShort, log }: ScenarioContext): Promise<void>
   const giveUpMs = performance.now() + (isShort ? 60_000 : 0);
   let entries = await countLogEntries(nodes, leader);
   while (entries >= entriesMax && performance.now() < giveUpMs) {
-    await sendWritesInLoop(nodes.cluster.url(leader), 1, makePutSource(100, value));
+    await sendWritesInLoop(nodes.cluster.url(leader), 1, makePutRequestGenerator(100, value));
     entries = await countLogEntries(nodes, leader);
   }
   const snapshotBytes = sumFileBytes(nodes, leader, 'snapshot-');
@@ -141,7 +145,7 @@ async function checkBoundedLog({ isShort, log }: ScenarioContext): Promise<void>
 }
 
 async function countLogEntries(nodes: DevCluster, id: NodeId): Promise<number> {
-  const { log } = await readStatus(nodes, id);
+  const { log } = await waitForAppliedStatus(nodes, id);
   return log.lastIndex - log.firstIndex + 1;
 }
 
@@ -153,14 +157,16 @@ async function checkSnapshotSlices({ isShort, log }: ScenarioContext): Promise<v
     startNodes(directory.path, { ...settings, 'raft.snapshotThreshold': threshold });
   await using first = await start('1000000000');
   await populateKeys(first, keys);
-  const filled = (await readStatus(first, await first.waitForLeader())).lastApplied;
+  const filled = (await waitForAppliedStatus(first, await first.waitForLeader())).lastApplied;
   await waitForApplied(first, filled);
-  const without = await measureGapP99(first, isShort);
+  const without = await measureLeaderMessageGapP99(first, isShort);
   await first[Symbol.asyncDispose]();
   await using nodes = await start('100');
   await waitForApplied(nodes, filled);
-  const withSnapshots = await measureGapP99(nodes, isShort);
-  const statuses = await Promise.all(nodes.cluster.nodes.map((node) => readStatus(nodes, node)));
+  const withSnapshots = await measureLeaderMessageGapP99(nodes, isShort);
+  const statuses = await Promise.all(
+    nodes.cluster.nodes.map((node) => waitForAppliedStatus(nodes, node)),
+  );
   const taken = statuses.map(({ snapshot }) => snapshot.taken);
   const cpuMs = Math.max(...statuses.map(({ snapshot }) => snapshot.sliceCpuNsMax / 1e6));
   log(
@@ -177,14 +183,14 @@ async function checkSnapshotSlices({ isShort, log }: ScenarioContext): Promise<v
   if (isShort) return;
   must(cpuMs <= SNAPSHOT_STEP_CPU_MS_MAX, `a slice took ${cpuMs} ms of CPU`);
   must(
-    withSnapshots <= GAP_RATIO_MAX * without,
+    withSnapshots <= HEARTBEAT_GAP_RATIO_MAX * without,
     `the gap grew ${(withSnapshots / without).toFixed(1)} times`,
   );
 }
 
 /** Waits until every node has applied the entry at `index`. */
 async function waitForApplied(nodes: DevCluster, index: number): Promise<void> {
-  await Promise.all(nodes.cluster.nodes.map((node) => readStatus(nodes, node, index)));
+  await Promise.all(nodes.cluster.nodes.map((node) => waitForAppliedStatus(nodes, node, index)));
 }
 
 const KEYS_PER_TRANSACTION = 100;
@@ -212,7 +218,7 @@ async function populateKeys(nodes: DevCluster, keys: number): Promise<void> {
  * cluster is idle except for bursts that each trigger a snapshot, so the gaps are those between
  * heartbeats during a snapshot.
  */
-async function measureGapP99(nodes: DevCluster, isShort: boolean): Promise<number> {
+async function measureLeaderMessageGapP99(nodes: DevCluster, isShort: boolean): Promise<number> {
   const leader = await nodes.waitForLeader();
   const followers = nodes.cluster.nodes.filter((one) => one !== leader);
   const read = (): Promise<readonly ReadonlyMap<number, number>[]> =>
@@ -226,7 +232,7 @@ async function measureGapP99(nodes: DevCluster, isShort: boolean): Promise<numbe
     const { failed } = await sendWritesInLoop(
       nodes.cluster.url(leader),
       32,
-      makePutSource(120, 'x'),
+      makePutRequestGenerator(120, 'x'),
     );
     must(failed === 0, `${failed} writes of a burst failed`);
     await new Promise((resolve) => setTimeout(resolve, 2000));

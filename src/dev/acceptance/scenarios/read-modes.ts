@@ -27,12 +27,12 @@ export const readModes: Scenario = {
       must(stale > 0 === (readMode === 'stale'), `${stale} stale reads in the mode ${readMode}`);
     }
     must(document.readModes.length === 3, 'not every mode was run');
-    if (!isShort) await compareAtLeader(id, results.path, log);
+    if (!isShort) await compareReadModesAtLeader(id, results.path, log);
   },
 };
 
 /** Alternates the two modes, so that background load affects both alike. */
-async function compareAtLeader(
+async function compareReadModesAtLeader(
   id: string,
   results: string,
   log: (text: string) => void,

@@ -2,7 +2,7 @@ import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { findIncompatibilities, type StableOutputFields } from '../documents.ts';
 import { createTempDirectory, ROOT, runShellScript } from '../gong.ts';
-import { type CommandLine, readCommandLines } from '../released/command-lines.ts';
+import { type KitCommandCase, readCommandLines } from '../released/command-lines.ts';
 import { listKitDirectories, type ReleaseKitTestContext, readKitJson } from '../released/kit.ts';
 import { runLibraryProgram } from '../released/library.ts';
 import { verifyReleasedNodeData } from '../released/node-data.ts';
@@ -11,7 +11,7 @@ import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { packTarball } from '../tarball.ts';
 import { runConcurrently } from '../concurrency.ts';
 
-const LINES_AT_ONCE = 2;
+const CONCURRENT_COMMANDS_MAX = 2;
 /**
  * For checks that start a cluster. On a busy machine a run of a few seconds may prove nothing, or lose a port to
  * another process. An incompatible change fails every attempt.
@@ -37,7 +37,7 @@ export const released: Scenario = {
         log(`${path.basename(kit)}, ${root === ROOT ? 'checkout' : 'installed package'}`);
         await checkLibrary(trial, log);
         await checkCommandLines(trial, log);
-        await checkNode(trial, log);
+        await checkNodeDataCompatibility(trial, log);
       }
     }
   },
@@ -64,7 +64,7 @@ async function checkCommandLines(trial: ReleaseKitTestContext, log: LogFunction)
   );
   must(isRecorded, 'commands.json was recorded for other command lines');
   const failures: string[] = [];
-  const check = async (line: CommandLine): Promise<void> => {
+  const check = async (line: KitCommandCase): Promise<void> => {
     const attempt = async (): Promise<void> => {
       const now = { [line.text]: await runCommandLine(line, lines, trial) };
       assertOutputsCompatible(recorded, now);
@@ -75,12 +75,15 @@ async function checkCommandLines(trial: ReleaseKitTestContext, log: LogFunction)
   };
   // The lines that start a cluster take longest, so they start first.
   const ordered = lines.toSorted((a, b) => Number(b.type === 'live') - Number(a.type === 'live'));
-  await runConcurrently(ordered, LINES_AT_ONCE, check);
+  await runConcurrently(ordered, CONCURRENT_COMMANDS_MAX, check);
   must(failures.length === 0, failures.join('\n'));
   log(`${lines.length} command lines give the recorded exit codes, fields, values and files`);
 }
 
-async function checkNode(trial: ReleaseKitTestContext, log: LogFunction): Promise<void> {
+async function checkNodeDataCompatibility(
+  trial: ReleaseKitTestContext,
+  log: LogFunction,
+): Promise<void> {
   const recorded = readKitJson(trial.kit, 'routes.json') as OutputsByName;
   const attempt = async (): Promise<void> => {
     const now = await verifyReleasedNodeData(trial);

@@ -23,11 +23,11 @@ export const results: Scenario = {
     'report regenerates all reports',
   async run(context) {
     await using directory = await createTempDirectory();
-    const run = new GitHubJobRunner(context, directory.path);
+    const run = new SimulatedGitHubJob(context, directory.path);
     const passed = await run.runGong('passing', 0, ['--nodes', '3', '--duration', '6s']);
     const output = `${passed.stdout}${passed.stderr}`;
     must(!/^::/m.test(output), `a passing run has annotations:\n${output}`);
-    await run.checkFiles('a passing run');
+    await run.checkReportRegeneration('a passing run');
 
     const stale = ['--read-mode', 'stale', '--nemesis', 'partition:leader-minority'];
     const failed = await run.runGong('failing', 1, [...stale, '--duration', '15s']);
@@ -42,7 +42,7 @@ export const results: Scenario = {
       must(pattern.test(annotation), `the annotation lacks ${pattern}: ${annotation}`);
     }
     context.log(annotation.slice(0, 120));
-    await run.checkFiles('a failing run');
+    await run.checkReportRegeneration('a failing run');
     must(/<failure /.test(run.readRunFile('junit.xml')), 'junit.xml has no failure');
     await run.checkKnownFailures(failed);
     await run.checkRunListing();
@@ -50,7 +50,7 @@ export const results: Scenario = {
 };
 
 /** Performs runs into one results directory, in the environment of a GitHub job. */
-class GitHubJobRunner {
+class SimulatedGitHubJob {
   readonly #context: ScenarioContext;
   readonly #directory: string;
   readonly #results: string;
@@ -87,7 +87,7 @@ class GitHubJobRunner {
    * Validates `junit.xml`, and checks that `gong report` regenerates every file byte for byte, also
    * in a copy.
    */
-  async checkFiles(name: string): Promise<void> {
+  async checkReportRegeneration(name: string): Promise<void> {
     await this.#checkSchema();
     const operations = this.readRunFile('history.jsonl').match(/"type":"invoke"/g)?.length ?? 0;
     const rows = this.readRunFile('ops.csv').trimEnd().split('\n').length - 1;

@@ -9,13 +9,13 @@ const SHRUNK_SIZE_RATIO_MAX = 0.25;
 /** A schedule of this size counts as small: a seed that fails at once cannot shrink further. */
 const SMALL_SCHEDULE_SIZE = { events: 100, schedule: 5 };
 /** At least `schedules` shrunk schedules must have fewer than `faults` faults. */
-const SHORT_SCHEDULE_QUOTA = { schedules: 10, faults: 15 };
+const WELL_SHRUNK_SCHEDULES_GOAL = { schedules: 10, faults: 15 };
 /** Every eighth row is replayed from its seed, and its trace is checked. */
 const REPLAY_SAMPLE_STRIDE = 8;
 /** The short form searches only for this defect. A unit test replays the corpus for all defects. */
 const SHORT_FORM_DEFECTS = ['stale-leader-read'];
 
-interface ScheduleSize {
+interface FailingRunSize {
   readonly faults: number;
   readonly operations: number;
   readonly events: number;
@@ -28,8 +28,8 @@ interface DefectResultRow {
   readonly seed: string;
   readonly simTimeNs: number;
   readonly wallNs: number;
-  readonly before: ScheduleSize;
-  readonly after: ScheduleSize;
+  readonly before: FailingRunSize;
+  readonly after: FailingRunSize;
 }
 
 export const simulatorDefects: Scenario = {
@@ -72,10 +72,10 @@ async function checkAllDefectsFound(
       `${defect}: ${invariant}, seed ${seed}, ${(wallNs / 1e9).toFixed(1)} s; ${formatSizes(before, after)}`,
     );
   }
-  const short = rows.filter(({ after }) => after.faults < SHORT_SCHEDULE_QUOTA.faults);
+  const short = rows.filter(({ after }) => after.faults < WELL_SHRUNK_SCHEDULES_GOAL.faults);
   must(
-    short.length >= SHORT_SCHEDULE_QUOTA.schedules,
-    `only ${short.length} schedules have fewer than ${SHORT_SCHEDULE_QUOTA.faults} faults`,
+    short.length >= WELL_SHRUNK_SCHEDULES_GOAL.schedules,
+    `only ${short.length} schedules have fewer than ${WELL_SHRUNK_SCHEDULES_GOAL.faults} faults`,
   );
   for (const [i, { defect, seed }] of rows.entries()) {
     if (i % REPLAY_SAMPLE_STRIDE === 0) await assertDefectFound(defect, seed, where, context);
@@ -94,7 +94,7 @@ async function assertDefectFound(
   must(run.code === 1 || run.code === 3, `exit ${run.code} of ${defect}: ${run.stderr}`);
   const { failure } = JSON.parse(run.stdout);
   const { invariant } = failure.violation;
-  const { before, after, file }: { before: ScheduleSize; after: ScheduleSize; file: string } =
+  const { before, after, file }: { before: FailingRunSize; after: FailingRunSize; file: string } =
     failure.shrunk;
   if (run.code === 1) checkScheduleShrunk(defect, before, after);
   const again = ['sim', '--schedule', file, '--defect', defect, '--no-shrink', '--json', ...where];
@@ -109,8 +109,9 @@ async function assertDefectFound(
   log(`${defect}: ${invariant} again, in a schedule of ${formatSizes(before, after)}`);
 }
 
-function checkScheduleShrunk(defect: string, before: ScheduleSize, after: ScheduleSize): void {
-  const share = (of: (size: ScheduleSize) => number): number => of(after) / Math.max(1, of(before));
+function checkScheduleShrunk(defect: string, before: FailingRunSize, after: FailingRunSize): void {
+  const share = (of: (size: FailingRunSize) => number): number =>
+    of(after) / Math.max(1, of(before));
   const schedule = share((size) => size.faults + size.operations);
   if (
     after.events <= SMALL_SCHEDULE_SIZE.events &&
@@ -124,7 +125,7 @@ function checkScheduleShrunk(defect: string, before: ScheduleSize, after: Schedu
   must(schedule <= SHRUNK_SIZE_RATIO_MAX, `${defect}: ${schedule} of its schedule is left`);
 }
 
-function formatSizes(before: ScheduleSize, after: ScheduleSize): string {
+function formatSizes(before: FailingRunSize, after: FailingRunSize): string {
   return (
     `${before.events} events, ${before.faults} faults, ${before.operations} operations -> ` +
     `${after.events}, ${after.faults}, ${after.operations}`

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { gong, createTempDirectory } from '../gong.ts';
-import { traceOnThread } from '../../../sim/search/testing/traced-on-thread.ts';
+import { traceSeedInWorker } from '../../../sim/search/testing/traced-on-thread.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const SIM_SECONDS = 20;
@@ -37,7 +37,7 @@ export const simulatorReplay: Scenario = {
       must(first.equals(second), `seed ${seed} gave two traces`);
       bytes += first.length;
       const constraints = { simTimeNs: SIM_SECONDS * 1e9 };
-      const there = await Promise.all([1, 2].map(() => traceOnThread(seed, constraints)));
+      const there = await Promise.all([1, 2].map(() => traceSeedInWorker(seed, constraints)));
       for (const trace of there) {
         must(
           first.equals(Buffer.from(trace)),

@@ -45,7 +45,7 @@ export const sweep: Scenario = {
 
     const third = await gong(args('whole'), { id, exit: 0 });
     must(third.stderr.includes('1 already done'), third.stderr);
-    const whole = await readCombinations(path.join(results.path, 'whole'));
+    const whole = await readRunSettingsFromCsv(path.join(results.path, 'whole'));
     log(`${whole.length} cells after Ctrl-C and kill -9`);
     must(whole.length === count, `cells: ${whole.join('; ')}`);
 
@@ -57,7 +57,7 @@ export const sweep: Scenario = {
     }
     const merged = path.join(results.path, 'merged');
     await gong(['merge', ...shards, '--results-dir', merged], { id, exit: 0 });
-    const combinations = await readCombinations(merged);
+    const combinations = await readRunSettingsFromCsv(merged);
     must(combinations.join() === whole.join(), `merged are ${combinations.join('; ')}`);
     log(`merged shards hold the same: ${combinations.join('; ')}`);
   },
@@ -69,7 +69,7 @@ async function findSweepDirectory(results: string): Promise<string> {
 }
 
 /** Reads the settings of each run from `runs.csv`, without the measurements. */
-async function readCombinations(results: string): Promise<readonly string[]> {
+async function readRunSettingsFromCsv(results: string): Promise<readonly string[]> {
   const csv = await readFile(path.join(await findSweepDirectory(results), 'runs.csv'), 'utf8');
   const [header = '', ...rows] = csv.trimEnd().split('\n');
   const until = header.split(',').indexOf('started_at');

@@ -5,7 +5,7 @@ import { TRACK_RECORD_CASES } from '../track-record/cases.ts';
 import { runTrials } from '../track-record/trials.ts';
 
 /** These cases delay a replica for seconds, so a stale read does not depend on luck. */
-const SHORT_FORM_SYSTEMS = ['zookeeper', 'nats', 'postgres'] as const;
+const SHORT_MODE_TARGET_NAMES = ['zookeeper', 'nats', 'postgres'] as const;
 
 /** Performs the runs of `npm run track-record`, without updating its table. */
 export const systems: Scenario = {
@@ -15,11 +15,12 @@ export const systems: Scenario = {
     'guarantees hold for ten seeds',
   isQuiet: true,
   async run({ isShort, id, log }) {
-    for (const need of isShort ? SHORT_FORM_SYSTEMS : [])
+    for (const need of isShort ? SHORT_MODE_TARGET_NAMES : [])
       if (!(await isDependencyPresent(need, log))) return;
     const cases = TRACK_RECORD_CASES.filter(
       ({ target, finding }) =>
-        !isShort || (finding !== undefined && SHORT_FORM_SYSTEMS.some((one) => one === target)),
+        !isShort ||
+        (finding !== undefined && SHORT_MODE_TARGET_NAMES.some((one) => one === target)),
     );
     const trials = await runTrials(cases, { id, isShort, resultsDir: `${ROOT}/results`, log });
     const unexpected = trials.filter(({ mismatch }) => mismatch !== undefined);

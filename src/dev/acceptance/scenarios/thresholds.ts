@@ -4,7 +4,7 @@ import { gong, createTempDirectory } from '../gong.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-interface ThresholdJson {
+interface ThresholdResultJson {
   readonly text: string;
   readonly value: number | null;
   readonly kept: boolean;
@@ -36,7 +36,7 @@ export const thresholds: Scenario = {
     ] as const) {
       const ended = await runWithThresholds(code, ...expressions);
       await assertNoProcessLeft(id);
-      const shown: readonly ThresholdJson[] = (await written('stats.json')).thresholds;
+      const shown: readonly ThresholdResultJson[] = (await written('stats.json')).thresholds;
       must(
         JSON.stringify((await written('manifest.json')).config.thresholds) ===
           JSON.stringify(expressions),

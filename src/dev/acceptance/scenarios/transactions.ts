@@ -9,9 +9,9 @@ import { generateSerialHistory } from '../../../../checker/transactions/testing/
 import { ELLE_CASES, checkElleCase } from '../../../../checker/transactions/testing/elle-cases.ts';
 import {
   toJsonLines,
-  KEY_TYPES,
-  type KeyType,
-  parseTransactions,
+  STORED_OBJECT_TYPES,
+  type StoredObjectType,
+  parseTransactionShorthand,
 } from '../../../../checker/transactions/testing/small-history.ts';
 import { measureRow } from '../../benchmarks/checker/measure-row.ts';
 import { buildBenchmarkRows } from '../../benchmarks/checker/rows.ts';
@@ -62,7 +62,7 @@ async function checkElleCases({ id, log }: ScenarioContext): Promise<void> {
 
 function crossCheckWithBruteForce({ isShort, log }: ScenarioContext): void {
   const [small, simulated] = isShort ? [300, 5] : [20_000, 2000];
-  for (const objects of KEY_TYPES) {
+  for (const objects of STORED_OBJECT_TYPES) {
     compareWithBruteForce(objects, small);
     log(`${objects}: ${small} small histories agree with brute force at each level`);
     for (const level of ISOLATION_LEVELS) checkSimulatedDatabase(level, objects, simulated);
@@ -91,15 +91,15 @@ async function checkUnusualHistories(
   };
   const versions = isShort ? 5000 : 1_000_000;
   await check('an empty history', '', 5, 'NOTHING PROVED');
-  for (const objects of KEY_TYPES) {
-    const endless = toJsonLines(parseTransactions(['?ax1', 'rx', 'rx1']), objects).replace(
+  for (const objects of STORED_OBJECT_TYPES) {
+    const endless = toJsonLines(parseTransactionShorthand(['?ax1', 'rx', 'rx1']), objects).replace(
       /.*"info".*\n/,
       '',
     );
     await check(`${objects}, a transaction that never ends`, endless, 0, '1 with unknown outcome');
     await check(
       `${objects}, a value that nobody wrote`,
-      toJsonLines(parseTransactions(['ax1', 'rx1,7']), objects),
+      toJsonLines(parseTransactionShorthand(['ax1', 'rx1,7']), objects),
       1,
       'unwritten-element',
     );
@@ -115,10 +115,10 @@ async function checkUnusualHistories(
   await check(`${load.transactions} transactions with blind writes and crashes`, run, 0, 'KEPT');
 }
 
-function buildSingleKeyHistory(versions: number, objects: KeyType): string {
+function buildSingleKeyHistory(versions: number, objects: StoredObjectType): string {
   const values = Array.from({ length: versions }, (_, i) => i + 1);
   return toJsonLines(
-    parseTransactions([...values.map((value) => `1:ax${value}`), `rx${values.join()}`]),
+    parseTransactionShorthand([...values.map((value) => `1:ax${value}`), `rx${values.join()}`]),
     objects,
   );
 }

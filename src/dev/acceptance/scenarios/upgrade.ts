@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { formatDuration } from '../../../lib/duration.ts';
 import type { RunJson } from '../../../report/json.ts';
 import { isDependencyPresent } from '../../testing/needs.ts';
-import { gong, ROOT, createTempDirectory, LOW_RATE_FLAGS, SOURCES_ENV } from '../gong.ts';
+import { gong, ROOT, createTempDirectory, LOW_RATE_FLAGS, RUN_FROM_SOURCE_ENV } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const RELEASED_COMMIT_HASH = 'c8fea27';
@@ -53,7 +53,7 @@ async function runAndExpectExit(
 ): Promise<RunJson> {
   await using results = await createTempDirectory();
   const args = ['run', ...flags.split(' '), '--results-dir', results.path, '--json', '--no-html'];
-  const { stdout } = await gong(args, { id, exit, env: SOURCES_ENV });
+  const { stdout } = await gong(args, { id, exit, env: RUN_FROM_SOURCE_ENV });
   return JSON.parse(stdout);
 }
 

@@ -46,7 +46,7 @@ const TWO_LOCK_HOLDERS_FINDING: ExpectedAnomaly = {
     failures.some(({ couldNotPlace: { f, applied } }) => f === 'acquire' && applied),
 };
 
-const LOST_UPDATES: ExpectedAnomaly = {
+const LOST_UPDATES_FINDING: ExpectedAnomaly = {
   name: 'lost updates',
   isIn: ({ transactions }) =>
     transactions?.anomalies.some(({ name }) => name === 'lost-update') === true,
@@ -179,7 +179,7 @@ export const TRACK_RECORD_CASES: readonly TrackRecordCase[] = [
     promise: 'no lost update between nodes',
     // With one client for each node, transactions that overlap are on different nodes.
     flags: '--nodes 3 --concurrency 3 --isolation repeatable-read --set workload.length=12',
-    finding: LOST_UPDATES,
+    finding: LOST_UPDATES_FINDING,
   },
 ];
 

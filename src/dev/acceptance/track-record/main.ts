@@ -4,11 +4,11 @@ import path from 'node:path';
 import { format, resolveConfig } from 'prettier';
 import { formatTable } from '../../../report/text/table.ts';
 import { EXIT } from '../../../lib/exit-codes.ts';
-import { onSignals } from '../../../lib/processes/signals.ts';
+import { installShutdownHandlers } from '../../../lib/processes/signals.ts';
 import { ROOT } from '../gong.ts';
 import { stopTaggedProcesses } from '../processes.ts';
 import { TRACK_RECORD_CASES } from './cases.ts';
-import { buildRows, mergeRows, replaceTable } from './table.ts';
+import { buildRows, fillInRowsFromPage, replaceTable } from './table.ts';
 import { runTrials } from './trials.ts';
 import { errorMessage } from '../../../lib/text.ts';
 
@@ -28,7 +28,7 @@ async function main(args: readonly string[]): Promise<number> {
     ({ target }) => names.length === 0 || names.includes(target),
   );
   const id = `track-record-${process.pid}`;
-  using signals = onSignals('stopping the current runs');
+  using signals = installShutdownHandlers('stopping the current runs');
   const { signal } = signals;
   signal.addEventListener('abort', () => void stopTaggedProcesses(id));
   const resultsDir = path.join(ROOT, 'results');
@@ -40,7 +40,7 @@ async function main(args: readonly string[]): Promise<number> {
   process.stdout.write(`\n${formatTable(shown).join('\n')}\n`);
   if (!isShort) {
     const before = await readFile(SYSTEMS_DOC_PATH, 'utf8');
-    const page = replaceTable(before, mergeRows(before, TRACK_RECORD_CASES, rows));
+    const page = replaceTable(before, fillInRowsFromPage(before, TRACK_RECORD_CASES, rows));
     await writeFile(
       SYSTEMS_DOC_PATH,
       await format(page, {

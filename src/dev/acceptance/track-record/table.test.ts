@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { ROOT } from '../gong.ts';
 import { buildRunArgs, TRACK_RECORD_CASES } from './cases.ts';
-import { buildRows, mergeRows, replaceTable } from './table.ts';
+import { buildRows, fillInRowsFromPage, replaceTable } from './table.ts';
 
 const page = readFileSync(`${ROOT}/docs/systems/index.md`, 'utf8');
 
@@ -28,7 +28,7 @@ test('a new track-record table replaces the old one and preserves the text aroun
 test('updating some cases of the track record preserves the rows of the other cases', () => {
   const cases = ['a', 'b'].map((name) => ({ name, target: name, promise: '', flags: '' }));
   const before = replaceTable(page, [['name'], ['a', 'old'], ['b', 'old'], ['gone', 'old']]);
-  const rows = mergeRows(before, cases, [['name'], ['b', 'new']]);
+  const rows = fillInRowsFromPage(before, cases, [['name'], ['b', 'new']]);
   expect(rows.map(String)).toEqual(['name', 'a,old', 'b,new']);
 });
 

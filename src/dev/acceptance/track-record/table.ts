@@ -41,7 +41,7 @@ export function replaceTable(page: string, rows: readonly (readonly string[])[])
 }
 
 /** Completes the new rows with the page's rows for the cases that did not run. */
-export function mergeRows(
+export function fillInRowsFromPage(
   page: string,
   cases: readonly TrackRecordCase[],
   rows: readonly (readonly string[])[],

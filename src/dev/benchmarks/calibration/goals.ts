@@ -1,6 +1,10 @@
 import type { Random } from '../../../lib/prng.ts';
 import type { CalibrationCondition, Metric, RecordedRun } from './recorded-run.ts';
-import { type ResampleOutcomes, bootstrapComparisons, type TimedPair } from './resample.ts';
+import {
+  type ComparisonOutcomeShares,
+  bootstrapComparisons,
+  type RunPairWithDuration,
+} from './resample.ts';
 import { formatPercent } from '../../../lib/text.ts';
 import { median } from '../checker/measure.ts';
 
@@ -22,7 +26,7 @@ export interface CalibrationResult {
   readonly ratio: number;
   /** The median relative distance of a pair's ratio from the median ratio. */
   readonly scatter: number;
-  readonly outcomes: ResampleOutcomes;
+  readonly outcomes: ComparisonOutcomeShares;
 }
 
 export interface CalibrationOptions {
@@ -59,7 +63,7 @@ export function simulateComparisons(
   };
 }
 
-export interface CalibrationGoal {
+export interface CalibrationGoalResult {
   readonly text: string;
   readonly isMet: boolean;
 }
@@ -68,7 +72,7 @@ export interface CalibrationGoal {
  * Checks the false-positive rate of every metric, and the detection rate of the CPU metric. The
  * planted slowdown affects latency only indirectly, so latency has no detection goal.
  */
-export function evaluateGoals(judged: readonly CalibrationResult[]): CalibrationGoal[] {
+export function evaluateGoals(judged: readonly CalibrationResult[]): CalibrationGoalResult[] {
   return judged.flatMap(({ condition: { planted, machine }, metric, pairs, outcomes }) => {
     const wrong = outcomes.greater + outcomes.less;
     const where = `${metric}, ${machine}`;
@@ -90,7 +94,7 @@ function collectRunPairs(
   runs: readonly RecordedRun[],
   { planted, machine }: CalibrationCondition,
   metric: Metric,
-): TimedPair[] {
+): RunPairWithDuration[] {
   const those = runs.filter((run) => run.planted === planted && run.machine === machine);
   return those.flatMap((base) => {
     const other = those.find((run) => run.pair === base.pair && run.variant === 'other');

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { makeRandom } from '../../../lib/prng.ts';
 import {
   sequentialPValue,
-  firstSignificanceLevel,
+  firstAnalysisAlpha,
 } from '../../../analysis/statistics/sequential-testing.ts';
 import { signedRankPValue } from '../../../analysis/statistics/signed-ranks.ts';
 import { simulateSignificanceLevels } from './level-table.ts';
@@ -14,8 +14,8 @@ test('a shorter simulation reproduces the table of significance levels, slightly
     random: makeRandom(1),
   });
   for (const { chance, level } of rows.filter((row) => row.chance >= 0.01)) {
-    expect(level / firstSignificanceLevel(chance), `${chance}`).toBeGreaterThan(0.9);
-    expect(level / firstSignificanceLevel(chance), `${chance}`).toBeLessThan(1.3);
+    expect(level / firstAnalysisAlpha(chance), `${chance}`).toBeGreaterThan(0.9);
+    expect(level / firstAnalysisAlpha(chance), `${chance}`).toBeLessThan(1.3);
   }
 });
 

@@ -4,7 +4,7 @@ import { significanceLevelAt } from '../../../analysis/statistics/sequential-tes
 import { criticalRankSum } from '../../../analysis/statistics/signed-ranks.ts';
 
 /** The overall error rates that have a row in the table. */
-const ERROR_RATES: readonly number[] = [
+const OVERALL_FALSE_POSITIVE_RATES: readonly number[] = [
   0.3, 0.2, 0.15, 0.1, 0.07, 0.05, 0.035, 0.025, 0.0175, 0.0125, 0.01, 0.007, 0.005, 0.0035, 0.0025,
   0.0018, 0.0013, 0.001,
 ];
@@ -46,7 +46,7 @@ export function simulateSignificanceLevels(
   let wrong = 0;
   const chances = reached.toReversed().map((count) => (wrong += count));
   // `chances` is ordered from the strictest level to none.
-  return ERROR_RATES.map((chance) => {
+  return OVERALL_FALSE_POSITIVE_RATES.map((chance) => {
     const strictest = chances.findLastIndex((count) => count <= chance * series);
     return {
       chance,

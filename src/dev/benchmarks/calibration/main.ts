@@ -13,7 +13,7 @@ import {
   fromCsv,
   BACKGROUND_LOAD_KINDS,
   METRICS,
-  PLANTED_CHANGE_KINDS,
+  PLANTED_SLOWDOWN_KINDS,
   type RecordedRun,
   toCsv,
 } from './recorded-run.ts';
@@ -29,7 +29,7 @@ const HELP = `npm run bench:calibration -- [options]
 `;
 const SLOWDOWN_FRACTION = 0.1;
 /** The conditions alternate, so that machine noise affects all of them equally. */
-const CALIBRATION_CONDITIONS: readonly CalibrationCondition[] = PLANTED_CHANGE_KINDS.flatMap(
+const CALIBRATION_CONDITIONS: readonly CalibrationCondition[] = PLANTED_SLOWDOWN_KINDS.flatMap(
   (planted) => BACKGROUND_LOAD_KINDS.map((machine) => ({ planted, machine })),
 );
 

@@ -5,12 +5,12 @@ export const METRICS = ['cpuMicroseconds', 'p50Ms', 'p10Ms'] as const;
 export type Metric = (typeof METRICS)[number];
 
 /** The change that is planted in the variant `other`. */
-export const PLANTED_CHANGE_KINDS = ['identical', 'slower'] as const;
+export const PLANTED_SLOWDOWN_KINDS = ['identical', 'slower'] as const;
 /** The background load of the machine. */
 export const BACKGROUND_LOAD_KINDS = ['calm', 'neighbour'] as const;
 
 export interface CalibrationCondition {
-  readonly planted: (typeof PLANTED_CHANGE_KINDS)[number];
+  readonly planted: (typeof PLANTED_SLOWDOWN_KINDS)[number];
   readonly machine: (typeof BACKGROUND_LOAD_KINDS)[number];
 }
 
@@ -47,7 +47,7 @@ export function fromCsv(text: string): RecordedRun[] {
     };
     return {
       pair: Number(cell('pair')),
-      planted: word('planted', PLANTED_CHANGE_KINDS),
+      planted: word('planted', PLANTED_SLOWDOWN_KINDS),
       machine: word('machine', BACKGROUND_LOAD_KINDS),
       variant: word('variant', ['base', 'other']),
       seconds: Number(cell('seconds')),

@@ -6,7 +6,7 @@ import {
 } from '../../../analysis/statistics/comparison.ts';
 
 /** A pair with the total duration of its two runs. */
-export interface TimedPair extends MeasurementPair {
+export interface RunPairWithDuration extends MeasurementPair {
   readonly seconds: number;
 }
 
@@ -21,7 +21,7 @@ export interface ResampleOptions {
 }
 
 /** The share of the series that ended with each result. */
-export type ResampleOutcomes = Readonly<Record<PairedComparisonResult['answer'], number>> & {
+export type ComparisonOutcomeShares = Readonly<Record<PairedComparisonResult['answer'], number>> & {
   readonly medianSeconds: number;
 };
 
@@ -32,9 +32,9 @@ export type ResampleOutcomes = Readonly<Record<PairedComparisonResult['answer'],
  * @param recorded - at least one pair
  */
 export function bootstrapComparisons(
-  recorded: readonly TimedPair[],
+  recorded: readonly RunPairWithDuration[],
   options: ResampleOptions,
-): ResampleOutcomes {
+): ComparisonOutcomeShares {
   const counts = { greater: 0, less: 0, same: 0, unknown: 0 };
   const times: number[] = [];
   for (let i = 0; i < options.series; i++) {
@@ -54,7 +54,7 @@ export function bootstrapComparisons(
 }
 
 function simulateOneComparison(
-  recorded: readonly TimedPair[],
+  recorded: readonly RunPairWithDuration[],
   { budgetSeconds, isIdentical, precision, random }: ResampleOptions,
 ): { readonly answer: PairedComparisonResult['answer']; readonly seconds: number } {
   const pairs: MeasurementPair[] = [];

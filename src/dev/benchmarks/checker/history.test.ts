@@ -13,7 +13,7 @@ import {
 } from '../../../../checker/index.ts';
 import { defined } from '../../../lib/assert.ts';
 import { generateHistory, type HistoryOptions } from './history.ts';
-import { buildBenchmarkRows, buildLayoutRows } from './rows.ts';
+import { buildBenchmarkRows, buildJsonFieldOrderRows } from './rows.ts';
 
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 const SEEDS = Array.from({ length: 10 }, (_, seed) => seed);
@@ -129,12 +129,12 @@ test('generated transactions are strictly serializable, unless a violation is pl
 });
 
 test('the rows of the checker benchmark have unique names', () => {
-  const names = [...buildBenchmarkRows(1), ...buildLayoutRows(1)].map(({ name }) => name);
+  const names = [...buildBenchmarkRows(1), ...buildJsonFieldOrderRows(1)].map(({ name }) => name);
   expect(new Set(names).size).toBe(names.length);
 });
 
 test('a history generated in a foreign JSON layout has the same events, plus unknown fields', () => {
-  const [row] = buildLayoutRows(1);
+  const [row] = buildJsonFieldOrderRows(1);
   const { layout, ...own } = { ...defined(row, 'a row').options, operations: 50, keys: 2 };
   const eventsOf = (options: HistoryOptions): readonly Record<string, unknown>[] =>
     [...generateHistory(options)]

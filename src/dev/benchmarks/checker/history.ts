@@ -39,15 +39,15 @@ export interface HistoryOptions {
 /** JSON Lines as other tools write them: with spaces, and with two unknown fields. */
 export interface JsonFieldLayout {
   /** The order of the fields. Fields that are not listed are omitted. */
-  readonly order: readonly (keyof typeof UNRECOGNIZED_JSON_FIELDS | EventFieldName)[];
+  readonly order: readonly (keyof typeof EXTRA_JSON_FIELD_VALUES | EventFieldName)[];
 }
 
 type EventFieldName = 'index' | 'time' | 'type' | 'process' | 'f' | 'key' | 'value' | 'applied';
-const UNRECOGNIZED_JSON_FIELDS = {
+const EXTRA_JSON_FIELD_VALUES = {
   host: '"db-1.example"',
   request: '{"attempt": 1, "tags": ["a", null]}',
 } as const;
-export const FOREIGN_JSON_FIELDS: JsonFieldLayout['order'] = [
+export const FOREIGN_JSON_FIELD_ORDER: JsonFieldLayout['order'] = [
   'index',
   'time',
   'type',
@@ -102,7 +102,7 @@ export function* generateHistory(options: HistoryOptions): Generator<string, voi
 }
 
 /** The options of a history in which each operation accesses one object. */
-interface ObjectOptions extends HistoryOptions {
+interface SingleObjectHistoryOptions extends HistoryOptions {
   readonly object: Exclude<HistoryOptions['object'], 'transactions'>;
 }
 
@@ -113,7 +113,7 @@ interface KeyedObject {
   readonly isChosen: boolean;
 }
 
-interface Client {
+interface SimulatedClientState {
   process: number;
   call: PendingCall | undefined;
   startedAt: number;
@@ -122,10 +122,10 @@ interface Client {
 const OUTPUT_CHUNK_CHARS = 1 << 16;
 
 class HistoryGenerator {
-  readonly #options: ObjectOptions;
+  readonly #options: SingleObjectHistoryOptions;
   readonly #random: Random;
   readonly #objects: readonly KeyedObject[];
-  readonly #clients: Client[];
+  readonly #clients: SimulatedClientState[];
   /**
    * Crashed operations that take no effect before their timeout, and those of them that may do so
    * later.
@@ -138,7 +138,7 @@ class HistoryGenerator {
   #time = 0;
   #invoked = 0;
 
-  constructor(options: ObjectOptions) {
+  constructor(options: SingleObjectHistoryOptions) {
     this.#options = options;
     this.#random = makeRandom(options.seed);
     const { keys = 0 } = options;
@@ -166,7 +166,7 @@ class HistoryGenerator {
       // A client would wait forever for a lock whose holder has no operations left.
       if (idle > 1000 * this.#clients.length) break;
       const at = this.#random.integer(0, this.#clients.length - 1);
-      const client = this.#clients[at] as Client;
+      const client = this.#clients[at] as SimulatedClientState;
       const object = this.#objects[Math.floor(at / clients)];
       if (object === undefined) throw new RangeError('a client has no simulated object');
       const { simulated, key } = object;
@@ -194,7 +194,7 @@ class HistoryGenerator {
     yield this.#takeBufferedText();
   }
 
-  #invokeOperation(client: Client, object: KeyedObject, number: number): boolean {
+  #invokeOperation(client: SimulatedClientState, object: KeyedObject, number: number): boolean {
     const { simulated, key, isChosen } = object;
     const { crashRate = 0, violationAt = Infinity, operations } = this.#options;
     const call = simulated.startCall({
@@ -220,7 +220,7 @@ class HistoryGenerator {
     return call.isCrashed && this.#lost.has(call);
   }
 
-  #completeOperation(client: Client, call: PendingCall, key: string): void {
+  #completeOperation(client: SimulatedClientState, call: PendingCall, key: string): void {
     if (call.isCrashed) {
       this.#appendEventLine('info', client, key, call.f, call.input, false);
       client.process = this.#processes++;
@@ -241,7 +241,7 @@ class HistoryGenerator {
 
   #appendEventLine(
     type: string,
-    client: Client,
+    client: SimulatedClientState,
     key: string,
     f: string,
     value: string,
@@ -255,7 +255,7 @@ class HistoryGenerator {
     const applied = isObservation ? 'false' : '';
     if (typeof layout === 'object') {
       const fields = {
-        ...UNRECOGNIZED_JSON_FIELDS,
+        ...EXTRA_JSON_FIELD_VALUES,
         index: position,
         time,
         type: `"${type}"`,
@@ -295,7 +295,10 @@ class HistoryGenerator {
   }
 }
 
-function createSimulatedObject(options: ObjectOptions, random: Random): SimulatedObject {
+function createSimulatedObject(
+  options: SingleObjectHistoryOptions,
+  random: Random,
+): SimulatedObject {
   switch (options.object) {
     case 'register':
       return new SimulatedRegister(options, random);

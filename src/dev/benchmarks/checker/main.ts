@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { type RowMeasurement, measureRow } from './measure-row.ts';
-import { buildBenchmarkRows, buildLayoutRows, type BenchmarkRow } from './rows.ts';
+import { buildBenchmarkRows, buildJsonFieldOrderRows, type BenchmarkRow } from './rows.ts';
 
 const HELP = `npm run bench:checker -- [options]
 
@@ -117,7 +117,7 @@ if (values.help || !Number.isInteger(rounds) || rounds < 1 || !Number.isSafeInte
 const all =
   values.rows === ''
     ? buildBenchmarkRows(seed)
-    : [...buildBenchmarkRows(seed), ...buildLayoutRows(seed)];
+    : [...buildBenchmarkRows(seed), ...buildJsonFieldOrderRows(seed)];
 const rows = all.filter(({ name }) => name.includes(values.rows));
 if (rows.length === 0) {
   print(`no row has "${values.rows}" in its name; --list prints them`);

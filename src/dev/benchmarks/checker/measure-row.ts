@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
-import { measureProcess, median, type MeasuredProcess, writeHistory } from './measure.ts';
+import { measureProcess, median, type ProcessOutputAndUsage, writeHistory } from './measure.ts';
 import type { BenchmarkRow } from './rows.ts';
 
 /** The measurements of one benchmark row: medians over several fresh processes. */
@@ -66,11 +66,11 @@ export async function measureRow(
       options.budget,
       ...(model === '' ? [] : ['--model', model]),
     ];
-    const check = (path: string): Promise<MeasuredProcess> =>
+    const check = (path: string): Promise<ProcessOutputAndUsage> =>
       measureProcess(command, [...first, 'check', path, ...more], CHECK_TIMEOUT_MS, options.env);
-    const runs: MeasuredProcess[] = [];
-    const others: MeasuredProcess[] = [];
-    const references: MeasuredProcess[] = [];
+    const runs: ProcessOutputAndUsage[] = [];
+    const others: ProcessOutputAndUsage[] = [];
+    const references: ProcessOutputAndUsage[] = [];
     for (let round = 0; round < options.rounds; round++) {
       // The runs alternate, so that noise affects both alike.
       const reference = layout === undefined ? undefined : await check(ownFile);
@@ -115,8 +115,8 @@ interface CheckJsonLine {
 
 function summarizeRowRuns(
   row: BenchmarkRow,
-  runs: readonly MeasuredProcess[],
-  others: readonly MeasuredProcess[],
+  runs: readonly ProcessOutputAndUsage[],
+  others: readonly ProcessOutputAndUsage[],
 ): RowMeasurement {
   const lines = runs.map(({ stdout }): CheckJsonLine => (stdout === '' ? {} : JSON.parse(stdout)));
   const verdicts = new Set(lines.map(({ valid }) => String(valid ?? 'died')));
@@ -145,6 +145,6 @@ function summarizeRowRuns(
   };
 }
 
-function fastestRunSeconds(runs: readonly MeasuredProcess[]): number {
+function fastestRunSeconds(runs: readonly ProcessOutputAndUsage[]): number {
   return Math.min(...runs.map(({ seconds }) => seconds));
 }

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { closeSync, openSync, readdirSync, readFileSync, writeSync } from 'node:fs';
 import { generateHistory, type HistoryOptions } from './history.ts';
 
-export interface MeasuredProcess {
+export interface ProcessOutputAndUsage {
   readonly code: number | null;
   readonly stdout: string;
   readonly seconds: number;
@@ -32,7 +32,7 @@ export async function measureProcess(
   args: readonly string[],
   limitMs: number,
   env: NodeJS.ProcessEnv = process.env,
-): Promise<MeasuredProcess> {
+): Promise<ProcessOutputAndUsage> {
   const began = performance.now();
   const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'ignore'], detached: true, env });
   let stdout = '';

@@ -1,5 +1,5 @@
 import { makeRandom } from '../../../lib/prng.ts';
-import { FOREIGN_JSON_FIELDS, type HistoryOptions } from './history.ts';
+import { FOREIGN_JSON_FIELD_ORDER, type HistoryOptions } from './history.ts';
 
 /** One history of the checker benchmark. */
 export interface BenchmarkRow {
@@ -163,10 +163,10 @@ const RANDOM_FIELD_ORDER_COUNT = 20;
  * Builds rows for one history in foreign JSON layouts: random field orders, with and without an
  * index.
  */
-export function buildLayoutRows(seed: number): readonly BenchmarkRow[] {
+export function buildJsonFieldOrderRows(seed: number): readonly BenchmarkRow[] {
   const random = makeRandom(seed).fork('layouts');
   return Array.from({ length: RANDOM_FIELD_ORDER_COUNT }, () =>
-    random.shuffle(FOREIGN_JSON_FIELDS),
+    random.shuffle(FOREIGN_JSON_FIELD_ORDER),
   ).flatMap((order, i) =>
     [true, false].map((hasIndex): BenchmarkRow => {
       const layout = { order: order.filter((name) => hasIndex || name !== 'index') };

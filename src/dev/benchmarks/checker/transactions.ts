@@ -15,7 +15,7 @@ interface AppendListState {
   invoked: number;
 }
 
-interface TransactionStep {
+interface ListMicroOperation {
   readonly list: AppendListState;
   /** The appended value; undefined for a read. */
   readonly value: number | undefined;
@@ -28,7 +28,7 @@ interface TransactionStep {
 export function* generateTransactions(options: HistoryOptions): Generator<string, void> {
   const { operations: transactions, clients, violationAt } = options;
   const random = makeRandom(options.seed);
-  const calls: (readonly TransactionStep[] | undefined)[] = Array.from(
+  const calls: (readonly ListMicroOperation[] | undefined)[] = Array.from(
     { length: clients },
     () => undefined,
   );
@@ -47,7 +47,7 @@ export function* generateTransactions(options: HistoryOptions): Generator<string
       `"value":[${value.join()}]}\n`;
     index++;
   };
-  const draw = (): TransactionStep => {
+  const draw = (): ListMicroOperation => {
     const slot = random.integer(0, ACTIVE_KEY_COUNT - 1);
     const list = defined(lists[slot], 'a slot has no list');
     if (random.float() < 0.5) return { list, value: undefined };
@@ -55,7 +55,7 @@ export function* generateTransactions(options: HistoryOptions): Generator<string
     if (list.invoked === APPENDS_PER_KEY_MAX) lists[slot] = { key: keys++, values: [], invoked: 0 };
     return { list, value: list.invoked };
   };
-  const applyStep = ({ list: { key, values }, value }: TransactionStep): string => {
+  const applyStep = ({ list: { key, values }, value }: ListMicroOperation): string => {
     if (value !== undefined) {
       values.push(value);
       return `["append",${key},${value}]`;

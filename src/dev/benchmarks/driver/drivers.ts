@@ -18,7 +18,7 @@ export interface RecordedTraffic {
   readonly batches: Uint8Array[];
 }
 
-export interface DriversOptions {
+export interface DriverClusterOptions {
   readonly nodes: number;
   readonly seed: number;
   readonly operationsPerSecond: number;
@@ -31,10 +31,10 @@ export interface DriversOptions {
  * puts, CAS and linearizable reads to any node. The setup is minimal, so the measurement is that of
  * the drivers.
  */
-export class BenchDrivers {
+export class SimulatedDriverCluster {
   readonly #events = new EventQueue();
   #nowNs = 0;
-  readonly #options: DriversOptions;
+  readonly #options: DriverClusterOptions;
   readonly #random: Random;
   readonly #ids: readonly NodeId[];
   readonly #drivers = new Map<NodeId, Driver>();
@@ -48,7 +48,7 @@ export class BenchDrivers {
   syncs = 0;
   readonly responses: Record<StoreResponse['type'], number> = { ok: 0, refused: 0, unknown: 0 };
 
-  constructor(options: DriversOptions) {
+  constructor(options: DriverClusterOptions) {
     this.#options = options;
     this.#random = makeRandom(options.seed);
     this.#ids = Array.from({ length: options.nodes }, (_, i) => nodeId(`n${i + 1}`));

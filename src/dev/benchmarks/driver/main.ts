@@ -3,7 +3,7 @@
 import { parseArgs } from 'node:util';
 import { formatTable } from '../../../report/text/table.ts';
 import { median } from '../checker/measure.ts';
-import { BenchDrivers, type RecordedTraffic } from './drivers.ts';
+import { SimulatedDriverCluster, type RecordedTraffic } from './drivers.ts';
 import { crc32c } from '../../../lib/crc32c.ts';
 import { decodeStamped, encodeStamped } from '../../../raft/kv/stamped-command.ts';
 import { StateMachine } from '../../../raft/kv/state-machine.ts';
@@ -40,9 +40,9 @@ function cpuNs(): number {
 
 async function measureEndToEndCpu(): Promise<{
   readonly ns: number;
-  readonly drivers: BenchDrivers;
+  readonly drivers: SimulatedDriverCluster;
 }> {
-  const drivers = new BenchDrivers(given);
+  const drivers = new SimulatedDriverCluster(given);
   await drivers.start();
   const before = cpuNs();
   await drivers.runClientLoad(given.seconds);
@@ -91,7 +91,7 @@ addRow('an operation', ns / operations, 'ns');
 addRow('a turn', ns / last.turns, 'ns');
 
 const traffic: RecordedTraffic = { messages: [], batches: [] };
-const recorded = new BenchDrivers({ ...given, traffic });
+const recorded = new SimulatedDriverCluster({ ...given, traffic });
 await recorded.start();
 await recorded.runClientLoad(Math.min(given.seconds, 60));
 const decoded = traffic.messages.map(decodePeerMessage);

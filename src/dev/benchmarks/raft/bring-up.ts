@@ -2,17 +2,17 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { isDependencyPresent } from '../../testing/needs.ts';
-import { type ClusterSystem, startEtcdSystem, startRaftSystem } from './system.ts';
+import { type BenchmarkedCluster, startEtcdSystem, startRaftSystem } from './system.ts';
 
 export const RESULTS_DIR: string = path.resolve(import.meta.dirname, '../../../../results');
 
 /** The clusters of one benchmark, on one disk. Disposal removes their data. */
 export interface BenchmarkClusters extends AsyncDisposable {
-  readonly gong: ClusterSystem;
+  readonly gong: BenchmarkedCluster;
   /** Undefined if etcd is not installed. */
-  readonly etcd: ClusterSystem | undefined;
+  readonly etcd: BenchmarkedCluster | undefined;
   /** The nodes of the checkout given by `--against`. */
-  readonly other: ClusterSystem | undefined;
+  readonly other: BenchmarkedCluster | undefined;
   readonly directory: string;
 }
 

@@ -6,7 +6,7 @@ import { formatTable } from '../../../report/text/table.ts';
 import { mannWhitneyGreater } from '../rank-test.ts';
 import { startBenchClusters, exitOnSignals, RESULTS_DIR } from './bring-up.ts';
 import { measureLeaderKill, measureLeaderTransfer } from './failover.ts';
-import type { ClusterSystem } from './system.ts';
+import type { BenchmarkedCluster } from './system.ts';
 
 const HELP = `npm run bench:failover -- [options]
 
@@ -32,16 +32,19 @@ if (values.help) {
   process.exit(0);
 }
 
-function parseCount(name: string, text: string): number {
+function parseNonNegativeFlag(name: string, text: string): number {
   const value = Number(text);
   if (value >= 0) return value;
   process.stderr.write(`--${name} takes a number, not ${text}\n${HELP}`);
   return process.exit(64);
 }
 
-const kills = parseCount('kills', values.kills ?? (values.short ? '5' : '30'));
-const transfers = parseCount('transfers', values.transfers ?? (values.short ? '2' : '10'));
-const deadlineMs = performance.now() + 60_000 * parseCount('minutes', values.minutes);
+const kills = parseNonNegativeFlag('kills', values.kills ?? (values.short ? '5' : '30'));
+const transfers = parseNonNegativeFlag(
+  'transfers',
+  values.transfers ?? (values.short ? '2' : '10'),
+);
+const deadlineMs = performance.now() + 60_000 * parseNonNegativeFlag('minutes', values.minutes);
 const SIGNIFICANCE_LEVEL = 0.05;
 
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
@@ -57,14 +60,14 @@ interface FailoverTimes {
 
 /** Alternates between the systems, so that noise affects all alike. */
 async function measureFailoverTimes(
-  systems: readonly ClusterSystem[],
-): Promise<ReadonlyMap<ClusterSystem, FailoverTimes>> {
-  const taken = new Map<ClusterSystem, FailoverTimes>();
+  systems: readonly BenchmarkedCluster[],
+): Promise<ReadonlyMap<BenchmarkedCluster, FailoverTimes>> {
+  const taken = new Map<BenchmarkedCluster, FailoverTimes>();
   for (const nodes of systems)
     taken.set(nodes, { kills: [], transfers: [], calm: [], refused: [] });
   const inTurn = async (
     count: number,
-    act: (nodes: ClusterSystem, to: FailoverTimes) => Promise<void>,
+    act: (nodes: BenchmarkedCluster, to: FailoverTimes) => Promise<void>,
   ) => {
     for (let i = 0; i < count && performance.now() < deadlineMs; i++) {
       for (const [nodes, to] of taken) await act(nodes, to);

@@ -3,7 +3,7 @@ import { longestGapMs, FixedRateWriter } from './writer.ts';
 import type { NodeId } from '../../../contracts/names.ts';
 import { defined } from '../../../lib/assert.ts';
 import { SECOND } from '../../../lib/duration.ts';
-import type { ClusterSystem } from './system.ts';
+import type { BenchmarkedCluster } from './system.ts';
 
 /** An outage this long is an error, not a failover. */
 const FAILOVER_TIMEOUT_MS = 20_000;
@@ -14,7 +14,7 @@ const TRANSFER_TEST_WRITE_INTERVAL_MS = 2;
  * Kills the leader during writes, and returns the milliseconds until another node acknowledges a
  * write sent after the kill. The killed node is restarted before this resolves.
  */
-export async function measureLeaderKill(system: ClusterSystem): Promise<number> {
+export async function measureLeaderKill(system: BenchmarkedCluster): Promise<number> {
   const { nodes } = system;
   const { leader, followers, urls } = await findLeaderAndFollowers(system);
   const requests = system.requestsFor('write');
@@ -37,7 +37,7 @@ export async function measureLeaderKill(system: ClusterSystem): Promise<number> 
  * the same figure from just before the transfer.
  */
 export async function measureLeaderTransfer(
-  system: ClusterSystem,
+  system: BenchmarkedCluster,
 ): Promise<{ readonly gapMs: number; readonly calmGapMs: number }> {
   const { target, cluster } = system.nodes;
   const { leader, followers, urls } = await findLeaderAndFollowers(system);
@@ -60,7 +60,7 @@ export async function measureLeaderTransfer(
   };
 }
 
-async function findLeaderAndFollowers({ nodes }: ClusterSystem): Promise<{
+async function findLeaderAndFollowers({ nodes }: BenchmarkedCluster): Promise<{
   readonly leader: NodeId;
   readonly followers: readonly NodeId[];
   readonly urls: readonly string[];

@@ -3,7 +3,7 @@ import type { Measurement } from './load.ts';
 import type { Operation } from './system.ts';
 
 /** One operation at one number of connections. */
-export interface LoadCombination {
+export interface OperationAndConnections {
   readonly operation: Operation;
   readonly connections: number;
 }
@@ -41,7 +41,7 @@ export function computeMedianAndRange(numbers: readonly number[]): MedianAndRang
 
 /** The aggregated repetitions of one combination. */
 export interface AggregatedMeasurements {
-  readonly combination: LoadCombination;
+  readonly combination: OperationAndConnections;
   /** The number of repetitions used: the undisturbed ones, or all if there are none. */
   readonly counted: number;
   readonly quiet: number;
@@ -58,7 +58,7 @@ export interface AggregatedMeasurements {
 
 /** Aggregates at least one repetition. */
 export function aggregateRepetitions(
-  combination: LoadCombination,
+  combination: OperationAndConnections,
   repetitions: readonly BenchmarkRepetition[],
 ): AggregatedMeasurements {
   const quiet = repetitions.filter(isBackgroundLoadLow);

@@ -1,27 +1,27 @@
 import { assertNever } from '../../../lib/assert.ts';
-import type { LoadCombination, AggregatedMeasurements } from './figures.ts';
+import type { OperationAndConnections, AggregatedMeasurements } from './figures.ts';
 import { formatPercent } from '../../../lib/text.ts';
 
-export interface BenchmarkGoal {
+export interface BenchmarkGoalResult {
   readonly text: string;
   /** Whether missing the goal fails the benchmark. */
   readonly isRequired: boolean;
   readonly isMet: boolean;
 }
 
-interface TargetRatios {
+interface GoalRatiosToEtcd {
   readonly throughput: number;
   readonly p99: number;
 }
 
 /** The targets for writes, as ratios to etcd, by number of connections. */
-const WRITE_GOALS_VS_ETCD: Readonly<Record<number, TargetRatios>> = {
+const WRITE_GOALS_VS_ETCD: Readonly<Record<number, GoalRatiosToEtcd>> = {
   1: { throughput: 2, p99: 0.6 },
   16: { throughput: 3.3, p99: 0.4 },
   64: { throughput: 3.8, p99: 0.35 },
   256: { throughput: 4, p99: 0.4 },
 };
-const LINEARIZABLE_READ_GOALS: Readonly<Record<number, TargetRatios>> = {
+const LINEARIZABLE_READ_GOALS: Readonly<Record<number, GoalRatiosToEtcd>> = {
   1: { throughput: 3, p99: 0.3 },
   16: { throughput: 5.5, p99: 0.3 },
   64: { throughput: 5.5, p99: 0.3 },
@@ -38,7 +38,7 @@ const READ_RATIO_TO_BARE_SERVER_MIN = 0.75;
 const BASELINE_THROUGHPUT_RATIO_MIN = 0.95;
 
 /** Evaluates the goals that apply to this combination. */
-export function evaluateGoals(figures: AggregatedMeasurements): readonly BenchmarkGoal[] {
+export function evaluateGoals(figures: AggregatedMeasurements): readonly BenchmarkGoalResult[] {
   const { operation, connections } = figures.combination;
   return [...evaluateOperationGoals(figures), ...evaluateBaselineGoal(figures)].map((goal) => ({
     ...goal,
@@ -46,7 +46,7 @@ export function evaluateGoals(figures: AggregatedMeasurements): readonly Benchma
   }));
 }
 
-function evaluateOperationGoals(figures: AggregatedMeasurements): readonly BenchmarkGoal[] {
+function evaluateOperationGoals(figures: AggregatedMeasurements): readonly BenchmarkGoalResult[] {
   const { operation, connections } = figures.combination;
   switch (operation) {
     case 'write':
@@ -68,8 +68,8 @@ function evaluateOperationGoals(figures: AggregatedMeasurements): readonly Bench
 
 function evaluateEtcdGoals(
   figures: AggregatedMeasurements,
-  wanted: TargetRatios | undefined,
-): BenchmarkGoal[] {
+  wanted: GoalRatiosToEtcd | undefined,
+): BenchmarkGoalResult[] {
   const { throughputToEtcd, p99ToEtcd } = figures;
   if (wanted === undefined || throughputToEtcd === undefined || p99ToEtcd === undefined) return [];
   const throughput = `${throughputToEtcd.median.toFixed(2)} of ${wanted.throughput} × etcd's throughput`;
@@ -80,11 +80,14 @@ function evaluateEtcdGoals(
   ];
 }
 
-export function hasRequiredGoal({ operation, connections }: LoadCombination): boolean {
+export function isBatchingGoalApplicable({
+  operation,
+  connections,
+}: OperationAndConnections): boolean {
   return operation === 'write' && connections === WRITE_BATCHING_GOAL.connections;
 }
 
-function evaluateBareServerGoal(figures: AggregatedMeasurements): BenchmarkGoal[] {
+function evaluateBareServerGoal(figures: AggregatedMeasurements): BenchmarkGoalResult[] {
   const wanted = READ_RATIO_TO_BARE_SERVER_MIN;
   const { throughputToBare, combination } = figures;
   if (throughputToBare === undefined || combination.connections !== WRITE_BATCHING_GOAL.connections)
@@ -94,21 +97,21 @@ function evaluateBareServerGoal(figures: AggregatedMeasurements): BenchmarkGoal[
   return [{ text, isRequired: true, isMet: share >= wanted }];
 }
 
-function evaluateBaselineGoal(figures: AggregatedMeasurements): BenchmarkGoal[] {
+function evaluateBaselineGoal(figures: AggregatedMeasurements): BenchmarkGoalResult[] {
   const ratio = figures.throughputToOther?.median;
   if (ratio === undefined) return [];
   const text = `${ratio.toFixed(2)} of the other Gong's throughput, at least ${BASELINE_THROUGHPUT_RATIO_MIN}`;
   return [{ text, isRequired: true, isMet: ratio >= BASELINE_THROUGHPUT_RATIO_MIN }];
 }
 
-function evaluateBatchingGoal(figures: AggregatedMeasurements): BenchmarkGoal[] {
-  if (!hasRequiredGoal(figures.combination)) return [];
+function evaluateBatchingGoal(figures: AggregatedMeasurements): BenchmarkGoalResult[] {
+  if (!isBatchingGoalApplicable(figures.combination)) return [];
   const { requestsPerSync = 0 } = figures.gong;
   const text = `${requestsPerSync.toFixed(1)} writes per fsync, at least ${WRITE_BATCHING_GOAL.writesPerSync}`;
   return [{ text, isRequired: true, isMet: requestsPerSync >= WRITE_BATCHING_GOAL.writesPerSync }];
 }
 
-function evaluateStaleReadGoal(figures: AggregatedMeasurements): BenchmarkGoal[] {
+function evaluateStaleReadGoal(figures: AggregatedMeasurements): BenchmarkGoalResult[] {
   const { throughputToEtcd, throughputToBare } = figures;
   if (throughputToBare === undefined) return [];
   const ceiling = `${formatPercent(throughputToBare.median, 0)} of the ceiling`;

@@ -6,13 +6,13 @@ import { parseArgs } from 'node:util';
 import { startBareServer } from '../../../experiments/bench/load/ceiling.ts';
 import { startBenchClusters, exitOnSignals, etcdVersion, RESULTS_DIR } from './bring-up.ts';
 import {
-  type LoadCombination,
+  type OperationAndConnections,
   type AggregatedMeasurements,
   aggregateRepetitions,
   isBackgroundLoadLow,
   BACKGROUND_CORES_MAX,
 } from './figures.ts';
-import { evaluateGoals, hasRequiredGoal } from './goals.ts';
+import { evaluateGoals, isBatchingGoalApplicable } from './goals.ts';
 import { measureLoad } from './load.ts';
 import { measureRounds, type ComparedSystems } from './rounds.ts';
 import { ETCD_GATEWAY_NOTE, formatTableRows } from './table.ts';
@@ -75,11 +75,14 @@ const operations = values.operations
       BENCH_OPERATION_KINDS.find((known) => known === text) ??
       exitWithUsage(`--operations takes some of ${BENCH_OPERATION_KINDS.join(', ')}, not ${text}`),
   );
-const chosen: readonly LoadCombination[] = operations.flatMap((operation) =>
+const chosen: readonly OperationAndConnections[] = operations.flatMap((operation) =>
   connections.map((count) => ({ operation, connections: count })),
 );
 /** Combinations with a required goal are measured twice in each round. */
-const combinations: readonly LoadCombination[] = [...chosen, ...chosen.filter(hasRequiredGoal)];
+const combinations: readonly OperationAndConnections[] = [
+  ...chosen,
+  ...chosen.filter(isBatchingGoalApplicable),
+];
 const deadlineMs = performance.now() + 60_000 * parsePositive('minutes', values.minutes);
 const CPU_PROFILES_DIR = path.join(RESULTS_DIR, 'bench-raft-profiles');
 

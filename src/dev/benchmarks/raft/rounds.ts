@@ -1,5 +1,9 @@
 import { defined } from '../../../lib/assert.ts';
-import { type LoadCombination, isBackgroundLoadLow, type BenchmarkRepetition } from './figures.ts';
+import {
+  type OperationAndConnections,
+  isBackgroundLoadLow,
+  type BenchmarkRepetition,
+} from './figures.ts';
 import { type LoadOptions, type Measurement, measureLoad } from './load.ts';
 import type { BenchmarkedStore } from './system.ts';
 
@@ -12,13 +16,16 @@ export interface ComparedSystems {
 
 export interface RoundsOptions {
   /** The combinations of one round, in order. A combination may occur several times. */
-  readonly combinations: readonly LoadCombination[];
+  readonly combinations: readonly OperationAndConnections[];
   readonly repetitions: number;
   readonly leadInMs: number;
   readonly measuredMs: number;
   /** No measurement starts after this value of `performance.now()`. */
   readonly deadlineMs: number;
-  readonly onRepetition: (combination: LoadCombination, repetition: BenchmarkRepetition) => void;
+  readonly onRepetition: (
+    combination: OperationAndConnections,
+    repetition: BenchmarkRepetition,
+  ) => void;
 }
 
 /**
@@ -28,14 +35,14 @@ export interface RoundsOptions {
 export async function measureRounds(
   systems: ComparedSystems,
   options: RoundsOptions,
-): Promise<ReadonlyMap<LoadCombination, readonly BenchmarkRepetition[]>> {
+): Promise<ReadonlyMap<OperationAndConnections, readonly BenchmarkRepetition[]>> {
   const { combinations, repetitions, deadlineMs } = options;
-  const found = new Map<LoadCombination, BenchmarkRepetition[]>(
+  const found = new Map<OperationAndConnections, BenchmarkRepetition[]>(
     combinations.map((combination) => [combination, []]),
   );
-  const listOf = (combination: LoadCombination): BenchmarkRepetition[] =>
+  const listOf = (combination: OperationAndConnections): BenchmarkRepetition[] =>
     defined(found.get(combination), 'the combination is unknown');
-  const repeat = async (combination: LoadCombination, turn: number): Promise<void> => {
+  const repeat = async (combination: OperationAndConnections, turn: number): Promise<void> => {
     const repetition = await measureCombination(systems, combination, turn, options);
     listOf(combination).push(repetition);
     options.onRepetition(combination, repetition);
@@ -59,7 +66,7 @@ export async function measureRounds(
 
 async function measureCombination(
   { gong, etcd, other, bare }: ComparedSystems,
-  combination: LoadCombination,
+  combination: OperationAndConnections,
   turn: number,
   { leadInMs, measuredMs }: RoundsOptions,
 ): Promise<BenchmarkRepetition> {

@@ -22,7 +22,7 @@ export interface BenchmarkedStore {
   readFsyncCount(): Promise<number | undefined>;
 }
 
-export interface ClusterSystem extends BenchmarkedStore, AsyncDisposable {
+export interface BenchmarkedCluster extends BenchmarkedStore, AsyncDisposable {
   readonly nodes: DevCluster;
 }
 
@@ -44,7 +44,7 @@ export interface RaftSystemOptions extends Pick<DevClusterOptions, 'directory' |
   readonly execArgv?: readonly string[] | undefined;
 }
 
-export function startRaftSystem(options: RaftSystemOptions): Promise<ClusterSystem> {
+export function startRaftSystem(options: RaftSystemOptions): Promise<BenchmarkedCluster> {
   const { root, directory, settings, execArgv = [] } = options;
   const raft = makeRaftTarget(root && path.join(root, 'src/raft/node/main.ts'));
   const launch: typeof raft.launch = (request) => {
@@ -58,7 +58,7 @@ export function startRaftSystem(options: RaftSystemOptions): Promise<ClusterSyst
   });
 }
 
-export function startEtcdSystem(directory: string, count = 3): Promise<ClusterSystem> {
+export function startEtcdSystem(directory: string, count = 3): Promise<BenchmarkedCluster> {
   const options = { target: makeEtcdTarget(), directory, count, settings: ETCD_SETTINGS };
   return startSystem('etcd', 'serializable', options);
 }
@@ -67,7 +67,7 @@ async function startSystem(
   name: string,
   staleReadMode: string,
   options: DevClusterOptions,
-): Promise<ClusterSystem> {
+): Promise<BenchmarkedCluster> {
   const nodes = await DevCluster.start(options);
   const { target, cluster } = nodes;
   return {

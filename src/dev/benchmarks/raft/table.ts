@@ -30,20 +30,20 @@ function buildRows(figures: AggregatedMeasurements): string[][] {
     [
       combination.operation,
       String(combination.connections) + mark,
-      ...formatColumns('gong', gong),
+      ...formatMeasurementCells('gong', gong),
       formatMedianAndRange(throughputToEtcd),
       formatMedianAndRange(p99ToEtcd),
     ],
   ];
-  if (etcd !== undefined) rows.push(['', '', ...formatColumns('etcd', etcd)]);
+  if (etcd !== undefined) rows.push(['', '', ...formatMeasurementCells('etcd', etcd)]);
   if (other !== undefined) {
     const ratio = `${formatMedianAndRange(throughputToOther)} of it`;
-    rows.push(['', '', ...formatColumns('other gong', other), ratio]);
+    rows.push(['', '', ...formatMeasurementCells('other gong', other), ratio]);
   }
-  return [...rows, ['', '', ...formatColumns('bare node:http', bare), share]];
+  return [...rows, ['', '', ...formatMeasurementCells('bare node:http', bare), share]];
 }
 
-function formatColumns(name: string, measured: Measurement): string[] {
+function formatMeasurementCells(name: string, measured: Measurement): string[] {
   const { requestsPerSync } = measured;
   return [
     name,

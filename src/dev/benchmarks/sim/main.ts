@@ -2,7 +2,11 @@
 // --json]
 import { parseArgs } from 'node:util';
 import { SECOND } from '../../../lib/duration.ts';
-import { measureSimulationSpeed, measureThreadSpeedup, type SimulationSpeed } from './measure.ts';
+import {
+  measureSimulationSpeed,
+  measureThreadSpeedup,
+  type SimulationSpeedResult,
+} from './measure.ts';
 
 const { values } = parseArgs({
   options: {
@@ -37,7 +41,7 @@ print(
 line(['nodes', 'sim s / CPU s', 'events / CPU s', 'events / sim s', 'ops / sim s', 'ns / event']);
 // This run warms up the JIT compiler.
 await measureSimulationSpeed(5, { seeds: ['warm', 'up'], simTimeNs });
-const rows: SimulationSpeed[] = [];
+const rows: SimulationSpeedResult[] = [];
 for (const nodes of sizes) {
   const row = await measureSimulationSpeed(nodes, { seeds, simTimeNs });
   rows.push(row);

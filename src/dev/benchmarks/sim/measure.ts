@@ -13,7 +13,7 @@ const OPERATIONS_PER_SECOND = 50;
 const CLIENT_COUNT_MIN = 10;
 
 /** The cost of all seeds for one cluster size. */
-export interface SimulationSpeed {
+export interface SimulationSpeedResult {
   readonly nodes: number;
   readonly simulatedSeconds: number;
   readonly cpuSeconds: number;
@@ -54,7 +54,7 @@ function drawFixedRateScenario(seed: string, nodes: number, simTimeNs: number): 
 export async function measureSimulationSpeed(
   nodes: number,
   { seeds, simTimeNs }: { readonly seeds: readonly string[]; readonly simTimeNs: number },
-): Promise<SimulationSpeed> {
+): Promise<SimulationSpeedResult> {
   let simulatedNs = 0;
   let events = 0;
   let operations = 0;

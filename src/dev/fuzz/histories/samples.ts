@@ -8,7 +8,7 @@ import { mulberry32 } from '../../../../checker/testing/generate.ts';
 import { simulateEvents } from '../../../../checker/testing/simulate.ts';
 
 /** A history file in one of the supported formats. */
-export interface Sample {
+export interface SampleHistoryFile {
   readonly format: FormatName;
   readonly text: string;
   /** True when each event has a line of its own. */
@@ -18,7 +18,7 @@ export interface Sample {
 const SAMPLE_MODEL_NAMES = ['register', 'cas-register', 'kv', 'queue', 'set', 'mutex', 'txn-kv'];
 
 /** Generates one small history of each model, in every format. */
-export function generateSamples(seed: number): readonly Sample[] {
+export function generateSamples(seed: number): readonly SampleHistoryFile[] {
   return [
     { format: 'etcd', text: generateEtcdHistory(), hasLines: false },
     ...generateModelSamples(seed),
@@ -49,7 +49,7 @@ function generateEtcdHistory(): string {
   return operations.map((each) => `${JSON.stringify(each, undefined, 2)}\n`).join('');
 }
 
-function generateModelSamples(seed: number): readonly Sample[] {
+function generateModelSamples(seed: number): readonly SampleHistoryFile[] {
   return SAMPLE_MODEL_NAMES.flatMap((model, i) => {
     const options = { seed: seed + i, model, operations: 12, processes: 3, crashRate: 0.1 };
     const events = simulateEvents(options);
@@ -88,14 +88,14 @@ function formatIntervalTable(events: readonly HistoryEvent[]): string {
   return `process,type,f,input,output,start,end\n${rows.join('\n')}\n`;
 }
 
-type Mutation = (bytes: Uint8Array, random: () => number) => Uint8Array;
+type ByteMutator = (bytes: Uint8Array, random: () => number) => Uint8Array;
 
 const SYNTAX_TOKENS_TO_INSERT =
   '{ } [ ] ( ) " \\ : ; , # #_ ## nil null true :ok :invoke "type":"ok" NaN - 1e999'
     .split(' ')
     .concat(['\n', '\r\n', '\t', '\u0000', '\uFEFF']);
 
-const MUTATIONS: readonly Mutation[] = [
+const MUTATIONS: readonly ByteMutator[] = [
   (bytes, random) => {
     const flipped = new Uint8Array(bytes);
     const at = randomOffset(bytes, random);

@@ -30,9 +30,9 @@ export function checkFuzzedHistory(bytes: Uint8Array, hasLines: boolean): FuzzOu
   const reader = openColumns(format, {});
   const middle = bytes.length >>> 1;
   const error = reader.push(bytes.subarray(0, middle)) ?? reader.push(bytes.subarray(middle));
-  if (error !== undefined) return checkErrorMessage(error.message);
+  if (error !== undefined) return assertCleanErrorMessage(error.message);
   const result = reader.finish();
-  if (!result.ok) return checkErrorMessage(result.error.message);
+  if (!result.ok) return assertCleanErrorMessage(result.error.message);
   const { columns, events, torn, remarks } = result.history;
   if (hasLines && remarks.length === 0) {
     const lines = new TextDecoder().decode(bytes).split('\n');
@@ -52,7 +52,7 @@ export function checkFuzzedHistory(bytes: Uint8Array, hasLines: boolean): FuzzOu
   return 'judged';
 }
 
-function checkErrorMessage(message: string): FuzzOutcome {
+function assertCleanErrorMessage(message: string): FuzzOutcome {
   if (message === '' || message.includes('\n    at '))
     throw new Error(`the error message is empty or has a stack: ${message}`);
   return 'refused';

@@ -13,13 +13,13 @@ import {
 } from '../../../raft/core/types.ts';
 import type { PeerMessage } from '../../../raft/driver/peer-message.ts';
 import { READ_CONSISTENCY_LEVELS, type Request } from '../../../raft/driver/requests.ts';
-import { SnapshotWriter } from '../../../raft/driver/snapshot-format.ts';
+import { SnapshotEncoder } from '../../../raft/driver/snapshot-format.ts';
 import { StateMachine } from '../../../raft/kv/state-machine.ts';
 import { encodeStamped } from '../../../raft/kv/stamped-command.ts';
 import { concatBytes } from './mutation.ts';
 
 /** The log state of the node that receives a forged message. */
-export interface ReceiverState {
+export interface ReceiverLogState {
   readonly term: number;
   readonly firstIndex: number;
   readonly lastIndex: number;
@@ -27,7 +27,7 @@ export interface ReceiverState {
 }
 
 /** Generates a number close to one of the node's log state, or an extreme one. */
-type NumberNearLogState = (known: ReceiverState) => number;
+type LogStateNumberPicker = (known: ReceiverLogState) => number;
 
 const offset = fc.oneof(
   { weight: 4, arbitrary: fc.integer({ min: -2, max: 2 }) },
@@ -37,11 +37,11 @@ const far = fc.constantFrom(0, 1, 2 ** 31, 2 ** 32, 2 ** 52, Number.MAX_SAFE_INT
 const clamp = (value: number): number => Math.min(Math.max(0, value), Number.MAX_SAFE_INTEGER);
 
 function arbitraryNumberNear(
-  ...fields: readonly (keyof ReceiverState)[]
-): fc.Arbitrary<NumberNearLogState> {
+  ...fields: readonly (keyof ReceiverLogState)[]
+): fc.Arbitrary<LogStateNumberPicker> {
   const nearby = fc.tuple(fc.constantFrom(...fields), offset).map(
     ([field, by]) =>
-      (known: ReceiverState) =>
+      (known: ReceiverLogState) =>
         clamp(known[field] + by),
   );
   const extreme = far.map((value) => () => value);
@@ -108,23 +108,23 @@ function draftsToLogEntries(drafts: readonly EntryDraft[], prev: LogPosition): E
   });
 }
 
-type ForgedMessage = (known: ReceiverState) => PeerMessage;
+type ForgedMessageFactory = (known: ReceiverLogState) => PeerMessage;
 
 const position = fc
   .tuple(nearIndex, nearTerm)
-  .map(([index, at]) => (known: ReceiverState): LogPosition => ({
+  .map(([index, at]) => (known: ReceiverLogState): LogPosition => ({
     index: logIndex(index(known)),
     term: term(at(known)),
   }));
 
 function forgeRaftMessage(
-  at: NumberNearLogState,
-  make: (known: ReceiverState, at: Term) => Message,
-): ForgedMessage {
+  at: LogStateNumberPicker,
+  make: (known: ReceiverLogState, at: Term) => Message,
+): ForgedMessageFactory {
   return (known) => ({ type: 'raft', message: make(known, term(at(known))) });
 }
 
-const index = nearIndex.map((at) => (known: ReceiverState) => logIndex(at(known)));
+const index = nearIndex.map((at) => (known: ReceiverLogState) => logIndex(at(known)));
 
 const appendEntries = fc
   .tuple(nearTerm, position, index, nearTerm, fc.array(entryDraft, { maxLength: 6 }))
@@ -210,7 +210,7 @@ const EMPTY_STATE_SNAPSHOT = defined(
 );
 
 /** Generates a snapshot of a state that never existed: all of it, or only its second half. */
-const wholeSnapshots: fc.Arbitrary<ForgedMessage> = fc
+const wholeSnapshots: fc.Arbitrary<ForgedMessageFactory> = fc
   .tuple(
     nearTerm,
     position,
@@ -224,9 +224,9 @@ const wholeSnapshots: fc.Arbitrary<ForgedMessage> = fc
   .map(([at, positionOf, members, rows, isWhole]) =>
     forgeRaftMessage(at, (known, own) => {
       const last = positionOf(known);
-      const writer = new SnapshotWriter();
+      const writer = new SnapshotEncoder();
       const chunks = [writer.encodeHeader({ clusterId: 'test', last, configuration: members })];
-      for (const row of rows) chunks.push(writer.encodeStatePrefix(row), row);
+      for (const row of rows) chunks.push(writer.encodeStateRecordHeader(row), row);
       chunks.push(writer.encodeEnd());
       const bytes = concatBytes(...chunks);
       const offset = isWhole ? 0 : Math.floor(bytes.length / 2);
@@ -263,24 +263,26 @@ const request: fc.Arbitrary<Request> = fc.oneof(
   }),
 );
 
-const requests: fc.Arbitrary<ForgedMessage> = fc.oneof(
-  fc
-    .tuple(far, request)
-    .map(([id, forwarded]): ForgedMessage => () => ({ type: 'forward', id, request: forwarded })),
-  fc.tuple(far, small).map(([id, kind]): ForgedMessage => () => ({
+const requests: fc.Arbitrary<ForgedMessageFactory> = fc.oneof(
+  fc.tuple(far, request).map(([id, forwarded]): ForgedMessageFactory => () => ({
+    type: 'forward',
+    id,
+    request: forwarded,
+  })),
+  fc.tuple(far, small).map(([id, kind]): ForgedMessageFactory => () => ({
     type: 'answer',
     id,
     answer: kind === 0 ? { type: 'unknown', error: 'so' } : { type: 'refused', error: 'so' },
   })),
 );
 
-const memberships: fc.Arbitrary<ForgedMessage> = fc.oneof(
-  fc.tuple(far, configuration).map(([id, { voters }]): ForgedMessage => () => ({
+const memberships: fc.Arbitrary<ForgedMessageFactory> = fc.oneof(
+  fc.tuple(far, configuration).map(([id, { voters }]): ForgedMessageFactory => () => ({
     type: 'forward-change',
     id,
     change: { voters, addresses: new Map([[nodeId('n9'), 'nowhere:1']]) },
   })),
-  fc.tuple(far, small).map(([id, kind]): ForgedMessage => (known) => ({
+  fc.tuple(far, small).map(([id, kind]): ForgedMessageFactory => (known) => ({
     type: 'change-answer',
     id,
     answer: kind === 0 ? { type: 'ok', index: known.lastIndex } : { type: 'unknown', error: 'so' },
@@ -288,7 +290,7 @@ const memberships: fc.Arbitrary<ForgedMessage> = fc.oneof(
 );
 
 /** Generates Byzantine peer messages. Each can be encoded, and most are plausible. */
-export const forgedMessage: fc.Arbitrary<ForgedMessage> = fc.oneof(
+export const forgedMessage: fc.Arbitrary<ForgedMessageFactory> = fc.oneof(
   { weight: 4, arbitrary: appendEntries },
   { weight: 2, arbitrary: responses },
   { weight: 2, arbitrary: peerRequests },

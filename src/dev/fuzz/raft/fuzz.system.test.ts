@@ -5,15 +5,15 @@ import { Wal } from '../../../raft/driver/wal.ts';
 import { sendOnNewConnection } from './connection.ts';
 import { fuzzHttp } from './http-target.ts';
 import { fuzzLiars } from './liars-target.ts';
-import { LiveCluster } from './live-cluster.ts';
+import { FuzzedProcessCluster } from './live-cluster.ts';
 import { mutate } from './mutation.ts';
 import { fuzzPeers } from './peers-target.ts';
 import { fuzzSnapshots } from './snapshots-target.ts';
-import type { FuzzTarget } from './target.ts';
+import type { FuzzerFunction } from './target.ts';
 import { fuzzWal } from './wal-target.ts';
 
 // These are the short forms of `npm run fuzz`. A failure prints the seed that reproduces it.
-test.each<[string, FuzzTarget, number, RegExp]>([
+test.each<[string, FuzzerFunction, number, RegExp]>([
   ['a damaged WAL', fuzzWal, 3000, /refused to start/],
   ['damaged snapshots', fuzzSnapshots, 500, /the damage reported/],
   ['Byzantine peer messages', fuzzLiars, 3000, /^rejected: /m],
@@ -26,7 +26,7 @@ test.each<[string, FuzzTarget, number, RegExp]>([
 });
 
 test("the fuzzer's health check detects a node that has exited", async () => {
-  await using cluster = await LiveCluster.start({ hasToken: false });
+  await using cluster = await FuzzedProcessCluster.start({ hasToken: false });
   const { clientPort, child } = cluster.node(0);
   await cluster.checkHealth();
   const bytes = new TextEncoder().encode('GET /healthz HTTP/1.1\r\nhost: x\r\n\r\n');

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { sendOnNewConnection } from './connection.ts';
-import { LiveCluster } from './live-cluster.ts';
+import { FuzzedProcessCluster } from './live-cluster.ts';
 import { concatBytes, mutate, mutations } from './mutation.ts';
-import type { FuzzTarget } from './target.ts';
+import type { FuzzerFunction } from './target.ts';
 
 const CONCURRENT_CONNECTIONS = 64;
 /** The fuzzer closes a connection on which the node waits for a body that never arrives. */
@@ -189,18 +189,20 @@ const stream = fc.record({
  * Sends pipelined, malformed requests to all nodes. Each must get a response other than 500, or its
  * connection must close.
  */
-export const fuzzHttp: FuzzTarget = async (options) => {
-  await using cluster = await LiveCluster.start({ hasToken: false });
+export const fuzzHttp: FuzzerFunction = async (options) => {
+  await using cluster = await FuzzedProcessCluster.start({ hasToken: false });
   const load = { stream, connections: CONCURRENT_CONNECTIONS, batchesPerHealthCheck: 25 };
   return await cluster.fuzz(options, load, async ({ to, requests, damage }) => {
     const { bytes } = mutate(concatBytes(...requests), damage);
     const { clientPort } = cluster.node(to);
-    return classifyResponses(await sendOnNewConnection(clientPort, bytes, IDLE_CLOSE_TIMEOUT_MS));
+    return extractResponseStatuses(
+      await sendOnNewConnection(clientPort, bytes, IDLE_CLOSE_TIMEOUT_MS),
+    );
   });
 };
 
 /** Lists the status of each response, and throws on a 500. */
-function classifyResponses(answer: string): readonly string[] {
+function extractResponseStatuses(answer: string): readonly string[] {
   const statuses = [...answer.matchAll(/^HTTP\/1\.1 (\d{3}) /gm)].map(([, status]) => status ?? '');
   assert.ok(!statuses.includes('500'), `the node failed: ${answer.slice(0, 2000)}`);
   return statuses.length === 0

@@ -5,11 +5,11 @@ import { DecodeError } from '../../../lib/bytes.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
 import { nodeId, type NodeId } from '../../../raft/core/types.ts';
 import { encodePeerMessage } from '../../../raft/driver/peer-message.ts';
-import { TestDrivers } from '../../../raft/driver/testing/drivers.ts';
+import { TestDriverCluster } from '../../../raft/driver/testing/drivers.ts';
 import { WalDamage } from '../../../raft/driver/wal.ts';
-import { type ReceiverState, forgedMessage } from './forged-messages.ts';
+import { type ReceiverLogState, forgedMessage } from './forged-messages.ts';
 import { mutate, mutations } from './mutation.ts';
-import { type FuzzTarget, type GeneratedBy, OutcomeTally } from './target.ts';
+import { type FuzzerFunction, type ArbitraryValueType, OutcomeTally } from './target.ts';
 
 const FORGED_MESSAGES_PER_CLUSTER_MAX = 60;
 const NODE_IDS = ['n1', 'n2', 'n3'].map(nodeId);
@@ -35,7 +35,7 @@ const input = fc.record({
  * Sends arbitrary decodable messages from authenticated peers to a working cluster. Raft guarantees
  * nothing under Byzantine faults (§5), but a node must not crash, and must restart from its disk.
  */
-export const fuzzLiars: FuzzTarget = async ({ inputs, seed, path = '' }) => {
+export const fuzzLiars: FuzzerFunction = async ({ inputs, seed, path = '' }) => {
   const tally = new OutcomeTally();
   await fc.assert(
     fc.asyncProperty(input, async ({ lies, writes }) => {
@@ -54,8 +54,8 @@ export const fuzzLiars: FuzzTarget = async ({ inputs, seed, path = '' }) => {
 };
 
 async function sendForgedMessages(
-  drivers: TestDrivers,
-  lies: readonly GeneratedBy<typeof delivery>[],
+  drivers: TestDriverCluster,
+  lies: readonly ArbitraryValueType<typeof delivery>[],
   { sent, tally }: { readonly sent: string[]; readonly tally: OutcomeTally },
 ): Promise<void> {
   const stillUp = (): void => {
@@ -79,8 +79,8 @@ async function sendForgedMessages(
   for (const id of NODE_IDS) await restartNode(drivers, id);
 }
 
-async function startTestCluster(writes: number, tally: OutcomeTally): Promise<TestDrivers> {
-  const drivers = new TestDrivers(3, 'always', {
+async function startTestCluster(writes: number, tally: OutcomeTally): Promise<TestDriverCluster> {
+  const drivers = new TestDriverCluster(3, 'always', {
     snapshots: { threshold: 4, trailing: 2, sliceBytes: 64, chunkBytes: 64, windowBytes: 128 },
     observer: () => ({ onSnapshotEvent: ({ type }) => tally.add(`snapshots ${type}`) }),
     driver: {
@@ -101,7 +101,7 @@ async function startTestCluster(writes: number, tally: OutcomeTally): Promise<Te
   return drivers;
 }
 
-function readLogState(drivers: TestDrivers, id: NodeId): ReceiverState {
+function readLogState(drivers: TestDriverCluster, id: NodeId): ReceiverLogState {
   const { term, commitIndex, log } = drivers.driver(id).status();
   return { term, commitIndex, ...log };
 }
@@ -117,7 +117,7 @@ function tryReceiveMessage(receive: () => void): string {
   }
 }
 
-async function restartNode(drivers: TestDrivers, id: NodeId): Promise<void> {
+async function restartNode(drivers: TestDriverCluster, id: NodeId): Promise<void> {
   drivers.crash(id);
   try {
     await drivers.start(id);

@@ -18,7 +18,7 @@ const PAUSE_BETWEEN_WRITES_MS = 20;
  * Three node processes with a client that writes continuously. Whatever the fuzzer sends, the nodes
  * must keep running and lose no acknowledged write.
  */
-export class LiveCluster implements AsyncDisposable {
+export class FuzzedProcessCluster implements AsyncDisposable {
   readonly #processes: NodeProcesses;
   readonly token: string | undefined;
   readonly #acknowledged = new Map<string, string>();
@@ -32,14 +32,14 @@ export class LiveCluster implements AsyncDisposable {
     this.#writer = this.#writeContinuously();
   }
 
-  static async start(options: { readonly hasToken: boolean }): Promise<LiveCluster> {
+  static async start(options: { readonly hasToken: boolean }): Promise<FuzzedProcessCluster> {
     const directory = fs.mkdtempSync('/tmp/gong-fuzz-');
     const file = path.join(directory, 'token');
     fs.writeFileSync(file, CLUSTER_AUTH_TOKEN);
     const more = options.hasToken ? [`--token-file=${file}`] : [];
     try {
       const processes = await NodeProcesses.start(NODE_IDS, () => more);
-      return new LiveCluster(processes, options.hasToken ? CLUSTER_AUTH_TOKEN : undefined);
+      return new FuzzedProcessCluster(processes, options.hasToken ? CLUSTER_AUTH_TOKEN : undefined);
     } finally {
       fs.rmSync(directory, { recursive: true });
     }

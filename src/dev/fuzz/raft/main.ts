@@ -1,13 +1,13 @@
 // Fuzzes the inputs of the reference node: npm run fuzz -- --inputs 100000
 import { parseArgs } from 'node:util';
 import { fuzzSnapshots } from './snapshots-target.ts';
-import type { FuzzTarget } from './target.ts';
+import type { FuzzerFunction } from './target.ts';
 import { fuzzPeers } from './peers-target.ts';
 import { fuzzHttp } from './http-target.ts';
 import { fuzzLiars } from './liars-target.ts';
 import { fuzzWal } from './wal-target.ts';
 
-const FUZZ_TARGETS: Readonly<Record<string, FuzzTarget>> = {
+const FUZZ_TARGETS: Readonly<Record<string, FuzzerFunction>> = {
   peers: fuzzPeers,
   liars: fuzzLiars,
   http: fuzzHttp,

@@ -5,10 +5,10 @@ import { decodePeerMessage, encodePeerMessage } from '../../../raft/driver/peer-
 import { checkPeerMessage } from '../../../raft/driver/peer-check.ts';
 import { encodeFrame, encodeHandshake, FrameReader } from '../../../raft/node/frames.ts';
 import { sendOnNewConnection } from './connection.ts';
-import { LiveCluster } from './live-cluster.ts';
+import { FuzzedProcessCluster } from './live-cluster.ts';
 import { forgedMessage } from './forged-messages.ts';
 import { concatBytes, mutate, type Mutation, mutations } from './mutation.ts';
-import type { FuzzTarget, GeneratedBy } from './target.ts';
+import type { FuzzerFunction, ArbitraryValueType } from './target.ts';
 
 /** A node accepts more connections than this from one peer, so the real peers are not displaced. */
 const CONCURRENT_CONNECTIONS = 3;
@@ -56,8 +56,8 @@ const stream = fc.record({
  * Sends raw bytes, damaged frames, undecodable messages and bad handshakes to the peer ports.
  * `fuzzLiars` covers decodable messages.
  */
-export const fuzzPeers: FuzzTarget = async (options) => {
-  await using cluster = await LiveCluster.start({ hasToken: true });
+export const fuzzPeers: FuzzerFunction = async (options) => {
+  await using cluster = await FuzzedProcessCluster.start({ hasToken: true });
   const load = { stream, connections: CONCURRENT_CONNECTIONS, batchesPerHealthCheck: 200 };
   return await cluster.fuzz(options, load, async (one) => {
     const { bytes, what } = encodePeerStream(one, cluster.token ?? '');
@@ -67,7 +67,7 @@ export const fuzzPeers: FuzzTarget = async (options) => {
 };
 
 function encodePeerStream(
-  { to, from, handshake, hasHandshake, chunks }: GeneratedBy<typeof stream>,
+  { to, from, handshake, hasHandshake, chunks }: ArbitraryValueType<typeof stream>,
   token: string,
 ): { readonly bytes: Uint8Array; readonly what: string } {
   const ids = ['n1', 'n2', 'n3'];
@@ -92,7 +92,10 @@ function encodePeerStream(
   return { bytes: concatBytes(...parts), what };
 }
 
-function encodeStreamChunk(one: GeneratedBy<typeof chunk>, handshake: Uint8Array): Uint8Array {
+function encodeStreamChunk(
+  one: ArbitraryValueType<typeof chunk>,
+  handshake: Uint8Array,
+): Uint8Array {
   switch (one.type) {
     case 'frame':
       return encodeFrame('message', mutate(one.payload, one.mutations).bytes);

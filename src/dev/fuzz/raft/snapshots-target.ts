@@ -5,7 +5,7 @@ import { assertNever, defined } from '../../../lib/assert.ts';
 import { logIndex, nodeId, term } from '../../../raft/core/types.ts';
 import { parseSnapshotName, snapshotName } from '../../../raft/driver/snapshot-format.ts';
 import { MemoryDisk } from '../../../raft/driver/testing/memory-disk.ts';
-import { TestDrivers } from '../../../raft/driver/testing/drivers.ts';
+import { TestDriverCluster } from '../../../raft/driver/testing/drivers.ts';
 import { WalDamage } from '../../../raft/driver/wal.ts';
 import { mutate, mutations } from './mutation.ts';
 import {
@@ -13,12 +13,12 @@ import {
   encodeSnapshotRecords,
   type SnapshotRecord,
 } from './snapshot-chunks.ts';
-import { type FuzzTarget, type GeneratedBy, OutcomeTally } from './target.ts';
+import { type FuzzerFunction, type ArbitraryValueType, OutcomeTally } from './target.ts';
 
 const FUZZED_NODE_ID = nodeId('n1');
 const KEY_COUNT = 10;
 /** For each data directory: the number of writes, and the entries retained before a snapshot. */
-const DATA_DIRECTORY_SPECS = [
+const WRITE_AND_RETENTION_COUNTS = [
   { writes: 25, trailing: 7 },
   { writes: 41, trailing: 1000 },
   { writes: 60, trailing: 25 },
@@ -41,24 +41,26 @@ const damage = fc.oneof(
   fc.record({ type: fc.constant('garbage'), delta, bytes: fc.uint8Array({ maxLength: 300 }) }),
 );
 
-type SnapshotDamage = GeneratedBy<typeof damage>;
+type SnapshotDamage = ArbitraryValueType<typeof damage>;
 
 const input = fc.record({
-  node: fc.nat({ max: DATA_DIRECTORY_SPECS.length - 1 }),
+  node: fc.nat({ max: WRITE_AND_RETENTION_COUNTS.length - 1 }),
   damage: fc.array(damage, { minLength: 1, maxLength: 3 }),
 });
 
 /** The files of a stopped node, and the writes that it had acknowledged. */
-interface DataDirectory {
+interface NodeFilesAndAckedWrites {
   readonly files: ReadonlyMap<string, Uint8Array>;
   readonly values: ReadonlyMap<string, string>;
 }
 
 /** Damages the snapshots of a node that acknowledged writes, and starts it again. */
-export const fuzzSnapshots: FuzzTarget = async ({ inputs, seed, path = '' }) => {
+export const fuzzSnapshots: FuzzerFunction = async ({ inputs, seed, path = '' }) => {
   const tally = new OutcomeTally();
   const stored = await Promise.all(
-    DATA_DIRECTORY_SPECS.map(({ writes, trailing }) => populateDataDirectory(writes, trailing)),
+    WRITE_AND_RETENTION_COUNTS.map(({ writes, trailing }) =>
+      populateDataDirectory(writes, trailing),
+    ),
   );
   await fc.assert(
     fc.asyncProperty(input, async ({ node, damage: list }) => {
@@ -71,8 +73,8 @@ export const fuzzSnapshots: FuzzTarget = async ({ inputs, seed, path = '' }) => 
 };
 
 /** @param damages - collects the corrupt snapshots that a node reports at startup */
-function createTestDrivers(trailing: number, damages: string[] = []): TestDrivers {
-  return new TestDrivers(1, 'always', {
+function createTestDrivers(trailing: number, damages: string[] = []): TestDriverCluster {
+  return new TestDriverCluster(1, 'always', {
     snapshots: { threshold: 20, trailing, sliceBytes: 64 },
     segmentBytesMax: 600,
     observer: () => ({
@@ -83,7 +85,10 @@ function createTestDrivers(trailing: number, damages: string[] = []): TestDriver
   });
 }
 
-async function populateDataDirectory(writes: number, trailing: number): Promise<DataDirectory> {
+async function populateDataDirectory(
+  writes: number,
+  trailing: number,
+): Promise<NodeFilesAndAckedWrites> {
   const nodes = createTestDrivers(trailing);
   await nodes.startAll();
   await nodes.runUntilElected();
@@ -191,7 +196,7 @@ function snapshotFileNameAt(index: number, at = 1): string {
 
 /** Restarts the node on the damaged files, checks its data, and returns the kind of outcome. */
 async function restartAndVerifyNode(
-  { files, values }: DataDirectory,
+  { files, values }: NodeFilesAndAckedWrites,
   harmed: DamagedFiles,
 ): Promise<string> {
   const damages: string[] = [];

@@ -1,6 +1,6 @@
 import type fc from 'fast-check';
 
-export type GeneratedBy<A> = A extends fc.Arbitrary<infer T> ? T : never;
+export type ArbitraryValueType<A> = A extends fc.Arbitrary<infer T> ? T : never;
 
 export interface FuzzOptions {
   readonly inputs: number;
@@ -16,7 +16,7 @@ export interface FuzzReport {
 }
 
 /** Fuzzes one input of the node, and throws with the smallest failing case and its seed. */
-export type FuzzTarget = (options: FuzzOptions) => Promise<FuzzReport>;
+export type FuzzerFunction = (options: FuzzOptions) => Promise<FuzzReport>;
 
 export class OutcomeTally {
   readonly counts: Record<string, number> = {};

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { defined } from '../../../lib/assert.ts';
 import type { RestoredState } from '../../../raft/core/core.ts';
 import { type Entry, logIndex, nodeId, term } from '../../../raft/core/types.ts';
-import { TestDrivers } from '../../../raft/driver/testing/drivers.ts';
+import { TestDriverCluster } from '../../../raft/driver/testing/drivers.ts';
 import { MemoryDisk } from '../../../raft/driver/testing/memory-disk.ts';
 import { Wal, WalDamage, type WalRecords } from '../../../raft/driver/wal.ts';
 import {
@@ -14,7 +14,7 @@ import {
 } from '../../../raft/driver/wal-segments.ts';
 import { encodeStamped } from '../../../raft/kv/stamped-command.ts';
 import { concatBytes, mutate, mutations } from './mutation.ts';
-import { type FuzzTarget, type GeneratedBy, OutcomeTally } from './target.ts';
+import { type FuzzerFunction, type ArbitraryValueType, OutcomeTally } from './target.ts';
 
 const FUZZED_NODE_ID = nodeId('n1');
 
@@ -42,8 +42,8 @@ const damage = fc.oneof(
   fc.record({ type: fc.constant('garbage'), bytes: fc.uint8Array({ maxLength: 200 }) }),
 );
 
-type WalWriteStep = GeneratedBy<typeof step>;
-type WalDamageSpec = GeneratedBy<typeof damage>;
+type WalWriteStep = ArbitraryValueType<typeof step>;
+type WalDamageSpec = ArbitraryValueType<typeof damage>;
 
 const input = fc.record({
   steps: fc.array(step, { minLength: 1, maxLength: 12 }),
@@ -52,7 +52,7 @@ const input = fc.record({
 });
 
 /** Damages the directory of a node that acknowledged writes, and starts it again. */
-export const fuzzWal: FuzzTarget = async ({ inputs, seed, path = '' }) => {
+export const fuzzWal: FuzzerFunction = async ({ inputs, seed, path = '' }) => {
   const tally = new OutcomeTally();
   await fc.assert(
     fc.asyncProperty(input, async ({ steps, segmentBytesMax, damage: list }) => {
@@ -209,7 +209,7 @@ async function restartAndVerifyNode(
   { disk, touched, isForged }: DamagedDisk,
 ): Promise<string> {
   const restoredStates: RestoredState[] = [];
-  const drivers = new TestDrivers(1, 'always', {
+  const drivers = new TestDriverCluster(1, 'always', {
     observer: () => ({ onRestored: (restored) => void restoredStates.push(restored) }),
   });
   drivers.disks.set(FUZZED_NODE_ID, disk);

@@ -3,27 +3,31 @@ import type { Client, Completion, Invocation } from '../../../contracts/client.t
 import type { Clock } from '../../../contracts/clock.ts';
 import { nodeId } from '../../../contracts/names.ts';
 import type { OperationSource } from '../../../contracts/workload.ts';
-import { interpret } from '../../../harness/interpreter/interpreter.ts';
-import { closedLoop, openLoop, type OperationPacer } from '../../../harness/interpreter/pace.ts';
+import { runGeneratorOnClients } from '../../../harness/interpreter/interpreter.ts';
+import {
+  createClosedLoopPacer,
+  createOpenLoopPacer,
+  type OperationPacer,
+} from '../../../harness/interpreter/pace.ts';
 import type { OperationRecorder, StartedOperation } from '../../../harness/interpreter/ports.ts';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { type LoadTiming, runMeasuredInterval } from './load-timing.ts';
 import type { OperationCounter } from '../../../analysis/statistics/operation-counts.ts';
-import { OperationLedger, type LoadResult, OPERATION_TIMEOUT_NS } from './ledger.ts';
+import { LoadOutcomeRecorder, type LoadResult, OPERATION_TIMEOUT_NS } from './ledger.ts';
 
 /** Keeps a closed loop from flooding a store that rejects requests. An open loop has its rate. */
 const PAUSE_AFTER_FAIL_NS = 20 * MILLISECOND;
 /** A placeholder node id. The clients connect to one fixed URL. */
 const PLACEHOLDER_NODE_ID = nodeId('n1');
 
-interface ClientPool {
+interface ClientPoolOptions {
   readonly clock: Clock;
   readonly connect: () => Client;
   /** The number of clients, each with at most one operation in flight. */
   readonly connections: number;
 }
 
-export interface ClientLoadOptions extends ClientPool, LoadTiming {
+export interface ClientLoadOptions extends ClientPoolOptions, LoadTiming {
   readonly draw: () => Invocation;
   /** The rate of an open loop (latency counts from the due time); undefined for a closed one. */
   readonly ratePerSecond: number | undefined;
@@ -35,13 +39,13 @@ export interface ClientLoadOptions extends ClientPool, LoadTiming {
  */
 export async function generateClientLoad(options: ClientLoadOptions): Promise<LoadResult> {
   const { clock, draw, ratePerSecond, timeoutNs = OPERATION_TIMEOUT_NS } = options;
-  const ledger = new OperationLedger(timeoutNs);
+  const ledger = new LoadOutcomeRecorder(timeoutNs);
   const schedule =
     ratePerSecond === undefined ? undefined : new OpenLoopSchedule(options, ratePerSecond);
   const stop = new AbortController();
   const clients = runClientPool(options, {
     source: { next: () => ({ type: 'invoke', invocation: draw() }) },
-    pace: schedule?.pace ?? closedLoop(),
+    pace: schedule?.pace ?? createClosedLoopPacer(),
     pauseAfterFailNs: schedule === undefined ? PAUSE_AFTER_FAIL_NS : 0,
     timeoutNs,
     signal: stop.signal,
@@ -83,7 +87,7 @@ export async function generateClientLoad(options: ClientLoadOptions): Promise<Lo
 
 /** Performs each invocation once, and counts its outcome in `tally`. */
 export async function performInvocations(
-  options: ClientPool & { readonly signal: AbortSignal; readonly tally: OperationCounter },
+  options: ClientPoolOptions & { readonly signal: AbortSignal; readonly tally: OperationCounter },
   invocations: readonly Invocation[],
 ): Promise<void> {
   const { clock, signal, tally } = options;
@@ -95,7 +99,7 @@ export async function performInvocations(
         return invocation === undefined ? { type: 'done' } : { type: 'invoke', invocation };
       },
     },
-    pace: closedLoop(),
+    pace: createClosedLoopPacer(),
     pauseAfterFailNs: PAUSE_AFTER_FAIL_NS,
     timeoutNs: OPERATION_TIMEOUT_NS,
     signal,
@@ -107,7 +111,7 @@ export async function performInvocations(
 }
 
 async function runClientPool(
-  { clock, connect, connections }: ClientPool,
+  { clock, connect, connections }: ClientPoolOptions,
   what: {
     readonly source: OperationSource;
     readonly pace: OperationPacer;
@@ -128,7 +132,7 @@ async function runClientPool(
     },
     complete: what.onCompleted,
   };
-  await interpret({
+  await runGeneratorOnClients({
     clock,
     recorder,
     generator,
@@ -153,11 +157,11 @@ class OpenLoopSchedule {
   readonly #drained = new AbortController();
   #endNs = Infinity;
 
-  constructor({ clock, connections }: ClientPool, ratePerSecond: number) {
+  constructor({ clock, connections }: ClientPoolOptions, ratePerSecond: number) {
     this.#clock = clock;
     this.#ratePerSecond = ratePerSecond;
     this.#beganNs = clock.now();
-    const endless = openLoop(clock, ratePerSecond);
+    const endless = createOpenLoopPacer(clock, ratePerSecond);
     let isWatching = false;
     let idleClients = 0;
     this.pace = {

@@ -3,7 +3,7 @@ import autocannon from 'autocannon';
 import type { HttpRequest } from '../../../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { type LoadTiming, runMeasuredInterval } from './load-timing.ts';
-import { type LoadResult, OperationLedger, OPERATION_TIMEOUT_NS } from './ledger.ts';
+import { type LoadResult, LoadOutcomeRecorder, OPERATION_TIMEOUT_NS } from './ledger.ts';
 
 /** The members of `lib/httpClient.js` that Gong relies on. `package.json` pins autocannon's version. */
 interface AutocannonInternals extends EventEmitter {
@@ -33,7 +33,7 @@ const AUTOCANNON_DURATION_MARGIN_S = 24 * 3600;
 export async function generateHttpLoad(options: HttpLoadOptions): Promise<LoadResult> {
   const { url, connections, requestsOf, leadInMs, measuredMs } = options;
   const { timeoutNs = OPERATION_TIMEOUT_NS } = options;
-  const ledger = new OperationLedger(timeoutNs);
+  const ledger = new LoadOutcomeRecorder(timeoutNs);
   let opened = 0;
   const done = Promise.withResolvers<autocannon.Result>();
   // A rejection is handled below, where the promise is awaited.
@@ -76,7 +76,7 @@ function toAutocannonRequest({ headers, ...request }: HttpRequest): autocannon.R
  * closes a connection, it reports nothing, keeps the lost request in its queue, and times every later
  * response from an earlier request. It also ignores `Connection: close`.
  */
-function trackClientRequests(client: autocannon.Client, ledger: OperationLedger): void {
+function trackClientRequests(client: autocannon.Client, ledger: LoadOutcomeRecorder): void {
   const internals = client as unknown as AutocannonInternals;
   const connect = internals._connect.bind(client);
   const send = internals._doRequest.bind(client);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { KneeSearch } from './knee.ts';
-import { makeMeasurement, withErrors } from './testing/figures.ts';
+import { makeMeasurement, makeCountsWithErrors } from './testing/figures.ts';
 
 const BOUND = { text: 'p99 < 20ms', quantile: 'p99', limitNs: 20e6, maxErrorRate: 0 } as const;
 
@@ -34,16 +34,16 @@ test('the knee search ends even if every rate meets the bound', () => {
 });
 
 test.each([
-  ['errors', { ...withErrors(20), perSecond: 98 }, 1e6, ['errors']],
+  ['errors', { ...makeCountsWithErrors(20), perSecond: 98 }, 1e6, ['errors']],
   [
     'errors that explain the low throughput',
-    { ...withErrors(500), perSecond: 50 },
+    { ...makeCountsWithErrors(500), perSecond: 50 },
     1e6,
     ['errors'],
   ],
   ['latency', {}, 30e6, ['latency']],
   ['a rate that is not reached', { perSecond: 90 }, 1e6, ['backlog']],
-  ['errors and latency', withErrors(1), 30e6, ['errors', 'latency']],
+  ['errors and latency', makeCountsWithErrors(1), 30e6, ['errors', 'latency']],
 ])('the knee search reports why a rate failed: %s', (_, change, latencyNs, brokenBy) => {
   const knee = new KneeSearch(BOUND, 100);
   knee.recordMeasurement(
@@ -55,7 +55,7 @@ test.each([
 test('a latency bound may allow a nonzero error rate', () => {
   const knee = new KneeSearch({ ...BOUND, maxErrorRate: 0.1 }, 100);
   knee.recordMeasurement(
-    makeMeasurement({ askedPerSecond: 100, perSecond: 90, ...withErrors(100) }),
+    makeMeasurement({ askedPerSecond: 100, perSecond: 90, ...makeCountsWithErrors(100) }),
   );
   expect(knee.result).toMatchObject({ keptPerSecond: 100, brokenBy: [] });
 });

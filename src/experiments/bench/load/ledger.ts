@@ -31,7 +31,7 @@ export interface LoadResult {
  * measured interval, and otherwise to the measurement. A stall therefore counts even if it begins
  * before the interval or outlasts it.
  */
-export class OperationLedger {
+export class LoadOutcomeRecorder {
   readonly #latency = new LatencyHistogram();
   readonly #leadIn: OperationCounter;
   readonly #measured: OperationCounter;

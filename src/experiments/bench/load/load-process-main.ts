@@ -1,7 +1,7 @@
 // The entry point of the child process that `LoadProcess` starts.
 import { defined } from '../../../lib/assert.ts';
 import { generateHttpLoad } from './http-load.ts';
-import type { LoadProcessMessage, LoadRequest, LoadProcessCommand } from './load-process.ts';
+import type { LoadProcessMessage, HttpLoadJob, LoadProcessCommand } from './load-process.ts';
 
 let stopped = new AbortController();
 let go = Promise.withResolvers<void>();
@@ -14,7 +14,7 @@ async function notifyParentAndWait(type: 'begin' | 'end'): Promise<void> {
   await go.promise;
 }
 
-async function runRequestedLoad({ url, requests, ...time }: LoadRequest): Promise<void> {
+async function runRequestedLoad({ url, requests, ...time }: HttpLoadJob): Promise<void> {
   stopped = new AbortController();
   const { latency, ...seen } = await generateHttpLoad({
     url,

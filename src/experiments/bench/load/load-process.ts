@@ -16,7 +16,7 @@ const NO_MEMORY_REDUCER_FLAG = '--no-memory-reducer';
 /** autocannon's timer causes this harmless warning when a request times out. */
 const NO_TIMEOUT_WARNING_FLAG = '--disable-warning=TimeoutNegativeWarning';
 
-export interface LoadRequest {
+export interface HttpLoadJob {
   readonly url: string;
   readonly requests: readonly (readonly HttpRequest[])[];
   readonly leadInMs: number;
@@ -25,7 +25,7 @@ export interface LoadRequest {
 }
 
 export type LoadProcessCommand =
-  | { readonly type: 'load'; readonly request: LoadRequest }
+  | { readonly type: 'load'; readonly request: HttpLoadJob }
   /** The parent has run its `begin` or `end` callback. */
   | { readonly type: 'go' }
   | { readonly type: 'stop' };

@@ -5,14 +5,14 @@ import { type BenchCombination, measureCombination, type MeasureOptions } from '
 import type { BenchOperation } from './operations.ts';
 
 /** Collects the results while the load runs, so that they survive an error. */
-export interface MeasuredLoad {
+export interface BenchResultsAccumulator {
   readonly figures: Measurement[];
   readonly knees: ThroughputKnee[];
   /** Counts the operations that belong to no reported measurement, such as those of the warm-up. */
   readonly unmeasured: OperationCounter;
 }
 
-export interface MatrixOptions extends MeasureOptions, Omit<MeasuredLoad, 'figures'> {
+export interface MatrixOptions extends MeasureOptions, Omit<BenchResultsAccumulator, 'figures'> {
   readonly operations: readonly BenchOperation[];
   readonly connections: readonly number[];
   readonly ratePerSecond: number | undefined;

@@ -9,7 +9,11 @@ import type { Measurement } from './measurement.ts';
 import type { LoadResult } from './ledger.ts';
 import type { LoadProcess } from './load-process.ts';
 import { ResourceMeter } from './meter.ts';
-import { type Dataset, type BenchOperation, createOperationSampler } from './operations.ts';
+import {
+  type KeySpaceSettings,
+  type BenchOperation,
+  createOperationSampler,
+} from './operations.ts';
 import type { BenchCluster } from './store.ts';
 
 export interface BenchCombination {
@@ -23,7 +27,7 @@ export interface MeasureOptions extends Pick<LoadTiming, 'leadInMs' | 'measuredM
   readonly store: BenchCluster;
   /** The process that generates load for HTTP targets. */
   readonly sender: LoadProcess;
-  readonly data: Dataset;
+  readonly data: KeySpaceSettings;
   readonly clock: Clock;
   readonly seed: string;
   readonly ceilingUrl: string | undefined;
@@ -104,13 +108,13 @@ export async function measureCombination(
   };
 }
 
-type RequestsForConnection = (connection: number) => readonly HttpRequest[];
+type ConnectionRequestsProvider = (connection: number) => readonly HttpRequest[];
 
 function generateLoad(
   { operation, connections, ratePerSecond }: BenchCombination,
   { store, sender, data, clock, seed }: MeasureOptions,
   leader: NodeId,
-  requestsOf: RequestsForConnection | undefined,
+  requestsOf: ConnectionRequestsProvider | undefined,
   time: LoadTiming,
 ): Promise<LoadResult> {
   const url = store.url(leader);
@@ -134,7 +138,7 @@ function generateLoad(
 function prepareRequests(
   { operation, connections }: BenchCombination,
   { store, data, seed }: MeasureOptions,
-): RequestsForConnection | undefined {
+): ConnectionRequestsProvider | undefined {
   const { requests } = store.target;
   if (requests === undefined) return undefined;
   const draw = createOperationSampler(operation, data);

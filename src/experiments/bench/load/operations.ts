@@ -13,7 +13,7 @@ export interface BenchOperation {
   readonly readShare: number;
 }
 
-export interface Dataset {
+export interface KeySpaceSettings {
   readonly keys: number;
   readonly distribution: KeyDistribution;
   readonly valueBytes: number;
@@ -22,11 +22,11 @@ export interface Dataset {
 /** The prefix separates these keys from those of the canary clients. */
 const keyName = (key: number): string => `bench-${key}`;
 /** Transactions use separate keys, which all belong to this group. */
-const TRANSACTION_KEY_GROUP = 'bench-txn';
+const TRANSACTION_KEY_GROUP_NAME = 'bench-txn';
 
 export function createOperationSampler(
   { type, readShare }: BenchOperation,
-  { keys, distribution, valueBytes }: Dataset,
+  { keys, distribution, valueBytes }: KeySpaceSettings,
 ): (random: Random) => Invocation {
   const drawKey = createKeySampler(keys, distribution);
   const values = twoValuesOfSize(valueBytes);
@@ -38,7 +38,7 @@ export function createOperationSampler(
         ['r', key, null],
         ['w', other, random.pick(values)],
       ];
-      return { f: 'txn', key: TRANSACTION_KEY_GROUP, value: parts };
+      return { f: 'txn', key: TRANSACTION_KEY_GROUP_NAME, value: parts };
     }
     // Each key holds one of two values, so a precomputed CAS succeeds half of the time.
     if (type === 'cas') return { f: 'cas', key, value: random.shuffle(values) };
@@ -48,7 +48,7 @@ export function createOperationSampler(
 }
 
 /** Writes each key once, so that every read finds a value. */
-export function initialKeyWrites({ keys, valueBytes }: Dataset): Invocation[] {
+export function initialKeyWrites({ keys, valueBytes }: KeySpaceSettings): Invocation[] {
   const [value = ''] = twoValuesOfSize(valueBytes);
   return Array.from({ length: keys }, (_, key) => ({ f: 'write', key: keyName(key), value }));
 }

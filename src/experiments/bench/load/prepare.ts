@@ -8,7 +8,7 @@ import { performInvocations } from './client-load.ts';
 import { OperationCounter } from '../../../analysis/statistics/operation-counts.ts';
 import { OPERATION_TIMEOUT_NS } from './ledger.ts';
 import {
-  type Dataset,
+  type KeySpaceSettings,
   initialKeyWrites,
   type BenchOperation,
   createOperationSampler,
@@ -18,7 +18,7 @@ import type { BenchCluster } from './store.ts';
 export interface PrepareOptions {
   readonly store: BenchCluster;
   readonly operations: readonly BenchOperation[];
-  readonly data: Dataset;
+  readonly data: KeySpaceSettings;
   readonly clock: Clock;
   readonly signal: AbortSignal;
   readonly unmeasured: OperationCounter;

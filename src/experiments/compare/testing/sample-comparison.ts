@@ -36,7 +36,7 @@ export function sampleComparison(options: {
 }
 
 /** Returns the counts of a run in which `failed` of 1000 operations failed. */
-export function withFailedOperations(failed: number): { readonly operations: OperationCounts } {
+export function makeCountsWithFailures(failed: number): { readonly operations: OperationCounts } {
   const refused = { outcome: 'failed', kind: 'overloaded', count: failed, maxNs: 0 } as const;
   const errorKinds = failed === 0 ? [] : [refused];
   return {

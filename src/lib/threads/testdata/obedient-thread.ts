@@ -1,10 +1,10 @@
 // The protocol of a test thread that misbehaves on command.
 import { assertNever } from '../../assert.ts';
 import { UserError } from '../../user-error.ts';
-import { Host } from '../host.ts';
+import { WorkerRequestServer } from '../host.ts';
 import type { ThreadProtocol } from '../thread.ts';
 
-export interface ObedientThread extends ThreadProtocol {
+export interface TestWorkerProtocol extends ThreadProtocol {
   /** A counter that the thread increments while it loops. */
   readonly data: Int32Array;
   readonly question: 'add' | 'throw' | 'refuse' | 'exit' | 'crash' | 'loop' | 'eat' | 'wait';
@@ -14,7 +14,7 @@ export interface ObedientThread extends ThreadProtocol {
   readonly notice: number;
 }
 
-const host = new Host<ObedientThread>();
+const host = new WorkerRequestServer<TestWorkerProtocol>();
 let sum = 0;
 
 host.serve(

@@ -13,14 +13,14 @@ import {
   term,
   type VoteResponse,
 } from '../types.ts';
-import { ELECTION_NS } from './network.ts';
+import { ELECTION_TIMEOUT_RANGE_NS } from './network.ts';
 
 export function messageFrom(sender: string, message: Message): Input {
   return { type: 'message', from: nodeId(sender), message };
 }
 
 /** Returns a proposal whose data is its id. */
-export function proposal(id: number): Input {
+export function makeProposalInput(id: number): Input {
   return { type: 'propose', id, data: Uint8Array.of(id) };
 }
 
@@ -38,12 +38,12 @@ export function acknowledgementsFrom(
   });
 }
 
-export function membershipChange(id: number, ...voters: readonly string[]): Input {
+export function makeMembershipChangeInput(id: number, ...voters: readonly string[]): Input {
   const named = voters.map((voter) => nodeId(voter));
   return { type: 'change-configuration', id, voters: named, addresses: new Map() };
 }
 
-export function requestVote(
+export function makeRequestVote(
   at: number,
   lastTerm: number,
   lastIndex: number,
@@ -62,7 +62,7 @@ export function voteResponse(at: number, granted: boolean, preVote = false): Vot
 }
 
 /** @param prev - index and term */
-export function appendEntries(
+export function makeAppendEntries(
   at: number,
   prev: [number, number],
   rest: Partial<AppendEntries>,
@@ -84,12 +84,12 @@ export function appendAck(at: number, matchIndex: number, round = 0): AppendResp
     term: term(at),
     round,
     result: { success: true, matchIndex: logIndex(matchIndex) },
-    patienceNs: ELECTION_NS.minNs,
+    patienceNs: ELECTION_TIMEOUT_RANGE_NS.minNs,
   };
 }
 
 /** Returns the first chunk of a multi-chunk snapshot. */
-export function installSnapshot(
+export function makeFirstSnapshotChunk(
   at: number,
   last: LogPosition,
   rest: Partial<InstallSnapshot> = {},

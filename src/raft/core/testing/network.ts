@@ -5,7 +5,7 @@ import { type Configuration, makeConfiguration, NO_CONFIGURATION } from '../conf
 import type { CoreConfig } from '../core-config.ts';
 import { makeRaftCore, type RaftCore } from '../core.ts';
 import { LOG_START } from '../log.ts';
-import { PAPER_RULES, type Rules } from '../rules.ts';
+import { PAPER_RULES, type RaftSafetyRules } from '../rules.ts';
 import {
   type Entry,
   type Envelope,
@@ -20,13 +20,13 @@ import {
 } from '../types.ts';
 
 export const HEARTBEAT_NS: number = 100 * MILLISECOND;
-export const ELECTION_NS: { readonly minNs: number; readonly maxNs: number } = {
+export const ELECTION_TIMEOUT_RANGE_NS: { readonly minNs: number; readonly maxNs: number } = {
   minNs: 1000 * MILLISECOND,
   maxNs: 2000 * MILLISECOND,
 };
 
 export const TEST_CORE_SETTINGS: Omit<CoreConfig, 'id' | 'configuration'> = {
-  electionTimeout: ELECTION_NS,
+  electionTimeout: ELECTION_TIMEOUT_RANGE_NS,
   heartbeatIntervalNs: HEARTBEAT_NS,
   maxEntriesPerAppend: 4,
   maxBytesPerAppend: 1024,
@@ -34,7 +34,7 @@ export const TEST_CORE_SETTINGS: Omit<CoreConfig, 'id' | 'configuration'> = {
   preVote: true,
   checkQuorum: true,
   leaseDriftPpm: 0,
-  catchUpTimeoutNs: 20 * ELECTION_NS.maxNs,
+  catchUpTimeoutNs: 20 * ELECTION_TIMEOUT_RANGE_NS.maxNs,
 };
 
 interface UnsyncedDiskWrite {
@@ -73,7 +73,7 @@ export class TestNetwork {
   readonly nodes: ReadonlyMap<NodeId, TestNode>;
   /** Messages in flight, oldest first. */
   inFlight: InFlightMessage[] = [];
-  readonly #rules: Rules;
+  readonly #rules: RaftSafetyRules;
   readonly #settings: typeof TEST_CORE_SETTINGS;
   readonly #random: Random;
   readonly #initial: Configuration;
@@ -85,8 +85,8 @@ export class TestNetwork {
     /** The number of additional nodes that start empty, outside the cluster. */
     readonly spares?: number;
     readonly seed: string | number;
-    readonly rules?: Rules;
-    readonly electionTimeout?: typeof ELECTION_NS;
+    readonly rules?: RaftSafetyRules;
+    readonly electionTimeout?: typeof ELECTION_TIMEOUT_RANGE_NS;
     readonly pipeline?: Partial<PipelineSettings>;
     readonly elections?: Partial<ElectionSettings>;
     readonly logs?: Readonly<Record<string, readonly Entry[]>>;
@@ -94,7 +94,7 @@ export class TestNetwork {
     readonly onReady?: (node: TestNode, ready: Ready) => void;
   }) {
     this.#rules = options.rules ?? PAPER_RULES;
-    const { electionTimeout = ELECTION_NS, pipeline, elections } = options;
+    const { electionTimeout = ELECTION_TIMEOUT_RANGE_NS, pipeline, elections } = options;
     this.#settings = { ...TEST_CORE_SETTINGS, electionTimeout, ...pipeline, ...elections };
     this.#random = makeRandom(options.seed);
     this.#onReady = options.onReady ?? (() => {});

@@ -7,7 +7,7 @@ import { LOG_START } from '../log.ts';
 import { PAPER_RULES } from '../rules.ts';
 import { type Input, type Message, nodeId, type Ready, term } from '../types.ts';
 import { messageFrom, voteResponse } from './messages.ts';
-import { ELECTION_NS, TEST_CORE_SETTINGS } from './network.ts';
+import { ELECTION_TIMEOUT_RANGE_NS, TEST_CORE_SETTINGS } from './network.ts';
 
 export const THREE_NODE_CONFIGURATION: Configuration = makeConfiguration(
   ['n1', 'n2', 'n3'].map(nodeId),
@@ -26,7 +26,7 @@ export class SingleCore {
         ...TEST_CORE_SETTINGS,
         id: nodeId('n1'),
         configuration: THREE_NODE_CONFIGURATION,
-        catchUpTimeoutNs: 10 * ELECTION_NS.maxNs,
+        catchUpTimeoutNs: 10 * ELECTION_TIMEOUT_RANGE_NS.maxNs,
         ...config,
       },
       rules: PAPER_RULES,
@@ -59,7 +59,7 @@ export class SingleCore {
 
   /** Wins the next term with the vote of `n2` and syncs the no-op entry. */
   winElection(): Ready {
-    this.advanceClock(ELECTION_NS.maxNs);
+    this.advanceClock(ELECTION_TIMEOUT_RANGE_NS.maxNs);
     this.step(messageFrom('n2', voteResponse(this.ready.term + 1, true, true)));
     this.step(messageFrom('n2', voteResponse(this.ready.term, true)));
     assert(this.ready.role === 'leader', 'two of three votes must elect the node');

@@ -10,7 +10,7 @@ process.on('uncaughtException', (error) => {
 const { NODE_EXIT_CODES, PRODUCTION_COMPONENTS, startNode } = await import('../../node/start.ts');
 const { rulesWithDefect } = await import('../defect.ts');
 const { DEFECTS } = await import('../index.ts');
-const { openVolatileDirectory } = await import('./volatile-disk.ts');
+const { openDiskLosingUnsyncedData } = await import('./volatile-disk.ts');
 
 const [name = '', ...argv] = process.argv.slice(2);
 const defect = DEFECTS.get(name);
@@ -28,7 +28,7 @@ await startNode(argv, {
   ...rulesWithDefect(defect),
   openDisk: (directory) => {
     // A killed process loses nothing on a real disk, so a missing fsync would go unnoticed.
-    const volatile = openVolatileDirectory(directory);
+    const volatile = openDiskLosingUnsyncedData(directory);
     const disk: Disk = {
       ...volatile,
       async sync(file) {

@@ -8,7 +8,7 @@ import type { Disk } from '../../driver/ports.ts';
  * like a power failure. A plain SIGKILL does not test fsync, because the page cache survives it.
  * Files created since the last `syncDirectory` are lost too.
  */
-export function openVolatileDirectory(directory: string): Disk {
+export function openDiskLosingUnsyncedData(directory: string): Disk {
   const disk = openDirectoryAsDisk(directory);
   const names = trackDurableFileNames(directory);
   /** Unsynced appends, by file name. */

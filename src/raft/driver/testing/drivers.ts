@@ -3,7 +3,7 @@ import { MILLISECOND } from '../../../lib/duration.ts';
 import { makeRandom } from '../../../lib/prng.ts';
 import { makeConfiguration } from '../../core/configuration.ts';
 import type { CoreConfig } from '../../core/core-config.ts';
-import { PAPER_RULES, type Rules } from '../../core/rules.ts';
+import { PAPER_RULES, type RaftSafetyRules } from '../../core/rules.ts';
 import { TEST_CORE_SETTINGS } from '../../core/testing/network.ts';
 import { nodeId, type NodeId } from '../../core/types.ts';
 import { Driver, type DriverOptions } from '../driver.ts';
@@ -26,8 +26,8 @@ interface Timer {
   readonly run: () => void;
 }
 
-export interface TestDriversOptions {
-  readonly rules?: Rules;
+export interface TestDriverClusterOptions {
+  readonly rules?: RaftSafetyRules;
   readonly config?: Partial<CoreConfig>;
   readonly segmentBytesMax?: number;
   readonly snapshots?: SnapshotSettings;
@@ -37,7 +37,7 @@ export interface TestDriversOptions {
 }
 
 /** A cluster of drivers whose simulated clock jumps to the next timer. Messages have no delay. */
-export class TestDrivers {
+export class TestDriverCluster {
   nowNs = 0;
   readonly disks: Map<NodeId, MemoryDisk> = new Map();
   readonly drivers: Map<NodeId, Driver> = new Map();
@@ -58,13 +58,13 @@ export class TestDrivers {
   sent = 0;
   readonly ids: readonly NodeId[];
   readonly #fsync: FsyncMode;
-  readonly #options: TestDriversOptions;
+  readonly #options: TestDriverClusterOptions;
   #incarnations = 0;
   #tasks: (() => void)[] = [];
   readonly #timers = new Map<NodeId, Timer>();
   readonly #events = new Set<Timer>();
 
-  constructor(size: number, fsync: FsyncMode = 'always', options: TestDriversOptions = {}) {
+  constructor(size: number, fsync: FsyncMode = 'always', options: TestDriverClusterOptions = {}) {
     this.#options = options;
     this.ids = Array.from({ length: size }, (_, i) => nodeId(`n${i + 1}`));
     this.#fsync = fsync;

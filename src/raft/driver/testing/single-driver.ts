@@ -4,7 +4,7 @@ import { type Configuration, makeConfiguration } from '../../core/configuration.
 import type { CoreConfig } from '../../core/core-config.ts';
 import { PAPER_RULES } from '../../core/rules.ts';
 import { appendAck, voteResponse } from '../../core/testing/messages.ts';
-import { ELECTION_NS, HEARTBEAT_NS } from '../../core/testing/network.ts';
+import { ELECTION_TIMEOUT_RANGE_NS, HEARTBEAT_NS } from '../../core/testing/network.ts';
 import { type Message, nodeId, type NodeId } from '../../core/types.ts';
 import { Driver, type DriverOptions } from '../driver.ts';
 import { decodePeerMessage, encodePeerMessage, type PeerMessage } from '../peer-message.ts';
@@ -48,14 +48,14 @@ export class SingleDriver {
         ...DRIVER_TEST_CORE_SETTINGS,
         id: nodeId('n1'),
         configuration: makeConfiguration(['n1', 'n2', 'n3'].map(nodeId)),
-        catchUpTimeoutNs: ELECTION_NS.maxNs,
+        catchUpTimeoutNs: ELECTION_TIMEOUT_RANGE_NS.maxNs,
         ...config,
       },
       clusterId: 'c',
       fsync: 'always',
       fsyncIntervalNs: HEARTBEAT_NS,
-      requestTimeoutNs: 10 * ELECTION_NS.maxNs,
-      changeTimeoutNs: 20 * ELECTION_NS.maxNs,
+      requestTimeoutNs: 10 * ELECTION_TIMEOUT_RANGE_NS.maxNs,
+      changeTimeoutNs: 20 * ELECTION_TIMEOUT_RANGE_NS.maxNs,
       rules: PAPER_RULES,
       random: makeRandom('lone'),
       disk,
@@ -131,7 +131,7 @@ export class SingleDriver {
 
   /** Wins term 1 and commits the no-op entry with the acknowledgement of n2. */
   async winElection(): Promise<void> {
-    await this.advanceClock(ELECTION_NS.maxNs);
+    await this.advanceClock(ELECTION_TIMEOUT_RANGE_NS.maxNs);
     await this.receiveRaft('n2', voteResponse(1, true, true));
     await this.receiveRaft('n2', voteResponse(1, true));
     await this.receiveRaft('n2', appendAck(1, 1));

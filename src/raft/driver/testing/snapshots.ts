@@ -1,5 +1,5 @@
 import { type Configuration, makeConfiguration } from '../../core/configuration.ts';
-import { installSnapshot } from '../../core/testing/messages.ts';
+import { makeFirstSnapshotChunk } from '../../core/testing/messages.ts';
 import {
   type InstallSnapshot,
   logIndex,
@@ -9,7 +9,7 @@ import {
 } from '../../core/types.ts';
 import { encodeStamped } from '../../kv/stamped-command.ts';
 import { StateMachine } from '../../kv/state-machine.ts';
-import { SnapshotWriter } from '../snapshot-format.ts';
+import { SnapshotEncoder } from '../snapshot-format.ts';
 
 /** The configuration of all test snapshots, which belong to cluster `c`. */
 export const SNAPSHOT_CONFIGURATION: Configuration = makeConfiguration(['n1', 'n2'].map(nodeId));
@@ -30,11 +30,11 @@ export function stateMachineWithValue(value: string, timeMs = 0): StateMachine {
 /** Returns the bytes of a snapshot in which `k` has the given value. */
 export function snapshotOf(last: LogPosition, value = 'v', timeMs = 0): Uint8Array {
   using frozen = stateMachineWithValue(value, timeMs).freeze();
-  const writer = new SnapshotWriter();
+  const writer = new SnapshotEncoder();
   const configuration = SNAPSHOT_CONFIGURATION;
   const chunks = [writer.encodeHeader({ clusterId: 'c', last, configuration })];
   for (let rows = frozen.next(1000); rows !== undefined; rows = frozen.next(1000)) {
-    chunks.push(writer.encodeStatePrefix(rows), rows);
+    chunks.push(writer.encodeStateRecordHeader(rows), rows);
   }
   return Uint8Array.from(Buffer.concat([...chunks, writer.encodeEnd()]));
 }
@@ -45,5 +45,5 @@ export function singleChunkSnapshot(
   value?: string,
   { timeMs = 0, at = last.term }: { readonly timeMs?: number; readonly at?: number } = {},
 ): InstallSnapshot {
-  return installSnapshot(at, last, { data: snapshotOf(last, value, timeMs), done: true });
+  return makeFirstSnapshotChunk(at, last, { data: snapshotOf(last, value, timeMs), done: true });
 }

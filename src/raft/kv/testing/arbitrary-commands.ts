@@ -18,7 +18,7 @@ export const FULL_RANGE_GENERATORS: FieldGenerators = {
   natural: fc.maxSafeNat(),
 };
 
-export const COLLIDING_GENERATORS: FieldGenerators = {
+export const SMALL_DOMAIN_GENERATORS: FieldGenerators = {
   key: fc.constantFrom('a', 'b', '1:a', ''),
   value: fc.oneof(fc.constantFrom('', '7', '-1', '007', 'x', 'a', '1:a'), fc.string()),
   integer: fc.oneof(fc.integer({ min: -9, max: 9 }), fc.constant(Number.MAX_SAFE_INTEGER)),

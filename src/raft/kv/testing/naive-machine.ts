@@ -1,6 +1,6 @@
 import { assertNever } from '../../../lib/assert.ts';
 import type { Command, CommandOf } from '../commands.ts';
-import type { Datum } from '../datum.ts';
+import type { JsonResponseValue } from '../datum.ts';
 import type { Result } from '../result.ts';
 import type { TimestampedCommand } from '../stamped-command.ts';
 import type { Operation } from '../transaction.ts';
@@ -56,10 +56,10 @@ export class NaiveMachine {
       case 'append':
         return this.#applyOperation(command);
       case 'cas': {
-        if ((this.values.get(command.key) ?? null) !== command.from) return done(false);
+        if ((this.values.get(command.key) ?? null) !== command.from) return makeDoneResult(false);
         if (command.to === null) this.values.delete(command.key);
         else this.values.set(command.key, command.to);
-        return done(true);
+        return makeDoneResult(true);
       }
       case 'txn': {
         const holds = command.compares.every(({ key, is, value }) => {
@@ -67,7 +67,7 @@ export class NaiveMachine {
           return is === '=' ? isEqual : !isEqual;
         });
         const before = new Map(this.values);
-        const answers: Datum[] = [];
+        const answers: JsonResponseValue[] = [];
         for (const operation of holds ? command.success : command.failure) {
           const result = this.#applyOperation(operation);
           if (result.type === 'refused') {
@@ -76,40 +76,40 @@ export class NaiveMachine {
           }
           answers.push(result.value);
         }
-        return done(holds, answers);
+        return makeDoneResult(holds, answers);
       }
       case 'set-add': {
         const set = this.sets.get(command.key) ?? new Set();
         this.sets.set(command.key, set);
         const isNew = !set.has(command.element);
         set.add(command.element);
-        return done(isNew);
+        return makeDoneResult(isNew);
       }
       case 'set-remove':
-        return done(this.sets.get(command.key)?.delete(command.element) ?? false);
+        return makeDoneResult(this.sets.get(command.key)?.delete(command.element) ?? false);
       case 'enqueue':
         this.queues.set(command.key, [...(this.queues.get(command.key) ?? []), command.element]);
-        return done(true);
+        return makeDoneResult(true);
       case 'dequeue': {
         const element = this.queues.get(command.key)?.shift();
-        return element === undefined ? done(false) : done(true, element);
+        return element === undefined ? makeDoneResult(false) : makeDoneResult(true, element);
       }
       case 'open-session': {
         const { expiryMs } = command;
         const deadlineMs = this.timeMs + expiryMs;
         this.sessions.set(this.#index, { expiryMs, deadlineMs, floor: 0, answers: new Map() });
-        return done(true, this.#index);
+        return makeDoneResult(true, this.#index);
       }
       case 'keep-session': {
         const session = this.#findUnexpiredSession(command.id);
-        if (session === undefined) return done(false);
+        if (session === undefined) return makeDoneResult(false);
         session.deadlineMs = this.timeMs + session.expiryMs;
-        return done(true);
+        return makeDoneResult(true);
       }
       case 'close-session': {
         const isAlive = this.#findUnexpiredSession(command.id) !== undefined;
         if (isAlive) this.sessions.delete(command.id);
-        return done(isAlive);
+        return makeDoneResult(isAlive);
       }
       case 'acquire':
       case 'renew':
@@ -125,17 +125,17 @@ export class NaiveMachine {
     const value = this.values.get(key);
     switch (operation.type) {
       case 'get':
-        return done(true, value ?? null);
+        return makeDoneResult(true, value ?? null);
       case 'put':
         this.values.set(key, operation.value);
-        return done(true);
+        return makeDoneResult(true);
       case 'delete':
         this.values.delete(key);
-        return done(true);
+        return makeDoneResult(true);
       case 'append': {
         const whole = (value ?? '') + operation.value;
         this.values.set(key, whole);
-        return done(true, whole.length);
+        return makeDoneResult(true, whole.length);
       }
       case 'incr': {
         if (value !== undefined && !/^(0|-?[1-9]\d*)$/.test(value))
@@ -146,7 +146,7 @@ export class NaiveMachine {
         );
         if (!isExact) return refusedResult('conflict');
         this.values.set(key, `${sum}`);
-        return done(true, Number(sum));
+        return makeDoneResult(true, Number(sum));
       }
       default:
         return assertNever(operation);
@@ -158,18 +158,18 @@ export class NaiveMachine {
     const lock = this.locks.get(key);
     const isHeld = lock !== undefined && lock.deadlineMs > this.timeMs;
     if (command.type === 'acquire') {
-      if (isHeld) return done(false);
+      if (isHeld) return makeDoneResult(false);
       const deadlineMs = this.timeMs + command.ttlMs;
       this.locks.set(key, { token: this.#index, owner: command.owner, deadlineMs });
-      return done(true, this.#index);
+      return makeDoneResult(true, this.#index);
     }
-    if (!isHeld || lock.token !== command.token) return done(false);
+    if (!isHeld || lock.token !== command.token) return makeDoneResult(false);
     if (command.type === 'release') this.locks.delete(key);
     else lock.deadlineMs = this.timeMs + command.ttlMs;
-    return done(true);
+    return makeDoneResult(true);
   }
 
-  read(key: string, of: 'value' | 'set' | 'queue' | 'lock'): Datum {
+  read(key: string, of: 'value' | 'set' | 'queue' | 'lock'): JsonResponseValue {
     switch (of) {
       case 'value':
         return this.values.get(key) ?? null;
@@ -189,7 +189,7 @@ export class NaiveMachine {
   }
 }
 
-function done(applied: boolean, value: Datum = null): Result {
+function makeDoneResult(applied: boolean, value: JsonResponseValue = null): Result {
   return { type: 'done', applied, value };
 }
 

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import {
   READ_CONSISTENCY_LEVELS,
-  type Consistency,
+  type ReadConsistencyLevel,
   type Request,
   type SessionSequenceNumber,
 } from '../../driver/requests.ts';
@@ -11,7 +11,7 @@ import type { ApiLimits } from '../fields.ts';
 
 /** The node settings that routes need. */
 export interface RouteOptions {
-  readonly readMode: Consistency;
+  readonly readMode: ReadConsistencyLevel;
   readonly limits: ApiLimits;
   /** The expiry time of sessions opened through this node. */
   readonly sessionExpiryMs: number;
@@ -29,12 +29,12 @@ export interface RoutedRequest {
 }
 
 /** Builds a driver request from a JSON body, or throws a BadRequest. */
-export type RequestFromBody = (body: object) => Request;
+export type JsonBodyToRequestParser = (body: object) => Request;
 
 /** Returns the driver request, or a function that builds it from the body. Throws a BadRequest. */
-export type Route = (call: RoutedRequest) => Request | RequestFromBody;
+export type RouteHandler = (call: RoutedRequest) => Request | JsonBodyToRequestParser;
 
-export function parseConsistency({ query, options }: RoutedRequest): Consistency {
+export function parseConsistency({ query, options }: RoutedRequest): ReadConsistencyLevel {
   if (query === '') return options.readMode;
   const requested = new URLSearchParams(query).get('consistency');
   if (requested === null) return options.readMode;

@@ -2,17 +2,17 @@ import { Readable } from 'node:stream';
 import type http from 'node:http';
 import { expect, test } from 'vitest';
 import { nodeId } from '../../core/types.ts';
-import type { ChangeResponse, MembershipChange } from '../../driver/membership.ts';
-import { TestDrivers } from '../../driver/testing/drivers.ts';
+import type { MembershipChangeResponse, MembershipChange } from '../../driver/membership.ts';
+import { TestDriverCluster } from '../../driver/testing/drivers.ts';
 import { JsonBodyReader } from '../json-body.ts';
 import { serveClusterMembers, type ClusterControl } from './cluster.ts';
 
-const drivers = new TestDrivers(1);
+const drivers = new TestDriverCluster(1);
 await drivers.startAll();
 const status = drivers.driver(nodeId('n1')).status();
 
 /** Returns a fake driver that records membership changes and gives each the same response. */
-function fakeControl(answer: ChangeResponse) {
+function fakeControl(answer: MembershipChangeResponse) {
   const changes: MembershipChange[] = [];
   const control: ClusterControl = {
     status: () => status,

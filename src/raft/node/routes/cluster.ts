@@ -1,12 +1,12 @@
 import type http from 'node:http';
 import { type NodeId, nodeId } from '../../core/types.ts';
 import type { Driver } from '../../driver/driver.ts';
-import type { ChangeResponse, MembershipChange } from '../../driver/membership.ts';
+import type { MembershipChangeResponse, MembershipChange } from '../../driver/membership.ts';
 import { BadRequest, methodNotAllowed } from '../bad-request.ts';
 import { getField } from '../fields.ts';
 import type { JsonBodyReader } from '../json-body.ts';
 import { parseAddress } from '../peer-address.ts';
-import type { Route } from './call.ts';
+import type { RouteHandler } from './call.ts';
 
 /** The driver methods that `/cluster/members` uses. */
 export type ClusterControl = Pick<Driver, 'changeMembers' | 'status'>;
@@ -45,7 +45,9 @@ export async function serveClusterMembers(call: ClusterApiRequest): Promise<Clus
     call.bodies.read(call.request, resolve, reject),
   );
   const change = parseMembershipChange(body);
-  const answer = await new Promise<ChangeResponse>((done) => control.changeMembers(change, done));
+  const answer = await new Promise<MembershipChangeResponse>((done) =>
+    control.changeMembers(change, done),
+  );
   if (answer.type === 'ok') {
     return { status: 200, body: { voters: change.voters, index: answer.index } };
   }
@@ -104,7 +106,7 @@ function parseAddresses(
  * `POST /cluster/transfer` with `{"to":"n2"}` transfers leadership, by default to the most
  * up-to-date voter (thesis §3.10). The `value` of the response is the new leader.
  */
-export const transferRoute: Route = (call) => {
+export const transferRoute: RouteHandler = (call) => {
   if (call.rest !== 'transfer')
     throw new BadRequest(404, 'unknown path; expected /cluster/transfer');
   if (call.method !== 'POST') throw methodNotAllowed(call.method, ['POST']);

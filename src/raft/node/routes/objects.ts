@@ -5,12 +5,12 @@ import {
   checkKeyLength,
   getField,
   parseInteger,
-  parseKey,
+  parseUrlEncodedKey,
   parseString,
   parseTtlMs,
 } from '../fields.ts';
-import type { ReadableObjectType } from '../../kv/state-machine.ts';
-import { toCommandRequest, parseConsistency, type Route } from './call.ts';
+import type { ReadableDataStructure } from '../../kv/state-machine.ts';
+import { toCommandRequest, parseConsistency, type RouteHandler } from './call.ts';
 
 /** The POST actions under `/NAME/:key`. The empty name stands for that path itself. */
 type PostActionsByName = Readonly<Record<string, PostActionHandler>>;
@@ -19,7 +19,7 @@ type PostActionsByName = Readonly<Record<string, PostActionHandler>>;
 type PostActionHandler = (key: string, limits: ApiLimits) => Command | ((body: object) => Command);
 
 /** `GET /set/:key`, `POST /set/:key` with `{"add":…}` or `{"remove":…}`. */
-export const setRoute: Route = makeObjectRoute('set', {
+export const setRoute: RouteHandler = makeDataStructureRoute('set', {
   '': (key, limits) => (body) => {
     const isRemoved = getField(body, 'add') === undefined;
     return isRemoved
@@ -29,7 +29,7 @@ export const setRoute: Route = makeObjectRoute('set', {
 });
 
 /** `GET /queue/:key` for its length, `POST /queue/:key/enqueue` with `{"value":…}`, `…/dequeue`. */
-export const queueRoute: Route = makeObjectRoute('queue', {
+export const queueRoute: RouteHandler = makeDataStructureRoute('queue', {
   enqueue: (key, limits) => (body) => {
     return { type: 'enqueue', key, element: parseString(body, 'value', limits) };
   },
@@ -40,7 +40,7 @@ export const queueRoute: Route = makeObjectRoute('queue', {
  * `GET /lock/:key`, `POST /lock/:key/acquire` with `{"ttlMs","owner"}`, `…/renew` with
  * `{"token","ttlMs"}`, `…/release` with `{"token"}`.
  */
-export const lockRoute: Route = makeObjectRoute('lock', {
+export const lockRoute: RouteHandler = makeDataStructureRoute('lock', {
   acquire: (key, limits) => (body) => {
     const owner = getField(body, 'owner') === undefined ? '' : parseString(body, 'owner', limits);
     checkKeyLength(owner, 'owner', limits);
@@ -53,7 +53,10 @@ export const lockRoute: Route = makeObjectRoute('lock', {
   release: (key) => (body) => ({ type: 'release', key, token: parseInteger(body, 'token', 0) }),
 });
 
-function makeObjectRoute(of: ReadableObjectType, changes: PostActionsByName): Route {
+function makeDataStructureRoute(
+  of: ReadableDataStructure,
+  changes: PostActionsByName,
+): RouteHandler {
   return (call) => {
     const { rest, options, method } = call;
     const slash = rest.indexOf('/');
@@ -65,7 +68,7 @@ function makeObjectRoute(of: ReadableObjectType, changes: PostActionsByName): Ro
       const more = paths.map((each) => `, /${of}/:key/${each}`).join('');
       throw new BadRequest(404, `unknown path; expected /${of}/:key${more}`);
     }
-    const key = parseKey(encoded, options.limits);
+    const key = parseUrlEncodedKey(encoded, options.limits);
     if (method === 'GET' && name === '') {
       return { type: 'read', of, key, consistency: parseConsistency(call) };
     }

@@ -1,13 +1,16 @@
 import type { Command } from '../../kv/commands.ts';
 import { BadRequest, methodNotAllowed } from '../bad-request.ts';
-import type { RoutedRequest, Route } from './call.ts';
+import type { RoutedRequest, RouteHandler } from './call.ts';
 
 /**
  * `POST /sessions` opens a session, `POST /sessions/:id` keeps it alive and `DELETE /sessions/:id`
  * closes it (thesis §6.3). These are not deduplicated: after a lost response a client opens another
  * session, and the first one expires.
  */
-export const sessionRoute: Route = (call) => ({ type: 'command', command: parseCommand(call) });
+export const sessionRoute: RouteHandler = (call) => ({
+  type: 'command',
+  command: parseCommand(call),
+});
 
 function parseCommand(call: RoutedRequest): Command {
   const { rest, method, options } = call;

@@ -7,15 +7,15 @@ import {
   parseInteger,
   parseKeyField,
   parseString,
-  parseValue,
+  parseNullableStringField,
 } from '../fields.ts';
-import { toCommandRequest, type Route } from './call.ts';
+import { toCommandRequest, type RouteHandler } from './call.ts';
 
 /**
  * `POST /txn` with `{"compares":[{"key","is":"=" or "!=","value"}…],"success":[…],"failure":[…]}`;
  * operations are `{"type":"get","key"}`, `put` and `append` with `value`, `delete`, `incr` with `by`.
  */
-export const transactionRoute: Route = (call) => {
+export const transactionRoute: RouteHandler = (call) => {
   if (call.rest !== '') throw new BadRequest(404, 'unknown path; expected /txn');
   if (call.method !== 'POST') throw methodNotAllowed(call.method, ['POST']);
   const { limits } = call.options;
@@ -45,7 +45,11 @@ function parseObjectList(body: object, name: string): readonly object[] {
 function parseCondition(each: object, limits: ApiLimits): TransactionCondition {
   const is = getField(each, 'is');
   if (is !== '=' && is !== '!=') throw new BadRequest(400, 'the field "is" must be = or !=');
-  return { key: parseKeyField(each, 'key', limits), is, value: parseValue(each, 'value', limits) };
+  return {
+    key: parseKeyField(each, 'key', limits),
+    is,
+    value: parseNullableStringField(each, 'value', limits),
+  };
 }
 
 function parseOperation(each: object, limits: ApiLimits): Operation {

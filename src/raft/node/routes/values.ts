@@ -1,27 +1,33 @@
 import type { Command } from '../../kv/commands.ts';
 import { BadRequest, methodNotAllowed } from '../bad-request.ts';
-import { getField, parseInteger, parseKey, parseString, parseValue } from '../fields.ts';
+import {
+  getField,
+  parseInteger,
+  parseUrlEncodedKey,
+  parseString,
+  parseNullableStringField,
+} from '../fields.ts';
 import {
   type RoutedRequest,
   toCommandRequest,
   parseConsistency,
-  type RequestFromBody,
-  type Route,
+  type JsonBodyToRequestParser,
+  type RouteHandler,
 } from './call.ts';
 
 /** `GET|PUT|DELETE /kv/:key`, `POST /kv/:key/cas|incr|append`. */
-export const valueRoute: Route = (call) => {
+export const valueRoute: RouteHandler = (call) => {
   const { rest, options, method } = call;
   const slash = rest.indexOf('/');
   if (slash >= 0) return routeUpdate(call, rest.slice(0, slash), rest.slice(slash + 1));
   if (rest === '') throw unknownPathError();
-  const key = parseKey(rest, options.limits);
+  const key = parseUrlEncodedKey(rest, options.limits);
   switch (method) {
     case 'GET':
       return { type: 'read', key, consistency: parseConsistency(call) };
     case 'PUT':
       return (body) => {
-        const value = parseValue(body, 'value', options.limits);
+        const value = parseNullableStringField(body, 'value', options.limits);
         if (value === null)
           throw new BadRequest(400, 'value must be a string; DELETE removes a key');
         return toCommandRequest(call, { type: 'put', key, value });
@@ -33,9 +39,13 @@ export const valueRoute: Route = (call) => {
   }
 };
 
-function routeUpdate(call: RoutedRequest, encoded: string, change: string): RequestFromBody {
+function routeUpdate(
+  call: RoutedRequest,
+  encoded: string,
+  change: string,
+): JsonBodyToRequestParser {
   if (encoded === '' || !['cas', 'incr', 'append'].includes(change)) throw unknownPathError();
-  const key = parseKey(encoded, call.options.limits);
+  const key = parseUrlEncodedKey(encoded, call.options.limits);
   if (call.method !== 'POST') throw methodNotAllowed(call.method, ['POST']);
   return (body) => toCommandRequest(call, parseUpdateCommand(call, key, change, body));
 }
@@ -53,8 +63,8 @@ function parseUpdateCommand(
   }
   if (change === 'append')
     return { type: 'append', key, value: parseString(body, 'value', limits) };
-  const from = parseValue(body, 'from', limits);
-  return { type: 'cas', key, from, to: parseValue(body, 'to', limits) };
+  const from = parseNullableStringField(body, 'from', limits);
+  return { type: 'cas', key, from, to: parseNullableStringField(body, 'to', limits) };
 }
 
 function unknownPathError(): BadRequest {

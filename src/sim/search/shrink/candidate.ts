@@ -21,10 +21,10 @@ export interface ShrinkCandidate {
 }
 
 /** Yields candidates and learns whether each was accepted. */
-export type ShrinkCandidates = Generator<ShrinkCandidate, void, boolean>;
+export type ShrinkCandidateGenerator = Generator<ShrinkCandidate, void, boolean>;
 
 /**
  * A shrinking strategy. `best` returns the last accepted candidate. A pass terminates because every
  * accepted candidate leaves less to propose.
  */
-export type ShrinkPass = (best: () => FailingRun) => ShrinkCandidates;
+export type ShrinkPass = (best: () => FailingRun) => ShrinkCandidateGenerator;

@@ -1,9 +1,14 @@
 import { formatDuration, MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { Scenario, ScheduledFault, ScheduledOperation } from '../scenario.ts';
-import type { ShrinkCandidates, FailingRun, ShrinkPass } from './candidate.ts';
+import type { ShrinkCandidateGenerator, FailingRun, ShrinkPass } from './candidate.ts';
 import { variantsWithFewerNodes, withoutLastSpareNode } from './nodes.ts';
 import { simplifyProfile } from './profile.ts';
-import { editOperations, removeTimeInterval, scheduleBoundaries, roundSchedule } from './time.ts';
+import {
+  editOperations,
+  removeTimeInterval,
+  listScheduleTimestamps,
+  roundSchedule,
+} from './time.ts';
 import { pinVictimsToOneNode } from './victims.ts';
 
 /** The passes that remove the most come first, which makes later runs cheap. */
@@ -19,7 +24,7 @@ export const SHRINK_PASSES: readonly ShrinkPass[] = [
   shortenFaults,
   reduceClientLoad,
   simplifyProfile,
-  simplifyLoad,
+  resetUnusedLoadSettings,
   pinVictimsToOneNode,
 ];
 
@@ -27,7 +32,7 @@ export const SHRINK_PASSES: readonly ShrinkPass[] = [
 export const FINAL_SHRINK_PASSES: readonly ShrinkPass[] = [roundTimes];
 
 /** Removes everything that is scheduled after the violation. */
-function* truncateAtViolation(best: () => FailingRun): ShrinkCandidates {
+function* truncateAtViolation(best: () => FailingRun): ShrinkCandidateGenerator {
   const { scenario, result } = best();
   const { violation, verdict, clientsBeganNs } = result;
   if (violation === undefined || verdict !== undefined) {
@@ -44,7 +49,7 @@ function* truncateAtViolation(best: () => FailingRun): ShrinkCandidates {
 }
 
 /** The budget for the seeds of one suffix, in units of a full run. */
-const SUFFIX_RESEED_BUDGET_FULL_RUNS = 12;
+const SUFFIX_SEARCH_COST_RUNS_MAX = 12;
 /** The fixed overhead of every run: the first election and the time after the last heal. */
 const RUN_SETUP_AND_RECOVERY_MS = 1500;
 const SEEDS_PER_SUFFIX_MAX = 300;
@@ -53,7 +58,7 @@ const SEEDS_PER_SUFFIX_MAX = 300;
  * Keeps only a suffix of the schedule, since early events rarely matter. The suffix is effectively
  * a new run, so many seeds are tried.
  */
-function* keepScheduleSuffix(best: () => FailingRun): ShrinkCandidates {
+function* keepScheduleSuffix(best: () => FailingRun): ShrinkCandidateGenerator {
   for (const ms of [250, 500, 1000, 2000, 4000, 8000, 16_000]) {
     const { scenario, result } = best();
     if (result.violation === undefined) return;
@@ -66,7 +71,7 @@ function* keepScheduleSuffix(best: () => FailingRun): ShrinkCandidates {
       scenario: removeTimeInterval(scenario, { fromNs: 0, toNs: fromNs }),
       seeds: Math.min(
         SEEDS_PER_SUFFIX_MAX,
-        Math.ceil((SUFFIX_RESEED_BUDGET_FULL_RUNS * wholeMs) / (RUN_SETUP_AND_RECOVERY_MS + ms)),
+        Math.ceil((SUFFIX_SEARCH_COST_RUNS_MAX * wholeMs) / (RUN_SETUP_AND_RECOVERY_MS + ms)),
       ),
     };
     if (isTaken) return;
@@ -74,7 +79,7 @@ function* keepScheduleSuffix(best: () => FailingRun): ShrinkCandidates {
 }
 
 /** Shortens a run whose violation is found only by the history check at the end. */
-function* shortenRun(best: () => FailingRun): ShrinkCandidates {
+function* shortenRun(best: () => FailingRun): ShrinkCandidateGenerator {
   for (const share of [1 / 16, 1 / 8, 1 / 4, 1 / 2, 3 / 4, 7 / 8, 15 / 16]) {
     const { scenario } = best();
     const durationNs = Math.ceil(scenario.durationNs * share);
@@ -98,7 +103,7 @@ function truncateScenario(scenario: Scenario, durationNs: number): Scenario {
   };
 }
 
-function* removeFaults(best: () => FailingRun): ShrinkCandidates {
+function* removeFaults(best: () => FailingRun): ShrinkCandidateGenerator {
   yield* removeItemsByBisection<ScheduledFault>('faults', {
     list: () => best().scenario.faults,
     having: (faults) => ({ ...best().scenario, faults }),
@@ -106,7 +111,7 @@ function* removeFaults(best: () => FailingRun): ShrinkCandidates {
 }
 
 /** Replaces the workload with its recorded operations, so that single ones can be removed. */
-function* convertLoadToScript(best: () => FailingRun): ShrinkCandidates {
+function* convertLoadToScript(best: () => FailingRun): ShrinkCandidateGenerator {
   const { scenario, result } = best();
   if (scenario.load.operations !== undefined) return;
   const operations = result.history.flatMap(
@@ -127,7 +132,7 @@ function* convertLoadToScript(best: () => FailingRun): ShrinkCandidates {
   };
 }
 
-function* removeOperations(best: () => FailingRun): ShrinkCandidates {
+function* removeOperations(best: () => FailingRun): ShrinkCandidateGenerator {
   yield* removeItemsByBisection<ScheduledOperation>('operations', {
     list: () => best().scenario.load.operations ?? [],
     having: (operations) => ({ ...best().scenario, load: { ...best().scenario.load, operations } }),
@@ -141,7 +146,7 @@ function* removeOperations(best: () => FailingRun): ShrinkCandidates {
 function* removeItemsByBisection<T>(
   what: string,
   of: { readonly list: () => readonly T[]; readonly having: (list: readonly T[]) => Scenario },
-): ShrinkCandidates {
+): ShrinkCandidateGenerator {
   for (let size = of.list().length; size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
     // Start from the end, where a removal changes the least.
     let end = of.list().length;
@@ -161,7 +166,7 @@ function* removeItemsByBisection<T>(
 }
 
 /** Removes equal time intervals from the schedule, from halves down to 1/32. */
-function* removeTimeIntervals(best: () => FailingRun): ShrinkCandidates {
+function* removeTimeIntervals(best: () => FailingRun): ShrinkCandidateGenerator {
   for (let parts = 2; parts <= 32; parts *= 2) {
     const lengthNs = Math.ceil(best().scenario.durationNs / parts);
     if (lengthNs < 10 * MILLISECOND) return;
@@ -180,15 +185,15 @@ function* removeTimeIntervals(best: () => FailingRun): ShrinkCandidates {
 }
 
 /** Gaps are not shrunk while the schedule has more boundaries than this. */
-const GAP_REMOVAL_BOUNDARIES_MAX = 60;
+const GAP_PASS_TIMESTAMPS_MAX = 60;
 
 /** Removes all, most or half of each gap between two scheduled events. */
-function* removeIdleGaps(best: () => FailingRun): ShrinkCandidates {
-  for (let at = scheduleBoundaries(best().scenario).length - 1; at > 0; at--) {
+function* removeIdleGaps(best: () => FailingRun): ShrinkCandidateGenerator {
+  for (let at = listScheduleTimestamps(best().scenario).length - 1; at > 0; at--) {
     for (const kept of [0, 0.1, 0.5]) {
       const { scenario } = best();
-      const times = scheduleBoundaries(scenario);
-      if (times.length > GAP_REMOVAL_BOUNDARIES_MAX) return;
+      const times = listScheduleTimestamps(scenario);
+      if (times.length > GAP_PASS_TIMESTAMPS_MAX) return;
       const [fromNs, toNs] = [times[at - 1], times[at]];
       if (fromNs === undefined || toNs === undefined || toNs - fromNs < MILLISECOND) break;
       const keptNs = Math.ceil((toNs - fromNs) * kept);
@@ -202,7 +207,7 @@ function* removeIdleGaps(best: () => FailingRun): ShrinkCandidates {
   }
 }
 
-function* shortenFaults(best: () => FailingRun): ShrinkCandidates {
+function* shortenFaults(best: () => FailingRun): ShrinkCandidateGenerator {
   for (let at = best().scenario.faults.length - 1; at >= 0; at--) {
     for (const share of [0.1, 0.5, 0.8]) {
       const { scenario } = best();
@@ -216,7 +221,7 @@ function* shortenFaults(best: () => FailingRun): ShrinkCandidates {
 }
 
 /** Reduces the concurrency and rate of a load that could not be scripted. */
-function* reduceClientLoad(best: () => FailingRun): ShrinkCandidates {
+function* reduceClientLoad(best: () => FailingRun): ShrinkCandidateGenerator {
   const { load } = best().scenario;
   if (load.operations !== undefined) return;
   for (const concurrency of [1, 2, Math.ceil(load.concurrency / 2)]) {
@@ -234,7 +239,7 @@ function* reduceClientLoad(best: () => FailingRun): ShrinkCandidates {
   }
 }
 
-function* removeNodes(best: () => FailingRun): ShrinkCandidates {
+function* removeNodes(best: () => FailingRun): ShrinkCandidateGenerator {
   while ((best().scenario.spares ?? 0) > 0) {
     const scenario = withoutLastSpareNode(best().scenario);
     if (!(yield { what: 'remove a spare node', scenario })) break;
@@ -251,7 +256,7 @@ function* removeNodes(best: () => FailingRun): ShrinkCandidates {
 }
 
 /** Resets the load settings that scripted operations make irrelevant. */
-function* simplifyLoad(best: () => FailingRun): ShrinkCandidates {
+function* resetUnusedLoadSettings(best: () => FailingRun): ShrinkCandidateGenerator {
   const { scenario } = best();
   const { workload, operations } = scenario.load;
   if (operations === undefined) return;
@@ -262,11 +267,11 @@ function* simplifyLoad(best: () => FailingRun): ShrinkCandidates {
 }
 
 /** Rounds the scheduled times for readability. */
-function* roundTimes(best: () => FailingRun): ShrinkCandidates {
+function* roundTimes(best: () => FailingRun): ShrinkCandidateGenerator {
   for (const unitNs of [10 * MILLISECOND, MILLISECOND]) {
     const { scenario } = best();
     const isRound = (ns: number): boolean => ns % unitNs === 0;
-    if (scheduleBoundaries(scenario).every(isRound)) return;
+    if (listScheduleTimestamps(scenario).every(isRound)) return;
     const rounded = roundSchedule(scenario, unitNs);
     if (yield { what: 'round the times', scenario: rounded, isSimpler: true }) return;
   }

@@ -1,6 +1,6 @@
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { RangeNs, SimProfile } from '../../profile.ts';
-import type { ShrinkCandidates, FailingRun } from './candidate.ts';
+import type { ShrinkCandidateGenerator, FailingRun } from './candidate.ts';
 
 const constant = (ns: number): RangeNs => ({ minNs: ns, maxNs: ns });
 
@@ -46,7 +46,7 @@ function isSameJson(one: object, other: object): boolean {
 }
 
 /** Proposes the baseline profile as a whole, then one part at a time. */
-export function* simplifyProfile(best: () => FailingRun): ShrinkCandidates {
+export function* simplifyProfile(best: () => FailingRun): ShrinkCandidateGenerator {
   const current = (): SimProfile => best().scenario.profile;
   const proposals = [
     () => BASELINE_PROFILE,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../../../checker/index.ts';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { Violation } from '../../violation.ts';
-import { plantDefect } from '../planted.ts';
+import { makeDefectOptions } from '../planted.ts';
 import { runScenario, type ScenarioResult } from '../run-scenario.ts';
 import type { Scenario, ScheduledFault } from '../scenario.ts';
 import { variantsWithFewerNodes, withoutLastSpareNode } from './nodes.ts';
@@ -138,7 +138,7 @@ async function failing(
       simTimeNs: 20 * SECOND,
       workload: 'rw-register',
     });
-    const { violation, events } = await runScenario(scenario, plantDefect(defect));
+    const { violation, events } = await runScenario(scenario, makeDefectOptions(defect));
     const isOfUse = events >= 2000 && events <= 20_000;
     if (violation !== undefined && isOfUse) return { scenario, violation };
   }
@@ -160,7 +160,7 @@ test.each(QUICK)(
     expect(after.faults + after.operations).toBeLessThanOrEqual(entries / 4);
     expect(after.events).toBeLessThanOrEqual(before.events / 4);
     // The shrunk scenario reproduces the same run, and passes without the bug.
-    const again = await runScenario(shrunk.scenario, plantDefect(defect));
+    const again = await runScenario(shrunk.scenario, makeDefectOptions(defect));
     expect(again.violation).toEqual(result.violation);
     expect(again.events).toBe(after.events);
     expect((await runScenario(shrunk.scenario)).violation).toBeUndefined();

@@ -1,14 +1,14 @@
 import { assert } from '../../../lib/assert.ts';
 import type { Violation } from '../../violation.ts';
 import { countInvocations } from '../memory-history.ts';
-import { plantDefect } from '../planted.ts';
+import { makeDefectOptions } from '../planted.ts';
 import { LINEARIZABILITY_INVARIANT, runScenario, type ScenarioResult } from '../run-scenario.ts';
 import type { Scenario } from '../scenario.ts';
 import type { ShrinkCandidate, FailingRun, ShrinkPass } from './candidate.ts';
 import { FINAL_SHRINK_PASSES, SHRINK_PASSES } from './passes.ts';
 
 /** The size of a failing run. */
-export interface ScheduleSize {
+export interface FailingRunSize {
   readonly faults: number;
   /** The number of invoked operations, including final reads. */
   readonly operations: number;
@@ -32,7 +32,7 @@ export interface ShrinkProgress {
   readonly tried: number;
   readonly events: number;
   /** The size of the smallest failing run so far. */
-  readonly size: ScheduleSize;
+  readonly size: FailingRunSize;
 }
 
 export interface ShrinkOptions {
@@ -52,8 +52,8 @@ export interface ShrinkResult {
   /** The smallest scenario found that violates the same invariant. */
   readonly scenario: Scenario;
   readonly result: ScenarioResult;
-  readonly before: ScheduleSize;
-  readonly after: ScheduleSize;
+  readonly before: FailingRunSize;
+  readonly after: FailingRunSize;
   /** The number of runs performed. */
   readonly tried: number;
   readonly events: number;
@@ -91,7 +91,12 @@ export async function shrink(
   const run: ScenarioRunner =
     options.run ??
     ((one, eventsMax) =>
-      runScenario(one, { ...plantDefect(defect), isHistoryDecided, eventsMax, yieldToEventLoop }));
+      runScenario(one, {
+        ...makeDefectOptions(defect),
+        isHistoryDecided,
+        eventsMax,
+        yieldToEventLoop,
+      }));
   const result = await run(scenario, Infinity);
   assert(result.violation?.invariant === invariant, `the scenario does not violate ${invariant}`);
   const search = new Shrinker({ scenario, result }, invariant, { ...options, run });
@@ -105,8 +110,8 @@ export async function shrink(
   const { best, tried, events, steps } = search;
   return {
     ...best,
-    before: measureScheduleSize(scenario, result),
-    after: measureScheduleSize(best.scenario, best.result),
+    before: measureFailingRunSize(scenario, result),
+    after: measureFailingRunSize(best.scenario, best.result),
     tried,
     events,
     steps,
@@ -114,7 +119,7 @@ export async function shrink(
   };
 }
 
-export function measureScheduleSize(scenario: Scenario, result: ScenarioResult): ScheduleSize {
+export function measureFailingRunSize(scenario: Scenario, result: ScenarioResult): FailingRunSize {
   return {
     faults: scenario.faults.length,
     operations: countInvocations(result.history),
@@ -126,7 +131,7 @@ export function measureScheduleSize(scenario: Scenario, result: ScenarioResult):
 
 /** Estimates the effort of reading a failure: faults and nodes cost far more than events. */
 function failureComplexity({ scenario, result }: FailingRun): number {
-  const { events, operations, faults, nodes } = measureScheduleSize(scenario, result);
+  const { events, operations, faults, nodes } = measureFailingRunSize(scenario, result);
   return events + 100 * operations + 1000 * faults + 1000 * nodes;
 }
 
@@ -227,7 +232,7 @@ class Shrinker {
     onProgress?.({
       tried: this.tried,
       events: this.events,
-      size: measureScheduleSize(this.best.scenario, this.best.result),
+      size: measureFailingRunSize(this.best.scenario, this.best.result),
     });
     return result.violation?.invariant === this.#invariant ? { scenario, result } : undefined;
   }

@@ -1,5 +1,10 @@
 import { MILLISECOND } from '../../../lib/duration.ts';
-import type { Scenario, ScenarioLoad, ScheduledFault, ScheduledOperation } from '../scenario.ts';
+import type {
+  Scenario,
+  ClientLoadSettings,
+  ScheduledFault,
+  ScheduledOperation,
+} from '../scenario.ts';
 
 /** A half-open time interval, relative to the start of the clients. */
 interface Interval {
@@ -48,7 +53,7 @@ export function roundSchedule(scenario: Scenario, unitNs: number): Scenario {
 }
 
 /** Returns the sorted, distinct start and end times in a schedule, including 0 and its end. */
-export function scheduleBoundaries({ durationNs, faults, load }: Scenario): readonly number[] {
+export function listScheduleTimestamps({ durationNs, faults, load }: Scenario): readonly number[] {
   const times = [
     0,
     durationNs,
@@ -66,6 +71,6 @@ function faultEndNs({ atNs, durationNs }: ScheduledFault): number {
 export function editOperations(
   { load }: Scenario,
   edit: (operations: readonly ScheduledOperation[]) => readonly ScheduledOperation[],
-): ScenarioLoad {
+): ClientLoadSettings {
   return load.operations === undefined ? load : { ...load, operations: edit(load.operations) };
 }

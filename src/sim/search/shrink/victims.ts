@@ -1,12 +1,12 @@
 import type { Json } from '../../../../checker/index.ts';
 import { scenarioNodeNames, type ScheduledFault } from '../scenario.ts';
-import type { ShrinkCandidates, FailingRun } from './candidate.ts';
+import type { ShrinkCandidateGenerator, FailingRun } from './candidate.ts';
 
 /** The fields of a simulator fault that select victims. */
 const VICTIM_SELECTOR_FIELDS: ReadonlySet<string> = new Set(['victims', 'of']);
 
 /** Replaces victim selectors with a single named node, which is easier to read. */
-export function* pinVictimsToOneNode(best: () => FailingRun): ShrinkCandidates {
+export function* pinVictimsToOneNode(best: () => FailingRun): ShrinkCandidateGenerator {
   yield* pinNemesisFaults(best);
   for (let at = 0; at < best().scenario.faults.length; at++) {
     for (const node of scenarioNodeNames(best().scenario)) {
@@ -26,7 +26,7 @@ export function* pinVictimsToOneNode(best: () => FailingRun): ShrinkCandidates {
 }
 
 /** Pins each nemesis fault to the victims that it had in the failing run. */
-function* pinNemesisFaults(best: () => FailingRun): ShrinkCandidates {
+function* pinNemesisFaults(best: () => FailingRun): ShrinkCandidateGenerator {
   const { scenario, result } = best();
   let isNew = false;
   const faults = scenario.faults.map((fault): ScheduledFault => {

@@ -7,18 +7,18 @@ import type { Random } from '../../../lib/prng.ts';
 import type { RangeNs } from '../../profile.ts';
 import { drawChance, logUniform, pickWeighted } from '../draws.ts';
 import type { NemesisOrSimFault, ScheduledFault } from '../scenario.ts';
-import { MEMBERSHIP_CHANGE_FAMILY, MUTE_DURING_CHANGE_FAMILY } from './membership.ts';
-import { type FaultRarity, RARE_FAULTS } from './rare-faults.ts';
+import { MEMBERSHIP_CHANGE_FAMILY, MUTED_LEADER_FAULT_FAMILY } from './membership.ts';
+import { type RareFaultEligibility, RARE_FAULTS } from './rare-faults.ts';
 import {
   drawFaultBias,
   SIM_FAULT_FAMILIES,
-  type SimFaultContext,
+  type SimFaultDrawParameters,
   type SimFaultFamily,
   SNAPSHOT_SENDER_CRASH_FAMILY,
 } from './sim-faults.ts';
 
 /** The properties of a scenario that influence its faults. */
-export interface FaultContext {
+export interface ScenarioFaultParameters {
   readonly nodes: number;
   readonly durationNs: number;
   /** The maximum election timeout, which is the unit of fault durations. */
@@ -38,7 +38,7 @@ export interface FaultContext {
   readonly requiredFamilies?: readonly string[] | undefined;
 }
 
-interface FaultDrawContext extends FaultContext, SimFaultContext {
+interface WeightedFaultParameters extends ScenarioFaultParameters, SimFaultDrawParameters {
   /** The weight of each nemesis shape for this seed. */
   readonly shapes: ReadonlyMap<NemesisShape, number>;
 }
@@ -75,19 +75,19 @@ function drawFaultShapeWeights(random: Random): ReadonlyMap<NemesisShape, number
 
 /** A group of faults that a seed enables or disables as a whole. */
 interface FaultFamily extends Omit<SimFaultFamily, 'draw'> {
-  readonly draw: (setting: FaultDrawContext, random: Random) => NemesisOrSimFault;
+  readonly draw: (setting: WeightedFaultParameters, random: Random) => NemesisOrSimFault;
 }
 
 const FAULT_FAMILIES: readonly FaultFamily[] = [
-  ...drawnTogether.map(({ kind }) => nemesisFamily(kind)),
+  ...drawnTogether.map(({ kind }) => makeNemesisFaultFamily(kind)),
   ...SIM_FAULT_FAMILIES.map(toFaultFamily),
 ];
 
-const RARE_FAULT_FAMILIES: readonly (FaultFamily & FaultRarity)[] = [
+const RARE_FAULT_FAMILIES: readonly (FaultFamily & RareFaultEligibility)[] = [
   ...RARE_FAULTS.map((family) => ({ ...family, draw: toFaultFamily(family).draw })),
   ...SIMULATED_NEMESES.filter(({ kind }) => !NEMESES_SHARING_PRNG_STREAM.has(kind)).map(
     ({ kind }) => ({
-      ...nemesisFamily(kind),
+      ...makeNemesisFaultFamily(kind),
       share: 0.1,
     }),
   ),
@@ -97,7 +97,10 @@ function toFaultFamily({ draw, ...family }: SimFaultFamily): FaultFamily {
   return { ...family, draw: (setting, random) => ({ type: 'sim', fault: draw(setting, random) }) };
 }
 
-function drawRareFamilies(setting: FaultContext, random: Random): readonly FaultFamily[] {
+function drawRareFamilies(
+  setting: ScenarioFaultParameters,
+  random: Random,
+): readonly FaultFamily[] {
   return RARE_FAULT_FAMILIES.filter(({ name, share, nodesMin, isEligible }) => {
     if (setting.nodes < nodesMin || isEligible?.(setting) === false) return false;
     return (
@@ -106,7 +109,7 @@ function drawRareFamilies(setting: FaultContext, random: Random): readonly Fault
   });
 }
 
-function nemesisFamily(kind: string): FaultFamily {
+function makeNemesisFaultFamily(kind: string): FaultFamily {
   const shapes = eligibleFaultShapes(kind);
   return {
     name: kind,
@@ -128,8 +131,11 @@ const FAULTS_PER_SEQUENCE_MAX = 80;
  * Draws the faults of a seed over its entire duration. The enabled families are drawn first,
  * because enabling everything hides bugs that need one fault alone or a rare pair.
  */
-export function drawFaults(given: FaultContext, random: Random): readonly ScheduledFault[] {
-  const setting: FaultDrawContext = {
+export function drawFaults(
+  given: ScenarioFaultParameters,
+  random: Random,
+): readonly ScheduledFault[] {
+  const setting: WeightedFaultParameters = {
     ...given,
     faultBias: drawFaultBias(random.fork('taste')),
     shapes: drawFaultShapeWeights(random.fork('shapes')),
@@ -153,7 +159,7 @@ export function drawFaults(given: FaultContext, random: Random): readonly Schedu
     const silences = random.fork('lane/silence');
     // This draw is always true, but removing it would change the faults of existing seeds.
     if (drawChance(silences, 1))
-      addLane('silence', [[1, toFaultFamily(MUTE_DURING_CHANGE_FAMILY)]], silences);
+      addLane('silence', [[1, toFaultFamily(MUTED_LEADER_FAULT_FAMILY)]], silences);
   }
   const senders = random.fork('lane/senders');
   const mayCrashSenders = given.nodes > 2 && given.clocks !== 'drifting';
@@ -164,7 +170,7 @@ export function drawFaults(given: FaultContext, random: Random): readonly Schedu
   for (const family of [...required, ...drawRareFamilies(given, random.fork('rare'))]) {
     addLane(family.name, [[1, family]]);
   }
-  const background = drawBackgroundFault(families, random.fork('background'));
+  const background = drawBackgroundFaultFamily(families, random.fork('background'));
   if (background !== undefined) addLane('background', background);
   for (let lane = 0; lane < lanes && families.length > 0; lane++) addLane(String(lane), families);
   return faults.toSorted((a, b) => a.atNs - b.atNs);
@@ -173,7 +179,7 @@ export function drawFaults(given: FaultContext, random: Random): readonly Schedu
 type WeightedFaultFamilies = readonly (readonly [number, FaultFamily])[];
 
 function drawFaultFamilies(
-  { nodes, clocks, changesTimeout }: FaultContext,
+  { nodes, clocks, changesTimeout }: ScenarioFaultParameters,
   random: Random,
 ): WeightedFaultFamilies {
   const possible = FAULT_FAMILIES.filter(
@@ -208,7 +214,7 @@ function drawFaultFamilies(
 }
 
 /** Draws one long-lasting fault family that the other faults overlap. */
-function drawBackgroundFault(
+function drawBackgroundFaultFamily(
   families: WeightedFaultFamilies,
   random: Random,
 ): WeightedFaultFamilies | undefined {
@@ -220,7 +226,7 @@ function drawBackgroundFault(
 
 /** Draws the fault-free intervals. A short run has none. */
 function drawFaultFreeIntervals(
-  { durationNs, calmNs }: FaultContext,
+  { durationNs, calmNs }: ScenarioFaultParameters,
   random: Random,
 ): readonly RangeNs[] {
   const countMax = Math.min(4, Math.floor(durationNs / (4 * calmNs)));
@@ -233,7 +239,7 @@ function drawFaultFreeIntervals(
 }
 
 interface FaultSequenceSpec {
-  readonly setting: FaultDrawContext;
+  readonly setting: WeightedFaultParameters;
   readonly families: WeightedFaultFamilies;
   readonly calm: readonly RangeNs[];
   /** The prefix of the seeds of the lane's faults. */

@@ -2,22 +2,22 @@ import { MILLISECOND } from '../../../lib/duration.ts';
 import type { Random } from '../../../lib/prng.ts';
 import type { SimProfile } from '../../profile.ts';
 import { drawChance, logUniform } from '../draws.ts';
-import type { ScenarioLoad } from '../scenario.ts';
-import type { FaultContext } from './faults.ts';
+import type { ClientLoadSettings } from '../scenario.ts';
+import type { ScenarioFaultParameters } from './faults.ts';
 import type { ScenarioConstraints } from './swarm.ts';
 
 /** The lease settings of a seed: its lease reads, and its real and assumed clock drift. */
-export interface LeaseSettings {
-  readonly load: (load: ScenarioLoad) => ScenarioLoad;
+export interface LeaseScenarioModifiers {
+  readonly load: (load: ClientLoadSettings) => ClientLoadSettings;
   readonly on: (profile: SimProfile) => SimProfile;
   /** The required workload, or undefined to let the seed choose. */
   readonly workload?: string;
-  readonly clocks: FaultContext['clocks'];
+  readonly clocks: ScenarioFaultParameters['clocks'];
   /** The initial drift of all clocks, or undefined to let the seed choose. */
   readonly drift?: { readonly driftPpmMax: number };
 }
 
-const NO_LEASE_READS: LeaseSettings = {
+const NO_LEASE_MODIFIERS: LeaseScenarioModifiers = {
   load: (load) => load,
   on: (profile) => profile,
   clocks: 'any',
@@ -30,10 +30,10 @@ export function drawLeaseSettings(
     readsByLease,
     driftsBeyondBound,
   }: Pick<ScenarioConstraints, 'readsByLease' | 'driftsBeyondBound'>,
-): LeaseSettings {
+): LeaseScenarioModifiers {
   if (driftsBeyondBound === true) return drawLeasesBeyondDriftBound(random);
   if (readsByLease === true) return drawLeasesAtDriftBound(random);
-  if (!drawChance(random, 0.4)) return NO_LEASE_READS;
+  if (!drawChance(random, 0.4)) return NO_LEASE_MODIFIERS;
   // Draw either a realistic or an extreme drift bound.
   const leaseDriftPpm = drawChance(random, 0.5)
     ? logUniform(random, 10, 1000)
@@ -42,7 +42,7 @@ export function drawLeaseSettings(
   const isReadHeavy = drawChance(random, 0.5);
   const keen = random.fork('keen');
   return {
-    load: (load) => ({ ...(isReadHeavy ? readHeavyLoad(load, keen) : load), leaseShare }),
+    load: (load) => ({ ...(isReadHeavy ? makeLoadReadHeavy(load, keen) : load), leaseShare }),
     on(profile) {
       const node = { ...profile.node, leaseDriftPpm };
       const driftPpmMax = Math.min(profile.driftPpmMax ?? 0, leaseDriftPpm);
@@ -53,14 +53,14 @@ export function drawLeaseSettings(
 }
 
 /** Lets clocks drift up to the configured bound, which exposes a lease that is too long. */
-function drawLeasesAtDriftBound(random: Random): LeaseSettings {
+function drawLeasesAtDriftBound(random: Random): LeaseScenarioModifiers {
   const leaseDriftPpm = logUniform(random, 10_000, 300_000);
   const leases = drawLeaseOnlySettings(random, leaseDriftPpm, leaseDriftPpm);
   return { ...leases, on: (profile) => ({ ...leases.on(profile), clockBoundPpm: leaseDriftPpm }) };
 }
 
 /** Lets clocks drift until a slow leader's lease outlasts a fast follower's election timeout. */
-function drawLeasesBeyondDriftBound(random: Random): LeaseSettings {
+function drawLeasesBeyondDriftBound(random: Random): LeaseScenarioModifiers {
   const leaseDriftPpm = logUniform(random, 10, 1000);
   return drawLeaseOnlySettings(random, leaseDriftPpm, logUniform(random, 200_000, 500_000));
 }
@@ -75,10 +75,10 @@ function drawLeaseOnlySettings(
   random: Random,
   leaseDriftPpm: number,
   driftPpmMax: number,
-): LeaseSettings {
+): LeaseScenarioModifiers {
   const keen = random.fork('keen');
   return {
-    load: (load) => ({ ...readHeavyLoad(load, keen), leaseShare: 1 }),
+    load: (load) => ({ ...makeLoadReadHeavy(load, keen), leaseShare: 1 }),
     on: (profile) => ({ ...profile, node: { ...profile.node, checkQuorum: true, leaseDriftPpm } }),
     clocks: 'drifting',
     // Other workloads have no `readShare` setting.
@@ -91,7 +91,7 @@ function drawLeaseOnlySettings(
  * Makes clients mostly read, with short deadlines. Otherwise they would block on writes to an
  * isolated leader and send no reads just when its lease expires.
  */
-function readHeavyLoad(load: ScenarioLoad, random: Random): ScenarioLoad {
+function makeLoadReadHeavy(load: ClientLoadSettings, random: Random): ClientLoadSettings {
   return {
     ...load,
     concurrency: random.integer(15, 40),

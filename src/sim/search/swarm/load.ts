@@ -1,7 +1,7 @@
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { Random } from '../../../lib/prng.ts';
 import { drawChance, logUniform, pickWeighted } from '../draws.ts';
-import type { ScenarioLoad } from '../scenario.ts';
+import type { ClientLoadSettings } from '../scenario.ts';
 import { SIMULATED_WORKLOADS } from '../workloads.ts';
 
 /** The approximate total rate: high enough for operations to overlap, and low enough to check. */
@@ -12,7 +12,7 @@ const OPERATIONS_PER_SECOND = 50;
  *
  * @param fixedWorkload - overrides the drawn workload
  */
-export function drawLoad(random: Random, fixedWorkload?: string): ScenarioLoad {
+export function drawLoad(random: Random, fixedWorkload?: string): ClientLoadSettings {
   const concurrency = pickWeighted(random, [
     [1, 1],
     [3, random.integer(2, 5)],

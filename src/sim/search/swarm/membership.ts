@@ -1,11 +1,11 @@
 import type { Random } from '../../../lib/prng.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
-import type { MembershipGoal } from '../../faults/membership.ts';
+import type { RelativeMembershipChange } from '../../faults/membership.ts';
 import { drawChance, logUniform, pickWeighted } from '../draws.ts';
 import type { SimFaultFamily } from './sim-faults.ts';
 
 /** The fraction of seeds with membership changes. */
-const MEMBERSHIP_CHANGE_PROBABILITY = 0.4;
+const MEMBERSHIP_SEED_FRACTION = 0.4;
 const NODES_MAX = 7;
 
 /** Draws the number of spare nodes, or undefined if the seed has no membership changes. */
@@ -14,7 +14,7 @@ export function drawSpareNodeCount(
   nodes: number,
   isRequired: boolean = false,
 ): number | undefined {
-  if (!drawChance(random, MEMBERSHIP_CHANGE_PROBABILITY) && !isRequired) return undefined;
+  if (!drawChance(random, MEMBERSHIP_SEED_FRACTION) && !isRequired) return undefined;
   const wished = pickWeighted(random, [
     [1, 0],
     [3, 1],
@@ -36,7 +36,7 @@ export const MEMBERSHIP_CHANGE_FAMILY: SimFaultFamily = {
   }),
 };
 
-function drawMembershipGoal(random: Random): MembershipGoal {
+function drawMembershipGoal(random: Random): RelativeMembershipChange {
   const of = random.pick(['leader', 'follower', 'any'] as const);
   // Change one node, a few, or as many as possible.
   const count = pickWeighted(random, [
@@ -44,7 +44,7 @@ function drawMembershipGoal(random: Random): MembershipGoal {
     [3, random.integer(2, 3)],
     [2, NODES_MAX],
   ]);
-  return pickWeighted<MembershipGoal>(random, [
+  return pickWeighted<RelativeMembershipChange>(random, [
     [3, { type: 'add', count }],
     [3, { type: 'remove', count, of }],
     [4, { type: 'replace', count, of }],
@@ -52,7 +52,7 @@ function drawMembershipGoal(random: Random): MembershipGoal {
 }
 
 /** Mutes a leader long enough for others to lead, change the membership and compact their logs. */
-export const MUTE_DURING_CHANGE_FAMILY: SimFaultFamily = {
+export const MUTED_LEADER_FAULT_FAMILY: SimFaultFamily = {
   name: 'silence',
   nodesMin: 1,
   // The fault spans several membership changes.

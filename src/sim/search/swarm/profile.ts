@@ -51,7 +51,7 @@ export function drawProfile(random: Random, constraints: ProfileConstraints = {}
     node: {
       ...drawNodeSettings(random.fork('tunables'), broadcastNs, driftPpmMax, constraints),
       ...withFrequentCompaction(
-        drawLogSettings(random.fork('snapshots')),
+        drawSegmentSnapshotSettings(random.fork('snapshots')),
         constraints.compactsOften,
       ),
       ...drawLogByteLimits(random.fork('log bytes'), constraints.boundsLog),
@@ -110,7 +110,9 @@ function drawElectionTimeoutChange(
  * Draws the segment size and snapshot settings. Snapshots are often frequent enough for faults to
  * hit while one is taken, sent or installed.
  */
-function drawLogSettings(random: Random): Pick<NodeProfile, 'segmentBytesMax' | 'snapshots'> {
+function drawSegmentSnapshotSettings(
+  random: Random,
+): Pick<NodeProfile, 'segmentBytesMax' | 'snapshots'> {
   const segments = random.fork('segments');
   // Without snapshots no segment is removed, so small segments would make every start read
   // thousands of files.

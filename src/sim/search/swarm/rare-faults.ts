@@ -1,17 +1,17 @@
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { logUniform } from '../draws.ts';
-import type { FaultContext } from './faults.ts';
-import { makeVictimsOnlyDraw, type SimFaultFamily } from './sim-faults.ts';
+import type { ScenarioFaultParameters } from './faults.ts';
+import { makeVictimFaultGenerator, type SimFaultFamily } from './sim-faults.ts';
 
 /** Selects the few seeds that have a fault family in addition to their other faults. */
-export interface FaultRarity {
+export interface RareFaultEligibility {
   /** The fraction of eligible seeds that have this family. */
   readonly share: number;
   /** By default every seed is eligible. */
-  readonly isEligible?: (setting: FaultContext) => boolean;
+  readonly isEligible?: (setting: ScenarioFaultParameters) => boolean;
 }
 
-export const RARE_FAULTS: readonly (SimFaultFamily & FaultRarity)[] = [
+export const RARE_FAULTS: readonly (SimFaultFamily & RareFaultEligibility)[] = [
   {
     name: 'lost-directory',
     nodesMin: 3,
@@ -19,7 +19,7 @@ export const RARE_FAULTS: readonly (SimFaultFamily & FaultRarity)[] = [
     share: 0.15,
     // An empty directory would not know about membership changes.
     isEligible: ({ changesMembers }) => !changesMembers,
-    draw: makeVictimsOnlyDraw('lost-directory'),
+    draw: makeVictimFaultGenerator('lost-directory'),
   },
   {
     name: 'forged-values',
@@ -49,13 +49,13 @@ export const RARE_FAULTS: readonly (SimFaultFamily & FaultRarity)[] = [
     nodesMin: 2,
     lasts: { min: 0.1, max: 3 },
     share: 0.05,
-    draw: makeVictimsOnlyDraw('copied-directory'),
+    draw: makeVictimFaultGenerator('copied-directory'),
   },
   {
     name: 'absurd-term',
     nodesMin: 2,
     lasts: { min: 0.01, max: 1 },
     share: 0.1,
-    draw: makeVictimsOnlyDraw('absurd-term'),
+    draw: makeVictimFaultGenerator('absurd-term'),
   },
 ];

@@ -9,7 +9,7 @@ import { PORT_CALLS } from '../../node-ports.ts';
 import { drawChance, logUniform, pickWeighted } from '../draws.ts';
 
 /** The properties of a scenario that influence its simulator-only faults. */
-export interface SimFaultContext {
+export interface SimFaultDrawParameters {
   readonly nodes: number;
   /** The maximum election timeout. */
   readonly electionNs: number;
@@ -53,11 +53,11 @@ export interface SimFaultFamily {
   readonly isBackground?: true;
   /** The duration range, in election timeouts. */
   readonly lasts: { readonly min: number; readonly max: number };
-  readonly draw: (setting: SimFaultContext, random: Random) => SimFault;
+  readonly draw: (setting: SimFaultDrawParameters, random: Random) => SimFault;
 }
 
-const SHORT_FAULT_DURATION = { min: 0.01, max: 3 };
-const LONG_FAULT_DURATION = { min: 0.2, max: 12 };
+const SHORT_FAULT_DURATION_RANGE = { min: 0.01, max: 3 };
+const LONG_FAULT_DURATION_RANGE = { min: 0.2, max: 12 };
 
 /** One family for each fault that `injectFault` can inject independently. */
 export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
@@ -65,7 +65,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     name: 'messages',
     nodesMin: 2,
     isBackground: true,
-    lasts: LONG_FAULT_DURATION,
+    lasts: LONG_FAULT_DURATION_RANGE,
     draw: (setting, random) => {
       const { electionNs } = setting;
       const rate = (): number => (drawChance(random, 0.4) ? 0 : logUniform(random, 1, 400) / 1000);
@@ -86,7 +86,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
   {
     name: 'cut-links',
     nodesMin: 2,
-    lasts: LONG_FAULT_DURATION,
+    lasts: LONG_FAULT_DURATION_RANGE,
     draw: (setting, random) => ({
       type: 'network',
       links: drawLinks(setting, random),
@@ -97,7 +97,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     name: 'slow-links',
     nodesMin: 2,
     isBackground: true,
-    lasts: LONG_FAULT_DURATION,
+    lasts: LONG_FAULT_DURATION_RANGE,
     draw: (setting, random) => {
       const delayNs = logUniform(random, MILLISECOND, 2 * setting.electionNs);
       const jitterNs = random.integer(0, delayNs);
@@ -111,7 +111,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
   {
     name: 'reset-links',
     nodesMin: 2,
-    lasts: LONG_FAULT_DURATION,
+    lasts: LONG_FAULT_DURATION_RANGE,
     draw: (setting, random) => ({
       type: 'network',
       links: drawLinks(setting, random),
@@ -140,7 +140,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
   {
     name: 'clock-jump',
     nodesMin: 1,
-    lasts: SHORT_FAULT_DURATION,
+    lasts: SHORT_FAULT_DURATION_RANGE,
     draw: ({ faultBias }, random) => ({
       type: 'clock',
       victims: pickWeighted(random, faultBias.victims),
@@ -150,8 +150,8 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
   {
     name: 'power-failure',
     nodesMin: 1,
-    lasts: SHORT_FAULT_DURATION,
-    draw: makeVictimsOnlyDraw('power-failure'),
+    lasts: SHORT_FAULT_DURATION_RANGE,
+    draw: makeVictimFaultGenerator('power-failure'),
   },
   {
     name: 'crash',
@@ -176,14 +176,14 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     nodesMin: 1,
     isBackground: true,
     lasts: { min: 2, max: 12 },
-    draw: makeTriggeredCrashDraw('young-leader'),
+    draw: makeElectionCrashGenerator('young-leader'),
   },
   {
     name: 'young-voter',
     nodesMin: 2,
     isBackground: true,
     lasts: { min: 2, max: 12 },
-    draw: makeTriggeredCrashDraw('young-voter'),
+    draw: makeElectionCrashGenerator('young-voter'),
   },
   {
     name: 'mute-leader',
@@ -200,7 +200,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
   {
     name: 'transfer',
     nodesMin: 2,
-    lasts: SHORT_FAULT_DURATION,
+    lasts: SHORT_FAULT_DURATION_RANGE,
     draw: ({ faultBias }, random) => ({
       type: 'transfer',
       ...(drawChance(random, 0.2) ? {} : { to: pickWeighted(random, faultBias.victims) }),
@@ -210,7 +210,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     name: 'slow-disk',
     nodesMin: 1,
     isBackground: true,
-    lasts: LONG_FAULT_DURATION,
+    lasts: LONG_FAULT_DURATION_RANGE,
     draw: ({ electionNs, faultBias }, random) => {
       const minNs = logUniform(random, MILLISECOND, electionNs);
       const addNs = { minNs, maxNs: logUniform(random, minNs, 2 * minNs) };
@@ -224,20 +224,23 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
   {
     name: 'full-disk',
     nodesMin: 1,
-    lasts: LONG_FAULT_DURATION,
-    draw: makeDiskFaultDraw((random) => ({ type: 'full', freeBytes: random.integer(0, 4096) })),
+    lasts: LONG_FAULT_DURATION_RANGE,
+    draw: makeDiskFaultGenerator((random) => ({
+      type: 'full',
+      freeBytes: random.integer(0, 4096),
+    })),
   },
   {
     name: 'failed-sync',
     nodesMin: 1,
-    lasts: SHORT_FAULT_DURATION,
-    draw: makeDiskFaultDraw(() => ({ type: 'failed-sync' })),
+    lasts: SHORT_FAULT_DURATION_RANGE,
+    draw: makeDiskFaultGenerator(() => ({ type: 'failed-sync' })),
   },
   {
     name: 'read-errors',
     nodesMin: 1,
-    lasts: LONG_FAULT_DURATION,
-    draw: makeDiskFaultDraw((random) => ({
+    lasts: LONG_FAULT_DURATION_RANGE,
+    draw: makeDiskFaultGenerator((random) => ({
       type: 'read-errors',
       probability: logUniform(random, 10, 1000) / 1000,
     })),
@@ -246,14 +249,17 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     name: 'bit-flips',
     // Only a minority of disks may be damaged, which needs three nodes.
     nodesMin: 3,
-    lasts: SHORT_FAULT_DURATION,
-    draw: makeDiskFaultDraw((random) => ({ type: 'bit-flips', count: logUniform(random, 1, 16) })),
+    lasts: SHORT_FAULT_DURATION_RANGE,
+    draw: makeDiskFaultGenerator((random) => ({
+      type: 'bit-flips',
+      count: logUniform(random, 1, 16),
+    })),
   },
   {
     name: 'snapshot-flip',
     nodesMin: 3,
-    lasts: SHORT_FAULT_DURATION,
-    draw: makeDiskFaultDraw((random) => ({
+    lasts: SHORT_FAULT_DURATION_RANGE,
+    draw: makeDiskFaultGenerator((random) => ({
       type: 'snapshot-flip',
       when: random.pick(['now', 'restart']),
     })),
@@ -273,7 +279,9 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
 ];
 
 /** Returns the `draw` of a disk fault family. The victims are drawn before the trouble. */
-function makeDiskFaultDraw(drawTrouble: (random: Random) => DiskFaultMode): SimFaultFamily['draw'] {
+function makeDiskFaultGenerator(
+  drawTrouble: (random: Random) => DiskFaultMode,
+): SimFaultFamily['draw'] {
   return ({ faultBias }, random) => ({
     type: 'disk',
     victims: pickWeighted(random, faultBias.victims),
@@ -295,7 +303,7 @@ export const SNAPSHOT_SENDER_CRASH_FAMILY: SimFaultFamily = {
   }),
 };
 
-function makeTriggeredCrashDraw(type: 'young-leader' | 'young-voter'): SimFaultFamily['draw'] {
+function makeElectionCrashGenerator(type: 'young-leader' | 'young-voter'): SimFaultFamily['draw'] {
   return ({ faultBias }, random) => ({
     type,
     how: random.pick(['kill', 'power-failure']),
@@ -306,13 +314,13 @@ function makeTriggeredCrashDraw(type: 'young-leader' | 'young-voter'): SimFaultF
 }
 
 /** Returns the `draw` of a family whose only parameter is its victims. */
-export function makeVictimsOnlyDraw(
+export function makeVictimFaultGenerator(
   type: 'power-failure' | 'lost-directory' | 'copied-directory' | 'absurd-term',
 ): SimFaultFamily['draw'] {
   return ({ faultBias }, random) => ({ type, victims: pickWeighted(random, faultBias.victims) });
 }
 
-function drawLinks({ faultBias }: SimFaultContext, random: Random): LinkSelector {
+function drawLinks({ faultBias }: SimFaultDrawParameters, random: Random): LinkSelector {
   const direction = pickWeighted(random, faultBias.links);
   if (direction === 'random') return { count: logUniform(random, 1, 12) };
   return { of: pickWeighted(random, faultBias.victims), direction };

@@ -2,11 +2,11 @@
 // `throw`.
 import { setTimeout } from 'node:timers/promises';
 import { zeroCounts } from '../../coverage/coverage.ts';
-import { Host } from '../../../lib/threads/host.ts';
+import { WorkerRequestServer } from '../../../lib/threads/host.ts';
 import type { SeedWorkerProtocol } from '../pool.ts';
-import type { SeedOutcome } from '../run-seed.ts';
+import type { SeedRunSummary } from '../run-seed.ts';
 
-function makeSeedOutcome(seed: string, isFailure: boolean): SeedOutcome {
+function makeSeedOutcome(seed: string, isFailure: boolean): SeedRunSummary {
   const violation = { invariant: 'planted', section: '', sentence: seed, atNs: 1, nodes: [] };
   return {
     seed,
@@ -28,7 +28,7 @@ function makeSeedOutcome(seed: string, isFailure: boolean): SeedOutcome {
   };
 }
 
-new Host<SeedWorkerProtocol>().serve(async ({ seed }) => {
+new WorkerRequestServer<SeedWorkerProtocol>().serve(async ({ seed }) => {
   const what = seed.replace(/^\d+-/, '');
   // Block the thread, like a run that never ends.
   if (what === 'hang') Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);

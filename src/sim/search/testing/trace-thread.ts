@@ -1,7 +1,7 @@
 // The protocol of a thread that runs one seed and returns its full trace.
 import { nodeId } from '../../../raft/core/types.ts';
-import { Trace } from '../../trace/trace.ts';
-import { Host } from '../../../lib/threads/host.ts';
+import { TraceWriter } from '../../trace/trace.ts';
+import { WorkerRequestServer } from '../../../lib/threads/host.ts';
 import type { ThreadProtocol } from '../../../lib/threads/thread.ts';
 import { runSeed } from '../run-seed.ts';
 import { scenarioNodeNames } from '../scenario.ts';
@@ -12,14 +12,14 @@ export interface TraceWorkerProtocol extends ThreadProtocol {
   readonly answer: string;
 }
 
-new Host<TraceWorkerProtocol>().serve(async ({ seed, constraints }) => {
+new WorkerRequestServer<TraceWorkerProtocol>().serve(async ({ seed, constraints }) => {
   const lines: string[] = [];
   const nodes = scenarioNodeNames(drawScenario(seed, constraints)).map(nodeId);
-  const traces: Trace[] = [];
+  const traces: TraceWriter[] = [];
   const { violation } = await runSeed(seed, constraints, {
     observe: (sim) => {
       const sink = (line: string): void => void lines.push(line);
-      traces.push(new Trace({ nodes, level: 'full', now: () => sim.now(), sink }));
+      traces.push(new TraceWriter({ nodes, level: 'full', now: () => sim.now(), sink }));
       return traces;
     },
   });

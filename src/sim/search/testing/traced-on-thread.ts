@@ -1,15 +1,15 @@
-import { Thread } from '../../../lib/threads/thread.ts';
+import { WorkerThreadClient } from '../../../lib/threads/thread.ts';
 import type { ScenarioConstraints } from '../swarm/swarm.ts';
 import type { TraceWorkerProtocol } from './trace-thread.ts';
 
 const WORKER_SCRIPT_URL = new URL('./trace-thread.ts', import.meta.url);
 
 /** Runs a seed on a separate thread and returns what `--trace-level full` would write. */
-export async function traceOnThread(
+export async function traceSeedInWorker(
   seed: string,
   constraints: ScenarioConstraints,
 ): Promise<string> {
-  await using thread = new Thread<TraceWorkerProtocol>(WORKER_SCRIPT_URL, {
+  await using thread = new WorkerThreadClient<TraceWorkerProtocol>(WORKER_SCRIPT_URL, {
     name: 'trace',
     heapMebibytesMax: 1024,
   });

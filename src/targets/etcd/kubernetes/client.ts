@@ -1,8 +1,13 @@
-import type { Client, Completion, Invocation, Served } from '../../../contracts/client.ts';
+import type {
+  Client,
+  Completion,
+  Invocation,
+  ServedByMetadata,
+} from '../../../contracts/client.ts';
 import { Connection } from '../../http/connection.ts';
 import type { JsonObject } from '../../responses.ts';
 import { type EtcdCredentials, authHeaders } from '../access.ts';
-import { asObject, type Gateway, asNumber, asObjects } from '../gateway.ts';
+import { asObject, type JsonGatewayClient, asNumber, asObjects } from '../gateway.ts';
 import { prefixRange } from '../requests.ts';
 import { streamWatch } from '../watch-stream.ts';
 import { toKubernetesRequest, type StoredObject, parseStoredObject } from './requests.ts';
@@ -14,9 +19,9 @@ export interface KubernetesClientOptions {
   readonly url: string;
   readonly access: EtcdCredentials;
   /** The client takes ownership of the gateway and closes it. */
-  readonly gateway: Gateway;
+  readonly gateway: JsonGatewayClient;
   readonly isSerializable: boolean;
-  readonly served: (response: JsonObject) => Served;
+  readonly served: (response: JsonObject) => ServedByMetadata;
 }
 
 /** Performs the operations of the `kubernetes` model on one etcd node. */

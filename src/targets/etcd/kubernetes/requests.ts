@@ -35,7 +35,7 @@ export function toKubernetesRequest(
         path: '/v3/kv/range',
         body: { ...prefixRange(key), serializable },
         parseResponse: (response) => ({
-          value: { ...revisionOf(response), objects: parseObjects(key, response) },
+          value: { ...parseRevisionField(response), objects: parseObjects(key, response) },
         }),
       };
     case 'grant':
@@ -48,7 +48,7 @@ export function toKubernetesRequest(
       return {
         path: '/v3/lease/revoke',
         body: { ID: value },
-        parseResponse: (response) => ({ value: revisionOf(response) }),
+        parseResponse: (response) => ({ value: parseRevisionField(response) }),
       };
     default:
       return conditionalWriteRequest(f, key, asObject(value) ?? {});
@@ -74,15 +74,15 @@ function conditionalWriteRequest(
       failure: [{ request_range: { key } }],
     },
     parseResponse(response) {
-      if (response['succeeded'] === true) return { value: revisionOf(response) };
+      if (response['succeeded'] === true) return { value: parseRevisionField(response) };
       const range = asObject(asObjects(response['responses'])[0]?.['response_range']) ?? {};
       const objects = parseObjects(namespace, range);
-      return { value: { ...revisionOf(response), objects }, applied: false };
+      return { value: { ...parseRevisionField(response), objects }, applied: false };
     },
   };
 }
 
-function revisionOf(response: JsonObject): { readonly revision: number } {
+function parseRevisionField(response: JsonObject): { readonly revision: number } {
   return { revision: asNumber(headerOf(response)['revision']) };
 }
 

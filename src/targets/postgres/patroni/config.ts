@@ -3,11 +3,11 @@ import type { TcpAddress } from '../../relay/tcp.ts';
 import { DEFAULT_LOGIN_NAME, type SqlSettings } from '../../sql/settings.ts';
 import { SERVER_OPTIONS } from '../launch.ts';
 import { POSTGRES_WIRE } from '../wire.ts';
-import type { PatroniNetwork } from './network.ts';
+import type { PatroniNodeAddresses } from './network.ts';
 
-export interface PatroniNode {
+export interface PatroniNodeSpec {
   readonly node: string;
-  readonly network: PatroniNetwork;
+  readonly network: PatroniNodeAddresses;
   readonly config: SqlSettings;
 }
 
@@ -27,7 +27,7 @@ export function leaderLeaseSeconds(config: SqlSettings): number {
 }
 
 /** @param folder - the node's private directory, which `wrapper.ts` populates */
-export function patroniConfig({ node, network, config }: PatroniNode, folder: string): object {
+export function patroniConfig({ node, network, config }: PatroniNodeSpec, folder: string): object {
   const pem = `${folder}/key.pem`;
   const login = { sslmode: 'verify-ca', sslcert: pem, sslkey: pem, sslrootcert: pem };
   return {
@@ -94,7 +94,10 @@ function clusterWideConfig(config: SqlSettings): object {
 }
 
 /** Returns the environment of the node's etcd member, which runs in the private directory. */
-export function etcdEnvironment({ node, network }: PatroniNode): Readonly<Record<string, string>> {
+export function etcdEnvironment({
+  node,
+  network,
+}: PatroniNodeSpec): Readonly<Record<string, string>> {
   const { hosts, proxy } = network.common;
   const urlOf = (name: string): string => `https://${hosts[name]}:2380`;
   const tls = ['ETCD', 'ETCD_PEER'].flatMap((side) => [

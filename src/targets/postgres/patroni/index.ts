@@ -2,10 +2,10 @@ import type { Weakness } from '../../../contracts/anomaly.ts';
 import type { NodeStatus, Target } from '../../../contracts/target.ts';
 import { SECOND } from '../../../lib/duration.ts';
 import type { SqlSettings } from '../../sql/settings.ts';
-import { LOST_COMMIT_ANOMALIES, type Deployment, sqlTarget } from '../../sql/target.ts';
-import type { Query } from '../../sql/wire.ts';
+import { LOST_COMMIT_ANOMALIES, type GuaranteeContext, makeSqlTarget } from '../../sql/target.ts';
+import type { QueryFunction } from '../../sql/wire.ts';
 import {
-  POSTGRES_DEFAULTS,
+  PG_COMPATIBLE_SYSTEM_BASE,
   durabilityWeaknesses,
   FATAL_LOG_PATTERNS,
   isStandby,
@@ -43,7 +43,7 @@ const STALE_CAS_WEAKNESS: Weakness = {
 
 function failoverWeaknesses(
   { replication }: SqlSettings,
-  { model }: Deployment,
+  { model }: GuaranteeContext,
 ): readonly Weakness[] {
   if (replication === 'async') return [ASYNC_FAILOVER_WEAKNESS];
   return model === 'cas-register'
@@ -53,14 +53,14 @@ function failoverWeaknesses(
 
 /** Creates the Patroni target. Each node runs PostgreSQL, Patroni and an etcd member. */
 export function makePatroniTarget(): Target {
-  return sqlTarget({
-    ...POSTGRES_DEFAULTS,
+  return makeSqlTarget({
+    ...PG_COMPATIBLE_SYSTEM_BASE,
     name: 'patroni',
     portDefault: 5432,
     readModes: ['primary'],
     choices: { replication: ['async', 'sync'], ttl: ['10s', '20s', '30s'] },
     documentedGuarantee: (config, deployment) => ({
-      ...POSTGRES_DEFAULTS.documentedGuarantee(config, deployment),
+      ...PG_COMPATIBLE_SYSTEM_BASE.documentedGuarantee(config, deployment),
       weaker: {
         allows: ['stale-read'],
         note: 'a deposed primary serves reads until Patroni stops it',
@@ -77,7 +77,7 @@ export function makePatroniTarget(): Target {
     },
     async readVersion(query) {
       const { value } = await query(`SELECT current_setting('${PATRONI_VERSION_SETTING}', true)`);
-      return `${value ?? 'of unknown version'} with PostgreSQL ${await POSTGRES_DEFAULTS.readVersion(query)}`;
+      return `${value ?? 'of unknown version'} with PostgreSQL ${await PG_COMPATIBLE_SYSTEM_BASE.readVersion(query)}`;
     },
     readSettings: readDurabilitySettings,
     // Even a synchronous commit waits for only one standby, not for a majority.
@@ -98,7 +98,7 @@ export function makePatroniTarget(): Target {
 }
 
 /** The term is PostgreSQL's timeline, which grows with each promotion. */
-export async function readPatroniStatus(query: Query): Promise<NodeStatus> {
+export async function readPatroniStatus(query: QueryFunction): Promise<NodeStatus> {
   if (await isStandby(query)) {
     const { value } = await query(STANDBY_TIMELINE_SQL);
     if (value === 'hidden') throw new Error('the user needs the role pg_read_all_stats');

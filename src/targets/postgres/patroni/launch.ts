@@ -6,16 +6,16 @@ import { defined } from '../../../lib/assert.ts';
 import { usageError } from '../../../lib/failure-message.ts';
 import { requireServerProgram } from '../../sql/program.ts';
 import type { SqlSettings } from '../../sql/settings.ts';
-import type { PostgresPrograms } from '../launch.ts';
-import type { PatroniNode } from './config.ts';
-import { planNetwork } from './network.ts';
+import type { PostgresBinaryLocation } from '../launch.ts';
+import type { PatroniNodeSpec } from './config.ts';
+import { planNodeAddresses } from './network.ts';
 
 const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
 /** The argument of `wrapper.ts`. */
-export interface PatroniLaunch extends PatroniNode {
+export interface PatroniWrapperConfig extends PatroniNodeSpec {
   /** The programs in the packages' `usr/bin`. */
-  readonly programs: PostgresPrograms;
+  readonly programs: PostgresBinaryLocation;
   readonly dataDir: string;
 }
 
@@ -33,13 +33,19 @@ export function patroniLaunchSpec(request: LaunchRequest, config: SqlSettings): 
       fix: 'pass --nodes 3, or test one server with --target postgres',
     });
   }
-  const network = planNetwork(request);
+  const network = planNodeAddresses(request);
   const { file, env, root } = requireServerProgram('patroni', request.version);
   const programs = { folder: path.dirname(file), env, root, moreFolders: ['usr/bin'] };
   const cluster = JSON.stringify([clusterId, network.etcdHosts]);
   if (!identities.has(cluster))
     identities.set(cluster, createTlsCertificate(programs, network.etcdHosts));
-  const launch: PatroniLaunch = { node, network, config, programs, dataDir: path.resolve(dataDir) };
+  const launch: PatroniWrapperConfig = {
+    node,
+    network,
+    config,
+    programs,
+    dataDir: path.resolve(dataDir),
+  };
   return {
     command: process.execPath,
     args: [WRAPPER_PATH, JSON.stringify(launch)],
@@ -50,7 +56,10 @@ export function patroniLaunchSpec(request: LaunchRequest, config: SqlSettings): 
 }
 
 /** Creates the certificate that guards etcd and the superuser, which can both run commands. */
-function createTlsCertificate({ folder, env }: PostgresPrograms, hosts: readonly string[]): string {
+function createTlsCertificate(
+  { folder, env }: PostgresBinaryLocation,
+  hosts: readonly string[],
+): string {
   const args = [
     'req -x509 -config /dev/null -subj /CN=postgres -days 365',
     '-newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -keyout -',

@@ -3,14 +3,14 @@ import type { Server } from 'node:net';
 import type { LaunchRequest } from '../../../contracts/target.ts';
 import { usageError } from '../../../lib/failure-message.ts';
 import { loopbackHostForPort } from '../../relay/announced.ts';
-import { open, type TcpAddress, relay } from '../../relay/tcp.ts';
+import { openTcpConnection, type TcpAddress, startTcpRelay } from '../../relay/tcp.ts';
 
 /**
  * The addresses of one node. All nodes advertise the same unused host, each with its own port. A
  * node connects to its `gateway` instead of that host, where the port selects the link. So a
  * connection that bypasses the gateway fails and cannot cross a partition. etcd uses SOCKS instead.
  */
-export interface PatroniNetwork {
+export interface PatroniNodeAddresses {
   readonly announced: TcpAddress;
   readonly gateway: string;
   readonly routes: readonly { readonly port: number; readonly to: TcpAddress }[];
@@ -26,7 +26,7 @@ export interface PatroniNetwork {
 }
 
 /** @throws UserError (`usage`, GONG-E530) for a cluster without Gong's links */
-export function planNetwork(request: LaunchRequest): PatroniNetwork {
+export function planNodeAddresses(request: LaunchRequest): PatroniNodeAddresses {
   const { node, common, host, clientPort, peerPort, peers } = request;
   if (common === undefined) {
     throw usageError({
@@ -61,15 +61,15 @@ export function planNetwork(request: LaunchRequest): PatroniNetwork {
 
 /** Routes a link's connections by their first byte: TLS to etcd, 0 to PostgreSQL, else to REST. */
 export function routeLinkByProtocol(
-  to: Pick<PatroniNetwork, 'behindLinks' | 'postgres' | 'restApi' | 'etcdPeers'>,
+  to: Pick<PatroniNodeAddresses, 'behindLinks' | 'postgres' | 'restApi' | 'etcdPeers'>,
 ): Promise<Server> {
-  return relay(to.behindLinks, async (socket) => {
+  return startTcpRelay(to.behindLinks, async (socket) => {
     await once(socket, 'readable');
     const first: unknown = socket.read();
     if (!Buffer.isBuffer(first))
       throw new Error('the peer closed the connection without sending data');
     socket.unshift(first);
-    if (first[0] === 0x16) return open(to.etcdPeers);
-    return open(first[0] === 0 ? to.postgres : to.restApi);
+    if (first[0] === 0x16) return openTcpConnection(to.etcdPeers);
+    return openTcpConnection(first[0] === 0 ? to.postgres : to.restApi);
   });
 }

@@ -4,10 +4,10 @@ import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { nodeId } from '../../../contracts/names.ts';
 import type { LaunchRequest } from '../../../contracts/target.ts';
-import { open, type TcpAddress } from '../../relay/tcp.ts';
+import { openTcpConnection, type TcpAddress } from '../../relay/tcp.ts';
 import { etcdEnvironment, patroniConfig } from './config.ts';
 import { makePatroniTarget, readPatroniStatus } from './index.ts';
-import { planNetwork, routeLinkByProtocol } from './network.ts';
+import { planNodeAddresses, routeLinkByProtocol } from './network.ts';
 
 const host = '127.0.0.1';
 const NODES = ['n1', 'n2', 'n3'].map((name) => nodeId(name));
@@ -44,8 +44,8 @@ function requestOf(name: string): LaunchRequest {
 }
 
 test("an advertised port routes to each caller's own link, and the advertised host is unused", () => {
-  const networks = NODES.map((node) => planNetwork(requestOf(node)));
-  const { announced } = planNetwork(requestOf('n3'));
+  const networks = NODES.map((node) => planNodeAddresses(requestOf(node)));
+  const { announced } = planNodeAddresses(requestOf('n3'));
   const reached = networks.map(({ routes }) => routes.find(({ port }) => port === announced.port));
   expect(reached.map((route) => route?.to.port)).toEqual([10_013, 10_023, 10_002]);
   const hosts = networks.flatMap(({ gateway, restApi }) => [gateway, restApi.host]);
@@ -63,13 +63,13 @@ test.each([
     postgres: await echo('postgres'),
     restApi: await echo('rest'),
   });
-  const socket = await open(serverAddress(server));
+  const socket = await openTcpConnection(serverAddress(server));
   expect(await text(socket.end(bytes))).toBe(name + bytes);
 });
 
 test('Patroni uses only its own etcd member, and privileged access requires the certificate', () => {
   const config = { ...SETTINGS, replication: 'sync' };
-  const node = { node: 'n1', network: planNetwork(requestOf('n1')), config };
+  const node = { node: 'n1', network: planNodeAddresses(requestOf('n1')), config };
   expect(patroniConfig(node, '/private')).toMatchObject({
     etcd3: { use_proxies: true },
     watchdog: { mode: 'off' },

@@ -7,13 +7,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { present } from '../../../dev/testing/present.ts';
+import { isTestDependencyAvailable } from '../../../dev/testing/present.ts';
 import { START_SCRIPT, PATRONI_VERSION_SETTING } from './starter.ts';
 
 const readPem = (name: string): string =>
   readFileSync(new URL(`../../../raft/node/testdata/tls/${name}`, import.meta.url), 'utf8');
 
-test.runIf(await present('python'))(
+test.runIf(await isTestDependencyAvailable('python'))(
   'Patroni starts only after etcd has its cluster version',
   { timeout: 120_000 },
   async () => {

@@ -1,17 +1,17 @@
 /** Runs one node's etcd, Patroni and PostgreSQL behind relays. Usage: `node wrapper.ts JSON`. */
 import { chownSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { open, relay } from '../../relay/tcp.ts';
+import { openTcpConnection, startTcpRelay } from '../../relay/tcp.ts';
 import { ProgramRunner } from '../../sql/steps.ts';
 import { prepareNonRootUser, removeOnExit } from '../other-user.ts';
-import { releaseSharedMemory } from '../shared-memory.ts';
+import { markSharedMemoryForRemoval } from '../shared-memory.ts';
 import { etcdEnvironment, patroniConfig, SETUP_SQL } from './config.ts';
-import type { PatroniLaunch } from './launch.ts';
+import type { PatroniWrapperConfig } from './launch.ts';
 import { routeLinkByProtocol } from './network.ts';
 import { START_SCRIPT } from './starter.ts';
 
 // Gong generated this argument, so it needs no validation.
-const launch = JSON.parse(process.argv[2] ?? '') as PatroniLaunch;
+const launch = JSON.parse(process.argv[2] ?? '') as PatroniWrapperConfig;
 const { network } = launch;
 const home = path.join(launch.dataDir, 'patroni');
 mkdirSync(home, { recursive: true });
@@ -43,7 +43,7 @@ process.stdin.on('close', () => process.kill(-process.pid, 'SIGKILL'));
 
 await routeLinkByProtocol(network);
 for (const { port, to } of network.routes) {
-  await relay({ host: network.gateway, port }, () => open(to));
+  await startTcpRelay({ host: network.gateway, port }, () => openTcpConnection(to));
 }
 // The previous server's pid and paths are no longer valid, and Patroni would use both.
 const lockFile = path.join(home, 'data/postmaster.pid');
@@ -79,5 +79,5 @@ async function createPrivateDirectory(): Promise<string> {
 
 async function releaseSharedMemoryForever(): Promise<never> {
   let id: string | undefined;
-  for (;;) id = await releaseSharedMemory(lockFile, access, id);
+  for (;;) id = await markSharedMemoryForRemoval(lockFile, access, id);
 }

@@ -4,7 +4,7 @@ import type { Json } from '../../../../checker/index.ts';
 import { nodeId } from '../../../contracts/names.ts';
 import type { Target } from '../../../contracts/target.ts';
 import { SECOND } from '../../../lib/duration.ts';
-import { present } from '../../../dev/testing/present.ts';
+import { isTestDependencyAvailable } from '../../../dev/testing/present.ts';
 import { startScriptedRawServer } from '../../testing/raw-server.ts';
 import { startCluster, waitUntilServing } from '../testing/cluster.ts';
 import { makeRedlockTarget } from './index.ts';
@@ -78,7 +78,7 @@ test('a client no longer holds a lock that expired, or that it could not extend'
   expect(await invoke('release', 2)).toMatchObject({ type: 'ok', applied: false });
 });
 
-test.runIf(await present('redis')).each([
+test.runIf(await isTestDependencyAvailable('redis')).each([
   ['always', { type: 'ok', value: null, applied: false }],
   ['never', { type: 'ok', value: 2 }],
 ])(

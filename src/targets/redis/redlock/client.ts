@@ -1,7 +1,7 @@
 import type Redlock from 'redlock';
 import type { Json } from '../../../../checker/index.ts';
 import type { Client, Completion, Invocation } from '../../../contracts/client.ts';
-import { Connection, startSharedTimeout } from '../connection.ts';
+import { Connection, makeRemainingTimeGetter } from '../connection.ts';
 import { isErrorReply, type Reply } from '../reply.ts';
 
 /** Every Redlock lock expires, so 30 days, longer than any run, stands for "never". */
@@ -10,7 +10,7 @@ const NON_EXPIRING_LOCK_TTL_MS = 30 * 24 * 3_600_000;
 const PER_SERVER_DEADLINE_SHARE = 1 / 5;
 
 /** The context of one lock operation. */
-interface LockOperation {
+interface LockOperationContext {
   readonly redlock: Redlock;
   readonly servers: readonly RedlockClientAdapter[];
   readonly key: string;
@@ -36,7 +36,7 @@ export class LockClient implements Client {
   }
 
   async invoke({ f, key = 'gong', value }: Invocation, deadlineNs: number): Promise<Completion> {
-    const leftNs = startSharedTimeout(deadlineNs);
+    const leftNs = makeRemainingTimeGetter(deadlineNs);
     const { default: Package } = await import('redlock');
     const ping = await this.#own.exchange(['PING'], leftNs() / 2);
     // No lock request has been sent yet.
@@ -67,7 +67,7 @@ export class LockClient implements Client {
     await Promise.all(this.#all.map((connection) => connection[Symbol.asyncDispose]()));
   }
 
-  async #acquire({ redlock, servers, key, value }: LockOperation): Promise<Completion> {
+  async #acquire({ redlock, servers, key, value }: LockOperationContext): Promise<Completion> {
     const lock = await redlock
       .lock(key, Number(value ?? NON_EXPIRING_LOCK_TTL_MS))
       .catch(ignoreLockError);
@@ -82,7 +82,7 @@ export class LockClient implements Client {
 }
 
 async function release(
-  { redlock, servers, value }: LockOperation,
+  { redlock, servers, value }: LockOperationContext,
   lock: Redlock.Lock,
 ): Promise<Completion> {
   const done = await redlock.unlock(lock).then(() => true, ignoreLockError);
@@ -94,7 +94,7 @@ async function release(
 
 /** Returns false when the lock is lost: the library releases it after a failed extension. */
 async function tryExtendLock(
-  { redlock }: LockOperation,
+  { redlock }: LockOperationContext,
   lock: Redlock.Lock,
   leaseMs: number,
 ): Promise<boolean> {

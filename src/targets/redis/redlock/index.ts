@@ -10,7 +10,7 @@ import { FATAL_LOG_PATTERNS, localNodeOptions, redisLaunchSpec } from '../launch
 import { RedisStatusProber } from '../probe.ts';
 import { restartWeaknesses } from '../promises.ts';
 import { readServerSettings } from '../server-settings.ts';
-import { redisSettings } from '../settings.ts';
+import { makeRedisSettingsParser } from '../settings.ts';
 import { HeldLockRegistry, LockClient } from './client.ts';
 
 const models = ['lease-lock'];
@@ -35,7 +35,7 @@ export function makeRedlockTarget(endpoints: readonly string[] = []): Target & L
       others.set(`http://${request.host}:${request.clientPort}`, links);
       return redisLaunchSpec(request, localNodeOptions('redis', request), 'redlock');
     },
-    resolveSettings: redisSettings('redlock').resolve,
+    resolveSettings: makeRedisSettingsParser('redlock').resolve,
     async probe(url, timeoutNs) {
       const status = await prober.probe(url, timeoutNs);
       if (status === undefined || 'failure' in status) return status;

@@ -1,7 +1,7 @@
 import { LatencyHistogram } from '../../../../analysis/statistics/latency.ts';
 import {
   errorRateOf,
-  type ErrorKind,
+  type ErrorGroupTally,
   type OperationCounts,
   OperationCounter,
 } from '../../../../analysis/statistics/operation-counts.ts';
@@ -11,7 +11,10 @@ import { OPERATION_TIMEOUT_NS } from '../ledger.ts';
 export const EMPTY_COUNTS: OperationCounts = new OperationCounter(OPERATION_TIMEOUT_NS).counts();
 
 /** The counts of 1000 operations, of which `count` ended with the same error. */
-export function withErrors(count: number, error: Partial<ErrorKind> = {}): Partial<Measurement> {
+export function makeCountsWithErrors(
+  count: number,
+  error: Partial<ErrorGroupTally> = {},
+): Partial<Measurement> {
   const tally = new OperationCounter(OPERATION_TIMEOUT_NS);
   tally.add({ ...EMPTY_COUNTS, succeeded: 1000 - count });
   tally.addErrorKind({ outcome: 'failed', kind: 'HTTP 503', count, maxNs: 1e6, ...error });
