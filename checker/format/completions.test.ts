@@ -122,7 +122,7 @@ test("the completion's value also wins in Jepsen logs and history.txt, with inde
   }
 });
 
-test("the invocation's value is the written one in JSON, and with isAnswerApart", () => {
+test("a write keeps its invocation's value in JSON, and in EDN if completions are only responses", () => {
   const json =
     '{"process":1,"type":"invoke","f":"write","value":1}{"process":1,"type":"ok","f":"write","value":2}';
   expect(read('json', json).operations).toMatchObject([{ input: 1, output: 2 }]);

@@ -77,7 +77,7 @@ export function* findCycleStarts(
 ): Task<readonly number[]> {
   const { from, to, kind } = edges.columns();
   /**
-   * The entry of a junction is the earliest completion among its successors. `addAntiDependencies`
+   * For a junction, `ends` holds the earliest completion among its successors. `addAntiDependencies`
    * adds the outgoing edges of its junctions first.
    */
   const ends = new Int32Array(edges.size).fill(NEVER_COMPLETED_POSITION);

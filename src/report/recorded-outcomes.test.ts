@@ -54,7 +54,7 @@ test.each(['ok', 'info', undefined] as const)(
   },
 );
 
-test('without the history, a stored verdict makes no claim about a weak operation', async () => {
+test('without the history, a stored counterexample omits an operation whose outcome was not saved', async () => {
   using run = await createSampleRunDirectory();
   await storeWithoutOutcomes(run, historyText('ok'));
   rmSync(run.paths.history);

@@ -30,8 +30,8 @@ describe('basic sources', () => {
   });
 });
 
-describe('atMost', () => {
-  test('atMost bounds concurrency and loses no operation, whatever the outcomes', () => {
+describe('limitConcurrency', () => {
+  test('limitConcurrency bounds concurrency and loses no operation, whatever the outcomes', () => {
     fc.assert(
       fc.property(seeds, fc.integer({ min: 1, max: 4 }), fc.nat({ max: 30 }), (by, most, count) => {
         const outcomes = ['ok', 'fail', 'info'] as const;
@@ -191,7 +191,7 @@ const recipes = fc.letrec<{ tree: Recipe }>((tie) => {
       { maxDepth: 4, depthSize: 'small' },
       leaf,
       one('limit', true, (source, n) => limitOperations(n, source)),
-      one('atMost', false, (source, n) => limitConcurrency(1 + (n % 4), source)),
+      one('limitConcurrency', false, (source, n) => limitConcurrency(1 + (n % 4), source)),
     ),
   };
 });

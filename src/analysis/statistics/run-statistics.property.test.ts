@@ -164,7 +164,7 @@ test('with overlapping faults, the fault phase lasts until the last fault heals'
   });
 });
 
-test('a run without completed operations has no latency rows, success ratio or unavailability', () => {
+test('a run without completed operations has no latency rows, no success ratio and zero unavailable time', () => {
   const snapshot = new RunStatistics({ startNs: 5 }).snapshot(5);
   expect(snapshot).toMatchObject({
     okPerSecond: 0,
