@@ -3,5 +3,5 @@ export { canUseStrictReader } from './format/column-reader.ts';
 export { isStrictJsonl } from './format/strict-jsonl.ts';
 export { strictMultiRegister } from './models/multi-register.ts';
 export { followsInSession, withProcessPerSession } from './sessions.ts';
-export { canonicalJson, listOf } from './history/json.ts';
+export { canonicalJson, asArrayOrEmpty } from './history/json.ts';
 export { failedRowsOfKey } from './history/failed.ts';

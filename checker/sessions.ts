@@ -38,7 +38,7 @@ export class SessionAssigner {
    *
    * @param end - Infinity if the operation did not complete; it then precedes no other operation
    */
-  next(process: number, start: number, end: number): number {
+  assignNextSession(process: number, start: number, end: number): number {
     const { name, tails } = this.#getClientSessions(process);
     if (name === ANONYMOUS_PROCESS_NAME) return NO_SESSION;
     // In a log of events, the reader has checked that each client runs one operation at a time.
@@ -70,7 +70,11 @@ export function withProcessPerSession(columns: Columns): Columns {
   const firsts: number[] = [];
   const { invokeTime, returnTime } = columns;
   const process = columns.process.map((own, row) => {
-    const session = sessions.next(own, invokeTime[row] as number, returnTime[row] as number);
+    const session = sessions.assignNextSession(
+      own,
+      invokeTime[row] as number,
+      returnTime[row] as number,
+    );
     return session === NO_SESSION ? own : (firsts[session] ??= own);
   });
   return { ...columns, process };

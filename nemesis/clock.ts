@@ -3,7 +3,7 @@ import type { ObservationFaultPhase } from '../src/contracts/machine.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { formatDuration, SECOND } from '../src/lib/duration.ts';
-import type { Random } from '../src/lib/prng.ts';
+import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { lastObservation, findMissingVictimEvidence } from './evidence.ts';
 import { type FaultParameters, readInteger, requireVictims } from './fault-value.ts';
 import { makeVictimSelectionShapes } from './node-shapes.ts';
@@ -81,7 +81,7 @@ export const clock: Nemesis = {
 };
 
 /** Draws a jump with a log-uniform size and a random direction. */
-function randomClockJump(random: Random): number {
+function randomClockJump(random: SeededRandomGenerator): number {
   const seconds = Math.round(
     CLOCK_JUMP_RANGE_S.min * (CLOCK_JUMP_RANGE_S.max / CLOCK_JUMP_RANGE_S.min) ** random.float(),
   );

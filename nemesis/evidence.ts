@@ -73,16 +73,16 @@ export function findMissingVictimEvidence(
   return first === undefined ? undefined : `${first}: ${see}`;
 }
 
-type UnionMember<Union, T> = Extract<Union, { readonly type: T }>;
+type VariantByTypeTag<Union, T> = Extract<Union, { readonly type: T }>;
 
 export function lastObservation<T extends NodeObservation['type']>(
   { seen = [] }: InjectedFault,
   type: T,
   node: string,
   moment?: ObservationFaultPhase,
-): UnionMember<NodeObservation, T> | undefined {
+): VariantByTypeTag<NodeObservation, T> | undefined {
   return seen.findLast(
-    (observation): observation is UnionMember<NodeObservation, T> =>
+    (observation): observation is VariantByTypeTag<NodeObservation, T> =>
       observation.type === type &&
       observation.node === node &&
       (moment === undefined || ('moment' in observation && observation.moment === moment)),
@@ -96,9 +96,9 @@ export function diskObservations<T extends DiskObservation['type']>(
   { disks = [] }: InjectedFault,
   type: T,
   node?: string,
-): readonly UnionMember<DiskObservation, T>[] {
+): readonly VariantByTypeTag<DiskObservation, T>[] {
   return disks.filter(
-    (observation): observation is UnionMember<DiskObservation, T> =>
+    (observation): observation is VariantByTypeTag<DiskObservation, T> =>
       observation.type === type && (node === undefined || observation.node === node),
   );
 }
@@ -107,7 +107,7 @@ export function diskObservations<T extends DiskObservation['type']>(
 export function describeDiskObservations<T extends DiskObservation['type']>(
   fault: InjectedFault,
   type: T,
-  describe: (observation: UnionMember<DiskObservation, T>) => string | undefined,
+  describe: (observation: VariantByTypeTag<DiskObservation, T>) => string | undefined,
 ): readonly string[] {
   return [...Map.groupBy(diskObservations(fault, type), describe)].flatMap(
     ([text, observations]) =>

@@ -52,7 +52,7 @@ export function groupsIsolatingNodes(
   return [...alone.map((node) => [node]), ...(rest.length === 0 ? [] : [rest])];
 }
 
-interface IntegerField {
+interface IntegerFieldBounds {
   readonly name: string;
   readonly min: number;
   readonly max: number;
@@ -63,7 +63,11 @@ interface IntegerField {
  *
  * @throws UserError (`usage`, GONG-E133) if the field is missing, not an integer or out of range
  */
-export function readInteger(kind: string, value: FaultParameters, field: IntegerField): number {
+export function readInteger(
+  kind: string,
+  value: FaultParameters,
+  field: IntegerFieldBounds,
+): number {
   const { name, min, max } = field;
   const found = getField(value, name);
   if (typeof found === 'number' && Number.isInteger(found) && found >= min && found <= max) {

@@ -44,16 +44,16 @@ export const kill: Nemesis = {
     const victims = requireVictims(cluster, kill.kind, fault);
     // If a kill throws, restart the nodes that were already killed.
     await using killed = new AsyncDisposableStack();
-    killed.defer(() => restartNodes(processes, victims));
+    killed.defer(() => startDownNodes(processes, victims));
     await awaitAllSettled(victims.map((victim) => processes.kill(victim)));
     return killed.move();
   },
   async healAll({ processes, nodes }) {
-    if (processes !== undefined) await restartNodes(processes, nodes);
+    if (processes !== undefined) await startDownNodes(processes, nodes);
   },
 };
 
-async function restartNodes(processes: ProcessControl, nodes: readonly NodeId[]): Promise<void> {
+async function startDownNodes(processes: ProcessControl, nodes: readonly NodeId[]): Promise<void> {
   const down = nodes.filter((node) => processes.pid(node) === undefined);
   await awaitAllSettled(down.map((node) => processes.start(node)));
 }

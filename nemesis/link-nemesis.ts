@@ -4,7 +4,7 @@ import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { Link } from '../src/contracts/names.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
-import type { Random } from '../src/lib/prng.ts';
+import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import {
   type FaultParameters,
   groupsIsolatingNodes,
@@ -16,7 +16,7 @@ import { makeVictimSelectionShapes } from './node-shapes.ts';
 interface LinkNemesisDefinition<T> extends Pick<Nemesis, 'kind' | 'requires' | 'about' | 'band'> {
   readonly evidence: EvidenceRequirement;
   /** Draws the fields of the fault's value other than its links. */
-  readonly draw: (random: Random) => Readonly<Record<string, number>>;
+  readonly draw: (random: SeededRandomGenerator) => Readonly<Record<string, number>>;
   /** Reads those fields, and throws if they are invalid. */
   readonly read: (value: FaultParameters) => T;
   readonly apply: (

@@ -8,7 +8,7 @@ import type {
   ResolvedFault,
 } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
-import type { Random } from '../src/lib/prng.ts';
+import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { election, LONGER_INTERVAL_HINT } from './evidence.ts';
 import {
   type FaultParameters,
@@ -219,7 +219,12 @@ function chooseStartingVoters(
 }
 
 /** Replaces up to `countMax` voters with spare nodes. */
-function replaceVoters(nodes: Voters, from: Voters, countMax: number, random: Random): Voters {
+function replaceVoters(
+  nodes: Voters,
+  from: Voters,
+  countMax: number,
+  random: SeededRandomGenerator,
+): Voters {
   const joining = random
     .shuffle(excludeNodes(nodes, from))
     .slice(0, Math.min(countMax, from.length));

@@ -1,7 +1,7 @@
 import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { ClusterView, NemesisShape } from '../src/contracts/nemesis.ts';
 import type { NodeId } from '../src/contracts/names.ts';
-import type { Random } from '../src/lib/prng.ts';
+import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { election } from './evidence.ts';
 
 export function quorumSize(nodes: number): number {
@@ -34,7 +34,10 @@ interface NodeShapesOptions {
 }
 
 /** Chooses among the voters only, since the test is about how the remaining voters behave. */
-export type VictimChooser = (view: ClusterView, random: Random) => readonly NodeId[] | undefined;
+export type VictimChooser = (
+  view: ClusterView,
+  random: SeededRandomGenerator,
+) => readonly NodeId[] | undefined;
 
 interface VictimSelection {
   readonly shape: string;
@@ -68,7 +71,7 @@ const VICTIM_SELECTIONS: readonly VictimSelection[] = [
 /** Picks a random follower. Returns undefined while no leader is known. */
 export function pickFollower(
   { leader, voters }: ClusterView,
-  random: Random,
+  random: SeededRandomGenerator,
 ): NodeId[] | undefined {
   const followers = voters.filter((node) => node !== leader);
   return leader === undefined || followers.length === 0 ? undefined : [random.pick(followers)];

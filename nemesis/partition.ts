@@ -1,7 +1,7 @@
 import type { Link, NodeId } from '../src/contracts/names.ts';
 import type { ClusterView, Nemesis, NemesisShape } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
-import type { Random } from '../src/lib/prng.ts';
+import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { leavesMajorityOfEachRole } from '../src/lib/roles.ts';
 import { cutOffSide, linksCut } from './cut-evidence.ts';
 import { election } from './evidence.ts';
@@ -176,7 +176,10 @@ export const partition: Nemesis = {
   links: ({ value }) => readAffectedLinks(partition.kind, value),
 };
 
-function pickMinorityWithLeader({ voters, roles, leader }: ClusterView, random: Random) {
+function pickMinorityWithLeader(
+  { voters, roles, leader }: ClusterView,
+  random: SeededRandomGenerator,
+) {
   if (leader === undefined) return undefined;
   const others: NodeId[] = [];
   for (const node of random.shuffle(excludeNodes(voters, [leader]))) {

@@ -8,7 +8,7 @@ import { lastObservation, findMissingVictimEvidence } from './evidence.ts';
 import { type FaultParameters, readNodes, requireKnownNodes } from './fault-value.ts';
 
 /** Returns a message unless the node was restarted and is serving again. */
-function checkRestart(fault: InjectedFault, node: string): string | undefined {
+function findRestartProblem(fault: InjectedFault, node: string): string | undefined {
   const observation = lastObservation(fault, 'restart', node);
   if (observation === undefined) {
     return `expected ${node} to be restarted, but its turn never came: a node is stopped only while all others are serving`;
@@ -27,7 +27,7 @@ const restartedInTurn: EvidenceRequirement = {
   name: 'restarted-in-turn',
   service: 'slow',
   describeMissing(fault) {
-    const missing = findMissingVictimEvidence(fault, (node) => checkRestart(fault, node));
+    const missing = findMissingVictimEvidence(fault, (node) => findRestartProblem(fault, node));
     if (missing !== undefined) return missing;
     const { ok, fail, info } = fault.victimOperations;
     if (ok > 0) return undefined;
@@ -56,7 +56,7 @@ const versionChanged: EvidenceRequirement = {
   describeMissing: (fault) =>
     findMissingVictimEvidence(
       fault,
-      (node) => checkRestart(fault, node) ?? checkVersionChange(fault, node),
+      (node) => findRestartProblem(fault, node) ?? checkVersionChange(fault, node),
     ),
   describeObserved: (fault) => [
     ...fault.victims.flatMap((node) => {

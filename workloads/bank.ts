@@ -1,6 +1,6 @@
 import type { Workload, WorkloadSetting } from '../src/contracts/workload.ts';
 import { defined } from '../src/lib/assert.ts';
-import type { Random } from '../src/lib/prng.ts';
+import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { KEY_COUNT_SETTING, READ_SHARE_SETTING } from './keys.ts';
 import { settingValue } from './settings.ts';
 import { TXNS_PER_GROUP_SETTING, makeKeyGroupWorkload, type MicroOp } from './transactions.ts';
@@ -74,7 +74,7 @@ function openAccountsTxn(letters: readonly string[], balance: number): readonly 
 /** Moves some or all money from an account that has any to another account. */
 function drawTransferTxn(
   balances: ReadonlyMap<string, number>,
-  random: Random,
+  random: SeededRandomGenerator,
 ): readonly MicroOp[] {
   const accounts = random.shuffle([...balances]);
   const [from, has] = defined(

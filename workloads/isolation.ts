@@ -8,7 +8,7 @@ import type {
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
 import { defined } from '../src/lib/assert.ts';
-import type { Random } from '../src/lib/prng.ts';
+import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { KEY_COUNT_SETTING, READ_SHARE_SETTING } from './keys.ts';
 import { settingValue } from './settings.ts';
 import { type MicroOp, microOpsOf } from './transactions.ts';
@@ -45,7 +45,7 @@ interface IsolationWorkloadSpec extends Pick<Workload, 'name' | 'about' | 'finds
   readonly model: 'list-append' | 'rw-transactions';
   readonly settings: readonly WorkloadSetting[];
   /** Draws one transaction. */
-  readonly draw: (options: WorkloadOptions, random: Random) => readonly KeyAccess[];
+  readonly draw: (options: WorkloadOptions, random: SeededRandomGenerator) => readonly KeyAccess[];
 }
 
 /** Transactions of random length that read and write random active keys. */

@@ -6,7 +6,7 @@ import type {
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
 import { RotatingKeyOperationSource } from './generator/key-rotation.ts';
-import type { Random } from '../src/lib/prng.ts';
+import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { settingValue } from './settings.ts';
 
 /** The number of keys that are read at the end, unless more are active. */
@@ -52,7 +52,7 @@ export interface KeyedWorkloadOptions {
  */
 export function makeIndependentKeyGenerator(
   options: WorkloadOptions,
-  random: Random,
+  random: SeededRandomGenerator,
   keyed: KeyedWorkloadOptions,
 ): Generator {
   const { source, finalReadsFor, finalKeys = FINAL_READ_KEY_COUNT, finished } = keyed;

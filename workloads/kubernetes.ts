@@ -8,7 +8,7 @@ import type {
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
 import { invokeInstruction } from './generator/base.ts';
-import type { Random } from '../src/lib/prng.ts';
+import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { KEY_COUNT_SETTING, makeIndependentKeyGenerator } from './keys.ts';
 import { settingValue } from './settings.ts';
 
@@ -83,26 +83,26 @@ export const kubernetes: Workload = {
 
 type OkCompletion = Extract<Completion, { type: 'ok' }>;
 /** An object as of revision `mod`. Its value is null when it is absent. */
-type ObjectVersion = { readonly name: string; readonly mod: number; readonly value: Json };
-type ListResponse = { readonly revision?: number; readonly objects?: readonly ObjectVersion[] };
-type ObjectCache = Map<string, ObjectVersion>;
+type ObjectAtRevision = { readonly name: string; readonly mod: number; readonly value: Json };
+type ListResponse = { readonly revision?: number; readonly objects?: readonly ObjectAtRevision[] };
+type ObjectCache = Map<string, ObjectAtRevision>;
 
 function isAppliedWrite({ f }: Invocation, { applied }: OkCompletion): boolean {
   return ['create', 'update', 'delete'].includes(f) && applied !== false;
 }
 
 /** Returns the object versions in a response. The checker reports malformed responses. */
-function extractVersions(invocation: Invocation, ok: OkCompletion): readonly ObjectVersion[] {
+function extractVersions(invocation: Invocation, ok: OkCompletion): readonly ObjectAtRevision[] {
   const { revision = 0, objects } = (ok.value ?? {}) as ListResponse;
   if (isAppliedWrite(invocation, ok)) {
     const { name, value = null } = invocation.value as { name: string; value?: Json };
     return [{ name, mod: revision, value }];
   }
   const versions = invocation.f === 'watch' ? ok.value : objects;
-  return Array.isArray(versions) ? (versions.filter(Boolean) as readonly ObjectVersion[]) : [];
+  return Array.isArray(versions) ? (versions.filter(Boolean) as readonly ObjectAtRevision[]) : [];
 }
 
-function updateCache(cache: ObjectCache, versions: readonly ObjectVersion[]): ObjectCache {
+function updateCache(cache: ObjectCache, versions: readonly ObjectAtRevision[]): ObjectCache {
   for (const version of versions) {
     if (version.mod > (cache.get(version.name)?.mod ?? 0)) cache.set(version.name, version);
   }
@@ -112,7 +112,7 @@ function updateCache(cache: ObjectCache, versions: readonly ObjectVersion[]): Ob
 class NamespaceOperationSource implements OperationSource {
   readonly #key: string;
   readonly #names: readonly string[];
-  readonly #random: Random;
+  readonly #random: SeededRandomGenerator;
   /** The informer of each client: its cache and the revision that it has reached. */
   readonly #informers = new Map<number, { revision: number; readonly cache: ObjectCache }>();
   /** The client of each process that has a pending operation. */
@@ -126,7 +126,7 @@ class NamespaceOperationSource implements OperationSource {
   #leases: { readonly lease: Json; readonly expires: boolean }[] = [];
   #written = 0;
 
-  constructor(key: string, names: readonly string[], random: Random) {
+  constructor(key: string, names: readonly string[], random: SeededRandomGenerator) {
     this.#key = key;
     this.#names = names;
     this.#random = random;
@@ -169,7 +169,7 @@ class NamespaceOperationSource implements OperationSource {
     }
     if (ok.applied === false && versions.length === 0) {
       updateCache(this.#newest, [
-        { name: (value as ObjectVersion).name, mod: revision, value: null },
+        { name: (value as ObjectAtRevision).name, mod: revision, value: null },
       ]);
     }
     if (f === 'grant') this.#leases.push({ lease: ok.value, expires: value !== null });

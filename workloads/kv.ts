@@ -8,7 +8,7 @@ import type {
 } from '../src/contracts/workload.ts';
 import { limitConcurrency, limitOperations } from './generator/base.ts';
 import { mixByWeight, type WeightedOperation } from './generator/mix.ts';
-import type { Random } from '../src/lib/prng.ts';
+import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { KEY_COUNT_SETTING, makeIndependentKeyGenerator, READ_SHARE_SETTING } from './keys.ts';
 import { makeRegisterEffectsExtractor, ValueGenerator } from './register-keys.ts';
 import { settingValue } from './settings.ts';
@@ -70,7 +70,7 @@ function keyOperationSource(
   key: string,
   isAppended: boolean,
   options: WorkloadOptions,
-  random: Random,
+  random: SeededRandomGenerator,
 ): OperationSource {
   const readShare = settingValue(options, READ_SHARE_SETTING);
   const numbers = new ValueGenerator(options, random);

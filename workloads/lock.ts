@@ -8,7 +8,7 @@ import type {
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
 import { SOURCE_DONE_INSTRUCTION, invokeInstruction } from './generator/base.ts';
-import type { Random } from '../src/lib/prng.ts';
+import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { KEY_COUNT_SETTING, makeIndependentKeyGenerator } from './keys.ts';
 import { settingValue } from './settings.ts';
 
@@ -77,7 +77,7 @@ export const lock: Workload = {
 class LockOperationSource implements OperationSource {
   readonly #key: string;
   readonly #lease: Json;
-  readonly #random: Random;
+  readonly #random: SeededRandomGenerator;
   /** The token that each client believes it holds. */
   readonly #held = new Map<number, number>();
   /** The client of each process that has a pending operation. */
@@ -87,7 +87,7 @@ class LockOperationSource implements OperationSource {
   #failedAcquires = 0;
 
   /** @param lease - the lock's time to live, or null if it does not expire */
-  constructor(key: string, lease: Json, random: Random) {
+  constructor(key: string, lease: Json, random: SeededRandomGenerator) {
     this.#key = key;
     this.#lease = lease;
     this.#random = random;

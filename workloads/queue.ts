@@ -1,7 +1,7 @@
 import type { Invocation } from '../src/contracts/client.ts';
 import type { OperationSource, Workload, WorkloadSetting } from '../src/contracts/workload.ts';
 import { mixTwoOperationKinds } from './generator/mix.ts';
-import type { Random } from '../src/lib/prng.ts';
+import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { KEY_COUNT_SETTING, makeIndependentKeyGenerator } from './keys.ts';
 import { settingValue } from './settings.ts';
 
@@ -62,7 +62,7 @@ function queueOperationSource(
   key: string,
   enqueueShare: number,
   queueLength: { most: number },
-  random: Random,
+  random: SeededRandomGenerator,
 ): OperationSource {
   let next = 0;
   const enqueue = (): Invocation => {

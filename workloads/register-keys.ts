@@ -1,7 +1,7 @@
 import type { Invocation } from '../src/contracts/client.ts';
 import type { Workload, WorkloadOptions } from '../src/contracts/workload.ts';
 import { defined } from '../src/lib/assert.ts';
-import type { Random } from '../src/lib/prng.ts';
+import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 
 type EffectsExtractor = NonNullable<Workload['effects']>;
 
@@ -17,12 +17,12 @@ export function finalRead(key: string): readonly Invocation[] {
 /** Draws the values that are written to one key. */
 export class ValueGenerator {
   readonly #values: number | undefined;
-  readonly #random: Random;
+  readonly #random: SeededRandomGenerator;
   /** The most recently drawn values, newest last. They may not have been applied yet. */
   readonly recent: number[] = [];
   #next = 0;
 
-  constructor({ values }: WorkloadOptions, random: Random) {
+  constructor({ values }: WorkloadOptions, random: SeededRandomGenerator) {
     this.#values = values;
     this.#random = random;
   }

@@ -2,7 +2,7 @@ import type { Invocation } from '../src/contracts/client.ts';
 import type { OperationSource, Workload } from '../src/contracts/workload.ts';
 import { mixByWeight, mixTwoOperationKinds } from './generator/mix.ts';
 import { defined } from '../src/lib/assert.ts';
-import type { Random } from '../src/lib/prng.ts';
+import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { KEY_COUNT_SETTING, makeIndependentKeyGenerator, READ_SHARE_SETTING } from './keys.ts';
 import { ValueGenerator, readInvocation, finalRead, registerEffects } from './register-keys.ts';
 import { settingValue } from './settings.ts';
@@ -44,7 +44,11 @@ export const register: Workload = {
   },
 };
 
-function drawCasInvocation(key: string, values: ValueGenerator, random: Random): Invocation {
+function drawCasInvocation(
+  key: string,
+  values: ValueGenerator,
+  random: SeededRandomGenerator,
+): Invocation {
   const latest = defined(values.recent.at(-1), 'a CAS was drawn before any write');
   const from = random.float() < CAS_ON_LATEST_PROBABILITY ? latest : random.pick(values.recent);
   return { f: 'cas', key, value: [from, values.draw()] };

@@ -8,7 +8,7 @@ import type {
 } from '../src/contracts/workload.ts';
 import { invokeInstruction } from './generator/base.ts';
 import { SECOND } from '../src/lib/duration.ts';
-import type { Random } from '../src/lib/prng.ts';
+import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { readInvocation, finalRead, registerEffects } from './register-keys.ts';
 
 /** A value that the counter never has, so a CAS that expects it must fail. */
@@ -39,12 +39,12 @@ export const staleness: Workload = {
   countsUp: true,
   effects: registerEffects,
   finalReadsFor: finalRead,
-  generator: ({ concurrency }, random) => new StalenessGenerator(concurrency, random),
+  generator: ({ concurrency }, random) => new StalenessOpGenerator(concurrency, random),
 };
 
-class StalenessGenerator implements Generator {
+class StalenessOpGenerator implements Generator {
   readonly #concurrency: number;
-  readonly #random: Random;
+  readonly #random: SeededRandomGenerator;
   /** When each client next tries a CAS that must fail. */
   readonly #dueNs = new Map<number, number>();
   #writer = 0;
@@ -53,7 +53,7 @@ class StalenessGenerator implements Generator {
   #value = 0;
   #mismatches = 0;
 
-  constructor(concurrency: number, random: Random) {
+  constructor(concurrency: number, random: SeededRandomGenerator) {
     this.#concurrency = concurrency;
     this.#random = random;
   }

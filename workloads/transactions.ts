@@ -6,7 +6,7 @@ import type {
   WorkloadOptions,
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
-import type { Random } from '../src/lib/prng.ts';
+import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { limitOperations } from './generator/base.ts';
 import { mixTwoOperationKinds } from './generator/mix.ts';
 import { makeIndependentKeyGenerator, READ_SHARE_SETTING } from './keys.ts';
@@ -58,7 +58,7 @@ interface KeyGroupWorkloadSpec extends Pick<
   readonly createGroup: (
     letters: readonly string[],
     options: WorkloadOptions,
-    random: Random,
+    random: SeededRandomGenerator,
   ) => KeyGroupTxnGenerator;
 }
 

@@ -1,6 +1,6 @@
 import type { Json } from '../checker/index.ts';
 import type { Workload, WorkloadOptions, WorkloadSetting } from '../src/contracts/workload.ts';
-import type { Random } from '../src/lib/prng.ts';
+import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { KEY_COUNT_SETTING, READ_SHARE_SETTING } from './keys.ts';
 import { ValueGenerator } from './register-keys.ts';
 import {
@@ -43,7 +43,7 @@ export const txn: Workload = makeKeyGroupWorkload({
 function createGroup(
   group: readonly string[],
   options: WorkloadOptions,
-  random: Random,
+  random: SeededRandomGenerator,
 ): KeyGroupTxnGenerator {
   const values = new ValueGenerator(options, random);
   /** The latest known value of each key. */

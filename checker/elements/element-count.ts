@@ -29,7 +29,7 @@ export class ElementCounter {
     this.#first.push({ key: name, element: columns.values.value(id) });
   }
 
-  get summary(): SomeElements {
+  get countAndExamples(): SomeElements {
     return { count: this.#count, first: this.#first };
   }
 }

@@ -6,7 +6,7 @@ import { pair, type Json } from '../history/history.ts';
 import { columnsOf } from '../history/table.ts';
 import { largeHistoryArbitrary, modelNamed } from '../testing/agreement.ts';
 import { propertyTestRuns } from '../testing/runs.ts';
-import { simulate, type SimulateOptions } from '../testing/simulate.ts';
+import { simulateCorruptedHistory, type SimulateOptions } from '../testing/simulate.ts';
 import { queueElements, type QueueElements } from './queue-elements.ts';
 import { setElements, type SetElements } from './set-elements.ts';
 
@@ -33,7 +33,7 @@ test.each(['queue', 'unordered-queue', 'set'])(
     const options = largeHistoryArbitrary(name).map(withUniqueValues);
     fc.assert(
       fc.property(options, (its) => {
-        const operations = simulate(its);
+        const operations = simulateCorruptedHistory(its);
         const buildHistory = groupByKey(columnsOf(operations));
         const elements = name === 'set' ? setElements(buildHistory) : queueElements(buildHistory);
         met[hasAnomaly(elements) ? 'wrong' : 'right']++;

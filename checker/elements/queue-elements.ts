@@ -42,11 +42,11 @@ export function queueElements({ columns, starts }: GroupedColumns): QueueElement
   return {
     type: 'queue',
     ...sum,
-    lost: kinds.lost.summary,
-    left: kinds.left.summary,
-    duplicated: kinds.duplicated.summary,
-    recovered: kinds.recovered.summary,
-    unexpected: kinds.unexpected.summary,
+    lost: kinds.lost.countAndExamples,
+    left: kinds.left.countAndExamples,
+    duplicated: kinds.duplicated.countAndExamples,
+    recovered: kinds.recovered.countAndExamples,
+    unexpected: kinds.unexpected.countAndExamples,
   };
 }
 
@@ -60,7 +60,7 @@ function countQueueElements(
   const numbers = new DenseIdMap([input, output], NULL_VALUE_ID);
   const ids: number[] = [];
   const numberOf = (id: number): number => {
-    const number = numbers.add(id);
+    const number = numbers.getOrAssignNumber(id);
     ids[number] = id;
     return number;
   };

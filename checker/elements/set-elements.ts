@@ -64,10 +64,10 @@ export function setElements({ columns, starts }: GroupedColumns): SetElements {
     attempted,
     acknowledged,
     stable,
-    stale: counts.stale.summary,
-    lost: counts.lost.summary,
-    neverRead: counts.neverRead.summary,
-    unexpected: counts.unexpected.summary,
+    stale: counts.stale.countAndExamples,
+    lost: counts.lost.countAndExamples,
+    neverRead: counts.neverRead.countAndExamples,
+    unexpected: counts.unexpected.countAndExamples,
     stableLatency: hasTimes ? latencyQuantiles(stableNs) : null,
     lostLatency: hasTimes ? latencyQuantiles(lostNs) : null,
   };
@@ -140,7 +140,7 @@ function collectObservations(set: Columns): readonly ElementObservations[] {
   const numbers = new DenseIdMap([input, ...Array.from(results, elementsOf)], NULL_VALUE_ID);
   const traces: ElementObservations[] = [];
   const getTrace = (id: number): ElementObservations => {
-    const known = traces[numbers.add(id)];
+    const known = traces[numbers.getOrAssignNumber(id)];
     if (known !== undefined) return known;
     const unknown = { known: NONE, lastSeen: NONE, lastMissed: NONE };
     const trace = { id, isAdded: false, isAcknowledged: false, ...unknown };

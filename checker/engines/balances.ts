@@ -1,5 +1,5 @@
 import type { Json } from '../history/history.ts';
-import { listOf, sameJson } from '../history/json.ts';
+import { asArrayOrEmpty, sameJson } from '../history/json.ts';
 import { overdraftBank, parseBankRead, sumBalances } from '../models/bank.ts';
 import type { Model } from '../models/model.ts';
 import { Cursor, type Table } from '../history/table.ts';
@@ -36,14 +36,14 @@ export function findBalanceViolation(
   const expected = known === undefined ? sum : sumBalances(known);
   if (sum !== expected) return { type: 'total', sum, expected };
   if (typeof result === 'number' || model.name === overdraftBank.name) return undefined;
-  const negative = result.find((each) => Number(listOf(each)[1]) < 0);
+  const negative = result.find((each) => Number(asArrayOrEmpty(each)[1]) < 0);
   if (negative === undefined) return undefined;
-  const [account = null, balance = null] = listOf(negative);
+  const [account = null, balance = null] = asArrayOrEmpty(negative);
   return { type: 'overdrawn', account, balance };
 }
 
 function accountName(account: Json): Json {
-  return listOf(account)[0] ?? null;
+  return asArrayOrEmpty(account)[0] ?? null;
 }
 
 /**

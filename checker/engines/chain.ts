@@ -65,7 +65,7 @@ export function* walkStateChain(
     else if (!walk.tryLinearize(event >>> 1)) {
       return {
         type: 'not-linearizable',
-        byRank: refutingRank(rank, walk.stepsTaken),
+        byRank: refutingRank(rank, walk.chainPosition),
         conflict: undefined,
       };
     }
@@ -111,7 +111,7 @@ class StateChainWalker {
     return this.#order.slice(0, this.#linearizedCount);
   }
 
-  get stepsTaken(): number {
+  get chainPosition(): number {
     return this.#position;
   }
 

@@ -5,11 +5,11 @@ import type { Json, Operation } from '../history/history.ts';
 import {
   findEngineDisagreement,
   modelNamed,
-  emptyCoverage,
+  createCoverageCounts,
   smallHistoryArbitrary,
 } from '../testing/agreement.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
-import { simulate } from '../testing/simulate.ts';
+import { simulateCorruptedHistory } from '../testing/simulate.ts';
 import { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
 import { counterEngine } from './counter.ts';
@@ -63,7 +63,7 @@ function parseTimeline(
 
 describe.each(['set', 'append-list', 'counter', 'grow-counter'])('the engine for %s', (model) => {
   test('the engine agrees with brute force on about 12 operations, and its conflicts and failing prefixes are valid', () => {
-    const coverage = emptyCoverage();
+    const coverage = createCoverageCounts();
     // Each order of the crashed appends gives a different list, so lists get fewer crashes.
     const isOrdered = model === 'append-list';
     const options = fc
@@ -188,7 +188,7 @@ test.each([
   'the engine for %s finds a valid order of 20,000 operations (case %#)',
   (model, engine, few) => {
     const size = { operations: 20_000, processes: 10, readRate: 0.002, crashRate: 0.01, ...few };
-    const table = Table.of(simulate({ seed: 7, model, ...size }));
+    const table = Table.of(simulateCorruptedHistory({ seed: 7, model, ...size }));
     const decision = decide(engine, table, model);
     const order = decision?.type === 'linearizable' ? decision.order : new Int32Array(0);
     const ids = order.map((row) => table.id(row));
@@ -203,7 +203,7 @@ test.each([
 ] as const)('the engine for %s reports whether it ran out of memory or time', (model, engine) => {
   const size = { operations: 36_000, processes: 4, values: model === 'counter' ? 2 : 200_000 };
   const readRate = model === 'counter' ? 0.5 : 0.002;
-  const table = Table.of(simulate({ seed: 8, model, readRate, ...size }));
+  const table = Table.of(simulateCorruptedHistory({ seed: 8, model, readRate, ...size }));
   const small = { ...UNLIMITED, memoryBytesMax: 1_000 };
   expect(decide(engine, table, model, small)).toMatchObject({ type: 'unknown', reason: 'memory' });
   const late = { ...UNLIMITED, deadlineNs: 0 };

@@ -29,7 +29,7 @@ test('Numbering gives ids consecutive numbers in the order in which they are add
       const known: number[] = [];
       for (const id of ids) {
         if (!known.includes(id)) known.push(id);
-        expect(numbers.add(id)).toBe(known.indexOf(id));
+        expect(numbers.getOrAssignNumber(id)).toBe(known.indexOf(id));
       }
       expect(numbers.size).toBe(known.length);
       for (const id of [...ids, ...others]) expect(numbers.get(id)).toBe(known.indexOf(id));
@@ -56,7 +56,7 @@ test('RangeMinimumTree finds the same range minima as a linear scan', () => {
           tree.remove(begin);
           array[begin] = Infinity;
         } else {
-          tree.add(begin, end, amount);
+          tree.addToRange(begin, end, amount);
           for (let i = begin; i < end; i++) array[i] = (array[i] ?? 0) + amount;
         }
         const least = Math.min(...array);

@@ -39,7 +39,7 @@ export function indexCollection(table: Table, put: string): CollectionIndex {
   let puts = 0;
   for (let row = 0; row < size; row++) {
     if (columns.f[row] === putNumber) {
-      const element = numbers.add(input[row] as number);
+      const element = numbers.getOrAssignNumber(input[row] as number);
       if (element === firstPut.length) firstPut.push(row);
       elementOf[row] = element;
       puts++;

@@ -32,7 +32,7 @@ function decideUniqueIds(table: Table): Decision {
     if ((event & 1) === 0) continue;
     const row = event >>> 1;
     const count = numbers.size;
-    const number = numbers.add(output[row] as number);
+    const number = numbers.getOrAssignNumber(output[row] as number);
     if (number === count) {
       givenTo[number] = row;
       continue;

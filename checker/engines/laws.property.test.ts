@@ -10,7 +10,7 @@ import {
   type ObjectSimulation,
   simulationForModel,
 } from '../testing/objects.ts';
-import { simulate } from '../testing/simulate.ts';
+import { simulateCorruptedHistory } from '../testing/simulate.ts';
 import { Table } from '../history/table.ts';
 import { lawsEngine } from './laws.ts';
 
@@ -76,7 +76,9 @@ const history = fc
     isCasObserved: fc.boolean(),
     changes: fc.constantFrom(0, 1, 2),
   })
-  .map((options) => simulate({ ...options, model: 'txn-kv', kind: transferKind() }));
+  .map((options) =>
+    simulateCorruptedHistory({ ...options, model: 'txn-kv', kind: transferKind() }),
+  );
 
 /** Returns true if a read saw all accounts with a wrong total. Independent of the engine. */
 function hasOtherTotal({ outcome, output }: Operation): boolean {

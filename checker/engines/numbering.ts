@@ -49,7 +49,7 @@ export class DenseIdMap {
   }
 
   /** Returns the number of an id. A new id is first added with the given `number`. */
-  add(id: number, number: number = this.#size): number {
+  getOrAssignNumber(id: number, number: number = this.#size): number {
     const numbers = this.#numbers;
     const at = this.#isDense ? id - this.#least : this.#findHashSlot(id);
     const known = numbers[at] as number;

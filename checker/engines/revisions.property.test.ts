@@ -7,7 +7,7 @@ import { kubernetes } from '../models/kubernetes/index.ts';
 import { mulberry32 } from '../testing/generate.ts';
 import { INJECTABLE_BUG_NAMES, namespaceSimulation } from '../testing/namespace.ts';
 import { propertyTestRuns } from '../testing/runs.ts';
-import { simulate } from '../testing/simulate.ts';
+import { simulateCorruptedHistory } from '../testing/simulate.ts';
 import { counterexampleHistory, weakenOperation } from '../testing/weaken.ts';
 
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
@@ -21,9 +21,12 @@ test('histories of a correct Kubernetes store are accepted despite lost response
   for (let seed = 1; seed <= propertyTestRuns(1_200); seed++) {
     const random = mulberry32(seed);
     const values = seed % 3 === 0 ? { values: 2 } : {};
-    const operations = simulate({ ...OPTIONS, ...values, seed, operations: 50 }).flatMap((one) =>
-      random() < (seed % 4) / 5 ? weakenOperation(one, kubernetes) : [one],
-    );
+    const operations = simulateCorruptedHistory({
+      ...OPTIONS,
+      ...values,
+      seed,
+      operations: 50,
+    }).flatMap((one) => (random() < (seed % 4) / 5 ? weakenOperation(one, kubernetes) : [one]));
     const verdict = checkKey(operations, kubernetes, UNLIMITED);
     const wrong =
       verdict.valid === true ? verifyWitness(operations, kubernetes, verdict.witness) : verdict;
@@ -37,7 +40,7 @@ test('on a buggy Kubernetes store, the revisions engine agrees with the general 
     const random = mulberry32(seed);
     const flaw = INJECTABLE_BUG_NAMES[seed % INJECTABLE_BUG_NAMES.length];
     const kind = namespaceSimulation((name) => name === flaw && random() < 0.5);
-    const operations = simulate({ ...OPTIONS, seed, kind, operations: 10 });
+    const operations = simulateCorruptedHistory({ ...OPTIONS, seed, kind, operations: 10 });
     const verdict = checkKey(operations, kubernetes, UNLIMITED);
     expect(verdict.valid, `seed ${seed}`).toBe(isLegalBySearch(operations));
     if (verdict.valid !== false) continue;
@@ -55,7 +58,7 @@ test('on a buggy Kubernetes store, the revisions engine agrees with the general 
 });
 
 test('the revisions engine returns unknown for a long history when the deadline has passed', () => {
-  const operations = simulate({ ...OPTIONS, seed: 1, operations: 200 });
+  const operations = simulateCorruptedHistory({ ...OPTIONS, seed: 1, operations: 200 });
   const verdict = checkKey(operations, kubernetes, { ...UNLIMITED, deadlineNs: 0 });
   expect(verdict).toMatchObject({ valid: 'unknown', reason: 'time', engine: 'revisions' });
 });

@@ -1,11 +1,11 @@
 import { defined } from '../assert.ts';
-import { fieldsOf } from '../history/json.ts';
+import { asObjectOrEmpty } from '../history/json.ts';
 import type { RuleViolation } from '../models/kubernetes/violation.ts';
-import { extractFacts } from '../models/kubernetes/facts.ts';
+import { extractObservations } from '../models/kubernetes/facts.ts';
 import { kubernetes } from '../models/kubernetes/index.ts';
 import {
   findRuleViolations,
-  OperationLedger,
+  LinearizedOperationLog,
   type TimedOperationFacts,
 } from '../models/kubernetes/ledger.ts';
 import type { Table } from '../history/table.ts';
@@ -30,7 +30,7 @@ export const revisionsEngine: Engine = {
 };
 
 function* decideByRevisionRules(table: Table, budget: Budget): Generator<Slice, Decision> {
-  const all = table.operations().map(extractFacts);
+  const all = table.operations().map(extractObservations);
   const rowOf = ({ call }: TimedOperationFacts): number =>
     defined(table.rowOf(call.id), 'an operation id is missing from the operation table');
   let steps = 0;
@@ -41,7 +41,7 @@ function* decideByRevisionRules(table: Table, budget: Budget): Generator<Slice, 
   }
 
   const order = sortByRevision(table, all);
-  const ledger = new OperationLedger();
+  const ledger = new LinearizedOperationLog();
   for (const one of order) {
     if (ledger.findViolation(one) !== undefined) break;
     ledger.add(one);
@@ -105,7 +105,7 @@ function collectConflictingOps(
     ({ call: { f, input, outcome, invoke } }) =>
       outcome === 'ok' &&
       invoke < end &&
-      (f === 'revoke' || fieldsOf(input)['name'] === unexplained.name),
+      (f === 'revoke' || asObjectOrEmpty(input)['name'] === unexplained.name),
   );
   return [...new Set([...named, ...related])];
 }

@@ -79,7 +79,7 @@ export function splitIntoLockSessions(
     if (!isCompleted && (!isRelease || before !== 1)) continue;
     if (isRelease ? before === 0 : isFenced && before > 0) {
       const end = returns[row] as number;
-      refutation.offer(end, rowsOfProcesses(table, end, row, row));
+      refutation.keepBetterRefutation(end, rowsOfProcesses(table, end, row, row));
       continue;
     }
     if (before === 0) {
@@ -111,7 +111,7 @@ export function findSessionOverlap(table: Table, sessions: LockHoldIntervals): v
     const isHeld = last !== NONE && (releaseInvoke[last] as number) > rank;
     const sessionToken = isFenced ? Number(columns.values.value(columns.output[row] as number)) : 0;
     if (isHeld || (isFenced && sessionToken <= token)) {
-      refutation.offer(rank, rowsOfProcesses(table, rank, row, last));
+      refutation.keepBetterRefutation(rank, rowsOfProcesses(table, rank, row, last));
       return;
     }
     first[count++] = row;
@@ -145,6 +145,6 @@ function rowsOfProcesses(
 function numberProcesses(names: Float64Array): DenseIdMap | undefined {
   if (names.some((name) => name !== (name | 0))) return undefined;
   const numbers = new DenseIdMap([names]);
-  for (const name of names) numbers.add(name);
+  for (const name of names) numbers.getOrAssignNumber(name);
   return numbers;
 }

@@ -98,11 +98,11 @@ function indexValueWriters(
   const of = new Int32Array(size).fill(IGNORED_OP_CLUSTER);
   let count = 0;
   let repeated = 0;
-  map.add(initial, count);
+  map.getOrAssignNumber(initial, count);
   writer[count++] = NONE;
   for (let row = 0; row < size; row++) {
     if (isReadOnly[row] === 1) continue;
-    const first = map.add(produces[row] as number, count);
+    const first = map.getOrAssignNumber(produces[row] as number, count);
     if (first !== count) {
       isRepeated[first] = 1;
       if (++repeated * 2 > mutations) return undefined;

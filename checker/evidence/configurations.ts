@@ -125,11 +125,11 @@ export class ConfigurationTracker {
       for (const [other, pending] of this.#slots.entries()) {
         const step = 1 << other;
         if (pending === undefined || ((placed | this.#reads) & step) !== 0) continue;
-        const next = this.#states.step(state, pending);
+        const next = this.#states.computeNextState(state, pending);
         if (next !== NONE) found.add(this.#applyMutation(each, next, step));
       }
       for (const crashed of this.#supply.values()) {
-        const next = this.#states.step(state, crashed);
+        const next = this.#states.computeNextState(state, crashed);
         if (next === NONE) continue;
         const isWrite = this.#states.isBlindWrite(crashed);
         found.add(this.#applyMutation(each, next, 0, isWrite));
@@ -149,7 +149,7 @@ export class ConfigurationTracker {
   }
 
   /** Splits the pending operations into certainly unapplied ones and possibly applied writes. */
-  pendingOperations(): Pick<KnownStateCut, 'open' | 'maybe'> {
+  classifyPendingOps(): Pick<KnownStateCut, 'open' | 'maybe'> {
     const open: number[] = [];
     const maybe = [...this.#crashed];
     for (const [slot, row] of this.#slots.entries()) {
@@ -181,7 +181,7 @@ export class ConfigurationTracker {
     for (const [slot, row] of this.#slots.entries()) {
       const bit = 1 << slot;
       if (row === undefined || (this.#reads & bit) === 0 || (served & bit) !== 0) continue;
-      if (this.#states.step(state, row) !== NONE) served |= bit;
+      if (this.#states.computeNextState(state, row) !== NONE) served |= bit;
     }
     return { state, placed: served, open };
   }

@@ -10,7 +10,7 @@ import { generateRegisterHistory, mulberry32 } from '../testing/generate.ts';
 import { propertyTestRuns } from '../testing/runs.ts';
 import { Table } from '../history/table.ts';
 import { generateStaleReadHistory } from '../testing/lagging.ts';
-import { simulate, type SimulateOptions } from '../testing/simulate.ts';
+import { simulateCorruptedHistory, type SimulateOptions } from '../testing/simulate.ts';
 import { counterexampleHistory, weakenOperation } from '../testing/weaken.ts';
 import type { Counterexample } from '../verdict.ts';
 import { suffixAfterCut, suffixWithOverlappingWrite } from './cut-suffix.ts';
@@ -109,7 +109,10 @@ describe.each(TESTED_MODELS.map((model) => [model.name, model] as const))(
       let cut = 0;
       for (let seed = 1; found < propertyTestRuns(60); seed++) {
         expect(seed, 'too few generated histories are invalid').toBeLessThan(2_000);
-        const operations = simulate({ ...randomOptions(name, seed), changes: 1 + (seed % 3) });
+        const operations = simulateCorruptedHistory({
+          ...randomOptions(name, seed),
+          changes: 1 + (seed % 3),
+        });
         const verdict = checkKey(operations, model, UNLIMITED);
         if (verdict.valid !== false) continue;
         found++;
@@ -126,7 +129,7 @@ describe.each(TESTED_MODELS.map((model) => [model.name, model] as const))(
       let weakened = 0;
       for (let seed = 1; seed <= 100; seed++) {
         const random = mulberry32(seed);
-        const operations = simulate(randomOptions(name, seed));
+        const operations = simulateCorruptedHistory(randomOptions(name, seed));
         const rest = operations.flatMap((operation) => {
           if (operation.outcome === 'info' || random() < 0.6) return [operation];
           weakened++;
@@ -141,7 +144,7 @@ describe.each(TESTED_MODELS.map((model) => [model.name, model] as const))(
       let cuts = 0;
       let overlapping = 0;
       for (let seed = 1; seed <= propertyTestRuns(200); seed++) {
-        const table = Table.of(simulate(randomOptions(name, seed)));
+        const table = Table.of(simulateCorruptedHistory(randomOptions(name, seed)));
         const random = mulberry32(seed);
         const last = Math.floor(table.events.length * random());
         const first = seed % 2 === 0 ? 0 : Math.floor(last * random());

@@ -5,7 +5,7 @@ import { REJECTED, type Model } from '../models/model.ts';
 import { QUEUE_AND_STACK_FUNCTIONS } from './relevance.ts';
 import { Cursor, pickColumns, Table } from '../history/table.ts';
 import { beginParts, operationsOf } from '../initial-state/prepend-setup.ts';
-import { sequentialSetup, type FirstOperation } from '../initial-state/setup.ts';
+import { toSequentialSetupSteps, type FirstOperation } from '../initial-state/setup.ts';
 
 /** The suffix of a history after a cut: a point where the state of the object is certain. */
 export interface HistoryAfterCut {
@@ -96,7 +96,7 @@ function buildHistoryAfterCut(
   const start = { key: table.key, invokeTime: eventTimeAtRank(table, cut.rank - 1) };
   // The setup of an initial state may already occupy negative positions.
   const shift = Math.min(picked.invoke[0] ?? 0, 0);
-  const first = operationsOf(sequentialSetup(synthetic), start).map((each) => ({
+  const first = operationsOf(toSequentialSetupSteps(synthetic), start).map((each) => ({
     ...each,
     invoke: each.invoke + shift,
     return: each.return + shift,

@@ -5,7 +5,7 @@ import type { Json, Operation } from '../history/history.ts';
 import { sameJson } from '../history/json.ts';
 import { MODELS } from '../models/index.ts';
 import { REJECTED, type Model } from '../models/model.ts';
-import { simulate } from '../testing/simulate.ts';
+import { simulateCorruptedHistory } from '../testing/simulate.ts';
 import type { Counterexample } from '../verdict.ts';
 import { formatTimestamp } from './phrases.ts';
 
@@ -22,7 +22,7 @@ interface ExplainedViolation {
 }
 
 function explainRandomHistory(model: string, seed: number): ExplainedViolation | undefined {
-  const history = simulate({
+  const history = simulateCorruptedHistory({
     seed,
     model,
     // A counterexample that exceeds one screen omits some operations.

@@ -21,7 +21,7 @@ export class FullKeyHistory {
    * Yields the operations invoked before the position `until` that may have taken effect, in
    * invocation order. The same cursor object is reused for all of them.
    */
-  *invokedBefore(until: number): Generator<Cursor> {
+  *iterateOpsInvokedBefore(until: number): Generator<Cursor> {
     const { size, invoke } = this.#columns;
     const cursor = new Cursor(this.#columns);
     for (let row = 0; row < size && (invoke[row] as number) < until; row++) yield cursor.at(row);
@@ -38,7 +38,7 @@ export class FullKeyHistory {
     { from = 0, until }: { readonly from?: number | undefined; readonly until: number },
   ): readonly Operation[] {
     const found: Operation[] = [];
-    for (const each of this.invokedBefore(until)) {
+    for (const each of this.iterateOpsInvokedBefore(until)) {
       if (each.applied || each.invoke < from) continue;
       if (matches(asOpen(each.copy()))) found.push(each.copy());
     }

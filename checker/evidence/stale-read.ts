@@ -116,11 +116,11 @@ function indexValueLifetimes(
   const expected = new Int32Array(size).fill(NONE);
   const writer = new Int32Array(size + 1);
   const isUnique = new Uint8Array(size + 1).fill(1);
-  writer[lifetimes.add(initial)] = NONE;
+  writer[lifetimes.getOrAssignNumber(initial)] = NONE;
   for (let row = 0; row < size; row++) {
     if (isReadOnly[row] === 1) continue;
     const known = lifetimes.size;
-    const lifetime = lifetimes.add(produces[row] as number);
+    const lifetime = lifetimes.getOrAssignNumber(produces[row] as number);
     if (lifetime === known) writer[lifetime] = row;
     else isUnique[lifetime] = 0;
     shown[row] = lifetime;

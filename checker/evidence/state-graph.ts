@@ -71,7 +71,7 @@ export class StateTransitionCache {
   }
 
   /** Returns the state after an operation, or NONE if the model rejects it. */
-  step(state: number, row: number): number {
+  computeNextState(state: number, row: number): number {
     const effect = this.effectId(row);
     let next = this.#next[effect];
     if (next === undefined) this.#next[effect] = next = [];
@@ -97,7 +97,7 @@ export class StateTransitionCache {
     }
     for (let state = 0; state < this.stateCount; state++) {
       if (this.stateCount > statesMax) return false;
-      for (const row of rows) this.step(state, row);
+      for (const row of rows) this.computeNextState(state, row);
     }
     return true;
   }

@@ -49,7 +49,7 @@ export function* findKnownStateCuts(
     if (!isTracked || effort.isExhausted) break;
     const state = isCompletion ? tracker.agreedState() : undefined;
     if (state === undefined) continue;
-    cuts.push({ rank: rank + 1, state: states.stateValue(state), ...tracker.pendingOperations() });
+    cuts.push({ rank: rank + 1, state: states.stateValue(state), ...tracker.classifyPendingOps() });
     if (cuts.length > RETAINED_CUTS_MAX) cuts.shift();
   }
   return cuts;

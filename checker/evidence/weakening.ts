@@ -161,7 +161,7 @@ function indexValueProducers(produces: Int32Array): ValueProducerIndex {
   const next = new Int32Array(produces.length);
   for (let row = 0; row < produces.length; row++) {
     if (produces[row] === NO_VALUE_ID) continue;
-    const number = numbers.add(produces[row] as number);
+    const number = numbers.getOrAssignNumber(produces[row] as number);
     next[row] = first[number] as number;
     first[number] = row;
   }

@@ -3,7 +3,7 @@ import type { Json } from '../history/history.ts';
 import {
   EntryError,
   type EntryBatchResult,
-  type Entry,
+  type ParsedFileRecord,
   type EntryReader,
   type InputError,
   type Position,
@@ -98,7 +98,7 @@ export class BracketedEntryReader implements EntryReader {
     this.#text = text;
     this.#at = 0;
     this.#from = 0;
-    const entries: Entry[] = [];
+    const entries: ParsedFileRecord[] = [];
     try {
       this.#scanChunk(entries);
     } catch (error) {
@@ -140,7 +140,7 @@ export class BracketedEntryReader implements EntryReader {
     return isTorn ? { ...last, error, flaw: 'torn' } : { ...last, error };
   }
 
-  #scanChunk(entries: Entry[]): void {
+  #scanChunk(entries: ParsedFileRecord[]): void {
     const text = this.#text;
     for (; this.#at < text.length; this.#at++) {
       const code = text.charCodeAt(this.#at);
@@ -155,7 +155,7 @@ export class BracketedEntryReader implements EntryReader {
     }
   }
 
-  #consumeCharacter(character: string, entries: Entry[]): void {
+  #consumeCharacter(character: string, entries: ParsedFileRecord[]): void {
     switch (this.#state) {
       case 'text':
         if (character === '"') this.#endValue(this.#at + 1, entries);
@@ -193,7 +193,7 @@ export class BracketedEntryReader implements EntryReader {
     }
   }
 
-  #scanValueCharacter(character: string, entries: Entry[]): void {
+  #scanValueCharacter(character: string, entries: ParsedFileRecord[]): void {
     if (isCharacterInTable(WHITESPACE_TABLE, character)) return;
     if (character === ';') {
       this.#state = 'comment';
@@ -254,7 +254,7 @@ export class BracketedEntryReader implements EntryReader {
     );
   }
 
-  #scanDispatchCharacter(character: string, entries: Entry[]): void {
+  #scanDispatchCharacter(character: string, entries: ParsedFileRecord[]): void {
     const isFirst = this.#buffered.length + this.#at - this.#from === 1;
     switch (character) {
       case '_':
@@ -298,7 +298,7 @@ export class BracketedEntryReader implements EntryReader {
     this.#close = close;
   }
 
-  #closeBracket(character: string, entries: Entry[]): void {
+  #closeBracket(character: string, entries: ParsedFileRecord[]): void {
     if (this.#depth > 0) {
       if (--this.#depth === 0) this.#endValue(this.#at + 1, entries);
       return;
@@ -311,12 +311,12 @@ export class BracketedEntryReader implements EntryReader {
     this.#isOver = true;
   }
 
-  #endValue(end: number, entries: Entry[]): void {
+  #endValue(end: number, entries: ParsedFileRecord[]): void {
     this.#state = 'value';
     if (this.#depth === 0 && --this.#missing === 0) this.#endEntry(end, entries);
   }
 
-  #endEntry(end: number, entries: Entry[]): void {
+  #endEntry(end: number, entries: ParsedFileRecord[]): void {
     const begin = defined(this.#begin, 'an entry ended that had not begun');
     const text = this.#buffered + this.#text.slice(this.#from, end);
     this.#begin = undefined;

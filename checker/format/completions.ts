@@ -1,5 +1,5 @@
 import type { Json } from '../history/history.ts';
-import { fieldsOf, isArray, sameJson } from '../history/json.ts';
+import { asObjectOrEmpty, isArray, sameJson } from '../history/json.ts';
 import { READ_STEP_NAMES, WRITE_STEP_NAMES } from '../steps.ts';
 import { FORMATS, type FormatName, type ReadOptions } from './formats.ts';
 import { WRITE_FUNCTIONS } from './functions.ts';
@@ -134,7 +134,7 @@ function overridesRequestedValue(requested: Json, done: Json): boolean {
   if (jsonTypeOf(requested) !== jsonTypeOf(done)) return false;
   if (isArray(requested) && isArray(done)) return requested.length === done.length;
   if (typeof requested !== 'object') return true;
-  return sameJson(Object.keys(requested).toSorted(), Object.keys(fieldsOf(done)).toSorted());
+  return sameJson(Object.keys(requested).toSorted(), Object.keys(asObjectOrEmpty(done)).toSorted());
 }
 
 /** Integers too large for a double are stored as strings, but count as numbers. */

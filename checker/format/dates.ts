@@ -31,7 +31,7 @@ export function parseDate(text: string, order: DateOrder): ParsedDate | undefine
   const [whole, hours, minutes, seconds, fraction = '', half = ''] = time;
   const before = plain.slice(0, time.index).trim();
   const after = plain.slice(time.index + whole.length);
-  const day = parseDay(before, after, order);
+  const day = parseCalendarDate(before, after, order);
   if (day === undefined) return undefined;
   const [, sign, offsetHours = '0', offsetMinutes = '0'] = UTC_OFFSET_PATTERN.exec(after) ?? [];
   const offset = (sign === '-' ? -1 : 1) * (60 * Number(offsetHours) + Number(offsetMinutes));
@@ -56,7 +56,11 @@ interface CalendarDate {
   readonly isAmbiguous: boolean;
 }
 
-function parseDay(before: string, after: string, order: DateOrder): CalendarDate | undefined {
+function parseCalendarDate(
+  before: string,
+  after: string,
+  order: DateOrder,
+): CalendarDate | undefined {
   const first = YEAR_FIRST_PATTERN.exec(before);
   if (first !== null)
     return toValidCalendarDate(Number(first[1]), Number(first[2]), Number(first[3]));

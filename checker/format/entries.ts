@@ -14,13 +14,13 @@ export interface InputError extends Position {
 }
 
 /** One parsed record of a file (an operation, event or row) and its start position. */
-export interface Entry extends Position {
+export interface ParsedFileRecord extends Position {
   readonly value: Json;
 }
 
 export interface EntryBatchResult {
   /** The entries that this call completed, in order, including those before an error. */
-  readonly entries: readonly Entry[];
+  readonly entries: readonly ParsedFileRecord[];
   /** The first error. No more input may be pushed after it. */
   readonly error?: InputError;
   /**

@@ -1,5 +1,5 @@
 import type { EventType, HistoryEvent, Json } from '../history/history.ts';
-import { canonicalJson, isArray, type Fields } from '../history/json.ts';
+import { canonicalJson, isArray, type JsonObject } from '../history/json.ts';
 import { EntryError, formatValue } from './entries.ts';
 import { eventTypeOf } from './event-type-aliases.ts';
 import { compareTimestamps, type TimestampParser } from './timestamps.ts';
@@ -13,7 +13,7 @@ export type EventMetadata = Omit<
   'index' | 'time' | 'type' | 'process' | 'f' | 'key' | 'value'
 >;
 
-export function extractMetadata(fields: Fields, type: EventType): EventMetadata {
+export function extractMetadata(fields: JsonObject, type: EventType): EventMetadata {
   const { servedBy, applied, error } = fields;
   const numbers = NUMERIC_FIELDS.flatMap((name) => {
     const number = Number(fields[name] ?? Number.NaN);
@@ -29,7 +29,7 @@ export function extractMetadata(fields: Fields, type: EventType): EventMetadata 
   };
 }
 
-export function extractNodeField({ node }: Fields): Pick<HistoryEvent, 'node'> {
+export function extractNodeField({ node }: JsonObject): Pick<HistoryEvent, 'node'> {
   return typeof node === 'string' ? { node } : {};
 }
 
@@ -39,7 +39,11 @@ export function parseProcessName(name: string): string | number {
 }
 
 /** Returns an error message if a CAS output could be the observed value or a success code. */
-export function checkCasOutputAmbiguity({ f, output = null, applied }: Fields): string | undefined {
+export function checkCasOutputAmbiguity({
+  f,
+  output = null,
+  applied,
+}: JsonObject): string | undefined {
   if (f !== 'cas' || typeof applied === 'boolean') return undefined;
   const isAmbiguous =
     typeof output === 'number' || (typeof output === 'string' && eventTypeOf(output) !== 'ok');
@@ -54,12 +58,15 @@ export function isErrorFieldSet(error: Json | undefined): boolean {
   return typeof error !== 'string' || (error.trim() !== '' && eventTypeOf(error) !== 'ok');
 }
 
-export function isObject(value: Json): value is Fields {
+export function isObject(value: Json): value is JsonObject {
   return value !== null && typeof value === 'object' && !isArray(value);
 }
 
 /** Selects `input` for an invocation and `output` for an `ok`, with `value` as the fallback. */
-export function valueForEventType(type: EventType, { value = null, input, output }: Fields): Json {
+export function valueForEventType(
+  type: EventType,
+  { value = null, input, output }: JsonObject,
+): Json {
   return (type === 'invoke' ? input : type === 'ok' ? output : undefined) ?? value;
 }
 
@@ -71,7 +78,7 @@ export function suggestFunctionMapping(f: Json | undefined): string {
 }
 
 /** Detects a newest-first log export: it starts with a completion, and its times decrease. */
-export function isNewestFirst(entries: readonly Fields[], parser: TimestampParser): boolean {
+export function isNewestFirst(entries: readonly JsonObject[], parser: TimestampParser): boolean {
   if (entries[0]?.['type'] === 'invoke' || entries.length < 2) return false;
   try {
     const times = entries.map(({ time }) => parser.parse(time));

@@ -69,7 +69,7 @@ export class FastPathLineReader implements ColumnReader {
   }
 
   #flushPartialLine(): ColumnError | undefined {
-    return this.#parseLines(this.#partial.bytes, 0, this.#partial.clear());
+    return this.#parseLines(this.#partial.bytes, 0, this.#partial.takeLengthAndReset());
   }
 
   #parseLines(bytes: Uint8Array, start: number, end: number): ColumnError | undefined {

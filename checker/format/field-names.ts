@@ -119,7 +119,7 @@ export class FieldNameResolver {
   }
 
   /** Assigns all columns at once, so that the best match for each field wins. */
-  assignAll(columns: readonly SampledColumn[]): void {
+  matchColumnsToFields(columns: readonly SampledColumn[]): void {
     const isExact = (name: string): boolean => CANONICAL_FIELD_NAMES.some((ours) => ours === name);
     const first = columns.toSorted((a, b) => Number(isExact(b.name)) - Number(isExact(a.name)));
     for (const { name } of first) this.#matchCanonicalName(name);
@@ -147,11 +147,11 @@ export class FieldNameResolver {
 
   /** Returns the canonical name of a field, or undefined if it is not recognized. */
   canonicalName(name: string): FieldName | undefined {
-    if (!this.#known.has(name)) this.assignAll([{ name, samples: [] }]);
+    if (!this.#known.has(name)) this.matchColumnsToFields([{ name, samples: [] }]);
     return this.#known.get(name);
   }
 
-  has(ours: FieldName): boolean {
+  isFieldAssigned(ours: FieldName): boolean {
     return [...this.#known.values()].includes(ours);
   }
 
@@ -159,7 +159,7 @@ export class FieldNameResolver {
   get missingMappedFields(): readonly string[] {
     return CORE_OPERATION_FIELDS.flatMap((ours) => {
       const theirs = this.#mapping[ours];
-      return theirs === undefined || this.has(ours) ? [] : [theirs];
+      return theirs === undefined || this.isFieldAssigned(ours) ? [] : [theirs];
     });
   }
 
@@ -207,7 +207,7 @@ export class FieldNameResolver {
 }
 
 /** The fields that affect the meaning of an operation, as opposed to metadata. */
-const SEMANTIC_FIELDS: readonly (FieldName | undefined)[] = [
+const NON_METADATA_FIELDS: readonly (FieldName | undefined)[] = [
   ...CORE_OPERATION_FIELDS,
   'time',
   'input',
@@ -219,7 +219,7 @@ const SEMANTIC_FIELDS: readonly (FieldName | undefined)[] = [
 /** Returns the canonical field for a name, or undefined if it cannot affect the operation. */
 export function findSemanticField(name: string): FieldName | undefined {
   const meaning = new FieldNameResolver().canonicalName(name);
-  return SEMANTIC_FIELDS.includes(meaning) ? meaning : undefined;
+  return NON_METADATA_FIELDS.includes(meaning) ? meaning : undefined;
 }
 
 function matchesAlias(name: string, alias: string): boolean {

@@ -1,6 +1,12 @@
 import type { HistoryError, HistoryErrorCode, LineOfEvent } from '../history/history-error.ts';
 import type { HistoryEvent } from '../history/history.ts';
-import type { EntryBatchResult, Entry, EntryReader, InputError, Position } from './entries.ts';
+import type {
+  EntryBatchResult,
+  ParsedFileRecord,
+  EntryReader,
+  InputError,
+  Position,
+} from './entries.ts';
 import type { TimeOriginAndUnit } from './timestamps.ts';
 import type { ParsedEventCallback, EntryInterpreter } from './interpreter.ts';
 import type { ColumnHistoryWithLines } from './intervals.ts';
@@ -22,8 +28,8 @@ export interface ReadError extends InputError {
 /** The number of characters without an operation after which the reader gives up. */
 const CHARACTERS_WITHOUT_ENTRY_MAX = 16 * 1024 * 1024;
 /** The number of leading characters from which the meaning of the fields is inferred. */
-const SAMPLE_CHARACTERS = 1 << 15;
-/** The minimum number of entries to sample, even if they exceed `SAMPLE_CHARACTERS`. */
+const INFERENCE_SAMPLE_CHARS = 1 << 15;
+/** The minimum number of entries to sample, even if they exceed `INFERENCE_SAMPLE_CHARS`. */
 const SAMPLED_ENTRIES_MIN = 8;
 const NEWLINE = 10;
 
@@ -43,12 +49,12 @@ export class HistoryReader {
   #charactersWithoutEntry = 0;
   #error: ReadError | undefined;
   /** The first entries, buffered until the sample is complete; undefined afterwards. */
-  #first: Entry[] | undefined;
+  #first: ParsedFileRecord[] | undefined;
   #characters = 0;
-  /** The number of entries within the first `SAMPLE_CHARACTERS` characters. */
+  /** The number of entries within the first `INFERENCE_SAMPLE_CHARS` characters. */
   #samples = 0;
   /** The entries that wait for the decision on the shape; undefined afterwards. */
-  #probed: Entry[] | undefined;
+  #probed: ParsedFileRecord[] | undefined;
   readonly #isNativeFormat: boolean;
   #isTorn = false;
 
@@ -194,7 +200,7 @@ export class HistoryReader {
 
   /** Splits the text at the sample boundary, so that the sample does not depend on chunk sizes. */
   #readDecodedText(text: string): ReadError | undefined {
-    const remaining = SAMPLE_CHARACTERS - this.#characters;
+    const remaining = INFERENCE_SAMPLE_CHARS - this.#characters;
     if (this.#first === undefined || remaining <= 0 || text.length <= remaining)
       return this.#readChunk(text);
     const isWithinCharacter = /^[\ud800-\udbff]/.test(text.charAt(remaining - 1));
@@ -206,7 +212,7 @@ export class HistoryReader {
     const read = this.#entries.push(text);
     for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) this.#line++;
     if (this.#first !== undefined) {
-      if (this.#characters < SAMPLE_CHARACTERS) this.#samples += read.entries.length;
+      if (this.#characters < INFERENCE_SAMPLE_CHARS) this.#samples += read.entries.length;
       this.#characters += text.length;
     }
     const error = this.#acceptEntries(read);
@@ -230,7 +236,7 @@ export class HistoryReader {
     for (const entry of entries) this.#first.push(entry);
     if (error !== undefined) return this.#flushBufferedEntries() ?? error;
     const isEnough =
-      this.#characters >= SAMPLE_CHARACTERS && this.#first.length >= SAMPLED_ENTRIES_MIN;
+      this.#characters >= INFERENCE_SAMPLE_CHARS && this.#first.length >= SAMPLED_ENTRIES_MIN;
     return isEnough ? this.#finishSampling() : undefined;
   }
 
@@ -239,7 +245,7 @@ export class HistoryReader {
     const first = this.#first;
     if (first === undefined) return undefined;
     this.#first = undefined;
-    const isShort = this.#characters < SAMPLE_CHARACTERS;
+    const isShort = this.#characters < INFERENCE_SAMPLE_CHARS;
     this.#interpreter.learn?.(
       isShort ? first : first.slice(0, Math.max(this.#samples, SAMPLED_ENTRIES_MIN)),
     );
@@ -247,7 +253,7 @@ export class HistoryReader {
   }
 
   /** Holds entries back until the shape is decided, and interprets them then. */
-  #bufferUntilShapeKnown(entries: readonly Entry[]): ReadError | undefined {
+  #bufferUntilShapeKnown(entries: readonly ParsedFileRecord[]): ReadError | undefined {
     const probed = this.#probed;
     if (probed === undefined) return this.#interpretEntries(entries);
     const isSettled = entries.some((entry) => this.#interpreter.probe?.(entry));
@@ -263,7 +269,7 @@ export class HistoryReader {
     return error ?? this.#interpretEntries(probed);
   }
 
-  #interpretEntries(entries: readonly Entry[]): ReadError | undefined {
+  #interpretEntries(entries: readonly ParsedFileRecord[]): ReadError | undefined {
     for (const entry of entries) {
       const wrong = this.#interpreter.take(entry, this.#emit);
       if (this.#error !== undefined) return this.#error;

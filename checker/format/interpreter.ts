@@ -1,5 +1,5 @@
 import type { HistoryEvent } from '../history/history.ts';
-import type { Entry, Position } from './entries.ts';
+import type { ParsedFileRecord, Position } from './entries.ts';
 import type { TimeOriginAndUnit } from './timestamps.ts';
 import type { ColumnHistoryWithLines } from './intervals.ts';
 import type { HistoryValueShape } from './shape.ts';
@@ -15,11 +15,11 @@ export type ParsedEventCallback = (event: ParsedEvent, location: Position) => vo
 /** Converts the entries of one file into events. */
 export interface EntryInterpreter {
   /** Interprets one entry. Returns an error message if the entry is invalid. */
-  take(entry: Entry, emit: ParsedEventCallback): string | undefined;
+  take(entry: ParsedFileRecord, emit: ParsedEventCallback): string | undefined;
   /** Called once, first, with a sample of entries from which to infer fields and time units. */
-  learn?(entries: readonly Entry[]): void;
+  learn?(entries: readonly ParsedFileRecord[]): void;
   /** Inspects an entry before `take` to infer the shape. Returns true once that is decided. */
-  probe?(entry: Entry): boolean;
+  probe?(entry: ParsedFileRecord): boolean;
   readonly shape?: HistoryValueShape;
   /** The `index` of the last event. Not finite unless every event has an index above the previous one. */
   readonly lastIndex?: number;

@@ -8,7 +8,7 @@ import { processNameOf } from '../history/process-names.ts';
 import { Table } from '../history/table.ts';
 import { propertyTestRuns } from '../testing/runs.ts';
 import type { Timestamp } from './timestamps.ts';
-import { IntervalStore, type OperationInterval } from './intervals.ts';
+import { TimedOperationStore, type OperationInterval } from './intervals.ts';
 
 /** Few distinct values cause ties, and large ones would collide if both parts were added. */
 const timestamp = fc.record({
@@ -80,8 +80,8 @@ function compare(a: Timestamp, b: Timestamp): number {
   return a.whole - b.whole || a.rest - b.rest;
 }
 
-function buildIntervals(all: readonly OperationInterval[]): IntervalStore {
-  const intervals = new IntervalStore();
+function buildIntervals(all: readonly OperationInterval[]): TimedOperationStore {
+  const intervals = new TimedOperationStore();
   for (const each of all) intervals.add(each);
   return intervals;
 }

@@ -5,7 +5,7 @@ import {
 } from '../history/column-pairing.ts';
 import { DoubleColumn, IntegerColumn } from '../history/growable-columns.ts';
 import type { HistoryEvent, Json } from '../history/history.ts';
-import { listOf } from '../history/json.ts';
+import { asArrayOrEmpty } from '../history/json.ts';
 import { FAILED_OPERATION_MARK, separateFailedOps } from '../history/failed.ts';
 import type { FurtherProcesses } from '../history/process-names.ts';
 import {
@@ -45,7 +45,7 @@ export interface ColumnHistoryWithLines extends ColumnHistory {
   readonly lines: Int32Array;
 }
 
-/** An interval for the fast path, with value ids from `IntervalStore.values` and split timestamps. */
+/** An interval for the fast path, with value ids from `TimedOperationStore.values` and split timestamps. */
 export interface FastPathInterval {
   readonly start: number;
   readonly startRest: number;
@@ -78,7 +78,7 @@ const [APPLIED_UNSET, APPLIED, NOT_APPLIED] = [0, 1, 2];
  * An operation that overlaps another of its process, or follows an indeterminate one, gets a new
  * process number. This cannot change the verdict, which depends only on start and end times.
  */
-export class IntervalStore {
+export class TimedOperationStore {
   readonly values: Values;
   readonly #isShared: boolean;
   #size = 0;
@@ -202,7 +202,7 @@ export class IntervalStore {
     const keyOf = new NameNumberCache(keys);
     const nodeOf = new NameNumberCache(nodes);
     const numberOf = (names: NameNumberCache, text: number): number =>
-      text === NULL_VALUE_ID ? NO_KEY_OR_NODE : names.number(text, this.values);
+      text === NULL_VALUE_ID ? NO_KEY_OR_NODE : names.internNameById(text, this.values);
     const columns: Columns = {
       ...allocateColumns(this.#size, this.#isShared),
       functions: functions.texts,
@@ -269,7 +269,7 @@ export class IntervalStore {
       ...(typeof error === 'string' ? { error } : {}),
       ...Object.fromEntries(
         NUMERIC_FIELDS.flatMap((name, i) => {
-          const number = listOf(numbers)[i] ?? null;
+          const number = asArrayOrEmpty(numbers)[i] ?? null;
           return number === null ? [] : [[name, number]];
         }),
       ),
@@ -352,7 +352,7 @@ class ProcessAllocator {
     const known = this.#known.get(id);
     if (known !== undefined) return known;
     const name = this.#values.value(id);
-    const process = this.#numbers.numberFor(name);
+    const process = this.#numbers.assignProcessNumber(name);
     if (process !== name) this.names.set(process, formatProcessName(name));
     this.#known.set(id, this.#primary.length);
     this.#isBusy.push(false);

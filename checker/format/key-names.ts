@@ -12,7 +12,7 @@ export class KeyNameAssigner {
   /** Maps each potentially ambiguous name to the JSON of the key that has it. */
   readonly #owners = new Map<string, string>();
 
-  nameFor(key: Json): string {
+  assignUniqueKeyName(key: Json): string {
     const isText = typeof key === 'string';
     if (isText && !JSON_LOOKALIKE_PATTERN.test(key)) return key;
     const json = canonicalJson(key);

@@ -1,5 +1,10 @@
 import type { Json } from '../history/history.ts';
-import { EntryError, type EntryBatchResult, type Entry, type EntryReader } from './entries.ts';
+import {
+  EntryError,
+  type EntryBatchResult,
+  type ParsedFileRecord,
+  type EntryReader,
+} from './entries.ts';
 import { LINE_BYTES_MAX } from './json/jsonl.ts';
 
 /** Reads a file with at most one entry per line. */
@@ -29,7 +34,7 @@ export class LineReader implements EntryReader {
   }
 
   push(text: string): EntryBatchResult {
-    const entries: Entry[] = [];
+    const entries: ParsedFileRecord[] = [];
     let begin = 0;
     for (let end = text.indexOf('\n'); end >= 0; end = text.indexOf('\n', begin)) {
       const line = (this.#rest + text.slice(begin, end)).replace(/\r$/, '');

@@ -1,5 +1,5 @@
 import type { EventType, HistoryEvent, Json } from '../history/history.ts';
-import { canonicalJson, sameJson, type Fields } from '../history/json.ts';
+import { canonicalJson, sameJson, type JsonObject } from '../history/json.ts';
 import { ANONYMOUS_PROCESS_NAME } from '../history/process-names.ts';
 import { isTxnStepList, resolveRequestedSteps } from '../steps.ts';
 import type { DateOrder } from './dates.ts';
@@ -15,19 +15,19 @@ import {
   suggestFunctionMapping,
   valueForEventType,
 } from './entry-fields.ts';
-import { EntryError, formatValue, type Entry } from './entries.ts';
+import { EntryError, formatValue, type ParsedFileRecord } from './entries.ts';
 import { FieldNameResolver, SUCCESS_FLAG_FIELDS } from './field-names.ts';
 import { NULLARY_FUNCTIONS, CONDITIONAL_FUNCTIONS, READ_FUNCTIONS } from './functions.ts';
 import { compareTimestamps, lacksEndTime, TimestampParser } from './timestamps.ts';
 import type { TimeOriginAndUnit, TimeUnit } from './timestamps.ts';
 import type { ParsedEventCallback, EntryInterpreter, ParsedEvent } from './interpreter.ts';
-import { IntervalStore, type ColumnHistoryWithLines } from './intervals.ts';
+import { TimedOperationStore, type ColumnHistoryWithLines } from './intervals.ts';
 import { KeyNameAssigner } from './key-names.ts';
 import type { Mapping } from './mapping.ts';
 import { ProcessNumberAllocator } from './process-numbers.ts';
 import {
   ValueShapeDetector,
-  parseTuple,
+  parseKeyValueTuple,
   type HistoryValueShape,
   type ShapeOptions,
 } from './shape.ts';
@@ -68,7 +68,7 @@ const EVENT_TYPE_NAMES: readonly EventType[] = ['invoke', 'ok', 'fail', 'info'];
 /** The functions of key-value stores, whose initial value is set with `put` instead of `write`. */
 const KEY_VALUE_FUNCTIONS = ['get', 'put', 'append', 'delete'];
 
-type OperationFields = Fields & { readonly f: string };
+type OperationFields = JsonObject & { readonly f: string };
 type KeyedValue = { readonly key: string | undefined; readonly value: Json };
 
 /**
@@ -79,7 +79,7 @@ type KeyedValue = { readonly key: string | undefined; readonly value: Json };
 export class OperationInterpreter implements EntryInterpreter {
   readonly #options: OperationParseOptions;
   /** Undefined if the format fixes the field names and the time unit. */
-  readonly learn?: (entries: readonly Entry[]) => void;
+  readonly learn?: (entries: readonly ParsedFileRecord[]) => void;
   readonly #translation: EntryNameTranslator;
   readonly #names: () => FieldNameResolver | undefined;
   readonly processes: ProcessNumberAllocator = new ProcessNumberAllocator();
@@ -87,7 +87,7 @@ export class OperationInterpreter implements EntryInterpreter {
   readonly instants: TimestampParser;
   /** The keys whose initial value has been written. */
   readonly #known = new Set<string | undefined>();
-  readonly intervals: IntervalStore;
+  readonly intervals: TimedOperationStore;
   /** Whether any entry was a single event. */
   hasEvents = false;
   #isNewestFirst = false;
@@ -104,7 +104,7 @@ export class OperationInterpreter implements EntryInterpreter {
 
   constructor(options: OperationParseOptions, { fields, isShared }: InterpreterOptions) {
     this.#options = options;
-    this.intervals = new IntervalStore(isShared);
+    this.intervals = new TimedOperationStore(isShared);
     const { mapping, timeUnit = mapping?.timeUnit, dates } = options;
     const names =
       fields === 'fields' || fields === 'own' ? new FieldNameResolver(mapping) : undefined;
@@ -156,7 +156,9 @@ export class OperationInterpreter implements EntryInterpreter {
 
   /** Whether the file has an `input` or `output` field that may have to be ignored. */
   get hasShadowedValueFields(): boolean {
-    return this.#translation.unmappedValueFields.some((ours) => this.#names()?.has(ours));
+    return this.#translation.unmappedValueFields.some((ours) =>
+      this.#names()?.isFieldAssigned(ours),
+    );
   }
 
   get lastIndex(): number {
@@ -168,9 +170,9 @@ export class OperationInterpreter implements EntryInterpreter {
     this.#index = index > this.#index ? index : Number.NaN;
   }
 
-  probe({ value }: Entry): boolean {
+  probe({ value }: ParsedFileRecord): boolean {
     if (!isObject(value)) return true;
-    this.#probe.observeEntry(this.#translation.translate(value));
+    this.#probe.observeEntry(this.#translation.toCanonicalEntry(value));
     this.#shape = this.#probe.shape;
     return this.#probe.isFinal;
   }
@@ -201,18 +203,18 @@ export class OperationInterpreter implements EntryInterpreter {
   }
 
   /** Translates a type and a function name in the same way as `take`. */
-  translateNames(names: { readonly type?: string; readonly f?: string }): Fields {
-    return this.#translation.translate(names);
+  translateNames(names: { readonly type?: string; readonly f?: string }): JsonObject {
+    return this.#translation.toCanonicalEntry(names);
   }
 
-  #inferFromSample(entries: readonly Entry[]): void {
+  #inferFromSample(entries: readonly ParsedFileRecord[]): void {
     const objects = entries.flatMap(({ value }) => (isObject(value) ? [value] : []));
     this.#translation.inferFields(objects);
     const names = this.#names();
     if (names === undefined) return;
     const { units } = names;
     const { timeUnit: unit, dates } = this.#options;
-    const named = objects.map((each) => this.#translation.translate(each));
+    const named = objects.map((each) => this.#translation.toCanonicalEntry(each));
     this.#isNewestFirst = isNewestFirst(named, new TimestampParser({ unit, dates }));
     const areIntervals =
       named.some(({ start }) => start !== undefined) &&
@@ -221,16 +223,16 @@ export class OperationInterpreter implements EntryInterpreter {
     const times = named.flatMap((each) => fields.flatMap((field) => each[field] ?? []));
     const declared = [...fields, 'time' as const].map((field) => units.get(field)).find(Boolean);
     // Only Gong writes `appliedIndex`, and Gong's times are in nanoseconds.
-    const isOwn = this.#isNativeFormat || names.has('appliedIndex');
+    const isOwn = this.#isNativeFormat || names.isFieldAssigned('appliedIndex');
     this.instants.inferFormat(times, declared ?? (isOwn ? 'ns' : undefined));
   }
 
-  take(entry: Entry, emit: ParsedEventCallback): string | undefined {
+  take(entry: ParsedFileRecord, emit: ParsedEventCallback): string | undefined {
     const { value } = entry;
     if (!isObject(value)) {
       return `${formatValue(value)} is not an operation, expected process, type, f and value`;
     }
-    const translate = this.#translation.translate(value);
+    const translate = this.#translation.toCanonicalEntry(value);
     const fields = this.#shape.isTransactional ? this.#normalizeTxnEntry(translate) : translate;
     const { f } = fields;
     if (typeof f !== 'string')
@@ -269,7 +271,7 @@ export class OperationInterpreter implements EntryInterpreter {
   }
 
   /** Whether a field such as `success` or `timed_out` denies the success of a completion. */
-  #isMarkedUnsuccessful(fields: Fields): boolean {
+  #isMarkedUnsuccessful(fields: JsonObject): boolean {
     const isTypeFixed = this.#options.mapping?.fields?.['type'] !== undefined;
     if (isTypeFixed || this.#names() === undefined || (fields['type'] ?? 'ok') !== 'ok')
       return false;
@@ -285,7 +287,7 @@ export class OperationInterpreter implements EntryInterpreter {
    * The steps say what a transaction does, so its function and its process may be missing. An `info`
    * with a function that no client invoked is a fault, whatever its process is called.
    */
-  #normalizeTxnEntry(fields: Fields): Fields {
+  #normalizeTxnEntry(fields: JsonObject): JsonObject {
     const { type, f, process = null, start } = fields;
     if (type === 'invoke') this.#invoked.add(f);
     const isOfClient =
@@ -303,7 +305,7 @@ export class OperationInterpreter implements EntryInterpreter {
   /** An entry of a history without invocations stands for both events. */
   #interpretLoneCompletion(
     fields: OperationFields,
-    entry: Entry,
+    entry: ParsedFileRecord,
     emit: ParsedEventCallback,
   ): string | undefined {
     if (fields['type'] === 'invoke') {
@@ -344,7 +346,7 @@ export class OperationInterpreter implements EntryInterpreter {
 
   #interpretEvent(
     fields: OperationFields,
-    entry: Entry,
+    entry: ParsedFileRecord,
     emit: ParsedEventCallback,
   ): string | undefined {
     const { f } = fields;
@@ -384,11 +386,14 @@ export class OperationInterpreter implements EntryInterpreter {
     };
     if (type === 'invoke') this.#emitInitialWrite(event, (first) => emit(first, entry));
     emit(event, entry);
-    if (type === 'info') this.processes.retire(process);
+    if (type === 'info') this.processes.markProcessCrashed(process);
     return undefined;
   }
 
-  #interpretInterval(fields: OperationFields, { line, column }: Entry): string | undefined {
+  #interpretInterval(
+    fields: OperationFields,
+    { line, column }: ParsedFileRecord,
+  ): string | undefined {
     const { f, start, end, process = null } = fields;
     const isEndless = lacksEndTime(start, end);
     const isErroneous = isErrorFieldSet(fields['error']);
@@ -417,10 +422,10 @@ export class OperationInterpreter implements EntryInterpreter {
     this.counts.countInvocation(object.key !== undefined);
     this.hasTimes = true;
     const key = this.#shape.isIndependent
-      ? parseTuple(input ?? value ?? output, f)?.key
+      ? parseKeyValueTuple(input ?? value ?? output, f)?.key
       : undefined;
     const withoutKey = (its: Json): Json => {
-      const pair = key === undefined ? undefined : parseTuple(its, f);
+      const pair = key === undefined ? undefined : parseKeyValueTuple(its, f);
       return pair !== undefined && sameJson(pair.key, key ?? null) ? pair.value : its;
     };
     const requested = withoutKey(input ?? (NULLARY_FUNCTIONS.includes(f) ? null : value));
@@ -464,11 +469,11 @@ export class OperationInterpreter implements EntryInterpreter {
 
   #resolveProcessNumber(process: Json | undefined): number | undefined {
     if (process === null && this.#shape.isTransactional)
-      return this.processes.numberFor(ANONYMOUS_PROCESS_NAME);
+      return this.processes.assignProcessNumber(ANONYMOUS_PROCESS_NAME);
     if (typeof process === 'string' && process !== '')
-      return this.processes.numberFor(parseProcessName(process));
+      return this.processes.assignProcessNumber(parseProcessName(process));
     return typeof process === 'number' && Number.isSafeInteger(process)
-      ? this.processes.numberFor(process)
+      ? this.processes.assignProcessNumber(process)
       : undefined;
   }
 
@@ -479,15 +484,16 @@ export class OperationInterpreter implements EntryInterpreter {
    *   pair; it takes the key of its invocation
    */
   #splitKeyAndValue(
-    { key = null, f }: Fields,
+    { key = null, f }: JsonObject,
     value: Json,
     needsPair: boolean,
   ): KeyedValue | string {
     if (!this.#shape.isIndependent) {
-      return { key: key === null ? undefined : this.keys.nameFor(key), value };
+      return { key: key === null ? undefined : this.keys.assignUniqueKeyName(key), value };
     }
-    const tuple = parseTuple(value, f);
-    if (tuple !== undefined) return { key: this.keys.nameFor(tuple.key), value: tuple.value };
+    const tuple = parseKeyValueTuple(value, f);
+    if (tuple !== undefined)
+      return { key: this.keys.assignUniqueKeyName(tuple.key), value: tuple.value };
     if (!needsPair) return { key: undefined, value };
     const expected = f === 'cas' ? '[key [from to]]' : '[key value]';
     const found = formatValue(value);
@@ -520,7 +526,9 @@ export class OperationInterpreter implements EntryInterpreter {
     const names = this.#names();
     // In Gong's format, the field `value` never says whether a condition held.
     if (this.#isNativeFormat && !isOutput) return false;
-    return names !== undefined && CONDITIONAL_FUNCTIONS.includes(f) && !names.has('applied');
+    return (
+      names !== undefined && CONDITIONAL_FUNCTIONS.includes(f) && !names.isFieldAssigned('applied')
+    );
   }
 
   /** Emits a write of the initial value before the first operation on a key. */

@@ -25,7 +25,7 @@ export class ProcessNumberAllocator {
     return this.#names;
   }
 
-  numberFor(process: Json): number {
+  assignProcessNumber(process: Json): number {
     if (
       typeof process === 'number' &&
       !this.#assigned.has(process) &&
@@ -47,7 +47,7 @@ export class ProcessNumberAllocator {
   }
 
   /** Marks a process whose last operation is indeterminate. */
-  retire(number: number): void {
+  markProcessCrashed(number: number): void {
     this.#retired.add(number);
   }
 

@@ -1,5 +1,5 @@
 import type { Json } from '../history/history.ts';
-import { isArray, type Fields } from '../history/json.ts';
+import { isArray, type JsonObject } from '../history/json.ts';
 import { isReadStep, isTxnStepList, type RecordedTxnStep } from '../steps.ts';
 import { NULLARY_FUNCTIONS, READ_FUNCTIONS } from './functions.ts';
 
@@ -71,13 +71,13 @@ export class ValueShapeDetector {
   }
 
   /** @param fields - one entry, with Gong's field names */
-  observeEntry(fields: Fields): void {
+  observeEntry(fields: JsonObject): void {
     const { type, f, process, start, key = null, input, output, value = null } = fields;
     if (process === 'nemesis') return;
     const isRequest = type === 'invoke' || start !== undefined;
     if (isRequest) this.#hasInvocations ??= true;
     const recorded = (type === 'invoke' ? input : (output ?? input)) ?? value;
-    const pair = isTxnStepList(recorded) ? undefined : parseTuple(recorded, f);
+    const pair = isTxnStepList(recorded) ? undefined : parseKeyValueTuple(recorded, f);
     if (key !== null || isTxnStepList(recorded)) this.#isIndependent ??= false;
     else if (isTxnStepList(pair?.value)) this.#isIndependent ??= true;
     else if (isRequest)
@@ -96,7 +96,7 @@ export class ValueShapeDetector {
 
   /** @param isArgument - false for a row whose single value may be the result */
   #observeRequest(f: Json | undefined, value: Json, isArgument: boolean): void {
-    const pair = parseTuple(value, f);
+    const pair = parseKeyValueTuple(value, f);
     const isCas = f === 'cas';
     if (pair === undefined || pair.key === null || (isCas && !isPair(pair.value))) {
       this.#isIndependent ??= false;
@@ -143,7 +143,7 @@ export interface KeyValueTuple {
 }
 
 /** Jepsen prints a tuple as a pair or as a record. A CAS may also be flat: `[key from to]`. */
-export function parseTuple(recorded: Json, f?: Json): KeyValueTuple | undefined {
+export function parseKeyValueTuple(recorded: Json, f?: Json): KeyValueTuple | undefined {
   if (isArray(recorded)) {
     const [key = null, value = null] = recorded;
     if (f === 'cas' && recorded.length === 3) return { key, value: recorded.slice(1) };

@@ -1,5 +1,5 @@
 import type { Json } from '../history/history.ts';
-import { fieldsOf, type Fields } from '../history/json.ts';
+import { asObjectOrEmpty, type JsonObject } from '../history/json.ts';
 import { findSemanticField, type FieldName } from './field-names.ts';
 import { FIELD_CODE_BY_NAME } from './json/json-fields.ts';
 import { toEvent } from './json/jsonl.ts';
@@ -30,7 +30,7 @@ export function isMeaningChangingField(name: string): boolean {
 }
 
 /** The name of a field that the strict reader would ignore, although it may change the operation. */
-export function findIgnoredSemanticField(fields: Fields): string | undefined {
+export function findIgnoredSemanticField(fields: JsonObject): string | undefined {
   const { type, process, applied } = fields;
   if (type === 'fail' && applied === false) return 'applied';
   if (process === 'nemesis' || (type !== 'invoke' && type !== 'ok')) return undefined;
@@ -61,15 +61,15 @@ export function isStrictJsonl(head: string, options: ShapeOptions): boolean {
 }
 
 /** Gong counts from the start of a run. Nanoseconds since 1970 need the exact arithmetic of the general reader. */
-function isNativeEvent(fields: Fields): boolean {
+function isNativeEvent(fields: JsonObject): boolean {
   const event = toEvent(fields);
   return typeof event !== 'string' && event.time <= Number.MAX_SAFE_INTEGER;
 }
 
 /** Returns undefined for invalid JSON, which the strict reader reports later. */
-function tryParseJsonLine(line: string): Fields | undefined {
+function tryParseJsonLine(line: string): JsonObject | undefined {
   try {
-    return fieldsOf(JSON.parse(line) as Json);
+    return asObjectOrEmpty(JSON.parse(line) as Json);
   } catch {
     return undefined;
   }

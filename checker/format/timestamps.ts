@@ -1,5 +1,5 @@
 import type { Json } from '../history/history.ts';
-import { textOf } from '../history/json.ts';
+import { asStringOrEmpty } from '../history/json.ts';
 import { parseDate, type DateOrder } from './dates.ts';
 import { EntryError, formatValue } from './entries.ts';
 
@@ -237,7 +237,8 @@ export class TimestampParser {
   #inferDateOrder(samples: readonly Json[]): void {
     if (this.#dates !== undefined) return;
     for (const sample of samples) {
-      const [, a = '0', b = '0'] = /^\s*(\d{1,2})[/-](\d{1,2})[/-]\d/.exec(textOf(sample)) ?? [];
+      const [, a = '0', b = '0'] =
+        /^\s*(\d{1,2})[/-](\d{1,2})[/-]\d/.exec(asStringOrEmpty(sample)) ?? [];
       if (Number(a) <= 12 && Number(b) <= 12) continue;
       this.#order = Number(a) > 12 ? 'day-first' : 'month-first';
       this.#ambiguousDay = DATE_ORDER_KNOWN;
@@ -258,7 +259,7 @@ const EXACT_TIMESTAMP_MAX = 10n ** 15n;
 /** Whether an end time is a placeholder for "never": 0, -1, a maximal integer or year 1. */
 function isNoEndPlaceholder(value: Json | undefined): boolean {
   if (value === undefined || value === null) return true;
-  const text = (typeof value === 'number' ? String(value) : textOf(value)).trim();
+  const text = (typeof value === 'number' ? String(value) : asStringOrEmpty(value)).trim();
   return /^(?:0(?:\.0+)?|-1(?:\.0+)?|inf(?:inity)?|2147483647|4294967295|9223372036854775807|18446744073709551615|0001-01-01.*)$/i.test(
     text,
   );
@@ -268,7 +269,7 @@ function isNoEndPlaceholder(value: Json | undefined): boolean {
 export function lacksEndTime(start: Json | undefined, end: Json | undefined): boolean {
   if (!isNoEndPlaceholder(end)) return false;
   const [from, to] = [start, end].map((time) =>
-    typeof time === 'number' ? time : Number(textOf(time).trim() || Number.NaN),
+    typeof time === 'number' ? time : Number(asStringOrEmpty(time).trim() || Number.NaN),
   );
   return !(from !== undefined && to !== undefined && from <= to && to <= 0);
 }

@@ -1,12 +1,12 @@
 import type { Json } from '../history/history.ts';
-import { isArray, type Fields } from '../history/json.ts';
+import { isArray, type JsonObject } from '../history/json.ts';
 import { VOCABULARY } from '../models/vocabulary.ts';
 import { isReadStep, isTxnStepList } from '../steps.ts';
 import { FieldNameResolver, CORE_OPERATION_FIELDS, type FieldName } from './field-names.ts';
 import { NULLARY_FUNCTIONS } from './functions.ts';
 import type { Mapping } from './mapping.ts';
 import { normalizeName } from './normalize-name.ts';
-import { parseTuple } from './shape.ts';
+import { parseKeyValueTuple } from './shape.ts';
 import { parseBoolean } from './csv/booleans.ts';
 import { eventTypeOf, outcomeOfHttp } from './event-type-aliases.ts';
 
@@ -72,7 +72,7 @@ export class EntryNameTranslator {
     const isFound = (ours: FieldName, theirs: string): boolean =>
       this.#paths.some(([its]) => its === ours)
         ? this.#found.has(theirs)
-        : this.#names?.has(ours) === true;
+        : this.#names?.isFieldAssigned(ours) === true;
     const fields = Object.entries(this.#mapping.fields ?? {}) as [FieldName, string][];
     return fields.find(
       ([ours, theirs]) =>
@@ -82,12 +82,12 @@ export class EntryNameTranslator {
   }
 
   /** Infers the meaning of the fields from the first entries of a file. */
-  inferFields(entries: readonly Fields[]): void {
+  inferFields(entries: readonly JsonObject[]): void {
     this.#inferFieldNames(entries);
-    const named = entries.map((entry) => this.translate(entry));
+    const named = entries.map((entry) => this.toCanonicalEntry(entry));
     const hasSteps = named.some(({ value }) => isTxnStepList(value));
     if (!this.#isValueFixed && !hasSteps) return;
-    const isHiding = (ours: FieldName, isUsed: (fields: Fields) => boolean): boolean =>
+    const isHiding = (ours: FieldName, isUsed: (fields: JsonObject) => boolean): boolean =>
       !this.#isFieldMapped(ours) && named.some(isUsed);
     this.#ignored = [
       ...(isHiding('input', hasArgumentInValue) ? (['input'] as const) : []),
@@ -101,7 +101,7 @@ export class EntryNameTranslator {
   }
 
   /** Whether `output` holds something other than the result, which `value` holds. */
-  #outputShadowsResult(fields: Fields): boolean {
+  #outputShadowsResult(fields: JsonObject): boolean {
     const { value, output } = fields;
     if (output === undefined || this.#isFieldMapped('output')) return false;
     if (isTxnStepList(value))
@@ -109,7 +109,7 @@ export class EntryNameTranslator {
     return this.#isValueFixed && (hasResultInValue(fields) || output === this.#status);
   }
 
-  #inferFieldNames(entries: readonly Fields[]): void {
+  #inferFieldNames(entries: readonly JsonObject[]): void {
     if (this.#names === undefined) return;
     const samples = new Map<string, Json[]>();
     for (const entry of entries) {
@@ -119,10 +119,12 @@ export class EntryNameTranslator {
         else its.push(entry[name] ?? null);
       }
     }
-    this.#names.assignAll(Array.from(samples, ([name, its]) => ({ name, samples: its })));
+    this.#names.matchColumnsToFields(
+      Array.from(samples, ([name, its]) => ({ name, samples: its })),
+    );
   }
 
-  translate(entry: Fields): Fields {
+  toCanonicalEntry(entry: JsonObject): JsonObject {
     const fields = this.#renameFields(entry);
     for (const [ours, path] of this.#paths) {
       delete fields[ours];
@@ -150,7 +152,7 @@ export class EntryNameTranslator {
     return fields;
   }
 
-  #renameFields(entry: Fields): Record<string, Json> {
+  #renameFields(entry: JsonObject): Record<string, Json> {
     const names = this.#names;
     if (names === undefined) return { ...entry };
     const fields: Record<string, Json> = {};
@@ -192,12 +194,12 @@ function isFieldPopulated(value: Json = null): boolean {
   return value !== null && value !== '' && value !== 0 && value !== false;
 }
 
-function hasArgumentInValue({ type, start, f, process, value }: Fields): boolean {
+function hasArgumentInValue({ type, start, f, process, value }: JsonObject): boolean {
   const isRequest = (type === 'invoke' || start !== undefined) && process !== 'nemesis';
   return isRequest && !NULLARY_FUNCTIONS.some((name) => name === f) && isFieldPopulated(value);
 }
 
-function hasResultInValue({ type = 'ok', f, value }: Fields): boolean {
+function hasResultInValue({ type = 'ok', f, value }: JsonObject): boolean {
   if (type !== 'ok') return false;
   if (isTxnStepList(value))
     return value.some((step) => isReadStep(step) && isFieldPopulated(step[2]));
@@ -209,10 +211,10 @@ function hasResultInValue({ type = 'ok', f, value }: Fields): boolean {
 }
 
 /** The output that all successful entries share, provided that it is not the value of a write. */
-function findConstantOutput(entries: readonly Fields[]): Json | undefined {
+function findConstantOutput(entries: readonly JsonObject[]): Json | undefined {
   const completions = entries.filter(({ type = 'ok' }) => type === 'ok');
   const status = completions[0]?.['output'];
-  const isOfWrite = ({ f, value }: Fields): boolean =>
+  const isOfWrite = ({ f, value }: JsonObject): boolean =>
     (f === 'write' || f === 'put') && value !== status;
   const isShared = isFieldPopulated(status) && completions.every(({ output }) => output === status);
   // A boolean may say whether a compare-and-set was applied.
@@ -220,7 +222,7 @@ function findConstantOutput(entries: readonly Fields[]): Json | undefined {
 }
 
 function isTupleWithNullValue(value: Json | undefined): boolean {
-  return parseTuple(value ?? null)?.value === null;
+  return parseKeyValueTuple(value ?? null)?.value === null;
 }
 
 /** Looks up a name in a mapping, first exactly and then normalized. */
@@ -238,18 +240,18 @@ function lookUpMapping(
 }
 
 /** Looks up a field by name or dotted path, falling back to normalized names. */
-function getByPath(entry: Fields, path: string): Json | undefined {
+function getByPath(entry: JsonObject, path: string): Json | undefined {
   if (Object.hasOwn(entry, path)) return entry[path];
   let value: Json | undefined = entry;
   for (const name of path.split('.')) {
     if (value === null || typeof value !== 'object' || isArray(value)) return undefined;
-    value = getField(value, name);
+    value = getFieldByFuzzyName(value, name);
     if (value === undefined) return undefined;
   }
   return value;
 }
 
-function getField(fields: Fields, name: string): Json | undefined {
+function getFieldByFuzzyName(fields: JsonObject, name: string): Json | undefined {
   if (Object.hasOwn(fields, name)) return fields[name];
   const plain = normalizeName(name);
   const theirs = Object.keys(fields).find((each) => normalizeName(each) === plain);

@@ -38,7 +38,7 @@ test('arena entries that differ only in kind or length are distinct', () => {
   ];
   expect(all).toEqual(all.map((_, i) => i));
   expect(all.map((index) => arena.kind(index))).toEqual([0, 1, 1, 1, 1, 2, 2, 2, 2, 2]);
-  expect(all.map((index) => arena.length(index))).toEqual([0, 0, 1, 2, 3, 1, 2, 3, 4, 5]);
+  expect(all.map((index) => arena.getEntryLength(index))).toEqual([0, 0, 1, 2, 3, 1, 2, 3, 4, 5]);
 });
 
 test('an arena created from a snapshot sees the old entries and adds new ones privately', () => {

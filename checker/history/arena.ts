@@ -75,7 +75,7 @@ export class SequenceInterner {
   }
 
   /** The length of an entry, in words or bytes. */
-  length(index: number): number {
+  getEntryLength(index: number): number {
     return (this.#entrySize(index) / ENTRY_KIND_COUNT) | 0;
   }
 
@@ -83,14 +83,14 @@ export class SequenceInterner {
   words(index: number): Int32Array {
     if (index < this.#baseCount && this.#base !== undefined) return this.#base.words(index);
     const content = (this.#starts[index - this.#baseCount] as number) + ENTRY_HEADER_WORDS;
-    return this.#words.subarray(content, content + this.length(index));
+    return this.#words.subarray(content, content + this.getEntryLength(index));
   }
 
   /** Returns a copy of a byte entry. */
   bytes(index: number): Uint8Array<ArrayBuffer> {
     if (index < this.#baseCount && this.#base !== undefined) return this.#base.bytes(index);
     const content = (this.#starts[index - this.#baseCount] as number) + ENTRY_HEADER_WORDS;
-    const bytes = new Uint8Array(this.length(index));
+    const bytes = new Uint8Array(this.getEntryLength(index));
     for (let i = 0; i < bytes.length; i++) {
       bytes[i] = (this.#words[content + (i >>> 2)] as number) >>> (8 * (i & 3));
     }

@@ -53,7 +53,7 @@ export function withKeys(columns: Columns, keyOf: (operation: Operation) => stri
   const keys = new NameTable();
   const cursor = new Cursor(columns);
   const key = Int32Array.from({ length: columns.size }, (_, row) =>
-    keys.number(keyOf(cursor.at(row))),
+    keys.internName(keyOf(cursor.at(row))),
   );
   const { refused } = columns;
   const keyed = { ...columns, key, keys: keys.texts };
@@ -61,7 +61,7 @@ export function withKeys(columns: Columns, keyOf: (operation: Operation) => stri
   const its = new Cursor(refused);
   const numberOf = (row: number): number => {
     try {
-      return keys.number(keyOf(its.at(row)));
+      return keys.internName(keyOf(its.at(row)));
     } catch {
       // Failed operations were not validated against the model, so `keyOf` may throw.
       return NO_KEY_OR_NODE;
@@ -121,31 +121,31 @@ function computeKeyOrder(columns: Columns): { starts: Int32Array; targets: Int32
 // There is one function per array type, so that each loop stays monomorphic.
 
 function permuteInt32Column(from: Int32Array, targets: Int32Array): Int32Array {
-  const placed = new Int32Array(allocateLike(from));
+  const placed = new Int32Array(allocateSameSizeBuffer(from));
   for (let row = 0; row < from.length; row++) placed[targets[row] as number] = from[row] as number;
   return placed;
 }
 
 function permuteFloat64Column(from: Float64Array, targets: Int32Array): Float64Array {
-  const placed = new Float64Array(allocateLike(from));
+  const placed = new Float64Array(allocateSameSizeBuffer(from));
   for (let row = 0; row < from.length; row++) placed[targets[row] as number] = from[row] as number;
   return placed;
 }
 
 function permuteUint16Column(from: Uint16Array, targets: Int32Array): Uint16Array {
-  const placed = new Uint16Array(allocateLike(from));
+  const placed = new Uint16Array(allocateSameSizeBuffer(from));
   for (let row = 0; row < from.length; row++) placed[targets[row] as number] = from[row] as number;
   return placed;
 }
 
 function permuteUint8Column(from: Uint8Array, targets: Int32Array): Uint8Array {
-  const placed = new Uint8Array(allocateLike(from));
+  const placed = new Uint8Array(allocateSameSizeBuffer(from));
   for (let row = 0; row < from.length; row++) placed[targets[row] as number] = from[row] as number;
   return placed;
 }
 
 /** Allocates a zeroed buffer of the same size and kind (shared or not). */
-export function allocateLike({ buffer, byteLength }: ArrayBufferView): ArrayBufferLike {
+export function allocateSameSizeBuffer({ buffer, byteLength }: ArrayBufferView): ArrayBufferLike {
   return allocateBuffer(byteLength, !(buffer instanceof ArrayBuffer));
 }
 

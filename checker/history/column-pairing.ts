@@ -103,27 +103,27 @@ export class ColumnPairing {
   }
 
   /** @param text - the string id of the function's name */
-  functionNumber(text: number): number {
+  internFunctionName(text: number): number {
     // No model has this many functions, so an earlier one is already reported as unknown.
-    return Math.min(this.#functionOf.number(text, this.values), DISTINCT_FUNCTIONS_MAX - 1);
+    return Math.min(this.#functionOf.internNameById(text, this.values), DISTINCT_FUNCTIONS_MAX - 1);
   }
 
-  keyNumber(text: number): number {
-    return this.#keyOf.number(text, this.values);
+  internKeyName(text: number): number {
+    return this.#keyOf.internNameById(text, this.values);
   }
 
-  nodeNumber(text: number): number {
-    return this.#nodeOf.number(text, this.values);
+  internNodeName(text: number): number {
+    return this.#nodeOf.internNameById(text, this.values);
   }
 
   /**
    * Adds an invocation. Any result but ACCEPTED leaves the pairing unchanged.
    *
    * @param process - a safe integer
-   * @param f - from `functionNumber`; `key` and `node` are numbered likewise, or ABSENT
+   * @param f - from `internFunctionName`; `key` and `node` are numbered likewise, or ABSENT
    * @param input - a value id
    */
-  invoke(
+  addInvokeEvent(
     process: number,
     f: number,
     key: number,
@@ -192,7 +192,7 @@ export class ColumnPairing {
   }
 
   /** Adds an `info`, which leaves the operation open and retires the process. */
-  info(process: number, f: number, key: number, value: number): PairingResult {
+  addInfoEvent(process: number, f: number, key: number, value: number): PairingResult {
     const result = this.#checkCompletionMatch(process, f, key);
     if (result !== ACCEPTED) return result;
     const row = this.#getProcessState(process) - 1;
@@ -239,14 +239,21 @@ export class ColumnPairing {
   #addOperation(event: HistoryEvent, process: number): PairingResult {
     const { type, time } = event;
     const applied = event.applied === false ? 0 : 1;
-    const f = this.functionNumber(this.values.id(event.f));
+    const f = this.internFunctionName(this.values.id(event.f));
     const key =
-      event.key === undefined ? NO_KEY_OR_NODE : this.keyNumber(this.values.id(event.key));
+      event.key === undefined ? NO_KEY_OR_NODE : this.internKeyName(this.values.id(event.key));
     const node = (name: string | undefined): number =>
-      name === undefined ? NO_KEY_OR_NODE : this.nodeNumber(this.values.id(name));
+      name === undefined ? NO_KEY_OR_NODE : this.internNodeName(this.values.id(name));
     switch (type) {
       case 'invoke':
-        return this.invoke(process, f, key, this.values.id(event.value), node(event.node), time);
+        return this.addInvokeEvent(
+          process,
+          f,
+          key,
+          this.values.id(event.value),
+          node(event.node),
+          time,
+        );
       case 'ok': {
         const output = this.values.id(event.value);
         return this.ok(process, f, key, output, applied, node(event.servedBy), time);
@@ -254,7 +261,7 @@ export class ColumnPairing {
       case 'fail':
         return this.fail(process, f, key, this.#internTxnSteps(event));
       case 'info':
-        return this.info(process, f, key, this.#internTxnSteps(event));
+        return this.addInfoEvent(process, f, key, this.#internTxnSteps(event));
       default:
         return assertNever(type);
     }
@@ -358,7 +365,7 @@ export class NameNumberCache {
     this.#names = names;
   }
 
-  number(text: number, values: Values): number {
+  internNameById(text: number, values: Values): number {
     const at = -2 - text;
     const known = at < this.#known.length ? (this.#known[at] as number) : 0;
     return known > 0 ? known - 1 : this.#registerName(at, values.value(text) as string);
@@ -370,7 +377,7 @@ export class NameNumberCache {
       known.set(this.#known);
       this.#known = known;
     }
-    const number = this.#names.number(text);
+    const number = this.#names.internName(text);
     this.#known[at] = number + 1;
     return number;
   }

@@ -113,7 +113,7 @@ function drainedElements({ output, values }: Columns, row: number): Int32Array {
   return elements?.filter((id) => id !== NULL_VALUE_ID) ?? new Int32Array(0);
 }
 
-interface DrainExpansion {
+interface DrainToDequeuesPlan {
   /** The function number of `drain`. */
   readonly drain: number;
   readonly isOverlapping: Uint8Array;
@@ -123,7 +123,7 @@ interface DrainExpansion {
 /** Computes the new event positions, leaving space for the dequeues of each drain. */
 function computeEventPositions(
   columns: Columns,
-  { isOverlapping, dequeues }: DrainExpansion,
+  { isOverlapping, dequeues }: DrainToDequeuesPlan,
   events: number,
 ): Int32Array {
   const slots = new Int32Array(events).fill(1);
@@ -143,7 +143,11 @@ function computeEventPositions(
   return startOf;
 }
 
-function expandDrains(columns: Columns, expansion: DrainExpansion, startOf: Int32Array): Columns {
+function expandDrains(
+  columns: Columns,
+  expansion: DrainToDequeuesPlan,
+  startOf: Int32Array,
+): Columns {
   const { drain, isOverlapping, dequeues } = expansion;
   /** The original row of each resulting operation. */
   const rows: number[] = [];

@@ -46,7 +46,7 @@ export function separateFailedOps(columns: Columns): Columns {
   const numbers = new Int32Array(functions.length).fill(NO_KEY_OR_NODE);
   for (let row = 0; row < count; row++) {
     const old = f[row] as number;
-    if (numbers[old] === NO_KEY_OR_NODE) numbers[old] = names.number(functions[old] as string);
+    if (numbers[old] === NO_KEY_OR_NODE) numbers[old] = names.internName(functions[old] as string);
     f[row] = numbers[old] as number;
   }
   return {

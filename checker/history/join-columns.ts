@@ -67,11 +67,11 @@ function concatenateLogs(
   for (const { columns, events, offsetNs, name, from = before } of logs) {
     const idOf = createIdTranslator(common.values, columns.values);
     const nameOf = (names: NameTable, texts: readonly string[], number: number): number =>
-      number === NO_KEY_OR_NODE ? NO_KEY_OR_NODE : names.number(texts[number] as string);
+      number === NO_KEY_OR_NODE ? NO_KEY_OR_NODE : names.internName(texts[number] as string);
     const processOf = (process: number): number => {
       const client = processNameOf(columns, process) ?? `process ${process}`;
       const qualified = `${client} of ${name}`;
-      const number = common.processes.number(qualified);
+      const number = common.processes.internName(qualified);
       common.processNames.set(number, client === ANONYMOUS_PROCESS_NAME ? client : qualified);
       return number;
     };

@@ -36,20 +36,20 @@ export function isArray(value: Json): value is readonly Json[] {
 }
 
 /** A JSON object. */
-export type Fields = { readonly [name: string]: Json };
+export type JsonObject = { readonly [name: string]: Json };
 
 /** Returns the value if it is an object, and otherwise an empty object. */
-export function fieldsOf(value: Json | undefined): Fields {
+export function asObjectOrEmpty(value: Json | undefined): JsonObject {
   const isObject = value !== undefined && value !== null && typeof value === 'object';
   return isObject && !isArray(value) ? value : {};
 }
 
 /** Returns the value if it is an array, and otherwise an empty array. */
-export function listOf(value: Json | undefined): readonly Json[] {
+export function asArrayOrEmpty(value: Json | undefined): readonly Json[] {
   return value !== undefined && isArray(value) ? value : [];
 }
 
 /** Returns the value if it is a string, and otherwise an empty string. */
-export function textOf(value: Json | undefined): string {
+export function asStringOrEmpty(value: Json | undefined): string {
   return typeof value === 'string' ? value : '';
 }

@@ -1,4 +1,4 @@
-import { allocateLike, permuteRows, firstRowOfEachKey } from './by-key.ts';
+import { allocateSameSizeBuffer, permuteRows, firstRowOfEachKey } from './by-key.ts';
 import type { HistoryEvent } from './history.ts';
 import { NO_KEY_OR_NODE, NEVER, type Columns } from './table.ts';
 import { eventsByTime } from './time-order.ts';
@@ -84,8 +84,8 @@ function computeTimeOrder(
       columns,
       firstRow,
       targets: new Int32Array(columns.size),
-      invoke: new Int32Array(allocateLike(columns.invoke)),
-      return: new Int32Array(allocateLike(columns.return)).fill(NEVER),
+      invoke: new Int32Array(allocateSameSizeBuffer(columns.invoke)),
+      return: new Int32Array(allocateSameSizeBuffer(columns.return)).fill(NEVER),
       next: isByKey ? firstRowOfEachKey(columns) : new Int32Array(1),
       groupOf: isByKey ? (row) => (columns.key[row] as number) - NO_KEY_OR_NODE : () => 0,
     };

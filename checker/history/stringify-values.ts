@@ -1,4 +1,4 @@
-import { allocateLike } from './by-key.ts';
+import { allocateSameSizeBuffer } from './by-key.ts';
 import type { Json } from './history.ts';
 import { isArray } from './json.ts';
 import type { Columns } from './table.ts';
@@ -22,7 +22,7 @@ export function withPlainTexts(columns: Columns): Columns {
     return its;
   };
   const texts = (ids: Int32Array): Int32Array => {
-    const all = new Int32Array(allocateLike(ids));
+    const all = new Int32Array(allocateSameSizeBuffer(ids));
     for (let row = 0; row < ids.length; row++) {
       const id = ids[row] as number;
       all[row] = id === NULL_VALUE_ID ? NULL_VALUE_ID : idOf(id);

@@ -77,10 +77,10 @@ function buildColumns(operations: readonly Operation[], shared: SharedDictionari
   const size = operations.length;
   const functions = new NameTable();
   const name = (names: NameTable, text: string | undefined): number =>
-    text === undefined ? NO_KEY_OR_NODE : names.number(text);
+    text === undefined ? NO_KEY_OR_NODE : names.internName(text);
   return {
     size,
-    f: Uint16Array.from(operations, (each) => functions.number(each.f)),
+    f: Uint16Array.from(operations, (each) => functions.internName(each.f)),
     functions: functions.texts,
     input: Int32Array.from(operations, (each) => values.id(each.input)),
     output: Int32Array.from(operations, (each) => values.id(each.output)),
@@ -126,7 +126,7 @@ export class NameTable {
   readonly #numbers = new Map<string, number>();
   readonly texts: string[] = [];
 
-  number(text: string): number {
+  internName(text: string): number {
     const known = this.#numbers.get(text);
     if (known !== undefined) return known;
     this.#numbers.set(text, this.texts.length);

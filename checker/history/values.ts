@@ -78,7 +78,7 @@ export class Values {
     const known = this.#decoded[index];
     if (known !== undefined) return known;
     const value = this.#decodeEntry(index);
-    this.#decodedWords += this.#arena.length(index) + 4;
+    this.#decodedWords += this.#arena.getEntryLength(index) + 4;
     if (this.#decodedWords > DECODE_CACHE_WORDS_MAX) return value;
     while (this.#decoded.length <= index) this.#decoded.push(undefined);
     this.#decoded[index] = value;

@@ -4,18 +4,18 @@ import type { Beginnings, FirstOperation } from './setup.ts';
 import { candidateInitialValues, type RegisterAccess } from './initial-values.ts';
 
 /** A transaction's access to one cell. */
-export interface CellAccess extends RegisterAccess {
+export interface TransactionKeyAccess extends RegisterAccess {
   readonly cell: Json;
 }
 
-type CellValue = readonly [cell: Json, value: Json];
+type KeyValuePair = readonly [cell: Json, value: Json];
 
 /** The initial states of a multi-register: `{"x": 0}`, `[["x", 0]]`, or one value for all cells. */
 export function cellInitialStates(
-  accessesOf: (operation: Operation) => readonly CellAccess[],
+  accessesOf: (operation: Operation) => readonly TransactionKeyAccess[],
   hasDelete: boolean,
 ): Beginnings {
-  const txn = (cells: readonly CellValue[]): FirstOperation => {
+  const txn = (cells: readonly KeyValuePair[]): FirstOperation => {
     const parts = cells.map(([cell, value]) =>
       value === null ? ['delete', cell, null] : ['write', cell, value],
     );
@@ -23,12 +23,12 @@ export function cellInitialStates(
   };
   const byCell = (
     operations: readonly Operation[],
-  ): readonly (readonly [Json, readonly CellAccess[]])[] => {
+  ): readonly (readonly [Json, readonly TransactionKeyAccess[]])[] => {
     const demands = Map.groupBy(operations.flatMap(accessesOf), ({ cell }) => canonicalJson(cell));
     return [...demands.values()].map((its) => [its[0]?.cell ?? null, its]);
   };
   const ofCells: NonNullable<Beginnings['ofCells']> = (stateOf, operations) => {
-    const known: CellValue[] = [];
+    const known: KeyValuePair[] = [];
     const open: FirstOperation[] = [];
     for (const [cell, demands] of byCell(operations)) {
       const state = stateOf(cell);
@@ -44,7 +44,7 @@ export function cellInitialStates(
     ofCells,
     at(state, operations) {
       const cells =
-        parseCellValues(state) ?? byCell(operations()).map(([cell]): CellValue => [cell, state]);
+        parseCellValues(state) ?? byCell(operations()).map(([cell]): KeyValuePair => [cell, state]);
       const held = cells.filter(([, value]) => value !== null);
       return held.length === 0 ? [] : [[txn(held)]];
     },
@@ -53,9 +53,9 @@ export function cellInitialStates(
 }
 
 /** Parses a state as [cell, value] pairs. Returns undefined if it is one value for all cells. */
-function parseCellValues(state: Json): readonly CellValue[] | undefined {
+function parseCellValues(state: Json): readonly KeyValuePair[] | undefined {
   if (state === null) return [];
   if (!isArray(state)) return typeof state === 'object' ? Object.entries(state) : undefined;
-  const isPair = (each: Json): each is CellValue => isArray(each) && each.length === 2;
+  const isPair = (each: Json): each is KeyValuePair => isArray(each) && each.length === 2;
   return state.every(isPair) ? state : undefined;
 }

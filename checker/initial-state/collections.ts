@@ -1,10 +1,10 @@
 import type { Json, Operation } from '../history/history.ts';
-import { canonicalJson, isArray, listOf } from '../history/json.ts';
+import { canonicalJson, isArray, asArrayOrEmpty } from '../history/json.ts';
 import { JsonMultiset } from '../models/elements.ts';
 import {
   INITIAL_STATES_MAX,
-  sequentialSetup,
-  concurrentSetup,
+  toSequentialSetupSteps,
+  toConcurrentSetupStep,
   type Beginning,
   type Beginnings,
   type FirstOperation,
@@ -16,7 +16,7 @@ function buildInsertion(f: string, element: Json): FirstOperation {
 }
 
 function insertInOrder(f: string, elements: readonly Json[]): Beginning {
-  return sequentialSetup(elements.map((element) => buildInsertion(f, element)));
+  return toSequentialSetupSteps(elements.map((element) => buildInsertion(f, element)));
 }
 
 /** Returns the setup for the elements that the user declared, or an error message. */
@@ -31,7 +31,7 @@ function completedReads(
 ): (Operation & { seen: readonly Json[] })[] {
   return operations
     .filter(({ f, outcome }) => (f === 'read' || f === 'watch') && outcome === 'ok')
-    .map((read) => ({ ...read, seen: listOf(read.output) }));
+    .map((read) => ({ ...read, seen: asArrayOrEmpty(read.output) }));
 }
 
 /**
@@ -63,7 +63,7 @@ export const setInitialStates: Beginnings = {
       reads++;
     }
     const inAll = [...streaks.entries()].filter(([, streak]) => streak === reads);
-    return [sequentialSetup(inAll.map(([element]) => buildInsertion('add', element)))];
+    return [toSequentialSetupSteps(inAll.map(([element]) => buildInsertion('add', element)))];
   },
 };
 
@@ -118,7 +118,7 @@ interface ElementPutsAndTakes {
  */
 export function queueInitialStates(put: string, take: string): Beginnings {
   const insertInAnyOrder = (elements: readonly Json[]): Beginning =>
-    concurrentSetup(elements.map((element) => buildInsertion(put, element)));
+    toConcurrentSetupStep(elements.map((element) => buildInsertion(put, element)));
   return {
     at: (state) => setupFromDeclaredState(put, state),
     any(operations) {

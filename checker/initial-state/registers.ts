@@ -1,7 +1,12 @@
 import type { Json, Operation } from '../history/history.ts';
-import { textOf } from '../history/json.ts';
+import { asStringOrEmpty } from '../history/json.ts';
 import type { Overwrite } from '../models/model.ts';
-import { concurrentSetup, type Beginning, type Beginnings, type FirstOperation } from './setup.ts';
+import {
+  toConcurrentSetupStep,
+  type Beginning,
+  type Beginnings,
+  type FirstOperation,
+} from './setup.ts';
 import { candidateInitialValues, type RegisterAccess } from './initial-values.ts';
 
 type OperationEffectLookup = (operation: Operation) => Overwrite | undefined;
@@ -18,7 +23,7 @@ export function registerInitialStates(overwriteOf: OperationEffectLookup): Begin
       const written = values.filter((value) => value !== null).map(write);
       // Null cannot be written, so an absent value needs a separate, empty setup.
       const nothing: readonly Beginning[] = values.includes(null) ? [[]] : [];
-      return written.length === 0 ? nothing : [...nothing, concurrentSetup(written)];
+      return written.length === 0 ? nothing : [...nothing, toConcurrentSetupStep(written)];
     },
   };
 }
@@ -53,7 +58,9 @@ export function kvInitialStates(overwriteOf: OperationEffectLookup): Beginnings 
         };
       });
       const values = candidateInitialValues(demands);
-      return [values.length === 1 && values[0] === null ? [] : concurrentSetup(values.map(put))];
+      return [
+        values.length === 1 && values[0] === null ? [] : toConcurrentSetupStep(values.map(put)),
+      ];
     },
   };
 }
@@ -104,10 +111,10 @@ function stripAppendedSuffixes(
 ): readonly Json[] {
   if (typeof found !== 'string' || appends.length === 0) return [found];
   const before = appends.filter(({ invoke }) => invoke < by.return);
-  const texts = new Set(before.map(({ input }) => textOf(input)));
+  const texts = new Set(before.map(({ input }) => asStringOrEmpty(input)));
   const lengths = [...new Set(texts.values().map(({ length }) => length))];
   const lengthOf = (each: readonly Operation[]): number =>
-    each.reduce((sum, { input }) => sum + textOf(input).length, 0);
+    each.reduce((sum, { input }) => sum + asStringOrEmpty(input).length, 0);
   const most = lengthOf(before);
   const least = lengthOf(before.filter((each) => each.return < by.invoke));
   const initial: Json[] = [];

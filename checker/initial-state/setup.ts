@@ -45,11 +45,11 @@ export interface Beginnings {
 export const INITIAL_STATES_MAX = 64;
 
 /** Returns a setup that runs the operations sequentially. */
-export function sequentialSetup(operations: readonly FirstOperation[]): Beginning {
+export function toSequentialSetupSteps(operations: readonly FirstOperation[]): Beginning {
   return operations.map((operation) => [operation]);
 }
 
 /** Returns a setup that runs the operations concurrently. */
-export function concurrentSetup(operations: readonly FirstOperation[]): Beginning {
+export function toConcurrentSetupStep(operations: readonly FirstOperation[]): Beginning {
   return operations.length === 0 ? [] : [operations];
 }

@@ -1,11 +1,17 @@
-import { sequentialSetup, type Beginnings } from '../initial-state/setup.ts';
+import { toSequentialSetupSteps, type Beginnings } from '../initial-state/setup.ts';
 import type { Json, Operation } from '../history/history.ts';
-import { canonicalJson, fieldsOf, isArray, listOf, sameJson } from '../history/json.ts';
+import {
+  canonicalJson,
+  asObjectOrEmpty,
+  isArray,
+  asArrayOrEmpty,
+  sameJson,
+} from '../history/json.ts';
 import { describeCells, readCell, writeCell } from './cells.ts';
 import { REJECTED, type Model } from './model.ts';
 import {
-  declareFunctions,
-  validateUnconditional,
+  buildModelValidation,
+  rejectUnappliedOperation,
   formatKeySuffix,
   truncateText,
   formatTruncatedValue,
@@ -26,7 +32,7 @@ const begins: Beginnings = {
   at: (state) =>
     parseBankRead(state) === undefined
       ? 'expected the balance of each account, such as {"a":40,"b":60}, or their sum'
-      : sequentialSetup([{ f: 'read', input: null, output: state }]),
+      : toSequentialSetupSteps([{ f: 'read', input: null, output: state }]),
   // The model already allows any initial balances.
   any: () => [[]],
   likely: () => [],
@@ -56,7 +62,7 @@ function bankModel(name: string, least: number): Model {
     return transfer === undefined ? REJECTED : stateAfterTransfer(state, transfer, least);
   };
   return {
-    ...declareFunctions(name, { transfer: validateTransfer, read: validateRead }),
+    ...buildModelValidation(name, { transfer: validateTransfer, read: validateRead }),
     about: `bank accounts with transfers${least === 0 ? '' : ' and overdrafts'}`,
     words: [
       exampleOperation('transfer', EXAMPLE_TRANSFER, EXAMPLE_TRANSFER, ''),
@@ -85,7 +91,7 @@ function bankModel(name: string, least: number): Model {
     },
     describe: describeOperation,
     describeState(state) {
-      const { holds, total: sum = null } = fieldsOf(state);
+      const { holds, total: sum = null } = asObjectOrEmpty(state);
       if (holds !== undefined) return describeCells(holds);
       return sum === null ? 'unknown balances' : `a total of ${formatTruncatedValue(sum)}`;
     },
@@ -105,19 +111,19 @@ function describeOperation(operation: Operation): string {
 }
 
 function validateTransfer(operation: Operation): string | undefined {
-  if (parseTransfer(operation.input) !== undefined) return validateUnconditional(operation);
+  if (parseTransfer(operation.input) !== undefined) return rejectUnappliedOperation(operation);
   return `transfer has value ${formatTruncatedValue(operation.input)}, expected {from, to, amount} with a non-negative integer amount`;
 }
 
 function validateRead(operation: Operation): string | undefined {
   const { output, outcome } = operation;
   return outcome === 'info' || parseBankRead(output) !== undefined
-    ? validateUnconditional(operation)
+    ? rejectUnappliedOperation(operation)
     : `read returned ${formatTruncatedValue(output)}, expected the integer balance of each account, or their sum`;
 }
 
 function parseTransfer(input: Json): Transfer | undefined {
-  const { from, to, amount } = fieldsOf(input);
+  const { from, to, amount } = asObjectOrEmpty(input);
   if (from === undefined || to === undefined || from === null || to === null) return undefined;
   if (typeof amount !== 'number' || !Number.isSafeInteger(amount) || amount < 0) return undefined;
   return { from: accountNameToString(from), to: accountNameToString(to), amount };
@@ -133,7 +139,7 @@ function parseBalances(observed: Json): readonly Json[] | undefined {
   const pairs: readonly Json[] = isArray(observed) ? observed : Object.entries(observed);
   let cells: readonly Json[] = [];
   for (const pair of pairs) {
-    const [name, balance] = listOf(pair);
+    const [name, balance] = asArrayOrEmpty(pair);
     if (name === undefined || !Number.isSafeInteger(balance)) return undefined;
     cells = writeCell(cells, accountNameToString(name), balance ?? null);
   }
@@ -147,7 +153,7 @@ export function parseBankRead(output: Json): readonly Json[] | number | undefine
 
 export function sumBalances(balances: readonly Json[] | number): number {
   if (typeof balances === 'number') return balances;
-  return balances.reduce<number>((sum, each) => sum + Number(listOf(each)[1]), 0);
+  return balances.reduce<number>((sum, each) => sum + Number(asArrayOrEmpty(each)[1]), 0);
 }
 
 function stateAfterTransfer(
@@ -155,9 +161,9 @@ function stateAfterTransfer(
   { from, to, amount }: Transfer,
   least: number,
 ): Json | typeof REJECTED {
-  const { holds, moved, total = null } = fieldsOf(state);
+  const { holds, moved, total = null } = asObjectOrEmpty(state);
   if (holds !== undefined) {
-    const balances = listOf(holds);
+    const balances = asArrayOrEmpty(holds);
     const source = readCell(balances, from);
     if (source === null || readCell(balances, to) === null) return REJECTED;
     if (Number(source) - amount < least) return REJECTED;
@@ -165,24 +171,24 @@ function stateAfterTransfer(
     return { holds: writeCell(left, to, Number(readCell(left, to)) + amount) };
   }
   const change = (cells: readonly Json[], account: string, by: number): readonly Json[] => {
-    const [sum = 0, lowest = 0] = listOf(readCell(cells, account)).map(Number);
+    const [sum = 0, lowest = 0] = asArrayOrEmpty(readCell(cells, account)).map(Number);
     return writeCell(cells, account, [sum + by, Math.min(lowest, sum + by)]);
   };
-  return { total, moved: change(change(listOf(moved), from, -amount), to, amount) };
+  return { total, moved: change(change(asArrayOrEmpty(moved), from, -amount), to, amount) };
 }
 
 function stateAfterRead(state: Json, output: Json, least: number): Json | typeof REJECTED {
-  const { holds, moved = [], total = null } = fieldsOf(state);
+  const { holds, moved = [], total = null } = asObjectOrEmpty(state);
   const observed = parseBankRead(output) ?? [];
   const sum = sumBalances(observed);
-  const expected = holds === undefined ? total : sumBalances(listOf(holds));
+  const expected = holds === undefined ? total : sumBalances(asArrayOrEmpty(holds));
   if (expected !== null && expected !== sum) return REJECTED;
   if (typeof observed === 'number') return holds === undefined ? { total: sum, moved } : state;
   if (holds !== undefined) return sameJson(holds, observed) ? state : REJECTED;
-  if (observed.some((each) => Number(listOf(each)[1]) < least)) return REJECTED;
-  const fits = listOf(moved).every((each) => {
-    const [account = null, changes] = listOf(each);
-    const [change = 0, lowest = 0] = listOf(changes).map(Number);
+  if (observed.some((each) => Number(asArrayOrEmpty(each)[1]) < least)) return REJECTED;
+  const fits = asArrayOrEmpty(moved).every((each) => {
+    const [account = null, changes] = asArrayOrEmpty(each);
+    const [change = 0, lowest = 0] = asArrayOrEmpty(changes).map(Number);
     const balance = readCell(observed, account);
     return balance !== null && Number(balance) - change + Math.min(0, lowest) >= least;
   });
@@ -194,11 +200,11 @@ function explainRejection(
   { f, input, output, outcome }: Operation,
   least: number,
 ): string {
-  const { holds, total = null } = fieldsOf(state);
+  const { holds, total = null } = asObjectOrEmpty(state);
   if (f === 'transfer') {
     const { from = '', to = '' } = parseTransfer(input) ?? {};
-    const held = readCell(listOf(holds), from);
-    const isThere = held !== null && readCell(listOf(holds), to) !== null;
+    const held = readCell(asArrayOrEmpty(holds), from);
+    const isThere = held !== null && readCell(asArrayOrEmpty(holds), to) !== null;
     return isThere
       ? `account ${formatTruncatedValue(from)} held only ${formatTruncatedValue(held)}`
       : 'an account of the transfer does not exist';
@@ -206,12 +212,13 @@ function explainRejection(
   if (outcome === 'info') return 'the result of the operation is unknown';
   const observed = parseBankRead(output) ?? [];
   const sum = sumBalances(observed);
-  const expected = holds === undefined ? total : sumBalances(listOf(holds));
+  const expected = holds === undefined ? total : sumBalances(asArrayOrEmpty(holds));
   if (expected !== null && expected !== sum) {
     return `the operation read a total of ${sum}, but the accounts hold ${formatTruncatedValue(expected)}`;
   }
   const isNegative =
-    typeof observed !== 'number' && observed.some((each) => Number(listOf(each)[1]) < least);
+    typeof observed !== 'number' &&
+    observed.some((each) => Number(asArrayOrEmpty(each)[1]) < least);
   if (isNegative) return 'the operation read a negative balance';
   return holds === undefined
     ? 'the balances read imply an earlier overdraft, or omit an account of an earlier transfer'

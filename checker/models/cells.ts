@@ -1,5 +1,5 @@
 import type { Json } from '../history/history.ts';
-import { listOf, sameJson } from '../history/json.ts';
+import { asArrayOrEmpty, sameJson } from '../history/json.ts';
 import { lowerBoundByJson } from './elements.ts';
 import { formatTruncatedValue } from './register.ts';
 
@@ -24,16 +24,16 @@ export function writeCell(cells: readonly Json[], key: Json, value: Json): reado
 
 /** Formats cells for display, as in `"a" = 1, "b" = 2`. */
 export function describeCells(state: Json): string {
-  const texts = listOf(state).map(
+  const texts = asArrayOrEmpty(state).map(
     (each) => `${formatTruncatedValue(cellKey(each))} = ${formatTruncatedValue(cellValue(each))}`,
   );
   return texts.length === 0 ? 'all absent' : texts.join(', ');
 }
 
 function cellKey(cell: Json): Json {
-  return listOf(cell)[0] ?? null;
+  return asArrayOrEmpty(cell)[0] ?? null;
 }
 
 function cellValue(cell: Json): Json {
-  return listOf(cell)[1] ?? null;
+  return asArrayOrEmpty(cell)[1] ?? null;
 }

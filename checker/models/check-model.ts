@@ -1,6 +1,6 @@
 import type { Json } from '../history/history.ts';
 import { canonicalJson } from '../history/json.ts';
-import { validateOutcomes, type Call, type Outcome, type OwnModel } from './own-model.ts';
+import { validateStepResult, type Call, type Outcome, type OwnModel } from './own-model.ts';
 import { serializeValue } from './value-text.ts';
 
 /** A rule that a custom model must obey. Each member below describes a violation. */
@@ -130,7 +130,7 @@ class ModelLawChecker<State> {
     const where = `${formatCall(call)} in state ${serializeValue(state)}`;
     try {
       const outcomes = this.#model.step(state, call);
-      const wrong = validateOutcomes(outcomes, this.#model.isNondeterministic !== true);
+      const wrong = validateStepResult(outcomes, this.#model.isNondeterministic !== true);
       if (wrong === undefined) return outcomes;
       this.#addProblem('step', `${where} ${wrong}`);
     } catch (cause) {

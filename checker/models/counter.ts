@@ -1,7 +1,11 @@
 import { counterInitialStates } from '../initial-state/counters.ts';
 import type { Operation } from '../history/history.ts';
 import { REJECTED, type Model } from './model.ts';
-import { declareFunctions, validateUnconditional, formatTruncatedValue } from './register.ts';
+import {
+  buildModelValidation,
+  rejectUnappliedOperation,
+  formatTruncatedValue,
+} from './register.ts';
 import { describeCall } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
@@ -27,10 +31,10 @@ function counterModel(name: 'counter' | 'grow-counter', about: string): Model {
     if (f !== 'add' && outcome === 'ok' && !Number.isSafeInteger(output)) {
       return `${f} returned ${formatTruncatedValue(output)}, expected an integer`;
     }
-    return f === 'read' ? undefined : validateUnconditional(operation);
+    return f === 'read' ? undefined : rejectUnappliedOperation(operation);
   };
   return {
-    ...declareFunctions(name, { add: validate, incr: validate, read: validate }),
+    ...buildModelValidation(name, { add: validate, incr: validate, read: validate }),
     about,
     words: [
       exampleOperation('add', 5, 5, 'integers'),

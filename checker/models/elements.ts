@@ -1,13 +1,13 @@
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, isArray, sameJson } from '../history/json.ts';
-import { validateUnconditional, formatTruncatedValue } from './register.ts';
+import { rejectUnappliedOperation, formatTruncatedValue } from './register.ts';
 import { lowerBound } from '../lower-bound.ts';
 
 /** Validates an insertion. Null means "empty" and is therefore not a valid element. */
 export function validateInsertion(operation: Operation): string | undefined {
   if (operation.input === null)
     return `${operation.f} has the value null, which is not a valid element`;
-  return validateUnconditional(operation);
+  return rejectUnappliedOperation(operation);
 }
 
 /** Validates a read of all elements. Null is allowed for an object that does not exist yet. */

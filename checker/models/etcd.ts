@@ -1,12 +1,12 @@
 import type { Json, Operation } from '../history/history.ts';
 import {
   canonicalJson,
-  fieldsOf,
+  asObjectOrEmpty,
   isArray,
-  listOf,
+  asArrayOrEmpty,
   sameJson,
-  textOf,
-  type Fields,
+  asStringOrEmpty,
+  type JsonObject,
 } from '../history/json.ts';
 import type { Model } from './model.ts';
 import { modelOf, type Call, type Outcome, type OwnModel } from './own-model.ts';
@@ -72,7 +72,7 @@ export const etcd: Model = {
 function validateOperation({ f, input }: Operation): string | undefined {
   if (!etcdDefinition.functions.includes(f))
     return unknownFunctionMessage('etcd', etcdDefinition.functions, { f });
-  const { start, do: done, else: otherwise } = fieldsOf(input);
+  const { start, do: done, else: otherwise } = asObjectOrEmpty(input);
   if (f === 'range' && typeof start !== 'string') {
     return `range has value ${formatTruncatedValue(input)}, expected {start, end, limit}`;
   }
@@ -84,9 +84,9 @@ function validateOperation({ f, input }: Operation): string | undefined {
 
 function applyRequest(store: EtcdState, { f, input }: Call): Outcome<EtcdState> {
   const { revision, leases } = store;
-  if (f === 'txn') return applyTransaction(store, fieldsOf(input));
+  if (f === 'txn') return applyTransaction(store, asObjectOrEmpty(input));
   if (f === 'range') {
-    const response = { revision, ...readRange(store, fieldsOf(input)) };
+    const response = { revision, ...readRange(store, asObjectOrEmpty(input)) };
     return { state: store, output: createResponseMatcher(response) };
   }
   const others = leases.filter((lease) => !sameJson(lease, input));
@@ -104,20 +104,25 @@ function compareJson(a: Json, b: Json): number {
   return canonicalJson(a) < canonicalJson(b) ? -1 : 1;
 }
 
-function applyTransaction(store: EtcdState, input: Fields): Outcome<EtcdState> {
-  const failure = !listOf(input['if']).every((each) => conditionHolds(store, fieldsOf(each)));
+function applyTransaction(store: EtcdState, input: JsonObject): Outcome<EtcdState> {
+  const failure = !asArrayOrEmpty(input['if']).every((each) =>
+    conditionHolds(store, asObjectOrEmpty(each)),
+  );
   const keys: Record<string, EtcdKeyEntry> = { ...store.keys };
   let revision = store.revision;
-  const results = listOf(input[failure ? 'else' : 'do']).map((each): Json => {
-    const { get, put, delete: gone } = fieldsOf(each);
-    if (get !== undefined) return readRange({ ...store, keys }, fieldsOf(get));
+  const results = asArrayOrEmpty(input[failure ? 'else' : 'do']).map((each): Json => {
+    const { get, put, delete: gone } = asObjectOrEmpty(each);
+    if (get !== undefined) return readRange({ ...store, keys }, asObjectOrEmpty(get));
     if (gone !== undefined) {
-      const names = keysInRange(keys, typeof gone === 'string' ? { start: gone } : fieldsOf(gone));
+      const names = keysInRange(
+        keys,
+        typeof gone === 'string' ? { start: gone } : asObjectOrEmpty(gone),
+      );
       for (const name of names) delete keys[name];
       if (names.length > 0) revision = store.revision + 1;
       return { deleted: names.length };
     }
-    const { key: name, value = null, lease = null } = fieldsOf(put);
+    const { key: name, value = null, lease = null } = asObjectOrEmpty(put);
     // A put with an unknown lease has no effect.
     const isLeased = lease === null || store.leases.some((known) => sameJson(known, lease));
     if (typeof name !== 'string' || !isLeased) return {};
@@ -129,22 +134,25 @@ function applyTransaction(store: EtcdState, input: Fields): Outcome<EtcdState> {
   return { state, output: createResponseMatcher({ revision, failure, results }) };
 }
 
-function conditionHolds({ keys }: EtcdState, { key, mod, version, value }: Fields): boolean {
-  const [held, modified, written] = keys[textOf(key)] ?? [null, 0, 0];
+function conditionHolds({ keys }: EtcdState, { key, mod, version, value }: JsonObject): boolean {
+  const [held, modified, written] = keys[asStringOrEmpty(key)] ?? [null, 0, 0];
   if (value !== undefined) return sameJson(held, value);
   return version === undefined ? modified === mod : written === version;
 }
 
 /** Returns the keys in a range, sorted. */
-function keysInRange(keys: EtcdState['keys'], { start, end = null }: Fields): readonly string[] {
-  const [from, to] = [textOf(start), textOf(end)];
+function keysInRange(
+  keys: EtcdState['keys'],
+  { start, end = null }: JsonObject,
+): readonly string[] {
+  const [from, to] = [asStringOrEmpty(start), asStringOrEmpty(end)];
   if (end === null) return Object.hasOwn(keys, from) ? [from] : [];
   return Object.keys(keys)
     .filter((key) => key >= from && (key < to || to === '\0'))
     .toSorted();
 }
 
-function readRange({ keys }: EtcdState, range: Fields): Fields {
+function readRange({ keys }: EtcdState, range: JsonObject): JsonObject {
   const { limit = 0, only } = range;
   const names = keysInRange(keys, range);
   const shown = limit === 0 ? names : names.slice(0, Number(limit));
@@ -157,27 +165,27 @@ function readRange({ keys }: EtcdState, range: Fields): Fields {
 
 /** Returns a predicate that accepts the expected response or any subset of its fields. */
 function createResponseMatcher(expected: Json): (actual: Json) => boolean {
-  return (actual) => containsResponse(expected, actual);
+  return (actual) => matchesPartialResponse(expected, actual);
 }
 
-function containsResponse(expected: Json | undefined, actual: Json): boolean {
+function matchesPartialResponse(expected: Json | undefined, actual: Json): boolean {
   if (expected === undefined) return false;
   if (isArray(actual)) {
     return (
       isArray(expected) &&
       actual.length === expected.length &&
-      actual.every((each, i) => containsResponse(expected[i], each))
+      actual.every((each, i) => matchesPartialResponse(expected[i], each))
     );
   }
   if (actual === null || typeof actual !== 'object') return sameJson(expected, actual);
   return Object.entries(actual).every(([name, its]) =>
-    containsResponse(fieldsOf(expected)[name], its),
+    matchesPartialResponse(asObjectOrEmpty(expected)[name], its),
   );
 }
 
 function hasWrites(input: Json): boolean {
-  const { do: done, else: otherwise } = fieldsOf(input);
-  return [...listOf(done), ...listOf(otherwise)].some(
-    (each) => fieldsOf(each)['get'] === undefined,
+  const { do: done, else: otherwise } = asObjectOrEmpty(input);
+  return [...asArrayOrEmpty(done), ...asArrayOrEmpty(otherwise)].some(
+    (each) => asObjectOrEmpty(each)['get'] === undefined,
   );
 }

@@ -17,6 +17,6 @@ export function exampleOperation(f: string, input: Json, output: Json, descripti
   return { f, input, output, says: description };
 }
 
-export function unappliedExample(f: string, input: Json, description: string): Word {
+export function unappliedOpExample(f: string, input: Json, description: string): Word {
   return { ...exampleOperation(f, input, input, description), isObservation: true };
 }

@@ -10,15 +10,15 @@ import {
   explainRejectedEffect,
   isFailedCondition,
   validateCas,
-  validateUnconditional,
+  rejectUnappliedOperation,
   validateWrite,
   serializeEffect,
   formatTruncatedValue,
   showState,
   applyRegisterEffect,
-  declareFunctions,
+  buildModelValidation,
 } from './register.ts';
-import { unappliedExample, exampleOperation } from './example-operation.ts';
+import { unappliedOpExample, exampleOperation } from './example-operation.ts';
 import { lowerBound } from '../lower-bound.ts';
 
 /**
@@ -27,14 +27,14 @@ import { lowerBound } from '../lower-bound.ts';
  * or `""`. A `delete` with `applied: false` observed that the key was absent.
  */
 export const kv: Model = {
-  ...declareFunctions('kv', {
+  ...buildModelValidation('kv', {
     get: () => undefined,
     put: validateWrite,
     delete: () => undefined,
     cas: validateCas,
     append: (operation) =>
       typeof operation.input === 'string'
-        ? validateUnconditional(operation)
+        ? rejectUnappliedOperation(operation)
         : `append has value ${formatTruncatedValue(operation.input)}, expected a string`,
   }),
   about: 'one key of a key-value store: get, put, delete, compare-and-set and string append',
@@ -42,7 +42,7 @@ export const kv: Model = {
     exampleOperation('get', null, 3, 'returns null if the key is absent'),
     exampleOperation('put', 3, 3, 'the value must not be null'),
     exampleOperation('delete', null, null, ''),
-    unappliedExample('delete', null, 'the key was absent'),
+    unappliedOpExample('delete', null, 'the key was absent'),
     ...CAS_EXAMPLES,
     exampleOperation(
       'append',

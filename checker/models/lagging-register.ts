@@ -11,9 +11,9 @@ import {
   formatTruncatedValue,
   showState,
   applyRegisterEffect,
-  declareFunctions,
+  buildModelValidation,
 } from './register.ts';
-import { unappliedExample, exampleOperation } from './example-operation.ts';
+import { unappliedOpExample, exampleOperation } from './example-operation.ts';
 
 /**
  * An incrementing register that allows stale reads: `cas [n, n + 1]`, starting from null to 1;
@@ -21,7 +21,7 @@ import { unappliedExample, exampleOperation } from './example-operation.ts';
  * that no read returns a future value. Every number up to the state is an earlier value.
  */
 export const laggingRegister: Model = {
-  ...declareFunctions('lagging-register', { read: validateRead, cas: validateIncrement }),
+  ...buildModelValidation('lagging-register', { read: validateRead, cas: validateIncrementByCas }),
   about: 'an incrementing register that allows stale reads',
   allows: 'old reads',
   words: [
@@ -32,7 +32,7 @@ export const laggingRegister: Model = {
       [3, 4],
       'increments the value by one; the first cas is [null, 1]',
     ),
-    unappliedExample('cas', [3, 4], 'the comparison failed: the value was not 3'),
+    unappliedOpExample('cas', [3, 4], 'the comparison failed: the value was not 3'),
   ],
   initial: null,
   step(state, operation) {
@@ -59,7 +59,7 @@ function validateRead({ output, outcome }: Operation): string | undefined {
   return `read returned ${formatTruncatedValue(output)}, expected an integer or null`;
 }
 
-function validateIncrement(operation: Operation): string | undefined {
+function validateIncrementByCas(operation: Operation): string | undefined {
   const malformed = validateCas(operation);
   if (malformed !== undefined) return malformed;
   const [from, to] = parseCasArguments(operation.input) ?? [null, null];

@@ -1,10 +1,10 @@
 import type { Json, Operation } from '../history/history.ts';
-import { isArray, listOf } from '../history/json.ts';
+import { isArray, asArrayOrEmpty } from '../history/json.ts';
 import { REJECTED, type Model } from './model.ts';
-import { declareFunctions, formatTruncatedValue } from './register.ts';
+import { buildModelValidation, formatTruncatedValue } from './register.ts';
 import { describeCall } from './describe.ts';
 import { isFencingToken, validateGrantedToken } from './locks.ts';
-import { unappliedExample, exampleOperation } from './example-operation.ts';
+import { unappliedOpExample, exampleOperation } from './example-operation.ts';
 
 /**
  * A lock with fencing tokens and leases. `acquire` takes a lease duration (null if it outlasts the
@@ -23,7 +23,7 @@ import { unappliedExample, exampleOperation } from './example-operation.ts';
  * The state is [holder, last token or -1]. The holder is null or [token or null, may expire].
  */
 export const leaseLock: Model = {
-  ...declareFunctions('lease-lock', {
+  ...buildModelValidation('lease-lock', {
     acquire: (operation) => (operation.applied ? validateGrantedToken(operation) : undefined),
     renew: validateTokenArgument,
     release: validateTokenArgument,
@@ -36,11 +36,11 @@ export const leaseLock: Model = {
       7,
       'takes a lease duration (null for no expiry); returns a token greater than all earlier tokens',
     ),
-    unappliedExample('acquire', 5, 'the lock was already held'),
+    unappliedOpExample('acquire', 5, 'the lock was already held'),
     exampleOperation('renew', [7, 5], [7, 5], 'renews the lease of token 7 for a duration of 5'),
-    unappliedExample('renew', [7, 5], 'the lock was not held with token 7'),
+    unappliedOpExample('renew', [7, 5], 'the lock was not held with token 7'),
     exampleOperation('release', 7, 7, 'the value is the token'),
-    unappliedExample('release', 7, 'the lock was not held with token 7'),
+    unappliedOpExample('release', 7, 'the lock was not held with token 7'),
   ],
   initial: [null, -1],
   step(state, operation) {
@@ -101,7 +101,7 @@ export const leaseLock: Model = {
 };
 
 function validateTokenArgument({ f, input }: Operation): string | undefined {
-  if (f === 'renew' && listOf(input).length !== 2)
+  if (f === 'renew' && asArrayOrEmpty(input).length !== 2)
     return `renew has value ${formatTruncatedValue(input)}, expected [token, time]`;
   if (isFencingToken(tokenOf(input))) return undefined;
   return `${f} has value ${formatTruncatedValue(input)}, expected a non-negative integer token`;
@@ -123,7 +123,7 @@ interface LeaseHolder {
 }
 
 function parseLockState(state: Json): { holder: LeaseHolder | undefined; last: number } {
-  const [held = null, last = -1] = listOf(state);
+  const [held = null, last = -1] = asArrayOrEmpty(state);
   if (!isArray(held)) return { holder: undefined, last: Number(last) };
   const token = typeof held[0] === 'number' ? held[0] : undefined;
   return { holder: { token, mayExpire: held[1] === true }, last: Number(last) };

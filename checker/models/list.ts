@@ -1,9 +1,9 @@
 import { listInitialStates } from '../initial-state/collections.ts';
 import type { Json, Operation } from '../history/history.ts';
-import { canonicalJson, listOf, sameJson } from '../history/json.ts';
+import { canonicalJson, asArrayOrEmpty, sameJson } from '../history/json.ts';
 import { validateInsertion, validateCollectionRead } from './elements.ts';
 import { REJECTED, type Model, type Replay } from './model.ts';
-import { declareFunctions, formatTruncatedValue } from './register.ts';
+import { buildModelValidation, formatTruncatedValue } from './register.ts';
 import { formatCount, describeCall, showElements } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
@@ -12,7 +12,7 @@ import { exampleOperation } from './example-operation.ts';
  * empty). `watch` is a read that the client assembled from change notifications.
  */
 export const appendList: Model = {
-  ...declareFunctions('append-list', {
+  ...buildModelValidation('append-list', {
     append: validateInsertion,
     read: validateCollectionRead,
     watch: validateCollectionRead,
@@ -27,7 +27,7 @@ export const appendList: Model = {
   initial: [],
   begins: listInitialStates,
   step(state, operation) {
-    const elements = listOf(state);
+    const elements = asArrayOrEmpty(state);
     if (operation.f === 'append') return [...elements, operation.input];
     return readMatchesList(operation, elements) ? state : REJECTED;
   },
@@ -40,8 +40,8 @@ export const appendList: Model = {
   describeState: showElements,
   explainRejection(state, operation) {
     if (operation.outcome === 'info') return 'the result of the operation is unknown';
-    const elements = listOf(state);
-    const seen = listOf(operation.output);
+    const elements = asArrayOrEmpty(state);
+    const seen = asArrayOrEmpty(operation.output);
     const at = seen.findIndex(
       (each, i) => i >= elements.length || !sameJson(each, elements[i] ?? null),
     );
@@ -60,7 +60,7 @@ export const appendList: Model = {
 };
 
 function readMatchesList({ outcome, output }: Operation, elements: readonly Json[]): boolean {
-  const seen = listOf(output);
+  const seen = asArrayOrEmpty(output);
   if (outcome !== 'ok' || seen.length !== elements.length) return false;
   // The comparison starts at the end, where reads usually differ.
   for (let i = seen.length - 1; i >= 0; i--) {

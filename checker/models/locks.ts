@@ -6,7 +6,11 @@ import {
 import type { Json, Operation } from '../history/history.ts';
 import { isArray } from '../history/json.ts';
 import { REJECTED, type Model } from './model.ts';
-import { declareFunctions, validateUnconditional, formatTruncatedValue } from './register.ts';
+import {
+  buildModelValidation,
+  rejectUnappliedOperation,
+  formatTruncatedValue,
+} from './register.ts';
 import { describeCall } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
@@ -14,14 +18,14 @@ const EXAMPLE_OPERATIONS = [
   exampleOperation('acquire', null, null, ''),
   exampleOperation('release', null, null, ''),
 ];
-const LOCK_VALIDATORS = { acquire: validateUnconditional, release: validateUnconditional };
+const LOCK_VALIDATORS = { acquire: rejectUnappliedOperation, release: rejectUnappliedOperation };
 
 /**
  * A lock without owners that starts free: any process may `release` it while it is held. A failed
  * attempt is recorded as `fail`. The state is `true` if the lock is held.
  */
 export const mutex: Model = {
-  ...declareFunctions('mutex', LOCK_VALIDATORS),
+  ...buildModelValidation('mutex', LOCK_VALIDATORS),
   about: 'a lock that any process may release',
   words: EXAMPLE_OPERATIONS,
   structure: 'mutex',
@@ -41,7 +45,7 @@ export const mutex: Model = {
  * [owner, depth].
  */
 export const reentrantMutex: Model = {
-  ...declareFunctions('reentrant-mutex', LOCK_VALIDATORS),
+  ...buildModelValidation('reentrant-mutex', LOCK_VALIDATORS),
   about: 'a lock that is reentrant for the process that holds it',
   words: EXAMPLE_OPERATIONS,
   structure: 'reentrant-mutex',
@@ -73,9 +77,9 @@ export const reentrantMutex: Model = {
  * unchanged. The state is [owner or null, last token or -1].
  */
 export const fencedLock: Model = {
-  ...declareFunctions('fenced-lock', {
-    acquire: (operation) => validateGrantedToken(operation) ?? validateUnconditional(operation),
-    release: validateUnconditional,
+  ...buildModelValidation('fenced-lock', {
+    acquire: (operation) => validateGrantedToken(operation) ?? rejectUnappliedOperation(operation),
+    release: rejectUnappliedOperation,
   }),
   about: 'a lock whose acquire returns an increasing fencing token',
   words: [

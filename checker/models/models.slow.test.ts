@@ -4,7 +4,7 @@ import { defined } from '../assert.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson } from '../history/json.ts';
 import { smallHistoryArbitrary } from '../testing/agreement.ts';
-import { simulate } from '../testing/simulate.ts';
+import { simulateCorruptedHistory } from '../testing/simulate.ts';
 import { inferModel, MODELS } from './index.ts';
 import { REJECTED, type Model } from './model.ts';
 import { createReplay } from './replay.ts';
@@ -293,7 +293,7 @@ test.each<[string, readonly Operation[], Operation, RegExp]>([
 describe.each([...MODELS.values()])('$name', (model) => {
   const RUNS = 300;
   const history = smallHistoryArbitrary(model.name).map((options) => ({
-    operations: simulate({ ...options, operations: 3 * options.operations }),
+    operations: simulateCorruptedHistory({ ...options, operations: 3 * options.operations }),
     seed: options.seed,
   }));
 

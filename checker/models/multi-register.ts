@@ -1,14 +1,14 @@
-import { cellInitialStates, type CellAccess } from '../initial-state/cells.ts';
+import { cellInitialStates, type TransactionKeyAccess } from '../initial-state/cells.ts';
 import type { Json, Operation } from '../history/history.ts';
-import { canonicalJson, isArray, listOf, sameJson } from '../history/json.ts';
+import { canonicalJson, isArray, asArrayOrEmpty, sameJson } from '../history/json.ts';
 import { describeCells, readCell, writeCell } from './cells.ts';
 import { REJECTED, type Model } from './model.ts';
 import {
-  validateUnconditional,
+  rejectUnappliedOperation,
   formatKeySuffix,
   formatTruncatedValue,
   showState,
-  declareFunctions,
+  buildModelValidation,
 } from './register.ts';
 import { describeCall } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
@@ -38,7 +38,7 @@ function createMultiRegister(isZeroAbsent: boolean): Model {
   const fits = (found: Json, value: Json): boolean =>
     sameJson(found, value) || (isZeroAbsent && found === null && value === 0);
   return {
-    ...declareFunctions('multi-register', { txn: validateTransaction }),
+    ...buildModelValidation('multi-register', { txn: validateTransaction }),
     about: 'several registers, read and written by transactions',
     words: [
       exampleOperation(
@@ -55,10 +55,10 @@ function createMultiRegister(isZeroAbsent: boolean): Model {
       ),
     ],
     initial: [],
-    begins: cellInitialStates((operation) => cellAccesses(operation, isZeroAbsent), false),
+    begins: cellInitialStates((operation) => extractKeyAccesses(operation, isZeroAbsent), false),
     step(state, operation) {
       const isCertain = operation.outcome === 'ok';
-      let registers = listOf(state);
+      let registers = asArrayOrEmpty(state);
       for (const { isWrite, key, value } of parseMicroOperations(operation)) {
         if (isWrite) registers = writeCell(registers, key, value);
         else if (isCertain && !fits(readCell(registers, key), value)) return REJECTED;
@@ -78,7 +78,7 @@ function createMultiRegister(isZeroAbsent: boolean): Model {
     },
     describeState: describeCells,
     explainRejection(state, operation) {
-      let registers = listOf(state);
+      let registers = asArrayOrEmpty(state);
       for (const { isWrite, key, value } of parseMicroOperations(operation)) {
         const found = readCell(registers, key);
         if (isWrite) registers = writeCell(registers, key, value);
@@ -111,7 +111,7 @@ function validateTransaction(operation: Operation): string | undefined {
       return `txn ${formatTruncatedValue(input)} completed as ${formatTruncatedValue(output)}, which has different steps`;
     }
   }
-  return validateUnconditional(operation);
+  return rejectUnappliedOperation(operation);
 }
 
 /** Returns a transaction's micro-operations. If it crashed, its reads have no values. */
@@ -133,12 +133,17 @@ function parseMicroOpList(value: Json): readonly MicroOperation[] | undefined {
   return micros;
 }
 
-function cellAccesses(operation: Operation, isZeroAbsent: boolean): readonly CellAccess[] {
+function extractKeyAccesses(
+  operation: Operation,
+  isZeroAbsent: boolean,
+): readonly TransactionKeyAccess[] {
   const { invoke, return: end, outcome } = operation;
-  return parseMicroOperations(operation).flatMap(({ isWrite, key, value }): CellAccess[] => {
-    const common = { cell: key, invoke, return: end };
-    if (isWrite) return [{ ...common, produces: value }];
-    if (outcome === 'info') return [];
-    return [{ ...common, wants: isZeroAbsent && value === 0 ? [0, null] : [value] }];
-  });
+  return parseMicroOperations(operation).flatMap(
+    ({ isWrite, key, value }): TransactionKeyAccess[] => {
+      const common = { cell: key, invoke, return: end };
+      if (isWrite) return [{ ...common, produces: value }];
+      if (outcome === 'info') return [];
+      return [{ ...common, wants: isZeroAbsent && value === 0 ? [0, null] : [value] }];
+    },
+  );
 }

@@ -4,7 +4,7 @@ import { checkKey } from '../check.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { isArray } from '../history/json.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
-import { simulate } from '../testing/simulate.ts';
+import { simulateCorruptedHistory } from '../testing/simulate.ts';
 import { etcd } from './etcd.ts';
 import type { Model } from './model.ts';
 import { modelOf, type OwnModel } from './own-model.ts';
@@ -84,7 +84,10 @@ test.each(CUSTOM_MODELS)('the custom $name model agrees with brute force', (own)
         changes: fc.constantFrom(0, 1, 2),
       }),
       (options) => {
-        const operations: readonly Operation[] = simulate({ ...options, model: own.name });
+        const operations: readonly Operation[] = simulateCorruptedHistory({
+          ...options,
+          model: own.name,
+        });
         const verdict = checkKey(operations, own, BUDGET);
         const expected = isLinearizableByBruteForce(operations, own.name);
         expect(verdict.valid).toBe(expected);

@@ -114,7 +114,7 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_OP_W
   };
   const outcomes = (state: State, operation: Operation): readonly Outcome<State>[] => {
     const results = guarded(operation, 'step', (call) => own.step(state, call));
-    const wrong = validateOutcomes(results, isDeterministic);
+    const wrong = validateStepResult(results, isDeterministic);
     if (wrong !== undefined) throw new ModelFault(`step ${wrong}`, operation);
     return results;
   };
@@ -212,7 +212,7 @@ function matchesResponse(outcome: Outcome<unknown>, operation: Operation): boole
 }
 
 /** Validates the result of `step` and returns an error message, if any. */
-export function validateOutcomes(results: unknown, isDeterministic: boolean): string | undefined {
+export function validateStepResult(results: unknown, isDeterministic: boolean): string | undefined {
   if (!Array.isArray(results)) {
     return `returns ${serializeValue(results)}, expected an array of outcomes`;
   }

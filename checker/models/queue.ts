@@ -1,9 +1,13 @@
 import { queueInitialStates } from '../initial-state/collections.ts';
 import type { Json, Operation } from '../history/history.ts';
-import { canonicalJson, listOf, sameJson } from '../history/json.ts';
+import { canonicalJson, asArrayOrEmpty, sameJson } from '../history/json.ts';
 import { validateInsertion, lowerBoundByJson, sortElements, JsonMultiset } from './elements.ts';
 import { REJECTED, type Model, type Replay } from './model.ts';
-import { declareFunctions, validateUnconditional, formatTruncatedValue } from './register.ts';
+import {
+  buildModelValidation,
+  rejectUnappliedOperation,
+  formatTruncatedValue,
+} from './register.ts';
 import { formatCount, describeCall, showElements } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
@@ -43,7 +47,7 @@ export const unorderedQueue: Model = {
   about: 'a queue that returns its elements in any order',
   structure: 'bag',
   step(state, operation) {
-    const elements = listOf(state);
+    const elements = asArrayOrEmpty(state);
     if (operation.f === 'enqueue') {
       return elements.toSpliced(lowerBoundByJson(elements, operation.input), 0, operation.input);
     }
@@ -54,9 +58,9 @@ export const unorderedQueue: Model = {
     if (found === undefined || !sameJson(found, operation.output)) return REJECTED;
     return elements.toSpliced(at, 1);
   },
-  replay: () => new BagReplay(),
+  replay: () => new UnorderedQueueReplayer(),
   explainRejection(state, operation) {
-    const elements = listOf(state);
+    const elements = asArrayOrEmpty(state);
     if (operation.outcome === 'info') return 'the queue is empty';
     return operation.output === null
       ? `the operation returned empty, but the queue held ${formatCount(elements.length, 'element')}`
@@ -74,17 +78,18 @@ function orderedContainerModel(name: 'queue' | 'stack', about: string): Model {
     structure: name,
     step: (state, operation) =>
       operation.f === put
-        ? [...listOf(state), operation.input]
+        ? [...asArrayOrEmpty(state), operation.input]
         : applyRemoval(state, operation, at),
     replay: () => new QueueOrStackReplay(next),
-    explainRejection: (state, operation) => explainWrongRemoval(listOf(state), operation, next),
+    explainRejection: (state, operation) =>
+      explainWrongRemoval(asArrayOrEmpty(state), operation, next),
   };
 }
 
 /** The members that the queue and stack models share. */
 function queueModelBase(name: string, put: string, take: string) {
   return {
-    ...declareFunctions(name, { [put]: validateInsertion, [take]: validateUnconditional }),
+    ...buildModelValidation(name, { [put]: validateInsertion, [take]: rejectUnappliedOperation }),
     words: [
       exampleOperation(put, 'a', 'a', 'the value must not be null'),
       exampleOperation(take, null, 'a', 'returns null if the collection is empty'),
@@ -111,7 +116,7 @@ function queueModelBase(name: string, put: string, take: string) {
 
 /** Applies a removal of the element at index 0 (the oldest) or -1 (the newest). */
 function applyRemoval(state: Json, operation: Operation, at: 0 | -1): Json | typeof REJECTED {
-  const elements = listOf(state);
+  const elements = asArrayOrEmpty(state);
   const { outcome, output } = operation;
   const next = elements.at(at);
   if (outcome === 'ok' && output === null) return next === undefined ? state : REJECTED;
@@ -167,7 +172,7 @@ class QueueOrStackReplay implements Replay {
   }
 }
 
-class BagReplay implements Replay {
+class UnorderedQueueReplayer implements Replay {
   readonly #counts = new JsonMultiset();
   #size = 0;
   /** The elements in descending order, sorted once per run of crashed dequeues. */
@@ -198,7 +203,7 @@ class BagReplay implements Replay {
   }
 
   #takeSmallestElement(): Json {
-    this.#descending ??= listOf(this.state()).toReversed();
+    this.#descending ??= asArrayOrEmpty(this.state()).toReversed();
     return this.#descending.pop() ?? null;
   }
 }

@@ -2,11 +2,11 @@ import { registerInitialStates } from '../initial-state/registers.ts';
 import { canonicalJson, isArray, sameJson } from '../history/json.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { REJECTED, type Model, type Overwrite } from './model.ts';
-import { unappliedExample, exampleOperation } from './example-operation.ts';
+import { unappliedOpExample, exampleOperation } from './example-operation.ts';
 
 export const CAS_EXAMPLES: NonNullable<Model['words']> = [
   exampleOperation('cas', [3, 4], [3, 4], 'changes the value from 3 to 4'),
-  unappliedExample('cas', [3, 4], 'the comparison failed: the value was not 3'),
+  unappliedOpExample('cas', [3, 4], 'the comparison failed: the value was not 3'),
 ];
 
 /** A register with `read` and `write`. It starts absent (`null`), and `null` is never written. */
@@ -29,7 +29,7 @@ export const casRegister: Model = registerModel(
 function registerModel(name: string, about: string, hasCas: boolean): Model {
   const validators = { read: () => undefined, write: validateWrite };
   return {
-    ...declareFunctions(name, hasCas ? { ...validators, cas: validateCas } : validators),
+    ...buildModelValidation(name, hasCas ? { ...validators, cas: validateCas } : validators),
     about,
     words: [
       exampleOperation('read', null, 3, 'returns null if the register was never written'),
@@ -78,7 +78,7 @@ export function parseCasArguments(input: Json): readonly [Json, Json] | undefine
  *
  * @param validators - the implementation of `Model.malformed` for each supported function
  */
-export function declareFunctions(
+export function buildModelValidation(
   name: string,
   validators: Readonly<Record<string, Model['malformed']>>,
 ): Pick<Model, 'name' | 'functions' | 'malformed'> {
@@ -103,11 +103,11 @@ export function unknownFunctionMessage(
 
 export function validateWrite(operation: Operation): string | undefined {
   if (operation.input === null) return `${operation.f} must not write null, which means absent`;
-  return validateUnconditional(operation);
+  return rejectUnappliedOperation(operation);
 }
 
 /** Rejects `applied: false` on an unconditional function. */
-export function validateUnconditional({ f, applied }: Operation): string | undefined {
+export function rejectUnappliedOperation({ f, applied }: Operation): string | undefined {
   return applied
     ? undefined
     : `${f} has applied: false, which only conditional operations may have`;

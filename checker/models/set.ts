@@ -1,6 +1,6 @@
 import { setInitialStates } from '../initial-state/collections.ts';
 import type { Json, Operation } from '../history/history.ts';
-import { canonicalJson, listOf, sameJson } from '../history/json.ts';
+import { canonicalJson, asArrayOrEmpty, sameJson } from '../history/json.ts';
 import {
   validateInsertion,
   validateCollectionRead,
@@ -9,7 +9,7 @@ import {
   JsonMultiset,
 } from './elements.ts';
 import { REJECTED, type Model, type Replay } from './model.ts';
-import { declareFunctions, formatTruncatedValue } from './register.ts';
+import { buildModelValidation, formatTruncatedValue } from './register.ts';
 import { formatCount, describeCall, showElements } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
@@ -19,7 +19,7 @@ import { exampleOperation } from './example-operation.ts';
  * array sorted by canonical JSON.
  */
 export const set: Model = {
-  ...declareFunctions('set', { add: validateInsertion, read: validateCollectionRead }),
+  ...buildModelValidation('set', { add: validateInsertion, read: validateCollectionRead }),
   about: 'a grow-only set; a read returns all elements in any order',
   words: [
     exampleOperation('add', 'a', 'a', ''),
@@ -29,9 +29,9 @@ export const set: Model = {
   initial: [],
   begins: setInitialStates,
   step(state, operation) {
-    const elements = listOf(state);
+    const elements = asArrayOrEmpty(state);
     if (operation.f === 'add') return insertIfAbsent(elements, operation.input) ?? state;
-    const seen = listOf(operation.output);
+    const seen = asArrayOrEmpty(operation.output);
     // Lengths are compared first, because most mismatches show there and sorting is expensive.
     if (operation.outcome === 'info' || seen.length !== elements.length) return REJECTED;
     return sameJson(sortElements(seen), elements) ? state : REJECTED;
@@ -46,7 +46,7 @@ export const set: Model = {
   explainRejection: (state, operation) =>
     operation.outcome === 'info'
       ? 'the result of the operation is unknown'
-      : explainReadMismatch(listOf(state), listOf(operation.output)),
+      : explainReadMismatch(asArrayOrEmpty(state), asArrayOrEmpty(operation.output)),
 };
 
 function explainReadMismatch(elements: readonly Json[], seen: readonly Json[]): string {
@@ -86,7 +86,7 @@ class GrowOnlySetReplay implements Replay {
       }
       return true;
     }
-    const seen = listOf(operation.output);
+    const seen = asArrayOrEmpty(operation.output);
     if (operation.outcome === 'info' || seen.length !== this.#size) return false;
     const mark = 1 + ++this.#reads;
     for (const element of seen) {

@@ -1,17 +1,17 @@
-import { cellInitialStates, type CellAccess } from '../initial-state/cells.ts';
+import { cellInitialStates, type TransactionKeyAccess } from '../initial-state/cells.ts';
 import type { Json, Operation } from '../history/history.ts';
-import { canonicalJson, isArray, listOf, sameJson } from '../history/json.ts';
+import { canonicalJson, isArray, asArrayOrEmpty, sameJson } from '../history/json.ts';
 import { describeCells, readCell, writeCell } from './cells.ts';
 import { REJECTED, type Model } from './model.ts';
 import {
-  declareFunctions,
+  buildModelValidation,
   isFailedCondition,
   formatKeySuffix,
   formatTruncatedValue,
   showState,
 } from './register.ts';
 import { describeCall } from './describe.ts';
-import { unappliedExample, exampleOperation } from './example-operation.ts';
+import { unappliedOpExample, exampleOperation } from './example-operation.ts';
 
 const TXN_STEP_KINDS = ['if', 'read', 'write', 'delete'] as const;
 
@@ -31,7 +31,7 @@ export interface TxnStep {
  * The state is a list of [key, value], sorted by key.
  */
 export const txnKv: Model = {
-  ...declareFunctions('txn-kv', { txn: validateTransaction }),
+  ...buildModelValidation('txn-kv', { txn: validateTransaction }),
   about: 'a key-value store with conditional multi-key transactions',
   words: [
     exampleOperation(
@@ -50,13 +50,13 @@ export const txnKv: Model = {
       ],
       'comparisons come first; the other steps run only if all comparisons hold',
     ),
-    unappliedExample('txn', [['if', 'x', 3]], 'a comparison failed, so nothing was changed'),
+    unappliedOpExample('txn', [['if', 'x', 3]], 'a comparison failed, so nothing was changed'),
   ],
   initial: [],
-  begins: cellInitialStates(cellAccesses, true),
+  begins: cellInitialStates(extractKeyAccesses, true),
   step(state, operation) {
     const parts = parseSteps(operation);
-    let cells = listOf(state);
+    let cells = asArrayOrEmpty(state);
     const holds = parts.every((part) => part.kind !== 'if' || stepMatchesCell(cells, part));
     if (isFailedCondition(operation)) return holds ? REJECTED : state;
     if (!holds) return REJECTED;
@@ -86,7 +86,7 @@ export const txnKv: Model = {
   },
   describeState: describeCells,
   explainRejection(state, operation) {
-    let cells = listOf(state);
+    let cells = asArrayOrEmpty(state);
     for (const part of parseSteps(operation)) {
       if (part.kind === 'if' || part.kind === 'read') {
         if (stepMatchesCell(cells, part)) continue;
@@ -151,9 +151,9 @@ function parseStepList(value: Json): readonly TxnStep[] | undefined {
   return parts;
 }
 
-function cellAccesses(operation: Operation): readonly CellAccess[] {
+function extractKeyAccesses(operation: Operation): readonly TransactionKeyAccess[] {
   const { invoke, return: end, outcome } = operation;
-  return parseSteps(operation).flatMap(({ kind, key, value }): readonly CellAccess[] => {
+  return parseSteps(operation).flatMap(({ kind, key, value }): readonly TransactionKeyAccess[] => {
     const common = { cell: key, invoke, return: end };
     if (isFailedCondition(operation)) return kind === 'if' ? [{ ...common, isOther: true }] : [];
     if (kind === 'write' || kind === 'delete') return [{ ...common, produces: value }];

@@ -1,8 +1,12 @@
 import type { Json, Operation } from '../history/history.ts';
-import { canonicalJson, listOf } from '../history/json.ts';
+import { canonicalJson, asArrayOrEmpty } from '../history/json.ts';
 import { insertIfAbsent, sortElements, JsonMultiset } from './elements.ts';
 import { REJECTED, type Model, type Replay } from './model.ts';
-import { declareFunctions, validateUnconditional, formatTruncatedValue } from './register.ts';
+import {
+  buildModelValidation,
+  rejectUnappliedOperation,
+  formatTruncatedValue,
+} from './register.ts';
 import { formatCount, describeCall } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
@@ -11,18 +15,18 @@ import { exampleOperation } from './example-operation.ts';
  * no effect, because its id is unknown. The state lists the issued ids by canonical JSON.
  */
 export const uniqueIds: Model = {
-  ...declareFunctions('unique-ids', {
+  ...buildModelValidation('unique-ids', {
     generate: (operation) =>
       operation.outcome === 'ok' && operation.output === null
         ? 'generate returned null, expected an id'
-        : validateUnconditional(operation),
+        : rejectUnappliedOperation(operation),
   }),
   about: 'a generator of unique ids',
   words: [exampleOperation('generate', null, 7, 'returns a new id: a number or a string')],
   structure: 'ids',
   initial: [],
   step: (state, { output, outcome }) =>
-    outcome === 'info' ? state : (insertIfAbsent(listOf(state), output) ?? REJECTED),
+    outcome === 'info' ? state : (insertIfAbsent(asArrayOrEmpty(state), output) ?? REJECTED),
   isReadOnly: ({ outcome }) => outcome === 'info',
   effectKey: ({ output, outcome }) =>
     outcome === 'info' ? 'generate' : `generate ${canonicalJson(output)}`,
@@ -30,7 +34,7 @@ export const uniqueIds: Model = {
   commutes: () => true,
   replay: () => new UniqueIdsReplay(),
   describe: (operation) => describeCall(operation, formatTruncatedValue(operation.output)),
-  describeState: (state) => `${formatCount(listOf(state).length, 'id')} issued`,
+  describeState: (state) => `${formatCount(asArrayOrEmpty(state).length, 'id')} issued`,
   explainRejection: (_, { output }) =>
     `the operation returned the id ${formatTruncatedValue(output)}, which had already been issued`,
 };

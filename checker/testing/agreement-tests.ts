@@ -4,7 +4,7 @@ import type { EngineName } from '../verdict.ts';
 import {
   findEngineDisagreement,
   largeHistoryArbitrary,
-  emptyCoverage,
+  createCoverageCounts,
   smallHistoryArbitrary,
 } from './agreement.ts';
 import { propertyTestRuns } from './runs.ts';
@@ -57,7 +57,7 @@ export function defineEngineAgreementTests(models: readonly string[]): void {
 
 /** Also asserts that `auto` and `wgl` decided most histories, and the specialised engine some. */
 function assertAgreement(model: string, oracle: 'brute force' | 'each other', numRuns: number) {
-  const coverage = emptyCoverage();
+  const coverage = createCoverageCounts();
   const arbitrary = oracle === 'brute force' ? smallHistoryArbitrary : largeHistoryArbitrary;
   const property = fc.property(arbitrary(model), (options) => {
     expect(findEngineDisagreement(options, coverage, oracle)).toBeUndefined();

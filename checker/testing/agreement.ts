@@ -10,7 +10,7 @@ import type { Model } from '../models/model.ts';
 import { Table } from '../history/table.ts';
 import type { Budget, EngineName } from '../verdict.ts';
 import { isLinearizableByBruteForce } from './brute-force.ts';
-import { simulate, type SimulateOptions } from './simulate.ts';
+import { simulateCorruptedHistory, type SimulateOptions } from './simulate.ts';
 
 /** Counts of the cases that a property test covered, to assert that the test is not vacuous. */
 export interface CaseCoverageCounts {
@@ -27,7 +27,7 @@ export interface CaseCoverageCounts {
   ranks: number;
 }
 
-export function emptyCoverage(): CaseCoverageCounts {
+export function createCoverageCounts(): CaseCoverageCounts {
   const counts = { valid: 0, invalid: 0, crashed: 0, observed: 0, unknown: 0 };
   return { ...counts, decided: new Map(), conflicts: 0, ranks: 0 };
 }
@@ -79,7 +79,7 @@ export function findEngineDisagreement(
   coverage: CaseCoverageCounts,
   oracle: 'brute force' | 'each other',
 ): string | undefined {
-  const operations = simulate(options);
+  const operations = simulateCorruptedHistory(options);
   const model = modelNamed(options.model);
   const table = Table.of(operations);
   if (operations.some((each) => each.outcome === 'info')) coverage.crashed++;

@@ -6,7 +6,7 @@ import { perturbNamespaceResponse } from './namespace.ts';
 /** The functions that may respond with `applied: false`. */
 const CONDITIONAL_FUNCTIONS = ['cas', 'delete', 'renew'];
 /** The functions whose result depends on the state of the object. */
-const OBSERVING_FUNCTIONS = [
+const STATE_READING_FUNCTIONS = [
   'read',
   'get',
   'incr',
@@ -52,7 +52,7 @@ export function corruptHistory(
 function corruptOneOperation(operations: Operation[], model: string, random: () => number): void {
   const completed = [...operations.keys()].filter((at) => operations[at]?.outcome === 'ok');
   const isObserving = (at: number): boolean =>
-    OBSERVING_FUNCTIONS.includes(operations[at]?.f ?? '');
+    STATE_READING_FUNCTIONS.includes(operations[at]?.f ?? '');
   const at = tryPickRandom(random, random() < 0.75 ? completed.filter(isObserving) : completed);
   const chosen = at === undefined ? undefined : operations[at];
   if (at === undefined || chosen === undefined) return;
@@ -77,7 +77,7 @@ function corruptOneOperation(operations: Operation[], model: string, random: () 
     operations[at] = { ...chosen, f: opposite };
   } else if (chosen.f === 'txn') {
     operations[at] = { ...chosen, output: corruptTransactionRead(chosen, operations, random) };
-  } else if (OBSERVING_FUNCTIONS.includes(chosen.f)) {
+  } else if (STATE_READING_FUNCTIONS.includes(chosen.f)) {
     const other =
       kind < 0.6
         ? tryPickRandom(random, plausibleResults(chosen, operations, kind < 0.3))

@@ -1,6 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Json, Operation } from '../history/history.ts';
-import { fieldsOf, listOf, textOf, type Fields } from '../history/json.ts';
+import {
+  asObjectOrEmpty,
+  asArrayOrEmpty,
+  asStringOrEmpty,
+  type JsonObject,
+} from '../history/json.ts';
 import type {
   CallResponse,
   SimulatedCall,
@@ -25,7 +30,7 @@ function callEtcd(
 ): { readonly log: EtcdLog; readonly answer: Json } {
   const before = log.changes.at(-1)?.[0] ?? 1;
   if (f === 'range')
-    return { log, answer: { revision: before, ...readRange(log, fieldsOf(input)) } };
+    return { log, answer: { revision: before, ...readRange(log, asObjectOrEmpty(input)) } };
   if (f === 'grant') {
     const leases = [...log.leases.filter((lease) => lease !== input), input];
     return { log: { ...log, leases }, answer: { revision: before } };
@@ -40,22 +45,22 @@ function callEtcd(
     after = { ...after, leases: log.leases.filter((lease) => lease !== input) };
     return { log: after, answer: { revision: after.changes.at(-1)?.[0] ?? 1 } };
   }
-  const { if: conditions, do: done, else: otherwise } = fieldsOf(input);
-  const failure = listOf(conditions).some((each) => {
-    const { key, mod, version } = fieldsOf(each);
-    const { mod: currentMod, version: currentVersion } = keyValueRecord(log, textOf(key));
+  const { if: conditions, do: done, else: otherwise } = asObjectOrEmpty(input);
+  const failure = asArrayOrEmpty(conditions).some((each) => {
+    const { key, mod, version } = asObjectOrEmpty(each);
+    const { mod: currentMod, version: currentVersion } = keyValueRecord(log, asStringOrEmpty(key));
     return version === undefined ? currentMod !== mod : currentVersion !== version;
   });
-  const results = listOf(failure ? otherwise : done).map((each): Json => {
-    const { get, put, delete: key } = fieldsOf(each);
-    if (get !== undefined) return readRange(after, fieldsOf(get));
+  const results = asArrayOrEmpty(failure ? otherwise : done).map((each): Json => {
+    const { get, put, delete: key } = asObjectOrEmpty(each);
+    if (get !== undefined) return readRange(after, asObjectOrEmpty(get));
     if (typeof key === 'string') {
       const isThere = (lastChange(after, key)?.[2] ?? null) !== null;
       if (isThere) change(key, null, null);
       return { deleted: isThere ? 1 : 0 };
     }
-    const { key: name, value = null, lease = null } = fieldsOf(put);
-    if (lease === null || log.leases.includes(lease)) change(textOf(name), value, lease);
+    const { key: name, value = null, lease = null } = asObjectOrEmpty(put);
+    if (lease === null || log.leases.includes(lease)) change(asStringOrEmpty(name), value, lease);
     return {};
   });
   const revision = after.changes.at(-1)?.[0] ?? 1;
@@ -71,16 +76,16 @@ function liveKeys(log: EtcdLog): readonly string[] {
   return all.filter((key) => (lastChange(log, key)?.[2] ?? null) !== null);
 }
 
-function keyValueRecord(log: EtcdLog, key: string): Fields {
+function keyValueRecord(log: EtcdLog, key: string): JsonObject {
   const entry = log.changes.filter(([, name]) => name === key);
   const sinceMade = entry.length - 1 - entry.findLastIndex(([, , value]) => value === null);
   const [mod, , value] = entry.at(-1) ?? [0, key, null];
   return { key, value, mod: value === null ? 0 : mod, version: sinceMade };
 }
 
-function readRange(log: EtcdLog, { start, end = null, limit = 0 }: Fields): Fields {
+function readRange(log: EtcdLog, { start, end = null, limit = 0 }: JsonObject): JsonObject {
   const isIn = (key: string): boolean =>
-    end === null ? key === start : key >= textOf(start) && key < textOf(end);
+    end === null ? key === start : key >= asStringOrEmpty(start) && key < asStringOrEmpty(end);
   const keys = liveKeys(log).filter(isIn);
   const shown = limit === 0 ? keys : keys.slice(0, Number(limit));
   return { count: keys.length, kvs: shown.map((key) => keyValueRecord(log, key)) };
@@ -129,10 +134,10 @@ export function applyEtcdOperation(state: Json, operation: Operation): readonly 
 
 /** Returns a slightly wrong response. */
 export function perturbEtcdResponse(answer: Json, random: () => number): Json {
-  const { revision, ...rest } = fieldsOf(answer);
-  const [first, ...others] = listOf(rest['kvs']);
+  const { revision, ...rest } = asObjectOrEmpty(answer);
+  const [first, ...others] = asArrayOrEmpty(rest['kvs']);
   if (first !== undefined && random() < 0.5) {
-    const kvs = [{ ...fieldsOf(first), value: 99 }, ...others];
+    const kvs = [{ ...asObjectOrEmpty(first), value: 99 }, ...others];
     return { revision: revision ?? 1, ...rest, kvs };
   }
   return { revision: Math.max(1, Number(revision) + (random() < 0.5 ? -1 : 1)), ...rest };

@@ -1,7 +1,7 @@
 import { writeJsonlLine } from '../format/json/jsonl.ts';
 import type { HistoryEvent } from '../history/history.ts';
 import { generateRegisterHistory, type GenerateOptions } from './generate.ts';
-import { operationsToEvents, simulate, type SimulateOptions } from './simulate.ts';
+import { operationsToEvents, simulateCorruptedHistory, type SimulateOptions } from './simulate.ts';
 
 /** A history that is stored under `testdata/`, with its expected verdict. */
 export interface HistoryFixture {
@@ -69,7 +69,8 @@ export const HISTORY_FIXTURES: readonly HistoryFixture[] = [
         file: `${model}-${changes === 0 ? 'valid' : 'changed'}`,
         valid: changes === 0,
         model,
-        events: () => operationsToEvents(simulate({ ...all, seed, model, changes })),
+        events: () =>
+          operationsToEvents(simulateCorruptedHistory({ ...all, seed, model, changes })),
       };
     }),
   ),

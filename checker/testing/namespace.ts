@@ -1,5 +1,5 @@
 import type { Json } from '../history/history.ts';
-import { fieldsOf } from '../history/json.ts';
+import { asObjectOrEmpty } from '../history/json.ts';
 import type { StoredObject, WatchEvent, WriteRequest } from '../models/kubernetes/calls.ts';
 import type { ObjectSimulation } from './objects.ts';
 
@@ -54,7 +54,7 @@ export class ReferenceNamespace {
       case 'list':
         return { value: this.#listObjects() };
       case 'watch':
-        return { value: this.#watchFromRevision(Number(fieldsOf(input)['after'])) };
+        return { value: this.#watchFromRevision(Number(asObjectOrEmpty(input)['after'])) };
       case 'grant':
         if (input !== null)
           this.#expiries.set(this.#calls + LEASE_LIFETIME_CALLS, String(this.#calls));
@@ -139,8 +139,8 @@ export function namespaceSimulation(
         const done = namespace.call(f, value);
         if (done === undefined) return { type: 'fail', value };
         if (f === 'grant') leased = { lease: done.value, expires: value !== null };
-        const { revision = 1 } = fieldsOf(done.value);
-        if (done.applied !== false) mods.set(fieldsOf(value)['name'], revision);
+        const { revision = 1 } = asObjectOrEmpty(done.value);
+        if (done.applied !== false) mods.set(asObjectOrEmpty(value)['name'], revision);
         return { type: 'ok', ...done };
       },
     }),
@@ -162,6 +162,6 @@ export function namespaceSimulation(
 /** Returns a slightly wrong response, which lacks its first event or has an older revision. */
 export function perturbNamespaceResponse(response: Json): Json {
   if (Array.isArray(response)) return response.slice(1);
-  const { revision, ...rest } = fieldsOf(response);
+  const { revision, ...rest } = asObjectOrEmpty(response);
   return typeof revision === 'number' ? { ...rest, revision: Math.max(1, revision - 3) } : response;
 }

@@ -55,7 +55,7 @@ export const isAcknowledged = (each: RecordedOp): boolean => each.type === 'ok' 
 export const millisecond = (text: string): number => Math.round(Number(text) * 1000);
 
 /** Finds the operation that a process invoked at a time. */
-export function findInvoked(
+export function findOpByInvokeTime(
   ops: readonly RecordedOp[],
   f: string,
   process: string,
@@ -69,7 +69,7 @@ export function findInvoked(
 }
 
 /** Finds the successful operation of a process that completed at a time. */
-export function findCompleted(
+export function findOpByCompletionTime(
   ops: readonly RecordedOp[],
   time: string,
   process: string,

@@ -13,7 +13,7 @@ export interface SimulateOptions extends WorkloadOptions {
 }
 
 /** Simulates a history of one object of any model, then corrupts `changes` results. */
-export function simulate(options: SimulateOptions): readonly Operation[] {
+export function simulateCorruptedHistory(options: SimulateOptions): readonly Operation[] {
   const paired = pair(simulateEvents(options));
   if (!paired.ok) throw new Error(`line ${paired.error.line}: ${paired.error.message}`);
   const { operations } = paired.history;

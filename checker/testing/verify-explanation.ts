@@ -7,8 +7,8 @@ import {
   mayHaveApplied,
   isAcknowledged,
   millisecond,
-  findInvoked,
-  findCompleted,
+  findOpByInvokeTime,
+  findOpByCompletionTime,
   containsElement,
   sum,
   accountName,
@@ -67,7 +67,7 @@ function parseObservation(
   groups: RegexCaptureGroups,
 ): OperationWithObservedValue {
   const [f, process, time, absent, verb, value] = groups;
-  const it = findInvoked(ops, f, process, time);
+  const it = findOpByInvokeTime(ops, f, process, time);
   const [, , , , , , input, end, expected] = groups;
   if (it.type !== 'ok') throw new Error('the operation did not complete successfully');
   if (absent !== '') return { it, value: requireStatedResult(it.output === null, null) };
@@ -108,12 +108,12 @@ const FAILED_OPS_PATTERN = String.raw`(?:(?:a failed|an unapplied) \w+|(?:failed
 const EXCLUDED_FAILURES_PATTERN = String.raw`(?:, not counting (\d+) that failed ${FIRST_FAILED_OP_PATTERN}${DIRTY_READ_CAUSES_TEXT})?`;
 
 const returnedSameNumber: ExplanationClaimCheck = ([f1, p1, t1, number, f2, p2, t2], ops) => {
-  const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
+  const both = [findOpByInvokeTime(ops, f1, p1, t1), findOpByInvokeTime(ops, f2, p2, t2)];
   return both[0] !== both[1] && both.every((each) => each.output === Number(number));
 };
 
 const didComplete: ExplanationClaimCheck = ([f, p, t], ops) =>
-  findInvoked(ops, f, p, t).type === 'ok';
+  findOpByInvokeTime(ops, f, p, t).type === 'ok';
 
 /** Each form of explanation: its name, its pattern, and the check that its claims are true. */
 const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimCheck])[] = [
@@ -176,14 +176,14 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
       const { it, value } = parseObservation(ops, groups);
       const [what, how, absent, time, process, gap, unit] = skip(groups, OBSERVATION_CAPTURE_COUNT);
       const [there, thereTime, thereProcess] = skip(groups, OBSERVATION_CAPTURE_COUNT + 7);
-      const other = findCompleted(ops, time, process);
+      const other = findOpByCompletionTime(ops, time, process);
       const newer = absent !== '' || what === 'a deletion' ? null : parseValue(what);
       const isTrue =
         how === 'acknowledged'
           ? same(writtenValueOf(other), newer)
           : same(observedValueOf(other), newer);
       if (there !== '') {
-        const earlier = findCompleted(ops, thereTime, thereProcess);
+        const earlier = findOpByCompletionTime(ops, thereTime, thereProcess);
         if (!same(parseValue(there), value) || earlier.end > other.end) return false;
         if (!same(observedValueOf(earlier), value) && !same(writtenValueOf(earlier), value))
           return false;
@@ -203,7 +203,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
       `once(?: since ${PRIOR_STATE_PATTERN})?`,
     (groups, ops) => {
       const [f1, p1, t1, , , f2, p2, t2] = groups;
-      const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
+      const both = [findOpByInvokeTime(ops, f1, p1, t1), findOpByInvokeTime(ops, f2, p2, t2)];
       const [text, left] = skip(groups, 10);
       const value = parseValue(text);
       const until = Math.max(...both.map(({ end }) => end));
@@ -228,7 +228,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
       const [take, text, takers] = groups;
       const value = parseValue(text);
       const takes = [...takers.matchAll(new RegExp(COMPLETED_AT_PATTERN, 'g'))].map(
-        ([, time = '', process = '']) => findCompleted(ops, time, process),
+        ([, time = '', process = '']) => findOpByCompletionTime(ops, time, process),
       );
       const [put, times, beside] = skip(groups, 7);
       const until = Math.max(...takes.map(({ end }) => end));
@@ -250,8 +250,8 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
       `value|only ${FAILED_OPS_PATTERN} can have removed that value by then ${FIRST_FAILED_OP_PATTERN})`,
     (groups, ops) => {
       const [f, p, t, put, text, time, process, gap, unit] = groups;
-      const empty = findInvoked(ops, f, p, t);
-      const inside = findCompleted(ops, time, process);
+      const empty = findOpByInvokeTime(ops, f, p, t);
+      const inside = findOpByCompletionTime(ops, time, process);
       const value = parseValue(text);
       const takes = (each: RecordedOp): boolean =>
         each.f === f && each !== empty && each.begin < empty.end;
@@ -284,9 +284,9 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
       `(.+?) was invoked, and \\w+ returned the older value only later, ${COMPLETED_AT_PATTERN}`,
     (groups, ops) => {
       const [f, p, t, first, put, second, time, process, again, lateTime, lateProcess] = groups;
-      const soon = findInvoked(ops, f, p, t);
-      const older = findCompleted(ops, time, process);
-      const late = findCompleted(ops, lateTime, lateProcess);
+      const soon = findOpByInvokeTime(ops, f, p, t);
+      const older = findOpByCompletionTime(ops, time, process);
+      const late = findOpByCompletionTime(ops, lateTime, lateProcess);
       const newer = ops.filter(
         (each) => mayHaveApplied(each) && each.f === put && same(each.input, parseValue(first)),
       );
@@ -308,8 +308,8 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
       'invoked by then \\((\\d+)\\) returned different values)?',
     (groups, ops) => {
       const [f, p, t, text, put, left, time, process, , others] = groups;
-      const late = findInvoked(ops, f, p, t);
-      const older = findCompleted(ops, time, process);
+      const late = findOpByInvokeTime(ops, f, p, t);
+      const older = findOpByCompletionTime(ops, time, process);
       const newer = ops.filter(
         (each) => mayHaveApplied(each) && each.f === put && same(each.input, parseValue(text)),
       );
@@ -330,7 +330,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
     `${OPERATION_PATTERN} returned element (.+?) twice, but (\\w+) of that value had been invoked only once${EXCLUDED_FAILURES_PATTERN}`,
     (groups, ops) => {
       const [f, p, t, text, put, beside] = groups;
-      const read = findInvoked(ops, f, p, t);
+      const read = findOpByInvokeTime(ops, f, p, t);
       const value = parseValue(text);
       const isPut = (each: RecordedOp): boolean =>
         each.f === put && each.begin < read.end && same(each.input, value);
@@ -350,8 +350,8 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
       `acknowledged|that value had been read) ${COMPLETED_AT_PATTERN}${TIME_GAP_PATTERN}`,
     (groups, ops) => {
       const [f, p, t, text, put, time, process, gap, unit] = groups;
-      const read = findInvoked(ops, f, p, t);
-      const before = findCompleted(ops, time, process);
+      const read = findOpByInvokeTime(ops, f, p, t);
+      const before = findOpByCompletionTime(ops, time, process);
       const value = parseValue(text);
       const was =
         put === ''
@@ -371,11 +371,11 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
       `earlier, the last ${COMPLETED_AT_PATTERN}(?:, and this operation added (\\d+))?`,
     (groups, ops) => {
       const [f, p, t, output, count, all, time, process, own] = groups;
-      const it = findInvoked(ops, f, p, t);
+      const it = findOpByInvokeTime(ops, f, p, t);
       const before = ops.filter(
         (each) => isAcknowledged(each) && each.f !== 'read' && each.end < it.begin,
       );
-      const last = findCompleted(ops, time, process);
+      const last = findOpByCompletionTime(ops, time, process);
       const actual = f === 'read' ? 0 : Number(it.input);
       return (
         it.output === Number(output) &&
@@ -393,7 +393,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
       `had been invoked by then${EXCLUDED_FAILURES_PATTERN}`,
     (groups, ops) => {
       const [f, p, t, output, count, most, beside] = groups;
-      const it = findInvoked(ops, f, p, t);
+      const it = findOpByInvokeTime(ops, f, p, t);
       const invoked = ops.filter((each) => each.f !== 'read' && each.begin < it.end);
       const done = invoked.filter((each) => mayHaveApplied(each));
       const failed = invoked.filter((each) => !mayHaveApplied(each) && Number(each.input) > 0);
@@ -418,7 +418,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
       `${FAILED_OPS_PATTERN} had been invoked ${FIRST_FAILED_OP_PATTERN})`,
     (groups, ops) => {
       const [f1, p1, t1, f2, p2, t2, ...failedGroups] = groups;
-      const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
+      const both = [findOpByInvokeTime(ops, f1, p1, t1), findOpByInvokeTime(ops, f2, p2, t2)];
       const until = Math.max(...both.map(({ end }) => end));
       const matches = (each: RecordedOp): boolean => each.f === 'release' && each.begin < until;
       const isTrue =
@@ -438,7 +438,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
       `been invoked by then ${FIRST_FAILED_OP_PATTERN})`,
     (groups, ops) => {
       const [f, p, t, ...failedGroups] = groups;
-      const it = findInvoked(ops, f, p, t);
+      const it = findOpByInvokeTime(ops, f, p, t);
       const matches = (each: RecordedOp): boolean => each.f === 'acquire' && each.begin < it.end;
       const isTrue =
         failedGroups[1] === ''
@@ -456,7 +456,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
       `since ${FIRST_FAILED_OP_PATTERN})`,
     (groups, ops) => {
       const [f, p, t, owner, , refusedBy, refusedAt] = groups;
-      const it = findInvoked(ops, f, p, t);
+      const it = findOpByInvokeTime(ops, f, p, t);
       const acquires = ops.filter(
         (each) =>
           each.f === 'acquire' &&
@@ -493,8 +493,8 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
       'tokens must increase',
     (groups, ops) => {
       const [f, p, t, token, before, time, process, gap, unit] = groups;
-      const it = findInvoked(ops, f, p, t);
-      const other = findCompleted(ops, time, process);
+      const it = findOpByInvokeTime(ops, f, p, t);
+      const other = findOpByCompletionTime(ops, time, process);
       return (
         it.output === Number(token) &&
         other.output === Number(before) &&
@@ -510,7 +510,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
     `${OPERATION_PATTERN} read (.+?) from (.+?), which only ${FAILED_OPS_PATTERN} had written ${FIRST_FAILED_OP_PATTERN}${DIRTY_READ_CAUSES_TEXT}`,
     (groups, ops) => {
       const [f, p, t, value, key, ...failedGroups] = groups;
-      const it = findInvoked(ops, f, p, t);
+      const it = findOpByInvokeTime(ops, f, p, t);
       const has = (parts: Json, word: string): boolean =>
         containsElement(parts, [word, parseValue(key), parseValue(value)]);
       const matches = (each: RecordedOp): boolean =>
@@ -528,8 +528,10 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
     (groups, ops) => {
       const [f, p, t, all, expected, time, process] = groups;
       const isKnown =
-        time === '' || totalOf(findCompleted(ops, time, process)) === Number(expected);
-      return totalOf(findInvoked(ops, f, p, t)) === Number(all) && all !== expected && isKnown;
+        time === '' || totalOf(findOpByCompletionTime(ops, time, process)) === Number(expected);
+      return (
+        totalOf(findOpByInvokeTime(ops, f, p, t)) === Number(all) && all !== expected && isKnown
+      );
     },
   ],
   [
@@ -537,7 +539,9 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
     `${OPERATION_PATTERN} returned the balance (-\\d+) for account (.+?), but overdrafts are not allowed`,
     (groups, ops) => {
       const [f, p, t, balance, account] = groups;
-      return balancesReadBy(findInvoked(ops, f, p, t)).get(accountOf(account)) === Number(balance);
+      return (
+        balancesReadBy(findOpByInvokeTime(ops, f, p, t)).get(accountOf(account)) === Number(balance)
+      );
     },
   ],
   [
@@ -549,8 +553,9 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
       const name = accountOf(account);
       const isFound = verb === 'returned';
       const isKnown =
-        time === '' || balancesReadBy(findCompleted(ops, time, process)).has(name) === !isFound;
-      return balancesReadBy(findInvoked(ops, f, p, t)).has(name) === isFound && isKnown;
+        time === '' ||
+        balancesReadBy(findOpByCompletionTime(ops, time, process)).has(name) === !isFound;
+      return balancesReadBy(findOpByInvokeTime(ops, f, p, t)).has(name) === isFound && isKnown;
     },
   ],
   [
@@ -566,7 +571,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
       const spans = [...list.matchAll(/ by process (\d+) \((\d+\.\d{3}) s to (\d+\.\d{3}) s\)/g)];
       const more = Number(/\), and (\d+) more/.exec(list)?.[1] ?? 0);
       const areTrue = spans.every(([, process = '', begin = '', end = '']) => {
-        const it = findCompleted(ops, end, process);
+        const it = findOpByCompletionTime(ops, end, process);
         return it.begin === millisecond(begin);
       });
       return areTrue && spans.length + more === Number(count === '' ? 1 : count);
@@ -590,7 +595,7 @@ function verifyAndStripNodeNames(text: string, ops: readonly RecordedOp[]): stri
     const [mention = '', process, begin = '', end = '', endProcess = '', node, servedBy] = groups;
     const it =
       process === undefined
-        ? findCompleted(ops, end, endProcess)
+        ? findOpByCompletionTime(ops, end, endProcess)
         : ops.find((each) => each.begin === millisecond(begin));
     if (it?.node === node && (servedBy === undefined || it?.servedBy === servedBy)) return mention;
     throw new Error(`the explanation names the wrong node (${mention}): ${text}`);

@@ -55,7 +55,7 @@ export class TransactionHistoryBuilder {
   }
 
   /** Adds a transaction, in invocation order. Returns its row, to be passed to `complete`. */
-  invoke(position: number, process: number, line: number): number {
+  addInvocation(position: number, process: number, line: number): number {
     const columns = this.#columns;
     columns.invoke.push(position);
     columns.complete.push(NEVER_COMPLETED_POSITION);
@@ -71,7 +71,7 @@ export class TransactionHistoryBuilder {
    * Sets the outcome and the operations of a transaction. Read results and the position are used
    * only if it committed. Returns an error message if the operations are invalid.
    */
-  complete(
+  recordCompletion(
     row: number,
     outcome: number,
     position: number,
@@ -150,13 +150,13 @@ export class TransactionHistoryBuilder {
     const { detail, version } = this.#columns;
     if (length !== SCALAR_LENGTH_MARKER) {
       if ((this.hasRegisters ??= false)) return MIXED_LIST_REGISTER_MESSAGE;
-      version.push(this.#versions.intern(key, elements, value, length));
+      version.push(this.#versions.internListVersion(key, elements, value, length));
       detail.push(length);
     } else if (value === NULL_VALUE_ID) {
-      version.push(this.#versions.intern(key, elements, 0, 0));
+      version.push(this.#versions.internListVersion(key, elements, 0, 0));
       detail.push(0);
     } else if ((this.hasRegisters ??= true)) {
-      version.push(this.#versions.add(key, [value]));
+      version.push(this.#versions.addUnsharedVersion(key, [value]));
       detail.push(1);
     } else return `a read returned ${formatValue(this.#values.value(value))}, expected a list`;
     return undefined;

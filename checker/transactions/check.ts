@@ -66,7 +66,7 @@ export function* checkTransactionsInSlices(
     strongest: satisfied.filter(
       (level) => !satisfied.some((other) => other !== level && impliesLevel(other, level)),
     ),
-    anomalies: findings.examples,
+    anomalies: findings.bestAnomalyExamples,
     committed,
     crashed,
     aborted,

@@ -2,7 +2,7 @@ import type { CheckContext } from './context.ts';
 import type { CyclicSubgraph } from './cyclic-subgraph.ts';
 import { CycleFinder, type EdgeCauseResolver } from './find-cycles.ts';
 import { impliesLevel, type Level, LEVELS, needsRealTime } from './levels.ts';
-import type { SearchLimit } from './search/order-writes.ts';
+import type { SearchStepBudget } from './search/order-writes.ts';
 import { WorkMeter, type Task } from './task.ts';
 
 /** The result of dependency inference, on lists or on registers. */
@@ -15,7 +15,7 @@ export interface InferredDependencies {
   /** Returns true if cycle detection on the known dependencies may leave a level undecided. */
   readonly needsSearch: (level: Level) => boolean;
   /** Decides such a level by searching for a write order, or records why it could not. */
-  readonly search: (level: Level, limit: SearchLimit) => Task;
+  readonly search: (level: Level, limit: SearchStepBudget) => Task;
   /** Adds examples that no verdict depends on. It runs last. */
   readonly addExamples?: () => Task;
 }
@@ -59,7 +59,7 @@ export function* decideLevels(
     }
   };
   /** Abandons the search as soon as the result for another level decides this one. */
-  function* searchUntilDecided(level: Level, limit: SearchLimit): Task {
+  function* searchUntilDecided(level: Level, limit: SearchStepBudget): Task {
     if (!needsSearch(level)) return;
     const task = inference.search(level, limit);
     while (findings.isUndecided(level) && task.next().done !== true) yield;

@@ -40,11 +40,11 @@ function describeOperation(history: TransactionHistory, row: number): string {
   const { hasRegisters = false, key, nameOfKey, version } = history;
   const name = nameOfKey(key[row] as number);
   if (version[row] !== WRITE_VERSION_MARKER) return `r ${name} ${describeRead(history, row)}`;
-  return `${hasRegisters ? 'w' : 'append'} ${name} ${describeValue(history, row)}`;
+  return `${hasRegisters ? 'w' : 'append'} ${name} ${formatWrittenOrReadValue(history, row)}`;
 }
 
 /** Formats the value that an operation wrote, or the last value that it read. */
-export function describeValue(history: TransactionHistory, row: number): string {
+export function formatWrittenOrReadValue(history: TransactionHistory, row: number): string {
   const value = writtenOrLastReadValue(history, row);
   return value === undefined ? 'nil' : history.nameOfValue(value);
 }
@@ -54,7 +54,9 @@ export function describeRead(history: TransactionHistory, row: number): string {
   const { detail, hasRegisters = false, version, versions } = history;
   const values = versions[version[row] as number]?.values;
   if (values === undefined) return '?';
-  return hasRegisters ? describeValue(history, row) : describeList(history, values, detail[row]);
+  return hasRegisters
+    ? formatWrittenOrReadValue(history, row)
+    : describeList(history, values, detail[row]);
 }
 
 export function describeList(

@@ -1,6 +1,6 @@
 import { findSemanticField } from '../format/field-names.ts';
 import type { Json } from '../history/history.ts';
-import { fieldsOf } from '../history/json.ts';
+import { asObjectOrEmpty } from '../history/json.ts';
 import { NULL_VALUE_ID, type Values } from '../history/values.ts';
 import { ByteCursor, UNSUPPORTED_TOKEN_ID } from './byte-cursor.ts';
 import { isRead, SCALAR_LENGTH_MARKER, MicroOpBuffer, MICRO_OP_NAMES } from './step-buffer.ts';
@@ -88,7 +88,7 @@ export class EventScanner {
 
   /** Returns false if the event needs the general reader. */
   readParsedEvent(event: Json): boolean {
-    const fields = fieldsOf(event);
+    const fields = asObjectOrEmpty(event);
     const { type, process = null, f = 'txn', value = null, time = null, applied = true } = fields;
     if (!Object.keys(fields).every((name) => this.#registerField(name))) return false;
     this.#resetEventFields();

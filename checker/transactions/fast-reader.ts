@@ -71,7 +71,9 @@ export class FastTransactionReader {
   finishCompleteLines(): DecodableTransactionHistory | undefined {
     for (const { row, steps } of this.#clients.values()) {
       if (steps === undefined) continue;
-      if (this.#builder.complete(row, CRASHED, NEVER_COMPLETED_POSITION, steps) !== undefined)
+      if (
+        this.#builder.recordCompletion(row, CRASHED, NEVER_COMPLETED_POSITION, steps) !== undefined
+      )
         return undefined;
     }
     return this.#builder.finish(this.#events, (session) => this.#names[session] ?? '');
@@ -131,7 +133,7 @@ export class FastTransactionReader {
     const { type, steps } = event;
     const invoked = client.steps;
     if (type === EVENT_TYPE_INVOKE) {
-      client.row = this.#builder.invoke(position, client.session, this.#line);
+      client.row = this.#builder.addInvocation(position, client.session, this.#line);
       client.steps = steps;
       event.steps = this.#spareSteps.pop() ?? new MicroOpBuffer();
       return invoked === undefined;
@@ -149,7 +151,7 @@ export class FastTransactionReader {
     if (outcome === COMMITTED ? !isRepeated : isRepeated && !steps.hasSameRequest(invoked))
       return false;
     const recorded = isRepeated ? steps : invoked;
-    return this.#builder.complete(client.row, outcome, position, recorded) === undefined;
+    return this.#builder.recordCompletion(client.row, outcome, position, recorded) === undefined;
   }
 
   /** Returns true if the times of client events do not decrease, or if no event has a time. */

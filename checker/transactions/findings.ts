@@ -83,7 +83,7 @@ export class IsolationFindings {
   }
 
   /** The best example of each anomaly name, the most severe first. */
-  get examples(): readonly Anomaly[] {
+  get bestAnomalyExamples(): readonly Anomaly[] {
     return [...Map.groupBy(this.anomalies, ({ name }) => name).values()]
       .flatMap((same) => same.toSorted(compareAnomalyExamples).slice(0, 1))
       .toSorted(

@@ -32,18 +32,18 @@ export function transactionsOf(
   for (const source of sources) {
     const { columns, row } = source;
     const end = columns.return[row] as number;
-    const outcome = outcomeOf(source, all);
-    const session = sessions.next(
+    const outcome = getTransactionOutcome(source, all);
+    const session = sessions.assignNextSession(
       columns.process[row] as number,
       columns.invokeTime[row] as number,
       columns.returnTime[row] as number,
     );
     const line = lineOf(invocationPositionOf(source));
     const process = session === NO_SESSION ? NO_PROCESS : session;
-    const transaction = builder.invoke(invocationPositionOf(source), process, line);
+    const transaction = builder.addInvocation(invocationPositionOf(source), process, line);
     const message =
       decodeMicroOperations(source, outcome, steps, builder.hasRegisters === true) ??
-      builder.complete(transaction, outcome, end, steps);
+      builder.recordCompletion(transaction, outcome, end, steps);
     if (message !== undefined) {
       const file = fileOf && { file: fileOf(invocationPositionOf(source)) };
       const hasLists = builder.hasRegisters === false;
@@ -71,7 +71,7 @@ function invocationPositionOf({ columns, row }: OperationRef): number {
   return columns.invoke[row] as number;
 }
 
-function outcomeOf({ columns, row }: OperationRef, all: Columns): number {
+function getTransactionOutcome({ columns, row }: OperationRef, all: Columns): number {
   // A transaction whose condition did not hold has changed nothing.
   if (columns !== all || columns.applied[row] === 0) return ABORTED;
   return columns.return[row] === NEVER ? CRASHED : COMMITTED;

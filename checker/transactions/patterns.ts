@@ -5,7 +5,7 @@ import type { CycleClass } from './names.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from './task.ts';
 
 /** A class of cycles, as a finite automaton over their edge kinds. The start state is 0. */
-export interface CyclePattern {
+export interface CycleClassAutomaton {
   readonly name: CycleClass;
   readonly knownAs?: string;
   /** The transitions of each state: a bit mask of edge kinds, and the next state. */
@@ -21,12 +21,12 @@ const WW_WR_OR_TIME_EDGES = WW_OR_TIME_EDGES | WRITE_READ;
 function edgeSequenceAutomaton(
   kinds: readonly number[],
   more: number = 0,
-): Pick<CyclePattern, 'moves' | 'end'> {
+): Pick<CycleClassAutomaton, 'moves' | 'end'> {
   const end = kinds.length;
   return { moves: [...kinds.map((each, i) => [[each, i + 1] as const]), [[more, end]]], end };
 }
 
-export const CYCLE_PATTERNS: readonly CyclePattern[] = [
+export const CYCLE_PATTERNS: readonly CycleClassAutomaton[] = [
   { name: 'G0', ...edgeSequenceAutomaton([WRITE_WRITE], WW_OR_TIME_EDGES) },
   { name: 'G1c', ...edgeSequenceAutomaton([WRITE_READ], WW_WR_OR_TIME_EDGES) },
   { name: 'G-single', knownAs: 'read skew', ...edgeSequenceAutomaton([READ_WRITE, WRITE_READ]) },
@@ -70,7 +70,7 @@ const SECOND_ROUND_EDGES_MAX = 100_000;
 const SEARCH_ROUND_STEPS_MAX = 100_000_000;
 
 export interface CyclePatternQuery {
-  readonly pattern: CyclePattern;
+  readonly pattern: CycleClassAutomaton;
   /** The transactions from which to search first. */
   readonly suspects: readonly number[];
   /** The anti-dependencies that the cycle must not use, from reader to writer. */
@@ -128,11 +128,14 @@ export class CyclePatternSearch {
     return undefined;
   }
 
-  #isRoundBudgetSpent({ edgesMax, stepsMax }: SearchRound): boolean {
+  #isRoundBudgetSpent({ edgesMax, stepsMax }: BoundedCycleQuery): boolean {
     return this.#edgesExamined >= edgesMax || this.#meter.steps >= stepsMax;
   }
 
-  *#searchFromNode(start: number, round: SearchRound): Task<readonly CycleEdge[] | undefined> {
+  *#searchFromNode(
+    start: number,
+    round: BoundedCycleQuery,
+  ): Task<readonly CycleEdge[] | undefined> {
     const paths: SearchPathNode[] = [{ node: start, state: 0, kind: 0, before: undefined }];
     for (let i = 0; i < paths.length && i < round.pathsMax; i++) {
       if (this.#isRoundBudgetSpent(round)) break;
@@ -152,7 +155,7 @@ export class CyclePatternSearch {
   #extendPathByOneEdge(
     paths: SearchPathNode[],
     before: SearchPathNode,
-    round: SearchRound,
+    round: BoundedCycleQuery,
   ): readonly SearchPathNode[] | undefined {
     const { pattern, avoided, edgesMax, seenFrom } = round;
     const { begin, to, kind: kinds } = this.#graph;
@@ -205,7 +208,7 @@ export class CyclePatternSearch {
   }
 }
 
-interface SearchRound extends CyclePatternQuery {
+interface BoundedCycleQuery extends CyclePatternQuery {
   readonly pathsMax: number;
   readonly edgesMax: number;
   readonly stepsMax: number;
@@ -214,7 +217,7 @@ interface SearchRound extends CyclePatternQuery {
 }
 
 /** Returns the next automaton state, or -1 if the pattern allows no such edge in this state. */
-function nextAutomatonState({ moves }: CyclePattern, state: number, kind: number): number {
+function nextAutomatonState({ moves }: CycleClassAutomaton, state: number, kind: number): number {
   for (const each of moves[state] ?? []) if ((each[0] & kind) !== 0) return each[1];
   return -1;
 }

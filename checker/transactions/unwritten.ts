@@ -42,8 +42,8 @@ function* searchUnwrittenValues(
   for (const { key, values } of history.versions) {
     let isLeading = true;
     for (const value of values) {
-      if (writes.find(key, value) >= 0) isLeading = false;
-      else found.push({ value, hasTwin: writes.find(key, twinOf(value)) >= 0, isLeading });
+      if (writes.findWriteRow(key, value) >= 0) isLeading = false;
+      else found.push({ value, hasTwin: writes.findWriteRow(key, twinOf(value)) >= 0, isLeading });
       if (found.length === UNWRITTEN_VALUES_MAX) return found;
     }
     if (meter.chargeSteps(1 + values.length)) yield;

@@ -14,7 +14,12 @@ export class VersionStore {
   readonly #ofKey: number[][] = [];
 
   /** Returns the number of a version that starts with the `length` elements from index `begin`. */
-  intern(key: number, elements: readonly number[], begin: number, length: number): number {
+  internListVersion(
+    key: number,
+    elements: readonly number[],
+    begin: number,
+    length: number,
+  ): number {
     const known = (this.#ofKey[key] ??= []);
     for (let i = 0; i < known.length && i < PREFIX_COMPARISONS_MAX; i++) {
       const number = known[i] as number;
@@ -27,11 +32,11 @@ export class VersionStore {
       return number;
     }
     known.push(this.all.length);
-    return this.add(key, elements.slice(begin, begin + length));
+    return this.addUnsharedVersion(key, elements.slice(begin, begin + length));
   }
 
   /** Adds a version without sharing, for the value of a register. */
-  add(key: number, values: number[]): number {
+  addUnsharedVersion(key: number, values: number[]): number {
     this.all.push({ key, values });
     return this.all.length - 1;
   }

@@ -78,7 +78,7 @@ export class WriteIndex {
   }
 
   /** Returns the row that wrote a value to a key, or -1. */
-  find(key: number, value: number): number {
+  findWriteRow(key: number, value: number): number {
     if (this.begin[key] === this.begin[key + 1]) return -1;
     return (this.#slots[this.#findHashSlot(key, value)] as number) - 1;
   }
@@ -104,14 +104,14 @@ export class WriteIndex {
     const rewrites = new Set<number>();
     for (const [key, state] of initial) {
       for (const value of state === 'unknown' ? [] : state) {
-        const row = this.find(key, value);
+        const row = this.findWriteRow(key, value);
         if (row >= 0) rewrites.add(row);
         if (this.#meter.chargeSteps(HEAVY_STEP_COST)) yield;
       }
     }
     for (const { key, values } of rewrites.size === 0 ? [] : versions) {
       for (const value of values) {
-        const row = this.find(key, value);
+        const row = this.findWriteRow(key, value);
         if (rewrites.has(row))
           return this.#repeatedValueError(row, 'although the initial state already contains it');
         if (this.#meter.chargeSteps(HEAVY_STEP_COST)) yield;

@@ -4,7 +4,7 @@ import {
   findImage,
   type Image,
   parseImageName,
-  type ImageSource,
+  type ImageBuildMethod,
 } from '../clusters/docker/images/index.ts';
 import { type ImageName, RECIPES } from '../clusters/docker/images/recipes.ts';
 import { formatTable } from '../report/text/table.ts';
@@ -13,7 +13,7 @@ import { installShutdownHandlers } from '../lib/processes/signals.ts';
 import type { JsonFlag } from './run-args.ts';
 
 export interface ImageBuildFlags {
-  readonly from?: ImageSource;
+  readonly from?: ImageBuildMethod;
   readonly fresh?: boolean;
   readonly json?: boolean;
 }

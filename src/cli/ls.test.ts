@@ -2,7 +2,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { expect, test } from 'vitest';
 import type { ListedRun } from '../report/index.ts';
 import { formatRunTable } from './ls.ts';
-import { fakeOutput } from '../dev/testing/fake-terminal.ts';
+import { createDiscardingStream } from '../dev/testing/fake-terminal.ts';
 
 const RUN: ListedRun = {
   directory: 'results/run/20261121T082207Z-7',
@@ -45,7 +45,7 @@ function renderLines(
   columns: number | undefined,
   runs: readonly ListedRun[] = [RUN, CRASHED],
 ): readonly string[] {
-  const stream = fakeOutput(columns === undefined ? undefined : { columns });
+  const stream = createDiscardingStream(columns === undefined ? undefined : { columns });
   return stripVTControlCharacters(formatRunTable(runs, stream, 'results'))
     .trimEnd()
     .split('\n');

@@ -5,7 +5,12 @@ import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { nemeses } from '../../nemesis/index.ts';
 import { CLUSTER_KINDS } from '../experiments/run/clusters.ts';
-import { describeNemeses, describeShapes, nemesesAsJson, type NemesesJson } from './nemeses.ts';
+import {
+  describeNemeses,
+  formatFaultVariants,
+  nemesesAsJson,
+  type NemesesJson,
+} from './nemeses.ts';
 
 const ENTRY_POINT = path.join(import.meta.dirname, 'gong.mjs');
 
@@ -32,7 +37,7 @@ describe('gong nemeses', () => {
           .find(([name]) => name === kind)
           ?.at(-1),
       ).toBe(about);
-      const rows = rowsOf(describeShapes([nemesis], CLUSTER_KINDS));
+      const rows = rowsOf(formatFaultVariants([nemesis], CLUSTER_KINDS));
       for (const { shape, evidence, about: what, nodesMin } of shapes) {
         const owed = evidence.map(({ name }) => name).join(', ');
         const row = [`${kind}:${shape}`, `${nodesMin}+`, owed, what];
@@ -40,7 +45,7 @@ describe('gong nemeses', () => {
       }
     }
     const kill = all.filter(({ kind }) => kind === 'kill');
-    expect(gong('nemeses', 'kill').stdout).toBe(describeShapes(kill, CLUSTER_KINDS));
+    expect(gong('nemeses', 'kill').stdout).toBe(formatFaultVariants(kill, CLUSTER_KINDS));
     expect(gong('nemeses', 'fire')).toMatchObject({
       status: 64,
       stderr: expect.stringMatching(/^GONG-E063 .*fire.*\n.*partition/),

@@ -16,7 +16,7 @@ import type { JsonFlag } from './run-args.ts';
 export function runNemesesCommand(kind: string | undefined, flags: JsonFlag): ExitCode {
   if (kind !== undefined) requireOneOf('gong nemeses', kind, nemeses.keys());
   const all = [...nemeses.values()].filter((one) => kind === undefined || one.kind === kind);
-  const describe = kind === undefined ? describeNemeses : describeShapes;
+  const describe = kind === undefined ? describeNemeses : formatFaultVariants;
   const text =
     flags.json === true
       ? `${JSON.stringify(nemesesAsJson(all, CLUSTER_KINDS))}\n`
@@ -100,7 +100,10 @@ export function describeNemeses(all: readonly Nemesis[], clusters: ClusterKindsB
   ].join('\n');
 }
 
-export function describeShapes(kinds: readonly Nemesis[], clusters: ClusterKindsByName): string {
+export function formatFaultVariants(
+  kinds: readonly Nemesis[],
+  clusters: ClusterKindsByName,
+): string {
   return kinds
     .flatMap(({ kind, about, requires, shapes }) => [
       `${kind}: ${about}`,

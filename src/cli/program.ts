@@ -42,7 +42,7 @@ import {
  */
 export async function runProgram(
   argv: readonly string[],
-  hooks: ProgramHooks = {},
+  hooks: CliRunHooks = {},
 ): Promise<ExitCode> {
   let code: ExitCode = EXIT.pass;
   const names = await loadValidNamesForHelp(argv);
@@ -75,14 +75,14 @@ function reportParserExit(error: CommanderError): ExitCode {
   return EXIT.usage;
 }
 
-interface ProgramHooks extends RunHooks {
+interface CliRunHooks extends RunHooks {
   /** Replaces `performRun` in `compare`, `sweep` and `stale --read-modes`. */
   readonly perform?: PerformRunFunction;
 }
 
 function makeProgram(
   argv: readonly string[],
-  hooks: ProgramHooks,
+  hooks: CliRunHooks,
   names: ValidNamesForHelp | undefined,
   setExit: CommandContext['setExit'],
 ): Command {

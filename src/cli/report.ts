@@ -3,7 +3,7 @@ import {
   exitCodeName,
   readRunRecord,
   buildReportJson,
-  addAnomalies,
+  addAnomaliesToOutcome,
 } from '../report/index.ts';
 import { describeAnomalies } from '../report/text/anomalies.ts';
 import { describePlantedBug } from '../results/planted-bug.ts';
@@ -27,7 +27,7 @@ export interface ReportFlags {
  * @throws UserError (`usage`, GONG-E181; `infrastructure`, GONG-E041)
  */
 export async function runReportCommand(directory: string, flags: ReportFlags): Promise<ExitCode> {
-  const record = await addAnomalies(await readRunRecord(directory));
+  const record = await addAnomaliesToOutcome(await readRunRecord(directory));
   const { outcome, verdict } = record;
   const { files, problems, keepsReports } = await regenerateReports(record, {
     html: flags.html !== false,

@@ -1,7 +1,7 @@
 import {
   type ServerPackageSpec,
   findInCatalog,
-  DEFAULT_PROGRAMS,
+  DEFAULT_SPEC_BY_TARGET,
   listVersions,
 } from '../targets/install/catalog.ts';
 import { fetchProgram } from '../targets/install/fetch.ts';
@@ -48,9 +48,9 @@ export async function runTargetFetchCommand(
     throw usageError({
       code: 'GONG-E401',
       what: `no package is available for ${name}`,
-      why: DEFAULT_PROGRAMS.has(target)
+      why: DEFAULT_SPEC_BY_TARGET.has(target)
         ? `available versions of ${target}: ${listVersions(target).join(', ')}`
-        : `packages are available for ${[...DEFAULT_PROGRAMS.keys()].join(', ')}`,
+        : `packages are available for ${[...DEFAULT_SPEC_BY_TARGET.keys()].join(', ')}`,
       fix: 'run gong target to list all systems and the executables that they need',
     });
   });

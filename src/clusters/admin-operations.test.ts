@@ -16,7 +16,7 @@ function setUpCluster(admin?: (store: FakeStore) => TargetAdmin, signal?: AbortS
   const store = new FakeStore(clock, 3, 2);
   const { membership: _, leadership: __, ...baseCluster } = store.cluster();
   const cluster = withAdminOperations(baseCluster, {
-    target: { ...store.target(), admin: admin?.(store) ?? store.admin },
+    target: { ...store.createFakeTarget(), admin: admin?.(store) ?? store.admin },
     clock,
     signal: signal ?? new AbortController().signal,
   });

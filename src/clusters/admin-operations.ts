@@ -53,7 +53,7 @@ export function withAdminOperations(cluster: Cluster, options: AdminOperationsOp
   });
 }
 
-interface Leader {
+interface LeaderWithTerm {
   readonly node: NodeId;
   readonly term: number;
 }
@@ -63,9 +63,9 @@ interface RetriedAdminRequest {
   readonly requested: AdminOperationRecord['asked'];
   readonly limitNs: number;
   /** Returns true once the cluster is in the requested state. */
-  readonly isDone: (leader: Leader) => Promise<boolean>;
+  readonly isDone: (leader: LeaderWithTerm) => Promise<boolean>;
   /** Sends the request. Returns undefined if it cannot be sent yet. */
-  readonly send: (leader: Leader, timeoutNs: number) => Promise<AdminOutcome | undefined>;
+  readonly send: (leader: LeaderWithTerm, timeoutNs: number) => Promise<AdminOutcome | undefined>;
 }
 
 class AdminOperations {
@@ -160,10 +160,10 @@ class AdminOperations {
   }
 
   /** Returns the node that claims leadership in the highest term, if there is one. */
-  async #findLeader(): Promise<Leader | undefined> {
+  async #findLeader(): Promise<LeaderWithTerm | undefined> {
     const { target } = this.#options;
     const leaders = await Promise.all(
-      this.#cluster.nodes.map(async (node): Promise<readonly Leader[]> => {
+      this.#cluster.nodes.map(async (node): Promise<readonly LeaderWithTerm[]> => {
         const { role, term } = (await probeStatus(target, this.#cluster.url(node))) ?? {};
         return role === 'leader' && term !== undefined ? [{ node, term }] : [];
       }),

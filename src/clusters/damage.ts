@@ -47,7 +47,7 @@ export function withDataCorruption(
 /** Restores the original data of a damaged node. */
 type UndoDamage = (stored: NodeFiles) => Promise<void>;
 
-interface AppliedDamage {
+interface DamageWithActualKind {
   readonly done: DamageKind;
   readonly damage: DataFileDamage;
 }
@@ -120,7 +120,10 @@ class DataDamageInjector implements DamageControl {
   }
 
   /** Applies the first kind of damage that is possible with the node's current data. */
-  async #tryDamage(node: NodeId, kinds: readonly DamageKind[]): Promise<AppliedDamage | undefined> {
+  async #tryDamage(
+    node: NodeId,
+    kinds: readonly DamageKind[],
+  ): Promise<DamageWithActualKind | undefined> {
     const { files, target } = this.#options;
     await using stored = await files.open(node);
     for (const done of kinds) {

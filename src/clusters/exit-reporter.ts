@@ -5,7 +5,7 @@ export class ExitReporter {
   readonly #listeners: ((exit: UnexpectedExit) => void)[] = [];
   readonly #unreported: UnexpectedExit[] = [];
 
-  listen(listener: (exit: UnexpectedExit) => void): void {
+  addExitListener(listener: (exit: UnexpectedExit) => void): void {
     this.#listeners.push(listener);
     const pending = this.#unreported.splice(0);
     queueMicrotask(() => pending.forEach((exit) => listener(exit)));

@@ -25,7 +25,9 @@ type RestartOptions = FaultControlDependencies<'hasLeader' | 'roles'>;
 export function withRestarts(cluster: Cluster, options: RestartOptions): Cluster {
   const { processes } = cluster;
   if (processes?.stop === undefined) return cluster;
-  return extendCluster(cluster, { restarts: new Restarter({ ...options, cluster, processes }) });
+  return extendCluster(cluster, {
+    restarts: new RollingRestarter({ ...options, cluster, processes }),
+  });
 }
 
 type RestarterOptions = RestartOptions & {
@@ -33,7 +35,7 @@ type RestarterOptions = RestartOptions & {
   readonly processes: ProcessControl;
 };
 
-class Restarter implements RestartControl {
+class RollingRestarter implements RestartControl {
   readonly #options: RestarterOptions;
 
   constructor(options: RestarterOptions) {

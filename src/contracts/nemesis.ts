@@ -1,5 +1,5 @@
 import type { Json } from '../../checker/index.ts';
-import type { Random } from '../lib/prng.ts';
+import type { SeededRandomGenerator } from '../lib/prng.ts';
 import type { RolesByNode } from '../lib/roles.ts';
 import type { Clock } from './clock.ts';
 import type { Capability, Cluster } from './cluster.ts';
@@ -120,12 +120,16 @@ export interface NemesisShape {
    */
   resolve(
     view: ClusterView,
-    random: Random,
+    random: SeededRandomGenerator,
     assigned?: readonly NodeId[],
   ): ResolvedFault | undefined;
   /**
    * Builds the fault's `value` for the victims of a hand-written schedule. Absent if the victims
    * alone do not determine the fault.
    */
-  valueForVictims?(victims: readonly NodeId[], nodes: readonly NodeId[], random: Random): Json;
+  valueForVictims?(
+    victims: readonly NodeId[],
+    nodes: readonly NodeId[],
+    random: SeededRandomGenerator,
+  ): Json;
 }

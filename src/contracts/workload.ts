@@ -1,4 +1,4 @@
-import type { Random } from '../lib/prng.ts';
+import type { SeededRandomGenerator } from '../lib/prng.ts';
 import type { Json } from '../../checker/index.ts';
 import type { Completion, Invocation } from './client.ts';
 
@@ -128,5 +128,5 @@ export interface Workload {
    * Returns the reads that reveal a key's state, used as final reads when operations are scripted.
    */
   readonly finalReadsFor: (key: string) => readonly Invocation[];
-  generator(options: WorkloadOptions, random: Random): Generator;
+  generator(options: WorkloadOptions, random: SeededRandomGenerator): Generator;
 }

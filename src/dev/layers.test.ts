@@ -3,10 +3,10 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import {
   checkFileName,
-  checkImport,
+  findImportViolation,
   findBannedPatterns,
   findImportRuleForFile,
-  type Import,
+  type ImportEdge,
   LAYERS,
   IMPORT_RULES,
 } from './layers.ts';
@@ -35,8 +35,8 @@ const text = new Map(files.map((file) => [file, fs.readFileSync(path.join(ROOT, 
 const edges = files.flatMap((file) => findImports(file, text.get(file) ?? ''));
 
 /** Finds imports, re-exports, and files named by `new URL('./x.ts', import.meta.url)`. */
-function findImports(from: string, source: string): Import[] {
-  const found: Import[] = [];
+function findImports(from: string, source: string): ImportEdge[] {
+  const found: ImportEdge[] = [];
   const statements =
     /(?:import|export)\s+(type\s)?[^'";]*?from\s*'([^']+)'|import\s*\(\s*'([^']+)'|import\s+'([^']+)'|new URL\('([^']+\.(?:ts|mjs))', import\.meta\.url/g;
   for (const match of source.matchAll(statements)) {
@@ -55,7 +55,7 @@ test('src consists of the 13 layers', () => {
 });
 
 test('every import points downwards and satisfies the import rule of its module', () => {
-  expect(edges.flatMap((edge) => checkImport(edge) ?? [])).toEqual([]);
+  expect(edges.flatMap((edge) => findImportViolation(edge) ?? [])).toEqual([]);
   expect(edges.length).toBeGreaterThan(100);
 });
 
@@ -136,7 +136,7 @@ test.each<[string, string, RegExp]>([
   ['src/attic/x.ts', 'src/lib/assert.ts', /no layer/],
   ['src/contracts/client.ts', 'checker/index.ts', /more than types/],
 ])('the import rules forbid %s to import %s', (from, to, message) => {
-  expect(checkImport({ from, to, isType: false })).toMatch(message);
+  expect(findImportViolation({ from, to, isType: false })).toMatch(message);
 });
 
 test.each<[string, string]>([
@@ -157,6 +157,6 @@ test('the import rules allow Node modules outside cores, and imports from lower 
     ['src/targets/raft/index.ts', 'src/raft/node/config.ts'],
     ['src/experiments/run/run.ts', 'src/clusters/local/launch.ts'],
   ] as const) {
-    expect(checkImport({ from, to, isType: false })).toBeUndefined();
+    expect(findImportViolation({ from, to, isType: false })).toBeUndefined();
   }
 });

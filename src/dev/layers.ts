@@ -111,7 +111,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
 ];
 
 /** One static or dynamic import, or one re-export. */
-export interface Import {
+export interface ImportEdge {
   /** The path from the repository root, with forward slashes. */
   readonly from: string;
   /** The path of a project file, or the name of a package or `node:` module. */
@@ -142,7 +142,12 @@ export function findImportRuleForFile(file: string): ImportRule | undefined {
 }
 
 /** Returns the reason why an import is forbidden. Test code and `src/dev` may import anything. */
-export function checkImport({ from, to, isType, isStarted }: Import): string | undefined {
+export function findImportViolation({
+  from,
+  to,
+  isType,
+  isStarted,
+}: ImportEdge): string | undefined {
   const rule = findImportRuleForFile(from);
   if (rule === undefined) return `${from} is in no layer`;
   if (isStarted === true || TEST_PATH_PATTERN.test(from) || isBelow(from, 'src/dev'))

@@ -17,7 +17,7 @@ import {
 import { StalenessTracker } from '../analysis/statistics/staleness.ts';
 import { KeyContentionCounter } from './contention.ts';
 import { VictimOperationCounter } from './faults/victim-operations.ts';
-import type { GateInput } from './gates/gates.ts';
+import type { SanityCheckInput } from './gates/gates.ts';
 import { runGeneratorOnClients } from './interpreter/interpreter.ts';
 import {
   createClosedLoopPacer,
@@ -100,7 +100,7 @@ export class WorkloadStage {
       ...load,
       pace: this.#pace,
       beganNs: this.#beganNs,
-      nodesCpuNs: () => nodesCpu.usedNs(),
+      nodesCpuNs: () => nodesCpu.readCpuTimeNs(),
     });
     this.#statistics = new RunStatistics({ startNs: this.#beganNs, phases: this.#phases });
     this.#tally = new OperationCounter(context.limits.operationNs);
@@ -165,7 +165,7 @@ export class WorkloadStage {
   }
 
   /** Counts a finished operation. Final reads are not measured. */
-  record(operation: FinishedOperation): void {
+  recordFinishedOperation(operation: FinishedOperation): void {
     if (this.#endedNs !== undefined) return;
     const { invocation, intendedNs, completedNs, completion } = operation;
     this.#statistics.record({
@@ -181,11 +181,11 @@ export class WorkloadStage {
       this.#lastErrors.set(invocation.f, completion.error);
     }
     this.#victimOperations.record(operation);
-    this.#contention.record(operation);
+    this.#contention.countKeyContention(operation);
     this.#transactions?.record(operation);
     this.#recordVersions(operation);
-    this.#meter.record(operation);
-    this.#load.record(operation);
+    this.#meter.recordSuccessLatency(operation);
+    this.#load.recordOperationTiming(operation);
   }
 
   #recordVersions(operation: FinishedOperation): void {
@@ -210,18 +210,18 @@ export class WorkloadStage {
     return {
       invoke: (operation) => {
         const started = recorder.invoke(operation);
-        this.#victimOperations.operationStarted(started);
+        this.#victimOperations.markOperationInFlight(started);
         return started;
       },
       complete: (started, completion) => {
         recorder.complete(started, completion);
-        this.#victimOperations.operationEnded(started);
+        this.#victimOperations.clearInFlightOperation(started);
       },
     };
   }
 
   /** Returns the input of the sanity gates. It is complete once the clients have stopped. */
-  buildSanityGateInput(): GateInput {
+  buildSanityGateInput(): SanityCheckInput {
     const { cluster, options } = this.#context;
     const { workload, load, target, settings, okMin } = options;
     const { overlappingOperationCount: overlaps, readsOfOthers } = this.#contention;
@@ -252,7 +252,7 @@ export class WorkloadStage {
   }
 
   /** Returns the evidence and the expectations against which the gates check the faults. */
-  #describePlannedFaults(): Pick<GateInput, 'evidence' | 'promises'> {
+  #describePlannedFaults(): Pick<SanityCheckInput, 'evidence' | 'promises'> {
     const { plan, nemeses } = this.#context.options;
     const shapes = plan.map(({ kind, shape }) => {
       const nemesis = nemeses.get(kind);
@@ -271,7 +271,7 @@ export class WorkloadStage {
   }
 
   faults(): readonly FaultRecord[] {
-    return this.#nemesis.records();
+    return this.#nemesis.listFaultRecords();
   }
 
   snapshot(): RunStatisticsSnapshot {
@@ -286,7 +286,7 @@ export class WorkloadStage {
   #operationCounts(): OperationCounts {
     const all = new OperationCounter(Infinity);
     all.add(this.#tally.counts());
-    const count = countUnsentOperations(this.loadReport());
+    const count = countUnsentOperations(this.getLoadGenerationStats());
     if (count > 0)
       all.addErrorKind({ outcome: 'unanswered', kind: NEVER_SENT_ERROR_KIND, count, maxNs: 0 });
     return all.counts();
@@ -296,8 +296,8 @@ export class WorkloadStage {
     return this.#endedNs ?? this.#context.options.clock.now();
   }
 
-  loadReport(): LoadGenerationStats {
-    return this.#load.report(this.#stageEndNs());
+  getLoadGenerationStats(): LoadGenerationStats {
+    return this.#load.computeLoadStats(this.#stageEndNs());
   }
 
   #createNemesisRunner(): NemesisRunner {
@@ -351,7 +351,7 @@ export class WorkloadStage {
         totalNs: options.durationNs,
         ...this.#meter.finishInterval(nowNs),
         counts: this.#statistics.counts,
-        phase: this.#phases.phaseOf(nowNs),
+        phase: this.#phases.classifyOperationPhase(nowNs),
         activeFault: this.#nemesis.activeFault,
         leader: observer.leader(),
         term: observer.termMax,

@@ -44,7 +44,7 @@ function countContention(
       type === 'ok'
         ? { type, value: output, ...(applied === undefined ? {} : { applied }) }
         : { type, error: 'timeout' };
-    contention.record({
+    contention.countKeyContention({
       process,
       node: nodeId('n1'),
       invocation: { f, key, value: input },

@@ -7,7 +7,7 @@ const TRACKED_KEYS_MAX = 1_000;
 /** The number of written values to track per key. A queue returns older values than the last. */
 const VALUES_PER_KEY_MAX = 16;
 
-interface KeyActivity {
+interface RecentKeyWrites {
   /** When the last operation on this key completed. */
   completedNs: number;
   /** The last values written to this key and the processes that wrote them, newest last. */
@@ -23,7 +23,7 @@ interface KeyActivity {
 export class KeyContentionCounter {
   readonly #effects: Workload['effects'];
   /** Ordered by last use, so that the oldest key can be dropped. */
-  readonly #keys = new Map<string, KeyActivity>();
+  readonly #keys = new Map<string, RecentKeyWrites>();
   readonly #unapplied = new Map<string, number>();
   #overlaps = 0;
   #readsOfOthers = 0;
@@ -50,7 +50,13 @@ export class KeyContentionCounter {
     return this.#unapplied.get(f) ?? 0;
   }
 
-  record({ invocation, invokedNs, completedNs, completion, process }: FinishedOperation): void {
+  countKeyContention({
+    invocation,
+    invokedNs,
+    completedNs,
+    completion,
+    process,
+  }: FinishedOperation): void {
     const { f, key = '' } = invocation;
     const activity = this.#keys.get(key) ?? { completedNs: -Infinity, written: [] };
     // The comparison is strict, because a client that continues under a new process id starts

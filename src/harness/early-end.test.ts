@@ -54,7 +54,7 @@ function setUp(change: Partial<RunOptions> = {}, specs = 'partition,kill') {
   const durationNs = 30 * SECOND;
   const options: RunOptions = {
     seed: '7',
-    target: store.target(),
+    target: store.createFakeTarget(),
     settings: {},
     readMode: 'linearizable',
     up: async () => store.cluster(),

@@ -40,7 +40,12 @@ export class AtRiskKeyRetainer {
     this.#options = options;
   }
 
-  record({ invocation: { key, f }, completion, invokedNs, completedNs }: FinishedOperation): void {
+  trackKeyUsage({
+    invocation: { key, f },
+    completion,
+    invokedNs,
+    completedNs,
+  }: FinishedOperation): void {
     if (key === undefined) return;
     let use = this.#active.get(key);
     if (use === undefined) {

@@ -25,11 +25,13 @@ test('the load meter counts due and started operations until the clients stop', 
   const meter = new LoadMeter({ concurrency: 2, ratePerSecond: 10, pace, beganNs: 0 }, cpu);
   for (let i = 0; i < 6; i++) {
     const intendedNs = i * 100 * MILLISECOND;
-    meter.record(finished(intendedNs, intendedNs + 50 * MILLISECOND, intendedNs + SECOND));
+    meter.recordOperationTiming(
+      finished(intendedNs, intendedNs + 50 * MILLISECOND, intendedNs + SECOND),
+    );
   }
   meter.markEnd(SECOND);
   meter.markEnd(2 * SECOND);
-  const report = meter.report(3 * SECOND);
+  const report = meter.computeLoadStats(3 * SECOND);
   expect(report).toMatchObject({
     askedPerSecond: 10,
     due: 10,
@@ -48,8 +50,8 @@ test('a closed loop reports no due, late or skipped operations', () => {
     { concurrency: 1, ratePerSecond: undefined, pace: createClosedLoopPacer(), beganNs: 0 },
     cpu,
   );
-  meter.record(finished(5, 5, SECOND));
-  expect(meter.report(SECOND)).toMatchObject({
+  meter.recordOperationTiming(finished(5, 5, SECOND));
+  expect(meter.computeLoadStats(SECOND)).toMatchObject({
     askedPerSecond: null,
     due: null,
     started: 1,
@@ -66,7 +68,7 @@ test('the load meter measures the CPU share of its own thread', () => {
     beganNs: 0,
   });
   for (let spun = 0, sink = 0; spun < 5e6; spun++) sink += Math.sqrt(spun + sink);
-  const { generatorCpuShare } = meter.report(SECOND);
+  const { generatorCpuShare } = meter.computeLoadStats(SECOND);
   expect(generatorCpuShare).toBeGreaterThan(0);
   expect(generatorCpuShare).toBeLessThan(1.5);
 });

@@ -33,7 +33,7 @@ export class LoadMeter {
     this.#cpuShare = cpuShare;
   }
 
-  record({ intendedNs, invokedNs, completedNs }: FinishedOperation): void {
+  recordOperationTiming({ intendedNs, invokedNs, completedNs }: FinishedOperation): void {
     this.#late.record(invokedNs - intendedNs);
     this.#busyNs += completedNs - invokedNs;
   }
@@ -51,7 +51,7 @@ export class LoadMeter {
   }
 
   /** @param nowNs - the time at which the last operation ended */
-  report(nowNs: number): LoadGenerationStats {
+  computeLoadStats(nowNs: number): LoadGenerationStats {
     const { ns, due, generatorCpuShare, nodesCpuNs = null } = this.markEnd(nowNs);
     const { concurrency, ratePerSecond, beganNs } = this.#options;
     const started = this.#late.count;

@@ -140,7 +140,7 @@ test('a long fault retains only the newest 1,000 keys for the final reads', () =
     release: (key) => void released.push(key),
   });
   for (let i = 0; i < 1_002; i++) {
-    keys.record({
+    keys.trackKeyUsage({
       process: 0,
       node: nodeId('n1'),
       invocation: { f: 'write', key: `k${i}`, value: 1 },

@@ -88,11 +88,11 @@ export class LostWriteProber {
     this.#exposed = new AtRiskKeyRetainer({ ...options, mutations: workload.mutations, release });
   }
 
-  record(operation: FinishedOperation): void {
+  trackFinishedOperation(operation: FinishedOperation): void {
     this.#nextProcess = Math.max(this.#nextProcess, operation.process + 1);
     if (this.#reads === undefined) {
-      this.#exposed?.record(operation);
-      this.#writes?.record(operation);
+      this.#exposed?.trackKeyUsage(operation);
+      this.#writes?.trackReadOrWrite(operation);
     } else if (operation.completion.type === 'ok') this.#reads.push(operation);
   }
 
@@ -198,7 +198,7 @@ export class LostWriteProber {
       if (known !== undefined && missing.values.size > valuesBefore) this.#advancedNs = clock.now();
       if (await writes.allReadsMissWrite(key, reads, { ...limits, signal })) {
         this.#missing.set(key, missing);
-        writes.record(first);
+        writes.trackReadOrWrite(first);
       } else {
         this.#missing.delete(key);
         this.#stalenessNs = Math.max(this.#stalenessNs, writes.oldestMissedWriteAgeNs(key) ?? 0);

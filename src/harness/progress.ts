@@ -33,7 +33,7 @@ export class ProgressMeter {
     this.#intervalBeganNs = beganNs;
   }
 
-  record({ completion, intendedNs, completedNs }: FinishedOperation): void {
+  recordSuccessLatency({ completion, intendedNs, completedNs }: FinishedOperation): void {
     if (completion.type === 'ok') this.#interval.record(completedNs - intendedNs);
   }
 

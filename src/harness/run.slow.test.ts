@@ -53,7 +53,7 @@ function setUp(change: Partial<RunOptions> = {}, specs = 'partition,kill', secon
   });
   const options: RunOptions = {
     seed: '7',
-    target: store.target(),
+    target: store.createFakeTarget(),
     settings: {},
     readMode: 'linearizable',
     up: async () => store.cluster(),

@@ -15,7 +15,7 @@ import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistic
 import { WorkloadStage } from './client-stage.ts';
 import { EarlyStopMonitor } from './early-end.ts';
 import { FinishedKeyTracker } from './finished-keys.ts';
-import { checkGates } from './gates/gates.ts';
+import { runSanityChecks } from './gates/gates.ts';
 import { listPassedGates } from './gates/applicable.ts';
 import { readFromEveryNode, type NodeFinalReadSummary } from './interpreter/final-reads.ts';
 import type { ClientDependencies } from './interpreter/ports.ts';
@@ -87,8 +87,8 @@ class RunSession {
       clock: options.clock,
       sink: files.history,
       onFinished: (operation) => {
-        this.#clients?.record(operation);
-        this.#losses.record(operation);
+        this.#clients?.recordFinishedOperation(operation);
+        this.#losses.trackFinishedOperation(operation);
       },
     });
     const { workload, load, seed, judge, disk, clock } = options;
@@ -128,7 +128,7 @@ class RunSession {
     // Gates are skipped after an interruption, and after a violation, which takes precedence.
     const isComplete = input !== undefined && !signal.aborted && !this.#hasFoundViolation;
     const isDiskSpent = this.#early.reason?.type === 'disk';
-    const gateFailures = isComplete ? checkGates({ ...input, finalAnswers, isDiskSpent }) : [];
+    const gateFailures = isComplete ? runSanityChecks({ ...input, finalAnswers, isDiskSpent }) : [];
     const passedGates = isComplete ? listPassedGates({ ...input, finalAnswers }, gateFailures) : [];
     const measured = this.#clients?.snapshot();
     // Thresholds are meaningless for a partial run.
@@ -138,7 +138,7 @@ class RunSession {
       interrupted: signal.aborted,
       endedEarly: this.#early.reason,
       statistics,
-      load: this.#clients?.loadReport(),
+      load: this.#clients?.getLoadGenerationStats(),
       events: this.#recorder.eventCount,
       faults: input?.faults ?? [],
       gateFailures,
@@ -435,7 +435,11 @@ class RunSession {
       this.#files.log.appendEntry(`${failure.gate}: ${failure.sentence}`);
     }
     if (statistics === undefined) return;
-    await writeJson(paths.stats, { ...statistics, load: this.#clients?.loadReport(), plantedBug });
+    await writeJson(paths.stats, {
+      ...statistics,
+      load: this.#clients?.getLoadGenerationStats(),
+      plantedBug,
+    });
     const rows = [...statistics.rows, ...statistics.phases];
     await writeSummaryCsv(paths.summaryCsv, rows, plantedBug);
   }

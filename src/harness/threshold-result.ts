@@ -6,7 +6,7 @@ import type { StalenessReport } from '../analysis/staleness/report.ts';
 import type { RunStatisticsSnapshot, ThresholdResult } from '../analysis/statistics/snapshot.ts';
 import type { UnavailabilitySnapshot } from '../analysis/statistics/unavailability.ts';
 import {
-  type Comparator,
+  type ComparisonOperator,
   ANY_OPERATION_WILDCARD,
   type LatencyStatistic,
   type Metric,
@@ -103,7 +103,7 @@ function roundDistinctFromLimit(value: number, limit: number, digits: number): s
   return value !== limit && Number(short) === limit ? String(value) : short;
 }
 
-function compareWithLimit(value: number, comparator: Comparator, limit: number): boolean {
+function compareWithLimit(value: number, comparator: ComparisonOperator, limit: number): boolean {
   if (value === limit) return comparator.endsWith('=');
   return comparator.startsWith('<') ? value < limit : value > limit;
 }
@@ -129,11 +129,11 @@ export function measureMetric(
     case 'unavailable':
       return measureLongestOutage(metric.f, statistics);
     case 'ok': {
-      const { ok, all } = countOperations(metric, statistics);
+      const { ok, all } = countOkAndTotal(metric, statistics);
       return all === 0 ? explainNoMeasurement('completed', metric, statistics) : ok / all;
     }
     case 'rate': {
-      const { ok, all } = countOperations(metric, statistics);
+      const { ok, all } = countOkAndTotal(metric, statistics);
       const { startNs, endNs, phaseNs } = statistics;
       const ns = metric.phase === undefined ? endNs - startNs : phaseNs[metric.phase];
       return all === 0 || ns <= 0
@@ -197,7 +197,7 @@ function selectStatisticsRows(
   return all.filter((row) => f === ANY_OPERATION_WILDCARD || row.f === f);
 }
 
-function countOperations(scope: OperationAndPhaseFilter, statistics: RunStatisticsSnapshot) {
+function countOkAndTotal(scope: OperationAndPhaseFilter, statistics: RunStatisticsSnapshot) {
   let [ok, all] = [0, 0];
   for (const { outcome, latency } of selectStatisticsRows(scope, statistics)) {
     all += latency.count;

@@ -36,14 +36,14 @@ export type Metric =
       readonly statistic: StalenessStatistic;
     };
 
-export type Comparator = '<' | '<=' | '>' | '>=';
+export type ComparisonOperator = '<' | '<=' | '>' | '>=';
 
 /** A condition that a run must meet, such as `p99(read) < 50ms`: metric, comparator and limit. */
 export interface Threshold {
   /** The threshold as the user wrote it. */
   readonly text: string;
   readonly metric: Metric;
-  readonly comparator: Comparator;
+  readonly comparator: ComparisonOperator;
   readonly limit: number;
   readonly unit: ThresholdResult['unit'];
 }
@@ -169,7 +169,7 @@ function readPhase(reader: Tokenizer): Phase | undefined {
   return phase;
 }
 
-function readComparator(reader: Tokenizer): Comparator {
+function readComparator(reader: Tokenizer): ComparisonOperator {
   const found = reader.consume(/<=|>=|<|>/y)?.text;
   if (found === '<' || found === '<=' || found === '>' || found === '>=') return found;
   throw reader.syntaxError('grammar', 'a comparison: <, <=, > or >=');
@@ -184,7 +184,7 @@ const LIMIT_FORMAT_HINTS_BY_UNIT = {
 
 function readLimit(
   reader: Tokenizer,
-  comparator: Comparator,
+  comparator: ComparisonOperator,
   unit: keyof typeof LIMIT_FORMAT_HINTS_BY_UNIT,
 ): number {
   // Read to the end, including line breaks, so that text after the limit is an error.
@@ -215,7 +215,7 @@ function parseLimit(
 /** Describes the valid range if every run or no run would meet this limit. */
 function explainTrivialLimit(
   limit: number,
-  comparator: Comparator,
+  comparator: ComparisonOperator,
   unit: keyof typeof LIMIT_FORMAT_HINTS_BY_UNIT,
 ): string | undefined {
   if (unit === 'count') {

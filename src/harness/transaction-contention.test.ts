@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { listAppend } from '../../workloads/isolation.ts';
 import type { Json } from '../../checker/index.ts';
-import { checkGates } from './gates/gates.ts';
+import { runSanityChecks } from './gates/gates.ts';
 import { TransactionConflictDetector } from './transaction-contention.ts';
 
 const OVERLAP = 'transactions-overlap';
@@ -80,5 +80,5 @@ test.each<[string, Done[], string[]]>([
     });
   }
   const input = { functions: [], okCount: () => 0, faults: [], evidence: new Map(), transactions };
-  expect(checkGates(input).map(({ gate }) => gate)).toEqual(failed);
+  expect(runSanityChecks(input).map(({ gate }) => gate)).toEqual(failed);
 });

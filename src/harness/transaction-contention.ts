@@ -18,7 +18,7 @@ type CompletedTransaction = Pick<
   'invocation' | 'invokedNs' | 'completedNs' | 'completion' | 'process'
 >;
 
-interface KeyActivity {
+interface KeyAccessTimesAndWriters {
   /** The commit times of the last transaction that used the key and of the last that wrote it. */
   usedNs: number;
   writtenNs: number;
@@ -29,7 +29,7 @@ interface KeyActivity {
 /** Watches committed transactions until it has seen both kinds of conflict. */
 export class TransactionConflictDetector implements ObservedConflictFlags {
   readonly #effects: Workload['effects'];
-  readonly #keys = new Map<string, KeyActivity>();
+  readonly #keys = new Map<string, KeyAccessTimesAndWriters>();
   hasOverlap = false;
   hasReadOfOther = false;
 
@@ -57,10 +57,14 @@ export class TransactionConflictDetector implements ObservedConflictFlags {
     }
   }
 
-  #getKeyActivity(key: string): KeyActivity {
+  #getKeyActivity(key: string): KeyAccessTimesAndWriters {
     const known = this.#keys.get(key);
     if (known !== undefined) return known;
-    const activity: KeyActivity = { usedNs: -Infinity, writtenNs: -Infinity, writers: new Map() };
+    const activity: KeyAccessTimesAndWriters = {
+      usedNs: -Infinity,
+      writtenNs: -Infinity,
+      writers: new Map(),
+    };
     this.#keys.set(key, activity);
     return activity;
   }

@@ -3,7 +3,7 @@ import { doAllReadsMissWrites } from '../analysis/anomalies/convergence.ts';
 import { toUnconditionalWrites } from '../analysis/anomalies/registers.ts';
 import { isRead, type SearchLimits } from '../analysis/anomalies/relaxation.ts';
 import type { FinishedOperation } from './recorder.ts';
-import { canonicalJson, listOf } from '../../checker/internal.ts';
+import { canonicalJson, asArrayOrEmpty } from '../../checker/internal.ts';
 
 const ADDITIVE_OPERATIONS: ReadonlySet<string> = new Set(['add', 'append']);
 
@@ -23,7 +23,7 @@ export class MissedWriteDetector {
     this.#isRegister = model.name === 'register' || model.name === 'cas-register';
   }
 
-  record(operation: FinishedOperation): void {
+  trackReadOrWrite(operation: FinishedOperation): void {
     const { key, f, value } = operation.invocation;
     if (key === undefined || operation.completion.type === 'fail') return;
     if (isRead({ f, input: value })) {
@@ -135,7 +135,7 @@ function findWritesMissedByRead(
     return due.filter(({ input }) => (sum += Math.abs(Number(input))) > Math.abs(Number(output)));
   }
   if (model.name === 'set' || model.name === 'append-list') {
-    const elements = new Set(listOf(output).map(canonicalJson));
+    const elements = new Set(asArrayOrEmpty(output).map(canonicalJson));
     return due.filter(
       ({ f, input }) => ADDITIVE_OPERATIONS.has(f) && !elements.has(canonicalJson(input)),
     );

@@ -16,11 +16,13 @@ test('ByteReader reads back what ByteWriter wrote, however often the buffer grew
       const writer = new ByteWriter(capacity);
       for (const { type, value } of parts) {
         if (type === 'text') writer.text(value);
-        else if (type === 'block') writer.block(value);
+        else if (type === 'block') writer.writeSizedBytes(value);
         else writer[type](value);
       }
       const reader = new ByteReader(writer.viewWrittenBytes().slice());
-      for (const { type, value } of parts) expect(reader[type]()).toEqual(value);
+      for (const { type, value } of parts) {
+        expect(type === 'block' ? reader.readSizedBytes() : reader[type]()).toEqual(value);
+      }
       reader.expectEnd();
     }),
   );
@@ -28,7 +30,9 @@ test('ByteReader reads back what ByteWriter wrote, however often the buffer grew
 
 test('ByteReader rejects truncated input, trailing bytes, invalid UTF-8 and numbers above 2^53', () => {
   expect(() => new ByteReader(Uint8Array.of(1, 2, 3)).u32()).toThrow(DecodeError);
-  expect(() => new ByteReader(Uint8Array.of(0, 0, 0, 9, 1)).block()).toThrow(/8 bytes are missing/);
+  expect(() => new ByteReader(Uint8Array.of(0, 0, 0, 9, 1)).readSizedBytes()).toThrow(
+    /8 bytes are missing/,
+  );
   expect(() => new ByteReader(new Uint8Array(8).fill(255)).u53()).toThrow(DecodeError);
   expect(() => new ByteReader(Uint8Array.of(0, 0, 0, 1, 0xff)).text()).toThrow(DecodeError);
   expect(() => new ByteReader(Uint8Array.of(1)).expectEnd()).toThrow(/1 trailing/);
@@ -42,7 +46,7 @@ test('bytes taken from a ByteWriter are not changed by later writes', () => {
       const write = (writer: ByteWriter, parts: (typeof texts)[number]): Uint8Array => {
         for (const { type, value } of parts) {
           if (type === 'text') writer.text(value);
-          else if (type === 'block') writer.block(value);
+          else if (type === 'block') writer.writeSizedBytes(value);
           else writer[type](value);
         }
         return writer.takeMessage();
@@ -62,9 +66,12 @@ test('begin discards the partial output of an encoding that threw', () => {
 });
 
 test('a block that was read is independent of the source buffer and of later blocks', () => {
-  const bytes = new ByteWriter().block(Uint8Array.of(1, 2)).block(Uint8Array.of(3)).takeMessage();
+  const bytes = new ByteWriter()
+    .writeSizedBytes(Uint8Array.of(1, 2))
+    .writeSizedBytes(Uint8Array.of(3))
+    .takeMessage();
   const reader = new ByteReader(bytes);
-  const [first, second] = [reader.block(), reader.block()];
+  const [first, second] = [reader.readSizedBytes(), reader.readSizedBytes()];
   bytes.fill(0);
   expect([first, second]).toEqual([Uint8Array.of(1, 2), Uint8Array.of(3)]);
 });

@@ -70,17 +70,17 @@ export class ByteWriter {
   }
 
   /** Writes bytes with a four-byte length prefix. */
-  block(bytes: Uint8Array): this {
-    return this.u32(bytes.length).raw(bytes);
+  writeSizedBytes(bytes: Uint8Array): this {
+    return this.u32(bytes.length).writeRawBytes(bytes);
   }
 
   /** Writes a string as UTF-8 with a four-byte length prefix. */
   text(value: string): this {
     if (value.length <= SHORT_STRING_LENGTH_MAX && this.#tryWriteShortAscii(value)) return this;
-    return this.block(encoder.encode(value));
+    return this.writeSizedBytes(encoder.encode(value));
   }
 
-  raw(bytes: Uint8Array): this {
+  writeRawBytes(bytes: Uint8Array): this {
     const at = this.#reserveBytes(bytes.length);
     copyBytes(bytes, 0, bytes.length, this.#bytes, at);
     return this;
@@ -175,7 +175,7 @@ export class ByteReader {
   }
 
   /** Reads a length-prefixed block as a copy that outlives the buffer. */
-  block(): Uint8Array {
+  readSizedBytes(): Uint8Array {
     const length = this.u32();
     const at = this.#consumeBytes(length);
     return copyToPool(this.#bytes, at, length);
@@ -281,7 +281,7 @@ function decodeShortAscii(bytes: Uint8Array, at: number, length: number): string
   if (equalsAscii(recent, bytes, at, length)) return recent;
   const text =
     length <= CONCAT_DECODE_LENGTH_MAX
-      ? concatenateAscii(bytes, at, length)
+      ? decodeAsciiBytes(bytes, at, length)
       : decoder.decode(bytes.subarray(at, at + length));
   STRING_CACHE[slot] = text;
   return text;
@@ -290,7 +290,7 @@ function decodeShortAscii(bytes: Uint8Array, at: number, length: number): string
 /** Above this length, V8 stores a concatenated string as a rope, using several times the memory. */
 const CONCAT_DECODE_LENGTH_MAX = 12;
 
-function concatenateAscii(bytes: Uint8Array, at: number, length: number): string {
+function decodeAsciiBytes(bytes: Uint8Array, at: number, length: number): string {
   let text = '';
   for (let i = at; i < at + length; i++) text += String.fromCharCode(bytes[i] ?? 0);
   return text;

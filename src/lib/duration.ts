@@ -57,7 +57,7 @@ export function formatDuration(ns: number): string {
  *
  * @param form - the number of decimals of a second, or a unit in which the time is an integer
  */
-export function formatTimestamp(ns: number, form: number | 'µs' | 'ns' = 3): string {
+export function formatTimeSinceStart(ns: number, form: number | 'µs' | 'ns' = 3): string {
   if (typeof form === 'number') return `${(ns / SECOND).toFixed(form)} s`;
   return `${Math.round(form === 'ns' ? ns : ns / MICROSECOND)} ${form}`;
 }

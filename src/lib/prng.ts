@@ -4,7 +4,7 @@ import { defined } from './assert.ts';
  * Seeded pseudo-random numbers (sfc32), the only randomness that cores may use.
  * Deterministic: the same seed gives the same sequence on every machine.
  */
-export interface Random {
+export interface SeededRandomGenerator {
   /** Returns a uniform number in [0, 1) with 32 bits of resolution. */
   float(): number;
   /** Returns a uniform integer in [minInclusive, maxInclusive]. */
@@ -17,11 +17,11 @@ export interface Random {
    * Derives an independent generator from the seed and a label, so that adding a consumer does not
    * change the numbers that other consumers draw.
    */
-  fork(label: string): Random;
+  fork(label: string): SeededRandomGenerator;
 }
 
 /** @param seed - any string, or a number, which is converted to its decimal string */
-export function makeRandom(seed: string | number): Random {
+export function makeRandom(seed: string | number): SeededRandomGenerator {
   const text = String(seed);
   // The state starts as FNV-1a hashes with different offsets, and is mixed by discarding outputs.
   const word = (start: number): number => {

@@ -17,7 +17,10 @@ export type RolesByNode = Readonly<Record<string, NodeRole>> | undefined;
  *
  * @throws UserError (`usage`, GONG-E450) if there are too few nodes
  */
-export function distributeRoles(roles: readonly NodeRole[], nodes: number): readonly NodeRole[] {
+export function listRolesByPosition(
+  roles: readonly NodeRole[],
+  nodes: number,
+): readonly NodeRole[] {
   const fixed = roles.reduce((sum, role) => sum + (role.nodes ?? 0), 0);
   if (nodes > fixed) {
     return roles.flatMap((role) => Array<NodeRole>(role.nodes ?? nodes - fixed).fill(role));
@@ -32,7 +35,7 @@ export function distributeRoles(roles: readonly NodeRole[], nodes: number): read
   });
 }
 
-/** Maps nodes to roles, like `distributeRoles`. Spares get the role without a fixed count. */
+/** Maps nodes to roles, like `listRolesByPosition`. Spares get the role without a fixed count. */
 export function assignRoles(
   roles: readonly NodeRole[] | undefined,
   cluster: { readonly nodes: readonly string[]; readonly spares?: readonly string[] | undefined },
@@ -41,7 +44,7 @@ export function assignRoles(
   const open = roles?.find((role) => role.nodes === undefined);
   if (roles === undefined || open === undefined) return undefined;
   const members = nodes.filter((node) => !spares.includes(node));
-  const dealt = distributeRoles(roles, members.length);
+  const dealt = listRolesByPosition(roles, members.length);
   return Object.fromEntries(nodes.map((node) => [node, dealt[members.indexOf(node)] ?? open]));
 }
 

@@ -6,7 +6,7 @@ import type { LoadedRunDirectory } from './record.ts';
 export type { AnomalyKindTally };
 
 /** Returns a run's violations by kind, most serious first, from its outcome or its history. */
-export async function findAnomalies(
+export async function tallyAnomaliesByKind(
   record: LoadedRunDirectory,
 ): Promise<readonly AnomalyKindTally[]> {
   const { verdict, outcome, manifest, paths } = record;
@@ -18,8 +18,10 @@ export async function findAnomalies(
 }
 
 /** Returns the record with the anomalies in its outcome, where the report formats read them. */
-export async function addAnomalies(record: LoadedRunDirectory): Promise<LoadedRunDirectory> {
+export async function addAnomaliesToOutcome(
+  record: LoadedRunDirectory,
+): Promise<LoadedRunDirectory> {
   const { outcome } = record;
   if (outcome === undefined || outcome.anomalies !== undefined) return record;
-  return { ...record, outcome: { ...outcome, anomalies: await findAnomalies(record) } };
+  return { ...record, outcome: { ...outcome, anomalies: await tallyAnomaliesByKind(record) } };
 }

@@ -19,7 +19,7 @@ import {
 } from '../results/verdict.ts';
 import { renderExplanationFiles } from './failure/document.ts';
 import { writeHistoryExplanation } from './failure/files.ts';
-import { MinimalHistory } from './failure/minimal-history.ts';
+import { CounterexampleHistory } from './failure/minimal-history.ts';
 import { buildTimeline } from './failure/timeline.ts';
 import { junitXml } from './junit.ts';
 import { truncate } from './markdown.ts';
@@ -28,7 +28,7 @@ import type { LoadedRunDirectory } from './record.ts';
 import { summaryMarkdown } from './summary.ts';
 import {
   generateRecordedHistory,
-  victimsOf,
+  readFaultVictims,
   type OperationOrFaultSpan,
   type GeneratedHistoryFile,
 } from './testing/random-recording.ts';
@@ -75,7 +75,7 @@ function checkFaults(
   expect(reported).toMatchObject(
     facts.faultsDuring(facts.operationAtLine(line)).map(({ begin, end }) => ({
       kind: begin.f,
-      victims: victimsOf(begin),
+      victims: readFaultVictims(begin),
       ...(facts.isTimed
         ? { startTime: begin.time, healTime: end?.time ?? null }
         : { lines: { start: begin.line, heal: end?.line ?? null } }),
@@ -261,7 +261,8 @@ async function checkMinimalHistories(
   for (const [i, { counterexample }] of failuresInOrder(verdict).entries()) {
     if (counterexample === null) continue;
     const file = join(directory, `explain-${i + 1}.jsonl`);
-    if (!isReread) writeFileSync(file, new MinimalHistory(counterexample).toJsonlLines().join(''));
+    if (!isReread)
+      writeFileSync(file, new CounterexampleHistory(counterexample).toJsonlLines().join(''));
     expect((await judgeFile(file, { model, isHinting: false })).verdict.valid).toBe(false);
   }
 }

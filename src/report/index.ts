@@ -1,4 +1,4 @@
-export { addAnomalies } from './anomalies.ts';
+export { addAnomaliesToOutcome } from './anomalies.ts';
 export { formatRunCommand, shellQuote, withoutDefectFlag } from './command-line.ts';
 export { githubAnnotations } from './annotations.ts';
 export { exitCodeName } from './text/exit.ts';

@@ -103,12 +103,12 @@ export interface ListedRun {
   readonly seed: string | null;
 }
 
-export type RunIdentity = Pick<
+export type RunIdentifyingFields = Pick<
   RunJson,
   'directory' | 'seed' | 'target' | 'program' | 'workload' | 'nodes' | 'plantedBug'
 >;
 
-export function buildRunJson(facts: RunResults, identity: RunIdentity): RunJson {
+export function buildRunJson(facts: RunResults, identity: RunIdentifyingFields): RunJson {
   const { verdict, statistics, load, faults, gateFailures, exits, outcome } = facts;
   return {
     schema: JSON_SCHEMA_VERSION,

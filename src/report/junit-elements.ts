@@ -20,7 +20,7 @@ export interface TestCaseFailure {
   readonly details?: readonly string[] | undefined;
 }
 
-export interface Suite {
+export interface JunitTestSuite {
   readonly name: string;
   readonly seconds: number;
   readonly cases: readonly TestCase[];
@@ -38,7 +38,7 @@ export interface SuiteAttributes {
 
 /** Builds a `testsuite` element in Ant's format, which has the strictest schema. */
 export function suiteElement(
-  { name, seconds, cases }: Suite,
+  { name, seconds, cases }: JunitTestSuite,
   id: number,
   { packageName, startedAt, properties }: SuiteAttributes,
 ): XmlElement {

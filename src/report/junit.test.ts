@@ -6,7 +6,7 @@ import { junitXml } from './junit.ts';
 import { readRunRecord, type LoadedRunDirectory } from './record.ts';
 import { validateJunit, SCHEMA_FILE_NAMES } from './testing/junit-schemas.ts';
 import {
-  HOSTILE_TEXT,
+  STRING_NEEDING_ESCAPES,
   createSampleRunDirectory,
   type SampleOptions,
 } from './testing/sample-run.ts';
@@ -49,20 +49,23 @@ test('a failed key has its own test case with explanation, operation, node and f
 test('sanity checks, thresholds, node exits and errors become test cases with valid XML', async () => {
   const { exits: _none, ...record } = await recordOf({
     isStale: true,
-    key: HOSTILE_TEXT,
-    gateFailures: [{ gate: 'fault-1-election', sentence: HOSTILE_TEXT }],
+    key: STRING_NEEDING_ESCAPES,
+    gateFailures: [{ gate: 'fault-1-election', sentence: STRING_NEEDING_ESCAPES }],
     thresholds: [
       {
         text: 'p99(read) < 50ms',
         value: 1,
-        shown: HOSTILE_TEXT,
+        shown: STRING_NEEDING_ESCAPES,
         limit: 1,
         unit: 'ns',
         kept: false,
       },
       { text: 'ok(read) > 9%', value: 1, shown: 'ok', limit: 1, unit: 'ratio', kept: true },
     ],
-    outcome: { exit: 1, errors: [{ code: 'GONG-E034', what: HOSTILE_TEXT, why: HOSTILE_TEXT }] },
+    outcome: {
+      exit: 1,
+      errors: [{ code: 'GONG-E034', what: STRING_NEEDING_ESCAPES, why: STRING_NEEDING_ESCAPES }],
+    },
   });
   const exits = [{ node: 'n3', code: null, signal: 'SIGSEGV', atNs: 3e9 }];
   const xml = junitXml({ ...record, exits });
@@ -80,7 +83,10 @@ test('a node crash is a JUnit failure with its last log lines, unless a fault ex
   const { exits: _none, ...record } = await recordOf({ outcome: { exit: 6 } });
   const crash = { node: 'n3', code: 2, signal: null, atNs: 3e9, finding: NODE_CRASHED };
   const explained = { ...crash, finding: undefined, explainedBy: 'exec:./cut.sh' };
-  const exits = [{ ...crash, lastLines: ['panic: <no> ]]>', HOSTILE_TEXT] }, explained as never];
+  const exits = [
+    { ...crash, lastLines: ['panic: <no> ]]>', STRING_NEEDING_ESCAPES] },
+    explained as never,
+  ];
   const xml = junitXml({ ...record, exits });
   expect(await validateJunit(xml)).toEqual([]);
   expect(count(xml, /<(failure|error)\b/g)).toBe(1);

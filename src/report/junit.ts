@@ -5,11 +5,11 @@ import { exitCodeName } from './text/exit.ts';
 import { summarizeCrashes, describeNodeExit, hasCrashed } from './node-exit.ts';
 import {
   describeExpectationOutcome,
-  describeExpectation,
+  describeKnownFailure,
   findMatchingExpectation,
 } from './known-failures.ts';
 import {
-  type Suite,
+  type JunitTestSuite,
   suiteElement,
   type SuiteAttributes,
   type TestCase,
@@ -63,7 +63,7 @@ export const junit: ReportFileWriter = {
 export function junitXml(record: LoadedRunDirectory): string {
   const suites = [
     linearizabilitySuite(record),
-    crashSuite(record),
+    buildNodeCrashSuite(record),
     sanityCheckSuite(record),
     thresholdSuite(record),
     knownFailureSuite(record),
@@ -76,12 +76,12 @@ export function junitXml(record: LoadedRunDirectory): string {
   });
 }
 
-function linearizabilitySuite({ verdict, outcome }: LoadedRunDirectory): Suite {
+function linearizabilitySuite({ verdict, outcome }: LoadedRunDirectory): JunitTestSuite {
   const name = 'linearizable';
   if (verdict === undefined) return { name, seconds: 0, cases: [] };
   const isKnown = outcome?.expectations?.excuses === true;
   if (verdict.transactions !== undefined) {
-    const cases = isolationCases(verdict.transactions, isKnown);
+    const cases = buildIsolationTestCases(verdict.transactions, isKnown);
     return { name: 'isolation', seconds: verdict.elapsedNs / 1e9, cases };
   }
   const culprits = findViolatingOperations(verdict).slice(0, PROBLEM_KEY_CASES_MAX);
@@ -106,11 +106,11 @@ function linearizabilitySuite({ verdict, outcome }: LoadedRunDirectory): Suite {
     const message = `${plural(unnamed, 'more key is', 'more keys are')} not linearizable`;
     failed.push(isKnown ? skippedCase(rest, `known; ${message}`) : failedCase(rest, name, message));
   }
-  const cases = [...failed, ...undecidedCases(verdict), ...validKeyCases(verdict)];
+  const cases = [...failed, ...buildUndecidedKeyCases(verdict), ...validKeyCases(verdict)];
   return { name, seconds: verdict.elapsedNs / 1e9, cases };
 }
 
-function undecidedCases({ unknown, keys }: JudgeVerdict): readonly TestCase[] {
+function buildUndecidedKeyCases({ unknown, keys }: JudgeVerdict): readonly TestCase[] {
   const cases = unknown.slice(0, PROBLEM_KEY_CASES_MAX).map(({ key, reason, operations }) => {
     return errorCase(
       formatKeyLabel(key),
@@ -139,7 +139,7 @@ function validKeyCases({ keys, completed, valid }: JudgeVerdict): readonly TestC
   return cases;
 }
 
-function crashSuite({ exits }: LoadedRunDirectory): Suite {
+function buildNodeCrashSuite({ exits }: LoadedRunDirectory): JunitTestSuite {
   const { listed, more } = summarizeCrashes(exits);
   const cases = listed.map(({ node, description, lastLines = [] }, i) => {
     const name = `node ${node} crashed (${i + 1})`;
@@ -150,23 +150,23 @@ function crashSuite({ exits }: LoadedRunDirectory): Suite {
   return { name: 'nodes', seconds: 0, cases };
 }
 
-function sanityCheckSuite({ gateFailures, outcome }: LoadedRunDirectory): Suite {
+function sanityCheckSuite({ gateFailures, outcome }: LoadedRunDirectory): JunitTestSuite {
   const failed = gateFailures.map(({ gate, sentence }) => failedCase(gate, 'gate', sentence));
   const passed = (outcome?.gatesKept ?? []).map(passedCase);
   return { name: 'gates', seconds: 0, cases: [...failed, ...passed] };
 }
 
-function thresholdSuite({ statistics }: LoadedRunDirectory): Suite {
+function thresholdSuite({ statistics }: LoadedRunDirectory): JunitTestSuite {
   const cases = listThresholdResults(statistics).map(({ text, shown, kept }) =>
     kept ? passedCase(text) : failedCase(text, 'threshold', `${text}: ${shown}`),
   );
   return { name: 'thresholds', seconds: 0, cases };
 }
 
-function knownFailureSuite({ outcome }: LoadedRunDirectory): Suite {
+function knownFailureSuite({ outcome }: LoadedRunDirectory): JunitTestSuite {
   const { entries = [], file = '' } = outcome?.expectations ?? {};
   const cases = entries.map((entry) => {
-    const name = describeExpectation(entry.expectation);
+    const name = describeKnownFailure(entry.expectation);
     if (entry.outcome === 'seen') return passedCase(name);
     const message = describeExpectationOutcome(entry, file);
     if (entry.outcome === 'expired') return failedCase(name, 'expired', message);
@@ -185,7 +185,7 @@ function runErrorSuite({
   verdict,
   statistics,
   missing,
-}: LoadedRunDirectory): Suite {
+}: LoadedRunDirectory): JunitTestSuite {
   // An exit that a user's fault script may have caused is not an error.
   const unexplained = exits.filter((exit) => !hasCrashed(exit) && exit.explainedBy === undefined);
   const cases = [
@@ -229,7 +229,10 @@ function suiteAttributes({ manifest, outcome, verdict }: LoadedRunDirectory): Su
  *
  * @param isKnown - true if `--expect` excuses the violation
  */
-function isolationCases(result: RunIsolationResult, isKnown: boolean): readonly TestCase[] {
+function buildIsolationTestCases(
+  result: RunIsolationResult,
+  isKnown: boolean,
+): readonly TestCase[] {
   const { isolation, anomalies, valid } = result;
   const summary = summarizeIsolation(result);
   const found = anomalies.map((anomaly) => {

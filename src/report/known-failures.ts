@@ -43,7 +43,7 @@ export function formatKnownFailureLines({ outcome }: RunResults): readonly strin
 }
 
 /** Formats an entry as `linearizable of raft/register: the reason`. */
-export function describeExpectation({
+export function describeKnownFailure({
   check,
   target,
   workload,
@@ -71,7 +71,7 @@ export function describeExpectations(applied: KnownViolationsReport): readonly s
 
 export function describeExpectationOutcome(entry: KnownViolationResult, file: string): string {
   const { expectation, outcome, isExpired, keys } = entry;
-  const what = describeExpectation(expectation);
+  const what = describeKnownFailure(expectation);
   const { expires } = expectation;
   const keyCount = plural(keys, 'key');
   switch (outcome) {

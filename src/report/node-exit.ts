@@ -1,4 +1,4 @@
-import { formatTimestamp } from '../lib/duration.ts';
+import { formatTimeSinceStart } from '../lib/duration.ts';
 import { NODE_CRASHED, type TimestampedNodeExit } from '../results/cluster-log.ts';
 
 /** Only this many crashes show their log lines, because a crash loop would fill the screen. */
@@ -13,7 +13,7 @@ export function hasCrashed({ finding }: TimestampedNodeExit): boolean {
 
 export function describeNodeExit(exit: TimestampedNodeExit): string {
   const { node, atNs, signal, code, explainedBy, fatalLine, isLoggedOnly } = exit;
-  const at = formatTimestamp(atNs);
+  const at = formatTimeSinceStart(atNs);
   if (isLoggedOnly === true) return `node ${node} logged a fatal error at ${at}: ${fatalLine}`;
   const how = signal ?? (code === null ? 'exit status unknown' : `exit ${code}`);
   const during = explainedBy === undefined ? '' : `, while ${explainedBy} was active`;

@@ -1,6 +1,6 @@
 import { stringify } from 'csv-stringify/sync';
 import type { HistoryEvent } from '../../checker/index.ts';
-import { streamAtomically } from '../results/atomic-file.ts';
+import { writeChunksAtomically } from '../results/atomic-file.ts';
 import { jsonCsvCell, escapeSpreadsheetFormula } from './csv-cells.ts';
 import type { ReportFileWriter } from './format.ts';
 import { readHistoryChunks } from './history-chunks.ts';
@@ -65,7 +65,7 @@ export async function writeOpsCsv(
     }
     yield csv([...pending.values()].map((invoke) => buildOperationRow(invoke, undefined)));
   }
-  await streamAtomically(path, generateCsvChunks());
+  await writeChunksAtomically(path, generateCsvChunks());
   return problem;
 }
 

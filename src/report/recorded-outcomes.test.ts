@@ -4,7 +4,7 @@ import { writeJsonlLine, type HistoryEvent, type Json } from '../../checker/inde
 import { judgeFile } from '../analysis/judge/index.ts';
 import type { JudgeVerdict, CounterexampleOperation } from '../results/verdict.ts';
 import { readRunRecord } from './record.ts';
-import { createSampleRunDirectory, type SampleRun } from './testing/sample-run.ts';
+import { createSampleRunDirectory, type TemporaryRunDirectory } from './testing/sample-run.ts';
 import { explainVerdict } from './text/verdict.ts';
 
 /** The proof of this stale read does not need the result of the write. */
@@ -27,7 +27,10 @@ function historyText(writeEnds: 'ok' | 'info' | undefined): string {
  * Stores the verdict without the recorded outcomes of weak operations, and returns the full
  * verdict.
  */
-async function storeWithoutOutcomes({ paths }: SampleRun, text: string): Promise<JudgeVerdict> {
+async function storeWithoutOutcomes(
+  { paths }: TemporaryRunDirectory,
+  text: string,
+): Promise<JudgeVerdict> {
   writeFileSync(paths.history, text);
   const { verdict } = await judgeFile(paths.history);
   const unknown = { outcome: 'info', output: null, returnTime: null };

@@ -1,5 +1,5 @@
 import { stringify } from 'csv-stringify/sync';
-import { streamAtomically } from '../results/atomic-file.ts';
+import { writeChunksAtomically } from '../results/atomic-file.ts';
 import type {
   ReportedCorruptRead,
   ReportedStaleRead,
@@ -64,7 +64,7 @@ export async function writeStaleCsv(
       yield stringify(rows.map((read) => [...buildReadRow(read), ...mark]));
     }
   }
-  await streamAtomically(path, generateCsvChunks());
+  await writeChunksAtomically(path, generateCsvChunks());
 }
 
 function buildReadRow(

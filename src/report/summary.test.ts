@@ -8,7 +8,7 @@ import { codeBlock, escapeMarkdown, markdownTable } from './markdown.ts';
 import { readRunRecord, type LoadedRunDirectory } from './record.ts';
 import { summaryMarkdown } from './summary.ts';
 import {
-  HOSTILE_TEXT,
+  STRING_NEEDING_ESCAPES,
   type SampleOptions,
   createSampleRunDirectory,
 } from './testing/sample-run.ts';
@@ -82,8 +82,8 @@ test('the summary escapes Markdown, HTML and terminal sequences from the history
   const summary = summaryMarkdown(
     await recordOf({
       isStale: true,
-      key: HOSTILE_TEXT,
-      gateFailures: [{ gate: 'g', sentence: HOSTILE_TEXT }],
+      key: STRING_NEEDING_ESCAPES,
+      gateFailures: [{ gate: 'g', sentence: STRING_NEEDING_ESCAPES }],
     }),
   );
   // Code blocks are removed, because only the fence has a meaning inside them.
@@ -152,7 +152,7 @@ test('an annotation of a violation names key, operation, node and fault', async 
 
 test('the summary of a crash loop lists a bounded number of crashes with their last log lines', async () => {
   const { exits: _none, ...record } = await recordOf({ outcome: { exit: 6 } });
-  const lastLines = ['```', `panic ${HOSTILE_TEXT}`];
+  const lastLines = ['```', `panic ${STRING_NEEDING_ESCAPES}`];
   const exits = Array.from({ length: 500 }, (_, i) => {
     return { node: 'n3', code: 0, signal: null, atNs: i * 1e9, finding: NODE_CRASHED, lastLines };
   });
@@ -172,10 +172,13 @@ test('a run that passed has no annotations', async () => {
 
 test('sanity checks, thresholds and errors become single-line annotations', async () => {
   const record = await recordOf({
-    key: HOSTILE_TEXT,
-    gateFailures: [{ gate: 'a:b,c', sentence: `100%\n${HOSTILE_TEXT}` }],
+    key: STRING_NEEDING_ESCAPES,
+    gateFailures: [{ gate: 'a:b,c', sentence: `100%\n${STRING_NEEDING_ESCAPES}` }],
     thresholds: THRESHOLDS,
-    outcome: { exit: 75, errors: [{ code: 'GONG-E034', what: HOSTILE_TEXT, why: 'because' }] },
+    outcome: {
+      exit: 75,
+      errors: [{ code: 'GONG-E034', what: STRING_NEEDING_ESCAPES, why: 'because' }],
+    },
   });
   const annotations = githubAnnotations(record);
   expect(annotations.map((line) => line.split('::')[1])).toEqual([

@@ -1,5 +1,5 @@
 import { plural } from '../lib/text.ts';
-import { formatDuration, formatTimestamp } from '../lib/duration.ts';
+import { formatDuration, formatTimeSinceStart } from '../lib/duration.ts';
 import type { StalenessReport } from '../analysis/staleness/report.ts';
 import { formatErrorSummary } from '../analysis/statistics/operation-counts.ts';
 import type { LatencyRow } from '../analysis/statistics/snapshot.ts';
@@ -21,7 +21,7 @@ import { formatStalenessReport, deviatesFromSingleCopy } from './text/stale-read
 import { describeWorkloadStaleness } from './text/staleness.ts';
 import { describeThreshold, listThresholdResults } from './thresholds.ts';
 import { findViolatingOperations } from '../results/verdict.ts';
-import { isolationText } from './isolation/text.ts';
+import { formatIsolationResult } from './isolation/text.ts';
 import { describeRunExit, formatKeyLabel, listRunErrorsAndWarnings } from './text/run-details.ts';
 
 /** These limits keep the summary readable and far below GitHub's limit of 1 MiB per step. */
@@ -49,14 +49,14 @@ export function summaryMarkdown(
     crashesSection(record),
     bulletSection('Known failures', formatKnownFailureLines(record), SECTION_ITEMS_MAX),
     sanityChecksSection(record),
-    problemsSection(record),
+    formatErrorsAndWarnings(record),
     measurementsSection(record),
     measuredReads === undefined
       ? workloadStalenessSection(record)
       : staleReadsSection(measuredReads),
     bulletSection('Thresholds', thresholds, SECTION_ITEMS_MAX),
     bulletSection('Faults', record.faults.map(describeFault), LISTED_FAULTS_MAX),
-    reproduceSection(record),
+    formatReproduceCommands(record),
     bulletSection('Missing data', record.missing),
   ].filter((lines) => lines.length > 0);
   return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
@@ -97,7 +97,7 @@ function headlineSection(record: LoadedRunDirectory): readonly string[] {
 
 function formatViolationsSection({ verdict }: LoadedRunDirectory): readonly string[] {
   if (verdict?.transactions !== undefined) {
-    const text = isolationText(verdict.transactions).trimEnd();
+    const text = formatIsolationResult(verdict.transactions).trimEnd();
     return ['## Isolation', '', ...codeBlock(text.split('\n'))];
   }
   if (verdict === undefined || verdict.keys.invalid === 0) return [];
@@ -147,7 +147,7 @@ function sanityChecksSection({ gateFailures, outcome }: LoadedRunDirectory): rea
   ];
 }
 
-function problemsSection(record: LoadedRunDirectory): readonly string[] {
+function formatErrorsAndWarnings(record: LoadedRunDirectory): readonly string[] {
   const { verdict } = record;
   const lines = listRunErrorsAndWarnings(record);
   for (const { key, reason } of verdict?.unknown.slice(0, SECTION_ITEMS_MAX) ?? []) {
@@ -173,7 +173,7 @@ function measurementsSection({ statistics, load }: LoadedRunDirectory): readonly
     `${operations.ok} ok, ${operations.fail} fail, ${operations.info} info; ` +
       `${Math.round(okPerSecond)} ok/s. Longest unavailability: ` +
       `${formatDuration(unavailability.durationNs)}, from ` +
-      `${formatTimestamp(unavailability.startNs)}.`,
+      `${formatTimeSinceStart(unavailability.startNs)}.`,
     ...(errors === undefined ? [] : [`Errors: ${escapeMarkdown(errors)}.`]),
     ...describeRequestedRate(load),
   ];
@@ -221,7 +221,7 @@ function workloadStalenessSection({ statistics }: LoadedRunDirectory): readonly 
   return items.length === 0 ? [] : ['## Stale reads', ...items];
 }
 
-function reproduceSection({
+function formatReproduceCommands({
   manifest,
   verdict,
   historyBytes,

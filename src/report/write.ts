@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { addAnomalies } from './anomalies.ts';
+import { addAnomaliesToOutcome } from './anomalies.ts';
 import type { ReportFileWriter, ReportOptions } from './format.ts';
 import { junit } from './junit.ts';
 import { opsCsv } from './ops-csv.ts';
@@ -22,7 +22,7 @@ const summaryCsv: ReportFileWriter = {
 };
 
 /** The report files of a run directory, in the order of writing. */
-const FORMATS: readonly ReportFileWriter[] = [
+const REPORT_FILE_WRITERS: readonly ReportFileWriter[] = [
   junit,
   summary,
   summaryCsv,
@@ -42,10 +42,10 @@ export async function writeReports(
   stored: LoadedRunDirectory,
   options: ReportOptions,
 ): Promise<WrittenReports> {
-  const record = await addAnomalies(stored);
+  const record = await addAnomaliesToOutcome(stored);
   const files: string[] = [];
   const problems: string[] = [];
-  for (const format of FORMATS) {
+  for (const format of REPORT_FILE_WRITERS) {
     if (format.shouldWrite?.(record, options) === false) continue;
     const { name } = format;
     const problem = await format.write(join(record.paths.root, name), record, options);

@@ -4,7 +4,7 @@ import { makeFileWriteError } from './write-error.ts';
 
 /** Writes a file atomically and durably, through a synced temporary file. Throws GONG-E041. */
 export async function writeAtomically(path: string, text: string): Promise<void> {
-  await streamAtomically(path, text);
+  await writeChunksAtomically(path, text);
 }
 
 /**
@@ -13,7 +13,7 @@ export async function writeAtomically(path: string, text: string): Promise<void>
  *
  * @param fix - the suggestion for a write error, if the file is outside a run directory
  */
-export async function streamAtomically(
+export async function writeChunksAtomically(
   path: string,
   chunks: string | AsyncIterable<string>,
   fix?: string,

@@ -8,7 +8,7 @@ import type { JudgeVerdict } from './verdict.ts';
 export const CHECK_SCHEMA_VERSION = 1;
 
 /** One line of `gong check --json`: these fields plus those of the verdict. */
-export interface CheckJson extends Partial<Omit<JudgeVerdict, 'valid'>> {
+export interface CheckCommandJsonLine extends Partial<Omit<JudgeVerdict, 'valid'>> {
   readonly schema: typeof CHECK_SCHEMA_VERSION;
   readonly file: string;
   /**

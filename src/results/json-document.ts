@@ -6,7 +6,7 @@ interface SourcePosition {
 }
 
 /** An error in a file, with its 1-based line and column. */
-export class DocumentError extends Error {
+export class FileErrorWithPosition extends Error {
   readonly position: SourcePosition;
 
   constructor(position: SourcePosition, why: string) {
@@ -16,7 +16,7 @@ export class DocumentError extends Error {
 }
 
 /**
- * Parses JSON (`jsonc` allows comments) into a tree with source positions. Throws `DocumentError`.
+ * Parses JSON (`jsonc` allows comments) into a tree with source positions. Throws `FileErrorWithPosition`.
  */
 export function parseJsonWithPositions(text: string, mode: 'json' | 'jsonc'): DocumentNode {
   try {
@@ -27,6 +27,6 @@ export function parseJsonWithPositions(text: string, mode: 'json' | 'jsonc'): Do
     const isEnd = /end of input/.test(message);
     const before = text.slice(0, isEnd ? text.length : offset).split('\n');
     const position = { line: before.length, column: (before.at(-1)?.length ?? 0) + 1 };
-    throw new DocumentError(position, message);
+    throw new FileErrorWithPosition(position, message);
   }
 }

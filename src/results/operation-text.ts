@@ -1,5 +1,5 @@
 import { processName, type InstantForm } from '../../checker/linearizability.ts';
-import { formatTimestamp } from '../lib/duration.ts';
+import { formatTimeSinceStart } from '../lib/duration.ts';
 import type { ReportedOperation } from './verdict.ts';
 
 /** Formats an operation's process as `process 4`, or by its name in the file. */
@@ -26,6 +26,7 @@ function formatTimeSpan(operation: ReportedOperation, form?: InstantForm): strin
   if (invokeTime === null) {
     return returnLine === undefined ? `${line}, never completed` : `${line} to line ${returnLine}`;
   }
-  const until = returnTime === null ? 'never completed' : `to ${formatTimestamp(returnTime, form)}`;
-  return `${formatTimestamp(invokeTime, form)} ${until}, ${line}`;
+  const until =
+    returnTime === null ? 'never completed' : `to ${formatTimeSinceStart(returnTime, form)}`;
+  return `${formatTimeSinceStart(invokeTime, form)} ${until}, ${line}`;
 }

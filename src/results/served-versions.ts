@@ -11,7 +11,10 @@ export interface InitialVersionAndFaults {
   readonly faults: readonly FaultRecord[];
 }
 
-type ServedOperation = Pick<ReportedOperation, 'node' | 'servedBy' | 'invokeTime' | 'returnTime'>;
+type OperationNodesAndTimes = Pick<
+  ReportedOperation,
+  'node' | 'servedBy' | 'invokeTime' | 'returnTime'
+>;
 
 /** Annotates each violation and its explanation with the versions that served its operations. */
 export async function annotateNodeVersions(
@@ -27,7 +30,7 @@ export async function annotateNodeVersions(
   }
   const annotate = <T extends { readonly sentence: string }>(
     violation: T,
-    operations: readonly ServedOperation[],
+    operations: readonly OperationNodesAndTimes[],
   ): T => {
     const versions = findServingNodeVersions(operations, history);
     return versions.length === 0
@@ -79,7 +82,7 @@ function formatVersions(versions: readonly NodeSoftwareVersion[]): string {
  * changed.
  */
 export function findServingNodeVersions(
-  operations: readonly ServedOperation[],
+  operations: readonly OperationNodesAndTimes[],
   { first, faults }: InitialVersionAndFaults,
 ): readonly NodeSoftwareVersion[] {
   const changes = faults

@@ -1,6 +1,6 @@
 import type { Client, Completion, Invocation } from '../contracts/client.ts';
 import { defined } from '../lib/assert.ts';
-import type { Random } from '../lib/prng.ts';
+import type { SeededRandomGenerator } from '../lib/prng.ts';
 import { type Call, toStoreCall } from '../raft/client/calls.ts';
 import {
   type SingleRequestSender,
@@ -32,7 +32,7 @@ export interface SimClientOptions {
   readonly node: SimNode;
   readonly latency: RangeNs;
   /** Draws the latency of each message. */
-  readonly random: Random;
+  readonly random: SeededRandomGenerator;
   /** The nodes to which a session client retries, in turn, when `node` does not respond. */
   readonly others: readonly SimNode[];
   readonly sessionExpiryMs: number | undefined;

@@ -8,7 +8,7 @@ import type {
   UnexpectedExit,
 } from '../contracts/cluster.ts';
 import { defined } from '../lib/assert.ts';
-import type { Random } from '../lib/prng.ts';
+import type { SeededRandomGenerator } from '../lib/prng.ts';
 import {
   type Configuration,
   hasQuorum,
@@ -50,7 +50,7 @@ export interface SimClusterOptions {
  * leader, appends a joint configuration, or just before a node reads a chunk of a snapshot.
  */
 export type FaultTriggerEvent = 'elected' | 'voted' | 'changing-members' | 'snapshot-read';
-type TriggerListener = (node: NodeId, snapshotFile?: string) => void;
+type FaultTriggerListener = (node: NodeId, snapshotFile?: string) => void;
 
 /** A cluster of real Raft drivers in simulated time. A node that fails on its own is restarted. */
 export class SimCluster implements Cluster {
@@ -70,10 +70,10 @@ export class SimCluster implements Cluster {
   #lastErased: NodeId | undefined;
   readonly #exits: ((exit: UnexpectedExit) => void)[] = [];
   readonly #listeners = {
-    elected: new Set<TriggerListener>(),
-    voted: new Set<TriggerListener>(),
-    'changing-members': new Set<TriggerListener>(),
-    'snapshot-read': new Set<TriggerListener>(),
+    elected: new Set<FaultTriggerListener>(),
+    voted: new Set<FaultTriggerListener>(),
+    'changing-members': new Set<FaultTriggerListener>(),
+    'snapshot-read': new Set<FaultTriggerListener>(),
   };
   /** The last term in which each node was leader. */
   readonly #ledTerms = new Map<NodeId, number>();
@@ -241,7 +241,7 @@ export class SimCluster implements Cluster {
   changeMembers(
     via: NodeId,
     voters: readonly NodeId[],
-    { deadlineNs, random }: { readonly deadlineNs: number; readonly random: Random },
+    { deadlineNs, random }: { readonly deadlineNs: number; readonly random: SeededRandomGenerator },
   ): Promise<MembershipChangeReply> {
     const { minNs, maxNs } = this.profile.clientLatency;
     const change = { voters, addresses: new Map() };
@@ -272,7 +272,7 @@ export class SimCluster implements Cluster {
   }
 
   /** `listener` runs before the step's output is processed. Returns a function that removes it. */
-  addTriggerListener(trigger: FaultTriggerEvent, listener: TriggerListener): () => void {
+  addTriggerListener(trigger: FaultTriggerEvent, listener: FaultTriggerListener): () => void {
     this.#listeners[trigger].add(listener);
     return () => void this.#listeners[trigger].delete(listener);
   }

@@ -25,14 +25,14 @@ export class NodeTimer {
   setDeadline(dueNs: number, run: () => void): void {
     this.#dueNs = dueNs;
     this.#run = run;
-    this.reschedule();
+    this.scheduleDeadlineCheck();
   }
 
   /**
    * Ensures that an event checks the timer by its deadline; an early event reschedules itself. Call
    * this after the clock changes or the process resumes.
    */
-  reschedule(): void {
+  scheduleDeadlineCheck(): void {
     if (this.#dueNs === Infinity) return;
     const atNs = this.#options.clock.toSimulationTime(this.#dueNs);
     if (this.#nextCheckNs <= atNs) return;
@@ -40,7 +40,7 @@ export class NodeTimer {
     this.#options.sim.scheduleAt(atNs, () => {
       if (this.#nextCheckNs === atNs) this.#nextCheckNs = Infinity;
       if (this.#dueNs === Infinity || !this.#options.mayFire()) return;
-      if (this.#options.clock.now() < this.#dueNs) return this.reschedule();
+      if (this.#options.clock.now() < this.#dueNs) return this.scheduleDeadlineCheck();
       this.#dueNs = Infinity;
       this.#options.fire(this.#run);
     });

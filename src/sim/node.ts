@@ -1,28 +1,28 @@
 import { DecodeError } from '../lib/bytes.ts';
-import type { Random } from '../lib/prng.ts';
+import type { SeededRandomGenerator } from '../lib/prng.ts';
 import type { Configuration } from '../raft/core/configuration.ts';
 import type { RaftSafetyRules } from '../raft/core/rules.ts';
 import type { NodeId } from '../raft/core/types.ts';
 import { Driver, type DriverOptions, type DriverStatus } from '../raft/driver/driver.ts';
-import type { MembershipChangeResponse, MembershipChange } from '../raft/driver/membership.ts';
+import type { MembershipChangeResponse, RequestedVoterSet } from '../raft/driver/membership.ts';
 import type { Disk, DriverObserver, Network, Scheduler } from '../raft/driver/ports.ts';
 import type { StoreResponse, Request } from '../raft/driver/requests.ts';
 import { WalDamage } from '../raft/driver/wal.ts';
 import type { SessionAndLockRules } from '../raft/kv/state-rules.ts';
 import type { EnvironmentEventKind } from './coverage/names.ts';
 import type { SimDisk } from './disk/disk.ts';
-import type { Endpoint } from './network/link.ts';
+import type { NodeNetworkEndpoint } from './network/link.ts';
 import type { SimNetwork } from './network/network.ts';
 import type { NodeClock } from './node-clock.ts';
 import { type CrashPoint, CrashPointTracker } from './faults/crash-points.ts';
 import { makeCrashablePorts, type PortCall, ProcessDied } from './node-ports.ts';
 import { NodeTimer } from './node-timer.ts';
 import type { Incarnation, SimObserver, StopReason } from './observer.ts';
-import type { NodeProfile } from './profile.ts';
+import type { SharedNodeSettings } from './profile.ts';
 import type { Simulation } from './simulation.ts';
 
 /** A node's response, or `lost` if the node died before responding. */
-export type NodeReply = StoreResponse | { readonly type: 'lost' };
+export type ResponseOrLost = StoreResponse | { readonly type: 'lost' };
 export type MembershipChangeReply = MembershipChangeResponse | { readonly type: 'lost' };
 
 /** The default timeout of a membership change, in election timeouts. */
@@ -34,7 +34,7 @@ export interface SimNodeOptions {
   /** The initial configuration, used when the disk is empty. */
   readonly configuration: Configuration;
   readonly rules: RaftSafetyRules;
-  readonly profile: NodeProfile;
+  readonly profile: SharedNodeSettings;
   readonly turnNs: number;
   readonly clock: NodeClock;
   readonly disk: SimDisk;
@@ -57,7 +57,7 @@ interface RunningProcess {
   /** Undefined during recovery. */
   driver: Driver | undefined;
   /** The callbacks of pending client requests, by request id. */
-  readonly waiting: Map<number, (reply: NodeReply) => void>;
+  readonly waiting: Map<number, (reply: ResponseOrLost) => void>;
   /** The callbacks of pending membership changes. */
   readonly waitingChanges: Set<(reply: MembershipChangeReply) => void>;
   readonly timer: NodeTimer;
@@ -66,12 +66,12 @@ interface RunningProcess {
 }
 
 /** A simulated node across all of its incarnations: the real driver on simulated ports. */
-export class SimNode implements Endpoint {
+export class SimNode implements NodeNetworkEndpoint {
   readonly node: NodeId;
   readonly clock: NodeClock;
   readonly disk: SimDisk;
   readonly #options: SimNodeOptions;
-  readonly #random: Random;
+  readonly #random: SeededRandomGenerator;
   readonly #crashPoints = new CrashPointTracker();
   #incarnations = 0;
   #requests = 0;
@@ -194,7 +194,7 @@ export class SimNode implements Endpoint {
     // Queued disk results settle promises.
     this.#options.sim.requestMicrotaskDrain();
     for (const act of running.inbox.splice(0)) this.#runAsProcessEvent(running, act);
-    running.timer.reschedule();
+    running.timer.scheduleDeadlineCheck();
   }
 
   /** Arms a crash point and returns a function that disarms it. */
@@ -220,7 +220,7 @@ export class SimNode implements Endpoint {
   receive(from: NodeId, bytes: Uint8Array): void {
     this.runWhenUnpaused((running) => {
       try {
-        running.driver?.receive(from, bytes);
+        running.driver?.handlePeerMessage(from, bytes);
       } catch (error) {
         if (!(error instanceof DecodeError) || !this.#options.network.hasInvalidMessages)
           throw error;
@@ -230,14 +230,14 @@ export class SimNode implements Endpoint {
   }
 
   onPeerDisconnected(peer: NodeId): void {
-    this.runWhenUnpaused((running) => running.driver?.disconnected(peer));
+    this.runWhenUnpaused((running) => running.driver?.handlePeerDisconnect(peer));
   }
 
   /**
    * @param done - called at most once, without the return latency, which the client adds. It is
    *   never called if the machine has no power or loses it.
    */
-  submitRequest(request: Request, done: (reply: NodeReply) => void): void {
+  submitRequest(request: Request, done: (reply: ResponseOrLost) => void): void {
     if (!this.#hasPower) return;
     const running = this.#running;
     if (running?.driver === undefined) return done({ type: 'refused', error: 'nobody listens' });
@@ -245,7 +245,7 @@ export class SimNode implements Endpoint {
     running.waiting.set(id, done);
     this.#runAsProcessEvent(running, () => {
       this.#options.observer.onClientRequest(running.incarnation, id, request);
-      running.driver?.submit(request, (answer) => {
+      running.driver?.submitClientRequest(request, (answer) => {
         if (!running.waiting.delete(id)) return;
         this.#options.observer.onClientResponse(running.incarnation, id, answer);
         done(answer);
@@ -254,7 +254,7 @@ export class SimNode implements Endpoint {
   }
 
   /** Submits a membership change. `done` behaves as in `submitRequest`. */
-  changeMembers(change: MembershipChange, done: (reply: MembershipChangeReply) => void): void {
+  changeMembers(change: RequestedVoterSet, done: (reply: MembershipChangeReply) => void): void {
     if (!this.#hasPower) return;
     const running = this.#running;
     if (running?.driver === undefined) return done({ type: 'refused', error: 'nobody listens' });
@@ -432,6 +432,6 @@ export class SimNode implements Endpoint {
 
   #emitClockEvent(kind: EnvironmentEventKind, detail: string): void {
     this.#options.observer.onEnvironmentEvent({ kind, node: this.node, detail });
-    this.#running?.timer.reschedule();
+    this.#running?.timer.scheduleDeadlineCheck();
   }
 }

@@ -1,12 +1,12 @@
-import type { MembershipChangeResponse, MembershipChange } from '../raft/driver/membership.ts';
+import type { MembershipChangeResponse, RequestedVoterSet } from '../raft/driver/membership.ts';
 import type { StoreResponse, Request } from '../raft/driver/requests.ts';
 import type { EnvironmentEventKind } from './coverage/names.ts';
 import type { PortCall } from './node-ports.ts';
 import type { RestoredState } from '../raft/core/core.ts';
 import type { ApplyOutcome } from '../raft/kv/state-machine.ts';
 import type { SnapshotEvent } from '../raft/driver/ports.ts';
-import type { WalRecords } from '../raft/driver/wal.ts';
-import type { Entry, Input, NodeId, Ready } from '../raft/core/types.ts';
+import type { AtomicWalUpdate } from '../raft/driver/wal.ts';
+import type { Entry, RaftCoreInput, NodeId, Ready } from '../raft/core/types.ts';
 
 /** One incarnation of a node. Each restart begins a new incarnation on the same disk. */
 export interface Incarnation {
@@ -35,13 +35,13 @@ export interface SimObserver {
   onNodeStarted?(incarnation: Incarnation, restored: RestoredState, tornBytes: number): void;
   onNodeStopped?(incarnation: Incarnation, stop: StopReason): void;
   /** Called with the inputs and the output of each step of the Raft core. */
-  onRaftStep?(incarnation: Incarnation, inputs: readonly Input[], ready: Ready): void;
+  onRaftStep?(incarnation: Incarnation, inputs: readonly RaftCoreInput[], ready: Ready): void;
   /** Called when records are written. They are durable once the file is synced to `end`. */
   onWalWritten?(
     incarnation: Incarnation,
     file: string,
     end: number,
-    records: readonly WalRecords[],
+    records: readonly AtomicWalUpdate[],
   ): void;
   /** Called when the first `bytes` of a file have become durable. */
   onFileSynced?(node: NodeId, file: string, bytes: number): void;
@@ -53,7 +53,7 @@ export interface SimObserver {
   /** Called when a node sends a response. From then on the client may know the outcome. */
   onClientResponse?(incarnation: Incarnation, request: number, answer: StoreResponse): void;
   /** Called when a membership change reaches a node. Changes and requests share one id sequence. */
-  onMembershipRequest?(incarnation: Incarnation, request: number, change: MembershipChange): void;
+  onMembershipRequest?(incarnation: Incarnation, request: number, change: RequestedVoterSet): void;
   onMembershipResponse?(
     incarnation: Incarnation,
     request: number,

@@ -24,15 +24,15 @@ export interface SimProfile {
   readonly turnNs: number;
   /** The delay before a killed or failed process is restarted, unless it is started earlier. */
   readonly restartNs: RangeNs;
-  readonly node: NodeProfile;
+  readonly node: SharedNodeSettings;
 }
 
 /** The `raft.fsync` modes in which a power failure may lose recent writes. */
-export type LazyFsync =
+export type LazyFsyncMode =
   { readonly mode: 'interval'; readonly everyNs: number } | { readonly mode: 'never' };
 
 /** The settings shared by all nodes. */
-export interface NodeProfile {
+export interface SharedNodeSettings {
   readonly electionTimeout: RangeNs;
   /** An optional shorter election timeout for restarted nodes, as in a rolling change. */
   readonly nextElectionTimeout?: RangeNs;
@@ -48,7 +48,7 @@ export interface NodeProfile {
   readonly changeTimeoutNs?: number;
   readonly segmentBytesMax: number;
   /** By default every write is synced before it is acknowledged. */
-  readonly fsync?: LazyFsync;
+  readonly fsync?: LazyFsyncMode;
   /** The expiry time of client sessions. Defaults to 60 s. */
   readonly sessionExpiryNs?: number;
   /** How long a proposal waits to be batched with others. Defaults to 0. */

@@ -1,6 +1,6 @@
 import type { Clock } from '../contracts/clock.ts';
 import { assert, InvariantError } from '../lib/assert.ts';
-import { makeRandom, type Random } from '../lib/prng.ts';
+import { makeRandom, type SeededRandomGenerator } from '../lib/prng.ts';
 import { type ScheduledCallback, EventQueue } from './event-queue.ts';
 
 /**
@@ -39,7 +39,7 @@ export interface SimulationRunOptions {
  */
 export class Simulation implements Clock {
   readonly seed: string;
-  readonly #random: Random;
+  readonly #random: SeededRandomGenerator;
   readonly #queue = new EventQueue();
   #nowNs = 0;
   #events = 0;
@@ -66,7 +66,7 @@ export class Simulation implements Clock {
    *
    * @param label - unique per purpose: `network/n1>n2`, `disk/n3`, `client/4`
    */
-  forkRandom(label: string): Random {
+  forkRandom(label: string): SeededRandomGenerator {
     return this.#random.fork(label);
   }
 

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { defined } from '../lib/assert.ts';
-import { type Entry, logIndex, nodeId, term } from '../raft/core/types.ts';
+import { type Entry, logIndex, nodeId, toTerm } from '../raft/core/types.ts';
 import { Wal, WalDamage } from '../raft/driver/wal.ts';
 import { parseSegmentName, segmentName } from '../raft/driver/wal-segments.ts';
 import { DiskFixture } from './testing/disk-fixture.ts';
 
 function entry(index: number): Entry {
   const data = new Uint8Array(600).fill(index);
-  return { index: logIndex(index), term: term(1), kind: 'command', data };
+  return { index: logIndex(index), term: toTerm(1), kind: 'command', data };
 }
 
 /** Opens the WAL. `persist` resolves when the entry is durable and rejects if the WAL fails. */
@@ -141,8 +141,8 @@ test("WAL recovery rejects another node's directory and leaves it unchanged", as
   await lone.runUntilDone(async () => {
     const { persist } = await open(lone);
     await persist(1);
-    const before = lone.disk.durableFiles();
+    const before = lone.disk.copyDurableFiles();
     await expect(open(lone, 'n2')).rejects.toThrow(/node n1/);
-    expect(lone.disk.durableFiles()).toEqual(before);
+    expect(lone.disk.copyDurableFiles()).toEqual(before);
   });
 });

@@ -2,7 +2,7 @@ import { usageError } from '../lib/failure-message.ts';
 import type { SettingValueParser } from '../lib/setting-forms.ts';
 
 /** Unparsed `--set` values by their full names, such as `etcd.quota`. */
-export type RawSettings = Readonly<Record<string, string>>;
+export type UnparsedSettingValues = Readonly<Record<string, string>>;
 
 export interface SettingDefinition<T> {
   /** The name after the target's prefix, if it differs from the property name. */
@@ -17,9 +17,9 @@ export interface SettingDefinition<T> {
 
 /** Both functions throw a UserError (`usage`) for an unknown name or an invalid value. */
 export interface SettingsParser<T> {
-  readonly parse: (settings: RawSettings) => T;
+  readonly parse: (settings: UnparsedSettingValues) => T;
   /** Returns the effective value of every setting, for the run manifest. */
-  readonly resolve: (settings: RawSettings) => RawSettings;
+  readonly resolve: (settings: UnparsedSettingValues) => UnparsedSettingValues;
 }
 
 /**
@@ -43,7 +43,7 @@ export function defineSettings<T extends object>(
     return { ...definition, key, name: `${target}.${definition.name ?? key}` };
   });
   const names = all.map(({ name }) => name);
-  const validate = (settings: RawSettings) => {
+  const validate = (settings: UnparsedSettingValues) => {
     const unknown = Object.keys(settings).find((name) => !names.includes(name));
     if (unknown !== undefined) {
       throw usageError({

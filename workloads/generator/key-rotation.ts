@@ -5,7 +5,7 @@ import type {
   OperationSource,
 } from '../../src/contracts/workload.ts';
 import { assert, defined } from '../../src/lib/assert.ts';
-import type { Random } from '../../src/lib/prng.ts';
+import type { SeededRandomGenerator } from '../../src/lib/prng.ts';
 import { SOURCE_DONE_INSTRUCTION, mergeWaitInstructions } from './base.ts';
 import { pickWeighted, sum } from './weighted.ts';
 
@@ -33,7 +33,7 @@ interface ActiveKey {
  */
 export class RotatingKeyOperationSource implements OperationSource {
   readonly #options: KeyRotationOptions;
-  readonly #random: Random;
+  readonly #random: SeededRandomGenerator;
   readonly #totalWeight: number;
   readonly #slots: ActiveKey[];
   /** Whether the sources need completions. All keys use the same kind of source. */
@@ -44,7 +44,7 @@ export class RotatingKeyOperationSource implements OperationSource {
   #keys = 0;
   #isDone = false;
 
-  constructor(options: KeyRotationOptions, random: Random) {
+  constructor(options: KeyRotationOptions, random: SeededRandomGenerator) {
     assert(options.keyOps >= 1, 'keyOps must be at least 1');
     assert(options.lastKeysMax >= options.weights.length, 'lastKeysMax must cover active keys');
     this.#options = options;

@@ -1,7 +1,7 @@
 import type { Invocation } from '../../src/contracts/client.ts';
 import type { OperationSource } from '../../src/contracts/workload.ts';
 import { assert, defined } from '../../src/lib/assert.ts';
-import type { Random } from '../../src/lib/prng.ts';
+import type { SeededRandomGenerator } from '../../src/lib/prng.ts';
 import { invokeInstruction } from './base.ts';
 import { pickWeighted, sum } from './weighted.ts';
 
@@ -10,7 +10,7 @@ export type WeightedOperation = readonly [weight: number, draw: () => Invocation
 /** Returns an endless source that chooses each operation in proportion to the weights. */
 export function mixByWeight(
   choices: readonly WeightedOperation[],
-  random: Random,
+  random: SeededRandomGenerator,
 ): OperationSource {
   const weights = choices.map(([weight]) => weight);
   assert(Math.min(...weights) > 0, 'every weight in a mix must be positive');
@@ -28,7 +28,7 @@ export function mixTwoOperationKinds(
   share: number,
   first: () => Invocation,
   second: () => Invocation,
-  random: Random,
+  random: SeededRandomGenerator,
 ): OperationSource {
   return mixByWeight(
     [

@@ -1,4 +1,4 @@
-import type { Random } from '../../src/lib/prng.ts';
+import type { SeededRandomGenerator } from '../../src/lib/prng.ts';
 
 /**
  * Draws an index with a probability proportional to its weight.
@@ -6,7 +6,11 @@ import type { Random } from '../../src/lib/prng.ts';
  * @param weights - non-negative and not all 0
  * @param total - the sum of the weights
  */
-export function pickWeighted(weights: readonly number[], total: number, random: Random): number {
+export function pickWeighted(
+  weights: readonly number[],
+  total: number,
+  random: SeededRandomGenerator,
+): number {
   let point = random.float() * total;
   let last = 0;
   for (const [i, weight] of weights.entries()) {

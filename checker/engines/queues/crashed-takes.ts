@@ -101,7 +101,7 @@ export function resolveEmptyTakes(
   const certain = linearizeEmptyTakes(pairs, counts);
   if (typeof certain === 'number') {
     const { byRank, rows } = buildEmptyTakeConflict(pairs, certain);
-    refutation.offer(byRank, rows);
+    refutation.keepBetterRefutation(byRank, rows);
   }
   if (refutation.found !== undefined) return refutation.found;
   assert(

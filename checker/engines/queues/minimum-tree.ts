@@ -41,7 +41,7 @@ export class RangeMinimumTree {
   }
 
   /** Adds `amount` to the numbers in the range [begin, end). */
-  add(begin: number, end: number, amount: number): void {
+  addToRange(begin: number, end: number, amount: number): void {
     if (begin >= end) return;
     let low = begin + this.#leaves;
     let high = end + this.#leaves;

@@ -95,9 +95,12 @@ export function pairPutsWithTakes(
       const number = numbers.get(value);
       const other = number === NONE ? NONE : (takeRow[number] as number);
       // Taking a value that was never put is illegal regardless of the other operations.
-      if (number === NONE) refutation.offer(returned, [row]);
+      if (number === NONE) refutation.keepBetterRefutation(returned, [row]);
       else if (other !== NONE) {
-        refutation.offer(Math.max(returned, table.return[other] as number), [other, row]);
+        refutation.keepBetterRefutation(Math.max(returned, table.return[other] as number), [
+          other,
+          row,
+        ]);
       } else takeRow[number] = row;
     }
   }
@@ -114,7 +117,7 @@ function numberValuesByPut(table: Table, putNumber: number): DenseIdMap | undefi
   for (let row = 0; row < table.size; row++) {
     if (f[row] !== putNumber) continue;
     const count = numbers.size;
-    if (numbers.add(input[row] as number) !== count) return undefined;
+    if (numbers.getOrAssignNumber(input[row] as number) !== count) return undefined;
   }
   return numbers;
 }
@@ -148,7 +151,7 @@ function buildPutTakePairs(
     const takeBegin = taker === NONE ? NEVER : (invoke[taker] as number);
     const takeEnd = taker === NONE ? NEVER : (returns[taker] as number);
     // This take returned before the only put of its value was invoked.
-    if (takeEnd < putBegin) refutation.offer(takeEnd, [taker]);
+    if (takeEnd < putBegin) refutation.keepBetterRefutation(takeEnd, [taker]);
     putRow[size] = row;
     takeRow[size] = taker;
     putInvoke[size] = putBegin;
@@ -191,7 +194,7 @@ export class BestRefutationTracker {
    * @param byRank - the rank of the completion that ends the refuted prefix
    * @param conflict - the rows of the operations that refute the history on their own
    */
-  offer(byRank: number, conflict: readonly number[]): void {
+  keepBetterRefutation(byRank: number, conflict: readonly number[]): void {
     const isShort = conflict.length <= READABLE_CONFLICT_OPS_MAX;
     const isBetter = isShort === this.#isShort ? byRank < this.#byRank : isShort;
     if (!isBetter) return;

@@ -87,7 +87,7 @@ export function* removeUnblockedValues(
       left[value] = (left[value] as number) - 1;
       if (left[value] !== 0) continue;
       values[peeled++] = value;
-      cover.add(events.putReturn[value] as number, events.takeInvoke[value] as number, -1);
+      cover.addToRange(events.putReturn[value] as number, events.takeInvoke[value] as number, -1);
     }
     if (peeled >= pause) {
       pause = peeled + VALUES_PER_YIELD;

@@ -107,7 +107,7 @@ function findFifoViolation(
   // tightened. The newer value was put later in any case, so its put is not in the conflict.
   const overtaker = (pairs.table.events[need[first] as number] as number) >>> 1;
   const rows = [putRow[first] as number, overtaker, takeRow[first] as number];
-  refutation.offer(takeReturn[first] as number, rows);
+  refutation.keepBetterRefutation(takeReturn[first] as number, rows);
 }
 
 /**
@@ -127,7 +127,7 @@ function reportCrashedTakeShortage(
     rows.add(putRow[value] as number);
   }
   const conflict = sortUniqueRows(rows);
-  refutation.offer(lastReturnRank(table, conflict), conflict);
+  refutation.keepBetterRefutation(lastReturnRank(table, conflict), conflict);
 }
 
 /** An order in which values can pass through the queue, and the points at which it is empty. */

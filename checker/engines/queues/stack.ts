@@ -164,7 +164,7 @@ function computePopDeadlines(pairs: PutTakePairHistory): Int32Array {
     const isTaken = takeRow[value] !== NONE;
     if (isTaken && rank === putReturn[value] && rank < (takeInvoke[value] as number)) {
       const begin = takeInvoke[value] as number;
-      returns.add(begin, begin + 1, (takeReturn[value] as number) - points);
+      returns.addToRange(begin, begin + 1, (takeReturn[value] as number) - points);
     } else if (!isTaken && rank === putInvoke[value]) {
       const least = returns.rangeMinimum(putReturn[value] as number, points);
       if (least < points) need[value] = least;

@@ -2,7 +2,7 @@ import { NONE } from '../numbering.ts';
 import type { SearchProblem } from './problem.ts';
 
 /** The events of the completed operations, with a bit position (slot) for each operation. */
-export interface EventLayout {
+export interface EventBitSlots {
   /** The events in order: 2·operation for an invocation, 2·operation+1 for a completion. */
   readonly events: Int32Array;
   /** The slot of each completed operation. Overlapping operations have different slots. */
@@ -11,7 +11,7 @@ export interface EventLayout {
   readonly slots: number;
 }
 
-export function layOutEvents({ table, rows, completed }: SearchProblem): EventLayout {
+export function layOutEvents({ table, rows, completed }: SearchProblem): EventBitSlots {
   const operationOf = new Int32Array(table.size).fill(NONE);
   for (let i = 0; i < completed; i++) operationOf[rows[i] as number] = i;
   const events = new Int32Array(2 * completed);
@@ -39,7 +39,10 @@ export function layOutEvents({ table, rows, completed }: SearchProblem): EventLa
  * observes `w` precedes `h` or is `h`. Hence it was invoked before `h` returned. An operation that
  * forbids a value may also need `w`, to replace that value.
  */
-export function findObservableWrites(problem: SearchProblem, { events }: EventLayout): Uint8Array {
+export function findObservableWrites(
+  problem: SearchProblem,
+  { events }: EventBitSlots,
+): Uint8Array {
   const { completed, isReadOnly, values } = problem;
   const isVisible = new Uint8Array(completed);
   if (values === undefined) return isVisible;

@@ -64,7 +64,7 @@ test('the search cache reports a hit only if an equal or dominating configuratio
           key[0] = stepKey;
           constraints[0] = stepConstraints;
           used[0] = stepUsed;
-          const isNew = memo.add(position, 7);
+          const isNew = memo.addUnlessDominated(position, 7);
           const isDominated = added.some(
             ([p, k, b = 0, u = 0]) =>
               p === position && k === stepKey && (b & ~stepConstraints) === 0 && u <= stepUsed,

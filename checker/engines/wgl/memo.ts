@@ -61,7 +61,7 @@ export class ConfigurationCache {
   }
 
   /** Adds the current configuration. Returns false if an entry already equals or dominates it. */
-  add(position: number, state: number): boolean {
+  addUnlessDominated(position: number, state: number): boolean {
     const hash = this.#hashConfiguration(position, state);
     const found = this.#findDominatingEntry(this.#young, hash, position, state);
     if (found > 0) return false;
@@ -174,7 +174,7 @@ export class ConfigurationCache {
         this.#young.clear();
       }
     }
-    return this.#young.insert(hash);
+    return this.#young.insertEmptyEntry(hash);
   }
 }
 
@@ -215,7 +215,7 @@ class CacheGenerationHashTable {
     return this.#table[hash & (this.#capacity - 1)] as number;
   }
 
-  insert(hash: number): number {
+  insertEmptyEntry(hash: number): number {
     const at = ++this.entries * this.#stride;
     const slot = hash & (this.#capacity - 1);
     this.arena[at] = this.#table[slot] as number;

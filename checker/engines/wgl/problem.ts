@@ -188,8 +188,8 @@ function* compileOverwriteModel(
     for (let i = 0; i < part.length; i++) {
       const required = overwrites.requires[part[i] as number] as number;
       const forbidden = overwrites.forbids[part[i] as number] as number;
-      if (required !== NO_VALUE_ID) others.add(required);
-      if (forbidden !== NO_VALUE_ID) others.add(forbidden);
+      if (required !== NO_VALUE_ID) others.getOrAssignNumber(required);
+      if (forbidden !== NO_VALUE_ID) others.getOrAssignNumber(forbidden);
     }
   }
   const states = others.size + 1;
@@ -285,8 +285,8 @@ function* compileGenericModel(table: Table, model: Model): Generator<Slice, Sear
       const operationClass = classOf[operation] as number;
       const seen = known.get(from, operationClass);
       if (seen !== undefined) return seen;
-      bytesVisited += states.bytesOf(from);
-      const step = model.step(states.stateOf(from), cursor.at(rows[operation] as number));
+      bytesVisited += states.estimateStateBytes(from);
+      const step = model.step(states.getStateById(from), cursor.at(rows[operation] as number));
       const next = step === REJECTED ? NONE : states.intern(fold(step));
       known.set(from, operationClass, next);
       return next;
@@ -305,7 +305,7 @@ function* compileGenericModel(table: Table, model: Model): Generator<Slice, Sear
         states = new StateInterner();
         known.clear();
         for (let i = 0; i < live.length; i++) {
-          live[i] = states.intern(old.stateOf(live[i] as number));
+          live[i] = states.intern(old.getStateById(live[i] as number));
         }
       },
     },

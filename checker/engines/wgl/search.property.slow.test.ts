@@ -14,7 +14,7 @@ import {
 import { isLinearizableByBruteForce } from '../../testing/brute-force.ts';
 import { mulberry32 } from '../../testing/generate.ts';
 import { propertyTestRuns } from '../../testing/runs.ts';
-import { simulate, type SimulateOptions } from '../../testing/simulate.ts';
+import { simulateCorruptedHistory, type SimulateOptions } from '../../testing/simulate.ts';
 import type { Decision } from '../decision.ts';
 import { RelaxedSearch } from './relaxed-search.ts';
 import { compileSearchProblem, operationsToRows } from './problem.ts';
@@ -83,7 +83,7 @@ describe.each(MODELS)('the general search on %s histories', (name) => {
     const seen = { valid: 0, invalid: 0, forgotten: 0 };
     fc.assert(
       fc.property(concurrentHistories(name), (options) => {
-        const table = Table.of(simulate(options));
+        const table = Table.of(simulateCorruptedHistory(options));
         const problem = compileSearchProblem(table, model);
         const remembering = new WglSearch(problem).runSteps(STEPS_MAX);
         if (remembering === undefined) return;
@@ -109,7 +109,7 @@ describe.each(MODELS)('the general search on %s histories', (name) => {
     let cut = 0;
     fc.assert(
       fc.property(largeHistoryArbitrary(name), fc.nat(60), (options, steps) => {
-        const operations = simulate(options);
+        const operations = simulateCorruptedHistory(options);
         const table = Table.of(operations);
         const problem = compileSearchProblem(table, model);
         const search = new WglSearch(problem);
@@ -171,7 +171,7 @@ describe.each(['register', 'cas-register', 'kv'] as const)(
         fc.property(
           fc.oneof(crashHeavyHistories(name, 14), crashHeavyHistories(name, 120)),
           (options) => {
-            const operations = readCrashedValues(simulate(options), options.seed);
+            const operations = readCrashedValues(simulateCorruptedHistory(options), options.seed);
             const table = Table.of(operations);
             const problem = compileSearchProblem(table, model);
             if (problem.values === undefined) return;
@@ -210,7 +210,7 @@ test('the search reports a read of a never-written value as a single-operation c
   fc.assert(
     fc.property(crashHeavyHistories('cas-register', 14), (drawn) => {
       const model = modelNamed('cas-register');
-      const operations = [...simulate({ ...drawn, changes: 0 })];
+      const operations = [...simulateCorruptedHistory({ ...drawn, changes: 0 })];
       const at = operations.findIndex((each) => each.f === 'read' && each.outcome === 'ok');
       const read = operations[at];
       if (read === undefined) return;

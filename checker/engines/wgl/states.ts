@@ -20,12 +20,12 @@ export class StateInterner {
     return this.#bytes + 4 * (this.#hashes.length + this.#table.length);
   }
 
-  stateOf(number: number): Json {
+  getStateById(number: number): Json {
     return this.#values[number] as Json;
   }
 
   /** Returns the estimated size of a state in bytes. */
-  bytesOf(number: number): number {
+  estimateStateBytes(number: number): number {
     return this.#sizes[number] as number;
   }
 
@@ -41,7 +41,7 @@ export class StateInterner {
     for (;;) {
       const found = (this.#table[slot] as number) - 1;
       if (found < 0) break;
-      if (this.#hashes[found] === hash && sameJson(this.stateOf(found), value)) return found;
+      if (this.#hashes[found] === hash && sameJson(this.getStateById(found), value)) return found;
       slot = (slot + 1) & (this.#table.length - 1);
     }
     this.#table[slot] = this.#values.length + 1;
@@ -68,7 +68,7 @@ export class StateInterner {
     this.#table = new Int32Array(this.#table.length * 2);
     const mask = this.#table.length - 1;
     for (let number = 0; number < this.#values.length; number++) {
-      if (typeof this.stateOf(number) === 'string') continue;
+      if (typeof this.getStateById(number) === 'string') continue;
       let slot = (this.#hashes[number] as number) & mask;
       while (this.#table[slot] !== 0) slot = (slot + 1) & mask;
       this.#table[slot] = number + 1;

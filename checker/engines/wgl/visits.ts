@@ -75,9 +75,9 @@ export function findWriteShortage(
       if (value === count) return { rank, conflict: [row] };
       const from = invoke[row] as number;
       const since = sinceMade[value] as number;
-      const overBy = since === NONE ? NONE : later.overwrittenBy(since, value);
+      const overBy = since === NONE ? NONE : later.findOverwriteRank(since, value);
       const apart = sinceApart[value] as number;
-      const apartBy = apart === NONE ? NONE : later.overwrittenBy(apart, value);
+      const apartBy = apart === NONE ? NONE : later.findOverwriteRank(apart, value);
       if (open[value] === 0 && overBy < from && apartBy < from) {
         newVisits.push({ row, value, overBy, apartBy });
         sinceApart[value] = invoked;
@@ -152,9 +152,9 @@ function numberValues(
   const numbers = new DenseIdMap([produces, Int32Array.of(initial)], NO_VALUE_ID);
   const produced = new Int32Array(size).fill(NONE);
   const required = new Int32Array(size).fill(NONE);
-  numbers.add(initial);
+  numbers.getOrAssignNumber(initial);
   for (let row = 0; row < size; row++) {
-    if (isReadOnly[row] === 0) produced[row] = numbers.add(produces[row] as number);
+    if (isReadOnly[row] === 0) produced[row] = numbers.getOrAssignNumber(produces[row] as number);
   }
   const count = numbers.size;
   for (let row = 0; row < size; row++) {
@@ -215,7 +215,7 @@ class OverwriteEvidenceIndex {
   }
 
   /** Returns the rank by which a value held at the invocation of `row` is gone, or NEVER. */
-  overwrittenBy(row: number, value: number): number {
+  findOverwriteRank(row: number, value: number): number {
     const mutation = this.#mutation[row] as number;
     const read = (this.#value[row] === value ? this.#other[row] : this.#read[row]) as number;
     return mutation < read ? mutation : read;

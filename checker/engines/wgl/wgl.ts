@@ -309,7 +309,7 @@ export class WglSearch {
       return;
     }
     this.#computeCacheKey();
-    const isNew = this.#memo.add(this.#position, this.#canonicalState(state));
+    const isNew = this.#memo.addUnlessDominated(this.#position, this.#canonicalState(state));
     this.#work += this.#memo.takeComparedWordCount();
     if (!isNew) return;
     if (this.#unplacedCount === 1) this.#recordFinalState(state);

@@ -28,7 +28,7 @@ interface AdditionTotals {
 }
 
 /** Sums the additions invoked before `until` and, if given, completed before `acknowledgedBy`. */
-function sumAdditions(
+function sumAdditionsBefore(
   history: FullKeyHistory,
   until: number,
   acknowledgedBy: number = Infinity,
@@ -36,7 +36,7 @@ function sumAdditions(
   let count = 0;
   let sum = 0;
   let last: Operation | undefined;
-  for (const each of history.invokedBefore(until)) {
+  for (const each of history.iterateOpsInvokedBefore(until)) {
     if (each.f === 'read' || (acknowledgedBy < Infinity && each.return >= acknowledgedBy)) continue;
     count++;
     sum += Number(each.input);
@@ -50,7 +50,7 @@ function explainSumTooLow(
   observers: readonly Operation[],
 ): string | undefined {
   for (const read of observers) {
-    const { count, sum, last } = sumAdditions(history, read.invoke, read.invoke);
+    const { count, sum, last } = sumAdditionsBefore(history, read.invoke, read.invoke);
     const own = read.f === 'read' ? 0 : Number(read.input);
     if (typeof read.output !== 'number' || sum + own <= read.output || last === undefined) continue;
     const ownClause = own === 0 ? '' : `, and this operation added ${own}`;
@@ -67,7 +67,7 @@ function explainSumTooHigh(
   observers: readonly Operation[],
 ): string | undefined {
   for (const read of observers) {
-    const { count, sum } = sumAdditions(history, read.return);
+    const { count, sum } = sumAdditionsBefore(history, read.return);
     if (typeof read.output !== 'number' || read.output <= sum) continue;
     const failed = history.failedOperations(({ f, input }) => f !== 'read' && Number(input) > 0, {
       until: read.return,

@@ -48,7 +48,7 @@ function formatNotInvokedClause(
   when: string,
 ): string | undefined {
   const matches = (each: Operation): boolean => each.f === f;
-  if (history.invokedBefore(until).some((each) => matches(each) && each.invoke >= from))
+  if (history.iterateOpsInvokedBefore(until).some((each) => matches(each) && each.invoke >= from))
     return undefined;
   const failed = history.failedOperations(matches, { from, until });
   return failed.length === 0

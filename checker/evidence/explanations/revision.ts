@@ -1,6 +1,6 @@
 import { defined } from '../../assert.ts';
 import { explainRuleViolation } from '../../models/kubernetes/violation.ts';
-import { extractFacts } from '../../models/kubernetes/facts.ts';
+import { extractObservations } from '../../models/kubernetes/facts.ts';
 import { findRuleViolations } from '../../models/kubernetes/ledger.ts';
 import type { Table } from '../../history/table.ts';
 import type { Counterexample } from '../../verdict.ts';
@@ -16,8 +16,9 @@ export function explainRevisionViolation(
   phrases: Phrases,
 ): string | undefined {
   if (counterexample === undefined && table.size > RULE_CHECK_OPS_MAX) return undefined;
-  const all = table.operations().map(extractFacts);
-  const checked = counterexample?.operations.map(({ operation }) => extractFacts(operation)) ?? all;
+  const all = table.operations().map(extractObservations);
+  const checked =
+    counterexample?.operations.map(({ operation }) => extractObservations(operation)) ?? all;
   const breach = findRuleViolations(checked, all).find((found) => found !== undefined);
   if (breach === undefined) return undefined;
   return explainRuleViolation(breach, (operation) => {

@@ -1,5 +1,5 @@
 import type { Json, Operation } from '../../history/history.ts';
-import { canonicalJson, listOf, sameJson } from '../../history/json.ts';
+import { canonicalJson, asArrayOrEmpty, sameJson } from '../../history/json.ts';
 import { JsonMultiset } from '../../models/elements.ts';
 import { leaseLock } from '../../models/lease-lock.ts';
 import { multiRegister } from '../../models/multi-register.ts';
@@ -109,7 +109,7 @@ function explainWrongEmptyResult(
   take: string,
 ): string | undefined {
   const taken: Json[] = [];
-  for (const { f, id, outcome, output } of history.invokedBefore(emptyRemoval.return)) {
+  for (const { f, id, outcome, output } of history.iterateOpsInvokedBefore(emptyRemoval.return)) {
     if (f !== take || id === emptyRemoval.id) continue;
     if (outcome === 'info') return undefined;
     taken.push(output);
@@ -181,7 +181,7 @@ function explainSkippedQueueElement(
   );
   if (older === undefined || newer.length === 0) return undefined;
   let others = 0;
-  for (const { f, id, outcome, output } of history.invokedBefore(dequeue.return)) {
+  for (const { f, id, outcome, output } of history.iterateOpsInvokedBefore(dequeue.return)) {
     if (f === 'enqueue' || id === dequeue.id) continue;
     if (outcome === 'info' || output === null || sameJson(output, older.input)) return undefined;
     others++;
@@ -205,7 +205,7 @@ function explainSetOrListViolation(
   const timesPut = countOccurrences(all.filter(({ f }) => f === put).map(({ input }) => input));
   for (const one of reads) {
     const seen = new JsonMultiset();
-    for (const element of listOf(one.output)) {
+    for (const element of asArrayOrEmpty(one.output)) {
       const puts = timesPut.get(element);
       const isAgain = seen.get(element) > 0;
       seen.set(element, 1);
@@ -243,7 +243,7 @@ function explainLostElement(
       );
     }
     if (before.f !== read.f) continue;
-    const missing = listOf(before.output).find((element) => seen.get(element) === 0);
+    const missing = asArrayOrEmpty(before.output).find((element) => seen.get(element) === 0);
     if (missing !== undefined) {
       return (
         `${phrases.named(read)} did not return element ${formatTruncatedValue(missing)}, but that value had been ` +

@@ -1,6 +1,6 @@
 import type { Json, Operation } from '../../history/history.ts';
 import { inferAccountInvariants, findAccountViolation } from '../../engines/totals.ts';
-import { listOf, sameJson } from '../../history/json.ts';
+import { asArrayOrEmpty, sameJson } from '../../history/json.ts';
 import { formatCount } from '../../models/describe.ts';
 import { parseSteps } from '../../models/txn-kv.ts';
 import { formatTruncatedValue } from '../../models/register.ts';
@@ -56,7 +56,8 @@ export function explainAbortedRead(context: ExplanationContext): string | undefi
       );
     const failed = history.failedOperations(isWriter, { until });
     if (failed.length === 0) continue;
-    if (history.invokedBefore(until).some((each) => each.applied && isWriter(each))) continue;
+    if (history.iterateOpsInvokedBefore(until).some((each) => each.applied && isWriter(each)))
+      continue;
     return `${phrases.named(txn)} read ${formatTruncatedValue(value)} from ${formatTruncatedValue(key)}, which ${formatOnlyFailedWriters(failed, phrases)}`;
   }
   return undefined;
@@ -67,8 +68,8 @@ function extractMicroOpKeyValues(
   microOps: Json,
   functions: readonly Json[],
 ): (readonly [Json, Json])[] {
-  return listOf(microOps).flatMap((microOp) => {
-    const [f = null, key = null, value = null] = listOf(microOp);
+  return asArrayOrEmpty(microOps).flatMap((microOp) => {
+    const [f = null, key = null, value = null] = asArrayOrEmpty(microOp);
     return functions.includes(f) ? [[key, value] as const] : [];
   });
 }

@@ -63,7 +63,7 @@ function explainUnwrittenValue(
     isAppendOfSuffix(operation, value);
   const isEver =
     before !== undefined &&
-    (sameJson(value, model.initial) || history.invokedBefore(until).some(isWriter));
+    (sameJson(value, model.initial) || history.iterateOpsInvokedBefore(until).some(isWriter));
   // Writes before the start of the counterexample cannot explain the value.
   const from = isEver ? before.position : undefined;
   const failed = history.failedOperations(isWriter, { from, until });

@@ -130,7 +130,7 @@ export function detectDecimalSeparator(
       hasLong ||= /\d{4}/.test(text);
     } else if (marks.length > 1) {
       if (marks !== last.repeat(marks.length)) return { sign: last };
-      if (hasDigitGroups(text, last)) return { sign: oppositeSeparator(last) };
+      if (hasDigitGroups(text, last)) return { sign: otherDecimalSeparator(last) };
     } else if (/^[+-]?[1-9]\d{0,2}[.,]\d{3}$/.test(text)) open ??= text;
     else return { sign: last };
   }
@@ -140,6 +140,6 @@ export function detectDecimalSeparator(
   return hasPlain && !hasLong && sign !== defaultSign ? { ambiguous: open } : { sign };
 }
 
-function oppositeSeparator(sign: DecimalSeparator): DecimalSeparator {
+function otherDecimalSeparator(sign: DecimalSeparator): DecimalSeparator {
   return sign === '.' ? ',' : '.';
 }

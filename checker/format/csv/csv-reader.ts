@@ -1,6 +1,6 @@
 import type { Json } from '../../history/history.ts';
 import { parseNameCell, normalizeNumber, parseCellValue, type DecimalSeparator } from './cells.ts';
-import type { EntryBatchResult, Entry, EntryReader, InputError } from '../entries.ts';
+import type { EntryBatchResult, ParsedFileRecord, EntryReader, InputError } from '../entries.ts';
 import { FieldNameResolver, type FieldName } from '../field-names.ts';
 import type { Mapping } from '../mapping.ts';
 import { RowSplitter, type CsvCell, type CsvRow } from './rows.ts';
@@ -15,7 +15,7 @@ import {
 } from './table-shape.ts';
 
 /** The columns that hold JSON values. All others hold names or timestamps. */
-const VALUE_FIELDS: readonly FieldName[] = ['value', 'input', 'output', 'applied'];
+const JSON_VALUED_FIELDS: readonly FieldName[] = ['value', 'input', 'output', 'applied'];
 const TIME_FIELDS: readonly FieldName[] = ['start', 'end', 'time', 'intended'];
 /** A row that lacks one of these cells is an error. */
 const REQUIRED_FIELDS: readonly FieldName[] = [
@@ -78,7 +78,7 @@ export class CsvReader implements EntryReader {
   }
 
   skipLine(): void {
-    this.#table?.rows.skipLine();
+    this.#table?.rows.countParsedLine();
   }
 
   push(text: string): EntryBatchResult {
@@ -177,7 +177,7 @@ class RowConverter {
 
   /** @param error - an error that follows these rows */
   toEntries(rows: readonly CsvRow[], error: InputError | undefined): EntryBatchResult {
-    const entries: Entry[] = [];
+    const entries: ParsedFileRecord[] = [];
     for (const row of rows) {
       if (isComment(row) && row.cells.length === this.layout.columns.length) this.commentedRows++;
       if (isSkippedRow(row) || this.#isHeader(row)) continue;
@@ -229,7 +229,7 @@ class RowConverter {
         ? undefined
         : normalizeNumber(text.trim(), this.layout.decimal);
     }
-    if (!VALUE_FIELDS.includes(name)) return parseNameCell(text);
+    if (!JSON_VALUED_FIELDS.includes(name)) return parseNameCell(text);
     const isAnswer = name === 'value' || name === 'output';
     if (text === '' && isQuoted && isAnswer) return null;
     const value = parseCellValue(text, this.layout.decimal);

@@ -91,7 +91,7 @@ export class FastPathRowParser {
       const type = EVENT_TYPE_NAMES.indexOf(operations.translateNames({ type: name })['type']);
       return type < 0 ? NEEDS_GENERAL_READER : type;
     });
-    this.#key = named((name) => values.id(operations.keys.nameFor(name)));
+    this.#key = named((name) => values.id(operations.keys.assignUniqueKeyName(name)));
     this.#name = named((name) => values.id(name));
     this.#process = named((name) => values.id(parseProcessName(name)));
     this.#flags = SUCCESS_FLAG_FIELDS.map(([field, denial]) => ({
@@ -189,23 +189,32 @@ export class FastPathRowParser {
     const process = this.#processNumber(bytes);
     if (process === NEEDS_GENERAL_READER) return false;
     const named = this.#lookUpCell(this.#key, columns.key, bytes);
-    const key = named === NULL_VALUE_ID ? NO_KEY_OR_NODE : pairing.keyNumber(named);
-    const f = pairing.functionNumber(its.id);
+    const key = named === NULL_VALUE_ID ? NO_KEY_OR_NODE : pairing.internKeyName(named);
+    const f = pairing.internFunctionName(its.id);
     let step: PairingResult;
     if (type === INVOKE) {
       const node = this.#nodeNumber(columns.node, bytes);
-      step = pairing.invoke(process, f, key, its.isRead ? NULL_VALUE_ID : value, node, time);
+      step = pairing.addInvokeEvent(
+        process,
+        f,
+        key,
+        its.isRead ? NULL_VALUE_ID : value,
+        node,
+        time,
+      );
     } else if (type === OK) {
       const servedBy = this.#nodeNumber(columns.servedBy, bytes);
       step = pairing.ok(process, f, key, value, 1, servedBy, time);
     } else {
       step =
-        type === FAIL ? pairing.fail(process, f, key, value) : pairing.info(process, f, key, value);
+        type === FAIL
+          ? pairing.fail(process, f, key, value)
+          : pairing.addInfoEvent(process, f, key, value);
     }
     if (step !== ACCEPTED) return false;
     if (type === INVOKE) operations.counts.countInvocation(key !== NO_KEY_OR_NODE);
     if (type === INFO) {
-      operations.processes.retire(process);
+      operations.processes.markProcessCrashed(process);
       this.#processes.clear();
     }
     operations.hasEvents = true;
@@ -240,7 +249,7 @@ export class FastPathRowParser {
   #lookUpCell(meanings: CellCache, column: number, bytes: Uint8Array): number {
     if (this.#isCellEmpty(column)) return NULL_VALUE_ID;
     const { begins, ends } = this.#cells;
-    return meanings.lookUp(bytes, begins[column] as number, ends[column] as number);
+    return meanings.interpretCellCached(bytes, begins[column] as number, ends[column] as number);
   }
 
   #cellText(column: number, bytes: Uint8Array): string {
@@ -263,7 +272,7 @@ export class FastPathRowParser {
     if (integer !== NEEDS_GENERAL_READER) return this.#values.number(integer);
     return isWordWithDigit(bytes, begin, end)
       ? this.#values.ascii(bytes, begin, end)
-      : this.#value.lookUp(bytes, begin, end);
+      : this.#value.interpretCellCached(bytes, begin, end);
   }
 
   #processValueId(bytes: Uint8Array): number {
@@ -280,19 +289,19 @@ export class FastPathRowParser {
   #processNumber(bytes: Uint8Array): number {
     const name = this.#processValueId(bytes);
     const { processes } = this.#pipeline.operations;
-    if (name >= 0) return processes.numberFor(name);
+    if (name >= 0) return processes.assignProcessNumber(name);
     const known = this.#processes.get(name);
     if (known !== undefined) return known;
     const its = this.#values.value(name);
     if (its === null || its === 'nemesis') return NEEDS_GENERAL_READER;
-    const number = processes.numberFor(its);
+    const number = processes.assignProcessNumber(its);
     this.#processes.set(name, number);
     return number;
   }
 
   #nodeNumber(column: number, bytes: Uint8Array): number {
     const name = this.#lookUpCell(this.#name, column, bytes);
-    return name === NULL_VALUE_ID ? NO_KEY_OR_NODE : this.#pairing.nodeNumber(name);
+    return name === NULL_VALUE_ID ? NO_KEY_OR_NODE : this.#pairing.internNodeName(name);
   }
 }
 
@@ -356,7 +365,7 @@ class CellCache {
   }
 
   /** @param end - exclusive; all bytes are ASCII */
-  lookUp(bytes: Uint8Array, begin: number, end: number): number {
+  interpretCellCached(bytes: Uint8Array, begin: number, end: number): number {
     const text = this.#values.ascii(bytes, begin, end);
     const known = this.#known.get(-2 - text);
     if (known !== NOT_CACHED) return known;

@@ -44,7 +44,7 @@ export class RowSplitter {
     );
   }
 
-  skipLine(): void {
+  countParsedLine(): void {
     this.#rowLine = ++this.#line;
   }
 

@@ -127,6 +127,6 @@ export function identifyColumns(
     name: text.trim(),
     samples: rows.flatMap(({ cells }) => cells[i]?.text.trim() ?? []),
   }));
-  names.assignAll(named.filter(({ name }) => name !== ''));
+  names.matchColumnsToFields(named.filter(({ name }) => name !== ''));
   return named.map(({ name }) => (name === '' ? undefined : names.canonicalName(name)));
 }

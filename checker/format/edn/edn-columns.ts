@@ -160,7 +160,7 @@ export class EdnFastPath {
       return false;
     }
     if (key !== NULL_VALUE_ID && !this.#ownsPlainKeyName(key, isNumberKey)) return false;
-    const keyNumber = key === NULL_VALUE_ID ? NO_KEY_OR_NODE : pairing.keyNumber(key);
+    const keyNumber = key === NULL_VALUE_ID ? NO_KEY_OR_NODE : pairing.internKeyName(key);
     if (this.#hasInitial && !this.#initializedKeys.has(keyNumber)) {
       // The general reader now emits the initial write for this key.
       this.#initializedKeys.add(keyNumber);
@@ -177,7 +177,8 @@ export class EdnFastPath {
     const owner = this.#isNumber.get(key);
     if (owner !== undefined) return owner === isNumber;
     const name = this.#pairing.values.value(key) as string;
-    const isPlain = this.#operations.keys.nameFor(isNumber ? Number(name) : name) === name;
+    const isPlain =
+      this.#operations.keys.assignUniqueKeyName(isNumber ? Number(name) : name) === name;
     this.#isNumber.set(key, isPlain === isNumber);
     return isPlain;
   }
@@ -195,13 +196,13 @@ export class EdnFastPath {
   }): boolean {
     const { type, process, isRead, keyNumber, value, time } = operation;
     const pairing = this.#pairing;
-    const f = pairing.functionNumber(operation.f);
+    const f = pairing.internFunctionName(operation.f);
     const isUnknown = type === OK && isRead && value === NULL_VALUE_ID && !this.#isNilKnown;
     let step: PairingResult;
     if (type === INVOKE) {
       // The argument of a read may reveal the shape of the history.
       if (isRead && value !== NULL_VALUE_ID) return false;
-      step = pairing.invoke(process, f, keyNumber, value, NO_KEY_OR_NODE, time);
+      step = pairing.addInvokeEvent(process, f, keyNumber, value, NO_KEY_OR_NODE, time);
     } else if (type === FAIL || isUnknown) {
       step = pairing.fail(process, f, keyNumber, value);
     } else if (type === OK) {
@@ -209,13 +210,13 @@ export class EdnFastPath {
     } else if (type === NEEDS_GENERAL_PARSER) {
       return false;
     } else {
-      step = pairing.info(process, f, keyNumber, value);
+      step = pairing.addInfoEvent(process, f, keyNumber, value);
     }
     if (step !== ACCEPTED) return false;
     if (type === INVOKE) this.#operations.counts.countInvocation(keyNumber !== NO_KEY_OR_NODE);
     if (isUnknown) this.#operations.counts.unknownReads++;
     this.#operations.processes.reserve(process);
-    if (type === INFO) this.#operations.processes.retire(process);
+    if (type === INFO) this.#operations.processes.markProcessCrashed(process);
     this.#reader.skipLine();
     return true;
   }

@@ -1,5 +1,5 @@
 import type { Json } from '../../history/history.ts';
-import { fieldsOf, textOf, type Fields } from '../../history/json.ts';
+import { asObjectOrEmpty, asStringOrEmpty, type JsonObject } from '../../history/json.ts';
 import { parseFirstEdn } from './edn-value.ts';
 import { EntryError, formatValue } from '../entries.ts';
 
@@ -35,7 +35,7 @@ export function createHistoryTxtParser(): (line: string) => Json | undefined {
   const logLine = createJepsenLogParser();
   let hasError = false;
   return (coloured) => {
-    const line = normalizeLine(coloured);
+    const line = toUncoloredLogLine(coloured);
     if (OP_LOGGER_PATTERN.test(line) && !UNPREFIXED_OP_PATTERN.test(line)) return logLine(line);
     // A continuation line is indented or does not look like an operation.
     const goesOn =
@@ -55,7 +55,7 @@ export function createHistoryTxtParser(): (line: string) => Json | undefined {
 export function createJepsenLogParser(): (line: string) => Json | undefined {
   let latest = '';
   return (coloured) => {
-    const line = normalizeLine(coloured);
+    const line = toUncoloredLogLine(coloured);
     const logger = OP_LOGGER_PATTERN.exec(line);
     if (logger === null && !UNPREFIXED_OP_PATTERN.test(line)) {
       if (!OP_ANYWHERE_PATTERN.test(line)) return undefined;
@@ -74,7 +74,7 @@ export function createJepsenLogParser(): (line: string) => Json | undefined {
 }
 
 export function isJepsenLogLine(line: string): boolean {
-  const text = normalizeLine(line);
+  const text = toUncoloredLogLine(line);
   const patterns = [ANY_LOGGER_PATTERN, OP_LOGGER_PATTERN, UNPREFIXED_OP_PATTERN];
   return patterns.some((pattern) => pattern.test(text));
 }
@@ -85,13 +85,13 @@ export function isJsonLog(head: string): boolean {
 }
 
 /** Strips colours from a log line, or converts a JSON log line to text. */
-function normalizeLine(line: string): string {
+function toUncoloredLogLine(line: string): string {
   if (!JSON_LOG_LINE_PATTERN.test(line))
     return line.includes(ANSI_ESCAPE_CHARACTER) ? line.replaceAll(ANSI_COLOUR_PATTERN, '') : line;
   try {
-    const fields = fieldsOf(JSON.parse(line) as Json);
+    const fields = asObjectOrEmpty(JSON.parse(line) as Json);
     const [time, logger, message] = ['@timestamp', 'logger_name', 'message'].map((name) =>
-      textOf(fields[name]),
+      asStringOrEmpty(fields[name]),
     );
     return `${time} ${logger}: ${message}`;
   } catch {
@@ -100,7 +100,7 @@ function normalizeLine(line: string): string {
   }
 }
 
-function parseOperation(line: string, begin: number): Fields {
+function parseOperation(line: string, begin: number): JsonObject {
   const text = line.slice(begin);
   const [before, who = '', type = ''] = PROCESS_AND_TYPE_PATTERN.exec(text) ?? [];
   if (before === undefined) {

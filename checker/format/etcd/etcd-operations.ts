@@ -1,5 +1,5 @@
-import { fieldsOf, type Fields } from '../../history/json.ts';
-import { formatValue, type Entry } from '../entries.ts';
+import { asObjectOrEmpty, type JsonObject } from '../../history/json.ts';
+import { formatValue, type ParsedFileRecord } from '../entries.ts';
 import {
   parseResponse,
   isHistoricalRead,
@@ -10,7 +10,7 @@ import {
 } from './etcd-requests.ts';
 import { TimestampParser } from '../timestamps.ts';
 import type { ParsedEventCallback, EntryInterpreter } from '../interpreter.ts';
-import { IntervalStore, type OperationInterval } from '../intervals.ts';
+import { TimedOperationStore, type OperationInterval } from '../intervals.ts';
 
 /** The largest int64 as a double, which marks an unknown end time. */
 const UNKNOWN_END_TIME = 2 ** 63;
@@ -48,13 +48,19 @@ export class EtcdOperationConverter implements EntryInterpreter {
     ].filter((note) => note !== false);
   }
 
-  take({ value, line, column }: Entry): string | undefined {
-    const { ClientId: client, Input: input, Output: output, Call: call, Return } = fieldsOf(value);
+  take({ value, line, column }: ParsedFileRecord): string | undefined {
+    const {
+      ClientId: client,
+      Input: input,
+      Output: output,
+      Call: call,
+      Return,
+    } = asObjectOrEmpty(value);
     const [start, end] = [call, Return].map((time) => this.#instants.parse(time)?.whole);
     if (typeof client !== 'number' || start === undefined || end === undefined) {
       return `${formatValue(value)} is not an operation, expected ClientId, Input, Call, Output and Return`;
     }
-    const request = parseRequest(fieldsOf(input));
+    const request = parseRequest(asObjectOrEmpty(input));
     if (typeof request === 'string') return request;
     if (request === undefined) {
       this.#skipped++;
@@ -69,13 +75,13 @@ export class EtcdOperationConverter implements EntryInterpreter {
       input: request.input,
       common: { f: request.f },
       location: { line, column },
-      ...this.#buildCompletion(request, fieldsOf(output), start, isEnded ? end : undefined),
+      ...this.#buildCompletion(request, asObjectOrEmpty(output), start, isEnded ? end : undefined),
     });
     return undefined;
   }
 
   end(emit: ParsedEventCallback): void {
-    const store = new IntervalStore();
+    const store = new TimedOperationStore();
     for (const { start, end, ...interval } of this.#intervals) {
       const known = end === Infinity ? this.#last + 1 : end;
       store.add({
@@ -90,7 +96,7 @@ export class EtcdOperationConverter implements EntryInterpreter {
   /** The end is Infinity for an operation that took effect at an unknown time. */
   #buildCompletion(
     request: EtcdRequest,
-    output: Fields,
+    output: JsonObject,
     start: number,
     end: number | undefined,
   ): Pick<OperationInterval<number>, 'end' | 'outcome' | 'output' | 'more'> {
@@ -115,7 +121,7 @@ export class EtcdOperationConverter implements EntryInterpreter {
 }
 
 /** Returns the error message, an empty string for an unnamed error, or undefined on success. */
-function errorMessageOf(output: Fields): string | undefined {
+function errorMessageOf(output: JsonObject): string | undefined {
   const { Error: error, ClientError: refusal, Err: older } = output;
   const named = [error, refusal].find((text) => typeof text === 'string' && text !== '');
   if (typeof named === 'string') return named;
@@ -124,14 +130,14 @@ function errorMessageOf(output: Fields): string | undefined {
 }
 
 /** Returns the known output of an operation that took effect without a response, if this is one. */
-function persistedOutputOf(output: Fields): Fields | undefined {
+function persistedOutputOf(output: JsonObject): JsonObject | undefined {
   const isTrue = (name: string): boolean => output[name] === true;
   if (isTrue('Persisted')) return toOptionalRevisionField(output['PersistedRevision']);
   const isPartial = isTrue('PartialResponse') || isTrue('ResultUnknown');
   return isPartial ? toOptionalRevisionField(output['Revision']) : undefined;
 }
 
-function hasResponse(output: Fields): boolean {
+function hasResponse(output: JsonObject): boolean {
   const parts = ['Range', 'Txn', 'LeaseGrant', 'LeaseRevoke'].map((name) => output[name]);
   return parts.some(isPresent) || 'revision' in toOptionalRevisionField(output['Revision']);
 }

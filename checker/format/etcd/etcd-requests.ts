@@ -1,5 +1,10 @@
 import type { Json } from '../../history/history.ts';
-import { fieldsOf, listOf, textOf, type Fields } from '../../history/json.ts';
+import {
+  asObjectOrEmpty,
+  asArrayOrEmpty,
+  asStringOrEmpty,
+  type JsonObject,
+} from '../../history/json.ts';
 import { formatValue } from '../entries.ts';
 
 /** An etcd request, as an operation of the `etcd` model. */
@@ -28,17 +33,17 @@ const TXN_OPERATION_TYPE_PATTERN = /^(?:get|(?:range|put|delete)(?:-operation)?)
  *
  * @returns undefined for a request that is skipped, or an error message
  */
-export function parseRequest(input: Fields): EtcdRequest | string | undefined {
+export function parseRequest(input: JsonObject): EtcdRequest | string | undefined {
   const { Type: type, Range: range, Txn: txn, LeaseGrant: grant, LeaseRevoke: revoke } = input;
-  switch (textOf(type)) {
+  switch (asStringOrEmpty(type)) {
     case 'range': {
-      const { Revision: at = 0 } = fieldsOf(range);
-      return { f: 'range', input: parseRange(fieldsOf(range)), isRead: true, at };
+      const { Revision: at = 0 } = asObjectOrEmpty(range);
+      return { f: 'range', input: parseRange(asObjectOrEmpty(range)), isRead: true, at };
     }
     case 'txn': {
-      const requested = fieldsOf(txn);
-      const done = listOf(requested['OperationsOnSuccess'] ?? requested['Ops']);
-      const otherwise = listOf(requested['OperationsOnFailure']);
+      const requested = asObjectOrEmpty(txn);
+      const done = asArrayOrEmpty(requested['OperationsOnSuccess'] ?? requested['Ops']);
+      const otherwise = asArrayOrEmpty(requested['OperationsOnFailure']);
       const unknown = [...done, ...otherwise].find(
         (each) => !TXN_OPERATION_TYPE_PATTERN.test(operationTypeOf(each)),
       );
@@ -46,7 +51,7 @@ export function parseRequest(input: Fields): EtcdRequest | string | undefined {
         return `a transaction has ${formatValue(unknown)}, expected operations of Type range, put or delete`;
       }
       const parts = {
-        if: listOf(requested['Conditions'] ?? requested['Conds']).map(parseCondition),
+        if: asArrayOrEmpty(requested['Conditions'] ?? requested['Conds']).map(parseCondition),
         do: done.map(parseTxnOperation),
         else: otherwise.map(parseTxnOperation),
       };
@@ -54,12 +59,12 @@ export function parseRequest(input: Fields): EtcdRequest | string | undefined {
       return { f: 'txn', input: parts, isRead, at: 0 };
     }
     case 'leaseGrant': {
-      const { LeaseID: lease = 0 } = fieldsOf(grant);
+      const { LeaseID: lease = 0 } = asObjectOrEmpty(grant);
       // A lease whose id was not returned cannot be used.
       return { f: 'grant', input: lease, isRead: lease === 0, at: 0 };
     }
     case 'leaseRevoke':
-      return { f: 'revoke', input: fieldsOf(revoke)['LeaseID'] ?? 0, isRead: false, at: 0 };
+      return { f: 'revoke', input: asObjectOrEmpty(revoke)['LeaseID'] ?? 0, isRead: false, at: 0 };
     case 'defragment':
     case 'compact':
       return undefined;
@@ -74,35 +79,39 @@ function parseCondition(condition: Json): Json {
     ExpectedRevision: mod = 0,
     ExpectedVersion: version = 0,
     ExpectedValue: expected = '',
-  } = fieldsOf(condition);
+  } = asObjectOrEmpty(condition);
   const value = parseValueOrHash(expected);
   if (value !== '') return { key, value };
   return version === 0 ? { key, mod } : { key, version };
 }
 
 function operationTypeOf(operation: Json): string {
-  return textOf(fieldsOf(operation)['Type']);
+  return asStringOrEmpty(asObjectOrEmpty(operation)['Type']);
 }
 
-function parseTxnOperation(operation: Json): Fields {
-  const its = fieldsOf(operation);
+function parseTxnOperation(operation: Json): JsonObject {
+  const its = asObjectOrEmpty(operation);
   const type = operationTypeOf(operation);
   if (type.startsWith('range') || type === 'get') {
-    return { get: parseRange(fieldsOf(its['Range'] ?? operation)) };
+    return { get: parseRange(asObjectOrEmpty(its['Range'] ?? operation)) };
   }
   if (type.startsWith('delete')) {
-    const { start = '', end = null } = parseRange(fieldsOf(its['Delete'] ?? operation));
+    const { start = '', end = null } = parseRange(asObjectOrEmpty(its['Delete'] ?? operation));
     return { delete: end === null ? start : { start, end } };
   }
-  const { Key: key = '', Value: value, LeaseID: lease = 0 } = fieldsOf(its['Put'] ?? operation);
+  const {
+    Key: key = '',
+    Value: value,
+    LeaseID: lease = 0,
+  } = asObjectOrEmpty(its['Put'] ?? operation);
   return { put: { key, value: parseValueOrHash(value), ...(lease === 0 ? {} : { lease }) } };
 }
 
-function parseRange(range: Fields): Fields {
+function parseRange(range: JsonObject): JsonObject {
   const { Key: key = '', Start: start = key, End: end = '', Limit: limit = 0 } = range;
   // If both are set, etcd returns only the count (tests/integration/clientv3/kv_test.go).
   const only = range['CountOnly'] === true ? 'count' : range['KeysOnly'] === true ? 'keys' : '';
-  const behind = range['WithPrefix'] === true ? prefixRangeEnd(textOf(start)) : end;
+  const behind = range['WithPrefix'] === true ? prefixRangeEnd(asStringOrEmpty(start)) : end;
   return { start, end: behind === '' ? null : behind, limit, ...(only === '' ? {} : { only }) };
 }
 
@@ -114,31 +123,31 @@ function prefixRangeEnd(prefix: string): string {
 }
 
 /** Converts a successful response to the model's output, omitting fields that the layout lacks. */
-export function parseResponse(request: EtcdRequest, output: Fields): Fields {
+export function parseResponse(request: EtcdRequest, output: JsonObject): JsonObject {
   const { Range: range, Txn: txn } = output;
   const revision = toOptionalRevisionField(output['Revision']);
-  const requested = fieldsOf(request.input);
+  const requested = asObjectOrEmpty(request.input);
   if (request.f === 'range' && isPresent(range)) {
     return isHistoricalRead(request, output)
       ? revision
-      : { ...revision, ...parseRangeResult(fieldsOf(range), requested) };
+      : { ...revision, ...parseRangeResult(asObjectOrEmpty(range), requested) };
   }
   if (request.f !== 'txn' || !isPresent(txn)) return revision;
-  const { TxnResult: failed = false, Failure: failure = failed, ...its } = fieldsOf(txn);
-  const parts = listOf(requested[failure === true ? 'else' : 'do']);
-  const results = listOf(its['Results'] ?? its['OpsResult']).map((result, i) =>
-    parseTxnResult(fieldsOf(parts[i]), fieldsOf(result)),
+  const { TxnResult: failed = false, Failure: failure = failed, ...its } = asObjectOrEmpty(txn);
+  const parts = asArrayOrEmpty(requested[failure === true ? 'else' : 'do']);
+  const results = asArrayOrEmpty(its['Results'] ?? its['OpsResult']).map((result, i) =>
+    parseTxnResult(asObjectOrEmpty(parts[i]), asObjectOrEmpty(result)),
   );
   return { ...revision, failure, results };
 }
 
 /** Whether a read was for a revision other than the current one. */
-export function isHistoricalRead({ at }: EtcdRequest, { Revision: revision }: Fields): boolean {
+export function isHistoricalRead({ at }: EtcdRequest, { Revision: revision }: JsonObject): boolean {
   return at !== 0 && at !== revision;
 }
 
 /** etcd's revisions start at 1. A 0 means none, and -1 a possibly stale revision. */
-export function toOptionalRevisionField(revision: Json | undefined): Fields {
+export function toOptionalRevisionField(revision: Json | undefined): JsonObject {
   return typeof revision === 'number' && revision > 0 ? { revision } : {};
 }
 
@@ -146,24 +155,29 @@ export function isPresent(value: Json | undefined): boolean {
   return value !== undefined && value !== null;
 }
 
-function parseTxnResult({ get, delete: gone }: Fields, result: Fields): Fields {
-  if (get !== undefined) return parseRangeResult(result, fieldsOf(get));
+function parseTxnResult({ get, delete: gone }: JsonObject, result: JsonObject): JsonObject {
+  if (get !== undefined) return parseRangeResult(result, asObjectOrEmpty(get));
   const { Deleted: deleted } = result;
   return gone === undefined || deleted === undefined ? {} : { deleted };
 }
 
 function parseRangeResult(
-  { KVs: kvs, Count: count, Value: value }: Fields,
-  requested: Fields,
-): Fields {
+  { KVs: kvs, Count: count, Value: value }: JsonObject,
+  requested: JsonObject,
+): JsonObject {
   if (kvs === undefined) {
     if (value === undefined) return {};
     // The oldest layout returns one key's value, which is empty if the key is absent.
     const [key = '', its] = [requested['start'], parseValueOrHash(value)];
     return { kvs: its === '' ? [] : [{ key, value: its }] };
   }
-  const pairs = listOf(kvs).map((each): Json => {
-    const { Key: key = '', Value: held, ModRevision: mod, Version: version } = fieldsOf(each);
+  const pairs = asArrayOrEmpty(kvs).map((each): Json => {
+    const {
+      Key: key = '',
+      Value: held,
+      ModRevision: mod,
+      Version: version,
+    } = asObjectOrEmpty(each);
     const its = parseValueOrHash(held);
     return {
       key,
@@ -182,9 +196,9 @@ function parseRangeResult(
  */
 function parseValueOrHash(value: Json | undefined): Json {
   if (typeof value === 'string') return value;
-  const { Value: text = '', Hash: hash = 0 } = fieldsOf(value);
+  const { Value: text = '', Hash: hash = 0 } = asObjectOrEmpty(value);
   if (hash !== 0) return { hash };
-  const bytes = new TextEncoder().encode(textOf(text));
+  const bytes = new TextEncoder().encode(asStringOrEmpty(text));
   return bytes.length < HASHED_VALUE_BYTES_MIN ? text : { hash: fnv1a(bytes) };
 }
 

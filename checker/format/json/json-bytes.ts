@@ -69,7 +69,7 @@ export function readUint16(bytes: Uint8Array, at: number): number {
  * @param depth - the maximum nesting; deeper values give UNKNOWN
  * @param mustBeExact - whether a number that a double cannot represent gives UNKNOWN
  */
-export function valueEnd(
+export function validateAndSkipValue(
   bytes: Uint8Array,
   start: number,
   depth: number,
@@ -92,7 +92,7 @@ export function valueEnd(
       if (bytes[at] !== COLON) return NEEDS_GENERAL_PARSER;
       at = skipSpaces(bytes, at + 1);
     }
-    at = valueEnd(bytes, at, depth - 1, mustBeExact);
+    at = validateAndSkipValue(bytes, at, depth - 1, mustBeExact);
     if (at === NEEDS_GENERAL_PARSER) return NEEDS_GENERAL_PARSER;
     at = skipSpaces(bytes, at);
     const after = bytes[at++];

@@ -159,7 +159,7 @@ export class JsonFastPath {
     if (!hasTime(line)) line.time = this.#pairing.position;
     if (line.processName === NULL_VALUE_ID) {
       if (line.process < 0) return false;
-      line.process = processes.numberFor(line.process);
+      line.process = processes.assignProcessNumber(line.process);
     }
     let isUnknown = false;
     if (type === EVENT_TYPE_INVOKE) {
@@ -184,7 +184,7 @@ export class JsonFastPath {
     if (isUnknown) this.#operations.counts.unknownReads++;
     if (hasTime(line)) this.#operations.hasTimes = true;
     if (type === EVENT_TYPE_INFO) {
-      processes.retire(line.process);
+      processes.markProcessCrashed(line.process);
       this.#retireProcess(line.process);
     }
     this.#reader.skipLine();

@@ -8,7 +8,7 @@ import {
   literalEnd,
   parseDigits,
   NEEDS_GENERAL_PARSER,
-  valueEnd,
+  validateAndSkipValue,
 } from './json-bytes.ts';
 import {
   FIELD_APPLIED,
@@ -51,7 +51,7 @@ const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
 
 /** The number of digits that always fit in a 32-bit integer. */
-const INT32_DIGITS = 9;
+const INT32_SAFE_DIGITS_MAX = 9;
 /** Numbers up to this length are exact. Longer ones, except times, go to the general parser. */
 const EXACT_DIGITS_MAX = 15;
 const POWERS_OF_10 = Float64Array.from({ length: EXACT_DIGITS_MAX + 1 }, (_, i) => 10 ** i);
@@ -185,7 +185,7 @@ export class LineScanner {
       at = skipSpaces(bytes, at + 1);
 
       if (field === NEEDS_GENERAL_PARSER || (!isNativeFormat && isFieldIgnored(field))) {
-        at = valueEnd(bytes, at, ARRAY_NESTING_MAX, isNativeFormat);
+        at = validateAndSkipValue(bytes, at, ARRAY_NESTING_MAX, isNativeFormat);
         if (at === NEEDS_GENERAL_PARSER) return NEEDS_GENERAL_PARSER;
       } else {
         // The value is parsed first and then checked against its field.
@@ -204,17 +204,17 @@ export class LineScanner {
           const first = byte === MINUS ? at + 1 : at;
           let digit = (bytes[first] as number) - ASCII_ZERO;
           at = first;
-          while (digit >>> 0 <= 9 && at < first + INT32_DIGITS) {
+          while (digit >>> 0 <= 9 && at < first + INT32_SAFE_DIGITS_MAX) {
             number = (Math.imul(number, 10) + digit) | 0;
             digit = (bytes[++at] as number) - ASCII_ZERO;
           }
-          if (at === first + INT32_DIGITS) {
+          if (at === first + INT32_SAFE_DIGITS_MAX) {
             let low = 0;
             while (digit >>> 0 <= 9 && at < first + EXACT_DIGITS_MAX) {
               low = (Math.imul(low, 10) + digit) | 0;
               digit = (bytes[++at] as number) - ASCII_ZERO;
             }
-            number = number * (POWERS_OF_10[at - first - INT32_DIGITS] as number) + low;
+            number = number * (POWERS_OF_10[at - first - INT32_SAFE_DIGITS_MAX] as number) + low;
           }
           // The fast path rejects missing digits, a leading zero, and -0, which does not always
           // equal 0. Excess digits are rejected below, like any other unexpected byte.
@@ -329,9 +329,9 @@ export class LineScanner {
     const point = digitsEnd(bytes, start);
     if (point === start) return NEEDS_GENERAL_PARSER;
     if (bytes[point] !== ASCII_DECIMAL_POINT) {
-      const high = parseDigits(bytes, start, point - INT32_DIGITS);
+      const high = parseDigits(bytes, start, point - INT32_SAFE_DIGITS_MAX);
       if (high >= TIMESTAMP_HIGH_PART_MAX) return NEEDS_GENERAL_PARSER;
-      const low = parseDigits(bytes, point - INT32_DIGITS, point);
+      const low = parseDigits(bytes, point - INT32_SAFE_DIGITS_MAX, point);
       this.time = high * 1e9 + low;
       if (this.time > Number.MAX_SAFE_INTEGER) {
         this.timeHigh = high;
@@ -376,7 +376,7 @@ export class LineScanner {
           id = (Math.imul(id, 10) + digit) | 0;
           digit = (bytes[++at] as number) - ASCII_ZERO;
         } while (digit >>> 0 <= 9);
-        if (at > first + INT32_DIGITS || (bytes[first] === ASCII_ZERO && at > first + 1))
+        if (at > first + INT32_SAFE_DIGITS_MAX || (bytes[first] === ASCII_ZERO && at > first + 1))
           return INVALID_ARRAY_ID;
       } else {
         id = this.#parseArrayElement(bytes, at, depth);
@@ -423,18 +423,18 @@ export function addScannedEvent(
 ): PairingResult {
   const { type, process, value, time, node, servedBy } = line;
   // Names are numbered only now that the line is known to be an operation.
-  const f = pairing.functionNumber(line.f);
-  const key = line.key === NULL_VALUE_ID ? NO_KEY_OR_NODE : pairing.keyNumber(line.key);
+  const f = pairing.internFunctionName(line.f);
+  const key = line.key === NULL_VALUE_ID ? NO_KEY_OR_NODE : pairing.internKeyName(line.key);
   if (type === EVENT_TYPE_INVOKE) {
     const name = node === 0 ? NULL_VALUE_ID : pairing.values.ascii(bytes, node, line.nodeEnd);
-    const on = name === NULL_VALUE_ID ? NO_KEY_OR_NODE : pairing.nodeNumber(name);
-    return pairing.invoke(process, f, key, value, on, time);
+    const on = name === NULL_VALUE_ID ? NO_KEY_OR_NODE : pairing.internNodeName(name);
+    return pairing.addInvokeEvent(process, f, key, value, on, time);
   }
   if (type === EVENT_TYPE_OK) {
-    const by = servedBy === NULL_VALUE_ID ? NO_KEY_OR_NODE : pairing.nodeNumber(servedBy);
+    const by = servedBy === NULL_VALUE_ID ? NO_KEY_OR_NODE : pairing.internNodeName(servedBy);
     return pairing.ok(process, f, key, value, line.applied, by, time);
   }
   return type === EVENT_TYPE_FAIL
     ? pairing.fail(process, f, key, value)
-    : pairing.info(process, f, key, value);
+    : pairing.addInfoEvent(process, f, key, value);
 }

@@ -45,7 +45,7 @@ export class PartialLine {
   }
 
   /** Empties the line and returns its length. The bytes stay valid until the next `append`. */
-  clear(): number {
+  takeLengthAndReset(): number {
     const { length } = this;
     this.length = 0;
     return length;
@@ -92,7 +92,7 @@ export class JsonlReader {
   #completePartialLine(segment: Uint8Array): Uint8Array {
     if (this.#partial.length === 0) return segment;
     this.#partial.append(segment);
-    return this.#partial.bytes.subarray(0, this.#partial.clear());
+    return this.#partial.bytes.subarray(0, this.#partial.takeLengthAndReset());
   }
 }
 

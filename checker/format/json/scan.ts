@@ -1,6 +1,6 @@
 import { ColumnPairing, ACCEPTED, type ColumnHistory } from '../../history/column-pairing.ts';
 import type { HistoryError } from '../../history/history-error.ts';
-import type { Fields } from '../../history/json.ts';
+import type { JsonObject } from '../../history/json.ts';
 import { NEEDS_GENERAL_PARSER } from './json-bytes.ts';
 import {
   FIELD_FUNCTION,
@@ -68,7 +68,7 @@ export class HistoryScanner {
   readonly #decoder = new TextDecoder('utf-8', { fatal: true });
   readonly #partial = new PartialLine();
   readonly #others = new UnknownFieldNames();
-  readonly #objection: ((fields: Fields) => string | undefined) | undefined;
+  readonly #objection: ((fields: JsonObject) => string | undefined) | undefined;
   /** Whether the last line was a complete event with an alias. Such a line is not torn. */
   #isRefused = false;
   /** Bits of `LineScanner.names` for fields that need no check by `#objection`. */
@@ -136,7 +136,7 @@ export class HistoryScanner {
   }
 
   #flushPartialLine(): ScanError | undefined {
-    const length = this.#partial.clear();
+    const length = this.#partial.takeLengthAndReset();
     this.#partial.bytes[length] = NEWLINE;
     return this.#parseCompleteLines(this.#partial.bytes, 0, length + 1);
   }
@@ -203,7 +203,7 @@ export class HistoryScanner {
     return addScannedEvent(pairing, line, bytes) === ACCEPTED ? next : NEEDS_GENERAL_PARSER;
   }
 
-  #rejectFieldAlias(fields: Fields): string | undefined {
+  #rejectFieldAlias(fields: JsonObject): string | undefined {
     const name = findIgnoredSemanticField(fields);
     this.#isRefused = name !== undefined;
     return (

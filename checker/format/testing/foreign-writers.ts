@@ -97,13 +97,13 @@ interface CsvDialect {
   readonly isDecimalComma?: boolean;
 }
 
-interface LogContent {
+interface LogRowsAndFormat {
   readonly rows: readonly LogRow[];
   readonly names: ColumnNames;
   readonly times: TimestampFormat;
 }
 
-function formatCsvTable({ rows, names, times }: LogContent, dialect: CsvDialect): string {
+function formatCsvTable({ rows, names, times }: LogRowsAndFormat, dialect: CsvDialect): string {
   const columns = [...new Set(rows.flatMap((row) => Object.keys(row) as LogColumnName[]))];
   const { separator = ',', end = '\n', cell, blank = '', isDecimalComma = false } = dialect;
   const isQuoted = dialect.isQuoted ?? ((text) => text.includes(separator) || /["\r\n]/.test(text));
@@ -131,7 +131,7 @@ function appendTimeUnit(name: string, column: LogColumnName, { unit }: Timestamp
 type SerializedFields = readonly (readonly [name: string, json: string])[];
 
 function formatRowsAsObjects(
-  { rows, names, times }: LogContent,
+  { rows, names, times }: LogRowsAndFormat,
   formatObject: (fields: SerializedFields) => string,
 ): readonly string[] {
   const toJson = (field: LogFieldValue = null): string => {
@@ -160,11 +160,11 @@ function defineWriter(
   name: string,
   drawTimes: (dice: SeededRandom) => TimestampFormat,
   naming: ColumnNames | readonly ColumnNames[],
-  format: (log: LogContent) => string,
+  format: (log: LogRowsAndFormat) => string,
 ): ThirdPartyLogWriter {
   const write: ThirdPartyLogWriter['write'] = (recording, dice) => {
     const times = drawTimes(dice);
-    const rows = (dice.chance(0.6) ? operationRows : eventRows)(recording, times, dice);
+    const rows = (dice.nextBoolean(0.6) ? operationRows : eventRows)(recording, times, dice);
     return format({ rows, times, names: 'f' in naming ? naming : dice.pick(naming) });
   };
   return { name, write };
@@ -208,7 +208,7 @@ function pythonRepr(value: Json): string {
 }
 
 /** Formats like pandas, which adds an index column and turns integers with gaps into floats. */
-function formatPandasCsv({ rows, names, times }: LogContent): string {
+function formatPandasCsv({ rows, names, times }: LogRowsAndFormat): string {
   const isGapped = (['value', 'input', 'output'] as const).filter((column) => {
     const all = rows.map((row) => row[column] ?? null);
     return all.includes(null) && all.every((each) => each === null || typeof each === 'number');
@@ -265,7 +265,7 @@ function formatRCell(value: Json): string {
   return typeof value === 'boolean' ? String(value).toUpperCase() : plainCell(value);
 }
 
-function formatJsonLines(log: LogContent, formatObject = formatCompactObject): string {
+function formatJsonLines(log: LogRowsAndFormat, formatObject = formatCompactObject): string {
   return `${formatRowsAsObjects(log, formatObject).join('\n')}\n`;
 }
 

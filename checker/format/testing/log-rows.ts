@@ -56,14 +56,14 @@ const KEY_NAME_STYLES: readonly ((key: string) => Json)[] = [
   (key) => `user ${key}`,
 ];
 
-interface NamingStyle {
+interface LogValueSpellings {
   readonly types: Readonly<Record<'invoke' | 'ok' | 'fail' | 'info', string>>;
   readonly f: (f: string) => string;
   readonly client: (client: number) => Json;
   readonly key: (key: string) => Json;
 }
 
-const pickNamingStyle = (dice: SeededRandom): NamingStyle => ({
+const pickNamingStyle = (dice: SeededRandom): LogValueSpellings => ({
   types: dice.pick(EVENT_TYPE_SPELLINGS),
   f: dice.pick(FUNCTION_NAME_STYLES),
   client: dice.pick(CLIENT_NAME_STYLES),
@@ -80,9 +80,9 @@ export function operationRows(
 ): readonly LogRow[] {
   const names = pickNamingStyle(dice);
   const at = (tick: number): FormattedTime => new FormattedTime(times.of(tick), times.isNumber);
-  const hasAnswers = dice.chance(0.5);
+  const hasAnswers = dice.nextBoolean(0.5);
   // Logs without an outcome column omit failed operations and the ends of indeterminate ones.
-  const hasOutcome = dice.chance(0.8);
+  const hasOutcome = dice.nextBoolean(0.8);
   const hasConditions = calls.some(({ applied }) => !applied);
   const never = dice.pick([undefined, undefined, 0, -1]);
   const logged = calls.filter(({ outcome }) => hasOutcome || outcome !== 'fail');
@@ -122,11 +122,15 @@ export function eventRows(
   dice: SeededRandom,
 ): readonly LogRow[] {
   const names = pickNamingStyle(dice);
-  const hasTimes = dice.chance(0.8);
+  const hasTimes = dice.nextBoolean(0.8);
   const hasConditions = calls.some(({ applied }) => !applied);
   const rows = calls.flatMap((call): (readonly [number, LogRow])[] => {
     const { f, key, input, output, outcome, applied, start, end } = call;
-    const row = (tick: number, type: keyof NamingStyle['types'], value: Json): [number, LogRow] => [
+    const row = (
+      tick: number,
+      type: keyof LogValueSpellings['types'],
+      value: Json,
+    ): [number, LogRow] => [
       tick,
       {
         ...(hasTimes ? { time: new FormattedTime(times.of(tick), times.isNumber) } : {}),

@@ -15,7 +15,7 @@ export class SeededRandom {
     return Math.floor(this.#random() * bound);
   }
 
-  chance(share: number): boolean {
+  nextBoolean(share: number): boolean {
     return this.#random() < share;
   }
 
@@ -49,7 +49,7 @@ export interface RecordedHistory {
 }
 
 /** Maps numbers to realistic values that stay distinct in every notation. */
-const VALUE_STYLES: readonly ((n: number) => Json)[] = [
+const SAMPLE_VALUE_MAPPERS: readonly ((n: number) => Json)[] = [
   (n) => n,
   (n) => n,
   (n) => -n * 1000,
@@ -83,7 +83,7 @@ export const RECORDABLE_MODEL_NAMES: readonly string[] = [
   'mutex',
 ];
 
-export interface RecordOptions {
+export interface HistoryGeneratorOptions {
   readonly seed: number;
   readonly model: string;
   readonly operations: number;
@@ -97,19 +97,19 @@ export function generateRecording({
   model,
   operations,
   changes,
-}: RecordOptions): RecordedHistory {
+}: HistoryGeneratorOptions): RecordedHistory {
   const dice = new SeededRandom(seed);
   const common = { seed, operations, processes: 1 + dice.integerBelow(4), values: 4 } as const;
-  const more = { crashRate: dice.pick([0, 0.1, 0.3]), isCasObserved: dice.chance(0.5) };
-  const keys = KEYED_MODELS.includes(model) && dice.chance(0.7) ? 1 + dice.integerBelow(3) : 0;
+  const more = { crashRate: dice.pick([0, 0.1, 0.3]), isCasObserved: dice.nextBoolean(0.5) };
+  const keys = KEYED_MODELS.includes(model) && dice.nextBoolean(0.7) ? 1 + dice.integerBelow(3) : 0;
   const simulated =
     keys > 0
       ? generateRegisterHistory({ ...common, ...more, keys, model: model as 'kv' })
       : simulateEvents({ ...common, ...more, model });
   const valueOf =
     OPAQUE_VALUE_MODELS.includes(model) || model === 'kv'
-      ? dice.pick(VALUE_STYLES)
-      : VALUE_STYLES[0];
+      ? dice.pick(SAMPLE_VALUE_MAPPERS)
+      : SAMPLE_VALUE_MAPPERS[0];
   const events = corruptResults(simulated, changes, dice).map((event) => ({
     ...event,
     value: substituteValues(event.value, defined(valueOf, 'no value style was chosen')),

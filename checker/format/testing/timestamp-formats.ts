@@ -21,7 +21,7 @@ const AMBIGUOUS_DATE_SECONDS = 1_772_668_680n;
 export function numericTimestamps(dice: SeededRandom, digitsMax: number = 9): TimestampFormat {
   const unit = dice.pick(TIME_UNIT_NAMES);
   const digits = unit === 'ns' ? 0 : dice.pick([0, 1, 3, 6].filter((each) => each <= digitsMax));
-  const isSince1970 = dice.chance(0.4);
+  const isSince1970 = dice.nextBoolean(0.4);
   const scale = 10n ** BigInt(digits);
   const first = isSince1970
     ? dice.pick(RUN_START_EPOCH_SECONDS) * UNITS_PER_SECOND[unit] * scale
@@ -29,7 +29,7 @@ export function numericTimestamps(dice: SeededRandom, digitsMax: number = 9): Ti
   return {
     of: (tick) => formatFixedDecimal(first + BigInt(tick), digits),
     isNumber: true,
-    unit: dice.chance(0.4) ? unit : '',
+    unit: dice.nextBoolean(0.4) ? unit : '',
   };
 }
 
@@ -49,7 +49,7 @@ export function dateTimestamps(
   style: DateStyle,
 ): TimestampFormat {
   const begin =
-    (dice.chance(0.1) ? AMBIGUOUS_DATE_SECONDS : dice.pick(RUN_START_EPOCH_SECONDS)) *
+    (dice.nextBoolean(0.1) ? AMBIGUOUS_DATE_SECONDS : dice.pick(RUN_START_EPOCH_SECONDS)) *
     UNITS_PER_SECOND.ns;
   const step = UNITS_PER_SECOND.ns / UNITS_PER_SECOND[unit];
   return {

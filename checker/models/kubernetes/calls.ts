@@ -1,7 +1,7 @@
 import type { Json, Operation } from '../../history/history.ts';
-import { fieldsOf, isArray } from '../../history/json.ts';
+import { asObjectOrEmpty, isArray } from '../../history/json.ts';
 import { formatTruncatedValue, unknownFunctionMessage } from '../register.ts';
-import { exampleOperation, unappliedExample, type Word } from '../example-operation.ts';
+import { exampleOperation, unappliedOpExample, type Word } from '../example-operation.ts';
 
 /** The fields of an operation that the model uses. */
 export type Call = Pick<Operation, 'f' | 'input' | 'output' | 'outcome' | 'applied'>;
@@ -50,7 +50,7 @@ export const EXAMPLE_OPERATIONS: readonly Word[] = [
   exampleOperation('create', { name: 'a', value: 1 }, { revision: 7 }, 'the object must be absent'),
   exampleOperation('update', EXAMPLE_UPDATE, { revision: 9 }, '"mod" must match the stored object'),
   {
-    ...unappliedExample('update', EXAMPLE_UPDATE, 'a conflict returns the stored object'),
+    ...unappliedOpExample('update', EXAMPLE_UPDATE, 'a conflict returns the stored object'),
     output: EXAMPLE_CONFLICT,
   },
   exampleOperation(
@@ -79,7 +79,8 @@ const revision: Validator = (value) => whole(value) && value !== 0;
 const lease: Validator = (value) => value === undefined || text(value);
 
 function objectValidator(tests: Readonly<Record<string, Validator>>): Validator {
-  return (value) => Object.entries(tests).every(([name, test]) => test(fieldsOf(value)[name]));
+  return (value) =>
+    Object.entries(tests).every(([name, test]) => test(asObjectOrEmpty(value)[name]));
 }
 
 function arrayValidator(test: Validator): Validator {

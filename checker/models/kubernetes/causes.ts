@@ -1,5 +1,5 @@
 import { sameJson } from '../../history/json.ts';
-import type { CallFacts, VersionSpan } from './facts.ts';
+import type { OperationObservations, UnchangedRevisionRange } from './facts.ts';
 
 /**
  * The operations that may have changed objects. An indeterminate operation can explain a change at
@@ -7,13 +7,13 @@ import type { CallFacts, VersionSpan } from './facts.ts';
  */
 export class ChangeCauseIndex {
   /** The operations that have explained a change. */
-  readonly used: Set<CallFacts> = new Set();
-  readonly #writes = new Map<string, CallFacts[]>();
-  readonly #revokes: CallFacts[] = [];
+  readonly used: Set<OperationObservations> = new Set();
+  readonly #writes = new Map<string, OperationObservations[]>();
+  readonly #revokes: OperationObservations[] = [];
   /** The earliest revision by which the removal of a version is known to be explained. */
-  readonly #removedBy = new Map<VersionSpan, number>();
+  readonly #removedBy = new Map<UnchangedRevisionRange, number>();
 
-  add(facts: CallFacts): void {
+  add(facts: OperationObservations): void {
     if (facts.call.f === 'revoke') this.#revokes.push(facts);
     if (facts.write === undefined) return;
     const writes = this.#writes.get(facts.write.name) ?? [];
@@ -22,26 +22,29 @@ export class ChangeCauseIndex {
   }
 
   /** Whether some write may have created this version. */
-  hasCauseForVersion(span: VersionSpan): boolean {
+  hasCauseForVersion(span: UnchangedRevisionRange): boolean {
     return this.#markCauseUsed(
       this.#writes.get(span.name)?.find((one) => mayHaveWrittenVersion(one, span)),
     );
   }
 
   /** Whether a delete or a lease expiry may have removed an object by revision `goneAt`. */
-  hasCauseForRemoval(present: VersionSpan, goneAt: number): boolean {
+  hasCauseForRemoval(present: UnchangedRevisionRange, goneAt: number): boolean {
     if ((this.#removedBy.get(present) ?? Infinity) <= goneAt) return true;
     const isExplained = this.#markCauseUsed(this.#findRemovingOperation(present, goneAt));
     if (isExplained) this.#removedBy.set(present, goneAt);
     return isExplained;
   }
 
-  #findRemovingOperation(present: VersionSpan, goneAt: number): CallFacts | undefined {
-    const isBetween = ({ revision }: CallFacts): boolean =>
+  #findRemovingOperation(
+    present: UnchangedRevisionRange,
+    goneAt: number,
+  ): OperationObservations | undefined {
+    const isBetween = ({ revision }: OperationObservations): boolean =>
       revision === undefined || (revision > present.to && revision <= goneAt);
     // The removed version is this one or a later one.
     const isLater = (mod: number): boolean => mod > present.to && mod < goneAt;
-    const removes = (one: CallFacts): boolean => {
+    const removes = (one: OperationObservations): boolean => {
       const { mod = 0, lease, expires } = one.write ?? {};
       if (one.call.f === 'delete') return (mod === present.mod || isLater(mod)) && isBetween(one);
       if (lease === undefined) return false;
@@ -56,13 +59,16 @@ export class ChangeCauseIndex {
     return this.#writes.get(present.name)?.find(removes);
   }
 
-  #markCauseUsed(cause: CallFacts | undefined): boolean {
+  #markCauseUsed(cause: OperationObservations | undefined): boolean {
     if (cause !== undefined) this.used.add(cause);
     return cause !== undefined;
   }
 }
 
-function mayHaveWrittenVersion({ call, write, revision }: CallFacts, span: VersionSpan): boolean {
+function mayHaveWrittenVersion(
+  { call, write, revision }: OperationObservations,
+  span: UnchangedRevisionRange,
+): boolean {
   if (write === undefined || call.f === 'delete') return false;
   const { mod: guard = 0, value = null, lease } = write;
   if ((revision ?? span.mod) !== span.mod || guard >= span.mod) return false;

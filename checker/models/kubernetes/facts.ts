@@ -1,5 +1,5 @@
 import type { Json } from '../../history/history.ts';
-import { fieldsOf, listOf } from '../../history/json.ts';
+import { asObjectOrEmpty, asArrayOrEmpty } from '../../history/json.ts';
 import {
   type Call,
   isWrite,
@@ -9,7 +9,7 @@ import {
 } from './calls.ts';
 
 /** An inclusive range of revisions in which an object did not change. */
-export interface VersionSpan {
+export interface UnchangedRevisionRange {
   readonly name: string;
   readonly from: number;
   readonly to: number;
@@ -25,48 +25,48 @@ export interface VersionSpan {
 }
 
 /** The observations that one operation makes about its namespace. */
-export interface CallFacts<C extends Call = Call> {
+export interface OperationObservations<C extends Call = Call> {
   readonly call: C;
   /** The revision of the response, or of a watch's last event, if there is one. */
   readonly revision?: number | undefined;
   /** The oldest revision that the operation observes. */
   readonly oldest: number;
-  readonly spans: readonly VersionSpan[];
+  readonly spans: readonly UnchangedRevisionRange[];
   /** A write that took effect, or may have. */
   readonly write?: WriteRequest | undefined;
   readonly watch?: { readonly after: number; readonly events: readonly WatchEvent[] } | undefined;
 }
 
 /** Extracts the observations of a well-formed call. */
-export function extractFacts<C extends Call>(call: C): CallFacts<C> {
+export function extractObservations<C extends Call>(call: C): OperationObservations<C> {
   const { revision, spans, write, watch } = extractResponseFacts(call);
   const oldest = spans.reduce(
     (least, { from }) => Math.min(least, from),
     watch?.after ?? revision ?? Infinity,
   );
-  return { call, revision, oldest, spans: spans.map(normalizeSpan), write, watch };
+  return { call, revision, oldest, spans: spans.map(normalizeFieldOrder), write, watch };
 }
 
 /** Gives all spans the same fields in the same order, which makes comparing them faster. */
-function normalizeSpan(span: VersionSpan): VersionSpan {
+function normalizeFieldOrder(span: UnchangedRevisionRange): UnchangedRevisionRange {
   const { name, from, to, mod, value, lease, previous, isReplaced } = span;
   return { name, from, to, mod, value, lease, previous, isReplaced };
 }
 
-type ResponseFacts = Omit<CallFacts, 'call' | 'oldest'>;
+type ResponseObservations = Omit<OperationObservations, 'call' | 'oldest'>;
 
-function extractResponseFacts(call: Call): ResponseFacts {
+function extractResponseFacts(call: Call): ResponseObservations {
   const { f, input, output, outcome, applied } = call;
   const write = input as WriteRequest;
   if (outcome === 'info' || f === 'grant') {
     return isWrite(f) ? { spans: [], write } : { spans: [] };
   }
   if (f === 'watch') return extractWatchFacts(call);
-  const revision = Number(fieldsOf(output)['revision']);
+  const revision = Number(asObjectOrEmpty(output)['revision']);
   if (f === 'revoke') return { revision, spans: [] };
   if (f === 'list' || !applied) {
-    const objects = listOf(fieldsOf(output)['objects']) as readonly StoredObject[];
-    const spans = objects.map(({ name, mod, value, lease }): VersionSpan => {
+    const objects = asArrayOrEmpty(asObjectOrEmpty(output)['objects']) as readonly StoredObject[];
+    const spans = objects.map(({ name, mod, value, lease }): UnchangedRevisionRange => {
       return { name, mod, value, lease, from: mod, to: revision };
     });
     if (!applied && spans.length === 0) spans.push(absentObjectSpan(write.name, revision));
@@ -77,13 +77,13 @@ function extractResponseFacts(call: Call): ResponseFacts {
   return { revision, write, spans: spansAroundEvent(event, { from: revision - 1, to: revision }) };
 }
 
-export function absentObjectSpan(name: string, revision: number): VersionSpan {
-  return normalizeSpan({ name, mod: 0, from: revision, to: revision });
+export function absentObjectSpan(name: string, revision: number): UnchangedRevisionRange {
+  return normalizeFieldOrder({ name, mod: 0, from: revision, to: revision });
 }
 
 /** A watch proves that nothing changed between its events, but nothing about later revisions. */
-function extractWatchFacts(call: Call): ResponseFacts {
-  const after = Number(fieldsOf(call.input)['after']);
+function extractWatchFacts(call: Call): ResponseObservations {
+  const after = Number(asObjectOrEmpty(call.input)['after']);
   const events = call.output as readonly WatchEvent[];
   const revision = events.at(-1)?.mod;
   const spans = [...Map.groupBy(events, ({ name }) => name).values()].flatMap((its) =>
@@ -99,8 +99,8 @@ function extractWatchFacts(call: Call): ResponseFacts {
 /** Returns the spans before and after an event, which is the object's only change in the range. */
 function spansAroundEvent(
   event: WatchEvent,
-  { from, to }: Pick<VersionSpan, 'from' | 'to'>,
-): readonly VersionSpan[] {
+  { from, to }: Pick<UnchangedRevisionRange, 'from' | 'to'>,
+): readonly UnchangedRevisionRange[] {
   const { name, mod, value, lease, previous } = event;
   return [
     { name, mod: previous, from: previous === 0 ? from : previous, to: mod - 1, isReplaced: true },

@@ -1,5 +1,5 @@
 import type { Json } from '../../history/history.ts';
-import { canonicalJson, listOf } from '../../history/json.ts';
+import { canonicalJson, asArrayOrEmpty } from '../../history/json.ts';
 import { type Model, REJECTED } from '../model.ts';
 import { formatTruncatedValue } from '../register.ts';
 import { describeCall } from '../describe.ts';
@@ -11,8 +11,8 @@ import {
   validateCall,
   EXAMPLE_OPERATIONS,
 } from './calls.ts';
-import { extractFacts } from './facts.ts';
-import { OperationLedger } from './ledger.ts';
+import { extractObservations } from './facts.ts';
+import { LinearizedOperationLog } from './ledger.ts';
 
 /**
  * A namespace of objects, as Kubernetes stores them in etcd. `EXAMPLE_OPERATIONS` lists the operations, and
@@ -34,15 +34,16 @@ export const kubernetes: Model = {
   malformed: validateCall,
   step(state, operation) {
     if (isNoOp(operation)) return state;
-    if (buildLedger(state).findViolation(extractFacts(operation)) !== undefined) return REJECTED;
+    if (decodeOperationLog(state).findViolation(extractObservations(operation)) !== undefined)
+      return REJECTED;
     return [...serializedCallsIn(state), serializeCall(operation)].toSorted();
   },
   replay() {
-    const ledger = new OperationLedger();
+    const ledger = new LinearizedOperationLog();
     return {
       apply(operation) {
         if (isNoOp(operation)) return true;
-        const facts = extractFacts(pickCallFields(operation));
+        const facts = extractObservations(pickCallFields(operation));
         if (ledger.findViolation(facts) !== undefined) return false;
         ledger.add(facts);
         return true;
@@ -60,8 +61,8 @@ export const kubernetes: Model = {
   reportState: (state) => ({ revision: latestRevisionOf(state) }),
   describeState: (state) => `revision ${latestRevisionOf(state)}`,
   explainRejection(state, operation) {
-    const facts = extractFacts(operation);
-    const breach = buildLedger(state).findViolation(facts);
+    const facts = extractObservations(operation);
+    const breach = decodeOperationLog(state).findViolation(facts);
     if (breach === undefined) return 'the operation violates no rule of the model';
     return explainRuleViolation(breach, (who) =>
       who === facts ? 'the operation' : `an earlier ${who.call.f}`,
@@ -83,15 +84,19 @@ function serializeCall(call: Call): string {
 }
 
 function serializedCallsIn(state: Json): readonly string[] {
-  return listOf(state) as readonly string[];
+  return asArrayOrEmpty(state) as readonly string[];
 }
 
-function buildLedger(state: Json): OperationLedger {
-  const ledger = new OperationLedger();
-  for (const text of serializedCallsIn(state)) ledger.add(extractFacts(JSON.parse(text) as Call));
+function decodeOperationLog(state: Json): LinearizedOperationLog {
+  const ledger = new LinearizedOperationLog();
+  for (const text of serializedCallsIn(state))
+    ledger.add(extractObservations(JSON.parse(text) as Call));
   return ledger;
 }
 
 function latestRevisionOf(state: Json): number {
-  return buildLedger(state).entries.reduce((most, { revision = 0 }) => Math.max(most, revision), 0);
+  return decodeOperationLog(state).entries.reduce(
+    (most, { revision = 0 }) => Math.max(most, revision),
+    0,
+  );
 }

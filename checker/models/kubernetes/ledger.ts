@@ -1,28 +1,28 @@
 import type { Operation } from '../../history/history.ts';
 import type { RuleViolation } from './violation.ts';
 import { ChangeCauseIndex } from './causes.ts';
-import type { CallFacts } from './facts.ts';
+import type { OperationObservations } from './facts.ts';
 import { findRuleViolation } from './rules.ts';
 
 /** The operations on a namespace, in linearization order. */
-export class OperationLedger {
-  readonly entries: CallFacts[] = [];
+export class LinearizedOperationLog {
+  readonly entries: OperationObservations[] = [];
   readonly causes: ChangeCauseIndex = new ChangeCauseIndex();
 
   /** Returns the violation that appending this operation would cause, if any. */
-  findViolation(facts: CallFacts): RuleViolation | undefined {
+  findViolation(facts: OperationObservations): RuleViolation | undefined {
     const { entries, causes } = this;
     return findRuleViolation(facts, { others: entries, earlier: entries, causes });
   }
 
-  add(facts: CallFacts): void {
+  add(facts: OperationObservations): void {
     this.entries.push(facts);
     this.causes.add(facts);
   }
 }
 
 /** The facts of an operation from a history, which include its real-time interval. */
-export type TimedOperationFacts = CallFacts<Operation>;
+export type TimedOperationFacts = OperationObservations<Operation>;
 
 /**
  * Checks operations in completion order and yields the result for each. It assumes only the

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { checkKey, findMalformed } from '../../check.ts';
 import type { Json, Operation } from '../../history/history.ts';
-import { RULES } from './violation.ts';
+import { GUARANTEE_DESCRIPTIONS } from './violation.ts';
 import type { Call } from './calls.ts';
 import { kubernetes } from './index.ts';
 
@@ -66,24 +66,24 @@ function judge(...calls: readonly Call[]): string {
 test('a list must not be stale, but a watch may lag', () => {
   expect(judge(...TWO, list(4, a(4)), watch(1, put(0, 2)))).toBe('accepted');
   expect(judge(...TWO, list(3, a(2)))).toBe(
-    `list returned revision 3, but update had already changed "a" in revision 4: ${RULES.fresh}`,
+    `list returned revision 3, but update had already changed "a" in revision 4: ${GUARANTEE_DESCRIPTIONS.fresh}`,
   );
 });
 
 test('a list must return the state at its revision', () => {
   expect(judge(...TWO, list(9, a(4)))).toBe('accepted');
   expect(judge(...TWO, list(9, a(2)))).toBe(
-    `list found "a" = 20 (written in revision 2) at revision 9, but update wrote "a" = 40 in revision 4: ${RULES.snapshot}`,
+    `list found "a" = 20 (written in revision 2) at revision 9, but update wrote "a" = 40 in revision 4: ${GUARANTEE_DESCRIPTIONS.snapshot}`,
   );
   expect(judge(create(2), list(2))).toContain('list found no "a" at revision 2');
   expect(judge(create(2), list(2, a(2), a(2)))).toContain('found "a" twice');
-  expect(judge(lost(create(5)), list(4, a(5)))).toContain(RULES.snapshot);
+  expect(judge(lost(create(5)), list(4, a(5)))).toContain(GUARANTEE_DESCRIPTIONS.snapshot);
 });
 
 test('a watch must deliver events in order and exactly once, also after it resumes', () => {
   expect(judge(...TWO, watch(1, put(0, 2)), watch(2, put(2, 4)))).toBe('accepted');
   expect(judge(...TWO, watch(1, put(2, 4), put(0, 2)))).toBe(
-    `watch delivered the change of "a" in revision 2 after a change in revision 4: ${RULES.ordered}`,
+    `watch delivered the change of "a" in revision 2 after a change in revision 4: ${GUARANTEE_DESCRIPTIONS.ordered}`,
   );
   expect(judge(...TWO, watch(1, put(0, 2), put(0, 2)))).toContain('in revision 2 twice');
   expect(judge(...TWO, watch(2, put(0, 2)))).toContain('although the watch began after revision 2');
@@ -93,7 +93,7 @@ test('a watch must not skip an event, including a lease expiry', () => {
   const b = create(3, { name: 'b' });
   expect(judge(create(2), b, update(2, 4), watch(3, put(2, 4)))).toBe('accepted');
   expect(judge(create(2), b, update(2, 4), watch(2, put(2, 4)))).toBe(
-    `watch went from revision 2 to 4 without an event for "b" in revision 3, but create wrote "b" = 30 in revision 3: ${RULES.complete}`,
+    `watch went from revision 2 to 4 without an event for "b" in revision 3, but create wrote "b" = 30 in revision 3: ${GUARANTEE_DESCRIPTIONS.complete}`,
   );
   const again = [create(2, EXPIRING), create(5)];
   expect(judge(...again, watch(2, gone(2, 3), put(0, 5)))).toBe('accepted');
@@ -104,29 +104,33 @@ test('every version must come from a write, which may be indeterminate', () => {
   expect(judge(lost(create(2)), list(1), watch(1, put(0, 2)))).toBe('accepted');
   expect(judge(watch(1, put(0, 2)), lost(create(2)))).toBe(
     'watch reported that a client wrote "a" = 20 in revision 2, but no write invoked by then ' +
-      `could have created that version: ${RULES.written}`,
+      `could have created that version: ${GUARANTEE_DESCRIPTIONS.written}`,
   );
-  expect(judge(lost(create(2)), list(3, a(3)))).toContain(RULES.written);
-  expect(judge(...TWO, refused(update(2, 5), 4, a(4)), list(5, a(5)))).toContain(RULES.written);
+  expect(judge(lost(create(2)), list(3, a(3)))).toContain(GUARANTEE_DESCRIPTIONS.written);
+  expect(judge(...TWO, refused(update(2, 5), 4, a(4)), list(5, a(5)))).toContain(
+    GUARANTEE_DESCRIPTIONS.written,
+  );
 });
 
 test('a write succeeds if and only if its precondition holds', () => {
   expect(judge(...TWO, refused(update(2, 5), 4, a(4)), remove(4, 6), create(7))).toBe('accepted');
   expect(judge(...TWO, update(2, 5))).toBe(
-    `update replaced "a" of revision 2 in revision 5, but update wrote "a" = 40 in revision 4: ${RULES.guarded}`,
+    `update replaced "a" of revision 2 in revision 5, but update wrote "a" = 40 in revision 4: ${GUARANTEE_DESCRIPTIONS.guarded}`,
   );
-  expect(judge(...TWO, remove(2, 5))).toContain(RULES.guarded);
-  expect(judge(create(2), create(3))).toContain(RULES.guarded);
+  expect(judge(...TWO, remove(2, 5))).toContain(GUARANTEE_DESCRIPTIONS.guarded);
+  expect(judge(create(2), create(3))).toContain(GUARANTEE_DESCRIPTIONS.guarded);
   expect(judge(refused(create(2), 1))).toBe(
     'create was rejected, but it found no "a" at revision 1, which satisfies its ' +
-      `precondition: ${RULES.guarded}`,
+      `precondition: ${GUARANTEE_DESCRIPTIONS.guarded}`,
   );
-  expect(judge(...TWO, lost(update(2, 5)), watch(4, put(4, 5)))).toContain(RULES.written);
+  expect(judge(...TWO, lost(update(2, 5)), watch(4, put(4, 5)))).toContain(
+    GUARANTEE_DESCRIPTIONS.written,
+  );
 });
 
 test('every write gets a new revision', () => {
   expect(judge(create(2), create(3, { name: 'b' }))).toBe('accepted');
-  expect(judge(create(2), create(2, { name: 'b' }))).toContain(RULES.unique);
+  expect(judge(create(2), create(2, { name: 'b' }))).toContain(GUARANTEE_DESCRIPTIONS.unique);
 });
 
 test('an object exists until it is deleted or its lease ends', () => {
@@ -135,18 +139,20 @@ test('an object exists until it is deleted or its lease ends', () => {
   expect(judge(create(2, LEASED), lost(revoke(3)), list(5))).toBe('accepted');
   expect(judge(create(2, LEASED), list(5))).toBe(
     'create wrote "a" = 20 with lease "L" in revision 2, and list found no "a" at revision 5, ' +
-      `but no delete or lease expiry could have removed the object: ${RULES.kept}`,
+      `but no delete or lease expiry could have removed the object: ${GUARANTEE_DESCRIPTIONS.kept}`,
   );
   // The update detached the object from its lease.
-  expect(judge(create(2, EXPIRING), update(2, 4), watch(4, gone(4, 5)))).toContain(RULES.kept);
+  expect(judge(create(2, EXPIRING), update(2, 4), watch(4, gone(4, 5)))).toContain(
+    GUARANTEE_DESCRIPTIONS.kept,
+  );
 });
 
 test('an object is deleted when its lease is revoked', () => {
   expect(judge(create(2, LEASED), revoke(3), list(3), watch(2, gone(2, 3)))).toBe('accepted');
   expect(judge(create(2, LEASED), revoke(3), list(3, a(2, LEASED)))).toBe(
-    `list found "a" = 20 with lease "L" (written in revision 2) at revision 3, but revoke had revoked that lease by revision 3: ${RULES.revoked}`,
+    `list found "a" = 20 with lease "L" (written in revision 2) at revision 3, but revoke had revoked that lease by revision 3: ${GUARANTEE_DESCRIPTIONS.revoked}`,
   );
-  expect(judge(revoke(3), create(4, LEASED))).toContain(RULES.revoked);
+  expect(judge(revoke(3), create(4, LEASED))).toContain(GUARANTEE_DESCRIPTIONS.revoked);
 });
 
 test.each([ok('list', null, []), watch(1, a(2)), update(0, 2), create(2, { value: null })])(

@@ -3,19 +3,23 @@ import { formatTruncatedValue } from '../register.ts';
 import { type RuleViolation, type ExplanationClause, describeSpan } from './violation.ts';
 import type { WriteRequest } from './calls.ts';
 import type { ChangeCauseIndex } from './causes.ts';
-import { absentObjectSpan, type CallFacts, type VersionSpan } from './facts.ts';
+import {
+  absentObjectSpan,
+  type OperationObservations,
+  type UnchangedRevisionRange,
+} from './facts.ts';
 
 /** The operations that an operation is checked against. */
 export interface RuleCheckContext {
-  readonly others: readonly CallFacts[];
+  readonly others: readonly OperationObservations[];
   /** The subset of `others` that certainly took effect earlier. */
-  readonly earlier: readonly CallFacts[];
+  readonly earlier: readonly OperationObservations[];
   readonly causes: ChangeCauseIndex;
 }
 
 /** Returns the first rule that an operation violates, alone or together with one other. */
 export function findRuleViolation(
-  one: CallFacts,
+  one: OperationObservations,
   { others, earlier, causes }: RuleCheckContext,
 ): RuleViolation | undefined {
   const { revision, oldest } = one;
@@ -38,9 +42,9 @@ export function findRuleViolation(
 }
 
 function checkPairwiseRule(
-  one: CallFacts,
-  others: readonly CallFacts[],
-  rule: (a: CallFacts, b: CallFacts) => RuleViolation | undefined,
+  one: OperationObservations,
+  others: readonly OperationObservations[],
+  rule: (a: OperationObservations, b: OperationObservations) => RuleViolation | undefined,
 ): RuleViolation | undefined {
   for (const other of others) {
     const breach = rule(one, other) ?? rule(other, one);
@@ -56,7 +60,7 @@ function ruleViolation(
   return { rule, statements };
 }
 
-function checkWatchOrder(one: CallFacts): RuleViolation | undefined {
+function checkWatchOrder(one: OperationObservations): RuleViolation | undefined {
   if (one.watch === undefined) return undefined;
   const { after, events } = one.watch;
   const lastOf = new Map<string, number>();
@@ -78,7 +82,7 @@ function checkWatchOrder(one: CallFacts): RuleViolation | undefined {
 }
 
 /** Finds a version that is newer than the revision of its response, or a duplicate in a list. */
-function checkSelfConsistency(one: CallFacts): RuleViolation | undefined {
+function checkSelfConsistency(one: OperationObservations): RuleViolation | undefined {
   const { spans, call } = one;
   const early = spans.find(({ from, to }) => from > to);
   if (early !== undefined) return ruleViolation('snapshot', describeSpan(one, early));
@@ -89,7 +93,7 @@ function checkSelfConsistency(one: CallFacts): RuleViolation | undefined {
   );
 }
 
-function checkRejectedWrite(one: CallFacts): RuleViolation | undefined {
+function checkRejectedWrite(one: OperationObservations): RuleViolation | undefined {
   if (one.call.applied) return undefined;
   const { name, mod = 0 } = one.call.input as WriteRequest;
   const expected = one.spans.find((span) => span.name === name && span.mod === mod);
@@ -103,7 +107,10 @@ function checkRejectedWrite(one: CallFacts): RuleViolation | undefined {
 }
 
 /** Revisions must follow real time. Only a watch may lag. */
-function checkFreshness(one: CallFacts, earlier: readonly CallFacts[]): RuleViolation | undefined {
+function checkFreshness(
+  one: OperationObservations,
+  earlier: readonly OperationObservations[],
+): RuleViolation | undefined {
   const { revision = 0, watch, write } = one;
   if (watch !== undefined) return undefined;
   const found = write === undefined ? revision : revision - 1;
@@ -120,7 +127,10 @@ function checkFreshness(one: CallFacts, earlier: readonly CallFacts[]): RuleViol
   );
 }
 
-function checkWatchComplete(one: CallFacts, other: CallFacts): RuleViolation | undefined {
+function checkWatchComplete(
+  one: OperationObservations,
+  other: OperationObservations,
+): RuleViolation | undefined {
   const { watch, revision = 0 } = one;
   if (watch === undefined) return undefined;
   const missed = other.spans.find(
@@ -136,7 +146,10 @@ function checkWatchComplete(one: CallFacts, other: CallFacts): RuleViolation | u
   return ruleViolation('complete', [one, text], describeSpan(other, missed));
 }
 
-function checkUniqueRevision(one: CallFacts, other: CallFacts): RuleViolation | undefined {
+function checkUniqueRevision(
+  one: OperationObservations,
+  other: OperationObservations,
+): RuleViolation | undefined {
   if (one === other || one.write === undefined || other.write === undefined) return undefined;
   if (one.revision !== other.revision) return undefined;
   return ruleViolation(
@@ -146,7 +159,10 @@ function checkUniqueRevision(one: CallFacts, other: CallFacts): RuleViolation | 
   );
 }
 
-function checkRevokedLease(one: CallFacts, revoke: CallFacts): RuleViolation | undefined {
+function checkRevokedLease(
+  one: OperationObservations,
+  revoke: OperationObservations,
+): RuleViolation | undefined {
   const { call, revision = Infinity } = revoke;
   if (call.f !== 'revoke') return undefined;
   const left = one.spans.find(({ lease, to }) => lease === call.input && to >= revision);
@@ -157,9 +173,9 @@ function checkRevokedLease(one: CallFacts, revoke: CallFacts): RuleViolation | u
 
 /** Returns an operation's spans. A list also implies that the objects it omits are absent. */
 function spansWithAbsentObjects(
-  { call, spans, revision }: CallFacts,
-  objects: readonly VersionSpan[],
-): readonly VersionSpan[] {
+  { call, spans, revision }: OperationObservations,
+  objects: readonly UnchangedRevisionRange[],
+): readonly UnchangedRevisionRange[] {
   if (call.f !== 'list' || revision === undefined) return spans;
   const all = [...spans];
   for (const { name } of objects) {
@@ -168,7 +184,10 @@ function spansWithAbsentObjects(
   return all;
 }
 
-function checkSnapshotAgreement(one: CallFacts, other: CallFacts): RuleViolation | undefined {
+function checkSnapshotAgreement(
+  one: OperationObservations,
+  other: OperationObservations,
+): RuleViolation | undefined {
   for (const b of spansWithAbsentObjects(other, one.spans)) {
     for (const a of one.spans) {
       if (a.mod === 0 || a.from > b.to || b.from > a.to) continue;
@@ -180,18 +199,24 @@ function checkSnapshotAgreement(one: CallFacts, other: CallFacts): RuleViolation
   return undefined;
 }
 
-function isSameVersion(a: VersionSpan, b: VersionSpan): boolean {
+function isSameVersion(a: UnchangedRevisionRange, b: UnchangedRevisionRange): boolean {
   if (a.mod !== b.mod) return false;
   if (a.value === undefined || b.value === undefined) return true;
   return sameJson(a.value, b.value) && a.lease === b.lease;
 }
 
 /** A write is the cause of its own result. */
-function isResultOfOwnWrite({ write }: CallFacts, { previous }: VersionSpan): boolean {
+function isResultOfOwnWrite(
+  { write }: OperationObservations,
+  { previous }: UnchangedRevisionRange,
+): boolean {
   return write !== undefined && previous !== undefined;
 }
 
-function checkVersionCause(one: CallFacts, causes: ChangeCauseIndex): RuleViolation | undefined {
+function checkVersionCause(
+  one: OperationObservations,
+  causes: ChangeCauseIndex,
+): RuleViolation | undefined {
   const span = one.spans.find(
     (each) => each.mod > 0 && !isResultOfOwnWrite(one, each) && !causes.hasCauseForVersion(each),
   );
@@ -202,8 +227,8 @@ function checkVersionCause(one: CallFacts, causes: ChangeCauseIndex): RuleViolat
 }
 
 function checkRemovalCause(
-  one: CallFacts,
-  other: CallFacts,
+  one: OperationObservations,
+  other: OperationObservations,
   causes: ChangeCauseIndex,
 ): RuleViolation | undefined {
   for (const gone of spansWithAbsentObjects(other, one.spans)) {

@@ -1,8 +1,8 @@
 import { formatTruncatedValue } from '../register.ts';
-import type { CallFacts, VersionSpan } from './facts.ts';
+import type { OperationObservations, UnchangedRevisionRange } from './facts.ts';
 
 /** The guarantees that a Kubernetes informer relies on. Every explanation ends with one of them. */
-export const RULES = {
+export const GUARANTEE_DESCRIPTIONS = {
   fresh: 'a response must not be older than an earlier response',
   snapshot: 'all responses must agree on the state at a revision',
   ordered: 'a watch must deliver events in order and exactly once',
@@ -15,11 +15,11 @@ export const RULES = {
 } as const;
 
 /** An operation and the text that follows its name in an explanation. */
-export type ExplanationClause = readonly [subject: CallFacts, text: string];
+export type ExplanationClause = readonly [subject: OperationObservations, text: string];
 
 /** A violation of a rule by one or two operations. */
 export interface RuleViolation {
-  readonly rule: keyof typeof RULES;
+  readonly rule: keyof typeof GUARANTEE_DESCRIPTIONS;
   readonly statements: readonly ExplanationClause[];
   /** Set if the violation is a change to this object that no operation explains. */
   readonly unexplained?: { readonly name: string; readonly because: string };
@@ -27,7 +27,7 @@ export interface RuleViolation {
 
 export function explainRuleViolation(
   { rule, statements, unexplained }: RuleViolation,
-  nameOf: (subject: CallFacts) => string,
+  nameOf: (subject: OperationObservations) => string,
 ): string {
   const parts = statements.map(
     ([subject, text], i) =>
@@ -37,11 +37,14 @@ export function explainRuleViolation(
     unexplained === undefined
       ? parts.join(', but ')
       : `${parts.join(', and ')}, but ${unexplained.because}`;
-  return `${what}: ${RULES[rule]}`;
+  return `${what}: ${GUARANTEE_DESCRIPTIONS[rule]}`;
 }
 
 /** Describes the observation that one span of an operation represents. */
-export function describeSpan(subject: CallFacts, span: VersionSpan): ExplanationClause {
+export function describeSpan(
+  subject: OperationObservations,
+  span: UnchangedRevisionRange,
+): ExplanationClause {
   const { name, from, to, mod, value, lease, previous, isReplaced = false } = span;
   const object = formatTruncatedValue(name);
   const leased = lease === undefined ? '' : ` with lease ${formatTruncatedValue(lease)}`;

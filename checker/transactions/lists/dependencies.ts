@@ -3,7 +3,7 @@ import {
   describeCrashedWriterCaveat,
   describeKey,
   describeRead,
-  describeValue,
+  formatWrittenOrReadValue,
 } from '../describe.ts';
 import { type DependencyEdges, READ_WRITE, WRITE_READ, WRITE_WRITE } from '../edges.ts';
 import { WRITE_VERSION_MARKER, CRASHED, type TransactionHistory } from '../history.ts';
@@ -222,7 +222,7 @@ class ListDependencyBuilder {
       transactions: [owner[read] as number, owner[append] as number],
       sentences: [
         `T1 read ${this.#describeAppend(append, 'in')}, which T2 had appended, ` +
-          `but not ${describeValue(this.#history, next)}, which T2 appended next`,
+          `but not ${formatWrittenOrReadValue(this.#history, next)}, which T2 appended next`,
       ],
     }));
   }
@@ -243,7 +243,7 @@ class ListDependencyBuilder {
       transactions: [this.#orders.owner[read] as number],
       sentences: [
         `T1 appended ${this.#describeAppend(append)} and then read ${describeRead(history, read)}, ` +
-          `which does not end with ${describeValue(history, append)}`,
+          `which does not end with ${formatWrittenOrReadValue(history, append)}`,
       ],
     }));
   }
@@ -257,7 +257,7 @@ class ListDependencyBuilder {
 
   /** Formats an append, such as "5 to x" or "5 in x". */
   #describeAppend(row: number, where: 'to' | 'in' = 'to'): string {
-    return `${describeValue(this.#history, row)} ${where} ${this.#describeKeyOf(row)}`;
+    return `${formatWrittenOrReadValue(this.#history, row)} ${where} ${this.#describeKeyOf(row)}`;
   }
 
   #describeKeyOf(row: number): string {

@@ -5,7 +5,7 @@ import {
   describeList,
   describeRead,
   describeConflictingReads,
-  describeValue,
+  formatWrittenOrReadValue,
 } from '../describe.ts';
 import { ABORTED, COMMITTED, CRASHED, type ListVersion } from '../history.ts';
 import { HEAVY_STEP_COST, type Task } from '../task.ts';
@@ -154,7 +154,7 @@ class AppendOrderBuilder {
 
   #unwrittenPrefix(version: number): readonly number[] {
     const { key, values } = this.#context.history.versions[version] as ListVersion;
-    const end = values.findIndex((value) => this.#writes.find(key, value) >= 0);
+    const end = values.findIndex((value) => this.#writes.findWriteRow(key, value) >= 0);
     return end < 0 ? values : values.slice(0, end);
   }
 
@@ -167,7 +167,7 @@ class AppendOrderBuilder {
     this.#context.meter.steps += common;
     for (let i = 0; i < common; i++) if (values[i] !== initial[i]) return false;
     const next = values[initial.length];
-    return shownBy === undefined || next === undefined || this.#writes.find(key, next) >= 0;
+    return shownBy === undefined || next === undefined || this.#writes.findWriteRow(key, next) >= 0;
   }
 
   /** Finds the appends of the elements of a version in the range [first, end). */
@@ -176,7 +176,7 @@ class AppendOrderBuilder {
     const { key, version, values, rows } = scan;
     for (let at = first; at < end; at++) {
       const value = values[at] as number;
-      const row = this.#writes.find(key, value);
+      const row = this.#writes.findWriteRow(key, value);
       if (row < 0) return this.#reportInvalidElement(scan, value, 'unwritten-element');
       if (this.#seenIn[row] === version)
         return this.#reportInvalidElement(scan, value, 'duplicate-elements');
@@ -287,7 +287,9 @@ class AppendOrderBuilder {
   #reportDirtyUpdate(version: number, aborted: number, committed: number): void {
     const { findings, history } = this.#context;
     findings.countAnomaly('dirty-update', ['read-committed'], () => {
-      const [lower, upper] = [aborted, committed].map((row) => describeValue(history, row));
+      const [lower, upper] = [aborted, committed].map((row) =>
+        formatWrittenOrReadValue(history, row),
+      );
       const key = describeKey(history, history.key[aborted] as number);
       const rows = [committed, aborted, this.#findReadOfVersion(version)];
       return {
@@ -316,7 +318,7 @@ class AppendOrderBuilder {
       const example = describeConflictingReads(history, owner, reads as [number, number], why);
       if (doubtful === undefined) return example;
       const transactions = [...example.transactions, owner[doubtful] as number];
-      const subject = `T${transactions.length}, which appended ${describeValue(history, doubtful)},`;
+      const subject = `T${transactions.length}, which appended ${formatWrittenOrReadValue(history, doubtful)},`;
       return { ...example, transactions, reasons: [describeCrashedWriterCaveat(subject)] };
     });
   }

@@ -1,5 +1,5 @@
 import type { CheckContext } from '../context.ts';
-import { describeKey, describeConflictingReads, describeValue } from '../describe.ts';
+import { describeKey, describeConflictingReads, formatWrittenOrReadValue } from '../describe.ts';
 import { type DependencyEdges, WRITE_READ, WRITE_WRITE } from '../edges.ts';
 import {
   ABORTED,
@@ -40,7 +40,7 @@ export function addRegisterDependencies(
 /** The writer of a register's initial version. */
 const INITIAL_VERSION_WRITER = -1;
 
-interface Version extends FinalWriteWithReaders {
+interface RegisterVersionAccesses extends FinalWriteWithReaders {
   readonly readers: number[];
   /** The readers that then wrote the key. */
   updaters: number[] | undefined;
@@ -49,25 +49,30 @@ interface Version extends FinalWriteWithReaders {
 }
 
 interface RegisterScanState {
-  readonly initial: Version;
+  readonly initial: RegisterVersionAccesses;
   /** Undefined for nil. An `unknown` value is replaced at the first read of an unwritten value. */
   initialValue: number | undefined | 'unknown';
   /** The row of the read that revealed an unknown initial value, or -1. */
   initialRead: number;
   /** The last transaction that accessed the register, and the version that it last read and wrote. */
   visitor: number;
-  read: Version | undefined;
-  own: Version | undefined;
+  read: RegisterVersionAccesses | undefined;
+  own: RegisterVersionAccesses | undefined;
   /** The other transactions whose writes that transaction has read since its own last write. */
-  sources: WriterList | undefined;
+  sources: ReadFromWriterList | undefined;
 }
 
-interface WriterList {
+interface ReadFromWriterList {
   readonly writer: number;
-  readonly next: WriterList | undefined;
+  readonly next: ReadFromWriterList | undefined;
 }
 
-function createVersion(key: number, value: number, writer: number, isFinal: boolean): Version {
+function createVersion(
+  key: number,
+  value: number,
+  writer: number,
+  isFinal: boolean,
+): RegisterVersionAccesses {
   return { key, value, writer, readers: [], updaters: undefined, isFinal };
 }
 
@@ -78,7 +83,7 @@ class RegisterDependencyBuilder {
   readonly #edges: DependencyEdges;
   readonly #registers: RegisterScanState[] = [];
   /** The written versions, in the order of `WriteIndex.rows`. */
-  readonly #versions: Version[] = [];
+  readonly #versions: RegisterVersionAccesses[] = [];
   /** The index in `#versions` for the row of each write. */
   readonly #versionAt: Int32Array;
   readonly #happened: Uint8Array;
@@ -134,19 +139,19 @@ class RegisterDependencyBuilder {
     );
   }
 
-  #versionWrittenAt(row: number): Version {
-    return this.#versions[this.#versionAt[row] as number] as Version;
+  #versionWrittenAt(row: number): RegisterVersionAccesses {
+    return this.#versions[this.#versionAt[row] as number] as RegisterVersionAccesses;
   }
 
   /** Adds the anti-dependencies of a key. Returns the writes whose order matters. */
   *#addAntiDependencies(key: number): Task<readonly FinalWriteWithReaders[]> {
     const { meter } = this.#context;
     const { begin } = this.#writes;
-    const group: Version[] = [];
+    const group: RegisterVersionAccesses[] = [];
     const writers: number[] = [];
     for (let i = begin[key] as number; i < (begin[key + 1] as number); i++) {
       if (meter.chargeSteps(HEAVY_STEP_COST)) yield;
-      const version = this.#versions[i] as Version;
+      const version = this.#versions[i] as RegisterVersionAccesses;
       if (!version.isFinal || this.#happened[version.writer] === 0) continue;
       group.push(version);
       writers.push(version.writer);
@@ -181,7 +186,7 @@ class RegisterDependencyBuilder {
       return;
     }
     const value = writtenOrLastReadValue(this.#history, row);
-    const write = value === undefined ? -1 : this.#writes.find(key, value);
+    const write = value === undefined ? -1 : this.#writes.findWriteRow(key, value);
     if (write > row && this.#writes.owner[write] === transaction) {
       this.#reportFutureRead(transaction, this.#versionWrittenAt(write));
       return;
@@ -199,7 +204,7 @@ class RegisterDependencyBuilder {
   }
 
   /** A value that is not yet written is not committed either, so this violates read committed. */
-  #reportFutureRead(reader: number, seen: Version): void {
+  #reportFutureRead(reader: number, seen: RegisterVersionAccesses): void {
     const describe = (): string =>
       `T1 read ${this.#describeVersion(seen)} before writing that value itself`;
     this.#reportAnomaly('internal', ['read-committed'], [reader], describe);
@@ -219,14 +224,14 @@ class RegisterDependencyBuilder {
     const isNil = writtenOrLastReadValue(history, row) === undefined;
     const name = isNil ? 'wrong-initial-state' : 'unwritten-element';
     this.#reportAnomaly(name, ['read-uncommitted'], [reader], () => {
-      const read = `T1 read ${describeKey(history, initial.key)} as ${describeValue(history, row)}`;
+      const read = `T1 read ${describeKey(history, initial.key)} as ${formatWrittenOrReadValue(history, row)}`;
       return isNil
         ? `${read}, but its initial value is ${this.#formatVersionValue(initial)}`
         : `${read}, which no transaction wrote`;
     });
   }
 
-  #recordRead(reader: number, register: RegisterScanState, seen: Version): void {
+  #recordRead(reader: number, register: RegisterScanState, seen: RegisterVersionAccesses): void {
     const { own, read } = register;
     if (seen === (own ?? read)) return;
     const { writer } = seen;
@@ -258,14 +263,17 @@ class RegisterDependencyBuilder {
   }
 
   /** Describes a read of `seen`, which differs from what the transaction last read or wrote. */
-  #describeInconsistentRead({ own, read }: RegisterScanState, seen: Version): string {
+  #describeInconsistentRead(
+    { own, read }: RegisterScanState,
+    seen: RegisterVersionAccesses,
+  ): string {
     const now = this.#describeVersion(seen);
     if (own !== undefined) return `T1 wrote ${this.#describeVersion(own)}, and then read ${now}`;
-    return `T1 read ${this.#describeVersion(read as Version)}, and then ${now}`;
+    return `T1 read ${this.#describeVersion(read as RegisterVersionAccesses)}, and then ${now}`;
   }
 
   /** Records a write after a read of the same key, and detects dirty and lost updates. */
-  #recordReadModifyWrite(updater: number, seen: Version): void {
+  #recordReadModifyWrite(updater: number, seen: RegisterVersionAccesses): void {
     if (seen.writer !== INITIAL_VERSION_WRITER && this.#history.outcome[seen.writer] === ABORTED) {
       this.#reportAnomaly(
         'dirty-update',
@@ -299,11 +307,11 @@ class RegisterDependencyBuilder {
   }
 
   /** Formats a version, such as "x as 5". */
-  #describeVersion(version: Version): string {
+  #describeVersion(version: RegisterVersionAccesses): string {
     return `${describeKey(this.#history, version.key)} as ${this.#formatVersionValue(version)}`;
   }
 
-  #formatVersionValue(version: Version): string {
+  #formatVersionValue(version: RegisterVersionAccesses): string {
     const value =
       version.writer === INITIAL_VERSION_WRITER ? this.#initialValueOf(version.key) : version.value;
     return value === undefined ? 'nil' : this.#history.nameOfValue(value);

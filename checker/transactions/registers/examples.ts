@@ -3,7 +3,7 @@ import type { CheckContext } from '../context.ts';
 import { describeCycle } from '../describe-cycle.ts';
 import type { EdgeCauseResolver } from '../find-cycles.ts';
 import { classifyCycle, anomalySortRank } from '../names.ts';
-import type { Cycle } from '../search/problem.ts';
+import type { ClaimedEdgeCycle } from '../search/problem.ts';
 import { buildRefutationProof } from '../search/proof.ts';
 import { WorkMeter, type Task } from '../task.ts';
 import { CycleVerifier } from '../verify-cycle.ts';
@@ -16,7 +16,7 @@ const PROOF_SELECTION_STEPS_MAX = 5_000_000;
 /** Selects, from several proofs against one level, the clearest and those with a common name. */
 export function* selectClearestProofs(
   { budget, history }: CheckContext,
-  proofs: readonly Cycle[],
+  proofs: readonly ClaimedEdgeCycle[],
   stepOf: EdgeCauseResolver,
 ): Task<readonly Anomaly[]> {
   const meter = new WorkMeter();

@@ -23,7 +23,7 @@ export function* resolveRegisterEdge(
   /** Returns the write whose value an operation wrote or read, or -1 if there is none. */
   const sourceOf = (row: number): number => {
     const value = writtenOrLastReadValue(history, row);
-    return value === undefined ? -1 : writes.find(history.key[row] as number, value);
+    return value === undefined ? -1 : writes.findWriteRow(history.key[row] as number, value);
   };
   // For `to`: its last write to each key, and its first read of each write of another transaction.
   const lastWrites = new Map<number, number>();

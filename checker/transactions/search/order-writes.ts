@@ -5,7 +5,7 @@ import type { Level } from '../levels.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from '../task.ts';
 import type {
   WriteOrderClaim,
-  Cycle,
+  ClaimedEdgeCycle,
   WriteOrderProblem,
   FinalWriteWithReaders,
 } from './problem.ts';
@@ -14,11 +14,11 @@ import { TopologicalSchedule } from './schedule.ts';
 export type WriteOrderResult =
   | { readonly type: 'found'; readonly schedule: TopologicalSchedule }
   /** No cycle depends on a guess, so each proves that no valid write order exists. */
-  | { readonly type: 'refuted'; readonly cycles: readonly Cycle[] }
+  | { readonly type: 'refuted'; readonly cycles: readonly ClaimedEdgeCycle[] }
   | { readonly type: 'unknown'; readonly reason: UnknownReason };
 
 /** Each search has its own meter, because two searches can be interleaved. */
-export interface SearchLimit {
+export interface SearchStepBudget {
   readonly meter: WorkMeter;
   /** The step limit, excluding the preparation of the search. */
   readonly stepsMax: number;
@@ -46,7 +46,7 @@ const STEPS_AFTER_FIRST_PROOF_MAX = 2_000_000;
 export function* searchWriteOrder(
   problem: WriteOrderProblem,
   level: Level,
-  limit: SearchLimit,
+  limit: SearchStepBudget,
   budget: IsolationBudget,
 ): Task<WriteOrderResult> {
   const schedule = yield* TopologicalSchedule.build(problem, level, limit.meter);
@@ -76,7 +76,7 @@ class WriteOrderSearch {
   #waiting: CommitOrderedWrite[] = [];
   /** For each guess number: the guess, followed by the claims that depend on it. */
   readonly #dependents = new Map<number, Set<WriteOrderClaim>>();
-  readonly #proofs: Cycle[] = [];
+  readonly #proofs: ClaimedEdgeCycle[] = [];
   /** The writes that appear in a proof of a violation. The search skips them. */
   readonly #refutedWrites = new Set<FinalWriteWithReaders>();
   #guesses = 0;
@@ -84,7 +84,7 @@ class WriteOrderSearch {
   constructor(
     problem: WriteOrderProblem,
     schedule: TopologicalSchedule,
-    limit: SearchLimit,
+    limit: SearchStepBudget,
     budget: IsolationBudget,
   ) {
     this.#problem = problem;
@@ -217,7 +217,7 @@ class WriteOrderSearch {
   /** @param guesses - the guesses that `otherwise` depends on, of which `guess` is the newest */
   #oppositeOrderClaim(
     guess: WriteOrderClaim,
-    otherwise: Cycle,
+    otherwise: ClaimedEdgeCycle,
     guesses: readonly number[],
   ): WriteOrderClaim {
     const { first: second, second: first } = guess;
@@ -226,7 +226,7 @@ class WriteOrderSearch {
     return claim;
   }
 
-  *#collectGuesses(cycle: Cycle): Task<readonly number[]> {
+  *#collectGuesses(cycle: ClaimedEdgeCycle): Task<readonly number[]> {
     const all = new Set<number>();
     for (const { claim } of cycle) {
       if (claim !== undefined) for (const number of claim.guesses) all.add(number);

@@ -26,7 +26,7 @@ export interface WriteOrderClaim {
   readonly first: FinalWriteWithReaders;
   readonly second: FinalWriteWithReaders;
   /** The cycle that the opposite order would create, or undefined if the claim is a guess. */
-  readonly otherwise: Cycle | undefined;
+  readonly otherwise: ClaimedEdgeCycle | undefined;
   /** The ascending numbers of the guesses that the claim depends on. A guess depends on itself. */
   readonly guesses: readonly number[];
   /** The reference count, maintained by `ClaimMemoryEstimator`. */
@@ -38,4 +38,4 @@ export interface EdgeWithOrderClaim extends CycleEdge {
   readonly claim?: WriteOrderClaim | undefined;
 }
 
-export type Cycle = readonly EdgeWithOrderClaim[];
+export type ClaimedEdgeCycle = readonly EdgeWithOrderClaim[];

@@ -3,7 +3,7 @@ import { mergeSessionEdges } from '../cycles.ts';
 import { WRITE_WRITE } from '../edges.ts';
 import type { EdgeCauseResolver } from '../find-cycles.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from '../task.ts';
-import type { Cycle } from './problem.ts';
+import type { ClaimedEdgeCycle } from './problem.ts';
 
 /** A refutation found by the search, as edges that `verifyCycle` can replay. */
 export interface RefutationProof {
@@ -17,13 +17,13 @@ export interface RefutationProof {
  * @param rows - the history row of each transaction, if the search covered only a subgraph
  */
 export function* buildRefutationProof(
-  root: Cycle,
+  root: ClaimedEdgeCycle,
   stepOf: EdgeCauseResolver,
   meter: WorkMeter,
   rows?: readonly number[],
 ): Task<RefutationProof> {
-  const converted = new Map<Cycle, Step[]>();
-  const stepsOf = (cycle: Cycle): Step[] => {
+  const converted = new Map<ClaimedEdgeCycle, Step[]>();
+  const stepsOf = (cycle: ClaimedEdgeCycle): Step[] => {
     if (!converted.has(cycle)) converted.set(cycle, []);
     return converted.get(cycle) as Step[];
   };

@@ -11,7 +11,7 @@ import { type WorkMeter, type Task } from '../task.ts';
 import type {
   WriteOrderClaim,
   EdgeWithOrderClaim,
-  Cycle,
+  ClaimedEdgeCycle,
   WriteOrderProblem,
   FinalWriteWithReaders,
 } from './problem.ts';
@@ -104,8 +104,8 @@ export class TopologicalSchedule {
   }
 
   /** Returns the cycle that a claim would create, preferring one based on the oldest guesses. */
-  *findCycleClosedByClaim(claim: WriteOrderClaim): Task<Cycle | undefined> {
-    let best: Cycle | undefined;
+  *findCycleClosedByClaim(claim: WriteOrderClaim): Task<ClaimedEdgeCycle | undefined> {
+    let best: ClaimedEdgeCycle | undefined;
     let guessLimit = Infinity;
     const { writer } = claim.second;
     for (let end = writer << this.#shift; end <= this.#commitNode(writer); end++) {
@@ -281,7 +281,7 @@ export class TopologicalSchedule {
   }
 
   /** Returns the cycle that the last traversal found. Its last edge belongs to the new claim. */
-  #traceFoundCycle(end: number): Cycle {
+  #traceFoundCycle(end: number): ClaimedEdgeCycle {
     const links: EdgeWithOrderClaim[] = [];
     let from = end >> this.#shift;
     let node = end;

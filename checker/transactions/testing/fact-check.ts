@@ -12,7 +12,7 @@ import {
   KeyAccessQueries,
   formatList,
   WRITE_ORDER_TEMPLATES,
-  type AnomalyContext,
+  type FactCheckContext,
 } from './statements.ts';
 
 const OMITTED_ORDERS_PATTERN =
@@ -104,7 +104,7 @@ interface ParsedStatement<F extends StatementTemplate> {
 
 class AnomalyFactChecker {
   readonly #anomaly: ReportedAnomaly;
-  readonly #context: AnomalyContext;
+  readonly #context: FactCheckContext;
   readonly #forms: string[] = [];
   /** The write orders that edges use, that need a reason, and that reasons prove or assume. */
   readonly #used = new Set<string>();
@@ -112,7 +112,7 @@ class AnomalyFactChecker {
   readonly #proved = new Set<string>();
   readonly #assumed = new Set<string>();
 
-  constructor(anomaly: ReportedAnomaly, context: AnomalyContext) {
+  constructor(anomaly: ReportedAnomaly, context: FactCheckContext) {
     this.#anomaly = anomaly;
     this.#context = context;
   }

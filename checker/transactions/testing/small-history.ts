@@ -47,7 +47,7 @@ export function toJsonLines(
     .join('');
 }
 
-export interface CheckedHistory {
+export interface HistoryWithVerdict {
   readonly history: TransactionHistory;
   readonly verdict: TransactionVerdict;
 }
@@ -86,7 +86,7 @@ export function buildHistory(
 }
 
 /** Parses and checks a history, and throws if it is malformed. */
-export function parseAndCheckHistory(text: string | Uint8Array): CheckedHistory {
+export function parseAndCheckHistory(text: string | Uint8Array): HistoryWithVerdict {
   const history = parseHistoryText(text);
   const verdict = checkTransactions(history);
   if ('message' in verdict) throw new Error(`${verdict.line}: ${verdict.message}`);

@@ -11,11 +11,11 @@ interface KeyAccess {
 
 /** The facts about one key, for the transactions T1, T2 and so on of one anomaly. */
 export class KeyAccessQueries {
-  readonly #context: AnomalyContext;
+  readonly #context: FactCheckContext;
   readonly #key: string;
   readonly initial: readonly number[] | 'unknown';
 
-  constructor(context: AnomalyContext, key: string) {
+  constructor(context: FactCheckContext, key: string) {
     this.#context = context;
     this.#key = key;
     const initial = context.setting.initial?.[key] ?? [];
@@ -37,7 +37,7 @@ export class KeyAccessQueries {
     return matched === patterns.length;
   }
 
-  readResults(name?: string): readonly (readonly number[])[] {
+  listReadResults(name?: string): readonly (readonly number[])[] {
     return this.#accessesOf(name).flatMap(({ isWrite, values }) => (isWrite ? [] : [values]));
   }
 
@@ -67,7 +67,7 @@ export class KeyAccessQueries {
   }
 }
 
-export interface AnomalyContext {
+export interface FactCheckContext {
   readonly all: readonly SmallTransaction[];
   /** The transactions that the explanation calls T1, T2 and so on. */
   readonly named: readonly SmallTransaction[];
@@ -107,7 +107,7 @@ export interface StatementTemplate {
   readonly holds: (
     key: KeyAccessQueries,
     fields: PlaceholderValues,
-    context: AnomalyContext,
+    context: FactCheckContext,
   ) => boolean;
 }
 
@@ -149,7 +149,7 @@ export const EDGE_TEMPLATES: readonly EdgeStatementTemplate[] = [
       key.hasAccessSequence(t, wrote(a)) && key.hasAccessSequence(u, wrote(b)),
     isOrderShown: (key, { a, b }) =>
       key
-        .readResults()
+        .listReadResults()
         .some((list) => list.includes(+a) && !list.slice(0, list.indexOf(+a)).includes(+b)),
   },
   {
@@ -163,7 +163,8 @@ export const EDGE_TEMPLATES: readonly EdgeStatementTemplate[] = [
     type: 'read-write',
     text: '{t} read {k} before {u} appended {b} to it',
     holds: (key, { t, u, b }) =>
-      key.readResults(t).some((list) => !list.includes(+b)) && key.hasAccessSequence(u, wrote(b)),
+      key.listReadResults(t).some((list) => !list.includes(+b)) &&
+      key.hasAccessSequence(u, wrote(b)),
   },
   {
     type: 'read-write',
@@ -189,7 +190,8 @@ export const WRITE_ORDER_TEMPLATES: readonly StatementTemplate[] = [
     text: `${scope}no transaction read {a} or {b} in {k}. If {b} was appended first, this cycle arises instead`,
     holds: (key, { a, b }) =>
       [+a, +b].every(
-        (value) => key.writtenValues().includes(value) && !key.readResults().flat().includes(value),
+        (value) =>
+          key.writtenValues().includes(value) && !key.listReadResults().flat().includes(value),
       ),
   },
 ]);
@@ -200,7 +202,7 @@ const UNKNOWN_OUTCOME_TEXT =
 function isCrashedButObserved(
   name: string,
   facts: KeyAccessQueries,
-  context: AnomalyContext,
+  context: FactCheckContext,
   only?: string,
 ): boolean {
   const { outcome, steps } = facts.transactionNamed(name);
@@ -208,7 +210,7 @@ function isCrashedButObserved(
     ([f, key, value]) =>
       f === 'append' &&
       (only === undefined || value === +only) &&
-      new KeyAccessQueries(context, key).readResults().flat().includes(value),
+      new KeyAccessQueries(context, key).listReadResults().flat().includes(value),
   );
   return outcome === 'info' && isSeen;
 }
@@ -240,7 +242,7 @@ function conflictingReadTemplates(
     holds(key, fields) {
       const shownAs = (name: string, field: string): readonly (readonly number[])[] =>
         key
-          .readResults(name)
+          .listReadResults(name)
           .filter((values) => isShownAs(values, fields[field as keyof PlaceholderValues]));
       const others = shownAs(second === 'T2' ? 'T2' : 'T1', value[1]);
       return shownAs('T1', value[0]).some((a) => others.some((b) => differ(a, b, key, fields)));
@@ -248,7 +250,7 @@ function conflictingReadTemplates(
   }));
 }
 
-function unwrittenPrefix(values: readonly number[], key: KeyAccessQueries): readonly number[] {
+function takeUnwrittenValues(values: readonly number[], key: KeyAccessQueries): readonly number[] {
   const end = values.findIndex((value) => key.writtenValues().includes(value));
   return end < 0 ? values : values.slice(0, end);
 }
@@ -278,7 +280,7 @@ export const TEMPLATES_BY_ANOMALY: Readonly<Record<string, readonly StatementTem
     {
       text: 'T1 read {a} in {k}, which T2 had appended, but not {b}, which T2 appended next',
       holds: (key, { a, b }) =>
-        key.readResults('T1').some((list) => list.includes(+a) && !list.includes(+b)) &&
+        key.listReadResults('T1').some((list) => list.includes(+a) && !list.includes(+b)) &&
         key.writtenValues('T2').some((value, i, all) => value === +a && all[i + 1] === +b),
     },
     {
@@ -295,7 +297,9 @@ export const TEMPLATES_BY_ANOMALY: Readonly<Record<string, readonly StatementTem
         key.transactionNamed('T1').outcome === 'ok' &&
         key.hasAccessSequence('T2', wrote(a)) &&
         isAborted(key, 'T2') &&
-        key.readResults().some((list) => list.includes(+a) && list.indexOf(+a) < list.indexOf(+b)),
+        key
+          .listReadResults()
+          .some((list) => list.includes(+a) && list.indexOf(+a) < list.indexOf(+b)),
     },
     {
       text: 'T1 read {k} as {a}, updated it and committed; T2 had written that value and was aborted',
@@ -309,7 +313,7 @@ export const TEMPLATES_BY_ANOMALY: Readonly<Record<string, readonly StatementTem
     {
       text: 'T1 and T2 read the same version of {k}, and both then appended to it',
       holds: (key) =>
-        key.readResults('T1').some((list) => {
+        key.listReadResults('T1').some((list) => {
           const readSameList = read((entry) => entry.join() === list.join());
           return ['T1', 'T2'].every((name) => key.hasAccessSequence(name, readSameList, anyWrite));
         }),
@@ -334,7 +338,7 @@ export const TEMPLATES_BY_ANOMALY: Readonly<Record<string, readonly StatementTem
     },
     {
       text: 'T1 read {k} twice and got different lists',
-      holds: (key) => new Set(key.readResults('T1').map(String)).size > 1,
+      holds: (key) => new Set(key.listReadResults('T1').map(String)).size > 1,
     },
     {
       text: 'T1 read {k} as {a} before writing that value itself',
@@ -358,7 +362,7 @@ export const TEMPLATES_BY_ANOMALY: Readonly<Record<string, readonly StatementTem
     {
       text: 'T1 appended {a} to {k} and then {b} to {k}, but reads show only the second',
       holds(key, { a, b }) {
-        const seen = key.readResults().flat();
+        const seen = key.listReadResults().flat();
         return (
           key.hasAccessSequence('T1', wrote(a), wrote(b)) && seen.includes(+b) && !seen.includes(+a)
         );
@@ -368,7 +372,9 @@ export const TEMPLATES_BY_ANOMALY: Readonly<Record<string, readonly StatementTem
       text: 'T1 appended {a} to {k} and then {b} to {k}, but reads show them in the opposite order',
       holds: (key, { a, b }) =>
         key.hasAccessSequence('T1', wrote(a), wrote(b)) &&
-        key.readResults().some((list) => list.includes(+b) && list.indexOf(+b) < list.indexOf(+a)),
+        key
+          .listReadResults()
+          .some((list) => list.includes(+b) && list.indexOf(+b) < list.indexOf(+a)),
     },
   ],
   'duplicate-elements': [
@@ -376,7 +382,7 @@ export const TEMPLATES_BY_ANOMALY: Readonly<Record<string, readonly StatementTem
       text: 'T1 read {a} in {k} twice, although it was appended only once',
       holds: (key, { a }) =>
         key.writtenValues().includes(+a) &&
-        key.readResults('T1').some((list) => list.indexOf(+a) < list.lastIndexOf(+a)),
+        key.listReadResults('T1').some((list) => list.indexOf(+a) < list.lastIndexOf(+a)),
     },
   ],
   'unwritten-element': [
@@ -406,7 +412,7 @@ export const TEMPLATES_BY_ANOMALY: Readonly<Record<string, readonly StatementTem
       holds(key, { l, i }) {
         const { initial } = key;
         if (initial === 'unknown' || formatList(initial) !== i) return false;
-        const lists = key.readResults('T1').filter((list) => formatList(list) === l);
+        const lists = key.listReadResults('T1').filter((list) => formatList(list) === l);
         return lists.some((list) => initial.some((entry, at) => entry !== list[at]));
       },
     },
@@ -420,8 +426,8 @@ export const TEMPLATES_BY_ANOMALY: Readonly<Record<string, readonly StatementTem
       'they start from different initial states, {i} and {j}',
       (one, other, key, { i, j }) =>
         i !== j &&
-        formatList(unwrittenPrefix(one, key)) === i &&
-        formatList(unwrittenPrefix(other, key)) === j,
+        formatList(takeUnwrittenValues(one, key)) === i &&
+        formatList(takeUnwrittenValues(other, key)) === j,
     ),
   ],
 };

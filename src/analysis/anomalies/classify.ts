@@ -20,7 +20,7 @@ import { classifyKeyViolations, toUnrelaxedModel } from './classify-key.ts';
 import type { FaultKindAndShape } from './excuses.ts';
 import { makeLeaderKillPredicate } from './leader-kills.ts';
 import { isLinearizable, type SearchLimits } from './relaxation.ts';
-import { classifyIsolation, classifyTransactions } from './transactions.ts';
+import { listIsolationViolations, classifyWithLostWrites } from './transactions.ts';
 import { KeyViolationCollector, type ViolationGroup } from './violation.ts';
 
 export interface ClassifyOptions extends AnalysisLimits {
@@ -65,19 +65,19 @@ async function classifyHistory(
   run: ClassifyOptions & { readonly finalReadsNs: number },
 ): Promise<readonly ViolationGroup[]> {
   const { transactions } = verdict;
-  if (transactions?.by === 'balances') return classifyIsolation(transactions);
+  if (transactions?.by === 'balances') return listIsolationViolations(transactions);
   const allowance = new AnalysisBudget(run);
   try {
     const { columns } = await readHistory(path, { onRead: () => allowance.throwIfExhausted() });
     allowance.recordReadTime();
     return transactions === undefined
       ? await classifyInvalidKeys(columns, verdict, run, allowance)
-      : classifyTransactions(transactions, columns, run, allowance);
+      : classifyWithLostWrites(transactions, columns, run, allowance);
   } catch (error) {
     if (!(error instanceof ReadAbortedError || error instanceof UserError)) throw error;
     if (transactions === undefined) return makeUnclassifiedViolations(verdict, new Set());
     // Without the history, a stale read cannot be distinguished from a lost write.
-    return classifyIsolation(transactions).map((each) =>
+    return listIsolationViolations(transactions).map((each) =>
       each.kind === 'stale-or-lost' ? { ...each, kind: 'other' } : each,
     );
   }
@@ -104,7 +104,7 @@ export async function classifyInvalidKeys(
     return limits.leftNs > 0 && limits.signal?.aborted !== true;
   };
   const classify = async (key: string | null, rows: Int32Array, options = run): Promise<void> => {
-    const failed = failedOperations(columns, rows);
+    const failed = findFailedKeyMutations(columns, rows);
     const evidence = new KeyViolationCollector({
       ...options,
       model: toUnrelaxedModel(model),
@@ -150,7 +150,7 @@ function operationsInRows(columns: Columns, rows: Int32Array): readonly Operatio
 }
 
 /** Returns the failed mutations of the key that `rows` belong to. */
-function failedOperations(columns: Columns, rows: Int32Array): readonly Operation[] {
+function findFailedKeyMutations(columns: Columns, rows: Int32Array): readonly Operation[] {
   const { refused } = columns;
   if (refused === undefined) return [];
   return operationsInRows(refused, failedRowsOfKey(refused, keyIndexOfRows(columns, rows)));

@@ -1,5 +1,5 @@
 import type { Operation } from '../../../checker/index.ts';
-import { canonicalJson, listOf } from '../../../checker/internal.ts';
+import { canonicalJson, asArrayOrEmpty } from '../../../checker/internal.ts';
 import { selectConclusiveFinalReads } from './convergence.ts';
 import { isRead } from './relaxation.ts';
 import type { KeyViolationCollector } from './violation.ts';
@@ -14,11 +14,11 @@ export function findCollectionViolations(
   if (adds.size < mutations.length) return operations;
   const reads = operations.filter((each) => isRead(each) && each.outcome === 'ok');
   const elementsOf = ({ output }: Operation): Set<string> =>
-    new Set(listOf(output).map(canonicalJson));
+    new Set(asArrayOrEmpty(output).map(canonicalJson));
   const lastSeen = new Map<string, number>();
   for (const read of reads) {
     const elements = elementsOf(read);
-    if (elements.size < listOf(read.output).length) {
+    if (elements.size < asArrayOrEmpty(read.output).length) {
       evidence.addViolation('duplicate', read, () => 'returned an element twice');
     }
     for (const each of elements) lastSeen.set(each, Math.max(lastSeen.get(each) ?? 0, read.return));
@@ -59,7 +59,9 @@ export function findCollectionViolations(
 
   return operations.flatMap((operation) => {
     if (!isRead(operation)) return gone.has(canonicalJson(operation.input)) ? [] : [operation];
-    const distinct = new Map(listOf(operation.output).map((each) => [canonicalJson(each), each]));
+    const distinct = new Map(
+      asArrayOrEmpty(operation.output).map((each) => [canonicalJson(each), each]),
+    );
     const output = [...distinct].filter(([element]) => !gone.has(element)).map(([, each]) => each);
     return operation.outcome === 'ok' ? [{ ...operation, output }] : [];
   });

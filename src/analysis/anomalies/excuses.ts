@@ -41,7 +41,7 @@ export function wasFaultInjected(
 }
 
 /** Whether an `--expect` entry matches the violation, regardless of the entry's expiry date. */
-export function matchesExpectation(
+export function matchesKnownViolation(
   entry: KnownViolationEntry,
   violation: ViolationGroup,
   { verdict, faults }: ExpectedViolationContext,
@@ -76,7 +76,7 @@ export function summarizeViolations(
   const sums = new Map<string, AnomalyKindTally>();
   for (const violation of violations) {
     const { kind, count, explanation } = violation;
-    const entry = entries.find((each) => matchesExpectation(each, violation, context));
+    const entry = entries.find((each) => matchesKnownViolation(each, violation, context));
     const weakness = weaknesses.find(
       ({ allows, needsOldLeader }) =>
         allowsAnomalyKind(allows, kind) &&

@@ -1,5 +1,5 @@
 import type { Json, Operation } from '../../../checker/index.ts';
-import { listOf } from '../../../checker/internal.ts';
+import { asArrayOrEmpty } from '../../../checker/internal.ts';
 import { PrefixMaximumIndex } from './running-maximum.ts';
 import type { KeyViolationCollector } from './violation.ts';
 
@@ -48,11 +48,11 @@ export function findLockViolations(
 }
 
 function mayReleaseLock({ f, input, applied }: Operation): boolean {
-  return applied && (f === 'release' || (f === 'renew' && listOf(input)[1] !== null));
+  return applied && (f === 'release' || (f === 'renew' && asArrayOrEmpty(input)[1] !== null));
 }
 
 function fencingTokenOf({ f, input }: Operation): Json {
-  return f === 'renew' ? (listOf(input)[0] ?? null) : input;
+  return f === 'renew' ? (asArrayOrEmpty(input)[0] ?? null) : input;
 }
 
 function makeLockExpiring(operation: Operation): Operation {

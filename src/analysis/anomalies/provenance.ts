@@ -1,10 +1,10 @@
 import type { Json, Operation } from '../../../checker/index.ts';
-import { canonicalJson, listOf } from '../../../checker/internal.ts';
+import { canonicalJson, asArrayOrEmpty } from '../../../checker/internal.ts';
 import { isRead, makeIndeterminate } from './relaxation.ts';
 import type { KeyViolationCollector, ClassificationRule } from './violation.ts';
 
 /** Extracts the values that a model's operations write and observe, in a comparable form. */
-export interface ValueExtractor {
+export interface ReadWriteValueExtractor {
   /** Returns the values that the operation writes if it takes effect. */
   readonly writes: (operation: Operation) => readonly Json[];
   /** Returns the values that a completed operation observed; none for an absent key. */
@@ -15,22 +15,23 @@ export interface ValueExtractor {
 export type FirstWriteByValue = ReadonlyMap<string, number>;
 
 /** The elements of sets, lists and queues. */
-export const COLLECTION_EXTRACTOR: ValueExtractor = {
+export const COLLECTION_EXTRACTOR: ReadWriteValueExtractor = {
   writes: ({ f, input }) => (f === 'add' || f === 'append' || f === 'enqueue' ? [input] : []),
   observes(operation) {
-    if (isRead(operation)) return listOf(operation.output);
+    if (isRead(operation)) return asArrayOrEmpty(operation.output);
     return operation.f === 'dequeue' && operation.output !== null ? [operation.output] : [];
   },
 };
 
 /** The values of registers and of the model `kv`, where a string may consist of appended chunks. */
-export const REGISTER_EXTRACTOR: ValueExtractor = {
+export const REGISTER_EXTRACTOR: ReadWriteValueExtractor = {
   writes({ f, input }) {
-    if (f === 'cas') return listOf(input).slice(1);
+    if (f === 'cas') return asArrayOrEmpty(input).slice(1);
     return f === 'write' || f === 'put' || f === 'append' ? [input] : [];
   },
   observes({ f, input, output, applied }, writers) {
-    const found = f === 'cas' && applied ? listOf(input)[0] : isRead({ f, input }) ? output : null;
+    const found =
+      f === 'cas' && applied ? asArrayOrEmpty(input)[0] : isRead({ f, input }) ? output : null;
     if (found === undefined || found === null || (f === 'get' && found === '')) return [];
     return typeof found === 'string' && f !== 'read'
       ? splitIntoWrittenChunks(found, writers)
@@ -39,14 +40,14 @@ export const REGISTER_EXTRACTOR: ValueExtractor = {
 };
 
 /** The pairs of key and value in the transactions of the model `txn-kv`. */
-export const TRANSACTION_EXTRACTOR: ValueExtractor = {
+export const TRANSACTION_EXTRACTOR: ReadWriteValueExtractor = {
   writes: ({ input }) => extractKeyValuePairs(input, ['write']),
   observes: ({ output, applied }) => (applied ? extractKeyValuePairs(output, ['if', 'read']) : []),
 };
 
 function extractKeyValuePairs(steps: Json, stepTypes: readonly Json[]): readonly Json[] {
-  return listOf(steps)
-    .map((step) => listOf(step))
+  return asArrayOrEmpty(steps)
+    .map((step) => asArrayOrEmpty(step))
     .filter(([stepType = null, , value]) => stepTypes.includes(stepType) && value !== null)
     .map((step) => step.slice(1));
 }
@@ -70,7 +71,7 @@ function splitIntoWrittenChunks(text: string, writers: FirstWriteByValue): reado
 }
 
 /** Finds observed values that were never written, or written only by a failed operation. */
-export function makeUnwrittenValueRule(flow: ValueExtractor): ClassificationRule {
+export function makeUnwrittenValueRule(flow: ReadWriteValueExtractor): ClassificationRule {
   return (operations, evidence) => {
     const applied = operations.filter((each) => each.applied);
     const written = indexFirstWrites(applied, flow);
@@ -121,7 +122,7 @@ export function reportFailedWriteSeen(observer: Operation, evidence: KeyViolatio
 
 function indexFirstWrites(
   operations: readonly Operation[],
-  flow: ValueExtractor,
+  flow: ReadWriteValueExtractor,
 ): FirstWriteByValue {
   const writers = new Map<string, number>();
   for (const operation of operations) {

@@ -10,10 +10,10 @@ export function findQueueViolations(
 ): readonly Operation[] {
   const enqueues = operations.filter(({ f }) => f === 'enqueue');
   const dequeues = operations.filter(({ f }) => f === 'dequeue');
-  if (new Set(enqueues.map(elementOf)).size < enqueues.length) return operations;
+  if (new Set(enqueues.map(getQueueElementJson)).size < enqueues.length) return operations;
   const deliveries = Map.groupBy(
     dequeues.filter(({ output }) => output !== null),
-    elementOf,
+    getQueueElementJson,
   );
   const explained = new Set<string>();
   for (const [element, [first, second, ...more]] of deliveries) {
@@ -28,15 +28,15 @@ export function findQueueViolations(
     (each) => evidence.isInFinalReads(each) && each.output === null,
   );
   const missing = enqueues.filter(
-    (each) => each.outcome === 'ok' && !deliveries.has(elementOf(each)),
+    (each) => each.outcome === 'ok' && !deliveries.has(getQueueElementJson(each)),
   );
   const lost = countLostElements(missing, enqueues, dequeues);
   if (drained !== undefined && lost > 0) {
     const predicate = `found the queue empty at the end, but ${lost} of its elements were never delivered`;
     evidence.addViolation('lost-write', drained, () => predicate, lost);
-    for (const enqueue of missing) explained.add(elementOf(enqueue));
+    for (const enqueue of missing) explained.add(getQueueElementJson(enqueue));
   }
-  const rest = operations.filter((each) => !explained.has(elementOf(each)));
+  const rest = operations.filter((each) => !explained.has(getQueueElementJson(each)));
   return findStaleEmptyDequeues(rest, deliveries, evidence);
 }
 
@@ -49,7 +49,7 @@ function findStaleEmptyDequeues(
   const isEmpty = ({ f, outcome, output }: Operation): boolean =>
     f === 'dequeue' && outcome === 'ok' && output === null;
   const deliveredAt = (enqueue: Operation): number =>
-    deliveries.get(elementOf(enqueue))?.[0]?.invoke ?? -1;
+    deliveries.get(getQueueElementJson(enqueue))?.[0]?.invoke ?? -1;
   const enqueues = operations.filter(({ f, outcome }) => f === 'enqueue' && outcome === 'ok');
   const longestWaiting = new PrefixMaximumIndex(enqueues, (each) => each.return, deliveredAt);
   for (const dequeue of operations.filter(isEmpty)) {
@@ -65,7 +65,7 @@ function findStaleEmptyDequeues(
   return operations.filter((each) => !isEmpty(each) || evidence.isInFinalReads(each));
 }
 
-function elementOf({ f, input, output }: Operation): string {
+function getQueueElementJson({ f, input, output }: Operation): string {
   return canonicalJson(f === 'enqueue' ? input : output);
 }
 
@@ -78,10 +78,10 @@ function countLostElements(
   enqueues: readonly Operation[],
   dequeues: readonly Operation[],
 ): number {
-  const enqueuedAt = new Map(enqueues.map((each) => [elementOf(each), each.invoke]));
+  const enqueuedAt = new Map(enqueues.map((each) => [getQueueElementJson(each), each.invoke]));
   const earliestPassing = new PrefixMaximumIndex(
     dequeues.filter(({ outcome }) => outcome === 'ok'),
-    (each) => -(enqueuedAt.get(elementOf(each)) ?? each.invoke),
+    (each) => -(enqueuedAt.get(getQueueElementJson(each)) ?? each.invoke),
     (each) => -each.return,
   );
   const deadlines = missing

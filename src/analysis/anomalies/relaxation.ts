@@ -1,6 +1,6 @@
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { decideKey, type Model, type Operation } from '../../../checker/index.ts';
-import { listOf } from '../../../checker/internal.ts';
+import { asArrayOrEmpty } from '../../../checker/internal.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { YIELD_INTERVAL_NS } from '../judge/analysis-budget.ts';
 
@@ -21,7 +21,7 @@ const READ_ONLY_FUNCTIONS: ReadonlySet<string> = new Set(['read', 'get', 'watch'
 /** Whether the operation is read-only. A failed compare-and-set does not count as a read. */
 export function isRead({ f, input }: Pick<Operation, 'f' | 'input'>): boolean {
   return f === 'txn'
-    ? listOf(input).every((step) => listOf(step)[0] === 'read')
+    ? asArrayOrEmpty(input).every((step) => asArrayOrEmpty(step)[0] === 'read')
     : READ_ONLY_FUNCTIONS.has(f);
 }
 

@@ -10,7 +10,7 @@ import {
 import { assert } from '../../lib/assert.ts';
 import { UNBOUNDED_SEARCH_LIMITS } from './testing/simulated-run.ts';
 import { type Step, buildSequentialHistory } from './testing/steps.ts';
-import { classifyTransactions } from './transactions.ts';
+import { classifyWithLostWrites } from './transactions.ts';
 
 type Access = readonly [word: string, key: string, value: Json];
 
@@ -39,7 +39,7 @@ function classifySteps(
   assert(!('message' in history), 'the operations are transactions');
   const result = judgeIsolation(history, level);
   assert(!('message' in result), 'no value is written twice');
-  return classifyTransactions(
+  return classifyWithLostWrites(
     result,
     columns,
     { finalReadsNs, hasWeakReads },

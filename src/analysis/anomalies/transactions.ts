@@ -9,7 +9,7 @@ import {
   Table,
   transactionsOf,
 } from '../../../checker/index.ts';
-import { canonicalJson, listOf } from '../../../checker/internal.ts';
+import { canonicalJson, asArrayOrEmpty } from '../../../checker/internal.ts';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import { formatAnomaly, forbiddenAnomalies } from '../../results/run-isolation.ts';
 import type { SearchLimits } from './relaxation.ts';
@@ -48,7 +48,7 @@ export function kindOfIsolationAnomaly({ name }: Pick<ReportedAnomaly, 'name'>):
 }
 
 /** Returns the anomalies that violate the run's level. All cycles of one name count once. */
-export function classifyIsolation(result: IsolationResult): readonly ViolationGroup[] {
+export function listIsolationViolations(result: IsolationResult): readonly ViolationGroup[] {
   return forbiddenAnomalies(result).map((anomaly) => ({
     kind: kindOfIsolationAnomaly(anomaly),
     key: null,
@@ -64,16 +64,16 @@ interface FinalReadOptions {
 }
 
 /**
- * Like `classifyIsolation`, but also finds lost writes. A lost write causes cycles of almost every
+ * Like `listIsolationViolations`, but also finds lost writes. A lost write causes cycles of almost every
  * name, so the history is checked again without the lost transactions and their readers.
  */
-export function classifyTransactions(
+export function classifyWithLostWrites(
   result: IsolationResult,
   columns: Columns,
   options: FinalReadOptions,
   limits: SearchLimits,
 ): readonly ViolationGroup[] {
-  const reported = classifyIsolation(result);
+  const reported = listIsolationViolations(result);
   const { lost, gone } = findLostWrites(columns, options);
   const [first] = lost;
   if (first === undefined) return reported;
@@ -101,12 +101,12 @@ interface TransactionWrite extends Pick<Operation, 'id' | 'invoke' | 'return'> {
 }
 
 function transactionStepsOf({ outcome, input, output }: Operation): readonly (readonly Json[])[] {
-  return listOf(outcome === 'ok' ? output : input).map((step) => listOf(step));
+  return asArrayOrEmpty(outcome === 'ok' ? output : input).map((step) => asArrayOrEmpty(step));
 }
 
 function toCanonicalValues(value: Json | undefined = null): readonly string[] {
   if (value === null) return [];
-  return Array.isArray(value) ? listOf(value).map(canonicalJson) : [canonicalJson(value)];
+  return Array.isArray(value) ? asArrayOrEmpty(value).map(canonicalJson) : [canonicalJson(value)];
 }
 
 /** Returns the lost acknowledged writes, and `KEY VALUE` for every write that did not survive. */
@@ -177,5 +177,5 @@ function recheckWithoutLostWrites(
   if ('message' in read) return undefined;
   const isOver = (): boolean => now() > deadlineNs;
   const rest = judgeIsolation(read, isolation, { isOver, memoryBytesMax });
-  return 'message' in rest || rest.valid === 'unknown' ? undefined : classifyIsolation(rest);
+  return 'message' in rest || rest.valid === 'unknown' ? undefined : listIsolationViolations(rest);
 }

@@ -12,7 +12,7 @@ import {
   byteSourceFromStream,
   type ByteSource,
 } from './byte-source.ts';
-import type { ArchivePath } from './find-history.ts';
+import type { PathInsideArchive } from './find-history.ts';
 import { detectArchiveKind, archiveError } from './compression.ts';
 import { findEtcdReportDirectory } from './run-names.ts';
 
@@ -78,7 +78,7 @@ async function* translateArchiveErrors<T>(
 export async function* readArchivedFile({
   archive,
   inner,
-}: ArchivePath): AsyncGenerator<Uint8Array, void, void> {
+}: PathInsideArchive): AsyncGenerator<Uint8Array, void, void> {
   let isFound = false;
   for await (const file of iterateArchive(archive)) {
     if (file.name !== inner && findEtcdReportDirectory(file.name) !== inner) continue;

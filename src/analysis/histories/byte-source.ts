@@ -34,7 +34,7 @@ export async function openDecompressedFile(path: string): Promise<ByteSource> {
       const magic = new Uint8Array(4);
       const { bytesRead } = await file.read(magic, 0, magic.length, 0);
       if (createDecompressor(magic.subarray(0, bytesRead)) === undefined)
-        return new FileSource(file, size);
+        return new PrefetchingFileSource(file, size);
     }
   } catch (error) {
     await file.close();
@@ -53,7 +53,7 @@ async function openFifo(path: string): Promise<ByteSource> {
 }
 
 /** An uncompressed file that prefetches the next chunk while the caller uses the current one. */
-class FileSource implements ByteSource {
+class PrefetchingFileSource implements ByteSource {
   readonly size: number;
   readonly isCompressed = false;
   position = 0;
@@ -156,7 +156,7 @@ export async function readLeadingBytes(
   return Buffer.concat(chunks);
 }
 
-export function decodeHead(head: Uint8Array): string {
+export function decodeLeadingBytes(head: Uint8Array): string {
   return new TextDecoder().decode(head.subarray(0, FORMAT_SNIFF_BYTES));
 }
 

@@ -11,7 +11,12 @@ import {
 } from '../../../checker/index.ts';
 import { canUseStrictReader } from '../../../checker/internal.ts';
 import { usesElleWriteNotation } from '../../../checker/startup.ts';
-import { decodeHead, FORMAT_SNIFF_BYTES, readLeadingBytes, toReadError } from './byte-source.ts';
+import {
+  decodeLeadingBytes,
+  FORMAT_SNIFF_BYTES,
+  readLeadingBytes,
+  toReadError,
+} from './byte-source.ts';
 import {
   resolveNilMeaning,
   malformedHistoryError,
@@ -50,7 +55,7 @@ export async function* streamHistoryEvents(
   try {
     await using source = await openHistorySource(path);
     const head = await readLeadingBytes(source, FORMAT_SNIFF_BYTES);
-    const text = decodeHead(head);
+    const text = decodeLeadingBytes(head);
     // In Elle histories, a read of nil means that the key was absent.
     const isElle =
       usesElleWriteNotation(text) && resolveNilMeaning(path, text, reading) === 'unknown';

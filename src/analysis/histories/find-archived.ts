@@ -8,7 +8,7 @@ import { byteSourceFromStream, FORMAT_SNIFF_BYTES } from './byte-source.ts';
 import {
   singleEtcdClientFileError,
   severalHistoriesError,
-  type ArchivePath,
+  type PathInsideArchive,
   type HistoryLocation,
 } from './find-history.ts';
 import { archiveError } from './compression.ts';
@@ -38,7 +38,7 @@ interface ArchiveListing {
 export async function findHistoryInArchive({
   archive,
   inner,
-}: ArchivePath): Promise<HistoryLocation> {
+}: PathInsideArchive): Promise<HistoryLocation> {
   const listing = await listArchive(archive);
   const named = (name: string): string => `${archive}:${name}`;
   const found = (name: string): HistoryLocation => {
@@ -126,10 +126,13 @@ async function beginsWithOperations(packed: Uint8Array, isComplete: boolean): Pr
   const format = detectFormat(new TextDecoder().decode(bytes));
   if (format === undefined) return false;
   // Even a complete file may end in a torn line.
-  return (isComplete && hasOperations(format, bytes, true)) || hasOperations(format, bytes, false);
+  return (
+    (isComplete && isParsableHistory(format, bytes, true)) ||
+    isParsableHistory(format, bytes, false)
+  );
 }
 
-function hasOperations(format: FormatName, bytes: Uint8Array, isComplete: boolean): boolean {
+function isParsableHistory(format: FormatName, bytes: Uint8Array, isComplete: boolean): boolean {
   let count = 0;
   const add = (): undefined => void count++;
   const reader = openHistory(format, {}, { add });

@@ -19,7 +19,7 @@ export interface HistoryLocation {
   readonly manifest?: string | undefined;
 }
 
-export interface ArchivePath {
+export interface PathInsideArchive {
   readonly archive: string;
   /** The path inside the archive, separated by `/`; `.` is the root. */
   readonly inner: string;
@@ -65,7 +65,7 @@ async function resolveHistoryPath(name: string): Promise<HistoryLocation> {
 }
 
 /** Parses `ARCHIVE:PATH`. Returns undefined if a file has that name or no prefix is an archive. */
-export async function parseArchivePath(name: string): Promise<ArchivePath | undefined> {
+export async function parseArchivePath(name: string): Promise<PathInsideArchive | undefined> {
   if (!name.includes(':') || existsSync(name)) return undefined;
   for (let at = name.indexOf(':'); at >= 0; at = name.indexOf(':', at + 1)) {
     const archive = name.slice(0, at);

@@ -3,7 +3,7 @@ import { mayHaveTransactions } from '../../../checker/startup.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import {
-  decodeHead,
+  decodeLeadingBytes,
   FORMAT_SNIFF_BYTES,
   readLeadingBytes,
   type ByteSource,
@@ -37,10 +37,10 @@ export class RewindableHistoryInput implements AsyncDisposable {
     onWait: ((waitedNs: number) => void) | undefined,
   ) {
     this.path = path;
-    this.head = decodeHead(head);
+    this.head = decodeLeadingBytes(head);
     this.mayHaveTransactions = mayHaveTransactions(this.head);
     this.#source = source;
-    this.#isPipe = isPipe(path);
+    this.#isPipe = isReadOnceInput(path);
     this.#onWait = onWait;
     this.#chunks = head.length === 0 ? [] : [new Uint8Array(head)];
   }
@@ -118,7 +118,7 @@ export class RewindableHistoryInput implements AsyncDisposable {
 }
 
 /** Whether the path is standard input, a pipe or a device, which can be read only once. */
-export function isPipe(path: string): boolean {
+export function isReadOnceInput(path: string): boolean {
   if (path === STDIN_PATH) return true;
   try {
     const found = statSync(path);

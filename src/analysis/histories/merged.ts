@@ -59,7 +59,7 @@ export async function readLogs(
   const active = logs.filter(({ history }) => history.events > 0);
   if (!isByTime || active.length === 0)
     return { shape: first.shape, reading, hasKeys, orderByTime: () => first };
-  const some = (flag: keyof HistoryShape): boolean =>
+  const some = (flag: keyof DetectedValueShape): boolean =>
     logs.some(({ history }) => history.shape?.[flag]);
   // Most isolation levels ignore real time, so transaction logs can be merged without timestamps.
   const isUntimed =
@@ -71,14 +71,14 @@ export async function readLogs(
     hasCompletionsOnly: isUntimed,
   };
   const timed = isUntimed ? undefined : await alignClocks(active, options);
-  return { shape, reading, hasKeys, orderByTime: mergeLogs(timed ?? active, shape) };
+  return { shape, reading, hasKeys, orderByTime: createLogMerger(timed ?? active, shape) };
 }
 
-type HistoryShape = NonNullable<LoadedHistory['shape']>;
+type DetectedValueShape = NonNullable<LoadedHistory['shape']>;
 
-function mergeLogs(
+function createLogMerger(
   logs: readonly (ClientLog & Partial<ClientLogWithClock>)[],
-  shape: HistoryShape,
+  shape: DetectedValueShape,
 ): MergedHistory['orderByTime'] {
   const zeros = logs.map(({ clock }) => clock?.zeroNs ?? 0n);
   const first = zeros.reduce((a, b) => (b < a ? b : a));
@@ -143,7 +143,7 @@ async function readLogsWithSameShape(
   inputs: readonly RewindableHistoryInput[],
   options: LogReadOptions,
 ): Promise<readonly ClientLog[]> {
-  const names = shortenPaths(inputs.map(({ path }) => path));
+  const names = toDistinctBaseNames(inputs.map(({ path }) => path));
   const logs: ClientLog[] = [];
   for (const [i, input] of inputs.entries()) {
     logs.push({ input, name: names[i] ?? input.path, history: await readLog(input, options, {}) });
@@ -217,7 +217,7 @@ function hasRelativeClock({ clock }: ClientLogWithClock): boolean {
 const YEAR_NS = 31_536_000_000_000_000n;
 
 /** Returns the base names of the paths if they are distinct, and otherwise the full paths. */
-function shortenPaths(paths: readonly string[]): readonly string[] {
+function toDistinctBaseNames(paths: readonly string[]): readonly string[] {
   const short = paths.map((path) => basename(path));
   return new Set(short).size === paths.length ? short : paths;
 }

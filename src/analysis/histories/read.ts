@@ -16,7 +16,7 @@ import { canUseStrictReader, isStrictJsonl } from '../../../checker/internal.ts'
 import { UserError } from '../../lib/user-error.ts';
 import {
   type ByteSource,
-  decodeHead,
+  decodeLeadingBytes,
   FORMAT_SNIFF_BYTES,
   readLeadingBytes,
   toReadError,
@@ -86,7 +86,11 @@ export async function readHistory(
   try {
     await using source = options.source ?? (await openHistorySource(path));
     let chunk = await readLeadingBytes(source, FORMAT_SNIFF_BYTES);
-    const { format, options: chosen } = resolveReadOptions(path, decodeHead(chunk), reading);
+    const { format, options: chosen } = resolveReadOptions(
+      path,
+      decodeLeadingBytes(chunk),
+      reading,
+    );
     const bytesExpected = source.isCompressed ? 0 : (source.size ?? 0);
     const reader = openColumns(format, chosen, { isShared: true, bytesExpected });
     for (; chunk.length > 0; chunk = await source.next()) {

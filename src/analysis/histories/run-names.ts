@@ -9,7 +9,7 @@ const HISTORY_EXTENSION_PATTERN = /\.(?:jsonl|ndjson|json|edn|csv|tsv|txt|log)(?
 const MACOS_METADATA_PATTERN = /(?:^|\/)(?:__MACOSX\/|\._)/;
 
 /** The histories among the files of a directory or archive, as `/`-separated paths. */
-export interface HistoryPaths {
+export interface DiscoveredHistoryPaths {
   /** Each run's history file; for an etcd robustness report, its directory (`.`: the root). */
   readonly runs: readonly string[];
   /** Files outside run directories whose names suggest a history. */
@@ -39,7 +39,7 @@ export function findEtcdReportDirectory(path: string): string | undefined {
 }
 
 /** Finds histories by file name alone. */
-export function findHistoriesByName(files: readonly string[]): HistoryPaths {
+export function findHistoriesByName(files: readonly string[]): DiscoveredHistoryPaths {
   const candidates = files.filter(
     (path) => mayBeHistory(path) && !PARTIAL_HISTORY_DIR_PATTERN.test(path),
   );

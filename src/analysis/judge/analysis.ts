@@ -34,9 +34,9 @@ export interface AnalysisRequest extends HistoryFilesAndOptions, KeyCheckOptions
   readonly onProgress?: ((progress: JudgeProgress) => void) | undefined;
 }
 
-export type Analysis = ModelVerdictResult | IsolationAnalysis;
+export type HistoryAnalysisResult = ModelVerdictResult | IsolationAnalysisResult;
 
-interface AnalysisBase {
+interface CommonAnalysisFields {
   /** Notes on how the files were read, and on flags that would change the verdict. */
   readonly remarks: readonly string[];
   /** Set if reading stopped before the end of the files. The verdict is then unknown. */
@@ -44,7 +44,7 @@ interface AnalysisBase {
 }
 
 /** An analysis in the format of `verdict.json`: a model's verdict, or that of a transaction run. */
-export interface ModelVerdictResult extends AnalysisBase {
+export interface ModelVerdictResult extends CommonAnalysisFields {
   readonly type: 'model';
   /** Absent if reading stopped before the history could be interpreted. */
   readonly interpretation?: HistoryCheckMode;
@@ -55,7 +55,7 @@ export interface ModelVerdictResult extends AnalysisBase {
   readonly elements?: QueueElements | SetElements | undefined;
 }
 
-export interface IsolationAnalysis extends AnalysisBase {
+export interface IsolationAnalysisResult extends CommonAnalysisFields {
   readonly type: 'isolation';
   readonly interpretation?: IsolationCheckMode;
   readonly result: IsolationResult;

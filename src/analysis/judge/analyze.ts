@@ -4,7 +4,7 @@ import { isModulePath } from '../../lib/module-path.ts';
 import { unlessAborted } from '../../lib/unless-aborted.ts';
 import type { HistoryCheckMode } from '../../results/interpretation.ts';
 import { AnalysisBudget, ReadAbortedError } from './analysis-budget.ts';
-import type { Analysis, AnalysisRequest, HistoryFilesAndOptions } from './analysis.ts';
+import type { HistoryAnalysisResult, AnalysisRequest, HistoryFilesAndOptions } from './analysis.ts';
 import {
   type ModelOrIsolationChoice,
   parseCheckSelection,
@@ -25,8 +25,8 @@ import type { LoadedTransactions } from './isolation/load.ts';
  *
  * @throws UserError (`usage`) if the files are not a history or the flags do not apply to it
  */
-export async function analyzeHistory(request: AnalysisRequest): Promise<Analysis> {
-  const { choice, known } = planAnalysis(request);
+export async function analyzeHistory(request: AnalysisRequest): Promise<HistoryAnalysisResult> {
+  const { choice, known } = resolveCheckMode(request);
   if (known?.type === 'isolation') {
     const { analyzeRunTransactions } = await import('./isolation/analyze-run.ts');
     return analyzeRunTransactions(known, request);
@@ -42,7 +42,7 @@ export async function analyzeHistory(request: AnalysisRequest): Promise<Analysis
 export async function analyzeWithChosenCheck(
   choice: LoadRequest['choice'],
   request: AnalysisRequest,
-): Promise<Analysis> {
+): Promise<HistoryAnalysisResult> {
   const allowance = new AnalysisBudget(request);
   const { paths, clockErrorNs } = request;
   await using logs = new HistoryFiles(request, allowance);
@@ -54,7 +54,7 @@ export async function analyzeWithChosenCheck(
     );
     if (loaded === undefined) throw new ReadAbortedError('interrupted');
     allowance.recordReadTime();
-    let analysis: Analysis;
+    let analysis: HistoryAnalysisResult;
     if (loaded.type === 'operations') {
       const { analyzeOperations } = await import('./analyze-operations.ts');
       analysis = await analyzeOperations(loaded, request, allowance);
@@ -82,7 +82,7 @@ export async function analyzeWithChosenCheck(
 export async function loadOperations(
   request: HistoryFilesAndOptions,
 ): Promise<LoadedOperations | string> {
-  const { choice, known } = planAnalysis(request);
+  const { choice, known } = resolveCheckMode(request);
   if (known?.type === 'isolation') return request.run?.model ?? 'transactions';
   if (choice.model !== undefined && isModulePath(choice.model)) return choice.model;
   await using logs = new HistoryFiles(request, new AnalysisBudget(request));
@@ -94,7 +94,7 @@ const SYNCHRONIZED_CLOCKS_NOTE =
   'the clocks of all logs are assumed to be synchronized; to allow for clock skew, pass --clock-error 5ms';
 
 /** The user's model overrides the run's. `known` is set if the run decides the interpretation. */
-function planAnalysis(request: HistoryFilesAndOptions): {
+function resolveCheckMode(request: HistoryFilesAndOptions): {
   readonly choice: ModelOrIsolationChoice;
   readonly known?: HistoryCheckMode;
 } {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import type { Json } from '../../../checker/index.ts';
-import { judgeFile, type JudgeOptions, type Judgement } from './judge.ts';
+import { judgeFile, type JudgeOptions, type VerdictWithNotes } from './judge.ts';
 
 const directory = await mkdtemp(join(tmpdir(), 'gong-bank-'));
 afterAll(() => rm(directory, { recursive: true }));
@@ -11,7 +11,10 @@ afterAll(() => rm(directory, { recursive: true }));
 /**
  * Checks sequential bank operations, each given as the EDN value of a transfer or of a read result.
  */
-async function checkBank(calls: readonly string[], options: JudgeOptions = {}): Promise<Judgement> {
+async function checkBank(
+  calls: readonly string[],
+  options: JudgeOptions = {},
+): Promise<VerdictWithNotes> {
   const file = join(directory, 'history.edn');
   const lines = calls.flatMap((value, process) => {
     const f = value.includes(':from') ? 'transfer' : 'read';

@@ -19,7 +19,7 @@ import { defined } from '../../lib/assert.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import { acceptsInitialStates } from './initial-states.ts';
-import { oneEventPerLine, type LineMapper } from './verdict.ts';
+import { oneEventPerLine, type EventIndexToLine } from './verdict.ts';
 
 /** A history with the model that checks it. All operations are well formed for that model. */
 export interface HistoryWithModel {
@@ -75,7 +75,7 @@ export function bindModel(
     );
   }
   try {
-    const history = { ...read, columns: prepareColumns(name, read, model), remarks };
+    const history = { ...read, columns: adaptColumnsToModel(name, read, model), remarks };
     return { name, history, model, isGuessed, ...(drained && { recorded }) };
   } catch (cause) {
     throw modelFailureToUserError(cause, { name, history: read, model });
@@ -83,7 +83,7 @@ export function bindModel(
 }
 
 /** Validates the operations, and assigns their keys and processes as the model requires. */
-function prepareColumns(
+function adaptColumnsToModel(
   name: string,
   history: LoadedHistory,
   model: Model,
@@ -109,7 +109,7 @@ export function modelFailureToUserError(
   return customModelFailureError({ where, model: model.name, why: cause.message, cause });
 }
 
-export function createLineMapper({ lines }: LoadedHistory): LineMapper {
+export function createLineMapper({ lines }: LoadedHistory): EventIndexToLine {
   return lines === undefined ? oneEventPerLine : (index) => lines[index] ?? oneEventPerLine(index);
 }
 

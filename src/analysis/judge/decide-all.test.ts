@@ -4,8 +4,8 @@ import type { GenerateOptions } from '../../../checker/testing/generate.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { decideAllKeys, type DecideOptions } from './decide-all.ts';
 import { monotonicNs } from './analysis-budget.ts';
-import type { KeyResult } from './prove.ts';
-import { keyedHistory, type KeyedHistory } from './testing/keyed-histories.ts';
+import type { VerifiedKeyVerdict } from './prove.ts';
+import { generateKeyedHistory, type KeyedHistory } from './testing/keyed-histories.ts';
 
 const program = (name: string): URL => new URL(`./testdata/${name}.ts`, import.meta.url);
 
@@ -37,7 +37,7 @@ async function decide(
   { model, parts, grouped }: KeyedHistory,
   sharing: Partial<DecideOptions['sharing']> & { readonly threads: number },
   options: Partial<DecideOptions> = {},
-): Promise<readonly KeyResult[]> {
+): Promise<readonly VerifiedKeyVerdict[]> {
   return decideAllKeys(parts, model, {
     now: monotonicNs,
     deadlineNs: monotonicNs() + 1_000 * SECOND,
@@ -48,7 +48,7 @@ async function decide(
 }
 
 /** Extracts the fields of the verdicts that must not depend on which thread computed them. */
-function summarizeVerdicts(proved: readonly KeyResult[]): unknown {
+function summarizeVerdicts(proved: readonly VerifiedKeyVerdict[]): unknown {
   return proved.map(({ verdict, isVerified, wrong }) => {
     const { valid, key, operations } = verdict;
     const found = verdict.valid === false ? verdict.stuck.operation.id : undefined;
@@ -69,7 +69,7 @@ test('every key gets the same verdict with 0, 1 and 3 threads', async () => {
   });
   await fc.assert(
     fc.asyncProperty(histories, async (options) => {
-      const history = keyedHistory({ ...options, plant: { kind: 'stale-read', at: 0.6 } });
+      const history = generateKeyedHistory({ ...options, plant: { kind: 'stale-read', at: 0.6 } });
       const alone = await decide(history, { threads: 0 });
       for (const { verdict } of alone) seen[verdict.valid === true ? 'valid' : 'invalid']++;
       for (const threads of [1, 3]) {
@@ -90,7 +90,7 @@ test('every key gets the same verdict with 0, 1 and 3 threads', async () => {
 }, 120_000);
 
 describe('worker thread failures', () => {
-  const history = keyedHistory(UNEVEN_KEYS);
+  const history = generateKeyedHistory(UNEVEN_KEYS);
   const makeJumpingClock = (): Partial<DecideOptions> => {
     let leap = 0;
     return { now: () => monotonicNs() + (leap += SECOND / 20), deadlineNs: Infinity };
@@ -118,7 +118,7 @@ describe('worker thread failures', () => {
 });
 
 test('a hard key does not starve the other keys, but gets the time that they leave', async () => {
-  const history = keyedHistory({ ...UNEVEN_KEYS, keys: 5, operations: 2_000 });
+  const history = generateKeyedHistory({ ...UNEVEN_KEYS, keys: 5, operations: 2_000 });
   // The clock moves only when it is read, which happens a few times for each key.
   let time = 0;
   const begin = time;
@@ -135,7 +135,7 @@ test('a hard key does not starve the other keys, but gets the time that they lea
 });
 
 test('an interruption makes all unchecked keys unknown', async () => {
-  const history = keyedHistory(UNEVEN_KEYS);
+  const history = generateKeyedHistory(UNEVEN_KEYS);
   for (const threads of [0, 2]) {
     const controller = new AbortController();
     const { signal } = controller;

@@ -10,12 +10,12 @@ import {
   checkAndVerifyKey,
   mergeKeyResults,
   makeUnsearchedResult,
-  type KeyResult,
+  type VerifiedKeyVerdict,
   type KeyCheckOptions,
 } from './prove.ts';
 import {
   interruptQueue,
-  operationsLeft,
+  countUnclaimedOperations,
   keyTimeBudgetNs,
   claimNextKey,
   createWorkQueue,
@@ -73,17 +73,17 @@ export async function decideAllKeys(
   parts: readonly KeyPartition[],
   model: Model,
   options: DecideOptions,
-): Promise<readonly KeyResult[]> {
-  using rounds = new RoundScheduler(parts, model, options);
+): Promise<readonly VerifiedKeyVerdict[]> {
+  using rounds = new KeyCheckScheduler(parts, model, options);
   return await rounds.runAllRounds();
 }
 
-class RoundScheduler implements Disposable {
+class KeyCheckScheduler implements Disposable {
   readonly #parts: readonly KeyPartition[];
   readonly #model: Model;
   readonly #options: DecideOptions;
   readonly #begin: number;
-  readonly #proved: (KeyResult | undefined)[];
+  readonly #proved: (VerifiedKeyVerdict | undefined)[];
   /** The time that each key was given in its last round, in nanoseconds. */
   readonly #shares: Float64Array;
   /** The keys of the current round that have no result yet. */
@@ -117,7 +117,7 @@ class RoundScheduler implements Disposable {
     this.#pool?.[Symbol.dispose]();
   }
 
-  async runAllRounds(): Promise<readonly KeyResult[]> {
+  async runAllRounds(): Promise<readonly VerifiedKeyVerdict[]> {
     const { now, deadlineNs, memoryBytesMax } = this.#options;
     const keys = this.#parts.map((_, key) => key);
     const isOnly = keys.length === 1;
@@ -156,7 +156,7 @@ class RoundScheduler implements Disposable {
     return keys.map((key) => this.#getKeyResult(key));
   }
 
-  async #runRound(keys: readonly number[], limits: RoundLimits): Promise<void> {
+  async #runRound(keys: readonly number[], limits: KeyCheckRoundLimits): Promise<void> {
     this.#open = new Set(keys);
     const size = (key: number): number => this.#getKeyPartition(key).operations;
     this.#queue = createWorkQueue(keys, size, limits.isBySize);
@@ -183,7 +183,7 @@ class RoundScheduler implements Disposable {
   }
 
   /** Checks keys in the calling thread until the queue is empty. */
-  async #checkQueuedKeys(queue: WorkQueue, limits: RoundLimits): Promise<void> {
+  async #checkQueuedKeys(queue: WorkQueue, limits: KeyCheckRoundLimits): Promise<void> {
     const { now } = this.#options;
     if (this.#isInterrupted()) interruptQueue(queue);
     for (let at = claimNextKey(queue); at !== undefined; at = claimNextKey(queue)) {
@@ -215,7 +215,7 @@ class RoundScheduler implements Disposable {
     }
   }
 
-  async #yieldToEventLoop(limits: RoundLimits): Promise<void> {
+  async #yieldToEventLoop(limits: KeyCheckRoundLimits): Promise<void> {
     if (this.#isPoolPossible && this.#pool === undefined && this.#areWorkersWorthwhile()) {
       await this.#startPool();
       this.#dispatchToPool(limits);
@@ -229,7 +229,7 @@ class RoundScheduler implements Disposable {
     const { now, sharing } = this.#options;
     const afterNs = sharing?.afterNs ?? WORKER_START_DELAY_NS;
     const elapsed = now() - this.#begin;
-    const left = this.#queue === undefined ? 0 : operationsLeft(this.#queue);
+    const left = this.#queue === undefined ? 0 : countUnclaimedOperations(this.#queue);
     if (left === 0 || elapsed < afterNs) return false;
     return this.#operationsDone === 0 || (left / this.#operationsDone) * elapsed >= afterNs;
   }
@@ -252,14 +252,14 @@ class RoundScheduler implements Disposable {
     });
   }
 
-  #dispatchToPool({ deadlineNs, memory }: RoundLimits): void {
+  #dispatchToPool({ deadlineNs, memory }: KeyCheckRoundLimits): void {
     if (this.#pool === undefined || this.#queue === undefined) return;
     const leftNs = deadlineNs - this.#options.now();
     const lanes = this.#countCheckingThreads();
     this.#pool.startWorkers({ queue: this.#queue, lanes, memoryBytesMax: memory }, leftNs);
   }
 
-  #recordKeyResult(key: number, proved: KeyResult): void {
+  #recordKeyResult(key: number, proved: VerifiedKeyVerdict): void {
     if (!this.#open.delete(key)) return;
     const before = this.#proved[key];
     this.#proved[key] = mergeKeyResults(before, proved);
@@ -289,18 +289,18 @@ class RoundScheduler implements Disposable {
     return this.#parts[key] as KeyPartition;
   }
 
-  #getKeyResult(key: number): KeyResult {
+  #getKeyResult(key: number): VerifiedKeyVerdict {
     return defined(this.#proved[key], 'a key has no result after its checking round');
   }
 }
 
-interface RoundLimits {
+interface KeyCheckRoundLimits {
   readonly deadlineNs: number;
   /** The memory budget of each concurrently checked key, in bytes. */
   readonly memory: number;
   readonly isBySize: boolean;
 }
 
-function ranOutOfMemory({ verdict }: KeyResult): boolean {
+function ranOutOfMemory({ verdict }: VerifiedKeyVerdict): boolean {
   return verdict.valid === 'unknown' && verdict.reason === 'memory';
 }

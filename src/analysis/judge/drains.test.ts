@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { judgeFile, type JudgeOptions, type Judgement } from './judge.ts';
+import { judgeFile, type JudgeOptions, type VerdictWithNotes } from './judge.ts';
 
 const directory = await mkdtemp(join(tmpdir(), 'gong-drains-'));
 afterAll(() => rm(directory, { recursive: true }));
@@ -11,7 +11,7 @@ afterAll(() => rm(directory, { recursive: true }));
 async function checkLines(
   lines: readonly string[],
   options: JudgeOptions = {},
-): Promise<Judgement> {
+): Promise<VerdictWithNotes> {
   const file = join(directory, 'history.edn');
   const entries = lines.map((line) => {
     const [process, type, f, ...value] = line.split(' ');

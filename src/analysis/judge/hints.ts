@@ -38,7 +38,7 @@ const HINT_BUDGET_FRACTION = 0.05;
 const HINT_SEARCH_NS_MAX = 3 * SECOND;
 
 /** The history that was checked, with its model, verdict and limits. */
-export interface HintContext {
+export interface CheckedHistoryContext {
   /** The history as read, keyed as the model requires. */
   readonly columns: Columns;
   readonly model: Model;
@@ -70,20 +70,20 @@ interface AlternativeInterpretation {
  * history with an inferred model, the hint is a stricter model that it violates. Every hint is
  * verified, within a small part of the budget.
  */
-export async function findHints(judged: HintContext): Promise<readonly string[]> {
-  const search = new HintSearch(judged);
+export async function suggestCheckFlags(judged: CheckedHistoryContext): Promise<readonly string[]> {
+  const search = new FlagSuggestionSearch(judged);
   return judged.valid ? search.findStricterModel() : search.findFlagsThatMakeValid();
 }
 
-class HintSearch {
-  readonly #judged: HintContext;
+class FlagSuggestionSearch {
+  readonly #judged: CheckedHistoryContext;
   readonly #budget: Budget;
   /** The operations to recheck: the entire history, or some of the invalid keys. */
   readonly #columns: Columns;
   readonly #isWhole: boolean;
   #turnEnds: number;
 
-  constructor(judged: HintContext) {
+  constructor(judged: CheckedHistoryContext) {
     const { columns, now, budgetNs, memoryBytesMax } = judged;
     const deadlineNs = now() + Math.min(HINT_SEARCH_NS_MAX, HINT_BUDGET_FRACTION * budgetNs);
     this.#judged = judged;
@@ -323,7 +323,7 @@ function computeFinalState(first: readonly Operation[], order: Int32Array, model
 }
 
 /** Returns the operations of the smallest invalid keys. */
-function selectInvalidKeys({ columns, failed }: HintContext): Columns {
+function selectInvalidKeys({ columns, failed }: CheckedHistoryContext): Columns {
   const keys = rowsByKey(columns)
     .filter((rows) => rows.length <= RECHECKED_KEY_OPERATIONS_MAX)
     .filter((rows) => failed.has(columns.keys[columns.key[rows[0] as number] as number]))

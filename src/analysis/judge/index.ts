@@ -1,3 +1,3 @@
 export { judgeFile, type JudgeOptions } from './judge.ts';
 export type { LiveProgressCounts, FirstLiveViolation } from './live-judge.ts';
-export { type RunJudge, startRunJudge } from './run-judge.ts';
+export { type LiveHistoryChecker, startRunJudge } from './run-judge.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import type { Json } from '../../../checker/index.ts';
 import type { InitialState, InitialStates } from '../histories/read.ts';
-import { judgeFile, type Judgement } from './judge.ts';
+import { judgeFile, type VerdictWithNotes } from './judge.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-beginnings-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -16,7 +16,7 @@ async function checkCalls(
   calls: readonly Call[],
   firstStates?: InitialStates,
   model?: string,
-): Promise<Judgement> {
+): Promise<VerdictWithNotes> {
   const file = join(directory, 'history.jsonl');
   const events = calls.flatMap(([f, input, output, { key, type = 'ok' } = {}], i) => {
     const common = { process: 1, time: i, f, ...(key === undefined ? {} : { key }) };

@@ -13,7 +13,7 @@ import type { InitialState, InitialStates } from '../histories/read.ts';
 import { MEMORY_BYTES_MAX } from './analysis-budget.ts';
 import { InitialTxnKeyStates, formatKeys, makeUnusedKeysNote } from './cell-states.ts';
 import { partitionByKey, getKeyTable, type KeyPartition } from './key-partition.ts';
-import { makeUnsearchedResult, type KeyResult } from './prove.ts';
+import { makeUnsearchedResult, type VerifiedKeyVerdict } from './prove.ts';
 
 /** The memory that one operation occupies in columnar storage. */
 const BYTES_PER_OPERATION = 56;
@@ -31,12 +31,12 @@ export interface HistoryWithSetupOperations {
   versions(object: number): readonly KeyPartition[];
   readonly remarks: readonly string[];
   /** Selects the version whose verdict counts for each object, given one result per partition. */
-  chooseResults(proved: readonly KeyResult[]): readonly PartitionWithResult[];
+  chooseResults(proved: readonly VerifiedKeyVerdict[]): readonly PartitionWithResult[];
 }
 
 export interface PartitionWithResult {
   readonly part: KeyPartition;
-  readonly proved: KeyResult;
+  readonly proved: VerifiedKeyVerdict;
 }
 
 /**
@@ -55,7 +55,7 @@ export function applyInitialStates(
 ): HistoryWithSetupOperations {
   const objects = partitionByKey(grouped);
   if (states.all === undefined && (states.byKey?.size ?? 0) === 0) {
-    const chooseResults = (proved: readonly KeyResult[]): readonly PartitionWithResult[] =>
+    const chooseResults = (proved: readonly VerifiedKeyVerdict[]): readonly PartitionWithResult[] =>
       objects.map((part, i) => ({ part, proved: defined(proved[i], 'a key has no verdict') }));
     const versions = (object: number): readonly KeyPartition[] => objects.slice(object, object + 1);
     return {
@@ -157,8 +157,8 @@ function listInitialStates(
  * Whether the first version's verdict takes precedence: valid over unknown over invalid. Among
  * invalid versions, the one that failed latest in the history is reported.
  */
-function verdictOutranks(a: KeyResult, b: KeyResult): boolean {
-  const rank = ({ verdict }: KeyResult): number =>
+function verdictOutranks(a: VerifiedKeyVerdict, b: VerifiedKeyVerdict): boolean {
+  const rank = ({ verdict }: VerifiedKeyVerdict): number =>
     verdict.valid === true ? 2 : verdict.valid === 'unknown' ? 1 : 0;
   if (rank(a) !== rank(b)) return rank(a) > rank(b);
   if (a.verdict.valid !== false || b.verdict.valid !== false) return false;

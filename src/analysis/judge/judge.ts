@@ -32,7 +32,7 @@ import {
 import { decideAllKeys, type JudgeProgress, type WorkerOptions } from './decide-all.ts';
 import { findFaultWindows } from './faults.ts';
 import { countCompletions } from './key-partition.ts';
-import { findHints } from './hints.ts';
+import { suggestCheckFlags } from './hints.ts';
 import type { KeyCheckOptions } from './prove.ts';
 import { VerdictBuilder } from './verdict-builder.ts';
 
@@ -52,7 +52,7 @@ export interface JudgeOptions
   readonly onProgress?: ((progress: JudgeProgress) => void) | undefined;
 }
 
-export interface Judgement {
+export interface VerdictWithNotes {
   readonly verdict: JudgeVerdict;
   /** Notes on skipped or ambiguous input, and on flags that would change the verdict. */
   readonly remarks: readonly string[];
@@ -69,7 +69,10 @@ export interface Judgement {
  *   unknown
  * @throws InvariantError if a witness fails to replay (a bug in Gong) and no key is invalid
  */
-export async function judgeFile(path: string, options: JudgeOptions = {}): Promise<Judgement> {
+export async function judgeFile(
+  path: string,
+  options: JudgeOptions = {},
+): Promise<VerdictWithNotes> {
   const now = options.now ?? monotonicNs;
   const begin = now();
   const model = options.model === undefined ? undefined : resolveModel(options.model);
@@ -88,7 +91,7 @@ const INTERRUPTIBLE_SETUP_OPS_MIN = 20_000;
 export async function judgeHistoryWithModel(
   modelled: HistoryWithModel,
   options: InMemoryJudgeOptions,
-): Promise<Judgement> {
+): Promise<VerdictWithNotes> {
   const judgement = await judgeHistory(modelled, options).catch((cause: unknown) => {
     throw modelFailureToUserError(cause, modelled);
   });
@@ -102,7 +105,7 @@ export async function judgeHistoryWithModel(
 async function judgeHistory(
   { name, history, model, isGuessed, recorded }: HistoryWithModel,
   options: InMemoryJudgeOptions,
-): Promise<Judgement> {
+): Promise<VerdictWithNotes> {
   const { now = monotonicNs, budgetNs = DEFAULT_TIME_BUDGET_NS, readNs, reading, signal } = options;
   const { columns, isWhole, isRearranged } = history;
   // Workers look up the model by name, so only built-in models can use them.
@@ -151,7 +154,7 @@ async function judgeHistory(
   const hints =
     options.isHinting === false || !isClear
       ? []
-      : await findHints({
+      : await suggestCheckFlags({
           columns,
           model,
           guess: isGuessed ? (isGuessRepeatable ? guess : () => model) : undefined,
@@ -175,7 +178,7 @@ async function judgeHistory(
 function tallyCollectionElements(
   grouped: GroupedColumns,
   { structure }: Model,
-): Pick<Judgement, 'elements'> {
+): Pick<VerdictWithNotes, 'elements'> {
   if (structure === 'queue' || structure === 'bag') return { elements: queueElements(grouped) };
   return structure === 'set' ? { elements: setElements(grouped) } : {};
 }

@@ -1,6 +1,6 @@
 import { type Operation, Table } from '../../../checker/index.ts';
 import type { KeyPartition } from './key-partition.ts';
-import type { KeyResult } from './prove.ts';
+import type { VerifiedKeyVerdict } from './prove.ts';
 
 /** The operations on one key, buffered until the key has been checked. */
 export class KeyHistory {
@@ -14,7 +14,7 @@ export class KeyHistory {
   /** The earliest time at which the unfinished key is checked again. */
   nextCheckNs: number = 0;
   /** A previously found violation, with the operations that prove it. */
-  known: { readonly proved: KeyResult; readonly part: KeyPartition } | undefined;
+  known: { readonly proved: VerifiedKeyVerdict; readonly part: KeyPartition } | undefined;
 
   constructor(key: string | undefined) {
     this.key = key;

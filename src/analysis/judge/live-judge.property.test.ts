@@ -11,7 +11,7 @@ import {
 } from '../../../checker/testing/generate.ts';
 import { defined } from '../../lib/assert.ts';
 import { judgeFile } from './judge.ts';
-import { LiveJudge, type LiveLimits, type FirstLiveViolation } from './live-judge.ts';
+import { LiveJudge, type LiveCheckResourceLimits, type FirstLiveViolation } from './live-judge.ts';
 import { stripDurations } from './testing/untimed.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
@@ -30,7 +30,7 @@ interface FeedOptions {
    */
   readonly delay: (key: string) => number | undefined;
   readonly isWatching?: boolean;
-  readonly limits?: Partial<LiveLimits>;
+  readonly limits?: Partial<LiveCheckResourceLimits>;
   readonly keyNs?: number;
 }
 

@@ -17,10 +17,10 @@ import {
   needsMoreTime,
   checkAndVerifyKey,
   mergeKeyResults,
-  type KeyResult,
+  type VerifiedKeyVerdict,
 } from './prove.ts';
 import { VerdictBuilder } from './verdict-builder.ts';
-import { oneEventPerLine, reportFailure } from './verdict.ts';
+import { oneEventPerLine, buildInvalidKeyReport } from './verdict.ts';
 import type { FaultWindow, JudgeVerdict, NonLinearizableKeyReport } from '../../results/verdict.ts';
 
 export interface LiveJudgeOptions {
@@ -32,7 +32,7 @@ export interface LiveJudgeOptions {
   /** Called once, with the first violation that is found. */
   readonly onViolation?:
     ((violation: FirstLiveViolation, failure: NonLinearizableKeyReport) => void) | undefined;
-  readonly limits?: Partial<LiveLimits>;
+  readonly limits?: Partial<LiveCheckResourceLimits>;
 }
 
 /** The first proof that the history is not linearizable. */
@@ -45,7 +45,7 @@ export interface FirstLiveViolation {
 }
 
 /** Limits that apply while the history grows. Keys that remain undecided are retried at the end. */
-export interface LiveLimits {
+export interface LiveCheckResourceLimits {
   /** The memory budget for the search on one key. */
   readonly keyMemoryBytes: number;
   /** The time budget for each check of an unfinished key. */
@@ -56,7 +56,7 @@ export interface LiveLimits {
   readonly operationsHeld: number;
 }
 
-export const LIVE_CHECK_LIMITS: LiveLimits = {
+export const LIVE_CHECK_LIMITS: LiveCheckResourceLimits = {
   keyMemoryBytes: 64 * 1024 ** 2,
   prefixNs: 200 * MILLISECOND,
   prefixRest: 10,
@@ -99,7 +99,7 @@ const REMEMBERED_FINISHED_KEYS_MAX = 100_000;
  */
 export class LiveJudge {
   readonly #options: LiveJudgeOptions;
-  readonly #limits: LiveLimits;
+  readonly #limits: LiveCheckResourceLimits;
   readonly #reader = new JsonlReader();
   readonly #matching: Matching<OperationSlot>;
   readonly #tally: VerdictBuilder;
@@ -271,7 +271,7 @@ export class LiveJudge {
     else this.#crashed++;
   }
 
-  *#decideKey(part: KeyPartition, limitNs: number): Generator<unknown, KeyResult> {
+  *#decideKey(part: KeyPartition, limitNs: number): Generator<unknown, VerifiedKeyVerdict> {
     const { now, model } = this.#options;
     const begin = now();
     const memoryBytesMax = this.#limits.keyMemoryBytes;
@@ -293,7 +293,7 @@ export class LiveJudge {
   }
 
   /** Stores a key's violation, and reports it immediately if it is the history's first. */
-  #recordViolation(proved: KeyResult, history: KeyHistory, part: KeyPartition): void {
+  #recordViolation(proved: VerifiedKeyVerdict, history: KeyHistory, part: KeyPartition): void {
     const { verdict } = proved;
     assert(verdict.valid === false, 'the key has no violation to record');
     history.known = { proved, part };
@@ -302,12 +302,12 @@ export class LiveJudge {
     const { key = null, sentence, stuck } = verdict;
     const { onViolation, model } = this.#options;
     const context = { model, lineOf: oneEventPerLine };
-    const failure = reportFailure(verdict, part.table(), context, this.#getFaultWindows());
+    const failure = buildInvalidKeyReport(verdict, part.table(), context, this.#getFaultWindows());
     onViolation?.({ key, sentence, time: stuck.operation.returnTime }, failure);
   }
 
   /** Records the final verdict of a key. An earlier violation overrides the latest result. */
-  #finalizeKeyVerdict(history: KeyHistory, after: KeyResult, latest: KeyPartition): void {
+  #finalizeKeyVerdict(history: KeyHistory, after: VerifiedKeyVerdict, latest: KeyPartition): void {
     const { key, known } = history;
     const best = mergeKeyResults(known?.proved, after);
     assert(

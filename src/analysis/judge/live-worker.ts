@@ -40,7 +40,7 @@ const judge = new LiveJudge({
     host.reportProgress({ type: 'violation', violation, failure }),
 });
 
-function handleNotice(notice: LiveThreadProtocol['notice']): void {
+function handleParentMessage(notice: LiveThreadProtocol['notice']): void {
   switch (notice.type) {
     case 'finished':
       judge.markKeyFinished(notice.key, notice.line);
@@ -80,7 +80,7 @@ async function runInTimeSlices(work: Generator<unknown, void>): Promise<void> {
   for (const _ of work) {
     if (interruption.signal.aborted) return;
     if (now() < turnEnds) continue;
-    reportCounts();
+    reportProgressIfDue();
     await setImmediate();
     turnEnds = now() + YIELD_INTERVAL_NS;
   }
@@ -108,7 +108,7 @@ async function waitForFile(): Promise<number> {
 
 let countsAt = 0;
 
-function reportCounts(): void {
+function reportProgressIfDue(): void {
   if (now() < countsAt) return;
   host.reportProgress({ type: 'counts', counts: judge.counts });
   countsAt = now() + PROGRESS_INTERVAL_NS;
@@ -125,7 +125,7 @@ async function checkGrowingHistory(file: number): Promise<void> {
       await runInTimeSlices(judge.checkUnfinishedKeys());
       nextCheckNs = now() + OPEN_KEY_CHECK_INTERVAL_NS;
     }
-    reportCounts();
+    reportProgressIfDue();
     if (isBehind) await setImmediate();
     else await waitForNextPoll();
   }
@@ -145,7 +145,7 @@ async function computeFinalVerdict(file: number): Promise<JudgeVerdict> {
     const begin = now();
     await runInTimeSlices(judge.checkFinishedKeys(KEY_BUDGET_WHEN_BEHIND_NS));
     leftNs -= now() - begin;
-    reportCounts();
+    reportProgressIfDue();
     await setImmediate();
   }
   const options = { budgetNs: Math.max(0, leftNs), memoryBytesMax, now, signal, isWhole };
@@ -159,4 +159,4 @@ host.serve(async () => {
   const verdict = await computeFinalVerdict(file);
   closeSync(file);
   return verdict;
-}, handleNotice);
+}, handleParentMessage);

@@ -9,7 +9,7 @@ import {
   type PoolThreadProtocol,
   type PoolTask,
 } from './pool.ts';
-import { checkAndVerifyKey, makeUnsearchedResult, type KeyResult } from './prove.ts';
+import { checkAndVerifyKey, makeUnsearchedResult, type VerifiedKeyVerdict } from './prove.ts';
 import { restoreSharedHistory } from './shared-history.ts';
 import { isInterrupted, keyTimeBudgetNs, claimNextKey } from './work-queue.ts';
 
@@ -37,7 +37,7 @@ function checkQueuedKey(
   key: number,
   limitNs: number,
   { memoryBytesMax, queue }: PoolTask,
-): KeyResult {
+): VerifiedKeyVerdict {
   const table = getKeyTable(grouped, key);
   const budget = { now, memoryBytesMax, deadlineNs: now() + limitNs };
   const proving = checkAndVerifyKey(table, model, budget, host.data);

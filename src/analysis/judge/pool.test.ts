@@ -3,23 +3,28 @@ import { describe, expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
 import { monotonicNs as now } from './analysis-budget.ts';
 import { CheckerThreadPool, type PoolOptions } from './pool.ts';
-import { checkAndVerifyKey, type KeyResult } from './prove.ts';
+import { checkAndVerifyKey, type VerifiedKeyVerdict } from './prove.ts';
 import { shareHistory } from './shared-history.ts';
-import { keyedHistory, type KeyedHistory } from './testing/keyed-histories.ts';
-import { interruptQueue, operationsLeft, createWorkQueue, type WorkQueue } from './work-queue.ts';
+import { generateKeyedHistory, type KeyedHistory } from './testing/keyed-histories.ts';
+import {
+  interruptQueue,
+  countUnclaimedOperations,
+  createWorkQueue,
+  type WorkQueue,
+} from './work-queue.ts';
 
 const GIBIBYTE = 1024 ** 3;
 const KEYED = { seed: 9, model: 'cas-register', operations: 600, processes: 6, keys: 12 } as const;
-const INVALID_HISTORY = keyedHistory({
+const INVALID_HISTORY = generateKeyedHistory({
   ...KEYED,
   values: 5,
   crashRate: 0.02,
   plant: { kind: 'stale-read', at: 0.6 },
 });
-const LONG = keyedHistory({ ...KEYED, keys: 2, operations: 40_000 });
+const LONG = generateKeyedHistory({ ...KEYED, keys: 2, operations: 40_000 });
 
 function setUpPool({ model, parts, grouped }: KeyedHistory, change: Partial<PoolOptions> = {}) {
-  const answers = new Map<number, KeyResult>();
+  const answers = new Map<number, VerifiedKeyVerdict>();
   const pool = new CheckerThreadPool({
     history: shareHistory(grouped),
     model: model.name,
@@ -124,7 +129,7 @@ describe('pool worker failures', () => {
     const { pool, begin, queue } = setUpPool(INVALID_HISTORY, stuck);
     using _pool = pool;
     begin(1_000 * SECOND);
-    while (operationsLeft(queue) !== queue.operationsFrom[2]) await setTimeout(5);
+    while (countUnclaimedOperations(queue) !== queue.operationsFrom[2]) await setTimeout(5);
     interruptQueue(queue);
     pool.shortenWorkerTimeouts();
     await pool.waitUntilIdle();

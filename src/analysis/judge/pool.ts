@@ -4,7 +4,7 @@ import {
   ThreadLostError,
   type ThreadProtocol,
 } from '../../lib/threads/thread.ts';
-import type { KeyCheckOptions, KeyResult } from './prove.ts';
+import type { KeyCheckOptions, VerifiedKeyVerdict } from './prove.ts';
 import type { SharedHistory } from './shared-history.ts';
 import type { WorkQueue } from './work-queue.ts';
 
@@ -19,7 +19,7 @@ export interface PoolThreadProtocol extends ThreadProtocol {
   };
   readonly question: PoolTask;
   readonly answer: void;
-  readonly progress: { readonly key: number; readonly proved: KeyResult };
+  readonly progress: { readonly key: number; readonly proved: VerifiedKeyVerdict };
 }
 
 export interface PoolTask {
@@ -50,7 +50,7 @@ export interface PoolOptions extends KeyCheckOptions {
   readonly history: SharedHistory;
   readonly model: string;
   readonly threads: number;
-  readonly onProved: (key: number, proved: KeyResult) => void;
+  readonly onProved: (key: number, proved: VerifiedKeyVerdict) => void;
   /** The workers' entry module. Tests replace it. */
   readonly program?: URL | undefined;
   /** The heap limit of each worker. Default 512. */

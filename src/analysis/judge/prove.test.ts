@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { checkAndVerifyKey, type KeyResult } from './prove.ts';
-import { keyedHistory } from './testing/keyed-histories.ts';
+import { checkAndVerifyKey, type VerifiedKeyVerdict } from './prove.ts';
+import { generateKeyedHistory } from './testing/keyed-histories.ts';
 
-const BROKEN = keyedHistory({
+const BROKEN = generateKeyedHistory({
   seed: 9,
   model: 'cas-register',
   operations: 600,
@@ -15,7 +15,7 @@ const BROKEN = keyedHistory({
 });
 
 /** Checks the invalid key with a clock that advances by 1 ms per reading. */
-function proved(explainNs: number | undefined): KeyResult {
+function proved(explainNs: number | undefined): VerifiedKeyVerdict {
   let timeNs = 0;
   const budget = {
     now: () => (timeNs += MILLISECOND),

@@ -27,7 +27,7 @@ export interface KeyCheckOptions {
 export const EXPLANATION_BUDGET_NS: number = 5 * SECOND;
 
 /** The verdict on one key with the verifier's result. Can be posted to another thread. */
-export interface KeyResult {
+export interface VerifiedKeyVerdict {
   readonly verdict: KeyVerdict;
   /** True when the key is valid and the verifier has replayed its witness. */
   readonly isVerified: boolean;
@@ -47,7 +47,7 @@ export function* checkAndVerifyKey(
   model: Model,
   budget: Budget,
   { engine, isVerified = true, explainNs = Infinity }: KeyCheckOptions,
-): Generator<Step, KeyResult> {
+): Generator<Step, VerifiedKeyVerdict> {
   const begin = budget.now();
   let { deadlineNs } = budget;
   const limits: Budget = {
@@ -97,7 +97,7 @@ export function* checkAndVerifyKey(
 export function makeUnsearchedResult(
   part: Pick<KeyPartition, 'key' | 'operations' | 'completions'>,
   reason: StopReason,
-): KeyResult {
+): VerifiedKeyVerdict {
   const { key, operations } = part;
   const progress = { completionsProven: 0, completions: part.completions() };
   const verdict = {
@@ -113,7 +113,7 @@ export function makeUnsearchedResult(
 }
 
 /** Whether more time could change the verdict or improve its evidence. */
-export function needsMoreTime({ verdict, isCutShort }: KeyResult): boolean {
+export function needsMoreTime({ verdict, isCutShort }: VerifiedKeyVerdict): boolean {
   if (verdict.valid === 'unknown') return verdict.reason === 'time';
   return !verdict.valid && isCutShort && !verdict.stuck.isExact;
 }
@@ -122,7 +122,10 @@ export function needsMoreTime({ verdict, isCutShort }: KeyResult): boolean {
  * Combines two attempts at one key. A later attempt that ran out of time or memory never replaces
  * an earlier verdict, so no violation is lost.
  */
-export function mergeKeyResults(before: KeyResult | undefined, after: KeyResult): KeyResult {
+export function mergeKeyResults(
+  before: VerifiedKeyVerdict | undefined,
+  after: VerifiedKeyVerdict,
+): VerifiedKeyVerdict {
   if (before === undefined) return after;
   const took = {
     decideNs: before.decideNs + after.decideNs,
@@ -132,7 +135,10 @@ export function mergeKeyResults(before: KeyResult | undefined, after: KeyResult)
   return { ...pickBetterAttempt(before, after), ...took };
 }
 
-function pickBetterAttempt(before: KeyResult, after: KeyResult): KeyResult {
+function pickBetterAttempt(
+  before: VerifiedKeyVerdict,
+  after: VerifiedKeyVerdict,
+): VerifiedKeyVerdict {
   if (after.verdict.valid !== 'unknown') return after;
   if (before.verdict.valid !== 'unknown' || after.verdict.reason === 'interrupted') return before;
   const proven = before.verdict.progress.completionsProven;

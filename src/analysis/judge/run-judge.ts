@@ -3,7 +3,7 @@ import { chooseRunModelOrIsolation, type RunCheckSettings } from './interpretati
 import { LiveIsolationJudge, type IsolationJudgeOptions } from './isolation/running-judge.ts';
 import { makeIsolationTask } from './isolation/verdict.ts';
 
-export type RunJudge = BackgroundJudge | LiveIsolationJudge;
+export type LiveHistoryChecker = BackgroundJudge | LiveIsolationJudge;
 
 /**
  * Starts checking the history of a run while it is written. `analyzeHistory` interprets the finished run
@@ -13,7 +13,7 @@ export function startRunJudge(
   path: string,
   run: RunCheckSettings,
   options: IsolationJudgeOptions,
-): RunJudge {
+): LiveHistoryChecker {
   const interpretation = chooseRunModelOrIsolation(run);
   if (interpretation.type === 'isolation') {
     return new LiveIsolationJudge(makeIsolationTask(path, run.model, interpretation), options);

@@ -1,4 +1,4 @@
-import { RewindableHistoryInput, isPipe } from '../histories/input.ts';
+import { RewindableHistoryInput, isReadOnceInput } from '../histories/input.ts';
 import {
   resolveNilMeaning,
   type HistoryReadSettings,
@@ -24,7 +24,7 @@ export async function resolveStreamOptions(
   readonly order: HistoryReadSettings['order'];
 }> {
   const inferring: HistoryReadSettings = { isIndependent: 'auto', ...given };
-  if (isPipe(path)) return { reading: inferring, order: given.order };
+  if (isReadOnceInput(path)) return { reading: inferring, order: given.order };
   await using input = await RewindableHistoryInput.open(path);
   const { reading, isRearranged, columns } = await readHistoryWithFallback(input, {
     reading: inferring,

@@ -1,7 +1,7 @@
 import type { Model } from '../../../checker/index.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import type { StopReason } from './analysis-budget.ts';
-import type { Analysis } from './analysis.ts';
+import type { HistoryAnalysisResult } from './analysis.ts';
 import { type ModelOrIsolationChoice, STRICT_SERIALIZABLE } from './interpretation.ts';
 import { resultFromAnomalies } from './isolation/verdict.ts';
 
@@ -13,7 +13,7 @@ export function makeAbortedReadAnalysis(
   choice: ModelOrIsolationChoice<string | Model>,
   stopped: StopReason,
   readNs: number,
-): Analysis {
+): HistoryAnalysisResult {
   const counts = { completed: 0, crashed: 0, failed: 0 };
   const common = { remarks: [], stopped };
   const times = { torn: false, readNs: Math.round(readNs), elapsedNs: 0, verifyNs: 0 };

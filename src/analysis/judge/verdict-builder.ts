@@ -2,11 +2,11 @@ import type { EngineName, Model, Progress } from '../../../checker/index.ts';
 import { assert } from '../../lib/assert.ts';
 import { ReportedFailureSelector } from './failure-selection.ts';
 import type { KeyPartition } from './key-partition.ts';
-import type { KeyResult } from './prove.ts';
+import type { VerifiedKeyVerdict } from './prove.ts';
 import {
   oneEventPerLine,
-  reportFailure,
-  type LineMapper,
+  buildInvalidKeyReport,
+  type EventIndexToLine,
   type ModelAndLineMapper,
 } from './verdict.ts';
 import type { FaultWindow, JudgeVerdict, UndecidedReason } from '../../results/verdict.ts';
@@ -47,7 +47,7 @@ export class VerdictBuilder {
   #evidenceNs = 0;
   #verifyNs = 0;
 
-  constructor(model: Model, lineOf: LineMapper = oneEventPerLine) {
+  constructor(model: Model, lineOf: EventIndexToLine = oneEventPerLine) {
     this.#reportContext = { model, lineOf };
   }
 
@@ -60,7 +60,11 @@ export class VerdictBuilder {
   }
 
   /** @param windows - must contain all faults that began before the key's last completion */
-  addKeyResult(proved: KeyResult, part: KeyPartition, windows: readonly FaultWindow[]): void {
+  addKeyResult(
+    proved: VerifiedKeyVerdict,
+    part: KeyPartition,
+    windows: readonly FaultWindow[],
+  ): void {
     const { verdict, wrong } = proved;
     this.#decideNs += proved.decideNs;
     this.#evidenceNs += proved.evidenceNs;
@@ -69,7 +73,9 @@ export class VerdictBuilder {
     if (engine !== undefined) this.#engines.set(engine, (this.#engines.get(engine) ?? 0) + 1);
     if (verdict.valid === false) {
       if (this.#failures.countIfOmitted(verdict)) return;
-      this.#failures.addFailure(reportFailure(verdict, part.table(), this.#reportContext, windows));
+      this.#failures.addFailure(
+        buildInvalidKeyReport(verdict, part.table(), this.#reportContext, windows),
+      );
     } else if (verdict.valid === 'unknown') {
       this.#addUndecidedKey(part, verdict, verdict.reason);
     } else if (wrong === undefined) {

@@ -26,17 +26,17 @@ import type {
 } from '../../results/verdict.ts';
 
 /** Maps an event's index to its 1-based line number in the file. */
-export type LineMapper = (index: number) => number;
+export type EventIndexToLine = (index: number) => number;
 
-export const oneEventPerLine: LineMapper = (index) => index + 1;
+export const oneEventPerLine: EventIndexToLine = (index) => index + 1;
 
 export interface ModelAndLineMapper {
   readonly model: Model;
-  readonly lineOf: LineMapper;
+  readonly lineOf: EventIndexToLine;
 }
 
 /** Describes an invalid key for the verdict: its evidence, stale reads and active faults. */
-export function reportFailure(
+export function buildInvalidKeyReport(
   verdict: Extract<KeyVerdict, { readonly valid: false }>,
   table: Table,
   context: ModelAndLineMapper,
@@ -51,13 +51,13 @@ export function reportFailure(
       defined(table.rowOf(id), 'the evidence names an operation that is not in the history'),
     );
   const report = ({ id }: Operation): ReportedOperation =>
-    reportOperation(recorded(id), context, columns);
+    toReportedOperation(recorded(id), context, columns);
   const reportInOrder = (id: number): ReportedOperation => {
     const operation = recorded(id);
     const isResultIgnored =
       operation.return > stuck.operation.return &&
       model.effectKey(operation) !== model.effectKey(asOpen(operation));
-    const reported = reportOperation(operation, context, columns);
+    const reported = toReportedOperation(operation, context, columns);
     return isResultIgnored ? { ...reported, isResultIgnored } : reported;
   };
   const faultsDuring = (operation: Operation): readonly FaultWindow[] => {
@@ -88,7 +88,9 @@ export function reportFailure(
     sentence: verdict.sentence,
     couldNotPlace: report(stuck.operation),
     counterexample:
-      counterexample === undefined ? null : reportCounterexample(counterexample, context, columns),
+      counterexample === undefined
+        ? null
+        : toReportedCounterexample(counterexample, context, columns),
     staleReads: selectStaleReads(staleReads, windows).map(reportStaleRead),
     staleReadsTotal: staleReads.length,
     stuck: {
@@ -111,7 +113,7 @@ export function reportFailure(
 }
 
 /** Describes a counterexample's operations, marking those whose results are irrelevant. */
-function reportCounterexample(
+function toReportedCounterexample(
   { isMinimal, operations, before }: Counterexample,
   context: ModelAndLineMapper,
   columns: Columns,
@@ -120,7 +122,7 @@ function reportCounterexample(
   const parts = operations.map(({ recorded, isWeak, isOwn }): CounterexampleOperation => {
     const returnIndex = Number.isFinite(recorded.return) ? recorded.return : null;
     return {
-      ...reportOperation(recorded, context, columns),
+      ...toReportedOperation(recorded, context, columns),
       ...(isWeak ? { returnIndex: null, recordedReturnIndex: returnIndex } : { returnIndex }),
       isWeak,
       isOwn: isOwn || recorded.id < 0,
@@ -136,7 +138,7 @@ function reportCounterexample(
   };
 }
 
-function reportOperation(
+function toReportedOperation(
   operation: Operation,
   { model, lineOf }: ModelAndLineMapper,
   columns: Columns,

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import {
   interruptQueue,
   isInterrupted,
-  operationsLeft,
+  countUnclaimedOperations,
   keyTimeBudgetNs,
   claimNextKey,
   createWorkQueue,
@@ -19,16 +19,16 @@ function queue(isBySize = true): WorkQueue {
 
 test('the work queue returns each key once and in order, and tracks the remaining operations', () => {
   const its = queue();
-  const left: number[] = [operationsLeft(its)];
+  const left: number[] = [countUnclaimedOperations(its)];
   const taken: (number | undefined)[] = [];
   for (let at = claimNextKey(its); at !== undefined; at = claimNextKey(its)) {
     taken.push(its.order[at]);
-    left.push(operationsLeft(its));
+    left.push(countUnclaimedOperations(its));
   }
   expect(taken).toEqual(ORDER);
   expect(left).toEqual([100, 40, 10, 0]);
   expect(claimNextKey(its)).toBeUndefined();
-  expect(operationsLeft(its)).toBe(0);
+  expect(countUnclaimedOperations(its)).toBe(0);
 });
 
 test('a work queue posted to another thread shares its state with the original', () => {

@@ -38,7 +38,7 @@ export function claimNextKey(queue: WorkQueue): number | undefined {
 }
 
 /** Returns the total number of operations of the unclaimed keys. */
-export function operationsLeft({ control, order, operationsFrom }: WorkQueue): number {
+export function countUnclaimedOperations({ control, order, operationsFrom }: WorkQueue): number {
   return operationsFrom[
     Math.min(Atomics.load(control, NEXT_POSITION_SLOT), order.length)
   ] as number;

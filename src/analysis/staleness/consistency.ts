@@ -35,7 +35,7 @@ export function decideConsistency(
   isLinearizable: LinearizabilityCheck,
 ): ConsistencyMeasures {
   const decider = new RegisterConsistencyChecker(isLinearizable);
-  const totals = new ConsistencyTotals(decider);
+  const totals = new ConsistencyAccumulator(decider);
   const open: RegisterAnalysis[] = [];
   for (const register of registers) {
     decider.addStepBudget(register);
@@ -51,7 +51,7 @@ export function decideConsistency(
 
 const NO_FINITE_BOUND: ExactValueOrLowerBound = { value: null, isExact: true };
 
-class ConsistencyTotals {
+class ConsistencyAccumulator {
   readonly #decider: RegisterConsistencyChecker;
   readonly #guarantees = buildGuaranteeRecord(() => ({
     tested: 0,

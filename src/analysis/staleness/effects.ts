@@ -1,7 +1,7 @@
 import { Cursor, REJECTED, type Json, type Model, type Table } from '../../../checker/index.ts';
 
 /** The sentinel for a missing value, version or row. */
-export const NONE = -1;
+export const MISSING_INDEX = -1;
 
 /** The kind of a read whose outcome is unknown. Such a read constrains nothing. */
 export const IGNORED_READ_KIND = 0;
@@ -49,7 +49,7 @@ export function encodeRegisterOperations(
   const numbers = new Map<number, number>();
   const valueIds: number[] = [];
   const numberOf = (value: Json | undefined): number => {
-    if (value === undefined) return NONE;
+    if (value === undefined) return MISSING_INDEX;
     const id = columns.values.id(value);
     const known = numbers.get(id);
     if (known !== undefined) return known;
@@ -57,8 +57,8 @@ export function encodeRegisterOperations(
     return valueIds.push(id) - 1;
   };
   const kind = new Uint8Array(size);
-  const expected = new Int32Array(size).fill(NONE);
-  const written = new Int32Array(size).fill(NONE);
+  const expected = new Int32Array(size).fill(MISSING_INDEX);
+  const written = new Int32Array(size).fill(MISSING_INDEX);
   /** These rows cannot be described by an expected and a written value. */
   const open: number[] = [];
   for (let row = 0; row < size; row++) {
@@ -84,7 +84,7 @@ export function encodeRegisterOperations(
   const onlyAccepted = (row: number): number => {
     numberOf(null);
     const accepted = [...valueIds.keys()].filter((value) => step(value, row) !== REJECTED);
-    return accepted.length === 1 ? (accepted[0] as number) : NONE;
+    return accepted.length === 1 ? (accepted[0] as number) : MISSING_INDEX;
   };
   const byOutput = new Map<number, number>();
   if (open.every((row) => kind[row] === READ_KIND)) {
@@ -102,10 +102,10 @@ export function encodeRegisterOperations(
     initial: initialValue,
     valueCount: valueIds.length,
     valueIds,
-    dependsOnState: open.some((row) => expected[row] === NONE),
+    dependsOnState: open.some((row) => expected[row] === MISSING_INDEX),
     step(value, row) {
       const next = step(value, row);
-      return next === REJECTED ? NONE : numberOf(next);
+      return next === REJECTED ? MISSING_INDEX : numberOf(next);
     },
   };
 }

@@ -1,5 +1,5 @@
-import { computeVersionSpans, type VersionChains } from './chains.ts';
-import { NONE, READ_KIND } from './effects.ts';
+import { computeVersionSpans, type CasVersionChains } from './chains.ts';
+import { MISSING_INDEX, READ_KIND } from './effects.ts';
 import { INITIAL_VERSION, type RegisterVersions } from './versions.ts';
 
 /** The end rank of the initial version: before every event, but after the sentinel -1. */
@@ -17,7 +17,7 @@ const INITIAL_VERSION_RANK = -0.5;
  *
  * A write counts as ended as soon as a read of its value has ended.
  */
-export function isTwoAtomic(versions: RegisterVersions, chains: VersionChains): boolean {
+export function isTwoAtomic(versions: RegisterVersions, chains: CasVersionChains): boolean {
   return new TwoAtomicitySearch(versions, chains.order).hasTwoAtomicOrder();
 }
 
@@ -48,22 +48,26 @@ class TwoAtomicitySearch {
     const { writeBegins, firstEnds } = computeVersionSpans(versions);
     this.#versions = versions;
     this.#begins = writeBegins;
-    this.#begins[INITIAL_VERSION] = NONE;
+    this.#begins[INITIAL_VERSION] = MISSING_INDEX;
     this.#ends = firstEnds;
     this.#ends[INITIAL_VERSION] = INITIAL_VERSION_RANK;
-    this.#byBegin = shown.slice().sort((a, b) => at(writeBegins, a) - at(writeBegins, b));
+    this.#byBegin = shown
+      .slice()
+      .sort((a, b) => readArrayElement(writeBegins, a) - readArrayElement(writeBegins, b));
     this.#beginsLeft = shown.length;
-    const byEnd = shown.slice().sort((a, b) => at(firstEnds, a) - at(firstEnds, b));
-    this.#endsBefore = new Int32Array(count).fill(NONE);
-    this.#endsAfter = new Int32Array(count).fill(NONE);
+    const byEnd = shown
+      .slice()
+      .sort((a, b) => readArrayElement(firstEnds, a) - readArrayElement(firstEnds, b));
+    this.#endsBefore = new Int32Array(count).fill(MISSING_INDEX);
+    this.#endsAfter = new Int32Array(count).fill(MISSING_INDEX);
     for (let i = 1; i < byEnd.length; i++) {
-      this.#endsBefore[at(byEnd, i)] = at(byEnd, i - 1);
-      this.#endsAfter[at(byEnd, i - 1)] = at(byEnd, i);
+      this.#endsBefore[readArrayElement(byEnd, i)] = readArrayElement(byEnd, i - 1);
+      this.#endsAfter[readArrayElement(byEnd, i - 1)] = readArrayElement(byEnd, i);
     }
-    this.#lastEnd = byEnd.at(-1) ?? NONE;
+    this.#lastEnd = byEnd.at(-1) ?? MISSING_INDEX;
     const rows: number[] = [];
     for (let row = 0; row < table.size; row++) {
-      if (kind[row] === READ_KIND && of[row] !== NONE) rows.push(row);
+      if (kind[row] === READ_KIND && of[row] !== MISSING_INDEX) rows.push(row);
     }
     this.#reads = Int32Array.from(rows);
     this.#readsLeft = rows.length;
@@ -71,7 +75,7 @@ class TwoAtomicitySearch {
     this.#waiting = new Uint8Array(count);
     for (const version of shown) {
       const expected = from[version] as number;
-      if (expected !== NONE) this.#waiting[expected] = 1;
+      if (expected !== MISSING_INDEX) this.#waiting[expected] = 1;
     }
     this.#left = shown.length;
   }
@@ -104,8 +108,12 @@ class TwoAtomicitySearch {
   #findLastWriteCandidates(): readonly number[] {
     const found: number[] = [];
     const lastBegin = this.#latestWriteInvocation();
-    for (let version = this.#lastEnd; version !== NONE; version = at(this.#endsBefore, version)) {
-      if (at(this.#ends, version) <= lastBegin) break;
+    for (
+      let version = this.#lastEnd;
+      version !== MISSING_INDEX;
+      version = readArrayElement(this.#endsBefore, version)
+    ) {
+      if (readArrayElement(this.#ends, version) <= lastBegin) break;
       found.push(version);
     }
     return found;
@@ -114,8 +122,8 @@ class TwoAtomicitySearch {
   /** Returns the latest invocation among the unplaced writes. */
   #latestWriteInvocation(): number {
     for (; this.#beginsLeft > 0; this.#beginsLeft--) {
-      const version = at(this.#byBegin, this.#beginsLeft - 1);
-      if (this.#isPlaced[version] === 0) return at(this.#begins, version);
+      const version = readArrayElement(this.#byBegin, this.#beginsLeft - 1);
+      if (this.#isPlaced[version] === 0) return readArrayElement(this.#begins, version);
     }
     return -Infinity;
   }
@@ -147,31 +155,34 @@ class TwoAtomicitySearch {
 
   /** Prepends a version to the order and returns its forced predecessor, if there is one. */
   #prependVersion(version: number): number | 'complete' | 'impossible' {
-    if (this.#waiting[version] === 1 || at(this.#ends, version) <= this.#latestWriteInvocation()) {
+    if (
+      this.#waiting[version] === 1 ||
+      readArrayElement(this.#ends, version) <= this.#latestWriteInvocation()
+    ) {
       return 'impossible';
     }
     const { table, of, from } = this.#versions;
     const expected = from[version] as number;
     let before = expected;
     while (this.#readsLeft > 0) {
-      const row = at(this.#reads, this.#readsLeft - 1);
-      if (at(table.invoke, row) < at(this.#ends, version)) break;
+      const row = readArrayElement(this.#reads, this.#readsLeft - 1);
+      if (readArrayElement(table.invoke, row) < readArrayElement(this.#ends, version)) break;
       const seen = of[row] as number;
       this.#readsLeft--;
       if (seen === version || seen === before || this.#isPlaced[seen] === 1) continue;
-      if (before !== NONE) return 'impossible';
+      if (before !== MISSING_INDEX) return 'impossible';
       before = seen;
     }
     this.#setPlaced(version, true);
-    return before === NONE ? 'complete' : before;
+    return before === MISSING_INDEX ? 'complete' : before;
   }
 
   /** Removes a version of a completed epoch from the list of candidates. */
   #removeCandidate(version: number): void {
-    const before = at(this.#endsBefore, version);
-    const after = at(this.#endsAfter, version);
-    if (before !== NONE) this.#endsAfter[before] = after;
-    if (after === NONE) this.#lastEnd = before;
+    const before = readArrayElement(this.#endsBefore, version);
+    const after = readArrayElement(this.#endsAfter, version);
+    if (before !== MISSING_INDEX) this.#endsAfter[before] = after;
+    if (after === MISSING_INDEX) this.#lastEnd = before;
     else this.#endsBefore[after] = before;
   }
 
@@ -179,10 +190,10 @@ class TwoAtomicitySearch {
     this.#isPlaced[version] = isPlaced ? 1 : 0;
     this.#left += isPlaced ? -1 : 1;
     const expected = this.#versions.from[version] as number;
-    if (expected !== NONE) this.#waiting[expected] = isPlaced ? 0 : 1;
+    if (expected !== MISSING_INDEX) this.#waiting[expected] = isPlaced ? 0 : 1;
   }
 }
 
-function at(numbers: Int32Array | Float64Array, index: number): number {
+function readArrayElement(numbers: Int32Array | Float64Array, index: number): number {
   return numbers[index] as number;
 }

@@ -1,5 +1,5 @@
 import { NEVER } from '../../../checker/index.ts';
-import { NONE, READ_KIND } from './effects.ts';
+import { MISSING_INDEX, READ_KIND } from './effects.ts';
 import { INITIAL_VERSION, type RegisterVersions } from './versions.ts';
 
 /** A read of a version that was certainly overwritten before the read began, as table rows. */
@@ -55,10 +55,10 @@ export function findStaleReads(
   let next = 0;
   for (let row = 0; row < table.size; row++) {
     const version = of[row] as number;
-    if (kind[row] !== READ_KIND || version === NONE) continue;
+    if (kind[row] !== READ_KIND || version === MISSING_INDEX) continue;
     const by = overwriters[version] as number;
     const begin = table.invoke[row] as number;
-    if (by === NONE || (confirmedAt[by] as number) > begin) continue;
+    if (by === MISSING_INDEX || (confirmedAt[by] as number) > begin) continue;
     byConfirmation ??= sortByConfirmation(versions);
     for (
       ;
@@ -66,13 +66,13 @@ export function findStaleReads(
       next++
     ) {
       const write = writer[byConfirmation[next] as number] as number;
-      if (write !== NONE) shown.add(write);
+      if (write !== MISSING_INDEX) shown.add(write);
     }
     successors ??= findCasSuccessors(versions);
     const firstNewer = invokedBefore[version] as number;
     let early = 0;
     for (let at = successors[version] as number; early < COUNTED_CAS_SUCCESSORS_MAX; early++) {
-      if (at === NONE || at === version || (writer[at] as number) >= firstNewer) break;
+      if (at === MISSING_INDEX || at === version || (writer[at] as number) >= firstNewer) break;
       if ((confirmedAt[at] as number) > begin) break;
       at = successors[at] as number;
     }
@@ -89,10 +89,11 @@ export function findStaleReads(
 
 /** Returns for each version a confirmed compare-and-set that replaced it, or NONE. */
 function findCasSuccessors({ count, from, confirmedAt }: RegisterVersions): Int32Array {
-  const successors = new Int32Array(count).fill(NONE);
+  const successors = new Int32Array(count).fill(MISSING_INDEX);
   for (let version = INITIAL_VERSION + 1; version < count; version++) {
     const expected = from[version] as number;
-    if (expected !== NONE && confirmedAt[version] !== NEVER) successors[expected] = version;
+    if (expected !== MISSING_INDEX && confirmedAt[version] !== NEVER)
+      successors[expected] = version;
   }
   return successors;
 }
@@ -108,25 +109,26 @@ function sortByConfirmation({ count, confirmedAt }: RegisterVersions): Int32Arra
 export function findOverwritingVersions(versions: RegisterVersions): Int32Array {
   const { table, count, from, of, kind, confirmedAt, invokedBefore } = versions;
   const earlier = (a: number, b: number): number => {
-    if (a === NONE || b === NONE) return a === NONE ? b : a;
+    if (a === MISSING_INDEX || b === MISSING_INDEX) return a === MISSING_INDEX ? b : a;
     return (confirmedAt[a] as number) <= (confirmedAt[b] as number) ? a : b;
   };
   // Per row: the first confirmed version among those written by this row and later rows.
-  const firstSince = new Int32Array(table.size + 1).fill(NONE);
+  const firstSince = new Int32Array(table.size + 1).fill(MISSING_INDEX);
   for (let row = table.size - 1; row >= 0; row--) {
-    const version = kind[row] === READ_KIND ? NONE : (of[row] as number);
-    const isShown = version !== NONE && confirmedAt[version] !== NEVER;
+    const version = kind[row] === READ_KIND ? MISSING_INDEX : (of[row] as number);
+    const isShown = version !== MISSING_INDEX && confirmedAt[version] !== NEVER;
     const later = firstSince[row + 1] as number;
     firstSince[row] = isShown ? earlier(version, later) : later;
   }
-  const overwriters = new Int32Array(count).fill(NONE);
+  const overwriters = new Int32Array(count).fill(MISSING_INDEX);
   for (let version = INITIAL_VERSION; version < count; version++) {
     if (confirmedAt[version] === NEVER) continue;
     overwriters[version] = firstSince[invokedBefore[version] as number] as number;
   }
   for (let version = INITIAL_VERSION + 1; version < count; version++) {
     const expected = from[version] as number;
-    if (expected === NONE || expected === version || confirmedAt[version] === NEVER) continue;
+    if (expected === MISSING_INDEX || expected === version || confirmedAt[version] === NEVER)
+      continue;
     overwriters[expected] = earlier(overwriters[expected] as number, version);
   }
   return overwriters;

@@ -10,7 +10,7 @@ import {
 } from '../../../checker/index.ts';
 import { decideConsistency, type ConsistencyMeasures } from './consistency.ts';
 import type { LinearizabilityCheck } from './decider.ts';
-import { encodeRegisterOperations, NONE, READ_KIND } from './effects.ts';
+import { encodeRegisterOperations, MISSING_INDEX, READ_KIND } from './effects.ts';
 import { analyzeRegister, type RegisterAnalysis } from './register.ts';
 import type { CorruptReadReason } from './versions.ts';
 
@@ -77,8 +77,8 @@ export function measureStaleness(
       const [begin, end] = [starts[part] as number, starts[part + 1] as number];
       const table = new Table(sliceColumns(columns, begin, end));
       const effects = encodeRegisterOperations(table, model, initialOf(table.key));
-      const register = analyzeRegister(effects, refused.get(table.columns.key[0] ?? NONE));
-      reads.add(register);
+      const register = analyzeRegister(effects, refused.get(table.columns.key[0] ?? MISSING_INDEX));
+      reads.addRegisterReads(register);
       yield register;
     }
   }
@@ -97,7 +97,7 @@ function collectFailedValues(
   for (let row = 0; row < refused.size; row++) {
     const produces = model.overwrite?.(cursor.at(row))?.produces;
     if (produces === undefined) continue;
-    const key = refused.key[row] ?? NONE;
+    const key = refused.key[row] ?? MISSING_INDEX;
     const its = byKey.get(key) ?? new Set();
     byKey.set(key, its.add(refused.values.id(produces)));
   }
@@ -110,7 +110,12 @@ class ReadStalenessTotals {
   readonly #stale: StaleRead[] = [];
   readonly #corrupt: CorruptRead[] = [];
 
-  add({ effects: { table, kind }, versions, late, violations }: RegisterAnalysis): void {
+  addRegisterReads({
+    effects: { table, kind },
+    versions,
+    late,
+    violations,
+  }: RegisterAnalysis): void {
     if (versions === undefined) {
       this.#countUnmeasuredReads(
         'depends-on-state',
@@ -124,7 +129,7 @@ class ReadStalenessTotals {
     const { nodes, node, servedBy, values } = table.columns;
     const nameOf = (number: number): string | undefined => (number < 0 ? undefined : nodes[number]);
     for (let row = 0; row < table.size; row++) {
-      if (kind[row] !== READ_KIND || of[row] === NONE) continue;
+      if (kind[row] !== READ_KIND || of[row] === MISSING_INDEX) continue;
       const name = nameOf(servedBy[row] as number) ?? nameOf(node[row] as number) ?? null;
       this.#readsByNode.set(name, (this.#readsByNode.get(name) ?? 0) + 1);
     }

@@ -1,7 +1,7 @@
 import {
   IGNORED_READ_KIND,
   CAS_MISMATCH_KIND,
-  NONE,
+  MISSING_INDEX,
   READ_KIND,
   WRITE_KIND,
   type EncodedRegisterOperations,
@@ -39,12 +39,12 @@ export class UnplacedOperationLists {
     this.#writers = new Int32Array(valueCount);
     this.#finders = new Int32Array(valueCount);
     const isExpected = new Uint8Array(valueCount);
-    for (const value of expected) if (value !== NONE) isExpected[value] = 1;
+    for (const value of expected) if (value !== MISSING_INDEX) isExpected[value] = 1;
     for (let row = 0; row < table.size; row++) {
       if (kind[row] === IGNORED_READ_KIND) continue;
       const value = expected[row] as number;
       let list = kind[row] === WRITE_KIND ? BLIND_WRITES_LIST_ID : READ_ONLY_LIST_ID;
-      if (value !== NONE && kind[row] !== CAS_MISMATCH_KIND) {
+      if (value !== MISSING_INDEX && kind[row] !== CAS_MISMATCH_KIND) {
         list = kind[row] === READ_KIND ? readListId(value) : casListId(value);
       } else if (!table.isCompleted(row) && !dependsOnState) {
         if (isExpected[written[row] as number] === 0) list = UNREAD_WRITES_LIST_ID;
@@ -62,17 +62,17 @@ export class UnplacedOperationLists {
 
   /** The next row of the same list; NONE at its end. `row` may be the one that was removed last. */
   nextInList(row: number): number {
-    const next = this.#next[row] ?? NONE;
-    return next < this.#isRemoved.length ? next : NONE;
+    const next = this.#next[row] ?? MISSING_INDEX;
+    return next < this.#isRemoved.length ? next : MISSING_INDEX;
   }
 
-  has(row: number): boolean {
+  isUnplaced(row: number): boolean {
     return this.#isRemoved[row] === 0;
   }
 
   /** Whether a pending completed operation must find a value that no pending mutation can write. */
   isNeededButUnwritable(value: number): boolean {
-    if (value === NONE || this.#effects.dependsOnState) return false;
+    if (value === MISSING_INDEX || this.#effects.dependsOnState) return false;
     return this.#writers[value] === 0 && this.#finders[value] !== 0;
   }
 
@@ -94,8 +94,8 @@ export class UnplacedOperationLists {
     const { table, kind, expected, written } = this.#effects;
     const found = expected[row] as number;
     const left = written[row] as number;
-    if (left !== NONE) this.#writers[left] = (this.#writers[left] as number) + change;
-    if (found !== NONE && kind[row] !== CAS_MISMATCH_KIND && table.isCompleted(row)) {
+    if (left !== MISSING_INDEX) this.#writers[left] = (this.#writers[left] as number) + change;
+    if (found !== MISSING_INDEX && kind[row] !== CAS_MISMATCH_KIND && table.isCompleted(row)) {
       this.#finders[found] = (this.#finders[found] as number) + change;
     }
   }

@@ -2,11 +2,11 @@ import { NEVER } from '../../../checker/index.ts';
 import {
   buildVersionChains,
   computeVersionSpans,
-  type VersionChains,
-  type VersionSpans,
+  type CasVersionChains,
+  type VersionEventRanks,
 } from './chains.ts';
 import { eventTimes } from './earlier-reads.ts';
-import { NONE, READ_KIND, WRITE_KIND, type EncodedRegisterOperations } from './effects.ts';
+import { MISSING_INDEX, READ_KIND, WRITE_KIND, type EncodedRegisterOperations } from './effects.ts';
 import type { Guarantee, ReadGuarantee } from './guarantees.ts';
 import { findStaleReads, findOverwritingVersions, type StaleReadEvidence } from './late-reads.ts';
 import { findPredecessors, assignSessionIds, type SessionPredecessors } from './session-order.ts';
@@ -21,7 +21,7 @@ export interface RegisterAnalysis {
   /** Undefined if the effect of an operation depends on the state. */
   readonly versions: RegisterVersions | undefined;
   /** Undefined if there are no versions, or if they have no valid order. */
-  readonly chains: VersionChains | undefined;
+  readonly chains: CasVersionChains | undefined;
   /** True if the versions describe every operation. Then the absence of a violation is certain too. */
   readonly isExact: boolean;
   /** False if the versions are not linearizable when reads are invoked at these ranks. */
@@ -109,7 +109,7 @@ function countConfirmedCasOps(
 ): number {
   let swaps = 0;
   for (let row = 0; row < table.size; row++) {
-    if (kind[row] !== WRITE_KIND || expected[row] === NONE) continue;
+    if (kind[row] !== WRITE_KIND || expected[row] === MISSING_INDEX) continue;
     const shownAt = versions?.confirmedAt[versions.of[row] as number] ?? table.return[row];
     if (shownAt !== NEVER) swaps++;
   }
@@ -124,7 +124,7 @@ function findSessionViolations(
   const ownWrites = findReadViolations(versions, predecessors.readYourWrites, { chains });
   const apparent = findReadViolations(versions, predecessors.monotonicReads, { chains });
   const monotonic =
-    apparent.isBroken && effects.initial === NONE
+    apparent.isBroken && effects.initial === MISSING_INDEX
       ? findReadViolations(versions, predecessors.monotonicReads, {
           chains,
           ignored: findPossiblyInitialReads(effects, predecessors.monotonicReads),
@@ -158,7 +158,7 @@ function versionsCoverAllConstraints(versions: RegisterVersions, overwriters: In
     const write = writer[version] as number;
     if (write > row || confirmedAt[version] === NEVER) return true;
     const by = overwriters[version] as number;
-    return by !== NONE && (confirmedAt[by] as number) < (table.return[row] as number);
+    return by !== MISSING_INDEX && (confirmedAt[by] as number) < (table.return[row] as number);
   });
 }
 
@@ -174,8 +174,8 @@ function versionsCoverAllConstraints(versions: RegisterVersions, overwriters: In
  * @param readBegins - per row: the rank at which a read counts as invoked; ascending
  */
 function isLinearizableByZones(
-  chains: VersionChains,
-  spans: VersionSpans,
+  chains: CasVersionChains,
+  spans: VersionEventRanks,
   readBegins: Int32Array,
 ): boolean {
   const { order, starts } = chains;
@@ -192,7 +192,7 @@ function isLinearizableByZones(
       const end = firstEnds[version] as number;
       if (version !== INITIAL_VERSION && end < lastBegin) return false;
       const read = lastReads[version] as number;
-      const readBegin = read === NONE ? -Infinity : (readBegins[read] as number);
+      const readBegin = read === MISSING_INDEX ? -Infinity : (readBegins[read] as number);
       firstEnd = Math.min(firstEnd, end);
       lastBegin = Math.max(lastBegin, writeBegins[version] as number, readBegin);
     }

@@ -1,4 +1,9 @@
-import { CAS_MISMATCH_KIND, NONE, READ_KIND, type EncodedRegisterOperations } from './effects.ts';
+import {
+  CAS_MISMATCH_KIND,
+  MISSING_INDEX,
+  READ_KIND,
+  type EncodedRegisterOperations,
+} from './effects.ts';
 import {
   BLIND_WRITES_LIST_ID,
   READ_ONLY_LIST_ID,
@@ -44,13 +49,13 @@ export function hasLegalOrder(
   budget: StepBudget,
 ): boolean | undefined {
   const { table, initial, valueCount, dependsOnState } = effects;
-  if (budget.steps < table.size || (initial === NONE && dependsOnState)) return undefined;
+  if (budget.steps < table.size || (initial === MISSING_INDEX && dependsOnState)) return undefined;
   budget.steps -= table.size;
   const pending = new UnplacedOperationLists(effects);
   const values = Array.from({ length: valueCount }, (_, value) => value);
   const unwritten = values.filter((value) => pending.isNeededButUnwritable(value));
   // As an initial value, NONE stands for any value that no operation names.
-  const initialValues = initial === NONE ? [NONE, ...values] : [initial];
+  const initialValues = initial === MISSING_INDEX ? [MISSING_INDEX, ...values] : [initial];
   const search = new LegalOrderSearch(effects, pending, rules, budget);
   for (const value of initialValues) {
     if (unwritten.some((required) => required !== value)) continue;
@@ -86,9 +91,9 @@ class LegalOrderSearch {
   /** Configurations that lead to no legal order, by hash. */
   readonly #failed = new Map<number, SearchState[]>();
   #trail: PlacedOperationList | undefined;
-  #current = NONE;
+  #current = MISSING_INDEX;
   /** The value before the current one if reads may return it; otherwise NONE. */
-  #previous = NONE;
+  #previous = MISSING_INDEX;
   /** Rank of the first completion of a pending operation. Only earlier invocations can be placed. */
   #frontier = 0;
 
@@ -105,7 +110,13 @@ class LegalOrderSearch {
   }
 
   run(initial: number): boolean | undefined {
-    const start = { trail: undefined, current: initial, previous: NONE, frontier: 0, untried: [] };
+    const start = {
+      trail: undefined,
+      current: initial,
+      previous: MISSING_INDEX,
+      frontier: 0,
+      untried: [],
+    };
     const stack: SearchState[] = [];
     this.#restoreSearchState(start);
     do {
@@ -138,8 +149,8 @@ class LegalOrderSearch {
   /** False if the mutation is illegal, or destroys a value that a pending operation needs. */
   #tryApplyMutation(row: number): boolean {
     const written = this.#effects.written[row] as number;
-    const next = written === NONE ? this.#applyModelStep(this.#current, row) : written;
-    if (next === NONE) return false;
+    const next = written === MISSING_INDEX ? this.#applyModelStep(this.#current, row) : written;
+    if (next === MISSING_INDEX) return false;
     const lost = this.#rules.k === 2 ? this.#previous : this.#current;
     if (this.#rules.k === 2) this.#previous = this.#current;
     this.#current = next;
@@ -154,11 +165,11 @@ class LegalOrderSearch {
       const trail = this.#trail;
       for (; this.#frontier < events.length; this.#frontier++) {
         const event = events[this.#frontier] as number;
-        if ((event & 1) === 1 && this.#pending.has(event >>> 1)) break;
+        if ((event & 1) === 1 && this.#pending.isUnplaced(event >>> 1)) break;
         this.#budget.steps--;
       }
-      if (this.#current !== NONE) this.#placeLegalOperations(readListId(this.#current));
-      if (this.#previous !== NONE) this.#placeLegalOperations(readListId(this.#previous));
+      if (this.#current !== MISSING_INDEX) this.#placeLegalOperations(readListId(this.#current));
+      if (this.#previous !== MISSING_INDEX) this.#placeLegalOperations(readListId(this.#previous));
       this.#placeLegalOperations(READ_ONLY_LIST_ID);
       if (this.#trail === trail) return;
     }
@@ -167,7 +178,11 @@ class LegalOrderSearch {
   #placeLegalOperations(list: number): void {
     const { table, kind } = this.#effects;
     const pending = this.#pending;
-    for (let row = pending.firstInList(list); row !== NONE; row = pending.nextInList(row)) {
+    for (
+      let row = pending.firstInList(list);
+      row !== MISSING_INDEX;
+      row = pending.nextInList(row)
+    ) {
       this.#budget.steps--;
       const begin = kind[row] === READ_KIND ? this.#rules.begins?.[row] : table.invoke[row];
       if ((begin ?? 0) <= this.#frontier) {
@@ -186,26 +201,31 @@ class LegalOrderSearch {
     const { after } = this.#rules;
     if (after !== undefined) {
       for (let at = after.starts[row] as number; at < (after.starts[row + 1] as number); at++) {
-        if (this.#pending.has(after.rows[at] as number)) return false;
+        if (this.#pending.isUnplaced(after.rows[at] as number)) return false;
       }
     }
-    if (expected[row] !== NONE || this.#applyModelStep(current, row) !== NONE) return true;
-    return this.#previous !== NONE && this.#applyModelStep(this.#previous, row) !== NONE;
+    if (expected[row] !== MISSING_INDEX || this.#applyModelStep(current, row) !== MISSING_INDEX)
+      return true;
+    return (
+      this.#previous !== MISSING_INDEX &&
+      this.#applyModelStep(this.#previous, row) !== MISSING_INDEX
+    );
   }
 
   #captureSearchState(): SearchState {
     const { table, written } = this.#effects;
     const untried: number[] = [];
     this.#addCandidates(BLIND_WRITES_LIST_ID, untried);
-    if (this.#current !== NONE) this.#addCandidates(casListId(this.#current), untried);
+    if (this.#current !== MISSING_INDEX) this.#addCandidates(casListId(this.#current), untried);
     const spare = this.#pending.firstInList(UNREAD_WRITES_LIST_ID);
     if (this.#isInvoked(spare) && this.#isValueNeeded(written[spare] as number))
       untried.push(spare);
     const deadline = (row: number): number => {
       const value = written[row] as number;
-      const read = value === NONE ? NONE : this.#pending.firstInList(readListId(value));
+      const read =
+        value === MISSING_INDEX ? MISSING_INDEX : this.#pending.firstInList(readListId(value));
       const end = table.return[row] as number;
-      return read === NONE ? end : Math.min(end, table.return[read] as number);
+      return read === MISSING_INDEX ? end : Math.min(end, table.return[read] as number);
     };
     if (untried.length > 1) untried.sort((a, b) => deadline(b) - deadline(a) || b - a);
     return {
@@ -237,14 +257,14 @@ class LegalOrderSearch {
   #isValueNeeded(value: number): boolean {
     const pending = this.#pending;
     return (
-      pending.firstInList(readListId(value)) !== NONE ||
-      pending.firstInList(casListId(value)) !== NONE ||
+      pending.firstInList(readListId(value)) !== MISSING_INDEX ||
+      pending.firstInList(casListId(value)) !== MISSING_INDEX ||
       this.#isInvoked(pending.firstInList(READ_ONLY_LIST_ID))
     );
   }
 
   #isInvoked(row: number): boolean {
-    return row !== NONE && (this.#effects.table.invoke[row] as number) < this.#frontier;
+    return row !== MISSING_INDEX && (this.#effects.table.invoke[row] as number) < this.#frontier;
   }
 
   #applyModelStep(value: number, row: number): number {
@@ -286,7 +306,7 @@ class LegalOrderSearch {
     let ours = this.#trail;
     for (let theirs = trail; theirs !== ours && theirs !== undefined; theirs = theirs.rest) {
       this.#budget.steps--;
-      if (this.#pending.has(theirs.row)) return false;
+      if (this.#pending.isUnplaced(theirs.row)) return false;
       ours = ours?.rest;
     }
     return true;

@@ -1,12 +1,12 @@
 import { NEVER } from '../../../checker/index.ts';
-import type { VersionChains } from './chains.ts';
-import { NONE, READ_KIND, WRITE_KIND, type EncodedRegisterOperations } from './effects.ts';
+import type { CasVersionChains } from './chains.ts';
+import { MISSING_INDEX, READ_KIND, WRITE_KIND, type EncodedRegisterOperations } from './effects.ts';
 import type { SessionPredecessors } from './session-order.ts';
 import { VersionOrderConstraints } from './version-order.ts';
 import type { RegisterVersions } from './versions.ts';
 
 /** What the versions of a register prove about read your writes or monotonic reads. */
-export interface ReadViolations {
+export interface ReadGuaranteeViolations {
   /** Rows of reads that certainly returned an older version than one of their predecessors. */
   readonly rows: ReadonlySet<number>;
   /** True if no version order satisfies the guarantee, even where no single read is to blame. */
@@ -15,7 +15,7 @@ export interface ReadViolations {
 
 export interface ReadViolationOptions {
   /** Undefined if the writes have no valid order. Then only single reads can prove a violation. */
-  readonly chains: VersionChains | undefined;
+  readonly chains: CasVersionChains | undefined;
   /** Per row: 1 for a read that constrains no later read. */
   readonly ignored?: Uint8Array;
 }
@@ -29,31 +29,31 @@ export function findReadViolations(
   versions: RegisterVersions,
   { starts, rows: predecessors }: SessionPredecessors,
   { chains, ignored }: ReadViolationOptions,
-): ReadViolations {
+): ReadGuaranteeViolations {
   const { table, kind, of, from, writer, invokedBefore } = versions;
   const order = chains === undefined ? undefined : new VersionOrderConstraints(versions, chains);
   const rows = new Set<number>();
   /** Per read: the last version that its session is known to have read by then. */
-  const lastSeen = new Int32Array(table.size).fill(NONE);
+  const lastSeen = new Int32Array(table.size).fill(MISSING_INDEX);
   /** Per read: of the versions that its session has read by then, the write that began last. */
-  const lastWrite = new Int32Array(table.size).fill(NONE);
+  const lastWrite = new Int32Array(table.size).fill(MISSING_INDEX);
   for (let row = 0; row < table.size; row++) {
     if (kind[row] !== READ_KIND) continue;
     const version = of[row] as number;
-    let seen = NONE;
-    let write = NONE;
+    let seen = MISSING_INDEX;
+    let write = MISSING_INDEX;
     for (let at = starts[row] as number; at < (starts[row + 1] as number); at++) {
       const earlier = predecessors[at] as number;
       const isWrite = kind[earlier] === WRITE_KIND;
       const required = (isWrite ? of[earlier] : lastSeen[earlier]) as number;
-      if (required === NONE) continue;
+      if (required === MISSING_INDEX) continue;
       seen = required;
       write = Math.max(write, isWrite ? earlier : (lastWrite[earlier] as number));
-      if (version === NONE || version === required) continue;
+      if (version === MISSING_INDEX || version === required) continue;
       if (from[required] === version || order?.requireOrder(required, version) === false)
         rows.add(row);
     }
-    if (version !== NONE) {
+    if (version !== MISSING_INDEX) {
       if (write >= (invokedBefore[version] as number)) rows.add(row);
       if (ignored?.[row] !== 1) {
         seen = version;
@@ -109,19 +109,22 @@ export function countWriteViolations(
       const next = nextWrite[session] as number;
       if ((event & 1) === 1) {
         const version = versionOf(row);
-        if (version !== NONE) replacedAt[version] = Math.min(replacedAt[version] as number, next);
+        if (version !== MISSING_INDEX)
+          replacedAt[version] = Math.min(replacedAt[version] as number, next);
       } else if (kind[row] === WRITE_KIND && table.isCompleted(row)) {
         nextWrite[session] = Math.min(next, confirmedAt[of[row] as number] as number);
       }
     }
     const isViolation = (found: number, version: number): boolean =>
-      found !== NONE &&
+      found !== MISSING_INDEX &&
       confirmedAt[version] !== NEVER &&
       (replacedAt[found] as number) < (table.invoke[writer[version] as number] as number);
     return from.filter(isViolation).length;
   };
   return {
-    monotonicWrites: countAfter((row) => (kind[row] === WRITE_KIND ? (of[row] as number) : NONE)),
+    monotonicWrites: countAfter((row) =>
+      kind[row] === WRITE_KIND ? (of[row] as number) : MISSING_INDEX,
+    ),
     // A successful compare-and-set has read the version that it expects.
     writesFollowReads: countAfter(
       (row) => (kind[row] === WRITE_KIND ? from[of[row] as number] : of[row]) as number,

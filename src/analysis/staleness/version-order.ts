@@ -1,5 +1,5 @@
-import type { VersionChains } from './chains.ts';
-import { NONE } from './effects.ts';
+import type { CasVersionChains } from './chains.ts';
+import { MISSING_INDEX } from './effects.ts';
 import type { RegisterVersions } from './versions.ts';
 
 const DFS_UNVISITED = 0;
@@ -12,8 +12,8 @@ const DFS_FINISHED = 2;
  */
 export class VersionOrderConstraints {
   readonly #versions: RegisterVersions;
-  readonly #chains: VersionChains;
-  /** Per version: its chain, and its index in `VersionChains.order`. */
+  readonly #chains: CasVersionChains;
+  /** Per version: its chain, and its index in `CasVersionChains.order`. */
   readonly #chain: Int32Array;
   readonly #index: Int32Array;
   /** Per chain: the first of its incoming edges, which form a linked list. */
@@ -22,13 +22,13 @@ export class VersionOrderConstraints {
   readonly #source: number[] = [];
 
   /** @param chains - must have a valid order under the history's own constraints */
-  constructor(versions: RegisterVersions, chains: VersionChains) {
+  constructor(versions: RegisterVersions, chains: CasVersionChains) {
     const { order, starts } = chains;
     this.#versions = versions;
     this.#chains = chains;
     this.#chain = new Int32Array(versions.count);
     this.#index = new Int32Array(versions.count);
-    this.#firstEdge = new Int32Array(starts.length - 1).fill(NONE);
+    this.#firstEdge = new Int32Array(starts.length - 1).fill(MISSING_INDEX);
     for (let index = 0, chain = 0; index < order.length; index++) {
       if (index === starts[chain + 1]) chain++;
       this.#chain[order[index] as number] = chain;
@@ -60,16 +60,16 @@ export class VersionOrderConstraints {
     const count = starts.length - 1;
     const state = new Uint8Array(count);
     const edges = this.#firstEdge.slice();
-    const lastBegins = new Int32Array(count).fill(NONE);
+    const lastBegins = new Int32Array(count).fill(MISSING_INDEX);
     for (const version of order) {
       const chain = this.#chain[version] as number;
-      const begin = table.invoke[writer[version] as number] ?? NONE;
+      const begin = table.invoke[writer[version] as number] ?? MISSING_INDEX;
       lastBegins[chain] = Math.max(lastBegins[chain] as number, begin);
     }
     let first = 0;
     let second = 0;
     const nextPredecessor = (chain: number): number => {
-      while (edges[chain] !== NONE) {
+      while (edges[chain] !== MISSING_INDEX) {
         const edge = edges[chain] as number;
         edges[chain] = this.#nextEdge[edge] as number;
         const source = this.#source[edge] as number;
@@ -77,16 +77,16 @@ export class VersionOrderConstraints {
       }
       while (second <= first || state[second] === DFS_FINISHED) second++;
       const other = chain === first ? second : first;
-      if (other >= count) return NONE;
+      if (other >= count) return MISSING_INDEX;
       const root = order[starts[other] as number] as number;
-      return (confirmedAt[root] as number) < (lastBegins[chain] as number) ? other : NONE;
+      return (confirmedAt[root] as number) < (lastBegins[chain] as number) ? other : MISSING_INDEX;
     };
     const stack: number[] = [];
     while (first < count) {
       const chain = stack.pop() ?? first;
       state[chain] = DFS_VISITING;
       const predecessor = nextPredecessor(chain);
-      if (predecessor === NONE) {
+      if (predecessor === MISSING_INDEX) {
         state[chain] = DFS_FINISHED;
         while (state[first] === DFS_FINISHED) first++;
       } else if (state[predecessor] === DFS_UNVISITED) {

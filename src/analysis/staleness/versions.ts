@@ -1,7 +1,7 @@
 import { NEVER, type Table } from '../../../checker/index.ts';
 import {
   CAS_MISMATCH_KIND,
-  NONE,
+  MISSING_INDEX,
   READ_KIND,
   WRITE_KIND,
   type EncodedRegisterOperations,
@@ -83,7 +83,7 @@ export function findVersions(
   const { table, kind, expected, initial, valueIds } = effects;
   const { size, invoke, return: returns } = table;
   const { count, writer, value, of, byValue } = assignWriteVersions(effects);
-  const from = new Int32Array(count).fill(NONE);
+  const from = new Int32Array(count).fill(MISSING_INDEX);
   const corrupt: { row: number; why: CorruptReadReason }[] = [];
   const notFound: { row: number; version: number }[] = [];
   const unmeasured = new Map<UnmeasuredReadReason, number>();
@@ -96,13 +96,13 @@ export function findVersions(
   ): UnmeasuredReadReason | CorruptReadReason | undefined => {
     if (version === AMBIGUOUS_VERSION) return 'repeated';
     if (version === INITIAL_VERSION) return undefined;
-    if (version === NONE) {
-      if (initial === NONE) return 'unknown-beginning';
+    if (version === MISSING_INDEX) {
+      if (initial === MISSING_INDEX) return 'unknown-beginning';
       const id = valueIds[expected[row] as number] as number;
       return failed?.has(id) === true ? 'write-failed' : 'never-written';
     }
     const write = writer[version] as number;
-    if (initial === NONE) {
+    if (initial === MISSING_INDEX) {
       // The register may have held the same value before the history began.
       const isAfterWrite = (returns[write] as number) < (invoke[row] as number);
       return kind[row] === READ_KIND && isAfterWrite ? undefined : 'unknown-beginning';
@@ -110,11 +110,11 @@ export function findVersions(
     return (invoke[write] as number) > (returns[row] as number) ? 'written-later' : undefined;
   };
   for (let row = 0; row < size; row++) {
-    if (expected[row] === NONE) continue;
+    if (expected[row] === MISSING_INDEX) continue;
     const version = byValue[expected[row] as number] as number;
     if (kind[row] === CAS_MISMATCH_KIND) {
       if (version === AMBIGUOUS_VERSION) isWhole = false;
-      else if (version !== NONE) notFound.push({ row, version });
+      else if (version !== MISSING_INDEX) notFound.push({ row, version });
       continue;
     }
     const isRead = kind[row] === READ_KIND;
@@ -142,16 +142,16 @@ export function findVersions(
 /** Gives each mutation a version. `byValue` holds each value's version, or a sentinel. */
 function assignWriteVersions(effects: EncodedRegisterOperations) {
   const { table, kind, written, initial, valueCount, valueIds } = effects;
-  const writer = new Int32Array(table.size + 1).fill(NONE);
+  const writer = new Int32Array(table.size + 1).fill(MISSING_INDEX);
   const value = new Int32Array(table.size + 1);
-  const of = new Int32Array(table.size).fill(NONE);
-  const byValue = new Int32Array(valueCount).fill(NONE);
-  if (initial !== NONE) byValue[initial] = INITIAL_VERSION;
+  const of = new Int32Array(table.size).fill(MISSING_INDEX);
+  const byValue = new Int32Array(valueCount).fill(MISSING_INDEX);
+  if (initial !== MISSING_INDEX) byValue[initial] = INITIAL_VERSION;
   let count = 1;
   for (let row = 0; row < table.size; row++) {
     if (kind[row] !== WRITE_KIND) continue;
     const number = written[row] as number;
-    byValue[number] = byValue[number] === NONE ? count : AMBIGUOUS_VERSION;
+    byValue[number] = byValue[number] === MISSING_INDEX ? count : AMBIGUOUS_VERSION;
     writer[count] = row;
     value[count] = valueIds[number] as number;
     of[row] = count++;
@@ -164,9 +164,9 @@ function findVersionConfirmations(
   { count, from, of }: Pick<RegisterVersions, 'count' | 'from' | 'of'>,
 ): Pick<RegisterVersions, 'confirmedAt' | 'confirmedBy' | 'invokedBefore'> {
   const confirmedAt = new Int32Array(count).fill(NEVER);
-  const confirmedBy = new Int32Array(count).fill(NONE);
+  const confirmedBy = new Int32Array(count).fill(MISSING_INDEX);
   const invokedBefore = new Int32Array(count);
-  confirmedAt[INITIAL_VERSION] = NONE;
+  confirmedAt[INITIAL_VERSION] = MISSING_INDEX;
   let invoked = 0;
   for (let rank = 0; rank < events.length; rank++) {
     const event = events[rank] as number;
@@ -178,7 +178,7 @@ function findVersionConfirmations(
     // A compare-and-set that took effect also confirms the version that it expected, recursively.
     for (
       let version = of[row] as number;
-      version !== NONE && confirmedAt[version] === NEVER;
+      version !== MISSING_INDEX && confirmedAt[version] === NEVER;
       version = from[version] as number
     ) {
       confirmedAt[version] = rank;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { makeRandom, type Random } from '../../lib/prng.ts';
+import { makeRandom, type SeededRandomGenerator } from '../../lib/prng.ts';
 import {
   comparePairs,
   type PairedComparisonResult,
@@ -8,13 +8,13 @@ import {
 } from './comparison.ts';
 
 /** Returns an approximately standard normal variate. */
-function drawNormal(random: Random): number {
+function drawNormal(random: SeededRandomGenerator): number {
   return Array.from({ length: 12 }, () => random.float()).reduce((sum, x) => sum + x, -6);
 }
 
 /** Draws pairs of log-normal measurements on a machine that gradually slows down. */
 function drawPairs(
-  random: Random,
+  random: SeededRandomGenerator,
   count: number,
   ratio: number,
   spread: number,

@@ -60,7 +60,7 @@ export class PhaseTracker {
    * Returns the phase of an operation that completes now. It overlapped a fault if one is active or
    * the latest heal came after its start; all earlier faults healed before that.
    */
-  phaseOf(intendedNs: number): Phase {
+  classifyOperationPhase(intendedNs: number): Phase {
     if (this.#activeFaults > 0 || intendedNs < this.#healedNs) return 'fault';
     return intendedNs < this.#healedNs + this.recoveryNs ? 'recovery' : 'steady';
   }

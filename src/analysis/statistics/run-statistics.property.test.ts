@@ -5,7 +5,7 @@ import { type Phase, phaseLengths, RUN_PHASES, PhaseTracker } from './phase.ts';
 import { RunStatistics } from './run-statistics.ts';
 import {
   arbitraryRuns,
-  faultsOf,
+  extractFaultIntervals,
   operationsOf,
   buildRunStatistics,
   RUN_START_NS,
@@ -46,7 +46,7 @@ test('an operation is attributed to the most severe phase that it overlaps', () 
   fc.assert(
     fc.property(arbitraryRuns, (run) => {
       const statistics = buildRunStatistics(run, { recoveryNs: RECOVERY_NS });
-      const faults = faultsOf(run);
+      const faults = extractFaultIntervals(run);
       const phaseOf = (intendedNs: number, completedNs: number): Phase => {
         const isTouched = (beganNs: number, endNs: number): boolean =>
           beganNs < completedNs && intendedNs < endNs;
@@ -116,7 +116,7 @@ test("the throughput of a phase is computed from that phase's duration only", ()
 test("the phase lengths partition the run's duration", () => {
   fc.assert(
     fc.property(arbitraryRuns, fc.integer({ min: 0, max: 3_000_000_000 }), (run, recoveryNs) => {
-      const faults = faultsOf(run);
+      const faults = extractFaultIntervals(run);
       const { endNs } = run;
       const edges = faults.flatMap(({ beganNs, healedNs }) =>
         healedNs === null ? [beganNs] : [beganNs, healedNs, healedNs + recoveryNs],
@@ -147,10 +147,10 @@ test('with overlapping faults, the fault phase lasts until the last fault heals'
   phases.recordFaultStart(0, 'kill:one', 100);
   phases.recordFaultStart(1, 'pause:one', 150);
   phases.recordFaultHeal(0, 200);
-  expect(phases.phaseOf(205)).toBe('fault');
+  expect(phases.classifyOperationPhase(205)).toBe('fault');
   phases.recordFaultHeal(1, 300);
   phases.recordFaultHeal(1, 400);
-  expect([299, 300, 309, 310].map((ns) => phases.phaseOf(ns))).toEqual([
+  expect([299, 300, 309, 310].map((ns) => phases.classifyOperationPhase(ns))).toEqual([
     'fault',
     'recovery',
     'recovery',

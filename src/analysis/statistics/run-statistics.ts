@@ -59,7 +59,7 @@ export class RunStatistics {
   readonly #startNs: number;
   readonly #phases: PhaseTracker;
   readonly #seriesBounds: SeriesResolutionLimits;
-  readonly #functions = new Map<string, FunctionStatistics>();
+  readonly #functions = new Map<string, OperationTypeStatistics>();
   readonly #all: UnavailabilityTracker;
   readonly #mutations: UnavailabilityTracker;
 
@@ -75,7 +75,7 @@ export class RunStatistics {
     const { outcome, isMutation, intendedNs, completedNs } = measurement;
     const isOk = outcome === 'ok';
     const one = this.#functions.get(measurement.f) ?? this.#addFunctionStatistics(measurement.f);
-    one.record(outcome, this.#phases.phaseOf(intendedNs), intendedNs, completedNs);
+    one.record(outcome, this.#phases.classifyOperationPhase(intendedNs), intendedNs, completedNs);
     this.#all.record(isOk, intendedNs, completedNs);
     if (isMutation) this.#mutations.record(isOk, intendedNs, completedNs);
   }
@@ -143,15 +143,15 @@ export class RunStatistics {
     };
   }
 
-  #addFunctionStatistics(f: string): FunctionStatistics {
-    const one = new FunctionStatistics(this.#startNs, this.#seriesBounds);
+  #addFunctionStatistics(f: string): OperationTypeStatistics {
+    const one = new OperationTypeStatistics(this.#startNs, this.#seriesBounds);
     this.#functions.set(f, one);
     return one;
   }
 }
 
 /** The statistics of one operation function, such as `read`. */
-class FunctionStatistics {
+class OperationTypeStatistics {
   readonly counts: Record<Outcome, number> = { ok: 0, fail: 0, info: 0 };
   readonly series: OperationSeriesRecorder;
   readonly watch: UnavailabilityTracker;

@@ -10,7 +10,7 @@ import type { UnavailabilitySnapshot } from './unavailability.ts';
 export const STATISTICS_SCHEMA_VERSION = 1;
 
 /** The totals of one operation function, such as `read`. */
-export interface FunctionSummary {
+export interface OperationTypeSummary {
   readonly f: string;
   readonly operations: OutcomeCounts;
   readonly okPerSecond: number;
@@ -67,7 +67,7 @@ export interface RunStatisticsSnapshot {
   readonly okRatio: number | null;
   /** The outcomes as the clients saw them, with errors grouped by kind. Absent in older runs. */
   readonly counts?: OperationCounts;
-  readonly functions: readonly FunctionSummary[];
+  readonly functions: readonly OperationTypeSummary[];
   readonly rows: readonly LatencyRow[];
   /** The latency rows, broken down by phase. */
   readonly phases: readonly PhaseLatencyRow[];

@@ -29,7 +29,7 @@ export interface StalenessRow {
 }
 
 /** A read of a key whose values are increasing version numbers. */
-export interface VersionRead {
+export interface VersionedKeyRead {
   readonly key: string;
   /** The version that was read; 0 if the key was absent. */
   readonly version: number;
@@ -61,7 +61,7 @@ export class StalenessTracker {
     its.timesNs.push(acknowledgedNs);
   }
 
-  recordRead({ key, version, node, invokedNs }: VersionRead): void {
+  recordRead({ key, version, node, invokedNs }: VersionedKeyRead): void {
     const ages = this.#nodes.get(node) ?? new StalenessHistograms();
     this.#nodes.set(node, ages);
     const { versions = [], timesNs = [] } = this.#keys.get(key) ?? {};

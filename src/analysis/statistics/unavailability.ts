@@ -66,13 +66,13 @@ export class UnavailabilityTracker {
   readonly #recent: GapBetweenSuccesses[] = [];
   /** The longest unavailable interval so far. Only a longer gap can contain a longer one. */
   #longestKnownNs = 0;
-  readonly #accumulator: WindowAccumulator;
+  readonly #accumulator: OutageWindowAccumulator;
   #hasOperations = false;
 
   /** @param startNs - the time at which the clients started */
   constructor(startNs: number) {
     this.#gap = createOpenGap(startNs);
-    this.#accumulator = new WindowAccumulator(startNs);
+    this.#accumulator = new OutageWindowAccumulator(startNs);
   }
 
   record(isOk: boolean, intendedNs: number, completedNs: number): void {
@@ -171,7 +171,7 @@ function findUnavailableIntervals(gap: GapBetweenSuccesses): TimeInterval[] {
 }
 
 /** Accumulates the count and total of all windows, and retains the longest ones. */
-class WindowAccumulator {
+class OutageWindowAccumulator {
   #longest: TimeInterval;
   #count = 0;
   #totalNs = 0;
@@ -181,8 +181,8 @@ class WindowAccumulator {
     this.#longest = makeInterval(startNs, startNs);
   }
 
-  copy(): WindowAccumulator {
-    const copy = new WindowAccumulator(0);
+  copy(): OutageWindowAccumulator {
+    const copy = new OutageWindowAccumulator(0);
     copy.#longest = this.#longest;
     copy.#count = this.#count;
     copy.#totalNs = this.#totalNs;

@@ -5,7 +5,7 @@ import type { EngineName } from '../../../checker/index.ts';
 import { findHistory } from '../../analysis/histories/find-history.ts';
 import type { AnalysisRequest } from '../../analysis/judge/analysis.ts';
 import { analyzeHistory } from '../../analysis/judge/analyze.ts';
-import { CHECK_SCHEMA_VERSION, type CheckJson } from '../../results/check-line.ts';
+import { CHECK_SCHEMA_VERSION, type CheckCommandJsonLine } from '../../results/check-line.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import type { KnownViolationsFile } from '../../experiments/run/expectations.ts';
@@ -68,7 +68,7 @@ export async function runCheckCommand(
   const expected =
     flags.expect === undefined
       ? undefined
-      : await (await import('../../experiments/run/expectations.ts')).loadExpectations(flags);
+      : await (await import('../../experiments/run/expectations.ts')).loadExpectFlagFile(flags);
   using signals = installShutdownHandlers('undecided keys will be reported as unknown');
   const common = { ...options, signal: signals.signal };
   const histories = flags.merge === true ? [files] : files.map((file) => [file]);
@@ -126,7 +126,12 @@ async function checkOneHistory(
     if (flags.verbose === true) process.stderr.write(formatStack(error));
     if (flags.json === true) {
       const message = errorMessage(error);
-      const failed: CheckJson = { schema: CHECK_SCHEMA_VERSION, file, valid: null, error: message };
+      const failed: CheckCommandJsonLine = {
+        schema: CHECK_SCHEMA_VERSION,
+        file,
+        valid: null,
+        error: message,
+      };
       process.stdout.write(`${JSON.stringify(failed)}\n`);
     }
     return exitCodeOf(error);

@@ -4,7 +4,7 @@ import type { IsolationResult } from '../../../checker/index.ts';
 import { runPaths } from '../../results/paths.ts';
 import {
   writeHistoryExplanation,
-  type ExplainOptions,
+  type ExplanationFileOptions,
   makeDirectory,
   writeFailureDirectory,
 } from '../../report/failure/files.ts';
@@ -22,7 +22,7 @@ import type { JudgeVerdict } from '../../results/verdict.ts';
 export async function writeCheckExplanation(
   file: string,
   verdict: JudgeVerdict,
-  options: Omit<ExplainOptions, 'directory'> & {
+  options: Omit<ExplanationFileOptions, 'directory'> & {
     /** The path of the history inside a directory or an archive. */
     readonly history?: string;
     readonly directory: string | undefined;

@@ -1,11 +1,11 @@
-import type { IsolationAnalysis } from '../../analysis/judge/analysis.ts';
+import type { IsolationAnalysisResult } from '../../analysis/judge/analysis.ts';
 import { CHECK_SCHEMA_VERSION } from '../../results/check-line.ts';
 import { formatAnomaly, forbiddenAnomalies } from '../../results/run-isolation.ts';
 import type { TransactionVerdictJson } from '../../results/transaction-line.ts';
 
 export function isolationJson(
   file: string,
-  analysis: IsolationAnalysis,
+  analysis: IsolationAnalysisResult,
   notes: readonly string[],
 ): TransactionVerdictJson {
   const { result, interpretation, undecided, torn, readNs, elapsedNs, verifyNs } = analysis;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
 import { buildZip } from '../../analysis/judge/testing/archives.ts';
-import { MANIFEST, createSampleRunDirectory } from '../../report/testing/sample-run.ts';
+import { SAMPLE_MANIFEST, createSampleRunDirectory } from '../../report/testing/sample-run.ts';
 import { parseCheckJsonLine } from '../../dev/testing/check-line-schema.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
@@ -78,7 +78,11 @@ test('a run directory inside an archive is checked like an extracted one', async
   const known = join(import.meta.dirname, '../testdata/known.json');
   const { code, out } = gong('check', '--json', archive, '--expect', known);
   expect(code).toBe(0);
-  expect(JSON.parse(out)).toMatchObject({ file: archive, valid: false, model: MANIFEST.model });
+  expect(JSON.parse(out)).toMatchObject({
+    file: archive,
+    valid: false,
+    model: SAMPLE_MANIFEST.model,
+  });
   const directory = join(run.paths.root, 'explained');
   expect(gong('check', archive, '--explain-dir', directory).code).toBe(1);
   expect(existsSync(join(directory, 'explain-1.jsonl'))).toBe(true);

@@ -1,7 +1,7 @@
 import type { MemberNode, ValueNode } from '@humanwhocodes/momoa';
 import { TIME_UNITS, type Mapping } from '../../../checker/index.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { DocumentError, parseJsonWithPositions } from '../../results/json-document.ts';
+import { FileErrorWithPosition, parseJsonWithPositions } from '../../results/json-document.ts';
 import { readTextFile } from '../../results/text-file.ts';
 import { errorMessage } from '../../lib/text.ts';
 
@@ -49,7 +49,7 @@ export function readMapping(file: string): Mapping {
         mapping[name] = parseMappingSection(name, value);
       else {
         const known = [...MAPPING_SECTION_NAMES, 'timeUnit'].join(', ');
-        throw new DocumentError(
+        throw new FileErrorWithPosition(
           member.loc.start,
           `unknown property "${name}"; a mapping may contain ${known}`,
         );
@@ -57,7 +57,7 @@ export function readMapping(file: string): Mapping {
     }
     return mapping;
   } catch (error) {
-    if (!(error instanceof DocumentError)) throw error;
+    if (!(error instanceof FileErrorWithPosition)) throw error;
     const { line, column } = error.position;
     throw usageError({
       code: 'GONG-E264',
@@ -73,13 +73,13 @@ function parseMappingSection(table: string, value: ValueNode): Record<string, st
   for (const member of requireObjectMembers(value, `"${table}"`)) {
     const name = jsonMemberName(member);
     if (table === 'fields' && !MAPPABLE_FIELD_NAMES.includes(name)) {
-      throw new DocumentError(
+      throw new FileErrorWithPosition(
         member.loc.start,
         `"${name}" is not a history field (keys must be Gong's field names: ${MAPPABLE_FIELD_NAMES.join(', ')})`,
       );
     }
     if (member.value.type !== 'String') {
-      throw new DocumentError(member.value.loc.start, `"${name}" must be a string`);
+      throw new FileErrorWithPosition(member.value.loc.start, `"${name}" must be a string`);
     }
     names[name] = member.value.value;
   }
@@ -89,12 +89,15 @@ function parseMappingSection(table: string, value: ValueNode): Record<string, st
 function parseTimeUnit(value: ValueNode): string {
   const unit = value.type === 'String' ? value.value : undefined;
   if (unit !== undefined && TIME_UNITS.some((known) => known === unit)) return unit;
-  throw new DocumentError(value.loc.start, `"timeUnit" must be one of ${TIME_UNITS.join(', ')}`);
+  throw new FileErrorWithPosition(
+    value.loc.start,
+    `"timeUnit" must be one of ${TIME_UNITS.join(', ')}`,
+  );
 }
 
 function requireObjectMembers(node: ValueNode, what: string): readonly MemberNode[] {
   if (node.type === 'Object') return node.members;
-  throw new DocumentError(node.loc.start, `${what} must be an object`);
+  throw new FileErrorWithPosition(node.loc.start, `${what} must be an object`);
 }
 
 function jsonMemberName({ name }: MemberNode): string {

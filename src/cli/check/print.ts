@@ -1,11 +1,11 @@
 import { dirname } from 'node:path';
 import type { AnalysisLimits } from '../../analysis/judge/analysis-budget.ts';
 import type {
-  Analysis,
-  IsolationAnalysis,
+  HistoryAnalysisResult,
+  IsolationAnalysisResult,
   ModelVerdictResult,
 } from '../../analysis/judge/analysis.ts';
-import { CHECK_SCHEMA_VERSION, type CheckJson } from '../../results/check-line.ts';
+import { CHECK_SCHEMA_VERSION, type CheckCommandJsonLine } from '../../results/check-line.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { isVacuouslyValid, markVacuousVerdictUnknown } from '../../results/nothing-proved.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
@@ -41,7 +41,7 @@ interface CheckedFileContext {
 
 /** Prints a verdict, writes its explanation if requested, and returns the exit code. */
 export function printAnalysis(
-  analysis: Analysis,
+  analysis: HistoryAnalysisResult,
   flags: PrintFlags,
   subject: CheckedFileContext,
 ): Promise<ExitCode> {
@@ -67,7 +67,7 @@ async function printVerdict(
   const code = exitCodeOfVerdict(verdict, assessment?.expectations);
   if (isVacuouslyValid(verdict)) process.stderr.write(formatEmptyHistoryError(file, verdict));
   if (flags.json === true) {
-    const line: CheckJson = {
+    const line: CheckCommandJsonLine = {
       file,
       ...markVacuousVerdictUnknown(verdict),
       schema: CHECK_SCHEMA_VERSION,
@@ -83,7 +83,7 @@ async function printVerdict(
 }
 
 async function printIsolationVerdict(
-  analysis: IsolationAnalysis,
+  analysis: IsolationAnalysisResult,
   flags: PrintFlags,
   subject: CheckedFileContext,
 ): Promise<ExitCode> {
@@ -100,12 +100,15 @@ async function printIsolationVerdict(
     };
     process.stdout.write(`${JSON.stringify(both)}\n`);
   } else {
-    const { isolationText } = await import('../../report/isolation/text.ts');
+    const { formatIsolationResult } = await import('../../report/isolation/text.ts');
     const notes = analysis.torn
       ? [...remarks, 'the last event is truncated and was ignored']
       : remarks;
     process.stdout.write(
-      formatForTerminal(`${file}\n${isolationText(result, { elapsedNs, notes })}`, process.stdout),
+      formatForTerminal(
+        `${file}\n${formatIsolationResult(result, { elapsedNs, notes })}`,
+        process.stdout,
+      ),
     );
   }
   const code = exitCodeOfVerdict(line);

@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
 import { CheckProgressReporter } from './progress.ts';
 import { progressBar } from '../../report/text/live-block.ts';
-import { fakeOutput, FakeTerminal } from '../../dev/testing/fake-terminal.ts';
+import { createDiscardingStream, FakeTerminal } from '../../dev/testing/fake-terminal.ts';
 
 test('a long check reports the bytes read, the keys decided and the remaining time', () => {
   let now = 0;
-  const stream = fakeOutput();
+  const stream = createDiscardingStream();
   const output: string[] = [];
   stream.write = (text) => output.push(String(text)) > 0;
   using progress = new CheckProgressReporter('history.jsonl', { stream, now: () => now });
@@ -29,7 +29,7 @@ test('a long check reports the bytes read, the keys decided and the remaining ti
 
 test('a short check prints no progress, and the progress line is erased at the end', () => {
   let now = 0;
-  const stream = fakeOutput({ columns: 80 });
+  const stream = createDiscardingStream({ columns: 80 });
   const output: string[] = [];
   stream.write = (text) => output.push(String(text)) > 0;
   {
@@ -47,15 +47,15 @@ test('a short check prints no progress, and the progress line is erased at the e
 test('on a terminal, a progress bar shows the bytes read and then the keys decided', () => {
   let now = 0;
   const terminal = new FakeTerminal(80);
-  const stream = fakeOutput({ columns: 80 });
+  const stream = createDiscardingStream({ columns: 80 });
   stream.write = (text) => terminal.write(String(text));
   using progress = new CheckProgressReporter('big.jsonl', { stream, now: () => now });
   now = 10 * SECOND;
   progress.reportBytesRead(512, 1024);
-  expect(terminal.screen).toBe(
+  expect(terminal.screenText).toBe(
     `big.jsonl\n  ${progressBar(0.5, 24)}  512 B of 1 KiB read, about 10.0 s left`,
   );
   now = 20 * SECOND;
   progress.reportKeysDecided({ keysDecided: 3, keysTotal: 4, keysInvalid: 0 });
-  expect(terminal.screen).toBe(`big.jsonl\n  ${progressBar(0.75, 24)}  3 of 4 keys decided`);
+  expect(terminal.screenText).toBe(`big.jsonl\n  ${progressBar(0.75, 24)}  3 of 4 keys decided`);
 });

@@ -1,6 +1,6 @@
 import type { Argument, Command, Option } from 'commander';
 
-export interface AcceptedValues {
+export interface ArgumentCompletions {
   readonly words: readonly string[];
   readonly paths: 'files' | 'directories' | undefined;
   readonly isList: boolean;
@@ -11,7 +11,7 @@ export interface CompletionOption {
   readonly names: readonly string[];
   readonly about: string;
   /** Undefined if the option takes no value. */
-  readonly takes: AcceptedValues | undefined;
+  readonly takes: ArgumentCompletions | undefined;
 }
 
 export interface CompletionCommand {
@@ -20,7 +20,7 @@ export interface CompletionCommand {
   readonly verbs: ReadonlyMap<string, string>;
   readonly options: readonly CompletionOption[];
   /** The values of the positional argument; undefined if the command has none. */
-  readonly takes: AcceptedValues | undefined;
+  readonly takes: ArgumentCompletions | undefined;
 }
 
 /** Options that take a built-in name or the path of a module. */
@@ -50,7 +50,11 @@ export function listCommands(
       takes:
         argument === undefined
           ? undefined
-          : buildAcceptedValues(`<${argument.name()}>`, argument, words.get(at(argument.name()))),
+          : describeArgumentValues(
+              `<${argument.name()}>`,
+              argument,
+              words.get(at(argument.name())),
+            ),
     },
     ...command.commands.flatMap((verb) =>
       listCommands(verb, words, `${commandPath} ${verb.name()}`),
@@ -63,20 +67,20 @@ function describeOptionValues(
   option: Option,
   commandPath: string,
   words: CompletionsByOption,
-): AcceptedValues | undefined {
+): ArgumentCompletions | undefined {
   if (!option.required && !option.optional) return undefined;
   const form = NAME_OR_PATH_OPTION_PATTERN.test(commandPath)
     ? '<file>'
     : (/<.*/.exec(option.flags)?.[0] ?? '');
-  return buildAcceptedValues(form, option, words.get(commandPath));
+  return describeArgumentValues(form, option, words.get(commandPath));
 }
 
 /** @param form - the placeholder in the help; `<file>`, `<path>` and `<dir>` complete paths */
-function buildAcceptedValues(
+function describeArgumentValues(
   form: string,
   { argChoices }: Pick<Option | Argument, 'argChoices'>,
   words: readonly string[] = argChoices ?? [],
-): AcceptedValues {
+): ArgumentCompletions {
   const isFile = /^<(files?|path)>/.test(form);
   return {
     words,

@@ -1,7 +1,7 @@
 import {
   type CompletionCommand,
   type CompletionOption,
-  type AcceptedValues,
+  type ArgumentCompletions,
   quoteCommandPaths,
 } from './commands.ts';
 
@@ -45,12 +45,12 @@ function formatOption({ names, about, takes }: CompletionOption): string {
 }
 
 /** A completion that ends with a colon is followed by a path. */
-function acceptsFilePaths({ words, paths }: AcceptedValues): boolean {
+function acceptsFilePaths({ words, paths }: ArgumentCompletions): boolean {
   return paths === 'files' || words.some((word) => word.endsWith(':'));
 }
 
 /** Formats the value completions for fish. `-F` adds file names to the listed words. */
-function formatValues({ words, paths, isList }: AcceptedValues): string {
+function formatValues({ words, paths, isList }: ArgumentCompletions): string {
   if (isList)
     return ` -a ${quoteForFish(`(__fish_complete_list , "string split ' ' '${words.join(' ')}'")`)}`;
   const directories = paths === 'directories' ? ['(__fish_complete_directories)'] : [];

@@ -1,4 +1,4 @@
-import { type AcceptedValues, type CompletionCommand, quoteCommandPaths } from './commands.ts';
+import { type ArgumentCompletions, type CompletionCommand, quoteCommandPaths } from './commands.ts';
 
 /**
  * Generates the functions that bash and zsh share. `_gong_place` stores the current subcommand in
@@ -45,7 +45,11 @@ function formatCommandCase({ commandPath, verbs, options, takes }: CompletionCom
   return `    '${commandPath}') ${[...what, `flags='${flags}'`].join('; ')} ;;`;
 }
 
-function formatCompletionVariables({ words, paths, isList }: AcceptedValues): readonly string[] {
+function formatCompletionVariables({
+  words,
+  paths,
+  isList,
+}: ArgumentCompletions): readonly string[] {
   return [
     ...(words.length === 0 ? [] : [`given='${words.join(' ')}'`]),
     ...(paths === undefined ? [] : [`paths=${paths}`]),

@@ -5,7 +5,7 @@ import { KEY_DISTRIBUTIONS } from '../../experiments/bench/load/keys.ts';
 import { RECIPES } from '../../clusters/docker/images/recipes.ts';
 import { READ_ROUTING_MODES } from '../../harness/interpreter/placement.ts';
 import { SIMULATED_WORKLOADS } from '../../sim/search/workloads.ts';
-import { DEFAULT_PROGRAMS } from '../../targets/install/catalog.ts';
+import { DEFAULT_SPEC_BY_TARGET } from '../../targets/install/catalog.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { CLIENT_BUGS } from '../../targets/client-bugs.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
@@ -79,7 +79,7 @@ export function listCompletions(): ReadonlyMap<string, readonly string[]> {
     'nemeses kind': nemeses.keys(),
     'workloads name': workloads.keys(),
     'image build names': Object.keys(RECIPES),
-    'target fetch names': DEFAULT_PROGRAMS.keys(),
+    'target fetch names': DEFAULT_SPEC_BY_TARGET.keys(),
   };
   return new Map(
     Object.entries(completions).map(([commandPath, words]) => [commandPath, [...new Set(words)]]),

@@ -4,7 +4,7 @@ import { streamHistoryEvents } from '../../analysis/histories/events.ts';
 import { streamEventsWithInitialStates } from '../../analysis/judge/initial-events.ts';
 import { resolveStreamOptions } from '../../analysis/judge/stream-options.ts';
 import type { HistoryReadSettings } from '../../analysis/histories/read.ts';
-import { streamAtomically } from '../../results/atomic-file.ts';
+import { writeChunksAtomically } from '../../results/atomic-file.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
 export interface ConversionOptions {
@@ -45,7 +45,7 @@ export async function convertFile(
   };
   try {
     if (output === undefined) await writeChunksToStdout(lines());
-    else await streamAtomically(output, lines(), UNWRITABLE_OUTPUT_HINT);
+    else await writeChunksAtomically(output, lines(), UNWRITABLE_OUTPUT_HINT);
   } catch (error) {
     throw failure ?? error;
   }

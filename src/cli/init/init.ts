@@ -29,11 +29,11 @@ export interface InitFlags {
 
 const BASE_PORT_RANGE = { min: 1024, max: 32_767 };
 
-const TARGET_FILE = 'gong-target.ts';
+const TARGET_MODULE_FILE_NAME = 'gong-target.ts';
 const CONFIG_FILE = 'gong.config.ts';
 
 const CUSTOM_STORE_PRESET = {
-  target: `./${TARGET_FILE}`,
+  target: `./${TARGET_MODULE_FILE_NAME}`,
   name: 'store',
   workloads: ['rw-register'],
   hint: "Add 'kill' if the store must survive crashes, and 'partition' if it has several nodes.",
@@ -83,7 +83,7 @@ export async function runInitCommand(flags: InitFlags): Promise<ExitCode> {
   // A new gong.config.ts would take precedence over a configuration in any other format.
   const [existing] = findConfigs();
   const files = [
-    ...(isEtcdStore ? [] : [{ path: TARGET_FILE, text: generateTargetFile(store) }]),
+    ...(isEtcdStore ? [] : [{ path: TARGET_MODULE_FILE_NAME, text: generateTargetFile(store) }]),
     ...(existing === undefined ? [{ path: CONFIG_FILE, text: generateConfigFile(suite) }] : []),
     ...(workflow === undefined ? [] : [workflow]),
   ];

@@ -3,7 +3,7 @@ import { SIMULATED_WORKLOADS, constrainForDefect } from '../../sim/search/index.
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { TRACE_LEVELS } from '../../sim/trace/trace.ts';
-import type { SeedRange, SimPlan, SimulationMode } from '../../experiments/sim/plan.ts';
+import type { SeedRange, SimCommandOptions, SimulationMode } from '../../experiments/sim/plan.ts';
 import { readSimSchedule } from '../../experiments/sim/schedule.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import {
@@ -46,7 +46,7 @@ const THREAD_COUNT_RANGE = { min: 1, max: 256 };
  *
  * @throws UserError (`usage`)
  */
-export function readSimFlags(flags: SimFlags): SimPlan {
+export function readSimFlags(flags: SimFlags): SimCommandOptions {
   const { defect, workload, simTime, nodes, duration, threads } = flags;
   if (workloads.get(workload ?? '')?.isolationBy === 'dependencies') {
     throw usageError({
@@ -90,7 +90,9 @@ export function readSimFlags(flags: SimFlags): SimPlan {
 }
 
 /** Returns a warning if `--sim-time` is valid but unusually long. */
-export function simTimeWarning({ constraints }: Pick<SimPlan, 'constraints'>): string | undefined {
+export function simTimeWarning({
+  constraints,
+}: Pick<SimCommandOptions, 'constraints'>): string | undefined {
   const { simTimeNs = 0 } = constraints;
   return simTimeNs <= SIM_TIME_WARNING_THRESHOLD_NS
     ? undefined

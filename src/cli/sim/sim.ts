@@ -59,7 +59,7 @@ export function makeSimProgressPrinter(
     else block.draw([`  ${bar}${line}`]);
   };
   const printNotice = (text: string): void =>
-    block === undefined ? void stream.write(text) : block.print(text);
+    block === undefined ? void stream.write(text) : block.eraseAndPrint(text);
   return {
     printText(text) {
       block?.erase();

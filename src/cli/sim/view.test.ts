@@ -14,19 +14,21 @@ test('a search shows a progress bar on a terminal, with or without a known seed 
     const terminal = new FakeTerminal(80);
     const view = makeSimProgressPrinter(terminal);
     view.showProgress(PROGRESS, { share: 0.25, seeds });
-    expect(terminal.screen).toBe(`  ${progressBar(0.25, 24)}  ${text} in 10.0 s, 1500 s simulated`);
+    expect(terminal.screenText).toBe(
+      `  ${progressBar(0.25, 24)}  ${text} in 10.0 s, 1500 s simulated`,
+    );
     view.close();
-    expect(terminal.screen).toBe('');
+    expect(terminal.screenText).toBe('');
   }
 });
 
 test('a status line has a progress bar only if its completed fraction is known', () => {
   const terminal = new FakeTerminal(80);
   makeSimProgressPrinter(terminal).showStatus('30 s simulated', 0.5);
-  expect(terminal.screen).toBe(`  ${progressBar(0.5, 24)}  30 s simulated`);
+  expect(terminal.screenText).toBe(`  ${progressBar(0.5, 24)}  30 s simulated`);
   const other = new FakeTerminal(80);
   makeSimProgressPrinter(other).showStatus('shrinking');
-  expect(other.screen).toBe('  shrinking');
+  expect(other.screenText).toBe('  shrinking');
 });
 
 test('with --json the view prints no progress bar', () => {

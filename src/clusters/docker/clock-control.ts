@@ -14,7 +14,7 @@ import { ProbedFaultRunner } from './observed-faults.ts';
 
 /** The pod's shell writes the node's clock offset to a file here, in the form `+3600`. */
 const CLOCK_DIRECTORY = '/clock';
-const OFFSET_FILE = `${CLOCK_DIRECTORY}/ahead`;
+const CLOCK_OFFSET_PATH = `${CLOCK_DIRECTORY}/ahead`;
 /**
  * libfaketime intercepts wall-clock calls to the C library and rereads the offset file on each
  * call. The dynamic linker expands `$LIB` to the architecture's library directory.
@@ -24,7 +24,7 @@ const OFFSET_FILE = `${CLOCK_DIRECTORY}/ahead`;
  */
 const FAKETIME_ENV_VARS = [
   'LD_PRELOAD=/usr/$LIB/faketime/libfaketimeMT.so.1',
-  `FAKETIME_TIMESTAMP_FILE=${OFFSET_FILE}`,
+  `FAKETIME_TIMESTAMP_FILE=${CLOCK_OFFSET_PATH}`,
   'FAKETIME_NO_CACHE=1',
   'FAKETIME_DONT_FAKE_MONOTONIC=1',
   // libfaketime's shared memory serves process trees and would leak after a kill.
@@ -62,7 +62,7 @@ class PodClockFaultInjector implements ClockControl {
     const setAll = async (): Promise<void> => {
       await awaitAllSettled(nodes.map((node) => this.#applyClockOffset(node)));
     };
-    return this.#faults.inject({
+    return this.#faults.injectAndProbe({
       nodes,
       probe: async (node, moment: ObservationFaultPhase) => {
         return { type: 'clock', node, moment, aheadNs: await this.#measureClockOffsetNs(node) };
@@ -89,8 +89,8 @@ class PodClockFaultInjector implements ClockControl {
       .reduce((sum, jump) => sum + jump.aheadNs, 0);
     const offset = `${aheadNs < 0 ? '' : '+'}${(aheadNs / SECOND).toFixed(3)}`;
     // SAFETY: replace the file atomically. A node exits if it reads a partial or empty file.
-    const write = `echo ${offset} >${OFFSET_FILE}.new && mv ${OFFSET_FILE}.new ${OFFSET_FILE}`;
-    await this.#pods.pod(node).shell.run(write);
+    const write = `echo ${offset} >${CLOCK_OFFSET_PATH}.new && mv ${CLOCK_OFFSET_PATH}.new ${CLOCK_OFFSET_PATH}`;
+    await this.#pods.getPod(node).shell.run(write);
     const deadline = performance.now() + CLOCK_CONFIRM_TIMEOUT_MS;
     for (;;) {
       const shownNs = await this.#measureClockOffsetNs(node);
@@ -107,7 +107,7 @@ class PodClockFaultInjector implements ClockControl {
 
   /** Measures the clock offset from the node's `Date` header. Returns null without a response. */
   async #measureClockOffsetNs(node: NodeId): Promise<number | null> {
-    const { address, shell } = this.#pods.pod(node);
+    const { address, shell } = this.#pods.getPod(node);
     const command = `printf 'HEAD / HTTP/1.0\\r\\n\\r\\n' | busybox nc -w 1 ${address} ${CLIENT_PORT}`;
     const response = await shell.run(`${command} || true`);
     const date = /^date: (.+)$/im.exec(response)?.[1];

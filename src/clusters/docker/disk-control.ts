@@ -48,7 +48,7 @@ group() {
 export const DISK_FAULTS_FEATURE: PodFaultPlugin = {
   capabilities: ['disks', 'damage'],
   async open(context) {
-    const manager = await DiskManager.open(context);
+    const manager = await DiskManager.createNodeDisks(context);
     return {
       createControls: async (pods) => ({
         disks: new DiskFaultInjector(manager, pods),
@@ -203,7 +203,7 @@ sync -f ${mount}`);
   /** @param writesPerSecond - undefined removes the limit */
   async #throttleDiskWrites(node: NodeId, writesPerSecond: number | undefined): Promise<void> {
     const device = this.#manager.deviceNumber(node);
-    const { id } = this.#pods.pod(node).container;
+    const { id } = this.#pods.getPod(node).container;
     // A stopped node has no cgroup, and its next cgroup starts without limits.
     await this.#manager.run(`${FIND_CGROUP_SCRIPT}
 group=$(group ${id})
@@ -241,7 +241,7 @@ else echo "${device} ${writesPerSecond ?? 0}" >"$group/blkio.throttle.write_iops
       (_, i) => `-c 'pwrite -q ${i * 4096} 4096' -c fsync`,
     );
     const begin = nodes.map((node) => {
-      const { id } = this.#pods.pod(node).container;
+      const { id } = this.#pods.getPod(node).container;
       return `mounted ${node}
 rm -f /tmp/look-${node}
 sh -c 'group=$1; [ -z "$group" ] || echo $$ >"$group/cgroup.procs"

@@ -84,7 +84,7 @@ export class DiskManager {
    *
    * @throws UserError (`infrastructure`, GONG-E250) when the engine cannot provide loop devices
    */
-  static async open(context: ClusterSetupContext): Promise<DiskManager> {
+  static async createNodeDisks(context: ClusterSetupContext): Promise<DiskManager> {
     const { engine, nodes, labels } = context;
     const { docker } = engine;
     const container = await docker.createContainer(

@@ -11,7 +11,7 @@ import {
   fetchFakeNodeStatus,
   createOptionsFactory,
   waitForNodeStatus,
-  until,
+  waitForAssertion,
 } from './testing/fake-cluster.ts';
 import { fakeContainer } from './testing/fake-container.ts';
 import { listRunResources } from './testing/run-resources.ts';
@@ -61,7 +61,9 @@ describe.skipIf(!hasEngine)('a cluster in containers', () => {
       expect(peers.map(({ host }) => host)).toEqual(others.map((other) => address.get(other)));
     }
     await fetch(`${cluster.url(n1)}/send?to=n3&text=hello`);
-    await until(async () => expect((await waitForNodeStatus(cluster, n3)).received).toBe('hello'));
+    await waitForAssertion(async () =>
+      expect((await waitForNodeStatus(cluster, n3)).received).toBe('hello'),
+    );
   });
 
   test('client ports are published only on 127.0.0.1 and reach the node', async () => {
@@ -90,7 +92,9 @@ describe.skipIf(!hasEngine)('a cluster in containers', () => {
     expect(await waitForNodeStatus(cluster, n2)).toMatchObject({ node: 'n2', starts: starts + 1 });
     expect(processes.pid(n2)).not.toBe(before);
     const log = 'n2 runs\n'.repeat(starts + 1);
-    await until(() => expect(readFileSync(join(options.logDir, 'n2.log'), 'utf8')).toBe(log));
+    await waitForAssertion(() =>
+      expect(readFileSync(join(options.logDir, 'n2.log'), 'utf8')).toBe(log),
+    );
   });
 
   test('a paused node responds only after it is resumed, and can be killed while paused', async () => {
@@ -121,12 +125,16 @@ describe.skipIf(!hasEngine)('shutdown of a cluster in containers', () => {
   test('an unexpected exit is reported once, even to a listener that is added later', async () => {
     const options = { ...optionsHere(), settings: { crash: 'n2' } };
     await using cluster = await launchDockerCluster(options);
-    await until(() => expect(cluster.processes?.pid(n2)).toBeUndefined());
+    await waitForAssertion(() => expect(cluster.processes?.pid(n2)).toBeUndefined());
     const exits: UnexpectedExit[] = [];
     cluster.onUnexpectedExit((exit) => exits.push(exit));
-    await until(() => expect(exits).toMatchObject([{ node: n2, code: 3, signal: null }]));
+    await waitForAssertion(() =>
+      expect(exits).toMatchObject([{ node: n2, code: 3, signal: null }]),
+    );
     process.kill(defined(cluster.processes?.pid(n1), 'n1 is running'), 'SIGKILL');
-    await until(() => expect(exits[1]).toMatchObject({ node: n1, code: null, signal: 'SIGKILL' }));
+    await waitForAssertion(() =>
+      expect(exits[1]).toMatchObject({ node: n1, code: null, signal: 'SIGKILL' }),
+    );
     expect(exits).toHaveLength(2);
   });
 

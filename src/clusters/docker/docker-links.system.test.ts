@@ -14,7 +14,7 @@ import {
   fetchFakeNodeStatus,
   createOptionsFactory,
   waitForNodeStatus,
-  until,
+  waitForAssertion,
 } from './testing/fake-cluster.ts';
 import { runInContainer } from './testing/run-in-container.ts';
 
@@ -54,7 +54,7 @@ describe.skipIf(!hasEngine)('links between pods', () => {
   }
 
   async function arrives(at: NodeId, text: string): Promise<void> {
-    await until(async () =>
+    await waitForAssertion(async () =>
       expect((await fetchFakeNodeStatus(cluster, at)).received).toContain(text),
     );
   }
@@ -84,13 +84,13 @@ describe.skipIf(!hasEngine)('links between pods', () => {
       await send(n3, n1, 'held');
       await send(n2, n3, 'beside');
       await arrives(n3, 'beside');
-      await until(async () => expect(await reaches(n3, n2)).toBe(true));
+      await waitForAssertion(async () => expect(await reaches(n3, n2)).toBe(true));
       expect(await Promise.all([reaches(n1, n2), reaches(n3, n1)])).toEqual([false, false]);
       expect((await fetchFakeNodeStatus(cluster, n2)).received).toBe('before');
       expect((await fetchFakeNodeStatus(cluster, n1)).received).toBe('');
     }
     await Promise.all([arrives(n2, 'held'), arrives(n1, 'held')]);
-    await until(async () => expect(await reaches(n1, n2)).toBe(true));
+    await waitForAssertion(async () => expect(await reaches(n1, n2)).toBe(true));
   });
 
   test("a one-way partition blocks a node's outgoing connections but not incoming ones", async () => {
@@ -99,7 +99,7 @@ describe.skipIf(!hasEngine)('links between pods', () => {
       await send(n1, n2, 'one-way');
       await send(n2, n1, 'other-way');
       await arrives(n1, 'other-way');
-      await until(async () => expect(await reaches(n2, n1)).toBe(true));
+      await waitForAssertion(async () => expect(await reaches(n2, n1)).toBe(true));
       expect(await reaches(n1, n2)).toBe(false);
       expect((await fetchFakeNodeStatus(cluster, n2)).received).not.toContain('one-way');
     }
@@ -112,7 +112,7 @@ describe.skipIf(!hasEngine)('links between pods', () => {
     await one[Symbol.asyncDispose]();
     expect(await reaches(n1, n2)).toBe(false);
     await links.healAll();
-    await until(async () => expect(await reaches(n1, n2)).toBe(true));
+    await waitForAssertion(async () => expect(await reaches(n1, n2)).toBe(true));
   });
 
   test('a slow link delivers data after the delay, or as soon as it is healed', async () => {
@@ -137,7 +137,7 @@ describe.skipIf(!hasEngine)('links between pods', () => {
     const lost = async (): Promise<number> =>
       defined((await links.traffic({ from: n1, to: n2 })).lostPackets, 'lost packets are counted');
     let sent = '';
-    await until(async () => {
+    await waitForAssertion(async () => {
       const text = `${sent.length}-`;
       sent += text;
       await send(n1, n2, text);
@@ -155,7 +155,7 @@ describe.skipIf(!hasEngine)('links between pods', () => {
     const narrow = await inject('bandwidth', { groups, bytesPerSecond: 1024 });
     for (let i = 0; i < 8; i++) await send(n1, n2, 'x'.repeat(8_000));
     await send(n1, n2, 'end');
-    await until(async () => {
+    await waitForAssertion(async () => {
       const { throttledBytes } = await links.traffic({ from: n1, to: n2 });
       expect(throttledBytes).toBeGreaterThan(0);
     });
@@ -169,16 +169,16 @@ describe.skipIf(!hasEngine)('links between pods', () => {
     await arrives(n2, 'connected');
     const { ended } = await fetchFakeNodeStatus(cluster, n2);
     const reset = await inject('reset', { groups, everyNs: SECOND / 10 });
-    await until(async () =>
+    await waitForAssertion(async () =>
       expect((await fetchFakeNodeStatus(cluster, n1)).dialled).not.toContain('n2'),
     );
-    await until(async () => {
+    await waitForAssertion(async () => {
       await send(n1, n2, 'again');
       expect((await fetchFakeNodeStatus(cluster, n2)).ended).toBeGreaterThan(ended + 1);
     });
     await reset[Symbol.asyncDispose]();
     // The node may send on a connection that was already reset, so retry a lost message.
-    await until(async () => {
+    await waitForAssertion(async () => {
       await send(n1, n2, 'healed');
       expect((await fetchFakeNodeStatus(cluster, n2)).received).toContain('healed');
     });

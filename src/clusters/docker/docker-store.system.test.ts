@@ -12,7 +12,7 @@ import { withRestarts } from '../restarts.ts';
 import { withAdminOperations } from '../admin-operations.ts';
 import { launchDockerCluster } from './launch.ts';
 import { hasEngine } from '../../dev/testing/local-engine.ts';
-import { createOptionsFactory, until } from './testing/fake-cluster.ts';
+import { createOptionsFactory, waitForAssertion } from './testing/fake-cluster.ts';
 
 // The timeouts allow for a busy machine.
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
@@ -40,7 +40,7 @@ describe.skipIf(!hasEngine)('the reference store in containers', () => {
   afterAll(() => cluster[Symbol.asyncDispose]());
 
   function leader(): Promise<NodeId> {
-    return until(async () => {
+    return waitForAssertion(async () => {
       for (const node of cluster.nodes) {
         const status = await target.probe(cluster.url(node), SECOND);
         if (status !== undefined && 'role' in status && status.role === 'leader') return node;
@@ -69,7 +69,7 @@ describe.skipIf(!hasEngine)('the reference store in containers', () => {
   test('a transfer fault makes each chosen node the leader in turn', async () => {
     for (const to of [n2, n3]) {
       await using _transfer = await inject('transfer', 'one', { to: [to] });
-      await until(async () => expect(await leader()).toBe(to));
+      await waitForAssertion(async () => expect(await leader()).toBe(to));
     }
   });
 
@@ -77,7 +77,7 @@ describe.skipIf(!hasEngine)('the reference store in containers', () => {
     const membership = defined(cluster.membership, 'the target supports membership changes');
     // A single request may time out, so retry.
     const members = () =>
-      until(async () =>
+      waitForAssertion(async () =>
         defined(await membership.members(await leader()), 'the leader reports the members'),
       );
     const changed = await inject('membership', 'replace', { changes: [[n2, n3, n4]] });

@@ -61,7 +61,11 @@ export async function connectEngine(): Promise<DockerEngineConnection> {
     throw cause.code === 'ERR_MODULE_NOT_FOUND' ? missingClientError(cause) : cause;
   });
   try {
-    return await withTimeLimit(openEngine(testcontainers, found), ENGINE_TIMEOUT_MS, 'no response');
+    return await withTimeLimit(
+      createEngineConnection(testcontainers, found),
+      ENGINE_TIMEOUT_MS,
+      'no response',
+    );
   } catch (cause) {
     throw noResponseError([found], errorMessage(cause), cause);
   }
@@ -85,7 +89,7 @@ async function findEngine(): Promise<SuccessfulPing> {
   throw responded.length === 0 ? noEngineError(pings, process.env) : engineTooOldError(responded);
 }
 
-async function openEngine(
+async function createEngineConnection(
   testcontainers: typeof import('testcontainers'),
   { location, apiVersion: newest }: SuccessfulPing,
 ): Promise<DockerEngineConnection> {

@@ -3,7 +3,7 @@ import { defined } from '../../lib/assert.ts';
 import { claimPorts, listConsecutivePorts, requireFreePorts } from '../local/ports.ts';
 
 /** One port on 127.0.0.1 per node, forwarded to the node's client port. */
-export interface HostPorts extends AsyncDisposable {
+export interface ForwardedClientPorts extends AsyncDisposable {
   portOf(node: NodeId): number;
 }
 
@@ -16,7 +16,7 @@ export interface HostPorts extends AsyncDisposable {
 export async function claimHostPorts(
   nodes: readonly NodeId[],
   basePort: number | undefined,
-): Promise<HostPorts> {
+): Promise<ForwardedClientPorts> {
   const claimed = basePort === undefined ? await claimPorts(nodes.length) : undefined;
   const ports =
     claimed?.ports ?? listConsecutivePorts(basePort ?? 0, nodes.length).slice(0, nodes.length);

@@ -13,7 +13,7 @@ import { UserError } from '../../lib/user-error.ts';
 import { CLOCK_FAULTS_FEATURE } from './clock-control.ts';
 import { DISK_FAULTS_FEATURE } from './disk-control.ts';
 import { connectEngine, type DockerEngineConnection } from './engine.ts';
-import { claimHostPorts, type HostPorts } from './host-ports.ts';
+import { claimHostPorts, type ForwardedClientPorts } from './host-ports.ts';
 import { ensureImage, type Image } from './images/index.ts';
 import { createRunLabels } from './labels.ts';
 import { NETWORK_FAULTS_FEATURE } from './links-feature.ts';
@@ -155,7 +155,7 @@ interface LaunchContext {
   readonly options: DockerClusterOptions;
   readonly context: ClusterSetupContext;
   readonly network: PodNetwork;
-  readonly ports: HostPorts;
+  readonly ports: ForwardedClientPorts;
   readonly pods: PodProcessManager;
   readonly features: readonly ActivePodFaultPlugin[];
 }
@@ -164,7 +164,7 @@ async function createPods(start: LaunchContext): Promise<void> {
   const { options, context, network, ports, pods, features } = start;
   const { engine, labels, nodes } = context;
   // Build the commands first, so that an invalid setting fails before any container starts.
-  const specs = nodes.map((_, i) => launchSpec(start, i));
+  const specs = nodes.map((_, i) => buildNodeLaunchSpec(start, i));
   const [tools, image] = await Promise.all([
     context.resolveImageId('tools'),
     context.resolveImageId(imageName(options)),
@@ -202,7 +202,7 @@ function imageName({ container: { image }, settings }: DockerClusterOptions): st
   return typeof image === 'string' ? image : image(settings);
 }
 
-function launchSpec(
+function buildNodeLaunchSpec(
   { options, context: { nodes }, network }: LaunchContext,
   index: number,
 ): LaunchSpec {

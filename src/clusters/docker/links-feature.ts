@@ -28,7 +28,7 @@ async function startAgents(
   program: string,
 ): Promise<ReadonlyMap<NodeId, PodAgentClient>> {
   const started = pods.nodes.map(async (node): Promise<[NodeId, PodAgentClient]> => {
-    return [node, await PodAgentClient.start(context, pods.pod(node), program)];
+    return [node, await PodAgentClient.start(context, pods.getPod(node), program)];
   });
   return new Map(await awaitAllSettled(started));
 }
@@ -54,7 +54,7 @@ const IPTABLES_TEST_RULES = [
 async function detectIptablesVariant(pods: PodProcessManager): Promise<string> {
   const [node] = pods.nodes;
   if (node === undefined) throw new Error('the cluster has no nodes');
-  const { shell } = pods.pod(node);
+  const { shell } = pods.getPod(node);
   const failures: string[] = [];
   for (const program of ['xtables-nft-multi', 'xtables-legacy-multi']) {
     try {

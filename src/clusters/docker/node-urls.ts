@@ -2,7 +2,7 @@ import { connect } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { NodeId } from '../../contracts/names.ts';
 import { UserError } from '../../lib/user-error.ts';
-import type { HostPorts } from './host-ports.ts';
+import type { ForwardedClientPorts } from './host-ports.ts';
 import type { EnclosingContainer } from './enclosing-container.ts';
 import { CLIENT_PORT } from './pod.ts';
 import type { PodProcessManager } from './pods.ts';
@@ -23,10 +23,10 @@ const ONLY_ROUTE_PROBE_TIMEOUT_MS = 30_000;
  */
 export async function resolveNodeUrls(
   pods: PodProcessManager,
-  ports: HostPorts,
+  ports: ForwardedClientPorts,
   inside?: EnclosingContainer,
 ): Promise<ReadonlyMap<NodeId, string>> {
-  const addresses = pods.nodes.map((node) => pods.pod(node).address);
+  const addresses = pods.nodes.map((node) => pods.getPod(node).address);
   const limitMs = inside === undefined ? REACHABILITY_TIMEOUT_MS : ONLY_ROUTE_PROBE_TIMEOUT_MS;
   const isDirectlyReachable =
     addresses.every(isOnLocalSubnet) &&
@@ -36,7 +36,7 @@ export async function resolveNodeUrls(
     pods.nodes.map((node) => [
       node,
       isDirectlyReachable
-        ? `http://${pods.pod(node).address}:${CLIENT_PORT}`
+        ? `http://${pods.getPod(node).address}:${CLIENT_PORT}`
         : `http://127.0.0.1:${ports.portOf(node)}`,
     ]),
   );

@@ -24,7 +24,7 @@ export class ProbedFaultRunner {
     this.#pods = pods;
   }
 
-  async inject({
+  async injectAndProbe({
     nodes,
     act,
     heal,

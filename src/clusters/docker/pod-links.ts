@@ -55,7 +55,7 @@ export class PodLinkController {
   private constructor(options: PodLinksOptions) {
     this.#options = options;
     this.#addresses = options.pods.nodes.map((node) => {
-      return { node, address: options.pods.pod(node).address };
+      return { node, address: options.pods.getPod(node).address };
     });
   }
 
@@ -179,7 +179,7 @@ export class PodLinkController {
     const pending = this.#saving.get(node);
     if (pending !== undefined) return pending;
     const { pods, iptables } = this.#options;
-    const saving = pods.pod(node).shell.run(`${iptables} iptables-save -c -t filter`);
+    const saving = pods.getPod(node).shell.run(`${iptables} iptables-save -c -t filter`);
     this.#saving.set(node, saving);
     queueMicrotask(() => this.#saving.delete(node));
     return saving;
@@ -202,7 +202,7 @@ export class PodLinkController {
   async #applyIptablesRules(node: NodeId, rules: string): Promise<void> {
     const { pods, iptables } = this.#options;
     await pods
-      .pod(node)
+      .getPod(node)
       .shell.run(`${iptables} iptables-restore --noflush <<'RULES'\n${rules}RULES`);
   }
 
@@ -221,7 +221,7 @@ export class PodLinkController {
 
   /** Returns the links over which a test connection succeeds. */
   async #findReachableLinks(links: readonly Link[], limitMs: number): Promise<readonly Link[]> {
-    const addressOf = (node: NodeId): string => this.#options.pods.pod(node).address;
+    const addressOf = (node: NodeId): string => this.#options.pods.getPod(node).address;
     const reached = await Promise.all(
       [...Map.groupBy(links, ({ from }) => from)].map(async ([from, own]) => {
         const hosts = own.map(({ to }) => addressOf(to));
@@ -279,7 +279,7 @@ export class PodLinkController {
   #validateLinks(links: readonly Link[]): readonly Link[] {
     return links.map(({ from, to }) => {
       assert(from !== to, `a node has no link to itself: ${from}`);
-      return { from: this.#options.pods.pod(from).node, to: this.#options.pods.pod(to).node };
+      return { from: this.#options.pods.getPod(from).node, to: this.#options.pods.getPod(to).node };
     });
   }
 }

@@ -65,7 +65,7 @@ function pauseContainerOptions(setup: PodOptions): Dockerode.ContainerCreateOpti
     ExposedPorts: { [port]: {} },
     HostConfig: {
       NetworkMode: setup.network,
-      Mounts: sharedMounts(setup),
+      Mounts: buildSharedMounts(setup),
       PortBindings: setup.hostPort === undefined ? {} : { [port]: loopbackBinding(setup.hostPort) },
       CapDrop: ['ALL'],
       // These apply only to the pod's network namespace. iptables-legacy needs a raw socket.
@@ -93,7 +93,7 @@ function nodeContainerOptions(
     ...OPEN_STDIN_OPTIONS,
     HostConfig: {
       NetworkMode: `container:${pauseContainerId}`,
-      Mounts: [volumeMount(setup, setup.volume, DATA_DIR), ...sharedMounts(setup)],
+      Mounts: [volumeMount(setup, setup.volume, DATA_DIR), ...buildSharedMounts(setup)],
       CapDrop: ['ALL'],
       ...(setup.switchesUser ? { CapAdd: SWITCH_USER_CAPABILITIES } : {}),
       SecurityOpt: ['no-new-privileges'],
@@ -103,7 +103,7 @@ function nodeContainerOptions(
   };
 }
 
-function sharedMounts(setup: PodOptions): Dockerode.MountSettings[] {
+function buildSharedMounts(setup: PodOptions): Dockerode.MountSettings[] {
   return setup.shared.map((directory) =>
     volumeMount(setup, `${setup.name}${directory.replaceAll('/', '-')}`, directory),
   );

@@ -39,7 +39,7 @@ export class PodProcessManager {
   constructor(nodes: readonly NodeId[]) {
     this.nodes = nodes;
     this.processes = {
-      pid: (node) => this.pod(node).process.pid,
+      pid: (node) => this.getPod(node).process.pid,
       kill: (node) => this.#enqueueNodeAction(node, (one) => one.kill()),
       stop: (node, graceNs) =>
         this.#enqueueNodeAction(node, (one) => one.stop(graceNs / MILLISECOND)),
@@ -63,7 +63,7 @@ export class PodProcessManager {
     this.#pods.set(pod.node, pod);
   }
 
-  pod(node: NodeId): Pod {
+  getPod(node: NodeId): Pod {
     return defined(this.#pods.get(node), `unknown node ${node}`);
   }
 
@@ -80,7 +80,7 @@ export class PodProcessManager {
   }
 
   onUnexpectedExit(listener: (exit: UnexpectedExit) => void): void {
-    this.#exits.listen(listener);
+    this.#exits.addExitListener(listener);
   }
 
   /** Containers call this for every exit. */
@@ -103,7 +103,7 @@ export class PodProcessManager {
   #enqueueNodeAction<T>(node: NodeId, action: (process: NodeContainer) => Promise<T>): Promise<T> {
     return this.#queue.run(node, async () => {
       if (this.#isShuttingDown) throw new Error(`${node} is shutting down with its cluster`);
-      return action(this.pod(node).process);
+      return action(this.getPod(node).process);
     });
   }
 }

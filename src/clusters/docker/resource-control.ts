@@ -56,7 +56,7 @@ class PodResourceLimiter implements ResourceControl {
     const setAll = async (): Promise<void> => {
       await awaitAllSettled(nodes.map((node) => this.#applyCpuLimit(node)));
     };
-    return this.#faults.inject({
+    return this.#faults.injectAndProbe({
       nodes,
       probe: (node, moment) => this.#observeResources(node, moment, false),
       act: () => {
@@ -74,7 +74,7 @@ class PodResourceLimiter implements ResourceControl {
     const limits = new Map<NodeId, CpuAndMemoryLimits>();
     const killed = new Set<NodeId>();
     const allowances = new DisposableStack();
-    return this.#faults.inject({
+    return this.#faults.injectAndProbe({
       nodes,
       probe: async (node, moment) => {
         if (moment === 'in-force') await this.#tightenMemoryLimit(node, spareBytes, limits);
@@ -114,12 +114,12 @@ class PodResourceLimiter implements ResourceControl {
   async #applyCpuLimit(node: NodeId): Promise<void> {
     const cores = this.#strictestLimit(node, 'cores');
     const CpuQuota = cores === undefined ? -1 : Math.round(cores * CPU_PERIOD_US);
-    await this.#pods.pod(node).container.update({ CpuPeriod: CPU_PERIOD_US, CpuQuota });
+    await this.#pods.getPod(node).container.update({ CpuPeriod: CPU_PERIOD_US, CpuQuota });
   }
 
   async #applyMemoryLimit(node: NodeId, bytes: number = this.#memoryTotalBytes): Promise<void> {
     // `MemorySwap` is memory plus swap, so an equal value disables swap.
-    await this.#pods.pod(node).container.update({ Memory: bytes, MemorySwap: bytes });
+    await this.#pods.getPod(node).container.update({ Memory: bytes, MemorySwap: bytes });
   }
 
   #strictestLimit(node: NodeId, what: keyof CpuAndMemoryLimits): number | undefined {
@@ -160,7 +160,7 @@ class PodResourceLimiter implements ResourceControl {
   /** Restarts a node that the OOM killer ended, but not one that another fault stopped. */
   async #restartIfKilled(node: NodeId, killed: Set<NodeId>): Promise<void> {
     const { processes } = this.#pods;
-    const { State } = await this.#pods.pod(node).container.inspect();
+    const { State } = await this.#pods.getPod(node).container.inspect();
     if (State.Running || (processes.pid(node) === undefined && !killed.has(node))) return;
     killed.add(node);
     // The engine may know of the exit before this process is notified.
@@ -178,7 +178,9 @@ class PodResourceLimiter implements ResourceControl {
   }
 
   async #readResourceUsage(node: NodeId) {
-    const stats = await this.#pods.pod(node).container.stats({ stream: false, 'one-shot': true });
+    const stats = await this.#pods
+      .getPod(node)
+      .container.stats({ stream: false, 'one-shot': true });
     // A stopped container has no statistics. Field names differ between cgroup v1 and v2.
     const memory: Partial<Dockerode.MemoryStats> = stats.memory_stats;
     const cpu: Partial<Dockerode.CPUStats> = stats.cpu_stats;

@@ -42,7 +42,7 @@ async function openHooks(
   { limitMs = 30_000, signal = new AbortController().signal } = {},
 ): Promise<FaultScriptRunner> {
   let nowNs = 0;
-  return FaultScriptRunner.open({
+  return FaultScriptRunner.startWithWatchdog({
     scripts: [script],
     cluster: CLUSTER,
     seed: '7',

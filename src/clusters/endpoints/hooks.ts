@@ -63,7 +63,7 @@ export class FaultScriptRunner implements FaultScriptControl, AsyncDisposable {
   }
 
   /** Starts the watchdog. @throws UserError (`infrastructure`, GONG-E153) */
-  static async open(options: HooksOptions): Promise<FaultScriptRunner> {
+  static async startWithWatchdog(options: HooksOptions): Promise<FaultScriptRunner> {
     const { cluster, scripts, seed, limitNs, logFile } = options;
     const env = {
       GONG_NODES: cluster.nodes.join(','),

@@ -98,7 +98,7 @@ async function attemptClusterLaunch(
   opening.use(claimed);
   // Build the commands first, so that an invalid setting fails before any process starts.
   const commands = buildNodeLaunchSpecs(
-    (version) => launchSpecs(options, layout, version),
+    (version) => buildLaunchSpecs(options, layout, version),
     options.versions,
   );
   mkdirSync(options.logDir, { recursive: true });
@@ -124,7 +124,7 @@ async function attemptClusterLaunch(
   return cluster;
 }
 
-function launchSpecs(
+function buildLaunchSpecs(
   options: LocalClusterOptions,
   layout: PortLayout,
   version: string | undefined,

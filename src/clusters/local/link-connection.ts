@@ -78,7 +78,7 @@ export class LinkConnection {
    *
    * @returns whether an intact connection was reset immediately
    */
-  reset(): boolean {
+  resetOrDefer(): boolean {
     const wasBroken = this.#isBroken;
     this.#isBroken = true;
     this.#isResetRequested ||= !wasBroken;

@@ -6,10 +6,10 @@ import { claimPorts } from './ports.ts';
 import { readSocksGreeting, readSocksLogin, readSocksRequest } from './socks.ts';
 import {
   connectToLinkPort,
-  type ConnectionEnd,
+  type RecordingSocket,
   waitForInFlightData,
   startRecordingServer,
-  until,
+  waitForAssertion,
 } from './testing/link-ends.ts';
 
 // The timeout allows for a busy machine.
@@ -32,7 +32,7 @@ async function openTable() {
   const [one = 0, other = 0, port1 = 0, port2 = 0, port = 0] = ports;
   const server = await startRecordingServer(port2);
   const table = new LinkProxyManager();
-  await table.open(
+  await table.startProxies(
     [
       { from: n1, to: n2, port: one, targetPort: port2 },
       { from: n2, to: n1, port: other, targetPort: port1 },
@@ -50,11 +50,11 @@ async function openTable() {
 }
 
 /** Sends each message after the response to the previous one. */
-async function sendInOrder(end: ConnectionEnd, messages: readonly Buffer[]): Promise<void> {
+async function sendInOrder(end: RecordingSocket, messages: readonly Buffer[]): Promise<void> {
   for (const message of messages) {
     const before = end.bytes;
     end.socket.write(message);
-    await until(() => expect(end.bytes > before || end.hasFin).toBe(true));
+    await waitForAssertion(() => expect(end.bytes > before || end.hasFin).toBe(true));
   }
 }
 
@@ -64,9 +64,9 @@ test("a SOCKS connection to a node's advertised address uses the link from the c
   await sendInOrder(from, [GREETING, LOGIN, connectTo(192, 0, 2, 2)]);
   expect(from.text).toBe(CONNECTED);
   from.socket.write('hello');
-  await until(() => expect(server.ends[0]?.text).toBe('hello'));
+  await waitForAssertion(() => expect(server.ends[0]?.text).toBe('hello'));
   server.ends[0]?.socket.write('welcome');
-  await until(() => expect(from.text).toBe(`${CONNECTED}welcome`));
+  await waitForAssertion(() => expect(from.text).toBe(`${CONNECTED}welcome`));
   expect(table.traffic({ from: n1, to: n2 })).toMatchObject({ connections: 1, forwardedBytes: 12 });
   expect(table.traffic({ from: n2, to: n1 })).toMatchObject({ connections: 0 });
 });
@@ -80,7 +80,7 @@ test('a cut link accepts a SOCKS connection and holds its data until the heal', 
   await waitForInFlightData();
   expect([from.text, server.ends.length]).toEqual([CONNECTED, 0]);
   table.heal(1);
-  await until(() => expect(server.ends[0]?.text).toBe('hello'));
+  await waitForAssertion(() => expect(server.ends[0]?.text).toBe('hello'));
 });
 
 test.each<[string, readonly Buffer[], string]>([

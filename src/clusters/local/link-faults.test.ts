@@ -8,7 +8,7 @@ import {
   connectToLinkPort,
   waitForInFlightData,
   createTestLinkFixture,
-  until,
+  waitForAssertion,
 } from './testing/link-ends.ts';
 
 // The timeout allows for a busy machine.
@@ -31,7 +31,7 @@ test('a slow link delivers all data in order in both directions and counts it as
     await new Promise((resolve) => setImmediate(resolve));
   }
   from.socket.end();
-  await until(() => expect(from.text).toBe(`welcome${sent}`));
+  await waitForAssertion(() => expect(from.text).toBe(`welcome${sent}`));
   expect(to.text).toBe(`hello${sent}`);
   expect(link.proxy.traffic()).toMatchObject({ delayedBytes: 2 * sent.length, heldBytes: 0 });
 });
@@ -47,8 +47,8 @@ test("removing a link's delay immediately delivers the waiting data and then the
   await waitForInFlightData();
   expect([to.text, to.hasFin, from.text]).toEqual(['hello', false, 'welcome']);
   link.proxy.removeDelay(VERY_LONG_DELAY);
-  await until(() => expect([to.text, to.hasFin]).toEqual(['hello-one-two', true]));
-  await until(() => expect(from.text).toBe('welcome-back'));
+  await waitForAssertion(() => expect([to.text, to.hasFin]).toEqual(['hello-one-two', true]));
+  await waitForAssertion(() => expect(from.text).toBe('welcome-back'));
   // Bytes that were released early do not count as delayed.
   expect(link.proxy.traffic().delayedBytes).toBe(0);
 });
@@ -66,11 +66,11 @@ test('the longest delay on a link applies, and removing it reschedules waiting d
   await waitForInFlightData();
   expect(to.text).toBe('hello');
   link.proxy.removeDelay(VERY_LONG_DELAY);
-  await until(() => expect(to.text).toBe('hello!'));
+  await waitForAssertion(() => expect(to.text).toBe('hello!'));
   expect(link.proxy.traffic().delayedBytes).toBe(1);
   link.proxy.removeDelay(SHORT_DELAY);
   from.socket.write('?');
-  await until(() => expect(to.text).toBe('hello!?'));
+  await waitForAssertion(() => expect(to.text).toBe('hello!?'));
   expect(link.proxy.traffic().delayedBytes).toBe(1);
 });
 
@@ -80,14 +80,14 @@ test('a cut holds delayed data even after its delay has passed or been removed',
   link.proxy.addDelay(SHORT_DELAY);
   link.proxy.addCut();
   from.socket.write('-held');
-  await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
+  await waitForAssertion(() => expect(link.proxy.traffic().heldBytes).toBe(5));
   await waitForInFlightData();
   link.proxy.removeDelay(SHORT_DELAY);
   await waitForInFlightData();
   expect(to.text).toBe('hello');
   link.proxy.addDelay(VERY_LONG_DELAY);
   link.proxy.removeCut();
-  await until(() => expect(to.text).toBe('hello-held'));
+  await waitForAssertion(() => expect(to.text).toBe('hello-held'));
   from.socket.write('-late');
   await waitForInFlightData();
   link.proxy.addCut();
@@ -96,7 +96,7 @@ test('a cut holds delayed data even after its delay has passed or been removed',
   await waitForInFlightData();
   expect(to.text).toBe('hello-held');
   link.proxy.removeDelay(VERY_LONG_DELAY);
-  await until(() => expect(to.text).toBe('hello-held-late'));
+  await waitForAssertion(() => expect(to.text).toBe('hello-held-late'));
 });
 
 test('a slow link buffers a few megabytes and then applies back-pressure', async () => {
@@ -112,13 +112,13 @@ test('a slow link buffers a few megabytes and then applies back-pressure', async
     link.proxy.removeCut();
     return link.proxy.traffic().heldBytes - before;
   };
-  await until(() => expect(waiting()).toBeGreaterThanOrEqual(4 * 1024 * 1024));
+  await waitForAssertion(() => expect(waiting()).toBeGreaterThanOrEqual(4 * 1024 * 1024));
   await waitForInFlightData();
   expect(waiting()).toBeLessThan(5 * 1024 * 1024);
   expect(from.socket.writableLength).toBeGreaterThan(0);
   expect(to.bytes).toBe('hello'.length);
   link.proxy.removeDelay(VERY_LONG_DELAY);
-  await until(() => expect(to.bytes).toBe('hello'.length + bytes));
+  await waitForAssertion(() => expect(to.bytes).toBe('hello'.length + bytes));
 });
 
 test('a slow link delays an RST like any data', async () => {
@@ -132,16 +132,20 @@ test('a slow link delays an RST like any data', async () => {
     await waitForInFlightData();
     expect([other.hasFin, other.error, other.isClosed]).toEqual([false, undefined, false]);
     link.proxy.removeDelay(VERY_LONG_DELAY);
-    await until(() => expect([other.hasFin, other.error]).toEqual([false, 'ECONNRESET']));
+    await waitForAssertion(() =>
+      expect([other.hasFin, other.error]).toEqual([false, 'ECONNRESET']),
+    );
   }
 });
 
 test('a link reset closes every connection on both sides and allows new connections', async () => {
   const link = await createTestLinkFixture();
   const connections = [await connectThrough(link), await connectThrough(link)];
-  expect(link.proxy.reset()).toBe(2);
+  expect(link.proxy.resetConnections()).toBe(2);
   for (const { from, to } of connections) {
-    await until(() => expect([from.error, to.error]).toEqual(['ECONNRESET', 'ECONNRESET']));
+    await waitForAssertion(() =>
+      expect([from.error, to.error]).toEqual(['ECONNRESET', 'ECONNRESET']),
+    );
   }
   const next = await connectThrough(link);
   expect([next.from.error, next.to.error]).toEqual([undefined, undefined]);
@@ -154,8 +158,10 @@ test('a link reset is immediate on a slow link and drops the data in flight', as
   link.proxy.addDelay(VERY_LONG_DELAY);
   from.socket.write('-lost');
   await waitForInFlightData();
-  expect(link.proxy.reset()).toBe(1);
-  await until(() => expect([from.error, to.error]).toEqual(['ECONNRESET', 'ECONNRESET']));
+  expect(link.proxy.resetConnections()).toBe(1);
+  await waitForAssertion(() =>
+    expect([from.error, to.error]).toEqual(['ECONNRESET', 'ECONNRESET']),
+  );
   expect(to.text).toBe('hello');
 });
 
@@ -165,9 +171,9 @@ test('a reset of a cut link happens once at the heal, also for connections opene
   link.proxy.addCut();
   const held = await connectToLinkPort(link.port);
   held.socket.write('knock');
-  await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
-  expect(link.proxy.reset()).toBe(0);
-  expect(link.proxy.reset()).toBe(0);
+  await waitForAssertion(() => expect(link.proxy.traffic().heldBytes).toBe(5));
+  expect(link.proxy.resetConnections()).toBe(0);
+  expect(link.proxy.resetConnections()).toBe(0);
   await waitForInFlightData();
   for (const end of [from, to, held]) {
     expect([end.hasFin, end.error, end.isClosed]).toEqual([false, undefined, false]);
@@ -175,7 +181,7 @@ test('a reset of a cut link happens once at the heal, also for connections opene
   expect(link.proxy.traffic().resets).toBe(0);
   link.proxy.removeCut();
   for (const end of [from, to, held]) {
-    await until(() => expect(end.error).toBe('ECONNRESET'));
+    await waitForAssertion(() => expect(end.error).toBe('ECONNRESET'));
   }
   expect(link.proxy.traffic()).toMatchObject({ connections: 2, resets: 2 });
   expect(link.server.ends.length).toBe(1);
@@ -187,9 +193,9 @@ test('an RST that a node sent during a cut is not counted as an injected reset',
   link.proxy.addCut();
   from.socket.resetAndDestroy();
   await waitForInFlightData();
-  expect(link.proxy.reset()).toBe(0);
+  expect(link.proxy.resetConnections()).toBe(0);
   link.proxy.removeCut();
-  await until(() => expect(to.error).toBe('ECONNRESET'));
+  await waitForAssertion(() => expect(to.error).toBe('ECONNRESET'));
   expect(link.proxy.traffic().resets).toBe(0);
 });
 
@@ -204,13 +210,13 @@ test('a throttled link sends one packet at a time, and the rest as soon as the t
   from.socket.end(randomBytes(PACKET_BYTES * 3));
   to.socket.write('-back');
   // The first packet is sent immediately and occupies the link for longer than the test.
-  await until(() => expect(to.bytes).toBe(GREETING_BYTES + PACKET_BYTES));
-  await until(() => expect(from.text).toBe('welcome-back'));
+  await waitForAssertion(() => expect(to.bytes).toBe(GREETING_BYTES + PACKET_BYTES));
+  await waitForAssertion(() => expect(from.text).toBe('welcome-back'));
   await waitForInFlightData();
   expect([to.bytes, to.hasFin]).toEqual([GREETING_BYTES + PACKET_BYTES, false]);
   expect(link.proxy.traffic().throttledBytes).toBe(0);
   link.proxy.removeThrottle(ONE_BYTE_PER_SECOND);
-  await until(() =>
+  await waitForAssertion(() =>
     expect([to.bytes, to.hasFin]).toEqual([GREETING_BYTES + 3 * PACKET_BYTES, true]),
   );
 });
@@ -222,7 +228,7 @@ test('the lowest bandwidth limit applies, and throttled data is counted and arri
   link.proxy.addThrottle({ bytesPerSecond: 1e6 });
   const all = randomBytes(PACKET_BYTES * 10);
   from.socket.write(all);
-  await until(() => expect(to.bytes).toBe(GREETING_BYTES + all.length));
+  await waitForAssertion(() => expect(to.bytes).toBe(GREETING_BYTES + all.length));
   expect(to.digest()).toBe(createHash('sha256').update('hello').update(all).digest('hex'));
   // All packets count except those that found the link idle, such as the first.
   expect(link.proxy.traffic().throttledBytes).toBeGreaterThan(PACKET_BYTES);
@@ -232,10 +238,10 @@ test('the lowest bandwidth limit applies, and throttled data is counted and arri
   const long = 'x'.repeat(120);
   from.socket.write(long);
   const bytes = GREETING_BYTES + all.length + long.length;
-  await until(() => expect(to.bytes).toBe(bytes));
+  await waitForAssertion(() => expect(to.bytes).toBe(bytes));
   from.socket.write('!');
   await waitForInFlightData();
   expect(to.bytes).toBe(bytes);
   link.proxy.removeThrottle(ONE_BYTE_PER_SECOND);
-  await until(() => expect(to.bytes).toBe(bytes + 1));
+  await waitForAssertion(() => expect(to.bytes).toBe(bytes + 1));
 });

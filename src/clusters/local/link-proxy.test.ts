@@ -6,10 +6,10 @@ import { HOST } from './protocol.ts';
 import {
   connectThrough,
   connectToLinkPort,
-  ConnectionEnd,
+  RecordingSocket,
   waitForInFlightData,
   createTestLinkFixture,
-  until,
+  waitForAssertion,
 } from './testing/link-ends.ts';
 
 // The timeout allows for a busy machine.
@@ -19,10 +19,10 @@ test('a link forwards data and half-closes in both directions, and counts the by
   const link = await createTestLinkFixture();
   const { from, to } = await connectThrough(link);
   from.socket.end('bye');
-  await until(() => expect([to.text, to.hasFin]).toEqual(['hellobye', true]));
+  await waitForAssertion(() => expect([to.text, to.hasFin]).toEqual(['hellobye', true]));
   to.socket.end('so long');
-  await until(() => expect([from.text, from.hasFin]).toEqual(['welcomeso long', true]));
-  await until(() => expect([from.isClosed, to.isClosed]).toEqual([true, true]));
+  await waitForAssertion(() => expect([from.text, from.hasFin]).toEqual(['welcomeso long', true]));
+  await waitForAssertion(() => expect([from.isClosed, to.isClosed]).toEqual([true, true]));
   expect([from.error, to.error]).toEqual([undefined, undefined]);
   expect(link.proxy.traffic()).toEqual({
     forwardedBytes: 22,
@@ -62,18 +62,20 @@ test('several megabytes in both directions arrive intact and in order despite re
     isCutDue = true;
     write(from.socket, forth.subarray(round * roundBytes, half));
     write(to.socket, back.subarray(round * roundBytes, half));
-    await until(() => expect(link.proxy.isCut).toBe(true));
+    await waitForAssertion(() => expect(link.proxy.isCut).toBe(true));
     // Part of the first halves has crossed. The second halves must wait for the heal.
     write(from.socket, forth.subarray(half, (round + 1) * roundBytes));
     write(to.socket, back.subarray(half, (round + 1) * roundBytes));
-    await until(() => expect(link.proxy.traffic().heldBytes).toBeGreaterThan(heldBefore));
+    await waitForAssertion(() =>
+      expect(link.proxy.traffic().heldBytes).toBeGreaterThan(heldBefore),
+    );
     expect(from.bytes + to.bytes).toBeLessThan(all);
     link.proxy.removeCut();
-    await until(() => expect(from.bytes + to.bytes).toBe(all));
+    await waitForAssertion(() => expect(from.bytes + to.bytes).toBe(all));
   }
   from.socket.end();
   to.socket.end();
-  await until(() => expect([from.hasFin, to.hasFin]).toEqual([true, true]));
+  await waitForAssertion(() => expect([from.hasFin, to.hasFin]).toEqual([true, true]));
   const sha = (...options: (string | Buffer)[]): string =>
     options.reduce((hash, part) => hash.update(part), createHash('sha256')).digest('hex');
   expect(to.digest()).toBe(sha('hello', forth));
@@ -86,12 +88,14 @@ test('no data crosses a cut link in either direction, and the heal delivers all 
   link.proxy.addCut();
   from.socket.write('-request');
   to.socket.write('-answer');
-  await until(() => expect(link.proxy.traffic().heldBytes).toBe(15));
+  await waitForAssertion(() => expect(link.proxy.traffic().heldBytes).toBe(15));
   await waitForInFlightData();
   expect([to.text, from.text]).toEqual(['hello', 'welcome']);
   expect(link.proxy.traffic().forwardedBytes).toBe(12);
   link.proxy.removeCut();
-  await until(() => expect([to.text, from.text]).toEqual(['hello-request', 'welcome-answer']));
+  await waitForAssertion(() =>
+    expect([to.text, from.text]).toEqual(['hello-request', 'welcome-answer']),
+  );
 });
 
 test('a cut holds the bytes that the proxy has read but not yet written', async () => {
@@ -101,7 +105,7 @@ test('a cut holds the bytes that the proxy has read but not yet written', async 
   to.socket.pause();
   from.socket.write(randomBytes(32 * 1024 * 1024));
   let [last, repeats] = [-1, 0];
-  await until(() => {
+  await waitForAssertion(() => {
     const now = link.proxy.traffic().forwardedBytes;
     repeats = now === last ? repeats + 1 : 0;
     last = now;
@@ -113,11 +117,11 @@ test('a cut holds the bytes that the proxy has read but not yet written', async 
   to.socket.resume();
   await waitForInFlightData();
   // Only the kernel's buffers and the chunk that was being written arrive.
-  await until(() => expect(to.bytes).toBe(crossed));
+  await waitForAssertion(() => expect(to.bytes).toBe(crossed));
   await waitForInFlightData();
   expect(to.bytes).toBe(crossed);
   link.proxy.removeCut();
-  await until(() => expect(to.bytes).toBe(32 * 1024 * 1024 + 5));
+  await waitForAssertion(() => expect(to.bytes).toBe(32 * 1024 * 1024 + 5));
 });
 
 test('a cut link applies back-pressure by no longer reading', async () => {
@@ -125,7 +129,7 @@ test('a cut link applies back-pressure by no longer reading', async () => {
   const { from } = await connectThrough(link);
   link.proxy.addCut();
   from.socket.write(randomBytes(64 * 1024 * 1024));
-  await until(() => expect(link.proxy.traffic().heldBytes).toBeGreaterThan(60_000));
+  await waitForAssertion(() => expect(link.proxy.traffic().heldBytes).toBeGreaterThan(60_000));
   await waitForInFlightData();
   expect(link.proxy.traffic().heldBytes).toBeLessThan(256 * 1024);
   expect(from.socket.writableLength).toBeGreaterThan(0);
@@ -136,11 +140,11 @@ test('a FIN does not cross during a cut, and follows the held bytes at the heal'
   const { from, to } = await connectThrough(link);
   link.proxy.addCut();
   from.socket.end('-last');
-  await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
+  await waitForAssertion(() => expect(link.proxy.traffic().heldBytes).toBe(5));
   await waitForInFlightData();
   expect([to.text, to.hasFin]).toEqual(['hello', false]);
   link.proxy.removeCut();
-  await until(() => expect([to.text, to.hasFin]).toEqual(['hello-last', true]));
+  await waitForAssertion(() => expect([to.text, to.hasFin]).toEqual(['hello-last', true]));
   expect(to.error).toBeUndefined();
 });
 
@@ -154,7 +158,9 @@ test('an RST does not cross during a cut, and resets the other side at the heal'
     await waitForInFlightData();
     expect([other.hasFin, other.error, other.isClosed]).toEqual([false, undefined, false]);
     link.proxy.removeCut();
-    await until(() => expect([other.hasFin, other.error]).toEqual([false, 'ECONNRESET']));
+    await waitForAssertion(() =>
+      expect([other.hasFin, other.error]).toEqual([false, 'ECONNRESET']),
+    );
   }
 });
 
@@ -163,11 +169,11 @@ test('a stream that lost data during a cut is reset instead of continuing after 
   const { from, to } = await connectThrough(link);
   link.proxy.addCut();
   from.socket.write('-lost');
-  await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
+  await waitForAssertion(() => expect(link.proxy.traffic().heldBytes).toBe(5));
   from.socket.resetAndDestroy();
   await waitForInFlightData();
   link.proxy.removeCut();
-  await until(() => expect(to.error).toBe('ECONNRESET'));
+  await waitForAssertion(() => expect(to.error).toBe('ECONNRESET'));
   expect(to.text).toBe('hello');
 });
 
@@ -190,13 +196,13 @@ test('connections opened during a cut are held and reach the destination after t
   from.socket.write('knock');
   const silent = await connectToLinkPort(link.port);
   silent.socket.end();
-  await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
+  await waitForAssertion(() => expect(link.proxy.traffic().heldBytes).toBe(5));
   await waitForInFlightData();
   expect(link.server.ends).toEqual([]);
   link.proxy.removeCut();
-  await until(() => expect(link.server.ends.map((end) => end.text)).toEqual(['knock']));
+  await waitForAssertion(() => expect(link.server.ends.map((end) => end.text)).toEqual(['knock']));
   // The connection that closed without data is ended and never reaches the destination.
-  await until(() => expect([silent.hasFin, silent.isClosed]).toEqual([true, true]));
+  await waitForAssertion(() => expect([silent.hasFin, silent.isClosed]).toEqual([true, true]));
   expect(link.server.ends.length).toBe(1);
 });
 
@@ -206,13 +212,13 @@ test('a link with overlapping cuts reopens when the last cut is healed', async (
   link.proxy.addCut();
   link.proxy.addCut();
   from.socket.write('!');
-  await until(() => expect(link.proxy.traffic().heldBytes).toBe(1));
+  await waitForAssertion(() => expect(link.proxy.traffic().heldBytes).toBe(1));
   link.proxy.removeCut();
   expect(link.proxy.isCut).toBe(true);
   await waitForInFlightData();
   expect(to.text).toBe('hello');
   link.proxy.removeCut();
-  await until(() => expect(to.text).toBe('hello!'));
+  await waitForAssertion(() => expect(to.text).toBe('hello!'));
 });
 
 test('connections to a stopped node are reset, even if the node stopped during a cut', async () => {
@@ -225,18 +231,20 @@ test('connections to a stopped node are reset, even if the node stopped during a
   await waitForInFlightData();
   expect([from.hasFin, from.isClosed, held.isClosed]).toEqual([false, false, false]);
   link.proxy.removeCut();
-  await until(() => expect(from.hasFin || from.isClosed).toBe(true));
-  await until(() => expect(held.error).toBe('ECONNRESET'));
+  await waitForAssertion(() => expect(from.hasFin || from.isClosed).toBe(true));
+  await waitForAssertion(() => expect(held.error).toBe('ECONNRESET'));
   const late = connect({ host: HOST, port: link.port });
-  const end = new ConnectionEnd(late);
-  await until(() => expect(end.error).toBe('ECONNRESET'));
+  const end = new RecordingSocket(late);
+  await waitForAssertion(() => expect(end.error).toBe('ECONNRESET'));
 });
 
 test('disposing of a link proxy resets open connections and frees the port', async () => {
   const link = await createTestLinkFixture();
   const { from, to } = await connectThrough(link);
   await link.proxy[Symbol.asyncDispose]();
-  await until(() => expect([from.error, to.error]).toEqual(['ECONNRESET', 'ECONNRESET']));
+  await waitForAssertion(() =>
+    expect([from.error, to.error]).toEqual(['ECONNRESET', 'ECONNRESET']),
+  );
   const again = await LinkProxy.listen(link);
   await again[Symbol.asyncDispose]();
 });

@@ -85,8 +85,8 @@ export class LinkProxy implements AsyncDisposable {
   }
 
   /** Resets all connections and returns their number. On a cut link, this waits for the heal. */
-  reset(): number {
-    return [...this.#connections].filter((connection) => connection.reset()).length;
+  resetConnections(): number {
+    return [...this.#connections].filter((connection) => connection.resetOrDefer()).length;
   }
 
   /**

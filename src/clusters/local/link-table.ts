@@ -22,7 +22,7 @@ export class LinkProxyManager implements AsyncDisposable {
   async handleRequest(request: LinkRequest): Promise<SupervisorResult> {
     switch (request.type) {
       case 'open':
-        await this.open(request.links, request.dialer);
+        await this.startProxies(request.links, request.dialer);
         return null;
       case 'cut':
       case 'slow':
@@ -37,7 +37,10 @@ export class LinkProxyManager implements AsyncDisposable {
         this.healAll();
         return null;
       case 'reset':
-        return this.#proxiesOf(request.links).reduce((count, proxy) => count + proxy.reset(), 0);
+        return this.#proxiesOf(request.links).reduce(
+          (count, proxy) => count + proxy.resetConnections(),
+          0,
+        );
       case 'traffic':
         return this.traffic(request.link);
       default:
@@ -46,7 +49,7 @@ export class LinkProxyManager implements AsyncDisposable {
   }
 
   /** @throws the system error when a proxy cannot listen; proxies already opened stay open */
-  async open(links: readonly LinkSpec[], dialer?: SocksProxySpec): Promise<void> {
+  async startProxies(links: readonly LinkSpec[], dialer?: SocksProxySpec): Promise<void> {
     for (const link of links) {
       assert(!this.#proxies.has(linkKey(link)), `link ${linkKey(link)} is already open`);
       this.#proxies.set(linkKey(link), await LinkProxy.listen(link));
@@ -111,7 +114,7 @@ function applyFault(proxies: readonly LinkProxy[], fault: LinkFault): () => void
       return () => proxies.forEach((proxy) => proxy.removeThrottle(throttle));
     }
     case 'reset-every': {
-      const resetAll = (): void => proxies.forEach((proxy) => proxy.reset());
+      const resetAll = (): void => proxies.forEach((proxy) => proxy.resetConnections());
       resetAll();
       const timer = setInterval(resetAll, fault.everyNs / MILLISECOND);
       return () => clearInterval(timer);

@@ -133,7 +133,7 @@ export class LocalCluster implements Cluster {
    * reported after it exits, with an unknown (null) code and signal.
    */
   onUnexpectedExit(listener: (exit: UnexpectedExit) => void): void {
-    this.#exits.listen(listener);
+    this.#exits.addExitListener(listener);
   }
 
   /** Stops all processes and waits for their exit. Safe to call at any time, and repeatedly. */

@@ -2,7 +2,7 @@ import { readdir, readFile, readlink } from 'node:fs/promises';
 
 const TCP_LISTEN_STATE = '0A';
 /** The local addresses that conflict with ours: 127.0.0.1 and the wildcard, in IPv4 and IPv6. */
-const CONFLICTING_ADDRESSES = [
+const LOOPBACK_WILDCARD_HEX = [
   '0100007F',
   '00000000',
   '0000000000000000FFFF00000100007F',
@@ -37,7 +37,7 @@ async function listSocketsOnPort(port: number): Promise<{ state: string; inode: 
   return tables
     .flatMap((table) => table.split('\n').slice(1))
     .map((row) => row.trim().split(/\s+/))
-    .filter((fields) => CONFLICTING_ADDRESSES.some((address) => fields[1] === address + suffix))
+    .filter((fields) => LOOPBACK_WILDCARD_HEX.some((address) => fields[1] === address + suffix))
     .map((fields) => ({ state: fields[3] ?? '', inode: fields[9] ?? '' }));
 }
 

@@ -5,8 +5,8 @@
 type ParseResult<T> = (T & { readonly bytes: number }) | 'malformed' | undefined;
 
 const SOCKS_VERSION = 5;
-const LOGIN_VERSION = 1;
-const LOGIN_METHOD = 2;
+const PASSWORD_AUTH_VERSION = 1;
+const PASSWORD_AUTH_METHOD = 2;
 const CONNECT_COMMAND = 1;
 const IPV4_ADDRESS_TYPE = 1;
 const DOMAIN_ADDRESS_TYPE = 3;
@@ -16,10 +16,10 @@ type SocksResponse =
 
 /** The server's responses. */
 export const SOCKS_RESPONSES: Readonly<Record<SocksResponse, Buffer>> = {
-  useLogin: Buffer.from([SOCKS_VERSION, LOGIN_METHOD]),
+  useLogin: Buffer.from([SOCKS_VERSION, PASSWORD_AUTH_METHOD]),
   noMethod: Buffer.from([SOCKS_VERSION, 0xff]),
-  loginAccepted: Buffer.from([LOGIN_VERSION, 0]),
-  loginRefused: Buffer.from([LOGIN_VERSION, 1]),
+  loginAccepted: Buffer.from([PASSWORD_AUTH_VERSION, 0]),
+  loginRefused: Buffer.from([PASSWORD_AUTH_VERSION, 1]),
   /** Reports the bound address as 0.0.0.0:0, which clients ignore. */
   connected: Buffer.from([SOCKS_VERSION, 0, 0, IPV4_ADDRESS_TYPE, 0, 0, 0, 0, 0, 0]),
   unreachable: Buffer.from([SOCKS_VERSION, 4, 0, IPV4_ADDRESS_TYPE, 0, 0, 0, 0, 0, 0]),
@@ -30,12 +30,12 @@ export function readSocksGreeting(from: Buffer): ParseResult<{ readonly supports
   if (version !== undefined && version !== SOCKS_VERSION) return 'malformed';
   if (methods === undefined || from.length < 2 + methods) return undefined;
   const bytes = 2 + methods;
-  return { supportsLogin: from.subarray(2, bytes).includes(LOGIN_METHOD), bytes };
+  return { supportsLogin: from.subarray(2, bytes).includes(PASSWORD_AUTH_METHOD), bytes };
 }
 
 export function readSocksLogin(from: Buffer): ParseResult<{ readonly user: string }> {
   const [version, userBytes] = from;
-  if (version !== undefined && version !== LOGIN_VERSION) return 'malformed';
+  if (version !== undefined && version !== PASSWORD_AUTH_VERSION) return 'malformed';
   if (userBytes === undefined) return undefined;
   const passwordBytes = from[2 + userBytes];
   if (passwordBytes === undefined) return undefined;

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { OrderedOutput, runConcurrently } from './concurrency.ts';
+import { TaskOrderedPrinter, runConcurrently } from './concurrency.ts';
 
 test('the output of concurrent tasks is printed task by task, in the order of the tasks', () => {
   const printed: string[] = [];
-  const lines = new OrderedOutput((line) => printed.push(line));
+  const lines = new TaskOrderedPrinter((line) => printed.push(line));
   lines.writeLine(1, 'b1');
   lines.writeLine(0, 'a1');
   lines.writeLine(2, 'c1');

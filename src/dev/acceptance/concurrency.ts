@@ -2,7 +2,7 @@
  * Prints the lines of concurrent tasks without interleaving. The first unfinished task prints at
  * once; the lines of later tasks are buffered.
  */
-export class OrderedOutput {
+export class TaskOrderedPrinter {
   readonly #print: (line: string) => void;
   readonly #buffered = new Map<number, string[]>();
   readonly #ended = new Set<number>();

@@ -60,7 +60,7 @@ export function startProcess(args: readonly string[], options: StartOptions): St
     const result = { code, stdout, stderr, seconds: (performance.now() - began) / 1000 };
     if (options.exit === undefined || code === options.exit) return result;
     throw new Error(
-      `${args.join(' ')}: expected exit ${options.exit}, got ${formatResult(result)}`,
+      `${args.join(' ')}: expected exit ${options.exit}, got ${formatProcessResult(result)}`,
     );
   });
   return { child, ended, stderrSoFar: () => stderr };
@@ -89,7 +89,7 @@ export async function runShellScript(
 }
 
 /** Formats the exit code and the output. Of the JSON result of a run, it shows only the failed gates. */
-export function formatResult({ code, stderr, stdout }: ProcessResult): string {
+export function formatProcessResult({ code, stderr, stdout }: ProcessResult): string {
   const gates =
     stdout.startsWith('{') && stdout.includes('"gateFailures"') && formatGateFailures(stdout);
   return `exit ${code}\n${stderr}\n${gates || stdout.slice(0, OUTPUT_CHARACTERS_MAX)}`;

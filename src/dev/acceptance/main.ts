@@ -67,7 +67,7 @@ import { sweep } from './scenarios/sweep.ts';
 import { systems, systemsDocker } from './scenarios/systems.ts';
 import { thresholds } from './scenarios/thresholds.ts';
 import { workloads } from './scenarios/workloads.ts';
-import { OrderedOutput, runConcurrently } from './concurrency.ts';
+import { TaskOrderedPrinter, runConcurrently } from './concurrency.ts';
 
 /** Quiet scenarios run in pairs, so light and heavy ones alternate. */
 const SCENARIOS: readonly Scenario[] = [
@@ -169,7 +169,7 @@ const groups: readonly (readonly [atOnce: number, scenarios: readonly Scenario[]
     ]
   : [[1, chosen]];
 const order = groups.flatMap(([, scenarios]) => scenarios);
-const lines = new OrderedOutput(print);
+const lines = new TaskOrderedPrinter(print);
 let failed = 0;
 /** The process tags of the scenarios that are running. */
 const running = new Set<string>();

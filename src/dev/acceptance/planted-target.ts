@@ -9,9 +9,9 @@ const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout
 const data = new Map<string, StoredValue>();
 
 /** A defective response, or undefined for the correct one. */
-type DefectiveResponse = Answer | undefined | Promise<Answer | undefined>;
+type ResponseOverride = Answer | undefined | Promise<Answer | undefined>;
 
-const STORE_DEFECTS: Readonly<Record<string, (operation: Invocation) => DefectiveResponse>> = {
+const STORE_DEFECTS: Readonly<Record<string, (operation: Invocation) => ResponseOverride>> = {
   /** The store is correct; the scenario supplies a workload that proves little. */
   sound: () => undefined,
   'no-cas': ({ f }) => (f === 'cas' ? { type: 'fail', error: 'not today' } : undefined),

@@ -5,12 +5,12 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 
-export type MockOutcome = 'succeeded' | 'refused' | 'closed' | 'ignored';
+export type MockRequestOutcome = 'succeeded' | 'refused' | 'closed' | 'ignored';
 
 /** One request of the load, as the mock saw it. */
 export interface MockRequestRecord {
   readonly arrivedMs: number;
-  readonly outcome: MockOutcome;
+  readonly outcome: MockRequestOutcome;
   /** Infinity while the request has no response. */
   endedMs: number;
 }
@@ -22,7 +22,7 @@ export type MockResponsePolicy = (request: {
   /** Counts the requests of the load from 0. */
   readonly index: number;
   readonly sinceLoadBeganMs: number;
-}) => { readonly outcome: MockOutcome; readonly delayMs: number };
+}) => { readonly outcome: MockRequestOutcome; readonly delayMs: number };
 
 export interface RaftApiMock extends AsyncDisposable {
   readonly url: string;

@@ -7,7 +7,12 @@ import { listRuns, readRunRecord } from '../../report/index.ts';
 import { findIncompatibilities, listFieldTypes, collectValuesAtPaths } from './documents.ts';
 import { ROOT } from './gong.ts';
 import { listKitDirectories, readKitJson } from './released/kit.ts';
-import { loadCommands, ENTRY_POINTS, type PublicSurface, readPublicSurface } from './surface.ts';
+import {
+  loadCommandParsers,
+  ENTRY_POINTS,
+  type PublicSurface,
+  readPublicSurface,
+} from './surface.ts';
 
 // The timeout is generous because the machine may be busy.
 vi.setConfig({ testTimeout: 120_000 });
@@ -29,7 +34,7 @@ describe.each(KITS)('compatibility with release %s', (_, directory) => {
   });
 
   test('every command, flag, model, workload and nemesis of the release is still accepted', async () => {
-    const commands = await loadCommands(ROOT);
+    const commands = await loadCommandParsers(ROOT);
     const refused: string[] = [];
     for (const [name, flags] of Object.entries(surface.commands)) {
       const command = commands.get(name);
@@ -91,7 +96,7 @@ describe.each(KITS)('compatibility with release %s', (_, directory) => {
 });
 
 test('the compatibility check notices an unknown flag', async () => {
-  const run = (await loadCommands(ROOT)).get('run');
+  const run = (await loadCommandParsers(ROOT)).get('run');
   expect(run?.parseOptions(['--worklaod', 'x']).unknown).toEqual(['--worklaod', 'x']);
 });
 

@@ -31,14 +31,14 @@ export function prepareCaseRuns(
     });
     const theirs = shared.map((file) => path.join(USER_HISTORIES_DIR, '..', file));
     return [
-      { recorded, label: 'own input', files: own, args: buildArgs(command, own) },
+      { recorded, label: 'own input', files: own, args: substituteFileArgs(command, own) },
       ...(hasShared
         ? [
             {
               recorded,
               label: shared.join(' '),
               files: theirs,
-              args: buildArgs(sharedCommand, theirs),
+              args: substituteFileArgs(sharedCommand, theirs),
             },
           ]
         : []),
@@ -46,7 +46,7 @@ export function prepareCaseRuns(
   });
 }
 
-function buildArgs(
+function substituteFileArgs(
   command: string,
   [first = '', second = '']: readonly string[],
 ): readonly string[] {

@@ -37,7 +37,7 @@ export async function readPublicSurface(root: string): Promise<PublicSurface> {
       .map(([name, file]) => [name, listExports(path.join(root, file))]),
   );
   const commands: Record<string, readonly CliFlagSpec[]> = {};
-  for (const [name, command] of await loadCommands(root)) commands[name] = listFlags(command);
+  for (const [name, command] of await loadCommandParsers(root)) commands[name] = listFlags(command);
   return { exports, commands, words: await listFlagChoices(root) };
 }
 
@@ -76,7 +76,7 @@ function listExports(file: string): readonly string[] {
 }
 
 /** Loads the parser of every command, including subcommands such as `image build`. */
-export async function loadCommands(root: string): Promise<ReadonlyMap<string, Command>> {
+export async function loadCommandParsers(root: string): Promise<ReadonlyMap<string, Command>> {
   const found = new Map<string, Command>();
   const whole = await captureCommandParser(root, []);
   for (const { name } of listCommands(whole)) {

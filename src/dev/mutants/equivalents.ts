@@ -13,7 +13,7 @@ export interface EquivalentMutantRule {
   readonly why: string;
 }
 
-export function readEquivalents(): readonly EquivalentMutantRule[] {
+export function readEquivalentMutants(): readonly EquivalentMutantRule[] {
   return JSON.parse(readFileSync(new URL('./equivalents.json', import.meta.url), 'utf8'));
 }
 

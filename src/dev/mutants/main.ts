@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util';
 import { makeRandom } from '../../lib/prng.ts';
 import { type Mutant, readMutants, instrumentSources } from './catalogue.ts';
-import { readEquivalents } from './equivalents.ts';
+import { readEquivalentMutants } from './equivalents.ts';
 import { insertMutantSwitches, insertCoverageProbes } from './instrument.ts';
 import { MutantProcessSupervisor } from './mutant-runner.ts';
 import { formatReport, MUTATION_SCORE_MIN, computeScore } from './report.ts';
@@ -43,7 +43,7 @@ if (inFile.length === 0) exitWithMessage(64, `--file ${values.file} has no mutan
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 const mutants = drawSample(inFile);
 const killed = await findKilledMutants();
-const equivalents = readEquivalents();
+const equivalents = readEquivalentMutants();
 for (const line of formatReport(mutants, killed, equivalents)) print(line);
 const { share } = computeScore(mutants, killed, equivalents);
 if (share < MUTATION_SCORE_MIN) {

@@ -8,7 +8,7 @@ import { readCpuSeconds } from '../../lib/processes/usage.ts';
 import type { MutantCoverage } from './switch.ts';
 import {
   readJournalSizeBytes,
-  type MutantJob,
+  type MutantWorkerJob,
   summarizeJournal,
   readJournal,
   writeJob,
@@ -41,7 +41,7 @@ export class MutantProcessSupervisor implements Disposable {
   }
 
   /** Runs every trial on the unmutated code, and returns the mutants that any trial reaches. */
-  async measureCoverage(sources: MutantJob['sources']): Promise<ReadonlySet<number>> {
+  async measureCoverage(sources: MutantWorkerJob['sources']): Promise<ReadonlySet<number>> {
     writeJob(this.#folder, { sources, mutants: [], passed: undefined });
     const code = await this.#runTestProcess();
     if (code !== 0) throw new Error(`${this.#program} fails without any mutant: exit ${code}`);
@@ -56,7 +56,7 @@ export class MutantProcessSupervisor implements Disposable {
    * @param turnsMax - trials that pass mutation points more often than this are skipped
    */
   async findKilled(
-    sources: MutantJob['sources'],
+    sources: MutantWorkerJob['sources'],
     mutants: readonly number[],
     turnsMax: number,
   ): Promise<ReadonlySet<number>> {

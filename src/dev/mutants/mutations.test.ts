@@ -1,7 +1,7 @@
 import { stripTypeScriptTypes } from 'node:module';
 import { expect, test } from 'vitest';
 import { type Mutant, readMutants } from './catalogue.ts';
-import { mutantMatchesRule, readEquivalents } from './equivalents.ts';
+import { mutantMatchesRule, readEquivalentMutants } from './equivalents.ts';
 import { insertMutantSwitches, insertCoverageProbes } from './instrument.ts';
 import { findMutations } from './mutations.ts';
 import { formatReport, computeScore } from './report.ts';
@@ -60,7 +60,7 @@ test('instrumented code contains all mutants, and behaves as the original while 
   const results: unknown[] = [];
   for (const { id } of numbered) {
     const seen: number[] = [];
-    await mutants.isKilled(id, passed, async () => {
+    await mutants.tryKillMutant(id, passed, async () => {
       results.push([clamp(9, seen), seen.length]);
     });
   }
@@ -103,7 +103,8 @@ test('a trial tests only the mutants that would change a value in that trial', a
 test('a mutant that throws or loops forever counts as killed', async () => {
   const mutants = new MutantSwitch();
   const passed = { mutants: [1], turns: 10 };
-  const isKilled = (run: () => Promise<void>): Promise<boolean> => mutants.isKilled(1, passed, run);
+  const isKilled = (run: () => Promise<void>): Promise<boolean> =>
+    mutants.tryKillMutant(1, passed, run);
   expect(await isKilled(async () => {})).toBe(false);
   expect(
     await isKilled(async () => {
@@ -178,7 +179,7 @@ test('the mutation score excludes equivalent mutants, and the report lists the s
 test('every entry of equivalents.json matches an existing mutant and gives a reason', () => {
   const mutants = readMutants();
   expect(mutants.length).toBeGreaterThan(2000);
-  const unknown = readEquivalents().filter(
+  const unknown = readEquivalentMutants().filter(
     (equivalent) =>
       !mutants.some((one) => mutantMatchesRule(one, equivalent)) || equivalent.why === '',
   );

@@ -6,7 +6,7 @@ import { formatTable } from '../../report/text/table.ts';
 /** The required share of killed mutants, excluding equivalent ones. */
 export const MUTATION_SCORE_MIN = 0.9;
 
-export interface Score {
+export interface MutationScore {
   readonly killed: number;
   readonly equivalent: number;
   readonly survivors: readonly Mutant[];
@@ -18,7 +18,7 @@ export function computeScore(
   mutants: readonly Mutant[],
   killed: ReadonlySet<number>,
   equivalents: readonly EquivalentMutantRule[],
-): Score {
+): MutationScore {
   const alive = mutants.filter(({ id }) => !killed.has(id));
   const survivors = alive.filter(
     (mutant) => !equivalents.some((rule) => mutantMatchesRule(mutant, rule)),

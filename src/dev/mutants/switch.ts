@@ -44,7 +44,7 @@ export class MutantSwitch {
   }
 
   /** This counter increases whenever instrumented code runs. */
-  get turns(): number {
+  get mutationPointHits(): number {
     return this.#turns;
   }
 
@@ -56,7 +56,7 @@ export class MutantSwitch {
   }
 
   /** Runs the code with a mutant, and returns whether it threw or looped forever. */
-  async isKilled(
+  async tryKillMutant(
     id: number,
     { turns }: MutantCoverage,
     run: () => Promise<void>,

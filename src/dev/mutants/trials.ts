@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { MutantSwitch, type MutantCoverage } from './switch.ts';
 
 /** The job of a process that tests mutants. */
-export interface MutantJob {
+export interface MutantWorkerJob {
   /** The instrumented sources, by path. */
   readonly sources: Readonly<Record<string, string>>;
   readonly mutants: readonly number[];
@@ -21,15 +21,15 @@ const jobPath = (folder: string): string => join(folder, 'order.json');
 const journalPath = (folder: string): string => join(folder, 'journal.jsonl');
 
 /** Replaces the job, and preserves the journal. */
-export function writeJob(folder: string, order: MutantJob): void {
+export function writeJob(folder: string, order: MutantWorkerJob): void {
   writeFileSync(jobPath(folder), JSON.stringify(order));
 }
 
-export function readJob(folder: string): MutantJob {
+export function readJob(folder: string): MutantWorkerJob {
   return JSON.parse(readFileSync(jobPath(folder), 'utf8'));
 }
 
-export function appendEvent(folder: string, event: JournalEvent): void {
+export function appendJournalEvent(folder: string, event: JournalEvent): void {
   appendFileSync(journalPath(folder), `${JSON.stringify(event)}\n`);
 }
 
@@ -70,7 +70,7 @@ function mutantTrialKey(mutant: number, trial: string): string {
 /** Tests mutants with tests or simulated runs, and resumes where an earlier process stopped. */
 export class MutantTrialRunner {
   readonly #folder: string;
-  readonly #job: MutantJob;
+  readonly #job: MutantWorkerJob;
   readonly #alive: Set<number>;
   readonly #started: ReadonlySet<string>;
   readonly #switch = new MutantSwitch();
@@ -85,22 +85,22 @@ export class MutantTrialRunner {
 
   /** This counter stops increasing when a trial is stuck. */
   get turns(): number {
-    return this.#switch.turns;
+    return this.#switch.mutationPointHits;
   }
 
   /** Runs a trial once for each mutant that it reaches, or measures which mutants it reaches. */
   async run(trial: string, run: () => Promise<void>): Promise<void> {
     if (this.#job.passed === undefined) {
       const passed = await this.#switch.measureCoverage(run);
-      return appendEvent(this.#folder, { type: 'passed', trial, passed });
+      return appendJournalEvent(this.#folder, { type: 'passed', trial, passed });
     }
     const passed = this.#job.passed[trial];
     for (const mutant of passed?.mutants ?? []) {
       if (passed === undefined || !this.#alive.has(mutant)) continue;
       if (this.#started.has(mutantTrialKey(mutant, trial))) continue;
-      appendEvent(this.#folder, { type: 'begun', trial, mutant });
-      const isKilled = await this.#switch.isKilled(mutant, passed, run);
-      appendEvent(this.#folder, { type: 'ended', isKilled });
+      appendJournalEvent(this.#folder, { type: 'begun', trial, mutant });
+      const isKilled = await this.#switch.tryKillMutant(mutant, passed, run);
+      appendJournalEvent(this.#folder, { type: 'ended', isKilled });
       if (isKilled) this.#alive.delete(mutant);
     }
   }

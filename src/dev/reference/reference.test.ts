@@ -1,13 +1,13 @@
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { ROOT } from '../acceptance/gong.ts';
-import { loadCommands } from '../acceptance/surface.ts';
+import { loadCommandParsers } from '../acceptance/surface.ts';
 import { readSources } from '../syntax.ts';
 import { formatCommandsPage } from './commands.ts';
 import { collectMessagesByErrorCode, formatErrorsPage } from './errors.ts';
 
 test('the command reference equals the help texts (vitest -u writes it)', async () => {
-  const page = formatCommandsPage(await loadCommands(ROOT));
+  const page = formatCommandsPage(await loadCommandParsers(ROOT));
   expect(page).toContain('--nemesis');
   await expect(page).toMatchFileSnapshot(path.join(ROOT, 'docs/reference/commands.md'));
 });

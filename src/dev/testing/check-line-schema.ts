@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { CHECK_SCHEMA_VERSION, type CheckJson } from '../../results/check-line.ts';
+import { CHECK_SCHEMA_VERSION, type CheckCommandJsonLine } from '../../results/check-line.ts';
 
 const count = z.int().nonnegative();
 const ofAll = { schema: z.literal(CHECK_SCHEMA_VERSION), file: z.string() };
@@ -30,6 +30,6 @@ const line = z.union([
  * Validates one line of `gong check --json`. The command itself does not use this, to avoid loading
  * zod.
  */
-export function parseCheckJsonLine(text: string): CheckJson {
-  return line.parse(JSON.parse(text)) as CheckJson;
+export function parseCheckJsonLine(text: string): CheckCommandJsonLine {
+  return line.parse(JSON.parse(text)) as CheckCommandJsonLine;
 }

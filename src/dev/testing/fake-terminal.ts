@@ -5,7 +5,7 @@ import type { OutputStream } from '../../report/text/terminal.ts';
  * Creates an output stream that discards its data: a terminal if options are given, otherwise a
  * pipe.
  */
-export function fakeOutput(terminal?: {
+export function createDiscardingStream(terminal?: {
   readonly columns: number;
   readonly colourDepth?: number;
 }): OutputStream {
@@ -38,7 +38,7 @@ export class FakeTerminal {
   }
 
   /** The screen's text, without trailing empty lines. */
-  get screen(): string {
+  get screenText(): string {
     return this.#rows.join('\n').trimEnd();
   }
 

@@ -8,7 +8,7 @@ import { createOpenLoopPacer } from '../../harness/interpreter/pace.ts';
 import { MemoryHistory } from '../../sim/search/memory-history.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import {
   type SingleRequestSender,
   type AttemptOutcome,
@@ -45,7 +45,7 @@ export async function recordInMemoryHistory(
     now: () => sim.now(),
     isDue: (name) => name === flaw && flaws.float() < FLAW_PROBABILITY,
   });
-  const store = new LossyStore(sim, objects, options);
+  const store = new LossyNetworkStore(sim, objects, options);
   const history = new MemoryHistory(sim);
   const generator = workload.generator(
     { keyOps, concurrency: 8, values: undefined, settings },
@@ -84,11 +84,11 @@ export async function recordInMemoryHistory(
 }
 
 /** A store behind a network that delays and loses responses. */
-class LossyStore {
+class LossyNetworkStore {
   readonly #sim: Simulation;
   readonly #objects: InMemoryStore;
   readonly #options: InMemoryHistoryOptions;
-  readonly #random: Random;
+  readonly #random: SeededRandomGenerator;
   /** The responses to session requests, by session and sequence number. */
   readonly #responses = new Map<string, OperationResult>();
   #sessions = 0;

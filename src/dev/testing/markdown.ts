@@ -1,5 +1,5 @@
 /** Replaces the text between the comments `<!-- name -->` and `<!-- /name -->` of a page. */
-export function replaceBlock(page: string, name: string, inside: string): string {
+export function replaceMarkedSection(page: string, name: string, inside: string): string {
   const pattern = new RegExp(`(<!-- ${name} -->\n)[^]*?(<!-- /${name} -->)`);
   if (!pattern.test(page)) throw new Error(`the page has no block <!-- ${name} -->`);
   return page.replace(pattern, (_, begin: string, end: string) => `${begin}\n${inside}\n\n${end}`);

@@ -4,7 +4,7 @@ import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { connectEngine } from '../../clusters/docker/engine.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { DEFAULT_PROGRAMS } from '../../targets/install/catalog.ts';
+import { DEFAULT_SPEC_BY_TARGET } from '../../targets/install/catalog.ts';
 import { findProgram } from '../../targets/install/find.ts';
 
 /** An external dependency of tests. Tests that need a missing one are skipped. */
@@ -111,7 +111,7 @@ export async function isDependencyPresent(
 }
 
 function whyProgramMissing(target: string): string | undefined {
-  const program = DEFAULT_PROGRAMS.get(target);
+  const program = DEFAULT_SPEC_BY_TARGET.get(target);
   const isThere = program !== undefined && findProgram(program) !== undefined;
   return isThere ? undefined : `${target} is not installed (gong target fetch ${target})`;
 }

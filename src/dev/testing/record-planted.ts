@@ -39,7 +39,7 @@ export async function recordPlantedBugHistory(run: {
       'the operation is not a transaction',
     );
     events.push({ ...stamped(), type: 'invoke' });
-    const result = await store.transact(call.command, session);
+    const result = await store.runTransaction(call.command, session);
     const completion =
       result === undefined
         ? ({ type: 'fail', error: 'aborted' } as const)

@@ -1,7 +1,7 @@
 import { cpSync, writeFileSync } from 'node:fs';
 import { UserError } from '../../lib/user-error.ts';
 import {
-  MANIFEST,
+  SAMPLE_MANIFEST,
   type SampleOptions,
   createSampleRunDirectory,
 } from '../../report/testing/sample-run.ts';
@@ -18,7 +18,7 @@ const FAILED_THRESHOLD_RESULT = {
   kept: false,
 };
 
-interface ScriptedOutcome extends SampleOptions {
+interface FakeRunOutcome extends SampleOptions {
   /** The exit code of `gong run`. */
   readonly exit: number;
   /** The target promises no more than stale reads. */
@@ -28,7 +28,7 @@ interface ScriptedOutcome extends SampleOptions {
 }
 
 /** The ways in which a run can end. `unstarted` fails before the run has a directory. */
-export const SCRIPTED_OUTCOMES: Readonly<Record<string, ScriptedOutcome>> = {
+export const SCRIPTED_OUTCOMES: Readonly<Record<string, FakeRunOutcome>> = {
   pass: { exit: 0 },
   violation: { exit: 1, isStale: true },
   excused: { exit: 1, isStale: true, isWeaker: true },
@@ -68,14 +68,18 @@ export class FakeRunPerformer implements Disposable {
     const paths = await createRunDir({ resultsDir, suite: 'run', seed, startedAt });
     cpSync(await this.#getOrCreateRunTemplate(name, script), paths.root, { recursive: true });
     const promises = script.isWeaker === true ? 'weaker' : 'linearizable';
-    const manifest = { ...MANIFEST, startedAt, config: { ...MANIFEST.config, promises } };
+    const manifest = {
+      ...SAMPLE_MANIFEST,
+      startedAt,
+      config: { ...SAMPLE_MANIFEST.config, promises },
+    };
     writeFileSync(paths.manifest, JSON.stringify(manifest));
     // Only the command's own listener, which is the newest one, sees the signal.
     if (script.interrupts === true) process.listeners('SIGINT').at(-1)?.('SIGINT');
     return { exit: toKnownExitCode(script.exit), directory: paths.root };
   };
 
-  async #getOrCreateRunTemplate(name: string, script: ScriptedOutcome): Promise<string> {
+  async #getOrCreateRunTemplate(name: string, script: FakeRunOutcome): Promise<string> {
     const known = this.#templates.get(name);
     if (known !== undefined) return known;
     const outcome = { exit: script.exit, interrupted: script.interrupts === true };

@@ -14,7 +14,7 @@ const COMMENT_PATTERN = /^ *\/\*\*[\s\S]*?\*\/|(?:^ *\/\/ (?!oxlint|prettier).*\
 const DECLARATION_TYPE_PATTERN =
   /^(Function|Class|TSInterface|TSTypeAlias)Declaration$|^MethodDefinition$|^TSMethodSignature$/;
 /** A message is a product string with at least four words in a row. */
-const PROSE_PATTERN = /(?:[a-z][a-z',:;]* [A-Z_ …]*){3}[a-z]/;
+const MESSAGE_STRING_PATTERN = /(?:[a-z][a-z',:;]* [A-Z_ …]*){3}[a-z]/;
 
 const items = { comments: [], 'test names': [], identifiers: [], messages: [] } as Record<
   'comments' | 'test names' | 'identifiers' | 'messages',
@@ -28,6 +28,7 @@ for (const { file, text, isProduct } of readSources()) {
     add(items.comments, comment.replaceAll(/^ *(\/\*\*|\*(?!\/)|\/\/)|\*\/$/gm, ''));
   }
   const suites: SyntaxNode[] = [];
+  let owner = '';
   walkSource(text, (node) => {
     const source = text.slice(node.start, node.start + 20);
     if (node.type === 'CallExpression' && readTestTitle(node) !== undefined) {
@@ -37,10 +38,13 @@ for (const { file, text, isProduct } of readSources()) {
     }
     if (!file.endsWith('.test.ts')) {
       const name = readDeclaredName(node);
-      if (name !== undefined) add(items.identifiers, name);
+      if (/^(Class|TSInterface)Declaration$/.test(node.type)) owner = name ?? '';
+      // A method is named together with its class or interface.
+      const prefix = node.type.includes('Method') ? `${owner}.` : '';
+      if (name !== undefined) add(items.identifiers, prefix + name);
     }
     const string = renderStringExpression(node);
-    if (isProduct && string !== undefined && PROSE_PATTERN.test(string))
+    if (isProduct && string !== undefined && MESSAGE_STRING_PATTERN.test(string))
       add(items.messages, string);
     return string === undefined;
   });

@@ -5,8 +5,8 @@ import type { Manifest } from '../../results/manifest.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { createRunDirWithManifest, type RunContext, executeAndCheckRun } from '../run/run.ts';
-import { describeDefect } from '../run/text.ts';
-import type { RunView } from '../run/view.ts';
+import { formatPlantedBugWarning } from '../run/text.ts';
+import type { RunProgressDisplay } from '../run/view.ts';
 import { installShutdownHandlers } from '../../lib/processes/signals.ts';
 import { type BenchConfig, type BenchFlags, readBenchConfig } from './config.ts';
 import { runAllMeasurements } from './measure-all.ts';
@@ -17,7 +17,7 @@ import type { BenchResultsAccumulator } from './load/matrix.ts';
 const log = (text: string): void => void process.stderr.write(text);
 
 /** The progress of the checked clients is not shown, since they only accompany the load. */
-const QUIET_PROGRESS_VIEW: RunView = {
+const QUIET_PROGRESS_VIEW: RunProgressDisplay = {
   print: log,
   progress: () => {},
   stage(stage) {
@@ -30,7 +30,8 @@ export async function runBench(flags: BenchFlags, argv: readonly string[]): Prom
   const config = await readBenchConfig(flags);
   const { run, runFlags } = config;
   const plan =
-    describeDefect(run, argv) + formatForTerminal(describeBenchPlan(config), process.stderr);
+    formatPlantedBugWarning(run, argv) +
+    formatForTerminal(describeBenchPlan(config), process.stderr);
   if (flags.dryRun === true) {
     log(plan);
     if (flags.json === true)

@@ -1,6 +1,6 @@
 import { stringify } from 'csv-stringify/sync';
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
-import type { Measurement } from './load/measurement.ts';
+import type { LoadMeasurement } from './load/measurement.ts';
 import type { ThroughputKnee } from './load/knee.ts';
 import { exitCodeName } from '../../report/index.ts';
 import { escapeSpreadsheetFormula } from '../../report/csv-cells.ts';
@@ -16,7 +16,7 @@ import { OPERATION_COUNT_COLUMNS } from '../compare/runs-csv.ts';
 const BENCH_SCHEMA_VERSION = 1;
 
 export interface BenchResults {
-  readonly figures: readonly Measurement[];
+  readonly figures: readonly LoadMeasurement[];
   readonly knees: readonly ThroughputKnee[];
   /** The operations outside any measurement: initial writes, response samples and the warm-up. */
   readonly unmeasured: OperationCounts;

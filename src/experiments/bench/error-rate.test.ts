@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import type { Measurement } from './load/measurement.ts';
+import type { LoadMeasurement } from './load/measurement.ts';
 import { makeMeasurement, EMPTY_COUNTS, makeCountsWithErrors } from './load/testing/figures.ts';
 import { checkErrorRate, parseMaxErrorRate } from './error-rate.ts';
 
 const NOTHING = { figures: [], knees: [], unmeasured: EMPTY_COUNTS, canaries: EMPTY_COUNTS };
 
-test.each<[string, Partial<Measurement>, boolean]>([
+test.each<[string, Partial<LoadMeasurement>, boolean]>([
   ['an error rate at the limit', makeCountsWithErrors(50), false],
   ['an error rate above the limit', makeCountsWithErrors(51), true],
   ['unanswered operations', makeCountsWithErrors(51, { outcome: 'unanswered' }), true],

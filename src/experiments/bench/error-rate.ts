@@ -1,4 +1,4 @@
-import { type Measurement, hasTooManyErrors } from './load/measurement.ts';
+import { type LoadMeasurement, hasTooManyErrors } from './load/measurement.ts';
 import type { SanityCheckFailure } from '../../results/cluster-log.ts';
 import { describeCounts } from '../../analysis/statistics/operation-counts.ts';
 import { formatPercent } from '../../lib/text.ts';
@@ -30,7 +30,7 @@ export function checkErrorRate(
   { figures, knees }: BenchResults,
   { maxErrorRate, isKneeSearch }: { readonly maxErrorRate: number; readonly isKneeSearch: boolean },
 ): SanityCheckFailure | undefined {
-  const hasNoKnee = ({ operation, connections }: Measurement): boolean =>
+  const hasNoKnee = ({ operation, connections }: LoadMeasurement): boolean =>
     knees.some(
       (knee) =>
         knee.operation === operation &&

@@ -1,7 +1,7 @@
 import { startBareServer } from './load/ceiling.ts';
 import { type BenchResultsAccumulator, measureMatrix } from './load/matrix.ts';
-import { LoadProcess } from './load/load-process.ts';
-import { sampleResponses, populateKeys, type PrepareOptions } from './load/prepare.ts';
+import { LoadGeneratorProcess } from './load/load-process.ts';
+import { captureCannedResponses, populateKeys, type PrepareOptions } from './load/prepare.ts';
 import { BenchCluster } from './load/store.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { Cluster } from '../../contracts/cluster.ts';
@@ -46,14 +46,14 @@ export async function runAllMeasurements(
   await populateKeys(prepared);
   if (signal.aborted) return;
   await using owned = new AsyncDisposableStack();
-  const answers = config.hasCeiling ? await sampleResponses(prepared) : undefined;
+  const answers = config.hasCeiling ? await captureCannedResponses(prepared) : undefined;
   let ceilingUrl: string | undefined;
   if (answers !== undefined) {
     const { ports } = owned.use(await claimBareServerPort(run.basePort, run.nodes));
     const port = defined(ports[0], 'no port was claimed for the bare server');
     ceilingUrl = owned.use(await startBareServer({ directory: paths.logsDir, port, answers })).url;
   }
-  const sender = owned.use(new LoadProcess());
+  const sender = owned.use(new LoadGeneratorProcess());
   await sender.ready;
   log('warming up\n');
   await measureMatrix({

@@ -5,7 +5,11 @@ import {
 } from '../../analysis/statistics/operation-counts.ts';
 import { formatPercent, plural } from '../../lib/text.ts';
 import { formatTable } from '../../report/text/table.ts';
-import { fellBehindTargetRate, type Measurement, type ResourceUse } from './load/measurement.ts';
+import {
+  fellBehindTargetRate,
+  type LoadMeasurement,
+  type ResourceUse,
+} from './load/measurement.ts';
 import type { ThroughputKnee, OverloadReason } from './load/knee.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatSize } from '../../lib/size.ts';
@@ -38,7 +42,11 @@ export function describeBenchPlan(config: BenchConfig): string {
   ].join('\n');
 }
 
-export function formatProgressLine({ operation, connections, ...figures }: Measurement): string {
+export function formatProgressLine({
+  operation,
+  connections,
+  ...figures
+}: LoadMeasurement): string {
   const { perSecond, latency, askedPerSecond, errorRate } = figures;
   const requested = askedPerSecond === null ? '' : ` of ${askedPerSecond}/s`;
   const p99 = latency.count === 0 ? '-' : formatDuration(latency.p99Ns);
@@ -50,9 +58,9 @@ export function describeBenchResults(results: BenchResults): string {
   const { figures, knees, unmeasured, canaries } = results;
   if (figures.length === 0) return 'nothing was measured\n';
   const lines = [
-    ...formatResultTable(figures.map(performanceRow)),
+    ...formatResultTable(figures.map(buildPerformanceRow)),
     '',
-    ...formatResultTable(figures.map(resourceRow)),
+    ...formatResultTable(figures.map(buildResourceRow)),
     '',
     ...describeBottlenecks(figures),
     ...knees.map((knee) => describeKnee(knee, figures)),
@@ -74,7 +82,7 @@ export function describeBenchResults(results: BenchResults): string {
 
 type TableRow = Readonly<Record<string, string>>;
 
-function performanceRow(figures: Measurement): TableRow {
+function buildPerformanceRow(figures: LoadMeasurement): TableRow {
   const { perSecond, askedPerSecond, ceilingPerSecond, latency, errors, writesPerSync } = figures;
   const stallNs = findLongestErrorStallNs(figures);
   return {
@@ -100,7 +108,7 @@ function performanceRow(figures: Measurement): TableRow {
   };
 }
 
-function resourceRow(figures: Measurement): TableRow {
+function buildResourceRow(figures: LoadMeasurement): TableRow {
   const shown = ({ cores, memoryBytes }: ResourceUse): string =>
     `${cores.toFixed(2)} ${formatSize(memoryBytes)}`;
   const used = { ...figures.nodes, 'load generator': figures.generator };
@@ -120,7 +128,7 @@ function formatResultTable(rows: readonly TableRow[]): readonly string[] {
   return formatTable(cells, { alignRight: (column) => column > 0 });
 }
 
-function describeKnee(knee: ThroughputKnee, figures: readonly Measurement[]): string {
+function describeKnee(knee: ThroughputKnee, figures: readonly LoadMeasurement[]): string {
   const { operation, connections, bound, keptPerSecond, brokenPerSecond, brokenBy } = knee;
   const subject = `knee     ${operation}, connections ${connections}:`;
   const kept = keptPerSecond === null ? 'not found' : `${keptPerSecond}/s meets ${bound}`;
@@ -140,7 +148,7 @@ function describeKnee(knee: ThroughputKnee, figures: readonly Measurement[]): st
   return `${subject} ${kept}; ${brokenPerSecond}/s ${why}`;
 }
 
-function describeCaveats(figures: readonly Measurement[]): readonly string[] {
+function describeCaveats(figures: readonly LoadMeasurement[]): readonly string[] {
   const errors = figures.reduce((sum, one) => sum + one.errors, 0);
   const othersCores = Math.max(0, ...figures.map((one) => one.othersCores ?? 0));
   return [
@@ -157,7 +165,7 @@ function formatInteger(value: number): string {
 }
 
 /** Formats a measurement's label, as in `write, connections 64, 200/s`. */
-export function describeMeasurement(figures: Measurement): string {
+export function describeMeasurement(figures: LoadMeasurement): string {
   const { operation, connections, askedPerSecond } = figures;
   const rate = askedPerSecond === null ? '' : `, ${askedPerSecond}/s`;
   return `${operation}, connections ${connections}${rate}`;
@@ -176,14 +184,14 @@ function describeErrors(subject: string, counts: OperationCounts): readonly stri
 }
 
 /** The longest wait for an error, if it shows a stall that no successful operation shows. */
-function findLongestErrorStallNs({ errorKinds, latency }: Measurement): number | undefined {
+function findLongestErrorStallNs({ errorKinds, latency }: LoadMeasurement): number | undefined {
   const longestNs = Math.max(0, ...errorKinds.map(({ maxNs }) => maxNs));
   return longestNs >= SLOW_ERROR_THRESHOLD_NS && longestNs > latency.maxNs ? longestNs : undefined;
 }
 
 /** Names the bottleneck of each operation's fastest measurement, grouping equal ones in a line. */
-function describeBottlenecks(figures: readonly Measurement[]): readonly string[] {
-  const fastest = new Map<string, Measurement>();
+function describeBottlenecks(figures: readonly LoadMeasurement[]): readonly string[] {
+  const fastest = new Map<string, LoadMeasurement>();
   for (const one of figures) {
     const known = fastest.get(one.operation);
     if (known === undefined || one.perSecond > known.perSecond) fastest.set(one.operation, one);
@@ -194,7 +202,7 @@ function describeBottlenecks(figures: readonly Measurement[]): readonly string[]
   );
 }
 
-function explainBottleneck(figures: Measurement): string {
+function explainBottleneck(figures: LoadMeasurement): string {
   const { limit, askedPerSecond } = figures;
   switch (limit.type) {
     case 'generator':

@@ -18,7 +18,7 @@ import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import {
   decideOutcome,
-  interruptionReasons,
+  listInterruptFailures,
   provedNothingReason,
   type FailureReason,
 } from '../outcome/outcome.ts';
@@ -144,7 +144,7 @@ export async function recordBaseline(
   }
   const outcome = decideOutcome(
     runs.map((run) => ({ ...run, subject: 'the new baseline' })),
-    interruptionReasons(signals.exit),
+    listInterruptFailures(signals.exit),
   );
   const isComplete = signals.exit === undefined && runs.every(hasMetricValues);
   const passed = isComplete ? runs.filter(({ exit }) => exit === EXIT.pass) : [];

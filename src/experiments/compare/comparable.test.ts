@@ -1,26 +1,28 @@
 import { expect, test } from 'vitest';
-import { MANIFEST } from '../../report/testing/sample-run.ts';
-import { nameGroupsBySettings, findMismatches } from './comparable.ts';
+import { SAMPLE_MANIFEST } from '../../report/testing/sample-run.ts';
+import { nameGroupsBySettings, findManifestMismatches } from './comparable.ts';
 
 test('runs with different settings are comparable, but a different version or load is reported', () => {
-  const { config } = MANIFEST;
-  const set = { ...MANIFEST, config: { ...config, 'raft.fsync': 'never' } };
-  expect(findMismatches([MANIFEST, set])).toEqual([]);
-  const other = { ...MANIFEST, gong: '0.2.0', config: { ...config, duration: '30s' } };
-  expect(findMismatches([MANIFEST, set, other])).toEqual([
+  const { config } = SAMPLE_MANIFEST;
+  const set = { ...SAMPLE_MANIFEST, config: { ...config, 'raft.fsync': 'never' } };
+  expect(findManifestMismatches([SAMPLE_MANIFEST, set])).toEqual([]);
+  const other = { ...SAMPLE_MANIFEST, gong: '0.2.0', config: { ...config, duration: '30s' } };
+  expect(findManifestMismatches([SAMPLE_MANIFEST, set, other])).toEqual([
     { name: 'version of Gong', values: ['0.1.0', '0.2.0'] },
     { name: '--duration', values: ['20s', '30s'] },
   ]);
 });
 
 test('a field that an older manifest lacks does not make runs incomparable', () => {
-  expect(findMismatches([MANIFEST, { ...MANIFEST, machine: '2 × CPU, 8 GiB' }])).toEqual([]);
+  expect(
+    findManifestMismatches([SAMPLE_MANIFEST, { ...SAMPLE_MANIFEST, machine: '2 × CPU, 8 GiB' }]),
+  ).toEqual([]);
 });
 
 test('groups of runs are named by a differing setting only if it is constant within each group', () => {
   const [always, never] = ['always', 'never'].map((fsync) => ({
-    ...MANIFEST,
-    config: { ...MANIFEST.config, 'raft.fsync': fsync },
+    ...SAMPLE_MANIFEST,
+    config: { ...SAMPLE_MANIFEST.config, 'raft.fsync': fsync },
   }));
   if (always === undefined || never === undefined) throw new Error('expected two manifests');
   const names = ['raft.fsync=always', 'raft.fsync=never'];

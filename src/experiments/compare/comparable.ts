@@ -38,7 +38,9 @@ const MUST_MATCH_PROPERTIES: readonly (readonly [string, (run: Manifest) => Json
   ),
 ];
 
-export function findMismatches(runs: readonly Manifest[]): readonly MismatchedRunProperty[] {
+export function findManifestMismatches(
+  runs: readonly Manifest[],
+): readonly MismatchedRunProperty[] {
   return MUST_MATCH_PROPERTIES.flatMap(([name, of]) => {
     // Older manifests lack some fields. A missing value is not a difference.
     const values = new Set(
@@ -80,7 +82,7 @@ function formatJsonValue(value: Json): string {
 
 /** Rejects runs of different machines, versions or loads (GONG-E350). `--force` only warns. */
 export function rejectIncomparableRuns(runs: readonly Manifest[], isForced: boolean): void {
-  const unequal = findMismatches(runs);
+  const unequal = findManifestMismatches(runs);
   if (unequal.length === 0) return;
   const named = unequal.map(
     ({ name, values }) => `${name}: ${values.map(escapeToOneLine).join(' / ')}`,

@@ -16,7 +16,7 @@ import { parseDurationFlag, parsePercentage } from '../run/flag-values.ts';
 import {
   decideOutcome,
   type FailureReason,
-  interruptionReasons,
+  listInterruptFailures,
   type OverallOutcome,
 } from '../outcome/outcome.ts';
 import { publishReports, outcomeJunit } from '../outcome/publish.ts';
@@ -29,7 +29,7 @@ import { formatComparisonMarkdown, formatComparisonText, describeComparisonPlan 
 import { runPairsUntilConclusive, type ComparisonOptions } from './pairs.ts';
 import { planComparison } from './plan.ts';
 import { SeriesRunner, type SeriesCommandLine } from './series.ts';
-import { comparisonPage } from './page.ts';
+import { renderComparisonHtml } from './page.ts';
 import { formatRunsCsv } from './runs-csv.ts';
 import { planWithBaseline, recordBaseline } from './baseline.ts';
 import { compareDirectories } from './directories.ts';
@@ -110,7 +110,7 @@ async function runComparison(
   const result = await runPairsUntilConclusive(series, options, { seed, folders });
   const outcome = decideComparisonOutcome(result, [
     ...problems,
-    ...interruptionReasons(series.signals.exit),
+    ...listInterruptFailures(series.signals.exit),
   ]);
   const document = buildComparisonDocument(result, { directory: root, outcome });
   const command = ['npx', 'gong', ...argv].map(shellQuote).join(' ');
@@ -122,7 +122,7 @@ async function runComparison(
     async () => {
       await writeJson(join(root, 'comparison.json'), document);
       await save('comparison.md', formatComparisonMarkdown(result, outcome, command));
-      await save('comparison.html', comparisonPage(result, outcome));
+      await save('comparison.html', renderComparisonHtml(result, outcome));
       await save('junit.xml', outcomeJunit(outcome, { command: 'compare', startedAt }));
       await save('runs.csv', formatRunsCsv(result.names, plan.metrics, result.runs));
     },

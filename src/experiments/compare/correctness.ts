@@ -47,7 +47,7 @@ export function describeViolationCounts(correctness: ViolationCounts): string {
  *
  * @param rivals - the runs of each competing variant
  */
-export function findDisqualification(
+export function findDisqualifyingReason(
   runs: readonly MeasuredRun[],
   rivals: readonly (readonly MeasuredRun[])[],
 ): string | undefined {

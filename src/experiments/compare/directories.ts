@@ -13,7 +13,7 @@ import type { CompareFlags } from './compare.ts';
 import { readMeasuredRun } from './measured-run.ts';
 import { selectMetrics } from './plan.ts';
 
-interface RunGroup {
+interface NamedRunDirectories {
   readonly name: string;
   readonly runs: readonly { readonly directory: string; readonly manifest: Manifest }[];
 }
@@ -64,7 +64,7 @@ export async function compareDirectories(
 
 /** Names groups by directory, or by settings if a directory name is only a timestamp. */
 function nameRunGroups(
-  [base, other]: readonly [RunGroup, RunGroup],
+  [base, other]: readonly [NamedRunDirectories, NamedRunDirectories],
   paths: readonly [string, string],
 ): readonly [string, string] {
   const isNamed = ![base, other].some(({ name }) => /^\d{8}T\d{6}Z/.test(name));
@@ -73,7 +73,7 @@ function nameRunGroups(
   return nameGroupsBySettings(first ?? [], second ?? []) ?? paths;
 }
 
-async function readRunGroup(directory: string): Promise<RunGroup> {
+async function readRunGroup(directory: string): Promise<NamedRunDirectories> {
   const found = await findRunDirectories(directory);
   const runs = [];
   for (const one of found) {

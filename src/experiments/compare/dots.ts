@@ -2,7 +2,7 @@ import { formatMetricValue } from './answer.ts';
 import { type MeasuredRun, median, runsOfVariant } from './comparison-report.ts';
 import type { MetricDefinition } from './metrics.ts';
 import type { PairedComparisonResult } from '../../analysis/statistics/comparison.ts';
-import { type SafeHtml, html } from '../../report/html/html.ts';
+import { type SafeHtml, escapedHtml } from '../../report/html/html.ts';
 
 const PLOT_WIDTH_PX = 640;
 const ROW_HEIGHT_PX = 26;
@@ -35,20 +35,20 @@ export function renderDotPlot(
       renderHorizontalLine('axis', PLOT_MARGIN_PX, PLOT_WIDTH_PX - PLOT_MARGIN_PX),
       ...dots.map(
         ({ pair, value }) =>
-          html`<circle cx="${x(value)}" cy="${ROW_MIDDLE_PX}" r="5">
+          escapedHtml`<circle cx="${x(value)}" cy="${ROW_MIDDLE_PX}" r="5">
             <title>${noun} ${pair}: ${formatMetricValue(metric, value)}</title>
           </circle>`,
       ),
       ...(middle === null ? [] : [renderVerticalLine('median', x(middle), 2)]),
     ];
     const shown = formatMetricValue(metric, middle);
-    return html`<tr>
+    return escapedHtml`<tr>
       <th scope="row">${names[variant] ?? ''}</th>
       <td>${renderRowSvg(`${dots.length} runs, median ${shown}`, shapes)}</td>
       <td>${shown}</td>
     </tr>`;
   });
-  return html`<table>
+  return escapedHtml`<table>
     <caption>
       ${metric.title}${metric.isLowerBetter ? ', lower is better' : ', higher is better'}
     </caption>
@@ -67,7 +67,7 @@ export function renderConfidenceInterval(comparison: PairedComparisonResult): Sa
   return renderRowSvg(title, [
     renderVerticalLine('axis', PLOT_WIDTH_PX / 2, 0),
     renderHorizontalLine('median', x(low), x(high)),
-    html`<circle cx="${x(ratio)}" cy="${ROW_MIDDLE_PX}" r="5" />`,
+    escapedHtml`<circle cx="${x(ratio)}" cy="${ROW_MIDDLE_PX}" r="5" />`,
   ]);
 }
 
@@ -78,7 +78,7 @@ function formatPlotXCoordinate(share: number): string {
 
 function renderRowSvg(title: string, shapes: readonly SafeHtml[]): SafeHtml {
   const [width, height] = [PLOT_WIDTH_PX, ROW_HEIGHT_PX];
-  return html`<svg viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" role="img">
+  return escapedHtml`<svg viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" role="img">
     <title>${title}</title>
     ${shapes}
   </svg>`;
@@ -86,10 +86,10 @@ function renderRowSvg(title: string, shapes: readonly SafeHtml[]): SafeHtml {
 
 function renderHorizontalLine(style: string, x1: number | string, x2: number | string): SafeHtml {
   const y = ROW_MIDDLE_PX;
-  return html`<line class="${style}" x1="${x1}" x2="${x2}" y1="${y}" y2="${y}" />`;
+  return escapedHtml`<line class="${style}" x1="${x1}" x2="${x2}" y1="${y}" y2="${y}" />`;
 }
 
 function renderVerticalLine(style: string, x: number | string, inset: number): SafeHtml {
   const bottom = ROW_HEIGHT_PX - inset;
-  return html`<line class="${style}" x1="${x}" x2="${x}" y1="${inset}" y2="${bottom}" />`;
+  return escapedHtml`<line class="${style}" x1="${x}" x2="${x}" y1="${inset}" y2="${bottom}" />`;
 }

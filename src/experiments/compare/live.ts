@@ -5,7 +5,7 @@ import {
   canRedrawInPlace,
   RedrawableTerminalLines,
 } from '../../report/text/live-block.ts';
-import type { RunView } from '../run/view.ts';
+import type { RunProgressDisplay } from '../run/view.ts';
 
 export const INTERRUPT_MESSAGE =
   'healing faults, stopping and reporting partial results (interrupt again to exit immediately)';
@@ -26,11 +26,11 @@ export class SeriesProgressView {
 
   print(text: string): void {
     if (this.#block === undefined) process.stderr.write(text);
-    else this.#block.print(text);
+    else this.#block.eraseAndPrint(text);
   }
 
   /** Returns the view of one run. `table` is drawn above its progress line. */
-  createRunView(title: string, table: readonly string[] = []): RunView {
+  createRunView(title: string, table: readonly string[] = []): RunProgressDisplay {
     const block = this.#block;
     const shown = table.slice(0, TABLE_LINES_MAX);
     const draw = (progress: string): void => block?.draw([...shown, `  ${title}  ${progress}`]);

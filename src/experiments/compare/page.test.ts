@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { sampleComparison } from './testing/sample-comparison.ts';
-import { HOSTILE_TEXT } from '../../report/testing/sample-run.ts';
+import { STRING_NEEDING_ESCAPES } from '../../report/testing/sample-run.ts';
 import { decideComparisonOutcome } from './compare.ts';
-import { comparisonPage } from './page.ts';
+import { renderComparisonHtml } from './page.ts';
 import { formatRunsCsv } from './runs-csv.ts';
 
-const result = sampleComparison({ times: 0.8, pairs: 20, names: ['old', HOSTILE_TEXT] });
+const result = sampleComparison({ times: 0.8, pairs: 20, names: ['old', STRING_NEEDING_ESCAPES] });
 
 test('the comparison page shows every run as a dot and escapes variant names', () => {
-  const page = comparisonPage(result, decideComparisonOutcome(result, []));
+  const page = renderComparisonHtml(result, decideComparisonOutcome(result, []));
   // There are 20 runs of each variant and one dot for the difference.
   expect(page.match(/<circle/g)).toHaveLength(41);
   expect(page).toContain('pair 20: ');

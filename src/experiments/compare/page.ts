@@ -1,6 +1,6 @@
 import { describeDifference } from './answer.ts';
 import { type ComparisonResult, describeResult } from './result.ts';
-import { type SafeHtml, html } from '../../report/html/html.ts';
+import { type SafeHtml, escapedHtml } from '../../report/html/html.ts';
 import { renderHtmlPage } from '../../report/html/shell.ts';
 import type { OverallOutcome } from '../outcome/outcome.ts';
 import { outcomeHtml } from '../outcome/render.ts';
@@ -29,20 +29,20 @@ export function renderPlotPage(
   details: readonly string[],
   plots: readonly SafeHtml[],
 ): string {
-  const body = html`<h1>${title}</h1>
+  const body = escapedHtml`<h1>${title}</h1>
     ${outcomeHtml(outcome)}
     <ul>
-      ${details.map((line) => html`<li>${line}</li>`)}
+      ${details.map((line) => escapedHtml`<li>${line}</li>`)}
     </ul>
     ${plots}`;
   return renderHtmlPage({ title, style: PAGE_CSS, body });
 }
 
 /** Renders `comparison.html`: all runs as dots, and the interval of each difference. */
-export function comparisonPage(result: ComparisonResult, outcome: OverallOutcome): string {
+export function renderComparisonHtml(result: ComparisonResult, outcome: OverallOutcome): string {
   const { primary, others } = result.report;
   const parts = [primary, ...others].map((one) => {
-    const difference = html`<tr>
+    const difference = escapedHtml`<tr>
       <th scope="row">difference</th>
       <td>${renderConfidenceInterval(one.comparison)}</td>
       <td>${describeDifference(one)}</td>

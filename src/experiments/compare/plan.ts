@@ -2,7 +2,7 @@ import { type MetricDefinition, parseMetricName, defaultMetrics } from './metric
 import {
   parseVariant,
   splitCommonAndVariedSettings,
-  type Variant,
+  type NamedRunArgs,
   variantOfSetting,
 } from './variants.ts';
 import { usageError } from '../../lib/failure-message.ts';
@@ -29,7 +29,7 @@ export async function planComparison(
   const { flags } = request;
   const { common, variants } = readVariants(flags);
   const shared = buildSharedArgs(request, common);
-  const plan = async (variant: Variant): Promise<PlannedVariant> => ({
+  const plan = async (variant: NamedRunArgs): Promise<PlannedVariant> => ({
     name: variant.name,
     ...(await createRunTemplate(request, [...shared, ...variant.words])),
   });
@@ -39,7 +39,7 @@ export async function planComparison(
   return { variants: planned, metrics: selectMetrics(flags.metric, hasFaults, functions) };
 }
 
-export function parseVariantOrThrow(text: string): Variant {
+export function parseVariantOrThrow(text: string): NamedRunArgs {
   const variant = parseVariant(text);
   if (variant !== undefined) return variant;
   throw usageError({
@@ -52,7 +52,7 @@ export function parseVariantOrThrow(text: string): Variant {
 
 function readVariants({ set, variant: texts }: CompareFlags): {
   readonly common: readonly string[];
-  readonly variants: readonly [Variant, Variant];
+  readonly variants: readonly [NamedRunArgs, NamedRunArgs];
 } {
   const { common, varied } = splitCommonAndVariedSettings(set);
   const named = texts.map(parseVariantOrThrow);

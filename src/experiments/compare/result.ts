@@ -12,7 +12,7 @@ import {
   countViolations,
   describeViolationCounts,
   describeHigherErrorRate,
-  findDisqualification,
+  findDisqualifyingReason,
 } from './correctness.ts';
 import { failsMoreOften, sumOperations } from './error-rate.ts';
 import { plural } from '../../lib/text.ts';
@@ -99,7 +99,7 @@ export function findDisqualifiedWinner(
   const answer = classifyComparison(one);
   if (answer !== 'better' && answer !== 'worse') return undefined;
   const variant = answer === 'better' ? 1 : 0;
-  const why = findDisqualification(runsOfVariant(runs, variant), [
+  const why = findDisqualifyingReason(runsOfVariant(runs, variant), [
     runsOfVariant(runs, 1 - variant),
   ]);
   return why === undefined ? undefined : { variant, why };

@@ -17,10 +17,10 @@ interface PlannedPairRun {
   readonly seed: string;
 }
 
-type SeriesFlags = Pick<RunFlags, 'nemesis' | 'schedule'> & { readonly metric?: string };
+type FaultAndMetricFlags = Pick<RunFlags, 'nemesis' | 'schedule'> & { readonly metric?: string };
 
 /** The command line of `gong compare` or `gong sweep`, which both perform a series of runs. */
-export interface SeriesCommandLine<Flags extends SeriesFlags = SeriesFlags> {
+export interface SeriesCommandLine<Flags extends FaultAndMetricFlags = FaultAndMetricFlags> {
   readonly flags: Flags;
   /** The whole command line without `gong`. */
   readonly argv: readonly string[];

@@ -1,6 +1,6 @@
 import { splitArgs, splitSetting } from '../run/flag-values.ts';
 
-export interface Variant {
+export interface NamedRunArgs {
   readonly name: string;
   /** The arguments that the variant adds to `gong run`. Sweep ids depend on this field's name. */
   readonly words: readonly string[];
@@ -24,7 +24,7 @@ export function splitCommonAndVariedSettings(pairs: readonly string[]): CommonAn
   return { common, varied };
 }
 
-export function variantOfSetting(name: string, value: string): Variant {
+export function variantOfSetting(name: string, value: string): NamedRunArgs {
   return { name: `${name}=${value}`, words: ['--set', `${name}=${value}`] };
 }
 
@@ -32,7 +32,7 @@ export function variantOfSetting(name: string, value: string): Variant {
  * Parses `quick: raft.fsync=never --nodes 3`: a name, a colon, and arguments of `gong run`.
  * Settings need no `--set`. Returns undefined if the name or the arguments are missing.
  */
-export function parseVariant(text: string): Variant | undefined {
+export function parseVariant(text: string): NamedRunArgs | undefined {
   const match = /^\s*([^:]*[^:\s])\s*:\s+(\S.*)$/s.exec(text);
   const [, name = '', rest = ''] = match ?? [];
   if (match === null) return undefined;

@@ -15,7 +15,7 @@ const PROBE_TIMEOUT_MS = 10_000;
  * Tests the network commands that faults need and prints one word per working feature. It uses full
  * paths because busybox has its own `tc`.
  */
-const PROBE_SCRIPT = `
+const NETWORK_PROBE_SCRIPT = `
 try() { word=$1; shift; "$@" >/dev/null 2>&1 && echo "$word"; }
 cut() {
   "/usr/sbin/iptables-$1" -t nat -A OUTPUT -p tcp -m owner ! --uid-owner 7 -j REDIRECT --to-ports 7 &&
@@ -50,7 +50,7 @@ export async function probeDockerEngine(): Promise<DockerEngineFacts | DockerEng
         tools === undefined
           ? 'no image'
           : await Promise.race([
-              probeCapabilities(engine, tools.tag),
+              probeFaultSupport(engine, tools.tag),
               delay(PROBE_TIMEOUT_MS, 'too slow' as const, { ref: false }),
             ]),
     };
@@ -63,14 +63,14 @@ export async function probeDockerEngine(): Promise<DockerEngineFacts | DockerEng
 }
 
 /** Runs the probe container, which exits and removes itself even if Gong is killed. */
-async function probeCapabilities(
+async function probeFaultSupport(
   { docker }: DockerEngineConnection,
   image: string,
 ): Promise<ContainerFaultSupport> {
   const container = await docker.createContainer({
     Image: image,
     Entrypoint: [],
-    Cmd: ['sh', '-c', PROBE_SCRIPT],
+    Cmd: ['sh', '-c', NETWORK_PROBE_SCRIPT],
     Labels: createRunLabels(`doctor-${randomUUID()}`),
     Tty: true,
     HostConfig: { AutoRemove: true, NetworkMode: 'none', CapAdd: ['NET_ADMIN', 'NET_RAW'] },

@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import { describe, expect, test } from 'vitest';
-import { fakeOutput } from '../../dev/testing/fake-terminal.ts';
+import { createDiscardingStream } from '../../dev/testing/fake-terminal.ts';
 import { diagnose, type DoctorCheckResult, type Diagnosis } from './diagnosis.ts';
 import type { DockerEngineFacts, EnvironmentFacts, MachineFacts } from './facts.ts';
 import { describeDiagnosis } from './text.ts';
@@ -163,19 +163,22 @@ describe('gong doctor text output', () => {
   };
 
   test.each([fit, bad, { ...bad, engine: noEngine }])('every line fits in 80 columns', (facts) => {
-    const text = describeDiagnosis(diagnose(facts), fakeOutput());
+    const text = describeDiagnosis(diagnose(facts), createDiscardingStream());
     expect(text.split('\n').filter((line) => line.length > 80)).toEqual([]);
   });
 
   test('coloured output has the same text as plain output', () => {
-    const plain = describeDiagnosis(diagnose(bad), fakeOutput());
-    const colourful = describeDiagnosis(diagnose(bad), fakeOutput({ columns: 80 }));
+    const plain = describeDiagnosis(diagnose(bad), createDiscardingStream());
+    const colourful = describeDiagnosis(diagnose(bad), createDiscardingStream({ columns: 80 }));
     expect(colourful).not.toBe(plain);
     expect(stripVTControlCharacters(colourful)).toBe(plain);
   });
 
   test('each fix command is printed unwrapped on its own line', () => {
-    const lines = describeDiagnosis(diagnose(bad), fakeOutput({ columns: 40, colourDepth: 1 }));
+    const lines = describeDiagnosis(
+      diagnose(bad),
+      createDiscardingStream({ columns: 40, colourDepth: 1 }),
+    );
     const fixes = checksOf(diagnose(bad)).flatMap((c) => (c.status === 'ok' ? [] : [c.fix]));
     expect(fixes.length).toBeGreaterThan(4);
     for (const fix of fixes) expect(stripVTControlCharacters(lines)).toContain(`  fix  ${fix}\n`);

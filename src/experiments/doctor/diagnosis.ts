@@ -195,7 +195,7 @@ function checkDockerEngine(engine: DockerEngineFacts): readonly DoctorCheckResul
     { name: 'engine', status: 'ok', found, why: 'runs nodes in containers' },
     ...(inside === undefined ? [] : [describeInContainerNetwork(inside)]),
     checkImages(engine),
-    ...(typeof powers === 'string' ? [describeSkippedProbe(powers)] : checkCapabilities(powers)),
+    ...(typeof powers === 'string' ? [describeSkippedProbe(powers)] : checkContainerFaults(powers)),
   ];
 }
 
@@ -228,7 +228,7 @@ function checkImages({ imagesMissing, hasPackages }: DockerEngineFacts): DoctorC
   };
 }
 
-function checkCapabilities(capabilities: ContainerFaultSupport): readonly DoctorCheckResult[] {
+function checkContainerFaults(capabilities: ContainerFaultSupport): readonly DoctorCheckResult[] {
   const { iptables, queues, hasFreezer, hasLoopDevices } = capabilities;
   const rules = { name: 'cuts', why: 'partition, slow, loss' };
   const pauses = { name: 'pauses', why: 'pause' };

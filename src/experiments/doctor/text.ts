@@ -21,7 +21,9 @@ export function describeDiagnosis(diagnosis: Diagnosis, stream: OutputStream): s
   );
   const sections = groups.map(([title, checks]) => [
     styleText('bold', title, { stream }),
-    ...checks.flatMap((check) => formatCheck(check, rows[all.indexOf(check)] ?? '', stream)),
+    ...checks.flatMap((check) =>
+      formatCheckResultLines(check, rows[all.indexOf(check)] ?? '', stream),
+    ),
     '',
   ]);
   return [
@@ -35,7 +37,7 @@ export function describeDiagnosis(diagnosis: Diagnosis, stream: OutputStream): s
   ].join('\n');
 }
 
-function formatCheck(
+function formatCheckResultLines(
   check: DoctorCheckResult,
   row: string,
   stream: OutputStream,

@@ -1,5 +1,5 @@
 import type { RunOptions, SuiteConfig, SuiteTarget } from './config/config.ts';
-import type { SimulationQuota } from './simulated.ts';
+import type { SimulatedRunsAndSeeds } from './simulated.ts';
 import { flagOfOption } from '../run/flag-values.ts';
 
 /** One combination of target, workload, faults and settings in a suite. */
@@ -10,7 +10,7 @@ export interface Combination {
   /** The options of `gong run` or `gong sim`, with camel-case names. */
   readonly options: CombinationOptions;
   /** The amount of simulation for `gong sim`; undefined for runs with real processes. */
-  readonly simulated?: SimulationQuota;
+  readonly simulated?: SimulatedRunsAndSeeds;
   /** The planted bugs that can have an effect on this combination. */
   readonly plantedBugs?: readonly string[];
 }

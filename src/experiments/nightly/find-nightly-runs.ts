@@ -4,7 +4,7 @@ import { readLogLines } from './log.ts';
 
 export const RESULT_FILE = 'night.json';
 export const LOG_FILE = 'log.jsonl';
-export const NIGHTLY_DIRECTORY = 'nights';
+export const NIGHTLY_RUNS_DIRECTORY = 'nights';
 const DIRECTORY_DEPTH_MAX = 6;
 
 export interface NightlyRunLocation {
@@ -38,7 +38,9 @@ function searchNightlyRuns(
   if (seen.has(real) || existsSync(path.join(directory, 'sweep.json'))) return [];
   seen.add(real);
   if (existsSync(path.join(directory, RESULT_FILE))) return [toNightlyRunLocation(directory)];
-  const nights = [directory, path.join(directory, NIGHTLY_DIRECTORY)].find(containsNightlyRuns);
+  const nights = [directory, path.join(directory, NIGHTLY_RUNS_DIRECTORY)].find(
+    containsNightlyRuns,
+  );
   if (nights !== undefined) {
     const [night, ...otherNights] = findLatestNightlyRuns(nights);
     return [{ nights, night, otherNights, isNamed: false }];
@@ -62,7 +64,9 @@ function isUnfinishedRun(directory: string): boolean {
 
 function containsNightlyRuns(directory: string): boolean {
   if (readLogLines(path.join(directory, LOG_FILE)).length > 0) return true;
-  return path.basename(directory) === NIGHTLY_DIRECTORY && listRunsWithReport(directory).length > 0;
+  return (
+    path.basename(directory) === NIGHTLY_RUNS_DIRECTORY && listRunsWithReport(directory).length > 0
+  );
 }
 
 /** Returns the latest nightly run of each suite, finished or not, newest first. */

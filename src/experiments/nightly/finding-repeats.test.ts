@@ -4,7 +4,7 @@ import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { LoggedRun } from './log.ts';
 import { createSampleRunDirectory } from '../../report/testing/sample-run.ts';
-import { FindingReproducer } from './finding-repeats.ts';
+import { ReproductionPlanner } from './finding-repeats.ts';
 
 const FINDING = 'raft: not linearizable';
 
@@ -16,7 +16,7 @@ test('a violation that needs its fault is reproduced by a schedule that targets 
   const search = { ...base, purpose: 'search', exit: 1, version: 'v', finding: FINDING } as const;
   const runs: LoggedRun[] = [{ ...search, directory: run.paths.root }];
   const options = { target: 'raft', nemesis: 'partition:leader-minority' };
-  const repeats = new FindingReproducer({
+  const repeats = new ReproductionPlanner({
     combinations: [{ id: 'c', target: 'raft', options }],
     folder,
     runs: () => runs,
@@ -45,7 +45,7 @@ test('a finding whose run directory was deleted cannot be reproduced', async () 
   const directory = path.join(tmpdir(), 'gong-no-such-run');
   const run: LoggedRun = { ...base, type: 'run', purpose: 'search', finding: FINDING, directory };
   const combinations = [{ id: 'c', target: 'raft', options: { target: 'raft' } }];
-  const repeats = new FindingReproducer({ combinations, folder: tmpdir(), runs: () => [run] });
+  const repeats = new ReproductionPlanner({ combinations, folder: tmpdir(), runs: () => [run] });
   expect(await repeats.nextReproduction(FINDING)).toBeUndefined();
   expect(await repeats.bestReproduction(FINDING)).toBeUndefined();
 });

@@ -42,7 +42,7 @@ interface ReproducerOptions {
 }
 
 /** Tracks the attempts to reproduce each finding, and chooses the next and the best attempt. */
-export class FindingReproducer {
+export class ReproductionPlanner {
   readonly #options: ReproducerOptions;
   readonly #failed = new Map<string, FailedRunReplayInputs>();
 

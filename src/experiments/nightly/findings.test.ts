@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
-import { groupFindings, nameCrash, nameViolation } from './findings.ts';
+import { groupRunsByFinding, buildCrashSignature, nameViolation } from './findings.ts';
 import type { LoggedRun } from './log.ts';
 
 function violation(workload: string, kind: AnomalyKind, cell: string = workload): LoggedRun {
@@ -10,14 +10,14 @@ function violation(workload: string, kind: AnomalyKind, cell: string = workload)
 }
 
 function countByName(...runs: readonly LoggedRun[]): Record<string, number> {
-  return Object.fromEntries(groupFindings(runs).map((each) => [each.name, each.runs.length]));
+  return Object.fromEntries(groupRunsByFinding(runs).map((each) => [each.name, each.runs.length]));
 }
 
 test('crashes that differ only in addresses and numbers get the same name', () => {
   const [first, second] = [
     'panic: index 7 out of range at 0x7ffee1',
     'panic: index 12 out of range at 0x7aa',
-  ].map((line) => nameCrash('store', line));
+  ].map((line) => buildCrashSignature('store', line));
   expect(first).toBe('store: a node crashed: panic: index # out of range at #');
   expect(second).toBe(first);
 });

@@ -11,7 +11,7 @@ export interface FailedRunGroup {
 const FATAL_LINE_LENGTH_MAX = 120;
 
 /** Groups the search runs by finding. The finding with the most runs comes first. */
-export function groupFindings(runs: readonly LoggedRun[]): readonly FailedRunGroup[] {
+export function groupRunsByFinding(runs: readonly LoggedRun[]): readonly FailedRunGroup[] {
   const searches = runs.filter(({ purpose }) => purpose === 'search');
   const grouped = Map.groupBy(
     searches,
@@ -51,7 +51,7 @@ export function nameViolation(violation: {
 }
 
 /** The name omits addresses, timestamps and line numbers, which differ from crash to crash. */
-export function nameCrash(target: string, fatalLine: string = ''): string {
+export function buildCrashSignature(target: string, fatalLine: string = ''): string {
   const pattern = fatalLine.replaceAll(/0x[\da-f]+|\d+/gi, '#').trim();
   return `${target}: a node crashed${pattern === '' ? '' : `: ${pattern.slice(0, FATAL_LINE_LENGTH_MAX)}`}`;
 }

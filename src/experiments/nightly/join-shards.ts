@@ -1,6 +1,6 @@
 import type { PlantedBugDetectionCounts } from './detection-rate.ts';
-import { decideOutcome, type FailureReason, infrastructureReason } from '../outcome/outcome.ts';
-import { distinctPrograms, type NightlyFinding, type MergeableNightlyResult } from './result.ts';
+import { decideOutcome, type FailureReason, makeInfraFailureReason } from '../outcome/outcome.ts';
+import { listTestedPrograms, type NightlyFinding, type MergeableNightlyResult } from './result.ts';
 import { defined } from '../../lib/assert.ts';
 import type { Shard } from '../sweep/matrix.ts';
 
@@ -21,7 +21,7 @@ export function joinShards(
   );
   const { exit, reasons } = decideOutcome(
     [],
-    [...shards.flatMap(attributeReasonsToShard), ...missing.map(infrastructureReason)],
+    [...shards.flatMap(attributeReasonsToShard), ...missing.map(makeInfraFailureReason)],
   );
   const cells = new Map(shards.flatMap((each) => each.cells).map((cell) => [cell.cell, cell]));
   const names = [...new Set([...combinations, ...cells.keys()])];
@@ -53,7 +53,7 @@ export function joinShards(
     ),
     problems: [...missing, ...new Set(shards.flatMap(({ problems }) => problems))],
     shard: { index: 1, count: 1 },
-    programs: distinctPrograms(shards.flatMap(({ programs = [] }) => programs)),
+    programs: listTestedPrograms(shards.flatMap(({ programs = [] }) => programs)),
     combinations: names,
     simulated: names.flatMap((id) =>
       shards.flatMap(({ simulated }) => simulated.filter(({ cell }) => cell === id)),

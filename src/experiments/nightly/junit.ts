@@ -1,5 +1,5 @@
 import { exitCodeName } from '../../report/index.ts';
-import { type Suite, suiteElement, type TestCase } from '../../report/junit-elements.ts';
+import { type JunitTestSuite, suiteElement, type TestCase } from '../../report/junit-elements.ts';
 import { serializeXmlDocument } from '../../report/xml.ts';
 import { outcomeJunitSuite } from '../outcome/render.ts';
 import type { NightlyResult } from './result.ts';
@@ -30,7 +30,7 @@ export function nightlyJunit(result: NightlyResult): string {
   });
 }
 
-function buildFindingsSuite({ findings: all }: NightlyResult): Suite {
+function buildFindingsSuite({ findings: all }: NightlyResult): JunitTestSuite {
   const cases = all.map(({ name, sentence, again, runs }): TestCase => {
     const message = sentence ?? name;
     const details = [message, ...(again === null ? [] : [again.command])].concat(
@@ -42,7 +42,7 @@ function buildFindingsSuite({ findings: all }: NightlyResult): Suite {
 }
 
 /** Each combination gets the result of its most severe reason. */
-function buildCombinationsSuite(result: NightlyResult): Suite {
+function buildCombinationsSuite(result: NightlyResult): JunitTestSuite {
   const cases = result.cells.map(({ cell: name, runs }): TestCase => {
     const reasons = result.reasons.filter(({ subject }) => subject === name);
     if (runs === 0 && reasons.length === 0) {
@@ -55,7 +55,7 @@ function buildCombinationsSuite(result: NightlyResult): Suite {
 }
 
 /** Self-test runs do not decide the exit code, so their crashes are not failures. */
-function buildCrashesSuite(result: NightlyResult): Suite {
+function buildCrashesSuite(result: NightlyResult): JunitTestSuite {
   const cases = describeSelfTestCrashes(result).map((message): TestCase => ({
     name: message,
     result: { type: 'skipped', message },
@@ -63,7 +63,10 @@ function buildCrashesSuite(result: NightlyResult): Suite {
   return { name: 'crashes in self-test runs', seconds: 0, cases };
 }
 
-function buildSelfTestSuite({ controls: { planted, found }, blind }: NightlyResult): Suite {
+function buildSelfTestSuite({
+  controls: { planted, found },
+  blind,
+}: NightlyResult): JunitTestSuite {
   if (planted === 0) return { name: 'controls', seconds: 0, cases: [] };
   const name = `${found} of ${planted} planted bugs were found`;
   const result: TestCase['result'] =

@@ -11,13 +11,13 @@ import { appendToJobSummary } from '../run/save.ts';
 import {
   findNightlyRuns,
   LOG_FILE,
-  NIGHTLY_DIRECTORY,
+  NIGHTLY_RUNS_DIRECTORY,
   RESULT_FILE,
   type NightlyRunLocation,
   parseSuiteName,
 } from './find-nightly-runs.ts';
 import { joinShards, formatShard } from './join-shards.ts';
-import { infrastructureReason } from '../outcome/outcome.ts';
+import { makeInfraFailureReason } from '../outcome/outcome.ts';
 import { addFailureReasons } from './outcome.ts';
 import type { NightlyFinding, MergeableNightlyResult } from './result.ts';
 import { noNightlyRunError, readShard, type LoadedShardResult } from './read-shard.ts';
@@ -61,7 +61,7 @@ export async function mergeShards(
   directories: readonly string[],
   { resultsDir, force = false, suite }: MergeOptions,
 ): Promise<SavedNightlyRun> {
-  const nights = path.join(resultsDir, NIGHTLY_DIRECTORY);
+  const nights = path.join(resultsDir, NIGHTLY_RUNS_DIRECTORY);
   const sources = findShardLocations(directories);
   const merges = [nights, ...sources.map((source) => source.nights)]
     .flatMap((each) => readLogLines(path.join(each, LOG_FILE)))
@@ -111,7 +111,7 @@ function findShardLocations(directories: readonly string[]): readonly NightlyRun
   if (empty !== undefined) {
     throw noNightlyRunError(
       empty.directory,
-      `the directory contains neither ${RESULT_FILE} nor ${NIGHTLY_DIRECTORY}/${LOG_FILE}`,
+      `the directory contains neither ${RESULT_FILE} nor ${NIGHTLY_RUNS_DIRECTORY}/${LOG_FILE}`,
     );
   }
   return sources;
@@ -143,7 +143,7 @@ function markShardOutdated(result: MergeableNightlyResult, why: string): Mergeab
   const text = `the shard is outdated: its latest nightly run is ${night}, and ${why}; pass --force to accept it`;
   const none = { planted: 0, found: 0 };
   return {
-    ...addFailureReasons(result, [infrastructureReason(text)]),
+    ...addFailureReasons(result, [makeInfraFailureReason(text)]),
     seconds: 0,
     controls: none,
     clientControls: none,
@@ -200,7 +200,7 @@ async function relocateShardPaths(
   for (const finding of result.findings) {
     const again = finding.again && {
       ...finding.again,
-      command: await relocateSchedule(finding.again.command, shard, folder),
+      command: await copyScheduleForCommand(finding.again.command, shard, folder),
     };
     findings.push({ ...finding, runs: finding.runs.map(relocate), again });
   }
@@ -217,7 +217,7 @@ async function relocateShardPaths(
 const SCHEDULE_PATH_PATTERN = /(?<=--schedule )(?:'[^']*'|\S+)/;
 
 /** Copies the schedule file that a command names into `folder`, and returns the new command. */
-async function relocateSchedule(
+async function copyScheduleForCommand(
   command: string,
   shard: LoadedShardResult,
   folder: string,
@@ -280,13 +280,13 @@ function explainWhyShardIsOutdated(
   const isUsed = own.length > 0 && later.some(({ result }) => !companions.has(result.night));
   if (isUsed || isShardFromEarlierRound(shard, all))
     return 'another shard belongs to a later nightly run';
-  const [target] = later.flatMap((other) => listChangedTargets(shard, other));
+  const [target] = later.flatMap((other) => listTargetVersionChanges(shard, other));
   return target === undefined ? undefined : `a later shard tested another version of ${target}`;
 }
 
 type VersionByTarget = ReadonlyMap<string, string | null>;
 
-function listChangedTargets(a: LoadedShardResult, b: LoadedShardResult): readonly string[] {
+function listTargetVersionChanges(a: LoadedShardResult, b: LoadedShardResult): readonly string[] {
   const differ = (x: string | null | undefined, y: string | null | undefined): boolean =>
     typeof x === 'string' && typeof y === 'string' && x !== y;
   const versionsOf = ({ result }: LoadedShardResult): VersionByTarget =>

@@ -2,7 +2,7 @@ import path from 'node:path';
 import { plural } from '../../lib/text.ts';
 import type { NightlyLog, LoggedRun } from './log.ts';
 import { exitCodeName } from '../../report/index.ts';
-import { html, type SafeHtml } from '../../report/html/html.ts';
+import { escapedHtml, type SafeHtml } from '../../report/html/html.ts';
 import { renderHtmlPage } from '../../report/html/shell.ts';
 import { STYLE_SHEET } from '../../report/html/style.ts';
 import { outcomeHtml } from '../outcome/render.ts';
@@ -17,7 +17,7 @@ const SHOWN_RUNS_MAX = 20;
 export function nightlyPage(result: NightlyResult, log: NightlyLog, folder: string): string {
   const { suite, startedAt, exit, findings, cells, problems } = result;
   const title = `${suite}, ${startedAt.slice(0, 10)}`;
-  const body = html`
+  const body = escapedHtml`
     <h1>
       ${title}: ${findings.length === 0 ? 'nothing found' : plural(findings.length, 'finding')}
     </h1>
@@ -37,7 +37,7 @@ export function nightlyPage(result: NightlyResult, log: NightlyLog, folder: stri
       </tr>
       ${cells.map(
         ({ cell, runs, exit: last, why, lastAt }) =>
-          html`<tr>
+          escapedHtml`<tr>
             <td>${cell}</td>
             <td class="number">${runs}</td>
             <td>${last === null ? '' : `${last} ${exitCodeName(last)}`} ${why}</td>
@@ -50,37 +50,37 @@ export function nightlyPage(result: NightlyResult, log: NightlyLog, folder: stri
 }
 
 function renderFinding({ name, sentence, again, runs }: NightlyFinding, folder: string): SafeHtml {
-  return html`<h2 class="invalid">${name}</h2>
+  return escapedHtml`<h2 class="invalid">${name}</h2>
     <p>${sentence}</p>
     ${
       again === null
         ? ''
-        : html`<p>
+        : escapedHtml`<p>
             Reproduced in ${again.failed} of ${again.runs} runs ${again.how}:
             <code>${again.command}</code>
           </p>`
     }
     <ul>
-      ${runs.slice(0, SHOWN_RUNS_MAX).map((run) => html`<li>${renderRunLink(run, folder)}</li>`)}
+      ${runs.slice(0, SHOWN_RUNS_MAX).map((run) => escapedHtml`<li>${renderRunLink(run, folder)}</li>`)}
     </ul>`;
 }
 
 function renderRunLink({ cell, seed, seeds, directory }: LoggedRun, folder: string): SafeHtml {
   const label = `${cell}, seed ${seed}`;
-  if (directory === undefined) return html`${label}`;
+  if (directory === undefined) return escapedHtml`${label}`;
   const address = path
     .relative(folder, path.join(directory, seeds === undefined ? 'report.html' : 'trace.txt'))
     .split(path.sep)
     .map(encodeURIComponent)
     .join('/');
-  return html`<a href="${address}">${label}</a>`;
+  return escapedHtml`<a href="${address}">${label}</a>`;
 }
 
 function renderList(title: string, lines: readonly string[]): SafeHtml {
-  if (lines.length === 0) return html``;
-  return html`<h2>${title}</h2>
+  if (lines.length === 0) return escapedHtml``;
+  return escapedHtml`<h2>${title}</h2>
     <ul>
-      ${lines.map((line) => html`<li>${line}</li>`)}
+      ${lines.map((line) => escapedHtml`<li>${line}</li>`)}
     </ul>`;
 }
 
@@ -99,7 +99,7 @@ function renderPastRuns(
       const searches = own.filter(({ purpose }) => purpose === 'search');
       const { controls } = evaluateSelfTests(own, []);
       const found = new Set(searches.flatMap(({ finding }) => finding ?? []));
-      return html`<tr>
+      return escapedHtml`<tr>
         <td>${night}</td>
         <td class="number">${searches.length}</td>
         <td class="${found.size > 0 ? 'invalid' : ''}">
@@ -108,7 +108,7 @@ function renderPastRuns(
         <td class="number">${controls.found} of ${controls.planted}</td>
       </tr>`;
     });
-  return html`<table>
+  return escapedHtml`<table>
     <tr>
       <th>nightly run</th>
       <th class="number">runs</th>

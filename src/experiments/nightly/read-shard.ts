@@ -14,7 +14,7 @@ import { EXIT, toKnownExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import {
   type FailureReason,
-  infrastructureReason,
+  makeInfraFailureReason,
   provedNothingReason,
 } from '../outcome/outcome.ts';
 import { LOG_FILE, type NightlyRunLocation, RESULT_FILE } from './find-nightly-runs.ts';
@@ -155,7 +155,7 @@ function rebuildFromLog(
       cells: [],
       combinations: [...new Set(runs.map(({ cell }) => cell))],
       leftOut: [],
-      problems: [infrastructureReason(text)],
+      problems: [makeInfraFailureReason(text)],
       repeats: new Map(),
     },
   );

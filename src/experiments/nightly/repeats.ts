@@ -54,7 +54,7 @@ export function chooseNextReproduction(
   if (known === undefined) return { type: 'unknown' };
   for (const fault of known.faults) {
     const rest: readonly number[] = known.faults.filter((other) => other !== fault);
-    const fewer = createAttempt(rest, faults);
+    const fewer = createFaultSubset(rest, faults);
     const state = classifyAttempt(fewer, tried);
     if (state === 'open') return { type: 'try', attempt: fewer, known };
     if (state === 'works') known = fewer;
@@ -80,7 +80,7 @@ export function chooseBestReproduction(
     const { runs, failed } = triedOf(attempt);
     return failed / Math.max(1, runs);
   };
-  const whole = createAttempt(allFaultNumbers(faults), faults);
+  const whole = createFaultSubset(allFaultNumbers(faults), faults);
   const best = listInitialAttempts(faults).reduce(
     (one, other) => (shareOf(other) > shareOf(one) ? other : one),
     whole,
@@ -92,7 +92,7 @@ function listInitialAttempts(
   faults: FaultCountAndActiveFaults,
 ): readonly ReproductionFaultSubset[] {
   const all = [[], faults.active, allFaultNumbers(faults)].map((some) =>
-    createAttempt(some, faults),
+    createFaultSubset(some, faults),
   );
   return [...new Map(all.map((attempt) => [attempt.name, attempt])).values()];
 }
@@ -101,7 +101,7 @@ function allFaultNumbers({ count }: FaultCountAndActiveFaults): readonly number[
   return Array.from({ length: count }, (_, i) => i + 1);
 }
 
-function createAttempt(
+function createFaultSubset(
   some: readonly number[],
   { count }: FaultCountAndActiveFaults,
 ): ReproductionFaultSubset {

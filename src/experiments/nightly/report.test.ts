@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { NightlyLog, type LoggedRun } from './log.ts';
 import { validateJunit } from '../../report/testing/junit-schemas.ts';
-import { HOSTILE_TEXT } from '../../report/testing/sample-run.ts';
+import { STRING_NEEDING_ESCAPES } from '../../report/testing/sample-run.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { nightlyJunit } from './junit.ts';
 import { nightlyPage } from './page.ts';
@@ -11,13 +11,13 @@ import { nightlyMarkdown } from './text.ts';
 const RUN: LoggedRun = {
   type: 'run',
   night: 'n1',
-  cell: `store register ${HOSTILE_TEXT}`,
+  cell: `store register ${STRING_NEEDING_ESCAPES}`,
   seed: '7',
   purpose: 'search',
   at: '2026-12-21T03:00:00.000Z',
   seconds: 20,
   exit: 1,
-  finding: `store: ${HOSTILE_TEXT}`,
+  finding: `store: ${STRING_NEEDING_ESCAPES}`,
   directory: 'results/nightly/a b',
   version: 'v',
 };
@@ -43,23 +43,23 @@ const FAILED: NightlyResult = {
   ...PASSED,
   exit: EXIT.violation,
   reasons: [
-    { exit: EXIT.violation, subject: RUN.cell, text: HOSTILE_TEXT },
-    { exit: EXIT.infrastructure, subject: 'store kv', text: HOSTILE_TEXT },
+    { exit: EXIT.violation, subject: RUN.cell, text: STRING_NEEDING_ESCAPES },
+    { exit: EXIT.infrastructure, subject: 'store kv', text: STRING_NEEDING_ESCAPES },
   ],
   findings: [
     {
-      name: `store: ${HOSTILE_TEXT}`,
-      sentence: `read of ${HOSTILE_TEXT}`,
+      name: `store: ${STRING_NEEDING_ESCAPES}`,
+      sentence: `read of ${STRING_NEEDING_ESCAPES}`,
       runs: [RUN],
       again: { command: 'npx gong run --seed 7', how: 'without faults', failed: 3, runs: 4 },
     },
   ],
   cells: [
     { cell: RUN.cell, runs: 1, exit: 1, why: null, lastAt: RUN.at },
-    { cell: 'store kv', runs: 1, exit: 75, why: HOSTILE_TEXT, lastAt: RUN.at },
+    { cell: 'store kv', runs: 1, exit: 75, why: STRING_NEEDING_ESCAPES, lastAt: RUN.at },
     { cell: 'store set', runs: 0, exit: null, why: null, lastAt: null },
   ],
-  problems: [HOSTILE_TEXT],
+  problems: [STRING_NEEDING_ESCAPES],
 };
 
 test('the summary of a passed nightly run states its detection rate of planted bugs', () => {

@@ -1,5 +1,5 @@
 import type { Shard } from '../sweep/matrix.ts';
-import { groupFindings } from './findings.ts';
+import { groupRunsByFinding } from './findings.ts';
 import {
   isViolationOrCrashExit,
   type NightlyLog,
@@ -145,12 +145,12 @@ export function summarizeNightlyRun(
     ...(superseded.size > 0 && {
       supersededRuns: [...superseded].filter(({ purpose }) => purpose === 'search').length,
     }),
-    programs: distinctPrograms(searches.flatMap(({ program }) => program ?? [])),
+    programs: listTestedPrograms(searches.flatMap(({ program }) => program ?? [])),
   };
 }
 
 /** A run that did not start reports no version. It is listed only if no run of its target did. */
-export function distinctPrograms(
+export function listTestedPrograms(
   all: readonly TestedProgramWithTarget[],
 ): readonly TestedProgramWithTarget[] {
   const known = new Set(all.flatMap(({ target, version }) => (version === null ? [] : [target])));
@@ -187,7 +187,7 @@ function listFindings(
   all: readonly LoggedRun[],
   repeats: NightlySummaryInputs['repeats'],
 ): readonly NightlyFinding[] {
-  return groupFindings(all).map(({ name, runs }) => {
+  return groupRunsByFinding(all).map(({ name, runs }) => {
     const command = runs.find(({ again }) => again !== undefined)?.again;
     const again =
       command === undefined

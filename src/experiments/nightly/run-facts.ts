@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { UserError } from '../../lib/user-error.ts';
 import type { Combination } from './combinations.ts';
-import { nameCrash, nameViolation } from './findings.ts';
+import { buildCrashSignature, nameViolation } from './findings.ts';
 import type { LoggedRun } from './log.ts';
 import { hasCrashed, readRunRecord, type LoadedRunDirectory } from '../../report/index.ts';
 import { sanitizeLine } from '../../lib/log-tail.ts';
@@ -65,7 +65,11 @@ export async function readRunLogFields(
   }
   if (exit === EXIT.nodeCrashed) {
     const line = record && (await readFatalLine(record));
-    return { ...facts, finding: nameCrash(cell.target, line), ...toOptionalExplanationField(line) };
+    return {
+      ...facts,
+      finding: buildCrashSignature(cell.target, line),
+      ...toOptionalExplanationField(line),
+    };
   }
   if (exit === EXIT.pass) return facts;
   return { ...facts, ...toOptionalExplanationField(describeFirstError(run) ?? why ?? undefined) };
@@ -91,7 +95,7 @@ export async function readCrashSignature(
 ): Promise<string | undefined> {
   const record = await readOptionalRunRecord(directory);
   if (record?.exits.some(hasCrashed) !== true) return undefined;
-  return nameCrash(cell.target, await readFatalLine(record));
+  return buildCrashSignature(cell.target, await readFatalLine(record));
 }
 
 export function toOptionalExplanationField(text: string | undefined): Pick<LoggedRun, 'sentence'> {

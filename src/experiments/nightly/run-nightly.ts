@@ -5,7 +5,7 @@ import { type Combination, optionsToArgs, selectShard } from './combinations.ts'
 import { NightlyLog, type NightlyStartOrEndEntry } from './log.ts';
 import { exitCodeOf, formatErrorForTerminal } from '../../lib/failure-message.ts';
 import { lockFolder } from '../run/lock.ts';
-import { infrastructureReason, interruptionReasons } from '../outcome/outcome.ts';
+import { makeInfraFailureReason, listInterruptFailures } from '../outcome/outcome.ts';
 import { appendToJobSummary } from '../run/save.ts';
 import { installShutdownHandlers, type ShutdownSignalHandle } from '../../lib/processes/signals.ts';
 import { NightlyScheduler, type SchedulerOptions } from './scheduler.ts';
@@ -102,7 +102,7 @@ export async function startOrResumeNightly(options: NightlyOptions): Promise<Sav
   }
   await night.run();
   const repeats = await night.listReproductionCommands();
-  const { abortReason } = night;
+  const { fatalWriteError: abortReason } = night;
   const signalExit = signals.exit;
   const result = summarizeNightlyRun(log, {
     mark,
@@ -113,8 +113,8 @@ export async function startOrResumeNightly(options: NightlyOptions): Promise<Sav
     problems: [
       ...(abortReason === undefined
         ? []
-        : [infrastructureReason(`the nightly run stopped early: ${abortReason}`)]),
-      ...interruptionReasons(signalExit),
+        : [makeInfraFailureReason(`the nightly run stopped early: ${abortReason}`)]),
+      ...listInterruptFailures(signalExit),
     ],
     repeats,
     superseded: night.superseded,

@@ -3,12 +3,12 @@ import { UserError } from '../../lib/user-error.ts';
 import { type Combination, optionsToArgs } from './combinations.ts';
 import { chooseNextRun } from './choose.ts';
 import { isSelfTestDue } from './detection-rate.ts';
-import { groupFindings } from './findings.ts';
+import { groupRunsByFinding } from './findings.ts';
 import { didRunTestStore, type LoggedRun, type NightlyLog } from './log.ts';
 import { shellQuote } from '../../report/index.ts';
 import { EXIT, type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
 import { chooseSelfTest } from './self-test-runs.ts';
-import { FindingReproducer } from './finding-repeats.ts';
+import { ReproductionPlanner } from './finding-repeats.ts';
 import { isUnplantedStoreCrash, evaluateSelfTests } from './self-test-results.ts';
 import type { NightlySummaryInputs, NightlyFinding } from './result.ts';
 import { WRITE_FAILED_ERROR_CODE, type NightlyRunJob, type JobRunner } from './run-job.ts';
@@ -56,7 +56,7 @@ export class NightlyScheduler {
   /** Failures from before a target changed. They count, but not against the budget. */
   readonly #carriedOver: ReadonlySet<LoggedRun>;
   readonly #options: SchedulerOptions;
-  readonly #repeats: FindingReproducer;
+  readonly #repeats: ReproductionPlanner;
   /** The abandoned targets. A resumed run tries them again, and the log keeps the failure. */
   readonly #abandoned = new Set<string>();
   #abortReason: string | undefined;
@@ -70,10 +70,10 @@ export class NightlyScheduler {
     );
     this.superseded = new Set(old.filter((run) => !countsAfterTargetChange(run)));
     this.#carriedOver = new Set(old.filter(countsAfterTargetChange));
-    this.#repeats = new FindingReproducer({ combinations, folder, runs: () => this.runs });
+    this.#repeats = new ReproductionPlanner({ combinations, folder, runs: () => this.runs });
   }
 
-  get abortReason(): string | undefined {
+  get fatalWriteError(): string | undefined {
     return this.#abortReason;
   }
 
@@ -102,7 +102,7 @@ export class NightlyScheduler {
   /** Returns the best known command to reproduce each finding whose run directory still exists. */
   async listReproductionCommands(): Promise<NightlySummaryInputs['repeats']> {
     const repeats = new Map<string, NightlyFinding['again']>();
-    for (const { name, runs } of groupFindings(this.runs)) {
+    for (const { name, runs } of groupRunsByFinding(this.runs)) {
       if (runs.some(({ seeds }) => seeds !== undefined)) continue;
       const repeat = await this.#repeats.bestReproduction(name).catch((error: unknown) => {
         // The schedule cannot be written. The finding is reported without a command.
@@ -225,7 +225,7 @@ export class NightlyScheduler {
     const { budgetS } = this.#options;
     if (spentS > REPRODUCTION_BUDGET_SHARE * budgetS) return undefined;
     if (this.#isBudgetNeededForFirstRuns(combinations)) return undefined;
-    for (const { name: finding, runs } of groupFindings(this.runs)) {
+    for (const { name: finding, runs } of groupRunsByFinding(this.runs)) {
       const cell = combinations.find(({ id }) => id === runs[0]?.cell);
       // Simulated findings are deterministic and need no attempts.
       if (cell === undefined || cell.simulated !== undefined) continue;

@@ -33,11 +33,11 @@ export function evaluateSelfTests(
     ({ purpose, finding }) => purpose === 'search' && finding !== undefined,
   );
   return {
-    controls: countDetections(current),
-    clientControls: countDetections(current.filter(isBugPlantedInClient)),
+    controls: countPlantedBugsFound(current),
+    clientControls: countPlantedBugsFound(current.filter(isBugPlantedInClient)),
     maskedControls: current.filter(({ isMasked }) => isMasked === true).length,
     controlCrashes: current.filter(isUnplantedStoreCrash),
-    earlierControls: countDetections(comparable),
+    earlierControls: countPlantedBugsFound(comparable),
     // A real finding proves that the suite can detect bugs.
     blind: hasFinding ? null : (explainFailedSelfTests(current, comparable) ?? null),
   };
@@ -52,15 +52,15 @@ function explainFailedSelfTests(
   const isInNode = (run: LoggedRun): boolean => !isSimulated(run) && !isBugPlantedInClient(run);
   const compare = (isOfGroup: (run: LoggedRun) => boolean): string | undefined =>
     explainLowDetection(
-      countDetections(current.filter(isOfGroup)),
-      countDetections(earlier.filter(isOfGroup)),
+      countPlantedBugsFound(current.filter(isOfGroup)),
+      countPlantedBugsFound(earlier.filter(isOfGroup)),
     );
   // Node bugs are harder to detect. Pooled with client bugs, a new mix would look like a drop.
-  const hasFoundReal = countDetections(current.filter((run) => !isSimulated(run))).found > 0;
+  const hasFoundReal = countPlantedBugsFound(current.filter((run) => !isSimulated(run))).found > 0;
   const groups = hasFoundReal
     ? [isBugPlantedInClient, isInNode].filter((isOfGroup) => {
-        const before = countDetections(earlier.filter(isOfGroup));
-        return hasDetectionRateDropped(countDetections(current.filter(isOfGroup)), before);
+        const before = countPlantedBugsFound(earlier.filter(isOfGroup));
+        return hasDetectionRateDropped(countPlantedBugsFound(current.filter(isOfGroup)), before);
       })
     : [(run: LoggedRun) => !isSimulated(run)];
   return [...groups, isSimulated].map(compare).find((why) => why !== undefined);
@@ -75,7 +75,7 @@ function isBugPlantedInClient({ plantedBug = '' }: LoggedRun): boolean {
   return CLIENT_BUGS.has(plantedBug);
 }
 
-function countDetections(runs: readonly LoggedRun[]): PlantedBugDetectionCounts {
+function countPlantedBugsFound(runs: readonly LoggedRun[]): PlantedBugDetectionCounts {
   const planted = runs
     .filter(
       ({ purpose, exit, isMasked }) =>

@@ -46,7 +46,7 @@ const BUGS_NEEDING_NO_FAULT: Readonly<Record<string, (traits: BugTriggerConditio
 /** The bugs of the reference node that need a fault. Some runs miss them by chance. */
 const FAULT_TRIGGERED_BUGS: Readonly<Record<string, (traits: BugTriggerConditions) => boolean>> = {
   'stale-leader-read': (traits) =>
-    isolatesLeader(traits) && traits.confirmsReads && hasReads(traits.workload),
+    isolatesLeader(traits) && traits.confirmsReads && workloadHasReads(traits.workload),
   'commit-without-quorum': isolatesLeader,
   'keep-conflicting-entries': isolatesLeader,
   'sync-that-lies': killsAll,
@@ -94,21 +94,21 @@ export function listApplicablePlantedBugs(
 }
 
 export function listSimulatedBugs(workload: Workload | undefined): readonly string[] {
-  const isReading = workload !== undefined && hasReads(workload);
+  const isReading = workload !== undefined && workloadHasReads(workload);
   return [...SIMULATOR_ONLY_BUGS, ...(isReading ? SIMULATED_READ_BUGS : [])];
 }
 
 function listClientBugs({ workload, model }: RunConfig): readonly string[] {
   if (workload.functions.includes('txn')) return [INVENTED_VALUES_BUG.name];
   // A workload's model for lagging reads accepts stale values, so it cannot detect stale reads.
-  const rejectsOldReads = hasReads(workload) && model === workload.model;
+  const rejectsOldReads = workloadHasReads(workload) && model === workload.model;
   return [
     ...(workload.functions.some((f) => WRITE_FUNCTIONS.has(f)) ? ['client-loses-writes'] : []),
     ...(rejectsOldReads ? ['client-reads-old-values'] : []),
   ];
 }
 
-function hasReads({ functions }: Workload): boolean {
+function workloadHasReads({ functions }: Workload): boolean {
   return functions.some((f) => READ_FUNCTIONS.has(f));
 }
 

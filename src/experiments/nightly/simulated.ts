@@ -13,7 +13,7 @@ const SIMULATED_S_PER_REAL_S = 40;
 export const SELF_TEST_SEED_COUNT = 100;
 
 /** The amount of simulation for one combination in one nightly run. */
-export interface SimulationQuota {
+export interface SimulatedRunsAndSeeds {
   readonly runs: number;
   readonly seedsPerRun: number;
 }
@@ -79,6 +79,6 @@ function hashToNumber(text: string): number {
   return Number.parseInt(createHash('sha256').update(text).digest('hex').slice(0, 9), 16) + 1;
 }
 
-export function estimateSimulationSeconds({ seedsPerRun }: SimulationQuota): number {
+export function estimateSimulationSeconds({ seedsPerRun }: SimulatedRunsAndSeeds): number {
   return Math.ceil((seedsPerRun * SIMULATED_S_PER_SEED) / SIMULATED_S_PER_REAL_S) + 2;
 }

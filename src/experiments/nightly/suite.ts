@@ -16,7 +16,7 @@ import {
 } from './simulated.ts';
 import { SIMULATED_WORKLOADS } from '../../sim/search/workloads.ts';
 import { workloads } from '../../../workloads/index.ts';
-import { loadExpectations } from '../run/expectations.ts';
+import { loadExpectFlagFile } from '../run/expectations.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { parseDurationFlag, requireOneOf } from '../run/flag-values.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts';
@@ -88,7 +88,7 @@ export async function readSuite(
   const combinations: Combination[] = [];
   const skipped: string[] = [];
   for (const combination of all) {
-    const run = await validateCombination(combination.options);
+    const run = await tryResolveRunConfig(combination.options);
     if (run instanceof UserError) skipped.push(`${combination.id}: ${run.message}`);
     else
       combinations.push({
@@ -179,11 +179,11 @@ export function estimateRunSeconds({
 }
 
 /** Returns the error for an unsupported workload or fault, and throws any other error. */
-async function validateCombination(options: CombinationOptions): Promise<RunConfig | UserError> {
+async function tryResolveRunConfig(options: CombinationOptions): Promise<RunConfig | UserError> {
   try {
     const flags = toRunFlags(options);
     const config = await readRunConfig(flags);
-    await loadExpectations(flags);
+    await loadExpectFlagFile(flags);
     return config;
   } catch (error) {
     if (error instanceof UserError && UNSUPPORTED_ERROR_CODES.has(error.code)) return error;

@@ -87,7 +87,7 @@ export function decideOutcome(
   };
 }
 
-export function infrastructureReason(text: string): FailureReason {
+export function makeInfraFailureReason(text: string): FailureReason {
   return { exit: EXIT.infrastructure, subject: null, text };
 }
 
@@ -96,7 +96,7 @@ export function provedNothingReason(text: string): FailureReason {
 }
 
 /** Returns the failure reason for an interrupted set of runs, or nothing if no signal arrived. */
-export function interruptionReasons(exit: ExitCode | undefined): readonly FailureReason[] {
+export function listInterruptFailures(exit: ExitCode | undefined): readonly FailureReason[] {
   return exit === undefined
     ? []
     : [{ exit, subject: null, text: 'a signal interrupted the command before all runs finished' }];

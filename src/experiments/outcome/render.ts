@@ -1,7 +1,7 @@
 import { exitCodeName } from '../../report/index.ts';
-import type { Suite, TestCase } from '../../report/junit-elements.ts';
+import type { JunitTestSuite, TestCase } from '../../report/junit-elements.ts';
 import { escapeMarkdown, sanitizeLine, truncate } from '../../report/markdown.ts';
-import { type SafeHtml, html } from '../../report/html/html.ts';
+import { type SafeHtml, escapedHtml } from '../../report/html/html.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import type { ExcusedRunsSummary, FailureReason, OverallOutcome } from './outcome.ts';
 import { plural } from '../../lib/text.ts';
@@ -48,16 +48,16 @@ export function outcomeMarkdown(outcome: OverallOutcome): readonly string[] {
 }
 
 export function outcomeHtml(outcome: OverallOutcome): SafeHtml {
-  const items = outcomeLines(outcome).map((line) => html`<li>${line}</li>`);
+  const items = outcomeLines(outcome).map((line) => escapedHtml`<li>${line}</li>`);
   return items.length === 0
-    ? html``
-    : html`<ul id="outcome">
+    ? escapedHtml``
+    : escapedHtml`<ul id="outcome">
         ${items}
       </ul>`;
 }
 
 /** Returns a failed test per reason (or one passed test) and a skipped test per excused subject. */
-export function outcomeJunitSuite({ reasons, excused }: OverallOutcome): Suite {
+export function outcomeJunitSuite({ reasons, excused }: OverallOutcome): JunitTestSuite {
   const failed = reasons.map((reason): TestCase => {
     const { exit, subject, directory } = reason;
     const message = describeFailureReason(reason);

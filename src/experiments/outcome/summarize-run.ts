@@ -1,4 +1,4 @@
-import { type AnomalyKindTally, findAnomalies } from '../../report/anomalies.ts';
+import { type AnomalyKindTally, tallyAnomaliesByKind } from '../../report/anomalies.ts';
 import {
   describeNodeExit,
   hasCrashed,
@@ -9,7 +9,7 @@ import { EXIT, type ExitCode, toKnownExitCode, worstExit } from '../../lib/exit-
 import type { RunOutcome } from './outcome.ts';
 
 /** The facts of one run directory that affect the outcome of a set of runs. */
-export interface RunSummary extends Pick<RunOutcome, 'why' | 'excused'> {
+export interface RunExitAndAnomalies extends Pick<RunOutcome, 'why' | 'excused'> {
   readonly exit: ExitCode;
   readonly anomalies: readonly AnomalyKindTally[];
 }
@@ -25,9 +25,9 @@ export interface RunSummary extends Pick<RunOutcome, 'why' | 'excused'> {
 export async function summarizeRun(
   record: LoadedRunDirectory,
   options: { readonly honorsPromise: boolean; readonly exit?: ExitCode | undefined },
-): Promise<RunSummary> {
+): Promise<RunExitAndAnomalies> {
   const hint = explainUnusedExpectations(record);
-  const anomalies = (await findAnomalies(record)).map((anomaly) => ({
+  const anomalies = (await tallyAnomaliesByKind(record)).map((anomaly) => ({
     ...anomaly,
     explanation: `${anomaly.explanation}${hint}`,
   }));

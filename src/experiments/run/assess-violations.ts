@@ -5,7 +5,7 @@ import type { DocumentedAnomalies, AnomalyKindTally } from '../../results/anomal
 import type { KnownViolationsReport } from '../../results/expectations.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import { applyExpectations, type KnownViolationsFile } from './expectations.ts';
+import { excuseKnownViolations, type KnownViolationsFile } from './expectations.ts';
 
 export interface ViolationAssessment {
   readonly anomalies: readonly AnomalyKindTally[];
@@ -18,7 +18,7 @@ export async function assessViolations(
   verdict: JudgeVerdict | undefined,
   options: {
     readonly paths: Pick<RunPaths, 'history' | 'cluster'>;
-    readonly run: Parameters<typeof applyExpectations>[1];
+    readonly run: Parameters<typeof excuseKnownViolations>[1];
     readonly documented: DocumentedAnomalies;
     readonly expected: KnownViolationsFile | undefined;
     readonly limits: AnalysisLimits;
@@ -28,7 +28,7 @@ export async function assessViolations(
   const { hasWeakReads, weaknesses } = documented;
   const classification = await classifyRunViolations(paths, verdict, { ...limits, hasWeakReads });
   const { violations, faults } = classification;
-  const expectations = expected && applyExpectations(expected, run, verdict, classification);
+  const expectations = expected && excuseKnownViolations(expected, run, verdict, classification);
   const anomalies = summarizeViolations(violations, { verdict, faults, weaknesses, expectations });
   return { anomalies, ...(expectations && { expectations }) };
 }

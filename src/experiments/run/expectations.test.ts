@@ -10,7 +10,11 @@ import { describeExpectations } from '../../report/index.ts';
 import type { KnownViolationEntry } from '../../results/expectations.ts';
 import { exitCodeOfVerdict } from '../../results/verdict-exit.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
-import { applyExpectations, loadExpectations, readExpectations } from './expectations.ts';
+import {
+  excuseKnownViolations,
+  loadExpectFlagFile,
+  readKnownViolationsFile,
+} from './expectations.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
 let directory: string;
@@ -54,7 +58,7 @@ const apply = (
   const violations = [...named, ...unnamed].map((each): ViolationGroup => {
     return { ...each, kind: 'other', count: 1, explanation: '' };
   });
-  return applyExpectations({ file: 'known.json', entries }, run, verdict, {
+  return excuseKnownViolations({ file: 'known.json', entries }, run, verdict, {
     violations,
     faults: [],
   });
@@ -112,7 +116,7 @@ function excuses(
   }));
   const expected = { file: 'known.json', entries: [{ ...ENTRY, ...entry }] };
   const verdict = makeVerdict([{ key: 'k1', f: 'read' }]);
-  const applied = applyExpectations(expected, RUN, verdict, { violations, faults });
+  const applied = excuseKnownViolations(expected, RUN, verdict, { violations, faults });
   expect(applied.excusedKeys).toEqual(applied.excuses ? ['k1'] : []);
   return applied.excuses;
 }
@@ -179,7 +183,7 @@ test.each<BufferEncoding>(['utf8', 'utf16le'])(
   async (encoding) => {
     const text = JSON.stringify([ENTRY, { ...ENTRY, key: 'k1', f: 'read' }]);
     writeFileSync(file, `\uFEFF${text}`, encoding);
-    expect(await readExpectations(file)).toEqual({
+    expect(await readKnownViolationsFile(file)).toEqual({
       file,
       entries: [ENTRY, { ...ENTRY, key: 'k1', f: 'read' }],
     });
@@ -209,7 +213,7 @@ test.each<[string, string, string, RegExp]>([
   'an --expect file with %s is rejected with its line and column',
   async (_, text, location, why) => {
     writeFileSync(file, text);
-    await expect(readExpectations(file)).rejects.toMatchObject({
+    await expect(readKnownViolationsFile(file)).rejects.toMatchObject({
       kind: 'usage',
       code: 'GONG-E183',
       message: expect.stringContaining(`${file}${location}: `),
@@ -219,15 +223,18 @@ test.each<[string, string, string, RegExp]>([
 );
 
 test('a missing --expect file is a usage error', async () => {
-  await expect(readExpectations(file)).rejects.toMatchObject({ kind: 'usage', code: 'GONG-E182' });
+  await expect(readKnownViolationsFile(file)).rejects.toMatchObject({
+    kind: 'usage',
+    code: 'GONG-E182',
+  });
 });
 
 test('--expect is rejected together with --stop-on-violation', async () => {
   writeFileSync(file, JSON.stringify([ENTRY]));
-  await expect(loadExpectations({ expect: file, stopOnViolation: true })).rejects.toMatchObject({
+  await expect(loadExpectFlagFile({ expect: file, stopOnViolation: true })).rejects.toMatchObject({
     kind: 'usage',
     code: 'GONG-E185',
   });
-  expect(await loadExpectations({ stopOnViolation: true })).toBeUndefined();
-  expect((await loadExpectations({ expect: file }))?.entries).toEqual([ENTRY]);
+  expect(await loadExpectFlagFile({ stopOnViolation: true })).toBeUndefined();
+  expect((await loadExpectFlagFile({ expect: file }))?.entries).toEqual([ENTRY]);
 });

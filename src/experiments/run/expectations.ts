@@ -1,6 +1,6 @@
 import type { ValueNode } from '@humanwhocodes/momoa';
 import type { RunViolationsAndFaults } from '../../analysis/anomalies/classify.ts';
-import { matchesExpectation } from '../../analysis/anomalies/excuses.ts';
+import { matchesKnownViolation } from '../../analysis/anomalies/excuses.ts';
 import type { ViolationGroup } from '../../analysis/anomalies/violation.ts';
 import { ANOMALY_KINDS } from '../../contracts/anomaly.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
@@ -13,7 +13,7 @@ import type {
 import { readTextFile } from '../../results/text-file.ts';
 import { findFaultNameProblem } from './documented-anomalies.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { DocumentError, parseJsonWithPositions } from '../../results/json-document.ts';
+import { FileErrorWithPosition, parseJsonWithPositions } from '../../results/json-document.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { errorMessage } from '../../lib/text.ts';
 
@@ -46,7 +46,7 @@ const warned = new Set<string>();
  *
  * @throws UserError (`usage`): GONG-E182 if the file is unreadable, GONG-E183 if it is invalid
  */
-export async function readExpectations(file: string): Promise<KnownViolationsFile> {
+export async function readKnownViolationsFile(file: string): Promise<KnownViolationsFile> {
   let text: string;
   try {
     text = readTextFile(file);
@@ -61,7 +61,7 @@ export async function readExpectations(file: string): Promise<KnownViolationsFil
   try {
     return { file, entries: readEntries(text) };
   } catch (error) {
-    if (!(error instanceof DocumentError)) throw error;
+    if (!(error instanceof FileErrorWithPosition)) throw error;
     const { line, column } = error.position;
     throw usageError({
       code: 'GONG-E183',
@@ -75,9 +75,9 @@ export async function readExpectations(file: string): Promise<KnownViolationsFil
 /**
  * Loads the `--expect` file, if the option is present.
  *
- * @throws UserError (`usage`): as `readExpectations`; GONG-E185 with `--stop-on-violation`
+ * @throws UserError (`usage`): as `readKnownViolationsFile`; GONG-E185 with `--stop-on-violation`
  */
-export async function loadExpectations(flags: {
+export async function loadExpectFlagFile(flags: {
   readonly expect?: string;
   readonly stopOnViolation?: boolean;
 }): Promise<KnownViolationsFile | undefined> {
@@ -92,7 +92,7 @@ export async function loadExpectations(flags: {
       fix: 'remove --expect or --stop-on-violation',
     });
   }
-  const expected = await readExpectations(flags.expect);
+  const expected = await readKnownViolationsFile(flags.expect);
   if (!warned.has(expected.file)) {
     warned.add(expected.file);
     for (const line of warnOfEntriesWithoutKinds(expected.entries, expected.file)) {
@@ -105,33 +105,34 @@ export async function loadExpectations(flags: {
 function readEntries(text: string): readonly KnownViolationEntry[] {
   const { body } = parseJsonWithPositions(text, 'json');
   if (body.type !== 'Array')
-    throw new DocumentError(body.loc.start, 'expected an array of entries');
-  return body.elements.map(({ value }, i) => readEntry(value, `[${i}]`));
+    throw new FileErrorWithPosition(body.loc.start, 'expected an array of entries');
+  return body.elements.map(({ value }, i) => parseKnownViolation(value, `[${i}]`));
 }
 
-function readEntry(entry: ValueNode, location: string): KnownViolationEntry {
+function parseKnownViolation(entry: ValueNode, location: string): KnownViolationEntry {
   if (entry.type !== 'Object')
-    throw new DocumentError(entry.loc.start, `${location} must be an object`);
+    throw new FileErrorWithPosition(entry.loc.start, `${location} must be an object`);
   const fields = new Map<string, string | readonly string[]>();
   for (const { name, value } of entry.members) {
     const field = name.type === 'String' ? name.value : name.name;
     const at = `${location}.${field}`;
     if (!ALLOWED_ENTRY_FIELDS.has(field)) {
       const why = `${at} is an unknown field; the fields are ${[...ALLOWED_ENTRY_FIELDS].join(', ')}`;
-      throw new DocumentError(name.loc.start, why);
+      throw new FileErrorWithPosition(name.loc.start, why);
     }
-    if (fields.has(field)) throw new DocumentError(name.loc.start, `${at} appears twice`);
+    if (fields.has(field)) throw new FileErrorWithPosition(name.loc.start, `${at} appears twice`);
     if (field === 'kinds' || field === 'faults') {
       const findProblem = field === 'kinds' ? findAnomalyKindProblem : findFaultNameProblem;
       fields.set(field, readValidatedNames(value, at, findProblem));
       continue;
     }
     const wrong = findFieldValueProblem(field, value);
-    if (wrong !== undefined) throw new DocumentError(value.loc.start, `${at} ${wrong}`);
+    if (wrong !== undefined) throw new FileErrorWithPosition(value.loc.start, `${at} ${wrong}`);
     if (value.type === 'String') fields.set(field, value.value);
   }
   for (const name of REQUIRED_ENTRY_FIELDS) {
-    if (!fields.has(name)) throw new DocumentError(entry.loc.start, `${location} has no "${name}"`);
+    if (!fields.has(name))
+      throw new FileErrorWithPosition(entry.loc.start, `${location} has no "${name}"`);
   }
   const required = Object.fromEntries(fields) as Record<
     (typeof REQUIRED_ENTRY_FIELDS)[number],
@@ -146,15 +147,21 @@ function readValidatedNames(
   findProblem: (name: string) => string | undefined,
 ): readonly string[] {
   if (list.type !== 'Array' || list.elements.length === 0) {
-    throw new DocumentError(list.loc.start, `${location} must be an array of at least one string`);
+    throw new FileErrorWithPosition(
+      list.loc.start,
+      `${location} must be an array of at least one string`,
+    );
   }
   return list.elements.map(({ value }, i) => {
     if (value.type !== 'String')
-      throw new DocumentError(value.loc.start, `${location}[${i}] must be a string`);
+      throw new FileErrorWithPosition(value.loc.start, `${location}[${i}] must be a string`);
     const problem = findProblem(value.value);
     if (problem === undefined) return value.value;
     const shown = JSON.stringify(value.value.slice(0, 60));
-    throw new DocumentError(value.loc.start, `${location}[${i}] is ${shown}, but ${problem}`);
+    throw new FileErrorWithPosition(
+      value.loc.start,
+      `${location}[${i}] is ${shown}, but ${problem}`,
+    );
   });
 }
 
@@ -188,7 +195,7 @@ function isValidDate(text: string): boolean {
  * @param run.today - the UTC date to compare expiry dates with, such as `2026-12-31`
  * @param verdict - if undefined, no entry is reported as seen or as no longer seen
  */
-export function applyExpectations(
+export function excuseKnownViolations(
   { file, entries }: KnownViolationsFile,
   run: { readonly target: string; readonly workload: string; readonly today: string },
   verdict: JudgeVerdict | undefined,
@@ -196,7 +203,7 @@ export function applyExpectations(
 ): KnownViolationsReport {
   const { target, workload, today } = run;
   const isCovered = (entry: KnownViolationEntry, violation: ViolationGroup): boolean =>
-    matchesExpectation(entry, violation, { verdict, faults });
+    matchesKnownViolation(entry, violation, { verdict, faults });
   const isComplete = verdict !== undefined && verdict.keys.unknown === 0;
   const own = entries.filter((each) => each.target === target && each.workload === workload);
   const applied = own.map((expectation): KnownViolationResult => {

@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
 import { register } from '../../../workloads/register.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { type LoadFlags, parseLoadFlags, parseOperationTimeout } from './load-flags.ts';
+import { type ClientLoadFlags, parseLoadFlags, parseOperationTimeout } from './load-flags.ts';
 
-const FLAGS: LoadFlags = { concurrency: '10', keyOps: '200', set: [] };
+const FLAGS: ClientLoadFlags = { concurrency: '10', keyOps: '200', set: [] };
 
-const read = (change: Partial<LoadFlags>) => parseLoadFlags({ ...FLAGS, ...change }, register);
+const read = (change: Partial<ClientLoadFlags>) =>
+  parseLoadFlags({ ...FLAGS, ...change }, register);
 
 function codeOf(parse: () => unknown): string {
   try {
@@ -32,7 +33,7 @@ test('workload settings are separated from target settings in --set', () => {
   expect(read({ set }).settings).toEqual({ readShare: 0.9, keys: 8 });
 });
 
-test.each<[string, Partial<LoadFlags>]>([
+test.each<[string, Partial<ClientLoadFlags>]>([
   ['GONG-E062', { rate: '0/s' }],
   ['GONG-E062', { keyOps: '0' }],
   ['GONG-E062', { concurrency: '0' }],

@@ -10,7 +10,7 @@ const CONCURRENCY_MAX = 10_000;
 const OPERATION_TIMEOUT_NS_MAX = 24 * 24 * 3600 * SECOND;
 const WORKLOAD_SETTING_PREFIX = 'workload.';
 
-export interface LoadFlags {
+export interface ClientLoadFlags {
   readonly concurrency: string;
   readonly keyOps: string;
   readonly values?: string;
@@ -23,7 +23,7 @@ export interface LoadFlags {
  *
  * @throws UserError (`usage`): GONG-E161 for a bad workload setting, GONG-E062 for a bad value
  */
-export function parseLoadFlags(flags: LoadFlags, workload: Workload): ClientLoadSettings {
+export function parseLoadFlags(flags: ClientLoadFlags, workload: Workload): ClientLoadSettings {
   const { concurrency, keyOps, values, rate } = flags;
   if (values !== undefined && workload.isolationBy === 'dependencies') {
     throw usageError({

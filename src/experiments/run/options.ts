@@ -27,26 +27,26 @@ import {
 } from './flag-values.ts';
 import {
   isWorkloadSetting,
-  type LoadFlags,
+  type ClientLoadFlags,
   parseLoadFlags,
   parseOperationTimeout,
 } from './load-flags.ts';
 import { listFaultScripts } from './scripts.ts';
 import {
-  compatibleNemeses,
+  dropUnusableLeaderShapes,
   selectModel,
   loadSystemUnderTest,
   type SystemUnderTest,
-  type SystemFlags,
+  type SystemUnderTestFlags,
 } from './system.ts';
 import { parseThresholdFlags } from './threshold-flags.ts';
-import { type VersionFlags, parseVersionFlags } from './version-flags.ts';
+import { type UpgradeVersionFlags, parseVersionFlags } from './version-flags.ts';
 import { INVENTED_VALUES_BUG } from '../../targets/client-bugs.ts';
 import { plantedStoreConflictError } from '../../targets/planted/index.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
 
 /** The options of `gong run`, as parsed from the command line but not yet validated. */
-export interface RunFlags extends SystemFlags, VersionFlags, LoadFlags {
+export interface RunFlags extends SystemUnderTestFlags, UpgradeVersionFlags, ClientLoadFlags {
   readonly nemesis: string;
   /** If undefined, a default workload that the target supports is used. */
   readonly workload?: string;
@@ -210,7 +210,7 @@ function buildFaultPlan(
 ): readonly PlannedFault[] {
   const { nemesis, nemesisInterval, schedule } = flags;
   const { capabilities, spares, seed, durationNs, target } = run;
-  const compatible = compatibleNemeses(target, nemeses, nemesis);
+  const compatible = dropUnusableLeaderShapes(target, nemeses, nemesis);
   const intervalNs = parseDurationFlag('--nemesis-interval', nemesisInterval);
   const nodes = Array.from({ length: run.nodes + spares }, (_, i) => nodeId(`n${i + 1}`));
   const common = { nemeses: compatible, capabilities, spares, seed, durationNs };

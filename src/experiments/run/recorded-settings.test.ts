@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { MANIFEST } from '../../report/testing/sample-run.ts';
+import { SAMPLE_MANIFEST } from '../../report/testing/sample-run.ts';
 import { readDefaultSettings } from './recorded-settings.ts';
 
 test('the default settings are available for a built-in target and workload', async () => {
   expect(
-    await readDefaultSettings({ ...MANIFEST, target: 'raft', workload: 'register' }),
+    await readDefaultSettings({ ...SAMPLE_MANIFEST, target: 'raft', workload: 'register' }),
   ).toMatchObject({
     duration: '30s',
     concurrency: 10,
@@ -15,7 +15,7 @@ test('the default settings are available for a built-in target and workload', as
 });
 
 test('the default settings of a custom target include only target-independent options', async () => {
-  const defaults = await readDefaultSettings({ ...MANIFEST, target: 'my store' });
+  const defaults = await readDefaultSettings({ ...SAMPLE_MANIFEST, target: 'my store' });
   expect(defaults).toMatchObject({ duration: '30s', nemesis: 'none' });
   expect(defaults).not.toHaveProperty('readMode');
 });

@@ -8,7 +8,7 @@ import type { Cluster } from '../../contracts/cluster.ts';
 import { executeRun } from '../../harness/run.ts';
 import type { HarnessStage, UncheckedRunResult } from '../../harness/run-options.ts';
 import { systemClock } from '../../harness/system-clock.ts';
-import { type RunJudge, startRunJudge } from '../../analysis/judge/index.ts';
+import { type LiveHistoryChecker, startRunJudge } from '../../analysis/judge/index.ts';
 import type { IsolationBudget } from '../../analysis/judge/isolation/judge.ts';
 import { describeAnomalies } from '../../report/text/anomalies.ts';
 import {
@@ -39,15 +39,15 @@ import { exitCodeOf, formatStack } from '../../lib/failure-message.ts';
 import { printAndForwardError } from '../../report/text/print-failure.ts';
 import { type ViolationAssessment, assessViolations } from './assess-violations.ts';
 import { documentedAnomalies } from './documented-anomalies.ts';
-import { formatUtcDate, type KnownViolationsFile, loadExpectations } from './expectations.ts';
+import { formatUtcDate, type KnownViolationsFile, loadExpectFlagFile } from './expectations.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from './options.ts';
 import { describeRunProblems, describeMeasurements } from '../../report/text/result.ts';
 import { buildManifest, type ManifestInputs } from './manifest.ts';
 import { collectRunFacts, saveReports } from './save.ts';
 import { isMissingProgramError, recordVersions } from './tested-program.ts';
 import { adoptServerReportedSettings } from './server-settings.ts';
-import { describeDefect, describePlan } from './text.ts';
-import { makeRunView, type RunView } from './view.ts';
+import { formatPlantedBugWarning, describePlan } from './text.ts';
+import { makeRunView, type RunProgressDisplay } from './view.ts';
 import { describeDocumentedAnomalies } from './system.ts';
 import {
   nonDisposingSignals,
@@ -84,7 +84,7 @@ export interface RunHooks {
   /** If true, the summary is not printed, because the caller reports several runs together. */
   readonly isQuiet?: boolean;
   /** Replaces the terminal output of the run, except for error messages. */
-  readonly view?: RunView;
+  readonly view?: RunProgressDisplay;
   /** The signal handlers of a command that performs several runs. */
   readonly signals?: ShutdownSignalHandle;
 }
@@ -111,13 +111,13 @@ export async function performRun({
   hooks = {},
 }: RunRequest): Promise<RunExitAndDirectory> {
   const planned = await readRunConfig(flags);
-  const expected = await loadExpectations(flags);
+  const expected = await loadExpectFlagFile(flags);
   const config = await adoptServerReportedSettings(planned, flags, hooks.signals?.signal);
   const view = hooks.view ?? makeRunView(process.stderr, flags);
   const print = (text: string): void => view.print(text);
   // The defect banner is not wrapped, so that its command can be copied.
   const plan =
-    describeDefect(config, argv) + formatForTerminal(describePlan(config), process.stderr);
+    formatPlantedBugWarning(config, argv) + formatForTerminal(describePlan(config), process.stderr);
   if (flags.dryRun === true) {
     print(plan);
     if (flags.json === true) process.stdout.write(`${JSON.stringify({ plan: config.plan })}\n`);
@@ -203,7 +203,7 @@ export interface RunContext {
   readonly paths: DiscardableRunDir;
   readonly signals: ShutdownSignalHandle;
   readonly hooks: RunHooks;
-  readonly view: RunView;
+  readonly view: RunProgressDisplay;
   /** Time 0 is the start of the run. */
   readonly clock: Clock;
 }
@@ -274,7 +274,7 @@ export async function executeAndCheckRun(context: RunContext): Promise<RunResult
 function startBackgroundChecker(
   { config, paths, clock }: RunContext,
   note: (text: string) => void,
-): RunJudge {
+): LiveHistoryChecker {
   const { model, isolation, workload, stopOnViolation: isWatching, budget } = config;
   return startRunJudge(
     paths.history,
@@ -285,7 +285,7 @@ function startBackgroundChecker(
 
 async function executeOnCluster(
   { config, paths, signals, hooks, view, clock }: RunContext,
-  judge: RunJudge,
+  judge: LiveHistoryChecker,
   onNodeExit: (exit: TimestampedNodeExit) => void,
 ): Promise<UncheckedRunResult> {
   const { maxDiskBytes, target, versions } = config;

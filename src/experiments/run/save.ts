@@ -84,7 +84,7 @@ export async function saveReports(options: {
       errors.push(error);
     }
   };
-  await attempt(() => appendOutcome(paths, facts, time));
+  await attempt(() => appendOutcomeToEventLog(paths, facts, time));
   await attempt(async () => {
     const record = await readRunRecord(paths.root);
     const opsCsvHistoryBytesMax = isDiskBounded ? 0 : OPS_CSV_HISTORY_BYTES_MAX;
@@ -112,7 +112,7 @@ function isDiskError({ code }: { readonly code: string }): boolean {
   return code === 'GONG-E041';
 }
 
-function appendOutcome(paths: RunPaths, { outcome }: RunResults, time: number): void {
+function appendOutcomeToEventLog(paths: RunPaths, { outcome }: RunResults, time: number): void {
   if (outcome === undefined) return;
   using log = new ClusterEventLogWriter(paths.cluster);
   log.append({ time, type: 'outcome', ...outcome });

@@ -42,7 +42,7 @@ export async function startCluster(options: StartClusterOptions): Promise<Cluste
   if (config.scripts.length === 0) return cluster;
   try {
     mkdirSync(paths.logsDir, { recursive: true });
-    const hooks = await FaultScriptRunner.open({
+    const hooks = await FaultScriptRunner.startWithWatchdog({
       scripts: config.scripts,
       cluster,
       seed: config.seed,

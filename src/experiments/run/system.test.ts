@@ -10,10 +10,10 @@ import { makeRaftTarget } from '../../targets/raft/index.ts';
 import { listFaultScripts } from './scripts.ts';
 import {
   describeDocumentedAnomalies,
-  compatibleNemeses,
+  dropUnusableLeaderShapes,
   selectModel,
   loadSystemUnderTest,
-  type SystemFlags,
+  type SystemUnderTestFlags,
 } from './system.ts';
 
 const register = defined(workloads.get('register'), 'the register workload');
@@ -50,7 +50,7 @@ beforeAll(() => {
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 /** Builds the flags. `@/` in the target stands for this test's temporary directory. */
-function flags(change: Partial<SystemFlags>): SystemFlags {
+function flags(change: Partial<SystemUnderTestFlags>): SystemUnderTestFlags {
   const here = (text: string): string => text.replaceAll('@/', `${directory}/`);
   const all = {
     target: 'raft',
@@ -62,7 +62,8 @@ function flags(change: Partial<SystemFlags>): SystemFlags {
   return { ...all, target: here(all.target) };
 }
 
-const read = (change: Partial<SystemFlags>) => loadSystemUnderTest(flags(change), register);
+const read = (change: Partial<SystemUnderTestFlags>) =>
+  loadSystemUnderTest(flags(change), register);
 
 test('the default system is five local Raft nodes without a key prefix', async () => {
   const system = await read({});
@@ -74,7 +75,7 @@ test('the default system is five local Raft nodes without a key prefix', async (
 });
 
 test('clock faults are available only in containers, for nodes that read the time through libc', async () => {
-  const canJump = async (change: Partial<SystemFlags>): Promise<boolean> =>
+  const canJump = async (change: Partial<SystemUnderTestFlags>): Promise<boolean> =>
     (await read(change)).capabilities.has('clocks');
   expect(await canJump({ cluster: 'docker' })).toBe(true);
   expect(await canJump({ cluster: 'local' })).toBe(false);
@@ -119,7 +120,7 @@ test('the fault scripts of a plan are listed once each and must be executable fi
   }
 });
 
-test.each<[Partial<SystemFlags>, string]>([
+test.each<[Partial<SystemUnderTestFlags>, string]>([
   [{ target: '@/plain.mjs' }, 'GONG-E149'],
   [{ target: '@/launched.mjs' }, 'GONG-E149'],
   [{ endpoints: 'localhost:80' }, 'GONG-E149'],
@@ -167,17 +168,21 @@ test.each([
 
 test('fault shapes that hit the leader are unavailable for a target without a leader', async () => {
   const { target } = await read({ target: '@/launched.mjs', nodes: '3' });
-  const compatible = compatibleNemeses(target, nemeses, 'kill,partition');
+  const compatible = dropUnusableLeaderShapes(target, nemeses, 'kill,partition');
   expect([...compatible.keys()]).toEqual([...nemeses.keys()]);
   const shapes = [...compatible.values()].flatMap((nemesis) => nemesis.shapes);
   expect(shapes.length).toBeGreaterThan(0);
   expect(shapes.filter(({ shape }) => shape === 'leader')).toEqual([]);
-  expect(() => compatibleNemeses(target, nemeses, 'kill, kill:leader')).toThrow(
+  expect(() => dropUnusableLeaderShapes(target, nemeses, 'kill, kill:leader')).toThrow(
     expect.objectContaining({ code: 'GONG-E154', kind: 'usage' }),
   );
-  expect(() => compatibleNemeses(target, nemeses, 'kill:follower')).toThrow('needs a leader');
+  expect(() => dropUnusableLeaderShapes(target, nemeses, 'kill:follower')).toThrow(
+    'needs a leader',
+  );
   const raft = makeRaftTarget();
-  expect(compatibleNemeses(raft, nemeses, 'kill:leader').get('kill')).toBe(nemeses.get('kill'));
+  expect(dropUnusableLeaderShapes(raft, nemeses, 'kill:leader').get('kill')).toBe(
+    nemeses.get('kill'),
+  );
 });
 
 test.each(['http://h:1,http://h:1/', 'http://h:1,HTTP://H:1', 'http://h,http://h:80'])(

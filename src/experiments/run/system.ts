@@ -5,7 +5,7 @@ import type { Capability } from '../../contracts/cluster.ts';
 import type { Nemesis, NemesisShape } from '../../contracts/nemesis.ts';
 import type { ConsistencyPromise, Target } from '../../contracts/target.ts';
 import type { Workload } from '../../contracts/workload.ts';
-import { distributeRoles } from '../../lib/roles.ts';
+import { listRolesByPosition } from '../../lib/roles.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import { type Defect, DEFECTS } from '../../raft/defects/index.ts';
 import { CLIENT_BUGS, type ClientBug, withClientBug } from '../../targets/client-bugs.ts';
@@ -34,7 +34,7 @@ import {
 import { type WorkloadChoice, chooseWorkload } from '../../targets/workload-compatibility.ts';
 
 /** The options of `gong run` that select the system under test and where it runs. */
-export interface SystemFlags {
+export interface SystemUnderTestFlags {
   readonly target: string;
   readonly defect?: string;
   readonly cluster: string;
@@ -86,7 +86,7 @@ const NODE_COUNT_BOUNDS = { min: 1, max: NODE_COUNT_MAX };
  * @throws UserError (`usage`)
  */
 export async function loadSystemUnderTest(
-  flags: SystemFlags,
+  flags: SystemUnderTestFlags,
   workload: Workload | undefined,
   fromServers: Readonly<Record<string, string>> = {},
 ): Promise<SystemUnderTest> {
@@ -150,7 +150,7 @@ function configureTarget(
   if (target.roles === undefined) return target;
   // Endpoints list only the nodes that serve clients.
   if (endpoints !== undefined) return { ...target, roles: undefined };
-  distributeRoles(target.roles, nodes);
+  listRolesByPosition(target.roles, nodes);
   return target;
 }
 
@@ -191,7 +191,7 @@ async function findTarget(word: string): Promise<TargetLookupResult> {
 }
 
 /** @throws UserError (`usage`): GONG-E063 for an unknown bug, GONG-E280 if it cannot be planted */
-function parseDefectFlag(flags: SystemFlags): PlantedBug | undefined {
+function parseDefectFlag(flags: SystemUnderTestFlags): PlantedBug | undefined {
   const { defect: name, target, cluster, endpoints } = flags;
   if (name === undefined) return undefined;
   requireOneOf('--defect', name, [
@@ -227,7 +227,11 @@ function createPlantedBugTarget({ name }: PlantedBug): TargetLookupResult {
   return { target, uncaughtError: () => undefined, isFile: false };
 }
 
-function requireLaunchableTarget(flags: SystemFlags, target: Target, isFile: boolean): void {
+function requireLaunchableTarget(
+  flags: SystemUnderTestFlags,
+  target: Target,
+  isFile: boolean,
+): void {
   if (flags.cluster === 'docker') {
     if (target.container !== undefined) return;
     throw usageError({
@@ -260,7 +264,7 @@ function requireLaunchableTarget(flags: SystemFlags, target: Target, isFile: boo
  * @param specs - the value of `--nemesis`
  * @throws UserError (`usage`, GONG-E154) if `--nemesis` names such a shape
  */
-export function compatibleNemeses(
+export function dropUnusableLeaderShapes(
   target: Target,
   nemeses: ReadonlyMap<string, Nemesis>,
   specs: string,

@@ -1,5 +1,5 @@
 import type { RunProgress } from '../../harness/progress.ts';
-import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
+import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
 import { formatRunCommand, formatVictims, withoutDefectFlag } from '../../report/index.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import type { RunConfig } from './options.ts';
@@ -25,7 +25,7 @@ export function describePlan(config: RunConfig): string {
   return [
     `gong run  seed ${config.seed}`,
     `  cluster   ${describeCluster(config)}`,
-    ...describeVersions(config),
+    ...describeUpgradePath(config),
     `  workload  ${config.workload.name}, ${pace}, ${describeReadMode(config)}, ${formatDuration(config.durationNs)}`,
     ...(config.isolation === undefined ? [] : [`  isolation checked at ${config.isolation}`]),
     ...listRunWarnings(config).map((warning) => `  note      ${warning}`),
@@ -41,7 +41,10 @@ export function describePlan(config: RunConfig): string {
  *
  * @param argv - the command line without `gong`
  */
-export function describeDefect({ defect, seed }: RunConfig, argv: readonly string[]): string {
+export function formatPlantedBugWarning(
+  { defect, seed }: RunConfig,
+  argv: readonly string[],
+): string {
   if (defect === undefined) return '';
   const { name, clientSees, source } = defect;
   const sound = withoutDefectFlag({ argv: ['gong', ...argv], seed });
@@ -56,7 +59,7 @@ export function describeDefect({ defect, seed }: RunConfig, argv: readonly strin
   ].join('\n');
 }
 
-function describeVersions({ versions }: RunConfig): readonly string[] {
+function describeUpgradePath({ versions }: RunConfig): readonly string[] {
   if (versions === undefined) return [];
   const { first, older, newer } = versions;
   return [`  versions  from ${first} to ${first === older ? newer : older}, one node at a time`];
@@ -116,7 +119,7 @@ export function describeFaults(plan: readonly PlannedFault[]): readonly string[]
 }
 
 function describePlannedFault(fault: PlannedFault, position: number): string {
-  const at = formatTimestamp(fault.atNs);
+  const at = formatTimeSinceStart(fault.atNs);
   const on = formatVictims(fault.resolved?.victims ?? fault.assigned ?? []);
   const name = `${fault.kind}:${fault.shape}${on}`;
   return `    ${position + 1}. ${name} at ${at} for ${formatDuration(fault.durationNs)}`;
@@ -130,7 +133,7 @@ function summarizeFaults(plan: readonly PlannedFault[]): readonly string[] {
   const kinds = Map.groupBy(plan, ({ kind }) => kind);
   const rows = [...kinds].map(([kind, { length }]) => [String(length), kind]);
   return [
-    `  faults    ${plan.length}, about every ${apart} from ${formatTimestamp(first)} to ${formatTimestamp(last)}`,
+    `  faults    ${plan.length}, about every ${apart} from ${formatTimeSinceStart(first)} to ${formatTimeSinceStart(last)}`,
     ...formatTable(rows).map((row) => `    ${row}`),
     '    (--dry-run --json lists them all)',
   ];

@@ -5,7 +5,7 @@ import { usageError } from '../../lib/failure-message.ts';
 import { requireOneOf } from './flag-values.ts';
 import type { SystemUnderTest } from './system.ts';
 
-export interface VersionFlags {
+export interface UpgradeVersionFlags {
   readonly from?: string;
   /** The version that `rolling:upgrade` or `rolling:downgrade` moves the nodes to. */
   readonly to?: string;
@@ -23,7 +23,7 @@ type VersionChangeRunContext = Pick<SystemUnderTest, 'target' | 'endpoints' | 'i
  *   for an unknown version
  */
 export function parseVersionFlags(
-  { from, to }: VersionFlags,
+  { from, to }: UpgradeVersionFlags,
   run: VersionChangeRunContext,
 ): UpgradeVersionPair | undefined {
   const { name, versions } = run.target;

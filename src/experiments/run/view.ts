@@ -24,7 +24,7 @@ const STAGE_LABELS: Readonly<Record<RunStage, string>> = {
   report: 'writing the results',
 };
 
-export interface RunView {
+export interface RunProgressDisplay {
   print(text: string): void;
   progress(progress: RunProgress): void;
   stage(stage: RunStage): void;
@@ -38,7 +38,7 @@ export interface RunView {
 export function makeRunView(
   stream: TerminalOutput & Pick<WriteStream, 'isTTY'>,
   flags: { readonly json?: boolean } = {},
-): RunView {
+): RunProgressDisplay {
   if (canRedrawInPlace(stream, flags)) return createLiveBlockView(stream);
   return {
     print: (text) => void stream.write(text),
@@ -50,7 +50,7 @@ export function makeRunView(
   };
 }
 
-function createLiveBlockView(screen: TerminalOutput): RunView {
+function createLiveBlockView(screen: TerminalOutput): RunProgressDisplay {
   const block = new RedrawableTerminalLines(screen);
   let isOpen = true;
   let lines: readonly string[] = [];
@@ -61,7 +61,7 @@ function createLiveBlockView(screen: TerminalOutput): RunView {
   return {
     progressIntervalNs: 1_000_000_000,
     print: (text) => {
-      block.print(text);
+      block.eraseAndPrint(text);
       if (lines.length > 0) draw(lines);
     },
     progress: (progress) => draw(progressLines(progress)),

@@ -12,11 +12,11 @@ import {
   scenarioNodeNames,
   runScenario,
   type Scenario,
-  scenarioJson,
-  type ScenarioOptions,
+  toVersionedScenarioJson,
+  type RunScenarioOptions,
   type ScenarioResult,
   makeDefectOptions,
-  shrink,
+  shrinkFailingScenario,
   type ShrinkOptions,
   type ShrinkResult,
 } from '../../sim/search/index.ts';
@@ -70,10 +70,10 @@ async function writeFailureFiles(
   const at = (name: string): string => path.join(directory, name);
   const [schedule, file] = [at('schedule.json'), at('shrunk.json')];
   const [trace, history] = [at('trace.txt'), at('history.jsonl')];
-  await writeJson(schedule, scenarioJson(failure.scenario));
+  await writeJson(schedule, toVersionedScenarioJson(failure.scenario));
   const result = await shrinkFailure(context, failure, { defect });
   const { scenario } = result ?? failure;
-  if (result !== undefined) await writeJson(file, scenarioJson(scenario));
+  if (result !== undefined) await writeJson(file, toVersionedScenarioJson(scenario));
   // Only a second signal aborts this run, since its trace is the evidence.
   const options = { ...makeDefectOptions(defect), yieldToEventLoop: makeEventLoopYield() };
   const run = await runScenarioWithTrace(scenario, { file: trace, level: 'story' }, options);
@@ -97,7 +97,7 @@ export async function shrinkFailure(
   options: Pick<ShrinkOptions, 'defect' | 'budget'>,
 ): Promise<ShrinkResult | undefined> {
   if (!plan.isShrunk || signal.aborted) return undefined;
-  const shrinking = shrink(scenario, violation, {
+  const shrinking = shrinkFailingScenario(scenario, violation, {
     ...options,
     signal,
     yieldToEventLoop: makeEventLoopYield(signal),
@@ -113,7 +113,7 @@ export async function shrinkFailure(
 export async function runScenarioWithTrace(
   scenario: Scenario,
   { file, level }: TraceFileOptions,
-  options: ScenarioOptions,
+  options: RunScenarioOptions,
 ): Promise<ScenarioResult> {
   try {
     // Truncate in place, because the file may be a symlink, a pipe or a device.

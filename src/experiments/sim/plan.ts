@@ -18,7 +18,7 @@ export interface SeedRange {
   readonly to: number;
 }
 
-export interface SimPlan {
+export interface SimCommandOptions {
   readonly task: SimulationMode;
   readonly constraints: ScenarioConstraints;
   readonly defect: string | undefined;
@@ -60,7 +60,7 @@ export interface SimOutputPrinter {
 }
 
 export interface SimContext {
-  readonly plan: SimPlan;
+  readonly plan: SimCommandOptions;
   readonly output: SimOutputPrinter;
   readonly signal: AbortSignal;
 }
@@ -71,7 +71,7 @@ export function* iterateSeeds({ from, to }: SeedRange): Generator<string> {
 
 export function formatReproduceCommand(
   source: SeedOrScheduleFile,
-  { constraints, defect }: Pick<SimPlan, 'constraints' | 'defect'>,
+  { constraints, defect }: Pick<SimCommandOptions, 'constraints' | 'defect'>,
 ): string {
   const { simTimeNs, nodes, workload, driftsBeyondBound } = constraints;
   const args = ['npx gong sim'];

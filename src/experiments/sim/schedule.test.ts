@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { nodeId } from '../../contracts/names.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import { loadScheduleAsFaultPlan } from '../../harness/faults/schedule.ts';
-import { drawScenario, runScenario, scenarioJson } from '../../sim/search/index.ts';
+import { drawScenario, runScenario, toVersionedScenarioJson } from '../../sim/search/index.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { readSimSchedule } from './schedule.ts';
 
@@ -87,7 +87,10 @@ test('gong run accepts the schedule of a simulated run, but rejects simulator-on
     capabilities: new Set(['links'] as const),
   };
   const read = (all: readonly object[]) =>
-    loadScheduleAsFaultPlan({ ...request, path: written({ ...scenarioJson(drawn), faults: all }) });
+    loadScheduleAsFaultPlan({
+      ...request,
+      path: written({ ...toVersionedScenarioJson(drawn), faults: all }),
+    });
   expect(read(faults)).toMatchObject([
     { kind: 'partition', atNs: 2 * SECOND, resolved: { victims: ['n5'], value: { groups } } },
   ]);

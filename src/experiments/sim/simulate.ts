@@ -62,8 +62,8 @@ async function runSingleScenario(context: SimContext, source: SingleRunSource): 
     : runScenario(scenario, options);
   const run = await unlessInterrupted(signal, running);
   if (run === undefined) {
-    output.printText(text.describeInterrupted(name));
-    output.printJson(text.interruptedJson(name));
+    output.printText(text.formatInterruptedRun(name));
+    output.printJson(text.buildInterruptedRunJson(name));
     return EXIT.pass;
   }
   const { violation, verdict } = run;

@@ -12,7 +12,7 @@ import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { exitCodeOf, usageError } from '../../lib/failure-message.ts';
 import { requireOneOf } from '../run/flag-values.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
-import { type RunOutcome, decideOutcome, interruptionReasons } from '../outcome/outcome.ts';
+import { type RunOutcome, decideOutcome, listInterruptFailures } from '../outcome/outcome.ts';
 import { outcomeText } from '../outcome/render.ts';
 import { printAndForwardError, toRunError } from '../../report/text/print-failure.ts';
 import { randomSeed, readRunConfig, type RunFlags } from '../run/options.ts';
@@ -85,7 +85,7 @@ export async function compareReadModes(
     if (record?.manifest !== undefined) programs.add(formatProgram(record.manifest));
   }
   if (flags.dryRun === true) return EXIT.pass;
-  const outcome = decideOutcome(runs, interruptionReasons(signals.exit));
+  const outcome = decideOutcome(runs, listInterruptFailures(signals.exit));
   const lines = [
     ...formatReadModeTable(results),
     ...Array.from(programs, (program) => `tested ${program}`),

@@ -1,11 +1,11 @@
 import { makeRandom } from '../../lib/prng.ts';
-import { type Variant, variantOfSetting } from '../compare/variants.ts';
+import { type NamedRunArgs, variantOfSetting } from '../compare/variants.ts';
 
 /** One axis of a sweep: a setting, or the list of variants. */
 export interface SweepDimension {
   readonly name: string;
   /** A dimension has at least two choices. */
-  readonly choices: readonly Variant[];
+  readonly choices: readonly NamedRunArgs[];
 }
 
 export interface PlannedSweepRun {
@@ -13,7 +13,7 @@ export interface PlannedSweepRun {
   readonly number: number;
   /** The index of the combination, from 0. `choices` has one entry per dimension. */
   readonly combination: number;
-  readonly choices: readonly Variant[];
+  readonly choices: readonly NamedRunArgs[];
   /** Repetitions are numbered from 1. */
   readonly repetition: number;
 }
@@ -51,8 +51,8 @@ export function planSweepRuns(matrix: SweepMatrix, seed: string): readonly Plann
 /** Returns the Cartesian product of the choices. The last dimension changes fastest. */
 export function listCombinations(
   dimensions: readonly SweepDimension[],
-): readonly (readonly Variant[])[] {
-  return dimensions.reduce<readonly (readonly Variant[])[]>(
+): readonly (readonly NamedRunArgs[])[] {
+  return dimensions.reduce<readonly (readonly NamedRunArgs[])[]>(
     (all, { choices }) => all.flatMap((one) => choices.map((choice) => [...one, choice])),
     [[]],
   );

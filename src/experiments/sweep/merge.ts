@@ -4,7 +4,7 @@ import { countSweepRuns } from './matrix.ts';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
 import { type ExitCode, toKnownExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { infrastructureReason, isRetryableExit } from '../outcome/outcome.ts';
+import { makeInfraFailureReason, isRetryableExit } from '../outcome/outcome.ts';
 import {
   readSweepDefinition,
   SweepStore,
@@ -13,11 +13,11 @@ import {
 } from './folder.ts';
 import { changedInputs } from './inputs.ts';
 import { writeAndPrintSweepReports } from './results.ts';
-import { readResults } from './resume.ts';
+import { recoverFinishedRuns } from './resume.ts';
 import { defined } from '../../lib/assert.ts';
 
 type RunsByNumber = Map<number, MeasuredRun>;
-type StoredShard = { readonly root: string; readonly definition: SweepDefinition };
+type ShardPathAndDefinition = { readonly root: string; readonly definition: SweepDefinition };
 
 export interface MergeFlags {
   readonly resultsDir: string;
@@ -51,7 +51,7 @@ export async function runMergeCommand(
   const folder = new SweepStore(root);
   const done: RunsByNumber = new Map();
   for (const shard of shards)
-    mergeRuns(done, await readResults(new SweepStore(shard.root), shard.definition));
+    mergeRuns(done, await recoverFinishedRuns(new SweepStore(shard.root), shard.definition));
   const isInput = shards.some((shard) => resolve(shard.root) === resolve(root));
   if (!isInput && existsSync(root)) await continueOrArchiveEarlierMerge(folder, definition, done);
   await folder.initialize(definition);
@@ -64,7 +64,7 @@ export async function runMergeCommand(
     cells,
     argv,
     isJson: flags.json === true,
-    problems: done.size < cells ? [infrastructureReason(missing)] : [],
+    problems: done.size < cells ? [makeInfraFailureReason(missing)] : [],
   });
 }
 
@@ -114,7 +114,10 @@ async function continueOrArchiveEarlierMerge(
   }
 }
 
-function requireSameSweep(first: StoredShard, shards: readonly StoredShard[]): void {
+function requireSameSweep(
+  first: ShardPathAndDefinition,
+  shards: readonly ShardPathAndDefinition[],
+): void {
   const other = shards.find(({ definition }) => definition.id !== first.definition.id);
   if (other === undefined) return;
   throw usageError({

@@ -42,7 +42,7 @@ export async function findResumableRuns(
       outdated: `the stored runs are from a different machine type: ${before.machine}`,
     };
   }
-  const stored = await readResults(folder, definition);
+  const stored = await recoverFinishedRuns(folder, definition);
   const done = new Map([...stored].filter(([, { exit }]) => !isRetryableExit(exit)));
   const isVerified = changed !== undefined && inputsIncludeProgram(plan.inputs);
   if (done.size === 0 || isVerified) return { ...none, done };
@@ -61,7 +61,7 @@ export async function findResumableRuns(
  * Reads the stored runs. A run whose result file is missing or damaged is omitted, unless its run
  * directory records a failure.
  */
-export async function readResults(
+export async function recoverFinishedRuns(
   folder: SweepStore,
   definition: SweepDefinition,
 ): Promise<ReadonlyMap<number, MeasuredRun>> {

@@ -8,11 +8,11 @@ import {
 import {
   type ViolationCounts,
   countViolations,
-  findDisqualification,
+  findDisqualifyingReason,
 } from '../compare/correctness.ts';
 import { sumOperations } from '../compare/error-rate.ts';
 import type { MetricDefinition } from '../compare/metrics.ts';
-import type { Variant } from '../compare/variants.ts';
+import type { NamedRunArgs } from '../compare/variants.ts';
 
 export interface MedianAndRange {
   /** The median, or the mean for counts, because most counts are 0. */
@@ -46,9 +46,9 @@ export interface CombinationReport extends CombinationLabels {
 const LOAD_OPTION_PATTERN =
   /^--(nemesis|nemesis-interval|schedule|rate|duration|concurrency|workload|key-ops|values|read-from)\b/;
 
-export function buildCombinationLabels(choices: readonly Variant[]): CombinationLabels {
+export function buildCombinationLabels(choices: readonly NamedRunArgs[]): CombinationLabels {
   const loads = choices.filter(({ words }) => words.some((arg) => LOAD_OPTION_PATTERN.test(arg)));
-  const named = (some: readonly Variant[]): string => some.map(({ name }) => name).join(' ');
+  const named = (some: readonly NamedRunArgs[]): string => some.map(({ name }) => name).join(' ');
   const settings = choices.filter((choice) => !loads.includes(choice));
   return { name: named(choices), settings: named(settings), load: named(loads) };
 }
@@ -69,7 +69,7 @@ export function buildCombinationReports(
       failed: combinationRuns.filter((run) => !hasMetricValues(run)).length,
       spreads: metrics.map((metric) => computeMedianAndRange(combinationRuns, metric)),
       operations: sumOperations(combinationRuns),
-      disqualified: findDisqualification(combinationRuns, rivals.filter(hasNoViolation)) ?? null,
+      disqualified: findDisqualifyingReason(combinationRuns, rivals.filter(hasNoViolation)) ?? null,
       isBest: false,
     };
   });

@@ -5,7 +5,7 @@ import { exitCodeName } from '../../report/index.ts';
 import { sanitizeLine } from '../../report/markdown.ts';
 import { SeriesProgressView } from '../compare/live.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
-import { interruptionReasons } from '../outcome/outcome.ts';
+import { listInterruptFailures } from '../outcome/outcome.ts';
 import type { RunFlags } from '../run/options.ts';
 import {
   buildSweepDefinition,
@@ -69,7 +69,7 @@ export async function runSweepCommand(request: SeriesCommandLine<SweepFlags>): P
     cells: runs.length,
     argv,
     isJson: flags.json === true,
-    problems: interruptionReasons(series.signals.exit),
+    problems: listInterruptFailures(series.signals.exit),
   });
 }
 

@@ -55,7 +55,7 @@ async function runPlan(
   const result = await clock.drive(
     executeRun({
       seed: '7',
-      target: store.target(),
+      target: store.createFakeTarget(),
       settings: {},
       readMode: 'linearizable',
       up: async () => store.cluster(),

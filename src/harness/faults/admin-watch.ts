@@ -44,7 +44,7 @@ export class AdminChangeWatcher {
   }
 
   /** Returns the evidence so far. Must be called before the heal. */
-  evidence(): AdminChangeEvidence {
+  collectChangeEvidence(): AdminChangeEvidence {
     const requests = [...this.#requests];
     // A membership request names a list of voters, and a leadership request a single node.
     const changes = requests.flatMap(({ asked }) =>

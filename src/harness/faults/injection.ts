@@ -64,7 +64,7 @@ export interface PlannedFaultWithNemesis {
 }
 
 /** The victims of a fault, and the cluster state when they were chosen. */
-export interface ChosenVictims {
+export interface VictimsAndPriorState {
   readonly resolved: ResolvedFault;
   /** The highest term seen when the victims were chosen. */
   readonly termBefore: number;
@@ -84,7 +84,7 @@ interface EvidenceWatchers {
 }
 
 /** The timeline and evidence of a fault. Times are in nanoseconds since the start of the run. */
-interface FaultTimeline {
+interface FaultTimesAndEvidence {
   readonly requestedNs: number;
   readonly startedNs: number;
   readonly releasedNs: number;
@@ -115,10 +115,10 @@ export function pickFaultIdentityFields({
 export class FaultInjection {
   readonly #ports: InjectionDependencies;
   readonly #step: PlannedFaultWithNemesis;
-  readonly #faultTarget: ChosenVictims;
+  readonly #faultTarget: VictimsAndPriorState;
   readonly #pidsBefore: readonly (number | undefined)[];
   readonly #before: ClusterView;
-  #timeline: FaultTimeline | undefined;
+  #timeline: FaultTimesAndEvidence | undefined;
   /** The injected fault, if it can report observations of its victims. */
   #observed: ActiveObservedFault | undefined;
   /** The script calls, admin requests and disk probes of the fault, including those of its heal. */
@@ -127,7 +127,7 @@ export class FaultInjection {
   constructor(
     ports: InjectionDependencies,
     step: PlannedFaultWithNemesis,
-    faultTarget: ChosenVictims,
+    faultTarget: VictimsAndPriorState,
   ) {
     this.#ports = ports;
     this.#step = step;
@@ -189,16 +189,16 @@ export class FaultInjection {
     const healedNs = clock.now();
     windows.faultHealed(fault, healedNs);
     const seen = { requestedNs, startedNs, releasedNs, healedNs, election, links };
-    this.#timeline = { ...seen, admin: admin?.evidence() };
+    this.#timeline = { ...seen, admin: admin?.collectChangeEvidence() };
     return true;
   }
 
   /** Returns the fault's record, even if it did not heal, or undefined if it never took effect. */
-  partialRecord(): PartialInjectionRecord | undefined {
+  buildRecordIfInjected(): PartialInjectionRecord | undefined {
     return this.#timeline === undefined ? undefined : this.#buildFaultRecord(this.#timeline);
   }
 
-  #buildFaultRecord(seen: FaultTimeline): PartialInjectionRecord {
+  #buildFaultRecord(seen: FaultTimesAndEvidence): PartialInjectionRecord {
     const { victims, leader, value } = this.#faultTarget.resolved;
     const pidsAfter = this.#victimPids();
     return {
@@ -331,7 +331,7 @@ export class FaultInjection {
   async #hasEvidence(startedNs: number, watches: EvidenceWatchers): Promise<boolean> {
     const { clock, windows } = this.#ports;
     const links = await this.#readLinkEvidence(watches.links);
-    const admin = watches.admin?.evidence();
+    const admin = watches.admin?.collectChangeEvidence();
     await this.#probeVictims();
     const nowNs = clock.now();
     const counts = windows.projectCountsIfHealedNow(this.#step.fault, nowNs);
@@ -348,7 +348,9 @@ export class FaultInjection {
 
   #readLinkEvidence(watch: LinkTrafficWatcher | undefined): Promise<LinkEvidence | undefined> {
     const { victims } = this.#faultTarget.resolved;
-    return this.#runFaultStep('show an effect on the links', async () => watch?.evidence(victims));
+    return this.#runFaultStep('show an effect on the links', async () =>
+      watch?.measureTrafficEvidence(victims),
+    );
   }
 
   #victimPids(): (number | undefined)[] {

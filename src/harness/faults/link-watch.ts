@@ -27,7 +27,7 @@ export class LinkTrafficWatcher {
   }
 
   /** Returns the traffic since the earlier readings. Must be called before the heal. */
-  async evidence(victims: readonly NodeId[]): Promise<LinkEvidence> {
+  async measureTrafficEvidence(victims: readonly NodeId[]): Promise<LinkEvidence> {
     const after = await this.#readCounters();
     const since = (earlier: readonly LinkTraffic[], counter: keyof LinkTraffic) => (i: number) =>
       (after[i]?.[counter] ?? 0) - (earlier[i]?.[counter] ?? 0);

@@ -1,7 +1,7 @@
 import type { NemesisShape, PlannedFault } from '../../contracts/nemesis.ts';
 import { defined } from '../../lib/assert.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { makeRandom, type Random } from '../../lib/prng.ts';
+import { makeRandom, type SeededRandomGenerator } from '../../lib/prng.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { type NemesisSelection, type NemesisSelectionOptions, selectNemeses } from './selection.ts';
 import { plural } from '../../lib/text.ts';
@@ -64,7 +64,11 @@ export function planFaults(request: FaultPlanRequest): readonly PlannedFault[] {
  * Draws a log-uniform fault duration: as many faults last 15 to 30 % of the interval as 30 to 60 %.
  * Some end before a client times out, and others span many elections.
  */
-function drawFaultDuration(shape: NemesisShape, intervalNs: number, random: Random): number {
+function drawFaultDuration(
+  shape: NemesisShape,
+  intervalNs: number,
+  random: SeededRandomGenerator,
+): number {
   const shortest = Math.max(
     FAULT_DURATION_SHARE_MIN,
     Math.min(SHORT_INTERVAL_DURATION_SHARE, FAULT_DURATION_NS_MIN / intervalNs),
@@ -88,7 +92,7 @@ interface DrawnFault {
 function drawFaultShapes(
   selections: readonly NemesisSelection[],
   slots: number,
-  random: Random,
+  random: SeededRandomGenerator,
 ): DrawnFault[] {
   const decks = selections.map((one) => ({
     ...one,
@@ -111,10 +115,10 @@ function drawFaultShapes(
 /** Deals every shape once before repeating any, so that even a short plan has many shapes. */
 class FaultShapeShuffleBag {
   readonly #shapes: readonly NemesisShape[];
-  readonly #random: Random;
+  readonly #random: SeededRandomGenerator;
   #left: NemesisShape[];
 
-  constructor(shapes: readonly NemesisShape[], random: Random) {
+  constructor(shapes: readonly NemesisShape[], random: SeededRandomGenerator) {
     this.#shapes = shapes;
     this.#random = random;
     this.#left = random.shuffle(shapes);

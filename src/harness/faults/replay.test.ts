@@ -59,7 +59,7 @@ function setUp(plan: readonly PlannedFault[], change: Partial<NemesisRunnerOptio
       .then(() => runner.run(stop.signal))
       .finally(() => ended.abort());
     await clock.drive(Promise.all([work, observing]));
-    return runner.records();
+    return runner.listFaultRecords();
   };
   return { clock, store, nemesisEvents, phases, run, stop, runner };
 }
@@ -247,6 +247,8 @@ test('a script fault records the calls of its script, even when it does not heal
   };
   const failed = setUp([fault], { nemeses: new Map([['exec', unhealing]]) });
   await expect(failed.run()).rejects.toMatchObject({ why: 'heal ended with 3' });
-  expect(failed.runner.records()).toMatchObject([{ outcome: 'injected', hook: [{ code: 0 }] }]);
+  expect(failed.runner.listFaultRecords()).toMatchObject([
+    { outcome: 'injected', hook: [{ code: 0 }] },
+  ]);
   expect(failed.nemesisEvents.map(({ phase }) => phase)).toEqual(['start']);
 });

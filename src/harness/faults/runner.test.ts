@@ -57,7 +57,7 @@ function setUp(plan: readonly PlannedFault[], change: Partial<NemesisRunnerOptio
     const observing = observer.run(ended.signal);
     const work = runner.run(stop.signal).finally(() => ended.abort());
     await clock.drive(Promise.all([work, observing]));
-    return runner.records();
+    return runner.listFaultRecords();
   };
   return { clock, store, history, events, observer, windows, runner, run, stop };
 }
@@ -124,7 +124,7 @@ test('a short fault is extended until a waiting client shows that it works', asy
   // The operation starts after the planned end of the fault.
   const sentNs = 1_500 * MILLISECOND;
   const operation = sent(nodeId('n2'), sentNs);
-  void clock.sleep(sentNs).then(() => windows.operationStarted(operation));
+  void clock.sleep(sentNs).then(() => windows.markOperationInFlight(operation));
   const [record] = await run();
   const { healedNs, durationNs } = record as Extract<FaultRecord, { outcome: 'injected' }>;
   // The operation waited long enough for the gate, even if the fault is repeated 100 ms early.
@@ -139,7 +139,9 @@ test('a short partition is not extended if clients on both sides are already wai
   const { run, windows, clock, store } = setUp([plannedFault('partition', 'one', 1_000, 400)]);
   void clock
     .sleep(900 * MILLISECOND)
-    .then(() => store.nodes.forEach((node) => windows.operationStarted(sent(node, clock.now()))));
+    .then(() =>
+      store.nodes.forEach((node) => windows.markOperationInFlight(sent(node, clock.now()))),
+    );
   expect(await run()).toMatchObject([{ durationNs: 400 * MILLISECOND }]);
 });
 
@@ -296,7 +298,7 @@ test('an operation sent after the heal does not count for the fault', async () =
     completedNs: clock.now(),
     completion: { type: 'fail', error: 'ECONNREFUSED' },
   });
-  expect(runner.records()).toMatchObject([{ victimOperations: { fail: 0 } }]);
+  expect(runner.listFaultRecords()).toMatchObject([{ victimOperations: { fail: 0 } }]);
 });
 
 test('an operation counts for a fault if it is sent to a victim while the fault is active', () => {

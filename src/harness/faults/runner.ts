@@ -8,7 +8,7 @@ import type { ClusterEvent } from '../../results/cluster-log.ts';
 import {
   FaultInjection,
   withOperationCounts,
-  type ChosenVictims,
+  type VictimsAndPriorState,
   type PartialInjectionRecord,
   type InjectionDependencies,
   pickFaultIdentityFields,
@@ -95,7 +95,7 @@ export class NemesisRunner {
   }
 
   /** Returns the record of every fault. The records are complete once the clients have stopped. */
-  records(): readonly FaultRecord[] {
+  listFaultRecords(): readonly FaultRecord[] {
     const { windows } = this.#options;
     return this.#records
       .toSorted((a, b) => a.fault - b.fault)
@@ -158,7 +158,7 @@ export class NemesisRunner {
 
   async #executeFault(
     step: PlannedFaultWithNemesis,
-    hit: ChosenVictims,
+    hit: VictimsAndPriorState,
     signal: AbortSignal,
   ): Promise<void> {
     const { clock, log, recordEvent } = this.#options;
@@ -182,7 +182,7 @@ export class NemesisRunner {
       else this.#recordSkippedFault(step);
     } finally {
       // Record a fault that did not heal too, because its record helps to find the cause.
-      const record = injection.partialRecord();
+      const record = injection.buildRecordIfInjected();
       if (record !== undefined) this.#records.push(record);
     }
     this.#healedNs = Math.max(this.#healedNs, clock.now());
@@ -199,7 +199,7 @@ export class NemesisRunner {
   async #chooseVictims(
     { planned, shape }: PlannedFaultWithNemesis,
     signal: AbortSignal,
-  ): Promise<ChosenVictims | undefined> {
+  ): Promise<VictimsAndPriorState | undefined> {
     const { clock, observer } = this.#options;
     const deadlineNs = clock.now() + VICTIM_CHOICE_TIMEOUT_NS;
     for (;;) {

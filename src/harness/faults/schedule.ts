@@ -7,7 +7,7 @@ import type {
   ResolvedFault,
 } from '../../contracts/nemesis.ts';
 import { InvariantError } from '../../lib/assert.ts';
-import { formatDuration, formatTimestamp, SECOND } from '../../lib/duration.ts';
+import { formatDuration, formatTimeSinceStart, SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { plural } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
@@ -211,8 +211,8 @@ function overlapError(before: ScheduledFault, next: ScheduledFault): UserError {
   return faultUsageError('GONG-E127', {
     what: `${next.location} starts while ${before.location} is active`,
     why:
-      `the first fault heals at ${formatTimestamp(before.atNs + before.durationNs)} and the ` +
-      `second starts at ${formatTimestamp(next.atNs)}; the effects of overlapping faults cannot ` +
+      `the first fault heals at ${formatTimeSinceStart(before.atNs + before.durationNs)} and the ` +
+      `second starts at ${formatTimeSinceStart(next.atNs)}; the effects of overlapping faults cannot ` +
       'be told apart',
     fix: 'start the second fault after the first has healed',
   });

@@ -139,7 +139,7 @@ test('the interim counts treat an operation in flight as if the fault healed now
   const windows = new VictimOperationCounter();
   const early = operation('n1', 90, 0);
   const [late, other] = [operation('n1', 150, 0), operation('n2', 170, 0)];
-  for (const one of [early, late, other]) windows.operationStarted(one);
+  for (const one of [early, late, other]) windows.markOperationInFlight(one);
   windows.faultStarted(0, { victims: [nodeId('n1')], startedNs: 100, delayNs: 60 });
   const soFar = (nowNs: number) => windows.projectCountsIfHealedNow(0, nowNs);
   // An operation is delayed once it has waited for a quarter of the fault. At 160, `late` has not.
@@ -147,7 +147,7 @@ test('the interim counts treat an operation in flight as if the fault healed now
   expect(soFar(220)).toMatchObject({ victims: { ok: 1, delayed: 2, slowed: 2 }, others: 1 });
   expect(soFar(220).victims).toMatchObject({ answered: 0, leaked: 0 });
   expect([soFar(160).contactedNodes, soFar(220).contactedNodes]).toEqual([['n1'], ['n1', 'n2']]);
-  for (const one of [early, late, other]) windows.operationEnded(one);
+  for (const one of [early, late, other]) windows.clearInFlightOperation(one);
   expect(soFar(220)).toMatchObject({
     victims: { ok: 0, delayed: 0 },
     others: 0,

@@ -95,12 +95,12 @@ export class VictimOperationCounter {
   }
 
   /** Reports an operation that is about to be sent. Call `ended` when it has ended. */
-  operationStarted(operation: StartedOperation): void {
+  markOperationInFlight(operation: StartedOperation): void {
     this.#inFlight.add(operation);
   }
 
   /** Reports the end of an operation passed to `started`. Must be called after `record`. */
-  operationEnded(operation: StartedOperation): void {
+  clearInFlightOperation(operation: StartedOperation): void {
     this.#inFlight.delete(operation);
   }
 
@@ -156,7 +156,7 @@ function countOperation(counted: FaultWithCounts, operation: FinishedOperation):
     return;
   }
   if (invokedNs >= counted.startedNs) countSentOperation(counted, operation);
-  if (isDelayed(counted, operation)) counted.counts.delayed++;
+  if (wasDelayedByFault(counted, operation)) counted.counts.delayed++;
   if (timeInFlightUnderFaultNs(counted, operation) >= counted.delayNs) counted.counts.slowed++;
 }
 
@@ -175,7 +175,7 @@ function countSentOperation(
   if (isInside && !reaches(node, servedBy)) counts.leaked++;
 }
 
-function isDelayed(counted: FaultWithCounts, operation: FinishedOperation): boolean {
+function wasDelayedByFault(counted: FaultWithCounts, operation: FinishedOperation): boolean {
   const { startedNs, healedNs } = counted;
   const { invokedNs, completedNs, completion } = operation;
   const isAnsweredInside = completion.type === 'ok' && completedNs < healedNs;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { evidence } from '../../../nemesis/index.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
-import { checkGates, type GateInput } from './gates.ts';
+import { runSanityChecks, type SanityCheckInput } from './gates.ts';
 import { listApplicableGates, listPassedGates } from './applicable.ts';
 
 const injected: FaultRecord = {
@@ -22,7 +22,7 @@ const injected: FaultRecord = {
   victimOperations: { ok: 0, fail: 0, info: 0, servedElsewhere: 0 },
 };
 
-const input = (okCount: number, faults: readonly FaultRecord[]): GateInput => ({
+const input = (okCount: number, faults: readonly FaultRecord[]): SanityCheckInput => ({
   evidence,
   functions: ['read', 'cas'],
   okCount: () => okCount,
@@ -32,7 +32,7 @@ const input = (okCount: number, faults: readonly FaultRecord[]): GateInput => ({
   promises: [],
   electionTimeoutNsMax: 2e9,
   finalAnswers: [{ node: 'n1', reads: 3, ok: 0, error: 'no answer' }] as unknown as NonNullable<
-    GateInput['finalAnswers']
+    SanityCheckInput['finalAnswers']
   >,
 });
 
@@ -50,7 +50,7 @@ const unresolved: FaultRecord = {
   outcome: 'unresolved',
   waitedNs: 1e9,
 };
-const phases: GateInput['phases'] = {
+const phases: SanityCheckInput['phases'] = {
   okCount: () => 0,
   lengthNs: () => 10e9,
   recoveryNs: 1e9,
@@ -61,7 +61,7 @@ test('every failed gate is among the gates that apply to the run', () => {
   for (const okCount of [0, 3, 100_000]) {
     const gateInput = { ...input(okCount, [injected, cut, unresolved]), phases };
     const names = listApplicableGates(gateInput).flatMap((gate) => gate.names);
-    const failed = checkGates(gateInput).map(({ gate }) => gate);
+    const failed = runSanityChecks(gateInput).map(({ gate }) => gate);
     expect(failed.length).toBeGreaterThan(3);
     expect(failed).toContain('fault-3-both-sides');
     expect(failed).toContain('fault-4-injected');
@@ -70,13 +70,13 @@ test('every failed gate is among the gates that apply to the run', () => {
 });
 
 test('too few operations in one phase of the run fail a gate', () => {
-  const failed = checkGates({ ...input(100_000, []), phases }).map(({ gate }) => gate);
+  const failed = runSanityChecks({ ...input(100_000, []), phases }).map(({ gate }) => gate);
   expect(failed).toContain('enough-read-steady');
 });
 
 test('a gate that was checked and did not fail is reported as passed', () => {
   const gateInput = input(100, [injected]);
-  const failures = checkGates(gateInput);
+  const failures = runSanityChecks(gateInput);
   const failed = failures.map(({ gate }) => gate);
   expect(failed).toEqual(expect.arrayContaining(['applied-cas', 'overlap', 'final-reads']));
   expect(listPassedGates(gateInput, failures)).toEqual([

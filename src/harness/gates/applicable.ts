@@ -1,14 +1,14 @@
 import { RUN_PHASES } from '../../analysis/statistics/phase.ts';
 import type { SanityCheckFailure } from '../../results/cluster-log.ts';
 import { listRequiredEvidence } from './faults.ts';
-import type { GateInput } from './gates.ts';
+import type { SanityCheckInput } from './gates.ts';
 
 /**
  * Returns the names of the gates that passed, for CI reports. The gate of an operation type also
  * fails if that operation was too rare in a single phase of the run.
  */
 export function listPassedGates(
-  input: GateInput,
+  input: SanityCheckInput,
   failures: readonly SanityCheckFailure[],
 ): readonly string[] {
   const failed = new Set(failures.map(({ gate }) => gate));
@@ -23,7 +23,7 @@ interface GateWithFailureNames {
   readonly names: readonly string[];
 }
 
-export function listApplicableGates(input: GateInput): readonly GateWithFailureNames[] {
+export function listApplicableGates(input: SanityCheckInput): readonly GateWithFailureNames[] {
   const { functions, unappliedCount = () => 0, contention, finalAnswers = [], faults } = input;
   const gates: GateWithFailureNames[] = [];
   const add = (gate: string, alias: readonly string[] = []): void => {

@@ -1,14 +1,14 @@
 import type { EvidenceRequirement, InjectedFault } from '../../contracts/evidence.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import { defined } from '../../lib/assert.ts';
-import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
+import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
 import type { SanityCheckFailure } from '../../results/cluster-log.ts';
 import { isVersionChangeStep } from '../faults/version-steps.ts';
 
 /** The kinds of evidence that the faults of a run may be required to show, by name. */
 export type EvidenceByName = ReadonlyMap<string, EvidenceRequirement>;
 
-export interface FaultExpectation {
+export interface RequestedFaultSpec {
   /** The entry of `--nemesis` that produced this fault. */
   readonly spec: string;
   readonly hitsLeader: boolean;
@@ -20,7 +20,7 @@ export interface FaultGateInput {
   readonly faults: readonly FaultRecord[];
   readonly evidence: EvidenceByName;
   /** The expectations for each fault, in plan order. If absent, no fault may be skipped. */
-  readonly promises?: readonly FaultExpectation[] | undefined;
+  readonly promises?: readonly RequestedFaultSpec[] | undefined;
   /**
    * The longest time that a healthy cluster needs to detect a dead leader. If absent, a partition
    * of any length need not have blocked data in both directions.
@@ -45,7 +45,7 @@ export function checkFaultGates(input: FaultGateInput): readonly SanityCheckFail
  */
 function findToleratedSkips({ faults, promises = [] }: FaultGateInput): ReadonlySet<FaultRecord> {
   const shown = new Set<string>();
-  const show = (promise: FaultExpectation): void => {
+  const show = (promise: RequestedFaultSpec): void => {
     shown.add(`word ${promise.spec}`);
     if (promise.hitsLeader) shown.add('leader');
   };
@@ -138,5 +138,5 @@ export function listRequiredEvidence(
 
 function describeVictimsAndTime({ victims, startedNs, healedNs }: InjectedFault): string {
   const on = victims.length === 0 ? '' : `on ${victims.join(', ')} `;
-  return `${on}from ${formatTimestamp(startedNs)} to ${formatTimestamp(healedNs)}`;
+  return `${on}from ${formatTimeSinceStart(startedNs)} to ${formatTimeSinceStart(healedNs)}`;
 }

@@ -3,7 +3,7 @@ import { evidence } from '../../../nemesis/index.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import { nodeId } from '../../contracts/names.ts';
 import type { NodeFinalReadSummary } from '../interpreter/final-reads.ts';
-import { checkGates, type GateInput } from './gates.ts';
+import { runSanityChecks, type SanityCheckInput } from './gates.ts';
 
 type Injected = Extract<FaultRecord, { outcome: 'injected' }>;
 
@@ -26,8 +26,8 @@ const completeFault: Injected = {
   victimOperations: { ok: 0, fail: 3, info: 1, servedElsewhere: 0 },
 };
 
-function failures(fault: FaultRecord, change: Partial<GateInput> = {}) {
-  return checkGates({
+function failures(fault: FaultRecord, change: Partial<SanityCheckInput> = {}) {
+  return runSanityChecks({
     functions: ['read'],
     okCount: () => 100,
     faults: [fault],
@@ -313,7 +313,7 @@ describe('a skipped fault', () => {
         : { fault, kind: spec, shape: 'one', outcome: 'skipped' },
   });
   const gates = (...plan: ReturnType<typeof plannedAs>[]) =>
-    checkGates({
+    runSanityChecks({
       evidence,
       functions: [],
       okCount: () => 0,
@@ -352,7 +352,7 @@ describe('a skipped fault', () => {
   });
 });
 
-test.each<[string, string[], Partial<GateInput>]>([
+test.each<[string, string[], Partial<SanityCheckInput>]>([
   ['contending clients', [], { contention: { overlaps: 1, readsOfOthers: 1 } }],
   ['clients that never overlapped', ['overlap'], { contention: { overlaps: 0, readsOfOthers: 1 } }],
   [
@@ -366,13 +366,13 @@ test.each<[string, string[], Partial<GateInput>]>([
   ['a store that applied no CAS', ['applied-cas'], { unappliedCount: () => 100 }],
 ])('a run with %s fails exactly these gates: %j', (_, gates, change) => {
   const input = { functions: ['cas'], okCount: () => 100, faults: [], ...change };
-  expect(checkGates({ evidence, ...input }).map(({ gate }) => gate)).toEqual(gates);
+  expect(runSanityChecks({ evidence, ...input }).map(({ gate }) => gate)).toEqual(gates);
 });
 
 test('a node fails the final-reads gate only if it serves none of its final reads', () => {
   const answers = (ok: number, error?: string) => ({ node: nodeId('n3'), reads: 32, ok, error });
   const gates = (...finalAnswers: NodeFinalReadSummary[]) =>
-    checkGates({ evidence, functions: [], okCount: () => 0, faults: [], finalAnswers });
+    runSanityChecks({ evidence, functions: [], okCount: () => 0, faults: [], finalAnswers });
   expect(gates(answers(1, 'timeout'), answers(32))).toEqual([]);
   expect(gates({ ...answers(0), reads: 0 })).toEqual([]);
   expect(gates(answers(0, 'timeout'), answers(32))).toMatchObject([
@@ -385,7 +385,7 @@ test('a node fails the final-reads gate only if it serves none of its final read
 
 test('every operation type needs at least five ok operations, and more in a long run', () => {
   const gates = (counts: Record<string, number>, okMin?: number) =>
-    checkGates({
+    runSanityChecks({
       evidence,
       functions: ['read', 'write'],
       okCount: (f) => counts[f] ?? 0,
@@ -400,7 +400,7 @@ test('every operation type needs at least five ok operations, and more in a long
 });
 
 test('a gate that fails for too few operations quotes the last error', () => {
-  const gates = checkGates({
+  const gates = runSanityChecks({
     evidence,
     functions: ['read', 'write'],
     okCount: () => 0,
@@ -414,7 +414,7 @@ test('a gate that fails for too few operations quotes the last error', () => {
 
 test("the final-reads gate mentions a node's log only if Gong has one", () => {
   const explanation = (hasNodeLogs: boolean) =>
-    checkGates({
+    runSanityChecks({
       evidence,
       functions: [],
       okCount: () => 0,

@@ -15,7 +15,7 @@ export interface ContentionCounts {
   readonly readsOfOthers?: number | undefined;
 }
 
-export interface GateInput extends FaultGateInput {
+export interface SanityCheckInput extends FaultGateInput {
   /** The operation types of the workload. */
   readonly functions: readonly string[];
   readonly okCount: (f: string) => number;
@@ -41,7 +41,7 @@ export interface GateInput extends FaultGateInput {
  * Checks that the run was a meaningful test: the clients did enough, and every planned fault left
  * evidence that it worked. Returns the failed gates. Any failure keeps the run from passing.
  */
-export function checkGates(input: GateInput): readonly SanityCheckFailure[] {
+export function runSanityChecks(input: SanityCheckInput): readonly SanityCheckFailure[] {
   const tooFew = checkOperationGates(input);
   // Skip the phase gates of an operation type that was already too rare in the whole run.
   const others = input.functions.filter((f) => !tooFew.some(({ gate }) => gate === `enough-${f}`));
@@ -54,7 +54,7 @@ export function checkGates(input: GateInput): readonly SanityCheckFailure[] {
   ];
 }
 
-function checkOperationGates(input: GateInput): SanityCheckFailure[] {
+function checkOperationGates(input: SanityCheckInput): SanityCheckFailure[] {
   const { functions, okCount, okMin, unappliedCount = () => 0, lastError } = input;
   const describeLastError = (f: string): string => {
     const error = lastError?.(f);
@@ -83,7 +83,10 @@ function checkOperationGates(input: GateInput): SanityCheckFailure[] {
   return [...tooFew, ...neverApplied];
 }
 
-function checkContentionGates({ contention, transactions }: GateInput): SanityCheckFailure[] {
+function checkContentionGates({
+  contention,
+  transactions,
+}: SanityCheckInput): SanityCheckFailure[] {
   const failures: SanityCheckFailure[] = [];
   if (contention?.overlaps === 0) {
     failures.push({
@@ -124,7 +127,7 @@ function checkContentionGates({ contention, transactions }: GateInput): SanityCh
 function checkFinalReadGate({
   finalAnswers = [],
   hasNodeLogs = true,
-}: GateInput): SanityCheckFailure[] {
+}: SanityCheckInput): SanityCheckFailure[] {
   const silent = finalAnswers.filter(({ reads, ok }) => reads > 0 && ok === 0);
   if (silent.length === 0) return [];
   const names = silent.map(({ node }) => node).join(', ');

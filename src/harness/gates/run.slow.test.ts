@@ -52,7 +52,7 @@ async function listFailedGates({
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 5);
   store.latencyNs = SECOND / 40;
-  const target = store.target();
+  const target = store.createFakeTarget();
   let stage = 'up';
   const withOverride = (client: Client, node: string): Client => ({
     ...client,

@@ -43,7 +43,10 @@ export class OperationDispatcher {
    * @returns undefined if the generator is exhausted or the dispatcher was closed
    * @throws InvariantError if all clients wait for completions and no operation is in flight
    */
-  async next(client: number, process: number): Promise<DispatchedOperation | undefined> {
+  async waitForNextOperation(
+    client: number,
+    process: number,
+  ): Promise<DispatchedOperation | undefined> {
     let heldUntilNs: number | undefined;
     while (!this.#isClosed) {
       const nowNs = this.#clock.now();

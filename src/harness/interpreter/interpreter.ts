@@ -78,7 +78,7 @@ async function runClient(
     const turnNs = await pace.waitForNextStart(stop);
     const { process } = client;
     // The dispatcher returns no operation after `stop` has aborted.
-    const dispatched = await dispatcher.next(slot, process);
+    const dispatched = await dispatcher.waitForNextOperation(slot, process);
     if (dispatched === undefined) return;
     const { invocation, heldUntilNs } = dispatched;
     if (heldUntilNs !== undefined) pace.postponeUntil(heldUntilNs);

@@ -82,8 +82,8 @@ async function measure(concurrency: number, paceOf: (clock: SimulatedClock) => O
       signal: stop.signal,
     }),
   );
-  for (const operation of finished) meter.record(operation);
-  const load = meter.report(clock.now());
+  for (const operation of finished) meter.recordOperationTiming(operation);
+  const load = meter.computeLoadStats(clock.now());
   const latencies = finished
     .toSorted((a, b) => a.intendedNs - b.intendedNs || a.completedNs - b.completedNs)
     .map(({ intendedNs, completedNs }) => completedNs - intendedNs);

@@ -209,12 +209,12 @@ export class FakeStore {
       const error = isSlow ? null : trouble.type;
       const write = { type: 'write', isHealed: false, error, tookNs } as const;
       const after = { type: 'write', isHealed: true, error: null, tookNs: 0 } as const;
-      return diskFault(nodes, write, () => ({ ...after }));
+      return createFakeDiskFault(nodes, write, () => ({ ...after }));
     },
     failPower: async (nodes) => {
       for (const node of nodes) await this.processes.kill(node);
       const observation = { type: 'power-failure', hasSynced: true, hasUnsynced: false } as const;
-      return diskFault(nodes, undefined, async (node) => {
+      return createFakeDiskFault(nodes, undefined, async (node) => {
         await this.processes.start(node);
         return observation;
       });
@@ -227,7 +227,7 @@ export class FakeStore {
     damage: async (nodes, wanted) => {
       for (const node of nodes) await this.processes.kill(node);
       const done = { wanted, done: wanted, file: 'log', answer: 'refused' } as const;
-      return diskFault(nodes, { type: 'damage', ...done }, async (node) => {
+      return createFakeDiskFault(nodes, { type: 'damage', ...done }, async (node) => {
         await this.processes.start(node);
       });
     },
@@ -275,7 +275,7 @@ export class FakeStore {
 
   cluster(): Cluster {
     const { signal } = new AbortController();
-    const target = this.target();
+    const target = this.createFakeTarget();
     const options = { target, clock: this.#clock, signal };
     return withRestarts(withAdminOperations(this.#baseCluster(), options), options);
   }
@@ -299,7 +299,7 @@ export class FakeStore {
     };
   }
 
-  target(): Target {
+  createFakeTarget(): Target {
     return {
       name: 'fake',
       readModes: ['linearizable'],
@@ -438,7 +438,7 @@ export class FakeStore {
 type WithoutNodeField<T> = T extends unknown ? Omit<T, 'node'> : never;
 
 /** Builds a disk fault that reports on each node twice: while it is active and when it heals. */
-function diskFault(
+function createFakeDiskFault(
   nodes: readonly NodeId[],
   inForce: WithoutNodeField<DiskObservation> | undefined,
   heal: (

@@ -18,10 +18,10 @@ test.runIf(process.platform === 'linux')(
     const cpu = new ProcessGroupCpuMeter([child.pid ?? 0]);
     child.stdin.write('\n');
     await once(child.stdout, 'data');
-    expect(cpu.usedNs()).toBeGreaterThan(200e6);
+    expect(cpu.readCpuTimeNs()).toBeGreaterThan(200e6);
     child.kill('SIGKILL');
     await once(child, 'close');
-    expect(cpu.usedNs()).toBeUndefined();
-    expect(new ProcessGroupCpuMeter([]).usedNs()).toBeUndefined();
+    expect(cpu.readCpuTimeNs()).toBeUndefined();
+    expect(new ProcessGroupCpuMeter([]).readCpuTimeNs()).toBeUndefined();
   },
 );

@@ -35,7 +35,7 @@ export class ProcessGroupCpuMeter {
   }
 
   /** Returns the CPU time used so far; undefined if a node has exited or none is local. */
-  usedNs(): number | undefined {
+  readCpuTimeNs(): number | undefined {
     const members = this.#memberPids();
     const isComplete = this.#roots.length > 0 && this.#roots.every((pid) => members.includes(pid));
     return isComplete ? Math.max(0, totalCpuNs(members) - this.#firstNs) : undefined;

@@ -39,11 +39,11 @@ test.runIf(process.platform === 'linux')(
     const backend = Number(await advance());
     expect(new Set(tree.members())).toEqual(new Set([pid, backend]));
     expect(usedSeconds() - before).toBeGreaterThan(0.4);
-    expect(cpu.usedNs()).toBeGreaterThan(0.4e9);
+    expect(cpu.readCpuTimeNs()).toBeGreaterThan(0.4e9);
 
     await advance();
     expect(tree.members()).toEqual([pid]);
     expect(usedSeconds() - before).toBeGreaterThan(0.4);
-    expect(cpu.usedNs()).toBeGreaterThan(0.4e9);
+    expect(cpu.readCpuTimeNs()).toBeGreaterThan(0.4e9);
   },
 );

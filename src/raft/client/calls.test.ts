@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { MODELS, type Json } from '../../../checker/index.ts';
-import { encodeStamped } from '../kv/stamped-command.ts';
+import { encodeTimestampedCommand } from '../kv/stamped-command.ts';
 import { StateMachine } from '../kv/state-machine.ts';
 import {
   SUPPORTED_OPERATION_NAMES,
@@ -23,7 +23,7 @@ class SingleNodeStore {
       const read = this.#machine.read(call.key, call.of);
       return responseToCompletion(model, invocation, { value: read, applied: true, served });
     }
-    const data = encodeStamped({ timeMs: 0, acknowledged: 0, command: call.command });
+    const data = encodeTimestampedCommand({ timeMs: 0, acknowledged: 0, command: call.command });
     const { result } = this.#machine.apply({ index: ++this.#index, data });
     if (result.type === 'refused') throw new Error(result.error);
     return responseToCompletion(model, invocation, { ...result, served });

@@ -5,7 +5,7 @@ import type { JsonResponseValue } from '../kv/datum.ts';
 import { TTL_MS_MAX } from '../kv/limits.ts';
 import type { ReadableDataStructure } from '../kv/state-machine.ts';
 import type { TransactionCondition, Operation } from '../kv/transaction.ts';
-import type { Value } from '../kv/value.ts';
+import type { NullableStringValue } from '../kv/value.ts';
 
 /** A request to the key-value store. */
 export type Call =
@@ -19,7 +19,7 @@ export interface CallResponse {
 }
 
 /** Translates the operations of one checker model into store calls, and responses into results. */
-interface ModelTranslator {
+interface OperationCallTranslator {
   /** The operation names (`f`) that the model supports. */
   readonly functions: readonly string[];
   /** Returns undefined when `value` is not a valid argument for `f`. */
@@ -28,7 +28,7 @@ interface ModelTranslator {
 }
 
 /** Values are stored as JSON strings; null means that the key is absent. */
-function encodeStoredValue(value: Json): Value {
+function encodeStoredValue(value: Json): NullableStringValue {
   return value === null ? null : JSON.stringify(value);
 }
 
@@ -52,7 +52,7 @@ function parsePair(value: Json): readonly [Json, Json] | undefined {
   return [first, second];
 }
 
-const REGISTER_TRANSLATOR: ModelTranslator = {
+const REGISTER_TRANSLATOR: OperationCallTranslator = {
   functions: ['read', 'write', 'cas'],
   call(f, key, value) {
     if (f === 'read') return { type: 'read', of: 'value', key };
@@ -72,7 +72,7 @@ const REGISTER_TRANSLATOR: ModelTranslator = {
 };
 
 /** The `kv` model stores strings without JSON encoding, so that they can be appended to. */
-const KV_TRANSLATOR: ModelTranslator = {
+const KV_TRANSLATOR: OperationCallTranslator = {
   functions: ['get', 'put', 'delete', 'cas', 'append'],
   call(f, key, value) {
     if (f === 'get') return { type: 'read', of: 'value', key };
@@ -88,11 +88,11 @@ const KV_TRANSLATOR: ModelTranslator = {
   result: (f, value, response) => (f === 'get' ? response.value : value),
 };
 
-function isStringOrNull(value: Json): value is Value {
+function isStringOrNull(value: Json): value is NullableStringValue {
   return value === null || typeof value === 'string';
 }
 
-const COUNTER_TRANSLATOR: ModelTranslator = {
+const COUNTER_TRANSLATOR: OperationCallTranslator = {
   functions: ['read', 'incr', 'add'],
   call(f, key, value) {
     if (f === 'read') return { type: 'read', of: 'value', key };
@@ -103,7 +103,7 @@ const COUNTER_TRANSLATOR: ModelTranslator = {
 };
 
 /** A list is stored as one string: the JSON of each element, followed by a comma. */
-const LIST_TRANSLATOR: ModelTranslator = {
+const LIST_TRANSLATOR: OperationCallTranslator = {
   functions: ['read', 'append'],
   call(f, key, value) {
     if (f === 'read') return { type: 'read', of: 'value', key };
@@ -116,7 +116,7 @@ function decodeList(value: JsonResponseValue): Json {
   return typeof value === 'string' ? decodeStoredValue(`[${value.slice(0, -1)}]`) : value;
 }
 
-const SET_TRANSLATOR: ModelTranslator = {
+const SET_TRANSLATOR: OperationCallTranslator = {
   functions: ['read', 'add'],
   call(f, key, value) {
     if (f === 'read') return { type: 'read', of: 'set', key };
@@ -128,7 +128,7 @@ const SET_TRANSLATOR: ModelTranslator = {
   },
 };
 
-const QUEUE_TRANSLATOR: ModelTranslator = {
+const QUEUE_TRANSLATOR: OperationCallTranslator = {
   functions: ['enqueue', 'dequeue'],
   call: (f, key, value) =>
     toCommandCall(
@@ -145,7 +145,7 @@ function parseTtlMs(time: Json): number | undefined {
   return typeof time === 'number' ? time : undefined;
 }
 
-const LOCK_TRANSLATOR: ModelTranslator = {
+const LOCK_TRANSLATOR: OperationCallTranslator = {
   functions: ['acquire', 'renew', 'release'],
   call(f, key, value) {
     if (f === 'acquire') {
@@ -165,7 +165,7 @@ const LOCK_TRANSLATOR: ModelTranslator = {
 };
 
 /** The keys of a transaction group are stored with the prefix `GROUP/`. */
-const TRANSACTION_TRANSLATOR: ModelTranslator = {
+const TRANSACTION_TRANSLATOR: OperationCallTranslator = {
   functions: ['txn'],
   call(_, group, value) {
     const compares: TransactionCondition[] = [];
@@ -198,7 +198,7 @@ const TRANSACTION_TRANSLATOR: ModelTranslator = {
  */
 function makeTransactionTranslator(
   decodeRead: (stored: JsonResponseValue) => Json,
-): ModelTranslator {
+): OperationCallTranslator {
   return {
     functions: ['txn'],
     call(_f, _key, value) {
@@ -233,7 +233,7 @@ function parseMicroOps(value: Json): readonly (readonly [Json, Json, Json])[] {
   });
 }
 
-const TRANSLATORS_BY_MODEL: ReadonlyMap<string, ModelTranslator> = new Map([
+const TRANSLATORS_BY_MODEL: ReadonlyMap<string, OperationCallTranslator> = new Map([
   ['register', REGISTER_TRANSLATOR],
   ['cas-register', REGISTER_TRANSLATOR],
   ['kv', KV_TRANSLATOR],

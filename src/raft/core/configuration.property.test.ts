@@ -11,7 +11,7 @@ import {
   members,
   highestReachedByQuorum,
 } from './configuration.ts';
-import { type Entry, logIndex, nodeId, term } from './types.ts';
+import { type Entry, logIndex, nodeId, toTerm } from './types.ts';
 
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f', 'g'].map((name) => nodeId(name));
 const someNodes = (minLength: number) => fc.subarray(NAMES, { minLength });
@@ -102,17 +102,17 @@ test('a configuration takes effect when its entry is appended, and is undone by 
   const simple = (...voters: string[]): Configuration => makeConfiguration(voters.map(nodeId));
   const entry = (index: number, what: Configuration): Entry => ({
     index: logIndex(index),
-    term: term(1),
+    term: toTerm(1),
     kind: 'configuration',
     data: encodeConfiguration(what),
   });
-  const along = new ConfigurationHistory({ index: logIndex(0), term: term(0) }, simple('a'));
+  const along = new ConfigurationHistory({ index: logIndex(0), term: toTerm(0) }, simple('a'));
   along.onAppended([entry(3, simple('a', 'b')), entry(7, simple('a', 'b', 'c'))]);
   expect(along.current).toEqual(simple('a', 'b', 'c'));
   expect(along.at(logIndex(6))).toEqual(simple('a', 'b'));
   along.onTruncated(logIndex(5));
   expect(along.current).toEqual(simple('a', 'b'));
-  along.onCompacted({ index: logIndex(4), term: term(1) });
+  along.onCompacted({ index: logIndex(4), term: toTerm(1) });
   along.onTruncated(logIndex(5));
   expect(along.current, 'the configuration is now part of the snapshot').toEqual(simple('a', 'b'));
   expect(along.at(logIndex(4))).toEqual(simple('a', 'b'));

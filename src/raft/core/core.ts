@@ -1,5 +1,5 @@
 import type { CoreConfig } from './core-config.ts';
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import { assert, assertNever } from '../../lib/assert.ts';
 import type { Configuration } from './configuration.ts';
 import { ConfigurationHistory } from './configurations.ts';
@@ -42,13 +42,13 @@ import {
   refuseRead,
   resetOutbox,
   resetElectionTimer,
-  send,
+  queueMessageBeforeSync,
 } from './state.ts';
 import { startLeadershipTransfer, advanceTransfer } from './transfer.ts';
 import {
   type Entry,
   type HardState,
-  type Input,
+  type RaftCoreInput,
   type LogCompactionOrReset,
   type LogIndex,
   type LogPosition,
@@ -80,7 +80,7 @@ export interface RaftCore {
    *
    * @param nowNs - a monotonic time with any origin
    */
-  step(inputs: readonly Input[], nowNs: number): Ready;
+  step(inputs: readonly RaftCoreInput[], nowNs: number): Ready;
 
   /** Returns the configuration in effect at `index`, which must be in the log (§6). */
   configurationAt(index: LogIndex): Configuration;
@@ -90,7 +90,7 @@ export interface RaftCore {
 export function makeRaftCore(options: {
   readonly config: CoreConfig;
   readonly rules: RaftSafetyRules;
-  readonly random: Random;
+  readonly random: SeededRandomGenerator;
   readonly restored: RestoredState;
   readonly nowNs: number;
 }): RaftCore {
@@ -171,11 +171,11 @@ export function makeRaftCore(options: {
   };
 }
 
-function drawFirstReadRequestId(random: Random): number {
+function drawFirstReadRequestId(random: SeededRandomGenerator): number {
   return random.integer(0, 2 ** 20) * 2 ** 32 + random.integer(0, 2 ** 32 - 1);
 }
 
-function handleInput(state: CoreState, input: Input): void {
+function handleInput(state: CoreState, input: RaftCoreInput): void {
   switch (input.type) {
     case 'tick':
       if (state.role === 'leader') return;
@@ -275,14 +275,14 @@ function respondToStaleTerm(state: CoreState, from: NodeId, message: Message): v
     case 'request-vote':
       return refuseVote(state, from, message);
     case 'append-entries':
-      return send(state, from, {
+      return queueMessageBeforeSync(state, from, {
         type: 'append-response',
         term: state.hard.term,
         round: 0,
         result: { success: false, prevIndex: message.prev.index, hint: state.log.base },
       });
     case 'install-snapshot':
-      return send(state, from, {
+      return queueMessageBeforeSync(state, from, {
         type: 'snapshot-response',
         term: state.hard.term,
         last: message.last,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { maxAcceptedTerm } from './rules.ts';
 import {
-  appendAck,
+  makeAppendSuccess,
   makeAppendEntries,
   messageFrom,
   makeRequestVote,
@@ -14,7 +14,7 @@ import {
   logOf,
   TestNetwork,
 } from './testing/network.ts';
-import { logIndex, type Message, nodeId, type Ready, term, type Term } from './types.ts';
+import { logIndex, type Message, nodeId, type Ready, toTerm, type Term } from './types.ts';
 
 /** Returns a network in which n1 is a candidate in term 1 and has received no votes yet. */
 function candidate(size: number): TestNetwork {
@@ -23,7 +23,7 @@ function candidate(size: number): TestNetwork {
   network.step('n1', { type: 'tick' });
   for (let peer = 2; peer <= size; peer++)
     network.step('n1', messageFrom(`n${peer}`, voteResponse(1, true, true)));
-  network.sync('n1');
+  network.flushNodeDisk('n1');
   expect(network.node('n1').ready).toMatchObject({ role: 'candidate', term: 1 });
   return network;
 }
@@ -40,7 +40,7 @@ test('term and vote are persisted on every change, and a new term clears the vot
 
 test('a message with an implausibly high term is dropped and advances the term by a bounded step (§5.1)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  const furthest = maxAcceptedTerm(term(0));
+  const furthest = maxAcceptedTerm(toTerm(0));
   const voted = network.step('n1', messageFrom('n2', makeRequestVote(furthest, 0, 0)));
   expect(voted.hardState, 'the furthest allowed term is accepted').toEqual({
     term: furthest,
@@ -68,16 +68,16 @@ test('a candidate becomes a follower when a response carries a higher term (§5.
 
 /** Messages of various types, all with term 7. */
 const HIGHER_TERM_MESSAGES: readonly Message[] = [
-  appendAck(7, 0),
+  makeAppendSuccess(7, 0),
   voteResponse(7, false),
   voteResponse(7, false, true),
-  { type: 'timeout-now', term: term(7) },
-  { type: 'read-index', term: term(7), ask: 1, lease: false },
-  { type: 'read-index-response', term: term(7), ask: 1, readIndex: undefined, lease: false },
+  { type: 'timeout-now', term: toTerm(7) },
+  { type: 'read-index', term: toTerm(7), ask: 1, lease: false },
+  { type: 'read-index-response', term: toTerm(7), ask: 1, readIndex: undefined, lease: false },
   {
     type: 'snapshot-response',
-    term: term(7),
-    last: { index: logIndex(1), term: term(1) },
+    term: toTerm(7),
+    last: { index: logIndex(1), term: toTerm(1) },
     nextOffset: 0,
     isDamaged: false,
   },
@@ -202,7 +202,7 @@ test('a candidate retries unanswered pre-vote and vote requests (§5.1)', () => 
   expect(requests(wait())).toEqual(preVotes);
   expect(requests(wait()), 'the pre-vote requests are retried a second time').toEqual(preVotes);
   network.step('n1', messageFrom('n2', voteResponse(1, true, true)));
-  network.sync('n1');
+  network.flushNodeDisk('n1');
   expect(requests(wait()), 'both vote requests are retried').toEqual([
     ['n2', [false, 1]],
     ['n3', [false, 1]],
@@ -283,7 +283,7 @@ test('late pre-votes for an earlier term do not start an election (thesis §9.6)
   const network = new TestNetwork({
     size: 3,
     seed: 1,
-    hardStates: { n1: { term: term(1), votedFor: undefined } },
+    hardStates: { n1: { term: toTerm(1), votedFor: undefined } },
   });
   network.nowNs += ELECTION_TIMEOUT_RANGE_NS.maxNs;
   network.step('n1', { type: 'tick' });

@@ -9,11 +9,11 @@ import {
   otherVoters,
   refuseReads,
   resetElectionTimer,
-  send,
+  queueMessageBeforeSync,
   sendAfterSync,
   setHardState,
 } from './state.ts';
-import { type NodeId, type RequestVote, term, type VoteResponse } from './types.ts';
+import { type NodeId, type RequestVote, toTerm, type VoteResponse } from './types.ts';
 
 /** Starts an election, unless the node is a learner or knows that it has been removed (§6). */
 export function onElectionTimeout(state: CoreState): void {
@@ -48,7 +48,7 @@ function startPreVote(state: CoreState): void {
 /** Increments the term, votes for this node and sends RequestVote to all voters (§5.2). */
 function startElection(state: CoreState, { isTransfer }: { readonly isTransfer: boolean }): void {
   refuseReads(state);
-  setHardState(state, { term: term(state.hard.term + 1), votedFor: state.config.id });
+  setHardState(state, { term: toTerm(state.hard.term + 1), votedFor: state.config.id });
   state.role = 'candidate';
   state.leader = undefined;
   state.owesAcknowledgement = false;
@@ -63,7 +63,7 @@ function startElection(state: CoreState, { isTransfer }: { readonly isTransfer: 
 export function requestVotes(state: CoreState): void {
   state.votesRequestedNs = state.nowNs;
   const preVote = state.role === 'pre-candidate';
-  const at = preVote ? term(state.hard.term + 1) : state.hard.term;
+  const at = preVote ? toTerm(state.hard.term + 1) : state.hard.term;
   for (const peer of otherVoters(state)) {
     if (state.votes.has(peer)) continue;
     const message: RequestVote = {
@@ -73,7 +73,7 @@ export function requestVotes(state: CoreState): void {
       lastLog: state.log.last,
       ...(!preVote && state.isTransferElection ? { transfer: true } : {}),
     };
-    if (preVote) send(state, peer, message);
+    if (preVote) queueMessageBeforeSync(state, peer, message);
     // SAFETY (Raft §5.2): the candidate's own vote must be durable before any peer can respond.
     else sendAfterSync(state, peer, message);
   }
@@ -97,7 +97,7 @@ export function onRequestVote(state: CoreState, from: NodeId, message: RequestVo
       candidateLog: message.lastLog,
     });
     if (!granted) return refuseVote(state, from, message);
-    return send(state, from, {
+    return queueMessageBeforeSync(state, from, {
       type: 'vote-response',
       preVote: true,
       term: message.term,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { makeConfiguration } from './configuration.ts';
-import { SingleCore } from './testing/single-core.ts';
+import { SingleCoreFixture } from './testing/single-core.ts';
 import {
   makeAppendEntries,
   messageFrom,
@@ -8,7 +8,7 @@ import {
   voteResponse,
 } from './testing/messages.ts';
 import { ELECTION_TIMEOUT_RANGE_NS, HEARTBEAT_NS, logOf } from './testing/network.ts';
-import { logIndex, nodeId, term } from './types.ts';
+import { logIndex, nodeId, toTerm } from './types.ts';
 
 /** An election timeout that is fixed to within one nanosecond of the minimum. */
 const FIXED_TIMEOUT = {
@@ -19,7 +19,9 @@ const FIXED_TIMEOUT = {
 } as const;
 
 /** Returns the match index and heartbeat round of each acknowledgement sent in the last step. */
-function acknowledged(core: SingleCore): readonly (readonly [matchIndex: number, round: number])[] {
+function acknowledged(
+  core: SingleCoreFixture,
+): readonly (readonly [matchIndex: number, round: number])[] {
   return core.messagesTo('n2').flatMap((message) => {
     if (message.type !== 'append-response' || !message.result.success) return [];
     return [[message.result.matchIndex, message.round]];
@@ -27,7 +29,7 @@ function acknowledged(core: SingleCore): readonly (readonly [matchIndex: number,
 }
 
 test('a delayed AppendEntries lowers neither the acknowledged index nor the round (§5.3, §5.5)', () => {
-  const core = new SingleCore({ entries: logOf(1, 1, 1) });
+  const core = new SingleCoreFixture({ entries: logOf(1, 1, 1) });
   core.step(messageFrom('n2', makeAppendEntries(1, [3, 1], { round: 5 })));
   expect(acknowledged(core)).toEqual([[3, 5]]);
   core.step(messageFrom('n2', makeAppendEntries(1, [0, 0], { entries: logOf(1), round: 4 })));
@@ -35,7 +37,7 @@ test('a delayed AppendEntries lowers neither the acknowledged index nor the roun
 });
 
 test('a follower responds to every heartbeat while its entries wait for a slow disk (thesis §6.2)', () => {
-  const core = new SingleCore();
+  const core = new SingleCoreFixture();
   core.step(messageFrom('n2', makeAppendEntries(1, [0, 0], { entries: logOf(1, 1) })));
   expect(acknowledged(core)).toEqual([]);
   for (const _twice of [1, 2]) {
@@ -45,13 +47,13 @@ test('a follower responds to every heartbeat while its entries wait for a slow d
 });
 
 test('a follower acknowledges the entries before a conflict once they are durable (§5.3)', () => {
-  const stored = new SingleCore({ entries: logOf(1, 1, 1) });
+  const stored = new SingleCoreFixture({ entries: logOf(1, 1, 1) });
   stored.step(
     messageFrom('n2', makeAppendEntries(2, [2, 1], { entries: logOf(1, 1, 2).slice(2), round: 7 })),
   );
   expect(acknowledged(stored)).toEqual([[2, 7]]);
 
-  const core = new SingleCore();
+  const core = new SingleCoreFixture();
   const first = core.step(
     messageFrom('n3', makeAppendEntries(1, [0, 0], { entries: logOf(1, 1, 1) })),
   ).write;
@@ -65,20 +67,20 @@ test('a follower acknowledges the entries before a conflict once they are durabl
 });
 
 test('an unrelated fsync does not make a follower repeat an acknowledgement (§5.3)', () => {
-  const core = new SingleCore();
+  const core = new SingleCoreFixture();
   core.step(messageFrom('n2', makeAppendEntries(1, [0, 0], { entries: logOf(1) })));
-  core.sync();
+  core.markWritesDurable();
   expect(acknowledged(core)).toEqual([[1, 0]]);
-  core.sync();
+  core.markWritesDurable();
   expect(acknowledged(core)).toEqual([]);
   core.step(messageFrom('n2', makeAppendEntries(1, [1, 1], {})));
   expect(acknowledged(core), 'a heartbeat').toEqual([[1, 0]]);
-  core.sync();
+  core.markWritesDurable();
   expect(acknowledged(core)).toEqual([]);
 });
 
 test('syncing a write makes all earlier writes durable (§5.3)', () => {
-  const core = new SingleCore();
+  const core = new SingleCoreFixture();
   core.step(messageFrom('n2', makeAppendEntries(1, [0, 0], { entries: logOf(1) })));
   core.step(messageFrom('n2', makeAppendEntries(1, [1, 1], { entries: logOf(1, 1).slice(1) })));
   core.step({ type: 'synced', write: core.ready.write ?? 0 });
@@ -90,7 +92,7 @@ test('syncing a write makes all earlier writes durable (§5.3)', () => {
 });
 
 test('a follower rejects AppendEntries from an older term and returns its own term (§5.1)', () => {
-  const core = new SingleCore({ hardState: { term: term(5), votedFor: undefined } });
+  const core = new SingleCoreFixture({ hardState: { term: toTerm(5), votedFor: undefined } });
   core.step(messageFrom('n2', makeAppendEntries(3, [4, 3], { round: 9 })));
   expect(core.ready).toMatchObject({ term: 5, leader: undefined });
   expect(core.messagesTo('n2')).toEqual([
@@ -104,7 +106,7 @@ test('a follower rejects AppendEntries from an older term and returns its own te
 });
 
 test('without PreVote a node becomes a candidate at once and stays one for an election timeout (§5.2)', () => {
-  const core = new SingleCore({}, { preVote: false });
+  const core = new SingleCoreFixture({}, { preVote: false });
   core.advanceClock(ELECTION_TIMEOUT_RANGE_NS.maxNs);
   expect(core.ready).toMatchObject({ role: 'candidate', term: 1 });
   expect(core.ready.messagesAfterSync).toEqual(
@@ -125,7 +127,7 @@ test('without PreVote a node becomes a candidate at once and stays one for an el
 
 test('a follower in contact with a leader rejects vote requests only if CheckQuorum is on (§6)', () => {
   for (const checkQuorum of [true, false]) {
-    const core = new SingleCore({}, { checkQuorum });
+    const core = new SingleCoreFixture({}, { checkQuorum });
     core.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs);
     core.step(messageFrom('n2', makeAppendEntries(1, [0, 0], {})));
     const { messagesAfterSync } = core.step(messageFrom('n3', makeRequestVote(2, 0, 0)));
@@ -135,8 +137,8 @@ test('a follower in contact with a leader rejects vote requests only if CheckQuo
 });
 
 test('a follower rejects its pending reads when it starts an election (thesis §6.4)', () => {
-  const following = (): SingleCore => {
-    const core = new SingleCore({}, FIXED_TIMEOUT);
+  const following = (): SingleCoreFixture => {
+    const core = new SingleCoreFixture({}, FIXED_TIMEOUT);
     core.step(messageFrom('n2', makeAppendEntries(1, [0, 0], {})));
     core.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs - 1);
     expect(core.step({ type: 'read', id: 1 }).refusedReads).toEqual([]);
@@ -146,17 +148,17 @@ test('a follower rejects its pending reads when it starts an election (thesis §
     role: 'pre-candidate',
     refusedReads: [1],
   });
-  const timeoutNow = messageFrom('n2', { type: 'timeout-now', term: term(1) });
+  const timeoutNow = messageFrom('n2', { type: 'timeout-now', term: toTerm(1) });
   expect(following().step(timeoutNow)).toMatchObject({ role: 'candidate', refusedReads: [1] });
 });
 
 test('a learner forgets a silent leader but never starts an election (§6)', () => {
   const configuration = makeConfiguration(['n2', 'n3'].map(nodeId), { learners: [nodeId('n1')] });
-  const core = new SingleCore({ configuration }, FIXED_TIMEOUT);
+  const core = new SingleCoreFixture({ configuration }, FIXED_TIMEOUT);
   core.step(messageFrom('n2', makeAppendEntries(1, [0, 0], {})));
   core.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs - 1);
   core.step({ type: 'read', id: 1 });
-  expect(core.step(messageFrom('n2', { type: 'timeout-now', term: term(1) }))).toMatchObject({
+  expect(core.step(messageFrom('n2', { type: 'timeout-now', term: toTerm(1) }))).toMatchObject({
     role: 'follower',
     leader: 'n2',
     term: 1,
@@ -174,10 +176,10 @@ test('a learner forgets a silent leader but never starts an election (§6)', () 
 });
 
 test('a rejected ReadIndex request fails its reads and does not advance the commit index (thesis §6.4)', () => {
-  const core = new SingleCore({ entries: logOf(1, 1) });
+  const core = new SingleCoreFixture({ entries: logOf(1, 1) });
   core.step(messageFrom('n2', makeAppendEntries(1, [2, 1], {})), { type: 'read', id: 1 });
   const [question] = core.messagesTo('n2').filter((message) => message.type === 'read-index');
-  const answer = { type: 'read-index-response', term: term(1), lease: false } as const;
+  const answer = { type: 'read-index-response', term: toTerm(1), lease: false } as const;
   const ask = question?.ask ?? 0;
   expect(core.step(messageFrom('n2', { ...answer, ask, readIndex: undefined }))).toMatchObject({
     refusedReads: [1],
@@ -187,7 +189,7 @@ test('a rejected ReadIndex request fails its reads and does not advance the comm
 });
 
 test('a ReadIndex response resolves only requests of the same kind up to its own id (thesis §6.4)', () => {
-  const core = new SingleCore({ entries: logOf(1, 1) });
+  const core = new SingleCoreFixture({ entries: logOf(1, 1) });
   const lease = { type: 'read', id: 2, lease: true } as const;
   core.step(messageFrom('n2', makeAppendEntries(1, [2, 1], {})), { type: 'read', id: 1 }, lease);
   const asks = core.messagesTo('n2').filter((message) => message.type === 'read-index');
@@ -196,7 +198,7 @@ test('a ReadIndex response resolves only requests of the same kind up to its own
     core.step(
       messageFrom('n2', {
         type: 'read-index-response',
-        term: term(1),
+        term: toTerm(1),
         lease: question.lease,
         ask: question.ask,
         readIndex: logIndex(1),
@@ -208,7 +210,7 @@ test('a ReadIndex response resolves only requests of the same kind up to its own
 
 test('a candidate retries vote requests only to voters that have not responded (§5.1)', () => {
   const configuration = makeConfiguration(['n1', 'n2', 'n3', 'n4', 'n5'].map(nodeId));
-  const core = new SingleCore({ configuration });
+  const core = new SingleCoreFixture({ configuration });
   core.advanceClock(ELECTION_TIMEOUT_RANGE_NS.maxNs);
   core.step(messageFrom('n3', voteResponse(1, true, true)));
   core.advanceClock(HEARTBEAT_NS);
@@ -216,7 +218,7 @@ test('a candidate retries vote requests only to voters that have not responded (
 });
 
 test('pre-votes that arrive after a leader is back start no election (thesis §9.6)', () => {
-  const core = new SingleCore();
+  const core = new SingleCoreFixture();
   core.advanceClock(ELECTION_TIMEOUT_RANGE_NS.maxNs);
   core.step(messageFrom('n2', makeAppendEntries(0, [0, 0], {})));
   expect(core.ready).toMatchObject({ role: 'follower', leader: 'n2', term: 0 });
@@ -228,11 +230,11 @@ test('pre-votes that arrive after a leader is back start no election (thesis §9
 });
 
 test('a snapshot of entries already in the log does not lower the acknowledged index (§7)', () => {
-  const core = new SingleCore({ entries: logOf(1, 1, 1, 1, 1) });
+  const core = new SingleCoreFixture({ entries: logOf(1, 1, 1, 1, 1) });
   core.step(messageFrom('n2', makeAppendEntries(1, [5, 1], { leaderCommit: logIndex(2) })));
   const { configuration } = core.ready;
-  const last = { index: logIndex(3), term: term(1) };
+  const last = { index: logIndex(3), term: toTerm(1) };
   core.step({ type: 'snapshot-received', last, configuration });
-  core.sync();
+  core.markWritesDurable();
   expect(acknowledged(core)).toEqual([[5, 0]]);
 });

@@ -5,7 +5,7 @@ import {
   becomeFollower,
   type CoreState,
   resetElectionTimer,
-  send,
+  queueMessageBeforeSync,
   truncateLog,
 } from './state.ts';
 import {
@@ -35,7 +35,7 @@ export function onAppendEntries(state: CoreState, from: NodeId, message: AppendE
     return sendAppendAck(state, from, message.round);
   }
   if (!rules.logMatches(message.prev, log.termAt(message.prev.index))) {
-    return send(state, from, {
+    return queueMessageBeforeSync(state, from, {
       type: 'append-response',
       term: state.hard.term,
       round: message.round,
@@ -131,7 +131,7 @@ export function sendDeferredAppendAck(state: CoreState): void {
  */
 export function sendAppendAck(state: CoreState, leader: NodeId, round: number): void {
   if (round > state.answeredRound) state.answeredRound = round;
-  send(state, leader, {
+  queueMessageBeforeSync(state, leader, {
     type: 'append-response',
     term: state.hard.term,
     round: state.answeredRound,

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { makeConfiguration } from './configuration.ts';
-import { SingleCore } from './testing/single-core.ts';
+import { SingleCoreFixture } from './testing/single-core.ts';
 import {
-  appendAck,
+  makeAppendSuccess,
   acknowledgementsFrom,
   makeAppendEntries,
   makeMembershipChangeInput,
@@ -14,23 +14,26 @@ import {
 import { ELECTION_TIMEOUT_RANGE_NS, HEARTBEAT_NS, logOf } from './testing/network.ts';
 import {
   type AppendEntries,
-  type Input,
+  type RaftCoreInput,
   logIndex,
   type LogPosition,
   type Message,
   nodeId,
-  term,
+  toTerm,
 } from './types.ts';
 
-const at = (index: number, of: number): LogPosition => ({ index: logIndex(index), term: term(of) });
+const at = (index: number, of: number): LogPosition => ({
+  index: logIndex(index),
+  term: toTerm(of),
+});
 
-function appendsTo(core: SingleCore, name: string): readonly AppendEntries[] {
+function appendsTo(core: SingleCoreFixture, name: string): readonly AppendEntries[] {
   return core.messagesTo(name).filter((message) => message.type === 'append-entries');
 }
 
 /** Returns the previous index and the entry count of each AppendEntries sent to the node. */
 function sentTo(
-  core: SingleCore,
+  core: SingleCoreFixture,
   name: string,
 ): readonly (readonly [prev: number, count: number])[] {
   return appendsTo(core, name).map(({ prev, entries }) => [prev.index, entries.length]);
@@ -38,30 +41,30 @@ function sentTo(
 
 function refusal(of: number, prevIndex: number, hint: LogPosition, round = 0): Message {
   const result = { success: false, prevIndex: logIndex(prevIndex), hint } as const;
-  return { type: 'append-response', term: term(of), round, result };
+  return { type: 'append-response', term: toTerm(of), round, result };
 }
 
-function commands(count: number): readonly Input[] {
+function commands(count: number): readonly RaftCoreInput[] {
   return Array.from({ length: count }, (_, i) => makeProposalInput(i + 1));
 }
 
 /** Returns the leader of term 1. n2 has acknowledged the no-op entry, and n3 has not responded. */
-function makeLeader(): SingleCore {
-  const core = new SingleCore();
+function makeLeader(): SingleCoreFixture {
+  const core = new SingleCoreFixture();
   core.winElection();
-  core.step(messageFrom('n2', appendAck(1, 1)));
+  core.step(messageFrom('n2', makeAppendSuccess(1, 1)));
   expect(core.ready.commitIndex).toBe(1);
   return core;
 }
 
 test('a new leader appends a no-op entry and then sends heartbeats at the heartbeat interval (§5.2, §8)', () => {
-  const core = new SingleCore();
+  const core = new SingleCoreFixture();
   core.advanceClock(ELECTION_TIMEOUT_RANGE_NS.maxNs);
   core.step(messageFrom('n2', voteResponse(1, true, true)));
   const { entries } = core.step(messageFrom('n2', voteResponse(1, true)));
   expect(entries).toEqual([{ ...at(1, 1), kind: 'noop', data: new Uint8Array(0) }]);
   expect([sentTo(core, 'n2'), sentTo(core, 'n3')]).toEqual([[[0, 1]], [[0, 1]]]);
-  expect(core.sync().messages, 'no heartbeat is due yet').toEqual([]);
+  expect(core.markWritesDurable().messages, 'no heartbeat is due yet').toEqual([]);
   const dueNs = core.nowNs + HEARTBEAT_NS;
   expect(core.ready.deadlineNs).toBe(dueNs);
   core.advanceClock(HEARTBEAT_NS - 1);
@@ -82,9 +85,9 @@ test('a leader pipelines full appends up to the in-flight limit, and each respon
     [5, 4],
     [9, 4],
   ]);
-  core.step(messageFrom('n2', appendAck(1, 5)));
+  core.step(messageFrom('n2', makeAppendSuccess(1, 5)));
   expect(sentTo(core, 'n2'), 'one append was acknowledged').toEqual([[13, 4]]);
-  core.step(messageFrom('n2', appendAck(1, 13)));
+  core.step(messageFrom('n2', makeAppendSuccess(1, 13)));
   expect(sentTo(core, 'n2'), 'two appends were acknowledged').toEqual([
     [17, 4],
     [21, 4],
@@ -104,9 +107,9 @@ test('a leader sends queued entries without waiting for a response once they fil
 test('a delayed acknowledgement does not lower the match index (§5.3)', () => {
   const core = makeLeader();
   core.step(...commands(4));
-  core.step(messageFrom('n2', appendAck(1, 5)), messageFrom('n2', appendAck(1, 3)));
+  core.step(messageFrom('n2', makeAppendSuccess(1, 5)), messageFrom('n2', makeAppendSuccess(1, 3)));
   expect(core.ready.commitIndex, 'the leader has not synced its own log yet').toBe(1);
-  expect(core.sync().commitIndex).toBe(5);
+  expect(core.markWritesDurable().commitIndex).toBe(5);
 });
 
 test('after a disconnect the leader probes the follower, and a delayed response only raises the match index', () => {
@@ -115,19 +118,19 @@ test('after a disconnect the leader probes the follower, and a delayed response 
   expect(sentTo(core, 'n2')).toHaveLength(2);
   core.step({ type: 'disconnected', peer: nodeId('n2') });
   expect(sentTo(core, 'n2')).toEqual([[1, 4]]);
-  core.step(messageFrom('n2', appendAck(1, 2)));
+  core.step(messageFrom('n2', makeAppendSuccess(1, 2)));
   expect(sentTo(core, 'n2'), 'the response belongs to an append from before the probe').toEqual([]);
   core.advanceClock(HEARTBEAT_NS);
   expect(sentTo(core, 'n2'), 'the match index has advanced by one').toEqual([[2, 0]]);
   const [probe] = appendsTo(core, 'n2');
-  core.step(messageFrom('n2', appendAck(1, 5, probe?.round)));
+  core.step(messageFrom('n2', makeAppendSuccess(1, 5, probe?.round)));
   expect(sentTo(core, 'n2')).toEqual([[5, 4]]);
 });
 
 test('a leader resends the whole log to a follower that lost its entries', () => {
-  const core = new SingleCore({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1) });
+  const core = new SingleCoreFixture({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1) });
   core.winElection();
-  core.step(messageFrom('n2', appendAck(2, 9)));
+  core.step(messageFrom('n2', makeAppendSuccess(2, 9)));
   core.step(makeProposalInput(1));
   expect(sentTo(core, 'n2')).toEqual([[9, 1]]);
   const round = (): number => appendsTo(core, 'n2').at(-1)?.round ?? 0;
@@ -140,13 +143,13 @@ test('a leader resends the whole log to a follower that lost its entries', () =>
     [4, [4, 4]],
     [8, [8, 2]],
   ] as const) {
-    core.step(messageFrom('n2', appendAck(2, match, round())));
+    core.step(messageFrom('n2', makeAppendSuccess(2, match, round())));
     expect(sentTo(core, 'n2')).toEqual([next]);
   }
 });
 
 test('after a rejection the leader retries from the last index at which the logs can match (§5.3)', () => {
-  const core = new SingleCore({ entries: logOf(1, 1, 2, 2, 2, 4, 4) });
+  const core = new SingleCoreFixture({ entries: logOf(1, 1, 2, 2, 2, 4, 4) });
   core.winElection();
   expect(core.step(messageFrom('n2', refusal(5, 7, at(6, 3)))).needSnapshot).toEqual([]);
   expect(sentTo(core, 'n2'), 'entries of term 4 cannot match').toEqual([[5, 3]]);
@@ -169,12 +172,14 @@ test('a leader ignores responses from non-members (§6)', () => {
   const core = makeLeader();
   const response = {
     type: 'snapshot-response',
-    term: term(1),
+    term: toTerm(1),
     last: at(1, 1),
     nextOffset: 0,
     isDamaged: false,
   } as const;
-  expect(core.step(messageFrom('n9', appendAck(1, 1)), messageFrom('n9', response))).toMatchObject({
+  expect(
+    core.step(messageFrom('n9', makeAppendSuccess(1, 1)), messageFrom('n9', response)),
+  ).toMatchObject({
     role: 'leader',
     commitIndex: 1,
     messages: [],
@@ -185,7 +190,7 @@ test('a deposed leader waits a full election timeout before it campaigns (§5.2)
   const core = makeLeader();
   for (let waitedNs = 0; waitedNs < 2 * ELECTION_TIMEOUT_RANGE_NS.maxNs; waitedNs += HEARTBEAT_NS) {
     core.advanceClock(HEARTBEAT_NS);
-    core.step(messageFrom('n2', appendAck(1, 1)));
+    core.step(messageFrom('n2', makeAppendSuccess(1, 1)));
   }
   core.step(messageFrom('n2', voteResponse(7, false)));
   expect(core.advanceClock(1)).toMatchObject({ role: 'follower', term: 7 });
@@ -193,18 +198,18 @@ test('a deposed leader waits a full election timeout before it campaigns (§5.2)
 
 test('a removed leader broadcasts the commit index and sends TimeoutNow to the most recently seen voter (§6, thesis §4.2.2)', () => {
   const core = makeLeader();
-  core.step(messageFrom('n3', appendAck(1, 1)));
+  core.step(messageFrom('n3', makeAppendSuccess(1, 1)));
   core.step(makeMembershipChangeInput(1, 'n2', 'n3'));
   expect(core.ready.entries, 'no learners have to be added first').toEqual([]);
   core.step(...acknowledgementsFrom(core, 1, 'n2', 'n3'));
   expect(core.ready.changes).toMatchObject([{ type: 'appended', index: 2 }]);
-  core.sync();
-  core.step(messageFrom('n2', appendAck(1, 2)), messageFrom('n3', appendAck(1, 2)));
+  core.markWritesDurable();
+  core.step(messageFrom('n2', makeAppendSuccess(1, 2)), messageFrom('n3', makeAppendSuccess(1, 2)));
   expect(core.ready.configuration).toMatchObject({ voters: ['n2', 'n3'], outgoing: [] });
-  core.step(messageFrom('n2', appendAck(1, 3)));
+  core.step(messageFrom('n2', makeAppendSuccess(1, 3)));
   expect(core.ready.commitIndex, 'the removed leader does not count itself').toBe(2);
   core.nowNs += 1;
-  core.step(messageFrom('n3', appendAck(1, 3)));
+  core.step(messageFrom('n3', makeAppendSuccess(1, 3)));
   expect(core.ready).toMatchObject({ role: 'leader', commitIndex: 3, deadlineNs: core.nowNs });
   expect([...appendsTo(core, 'n2'), ...appendsTo(core, 'n3')]).toMatchObject([
     { leaderCommit: 3, entries: [] },
@@ -221,11 +226,11 @@ test('a removed leader appends nothing after C_new, so that its successor has th
   core.step(...acknowledgementsFrom(core, 1, 'n2', 'n3'));
   core.step(makeProposalInput(1));
   expect(core.ready.accepted, 'the leader is still a voter in C_old,new').toHaveLength(1);
-  core.sync();
-  core.step(messageFrom('n2', appendAck(1, 3)), messageFrom('n3', appendAck(1, 3)));
+  core.markWritesDurable();
+  core.step(messageFrom('n2', makeAppendSuccess(1, 3)), messageFrom('n3', makeAppendSuccess(1, 3)));
   expect(core.ready.entries).toMatchObject([{ index: 4, kind: 'configuration' }]);
   expect(core.step(makeProposalInput(2)).refused).toEqual([2]);
-  core.step(messageFrom('n2', appendAck(1, 4)), messageFrom('n3', appendAck(1, 4)));
+  core.step(messageFrom('n2', makeAppendSuccess(1, 4)), messageFrom('n3', makeAppendSuccess(1, 4)));
   expect(core.ready).toMatchObject({ commitIndex: 4, lastIndex: 4 });
   expect(core.ready.messages.map(({ message }) => message.type)).toContain('timeout-now');
 });
@@ -235,10 +240,10 @@ test('a membership change starts only if a majority of the new voters responds',
   core.step(makeMembershipChangeInput(1, 'n1', 'n3'));
   core.step(...acknowledgementsFrom(core, 1, 'n2'));
   expect(core.ready.changes, 'n2 is not one of the new voters').toEqual([]);
-  core.step(messageFrom('n3', appendAck(1, 1)));
+  core.step(messageFrom('n3', makeAppendSuccess(1, 1)));
   expect(core.ready.changes, 'the response belongs to an earlier round').toEqual([]);
   core.nowNs += ELECTION_TIMEOUT_RANGE_NS.minNs;
-  core.step(messageFrom('n2', appendAck(1, 1)));
+  core.step(messageFrom('n2', makeAppendSuccess(1, 1)));
   expect(core.ready).toMatchObject({
     changes: [{ id: 1, type: 'refused', why: 'unheard' }],
     configuration: { voters: ['n1', 'n2', 'n3'], outgoing: [] },
@@ -253,9 +258,9 @@ test('a membership change without new members does not wait for leftover learner
   const configuration = makeConfiguration(['n1', 'n2', 'n3'].map(nodeId), {
     learners: [nodeId('n4')],
   });
-  const core = new SingleCore({}, { configuration });
+  const core = new SingleCoreFixture({}, { configuration });
   core.winElection();
-  core.step(messageFrom('n2', appendAck(1, 1)));
+  core.step(messageFrom('n2', makeAppendSuccess(1, 1)));
   core.step(makeMembershipChangeInput(1, 'n1', 'n2'));
   core.step(...acknowledgementsFrom(core, 1, 'n2'));
   expect(core.ready).toMatchObject({
@@ -267,11 +272,11 @@ test('a membership change without new members does not wait for leftover learner
 test('a membership change waits for the learner entry to commit, even if the learners have caught up (§6)', () => {
   const core = makeLeader();
   core.step(makeMembershipChangeInput(1, 'n1', 'n2', 'n3', 'n4'));
-  core.sync();
-  core.step(messageFrom('n4', appendAck(1, 2)));
+  core.markWritesDurable();
+  core.step(messageFrom('n4', makeAppendSuccess(1, 2)));
   core.step(...acknowledgementsFrom(core, 1, 'n2', 'n3'));
   expect(core.ready).toMatchObject({ commitIndex: 1, changes: [] });
-  core.step(messageFrom('n2', appendAck(1, 2)));
+  core.step(messageFrom('n2', makeAppendSuccess(1, 2)));
   expect(core.ready).toMatchObject({ commitIndex: 2, changes: [] });
   core.step(...acknowledgementsFrom(core, 2, 'n2', 'n3'));
   expect(core.ready.changes).toMatchObject([{ id: 1, type: 'appended' }]);
@@ -281,8 +286,8 @@ test('a Ready does not repeat the outputs of the previous step', () => {
   const leader = makeLeader();
   expect(leader.step(makeProposalInput(1)).accepted).toHaveLength(1);
   expect(leader.step().accepted).toEqual([]);
-  const core = new SingleCore();
-  const transfer: Input = { type: 'transfer', id: 3, to: undefined };
+  const core = new SingleCoreFixture();
+  const transfer: RaftCoreInput = { type: 'transfer', id: 3, to: undefined };
   const ready = core.step(
     makeProposalInput(1),
     { type: 'read', id: 2 },
@@ -302,17 +307,17 @@ test('a Ready does not repeat the outputs of the previous step', () => {
 });
 
 test('a rejected membership change reports the reason (§6)', () => {
-  const why = (core: SingleCore, ...voters: readonly string[]): unknown =>
+  const why = (core: SingleCoreFixture, ...voters: readonly string[]): unknown =>
     core
       .step(makeMembershipChangeInput(1, ...voters))
       .changes.map((answer) => 'why' in answer && answer.why);
-  expect(why(new SingleCore(), 'n1')).toEqual(['not-leader']);
-  const core = new SingleCore();
+  expect(why(new SingleCoreFixture(), 'n1')).toEqual(['not-leader']);
+  const core = new SingleCoreFixture();
   core.winElection();
   expect(why(core, 'n1'), 'the leader has not committed an entry of its term').toEqual([
     'too-early',
   ]);
-  core.step(messageFrom('n2', appendAck(1, 1)));
+  core.step(messageFrom('n2', makeAppendSuccess(1, 1)));
   expect(why(core)).toEqual(['bad-voters']);
   expect(why(core, 'n1', 'n1')).toEqual(['bad-voters']);
   expect(why(core, 'n1', 'n4'), 'n4 learns').toEqual([]);
@@ -329,7 +334,7 @@ test('a leader ignores appends and snapshots from another leader of the same ter
   for (const message of [makeAppendEntries(1, [1, 1], {}), chunk]) {
     expect(core.step(messageFrom('n3', message))).toMatchObject({ role: 'leader', chunks: [] });
   }
-  expect(core.step(messageFrom('n3', { ...chunk, term: term(2) }))).toMatchObject({
+  expect(core.step(messageFrom('n3', { ...chunk, term: toTerm(2) }))).toMatchObject({
     role: 'follower',
     leader: 'n3',
     chunks: [{}],
@@ -337,33 +342,33 @@ test('a leader ignores appends and snapshots from another leader of the same ter
 });
 
 /** Returns the heartbeat round that the last step sent to n2. */
-function roundTo(core: SingleCore): number {
+function roundTo(core: SingleCoreFixture): number {
   return appendsTo(core, 'n2').at(-1)?.round ?? 0;
 }
 
 test('the first read of a new leader also needs confirmation by a quorum (thesis §6.4)', () => {
   const core = makeLeader();
   expect(core.step({ type: 'read', id: 1 }).reads).toEqual([]);
-  expect(core.step(messageFrom('n2', appendAck(1, 1, roundTo(core)))).reads).toEqual([
+  expect(core.step(messageFrom('n2', makeAppendSuccess(1, 1, roundTo(core)))).reads).toEqual([
     { id: 1, readIndex: 1 },
   ]);
 });
 
 test('a read starts its heartbeat round only after the first entry of the term has committed (§8)', () => {
-  const core = new SingleCore();
+  const core = new SingleCoreFixture();
   core.winElection();
   expect(core.step({ type: 'read', id: 1 }).messages).toEqual([]);
-  core.step(messageFrom('n2', appendAck(1, 1)));
+  core.step(messageFrom('n2', makeAppendSuccess(1, 1)));
   expect(core.ready).toMatchObject({ commitIndex: 1, reads: [] });
-  core.step(messageFrom('n2', appendAck(1, 1, roundTo(core))));
+  core.step(messageFrom('n2', makeAppendSuccess(1, 1, roundTo(core))));
   expect(core.ready.reads).toEqual([{ id: 1, readIndex: 1 }]);
 });
 
 test('a lease serves only lease reads, and heartbeats renew it while it is in use (thesis §6.4.1)', () => {
   const core = makeLeader();
-  const lease = (id: number): Input => ({ type: 'read', id, lease: true });
+  const lease = (id: number): RaftCoreInput => ({ type: 'read', id, lease: true });
   core.step(lease(1));
-  core.step(messageFrom('n2', appendAck(1, 1, roundTo(core))));
+  core.step(messageFrom('n2', makeAppendSuccess(1, 1, roundTo(core))));
   expect(core.ready.reads, 'the first lease read finds no lease').toEqual([
     { id: 1, readIndex: 1 },
   ]);
@@ -371,14 +376,14 @@ test('a lease serves only lease reads, and heartbeats renew it while it is in us
   core.step(lease(2), { type: 'read', id: 3 });
   expect(core.ready.reads).toEqual([{ id: 2, readIndex: 1, leaseEndNs }]);
   let round = roundTo(core);
-  core.step(messageFrom('n2', appendAck(1, 1, round)));
+  core.step(messageFrom('n2', makeAppendSuccess(1, 1, round)));
   expect(core.ready.reads).toEqual([{ id: 3, readIndex: 1 }]);
   /** Advances one heartbeat interval and returns whether the leader started a new round. */
   const opensRound = (): boolean => {
     core.advanceClock(HEARTBEAT_NS);
     const before = round;
     round = roundTo(core);
-    core.step(messageFrom('n2', appendAck(1, 1, round)));
+    core.step(messageFrom('n2', makeAppendSuccess(1, 1, round)));
     return round > before;
   };
   const beats = Array.from({ length: ELECTION_TIMEOUT_RANGE_NS.minNs / HEARTBEAT_NS }, opensRound);
@@ -388,15 +393,15 @@ test('a lease serves only lease reads, and heartbeats renew it while it is in us
   expect(beats.filter((isOpened) => !isOpened)).toHaveLength(1);
   core.step({ type: 'read', id: 4 });
   round = roundTo(core);
-  core.step(messageFrom('n2', appendAck(1, 1, round)));
+  core.step(messageFrom('n2', makeAppendSuccess(1, 1, round)));
   expect(opensRound(), 'ordinary reads do not renew the lease').toBe(false);
 });
 
 test('a lease relies only on followers that reported a vote refusal period (thesis §6.4.1)', () => {
   const core = makeLeader();
-  const lease = (id: number): Input => ({ type: 'read', id, lease: true });
+  const lease = (id: number): RaftCoreInput => ({ type: 'read', id, lease: true });
   core.step(lease(1));
-  const answer = appendAck(1, 1, roundTo(core));
+  const answer = makeAppendSuccess(1, 1, roundTo(core));
   core.step(messageFrom('n2', { ...answer, patienceNs: undefined }));
   expect(core.ready.reads).toEqual([{ id: 1, readIndex: 1 }]);
   expect(core.step(lease(2)).reads).toEqual([]);
@@ -411,10 +416,10 @@ test('a removed member receives heartbeats for one more election timeout (§6)',
   const core = makeLeader();
   core.step(makeMembershipChangeInput(1, 'n1', 'n2'));
   core.step(...acknowledgementsFrom(core, 1, 'n2'));
-  core.sync();
-  core.step(messageFrom('n2', appendAck(1, 2)));
-  core.sync();
-  core.step(messageFrom('n2', appendAck(1, 3)));
+  core.markWritesDurable();
+  core.step(messageFrom('n2', makeAppendSuccess(1, 2)));
+  core.markWritesDurable();
+  core.step(messageFrom('n2', makeAppendSuccess(1, 3)));
   expect(core.ready).toMatchObject({ commitIndex: 3, configuration: { voters: ['n1', 'n2'] } });
   for (let beat = 1; beat <= 12; beat++) {
     core.advanceClock(HEARTBEAT_NS);
@@ -422,17 +427,17 @@ test('a removed member receives heartbeats for one more election timeout (§6)',
     expect(core.messagesTo('n3')).toHaveLength(
       beat * HEARTBEAT_NS < ELECTION_TIMEOUT_RANGE_NS.minNs ? 1 : 0,
     );
-    core.step(messageFrom('n2', appendAck(1, 3)));
+    core.step(messageFrom('n2', makeAppendSuccess(1, 3)));
   }
 });
 
 test('a membership change blocks other changes and is aborted if a new member does not catch up in time (thesis §4.2.1)', () => {
-  const core = new SingleCore({}, { catchUpTimeoutNs: 3 * HEARTBEAT_NS });
+  const core = new SingleCoreFixture({}, { catchUpTimeoutNs: 3 * HEARTBEAT_NS });
   core.winElection();
-  core.step(messageFrom('n2', appendAck(1, 1)));
+  core.step(messageFrom('n2', makeAppendSuccess(1, 1)));
   core.step(makeMembershipChangeInput(1, 'n1', 'n2', 'n3', 'n4'));
-  core.sync();
-  core.step(messageFrom('n2', appendAck(1, 2)));
+  core.markWritesDurable();
+  core.step(messageFrom('n2', makeAppendSuccess(1, 2)));
   expect(core.ready).toMatchObject({ commitIndex: 2, configuration: { learners: ['n4'] } });
   expect(core.step(makeMembershipChangeInput(2, 'n1', 'n2')).changes).toEqual([
     { id: 2, type: 'refused', why: 'change-under-way' },
@@ -454,9 +459,9 @@ test('a leader ignores a stale rejection even if it names the index being probed
 });
 
 test('a leader probes at the new log base after compaction (§7)', () => {
-  const core = new SingleCore({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1) });
+  const core = new SingleCoreFixture({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1) });
   core.winElection();
-  core.step(messageFrom('n2', appendAck(2, 9)));
+  core.step(messageFrom('n2', makeAppendSuccess(2, 9)));
   core.step(messageFrom('n3', refusal(2, 8, at(4, 1))));
   expect(sentTo(core, 'n3')).toEqual([[4, 4]]);
   core.step({ type: 'compact', upTo: logIndex(5) });
@@ -468,8 +473,8 @@ test('a leader probes at the new log base after compaction (§7)', () => {
 });
 
 /** Returns the leader of term 2, with 10 applied entries of term 1, compacted up to `base`. */
-function compactedUpTo(base: number): SingleCore {
-  const core = new SingleCore({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1, 1, 1) });
+function compactedUpTo(base: number): SingleCoreFixture {
+  const core = new SingleCoreFixture({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1, 1, 1) });
   core.step(messageFrom('n2', makeAppendEntries(1, [10, 1], { leaderCommit: logIndex(10) })));
   core.step({ type: 'compact', upTo: logIndex(base) });
   core.winElection();
@@ -497,13 +502,13 @@ test('a follower needs a snapshot until it acknowledges the current log base (§
   const core = compactedUpTo(8);
   core.step(messageFrom('n2', refusal(2, 10, at(3, 1))));
   expect(core.ready.needSnapshot).toEqual([{ to: 'n2', matchIndex: 0 }]);
-  core.step(messageFrom('n2', appendAck(2, 3, 9)));
+  core.step(messageFrom('n2', makeAppendSuccess(2, 3, 9)));
   expect(core.ready.needSnapshot, 'the match index follows the acknowledgement').toEqual([
     { to: 'n2', matchIndex: 3 },
   ]);
   core.step({ type: 'compact', upTo: logIndex(10) });
   expect(core.ready.needSnapshot).toEqual([{ to: 'n2', matchIndex: 3 }]);
-  core.step(messageFrom('n2', appendAck(2, 10, 9)));
+  core.step(messageFrom('n2', makeAppendSuccess(2, 10, 9)));
   expect(core.ready.needSnapshot).toEqual([]);
   expect(sentTo(core, 'n2')).toEqual([[10, 1]]);
 });

@@ -9,7 +9,7 @@ import {
   currentConfiguration,
   type CoreState,
   type FollowerProgress,
-  send,
+  queueMessageBeforeSync,
 } from './state.ts';
 import { type AppendResponse, type LogIndex, logIndex, type NodeId } from './types.ts';
 
@@ -259,7 +259,7 @@ function sendAppend(state: CoreState, progress: FollowerProgress, countMax: numb
   const { log, config } = state;
   const prevIndex = logIndex(progress.nextIndex - 1);
   const entries = log.slice(progress.nextIndex, countMax, config.maxBytesPerAppend);
-  send(state, progress.peer, {
+  queueMessageBeforeSync(state, progress.peer, {
     type: 'append-entries',
     term: state.hard.term,
     prev: {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { SingleCore } from './testing/single-core.ts';
+import { SingleCoreFixture } from './testing/single-core.ts';
 import { makeAppendEntries, messageFrom } from './testing/messages.ts';
 import { ELECTION_TIMEOUT_RANGE_NS } from './testing/network.ts';
 
@@ -9,7 +9,7 @@ test.each([
 ])(
   'with checkQuorum=%s a follower reports a vote refusal period of %i ns (thesis §6.4.1)',
   (checkQuorum, patienceNs) => {
-    const one = new SingleCore({}, { checkQuorum });
+    const one = new SingleCoreFixture({}, { checkQuorum });
     one.step(messageFrom('n2', makeAppendEntries(1, [0, 0], { round: 3 })));
     expect(one.messagesTo('n2')).toMatchObject([{ result: { success: true }, patienceNs }]);
     one.step(messageFrom('n2', makeAppendEntries(1, [7, 1], { round: 4 })));

@@ -11,13 +11,13 @@ import { decodeConfiguration, encodeConfiguration } from './configuration-codec.
 import { ConfigurationHistory } from './configurations.ts';
 import { LOG_START, RaftLog } from './log.ts';
 import { logOf } from './testing/network.ts';
-import { type Entry, logIndex, nodeId, term } from './types.ts';
+import { type Entry, logIndex, nodeId, toTerm } from './types.ts';
 
 /** Returns entries of term 1 with the given data sizes. */
 function sized(...sizes: readonly number[]): readonly Entry[] {
   return sizes.map((size, i) => ({
     index: logIndex(i + 1),
-    term: term(1),
+    term: toTerm(1),
     kind: 'command',
     data: new Uint8Array(size),
   }));
@@ -49,7 +49,7 @@ test('the previous configuration follows appends and truncation (§6)', () => {
   expect(configurations).toMatchObject({ current: one, previous: one, currentIndex: 0 });
   const entries = [two, three].map((configuration, i): Entry => ({
     index: logIndex(i + 1),
-    term: term(1),
+    term: toTerm(1),
     kind: 'configuration',
     data: encodeConfiguration(configuration),
   }));

@@ -1,8 +1,15 @@
 import { assert, defined } from '../../lib/assert.ts';
-import { type Entry, type LogIndex, type LogPosition, logIndex, term, type Term } from './types.ts';
+import {
+  type Entry,
+  type LogIndex,
+  type LogPosition,
+  logIndex,
+  toTerm,
+  type Term,
+} from './types.ts';
 
 /** The base of a log that was never compacted. */
-export const LOG_START: LogPosition = { index: logIndex(0), term: term(0) };
+export const LOG_START: LogPosition = { index: logIndex(0), term: toTerm(0) };
 
 /** The in-memory Raft log. It starts after `base`; earlier entries are in a snapshot. */
 export class RaftLog {

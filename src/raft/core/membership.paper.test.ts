@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { makeConfiguration } from './configuration.ts';
 import { encodeConfiguration } from './configuration-codec.ts';
 import {
-  appendAck,
+  makeAppendSuccess,
   acknowledgementsFrom,
   makeAppendEntries,
   makeMembershipChangeInput,
@@ -23,7 +23,7 @@ import {
   type Message,
   nodeId,
   type Ready,
-  term,
+  toTerm,
 } from './types.ts';
 
 /** Formats the configuration as `OLD VOTERS -> NEW VOTERS + LEARNERS`. */
@@ -171,7 +171,7 @@ test('a leader that is not in C_new steps down once C_new is committed (§6)', (
   // Two new voters acknowledge C_new, which commits it.
   for (const name of ['n4', 'n5']) {
     expect(leader.ready.role).toBe('leader');
-    network.step(leader.id, messageFrom(name, appendAck(led, cNew)));
+    network.step(leader.id, messageFrom(name, makeAppendSuccess(led, cNew)));
   }
   const committing = leader.ready;
   expect(committing).toMatchObject({ role: 'leader', commitIndex: cNew });
@@ -235,7 +235,7 @@ test('a removed voter campaigns until it knows that its removal is committed (th
   const own = leader.ready.lastIndex;
   // The leader crashes when C_old,new is committed and only its own log has C_new.
   network.runUntil(() => leader.ready.commitIndex >= own, isUpTo(own));
-  network.sync(leader.id);
+  network.flushNodeDisk(leader.id);
   network.crash(leader.id);
   network.inFlight = [];
   network.restart(leader.id);
@@ -303,7 +303,7 @@ test('a membership change is aborted after ten slow catch-up rounds (thesis §4.
     network.step(leader.id, makeProposalInput(round));
     // The learner stays in contact, but each catch-up round takes it an election timeout.
     network.nowNs += ELECTION_TIMEOUT_RANGE_NS.minNs;
-    network.step(leader.id, messageFrom('n2', appendAck(led, reached)));
+    network.step(leader.id, messageFrom('n2', makeAppendSuccess(led, reached)));
     network.deliverUntilIdle(() => false);
   }
   expect(changes).toEqual([{ type: 'refused', id: 1, why: 'behind' }]);
@@ -319,11 +319,11 @@ test('entries appended during a slow catch-up round are replicated in another ro
   network.step(leader.id, makeProposalInput(1));
   network.deliverUntilIdle(() => false);
   network.nowNs += ELECTION_TIMEOUT_RANGE_NS.minNs;
-  network.step(leader.id, messageFrom('n2', appendAck(led, first)));
+  network.step(leader.id, messageFrom('n2', makeAppendSuccess(led, first)));
   expect(changes, 'the round took an election timeout, so another one follows').toEqual([]);
-  network.step(leader.id, messageFrom('n2', appendAck(led, first)));
+  network.step(leader.id, messageFrom('n2', makeAppendSuccess(led, first)));
   expect(changes, 'the learner still lacks the entry appended during the first round').toEqual([]);
-  network.step(leader.id, messageFrom('n2', appendAck(led, first + 1)));
+  network.step(leader.id, messageFrom('n2', makeAppendSuccess(led, first + 1)));
   expect(changes, 'the leader first checks that the new voters respond').toEqual([]);
   network.step(leader.id, ...acknowledgementsFrom(leader, first + 1, 'n2'));
   expect(changes).toMatchObject([{ type: 'appended', id: 1 }]);
@@ -397,7 +397,7 @@ test('a sole voter sends nothing to a learner until its term is durable (§5.2)'
   const configuration = makeConfiguration([nodeId('n1')], { learners: [nodeId('n2')] });
   const entry: Entry = {
     index: logIndex(1),
-    term: term(1),
+    term: toTerm(1),
     kind: 'configuration',
     data: encodeConfiguration(configuration),
   };
@@ -405,7 +405,7 @@ test('a sole voter sends nothing to a learner until its term is durable (§5.2)'
   network.nowNs = network.step('n1').deadlineNs;
   const elected = network.step('n1', { type: 'tick' });
   expect(elected).toMatchObject({ role: 'leader', term: 2, messages: [] });
-  network.sync('n1');
+  network.flushNodeDisk('n1');
   expect(network.inFlight.map(({ to }) => to)).toEqual(['n2']);
 });
 
@@ -413,7 +413,7 @@ test('overwriting configuration entries restores the earlier configuration, at a
   const network = new TestNetwork({ size: 3, seed: 1 });
   const of = (index: number, at: number, ...voters: readonly string[]): Entry => ({
     index: logIndex(index),
-    term: term(at),
+    term: toTerm(at),
     kind: 'configuration',
     data: encodeConfiguration(makeConfiguration(voters.map(nodeId))),
   });

@@ -96,7 +96,7 @@ function runSchedule(seed: number, rules: RaftSafetyRules, steps: number): Invar
     } else if (dice < crashRate) {
       network.crash(name);
       checker.crashed(network.node(name));
-    } else if (dice < 0.15) network.sync(name);
+    } else if (dice < 0.15) network.flushNodeDisk(name);
     else if (dice < 0.22)
       network.step(name, { type: 'propose', id, data: Uint8Array.of(id & 255) });
     else if (dice < 0.27) {

@@ -8,7 +8,7 @@ import {
   type PlannedMembershipChange,
   type HeartbeatRoundStart,
 } from './state.ts';
-import type { MembershipChangeRefusal, Entry, Input, NodeId } from './types.ts';
+import type { MembershipChangeRefusal, Entry, RaftCoreInput, NodeId } from './types.ts';
 
 /**
  * Membership changes by joint consensus, one at a time (Raft §6; thesis §4.2.1, §4.3):
@@ -28,7 +28,7 @@ const CATCH_UP_ROUNDS_MAX = 10;
 
 export function onChangeConfiguration(
   state: CoreState,
-  { id, voters, addresses }: Extract<Input, { readonly type: 'change-configuration' }>,
+  { id, voters, addresses }: Extract<RaftCoreInput, { readonly type: 'change-configuration' }>,
 ): void {
   const why = findRefusalReason(state, voters);
   if (why !== undefined) return void state.out.changes.push({ type: 'refused', id, why });

@@ -9,7 +9,7 @@ import {
   messageFrom,
   makeRequestVote,
 } from './testing/messages.ts';
-import { logIndex, type Message, nodeId, term } from './types.ts';
+import { logIndex, type Message, nodeId, toTerm } from './types.ts';
 
 const n1 = nodeId('n1');
 const n2 = nodeId('n2');
@@ -34,7 +34,7 @@ test('a request from an older term gets a response with the current term (§5.1)
   const network = new TestNetwork({
     size: 3,
     seed: 1,
-    hardStates: { n1: { term: term(5), votedFor: undefined } },
+    hardStates: { n1: { term: toTerm(5), votedFor: undefined } },
   });
   const toAppend = network.step('n1', messageFrom('n2', makeAppendEntries(3, [0, 0], {})));
   expect(toAppend.messages).toEqual([
@@ -71,7 +71,7 @@ test('a node grants one vote per term, first come first served, even across a re
   expect(first.hardState).toEqual({ term: 1, votedFor: n2 });
   expect(first.messages, 'the vote is sent only after it is durable').toEqual([]);
   expect(first.messagesAfterSync).toMatchObject([{ to: n2, message: { granted: true } }]);
-  network.sync('n1');
+  network.flushNodeDisk('n1');
   network.crash('n1');
   network.restart('n1');
   network.nowNs += ELECTION_TIMEOUT_RANGE_NS.minNs;
@@ -93,7 +93,7 @@ test('a vote lost in a crash before fsync was never sent, so the node may vote a
 });
 
 test('a node votes only for a candidate whose log is at least as up to date as its own (§5.4.1)', () => {
-  const at = (t: number, i: number) => ({ term: term(t), index: logIndex(i) });
+  const at = (t: number, i: number) => ({ term: toTerm(t), index: logIndex(i) });
   expect(isUpToDate(at(2, 1), at(1, 9))).toBe(true);
   expect(isUpToDate(at(1, 9), at(2, 1))).toBe(false);
   expect(isUpToDate(at(2, 3), at(2, 3))).toBe(true);
@@ -148,10 +148,10 @@ test('an entry is committed when a majority has it on disk, the leader included 
   for (const flight of network.inFlight) network.deliver(flight);
   expect(network.inFlight, 'followers acknowledge only durable entries').toEqual([]);
   const [follower] = [...network.nodes.values()].filter((node) => node !== leader);
-  network.sync(follower?.id ?? '');
+  network.flushNodeDisk(follower?.id ?? '');
   for (const flight of network.inFlight) network.deliver(flight);
   expect(leader.applied, 'one follower is not a majority').toHaveLength(1);
-  network.sync(leader.id);
+  network.flushNodeDisk(leader.id);
   expect(leader.applied).toHaveLength(2);
 });
 
@@ -160,7 +160,7 @@ test('two followers can commit an entry before the leader has synced it (thesis 
   const leader = network.runUntilElected();
   network.step(leader.id, makeProposalInput(1));
   for (const flight of network.inFlight) network.deliver(flight);
-  for (const node of network.nodes.values()) if (node !== leader) network.sync(node.id);
+  for (const node of network.nodes.values()) if (node !== leader) network.flushNodeDisk(node.id);
   for (const flight of network.inFlight) network.deliver(flight);
   expect(leader.writes).not.toEqual([]);
   expect(leader.applied).toHaveLength(2);
@@ -193,7 +193,7 @@ test('the follower logs of Figure 7 converge to the log of the leader (§5.3)', 
       size: 3,
       seed: name,
       logs: { n1: leaderLog, n2: log, n3: leaderLog },
-      hardStates: { n1: { term: term(7), votedFor: undefined } },
+      hardStates: { n1: { term: toTerm(7), votedFor: undefined } },
     });
     network.nowNs += ELECTION_TIMEOUT_RANGE_NS.maxNs;
     network.step('n1', { type: 'tick' });
@@ -210,7 +210,7 @@ test('a delayed, shorter AppendEntries does not truncate later entries (§5.3)',
   const network = new TestNetwork({ size: 3, seed: 1 });
   const entries = logOf(1, 1, 1);
   network.step('n1', messageFrom('n2', makeAppendEntries(1, [0, 0], { entries })));
-  network.sync('n1');
+  network.flushNodeDisk('n1');
   const late = network.step(
     'n1',
     messageFrom('n2', makeAppendEntries(1, [0, 0], { entries: entries.slice(0, 1) })),
@@ -223,7 +223,7 @@ test('a follower resets its verified log prefix when the same leader returns in 
   const network = new TestNetwork({ size: 3, seed: 1 });
   const entries = logOf(1, 1, 1);
   network.step('n1', messageFrom('n2', makeAppendEntries(1, [0, 0], { entries, round: 50 })));
-  network.sync('n1');
+  network.flushNodeDisk('n1');
   // n2 crashed before it synced these entries, and is elected again without them.
   const ready = network.step('n1', messageFrom('n2', makeAppendEntries(3, [0, 0], { round: 1 })));
   expect(ready.messages).toMatchObject([
@@ -236,7 +236,7 @@ test('an entry that was overwritten and appended again is durable only after its
   const first = logOf(2);
   const twice = logOf(2, 2, 2).slice(1);
   network.step('n1', messageFrom('n2', makeAppendEntries(2, [0, 0], { entries: first })));
-  network.sync('n1');
+  network.flushNodeDisk('n1');
   const { write = 0 } = network.step(
     'n1',
     messageFrom('n2', makeAppendEntries(2, [1, 2], { entries: twice })),
@@ -288,7 +288,7 @@ test('a conflicting entry truncates the log, including entries that are still be
     messageFrom('n3', makeAppendEntries(3, [1, 1], { entries: replacing })),
   );
   expect(ready.entries).toEqual(replacing);
-  network.sync('n1');
+  network.flushNodeDisk('n1');
   expect(network.node('n1').disk.entries.map((entry) => entry.term)).toEqual([1, 3, 3]);
 });
 
@@ -308,11 +308,11 @@ test('a leader never commits an older term by counting replicas (§5.4.2, Fig. 8
     seed: 8,
     logs: { n1: logOf(1, 2), n2: logOf(1, 2), n3: logOf(1), n4: logOf(1), n5: logOf(1, 3) },
     hardStates: {
-      n1: { term: term(3), votedFor: undefined },
-      n2: { term: term(3), votedFor: undefined },
-      n3: { term: term(3), votedFor: undefined },
-      n4: { term: term(3), votedFor: undefined },
-      n5: { term: term(3), votedFor: nodeId('n5') },
+      n1: { term: toTerm(3), votedFor: undefined },
+      n2: { term: toTerm(3), votedFor: undefined },
+      n3: { term: toTerm(3), votedFor: undefined },
+      n4: { term: toTerm(3), votedFor: undefined },
+      n5: { term: toTerm(3), votedFor: nodeId('n5') },
     },
   });
   network.nowNs += ELECTION_TIMEOUT_RANGE_NS.maxNs;
@@ -328,7 +328,7 @@ test('a leader never commits an older term by counting replicas (§5.4.2, Fig. 8
     from: n3,
     message: {
       type: 'append-response',
-      term: term(4),
+      term: toTerm(4),
       round: 0,
       result: { success: true, matchIndex: logIndex(2) },
     },
@@ -346,8 +346,8 @@ test('leaderCommitIndex returns the majority match index only for an entry of th
       configuration: makeConfiguration(Object.keys(match).map((id) => nodeId(id))),
       matchIndex: (voter) => logIndex(match[voter] ?? 0),
       commitIndex: logIndex(1),
-      currentTerm: term(currentTerm),
-      termAt: () => term(2),
+      currentTerm: toTerm(currentTerm),
+      termAt: () => toTerm(2),
     });
   expect(commit(2)).toBe(3);
   expect(commit(3)).toBe(1);
@@ -383,7 +383,7 @@ test('a node with a higher term can rejoin although PreVote and CheckQuorum are 
   const network = new TestNetwork({
     size: 3,
     seed: 1,
-    hardStates: { n3: { term: term(9), votedFor: n3 } },
+    hardStates: { n3: { term: toTerm(9), votedFor: n3 } },
   });
   network.runUntil(
     () => network.leaders.length === 1,
@@ -469,7 +469,8 @@ test('reordered appends cause a linear, not quadratic, number of messages (§5.3
     network.step(leader.id, ...Array.from({ length: 40 }, (_, i) => makeProposalInput(i)));
     let delivered = 0;
     while (network.inFlight.length > 0) {
-      for (const node of network.nodes.values()) if (node.writes.length > 0) network.sync(node.id);
+      for (const node of network.nodes.values())
+        if (node.writes.length > 0) network.flushNodeDisk(node.id);
       network.deliver(random.pick(network.inFlight));
       delivered += 1;
     }
@@ -491,7 +492,7 @@ test('a single-node cluster elects itself and commits after its own fsync', () =
   const ready = network.step(leader.id, makeProposalInput(1), { type: 'read', id: 2 });
   expect(ready.reads).toEqual([{ id: 2, readIndex: 1 }]);
   expect(leader.applied).toHaveLength(1);
-  network.sync(leader.id);
+  network.flushNodeDisk(leader.id);
   expect(leader.applied).toHaveLength(2);
 });
 

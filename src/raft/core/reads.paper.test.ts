@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import { PAPER_RULES } from './rules.ts';
 import {
-  appendAck,
+  makeAppendSuccess,
   makeAppendEntries,
   makeProposalInput,
   messageFrom,
@@ -15,16 +15,16 @@ import {
   type TestNode,
 } from './testing/network.ts';
 import {
-  type Input,
+  type RaftCoreInput,
   logIndex,
   type Message,
   type NodeId,
   type ReadIndexRequest,
   type Ready,
-  term,
+  toTerm,
 } from './types.ts';
 
-const read = (id: number): Input => ({ type: 'read', id });
+const read = (id: number): RaftCoreInput => ({ type: 'read', id });
 
 interface ReadFixture {
   readonly network: TestNetwork;
@@ -59,12 +59,12 @@ test('the read index is the commit index at the time the read arrived (thesis §
   const before = leader.ready.commitIndex;
   const round = roundOf(network.step(leader.id, read(1)));
   network.step(leader.id, makeProposalInput(7));
-  network.sync(leader.id);
+  network.flushNodeDisk(leader.id);
   const at = leader.ready.term;
-  network.step(leader.id, messageFrom(follower, appendAck(at, before + 1, round - 1)));
+  network.step(leader.id, messageFrom(follower, makeAppendSuccess(at, before + 1, round - 1)));
   expect(leader.ready.commitIndex).toBe(before + 1);
   expect(served).toEqual([]);
-  network.step(leader.id, messageFrom(follower, appendAck(at, before + 1, round)));
+  network.step(leader.id, messageFrom(follower, makeAppendSuccess(at, before + 1, round)));
   expect(served).toEqual([{ id: 1, readIndex: before }]);
 });
 
@@ -81,10 +81,10 @@ test('a read is confirmed only by a majority, which includes the leader (thesis 
   const [first = leader.id, second = leader.id] = followers;
   const at = leader.ready.term;
   const round = roundOf(network.step(leader.id, read(1)));
-  network.step(leader.id, messageFrom(first, appendAck(at, 1, round)));
-  network.step(leader.id, messageFrom(first, appendAck(at, 1, round)));
+  network.step(leader.id, messageFrom(first, makeAppendSuccess(at, 1, round)));
+  network.step(leader.id, messageFrom(first, makeAppendSuccess(at, 1, round)));
   expect(served).toEqual([]);
-  network.step(leader.id, messageFrom(second, appendAck(at, 1, round)));
+  network.step(leader.id, messageFrom(second, makeAppendSuccess(at, 1, round)));
   expect(served).toHaveLength(1);
 });
 
@@ -96,12 +96,12 @@ test('a response to an older heartbeat round does not confirm a newer round (the
   const newer = roundOf(network.step(leader.id, read(2)));
   expect(newer).toBeGreaterThan(older);
   const ids = (): number[] => served.map(({ id }) => id);
-  network.step(leader.id, messageFrom(first, appendAck(at, 1, newer)));
-  network.step(leader.id, messageFrom(first, appendAck(at, 1, older)));
+  network.step(leader.id, messageFrom(first, makeAppendSuccess(at, 1, newer)));
+  network.step(leader.id, messageFrom(first, makeAppendSuccess(at, 1, older)));
   expect(ids()).toEqual([]);
-  network.step(leader.id, messageFrom(second, appendAck(at, 1, older)));
+  network.step(leader.id, messageFrom(second, makeAppendSuccess(at, 1, older)));
   expect(ids(), 'a response to the newer round also counts for the older one').toEqual([1]);
-  network.step(leader.id, messageFrom(third, appendAck(at, 1, newer)));
+  network.step(leader.id, messageFrom(third, makeAppendSuccess(at, 1, newer)));
   expect(ids()).toEqual([1, 2]);
 });
 
@@ -109,7 +109,7 @@ test('a response from an older term does not confirm a read (§5.1, thesis §6.4
   const { network, leader, followers, served } = makeReadFixture(3);
   const [follower = leader.id] = followers;
   network.step(leader.id, read(1));
-  network.step(leader.id, messageFrom(follower, appendAck(leader.ready.term - 1, 1, 1000)));
+  network.step(leader.id, messageFrom(follower, makeAppendSuccess(leader.ready.term - 1, 1, 1000)));
   expect(served).toEqual([]);
 });
 
@@ -205,7 +205,7 @@ function readIndexRequest({ messages }: Ready): ReadIndexRequest {
 
 function readIndex(at: number, ask: number, index: number | undefined): Message {
   const found = index === undefined ? undefined : logIndex(index);
-  return { type: 'read-index-response', term: term(at), ask, readIndex: found, lease: false };
+  return { type: 'read-index-response', term: toTerm(at), ask, readIndex: found, lease: false };
 }
 
 test('a follower sends one ReadIndex request for all reads of a step (thesis §6.4)', () => {
@@ -231,13 +231,13 @@ test('the leader confirms a ReadIndex request with a heartbeat round that starts
       messageFrom(requester, { type: 'read-index', term: at, ask, lease: false }),
     ),
   );
-  network.step(leader.id, messageFrom(first, appendAck(at, before, round - 1)));
+  network.step(leader.id, messageFrom(first, makeAppendSuccess(at, before, round - 1)));
   expect(
-    network.step(leader.id, messageFrom(first, appendAck(at, before, round))).messages,
+    network.step(leader.id, messageFrom(first, makeAppendSuccess(at, before, round))).messages,
   ).toEqual([]);
   const { messages, reads } = network.step(
     leader.id,
-    messageFrom(second, appendAck(at, before, round)),
+    messageFrom(second, makeAppendSuccess(at, before, round)),
   );
   expect(messages).toEqual([{ to: requester, message: readIndex(at, ask, before) }]);
   expect(reads, 'the read is not served on the leader').toEqual([]);
@@ -326,7 +326,7 @@ test('a non-leader rejects a ReadIndex request and returns its current term (§5
   const [first = leader.id, second = leader.id] = followers;
   const at = leader.ready.term;
   const question = (of: number): Message => {
-    return { type: 'read-index', term: term(of), ask: 77, lease: false };
+    return { type: 'read-index', term: toTerm(of), ask: 77, lease: false };
   };
   for (const requestTerm of [at, at - 1]) {
     expect(network.step(first, messageFrom(second, question(requestTerm))).messages).toEqual([
@@ -347,7 +347,7 @@ test('a deposed leader rejects the pending ReadIndex requests of its followers (
   const at = leader.ready.term;
   network.step(
     leader.id,
-    messageFrom(requester, { type: 'read-index', term: term(at), ask: 5, lease: false }),
+    messageFrom(requester, { type: 'read-index', term: toTerm(at), ask: 5, lease: false }),
   );
   const { messages } = network.step(
     leader.id,
@@ -361,7 +361,7 @@ test('a restarted node ignores a ReadIndex response to its previous incarnation'
   const [follower = leader.id] = followers;
   const at = leader.ready.term;
   const earlier = readIndexRequest(network.step(follower, read(1)));
-  network.sync(follower);
+  network.flushNodeDisk(follower);
   network.crash(follower);
   network.nowNs += 1;
   network.restart(follower);
@@ -388,7 +388,7 @@ test('a follower rejects a read whose ReadIndex request is unanswered for an ele
   expect(refused).toEqual([1]);
 });
 
-const leaseRead = (id: number): Input => ({ type: 'read', id, lease: true });
+const leaseRead = (id: number): RaftCoreInput => ({ type: 'read', id, lease: true });
 const ids = (reads: Ready['reads']): number[] => reads.map(({ id }) => id);
 
 /** Returns a cluster whose leader has acquired a lease through one confirmed read. */
@@ -458,7 +458,7 @@ test('a read after the lease has expired uses a heartbeat round, which renews th
   // The followers stay in contact, but acknowledge only older rounds.
   for (const peer of network.nodes.keys()) {
     if (peer === leader.id) continue;
-    network.step(leader.id, messageFrom(peer, appendAck(leader.ready.term, 1, 0)));
+    network.step(leader.id, messageFrom(peer, makeAppendSuccess(leader.ready.term, 1, 0)));
   }
   network.inFlight = [];
   network.nowNs += 1;
@@ -500,7 +500,7 @@ test('a new leader serves no lease read before an entry of its term is committed
   const round = roundOf(network.step(leader.id, { type: 'disconnected', peer: follower }));
   const { reads } = network.step(
     leader.id,
-    messageFrom(follower, appendAck(at, 0, round)),
+    messageFrom(follower, makeAppendSuccess(at, 0, round)),
     leaseRead(1),
   );
   expect(reads).toEqual([]);
@@ -548,7 +548,7 @@ test('a leader gives up its lease when it starts a leadership transfer, even if 
 test('a restarted voter rejects votes for as long as a lease may rely on it (thesis §6.4.1)', () => {
   const { network, leader, followers } = makeLeaseFixture();
   const [voter = leader.id, candidate = leader.id] = followers;
-  network.sync(voter);
+  network.flushNodeDisk(voter);
   network.crash(voter);
   network.restart(voter);
   const voteRequest = makeRequestVote(leader.ready.term + 1, 9, 9);

@@ -6,12 +6,12 @@ import {
   type PendingReadIndexRequest,
   refuseReadsById,
   refuseRead,
-  send,
+  queueMessageBeforeSync,
   type WaitingRead,
 } from './state.ts';
 import { isTransferringLeadership } from './transfer.ts';
 import type {
-  Input,
+  RaftCoreInput,
   LogIndex,
   NodeId,
   ReadIndexRequest,
@@ -20,7 +20,10 @@ import type {
 } from './types.ts';
 
 /** Queues a read from a local client. A follower gets the read index from the leader. */
-export function onRead(state: CoreState, { id, lease }: Extract<Input, { type: 'read' }>): void {
+export function onRead(
+  state: CoreState,
+  { id, lease }: Extract<RaftCoreInput, { type: 'read' }>,
+): void {
   const read: WaitingRead = { id, from: undefined, isLease: lease === true };
   if (state.leader === undefined) refuseRead(state, read);
   else state.waitingReads.push(read);
@@ -114,7 +117,13 @@ function confirmRead(
   const lease = leaseEndNs !== undefined;
   if (from !== undefined) {
     const { term } = state.hard;
-    return send(state, from, { type: 'read-index-response', term, ask: id, readIndex, lease });
+    return queueMessageBeforeSync(state, from, {
+      type: 'read-index-response',
+      term,
+      ask: id,
+      readIndex,
+      lease,
+    });
   }
   state.out.reads.push({ id, readIndex, ...(lease ? { leaseEndNs } : {}) });
 }
@@ -148,7 +157,7 @@ function sendReadIndexRequest(
   state.lastReadRequestId += 1;
   const ask = state.lastReadRequestId;
   state.readIndexRequests.push({ ask, isLease, sentNs: state.nowNs, ids });
-  send(state, leader, { type: 'read-index', term, ask, lease: isLease });
+  queueMessageBeforeSync(state, leader, { type: 'read-index', term, ask, lease: isLease });
 }
 
 /** Rejects the reads whose ReadIndex request has been unanswered for an election timeout. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { makeRandom } from '../../lib/prng.ts';
 import {
-  appendAck,
+  makeAppendSuccess,
   makeAppendEntries,
   makeProposalInput,
   messageFrom,
@@ -13,7 +13,7 @@ import {
   TestNetwork,
   type TestNode,
 } from './testing/network.ts';
-import { type Input, logIndex, type NodeId, term } from './types.ts';
+import { type RaftCoreInput, logIndex, type NodeId, toTerm } from './types.ts';
 
 function others(network: TestNetwork, leader: TestNode): NodeId[] {
   return [...network.nodes.keys()].filter((id) => id !== leader.id);
@@ -49,7 +49,7 @@ test('a duplicate AppendEntries writes nothing and gets the same response (§5.5
     makeAppendEntries(1, [0, 0], { entries: logOf(1, 1), leaderCommit: logIndex(1) }),
   );
   network.step('n1', message);
-  network.sync('n1');
+  network.flushNodeDisk('n1');
   expect(network.inFlight).toHaveLength(1);
   const again = network.step('n1', message);
   expect(again).toMatchObject({ entries: [], hardState: undefined, committed: [] });
@@ -79,7 +79,7 @@ test('entries that are overwritten within the same step are not written to disk 
     messageFrom('n3', makeAppendEntries(3, [2, 1], { entries: logOf(1, 1, 3).slice(2) })),
   );
   expect(ready.entries.map((entry) => [entry.index, entry.term])).toEqual([[3, 3]]);
-  network.sync('n1');
+  network.flushNodeDisk('n1');
   expect(network.node('n1').disk.entries.map((entry) => entry.term)).toEqual([1, 1, 3]);
   expect(network.inFlight.at(-1)?.message).toMatchObject({ term: 3, result: { matchIndex: 3 } });
 });
@@ -118,7 +118,7 @@ test('a delayed leaderCommit does not lower the commit index (Figure 2)', () => 
 test('a follower applies stored entries only after the leader reports them committed (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   network.step('n1', messageFrom('n2', makeAppendEntries(1, [0, 0], { entries: logOf(1, 1, 1) })));
-  network.sync('n1');
+  network.flushNodeDisk('n1');
   expect(network.node('n1').applied).toEqual([]);
   network.step(
     'n1',
@@ -144,7 +144,7 @@ test('commitIndex is volatile: a restarted server applies its log again, in orde
 test('a restarted node acknowledges only the entries that survived on disk (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   network.step('n1', messageFrom('n2', makeAppendEntries(1, [0, 0], { entries: logOf(1) })));
-  network.sync('n1');
+  network.flushNodeDisk('n1');
   network.step(
     'n1',
     messageFrom('n2', makeAppendEntries(1, [1, 1], { entries: logOf(1, 1).slice(1) })),
@@ -160,18 +160,18 @@ test('a restarted node acknowledges only the entries that survived on disk (§5.
 });
 
 test('acknowledgements of an older term commit nothing (§5.1, §5.3)', () => {
-  const hardStates = { n1: { term: term(4), votedFor: undefined } };
+  const hardStates = { n1: { term: toTerm(4), votedFor: undefined } };
   const network = new TestNetwork({ size: 3, seed: 1, hardStates });
   network.runUntil(
     () => network.node('n1').ready.role === 'leader',
     ({ to, message }) => to === 'n1' || message.type === 'request-vote',
   );
   const leader = network.node('n1');
-  network.sync('n1');
+  network.flushNodeDisk('n1');
   const at = leader.ready.term;
-  network.step('n1', messageFrom('n2', appendAck(at - 1, 1)));
+  network.step('n1', messageFrom('n2', makeAppendSuccess(at - 1, 1)));
   expect(leader.ready.commitIndex).toBe(0);
-  network.step('n1', messageFrom('n2', appendAck(at, 1)));
+  network.step('n1', messageFrom('n2', makeAppendSuccess(at, 1)));
   expect(leader.ready.commitIndex).toBe(1);
 });
 
@@ -180,12 +180,15 @@ test('an acknowledgement beyond the end of the leader log is clamped to the last
   const leader = network.runUntilElected();
   const [peer = leader.id] = others(network, leader);
   network.step(leader.id, makeProposalInput(1));
-  const ready = network.step(leader.id, messageFrom(peer, appendAck(leader.ready.term, 99)));
+  const ready = network.step(
+    leader.id,
+    messageFrom(peer, makeAppendSuccess(leader.ready.term, 99)),
+  );
   expect(ready, 'the leader has not synced the entry yet').toMatchObject({
     commitIndex: 1,
     lastIndex: 2,
   });
-  network.sync(leader.id);
+  network.flushNodeDisk(leader.id);
   expect(leader.ready.commitIndex).toBe(2);
 });
 
@@ -194,11 +197,11 @@ test('a write in a two-node cluster commits only after both nodes have synced it
   const leader = network.runUntilElected();
   const [follower = leader.id] = others(network, leader);
   network.step(leader.id, makeProposalInput(1));
-  network.sync(leader.id);
+  network.flushNodeDisk(leader.id);
   network.deliverAll();
   network.deliverAll();
   expect(leader.applied).toHaveLength(1);
-  network.sync(follower);
+  network.flushNodeDisk(follower);
   network.deliverAll();
   expect(leader.applied).toHaveLength(2);
 });
@@ -235,7 +238,7 @@ test('while an append is in flight, the leader waits for a full batch or for the
   network.deliverUntilIdle();
   const [peer = leader.id] = others(network, leader);
   /** Returns the entry count of each append sent to one follower. */
-  const sent = (...inputs: readonly Input[]): number[] => {
+  const sent = (...inputs: readonly RaftCoreInput[]): number[] => {
     const { messages } = network.step(leader.id, ...inputs);
     return messages.flatMap(({ to, message }) =>
       to === peer && message.type === 'append-entries' ? message.entries.length : [],

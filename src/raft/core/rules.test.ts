@@ -26,12 +26,15 @@ import {
   newNodeMayVoteFor,
   rejectsDisruptiveVote,
 } from './rules.ts';
-import { logIndex, type LogPosition, nodeId, type NodeId, term } from './types.ts';
+import { logIndex, type LogPosition, nodeId, type NodeId, toTerm } from './types.ts';
 
 // These tests check each rule just below, at and just above its boundary.
 
 const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')];
-const at = (index: number, of: number): LogPosition => ({ index: logIndex(index), term: term(of) });
+const at = (index: number, of: number): LogPosition => ({
+  index: logIndex(index),
+  term: toTerm(of),
+});
 const simple = makeConfiguration([n1, n2, n3]);
 const joint = makeConfiguration([n1, n2], { outgoing: [n1, n2, n3] });
 
@@ -44,10 +47,10 @@ test('logs are compared by last term first and by length second (§5.4.1)', () =
 test('a node votes for one candidate per term, and only in its current term (§5.2)', () => {
   const granted = (own: number, votedFor: NodeId | undefined): boolean =>
     mayGrantVote({
-      own: { term: term(own), votedFor },
+      own: { term: toTerm(own), votedFor },
       ownLog: at(5, 2),
       candidate: n2,
-      candidateTerm: term(3),
+      candidateTerm: toTerm(3),
       candidateLog: at(5, 2),
     });
   expect([granted(3, undefined), granted(3, n2), granted(3, n3)]).toEqual([true, true, false]);
@@ -57,9 +60,9 @@ test('a node votes for one candidate per term, and only in its current term (§5
 test('a pre-vote is granted only for a future term (thesis §9.6)', () => {
   const granted = [2, 3, 4].map((candidateTerm) =>
     mayGrantPreVote({
-      ownTerm: term(3),
+      ownTerm: toTerm(3),
       ownLog: at(5, 2),
-      candidateTerm: term(candidateTerm),
+      candidateTerm: toTerm(candidateTerm),
       candidateLog: at(5, 2),
     }),
   );
@@ -101,8 +104,8 @@ test('counting replicas commits only entries of the current term and never lower
       configuration: simple,
       matchIndex: () => logIndex(counted),
       commitIndex: logIndex(5),
-      currentTerm: term(3),
-      termAt: (index) => term(index === 6 ? 2 : 3),
+      currentTerm: toTerm(3),
+      termAt: (index) => toTerm(index === 6 ? 2 : 3),
     });
   expect([committed(4), committed(5), committed(6), committed(7)]).toEqual([5, 5, 5, 7]);
 });
@@ -140,8 +143,8 @@ test('a membership change requires a committed configuration and a committed ent
       configuration,
       configurationIndex: logIndex(configurationIndex),
       commitIndex: logIndex(5),
-      currentTerm: term(3),
-      committedTerm: term(committedTerm),
+      currentTerm: toTerm(3),
+      committedTerm: toTerm(committedTerm),
     });
   expect([may(4), may(5), may(6)]).toEqual([true, true, false]);
   expect(may(4, 2), 'no entry of the current term is committed').toBe(false);
@@ -234,9 +237,9 @@ test('a node that started empty votes only for a candidate with every entry that
 
 test('one message can advance the term by a century of elections, but no further (§5.1)', () => {
   const century = 100 * 365 * 24 * 3600;
-  expect(maxAcceptedTerm(term(7))).toBeGreaterThan(10 * century);
+  expect(maxAcceptedTerm(toTerm(7))).toBeGreaterThan(10 * century);
   expect(
-    maxAcceptedTerm(term(7)),
+    maxAcceptedTerm(toTerm(7)),
     'a thousand such messages do not exhaust the term range',
   ).toBeLessThan(2 ** 52 / 1000);
 });

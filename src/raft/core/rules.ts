@@ -385,14 +385,14 @@ export function mayReadWaitForApply(state: { readonly isReceivingSnapshot: boole
  * entries that it never stored (Figure 2, persistent state).
  */
 export function isOwnDirectory(state: {
-  readonly found: DirectoryOwner;
-  readonly own: DirectoryOwner;
+  readonly found: DataDirectoryIdentity;
+  readonly own: DataDirectoryIdentity;
 }): boolean {
   const { found, own } = state;
   return found.clusterId === own.clusterId && found.node === own.node;
 }
 
-export interface DirectoryOwner {
+export interface DataDirectoryIdentity {
   readonly clusterId: string;
   readonly node: NodeId;
 }

@@ -148,7 +148,7 @@ function runSchedule(seed: number, rules: RaftSafetyRules, steps: number): Invar
     if (!node.isUp) {
       if (dice < 0.2) network.restart(name);
     } else if (dice < crashRate) network.crash(name);
-    else if (dice < 0.15) network.sync(name);
+    else if (dice < 0.15) network.flushNodeDisk(name);
     else if (dice < 0.25) {
       network.step(name, { type: 'propose', id: nextId++, data: Uint8Array.of(i & 255) });
     } else if (dice < 0.32) {

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import { type Configuration, makeConfiguration } from './configuration.ts';
-import { THREE_NODE_CONFIGURATION, SingleCore } from './testing/single-core.ts';
+import { THREE_NODE_CONFIGURATION, SingleCoreFixture } from './testing/single-core.ts';
 import {
-  appendAck,
+  makeAppendSuccess,
   makeAppendEntries,
   makeProposalInput,
   messageFrom,
@@ -12,28 +12,28 @@ import {
 } from './testing/messages.ts';
 import { ELECTION_TIMEOUT_RANGE_NS, HEARTBEAT_NS, logOf } from './testing/network.ts';
 import {
-  type Input,
+  type RaftCoreInput,
   type InstallSnapshot,
   logIndex,
   type LogPosition,
   type Message,
   nodeId,
   type Ready,
-  term,
+  toTerm,
 } from './types.ts';
 
 const N2 = nodeId('n2');
 const N3 = nodeId('n3');
 
 function position(index: number, at: number): LogPosition {
-  return { index: logIndex(index), term: term(at) };
+  return { index: logIndex(index), term: toTerm(at) };
 }
 
 /**
  * Returns a follower with ten applied entries of term 1, of which the first eight are compacted.
  */
-function compacted(): SingleCore {
-  const core = new SingleCore({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1, 1, 1) });
+function compacted(): SingleCoreFixture {
+  const core = new SingleCoreFixture({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1, 1, 1) });
   core.step(messageFrom('n2', makeAppendEntries(1, [10, 1], { leaderCommit: logIndex(10) })));
   core.step({ type: 'compact', upTo: logIndex(8) });
   return core;
@@ -56,7 +56,7 @@ function chunk(
 function received(
   last: LogPosition,
   configuration: Configuration = THREE_NODE_CONFIGURATION,
-): Input {
+): RaftCoreInput {
   return { type: 'snapshot-received', last, configuration };
 }
 
@@ -66,7 +66,7 @@ function to(ready: Ready, name: string): Message[] {
 
 function rejection(at: number, prevIndex: number, hint: LogPosition, round: number): Message {
   const result = { success: false, prevIndex: logIndex(prevIndex), hint } as const;
-  return { type: 'append-response', term: term(at), round, result };
+  return { type: 'append-response', term: toTerm(at), round, result };
 }
 
 test('compaction removes the entries that a durable snapshot covers (§7)', () => {
@@ -84,7 +84,7 @@ test('compaction removes the entries that a durable snapshot covers (§7)', () =
 });
 
 test('compacting entries that have not been applied violates an invariant (§7)', () => {
-  const core = new SingleCore({ entries: logOf(1, 1, 1) });
+  const core = new SingleCoreFixture({ entries: logOf(1, 1, 1) });
   core.step(messageFrom('n2', makeAppendEntries(1, [3, 1], { leaderCommit: logIndex(2) })));
   expect(() => core.step({ type: 'compact', upTo: logIndex(3) })).toThrow('applied');
 });
@@ -115,7 +115,7 @@ test('a follower that lacks compacted entries is sent a snapshot and keeps recei
   // A rejected heartbeat shows only that the follower is alive and follows this leader.
   core.step(messageFrom('n3', rejection(at, 8, position(4, 1), 99)));
   expect(core.ready.needSnapshot).toEqual([{ to: N3, matchIndex: 0 }]);
-  core.step(messageFrom('n3', appendAck(at, 8, 0)));
+  core.step(messageFrom('n3', makeAppendSuccess(at, 8, 0)));
   expect(core.ready.needSnapshot).toEqual([]);
   expect(to(core.ready, 'n3'), 'replication resumes after the snapshot').toMatchObject([
     { type: 'append-entries', prev: position(8, 1), entries: [{ index: 9 }, {}, {}] },
@@ -126,7 +126,7 @@ test('reads are confirmed by a follower that is being sent a snapshot (thesis §
   const core = compacted();
   core.winElection();
   const at = core.ready.term;
-  core.step(messageFrom('n2', appendAck(at, 11, 0)));
+  core.step(messageFrom('n2', makeAppendSuccess(at, 11, 0)));
   core.step(messageFrom('n3', rejection(at, 10, position(4, 1), 0)));
   const afterStep = core.step({ type: 'read', id: 7 });
   const [message] = to(afterStep, 'n3');
@@ -151,13 +151,13 @@ test('snapshot chunk responses count as follower contact for CheckQuorum (thesis
     core.advanceClock(HEARTBEAT_NS);
     const last = position(10, 1);
     const answer = { type: 'snapshot-response', last, nextOffset: i, isDamaged: false } as const;
-    core.step(messageFrom('n3', { ...answer, term: term(at) }));
+    core.step(messageFrom('n3', { ...answer, term: toTerm(at) }));
   }
   expect(core.ready).toMatchObject({ role: 'leader', term: at });
 });
 
 test('a snapshot chunk counts as leader contact and is passed to the driver for storage (§7)', () => {
-  const core = new SingleCore();
+  const core = new SingleCoreFixture();
   core.nowNs = ELECTION_TIMEOUT_RANGE_NS.minNs - 1;
   const first = core.step(messageFrom('n2', chunk(3, position(9, 2))));
   expect(first).toMatchObject({ term: 3, leader: N2, role: 'follower' });
@@ -166,7 +166,7 @@ test('a snapshot chunk counts as leader contact and is passed to the driver for 
 });
 
 test('a snapshot chunk from an older term is rejected with the current term (§5.1, §7)', () => {
-  const core = new SingleCore({ hardState: { term: term(5), votedFor: undefined } });
+  const core = new SingleCoreFixture({ hardState: { term: toTerm(5), votedFor: undefined } });
   const ready = core.step(messageFrom('n2', chunk(4, position(9, 2))));
   expect(ready.chunks).toEqual([]);
   expect(to(ready, 'n2')).toMatchObject([{ type: 'snapshot-response', term: 5, nextOffset: 0 }]);
@@ -186,7 +186,7 @@ test('a snapshot of already committed entries is acknowledged but not stored (§
 
 test('a snapshot replaces the whole log if the log lacks the last entry of the snapshot (§7)', () => {
   // The log has uncommitted entries from an older leader, some of them beyond the snapshot.
-  const core = new SingleCore({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1) });
+  const core = new SingleCoreFixture({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1) });
   core.step(messageFrom('n2', chunk(3, position(9, 2))));
   const ready = core.step(received(position(9, 2)));
   expect(ready.logChange).toMatchObject({ type: 'replaced', base: position(9, 2) });
@@ -205,7 +205,7 @@ test('a snapshot replaces the whole log if the log lacks the last entry of the s
 });
 
 test('entries after a snapshot are retained if the log contains the last entry of the snapshot (§7)', () => {
-  const core = new SingleCore({ entries: logOf(1, 1, 1, 2, 2) });
+  const core = new SingleCoreFixture({ entries: logOf(1, 1, 1, 2, 2) });
   core.step(messageFrom('n2', chunk(2, position(3, 1))));
   const ready = core.step(received(position(3, 1)));
   expect(ready.logChange).toMatchObject({ type: 'replaced', base: position(3, 1) });
@@ -217,7 +217,7 @@ test('entries after a snapshot are retained if the log contains the last entry o
 });
 
 test('an installed snapshot is acknowledged only after the log reset is durable (§7)', () => {
-  const core = new SingleCore();
+  const core = new SingleCoreFixture();
   core.step(messageFrom('n2', chunk(3, position(9, 2))));
   const installed = core.step(received(position(9, 2)));
   expect(to(installed, 'n2')).toEqual([]);
@@ -231,7 +231,7 @@ test('an installed snapshot is acknowledged only after the log reset is durable 
 });
 
 test('a write that was in flight when a snapshot replaced the log does not advance the durable index (§7)', () => {
-  const core = new SingleCore();
+  const core = new SingleCoreFixture();
   const entries = logOf(1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1);
   const appended = core.step(messageFrom('n2', makeAppendEntries(1, [0, 0], { entries })));
   core.step(messageFrom('n3', chunk(3, position(9, 2))));
@@ -249,18 +249,18 @@ test('a write that was in flight when a snapshot replaced the log does not advan
 });
 
 test('the configuration of an installed snapshot takes effect immediately (§6, §7)', () => {
-  const core = new SingleCore();
+  const core = new SingleCoreFixture();
   core.step(messageFrom('n2', chunk(3, position(9, 2))));
   const five = makeConfiguration(['n1', 'n2', 'n3', 'n4', 'n5'].map(nodeId));
   expect(core.step(received(position(9, 2), five)).configuration).toEqual(five);
-  core.sync();
+  core.markWritesDurable();
   const afterStep = core.advanceClock(2 * ELECTION_TIMEOUT_RANGE_NS.maxNs);
   expect(afterStep.messages.map((envelope) => envelope.to)).toEqual(['n2', 'n3', 'n4', 'n5']);
   expect(afterStep.messages[0]?.message).toMatchObject({ lastLog: position(9, 2) });
 });
 
 test('a node rejects a candidate whose log ends before its snapshot (§5.4.1, §7)', () => {
-  const core = new SingleCore();
+  const core = new SingleCoreFixture();
   core.step(messageFrom('n2', chunk(3, position(9, 2))));
   core.step(received(position(9, 2)));
   core.nowNs += 2 * ELECTION_TIMEOUT_RANGE_NS.maxNs;
@@ -271,7 +271,7 @@ test('a node rejects a candidate whose log ends before its snapshot (§5.4.1, §
 });
 
 test('a leader never installs a snapshot (§5.4, §7)', () => {
-  const core = new SingleCore({ entries: logOf(1, 1, 1) });
+  const core = new SingleCoreFixture({ entries: logOf(1, 1, 1) });
   core.winElection();
   expect(core.step(received(position(9, 1)))).toMatchObject({ role: 'leader', lastIndex: 4 });
   expect(core.ready.installed).toBeUndefined();
@@ -279,18 +279,18 @@ test('a leader never installs a snapshot (§5.4, §7)', () => {
 
 test('a node restored from a snapshot treats it as committed and applies only later entries (§7)', () => {
   const entries = logOf(1, 1, 1, 1, 1).slice(2);
-  const core = new SingleCore({ base: position(2, 1), entries, snapshot: position(4, 1) });
+  const core = new SingleCoreFixture({ base: position(2, 1), entries, snapshot: position(4, 1) });
   expect(core.ready).toMatchObject({ commitIndex: 4, firstIndex: 3, lastIndex: 5 });
   const ready = core.step(
     messageFrom('n2', makeAppendEntries(1, [5, 1], { leaderCommit: logIndex(5) })),
   );
   expect(ready.committed).toMatchObject([{ index: 5 }]);
   const other = { base: position(2, 1), entries, snapshot: position(4, 2) };
-  expect(() => new SingleCore(other)).toThrow('restored snapshot');
+  expect(() => new SingleCoreFixture(other)).toThrow('restored snapshot');
 });
 
 test('entries covered by a snapshot installed in the same step are not applied as well (NuRaft#407)', () => {
-  const core = new SingleCore({ entries: logOf(1, 1, 1) });
+  const core = new SingleCoreFixture({ entries: logOf(1, 1, 1) });
   core.step(messageFrom('n2', chunk(1, position(3, 1))));
   const ready = core.step(
     messageFrom('n2', makeAppendEntries(1, [3, 1], { leaderCommit: logIndex(2) })),

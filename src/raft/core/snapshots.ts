@@ -1,7 +1,7 @@
 import { sendAppendAck, recordLeaderContact } from './follower.ts';
 import type { CoreState, FollowerProgress } from './state.ts';
 import {
-  type Input,
+  type RaftCoreInput,
   type InstallSnapshot,
   logIndex,
   type LogIndex,
@@ -31,7 +31,7 @@ export function onInstallSnapshot(state: CoreState, from: NodeId, chunk: Install
  */
 export function onSnapshotReceived(
   state: CoreState,
-  { last, configuration }: Extract<Input, { readonly type: 'snapshot-received' }>,
+  { last, configuration }: Extract<RaftCoreInput, { readonly type: 'snapshot-received' }>,
 ): void {
   const { log, configurations, rules, commitIndex } = state;
   if (state.role === 'leader' || !rules.mustInstallSnapshot({ last, commitIndex })) return;

@@ -1,5 +1,5 @@
 import type { CoreConfig } from './core-config.ts';
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import { allVoters, type Configuration } from './configuration.ts';
 import type { ConfigurationHistory } from './configurations.ts';
 import type { RaftLog } from './log.ts';
@@ -22,7 +22,7 @@ import {
   type RequestId,
   type Role,
   type Term,
-  term,
+  toTerm,
   type TransferOutcome,
 } from './types.ts';
 
@@ -133,7 +133,7 @@ export interface PendingStepOutputs {
 export interface CoreState {
   readonly config: CoreConfig;
   readonly rules: RaftSafetyRules;
-  readonly random: Random;
+  readonly random: SeededRandomGenerator;
   readonly log: RaftLog;
   readonly configurations: ConfigurationHistory;
   nowNs: number;
@@ -281,7 +281,7 @@ export function truncateLog(state: CoreState, from: LogIndex): void {
 }
 
 /** Queues a message that need not wait for fsync. */
-export function send(state: CoreState, to: NodeId, message: Message): void {
+export function queueMessageBeforeSync(state: CoreState, to: NodeId, message: Message): void {
   state.out.messages.push({ to, message });
 }
 
@@ -346,7 +346,7 @@ export function becomeFollower(state: CoreState, at: Term, leader: NodeId | unde
 export function limitTermJump(state: CoreState, heard: Term): boolean {
   const furthest = state.rules.maxAcceptedTerm(state.hard.term);
   if (heard <= furthest) return false;
-  becomeFollower(state, term(furthest), undefined);
+  becomeFollower(state, toTerm(furthest), undefined);
   return true;
 }
 
@@ -374,5 +374,5 @@ export function refuseRead(state: CoreState, { id, from }: WaitingRead): void {
   if (from === undefined) return void state.out.refusedReads.push(id);
   const { term } = state.hard;
   const refusal = { type: 'read-index-response', term, ask: id, lease: false } as const;
-  send(state, from, { ...refusal, readIndex: undefined });
+  queueMessageBeforeSync(state, from, { ...refusal, readIndex: undefined });
 }

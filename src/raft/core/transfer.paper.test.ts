@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import { makeConfiguration } from './configuration.ts';
-import { SingleCore } from './testing/single-core.ts';
+import { SingleCoreFixture } from './testing/single-core.ts';
 import {
-  appendAck,
+  makeAppendSuccess,
   acknowledgementsFrom,
   makeAppendEntries,
   makeMembershipChangeInput,
@@ -19,10 +19,17 @@ import {
   TestNetwork,
   type TestNode,
 } from './testing/network.ts';
-import { type Input, type Message, type NodeId, nodeId, type Ready, term } from './types.ts';
+import {
+  type RaftCoreInput,
+  type Message,
+  type NodeId,
+  nodeId,
+  type Ready,
+  toTerm,
+} from './types.ts';
 
-const transfer = (to?: NodeId): Input => ({ type: 'transfer', id: 1, to });
-const timeoutNow = (at: number): Message => ({ type: 'timeout-now', term: term(at) });
+const transfer = (to?: NodeId): RaftCoreInput => ({ type: 'transfer', id: 1, to });
+const timeoutNow = (at: number): Message => ({ type: 'timeout-now', term: toTerm(at) });
 const isTimeoutNow = ({ message }: { readonly message: Message }): boolean =>
   message.type === 'timeout-now';
 
@@ -182,7 +189,7 @@ test('a transfer to the leader itself succeeds; one to a non-voter, on a followe
     { id: 1, type: 'refused', why: 'this node is not the leader' },
   ]);
   expect(leader.ready.transferee).toBeUndefined();
-  network.step(leader.id, transfer(target), { ...transfer(other), id: 2 } as Input);
+  network.step(leader.id, transfer(target), { ...transfer(other), id: 2 } as RaftCoreInput);
   expect(ends.slice(3)).toMatchObject([{ id: 2, type: 'refused' }]);
   expect(leader.ready.transferee).toBe(target);
 });
@@ -207,7 +214,7 @@ test('a transfer fails if a different node is elected', () => {
 });
 
 test('a transfer fails if the leader loses its quorum (thesis §3.10, §6.2)', () => {
-  const core = new SingleCore();
+  const core = new SingleCoreFixture();
   core.winElection();
   core.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs / 2);
   core.step(transfer(nodeId('n2')));
@@ -222,24 +229,24 @@ test('a transfer fails if the leader loses its quorum (thesis §3.10, §6.2)', (
 
 test('a transfer without a target fails if no other voter was seen within an election timeout (thesis §3.10)', () => {
   const refused = [{ id: 1, type: 'refused', why: 'no other voter is responding to the leader' }];
-  const core = new SingleCore({}, { checkQuorum: false });
+  const core = new SingleCoreFixture({}, { checkQuorum: false });
   core.winElection();
   core.nowNs += ELECTION_TIMEOUT_RANGE_NS.minNs;
   expect(core.step(transfer()).transfers).toEqual(refused);
-  const alone = new SingleCore({ configuration: makeConfiguration([nodeId('n1')]) });
+  const alone = new SingleCoreFixture({ configuration: makeConfiguration([nodeId('n1')]) });
   expect(alone.advanceClock(ELECTION_TIMEOUT_RANGE_NS.maxNs).role).toBe('leader');
   expect(alone.step(transfer()).transfers).toEqual(refused);
 });
 
 test('a transfer fails if its target is removed from the cluster (§6)', () => {
-  const core = new SingleCore();
+  const core = new SingleCoreFixture();
   core.winElection();
-  core.step(messageFrom('n2', appendAck(1, 1)));
+  core.step(messageFrom('n2', makeAppendSuccess(1, 1)));
   core.step(transfer(nodeId('n3')), makeMembershipChangeInput(2, 'n1', 'n2'));
   expect(core.ready).toMatchObject({ transferee: 'n3', transfers: [] });
   core.step(...acknowledgementsFrom(core, 1, 'n2'));
-  core.sync();
-  core.step(messageFrom('n2', appendAck(1, 2)));
+  core.markWritesDurable();
+  core.step(messageFrom('n2', makeAppendSuccess(1, 2)));
   expect(core.ready.transfers).toEqual([
     { id: 1, type: 'refused', why: 'n3 is no longer a voter' },
   ]);

@@ -3,15 +3,15 @@ import {
   currentConfiguration,
   type CoreState,
   otherVoters,
-  send,
+  queueMessageBeforeSync,
   type LeadershipTransfer,
 } from './state.ts';
-import type { Input, NodeId, TransferOutcome } from './types.ts';
+import type { RaftCoreInput, NodeId, TransferOutcome } from './types.ts';
 
 /** Starts a leadership transfer (thesis §3.10). */
 export function startLeadershipTransfer(
   state: CoreState,
-  { id, to: requestedTarget }: Extract<Input, { type: 'transfer' }>,
+  { id, to: requestedTarget }: Extract<RaftCoreInput, { type: 'transfer' }>,
 ): void {
   const refuse = (why: string): void => {
     state.out.transfers.push({ id, type: 'refused', why });
@@ -73,7 +73,7 @@ export function advanceTransfer(state: CoreState): void {
  */
 function sendTimeoutNow(state: CoreState, to: NodeId): void {
   state.handedOverTerm = state.hard.term;
-  send(state, to, { type: 'timeout-now', term: state.hard.term });
+  queueMessageBeforeSync(state, to, { type: 'timeout-now', term: state.hard.term });
 }
 
 /** Returns the outcome of the transfer, or undefined while it is in progress. */

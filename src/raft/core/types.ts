@@ -3,7 +3,7 @@ import type { Configuration } from './configuration.ts';
 
 /** An election term, counted from 1; 0 before the first election (§5.1). */
 export type Term = Brand<number, 'Term'>;
-export function term(value: number): Term {
+export function toTerm(value: number): Term {
   return value as Term;
 }
 
@@ -165,7 +165,7 @@ export interface Envelope {
 /** Identifies a request between the core and its driver. */
 export type RequestId = number;
 
-export type Input =
+export type RaftCoreInput =
   /** Makes the core check its deadlines. */
   | { readonly type: 'tick' }
   | { readonly type: 'message'; readonly from: NodeId; readonly message: Message }

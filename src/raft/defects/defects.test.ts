@@ -9,7 +9,7 @@ import {
   TestNetwork,
   type TestNode,
 } from '../core/testing/network.ts';
-import { type Input, type Message, nodeId, type NodeId, term } from '../core/types.ts';
+import { type RaftCoreInput, type Message, nodeId, type NodeId, toTerm } from '../core/types.ts';
 import { DEFECTS } from './index.ts';
 
 const [n1, n2, n3, n4, n5] = [
@@ -20,7 +20,7 @@ const [n1, n2, n3, n4, n5] = [
   nodeId('n5'),
 ] as const;
 
-const command = (id: number): Input => ({ type: 'propose', id, data: Uint8Array.of(id) });
+const command = (id: number): RaftCoreInput => ({ type: 'propose', id, data: Uint8Array.of(id) });
 const isVoting = ({ type }: Message): boolean =>
   type === 'request-vote' || type === 'vote-response';
 
@@ -36,13 +36,13 @@ function twoCandidates(rules: RaftSafetyRules): TestNetwork {
   network.deliverAll(({ to }) => to === n3);
   network.deliverAll(({ from }) => from === n3);
   network.inFlight = [];
-  for (const candidate of [n1, n2]) network.sync(candidate);
+  for (const candidate of [n1, n2]) network.flushNodeDisk(candidate);
   return network;
 }
 
 function askForVote(network: TestNetwork, candidate: NodeId): void {
   network.deliverAll(between(candidate, n3));
-  network.sync(n3);
+  network.flushNodeDisk(n3);
   network.deliverAll(({ from, to }) => from === n3 && to === candidate);
 }
 
@@ -106,7 +106,7 @@ const SCHEDULES: Readonly<Record<string, (rules: RaftSafetyRules) => boolean>> =
   'commit-old-term'(rules) {
     // S1 led term 2 and replicated to S2; S5 led term 3 and replicated nothing; S1 now leads term
     // 4.
-    const inTerm3 = { term: term(3), votedFor: undefined };
+    const inTerm3 = { term: toTerm(3), votedFor: undefined };
     const network = new TestNetwork({
       size: 5,
       seed: 8,
@@ -190,7 +190,7 @@ const SCHEDULES: Readonly<Record<string, (rules: RaftSafetyRules) => boolean>> =
     network.deliverUntilIdle(between(leader.id, holder));
     expect(has(leader, 7), 'a write is acknowledged').toBe(true);
     network.deliver(old);
-    network.sync(holder);
+    network.flushNodeDisk(holder);
     network.crash(leader.id);
     return !has(electedBy(network, holder, other), 7);
   },

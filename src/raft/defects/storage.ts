@@ -1,5 +1,9 @@
 import type { Disk } from '../driver/ports.ts';
-import { batchAt, encodeBatch, type BatchSaltAndSyncMark } from '../driver/wal-segments.ts';
+import {
+  readIntactBatchAt,
+  encodeBatch,
+  type BatchSaltAndSyncMark,
+} from '../driver/wal-segments.ts';
 import type { Defect } from './defect.ts';
 
 export const STORAGE_DEFECTS: readonly Defect[] = [
@@ -85,11 +89,11 @@ function withRewrittenBatchMetadata(
   seal: (number: number, own: BatchSaltAndSyncMark) => BatchSaltAndSyncMark,
 ): Disk {
   const reseal = (bytes: Uint8Array): Uint8Array => {
-    const batch = batchAt(bytes, 0);
+    const batch = readIntactBatchAt(bytes, 0);
     // Snapshot data and multi-batch copies of the log, which are already resealed, pass unchanged.
     if (batch?.end !== bytes.length) return bytes;
     const { number, payload } = batch;
-    return encodeBatch(number, (writer) => writer.raw(payload), seal(number, batch));
+    return encodeBatch(number, (writer) => writer.writeRawBytes(payload), seal(number, batch));
   };
   return { ...disk, append: (name, bytes) => disk.append(name, reseal(bytes)) };
 }

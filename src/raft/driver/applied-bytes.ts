@@ -18,7 +18,7 @@ export class AppliedBytesTracker {
     return this.#total;
   }
 
-  add(entries: readonly Entry[]): void {
+  countAppliedEntries(entries: readonly Entry[]): void {
     for (const { index, data } of entries) {
       this.#total += data.length;
       const before = this.#marks.at(-1)?.bytes ?? 0;

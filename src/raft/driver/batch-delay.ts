@@ -1,4 +1,4 @@
-import type { Input } from '../core/types.ts';
+import type { RaftCoreInput } from '../core/types.ts';
 
 /**
  * Delays proposals so that they enter the core in one step. Group commit already batches while the
@@ -6,7 +6,7 @@ import type { Input } from '../core/types.ts';
  */
 export class ProposalBatcher {
   readonly #delayNs: number;
-  #waiting: Input[] = [];
+  #waiting: RaftCoreInput[] = [];
   #dueNs = Infinity;
 
   /** @param delayNs - 0 disables the delay */
@@ -27,13 +27,13 @@ export class ProposalBatcher {
     return this.#waiting.length;
   }
 
-  add(proposal: Input, nowNs: number): void {
+  add(proposal: RaftCoreInput, nowNs: number): void {
     if (this.#waiting.length === 0) this.#dueNs = nowNs + this.#delayNs;
     this.#waiting.push(proposal);
   }
 
   /** Returns all waiting proposals once the first one is due. */
-  takeDue(nowNs: number): readonly Input[] {
+  takeDue(nowNs: number): readonly RaftCoreInput[] {
     if (nowNs < this.#dueNs) return [];
     const taken = this.#waiting;
     this.#waiting = [];

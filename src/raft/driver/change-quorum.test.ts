@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { MembershipChangeResponse, MembershipChange } from './membership.ts';
+import type { MembershipChangeResponse, RequestedVoterSet } from './membership.ts';
 import type { Request } from './requests.ts';
 import { TestDriverCluster } from './testing/drivers.ts';
 
@@ -14,7 +14,7 @@ test('a membership change whose new voters lack a live quorum is rejected, and t
   cluster.crash(dead);
   expect(await cluster.request(leader, PUT)).toMatchObject({ type: 'ok' });
   const answers: MembershipChangeResponse[] = [];
-  const changeVoters = (...voters: MembershipChange['voters']): void =>
+  const changeVoters = (...voters: RequestedVoterSet['voters']): void =>
     cluster
       .driver(leader)
       .changeMembers({ voters, addresses: new Map() }, (answer) => void answers.push(answer));

@@ -8,7 +8,7 @@ import {
   logIndex,
   type Message,
   nodeId,
-  term,
+  toTerm,
 } from '../core/types.ts';
 import { checkPeerMessage, TERM_OR_INDEX_MAX } from './peer-check.ts';
 import { decodePeerMessage, encodePeerMessage, type PeerMessage } from './peer-message.ts';
@@ -17,14 +17,14 @@ const [n1, n2] = [nodeId('n1'), nodeId('n2')];
 const BEYOND = logIndex(TERM_OR_INDEX_MAX + 1);
 
 function entry(index: number, at: number): Entry {
-  return { index: logIndex(index), term: term(at), kind: 'noop', data: new Uint8Array(0) };
+  return { index: logIndex(index), term: toTerm(at), kind: 'noop', data: new Uint8Array(0) };
 }
 
 function append(at: number, ...entries: readonly Entry[]): AppendEntries {
   return {
     type: 'append-entries',
-    term: term(at),
-    prev: { index: logIndex(4), term: term(2) },
+    term: toTerm(at),
+    prev: { index: logIndex(4), term: toTerm(2) },
     leaderCommit: logIndex(4),
     round: 1,
     entries,
@@ -32,11 +32,11 @@ function append(at: number, ...entries: readonly Entry[]): AppendEntries {
 }
 
 function install(configuration: Configuration, lastTerm = 3): InstallSnapshot {
-  const last = { index: logIndex(9), term: term(lastTerm) };
+  const last = { index: logIndex(9), term: toTerm(lastTerm) };
   const data = Uint8Array.of(1);
   return {
     type: 'install-snapshot',
-    term: term(3),
+    term: toTerm(3),
     last,
     configuration,
     offset: 0,
@@ -68,7 +68,12 @@ test.each<[string, Message]>([
 test.each<[string, PeerMessage, number, number]>([
   ['message type', raft(append(3)), 1, 9],
   ['flags 4', raft({ ...requestVote(), preVote: false }), 10, 4],
-  ['value 2', raft({ type: 'vote-response', term: term(3), preVote: true, granted: true }), 10, 2],
+  [
+    'value 2',
+    raft({ type: 'vote-response', term: toTerm(3), preVote: true, granted: true }),
+    10,
+    2,
+  ],
   ['entry format version 2', raft(append(3, entry(5, 2))), 46, 2],
   ['entry kind 3', raft(append(3, entry(5, 2))), 47, 3],
   ['configuration format version 2', raft(install(simple)), 26, 2],
@@ -97,8 +102,8 @@ test.each<[string, PeerMessage, number, number]>([
 });
 
 function requestVote(): Extract<Message, { readonly type: 'request-vote' }> {
-  const lastLog = { index: logIndex(4), term: term(2) };
-  return { type: 'request-vote', preVote: true, term: term(3), lastLog };
+  const lastLog = { index: logIndex(4), term: toTerm(2) };
+  return { type: 'request-vote', preVote: true, term: toTerm(3), lastLog };
 }
 
 test('the preVote and transfer flags of RequestVote are encoded independently', () => {
@@ -116,7 +121,7 @@ test('an AppendEntries response with unknown flags is rejected', () => {
   const result = { success: true, matchIndex: logIndex(4) } as const;
   const answer = {
     type: 'append-response',
-    term: term(3),
+    term: toTerm(3),
     round: 1,
     result,
     patienceNs: 5,
@@ -136,25 +141,28 @@ test('a forwarded membership change keeps the addresses of its new members', () 
 });
 
 test('a peer term is accepted up to 2^52 and rejected above', () => {
-  const timeoutNow = (at: number): Message => ({ type: 'timeout-now', term: term(at) });
+  const timeoutNow = (at: number): Message => ({ type: 'timeout-now', term: toTerm(at) });
   expect(() => checkPeerMessage(timeoutNow(TERM_OR_INDEX_MAX))).not.toThrow();
   expect(() => checkPeerMessage(timeoutNow(TERM_OR_INDEX_MAX + 1))).toThrow(DecodeError);
 });
 
 test.each<[string, Message]>([
-  ['the last index of a snapshot', { ...install(simple), last: { index: BEYOND, term: term(3) } }],
+  [
+    'the last index of a snapshot',
+    { ...install(simple), last: { index: BEYOND, term: toTerm(3) } },
+  ],
   [
     'a read index',
-    { type: 'read-index-response', term: term(3), ask: 1, readIndex: BEYOND, lease: false },
+    { type: 'read-index-response', term: toTerm(3), ask: 1, readIndex: BEYOND, lease: false },
   ],
   ['an entry index', append(3, { ...entry(5, 2), index: BEYOND })],
-  ['the previous index of an append', { ...append(3), prev: { index: BEYOND, term: term(2) } }],
+  ['the previous index of an append', { ...append(3), prev: { index: BEYOND, term: toTerm(2) } }],
 ])('a peer message is rejected if %s exceeds 2^52', (_, message) => {
   expect(() => checkPeerMessage(message)).toThrow(decodeError(`index ${BEYOND}`));
 });
 
 test('a missing read index is valid, but trailing bytes and unknown message types are rejected', () => {
-  const refused = { type: 'read-index-response', term: term(3), ask: 1, lease: false } as const;
+  const refused = { type: 'read-index-response', term: toTerm(3), ask: 1, lease: false } as const;
   expect(() => checkPeerMessage({ ...refused, readIndex: undefined })).not.toThrow();
   const bytes = encodePeerMessage(raft(append(3)));
   expect(() => decodePeerMessage(Uint8Array.of(...bytes, 0))).toThrow(DecodeError);

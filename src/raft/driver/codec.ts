@@ -7,7 +7,7 @@ import {
   logIndex,
   type LogPosition,
   type Message,
-  term,
+  toTerm,
 } from '../core/types.ts';
 
 /** The entry format version. Every entry carries it, since entries outlive releases. */
@@ -23,7 +23,7 @@ export function writeEntry(writer: ByteWriter, entry: Entry): void {
     .u53(entry.index)
     .u53(entry.term);
   if (entry.client !== undefined) writer.u53(entry.client.id).u53(entry.client.sequence);
-  writer.block(entry.data);
+  writer.writeSizedBytes(entry.data);
 }
 
 export function readEntry(reader: ByteReader): Entry {
@@ -35,10 +35,11 @@ export function readEntry(reader: ByteReader): Entry {
   if (kind === undefined) throw new DecodeError(`unknown entry kind ${kindNumber}`);
   const flags = reader.u8();
   const index = logIndex(reader.u53());
-  const at = term(reader.u53());
-  if ((flags & HAS_CLIENT_FLAG) === 0) return { index, term: at, kind, data: reader.block() };
+  const at = toTerm(reader.u53());
+  if ((flags & HAS_CLIENT_FLAG) === 0)
+    return { index, term: at, kind, data: reader.readSizedBytes() };
   const client = { id: reader.u53(), sequence: reader.u53() };
-  return { index, term: at, kind, data: reader.block(), client };
+  return { index, term: at, kind, data: reader.readSizedBytes(), client };
 }
 
 /** Flags of an AppendEntries response. */
@@ -96,7 +97,7 @@ export function writeMessage(writer: ByteWriter, message: Message): void {
     case 'install-snapshot':
       writeLogPosition(writer, message.last);
       writeConfiguration(writer, message.configuration);
-      writer.u53(message.offset).block(message.data).u8(Number(message.done));
+      writer.u53(message.offset).writeSizedBytes(message.data).u8(Number(message.done));
       break;
     case 'snapshot-response':
       writeLogPosition(writer, message.last);
@@ -121,7 +122,7 @@ export function writeMessage(writer: ByteWriter, message: Message): void {
 export function readMessage(reader: ByteReader): Message {
   const type = MESSAGE_TYPES[reader.u8()];
   if (type === undefined) throw new DecodeError('unknown Raft message type');
-  const at = term(reader.u53());
+  const at = toTerm(reader.u53());
   switch (type) {
     case 'request-vote': {
       const flags = reader.u8();
@@ -164,7 +165,7 @@ export function readMessage(reader: ByteReader): Message {
       const last = readLogPosition(reader);
       const configuration = readConfiguration(reader);
       const offset = reader.u53();
-      const data = reader.block();
+      const data = reader.readSizedBytes();
       return { type, term: at, last, configuration, offset, data, done: readBoolean(reader) };
     }
     case 'snapshot-response': {
@@ -210,5 +211,5 @@ export function writeLogPosition(writer: ByteWriter, position: LogPosition): voi
 }
 
 export function readLogPosition(reader: ByteReader): LogPosition {
-  return { index: logIndex(reader.u53()), term: term(reader.u53()) };
+  return { index: logIndex(reader.u53()), term: toTerm(reader.u53()) };
 }

@@ -26,7 +26,7 @@ test('SequentialKeyMap behaves like a Map with consecutive keys under any order 
             expected.push(next);
             next += 1;
           } else if (what === 'reserve') {
-            seen.push(ring.reserve());
+            seen.push(ring.allocateKeyWithoutValue());
             expected.push(next);
             next += 1;
           } else {
@@ -86,10 +86,10 @@ test('an absent key does not alias a present key in the same ring slot', () => {
 
 test('reserved keys take no space and do not displace stored values', () => {
   const map = new SequentialKeyMap<number>(100);
-  for (let key = 100; key < 1000; key++) expect(map.reserve()).toBe(key);
+  for (let key = 100; key < 1000; key++) expect(map.allocateKeyWithoutValue()).toBe(key);
   for (let value = 0; value < 64; value++) expect(map.add(value)).toBe(1000 + value);
   expect(map).toMatchObject({ size: 64, oldest: 0 });
-  expect(map.reserve()).toBe(1064);
+  expect(map.allocateKeyWithoutValue()).toBe(1064);
   expect(map.add(64)).toBe(1065);
   expect([...map.entries()].map(([, value]) => value)).toEqual(
     Array.from({ length: 65 }, (_, i) => i),

@@ -36,7 +36,7 @@ export class SequentialKeyMap<V> {
   }
 
   /** Allocates a key without storing a value. */
-  reserve(): number {
+  allocateKeyWithoutValue(): number {
     const key = this.#nextKey();
     if (this.#size === 0) this.#oldest = this.#next;
     return key;

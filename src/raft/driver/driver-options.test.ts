@@ -4,7 +4,7 @@ import { DecodeError } from '../../lib/bytes.ts';
 import { makeConfiguration } from '../core/configuration.ts';
 import { encodeConfiguration } from '../core/configuration-codec.ts';
 import { makeAppendEntries } from '../core/testing/messages.ts';
-import { type Entry, logIndex, type Message, type NodeId, nodeId, term } from '../core/types.ts';
+import { type Entry, logIndex, type Message, type NodeId, nodeId, toTerm } from '../core/types.ts';
 import { encodePeerMessage } from './peer-message.ts';
 import { TERM_OR_INDEX_MAX } from './peer-check.ts';
 import type { Request } from './requests.ts';
@@ -33,7 +33,9 @@ test('writes within the batch delay share one WAL batch and complete after the d
   const answeredAt: number[] = [];
   const began = drivers.nowNs;
   for (let i = 0; i < 5; i++) {
-    drivers.driver(leader).submit(put(String(i)), () => answeredAt.push(drivers.nowNs - began));
+    drivers
+      .driver(leader)
+      .submitClientRequest(put(String(i)), () => answeredAt.push(drivers.nowNs - began));
   }
   await drivers.advanceClock(10 * MS);
   expect(drivers.driver(leader).status()).toMatchObject({
@@ -75,12 +77,12 @@ async function sendConflictingAppend(
   const at = drivers.driver(to).status().term + 1;
   const entry: Entry = {
     index: logIndex(1),
-    term: term(at),
+    term: toTerm(at),
     kind: 'noop',
     data: new Uint8Array(0),
   };
   const message = makeAppendEntries(at, [0, 0], { entries: [entry] });
-  drivers.driver(to).receive(from, encodePeerMessage({ type: 'raft', message }));
+  drivers.driver(to).handlePeerMessage(from, encodePeerMessage({ type: 'raft', message }));
   await drivers.advanceClock(MS);
 }
 
@@ -98,7 +100,7 @@ test('a message that contradicts a committed entry is reported to onRejected, or
 
 const entryOf = (kind: Entry['kind'], data: Uint8Array): Entry => ({
   index: logIndex(1),
-  term: term(1),
+  term: toTerm(1),
   kind,
   data,
 });
@@ -123,7 +125,7 @@ test.each<[string, Message]>([
   const { drivers, leader, follower } = await startCluster();
   const before = drivers.driver(follower).status();
   const bytes = encodePeerMessage({ type: 'raft', message });
-  expect(() => drivers.driver(follower).receive(leader, bytes)).toThrow(DecodeError);
+  expect(() => drivers.driver(follower).handlePeerMessage(leader, bytes)).toThrow(DecodeError);
   await drivers.advanceClock(MS);
   expect(drivers.driver(follower).status()).toMatchObject({ term: before.term, log: before.log });
   expect(drivers.fatal).toEqual([]);

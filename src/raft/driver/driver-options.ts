@@ -1,4 +1,4 @@
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import type { Configuration } from '../core/configuration.ts';
 import type { CoreConfig } from '../core/core-config.ts';
 import type { RaftSafetyRules } from '../core/rules.ts';
@@ -20,7 +20,7 @@ export interface DriverOptions {
   readonly rules: RaftSafetyRules;
   /** Defaults to `STATE_RULES`. */
   readonly stateRules?: SessionAndLockRules | undefined;
-  readonly random: Random;
+  readonly random: SeededRandomGenerator;
   readonly disk: Disk;
   readonly network: Network;
   readonly scheduler: Scheduler;

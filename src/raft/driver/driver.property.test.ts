@@ -8,12 +8,12 @@ import {
   pair,
 } from '../../../checker/index.ts';
 import { defined } from '../../lib/assert.ts';
-import { makeRandom, type Random } from '../../lib/prng.ts';
+import { makeRandom, type SeededRandomGenerator } from '../../lib/prng.ts';
 import { PAPER_RULES, type RaftSafetyRules } from '../core/rules.ts';
 import type { Entry, NodeId } from '../core/types.ts';
 import { DEFECTS } from '../defects/index.ts';
 import type { Command } from '../kv/commands.ts';
-import { decodeStamped } from '../kv/stamped-command.ts';
+import { decodeTimestampedCommand } from '../kv/stamped-command.ts';
 import { decodePeerMessage } from './peer-message.ts';
 import type { StoreResponse, Request } from './requests.ts';
 import { TestDriverCluster } from './testing/drivers.ts';
@@ -66,7 +66,7 @@ class RunRecord {
   check(): void {
     const values = [...this.log.values()]
       .filter(({ kind }) => kind === 'command')
-      .map(({ data }) => valueOf(decodeStamped(data).command));
+      .map(({ data }) => valueOf(decodeTimestampedCommand(data).command));
     expect(new Set(values).size, 'no request appears in the log twice').toBe(values.length);
     const wrong = values.filter((value) => this.refused.has(value));
     expect(wrong, 'a rejected request appears in no log').toEqual([]);
@@ -91,14 +91,14 @@ function valueOf(command: Command): string {
 class Clients {
   readonly #drivers: TestDriverCluster;
   readonly #record: RunRecord;
-  readonly #random: Random;
+  readonly #random: SeededRandomGenerator;
   #processes = 0;
   #values = 0;
   readonly #seen = new Map<string, string>();
   /** The pending operation of each client process. */
   readonly #waiting = new Map<number, { readonly node: NodeId; readonly operation: Operation }>();
 
-  constructor(drivers: TestDriverCluster, record: RunRecord, random: Random) {
+  constructor(drivers: TestDriverCluster, record: RunRecord, random: SeededRandomGenerator) {
     this.#drivers = drivers;
     this.#record = record;
     this.#random = random;
@@ -120,7 +120,7 @@ class Clients {
     const { process } = operation;
     this.#record.add('invoke', operation, operation.value);
     this.#waiting.set(process, { node, operation });
-    this.#drivers.driver(node).submit(operation.request, (answer) => {
+    this.#drivers.driver(node).submitClientRequest(operation.request, (answer) => {
       expect(this.#waiting.delete(process), 'a request is answered once').toBe(true);
       if (answer.type === 'ok' && operation.f === 'read' && typeof answer.value === 'string') {
         this.#seen.set(operation.key, answer.value);
@@ -218,7 +218,7 @@ async function runSchedule(
       clients.died(id);
     } else if (dice < 0.1) {
       const peer = random.pick(drivers.ids);
-      if (peer !== id) drivers.driver(id).disconnected(peer);
+      if (peer !== id) drivers.driver(id).handlePeerDisconnect(peer);
     } else if (dice < 0.5 && syncNs > 0) {
       const disk = defined(drivers.disks.get(id), 'every node must have a disk');
       disk.gate = new Promise((resolve) =>

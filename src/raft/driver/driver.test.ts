@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type Input, nodeId, type NodeId, type Ready } from '../core/types.ts';
+import { type RaftCoreInput, nodeId, type NodeId, type Ready } from '../core/types.ts';
 import { decodePeerMessage, encodePeerMessage } from './peer-message.ts';
 import type { StoreResponse, Request } from './requests.ts';
 import { TestDriverCluster } from './testing/drivers.ts';
@@ -52,7 +52,8 @@ test('reads on a follower share ReadIndex requests and are served by that follow
   const [follower = leader] = others(drivers, leader);
   const before = drivers.sent;
   const answers: StoreResponse[] = [];
-  for (let i = 0; i < 50; i++) drivers.driver(follower).submit(read(), (one) => answers.push(one));
+  for (let i = 0; i < 50; i++)
+    drivers.driver(follower).submitClientRequest(read(), (one) => answers.push(one));
   await drivers.runUntil(() => answers.length === 50);
   const expected = { type: 'ok', value: '1', servedBy: follower };
   expect(answers).toMatchObject(answers.map(() => expected));
@@ -123,7 +124,7 @@ test('a write is rejected only once another entry is committed at its index', as
   const cutOff = (id: NodeId) => id === leader;
   drivers.isOpen = (from, to) => cutOff(from) === cutOff(to);
   const answers: string[] = [];
-  drivers.driver(leader).submit(put('lost'), (answer) => answers.push(answer.type));
+  drivers.driver(leader).submitClientRequest(put('lost'), (answer) => answers.push(answer.type));
   // The old leader must not reject the write merely because it stepped down.
   await drivers.runUntil(() => drivers.leader !== leader || answers.length > 0);
   expect(answers, 'the next leader might still commit the write').not.toContain('refused');
@@ -156,7 +157,7 @@ async function pendingWrite(reaches: 'nobody' | 'one'): Promise<{
   if (reaches === 'one') drivers.crash(away);
   drivers.isOpen = (from, to) => reaches === 'one' && from === leader && to === holder;
   const answers: StoreResponse[] = [];
-  drivers.driver(leader).submit(put('pending'), (answer) => answers.push(answer));
+  drivers.driver(leader).submitClientRequest(put('pending'), (answer) => answers.push(answer));
   await drivers.runUntil(() => drivers.driver(leader).status().role === 'follower');
   if (reaches === 'one') await drivers.start(away);
   drivers.isOpen = (from, to) => from !== leader && to !== leader;
@@ -200,7 +201,7 @@ test('a restarted node ignores responses to the requests of its previous incarna
   await drivers.runUntil(() => drivers.driver(follower).status().leader === leader);
   drivers.isOpen = (from) => from !== follower;
   const answers: string[] = [];
-  drivers.driver(follower).submit(put('new'), ({ type }) => answers.push(type));
+  drivers.driver(follower).submitClientRequest(put('new'), ({ type }) => answers.push(type));
   const late: StoreResponse = {
     type: 'ok',
     value: null,
@@ -212,7 +213,7 @@ test('a restarted node ignores responses to the requests of its previous incarna
   for (const id of earlier) {
     drivers
       .driver(follower)
-      .receive(leader, encodePeerMessage({ type: 'answer', id, answer: late }));
+      .handlePeerMessage(leader, encodePeerMessage({ type: 'answer', id, answer: late }));
   }
   await drivers.runUntil(() => answers.length > 0);
   expect(earlier).toHaveLength(3);
@@ -246,8 +247,8 @@ test('many requests in one turn share batches and messages (group commit)', asyn
   const before = { sent: drivers.sent, batches: drivers.driver(leader).status().walBatches };
   let answered = 0;
   for (let i = 0; i < 50; i++) {
-    drivers.driver(leader).submit(put(String(i)), () => (answered += 1));
-    drivers.driver(leader).submit(read(), () => (answered += 1));
+    drivers.driver(leader).submitClientRequest(put(String(i)), () => (answered += 1));
+    drivers.driver(leader).submitClientRequest(read(), () => (answered += 1));
   }
   await drivers.runUntil(() => answered === 100);
   expect(drivers.driver(leader).status().walBatches - before.batches).toBeLessThanOrEqual(2);
@@ -279,7 +280,7 @@ test('a failed fsync stops the node without acknowledging the write', async () =
   const disk = drivers.disks.get(leader);
   if (disk !== undefined) disk.failsNextSync = true;
   const answers: unknown[] = [];
-  drivers.driver(leader).submit(put('1'), (answer) => answers.push(answer));
+  drivers.driver(leader).submitClientRequest(put('1'), (answer) => answers.push(answer));
   await drivers.runUntil(() => drivers.fatal.length > 0);
   expect(String(drivers.fatal[0])).toContain('the disk is broken');
   expect(answers).toEqual([]);
@@ -307,10 +308,10 @@ test('requests that arrive during a leadership transfer wait for the new leader 
   await drivers.request(leader, put('0'));
   const answers: StoreResponse[] = [];
   const done = (answer: StoreResponse): void => void answers.push(answer);
-  drivers.driver(leader).submit(transfer(target), done);
-  for (let i = 1; i <= 5; i++) drivers.driver(leader).submit(put(String(i)), done);
+  drivers.driver(leader).submitClientRequest(transfer(target), done);
+  for (let i = 1; i <= 5; i++) drivers.driver(leader).submitClientRequest(put(String(i)), done);
   // These writes are forwarded to the old leader, which forwards them to the new one.
-  for (let i = 6; i <= 9; i++) drivers.driver(other).submit(put(String(i)), done);
+  for (let i = 6; i <= 9; i++) drivers.driver(other).submitClientRequest(put(String(i)), done);
   await drivers.runUntil(() => answers.length === 10);
   expect(answers.map(({ type }) => type)).toEqual(answers.map(() => 'ok'));
   expect(answers.filter((one) => one.type === 'ok' && one.servedBy === target)).toHaveLength(9);
@@ -323,9 +324,9 @@ test('after a failed leadership transfer the old leader serves the held requests
   drivers.isOpen = (_from, to) => to !== target;
   await drivers.request(leader, put('0'));
   const answers: StoreResponse[] = [];
-  drivers.driver(leader).submit(transfer(target), (answer) => answers.push(answer));
+  drivers.driver(leader).submitClientRequest(transfer(target), (answer) => answers.push(answer));
   await drivers.advanceClock(100_000_000);
-  drivers.driver(other).submit(put('1'), (answer) => answers.push(answer));
+  drivers.driver(other).submitClientRequest(put('1'), (answer) => answers.push(answer));
   await drivers.runUntil(() => answers.length === 2);
   expect(answers).toMatchObject([{ type: 'refused' }, { type: 'ok', servedBy: leader }]);
 });
@@ -340,8 +341,8 @@ test('a request that times out while held for a new leader is rejected', async (
     if (!isAppend || message.message.term === 1) setImmediate(arrive);
   };
   const answers: StoreResponse[] = [];
-  drivers.driver(leader).submit(transfer(target), () => {});
-  drivers.driver(leader).submit(put('1'), (answer) => answers.push(answer));
+  drivers.driver(leader).submitClientRequest(transfer(target), () => {});
+  drivers.driver(leader).submitClientRequest(put('1'), (answer) => answers.push(answer));
   await drivers.runUntil(() => answers.length === 1);
   expect(answers).toMatchObject([{ type: 'refused' }]);
 });
@@ -351,7 +352,7 @@ test('malformed peer messages throw and change no state', async () => {
   const before = drivers.driver(leader).status();
   for (const bytes of [[], [9], [0], [0, 2, 1], [1, 0, 0], [2, 0, 0, 0, 0, 0, 0, 0, 1, 7]]) {
     expect(() =>
-      drivers.driver(leader).receive(drivers.ids[1] ?? leader, Uint8Array.from(bytes)),
+      drivers.driver(leader).handlePeerMessage(drivers.ids[1] ?? leader, Uint8Array.from(bytes)),
     ).toThrow(/./);
   }
   expect(drivers.driver(leader).status()).toEqual(before);
@@ -361,11 +362,11 @@ const leaseRead: Request = { type: 'read', key: 'k', consistency: 'lease' };
 
 test('a lease read falls back to ReadIndex if the process pauses past the lease before responding (thesis §6.4.1)', async () => {
   let stoppedNs = 0;
-  const stepped = (inputs: readonly Input[], { reads }: Ready): void => {
+  const stepped = (inputs: readonly RaftCoreInput[], { reads }: Ready): void => {
     if (reads.some(({ leaseEndNs }) => leaseEndNs !== undefined)) drivers.nowNs += stoppedNs;
     given.push(...inputs.filter(({ type }) => type === 'read'));
   };
-  const given: Input[] = [];
+  const given: RaftCoreInput[] = [];
   const drivers: TestDriverCluster = new TestDriverCluster(3, 'always', {
     observer: () => ({ onStep: stepped }),
     requestTimeoutNs: 60_000_000_000,
@@ -379,7 +380,7 @@ test('a lease read falls back to ReadIndex if the process pauses past the lease 
   given.length = 0;
   stoppedNs = 999_000_000;
   const answers: StoreResponse[] = [];
-  drivers.driver(leader).submit(leaseRead, (answer) => answers.push(answer));
+  drivers.driver(leader).submitClientRequest(leaseRead, (answer) => answers.push(answer));
   await drivers.runUntil(() => answers.length > 0);
   expect(given, 'the read was resubmitted without the lease').toMatchObject([
     { lease: true },

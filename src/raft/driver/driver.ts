@@ -5,7 +5,7 @@ import { voteRefusalPeriodNs } from '../core/lease.ts';
 import type {
   Entry,
   Envelope,
-  Input,
+  RaftCoreInput,
   LogIndex,
   LogCompactionOrReset,
   LogPosition,
@@ -19,7 +19,7 @@ import type {
 import type { DriverOptions } from './driver-options.ts';
 import {
   type MembershipChangeResponse,
-  type MembershipChange,
+  type RequestedVoterSet,
   type MembersStatus,
   membersStatus,
 } from './membership.ts';
@@ -31,7 +31,7 @@ import type { StoreResponse, ReadConsistencyLevel, Request } from './requests.ts
 import { validateRestoredState } from './restored-check.ts';
 import { recoverState, type RecoveredState, rewriteSnapshot } from './snapshot-files.ts';
 import { type SnapshotSettings, SnapshotManager, type SnapshotStatus } from './snapshots.ts';
-import { drawWalSalt, readWal, Wal, type WalRecords } from './wal.ts';
+import { drawWalSalt, readWal, Wal, type AtomicWalUpdate } from './wal.ts';
 import type { TornWriteTail } from './wal-segments.ts';
 
 export type { DriverOptions } from './driver-options.ts';
@@ -59,10 +59,14 @@ export interface DriverStatus {
 }
 
 const SNAPSHOTS_DISABLED: SnapshotSettings = { threshold: Infinity, trailing: 0 };
-const TICK_INPUT: Input = { type: 'tick' };
-const CLEAR_NEWCOMER_FLAG_RECORD: Pick<WalRecords, 'isNewcomer'> = { isNewcomer: false };
+const TICK_INPUT: RaftCoreInput = { type: 'tick' };
+const CLEAR_NEWCOMER_FLAG_RECORD: Pick<AtomicWalUpdate, 'isNewcomer'> = { isNewcomer: false };
 
-function logChangeToWalRecords({ type, base, configuration }: LogCompactionOrReset): WalRecords {
+function logChangeToWalRecords({
+  type,
+  base,
+  configuration,
+}: LogCompactionOrReset): AtomicWalUpdate {
   return { base, configuration, ...(type === 'replaced' ? { isReplaced: true } : {}) };
 }
 
@@ -89,7 +93,7 @@ export class Driver {
   readonly #snapshots: SnapshotManager;
   readonly #router: RequestRouter;
   /** The inputs for the next turn. */
-  #inputs: Input[] = [];
+  #inputs: RaftCoreInput[] = [];
   /** The number of client requests in `#inputs`. Only these may delay a turn for batching. */
   #requests = 0;
   // These callbacks are passed to the scheduler in every turn, so they are allocated once.
@@ -124,7 +128,7 @@ export class Driver {
     const found = await recoverState(disk, options, stored);
     validateRestoredState(found.restored);
     // Everything above only reads the directory; the steps below modify it.
-    const wal = await Wal.resume(
+    const wal = await Wal.openFromReplay(
       disk,
       {
         identity,
@@ -204,12 +208,12 @@ export class Driver {
   }
 
   /** Submits a client request. `done` is called exactly once, unless the node stops. */
-  submit(request: Request, done: (answer: StoreResponse) => void): void {
+  submitClientRequest(request: Request, done: (answer: StoreResponse) => void): void {
     this.#router.submit(request, done);
   }
 
   /** Requests a new set of voters. `done` is called exactly once, unless the node stops. */
-  changeMembers(change: MembershipChange, done: (answer: MembershipChangeResponse) => void): void {
+  changeMembers(change: RequestedVoterSet, done: (answer: MembershipChangeResponse) => void): void {
     this.#router.changeMembers(change, done);
   }
 
@@ -218,7 +222,7 @@ export class Driver {
    *
    * @throws DecodeError if the message is invalid; the transport then closes the connection
    */
-  receive(from: NodeId, bytes: Uint8Array): void {
+  handlePeerMessage(from: NodeId, bytes: Uint8Array): void {
     const peerMessage = decodePeerMessage(bytes);
     if (peerMessage.type !== 'raft') return this.#router.onPeerMessage(from, peerMessage);
     const { message } = peerMessage;
@@ -228,8 +232,8 @@ export class Driver {
   }
 
   /** Reports that recent messages to this peer may have been lost. */
-  disconnected(peer: NodeId): void {
-    this.#snapshots.disconnected(peer);
+  handlePeerDisconnect(peer: NodeId): void {
+    this.#snapshots.onPeerDisconnected(peer);
     this.#enqueueCoreInput({ type: 'disconnected', peer });
   }
 
@@ -268,7 +272,7 @@ export class Driver {
     };
   }
 
-  #enqueueCoreInput(input: Input): void {
+  #enqueueCoreInput(input: RaftCoreInput): void {
     if (input.type === 'propose' || input.type === 'read') this.#requests += 1;
     if (this.#isTurnDue) return void this.#inputs.push(input);
     this.#inputs = [input];
@@ -314,7 +318,7 @@ export class Driver {
       this.#options.network.flush?.();
     }
     this.#persistToWal(ready);
-    this.#router.trackAppended(ready);
+    this.#router.trackAcceptedProposals(ready);
     if (ready.installed !== undefined) this.#installSnapshot(ready.installed);
     for (const entry of ready.committed) this.#applyEntry(entry);
     this.#router.respondAfterApply(ready);
@@ -337,7 +341,7 @@ export class Driver {
   }
 
   /** @param write - the number by which the core knows this write, if it does */
-  #writeToWal(records: WalRecords, write?: number): void {
+  #writeToWal(records: AtomicWalUpdate, write?: number): void {
     const { base } = records;
     this.#persisted += 1;
     this.#wal.persist(records, () => {

@@ -6,13 +6,13 @@ import {
   logIndex,
   type Message,
   nodeId,
-  term,
+  toTerm,
 } from '../core/types.ts';
 import type { Command } from '../kv/commands.ts';
 import { decodePeerMessage, encodePeerMessage, type PeerMessage } from './peer-message.ts';
 import type { Request } from './requests.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
-import { Wal, type WalRecords } from './wal.ts';
+import { Wal, type AtomicWalUpdate } from './wal.ts';
 import { segmentName } from './wal-segments.ts';
 
 // These formats must stay compatible with the peers and the data of older versions.
@@ -21,7 +21,7 @@ const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
 const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 const position = (index: number, at: number): LogPosition => ({
   index: logIndex(index),
-  term: term(at),
+  term: toTerm(at),
 });
 const raft = (message: Message): PeerMessage => ({ type: 'raft', message });
 const command = (of: Command): Request => ({ type: 'command', command: of });
@@ -34,17 +34,17 @@ const ENTRIES: readonly Entry[] = [
 
 test.each<[PeerMessage, string]>([
   [
-    raft({ type: 'request-vote', preVote: true, term: term(2 ** 33), lastLog: position(9, 3) }),
+    raft({ type: 'request-vote', preVote: true, term: toTerm(2 ** 33), lastLog: position(9, 3) }),
     '000000000002000000000100000000000000090000000000000003',
   ],
   [
-    raft({ type: 'vote-response', preVote: false, term: term(4), granted: true }),
+    raft({ type: 'vote-response', preVote: false, term: toTerm(4), granted: true }),
     '000100000000000000040001',
   ],
   [
     raft({
       type: 'append-entries',
-      term: term(3),
+      term: toTerm(3),
       prev: position(7, 2),
       entries: ENTRIES,
       leaderCommit: logIndex(6),
@@ -58,7 +58,7 @@ test.each<[PeerMessage, string]>([
   [
     raft({
       type: 'append-response',
-      term: term(3),
+      term: toTerm(3),
       round: 5,
       result: { success: true, matchIndex: logIndex(10) },
     }),
@@ -67,7 +67,7 @@ test.each<[PeerMessage, string]>([
   [
     raft({
       type: 'append-response',
-      term: term(3),
+      term: toTerm(3),
       round: 5,
       result: { success: true, matchIndex: logIndex(10) },
       patienceNs: 1e9,
@@ -77,7 +77,7 @@ test.each<[PeerMessage, string]>([
   [
     raft({
       type: 'append-response',
-      term: term(3),
+      term: toTerm(3),
       round: 0,
       result: { success: false, prevIndex: logIndex(7), hint: position(4, 1) },
     }),
@@ -87,17 +87,17 @@ test.each<[PeerMessage, string]>([
     raft({
       type: 'request-vote',
       preVote: false,
-      term: term(4),
+      term: toTerm(4),
       lastLog: position(9, 3),
       transfer: true,
     }),
     '000000000000000000040200000000000000090000000000000003',
   ],
-  [raft({ type: 'timeout-now', term: term(4) }), '00040000000000000004'],
+  [raft({ type: 'timeout-now', term: toTerm(4) }), '00040000000000000004'],
   [
     raft({
       type: 'install-snapshot',
-      term: term(4),
+      term: toTerm(4),
       last: position(9, 3),
       configuration: makeConfiguration([nodeId('n1')], {
         outgoing: [nodeId('n2')],
@@ -115,7 +115,7 @@ test.each<[PeerMessage, string]>([
   [
     raft({
       type: 'snapshot-response',
-      term: term(4),
+      term: toTerm(4),
       last: position(9, 3),
       nextOffset: 8,
       isDamaged: true,
@@ -123,13 +123,13 @@ test.each<[PeerMessage, string]>([
     '0006000000000000000400000000000000090000000000000003000000000000000801',
   ],
   [
-    raft({ type: 'read-index', term: term(4), ask: 2 ** 50, lease: true }),
+    raft({ type: 'read-index', term: toTerm(4), ask: 2 ** 50, lease: true }),
     '00070000000000000004000400000000000001',
   ],
   [
     raft({
       type: 'read-index-response',
-      term: term(4),
+      term: toTerm(4),
       ask: 5,
       readIndex: logIndex(9),
       lease: false,
@@ -139,7 +139,7 @@ test.each<[PeerMessage, string]>([
   [
     raft({
       type: 'read-index-response',
-      term: term(4),
+      term: toTerm(4),
       ask: 5,
       readIndex: undefined,
       lease: false,
@@ -268,11 +268,11 @@ test('WAL records encode to their expected bytes', async () => {
       throw error;
     },
   });
-  const persist = (records: WalRecords): Promise<void> =>
+  const persist = (records: AtomicWalUpdate): Promise<void> =>
     new Promise((resolve) => wal.persist(records, resolve));
   await Promise.all([
-    persist({ hardState: { term: term(3), votedFor: undefined }, entries: ENTRIES.slice(0, 1) }),
-    persist({ hardState: { term: term(3), votedFor: nodeId('n1') } }),
+    persist({ hardState: { term: toTerm(3), votedFor: undefined }, entries: ENTRIES.slice(0, 1) }),
+    persist({ hardState: { term: toTerm(3), votedFor: nodeId('n1') } }),
     persist({ entries: ENTRIES.slice(1) }),
   ]);
   await persist({ base: position(8, 2) });

@@ -18,7 +18,7 @@ async function leaderlessMs(writers: number): Promise<number> {
   let isOver = false;
   const write = (): void => {
     if (isOver) return;
-    cluster.driver(cluster.leader ?? leader).submit(PUT, ({ type }) => {
+    cluster.driver(cluster.leader ?? leader).submitClientRequest(PUT, ({ type }) => {
       cluster.scheduleAfter(type === 'ok' ? MS / 2 : 20 * MS, write);
     });
   };

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type Entry, logIndex, nodeId, term } from '../core/types.ts';
+import { type Entry, logIndex, nodeId, toTerm } from '../core/types.ts';
 import { AppliedBytesTracker } from './applied-bytes.ts';
 import { TestDriverCluster } from './testing/drivers.ts';
 
@@ -9,7 +9,7 @@ const n1 = nodeId('n1');
 
 const entry = (index: number, bytes: number): Entry => ({
   index: logIndex(index),
-  term: term(1),
+  term: toTerm(1),
   kind: 'command',
   data: new Uint8Array(bytes),
 });
@@ -17,7 +17,7 @@ const entry = (index: number, bytes: number): Entry => ({
 test('indexAtBytesBefore finds the entry that lies a given number of bytes before an index', () => {
   const applied = new AppliedBytesTracker();
   expect(applied.indexAtBytesBefore(logIndex(0), 1)).toBe(0);
-  applied.add(Array.from({ length: 10 }, (_, i) => entry(i + 1, 100 * KIB)));
+  applied.countAppliedEntries(Array.from({ length: 10 }, (_, i) => entry(i + 1, 100 * KIB)));
   expect(applied.total).toBe(1000 * KIB);
   expect(applied.indexAtBytesBefore(logIndex(10), 300 * KIB)).toBe(7);
   expect(applied.indexAtBytesBefore(logIndex(10), 301 * KIB), 'one more entry is needed').toBe(6);
@@ -31,7 +31,7 @@ test('indexAtBytesBefore finds the entry that lies a given number of bytes befor
 
 test('AppliedBytesTracker keeps one mark per 64 KiB of small entries', () => {
   const applied = new AppliedBytesTracker();
-  applied.add(Array.from({ length: 7 }, (_, i) => entry(i + 1, 32 * KIB)));
+  applied.countAppliedEntries(Array.from({ length: 7 }, (_, i) => entry(i + 1, 32 * KIB)));
   const marks = [1, 2, 3, 4, 5, 6, 7].map((last) => applied.indexAtBytesBefore(logIndex(last), 0));
   expect(marks).toEqual([0, 2, 2, 4, 4, 6, 6]);
 });

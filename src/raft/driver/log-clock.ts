@@ -23,7 +23,7 @@ export class EntryTimestampClock {
   }
 
   /** Advances the clock to the timestamp of an applied entry, if that is later. */
-  onApplied(timeMs: number, nowNs: number): void {
+  advanceToEntryTime(timeMs: number, nowNs: number): void {
     if (timeMs <= this.readMs(nowNs)) return;
     this.#timeMs = timeMs;
     this.#atNs = nowNs;

@@ -4,10 +4,10 @@ import { makeConfiguration, NO_CONFIGURATION } from '../core/configuration.ts';
 import type { CoreConfig } from '../core/core-config.ts';
 import { makeAppendEntries, makeRequestVote, voteResponse } from '../core/testing/messages.ts';
 import { ELECTION_TIMEOUT_RANGE_NS } from '../core/testing/network.ts';
-import { type Entry, logIndex, type Message, nodeId, type NodeId, term } from '../core/types.ts';
+import { type Entry, logIndex, type Message, nodeId, type NodeId, toTerm } from '../core/types.ts';
 import type { Request } from './requests.ts';
 import { TestDriverCluster } from './testing/drivers.ts';
-import { SingleDriver } from './testing/single-driver.ts';
+import { SingleDriverHarness } from './testing/single-driver.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
 import type { FsyncMode } from './wal.ts';
 
@@ -141,7 +141,7 @@ test('a new member that lags under load can vote once it is part of the joint co
   let isOver = false;
   const write = (): void => {
     if (isOver) return;
-    cluster.driver(old).submit(put('busy'), () => {});
+    cluster.driver(old).submitClientRequest(put('busy'), () => {});
     cluster.scheduleAfter(2 * MS, write);
   };
   write();
@@ -157,13 +157,13 @@ test('a new member that lags under load can vote once it is part of the joint co
 
 const first = (at: number): Entry => ({
   index: logIndex(1),
-  term: term(at),
+  term: toTerm(at),
   kind: 'noop',
   data: new Uint8Array(0),
 });
 
 /** Returns the Raft messages that the node sent since the last call. */
-function takeSentMessages(node: SingleDriver): readonly Message[] {
+function takeSentMessages(node: SingleDriverHarness): readonly Message[] {
   return node.sent
     .splice(0)
     .flatMap(([, message]) => (message.type === 'raft' ? [message.message] : []));
@@ -171,7 +171,7 @@ function takeSentMessages(node: SingleDriver): readonly Message[] {
 
 /** Whether the node grants a transfer vote in term `at` to `n3`, whose log ends at `last`. */
 async function grantsVote(
-  node: SingleDriver,
+  node: SingleDriverHarness,
   at: number,
   last: [number, number],
 ): Promise<boolean> {
@@ -183,7 +183,7 @@ async function grantsVote(
 }
 
 test('a node that started empty votes for no non-empty log until a leader has sent it entries', async () => {
-  const node = await SingleDriver.start();
+  const node = await SingleDriverHarness.start();
   expect(await grantsVote(node, 2, [1, 1])).toBe(false);
   await node.receiveRaft('n2', makeAppendEntries(3, [0, 0], {}));
   expect(await grantsVote(node, 4, [3, 1]), 'a heartbeat does not lift the restriction').toBe(
@@ -192,7 +192,7 @@ test('a node that started empty votes for no non-empty log until a leader has se
 });
 
 test('a node that started empty votes for a candidate that has the commit index reported by its leader', async () => {
-  const node = await SingleDriver.start();
+  const node = await SingleDriverHarness.start();
   await node.receiveRaft('n2', makeAppendEntries(1, [0, 0], {}));
   await node.receiveRaft('n3', makeAppendEntries(2, [0, 0], {}));
   expect(await grantsVote(node, 9, [1, 1]), 'a vote request does not lift the restriction').toBe(
@@ -215,7 +215,7 @@ test('a node that started empty votes for a candidate that has the commit index 
 });
 
 test('a node that started empty remembers the highest reported commit index despite reordering', async () => {
-  const node = await SingleDriver.start();
+  const node = await SingleDriverHarness.start();
   await node.receiveRaft('n2', makeAppendEntries(2, [0, 0], { leaderCommit: logIndex(5) }));
   await node.receiveRaft(
     'n2',
@@ -223,7 +223,7 @@ test('a node that started empty remembers the highest reported commit index desp
   );
   expect(await grantsVote(node, 3, [2, 4])).toBe(false);
 
-  const other = await SingleDriver.start();
+  const other = await SingleDriverHarness.start();
   const fed = makeAppendEntries(3, [0, 0], { entries: [first(3)], leaderCommit: logIndex(5) });
   await other.receiveRaft('n2', fed, makeAppendEntries(2, [0, 0], {}));
   expect(await grantsVote(other, 4, [3, 5]), 'a late message from an older term is ignored').toBe(
@@ -232,7 +232,7 @@ test('a node that started empty remembers the highest reported commit index desp
 });
 
 test('a node that started empty can still regain its vote after a message with a huge term (§5.1)', async () => {
-  const node = await SingleDriver.start();
+  const node = await SingleDriverHarness.start();
   await node.receiveRaft('n2', makeAppendEntries(2 ** 50, [0, 0], {}));
   const next = node.driver.status().term + 1;
   expect(next, 'the huge term was not adopted').toBeLessThan(2 ** 50);
@@ -244,9 +244,9 @@ test('a node that started empty can still regain its vote after a message with a
 });
 
 test('a node that started empty ignores TimeoutNow', async () => {
-  const node = await SingleDriver.start();
+  const node = await SingleDriverHarness.start();
   await node.receiveRaft('n2', makeAppendEntries(1, [0, 0], {}));
-  await node.receiveRaft('n2', { type: 'timeout-now', term: term(1) });
+  await node.receiveRaft('n2', { type: 'timeout-now', term: toTerm(1) });
   expect(node.driver.status()).toMatchObject({ role: 'follower', term: 1 });
   expect(await grantsVote(node, 3, [1, 1])).toBe(false);
 });
@@ -254,11 +254,11 @@ test('a node that started empty ignores TimeoutNow', async () => {
 test.each([true, false])(
   'a node that takes part in the first election of a cluster has no voting restriction (preVote=%s)',
   async (preVote) => {
-    const voter = await SingleDriver.start({ config: { preVote } });
+    const voter = await SingleDriverHarness.start({ config: { preVote } });
     expect(await grantsVote(voter, 1, [0, 0])).toBe(true);
     expect(await grantsVote(voter, 2, [1, 1])).toBe(true);
 
-    const standing = await SingleDriver.start({ config: { preVote } });
+    const standing = await SingleDriverHarness.start({ config: { preVote } });
     await standing.advanceClock(ELECTION_TIMEOUT_RANGE_NS.maxNs);
     await standing.receiveRaft('n2', voteResponse(1, true, true));
     expect(standing.driver.status()).toMatchObject({ role: 'candidate' });
@@ -270,7 +270,7 @@ test.each([true, false])(
 test('the end of the voting restriction is persisted together with the entries that justify it', async () => {
   const stored: unknown[] = [];
   const nothing = (): void => {};
-  const node = await SingleDriver.start({
+  const node = await SingleDriverHarness.start({
     observer: {
       onRestored: nothing,
       onStep: nothing,

@@ -3,7 +3,7 @@ import { type Configuration, isJoint } from '../core/configuration.ts';
 import { type MembershipChangeRefusal, type LogIndex, nodeId, type NodeId } from '../core/types.ts';
 
 /** The new set of voters. All other members are removed. */
-export interface MembershipChange {
+export interface RequestedVoterSet {
   readonly voters: readonly NodeId[];
   /** The peer addresses (`HOST:PORT`) of members that the cluster does not know yet. */
   readonly addresses: ReadonlyMap<NodeId, string>;
@@ -61,7 +61,7 @@ export const CHANGE_REJECTION_MESSAGES: Readonly<Record<MembershipChangeRefusal,
 
 export function writeMembershipChange(
   writer: ByteWriter,
-  { voters, addresses }: MembershipChange,
+  { voters, addresses }: RequestedVoterSet,
 ): void {
   writer.u32(voters.length);
   for (const voter of voters) writer.text(voter);
@@ -69,7 +69,7 @@ export function writeMembershipChange(
   for (const [node, address] of addresses) writer.text(node).text(address);
 }
 
-export function readMembershipChange(reader: ByteReader): MembershipChange {
+export function readMembershipChange(reader: ByteReader): RequestedVoterSet {
   const voters: NodeId[] = [];
   for (let count = reader.u32(); count > 0; count--) voters.push(nodeId(reader.text()));
   const addresses = new Map<NodeId, string>();

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
-import { term } from '../core/types.ts';
+import { toTerm } from '../core/types.ts';
 import { encodePeerMessage } from './peer-message.ts';
 import { TestDriverCluster } from './testing/drivers.ts';
 
@@ -16,8 +16,8 @@ test('a cluster elects leaders again after messages with a huge term (§5.1)', a
   );
   const refusal = { type: 'vote-response', preVote: false, granted: false } as const;
   for (let times = 1; times <= 5; times++) {
-    const message = { ...refusal, term: term(2 ** 52) };
-    cluster.driver(leader).receive(other, encodePeerMessage({ type: 'raft', message }));
+    const message = { ...refusal, term: toTerm(2 ** 52) };
+    cluster.driver(leader).handlePeerMessage(other, encodePeerMessage({ type: 'raft', message }));
     await cluster.advanceClock(10_000 * MS);
     expect(cluster.leader, `a leader exists after message ${times}`).toBeDefined();
   }
@@ -38,7 +38,7 @@ test('a follower rejects 200,000 pending reads without crashing when it loses it
   let refused = 0;
   for (let i = 0; i < 200_000; i++) {
     const read = { type: 'read', key: 'k', consistency: 'linearizable' } as const;
-    cluster.driver(follower).submit(read, ({ type }) => {
+    cluster.driver(follower).submitClientRequest(read, ({ type }) => {
       if (type === 'refused') refused += 1;
     });
   }

@@ -43,7 +43,7 @@ export class TemporarySnapshotFile {
   }
 
   /** Whether the writer must wait for `sync` before appending more. */
-  get mustSync(): boolean {
+  get isUnsyncedLimitReached(): boolean {
     return this.#unsynced >= UNSYNCED_BYTES_MAX;
   }
 
@@ -60,7 +60,7 @@ export class TemporarySnapshotFile {
    * SAFETY (Raft §7): only a complete, durable snapshot gets its final name. Any error other than
    * `DiskFullError` is fatal.
    */
-  async finish(to: string): Promise<void> {
+  async syncAndRename(to: string): Promise<void> {
     await this.sync();
     await this.#disk.rename(this.#name, to);
     await this.#disk.syncDirectory();

@@ -1,7 +1,7 @@
 import { DecodeError } from '../../lib/bytes.ts';
 import { decodeConfiguration } from '../core/configuration-codec.ts';
 import type { Entry, Message } from '../core/types.ts';
-import { decodeStamped } from '../kv/stamped-command.ts';
+import { decodeTimestampedCommand } from '../kv/stamped-command.ts';
 
 /**
  * The highest term or index accepted from a peer. No real cluster reaches it, and higher values
@@ -51,7 +51,8 @@ export function validateLogEntry(
   numberMax: number = TERM_OR_INDEX_MAX,
 ): void {
   checkUpperBound('index', index, numberMax);
-  if (kind === 'command') checkUpperBound('log time', decodeStamped(data).timeMs, numberMax);
+  if (kind === 'command')
+    checkUpperBound('log time', decodeTimestampedCommand(data).timeMs, numberMax);
   if (kind !== 'configuration') return;
   if (decodeConfiguration(data).voters.length === 0)
     throw new DecodeError('the configuration has no voter');

@@ -4,7 +4,7 @@ import type { Message } from '../core/types.ts';
 import { readMessage, writeMessage } from './codec.ts';
 import {
   type MembershipChangeResponse,
-  type MembershipChange,
+  type RequestedVoterSet,
   readMembershipChange,
   readChangeResponse,
   writeMembershipChange,
@@ -24,7 +24,7 @@ export type PeerMessage =
   | { readonly type: 'raft'; readonly message: Message }
   | { readonly type: 'forward'; readonly id: number; readonly request: Request }
   | { readonly type: 'answer'; readonly id: number; readonly answer: StoreResponse }
-  | { readonly type: 'forward-change'; readonly id: number; readonly change: MembershipChange }
+  | { readonly type: 'forward-change'; readonly id: number; readonly change: RequestedVoterSet }
   | {
       readonly type: 'change-answer';
       readonly id: number;

@@ -4,7 +4,7 @@ import { makeRandom } from '../../lib/prng.ts';
 import { type Configuration, makeConfiguration } from '../core/configuration.ts';
 import { encodeConfiguration } from '../core/configuration-codec.ts';
 import { PAPER_RULES } from '../core/rules.ts';
-import { type Entry, logIndex, nodeId, term } from '../core/types.ts';
+import { type Entry, logIndex, nodeId, toTerm } from '../core/types.ts';
 import type { MembershipChangeResponse } from './membership.ts';
 import { PendingRequests } from './pending.ts';
 import type { Request } from './requests.ts';
@@ -28,9 +28,9 @@ function makeFixture() {
   /** Registers a change whose deciding entry was appended at `index`. */
   const appended = (index: number): void => {
     pending.trackChangeEntry({
-      id: pending.addChange(0, done),
+      id: pending.addMembershipChange(0, done),
       index: logIndex(index),
-      term: term(2),
+      term: toTerm(2),
     });
   };
   return { answers, pending, done, appended };
@@ -41,7 +41,7 @@ function committed(index: number, what?: Configuration, at = 2): Entry {
     what === undefined
       ? (['noop', new Uint8Array(0)] as const)
       : (['configuration', encodeConfiguration(what)] as const);
-  return { index: logIndex(index), term: term(at), kind, data };
+  return { index: logIndex(index), term: toTerm(at), kind, data };
 }
 
 test('a membership change succeeds when C_new is committed, by any leader (§6)', () => {
@@ -76,7 +76,7 @@ test('a membership change has an unknown outcome when a snapshot covers its entr
     const { answers, pending, appended } = makeFixture();
     appended(5);
     if (isDecided) pending.onEntryApplied(committed(5, C_OLD_NEW), undefined);
-    pending.onSnapshotInstalled({ index: logIndex(7), term: term(3) });
+    pending.onSnapshotInstalled({ index: logIndex(7), term: toTerm(3) });
     expect(answers).toMatchObject([{ type: 'unknown' }]);
     pending.onEntryApplied(committed(8, C_NEW, 3), undefined);
     expect(answers).toHaveLength(1);
@@ -95,7 +95,10 @@ test('a membership change has an unknown outcome when the re-elected node append
 test('a forwarded membership change accepts a response only from its target, and times out as unknown', () => {
   const { answers, pending, done } = makeFixture();
   expect(pending.deadlineNs).toBe(Infinity);
-  const [first, second] = [pending.addChange(0, done, n2), pending.addChange(10, done, n2)];
+  const [first, second] = [
+    pending.addMembershipChange(0, done, n2),
+    pending.addMembershipChange(10, done, n2),
+  ];
   expect(second).not.toBe(first);
   expect(pending).toMatchObject({ deadlineNs: 100, size: 2 });
   const answer: MembershipChangeResponse = { type: 'ok', index: 3 };

@@ -3,7 +3,7 @@ import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
 import { makeRandom } from '../../lib/prng.ts';
 import { PAPER_RULES } from '../core/rules.ts';
-import { type Input, logIndex, nodeId, term } from '../core/types.ts';
+import { type RaftCoreInput, logIndex, nodeId, toTerm } from '../core/types.ts';
 import { ProposalBatcher } from './batch-delay.ts';
 import { EntryTimestampClock } from './log-clock.ts';
 import { PendingRequests, TIMEOUT_MESSAGE } from './pending.ts';
@@ -65,17 +65,17 @@ test('a request gets one response, and a forwarded one only from its target', ()
 test('held requests are released in arrival order and bound to the new leader', () => {
   const { answers, requests, add } = pending();
   const [one, two, three] = [add('1', READ, 0), add('2', DELETE, 0), add('3', READ, 0)];
-  expect(requests.isHolding).toBe(false);
+  expect(requests.hasHeldRequests).toBe(false);
   requests.holdForLeader(three);
   requests.holdForLeader(one);
   requests.holdForLeader(one);
   requests.holdForLeader(one + 99);
-  expect(requests.isHolding).toBe(true);
+  expect(requests.hasHeldRequests).toBe(true);
   expect(requests.releaseHeld(n3)).toEqual([
     { id: one, request: READ },
     { id: three, request: READ },
   ]);
-  expect(requests.isHolding).toBe(false);
+  expect(requests.hasHeldRequests).toBe(false);
   expect(requests.releaseHeld(n3)).toEqual([]);
   const answer: StoreResponse = { type: 'refused', error: 'no' };
   requests.respondFromPeer(n3, two, answer);
@@ -84,33 +84,33 @@ test('held requests are released in arrival order and bound to the new leader', 
   requests.holdForLeader(two);
   requests.holdForLeader(one);
   requests.respond(two, answer);
-  expect(requests.isHolding, 'one request is still held').toBe(true);
+  expect(requests.hasHeldRequests, 'one request is still held').toBe(true);
   requests.respond(one, answer);
-  expect(requests.isHolding).toBe(false);
+  expect(requests.hasHeldRequests).toBe(false);
 });
 
 test('a request has an unknown outcome when the re-elected node appends another at its index', () => {
   const { answers, requests, add } = pending();
   const [first, second] = [add('first', DELETE, 0), add('second', DELETE, 0)];
-  requests.trackProposalEntry({ id: first, index: logIndex(5), term: term(2) });
-  requests.trackProposalEntry({ id: second, index: logIndex(5), term: term(4) });
+  requests.trackProposalEntry({ id: first, index: logIndex(5), term: toTerm(2) });
+  requests.trackProposalEntry({ id: second, index: logIndex(5), term: toTerm(4) });
   expect(answers).toMatchObject([['first', { type: 'unknown' }]]);
 });
 
 test('a request resolved by an entry or a snapshot can be garbage collected', async () => {
   const { answers, requests, add } = pending();
   const awaited = [1, 2].map((index) => {
-    const one = { id: add(`${index}`, DELETE, 0), index: logIndex(index), term: term(1) };
+    const one = { id: add(`${index}`, DELETE, 0), index: logIndex(index), term: toTerm(1) };
     requests.trackProposalEntry(one);
     return new WeakRef(one);
   });
   const entry = {
     index: logIndex(2),
-    term: term(2),
+    term: toTerm(2),
     kind: 'noop',
     data: new Uint8Array(0),
   } as const;
-  requests.onSnapshotInstalled({ index: logIndex(1), term: term(2) });
+  requests.onSnapshotInstalled({ index: logIndex(1), term: toTerm(2) });
   requests.onEntryApplied(entry, undefined);
   expect(answers).toMatchObject([
     ['1', { type: 'unknown' }],
@@ -124,15 +124,19 @@ test('a request resolved by an entry or a snapshot can be garbage collected', as
 });
 
 test('delayed proposals are released together when the first one is due', () => {
-  const [a, b] = [1, 2].map((id): Input => ({ type: 'propose', id, data: new Uint8Array(0) }));
+  const [a, b] = [1, 2].map((id): RaftCoreInput => ({
+    type: 'propose',
+    id,
+    data: new Uint8Array(0),
+  }));
   expect([new ProposalBatcher(0).isEnabled, new ProposalBatcher(1).isEnabled]).toEqual([
     false,
     true,
   ]);
   const delay = new ProposalBatcher(10);
   expect(delay.dueNs).toBe(Infinity);
-  delay.add(a as Input, 5);
-  delay.add(b as Input, 9);
+  delay.add(a as RaftCoreInput, 5);
+  delay.add(b as RaftCoreInput, 9);
   expect(delay).toMatchObject({ dueNs: 15, length: 2 });
   expect(delay.takeDue(14)).toEqual([]);
   expect(delay.takeDue(15)).toEqual([a, b]);
@@ -143,9 +147,9 @@ test('log time continues from the latest applied timestamp and never decreases',
   const ms = 1_000_000;
   const clock = new EntryTimestampClock(5 * ms);
   expect(clock.readMs(8 * ms - 1)).toBe(2);
-  clock.onApplied(100, 8 * ms);
+  clock.advanceToEntryTime(100, 8 * ms);
   expect(clock.readMs(10 * ms)).toBe(102);
-  clock.onApplied(101, 10 * ms);
+  clock.advanceToEntryTime(101, 10 * ms);
   expect(clock.readMs(10 * ms), 'an earlier timestamp is ignored').toBe(102);
   expect(clock.readMs(0)).toBe(100);
 });

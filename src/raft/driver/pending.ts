@@ -1,4 +1,4 @@
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import { isJoint } from '../core/configuration.ts';
 import { decodeConfiguration } from '../core/configuration-codec.ts';
 import type { RaftSafetyRules } from '../core/rules.ts';
@@ -42,7 +42,7 @@ export interface PendingRequestsOptions {
    * The source of the first request id. Ids must differ between incarnations, or a late response to
    * an earlier incarnation would be mistaken for the response to a new request.
    */
-  readonly random: Random;
+  readonly random: SeededRandomGenerator;
   /** Builds the response to a command that was just applied. */
   readonly ok: (value: JsonResponseValue, applied: boolean) => StoreResponse;
 }
@@ -86,12 +86,12 @@ export class PendingRequests {
     return this.#requests.add({ request, done, deadlineNs, forwardedTo, isHeld: false });
   }
 
-  addChange(
+  addMembershipChange(
     nowNs: number,
     done: (response: MembershipChangeResponse) => void,
     forwardedTo?: NodeId,
   ): RequestId {
-    const id = this.#requests.reserve();
+    const id = this.#requests.allocateKeyWithoutValue();
     const deadlineNs = nowNs + this.#options.changeTimeoutNs;
     this.#changes.set(id, { done, deadlineNs, forwardedTo });
     return id;
@@ -114,7 +114,7 @@ export class PendingRequests {
     this.#held += 1;
   }
 
-  get isHolding(): boolean {
+  get hasHeldRequests(): boolean {
     return this.#held > 0;
   }
 

@@ -1,7 +1,7 @@
 import type { RestoredState } from '../core/core.ts';
-import type { Entry, Input, LogPosition, NodeId, Ready } from '../core/types.ts';
+import type { Entry, RaftCoreInput, LogPosition, NodeId, Ready } from '../core/types.ts';
 import type { ApplyOutcome, StateMachine } from '../kv/state-machine.ts';
-import type { WalRecords } from './wal.ts';
+import type { AtomicWalUpdate } from './wal.ts';
 
 /**
  * The files of one directory. Appended data is durable only after `sync`, and a file name only
@@ -106,9 +106,9 @@ export interface DriverObserver {
   /** Called with the recovered state, before the first step. */
   onRestored?(restored: RestoredState, tornBytes: number): void;
   /** Called after each step of the core, before its Ready is processed. */
-  onStep?(inputs: readonly Input[], ready: Ready): void;
+  onStep?(inputs: readonly RaftCoreInput[], ready: Ready): void;
   /** Called when a batch has been written, but not yet synced, up to byte `end` of a file. */
-  onBatchWritten?(file: string, end: number, records: readonly WalRecords[]): void;
+  onBatchWritten?(file: string, end: number, records: readonly AtomicWalUpdate[]): void;
   onSnapshotEvent?(event: SnapshotEvent): void;
   /** @param applied - the result, if the entry is a command */
   onEntryApplied?(entry: Entry, applied: ApplyOutcome | undefined): void;

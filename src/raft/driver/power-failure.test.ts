@@ -37,7 +37,7 @@ async function tornWhileWriting(
   survives: (unsynced: Uint8Array) => Uint8Array,
 ): Promise<void> {
   defined(cluster.disks.get(n1), 'every node must have a disk').gate = new Promise(() => {});
-  cluster.driver(n1).submit(put('k', value), () => {});
+  cluster.driver(n1).submitClientRequest(put('k', value), () => {});
   for (let i = 0; i < 5; i++) await cluster.advanceClock(MS);
   cluster.crash(n1, survives);
 }

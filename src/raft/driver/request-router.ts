@@ -1,7 +1,14 @@
 import { assertNever } from '../../lib/assert.ts';
-import type { ConfirmedRead, Input, LogPosition, NodeId, Ready, RequestId } from '../core/types.ts';
+import type {
+  ConfirmedRead,
+  RaftCoreInput,
+  LogPosition,
+  NodeId,
+  Ready,
+  RequestId,
+} from '../core/types.ts';
 import type { JsonResponseValue } from '../kv/datum.ts';
-import { encodeStamped } from '../kv/stamped-command.ts';
+import { encodeTimestampedCommand } from '../kv/stamped-command.ts';
 import type { StateMachine } from '../kv/state-machine.ts';
 import { ProposalBatcher } from './batch-delay.ts';
 import type { DriverOptions } from './driver-options.ts';
@@ -9,7 +16,7 @@ import { EntryTimestampClock } from './log-clock.ts';
 import {
   CHANGE_REJECTION_MESSAGES,
   type MembershipChangeResponse,
-  type MembershipChange,
+  type RequestedVoterSet,
 } from './membership.ts';
 import { encodePeerMessage, type PeerMessage } from './peer-message.ts';
 import { PendingRequests } from './pending.ts';
@@ -24,7 +31,7 @@ export interface DriverState {
 
 interface DriverCallbacks {
   /** Queues an input for the next step of the core. */
-  readonly enqueue: (input: Input) => void;
+  readonly enqueue: (input: RaftCoreInput) => void;
   /** Must be called when `deadlineNs` may have changed without a step to follow. */
   readonly setTimer: () => void;
   readonly isReceivingSnapshot: () => boolean;
@@ -49,12 +56,21 @@ function toProposalInput(
   id: RequestId,
   { command, session }: Extract<Request, { readonly type: 'command' }>,
   timeMs: number,
-): Input {
+): RaftCoreInput {
   if (session === undefined) {
-    return { type: 'propose', id, data: encodeStamped({ timeMs, acknowledged: 0, command }) };
+    return {
+      type: 'propose',
+      id,
+      data: encodeTimestampedCommand({ timeMs, acknowledged: 0, command }),
+    };
   }
   const { acknowledged, ...client } = session;
-  return { type: 'propose', id, data: encodeStamped({ timeMs, acknowledged, command }), client };
+  return {
+    type: 'propose',
+    id,
+    data: encodeTimestampedCommand({ timeMs, acknowledged, command }),
+    client,
+  };
 }
 
 /** Passes client requests to the core or forwards them to the leader, and responds to them. */
@@ -121,11 +137,11 @@ export class RequestRouter {
     this.#forwardToLeader(leader, id, request);
   }
 
-  changeMembers(change: MembershipChange, done: (answer: MembershipChangeResponse) => void): void {
+  changeMembers(change: RequestedVoterSet, done: (answer: MembershipChangeResponse) => void): void {
     const { leader } = this.#state.ready;
     if (leader === undefined) return done({ type: 'refused', error: 'no leader is known here' });
     if (leader === this.#options.config.id) return this.#handleChangeLocally(change, done);
-    const id = this.pending.addChange(this.#options.scheduler.now(), done, leader);
+    const id = this.pending.addMembershipChange(this.#options.scheduler.now(), done, leader);
     const isSent = this.#sendToPeer(leader, { type: 'forward-change', id, change });
     if (!isSent) this.pending.respondToChange(id, noConnectionResponse(leader));
     this.#driver.setTimer();
@@ -153,7 +169,7 @@ export class RequestRouter {
   }
 
   /** Must run before the step's committed entries are applied, which may include these. */
-  trackAppended({ accepted, changes }: Ready): void {
+  trackAcceptedProposals({ accepted, changes }: Ready): void {
     for (const entry of accepted) this.pending.trackProposalEntry(entry);
     for (const change of changes) {
       if (change.type === 'appended') this.pending.trackChangeEntry(change);
@@ -177,7 +193,7 @@ export class RequestRouter {
       if (ready.transferee === undefined) pending.respond(id, NOT_LEADER_RESPONSE);
       else pending.holdForLeader(id);
     }
-    if (ready.transferee === undefined && pending.isHolding) this.#releaseHeldRequests(ready);
+    if (ready.transferee === undefined && pending.hasHeldRequests) this.#releaseHeldRequests(ready);
     for (const id of ready.refusedReads) pending.respond(id, UNCONFIRMED_READ_RESPONSE);
     for (const end of ready.transfers) {
       if (end.type === 'done') pending.respond(end.id, this.#successResponse(end.leader, true));
@@ -220,7 +236,7 @@ export class RequestRouter {
 
   /** Rejects a new voter without a known address at once, since it could never catch up. */
   #handleChangeLocally(
-    change: MembershipChange,
+    change: RequestedVoterSet,
     done: (answer: MembershipChangeResponse) => void,
   ): void {
     const { network, scheduler, config } = this.#options;
@@ -235,7 +251,7 @@ export class RequestRouter {
     if (unreachableVoter !== undefined) {
       return done({ type: 'refused', error: `no address of ${unreachableVoter} is known` });
     }
-    const id = this.pending.addChange(scheduler.now(), done);
+    const id = this.pending.addMembershipChange(scheduler.now(), done);
     this.#driver.enqueue({ type: 'change-configuration', id, ...change });
   }
 
@@ -290,7 +306,7 @@ export class RequestRouter {
   }
 
   #advanceLogClock(): void {
-    this.#logClock.onApplied(this.#state.machine.timeMs, this.#options.scheduler.now());
+    this.#logClock.advanceToEntryTime(this.#state.machine.timeMs, this.#options.scheduler.now());
   }
 
   #readFromMachine({ key, of }: Extract<Request, { readonly type: 'read' }>): StoreResponse {

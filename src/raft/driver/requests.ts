@@ -2,7 +2,7 @@ import { assertNever } from '../../lib/assert.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../lib/bytes.ts';
 import { type NodeId, nodeId } from '../core/types.ts';
 import { type Command, decodeCommand, encodeCommand } from '../kv/commands.ts';
-import { type JsonResponseValue, readDatum, writeDatum } from '../kv/datum.ts';
+import { type JsonResponseValue, readJsonValue, writeJsonValue } from '../kv/datum.ts';
 import { readRefusalReason, type RefusalReason, writeRefusalReason } from '../kv/result.ts';
 import { type ReadableDataStructure, READABLE_OBJECT_TYPES } from '../kv/state-machine.ts';
 
@@ -89,7 +89,7 @@ export function writeRequest(writer: ByteWriter, request: Request): void {
     writer.u8(REQUEST_TAGS.commandOfSession).u53(session.id).u53(session.sequence);
     writer.u53(session.acknowledged);
   }
-  writer.block(encodeCommand(command));
+  writer.writeSizedBytes(encodeCommand(command));
 }
 
 export function readRequest(reader: ByteReader): Request {
@@ -139,7 +139,7 @@ export function writeResponse(writer: ByteWriter, answer: StoreResponse): void {
     writer.text(answer.error);
     return;
   }
-  writeDatum(writer, answer.value);
+  writeJsonValue(writer, answer.value);
   writer.u8(Number(answer.applied)).text(answer.servedBy);
   writer.u53(answer.term).u53(answer.appliedIndex);
 }
@@ -150,7 +150,7 @@ export function readResponse(reader: ByteReader): StoreResponse {
     case 'ok':
       return {
         type: form,
-        value: readDatum(reader),
+        value: readJsonValue(reader),
         applied: reader.u8() === 1,
         servedBy: nodeId(reader.text()),
         term: reader.u53(),

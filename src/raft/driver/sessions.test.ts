@@ -50,7 +50,7 @@ test('a retry that arrives before the original is applied is logged but has no e
   const before = drivers.driver(leader).status().lastApplied;
   const answers: StoreResponse[] = [];
   for (const node of [leader, follower, leader]) {
-    drivers.driver(node).submit(write(id, 1), (answer) => answers.push(answer));
+    drivers.driver(node).submitClientRequest(write(id, 1), (answer) => answers.push(answer));
   }
   await drivers.runUntil(() => answers.length === 3);
   expect(answers).toEqual([ok(1), ok(1), ok(1)]);
@@ -60,7 +60,7 @@ test('a retry that arrives before the original is applied is logged but has no e
 test('a write retried after a leader crash gets the response of the original (thesis §6.3)', async () => {
   const { drivers, id, leader, follower } = await begin(60_000);
   let isAnswered = false;
-  drivers.driver(leader).submit(write(id, 1), () => (isAnswered = true));
+  drivers.driver(leader).submitClientRequest(write(id, 1), () => (isAnswered = true));
   // The entry reaches the followers, but the leader crashes before it sees their responses.
   drivers.isOpen = (_, to) => to !== leader;
   await drivers.advanceClock(20 * MS);
@@ -142,18 +142,18 @@ test('a state machine rejection keeps its reason when it is forwarded through a 
 test('log time advances from the latest applied timestamp at the rate of the local clock', () => {
   const clock = new EntryTimestampClock(5e12);
   expect(clock.readMs(5e12 + 3 * MS)).toBe(3);
-  clock.onApplied(1000, 5e12 + 4 * MS);
+  clock.advanceToEntryTime(1000, 5e12 + 4 * MS);
   expect(clock.readMs(5e12 + 4 * MS)).toBe(1000);
   expect(clock.readMs(5e12 + 6 * MS + 1)).toBe(1002);
 });
 
 test('log time never falls below the latest timestamp, even after a backward clock jump', () => {
   const clock = new EntryTimestampClock(0);
-  clock.onApplied(1000, 0);
+  clock.advanceToEntryTime(1000, 0);
   expect(clock.readMs(500 * MS)).toBe(1500);
-  clock.onApplied(1200, 500 * MS);
+  clock.advanceToEntryTime(1200, 500 * MS);
   expect(clock.readMs(500 * MS)).toBe(1500);
   expect(clock.readMs(-7 * MS)).toBe(1000);
-  clock.onApplied(Number.MAX_SAFE_INTEGER, 600 * MS);
+  clock.advanceToEntryTime(Number.MAX_SAFE_INTEGER, 600 * MS);
   expect(clock.readMs(9e15)).toBe(Number.MAX_SAFE_INTEGER);
 });

@@ -2,24 +2,24 @@ import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import { makeConfiguration } from '../core/configuration.ts';
 import {
-  appendAck,
+  makeAppendSuccess,
   makeAppendEntries,
   makeFirstSnapshotChunk,
   makeRequestVote,
   voteResponse,
 } from '../core/testing/messages.ts';
 import { ELECTION_TIMEOUT_RANGE_NS, HEARTBEAT_NS } from '../core/testing/network.ts';
-import { type Entry, logIndex, type Message, nodeId, term } from '../core/types.ts';
-import { decodeStamped, encodeStamped } from '../kv/stamped-command.ts';
-import type { MembershipChangeResponse, MembershipChange } from './membership.ts';
+import { type Entry, logIndex, type Message, nodeId, toTerm } from '../core/types.ts';
+import { decodeTimestampedCommand, encodeTimestampedCommand } from '../kv/stamped-command.ts';
+import type { MembershipChangeResponse, RequestedVoterSet } from './membership.ts';
 import { encodePeerMessage } from './peer-message.ts';
 import type { DriverObserver } from './ports.ts';
 import type { Request } from './requests.ts';
 import { validateRestoredState } from './restored-check.ts';
 import { snapshotName } from './snapshot-format.ts';
-import { SingleDriver } from './testing/single-driver.ts';
+import { SingleDriverHarness } from './testing/single-driver.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
-import { positionAt, snapshotOf, singleChunkSnapshot } from './testing/snapshots.ts';
+import { makeLogPosition, snapshotOf, singleChunkSnapshot } from './testing/snapshots.ts';
 import { Wal } from './wal.ts';
 
 const [n2, n3] = [nodeId('n2'), nodeId('n3')];
@@ -36,12 +36,12 @@ const read = (consistency: 'linearizable' | 'stale' | 'lease'): Request => ({
 /** Returns a log entry with a put from another leader. */
 function putEntry(index: number, at: number, value: string): Entry {
   const command = { type: 'put', key: 'k', value } as const;
-  const data = encodeStamped({ timeMs: 0, acknowledged: 0, command });
-  return { index: logIndex(index), term: term(at), kind: 'command', data };
+  const data = encodeTimestampedCommand({ timeMs: 0, acknowledged: 0, command });
+  return { index: logIndex(index), term: toTerm(at), kind: 'command', data };
 }
 
 /** Returns the id of the node's first ReadIndex request. */
-function readIndexRequestId({ sent }: SingleDriver): number {
+function readIndexRequestId({ sent }: SingleDriverHarness): number {
   const asks = sent.flatMap(([, message]) =>
     message.type === 'raft' && message.message.type === 'read-index' ? [message.message.ask] : [],
   );
@@ -62,12 +62,12 @@ function makeObserver(sees: Partial<DriverObserver>): DriverObserver {
 }
 
 test('a write completes once it is applied, and the response carries the node, term and applied index (§5.3)', async () => {
-  const single = await SingleDriver.start();
+  const single = await SingleDriverHarness.start();
   await single.winElection();
   const { flushes } = single;
   const answers = single.submit(put('v'), read('linearizable'));
-  single.driver.disconnected(n3);
-  single.driver.disconnected(n3);
+  single.driver.handlePeerDisconnect(n3);
+  single.driver.handlePeerDisconnect(n3);
   expect(single.waiting(), 'two client requests wait for this turn').toBe(2);
   await single.runUntilIdle();
   expect(single.waiting()).toBe(0);
@@ -78,7 +78,7 @@ test('a write completes once it is applied, and the response carries the node, t
       ? [message.message.round]
       : [],
   );
-  await single.receiveRaft('n2', appendAck(1, 2, Math.max(...round)));
+  await single.receiveRaft('n2', makeAppendSuccess(1, 2, Math.max(...round)));
   const served = { type: 'ok', applied: true, servedBy: 'n1', term: 1, appliedIndex: 2 };
   expect(answers).toEqual([
     { ...served, value: null },
@@ -93,17 +93,17 @@ test('a write completes once it is applied, and the response carries the node, t
 });
 
 test('a rejection by the state machine reaches the client with its reason (thesis §6.3)', async () => {
-  const single = await SingleDriver.start();
+  const single = await SingleDriverHarness.start();
   await single.winElection();
   const session = { id: 99, sequence: 1, acknowledged: 0 };
   const answers = single.submit({ ...put('v'), session } as Request);
   await single.runUntilIdle();
-  await single.receiveRaft('n2', appendAck(1, 2));
+  await single.receiveRaft('n2', makeAppendSuccess(1, 2));
   expect(answers).toMatchObject([{ type: 'refused', reason: 'session' }]);
 });
 
 test('a write is rejected when another entry is committed at its index (§5.3)', async () => {
-  const single = await SingleDriver.start();
+  const single = await SingleDriverHarness.start();
   await single.winElection();
   const answers = single.submit(put('mine'));
   await single.runUntilIdle();
@@ -118,7 +118,7 @@ test('a write is rejected when another entry is committed at its index (§5.3)',
 });
 
 test('a follower forwards writes to its leader and serves stale reads itself (thesis §6.4)', async () => {
-  const single = await SingleDriver.start();
+  const single = await SingleDriverHarness.start();
   expect(single.submit(put('v'), read('linearizable'))).toEqual([
     { type: 'refused', error: 'no leader is known here' },
     { type: 'refused', error: 'no leader is known here' },
@@ -141,7 +141,7 @@ test('a follower forwards writes to its leader and serves stale reads itself (th
 
 test('a follower requests a lease read only for lease consistency (thesis §6.4.1)', async () => {
   for (const consistency of ['lease', 'linearizable'] as const) {
-    const single = await SingleDriver.start();
+    const single = await SingleDriverHarness.start();
     await single.receiveRaft('n2', makeAppendEntries(1, [0, 0], {}));
     single.submit(read(consistency));
     await single.runUntilIdle();
@@ -154,11 +154,11 @@ test('a follower requests a lease read only for lease consistency (thesis §6.4.
 });
 
 test('an installed snapshot replaces log and state, and the writes it covers get an unknown outcome (§7)', async () => {
-  const single = await SingleDriver.start({ segmentBytesMax: 1 });
+  const single = await SingleDriverHarness.start({ segmentBytesMax: 1 });
   await single.winElection();
   const answers = single.submit(...Array.from({ length: 12 }, (_, i) => put(String(i))));
   await single.runUntilIdle();
-  await single.receiveRaft('n2', singleChunkSnapshot(positionAt(9), 'of the snapshot'));
+  await single.receiveRaft('n2', singleChunkSnapshot(makeLogPosition(9), 'of the snapshot'));
   const { snapshot, lastApplied, log } = single.driver.status();
   expect({ installed: snapshot.installed, lastApplied, log }).toEqual({
     installed: 1,
@@ -173,21 +173,21 @@ test('an installed snapshot replaces log and state, and the writes it covers get
     'wal-0000000000000001.log',
   );
   single.driver.stop();
-  const again = await SingleDriver.start({}, single.disk.afterCrash());
+  const again = await SingleDriverHarness.start({}, single.disk.afterCrash());
   expect(again.driver.status()).toMatchObject({ lastApplied: 9, term: 3 });
 });
 
 test('a snapshot that was renamed just before a crash replaces the log at startup (§7)', async () => {
-  const before = await SingleDriver.start({ segmentBytesMax: 1 });
+  const before = await SingleDriverHarness.start({ segmentBytesMax: 1 });
   await before.receiveRaft(
     'n2',
     makeAppendEntries(1, [0, 0], { entries: [putEntry(1, 1, 'old')] }),
   );
   before.driver.stop();
   const disk = before.disk.afterCrash();
-  disk.append(snapshotName(positionAt(9)), snapshotOf(positionAt(9)));
+  disk.append(snapshotName(makeLogPosition(9)), snapshotOf(makeLogPosition(9)));
   disk.append('snapshot-received-1.part', Uint8Array.of(1));
-  const single = await SingleDriver.start({ segmentBytesMax: 1 }, disk);
+  const single = await SingleDriverHarness.start({ segmentBytesMax: 1 }, disk);
   expect([...disk.files.keys()], 'the obsolete segment is removed').not.toContain(
     'wal-0000000000000001.log',
   );
@@ -206,7 +206,7 @@ test('a snapshot that was renamed just before a crash replaces the log at startu
   expect(single.sent, 'no write is pending').toHaveLength(1);
   single.driver.stop();
   // The snapshot, the new log base and the term are all durable.
-  const again = await SingleDriver.start({}, disk.afterCrash());
+  const again = await SingleDriverHarness.start({}, disk.afterCrash());
   expect(again.driver.status()).toMatchObject({
     term: 3,
     lastApplied: 9,
@@ -215,7 +215,7 @@ test('a snapshot that was renamed just before a crash replaces the log at startu
 });
 
 test('vote responses wait for a slow fsync and are then sent without duplicates (§5.2)', async () => {
-  const single = await SingleDriver.start();
+  const single = await SingleDriverHarness.start();
   await single.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs);
   const gate = Promise.withResolvers<void>();
   single.disk.gate = gate.promise;
@@ -246,7 +246,7 @@ test('vote responses wait for a slow fsync and are then sent without duplicates 
 });
 
 test('a candidate with a slow disk sends each peer one vote request (§5.2)', async () => {
-  const single = await SingleDriver.start();
+  const single = await SingleDriverHarness.start();
   await single.advanceClock(ELECTION_TIMEOUT_RANGE_NS.maxNs);
   const gate = Promise.withResolvers<void>();
   single.disk.gate = gate.promise;
@@ -264,10 +264,10 @@ test('a candidate with a slow disk sends each peer one vote request (§5.2)', as
   ]);
 });
 
-const CHANGE: MembershipChange = { voters: [nodeId('n1'), n2], addresses: new Map() };
+const CHANGE: RequestedVoterSet = { voters: [nodeId('n1'), n2], addresses: new Map() };
 
 test('a follower forwards a membership change to its leader, or rejects it without a leader (§6)', async () => {
-  const single = await SingleDriver.start({ changeTimeoutNs: 7 });
+  const single = await SingleDriverHarness.start({ changeTimeoutNs: 7 });
   const answers: MembershipChangeResponse[] = [];
   const ask = (change = CHANGE): void =>
     single.driver.changeMembers(change, (answer) => answers.push(answer));
@@ -290,10 +290,10 @@ test('a follower forwards a membership change to its leader, or rejects it witho
 });
 
 test('a leader performs local and forwarded membership changes, and requires addresses for new members (§6)', async () => {
-  const single = await SingleDriver.start();
+  const single = await SingleDriverHarness.start();
   await single.winElection();
   const answers: MembershipChangeResponse[] = [];
-  const ask = (change: MembershipChange): void =>
+  const ask = (change: RequestedVoterSet): void =>
     single.driver.changeMembers(change, (answer) => answers.push(answer));
   ask({ ...CHANGE, voters: [nodeId('n1'), nodeId('n9')] });
   expect(answers.splice(0)).toEqual([{ type: 'refused', error: 'no address of n9 is known' }]);
@@ -305,11 +305,11 @@ test('a leader performs local and forwarded membership changes, and requires add
   const [, lastSent] = single.sent.findLast(([to]) => to === n2) ?? [];
   const round =
     lastSent?.type === 'raft' && 'round' in lastSent.message ? lastSent.message.round : 0;
-  await single.receiveRaft('n2', appendAck(1, 1, round));
+  await single.receiveRaft('n2', makeAppendSuccess(1, 1, round));
   expect(single.configurations.slice(known)).toMatchObject([{ outgoing: ['n1', 'n2', 'n3'] }]);
   single.sent.length = 0;
-  await single.receiveRaft('n2', appendAck(1, 2));
-  await single.receiveRaft('n2', appendAck(1, 3));
+  await single.receiveRaft('n2', makeAppendSuccess(1, 2));
+  await single.receiveRaft('n2', makeAppendSuccess(1, 3));
   expect(single.takeForwardedTo('n3')).toEqual([
     { type: 'change-answer', id: 5, answer: { type: 'ok', index: 3 } },
   ]);
@@ -320,7 +320,7 @@ test('a leader performs local and forwarded membership changes, and requires add
 });
 
 test('a write held during a leadership transfer is forwarded to the new leader (thesis §3.10)', async () => {
-  const single = await SingleDriver.start();
+  const single = await SingleDriverHarness.start();
   await single.winElection();
   const transferred = single.submit({ type: 'transfer', to: n2 });
   await single.runUntilIdle();
@@ -334,22 +334,22 @@ test('a write held during a leadership transfer is forwarded to the new leader (
 });
 
 test('the old leader commits a held write after the leadership transfer fails (thesis §3.10)', async () => {
-  const single = await SingleDriver.start();
+  const single = await SingleDriverHarness.start();
   await single.winElection();
   const transferred = single.submit({ type: 'transfer', to: n3 });
   await single.runUntilIdle();
   const answers = single.submit(put('v'));
   await single.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs - 1);
-  await single.receiveRaft('n2', appendAck(1, 1));
+  await single.receiveRaft('n2', makeAppendSuccess(1, 1));
   expect([answers, transferred]).toEqual([[], []]);
   await single.advanceClock(1);
   expect(transferred).toMatchObject([{ type: 'refused' }]);
-  await single.receiveRaft('n2', appendAck(1, 2));
+  await single.receiveRaft('n2', makeAppendSuccess(1, 2));
   expect(answers).toMatchObject([{ type: 'ok' }]);
 });
 
 test('requests held during a leadership transfer are rejected if no new leader appears', async () => {
-  const single = await SingleDriver.start();
+  const single = await SingleDriverHarness.start();
   await single.winElection();
   single.submit({ type: 'transfer', to: n2 });
   await single.runUntilIdle();
@@ -365,18 +365,18 @@ test('requests held during a leadership transfer are rejected if no new leader a
 });
 
 test('a leader probes a follower after their connection breaks', async () => {
-  const single = await SingleDriver.start();
+  const single = await SingleDriverHarness.start();
   await single.winElection();
   single.submit(put('v'));
   await single.runUntilIdle();
   single.sent.length = 0;
-  single.driver.disconnected(n2);
+  single.driver.handlePeerDisconnect(n2);
   await single.runUntilIdle();
   expect(single.sent).toMatchObject([[n2, { message: { type: 'append-entries', entries: [{}] } }]]);
 });
 
 test('with fsync=interval the WAL is synced once per interval', async () => {
-  const single = await SingleDriver.start({ fsync: 'interval', fsyncIntervalNs: 7 });
+  const single = await SingleDriverHarness.start({ fsync: 'interval', fsyncIntervalNs: 7 });
   const { syncs } = single.disk;
   await single.advanceClock(6);
   expect(single.disk.syncs).toBe(syncs);
@@ -387,7 +387,7 @@ test('with fsync=interval the WAL is synced once per interval', async () => {
 });
 
 test('writes wait for the batch delay and are appended together', async () => {
-  const single = await SingleDriver.start({ batchDelayNs: 10 });
+  const single = await SingleDriverHarness.start({ batchDelayNs: 10 });
   await single.winElection();
   const { lastIndex } = single.driver.status().log;
   single.submit(put('1'));
@@ -405,7 +405,7 @@ test('writes wait for the batch delay and are appended together', async () => {
 test.each([true, false])(
   'a stopped node sends nothing and reports no error (pending fsync fails: %s)',
   async (fails) => {
-    const single = await SingleDriver.start();
+    const single = await SingleDriverHarness.start();
     await single.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs);
     const gate = Promise.withResolvers<void>();
     single.disk.gate = gate.promise;
@@ -423,7 +423,7 @@ test.each([true, false])(
 );
 
 test('a fatal error is reported once and stops the node', async () => {
-  const single = await SingleDriver.start();
+  const single = await SingleDriverHarness.start();
   const entries = [putEntry(1, 1, 'v')];
   await single.receiveRaft(
     'n2',
@@ -435,13 +435,13 @@ test('a fatal error is reported once and stops the node', async () => {
 });
 
 test('onConfiguration is called once per configuration (§6)', async () => {
-  const single = await SingleDriver.start();
+  const single = await SingleDriverHarness.start();
   await single.winElection();
   expect(single.configurations).toEqual([makeConfiguration([nodeId('n1'), n2, n3])]);
 });
 
 test('a forwarded request has an unknown outcome after the request timeout (thesis §6.3)', async () => {
-  const single = await SingleDriver.start({ requestTimeoutNs: 7 });
+  const single = await SingleDriverHarness.start({ requestTimeoutNs: 7 });
   await single.receiveRaft('n2', makeAppendEntries(1, [0, 0], {}));
   const answers = single.submit(put('v'));
   await single.advanceClock(6);
@@ -451,14 +451,14 @@ test('a forwarded request has an unknown outcome after the request timeout (thes
 });
 
 test('a confirmed read waits for its read index, and an unconfirmed read is rejected (thesis §6.4)', async () => {
-  const single = await SingleDriver.start();
+  const single = await SingleDriverHarness.start();
   await single.receiveRaft('n2', makeAppendEntries(1, [0, 0], {}));
   single.sent.length = 0;
   const answers = single.submit(read('linearizable'));
   await single.runUntilIdle();
   const answer = {
     type: 'read-index-response',
-    term: term(1),
+    term: toTerm(1),
     ask: readIndexRequestId(single),
   } as const;
   await single.receiveRaft('n2', { ...answer, readIndex: logIndex(1), lease: false });
@@ -476,16 +476,16 @@ test('a confirmed read waits for its read index, and an unconfirmed read is reje
 });
 
 test('a read that would wait for a snapshot transfer is rejected (RATIS-2511)', async () => {
-  const single = await SingleDriver.start();
+  const single = await SingleDriverHarness.start();
   await single.receiveRaft('n2', makeAppendEntries(3, [0, 0], {}));
   single.sent.length = 0;
   const answers = single.submit(read('linearizable'));
   await single.runUntilIdle();
-  await single.receiveRaft('n2', makeFirstSnapshotChunk(3, positionAt(9)));
+  await single.receiveRaft('n2', makeFirstSnapshotChunk(3, makeLogPosition(9)));
   expect(answers).toEqual([]);
   const answer = {
     type: 'read-index-response',
-    term: term(3),
+    term: toTerm(3),
     ask: readIndexRequestId(single),
   } as const;
   await single.receiveRaft('n2', { ...answer, readIndex: logIndex(9), lease: false });
@@ -498,7 +498,7 @@ test('a lease read is not served if the lease expires between the step and the r
   let stoodStillNs = 0;
   let onStep = (): void => {};
   const observer = makeObserver({ onStep: () => onStep() });
-  const single = await SingleDriver.start({ observer });
+  const single = await SingleDriverHarness.start({ observer });
   onStep = () => {
     single.nowNs += stoodStillNs;
     stoodStillNs = 0;
@@ -514,7 +514,7 @@ test('a lease read is not served if the lease expires between the step and the r
   await single.runUntilIdle();
   // The lease counts from the heartbeat, CheckQuorum from the response, so the lease ends first.
   single.nowNs += 10;
-  await single.receiveRaft('n2', appendAck(1, 1, Math.max(...rounds())));
+  await single.receiveRaft('n2', makeAppendSuccess(1, 1, Math.max(...rounds())));
   const served = single.submit(read('lease'));
   await single.runUntilIdle();
   expect(served).toMatchObject([{ type: 'ok' }]);
@@ -525,18 +525,18 @@ test('a lease read is not served if the lease expires between the step and the r
 });
 
 test('a leader that is deposed in the turn in which a write arrives rejects the write (§5.3)', async () => {
-  const single = await SingleDriver.start();
+  const single = await SingleDriverHarness.start();
   await single.winElection();
-  single.driver.disconnected(n3);
+  single.driver.handlePeerDisconnect(n3);
   const higher = { type: 'raft', message: voteResponse(7, false) } as const;
-  single.driver.receive(n3, encodePeerMessage(higher));
+  single.driver.handlePeerMessage(n3, encodePeerMessage(higher));
   const answers = single.submit(put('v'));
   await single.runUntilIdle();
   expect(answers).toEqual([{ type: 'refused', error: 'this node does not lead' }]);
 });
 
 test('syncing a vote does not acknowledge an entry of a later write (§5.3)', async () => {
-  const single = await SingleDriver.start();
+  const single = await SingleDriverHarness.start();
   await single.advanceClock(ELECTION_TIMEOUT_RANGE_NS.minNs);
   const [vote5, entry] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   single.disk.gate = vote5.promise;
@@ -553,7 +553,7 @@ test('syncing a vote does not acknowledge an entry of a later write (§5.3)', as
 });
 
 test('heartbeats cause no WAL writes', async () => {
-  const single = await SingleDriver.start();
+  const single = await SingleDriverHarness.start();
   await single.winElection();
   const { walBatches } = single.driver.status();
   await single.advanceClock(5 * HEARTBEAT_NS);
@@ -565,12 +565,12 @@ test('log time continues from the last applied timestamp, also after a snapshot 
   const observer = makeObserver({
     onStep(inputs) {
       for (const input of inputs) {
-        if (input.type === 'propose') stamps.push(decodeStamped(input.data).timeMs);
+        if (input.type === 'propose') stamps.push(decodeTimestampedCommand(input.data).timeMs);
       }
     },
   });
   /** Returns the timestamp of the node's first write as leader. */
-  const stampOf = async (single: SingleDriver): Promise<number | undefined> => {
+  const stampOf = async (single: SingleDriverHarness): Promise<number | undefined> => {
     await single.advanceClock(ELECTION_TIMEOUT_RANGE_NS.maxNs);
     const { term: at } = single.driver.status();
     await single.receiveRaft('n2', voteResponse(at + 1, true, true));
@@ -581,9 +581,12 @@ test('log time continues from the last applied timestamp, also after a snapshot 
   };
   const timeMs = 1_000_000;
   const command = { type: 'put', key: 'k', value: 'v' } as const;
-  const data = encodeStamped({ timeMs, acknowledged: 0, command });
+  const data = encodeTimestampedCommand({ timeMs, acknowledged: 0, command });
   const entries = [{ ...putEntry(1, 1, 'v'), data }];
-  const single = await SingleDriver.start({ observer, snapshots: { threshold: 1, trailing: 0 } });
+  const single = await SingleDriverHarness.start({
+    observer,
+    snapshots: { threshold: 1, trailing: 0 },
+  });
   await single.receiveRaft(
     'n2',
     makeAppendEntries(1, [0, 0], { entries, leaderCommit: logIndex(1) }),
@@ -593,16 +596,16 @@ test('log time continues from the last applied timestamp, also after a snapshot 
     snapshot: { taken: 1, lastIndex: 1 },
     log: { firstIndex: 2 },
   });
-  const again = await SingleDriver.start({ observer }, single.disk.afterCrash());
-  const sent = await SingleDriver.start({ observer });
-  await sent.receiveRaft('n2', singleChunkSnapshot(positionAt(9), 'v', { timeMs }));
+  const again = await SingleDriverHarness.start({ observer }, single.disk.afterCrash());
+  const sent = await SingleDriverHarness.start({ observer });
+  await sent.receiveRaft('n2', singleChunkSnapshot(makeLogPosition(9), 'v', { timeMs }));
   for (const each of [single, again, sent]) {
     expect(await stampOf(each)).toBeGreaterThanOrEqual(timeMs);
   }
 });
 
 test('startup does not rewrite a snapshot that the log already continues (§7)', async () => {
-  const single = await SingleDriver.start({ snapshots: { threshold: 1, trailing: 0 } });
+  const single = await SingleDriverHarness.start({ snapshots: { threshold: 1, trailing: 0 } });
   const entries = [putEntry(1, 1, 'v')];
   await single.receiveRaft(
     'n2',
@@ -617,7 +620,7 @@ test('startup does not rewrite a snapshot that the log already continues (§7)',
     written.push(name);
     doAppend(name, bytes);
   };
-  const again = await SingleDriver.start({}, disk);
+  const again = await SingleDriverHarness.start({}, disk);
   expect(again.driver.status()).toMatchObject({ lastApplied: 1, snapshot: { lastIndex: 1 } });
   expect(written.filter((name) => name.startsWith('snapshot'))).toEqual([]);
 });
@@ -635,7 +638,10 @@ test.each(['begun', 'taken'])(
       },
     });
     const snapshots = { threshold: 1, trailing: 0 };
-    const single = await SingleDriver.start({ observer, snapshots, segmentBytesMax: 1 }, disk);
+    const single = await SingleDriverHarness.start(
+      { observer, snapshots, segmentBytesMax: 1 },
+      disk,
+    );
     const entries = [putEntry(1, 1, 'v')];
     await single.receiveRaft(
       'n2',
@@ -654,16 +660,16 @@ test.each(['begun', 'taken'])(
 );
 
 test('a leader keeps one snapshot and resends a chunk after the connection to a follower breaks (§7)', async () => {
-  const single = await SingleDriver.start({ snapshots: { threshold: 1, trailing: 0 } });
+  const single = await SingleDriverHarness.start({ snapshots: { threshold: 1, trailing: 0 } });
   await single.winElection();
   for (const index of [2, 3, 4]) {
     single.submit(put(String(index)));
     await single.runUntilIdle();
-    await single.receiveRaft('n2', appendAck(1, index));
+    await single.receiveRaft('n2', makeAppendSuccess(1, index));
     await single.advanceClock(HEARTBEAT_NS / 2);
   }
   const names = [...single.disk.files.keys()].filter((name) => name.endsWith('.snap'));
-  expect(names).toEqual([snapshotName(positionAt(4, 1))]);
+  expect(names).toEqual([snapshotName(makeLogPosition(4, 1))]);
   /** Returns the messages of one type sent to n3 since the last call. */
   const captured = <T extends Message['type']>(type: T): Extract<Message, { readonly type: T }>[] =>
     single.sent.splice(0).flatMap(([to, sent]) => {
@@ -671,11 +677,11 @@ test('a leader keeps one snapshot and resends a chunk after the connection to a 
       return isIt ? [sent.message as Extract<Message, { readonly type: T }>] : [];
     });
   const { round, prev } = defined(captured('append-entries').at(-1), 'a heartbeat');
-  const hint = { index: logIndex(0), term: term(0) };
+  const hint = { index: logIndex(0), term: toTerm(0) };
   const result = { success: false, prevIndex: prev.index, hint } as const;
-  await single.receiveRaft('n3', { type: 'append-response', term: term(1), round, result });
+  await single.receiveRaft('n3', { type: 'append-response', term: toTerm(1), round, result });
   expect(captured('install-snapshot')).toHaveLength(1);
-  single.driver.disconnected(n3);
+  single.driver.handlePeerDisconnect(n3);
   await single.runUntilIdle();
   expect(captured('install-snapshot')).toHaveLength(1);
 });
@@ -687,7 +693,10 @@ test('the observer sees restore, apply and snapshot events, and a rejected messa
     onSnapshotEvent: ({ type }) => void seen.push(type),
   });
   const rejected: unknown[] = [];
-  const single = await SingleDriver.start({ observer, onRejected: (what) => rejected.push(what) });
+  const single = await SingleDriverHarness.start({
+    observer,
+    onRejected: (what) => rejected.push(what),
+  });
   const entries = [putEntry(1, 1, 'v')];
   await single.receiveRaft(
     'n2',
@@ -697,7 +706,7 @@ test('the observer sees restore, apply and snapshot events, and a rejected messa
   expect(seen).toEqual(['restored', ['applied', 1]]);
   expect(rejected).toMatchObject([{ from: 'n3' }]);
   expect(single.fatal).toEqual([]);
-  await single.receiveRaft('n2', singleChunkSnapshot(positionAt(9), 'of the snapshot'));
+  await single.receiveRaft('n2', singleChunkSnapshot(makeLogPosition(9), 'of the snapshot'));
   expect(seen.slice(2)).toEqual(['received', 'installed']);
 });
 
@@ -709,7 +718,7 @@ test('a node refuses to start from a log with an undecodable entry and leaves th
   const entries = [{ ...putEntry(1, 0, 'v'), data: Uint8Array.of(250) }];
   await new Promise<void>((resolve) => wal.persist({ entries }, resolve));
   const names = [...disk.files.keys()];
-  await expect(SingleDriver.start({}, disk)).rejects.toThrow(/entry 1\b/);
+  await expect(SingleDriverHarness.start({}, disk)).rejects.toThrow(/entry 1\b/);
   expect([...disk.files.keys()]).toEqual(names);
 });
 
@@ -721,8 +730,8 @@ test.each<[string, number, readonly Entry[]]>([
   ],
   ['stored term 1 is lower than term 2 of entry 1', 1, [putEntry(1, 2, 'v')]],
 ])('an inconsistent restored log is rejected: %s', (why, at, entries) => {
-  const hardState = { term: term(at), votedFor: undefined };
-  const base = positionAt(0, 0);
+  const hardState = { term: toTerm(at), votedFor: undefined };
+  const base = makeLogPosition(0, 0);
   expect(() => validateRestoredState({ hardState, base, entries })).toThrow(why);
   expect(() =>
     validateRestoredState({ hardState, base, entries: [putEntry(1, 1, 'v')] }),

@@ -24,7 +24,7 @@ export interface SnapshotRestoreOptions {
   readonly stateRules?: SessionAndLockRules | undefined;
 }
 
-export interface SnapshotFile {
+export interface SnapshotNameAndPosition {
   readonly name: string;
   /** The last log position that the snapshot covers. */
   readonly last: LogPosition;
@@ -32,7 +32,7 @@ export interface SnapshotFile {
 }
 
 /** A complete and durable snapshot. */
-export interface StoredSnapshot extends SnapshotFile {
+export interface StoredSnapshot extends SnapshotNameAndPosition {
   /** The configuration in effect at `last`. */
   readonly configuration: Configuration;
   readonly bytes: number;
@@ -47,7 +47,7 @@ export interface RecoveredState {
   /** Whether the log lacked the snapshot's last entry and was discarded. */
   readonly isLogReplaced: boolean;
   /** The remaining snapshots, which are older or corrupt. */
-  readonly others: readonly SnapshotFile[];
+  readonly others: readonly SnapshotNameAndPosition[];
   /** The names of incomplete snapshot files. */
   readonly leftovers: readonly string[];
   /** Descriptions of corrupt snapshots that were skipped. */
@@ -70,7 +70,7 @@ export async function recoverState(
   { names, restored: stored }: Pick<ReplayedWalDirectory, 'names' | 'restored'>,
 ): Promise<RecoveredState> {
   const damages: string[] = [];
-  const others: SnapshotFile[] = [];
+  const others: SnapshotNameAndPosition[] = [];
   let found: { machine: StateMachine; snapshot: StoredSnapshot } | undefined;
   for (const file of listSnapshotsNewestFirst(names)) {
     if (found !== undefined || file.last.index < stored.base.index) {
@@ -93,7 +93,7 @@ export async function recoverState(
   return { machine, snapshot: undefined, restored: stored, isLogReplaced: false, ...beside };
 }
 
-function listSnapshotsNewestFirst(names: readonly string[]): readonly SnapshotFile[] {
+function listSnapshotsNewestFirst(names: readonly string[]): readonly SnapshotNameAndPosition[] {
   return names
     .flatMap((name) => {
       const last = parseSnapshotName(name);
@@ -136,7 +136,7 @@ function reconcileLogWithSnapshot(
 
 async function restoreSnapshot(
   disk: Disk,
-  { name, last }: SnapshotFile,
+  { name, last }: SnapshotNameAndPosition,
   owner: SnapshotRestoreOptions,
 ): Promise<{ machine: StateMachine; snapshot: StoredSnapshot }> {
   const restoring = new SnapshotRestorer(owner, last);
@@ -147,7 +147,7 @@ async function restoreSnapshot(
     restoring.push(bytes);
     offset += bytes.length;
   }
-  const { machine, configuration } = restoring.finish();
+  const { machine, configuration } = restoring.finishStateMachine();
   return { machine, snapshot: { name, last, configuration, bytes: offset } };
 }
 
@@ -167,9 +167,9 @@ export async function rewriteSnapshot(disk: Disk, { name, bytes }: StoredSnapsho
     const read = await disk.readAt(name, part.bytes, READ_CHUNK_BYTES);
     assert(read.length > 0, 'the snapshot file must not shrink during startup');
     part.append(read);
-    if (part.mustSync) await part.sync();
+    if (part.isUnsyncedLimitReached) await part.sync();
   }
-  await part.finish(name);
+  await part.syncAndRename(name);
 }
 
 /** Builds a state machine incrementally from the bytes of a snapshot. */
@@ -204,8 +204,8 @@ export class SnapshotRestorer {
   }
 
   /** @throws CorruptSnapshotError if the snapshot is incomplete */
-  finish(): { readonly machine: StateMachine; readonly configuration: Configuration } {
-    this.#reader.finish();
+  finishStateMachine(): { readonly machine: StateMachine; readonly configuration: Configuration } {
+    this.#reader.requireEndRecord();
     try {
       if (this.#configuration === undefined) throw new DecodeError('the snapshot has no header');
       return { machine: this.#rows.finish(), configuration: this.#configuration };

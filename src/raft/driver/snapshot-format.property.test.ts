@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { makeConfiguration } from '../core/configuration.ts';
-import { logIndex, nodeId, term } from '../core/types.ts';
+import { logIndex, nodeId, toTerm } from '../core/types.ts';
 import {
   encodeSnapshotRecords,
-  type SnapshotRecord,
+  type SnapshotFileChunk,
   decodeSnapshotRecords,
 } from '../../dev/fuzz/raft/snapshot-chunks.ts';
 import {
@@ -16,7 +16,7 @@ import {
 
 const HEAD: SnapshotHeader = {
   clusterId: 'c',
-  last: { index: logIndex(9), term: term(3) },
+  last: { index: logIndex(9), term: toTerm(3) },
   configuration: makeConfiguration([nodeId('n1')]),
 };
 const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
@@ -43,7 +43,7 @@ function read(
   const offsets = [0, ...cuts.map((cut) => cut % (bytes.length + 1)), bytes.length];
   const sorted = offsets.toSorted((a, b) => a - b);
   for (const [at, from] of sorted.entries()) reader.push(bytes.subarray(from, sorted[at + 1]));
-  reader.finish();
+  reader.requireEndRecord();
   return found;
 }
 
@@ -124,14 +124,14 @@ test('the reader reports each complete snapshot record and stops before a corrup
 
 /** The records of a snapshot with one row: header, state and end. */
 const RECORDS = decodeSnapshotRecords(encodeSnapshot([Uint8Array.of(7)])) as [
-  SnapshotRecord,
-  SnapshotRecord,
-  SnapshotRecord,
+  SnapshotFileChunk,
+  SnapshotFileChunk,
+  SnapshotFileChunk,
 ];
 const [HEADER_RECORD, STATE_RECORD, END_RECORD] = RECORDS;
 const END_AT = encodeSnapshotRecords([HEADER_RECORD, STATE_RECORD]).length;
 
-test.each<[string, readonly SnapshotRecord[]]>([
+test.each<[string, readonly SnapshotFileChunk[]]>([
   ['after the end record', [...RECORDS, { ...STATE_RECORD, number: 3 }]],
   ['kind 1 at position 1', [HEADER_RECORD, { ...HEADER_RECORD, number: 1 }]],
   ['kind 2 at position 0', [{ ...STATE_RECORD, number: 0 }]],

@@ -2,7 +2,7 @@ import { crc32c } from '../../lib/crc32c.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../lib/bytes.ts';
 import type { Configuration } from '../core/configuration.ts';
 import { readConfiguration, writeConfiguration } from '../core/configuration-codec.ts';
-import { type LogPosition, logIndex, term } from '../core/types.ts';
+import { type LogPosition, logIndex, toTerm } from '../core/types.ts';
 
 /*
  * A snapshot file has one header record, any number of state records and one end record. All
@@ -70,7 +70,7 @@ export class SnapshotEncoder {
   }
 
   #encodeRecord(kind: number, payload: Uint8Array): Uint8Array {
-    return this.#encodeRecordHeader(kind, payload).raw(payload).viewWrittenBytes();
+    return this.#encodeRecordHeader(kind, payload).writeRawBytes(payload).viewWrittenBytes();
   }
 
   #encodeRecordHeader(kind: number, payload: Uint8Array): ByteWriter {
@@ -89,7 +89,7 @@ export class SnapshotEncoder {
 }
 
 function chainChecksum(before: number, header: Uint8Array): number {
-  return crc32c(new ByteWriter().u32(before).raw(header).viewWrittenBytes());
+  return crc32c(new ByteWriter().u32(before).writeRawBytes(header).viewWrittenBytes());
 }
 
 /** A snapshot is corrupt. The message gives the byte offset. */
@@ -139,7 +139,7 @@ export class SnapshotReader {
   }
 
   /** @throws CorruptSnapshotError if the end record is missing */
-  finish(): void {
+  requireEndRecord(): void {
     if (!this.#isComplete) this.#throwCorruptionError('the snapshot is truncated');
   }
 
@@ -207,7 +207,7 @@ function readSnapshotHeader(payload: Uint8Array): SnapshotHeader {
   if (version !== FORMAT_VERSION)
     throw new DecodeError(`unknown snapshot format version ${version}`);
   const clusterId = reader.text();
-  const last = { index: logIndex(reader.u53()), term: term(reader.u53()) };
+  const last = { index: logIndex(reader.u53()), term: toTerm(reader.u53()) };
   const configuration = readConfiguration(reader);
   reader.expectEnd();
   return { clusterId, last, configuration };
@@ -223,7 +223,7 @@ export function snapshotName({ index, term: at }: LogPosition): string {
 export function parseSnapshotName(name: string): LogPosition | undefined {
   const match = SNAPSHOT_NAME_PATTERN.exec(name);
   if (match === null) return undefined;
-  return { index: logIndex(Number(match[1])), term: term(Number(match[2])) };
+  return { index: logIndex(Number(match[1])), term: toTerm(Number(match[2])) };
 }
 
 export function partialSnapshotName(

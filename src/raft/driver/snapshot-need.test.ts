@@ -32,7 +32,8 @@ async function installedAfterReturn(roundTripMs: number): Promise<number> {
     cluster.scheduleAfter(isFar(from, to) ? (roundTripMs * MS) / 2 : 0, arrive);
   await cluster.start(behind);
   const write = (): void => {
-    for (let i = 0; i < 10; i++) cluster.driver(leader).submit(put('k', 'v'), () => {});
+    for (let i = 0; i < 10; i++)
+      cluster.driver(leader).submitClientRequest(put('k', 'v'), () => {});
     cluster.scheduleAfter(4 * MS, write);
   };
   write();

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
-import { type InstallSnapshot, logIndex, type LogPosition, nodeId, term } from '../core/types.ts';
+import { type InstallSnapshot, logIndex, type LogPosition, nodeId, toTerm } from '../core/types.ts';
 import { type SnapshotReceiverOptions, SnapshotReceiver } from './snapshot-receiver.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
-import { positionAt as at, SNAPSHOT_CONFIGURATION, snapshotOf } from './testing/snapshots.ts';
+import { makeLogPosition as at, SNAPSHOT_CONFIGURATION, snapshotOf } from './testing/snapshots.ts';
 
 const [n1, n2] = [nodeId('n1'), nodeId('n2')];
 const MEBIBYTE = 1024 * 1024;
@@ -36,7 +36,7 @@ function chunk(
 ): InstallSnapshot {
   return {
     type: 'install-snapshot',
-    term: term(inTerm),
+    term: toTerm(inTerm),
     last,
     configuration: SNAPSHOT_CONFIGURATION,
     offset: from,

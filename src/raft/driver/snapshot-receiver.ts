@@ -131,7 +131,7 @@ export class SnapshotReceiver {
     const { part, restoring, last, from } = incoming;
     try {
       restoring.push(data);
-      if (done) incoming.complete = restoring.finish();
+      if (done) incoming.complete = restoring.finishStateMachine();
     } catch (error) {
       if (!(error instanceof CorruptSnapshotError)) throw error;
       this.#discardPartialSnapshot(incoming);
@@ -155,7 +155,7 @@ export class SnapshotReceiver {
   #acknowledgeChunk(incoming: IncomingSnapshot): void {
     const { part, last, from } = incoming;
     if (incoming.isSyncing) return;
-    if (part.mustSync && incoming.complete === undefined) {
+    if (part.isUnsyncedLimitReached && incoming.complete === undefined) {
       incoming.isSyncing = true;
       part
         .sync()
@@ -173,7 +173,7 @@ export class SnapshotReceiver {
     const { last, part } = incoming;
     const name = snapshotName(last);
     part
-      .finish(name)
+      .syncAndRename(name)
       .then(() => this.#options.onReceived({ name, last, configuration, bytes: part.bytes }))
       .catch((error: unknown) => this.#onSyncFailed(incoming, error));
   }

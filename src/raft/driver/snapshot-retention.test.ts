@@ -2,12 +2,12 @@ import { expect, test } from 'vitest';
 import { PAPER_RULES } from '../core/rules.ts';
 import {
   type Entry,
-  type Input,
+  type RaftCoreInput,
   logIndex,
   type Message,
   nodeId,
   type Ready,
-  term,
+  toTerm,
 } from '../core/types.ts';
 import type { StateMachine } from '../kv/state-machine.ts';
 import type { RecoveredState } from './snapshot-files.ts';
@@ -16,7 +16,7 @@ import { type SnapshotSettings, SnapshotManager } from './snapshots.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
 import {
   stateMachineWithValue,
-  positionAt,
+  makeLogPosition,
   SNAPSHOT_CONFIGURATION,
   snapshotOf,
   singleChunkSnapshot,
@@ -30,7 +30,7 @@ class SnapshotsFixture {
   nowNs = 0;
   readonly disk = new MemoryDisk();
   readonly events: unknown[] = [];
-  readonly inputs: Input[] = [];
+  readonly inputs: RaftCoreInput[] = [];
   readonly sent: Message[] = [];
   readonly snapshots: SnapshotManager;
 
@@ -42,8 +42,8 @@ class SnapshotsFixture {
       machine: stateMachineWithValue('old'),
       snapshot: undefined,
       restored: {
-        hardState: { term: term(3), votedFor: undefined },
-        base: positionAt(0, 0),
+        hardState: { term: toTerm(3), votedFor: undefined },
+        base: makeLogPosition(0, 0),
         entries: [],
         ...restored,
       },
@@ -79,10 +79,10 @@ class SnapshotsFixture {
   async turn(
     index: number,
     ready: Partial<Ready> = {},
-    ...inputs: readonly Input[]
+    ...inputs: readonly RaftCoreInput[]
   ): Promise<void> {
     const all = {
-      term: term(3),
+      term: toTerm(3),
       chunks: [],
       committed: [],
       commitIndex: logIndex(index),
@@ -90,7 +90,7 @@ class SnapshotsFixture {
       ...ready,
     };
     this.snapshots.afterStep(inputs, all as Partial<Ready> as Ready, {
-      lastApplied: positionAt(index),
+      lastApplied: makeLogPosition(index),
       machine: stateMachineWithValue(`at ${index}`),
     });
     await this.settle();
@@ -118,8 +118,12 @@ const needs = (matchIndex = 0): Partial<Ready> => ({
   needSnapshot: [{ to: n2, matchIndex: logIndex(matchIndex) }],
 });
 
-function response(last: number, nextOffset: number, at = 3, isDamaged = false): Input {
-  const message = { type: 'snapshot-response', term: term(at), last: positionAt(last) } as const;
+function response(last: number, nextOffset: number, at = 3, isDamaged = false): RaftCoreInput {
+  const message = {
+    type: 'snapshot-response',
+    term: toTerm(at),
+    last: makeLogPosition(last),
+  } as const;
   return { type: 'message', from: n2, message: { ...message, nextOffset, isDamaged } };
 }
 
@@ -140,7 +144,7 @@ test('a snapshot is taken at each entry threshold, and the log is compacted exce
   ]);
   expect(fixture.inputs.splice(0)).toEqual([{ type: 'compact', upTo: 5 }]);
   expect(fixture.snapshots.status()).toMatchObject({ lastIndex: 8, taken: 1, isTaking: false });
-  expect(fixture.snapshots.status().bytes).toBe(snapshotOf(positionAt(8), 'at 8').length);
+  expect(fixture.snapshots.status().bytes).toBe(snapshotOf(makeLogPosition(8), 'at 8').length);
   await fixture.turn(15);
   expect(fixture.events).toEqual([]);
   await fixture.turn(16);
@@ -150,11 +154,11 @@ test('a snapshot is taken at each entry threshold, and the log is compacted exce
 test('byte limits trigger snapshots and retain trailing entries, including those from before a restart (§7)', async () => {
   const bytes = 64 * 1024;
   const entry = (index: number): Entry => {
-    return { ...positionAt(index), kind: 'command', data: new Uint8Array(bytes) };
+    return { ...makeLogPosition(index), kind: 'command', data: new Uint8Array(bytes) };
   };
   const fixture = new SnapshotsFixture(
     { threshold: 1000, trailing: 1000, thresholdBytes: bytes, trailingBytes: 3 * bytes },
-    { base: positionAt(4), entries: [5, 6, 7].map(entry), snapshot: positionAt(7) },
+    { base: makeLogPosition(4), entries: [5, 6, 7].map(entry), snapshot: makeLogPosition(7) },
   );
   await fixture.turn(7);
   expect(fixture.events).toEqual([]);
@@ -196,7 +200,7 @@ test('a snapshot that is being sent is retained, along with the log after it (§
   expect(fixture.sent, 'a response from an older term is ignored').toEqual([]);
   await fixture.turn(25, needs(), response(8, 50));
   expect(fixture.sent).toMatchObject([{ offset: 50 }]);
-  fixture.snapshots.disconnected(n2);
+  fixture.snapshots.onPeerDisconnected(n2);
   await fixture.settle();
   expect(fixture.sent).toMatchObject([{ offset: 50 }, { offset: 50 }]);
   fixture.nowNs += RETRY_NS;
@@ -221,7 +225,7 @@ test('a new snapshot is taken immediately when a follower reports the current on
 
 test('a snapshot from the leader is stored, reported to the core and installed (§7)', async () => {
   const fixture = new SnapshotsFixture();
-  const chunk = singleChunkSnapshot(positionAt(20), 'new');
+  const chunk = singleChunkSnapshot(makeLogPosition(20), 'new');
   await fixture.turn(7, { chunks: [{ from: n2, chunk }] });
   expect(fixture.inputs.splice(0)).toMatchObject([
     { type: 'snapshot-received', last: { index: 20 } },
@@ -230,7 +234,7 @@ test('a snapshot from the leader is stored, reported to the core and installed (
     { type: 'snapshot-response', nextOffset: chunk.data.length },
   ]);
   expect(fixture.events.splice(0)).toEqual([['received', 20]]);
-  const machine: StateMachine = fixture.snapshots.takeInstalledStateMachine(positionAt(20));
+  const machine: StateMachine = fixture.snapshots.takeInstalledStateMachine(makeLogPosition(20));
   expect(machine.read('k')).toBe('new');
   expect(fixture.events.splice(0)).toEqual([['installed', 20]]);
   expect(fixture.snapshots.status()).toMatchObject({ installed: 1, lastIndex: 20, taken: 0 });
@@ -242,17 +246,17 @@ test('a snapshot from the leader is stored, reported to the core and installed (
 
 test('installing a newer snapshot aborts a local snapshot in progress (§7)', async () => {
   const fixture = new SnapshotsFixture();
-  const chunk = singleChunkSnapshot(positionAt(20), 'new');
-  const state = { lastApplied: positionAt(8), machine: stateMachineWithValue('v') };
+  const chunk = singleChunkSnapshot(makeLogPosition(20), 'new');
+  const state = { lastApplied: makeLogPosition(8), machine: stateMachineWithValue('v') };
   const ready = {
-    term: term(3),
+    term: toTerm(3),
     chunks: [{ from: n2, chunk }],
     committed: [],
     commitIndex: logIndex(8),
     needSnapshot: [],
   };
   fixture.snapshots.afterStep([], ready as Partial<Ready> as Ready, state);
-  fixture.snapshots.takeInstalledStateMachine(positionAt(20));
+  fixture.snapshots.takeInstalledStateMachine(makeLogPosition(20));
   expect(fixture.events).toEqual([
     ['begun', 8],
     ['abandoned', 8],
@@ -264,7 +268,7 @@ test('a received snapshot that is no longer needed is retained like a local one 
   const fixture = new SnapshotsFixture({ trailing: 100 });
   await fixture.turn(8);
   const receive = async (index: number): Promise<void> => {
-    const chunk = singleChunkSnapshot(positionAt(index));
+    const chunk = singleChunkSnapshot(makeLogPosition(index));
     await fixture.turn(9, { commitIndex: logIndex(5), chunks: [{ from: n2, chunk }] });
     await fixture.turn(9, { commitIndex: logIndex(index) });
   };
@@ -301,5 +305,5 @@ test('a snapshot is retried soon after ENOSPC, and a failed removal is reported 
   fixture.snapshots.onLogBaseDurable(logIndex(15));
   await fixture.settle();
   expect(fixture.events).toContainEqual(['failed', 'Error: EIO']);
-  expect(fixture.disk.files.has(snapshotName(positionAt(10)))).toBe(true);
+  expect(fixture.disk.files.has(snapshotName(makeLogPosition(10)))).toBe(true);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { makeConfiguration } from '../core/configuration.ts';
-import { logIndex, type LogPosition, type NodeId, nodeId, term } from '../core/types.ts';
+import { logIndex, type LogPosition, type NodeId, nodeId, toTerm } from '../core/types.ts';
 import type { StoredSnapshot } from './snapshot-files.ts';
 import { SnapshotSender } from './snapshot-sender.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
@@ -9,7 +9,7 @@ const [n2, n3] = [nodeId('n2'), nodeId('n3')];
 const RETRY_NS = 1000;
 const configuration = makeConfiguration([n2, n3]);
 
-const at = (index: number, of = 3): LogPosition => ({ index: logIndex(index), term: term(of) });
+const at = (index: number, of = 3): LogPosition => ({ index: logIndex(index), term: toTerm(of) });
 
 /** A sender with 10-byte chunks and a 30-byte window that records all its actions. */
 class SenderFixture {
@@ -43,13 +43,13 @@ class SenderFixture {
     ...needs: readonly (readonly [NodeId, number])[]
   ): void {
     const list = needs.map(([to, matchIndex]) => ({ to, matchIndex: logIndex(matchIndex) }));
-    this.sending.update(list, term(3), newest);
+    this.sending.reconcileTransfers(list, toTerm(3), newest);
   }
 
   answer(from: NodeId, nextOffset: number, last = at(9), isDamaged = false): void {
     this.sending.onResponse(from, {
       type: 'snapshot-response',
-      term: term(3),
+      term: toTerm(3),
       last,
       nextOffset,
       isDamaged,
@@ -138,17 +138,17 @@ test('the sender probes a silent follower with one chunk at its last acknowledge
   await sender.takeActions();
   expect(sender.sending.deadlineNs).toBe(400 + RETRY_NS);
   sender.nowNs = 400 + RETRY_NS - 1;
-  sender.sending.tick();
+  sender.sending.retryOverdueTransfers();
   expect(await sender.takeActions(), 'the retry is not due yet').toEqual([]);
   sender.nowNs += 1;
-  sender.sending.tick();
+  sender.sending.retryOverdueTransfers();
   expect(await sender.takeActions()).toEqual([
     ['begun', n3, 9, 0],
     [n3, 9, 0, 10],
   ]);
   expect(sender.sending.deadlineNs).toBe(600 + RETRY_NS);
   sender.nowNs = 600 + RETRY_NS;
-  sender.sending.tick();
+  sender.sending.retryOverdueTransfers();
   expect(await sender.takeActions()).toEqual([[n2, 9, 20, 30]]);
   sender.answer(n2, 20);
   expect(await sender.takeActions(), 'the interrupted transfer is reported as resumed').toEqual([
@@ -224,7 +224,7 @@ test('the sender pauses on a full connection until the retry timer fires', async
   expect(await sender.takeActions()).toEqual([[n2, 9, 10, 20]]);
   sender.isFull = false;
   sender.nowNs = RETRY_NS;
-  sender.sending.tick();
+  sender.sending.retryOverdueTransfers();
   expect(await sender.takeActions()).toEqual([[n2, 9, 10, 20]]);
 });
 

@@ -64,7 +64,7 @@ export class SnapshotSender {
    *
    * @param newest - undefined if there is no usable snapshot
    */
-  update(
+  reconcileTransfers(
     needs: readonly FollowerNeedingSnapshot[],
     term: Term,
     newest: StoredSnapshot | undefined,
@@ -131,7 +131,7 @@ export class SnapshotSender {
     if (transfer !== undefined) this.#probeFollowerOffset(transfer);
   }
 
-  tick(): void {
+  retryOverdueTransfers(): void {
     const now = this.#options.now();
     for (const transfer of this.#transfers.values()) {
       if (now >= transfer.retryAtNs) this.#probeFollowerOffset(transfer);

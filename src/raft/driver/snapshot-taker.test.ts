@@ -1,7 +1,11 @@
 import { expect, test } from 'vitest';
 import { SnapshotTaker } from './snapshot-taker.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
-import { stateMachineWithValue, positionAt, SNAPSHOT_CONFIGURATION } from './testing/snapshots.ts';
+import {
+  stateMachineWithValue,
+  makeLogPosition,
+  SNAPSHOT_CONFIGURATION,
+} from './testing/snapshots.ts';
 
 const MEBIBYTE = 1024 * 1024;
 const MS = 1_000_000;
@@ -25,7 +29,11 @@ class TakerFixture {
   });
 
   begin(index: number, value: string): void {
-    const head = { clusterId: 'c', last: positionAt(index), configuration: SNAPSHOT_CONFIGURATION };
+    const head = {
+      clusterId: 'c',
+      last: makeLogPosition(index),
+      configuration: SNAPSHOT_CONFIGURATION,
+    };
     const frozen = stateMachineWithValue(value).freeze();
     this.isFrozen = true;
     this.taking.begin(head, {
@@ -41,7 +49,7 @@ class TakerFixture {
   async slices(): Promise<void> {
     while (this.taking.dueNs < Infinity) {
       this.nowNs = Math.max(this.nowNs, this.taking.dueNs);
-      this.taking.tick();
+      this.taking.writeNextSlice();
       await settled();
     }
   }
@@ -53,10 +61,10 @@ test('a snapshot is written in slices with pauses and reported after its rename'
   const taker = new TakerFixture();
   taker.begin(9, 'v');
   expect(taker.taking).toMatchObject({ isBusy: true, dueNs: 0, slices: 0, sliceCpuNsMax: 0 });
-  taker.taking.tick();
+  taker.taking.writeNextSlice();
   expect(taker.taking).toMatchObject({ dueNs: MS, slices: 1 });
   taker.nowNs = MS - 1;
-  taker.taking.tick();
+  taker.taking.writeNextSlice();
   expect(taker.taking.slices, 'the next slice is not due yet').toBe(1);
   await taker.slices();
   expect(taker.events).toEqual(['wake', ['taken', 9]]);
@@ -68,7 +76,7 @@ test('an abandoned snapshot is removed, but one that is being finalized cannot b
   const taker = new TakerFixture();
   taker.taking.abandon('there is none');
   taker.begin(9, 'v');
-  taker.taking.tick();
+  taker.taking.writeNextSlice();
   taker.taking.abandon('superseded');
   expect(taker.isFrozen).toBe(false);
   await settled();

@@ -80,7 +80,7 @@ export class SnapshotTaker {
   }
 
   /** Writes the next slice if it is due. */
-  tick(): void {
+  writeNextSlice(): void {
     const job = this.#job;
     if (job === undefined || this.#options.now() < this.dueNs) return;
     this.dueNs = Infinity;
@@ -115,7 +115,7 @@ export class SnapshotTaker {
     this.sliceCpuNsMax = Math.max(this.sliceCpuNsMax, Math.min(tookNs, cpuNs() - beganCpuNs));
     if (rows === undefined) return this.#finalizeSnapshot(job);
     const dueNs = now() + Math.max(SLICE_PAUSE_NS_MIN, PAUSE_TO_WORK_RATIO * tookNs);
-    if (!part.mustSync) {
+    if (!part.isUnsyncedLimitReached) {
       this.dueNs = dueNs;
       return;
     }
@@ -136,7 +136,7 @@ export class SnapshotTaker {
     const name = snapshotName(last);
     job.isFinishing = true;
     part
-      .finish(name)
+      .syncAndRename(name)
       .then(() => {
         this.#releaseJob(job);
         this.#options.onTaken({ name, last, configuration, bytes: writer.bytes });

@@ -2,7 +2,7 @@ import { defined } from '../../lib/assert.ts';
 import type { Configuration } from '../core/configuration.ts';
 import type { RaftSafetyRules } from '../core/rules.ts';
 import {
-  type Input,
+  type RaftCoreInput,
   type LogIndex,
   logIndex,
   type LogPosition,
@@ -15,7 +15,7 @@ import type { StateMachine } from '../kv/state-machine.ts';
 import type { Disk, Scheduler, SnapshotEvent } from './ports.ts';
 import type {
   RecoveredState,
-  SnapshotFile,
+  SnapshotNameAndPosition,
   SnapshotRestoreOptions,
   StoredSnapshot,
 } from './snapshot-files.ts';
@@ -47,7 +47,7 @@ export interface SnapshotManagerOptions {
   readonly cpuNs: () => number;
   readonly retryNs: number;
   readonly send: (to: NodeId, message: Message) => boolean;
-  readonly enqueue: (input: Input) => void;
+  readonly enqueue: (input: RaftCoreInput) => void;
   /** Returns the configuration in effect at an applied index. */
   readonly configurationAt: (index: LogIndex) => Configuration;
   readonly onFailure: (error: unknown) => void;
@@ -91,7 +91,7 @@ export class SnapshotManager {
   /** The newest complete and durable snapshot. */
   #newest: StoredSnapshot | undefined;
   /** Older or corrupt snapshots, which are removed once they are useless. */
-  #others: SnapshotFile[];
+  #others: SnapshotNameAndPosition[];
   /** A snapshot that is unreadable or was reported as corrupt, so a new one must be taken. */
   #unusable: StoredSnapshot | undefined;
   /** The durable base of the stored log. */
@@ -116,7 +116,7 @@ export class SnapshotManager {
     this.#nextIndex = (found.snapshot?.last.index ?? 0) + settings.threshold;
     const { base, entries, snapshot = base } = found.restored;
     // Entries after the snapshot are counted when they are applied again.
-    this.#applied.add(entries.slice(0, snapshot.index - base.index));
+    this.#applied.countAppliedEntries(entries.slice(0, snapshot.index - base.index));
     this.#thresholdBytes = settings.thresholdBytes ?? Infinity;
     this.#nextBytes = this.#applied.total + this.#thresholdBytes;
     this.#term = found.restored.hardState.term;
@@ -169,15 +169,15 @@ export class SnapshotManager {
   }
 
   /** Runs after each step, once its committed entries are applied. */
-  afterStep(inputs: readonly Input[], ready: Ready, state: AppliedState): void {
+  afterStep(inputs: readonly RaftCoreInput[], ready: Ready, state: AppliedState): void {
     this.#term = ready.term;
-    this.#applied.add(ready.committed);
+    this.#applied.countAppliedEntries(ready.committed);
     for (const { from, chunk } of ready.chunks) this.#receiver.receiveChunk(from, chunk);
     this.#receiver.dropIfCommitted(ready.commitIndex);
     if (this.#sender.isBusy) this.#passResponsesToSender(inputs, ready.term);
     const { needSnapshot, term } = ready;
     const isUsable = this.#newest !== this.#unusable;
-    this.#sender.update(needSnapshot, term, isUsable ? this.#newest : undefined);
+    this.#sender.reconcileTransfers(needSnapshot, term, isUsable ? this.#newest : undefined);
     if (this.#taker.isBusy) return;
     const isDue = this.#options.rules.isSnapshotDue({
       appliedIndex: state.lastApplied.index,
@@ -198,7 +198,7 @@ export class SnapshotManager {
     this.#removeOldSnapshots();
   }
 
-  disconnected(peer: NodeId): void {
+  onPeerDisconnected(peer: NodeId): void {
     this.#sender.onDisconnected(peer);
   }
 
@@ -207,8 +207,8 @@ export class SnapshotManager {
   }
 
   tick(): void {
-    this.#sender.tick();
-    this.#taker.tick();
+    this.#sender.retryOverdueTransfers();
+    this.#taker.writeNextSlice();
   }
 
   status(): SnapshotStatus {
@@ -224,7 +224,7 @@ export class SnapshotManager {
     };
   }
 
-  #passResponsesToSender(inputs: readonly Input[], term: Term): void {
+  #passResponsesToSender(inputs: readonly RaftCoreInput[], term: Term): void {
     for (const input of inputs) {
       if (input.type !== 'message' || input.message.type !== 'snapshot-response') continue;
       if (input.message.term === term) this.#sender.onResponse(input.from, input.message);

@@ -6,7 +6,7 @@ import { ELECTION_TIMEOUT_RANGE_NS } from '../core/testing/network.ts';
 import type { NodeId } from '../core/types.ts';
 import type { ReadConsistencyLevel, Request } from './requests.ts';
 import { TestDriverCluster } from './testing/drivers.ts';
-import { SingleDriver } from './testing/single-driver.ts';
+import { SingleDriverHarness } from './testing/single-driver.ts';
 import { readWal } from './wal.ts';
 
 const MS = 1_000_000;
@@ -104,7 +104,7 @@ test('a node restarted with a shorter raft.electionTimeout honors its previous v
 });
 
 test('a follower omits its vote refusal period from responses to a leader of an older version', async () => {
-  const one = await SingleDriver.start();
+  const one = await SingleDriverHarness.start();
   const responses = async (): Promise<unknown> => {
     one.sent.length = 0;
     await one.receiveRaft('n2', makeAppendEntries(1, [0, 0], { round: 3 }));

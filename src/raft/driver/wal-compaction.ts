@@ -30,7 +30,7 @@ export class SegmentList {
    * @param current - the segment to continue in; with `hasCopy` it starts with a copy of the last
    *   batch
    */
-  static resume(
+  static fromRecoveredSegments(
     found: readonly SegmentRetentionInfo[],
     current: string,
     hasCopy: boolean,

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { ByteWriter, DecodeError } from '../../lib/bytes.ts';
 import { makeConfiguration } from '../core/configuration.ts';
-import { type Entry, logIndex, type LogPosition, nodeId, term } from '../core/types.ts';
+import { type Entry, logIndex, type LogPosition, nodeId, toTerm } from '../core/types.ts';
 import { SegmentList } from './wal-compaction.ts';
 import {
   FRESH_HARD_STATE,
   WalContents,
-  type WalRecords,
+  type AtomicWalUpdate,
   writeSegmentHeader,
   writeRecords,
 } from './wal-records.ts';
@@ -22,10 +22,10 @@ const HEAD = {
 /** Replays a segment head that continues after index `behind`, followed by one entry. */
 function replayed(index: number, behind = 5): WalContents {
   const writer = new ByteWriter();
-  writeSegmentHeader(writer, { ...HEAD, last: { index: logIndex(behind), term: term(1) } });
+  writeSegmentHeader(writer, { ...HEAD, last: { index: logIndex(behind), term: toTerm(1) } });
   const entry = {
     index: logIndex(index),
-    term: term(1),
+    term: toTerm(1),
     kind: 'noop',
     data: new Uint8Array(),
   } as const;
@@ -49,7 +49,7 @@ test('WAL replay rejects an entry with index 0', () => {
 });
 
 const CONFIGURATION = makeConfiguration(['n1', 'n2'].map(nodeId));
-const at = (index: number, of = 1): LogPosition => ({ index: logIndex(index), term: term(of) });
+const at = (index: number, of = 1): LogPosition => ({ index: logIndex(index), term: toTerm(of) });
 const entries = (from: number, to: number, of = 1): readonly Entry[] =>
   Array.from({ length: to - from + 1 }, (_, i) => ({
     ...at(from + i, of),
@@ -63,11 +63,11 @@ function payloadOf(write: (writer: ByteWriter) => void): Uint8Array {
   return writer.viewWrittenBytes();
 }
 
-const batchOf = (...records: readonly WalRecords[]): Uint8Array =>
+const batchOf = (...records: readonly AtomicWalUpdate[]): Uint8Array =>
   payloadOf((writer) => writeRecords(writer, records));
 
 test('a segment head restores the owner, hard state, configuration and last log position', () => {
-  const hardState = { term: term(4), votedFor: nodeId('n2') };
+  const hardState = { term: toTerm(4), votedFor: nodeId('n2') };
   const head = { ...HEAD, hardState, configuration: CONFIGURATION, last: at(5, 3) };
   const contents = new WalContents();
   const found = contents.replay(payloadOf((writer) => writeSegmentHeader(writer, head)));
@@ -83,11 +83,11 @@ test('a segment head restores the owner, hard state, configuration and last log 
 
 test('WAL replay reports the highest index of a batch and whether it moves the log base (§7)', () => {
   const contents = new WalContents();
-  const replay = (...records: readonly WalRecords[]): unknown => {
+  const replay = (...records: readonly AtomicWalUpdate[]): unknown => {
     const { maxIndex, hasHead, hasBase, isReplaced } = contents.replay(batchOf(...records));
     return [maxIndex, hasHead, hasBase, isReplaced];
   };
-  expect(replay({ hardState: { term: term(1), votedFor: undefined } })).toEqual([
+  expect(replay({ hardState: { term: toTerm(1), votedFor: undefined } })).toEqual([
     0,
     false,
     false,
@@ -216,7 +216,7 @@ test('unneeded segments are removable from the oldest up to a segment with a hea
 test('after recovery the segment list includes the new segment with the copy of the last batch', () => {
   const found = [{ name: 'a', maxIndex: 5, hasHead: true }];
   const names = (current: string, hasCopy: boolean): unknown =>
-    SegmentList.resume(found, current, hasCopy).all;
+    SegmentList.fromRecoveredSegments(found, current, hasCopy).all;
   expect(names('b', true)).toEqual([...found, { name: 'b', maxIndex: 5, hasHead: false }]);
   expect(names('a', true)).toEqual(found);
   expect(names('b', false)).toEqual(found);

@@ -2,7 +2,7 @@ import { ByteReader, type ByteWriter, DecodeError } from '../../lib/bytes.ts';
 import type { Configuration } from '../core/configuration.ts';
 import { readConfiguration, writeConfiguration } from '../core/configuration-codec.ts';
 import { LOG_START } from '../core/log.ts';
-import type { DirectoryOwner } from '../core/rules.ts';
+import type { DataDirectoryIdentity } from '../core/rules.ts';
 import {
   type Entry,
   type HardState,
@@ -10,15 +10,15 @@ import {
   logIndex,
   type LogPosition,
   nodeId,
-  term,
+  toTerm,
 } from '../core/types.ts';
 import { readEntry, readLogPosition, writeEntry, writeLogPosition } from './codec.ts';
 
 /** The owner of a WAL. A node refuses to start from another node's directory. */
-export type WalIdentity = DirectoryOwner;
+export type WalIdentity = DataDirectoryIdentity;
 
 /** The records that one call of `persist` makes durable atomically. */
-export interface WalRecords {
+export interface AtomicWalUpdate {
   readonly hardState?: HardState | undefined;
   /** The new log base. A snapshot covers the entries up to it. */
   readonly base?: LogPosition | undefined;
@@ -57,18 +57,18 @@ const NEWCOMER_FLAG_RECORD_TAG = 8;
 const VOTE_REFUSAL_PERIOD_TAG = 9;
 
 /** A placeholder for the term of an entry in a removed segment. No real term is this high. */
-const UNKNOWN_TERM = term(Number.MAX_SAFE_INTEGER);
+const REMOVED_ENTRY_TERM = toTerm(Number.MAX_SAFE_INTEGER);
 
-export const FRESH_HARD_STATE: HardState = { term: term(0), votedFor: undefined };
+export const FRESH_HARD_STATE: HardState = { term: toTerm(0), votedFor: undefined };
 
 /** Writes the owner record, which starts the first segment and every segment head. */
-export function writeIdentity(writer: ByteWriter, { clusterId, node }: WalIdentity): void {
+export function writeOwnerRecord(writer: ByteWriter, { clusterId, node }: WalIdentity): void {
   writer.u8(IDENTITY_RECORD_TAG).text(clusterId).text(node);
 }
 
 export function writeSegmentHeader(writer: ByteWriter, head: SegmentStartState): void {
   const { identity, hardState, configuration, last, isNewcomer, patienceNs } = head;
-  writeIdentity(writer, identity);
+  writeOwnerRecord(writer, identity);
   writeHardState(writer, hardState);
   if (configuration !== undefined) {
     writeConfiguration(writer.u8(CONFIGURATION_RECORD_TAG), configuration);
@@ -93,7 +93,7 @@ function writeHardState(writer: ByteWriter, hardState: HardState): void {
     .text(hardState.votedFor ?? '');
 }
 
-export function writeRecords(writer: ByteWriter, batch: readonly WalRecords[]): void {
+export function writeRecords(writer: ByteWriter, batch: readonly AtomicWalUpdate[]): void {
   for (const records of batch) {
     const { hardState, base, isReplaced, configuration, entries, isNewcomer, patienceNs } = records;
     if (isNewcomer !== undefined) writeNewcomerFlag(writer, isNewcomer);
@@ -171,7 +171,7 @@ export class WalContents {
         this.identity = { clusterId: reader.text(), node: nodeId(reader.text()) };
         return 0;
       case HARD_STATE_RECORD_TAG: {
-        const at = term(reader.u53());
+        const at = toTerm(reader.u53());
         const vote = reader.text();
         this.hardState = { term: at, votedFor: vote === '' ? undefined : nodeId(vote) };
         return 0;
@@ -212,7 +212,8 @@ export class WalContents {
     if (at < 0 && this.missingUpTo > 0) {
       // The entry overwrote part of the missing range.
       this.missingUpTo = logIndex(entry.index - 1);
-      this.base = entry.index === 1 ? LOG_START : { index: this.missingUpTo, term: UNKNOWN_TERM };
+      this.base =
+        entry.index === 1 ? LOG_START : { index: this.missingUpTo, term: REMOVED_ENTRY_TERM };
       this.entries = [entry];
       return;
     }
@@ -228,7 +229,7 @@ export class WalContents {
     if (base.index < this.base.index) return;
     const at = base.index - this.base.index;
     const found = at === 0 ? this.base : this.entries[at - 1];
-    if (found?.term !== base.term && found?.term !== UNKNOWN_TERM) {
+    if (found?.term !== base.term && found?.term !== REMOVED_ENTRY_TERM) {
       throw new DecodeError(`the log does not contain entry ${base.index} of term ${base.term}`);
     }
     this.entries = this.entries.slice(at);
@@ -252,6 +253,6 @@ export class WalContents {
 
   #logEndsAt({ index, term: at }: LogPosition): boolean {
     const { last } = this;
-    return index === last.index && (at === last.term || last.term === UNKNOWN_TERM);
+    return index === last.index && (at === last.term || last.term === REMOVED_ENTRY_TERM);
   }
 }

@@ -5,7 +5,7 @@ import {
   parseWalSegments,
   type SegmentFile,
   segmentName,
-  type StoredBatch,
+  type BatchWithLocation,
   type ParsedWalSegments,
 } from './wal-segments.ts';
 import { SPARE_SEGMENT_NAME } from './wal-spare.ts';
@@ -97,13 +97,19 @@ interface UnsyncedWalTail {
 }
 
 /** Re-encodes the last batch of a version 1 WAL in the current format. */
-function upgradeLastBatch({ number, payload }: StoredBatch, salt: number): UnsyncedWalTail {
+function upgradeLastBatch({ number, payload }: BatchWithLocation, salt: number): UnsyncedWalTail {
   const seal = { salt, synced: number };
-  return { first: number, bytes: encodeBatch(number, (writer) => writer.raw(payload), seal) };
+  return {
+    first: number,
+    bytes: encodeBatch(number, (writer) => writer.writeRawBytes(payload), seal),
+  };
 }
 
 /** Returns the unsynced batches, all in one file since a segment is synced before the next. */
-function unsyncedTail(batches: readonly StoredBatch[], last: StoredBatch): UnsyncedWalTail {
+function unsyncedTail(
+  batches: readonly BatchWithLocation[],
+  last: BatchWithLocation,
+): UnsyncedWalTail {
   const first =
     batches.find(({ file, number }) => file === last.file && number > last.synced) ?? last;
   return { first: first.number, bytes: last.file.bytes.subarray(first.at, last.end) };

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { crc32c } from '../../lib/crc32c.ts';
 import { nodeId } from '../core/types.ts';
-import { writeIdentity } from './wal-records.ts';
+import { writeOwnerRecord } from './wal-records.ts';
 import {
-  batchAt,
+  readIntactBatchAt,
   encodeBatch,
   parseWalSegments,
   type SegmentFile,
@@ -11,10 +11,10 @@ import {
 } from './wal-segments.ts';
 
 const batch = (number: number, ...payload: readonly number[]): Uint8Array =>
-  encodeBatch(number, (writer) => writer.raw(Uint8Array.of(...payload)));
+  encodeBatch(number, (writer) => writer.writeRawBytes(Uint8Array.of(...payload)));
 
 const headed = (number: number): Uint8Array =>
-  encodeBatch(number, (writer) => writeIdentity(writer, { clusterId: 'c', node: nodeId('n1') }));
+  encodeBatch(number, (writer) => writeOwnerRecord(writer, { clusterId: 'c', node: nodeId('n1') }));
 
 function file(first: number, ...parts: readonly Uint8Array[]): SegmentFile {
   return { name: segmentName(first), bytes: Uint8Array.from(Buffer.concat(parts)) };
@@ -27,8 +27,8 @@ test.each([
   [1, undefined],
   [2, { salt: 2 ** 52 + 1, synced: 5 }],
 ])('a version %i WAL batch is invalid if any byte is corrupt or missing', (_, seal) => {
-  const bytes = encodeBatch(7, (writer) => writer.raw(Uint8Array.of(1, 0, 0)), seal);
-  expect(batchAt(bytes, 0)).toEqual({
+  const bytes = encodeBatch(7, (writer) => writer.writeRawBytes(Uint8Array.of(1, 0, 0)), seal);
+  expect(readIntactBatchAt(bytes, 0)).toEqual({
     number: 7,
     payload: Uint8Array.of(1, 0, 0),
     end: bytes.length,
@@ -36,16 +36,16 @@ test.each([
     ...(seal ?? { salt: 0, synced: 7 }),
   });
   expect(
-    batchAt(
+    readIntactBatchAt(
       encodeBatch(7, () => {}, seal),
       0,
     )?.payload,
   ).toHaveLength(0);
-  expect(batchAt(bytes, 0, 3), 'a batch with another salt is invalid').toBeUndefined();
+  expect(readIntactBatchAt(bytes, 0, 3), 'a batch with another salt is invalid').toBeUndefined();
   for (let at = 0; at < bytes.length; at++) {
     const damaged = bytes.with(at, (bytes[at] ?? 0) ^ 1);
-    expect(batchAt(damaged, 0), `byte ${at}`).toBeUndefined();
-    expect(batchAt(bytes.subarray(0, at), 0)).toBeUndefined();
+    expect(readIntactBatchAt(damaged, 0), `byte ${at}`).toBeUndefined();
+    expect(readIntactBatchAt(bytes.subarray(0, at), 0)).toBeUndefined();
   }
 });
 
@@ -58,7 +58,7 @@ test.each([
     const bytes = batch(7, 1);
     bytes[at] = 3;
     new DataView(bytes.buffer, bytes.byteOffset).setUint32(22, crc32c(bytes, 0, 22));
-    expect(() => batchAt(bytes, 0)).toThrow(why);
+    expect(() => readIntactBatchAt(bytes, 0)).toThrow(why);
   },
 );
 
@@ -174,7 +174,9 @@ test('WAL recovery ignores a torn batch with an impossible batch number', () => 
 test('WAL recovery skips a torn version 1 batch by the length in its header', () => {
   // The inner batch is encoded first because all batches share one writer.
   const carried = batch(8);
-  const carrying = encodeBatch(2, (writer) => writer.raw(carried).raw(new Uint8Array(20).fill(1)));
+  const carrying = encodeBatch(2, (writer) =>
+    writer.writeRawBytes(carried).writeRawBytes(new Uint8Array(20).fill(1)),
+  );
   const torn = carrying.subarray(0, -10);
   expect(parseWalSegments([file(1, batch(1), torn)])).toMatchObject({ nextNumber: 2 });
   const tornSegment = file(2, torn);

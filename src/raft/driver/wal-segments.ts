@@ -132,7 +132,7 @@ function isKnownBatchFormat({ version, kind }: BatchHeader): boolean {
  * @param salt - the expected salt; by default any
  * @throws WalDamage if the batch has an unknown version or kind
  */
-export function batchAt(bytes: Uint8Array, at: number, salt?: number): Batch | undefined {
+export function readIntactBatchAt(bytes: Uint8Array, at: number, salt?: number): Batch | undefined {
   const header = readBatchHeaderAt(bytes, at);
   if (header === undefined) return undefined;
   const { version, kind } = header;
@@ -170,7 +170,7 @@ export interface SegmentFile {
 }
 
 /** A batch and its location, for error messages and for fault injection. */
-export interface StoredBatch extends Batch {
+export interface BatchWithLocation extends Batch {
   readonly file: SegmentFile;
   readonly at: number;
 }
@@ -185,7 +185,7 @@ export interface TornWriteTail {
 /** The combined contents of the segments in a directory. */
 export interface ParsedWalSegments {
   /** The batches, with consecutive numbers. */
-  readonly batches: readonly StoredBatch[];
+  readonly batches: readonly BatchWithLocation[];
   readonly nextNumber: number;
   /** The non-zero bytes after the last batch, by file. Empty after a clean shutdown. */
   readonly torn: readonly TornWriteTail[];
@@ -214,7 +214,7 @@ export function parseWalSegments(files: readonly SegmentFile[]): ParsedWalSegmen
   const segments = named.filter(({ file, first, salt }) => {
     return findNextBatch(file.bytes, skipTornBatch(file.bytes, 0, first), salt) !== undefined;
   });
-  const batches: StoredBatch[] = [];
+  const batches: BatchWithLocation[] = [];
   const ends = new Map<SegmentFile, number>();
   let beforeGap: readonly SegmentFile[] = [];
   let gap: string | undefined;
@@ -230,7 +230,7 @@ export function parseWalSegments(files: readonly SegmentFile[]): ParsedWalSegmen
     const limit = segments[i + 1]?.first ?? Infinity;
     let at = 0;
     while (next < limit) {
-      const batch = batchAt(file.bytes, at, salt);
+      const batch = readIntactBatchAt(file.bytes, at, salt);
       if (batch === undefined || batch.number !== next) break;
       batches.push({ ...batch, file, at });
       at = batch.end;
@@ -275,13 +275,13 @@ function orderSegmentsAndReadSalts(files: readonly SegmentFile[]): readonly Salt
     .filter(({ first }) => first > 0)
     .toSorted((a, b) => a.first - b.first)
     .map(({ file, first }) => {
-      salt = batchAt(file.bytes, 0)?.salt ?? salt;
+      salt = readIntactBatchAt(file.bytes, 0)?.salt ?? salt;
       return { file, first, salt };
     });
 }
 
 function startsWithHeaderBatch({ bytes }: SegmentFile, first: number): boolean {
-  const batch = batchAt(bytes, 0);
+  const batch = readIntactBatchAt(bytes, 0);
   return batch?.number === first && startsWithSegmentHead(batch.payload);
 }
 

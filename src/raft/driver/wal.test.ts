@@ -4,10 +4,10 @@ import type { ByteWriter } from '../../lib/bytes.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { makeConfiguration } from '../core/configuration.ts';
 import { logOf } from '../core/testing/network.ts';
-import { type Entry, logIndex, nodeId, term } from '../core/types.ts';
+import { type Entry, logIndex, nodeId, toTerm } from '../core/types.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
-import { Wal, WalDamage, type WalOptions, type WalRecords } from './wal.ts';
-import { writeIdentity, writeRecords } from './wal-records.ts';
+import { Wal, WalDamage, type WalOptions, type AtomicWalUpdate } from './wal.ts';
+import { writeOwnerRecord, writeRecords } from './wal-records.ts';
 import { encodeBatch, parseSegmentName, segmentName } from './wal-segments.ts';
 import { SPARE_SEGMENT_NAME } from './wal-spare.ts';
 
@@ -26,7 +26,7 @@ function options(rest: Partial<WalOptions> = {}): WalOptions {
   };
 }
 
-async function persist(wal: Wal, records: WalRecords): Promise<void> {
+async function persist(wal: Wal, records: AtomicWalUpdate): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   wal.persist(records, resolve);
   await promise;
@@ -34,7 +34,7 @@ async function persist(wal: Wal, records: WalRecords): Promise<void> {
 
 function entry(index: number, at: number, size = 3): Entry {
   const data = new Uint8Array(size).fill(index & 255);
-  return { index: logIndex(index), term: term(at), kind: 'command', data };
+  return { index: logIndex(index), term: toTerm(at), kind: 'command', data };
 }
 
 test('an empty directory becomes an empty WAL that no other node can open', async () => {
@@ -56,7 +56,7 @@ test('durable hard state and entries, with their session ids, survive a crash', 
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options());
   const withClient: Entry = { ...entry(2, 1), client: { id: 2 ** 40, sequence: 7 } };
-  await persist(wal, { hardState: { term: term(1), votedFor: n1 }, entries: [entry(1, 1)] });
+  await persist(wal, { hardState: { term: toTerm(1), votedFor: n1 }, entries: [entry(1, 1)] });
   await persist(wal, { entries: [withClient] });
   const { restored } = await Wal.open(disk.afterCrash(), options());
   expect(restored.hardState).toEqual({ term: 1, votedFor: 'n1' });
@@ -76,8 +76,8 @@ test('the WAL restores a log whose base was replaced by a later position', async
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options());
   await persist(wal, { entries: logOf(1, 1, 2) });
-  await persist(wal, { base: { index: logIndex(2), term: term(1) } });
-  const base = { index: logIndex(100), term: term(5) };
+  await persist(wal, { base: { index: logIndex(2), term: toTerm(1) } });
+  const base = { index: logIndex(100), term: toTerm(5) };
   await persist(wal, { base, isReplaced: true, entries: [entry(101, 5)] });
   const { restored } = await Wal.open(disk.afterCrash(), options());
   expect(restored).toMatchObject({ base: { index: 100, term: 5 }, entries: [entry(101, 5)] });
@@ -292,7 +292,7 @@ test('WAL recovery syncs a version 1 log and continues it in the current format'
     disk.append(
       FIRST,
       encodeBatch(index, (writer) => {
-        if (index === 1) writeIdentity(writer, identity);
+        if (index === 1) writeOwnerRecord(writer, identity);
         writeRecords(writer, [{ entries }]);
       }),
     );
@@ -407,7 +407,7 @@ test('a removed segment that reappears before a gap is harmless if a snapshot co
   for (let index = 1; index <= 3; index++) await persist(wal, { entries: [entry(index, 1)] });
   const old = await disk.read(FIRST);
   for (let index = 4; index <= 6; index++) await persist(wal, { entries: [entry(index, 1)] });
-  await persist(wal, { base: { index: logIndex(5), term: term(1) } });
+  await persist(wal, { base: { index: logIndex(5), term: toTerm(1) } });
   const segments = wal.segmentCount;
   wal.removeUpTo(logIndex(5));
   while (disk.files.has(segmentName(4))) await new Promise(setImmediate);
@@ -435,18 +435,18 @@ test('each segment head repeats the persistent state, so earlier segments can be
       onRemoved: (name) => removed.push(name),
     }),
   );
-  const hardState = { term: term(2), votedFor: n1 };
+  const hardState = { term: toTerm(2), votedFor: n1 };
   const later = makeConfiguration([n1, nodeId('n2')]);
   await persist(wal, { hardState, entries: [entry(1, 1), entry(2, 2)] });
   await persist(wal, { entries: [entry(3, 2)] });
-  await persist(wal, { base: { index: logIndex(2), term: term(2) }, configuration: later });
+  await persist(wal, { base: { index: logIndex(2), term: toTerm(2) }, configuration: later });
   wal.removeUpTo(logIndex(2));
   while (removed.length < 2) await new Promise(setImmediate);
   expect(removed, 'segments are removed oldest first').toEqual([segmentName(1), segmentName(2)]);
   expect(wal.segmentCount).toBe(2);
   await persist(wal, { entries: [entry(4, 2)] });
   await persist(wal, { entries: [entry(5, 2)] });
-  await persist(wal, { base: { index: logIndex(4), term: term(2) } });
+  await persist(wal, { base: { index: logIndex(4), term: toTerm(2) } });
   wal.removeUpTo(logIndex(4));
   while (removed.length < 4) await new Promise(setImmediate);
   const { wal: next, restored } = await Wal.open(disk.afterCrash(), options());
@@ -477,7 +477,9 @@ test('opening the WAL writes only the records that it lacks', async () => {
 test('moving the log base does not change the last position in a segment head (§7)', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options({ segmentBytesMax: 1 }));
-  const base = (index: number): WalRecords => ({ base: { index: logIndex(index), term: term(1) } });
+  const base = (index: number): AtomicWalUpdate => ({
+    base: { index: logIndex(index), term: toTerm(1) },
+  });
   await persist(wal, { entries: logOf(1, 1, 1) });
   await persist(wal, base(1));
   await persist(wal, { entries: [entry(4, 1)] });
@@ -492,7 +494,7 @@ test('after the log is replaced, the next segment head continues from the new ba
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options({ segmentBytesMax: 1 }));
   await persist(wal, { entries: logOf(1, 1, 1, 1, 1) });
-  await persist(wal, { base: { index: logIndex(3), term: term(2) }, isReplaced: true });
+  await persist(wal, { base: { index: logIndex(3), term: toTerm(2) }, isReplaced: true });
   wal.removeUpTo(logIndex(3));
   while (disk.files.has(segmentName(2))) await new Promise(setImmediate);
   await persist(wal, { entries: [entry(4, 2)] });
@@ -515,7 +517,7 @@ test('the log base is synced before segments are removed, even with fsync=never 
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options({ fsync: 'never', segmentBytesMax: 1 }));
   for (let index = 1; index <= 3; index++) await persist(wal, { entries: [entry(index, 1)] });
-  await persist(wal, { base: { index: logIndex(2), term: term(1) } });
+  await persist(wal, { base: { index: logIndex(2), term: toTerm(1) } });
   wal.removeUpTo(logIndex(2));
   while (disk.files.has(segmentName(1))) await new Promise(setImmediate);
   const { restored } = await Wal.open(disk.afterCrash(), options());
@@ -528,7 +530,7 @@ test('the WAL removes no segment after a disk failure', async () => {
   const onFailure = (error: unknown): void => void failures.push(error);
   const { wal } = await Wal.open(disk, options({ segmentBytesMax: 1, onFailure }));
   for (let index = 1; index <= 3; index++) await persist(wal, { entries: [entry(index, 1)] });
-  await persist(wal, { base: { index: logIndex(2), term: term(1) } });
+  await persist(wal, { base: { index: logIndex(2), term: toTerm(1) } });
   disk.failsNextSync = true;
   await Promise.all([wal.syncNow(), wal.syncNow()]);
   const { syncs } = disk;
@@ -546,7 +548,9 @@ test('a compaction starts a new segment if the current one is half full or has n
   // With fsync=never no segment is preallocated, which would cause an early switch.
   const large = options({ segmentBytesMax: 100_000, fsync: 'never' });
   const { wal } = await Wal.open(disk, large);
-  const base = (index: number): WalRecords => ({ base: { index: logIndex(index), term: term(1) } });
+  const base = (index: number): AtomicWalUpdate => ({
+    base: { index: logIndex(index), term: toTerm(1) },
+  });
   await persist(wal, { entries: [entry(1, 1, 100), entry(2, 1, 100), entry(3, 1, 30_000)] });
   await persist(wal, base(1));
   expect(wal.segmentCount, 'the segment is less than half full').toBe(1);
@@ -567,7 +571,7 @@ test('each segment removal is synced before the next one (§7)', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options({ segmentBytesMax: 1 }));
   for (let index = 1; index <= 3; index++) await persist(wal, { entries: [entry(index, 1)] });
-  await persist(wal, { base: { index: logIndex(3), term: term(1) } });
+  await persist(wal, { base: { index: logIndex(3), term: toTerm(1) } });
   const done: string[] = [];
   disk.remove = async (name) => void done.push(name);
   disk.syncDirectory = async () => void done.push('sync');

@@ -1,5 +1,5 @@
 import { type ByteWriter, DecodeError } from '../../lib/bytes.ts';
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import type { Configuration } from '../core/configuration.ts';
 import type { RestoredState } from '../core/core.ts';
 import { isOwnDirectory } from '../core/rules.ts';
@@ -11,16 +11,16 @@ import {
   type SegmentStartState,
   WalContents,
   type WalIdentity,
-  type WalRecords,
+  type AtomicWalUpdate,
   writeSegmentHeader,
-  writeIdentity,
+  writeOwnerRecord,
   writeRecords,
 } from './wal-records.ts';
 import { type WalWritePosition, readWalDirectory, rewriteUnsyncedTail } from './wal-recovery.ts';
 import {
   encodeBatch,
   segmentName,
-  type StoredBatch,
+  type BatchWithLocation,
   type ParsedWalSegments,
   WalDamage,
 } from './wal-segments.ts';
@@ -28,7 +28,7 @@ import { type SegmentRetentionInfo, SegmentList } from './wal-compaction.ts';
 import { SegmentPreallocator } from './wal-spare.ts';
 
 export { WalDamage } from './wal-segments.ts';
-export type { WalIdentity, WalRecords } from './wal-records.ts';
+export type { WalIdentity, AtomicWalUpdate } from './wal-records.ts';
 
 export const SEGMENT_BYTES_MAX: number = 8 * 1024 * 1024;
 
@@ -44,7 +44,7 @@ const EARLY_ROTATION_FILL_SHARE = 0.5;
  */
 export type FsyncMode = 'always' | 'interval' | 'never';
 
-export function drawWalSalt(random: Random): number {
+export function drawWalSalt(random: SeededRandomGenerator): number {
   return random.integer(1, 2 ** 21 - 1) * 2 ** 32 + random.integer(0, 2 ** 32 - 1);
 }
 
@@ -61,19 +61,19 @@ export interface WalOptions {
   /** Called once after a disk failure. Nothing is written afterwards. */
   readonly onFailure: (error: unknown) => void;
   /** Called when a batch has been written but not yet synced. */
-  readonly onWritten?: (file: string, end: number, records: readonly WalRecords[]) => void;
+  readonly onWritten?: (file: string, end: number, records: readonly AtomicWalUpdate[]) => void;
   /** Called when a segment that a snapshot covers has been removed. */
   readonly onRemoved?: (name: string) => void;
 }
 
 /** The records of one group commit, and the callbacks that wait for it. */
 interface GroupCommitBatch {
-  readonly records: WalRecords[];
+  readonly records: AtomicWalUpdate[];
   readonly done: (() => void)[];
 }
 
 /** A write that needs no sync completes immediately. */
-const COMPLETED_WRITE: Promise<void> = Promise.resolve();
+const RESOLVED_WRITE_PROMISE: Promise<void> = Promise.resolve();
 
 /**
  * The write-ahead log, which stores the hard state and entries in numbered, checksummed batches.
@@ -124,7 +124,7 @@ export class Wal {
     const { hardState, last, isNewcomer, patienceNs } = stored.contents;
     const configuration = stored.contents.configuration ?? options.configuration;
     this.#head = { identity, hardState, configuration, last, isNewcomer, patienceNs };
-    this.#segments = SegmentList.resume(
+    this.#segments = SegmentList.fromRecoveredSegments(
       stored.segments,
       end.segment,
       stored.log.batches.length > 0,
@@ -145,16 +145,20 @@ export class Wal {
     options: WalOptions,
   ): Promise<ReplayedWalDirectory & { readonly wal: Wal }> {
     const stored = await readWal(disk, options);
-    return { ...stored, wal: await Wal.resume(disk, options, stored) };
+    return { ...stored, wal: await Wal.openFromReplay(disk, options, stored) };
   }
 
   /** The second half of `open`. Only it writes, so a rejected directory stays intact. */
-  static async resume(disk: Disk, options: WalOptions, stored: ReplayedWalDirectory): Promise<Wal> {
+  static async openFromReplay(
+    disk: Disk,
+    options: WalOptions,
+    stored: ReplayedWalDirectory,
+  ): Promise<Wal> {
     const end = await rewriteUnsyncedTail(disk, stored.log, options.salt);
     const wal = new Wal(disk, options, end, stored);
     const { identity, configuration, patienceNs = 0 } = stored.contents;
     const isNew = identity === undefined;
-    const first: WalRecords = {
+    const first: AtomicWalUpdate = {
       ...(isNew ? { isNewcomer: true } : {}),
       ...(configuration === undefined ? { configuration: options.configuration } : {}),
       // SAFETY (thesis §6.4.1): a longer period must be durable before it is promised to a leader.
@@ -166,7 +170,7 @@ export class Wal {
   }
 
   /** @param done - called when these records and all earlier ones are durable */
-  persist(records: WalRecords, done: () => void): void {
+  persist(records: AtomicWalUpdate, done: () => void): void {
     if (this.#hasFailed) return;
     this.#waiting.records.push(records);
     this.#waiting.done.push(done);
@@ -235,9 +239,9 @@ export class Wal {
   }
 
   /** Writes the startup records that a new or old WAL lacks, or that a setting has changed. */
-  async #writeStartupRecords(isEmpty: boolean, first: WalRecords): Promise<void> {
+  async #writeStartupRecords(isEmpty: boolean, first: AtomicWalUpdate): Promise<void> {
     this.#appendToSegment((writer) => {
-      if (isEmpty) writeIdentity(writer, this.#options.identity);
+      if (isEmpty) writeOwnerRecord(writer, this.#options.identity);
       writeRecords(writer, [first]);
     });
     const written = { ...this.#updateHeadState([first]), hasHead: isEmpty };
@@ -331,7 +335,7 @@ export class Wal {
     // SAFETY: this record is always synced. Otherwise a cluster-wide power failure could leave only
     // newcomers with non-empty logs, which cannot elect a leader.
     const isSettled = batch.records.some(({ isNewcomer }) => isNewcomer === false);
-    return isSettled ? this.#syncSegment() : COMPLETED_WRITE;
+    return isSettled ? this.#syncSegment() : RESOLVED_WRITE_PROMISE;
   }
 
   #appendToSegment(payload: (writer: ByteWriter) => void): void {
@@ -345,7 +349,7 @@ export class Wal {
     if (this.#options.fsync === 'always') this.#spare.onWritten(bytes.length);
   }
 
-  #updateHeadState(batch: readonly WalRecords[]): Omit<BatchRetentionInfo, 'hasHead'> {
+  #updateHeadState(batch: readonly AtomicWalUpdate[]): Omit<BatchRetentionInfo, 'hasHead'> {
     const found = { maxIndex: 0, hasBase: false, isReplaced: false };
     for (const records of batch) {
       const { hardState, base, isReplaced, configuration, entries, isNewcomer } = records;
@@ -449,7 +453,7 @@ const EMPTY_BATCH_RETENTION_INFO: BatchRetentionInfo = {
 
 function replayBatch(
   contents: WalContents,
-  { payload, file, at }: StoredBatch,
+  { payload, file, at }: BatchWithLocation,
 ): BatchRetentionInfo {
   try {
     return contents.replay(payload);

@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ByteReader, ByteWriter, DecodeError } from '../../lib/bytes.ts';
 import { decodeCommand, encodeCommand } from './commands.ts';
-import { type JsonResponseValue, readDatum, writeDatum } from './datum.ts';
-import { readResult, type Result, writeResult } from './result.ts';
-import { decodeStamped, encodeStamped } from './stamped-command.ts';
+import { type JsonResponseValue, readJsonValue, writeJsonValue } from './datum.ts';
+import { readResult, type CommandResult, writeResult } from './result.ts';
+import { decodeTimestampedCommand, encodeTimestampedCommand } from './stamped-command.ts';
 import {
   FULL_RANGE_GENERATORS,
   arbitraryCommand,
@@ -22,7 +22,7 @@ const datum: fc.Arbitrary<JsonResponseValue> = fc.letrec<{ datum: JsonResponseVa
   ),
 })).datum;
 
-const result: fc.Arbitrary<Result> = fc.oneof(
+const result: fc.Arbitrary<CommandResult> = fc.oneof(
   fc.record({ type: fc.constant('done' as const), applied: fc.boolean(), value: datum }),
   fc.record({
     type: fc.constant('refused' as const),
@@ -42,7 +42,7 @@ test('a command round-trips through its encoding', () => {
 test('a timestamped command and a result round-trip through their encodings', () => {
   fc.assert(
     fc.property(arbitraryTimestampedCommand(FULL_RANGE_GENERATORS), result, (one, outcome) => {
-      expect(decodeStamped(encodeStamped(one))).toEqual(one);
+      expect(decodeTimestampedCommand(encodeTimestampedCommand(one))).toEqual(one);
       const writer = new ByteWriter();
       writeResult(writer, outcome);
       expect(readResult(new ByteReader(writer.viewWrittenBytes()))).toEqual(outcome);
@@ -53,20 +53,22 @@ test('a timestamped command and a result round-trip through their encodings', ()
 test('an entry of the old format without a timestamp decodes with time 0', () => {
   fc.assert(
     fc.property(arbitraryCommand(FULL_RANGE_GENERATORS), (command) => {
-      const read = decodeStamped(encodeCommand(command));
+      const read = decodeTimestampedCommand(encodeCommand(command));
       expect(read).toEqual({ timeMs: 0, acknowledged: 0, command });
     }),
   );
   const put = Uint8Array.of(0, 0, 0, 0, 1, 107, 0, 0, 0, 1, 118);
-  expect(decodeStamped(put).command).toEqual({ type: 'put', key: 'k', value: 'v' });
+  expect(decodeTimestampedCommand(put).command).toEqual({ type: 'put', key: 'k', value: 'v' });
 });
 
 test('a command that is truncated or has trailing bytes is rejected', () => {
   fc.assert(
     fc.property(arbitraryTimestampedCommand(FULL_RANGE_GENERATORS), fc.nat(), (one, cut) => {
-      for (const bytes of [encodeStamped(one), encodeCommand(one.command)]) {
-        expect(() => decodeStamped(bytes.slice(0, cut % bytes.length))).toThrow(DecodeError);
-        expect(() => decodeStamped(Uint8Array.from([...bytes, 0]))).toThrow(DecodeError);
+      for (const bytes of [encodeTimestampedCommand(one), encodeCommand(one.command)]) {
+        expect(() => decodeTimestampedCommand(bytes.slice(0, cut % bytes.length))).toThrow(
+          DecodeError,
+        );
+        expect(() => decodeTimestampedCommand(Uint8Array.from([...bytes, 0]))).toThrow(DecodeError);
       }
     }),
   );
@@ -83,7 +85,7 @@ test('decoding arbitrary bytes returns a command or throws only DecodeError', ()
     fc.property(anyBytes, (bytes) => {
       let refusal: unknown;
       try {
-        decodeStamped(bytes);
+        decodeTimestampedCommand(bytes);
       } catch (error) {
         refusal = error;
       }
@@ -96,7 +98,7 @@ test('decoding arbitrary bytes returns a command or throws only DecodeError', ()
 test('decoding rejects an excessively nested value', () => {
   const writer = new ByteWriter();
   for (let depth = 0; depth < 100_000; depth++) writer.u8(6).u32(1);
-  expect(() => readDatum(new ByteReader(writer.viewWrittenBytes()))).toThrow(DecodeError);
-  writeDatum(writer.discardPartialMessage(), [[[['deep']]]]);
-  expect(readDatum(new ByteReader(writer.viewWrittenBytes()))).toEqual([[[['deep']]]]);
+  expect(() => readJsonValue(new ByteReader(writer.viewWrittenBytes()))).toThrow(DecodeError);
+  writeJsonValue(writer.discardPartialMessage(), [[[['deep']]]]);
+  expect(readJsonValue(new ByteReader(writer.viewWrittenBytes()))).toEqual([[[['deep']]]]);
 });

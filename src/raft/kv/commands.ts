@@ -1,14 +1,25 @@
 import { assertNever } from '../../lib/assert.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../lib/bytes.ts';
 import { readTransaction, type Transaction, writeTransaction } from './transaction.ts';
-import { readInteger, readValue, type Value, writeInteger, writeValue } from './value.ts';
+import {
+  readInteger,
+  readValue,
+  type NullableStringValue,
+  writeInteger,
+  writeValue,
+} from './value.ts';
 
 /** A state machine command. Values, sets, queues and locks have separate key spaces. */
 export type Command =
   | { readonly type: 'put'; readonly key: string; readonly value: string }
   | { readonly type: 'delete'; readonly key: string }
   /** Sets the value to `to` if it equals `from`. In both, null means an absent key. */
-  | { readonly type: 'cas'; readonly key: string; readonly from: Value; readonly to: Value }
+  | {
+      readonly type: 'cas';
+      readonly key: string;
+      readonly from: NullableStringValue;
+      readonly to: NullableStringValue;
+    }
   /** Adds to a decimal integer value and returns the sum. An absent key counts as 0. */
   | { readonly type: 'incr'; readonly key: string; readonly by: number }
   /** Appends to the value and returns its length in UTF-16 units. An absent key counts as empty. */

@@ -13,7 +13,7 @@ const TYPE_TAGS = { null: 0, text: 1, natural: 2, negative: 3, no: 4, yes: 5, li
 /** The nesting limit, which is above that of any real value and prevents a stack overflow. */
 const NESTING_DEPTH_MAX = 8;
 
-export function writeDatum(writer: ByteWriter, datum: JsonResponseValue): void {
+export function writeJsonValue(writer: ByteWriter, datum: JsonResponseValue): void {
   if (datum === null) writer.u8(TYPE_TAGS.null);
   else if (typeof datum === 'string') writer.u8(TYPE_TAGS.text).text(datum);
   else if (typeof datum === 'boolean') writer.u8(datum ? TYPE_TAGS.yes : TYPE_TAGS.no);
@@ -21,15 +21,15 @@ export function writeDatum(writer: ByteWriter, datum: JsonResponseValue): void {
     writer.u8(datum < 0 ? TYPE_TAGS.negative : TYPE_TAGS.natural).u53(Math.abs(datum));
   } else if (isList(datum)) {
     writer.u8(TYPE_TAGS.list).u32(datum.length);
-    for (const each of datum) writeDatum(writer, each);
+    for (const each of datum) writeJsonValue(writer, each);
   } else {
     const fields = Object.entries(datum);
     writer.u8(TYPE_TAGS.record).u32(fields.length);
-    for (const [name, value] of fields) writeDatum(writer.text(name), value);
+    for (const [name, value] of fields) writeJsonValue(writer.text(name), value);
   }
 }
 
-export function readDatum(reader: ByteReader, depth: number = 0): JsonResponseValue {
+export function readJsonValue(reader: ByteReader, depth: number = 0): JsonResponseValue {
   if (depth > NESTING_DEPTH_MAX) throw new DecodeError('the value is nested too deeply');
   const tag = reader.u8();
   switch (tag) {
@@ -47,13 +47,13 @@ export function readDatum(reader: ByteReader, depth: number = 0): JsonResponseVa
     case TYPE_TAGS.list: {
       const list: JsonResponseValue[] = [];
       // The count is untrusted, so nothing is preallocated; reading past the end throws.
-      for (let left = reader.u32(); left > 0; left--) list.push(readDatum(reader, depth + 1));
+      for (let left = reader.u32(); left > 0; left--) list.push(readJsonValue(reader, depth + 1));
       return list;
     }
     case TYPE_TAGS.record: {
       const fields: [string, JsonResponseValue][] = [];
       for (let left = reader.u32(); left > 0; left--) {
-        fields.push([reader.text(), readDatum(reader, depth + 1)]);
+        fields.push([reader.text(), readJsonValue(reader, depth + 1)]);
       }
       return Object.fromEntries(fields);
     }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Command } from './commands.ts';
 import { StateMachine } from './state-machine.ts';
-import { decodeStamped, encodeStamped } from './stamped-command.ts';
+import { decodeTimestampedCommand, encodeTimestampedCommand } from './stamped-command.ts';
 
 // These formats must stay compatible with the logs and snapshots of older versions.
 
@@ -59,15 +59,15 @@ const COMMANDS: readonly [Command, string][] = [
 
 test.each(COMMANDS)('a command encodes to its expected bytes: %j', (command, hex) => {
   const stamped = { timeMs: 2 ** 33, acknowledged: 0, command };
-  expect(hexOf(encodeStamped(stamped))).toBe(hex);
-  expect(decodeStamped(bytesOf(hex))).toEqual(stamped);
+  expect(hexOf(encodeTimestampedCommand(stamped))).toBe(hex);
+  expect(decodeTimestampedCommand(bytesOf(hex))).toEqual(stamped);
 });
 
 test('a session command encodes the sequence number that its client has acknowledged', () => {
   const stamped = { timeMs: 7, acknowledged: 5, command: { type: 'dequeue', key: 'q' } } as const;
   const hex = '8200000000000000070000000000000005090000000171';
-  expect(hexOf(encodeStamped(stamped))).toBe(hex);
-  expect(decodeStamped(bytesOf(hex))).toEqual(stamped);
+  expect(hexOf(encodeTimestampedCommand(stamped))).toBe(hex);
+  expect(decodeTimestampedCommand(bytesOf(hex))).toEqual(stamped);
 });
 
 /** The state after these commands and two writes of session 16, one of which was rejected. */
@@ -85,7 +85,7 @@ const STATE =
 test('the state machine encodes to its expected bytes and is restored from them', () => {
   const machine = new StateMachine();
   for (const [i, [command]] of COMMANDS.entries()) {
-    const data = encodeStamped({ timeMs: 1000 + i, acknowledged: 0, command });
+    const data = encodeTimestampedCommand({ timeMs: 1000 + i, acknowledged: 0, command });
     machine.apply({ index: i + 1, data });
   }
   const writes: readonly Command[] = [
@@ -93,7 +93,7 @@ test('the state machine encodes to its expected bytes and is restored from them'
     { type: 'incr', key: 'k', by: 1 },
   ];
   for (const [i, command] of writes.entries()) {
-    const data = encodeStamped({ timeMs: 2000, acknowledged: 0, command });
+    const data = encodeTimestampedCommand({ timeMs: 2000, acknowledged: 0, command });
     machine.apply({ index: 19 + i, data, client: { id: 16, sequence: 3 + i } });
   }
   using frozen = machine.freeze();
@@ -103,7 +103,7 @@ test('the state machine encodes to its expected bytes and is restored from them'
   const restored = restoring.finish();
   expect(restored.read('n')).toBe('0');
   expect(restored.read('l', 'lock')).toEqual({ owner: 'me', token: 13, leftMs: 8013 });
-  const again = encodeStamped({
+  const again = encodeTimestampedCommand({
     timeMs: 0,
     acknowledged: 0,
     command: { type: 'delete', key: 'n' },

@@ -1,5 +1,5 @@
 import { ByteReader, ByteWriter, DecodeError } from '../../lib/bytes.ts';
-import type { FrozenRows, FreezableTable } from './table.ts';
+import type { FrozenRowEncoder, FreezableTable } from './table.ts';
 
 /**
  * A copy-on-write view of the state, encoded in chunks while commands continue to be applied. The
@@ -28,7 +28,7 @@ export function freezeTables(
   tables: readonly FreezableTable[],
 ): FrozenStateEncoder {
   // All tables are frozen now, although they are read later.
-  let frozen: readonly FrozenRows[] | undefined = tables.map((table) => table.freezeRows());
+  let frozen: readonly FrozenRowEncoder[] | undefined = tables.map((table) => table.freezeRows());
   let [at, rows, hasHeader] = [0, 0, false];
   return {
     next(bytesMax) {
@@ -83,7 +83,7 @@ export class TableRestorer {
   }
 
   /** Returns the log time. Throws a DecodeError if the state is incomplete. */
-  finish(): number {
+  finishWithLogTime(): number {
     if (this.#timeMs === undefined || !this.#isComplete) {
       throw new DecodeError('the state is truncated');
     }

@@ -1,7 +1,7 @@
 import type { CommandOf } from './commands.ts';
 import type { JsonResponseValue } from './datum.ts';
 import { type ExpiryQueue, addSaturating } from './expiry-queue.ts';
-import { appliedResult, APPLIED_NULL_RESULT, NOT_APPLIED, type Result } from './result.ts';
+import { appliedResult, APPLIED_NULL_RESULT, NOT_APPLIED, type CommandResult } from './result.ts';
 import type { SessionAndLockRules } from './state-rules.ts';
 import { type RowCodec, Table } from './table.ts';
 
@@ -44,7 +44,11 @@ export class LockTable {
   }
 
   /** @param index - the log index of the acquire command */
-  acquire({ key, owner, ttlMs }: CommandOf<'acquire'>, index: number, nowMs: number): Result {
+  acquire(
+    { key, owner, ttlMs }: CommandOf<'acquire'>,
+    index: number,
+    nowMs: number,
+  ): CommandResult {
     const before = this.table.get(key);
     if (!this.#rules.mayAcquireLock({ deadlineMs: before?.deadlineMs, nowMs })) return NOT_APPLIED;
     if (before !== undefined) this.#deadlines.remove(before.checkAtMs, expiryQueueKey(key));
@@ -55,7 +59,7 @@ export class LockTable {
     return appliedResult(token);
   }
 
-  renew({ key, token, ttlMs }: CommandOf<'renew'>, nowMs: number): Result {
+  renew({ key, token, ttlMs }: CommandOf<'renew'>, nowMs: number): CommandResult {
     const lock = this.#lockHeldByToken(key, token, nowMs);
     if (lock === undefined) return NOT_APPLIED;
     const deadlineMs = addSaturating(nowMs, ttlMs);
@@ -69,7 +73,7 @@ export class LockTable {
     return APPLIED_NULL_RESULT;
   }
 
-  release({ key, token }: CommandOf<'release'>, nowMs: number): Result {
+  release({ key, token }: CommandOf<'release'>, nowMs: number): CommandResult {
     const lock = this.#lockHeldByToken(key, token, nowMs);
     if (lock === undefined) return NOT_APPLIED;
     this.table.delete(key);

@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
 import type { Command } from './commands.ts';
 import { APPENDED_VALUE_LENGTH_MAX, SET_SIZE_LIMITS, TXN_RESPONSE_CHARS_MAX } from './limits.ts';
-import type { Result } from './result.ts';
-import { encodeStamped } from './stamped-command.ts';
+import type { CommandResult } from './result.ts';
+import { encodeTimestampedCommand } from './stamped-command.ts';
 import { StateMachine } from './state-machine.ts';
 
 /** Returns a state machine and a function that applies one command at a given log time. */
 function log() {
   const machine = new StateMachine();
   let index = 0;
-  const apply = (command: Command, timeMs = 0): Result => {
-    const data = encodeStamped({ timeMs, acknowledged: 0, command });
+  const apply = (command: Command, timeMs = 0): CommandResult => {
+    const data = encodeTimestampedCommand({ timeMs, acknowledged: 0, command });
     return machine.apply({ index: ++index, data }).result;
   };
   return { machine, apply };

@@ -1,5 +1,5 @@
 import { defined } from '../../lib/assert.ts';
-import { appliedResult, APPLIED_NULL_RESULT, NOT_APPLIED, type Result } from './result.ts';
+import { appliedResult, APPLIED_NULL_RESULT, NOT_APPLIED, type CommandResult } from './result.ts';
 import {
   encodeSortableNumber,
   type RowCodec,
@@ -26,14 +26,14 @@ export class QueueStore {
   readonly ends: Table<QueueHeadAndTail> = new Table(HEAD_AND_TAIL_CODEC);
   readonly elements: Table<string> = new Table(STRING_ROW_CODEC);
 
-  enqueue(key: string, element: string): Result {
+  enqueue(key: string, element: string): CommandResult {
     const { head, tail } = this.ends.get(key) ?? EMPTY_QUEUE_POSITIONS;
     this.elements.set(elementKey(key, tail), element);
     this.ends.set(key, { head, tail: tail + 1 });
     return APPLIED_NULL_RESULT;
   }
 
-  dequeue(key: string): Result {
+  dequeue(key: string): CommandResult {
     const ends = this.ends.get(key);
     if (ends === undefined) return NOT_APPLIED;
     const row = elementKey(key, ends.head);

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Command } from './commands.ts';
 import { TTL_MS_MAX, RESPONSE_CACHE_LIMITS } from './limits.ts';
-import type { Result } from './result.ts';
-import { encodeStamped } from './stamped-command.ts';
+import type { CommandResult } from './result.ts';
+import { encodeTimestampedCommand } from './stamped-command.ts';
 import { type ApplyOutcome, StateMachine } from './state-machine.ts';
 
 const INCR: Command = { type: 'incr', key: 'n', by: 1 };
@@ -20,7 +20,7 @@ class Log {
   ): ApplyOutcome {
     this.#index += 1;
     const { acknowledged = 0, ...client } = session ?? {};
-    const data = encodeStamped({ timeMs: this.timeMs, acknowledged, command });
+    const data = encodeTimestampedCommand({ timeMs: this.timeMs, acknowledged, command });
     const entry = { index: this.#index, data };
     const { id, sequence } = { id: undefined, sequence: undefined, ...client };
     if (id === undefined || sequence === undefined) return this.machine.apply(entry);
@@ -33,7 +33,7 @@ class Log {
   }
 }
 
-function done(value: number): Result {
+function done(value: number): CommandResult {
   return { type: 'done', applied: true, value };
 }
 

@@ -6,7 +6,7 @@ import {
   appliedResult,
   NOT_APPLIED,
   readResult,
-  type Result,
+  type CommandResult,
   writeResult,
 } from './result.ts';
 import type { SessionAndLockRules } from './state-rules.ts';
@@ -38,7 +38,7 @@ const SESSION_CODEC: RowCodec<Session> = {
   }),
 };
 
-const RESULT_CODEC: RowCodec<Result> = { write: writeResult, read: readResult };
+const RESULT_CODEC: RowCodec<CommandResult> = { write: writeResult, read: readResult };
 
 /** Identifies a write by its session id and sequence number. */
 export interface SessionAndSequence {
@@ -57,7 +57,7 @@ export interface SessionAndSequence {
 export class ClientSessionTable {
   readonly table: Table<Session> = new Table(SESSION_CODEC);
   /** The cached responses, keyed by session id and sequence number. */
-  readonly answers: Table<Result> = new Table(RESULT_CODEC);
+  readonly answers: Table<CommandResult> = new Table(RESULT_CODEC);
   readonly #deadlines: ExpiryQueue;
   readonly #rules: SessionAndLockRules;
 
@@ -67,7 +67,7 @@ export class ClientSessionTable {
   }
 
   /** @param id - the log index of the entry that opens the session */
-  open(id: number, expiryMs: number, nowMs: number): Result {
+  open(id: number, expiryMs: number, nowMs: number): CommandResult {
     const deadlineMs = addSaturating(nowMs, expiryMs);
     const session = { expiryMs, deadlineMs, checkAtMs: deadlineMs, floor: 0, answers: 0, units: 0 };
     this.table.set(encodeSortableNumber(id), session);
@@ -75,14 +75,14 @@ export class ClientSessionTable {
     return appliedResult(id);
   }
 
-  keepAlive(id: number, nowMs: number): Result {
+  keepAlive(id: number, nowMs: number): CommandResult {
     const session = this.#findUnexpiredSession(id, nowMs);
     if (session === undefined) return NOT_APPLIED;
     this.#extendSessionDeadline(id, session, nowMs);
     return APPLIED_NULL_RESULT;
   }
 
-  close(id: number, nowMs: number): Result {
+  close(id: number, nowMs: number): CommandResult {
     const session = this.#findUnexpiredSession(id, nowMs);
     if (session === undefined) return NOT_APPLIED;
     this.#deadlines.remove(session.checkAtMs, expiryQueueKey(id));
@@ -100,7 +100,7 @@ export class ClientSessionTable {
     { id, sequence }: SessionAndSequence,
     acknowledged: number,
     nowMs: number,
-  ): { readonly result: Result; readonly isRepeated: boolean } | undefined {
+  ): { readonly result: CommandResult; readonly isRepeated: boolean } | undefined {
     const session = this.#findUnexpiredSession(id, nowMs);
     if (session === undefined) {
       if (!this.#rules.refusesUnknownSession()) return undefined;
@@ -118,7 +118,7 @@ export class ClientSessionTable {
     return result === undefined ? undefined : { result, isRepeated: true };
   }
 
-  cacheResponse({ id, sequence }: SessionAndSequence, result: Result): void {
+  cacheResponse({ id, sequence }: SessionAndSequence, result: CommandResult): void {
     const session = this.table.get(encodeSortableNumber(id));
     // A write may have closed its own session.
     if (session === undefined) return;
@@ -202,7 +202,7 @@ export class ClientSessionTable {
 
 interface CachedResponse {
   readonly sequence: number;
-  readonly result: Result;
+  readonly result: CommandResult;
 }
 
 export const SESSION_EXPIRY_KEY_PREFIX = 's';
@@ -220,11 +220,14 @@ function responseKey(id: number, sequence: number): string {
   return encodeSortableNumber(id) + encodeSortableNumber(sequence);
 }
 
-function sessionRefusal(error: string): { readonly result: Result; readonly isRepeated: boolean } {
+function sessionRefusal(error: string): {
+  readonly result: CommandResult;
+  readonly isRepeated: boolean;
+} {
   return { result: { type: 'refused', reason: 'session', error }, isRepeated: false };
 }
 
 /** Returns the approximate size of a cached response in UTF-16 units, including overhead. */
-function estimateResponseSize(result: Result): number {
+function estimateResponseSize(result: CommandResult): number {
   return 32 + (result.type === 'done' ? estimateSize(result.value) : result.error.length);
 }

@@ -1,5 +1,5 @@
 import { SET_SIZE_LIMITS } from './limits.ts';
-import { APPLIED_NULL_RESULT, conflictResult, NOT_APPLIED, type Result } from './result.ts';
+import { APPLIED_NULL_RESULT, conflictResult, NOT_APPLIED, type CommandResult } from './result.ts';
 import { KEY_ONLY_ROW_CODEC, type RowCodec, rowKeyPrefix, Table } from './table.ts';
 
 /** The size of a non-empty set. */
@@ -20,7 +20,7 @@ export class SetStore {
   readonly sizes: Table<SetSize> = new Table(SET_SIZE_CODEC);
   readonly elements: Table<true> = new Table(KEY_ONLY_ROW_CODEC);
 
-  add(key: string, element: string): Result {
+  add(key: string, element: string): CommandResult {
     const row = rowKeyPrefix(key) + element;
     if (this.elements.get(row) !== undefined) return NOT_APPLIED;
     const { elements, units } = this.#sizeAfterChange(key, 1, element);
@@ -31,7 +31,7 @@ export class SetStore {
     return APPLIED_NULL_RESULT;
   }
 
-  remove(key: string, element: string): Result {
+  remove(key: string, element: string): CommandResult {
     if (!this.elements.delete(rowKeyPrefix(key) + element)) return NOT_APPLIED;
     const size = this.#sizeAfterChange(key, -1, element);
     if (size.elements === 0) this.sizes.delete(key);

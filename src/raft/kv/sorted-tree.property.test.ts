@@ -31,7 +31,7 @@ test('SortedTree behaves like a sorted Map, and frozen cursors are unaffected by
       let value = 0;
       for (const { isDelete, from, step, count } of keyRuns) {
         const expected = sorted(map);
-        frozen.push({ cursor: tree.freeze(), expected, seen: [] });
+        frozen.push({ cursor: tree.createSnapshotCursor(), expected, seen: [] });
         for (let i = 0; i < count; i++) {
           const key = keyOf(from + i * step);
           const wasThere = isDelete ? tree.delete(key) : tree.set(key, value);

@@ -76,7 +76,7 @@ export class SortedTree<V> {
   }
 
   /** Returns a cursor over the current rows that later changes do not affect. */
-  freeze(): Cursor<V> {
+  createSnapshotCursor(): Cursor<V> {
     this.#owner = {};
     return new Cursor(this.#root, '');
   }

@@ -23,14 +23,18 @@ const TIMESTAMPED_WITH_ACK_TAG = 0x82;
 const writer = ByteWriter.shared();
 
 /** The caller owns the returned bytes. */
-export function encodeStamped({ timeMs, acknowledged, command }: TimestampedCommand): Uint8Array {
+export function encodeTimestampedCommand({
+  timeMs,
+  acknowledged,
+  command,
+}: TimestampedCommand): Uint8Array {
   if (acknowledged === 0) writer.discardPartialMessage().u8(TIMESTAMPED_COMMAND_TAG).u53(timeMs);
   else writer.discardPartialMessage().u8(TIMESTAMPED_WITH_ACK_TAG).u53(timeMs).u53(acknowledged);
   writeCommand(writer, command);
   return writer.takeMessage();
 }
 
-export function decodeStamped(bytes: Uint8Array): TimestampedCommand {
+export function decodeTimestampedCommand(bytes: Uint8Array): TimestampedCommand {
   const first = bytes[0] ?? 0;
   if (first < 0x80) return { timeMs: 0, acknowledged: 0, command: decodeCommand(bytes) };
   if (first !== TIMESTAMPED_COMMAND_TAG && first !== TIMESTAMPED_WITH_ACK_TAG) {

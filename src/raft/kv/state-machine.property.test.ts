@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DecodeError } from '../../lib/bytes.ts';
-import type { Result } from './result.ts';
+import type { CommandResult } from './result.ts';
 import { type FrozenStateEncoder, READABLE_OBJECT_TYPES, StateMachine } from './state-machine.ts';
-import { encodeStamped, type TimestampedCommand } from './stamped-command.ts';
+import { encodeTimestampedCommand, type TimestampedCommand } from './stamped-command.ts';
 import { arbitraryCommand, SMALL_DOMAIN_GENERATORS } from './testing/arbitrary-commands.ts';
-import { NaiveMachine } from './testing/naive-machine.ts';
+import { ReferenceStateMachine } from './testing/naive-machine.ts';
 
 const KEYS = ['a', 'b', '1:a', ''] as const;
 
@@ -40,12 +40,12 @@ const log = fc
     steps.map((one, i): Step => ({ ...one, timeMs: Math.max(0, i * 3 - 50 + (one.timeMs % 60)) })),
   );
 
-function apply(machine: StateMachine, index: number, { client, ...stamped }: Step): Result {
-  const data = encodeStamped(stamped);
+function apply(machine: StateMachine, index: number, { client, ...stamped }: Step): CommandResult {
+  const data = encodeTimestampedCommand(stamped);
   return machine.apply({ index, data, ...(client === undefined ? {} : { client }) }).result;
 }
 
-function withoutText(result: Result): Result {
+function withoutText(result: CommandResult): CommandResult {
   return result.type === 'refused' ? { ...result, error: '' } : result;
 }
 
@@ -74,7 +74,7 @@ test('the state machine matches a naive reference model in results, reads, expir
   fc.assert(
     fc.property(log, (steps) => {
       const machine = new StateMachine();
-      const naive = new NaiveMachine();
+      const naive = new ReferenceStateMachine();
       for (const [i, one] of steps.entries()) {
         const result = apply(machine, i + 1, one);
         expect(withoutText(result)).toEqual(naive.apply(i + 1, one, one.client));

@@ -5,11 +5,11 @@ import { ExpiryQueue } from './expiry-queue.ts';
 import { freezeTables, type FrozenStateEncoder, TableRestorer } from './frozen-state.ts';
 import { LOCK_EXPIRY_KEY_PREFIX, LockTable } from './locks.ts';
 import { QueueStore } from './queues.ts';
-import type { Result } from './result.ts';
+import type { CommandResult } from './result.ts';
 import { STATE_RULES, type SessionAndLockRules } from './state-rules.ts';
 import { parseSessionId, ClientSessionTable, type SessionAndSequence } from './sessions.ts';
 import { SetStore } from './sets.ts';
-import { decodeStamped } from './stamped-command.ts';
+import { decodeTimestampedCommand } from './stamped-command.ts';
 import type { FreezableTable } from './table.ts';
 import { applyOperation, StringValueTable } from './values.ts';
 
@@ -25,7 +25,7 @@ export interface CommandEntry {
 
 /** The outcome of applying an entry, which is the same on every replica. */
 export interface ApplyOutcome {
-  readonly result: Result;
+  readonly result: CommandResult;
   /** Whether the entry is a retry, which had no effect and returns the original result. */
   readonly isRepeated: boolean;
   /** The numbers of expired sessions and locks that were removed at this entry. */
@@ -60,7 +60,7 @@ export class StateMachine {
 
   /** @throws DecodeError if this version cannot decode the entry; the node must then stop */
   apply({ index, client, data }: CommandEntry): ApplyOutcome {
-    const { timeMs, acknowledged, command } = decodeStamped(data);
+    const { timeMs, acknowledged, command } = decodeTimestampedCommand(data);
     if (timeMs > this.#timeMs) this.#timeMs = timeMs;
     const expired = this.#deadlines.table.size === 0 ? NOTHING_EXPIRED : this.#removeExpired();
     if (client === undefined) {
@@ -121,7 +121,7 @@ export class StateMachine {
     return {
       push: (chunk) => restoring.push(chunk),
       finish() {
-        machine.#timeMs = restoring.finish();
+        machine.#timeMs = restoring.finishWithLogTime();
         return machine;
       },
     };
@@ -142,7 +142,7 @@ export class StateMachine {
     ];
   }
 
-  #executeCommand(command: Command, index: number): Result {
+  #executeCommand(command: Command, index: number): CommandResult {
     const nowMs = this.#timeMs;
     switch (command.type) {
       case 'put':

@@ -1,4 +1,4 @@
-import type { Result } from './result.ts';
+import type { CommandResult } from './result.ts';
 
 /**
  * The safety rules of sessions and locks: the functions that this file exports. The state machine
@@ -12,7 +12,7 @@ export function refusesUnknownSession(): boolean {
 }
 
 /** A retried sequence number gets its original response and has no effect (thesis §6.3). */
-export function cachedResponse(first: Result | undefined): Result | undefined {
+export function cachedResponse(first: CommandResult | undefined): CommandResult | undefined {
   return first;
 }
 

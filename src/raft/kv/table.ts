@@ -7,14 +7,14 @@ export interface RowCodec<V> {
 }
 
 /** The rows of a table as they were when it was frozen. */
-export interface FrozenRows {
+export interface FrozenRowEncoder {
   /** Writes the next row, prefixed with its table number. Returns false at the end. */
   write(writer: ByteWriter, kind: number): boolean;
 }
 
 /** The view of a table that the state encoding needs, independent of the value type. */
 export interface FreezableTable {
-  freezeRows(): FrozenRows;
+  freezeRows(): FrozenRowEncoder;
   /** Restores the next row. Throws a DecodeError unless keys are ascending. */
   restoreRow(reader: ByteReader): void;
 }
@@ -28,8 +28,8 @@ export class Table<V> extends SortedTree<V> implements FreezableTable {
     this.#codec = codec;
   }
 
-  freezeRows(): FrozenRows {
-    const cursor = this.freeze();
+  freezeRows(): FrozenRowEncoder {
+    const cursor = this.createSnapshotCursor();
     const codec = this.#codec;
     return {
       write(writer, kind) {

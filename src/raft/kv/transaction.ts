@@ -1,12 +1,18 @@
 import { assertNever } from '../../lib/assert.ts';
 import { type ByteReader, type ByteWriter, DecodeError } from '../../lib/bytes.ts';
-import { readInteger, readValue, type Value, writeInteger, writeValue } from './value.ts';
+import {
+  readInteger,
+  readValue,
+  type NullableStringValue,
+  writeInteger,
+  writeValue,
+} from './value.ts';
 
 /** A transaction condition on a key's value; null means absent. */
 export interface TransactionCondition {
   readonly key: string;
   readonly is: '=' | '!=';
-  readonly value: Value;
+  readonly value: NullableStringValue;
 }
 
 /** An operation in a transaction. It sees the effects of the earlier operations. */

@@ -1,14 +1,14 @@
 import { type ByteReader, type ByteWriter, DecodeError } from '../../lib/bytes.ts';
 
 /** A string value; `null` means an absent key. */
-export type Value = string | null;
+export type NullableStringValue = string | null;
 
-export function writeValue(writer: ByteWriter, value: Value): void {
+export function writeValue(writer: ByteWriter, value: NullableStringValue): void {
   if (value === null) writer.u8(0);
   else writer.u8(1).text(value);
 }
 
-export function readValue(reader: ByteReader): Value {
+export function readValue(reader: ByteReader): NullableStringValue {
   const flag = reader.u8();
   if (flag > 1) throw new DecodeError(`invalid value presence flag ${flag}`);
   return flag === 0 ? null : reader.text();

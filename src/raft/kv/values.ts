@@ -6,37 +6,37 @@ import {
   APPLIED_NULL_RESULT,
   conflictResult,
   NOT_APPLIED,
-  type Result,
+  type CommandResult,
 } from './result.ts';
 import { Table, STRING_ROW_CODEC } from './table.ts';
 import type { TransactionCondition, Operation, Transaction } from './transaction.ts';
-import type { Value } from './value.ts';
+import type { NullableStringValue } from './value.ts';
 
 /** Value storage: either the table or the write buffer of a transaction. */
 interface ValueStorage {
-  read(key: string): Value;
-  write(key: string, value: Value): void;
+  read(key: string): NullableStringValue;
+  write(key: string, value: NullableStringValue): void;
 }
 
 export class StringValueTable implements ValueStorage {
   readonly table: Table<string> = new Table(STRING_ROW_CODEC);
 
-  read(key: string): Value {
+  read(key: string): NullableStringValue {
     return this.table.get(key) ?? null;
   }
 
-  write(key: string, value: Value): void {
+  write(key: string, value: NullableStringValue): void {
     if (value === null) this.table.delete(key);
     else this.table.set(key, value);
   }
 
-  cas(key: string, from: Value, to: Value): Result {
+  cas(key: string, from: NullableStringValue, to: NullableStringValue): CommandResult {
     if (this.read(key) !== from) return NOT_APPLIED;
     this.write(key, to);
     return APPLIED_NULL_RESULT;
   }
 
-  applyTransaction({ compares, success, failure }: Transaction): Result {
+  applyTransaction({ compares, success, failure }: Transaction): CommandResult {
     const holds = compares.every((compare) => this.#conditionHolds(compare));
     const draft = new TransactionBuffer(this);
     const results: JsonResponseValue[] = [];
@@ -58,7 +58,7 @@ export class StringValueTable implements ValueStorage {
   }
 }
 
-export function applyOperation(store: ValueStorage, operation: Operation): Result {
+export function applyOperation(store: ValueStorage, operation: Operation): CommandResult {
   switch (operation.type) {
     case 'get':
       return appliedResult(store.read(operation.key));
@@ -77,7 +77,7 @@ export function applyOperation(store: ValueStorage, operation: Operation): Resul
   }
 }
 
-function incrementValue(store: ValueStorage, key: string, by: number): Result {
+function incrementValue(store: ValueStorage, key: string, by: number): CommandResult {
   const text = store.read(key) ?? '0';
   const number = Number(text);
   // Only canonical integers are accepted: no spaces, no leading zeros, no -0.
@@ -90,7 +90,7 @@ function incrementValue(store: ValueStorage, key: string, by: number): Result {
   return appliedResult(sum);
 }
 
-function appendToValue(store: ValueStorage, key: string, tail: string): Result {
+function appendToValue(store: ValueStorage, key: string, tail: string): CommandResult {
   const text = store.read(key) ?? '';
   const length = text.length + tail.length;
   if (length > APPENDED_VALUE_LENGTH_MAX) return conflictResult('the value would be too long');
@@ -101,18 +101,18 @@ function appendToValue(store: ValueStorage, key: string, tail: string): Result {
 /** Buffers the writes of a transaction on top of the stored values. */
 class TransactionBuffer implements ValueStorage {
   readonly #base: ValueStorage;
-  readonly #written = new Map<string, Value>();
+  readonly #written = new Map<string, NullableStringValue>();
 
   constructor(below: ValueStorage) {
     this.#base = below;
   }
 
-  read(key: string): Value {
+  read(key: string): NullableStringValue {
     const written = this.#written.get(key);
     return written === undefined ? this.#base.read(key) : written;
   }
 
-  write(key: string, value: Value): void {
+  write(key: string, value: NullableStringValue): void {
     this.#written.set(key, value);
   }
 

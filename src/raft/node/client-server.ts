@@ -109,7 +109,7 @@ export class ClientHttpServer {
       pendingResponses.delete(response);
     });
     if (token !== undefined && request.url !== UNAUTHENTICATED_PATH) {
-      if (!token.matchesHeader(request.headers.authorization)) {
+      if (!token.matchesBearerHeader(request.headers.authorization)) {
         this.counts.unauthorized += 1;
         response.setHeader('www-authenticate', 'Bearer');
         return rejectRequest(request, response, 401, 'missing or invalid bearer token');

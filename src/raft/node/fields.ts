@@ -1,7 +1,7 @@
 import { BadRequest } from './bad-request.ts';
 import type { NodeSettings } from './config.ts';
 import { TTL_MS_MAX } from '../kv/limits.ts';
-import type { Value } from '../kv/value.ts';
+import type { NullableStringValue } from '../kv/value.ts';
 
 /** The size limits of the API, in bytes. */
 export type ApiLimits = Pick<NodeSettings, 'maxKeyBytes' | 'maxValueBytes' | 'maxBodyBytes'>;
@@ -16,7 +16,7 @@ export function parseNullableStringField(
   body: object,
   name: string,
   { maxValueBytes }: ApiLimits,
-): Value {
+): NullableStringValue {
   const value = getField(body, name);
   if (value === null) return null;
   // A lone surrogate cannot be encoded as UTF-8, so it would not round-trip.

@@ -21,7 +21,7 @@ test('frames are decoded however the stream is split into chunks', () => {
         let at = 0;
         for (const cut of [...cuts, stream.length]) {
           const end = Math.min(stream.length, at + cut);
-          for (const frame of reader.push(stream.subarray(at, end)))
+          for (const frame of reader.decodeFramesFromChunk(stream.subarray(at, end)))
             got.push(new Uint8Array(frame.payload));
           at = end;
         }
@@ -34,7 +34,7 @@ test('frames are decoded however the stream is split into chunks', () => {
 /** Returns the decoded frames, or none if the stream is rejected. */
 function framesOf(bytes: Uint8Array): readonly unknown[] {
   try {
-    return [...new FrameReader().push(bytes)];
+    return [...new FrameReader().decodeFramesFromChunk(bytes)];
   } catch (error) {
     if (error instanceof DecodeError) return [];
     throw error;
@@ -56,12 +56,14 @@ test('a frame with any flipped bit is never delivered', () => {
 test('a frame over the size limit is rejected by its header', () => {
   const claim = new Uint8Array(10);
   new DataView(claim.buffer).setUint32(0, FRAME_BYTES_MAX + 1);
-  expect(() => [...new FrameReader().push(claim)]).toThrow(DecodeError);
+  expect(() => [...new FrameReader().decodeFramesFromChunk(claim)]).toThrow(DecodeError);
   const small = new FrameReader(100);
-  expect(() => [...small.push(encodeFrame('message', new Uint8Array(99)))]).toThrow(DecodeError);
-  expect([...new FrameReader(101).push(encodeFrame('message', new Uint8Array(99)))]).toHaveLength(
-    1,
-  );
+  expect(() => [
+    ...small.decodeFramesFromChunk(encodeFrame('message', new Uint8Array(99))),
+  ]).toThrow(DecodeError);
+  expect([
+    ...new FrameReader(101).decodeFramesFromChunk(encodeFrame('message', new Uint8Array(99))),
+  ]).toHaveLength(1);
 });
 
 test('a handshake round-trips through its frame', () => {
@@ -72,7 +74,7 @@ test('a handshake round-trips through its frame', () => {
     clientUrl: 'http://127.0.0.1:7000',
     token: '',
   };
-  const [frame] = new FrameReader().push(encodeHandshake(handshake));
+  const [frame] = new FrameReader().decodeFramesFromChunk(encodeHandshake(handshake));
   expect(frame?.kind).toBe('handshake');
   expect(decodeHandshake(frame?.payload ?? new Uint8Array(0))).toEqual(handshake);
 });
@@ -84,7 +86,7 @@ test('a raised size limit applies to the next frame, even within the same chunk'
     encodeFrame('message', new Uint8Array(1000)),
   ]);
   const lengths: number[] = [];
-  for (const { payload } of reader.push(stream)) {
+  for (const { payload } of reader.decodeFramesFromChunk(stream)) {
     lengths.push(payload.length);
     reader.setFrameSizeLimit(2000);
   }

@@ -26,7 +26,7 @@ export function encodeFrame(kind: FrameKind, payload: Uint8Array): Uint8Array {
     .u32(0)
     .u8(PEER_PROTOCOL_VERSION)
     .u8(FRAME_KINDS.indexOf(kind))
-    .raw(payload);
+    .writeRawBytes(payload);
   return writer.patchU32(4, crc32c(writer.viewWrittenBytes(), 8)).takeMessage();
 }
 
@@ -55,7 +55,7 @@ export class FrameReader {
    *
    * @throws DecodeError if the stream is invalid, after which the reader is unusable
    */
-  *push(chunk: Uint8Array): Generator<Frame, void, void> {
+  *decodeFramesFromChunk(chunk: Uint8Array): Generator<Frame, void, void> {
     this.#chunks.push(chunk);
     this.#size += chunk.length;
     if (this.#size < this.#needed) {

@@ -29,7 +29,7 @@ beforeAll(async () => {
   await drivers.startAll();
   const status = drivers.driver(nodeId('n1')).status();
   const driver: ApiDriverMethods = {
-    submit(request, done) {
+    submitClientRequest(request, done) {
       submitted.push(request);
       done(answer);
     },

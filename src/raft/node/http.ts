@@ -7,11 +7,11 @@ import type { RefusalReason } from '../kv/result.ts';
 import { BadRequest, methodNotAllowed } from './bad-request.ts';
 import { JsonBodyReader } from './json-body.ts';
 import type { RouteOptions } from './routes/call.ts';
-import { serveClusterMembers, type ClusterControl } from './routes/cluster.ts';
+import { serveClusterMembers, type MembershipDriverMethods } from './routes/cluster.ts';
 import { ROUTES } from './routes/index.ts';
 
 /** The driver methods that the API uses. */
-export type ApiDriverMethods = Pick<Driver, 'submit'> & ClusterControl;
+export type ApiDriverMethods = Pick<Driver, 'submitClientRequest'> & MembershipDriverMethods;
 
 export interface ApiOptions extends RouteOptions {
   /** Return the bodies of `GET /status` and `GET /config`. */
@@ -78,10 +78,10 @@ function handleRequest(
   const done = (result: StoreResponse): void =>
     sendStoreResponse(options, target, response, result);
   const routed = route({ options, request, method, rest, query });
-  if (typeof routed !== 'function') return store.submit(routed, done);
+  if (typeof routed !== 'function') return store.submitClientRequest(routed, done);
   const submit = (body: object): void => {
     try {
-      store.submit(routed(body), done);
+      store.submitClientRequest(routed(body), done);
     } catch (error) {
       refused(error);
     }

@@ -1,7 +1,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { formatMarkdownTable, replaceBlock } from '../../dev/testing/markdown.ts';
+import { formatMarkdownTable, replaceMarkedSection } from '../../dev/testing/markdown.ts';
 import { SETTING_DEFINITIONS } from './config.ts';
 import { NodeMetrics } from './metrics.ts';
 import { ROUTES } from './routes/index.ts';
@@ -21,7 +21,7 @@ test('the settings table in docs/raft/node.md matches the node (vitest -u update
     ]),
   ]);
   const page = fs.readFileSync(NODE_PAGE, 'utf8');
-  await expect(replaceBlock(page, 'settings', settings)).toMatchFileSnapshot(NODE_PAGE);
+  await expect(replaceMarkedSection(page, 'settings', settings)).toMatchFileSnapshot(NODE_PAGE);
 });
 
 test('docs/raft/api.md documents every API route', () => {

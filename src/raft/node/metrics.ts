@@ -1,5 +1,5 @@
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client';
-import type { Input, LogIndex, Ready, Role, Term } from '../core/types.ts';
+import type { RaftCoreInput, LogIndex, Ready, Role, Term } from '../core/types.ts';
 import type { DriverStatus } from '../driver/driver.ts';
 import type { Disk, DriverObserver } from '../driver/ports.ts';
 import type { RejectedRequestCounts } from './client-server.ts';
@@ -180,7 +180,7 @@ export class NodeMetrics {
     if (this.#appended.length > 0) this.#observeCommitLatency(ready);
   }
 
-  #observeLeaderContact(inputs: readonly Input[], { role, leader }: Ready): void {
+  #observeLeaderContact(inputs: readonly RaftCoreInput[], { role, leader }: Ready): void {
     if (role !== 'follower' || leader === undefined) {
       this.#leaderHeardMs = undefined;
       return;

@@ -57,7 +57,7 @@ const PENDING_HANDSHAKES_MAX = 64;
 /** A peer may have several connections, so that it can reconnect before its old one is closed. */
 const CONNECTIONS_PER_PEER_MAX = 4;
 
-class ConnectionRejected extends Error {
+class ConnectionRejectedError extends Error {
   readonly reason: CloseReason;
   constructor(reason: CloseReason, message: string) {
     super(message);
@@ -186,7 +186,7 @@ export class PeerListener implements AsyncDisposable {
     socket.on('close', () => clearTimeout(receipt));
     socket.on('data', (chunk: Buffer) => {
       try {
-        for (const { kind, payload } of frames.push(chunk)) {
+        for (const { kind, payload } of frames.decodeFramesFromChunk(chunk)) {
           if (from !== undefined && kind === 'message') this.#options.onMessage(from, payload);
           else if (from !== undefined) throw new DecodeError('unexpected second handshake');
           else if (kind !== 'handshake')
@@ -204,7 +204,7 @@ export class PeerListener implements AsyncDisposable {
         }
         if (from !== undefined) receipt ??= setTimeout(acknowledge, ACK_DELAY_MS_MAX);
       } catch (error) {
-        const reason = error instanceof ConnectionRejected ? error.reason : 'malformed';
+        const reason = error instanceof ConnectionRejectedError ? error.reason : 'malformed';
         this.#closeConnection(socket, reason, errorMessage(error), from);
       }
     });
@@ -216,23 +216,26 @@ export class PeerListener implements AsyncDisposable {
     const options = this.#options;
     // The token is checked first, so that an unauthenticated peer learns nothing about the cluster.
     if (options.token !== undefined && !options.token.matches(token)) {
-      throw new ConnectionRejected('unauthorized', 'missing or invalid token');
+      throw new ConnectionRejectedError('unauthorized', 'missing or invalid token');
     }
     if (clusterId !== options.clusterId) {
       const why = `the peer belongs to another cluster, ${JSON.stringify(clusterId)}`;
-      throw new ConnectionRejected('foreign', why);
+      throw new ConnectionRejectedError('foreign', why);
     }
     if (to !== options.id) {
       const why = `the peer expected node ${JSON.stringify(to)}, but this is ${options.id}`;
-      throw new ConnectionRejected('foreign', why);
+      throw new ConnectionRejectedError('foreign', why);
     }
     const peer = options.acceptPeerName(from);
     if (peer === undefined) {
-      throw new ConnectionRejected('foreign', `${JSON.stringify(from)} is not a peer of this node`);
+      throw new ConnectionRejectedError(
+        'foreign',
+        `${JSON.stringify(from)} is not a peer of this node`,
+      );
     }
     if (socket instanceof tls.TLSSocket) {
       const why = checkNodeCertificate(from, socket.getPeerCertificate());
-      if (why !== undefined) throw new ConnectionRejected('unauthorized', why);
+      if (why !== undefined) throw new ConnectionRejectedError('unauthorized', why);
     }
     if (clientUrl !== '') options.onClientUrl(peer, clientUrl);
     return peer;

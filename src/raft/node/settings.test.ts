@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { UserError } from '../../lib/user-error.ts';
 import { SETTING_DEFINITIONS } from './config.ts';
 import {
-  describeSettings,
+  buildSettingsJson,
   gatherSettings,
   settingsHelp,
   environmentVariableName,
@@ -54,7 +54,7 @@ test('settings take precedence in the order --set, environment, file, default', 
     readMode: 'linearizable',
     maxInflightAppends: 16,
   });
-  expect(describeSettings(settings)).toMatchObject({
+  expect(buildSettingsJson(settings)).toMatchObject({
     'raft.heartbeatInterval': { value: '60ms', source: `file ${name}, line 3`, default: '100ms' },
     'raft.fsync': { value: 'never', source: 'environment GONG_RAFT_FSYNC', default: 'always' },
     'raft.readMode': { value: 'linearizable', source: '--set' },
@@ -69,7 +69,7 @@ test('every setting has a unique environment variable and appears in /config and
   const environment = Object.fromEntries(
     SETTING_DEFINITIONS.map(({ fallback }, i) => [variables[i] ?? '', fallback]),
   );
-  const described = describeSettings(gatherSettings({ environment, flags: [] }));
+  const described = buildSettingsJson(gatherSettings({ environment, flags: [] }));
   expect(Object.keys(described)).toEqual(SETTING_DEFINITIONS.map(({ name }) => name));
   for (const [i, { name }] of SETTING_DEFINITIONS.entries()) {
     expect(described[name]).toMatchObject({ source: `environment ${variables[i]}` });

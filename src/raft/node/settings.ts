@@ -41,14 +41,14 @@ export function gatherSettings(sources: {
   readonly flags: readonly (readonly [name: string, text: string])[];
 }): SettingsWithSources {
   const given = sources.file === undefined ? [] : [...readSettingsFile(sources.file)];
-  given.push(...readEnvironment(sources.environment));
+  given.push(...readEnvironmentSettings(sources.environment));
   for (const [name, text] of sources.flags) given.push({ name, text, source: { type: 'flag' } });
   for (const setting of given) validateSetting(setting);
   const texts = Object.fromEntries(given.map(({ name, text }) => [name, text]));
   return { values: parseNodeSettings(texts), given: new Map(given.map((one) => [one.name, one])) };
 }
 
-function readEnvironment(
+function readEnvironmentSettings(
   environment: Readonly<Record<string, string | undefined>>,
 ): readonly UnparsedSetting[] {
   const given: UnparsedSetting[] = [];
@@ -107,7 +107,7 @@ export function describeSource(source: SettingSource): string {
 }
 
 /** Returns the `settings` object of `GET /config`. */
-export function describeSettings(settings: SettingsWithSources): Readonly<Record<string, object>> {
+export function buildSettingsJson(settings: SettingsWithSources): Readonly<Record<string, object>> {
   return Object.fromEntries(
     SETTING_DEFINITIONS.map(({ name, fallback, form, meaning }) => {
       const given = settings.given.get(name);

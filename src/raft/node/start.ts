@@ -21,7 +21,7 @@ import { settingWarnings } from './config.ts';
 import { makeScheduler } from './scheduler.ts';
 import { readCredentials, type NodeCredentials } from './security.ts';
 import {
-  describeSettings,
+  buildSettingsJson,
   gatherSettings,
   type SettingsWithSources,
   settingsHelp,
@@ -148,7 +148,7 @@ function parseArguments(argv: readonly string[]): NodeArguments {
     settings: gatherSettings({
       file: values.config,
       environment: process.env,
-      flags: values.set.map(parseSetting),
+      flags: values.set.map(parseSetFlag),
     }),
     stopWithStdin: values['stop-with-stdin'],
   };
@@ -198,7 +198,7 @@ function parseInitialVoters(
   return makeConfiguration(names);
 }
 
-function parseSetting(text: string): [string, string] {
+function parseSetFlag(text: string): [string, string] {
   const at = text.indexOf('=');
   if (at < 1) throw new Error(`--set must be NAME=VALUE, not ${text}`);
   return [text.slice(0, at), text.slice(at + 1)];
@@ -235,8 +235,8 @@ export async function startNode(
     ...args.security,
     // A long election timeout implies a slow network, whose connections must not be dropped.
     silenceMsMax: Math.max(PEER_SILENCE_TIMEOUT_MS, settings.electionTimeout.maxNs / 1e6),
-    onMessage: (from, bytes) => driver?.receive(from, bytes),
-    onDisconnect: (peer) => driver?.disconnected(peer),
+    onMessage: (from, bytes) => driver?.handlePeerMessage(from, bytes),
+    onDisconnect: (peer) => driver?.handlePeerDisconnect(peer),
     log,
   }).catch((error: unknown) =>
     exitWithError(NODE_EXIT_CODES.portInUse, `peer port ${args.peerPort}: ${String(error)}`),
@@ -375,7 +375,7 @@ function createClientServer(
       clientUrl: args.clientUrl,
       token: args.security.token !== undefined,
       tls: args.security.tls !== undefined,
-      settings: describeSettings(args.settings),
+      settings: buildSettingsJson(args.settings),
     }),
     metrics: () => metrics.scrape(),
     clientUrlOf: (node) => (node === args.id ? args.clientUrl : transport.clientUrlOf(node)),

@@ -12,16 +12,16 @@ export class SharedToken {
   /** @param text - printable ASCII without spaces, since it is sent in an HTTP header */
   constructor(text: string) {
     this.#text = text;
-    this.#digest = digestOf(text);
+    this.#digest = computeSha256Digest(text);
   }
 
   /** Compares fixed-length digests in constant time. */
   matches(presented: string): boolean {
-    return timingSafeEqual(this.#digest, digestOf(presented));
+    return timingSafeEqual(this.#digest, computeSha256Digest(presented));
   }
 
   /** Checks `Authorization: Bearer TOKEN`. The scheme is case-insensitive (RFC 7235 §2.1). */
-  matchesHeader(authorization: string | undefined): boolean {
+  matchesBearerHeader(authorization: string | undefined): boolean {
     const presented = /^bearer +(\S+) *$/i.exec(authorization ?? '')?.[1];
     return presented !== undefined && this.matches(presented);
   }
@@ -68,6 +68,6 @@ function tokenFileError(path: string, what: string, why: string, cause?: unknown
   });
 }
 
-function digestOf(text: string): Buffer {
+function computeSha256Digest(text: string): Buffer {
   return createHash('sha256').update(text).digest();
 }

@@ -1,8 +1,8 @@
-import { createButton, h } from './dom.ts';
+import { createButton, createHtmlElement } from './dom.ts';
 
 /** Renders a command with a copy button, which only selects it without clipboard access. */
 export function renderCopyableCommand(command: string): HTMLElement {
-  const code = h('code', {}, command);
+  const code = createHtmlElement('code', {}, command);
   const copy = createButton('Copy', `Copy the command: ${command.slice(0, 80)}`, () => {
     getSelection()?.selectAllChildren(code);
     navigator.clipboard?.writeText(command).then(
@@ -10,5 +10,5 @@ export function renderCopyableCommand(command: string): HTMLElement {
       () => (copy.textContent = 'Selected'),
     );
   });
-  return h('div', { class: 'command' }, code, copy);
+  return createHtmlElement('div', { class: 'command' }, code, copy);
 }

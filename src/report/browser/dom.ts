@@ -2,7 +2,7 @@ export type DomChild = Node | string | undefined;
 type ElementAttributes = Readonly<Record<string, string | number | undefined>>;
 
 /** Creates an HTML element. Strings become text nodes, so history data can never become markup. */
-export function h<K extends keyof HTMLElementTagNameMap>(
+export function createHtmlElement<K extends keyof HTMLElementTagNameMap>(
   tag: K,
   attributes: ElementAttributes = {},
   ...children: readonly DomChild[]
@@ -11,7 +11,7 @@ export function h<K extends keyof HTMLElementTagNameMap>(
 }
 
 /** Creates an SVG element. */
-export function s<K extends keyof SVGElementTagNameMap>(
+export function createSvgElement<K extends keyof SVGElementTagNameMap>(
   tag: K,
   attributes: ElementAttributes = {},
   ...children: readonly DomChild[]
@@ -33,7 +33,11 @@ function populateElement<E extends Element>(
 }
 
 export function createButton(text: string, label: string, onClick: () => void): HTMLButtonElement {
-  const element = h('button', { type: 'button', 'aria-label': label, title: label }, text);
+  const element = createHtmlElement(
+    'button',
+    { type: 'button', 'aria-label': label, title: label },
+    text,
+  );
   element.addEventListener('click', onClick);
   return element;
 }
@@ -43,10 +47,10 @@ export function createTitledSection(
   title: string,
   ...children: readonly DomChild[]
 ): HTMLElement {
-  return h(
+  return createHtmlElement(
     'section',
     { id, 'aria-labelledby': `${id}-title` },
-    h('h2', { id: `${id}-title` }, title),
+    createHtmlElement('h2', { id: `${id}-title` }, title),
     ...children,
   );
 }
@@ -54,5 +58,9 @@ export function createTitledSection(
 /** Renders a bulleted list; undefined if there are no lines. */
 export function renderList(lines: readonly string[], attributes?: ElementAttributes): DomChild {
   if (lines.length === 0) return undefined;
-  return h('ul', attributes, ...lines.map((line) => h('li', {}, line)));
+  return createHtmlElement(
+    'ul',
+    attributes,
+    ...lines.map((line) => createHtmlElement('li', {}, line)),
+  );
 }

@@ -1,9 +1,9 @@
 import type uPlot from 'uplot';
-import { formatTimestamp } from '../../lib/duration.ts';
+import { formatTimeSinceStart } from '../../lib/duration.ts';
 import { createChartAxes } from './axes.ts';
 import type { TimeChart } from './time-axis.ts';
 import type { ChartData, NodeRoleTimeline, RoleInterval } from './data.ts';
-import { h } from './dom.ts';
+import { createHtmlElement } from './dom.ts';
 import { readCssColourVariable } from './theme.ts';
 import { drawClipped, timeRangeToCanvasX } from './points.ts';
 
@@ -19,11 +19,11 @@ export function createNodeRoleChart({ lanes, startNs, endNs }: ChartData): TimeC
     title: 'Nodes and elections',
     height: lanes.length * LANE_HEIGHT + AXIS_HEIGHT,
     legend: [
-      h('span', { class: 'key leader' }, 'leader (labelled with its term)'),
-      h('span', { class: 'key follower' }, 'follower'),
-      h('span', { class: 'key candidate' }, 'candidate'),
-      h('span', {}, 'empty: no response'),
-      h('span', {}, '↻ restarted'),
+      createHtmlElement('span', { class: 'key leader' }, 'leader (labelled with its term)'),
+      createHtmlElement('span', { class: 'key follower' }, 'follower'),
+      createHtmlElement('span', { class: 'key candidate' }, 'candidate'),
+      createHtmlElement('span', {}, 'empty: no response'),
+      createHtmlElement('span', {}, '↻ restarted'),
     ],
     data: [
       [startNs / 1e9, endNs / 1e9],
@@ -89,5 +89,5 @@ function describeRolesAtCursor(plot: uPlot, lanes: readonly NodeRoleTimeline[]):
     const term = now?.term === undefined || now.term === null ? '' : ` (${now.term})`;
     return `${node} ${now?.role ?? 'silent'}${term}`;
   });
-  return `${formatTimestamp(ns)}: ${roles.join(', ')}`;
+  return `${formatTimeSinceStart(ns)}: ${roles.join(', ')}`;
 }

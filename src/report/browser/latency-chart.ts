@@ -1,5 +1,5 @@
 import type uPlot from 'uplot';
-import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
+import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
 import type { TimeChart } from './time-axis.ts';
 import {
   type ChartData,
@@ -7,7 +7,7 @@ import {
   OPERATION_OUTCOMES,
   type LatencyPoints,
 } from './data.ts';
-import { h } from './dom.ts';
+import { createHtmlElement } from './dom.ts';
 import { logarithmicAxes } from './axes.ts';
 import { addMarkerToPath, markerSymbol } from './marks.ts';
 import { drawClipped, nearestPoint } from './points.ts';
@@ -21,19 +21,26 @@ export function latencyChart(charts: ChartData, all: readonly ChartData[]): Time
   const { functions, points, density, quantiles } = charts;
   if (functions.length === 0) return undefined;
   const shapes =
-    points === null ? [] : functions.map((f, i) => h('span', {}, `${markerSymbol(i)} ${f}`));
+    points === null
+      ? []
+      : functions.map((f, i) => createHtmlElement('span', {}, `${markerSymbol(i)} ${f}`));
   return {
     title: 'Latency',
     height: CHART_HEIGHT_PX,
     legend: [
       ...OPERATION_OUTCOMES.map((outcome) =>
-        h('span', { class: `key ${outcome}` }, OUTCOME_LABELS[outcome]),
+        createHtmlElement('span', { class: `key ${outcome}` }, OUTCOME_LABELS[outcome]),
       ),
       ...shapes,
-      ...(density === null ? [] : [h('span', {}, 'darker cells contain more operations')]),
+      ...(density === null
+        ? []
+        : [createHtmlElement('span', {}, 'darker cells contain more operations')]),
       ...(quantiles === null
         ? []
-        : [h('span', { class: 'line' }, '— p50'), h('span', {}, '- - p99 of ok')]),
+        : [
+            createHtmlElement('span', { class: 'line' }, '— p50'),
+            createHtmlElement('span', {}, '- - p99 of ok'),
+          ]),
     ],
     data: [
       (quantiles?.timeNs ?? [charts.startNs, charts.endNs]).map((ns) => ns / 1e9),
@@ -141,7 +148,7 @@ function describeCursorQuantiles(plot: uPlot, all: ChartData['quantiles']): stri
   const i = plot.cursor.idx ?? -1;
   const [p50, p99] = [all?.p50Ns[i], all?.p99Ns[i]];
   if (typeof p50 !== 'number' || typeof p99 !== 'number') return '';
-  return `${formatTimestamp(all?.timeNs[i] ?? 0, 0)}: p50 ${formatDuration(p50)}, p99 ${formatDuration(p99)}`;
+  return `${formatTimeSinceStart(all?.timeNs[i] ?? 0, 0)}: p50 ${formatDuration(p50)}, p99 ${formatDuration(p99)}`;
 }
 
 function describeNearestPoint(
@@ -155,6 +162,6 @@ function describeNearestPoint(
   const f = functions[Math.floor(kind / OPERATION_OUTCOMES.length)] ?? '?';
   const outcome = OUTCOME_LABELS[OPERATION_OUTCOMES[kind % OPERATION_OUTCOMES.length] ?? 'ok'];
   const took = formatDuration((points.latencyUs[found] ?? 0) * 1e3);
-  const at = formatTimestamp((points.timeUs[found] ?? 0) * 1e3);
+  const at = formatTimeSinceStart((points.timeUs[found] ?? 0) * 1e3);
   return `${f}, ${outcome}, ${took}, completed at ${at}: line ${points.line[found]} of history.jsonl`;
 }

@@ -1,9 +1,9 @@
 import type { ChartData, PageData, SideBySideData } from './data.ts';
-import { h, renderList, createTitledSection } from './dom.ts';
+import { createHtmlElement, renderList, createTitledSection } from './dom.ts';
 import {
   renderViolationFaq,
   renderFindingsSection,
-  renderHeader,
+  renderVerdictHeader,
   renderIsolationSection,
 } from './overview.ts';
 import { renderSideBySide } from './side-by-side.ts';
@@ -39,14 +39,16 @@ function renderRunPage(run: PageData): readonly HTMLElement[] {
     renderCommandsAndFileLinks(run),
   ].filter((part) => part !== undefined);
   const links = parts.map((part) =>
-    h('a', { href: `#${part.id}` }, part.querySelector('h2')?.textContent ?? ''),
+    createHtmlElement('a', { href: `#${part.id}` }, part.querySelector('h2')?.textContent ?? ''),
   );
   const { explanation, following } = run;
-  const reloadLink = following && h('p', {}, h('a', { href: following.href }, following.text));
+  const reloadLink =
+    following &&
+    createHtmlElement('p', {}, createHtmlElement('a', { href: following.href }, following.text));
   return [
-    renderHeader(run, h('p', { class: 'verdict' }, explanation), reloadLink),
-    h('nav', { 'aria-label': 'Sections of this page' }, ...links),
-    h('main', {}, ...parts),
+    renderVerdictHeader(run, createHtmlElement('p', { class: 'verdict' }, explanation), reloadLink),
+    createHtmlElement('nav', { 'aria-label': 'Sections of this page' }, ...links),
+    createHtmlElement('main', {}, ...parts),
   ];
 }
 
@@ -59,10 +61,14 @@ function renderTimeCharts(charts: ChartData | null): readonly HTMLElement[] {
   const parts = [createTitledSection('time', 'Over time', time.element, outageList)];
   if (charts.faults.length > 0) {
     const list = charts.faults.map(({ number, evidence }) =>
-      h('li', { id: `fault-${number}`, tabindex: -1 }, evidence),
+      createHtmlElement('li', { id: `fault-${number}`, tabindex: -1 }, evidence),
     );
     parts.push(
-      createTitledSection('faults', 'Faults and their observed effects', h('ul', {}, ...list)),
+      createTitledSection(
+        'faults',
+        'Faults and their observed effects',
+        createHtmlElement('ul', {}, ...list),
+      ),
     );
   }
   return parts;

@@ -1,5 +1,5 @@
 import type { ViolationFaqEntry, PageData, VerdictSeverity } from './data.ts';
-import { type DomChild, h, renderList, createTitledSection } from './dom.ts';
+import { type DomChild, createHtmlElement, renderList, createTitledSection } from './dom.ts';
 import { renderCopyableCommand } from './command-line.ts';
 
 /** Each tone also has a symbol, for readers who cannot distinguish the colours. */
@@ -10,32 +10,42 @@ const SEVERITY_SYMBOLS: Readonly<Record<VerdictSeverity, string>> = {
 };
 
 function renderSeveritySymbol(tone: VerdictSeverity): HTMLElement {
-  return h('span', { class: 'sign', 'aria-hidden': 'true' }, SEVERITY_SYMBOLS[tone]);
+  return createHtmlElement(
+    'span',
+    { class: 'sign', 'aria-hidden': 'true' },
+    SEVERITY_SYMBOLS[tone],
+  );
 }
 
 /** Renders the verdict of a run, then `details`, then the facts about the run. */
-export function renderHeader(
+export function renderVerdictHeader(
   { headline, tone, facts }: Pick<PageData, 'headline' | 'tone' | 'facts'>,
   ...details: readonly DomChild[]
 ): HTMLElement {
-  const title = h('h1', {}, renderSeveritySymbol(tone), headline);
-  const lines = facts.map((fact) => h('p', { class: 'fact' }, fact));
-  return h('header', { class: tone }, title, ...details, ...lines);
+  const title = createHtmlElement('h1', {}, renderSeveritySymbol(tone), headline);
+  const lines = facts.map((fact) => createHtmlElement('p', { class: 'fact' }, fact));
+  return createHtmlElement('header', { class: tone }, title, ...details, ...lines);
 }
 
 /** Returns undefined if the run has no violation. */
 export function renderViolationFaq({ answers: all }: PageData): HTMLElement | undefined {
   if (all.length === 0) return undefined;
-  const list = h('dl', { class: 'answers' }, ...all.flatMap(renderAnswerRow));
+  const list = createHtmlElement('dl', { class: 'answers' }, ...all.flatMap(renderAnswerRow));
   return createTitledSection('answers', 'What went wrong', list);
 }
 
 function renderAnswerRow({ question, answer, more, command }: ViolationFaqEntry): HTMLElement[] {
-  const lines = answer.map((line) => h('p', {}, line));
-  if (more !== undefined) lines.at(-1)?.append(' ', h('a', { href: more.href }, more.text));
+  const lines = answer.map((line) => createHtmlElement('p', {}, line));
+  if (more !== undefined)
+    lines.at(-1)?.append(' ', createHtmlElement('a', { href: more.href }, more.text));
   return [
-    h('dt', {}, question),
-    h('dd', {}, ...lines, command === undefined ? undefined : renderCopyableCommand(command)),
+    createHtmlElement('dt', {}, question),
+    createHtmlElement(
+      'dd',
+      {},
+      ...lines,
+      command === undefined ? undefined : renderCopyableCommand(command),
+    ),
   ];
 }
 
@@ -50,8 +60,8 @@ export function renderIsolationSection({ isolationHtml }: PageData): HTMLElement
 export function renderFindingsSection({ findings }: PageData): HTMLElement | undefined {
   if (findings.length === 0) return undefined;
   const boxes = findings.map(({ title, tone, lines }) => {
-    const heading = h('h3', {}, renderSeveritySymbol(tone), title);
-    return h('div', { class: `finding ${tone}` }, heading, renderList(lines));
+    const heading = createHtmlElement('h3', {}, renderSeveritySymbol(tone), title);
+    return createHtmlElement('div', { class: `finding ${tone}` }, heading, renderList(lines));
   });
   return createTitledSection('findings', 'Sanity checks, thresholds and findings', ...boxes);
 }

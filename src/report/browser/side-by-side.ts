@@ -1,6 +1,6 @@
 import type { SideBySideData } from './data.ts';
-import { h, createTitledSection } from './dom.ts';
-import { renderHeader } from './overview.ts';
+import { createHtmlElement, createTitledSection } from './dom.ts';
+import { renderVerdictHeader } from './overview.ts';
 import { renderTable } from './tables.ts';
 import { type ChartedRun, SyncedTimeCharts } from './time-axis.ts';
 
@@ -11,7 +11,10 @@ export function renderSideBySide({
   settings,
 }: SideBySideData): readonly HTMLElement[] {
   const heads = runs.map((run) =>
-    renderHeader(run, h('p', {}, h('a', { href: run.href }, run.name))),
+    renderVerdictHeader(
+      run,
+      createHtmlElement('p', {}, createHtmlElement('a', { href: run.href }, run.name)),
+    ),
   );
   const charted = runs.flatMap(({ name, charts }): readonly ChartedRun[] =>
     charts === null ? [] : [{ name, charts }],
@@ -21,14 +24,23 @@ export function renderSideBySide({
     createTitledSection(
       'settings',
       'Settings that differ',
-      settings.rows.length === 0 ? h('p', {}, 'None.') : renderTable(settings, settings.title),
+      settings.rows.length === 0
+        ? createHtmlElement('p', {}, 'None.')
+        : renderTable(settings, settings.title),
     ),
     createTitledSection(
       'time',
       'Over time',
-      h('p', { class: 'fact' }, 'Time counts from the first operation of each run.'),
+      createHtmlElement(
+        'p',
+        { class: 'fact' },
+        'Time counts from the first operation of each run.',
+      ),
       ...(charted.length === 0 ? [] : [new SyncedTimeCharts(charted).element]),
     ),
   ];
-  return [h('div', { class: 'heads' }, ...heads), h('main', {}, ...parts)];
+  return [
+    createHtmlElement('div', { class: 'heads' }, ...heads),
+    createHtmlElement('main', {}, ...parts),
+  ];
 }

@@ -1,8 +1,8 @@
 import type uPlot from 'uplot';
-import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
+import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
 import type { TimeChart } from './time-axis.ts';
 import type { ChartData, StaleReadPoints } from './data.ts';
-import { h } from './dom.ts';
+import { createHtmlElement } from './dom.ts';
 import { logarithmicAxes } from './axes.ts';
 import { addMarkerToPath, markerSymbol } from './marks.ts';
 import { drawClipped, nearestPoint } from './points.ts';
@@ -26,10 +26,12 @@ export function createStaleReadsChart({
     title: 'Staleness of reads',
     height: CHART_HEIGHT_PX,
     legend: [
-      ...nodes.map((node, i) => h('span', { class: 'stale' }, `${markerSymbol(i)} ${node}`)),
+      ...nodes.map((node, i) =>
+        createHtmlElement('span', { class: 'stale' }, `${markerSymbol(i)} ${node}`),
+      ),
       ...(leftOut === 0
         ? []
-        : [h('span', {}, `${leftOut} reads with lower staleness are not drawn`)]),
+        : [createHtmlElement('span', {}, `${leftOut} reads with lower staleness are not drawn`)]),
     ],
     data: [
       [startNs / 1e9, endNs / 1e9],
@@ -49,7 +51,7 @@ export function createStaleReadsChart({
 }
 
 function drawStaleReads(plot: uPlot, reads: StaleReadPoints): void {
-  const marks = buildMarkers(plot, reads);
+  const marks = buildStaleMarkerPath(plot, reads);
   drawClipped(plot, () => {
     const { ctx } = plot;
     ctx.globalAlpha = 0.6;
@@ -58,7 +60,7 @@ function drawStaleReads(plot: uPlot, reads: StaleReadPoints): void {
   });
 }
 
-function buildMarkers(plot: uPlot, { timeUs, lateUs, node }: StaleReadPoints): Path2D {
+function buildStaleMarkerPath(plot: uPlot, { timeUs, lateUs, node }: StaleReadPoints): Path2D {
   const path = new Path2D();
   const r = 3 * devicePixelRatio;
   for (const [i, us] of timeUs.entries()) {
@@ -74,7 +76,7 @@ function describeStalePoint(
   i: number,
 ): string {
   const late = formatDuration((lateUs[i] ?? 0) * 1e3);
-  const at = formatTimestamp((timeUs[i] ?? 0) * 1e3);
+  const at = formatTimeSinceStart((timeUs[i] ?? 0) * 1e3);
   const who = nodes[node[i] ?? 0] ?? '?';
   return `${late} stale, served by ${who}, invoked at ${at}: line ${line[i]} of history.jsonl`;
 }

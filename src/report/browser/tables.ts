@@ -1,13 +1,13 @@
 import { renderCopyableCommand } from './command-line.ts';
 import type { PageData, Table } from './data.ts';
-import { h, renderList, createTitledSection } from './dom.ts';
+import { createHtmlElement, renderList, createTitledSection } from './dom.ts';
 
 export function renderTables({ tables: all }: PageData): readonly HTMLElement[] {
   return all.map(({ title, note, ...table }, i) =>
     createTitledSection(
       i === 0 ? 'phases' : `table-${i}`,
       title,
-      note === undefined ? undefined : h('p', {}, note),
+      note === undefined ? undefined : createHtmlElement('p', {}, note),
       renderTable(table, title),
     ),
   );
@@ -20,10 +20,10 @@ export function renderStaleReads({ staleReads: staleness }: PageData): HTMLEleme
   return createTitledSection(
     'stale',
     'Stale reads',
-    h('p', { class: 'sentence' }, headline),
+    createHtmlElement('p', { class: 'sentence' }, headline),
     table === null ? undefined : renderTable(table, table.title),
     renderList(properties),
-    worst.length === 0 ? undefined : h('h3', {}, 'Stalest reads'),
+    worst.length === 0 ? undefined : createHtmlElement('h3', {}, 'Stalest reads'),
     renderList(worst),
   );
 }
@@ -33,12 +33,30 @@ export function renderTable(
   { header, rows }: Pick<Table, 'header' | 'rows'>,
   label: string,
 ): HTMLElement {
-  const head = h('tr', {}, ...header.map((cell) => h('th', { scope: 'col' }, cell)));
-  const body = rows.map(([name = '', ...cells]) =>
-    h('tr', {}, h('th', { scope: 'row' }, name), ...cells.map((cell) => h('td', {}, cell))),
+  const head = createHtmlElement(
+    'tr',
+    {},
+    ...header.map((cell) => createHtmlElement('th', { scope: 'col' }, cell)),
   );
-  const table = h('table', {}, h('thead', {}, head), h('tbody', {}, ...body));
-  return h('div', { class: 'scroll', tabindex: 0, role: 'region', 'aria-label': label }, table);
+  const body = rows.map(([name = '', ...cells]) =>
+    createHtmlElement(
+      'tr',
+      {},
+      createHtmlElement('th', { scope: 'row' }, name),
+      ...cells.map((cell) => createHtmlElement('td', {}, cell)),
+    ),
+  );
+  const table = createHtmlElement(
+    'table',
+    {},
+    createHtmlElement('thead', {}, head),
+    createHtmlElement('tbody', {}, ...body),
+  );
+  return createHtmlElement(
+    'div',
+    { class: 'scroll', tabindex: 0, role: 'region', 'aria-label': label },
+    table,
+  );
 }
 
 export function renderSettings({ settings }: PageData): HTMLElement | undefined {
@@ -51,9 +69,9 @@ export function renderSettings({ settings }: PageData): HTMLElement | undefined 
   );
   const changedTable =
     changed.length === 0
-      ? h('p', {}, 'All settings have their default values.')
+      ? createHtmlElement('p', {}, 'All settings have their default values.')
       : renderTable({ header: ['setting', 'value', 'default'], rows: changed }, 'Changed settings');
-  const summary = h('summary', {}, `${unchanged.length} other settings`);
+  const summary = createHtmlElement('summary', {}, `${unchanged.length} other settings`);
   const otherTable = renderTable(
     { header: ['setting', 'value'], rows: unchanged },
     'Other settings',
@@ -62,15 +80,20 @@ export function renderSettings({ settings }: PageData): HTMLElement | undefined 
     'settings',
     'Settings',
     changedTable,
-    h('details', {}, summary, otherTable),
+    createHtmlElement('details', {}, summary, otherTable),
   );
 }
 
 export function renderCommandsAndFileLinks({ commands, files }: PageData): HTMLElement {
   const list = commands.map(({ about, command }) =>
-    h('div', { class: 'again' }, h('p', {}, about), renderCopyableCommand(command)),
+    createHtmlElement(
+      'div',
+      { class: 'again' },
+      createHtmlElement('p', {}, about),
+      renderCopyableCommand(command),
+    ),
   );
-  const links = files.flatMap((file) => [h('a', { href: file }, file), ' ']);
-  const fileList = h('p', {}, 'Files in the run directory: ', ...links);
+  const links = files.flatMap((file) => [createHtmlElement('a', { href: file }, file), ' ']);
+  const fileList = createHtmlElement('p', {}, 'Files in the run directory: ', ...links);
   return createTitledSection('again', 'Reproduce', ...list, fileList);
 }

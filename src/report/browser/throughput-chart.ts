@@ -2,7 +2,7 @@ import type uPlot from 'uplot';
 import { createChartAxes } from './axes.ts';
 import type { TimeChart } from './time-axis.ts';
 import type { ChartData } from './data.ts';
-import { h } from './dom.ts';
+import { createHtmlElement } from './dom.ts';
 import { readCssColourVariable } from './theme.ts';
 import { timeRangeToCanvasX } from './points.ts';
 
@@ -25,10 +25,12 @@ export function throughputChart(
     title: 'Throughput',
     height: CHART_HEIGHT_PX,
     legend: [
-      h('span', { class: 'key ok' }, '— ok'),
-      h('span', { class: 'key fail' }, '- - failed'),
-      h('span', { class: 'key info' }, '··· outcome unknown'),
-      ...(unavailable.length === 0 ? [] : [h('span', { class: 'key none' }, 'unavailable')]),
+      createHtmlElement('span', { class: 'key ok' }, '— ok'),
+      createHtmlElement('span', { class: 'key fail' }, '- - failed'),
+      createHtmlElement('span', { class: 'key info' }, '··· outcome unknown'),
+      ...(unavailable.length === 0
+        ? []
+        : [createHtmlElement('span', { class: 'key none' }, 'unavailable')]),
     ],
     data: [counts.ok.map((_, i) => ((first + i + 0.5) * widthNs) / 1e9), ...data],
     options: {

@@ -1,6 +1,6 @@
 import uPlot from 'uplot';
 import type { ChartData, ChartFaultBand } from './data.ts';
-import { createButton, h } from './dom.ts';
+import { createButton, createHtmlElement } from './dom.ts';
 import { createNodeRoleChart } from './lanes-chart.ts';
 import { latencyChart } from './latency-chart.ts';
 import { timeRangeToCanvasX } from './points.ts';
@@ -49,7 +49,7 @@ export class SyncedTimeCharts {
       Math.max(...all.map(({ endNs }) => endNs)) / 1e9,
     ];
     const strips = new Map(runs.map((run) => [run, new FaultLabelRow(run.charts.faults)]));
-    this.element = h('div', {}, this.#renderControls());
+    this.element = createHtmlElement('div', {}, this.#renderControls());
     const labelledRuns = new Set<ChartedRun>();
     for (const kind of CHART_BUILDERS) {
       for (const run of runs) {
@@ -67,7 +67,7 @@ export class SyncedTimeCharts {
   }
 
   #renderControls(): HTMLElement {
-    return h(
+    return createHtmlElement(
       'div',
       { class: 'controls' },
       createButton('‹', 'Earlier', () => this.#panAndZoom(-0.5, 1)),
@@ -75,16 +75,26 @@ export class SyncedTimeCharts {
       createButton('−', 'Zoom out of the charts', () => this.#panAndZoom(-0.5, 2)),
       createButton('+', 'Zoom into the charts', () => this.#panAndZoom(0.25, 0.5)),
       createButton('whole run', 'Show the whole run', () => this.#setTimeRange(...this.#whole)),
-      h('span', { class: 'legend' }, 'Drag in a chart to zoom; double-click to reset'),
+      createHtmlElement(
+        'span',
+        { class: 'legend' },
+        'Drag in a chart to zoom; double-click to reset',
+      ),
     );
   }
 
   /** @param strip - the fault labels, which only the first chart of a run has */
   #addChart({ name, charts }: ChartedRun, chart: TimeChart, strip?: FaultLabelRow): void {
     const title = name === undefined ? chart.title : `${chart.title}, ${name}`;
-    const slot = { box: h('div', { class: 'plot' }), reading: h('output', { class: 'reading' }) };
+    const slot = {
+      box: createHtmlElement('div', { class: 'plot' }),
+      reading: createHtmlElement('output', { class: 'reading' }),
+    };
     if (name === undefined && strip !== undefined) this.element.append(strip.element);
-    this.element.append(h('h3', {}, title), h('p', { class: 'legend' }, ...chart.legend));
+    this.element.append(
+      createHtmlElement('h3', {}, title),
+      createHtmlElement('p', { class: 'legend' }, ...chart.legend),
+    );
     if (name !== undefined && strip !== undefined) this.element.append(strip.element);
     this.element.append(slot.box, slot.reading);
     const drawBackground = (plot: uPlot): void => {
@@ -184,11 +194,14 @@ class FaultLabelRow {
         const { number, name, victims } = fault;
         const on = victims.length === 0 ? '' : ` on ${victims.join(', ')}`;
         const text = `${number} ${name}${on}`;
-        return [fault, h('a', { href: `#fault-${number}`, title: `fault ${text}` }, text)];
+        return [
+          fault,
+          createHtmlElement('a', { href: `#fault-${number}`, title: `fault ${text}` }, text),
+        ];
       }),
     );
     const attributes = { class: 'faults', role: 'group', 'aria-label': 'Faults' };
-    this.element = h('div', attributes, ...this.#links.values());
+    this.element = createHtmlElement('div', attributes, ...this.#links.values());
     this.applyThemeColours();
   }
 

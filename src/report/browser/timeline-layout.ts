@@ -67,7 +67,7 @@ function formatNodeAndFaultsCaption(
 }
 
 /** Returns the width that a bar needs for its texts, or for its position in the linearization. */
-function minimumBarWidth(operation: TimelineOperation, violation: ViolationTimelineData): number {
+function widthForBarText(operation: TimelineOperation, violation: ViolationTimelineData): number {
   if (!isInCounterexample(operation, violation))
     return violation.order.includes(operation.line) ? 18 : 0;
   const texts = [
@@ -95,7 +95,7 @@ export function fitEventSpacing(violation: ViolationTimelineData, width: number)
 export function layoutTimeline(violation: ViolationTimelineData, step: number): TimelineLayout {
   const { operations, order, faults } = violation;
   const closings = findBarEndPositions(operations);
-  const places = layoutEvents(violation, step, closings);
+  const places = computeEventXPositions(violation, step, closings);
   const last = Math.max(LEFT_MARGIN_PX, ...places.values());
   const width = last + RIGHT_MARGIN_PX;
   const xs = [...places].toSorted(([a], [b]) => a - b);
@@ -172,7 +172,7 @@ function findBarEndPositions(
 }
 
 /** Returns the x coordinate of each event, by its position in the history. */
-function layoutEvents(
+function computeEventXPositions(
   violation: ViolationTimelineData,
   step: number,
   closings: ReadonlyMap<TimelineOperation, number>,
@@ -186,7 +186,7 @@ function layoutEvents(
     if (i > 0) x += step;
     const ended = ends.get(position);
     if (ended !== undefined) {
-      x = Math.max(x, (places.get(ended.begin) ?? x) + minimumBarWidth(ended, violation));
+      x = Math.max(x, (places.get(ended.begin) ?? x) + widthForBarText(ended, violation));
     }
     places.set(position, x);
   }

@@ -1,5 +1,5 @@
 import type { TimelineOperation, ViolationTimelineData } from './data.ts';
-import { h, s } from './dom.ts';
+import { createHtmlElement, createSvgElement } from './dom.ts';
 import { layoutTimeline, type TimelineBar, type TimelineLayout } from './timeline-layout.ts';
 
 export function laneLabelsWidth({ operations }: ViolationTimelineData): number {
@@ -27,12 +27,14 @@ export function drawTimeline(parts: TimelineOptions): HTMLElement {
   const groups = new Map(inTime.map((bar) => [bar, drawOperationBar(bar, bar === chosen)]));
   const sizeOf = (px: number) => ({ width: px, height, viewBox: `0 0 ${px} ${height}` });
   const hint = 'Operations; use the arrow keys to move between them';
-  const drawing = s(
+  const drawing = createSvgElement(
     'svg',
     { ...sizeOf(width), role: 'group', 'aria-label': hint },
     hatchPattern(),
     ...layout.faults.flatMap((fault) => drawFaultBand(fault, height)),
-    ...lanes.map(({ y }) => s('line', { x1: 0, x2: width, y1: y, y2: y, class: 'rule' })),
+    ...lanes.map(({ y }) =>
+      createSvgElement('line', { x1: 0, x2: width, y1: y, y2: y, class: 'rule' }),
+    ),
     ...groups.values(),
   );
   for (const [i, bar] of inTime.entries()) {
@@ -51,15 +53,19 @@ export function drawTimeline(parts: TimelineOptions): HTMLElement {
   }
   const names = lanes.map(({ name, y, height: high }) => {
     const style = high > 20 ? 'lane' : 'lane faint';
-    return s('text', { x: 0, y: y + Math.min(18, high - 4), class: style }, name);
+    return createSvgElement('text', { x: 0, y: y + Math.min(18, high - 4), class: style }, name);
   });
   const sideWidth = laneLabelsWidth(violation);
-  const side = s('svg', { ...sizeOf(sideWidth), 'aria-hidden': 'true', class: 'lanes' }, ...names);
-  const scroll = h('div', { class: 'scroll' }, drawing);
+  const side = createSvgElement(
+    'svg',
+    { ...sizeOf(sideWidth), 'aria-hidden': 'true', class: 'lanes' },
+    ...names,
+  );
+  const scroll = createHtmlElement('div', { class: 'scroll' }, drawing);
   // The print style sheet scales both parts to the page by these shares.
   side.style.setProperty('--share', String(sideWidth));
   scroll.style.setProperty('--share', String(width));
-  return h('div', { class: 'timeline' }, side, scroll);
+  return createHtmlElement('div', { class: 'timeline' }, side, scroll);
 }
 
 function drawOperationBar(bar: TimelineBar, isChosen: boolean): SVGGElement {
@@ -68,9 +74,10 @@ function drawOperationBar(bar: TimelineBar, isChosen: boolean): SVGGElement {
   const kind = isCulprit ? 'culprit' : isWeak ? 'unneeded' : isKeyOperation ? 'proof' : 'other';
   const others = `${place === undefined ? '' : ' placed'}${isChosen ? ' chosen' : ''}`;
   const about = `${text}, ${client} on ${caption}, ${isCulprit ? 'cannot be linearized' : outcome}`;
-  const number = place === undefined ? undefined : s('tspan', { class: 'place' }, `${place} `);
+  const number =
+    place === undefined ? undefined : createSvgElement('tspan', { class: 'place' }, `${place} `);
   const [left, bottom] = isKeyOperation ? [6, 7] : [4, 4];
-  return s(
+  return createSvgElement(
     'g',
     {
       class: `${kind} ${outcome}${others}`,
@@ -79,10 +86,12 @@ function drawOperationBar(bar: TimelineBar, isChosen: boolean): SVGGElement {
       'aria-label': about,
       'data-line': line,
     },
-    s('title', {}, about),
-    s('rect', { x, y, width, height, rx: 3 }),
-    s('text', { x: x + left, y: y + height - bottom }, number, label),
-    isKeyOperation ? s('text', { x: x + 6, y: y + 35, class: 'below' }, caption) : undefined,
+    createSvgElement('title', {}, about),
+    createSvgElement('rect', { x, y, width, height, rx: 3 }),
+    createSvgElement('text', { x: x + left, y: y + height - bottom }, number, label),
+    isKeyOperation
+      ? createSvgElement('text', { x: x + 6, y: y + 35, class: 'below' }, caption)
+      : undefined,
   );
 }
 
@@ -93,15 +102,19 @@ function drawFaultBand(
   if (width <= 0) return [];
   const on = victims.length === 0 ? '' : ` on ${victims.join(', ')}`;
   return [
-    s('rect', { x, y: 0, width, height, class: 'fault' }),
-    s('text', { x: x + 6, y: 14, class: 'fault-name' }, `${name}${on}`),
+    createSvgElement('rect', { x, y: 0, width, height, class: 'fault' }),
+    createSvgElement('text', { x: x + 6, y: 14, class: 'fault-name' }, `${name}${on}`),
   ];
 }
 
 /** Returns the hatch pattern for operations with unknown outcome. */
 function hatchPattern(): SVGElement {
-  const line = s('rect', { width: 2, height: 8, class: 'hatch' });
+  const line = createSvgElement('rect', { width: 2, height: 8, class: 'hatch' });
   const size = { width: 8, height: 8, patternUnits: 'userSpaceOnUse' };
-  const pattern = s('pattern', { id: 'hatch', ...size, patternTransform: 'rotate(45)' }, line);
-  return s('defs', {}, pattern);
+  const pattern = createSvgElement(
+    'pattern',
+    { id: 'hatch', ...size, patternTransform: 'rotate(45)' },
+    line,
+  );
+  return createSvgElement('defs', {}, pattern);
 }

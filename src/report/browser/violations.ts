@@ -1,6 +1,6 @@
 import type { PageData, TimelineOperation, ViolationTimelineData } from './data.ts';
-import { createButton, h, createTitledSection } from './dom.ts';
-import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
+import { createButton, createHtmlElement, createTitledSection } from './dom.ts';
+import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
 import { drawTimeline, laneLabelsWidth } from './timeline.ts';
 import { fitEventSpacing } from './timeline-layout.ts';
 
@@ -15,7 +15,11 @@ export function renderViolations(page: PageData): HTMLElement | undefined {
   const more =
     violationsLeftOut === 0
       ? undefined
-      : h('p', { class: 'fact' }, `${violationsLeftOut} more keys failed: see verdict.json`);
+      : createHtmlElement(
+          'p',
+          { class: 'fact' },
+          `${violationsLeftOut} more keys failed: see verdict.json`,
+        );
   return createTitledSection(
     'violations',
     'History around the violation',
@@ -26,11 +30,11 @@ export function renderViolations(page: PageData): HTMLElement | undefined {
 
 class ViolationView {
   readonly #all: readonly ViolationTimelineData[];
-  readonly #choice = h('select', { 'aria-label': 'Failed key' });
-  readonly #explanation = h('p', { class: 'sentence' });
-  readonly #drawing = h('div');
-  readonly #details = h('p', { class: 'details', 'aria-live': 'polite' });
-  readonly #notes = h('div');
+  readonly #choice = createHtmlElement('select', { 'aria-label': 'Failed key' });
+  readonly #explanation = createHtmlElement('p', { class: 'sentence' });
+  readonly #drawing = createHtmlElement('div');
+  readonly #details = createHtmlElement('p', { class: 'details', 'aria-live': 'polite' });
+  readonly #notes = createHtmlElement('div');
   #index = 0;
   #zoom = 0;
   #line: number | undefined;
@@ -39,7 +43,7 @@ class ViolationView {
     this.#all = all;
     for (const [i, { key }] of all.entries()) {
       this.#choice.append(
-        h('option', { value: i }, `${i + 1} of ${all.length}: ${key.slice(0, 60)}`),
+        createHtmlElement('option', { value: i }, `${i + 1} of ${all.length}: ${key.slice(0, 60)}`),
       );
     }
     this.#choice.addEventListener('change', () => this.#showViolation(Number(this.#choice.value)));
@@ -65,25 +69,25 @@ class ViolationView {
       this.#redrawTimeline();
       this.#scrollToSelection();
     };
-    const controls = h(
+    const controls = createHtmlElement(
       'div',
       { class: 'controls' },
       createButton('‹ previous', 'Previous violation', step(-1)),
       this.#choice,
       createButton('next ›', 'Next violation', step(1)),
-      h('span', { class: 'space' }),
+      createHtmlElement('span', { class: 'space' }),
       createButton('−', 'Zoom out of the timeline', zoom(-1)),
       createButton('+', 'Zoom into the timeline', zoom(1)),
     );
-    const legend = h(
+    const legend = createHtmlElement(
       'p',
       { class: 'legend' },
-      h('span', { class: 'key culprit' }, '✕ cannot be linearized'),
-      h('span', { class: 'key proof' }, 'part of the counterexample'),
-      h('span', { class: 'key unneeded' }, 'result not needed for the proof'),
-      h('span', { class: 'key placed' }, '1 2 3 longest valid linearization'),
-      h('span', { class: 'key weak' }, 'outcome unknown'),
-      h('span', {}, 'Events are in order but not to scale.'),
+      createHtmlElement('span', { class: 'key culprit' }, '✕ cannot be linearized'),
+      createHtmlElement('span', { class: 'key proof' }, 'part of the counterexample'),
+      createHtmlElement('span', { class: 'key unneeded' }, 'result not needed for the proof'),
+      createHtmlElement('span', { class: 'key placed' }, '1 2 3 longest valid linearization'),
+      createHtmlElement('span', { class: 'key weak' }, 'outcome unknown'),
+      createHtmlElement('span', {}, 'Events are in order but not to scale.'),
     );
     return [controls, this.#explanation, this.#drawing, legend, this.#details, this.#notes];
   }
@@ -97,17 +101,25 @@ class ViolationView {
     this.#line = line ?? violation.culprit;
     const order = violation.order.map((each) => {
       const operation = violation.operations.find((one) => one.line === each);
-      return h('li', {}, operation === undefined ? '' : linkToOperation(operation));
+      return createHtmlElement('li', {}, operation === undefined ? '' : linkToOperation(operation));
     });
     this.#notes.replaceChildren(
-      h('ul', {}, ...violation.notes.map((note) => h('li', {}, note))),
+      createHtmlElement(
+        'ul',
+        {},
+        ...violation.notes.map((note) => createHtmlElement('li', {}, note)),
+      ),
       order.length === 0
-        ? h('p', {}, 'No earlier operation could be linearized.')
-        : h(
+        ? createHtmlElement('p', {}, 'No earlier operation could be linearized.')
+        : createHtmlElement(
             'details',
             {},
-            h('summary', {}, `End of the longest valid linearization (${order.length})`),
-            h('ol', {}, ...order),
+            createHtmlElement(
+              'summary',
+              {},
+              `End of the longest valid linearization (${order.length})`,
+            ),
+            createHtmlElement('ol', {}, ...order),
           ),
     );
     this.#redrawTimeline();
@@ -169,20 +181,26 @@ class ViolationView {
 
 function linkToOperation({ line, text, client, node }: TimelineOperation): HTMLElement {
   const label = `${text}, ${client} on ${node}`;
-  return line > 0 ? h('a', { href: `#line-${line}` }, label) : h('span', {}, label);
+  return line > 0
+    ? createHtmlElement('a', { href: `#line-${line}` }, label)
+    : createHtmlElement('span', {}, label);
 }
 
 function renderOperationDetails(operation: TimelineOperation): readonly Node[] {
   const { line, text, client, node, outcome, beginNs, endNs, isWeak } = operation;
-  const from = beginNs === null ? '' : `, ${formatTimestamp(beginNs)}`;
-  const to = endNs === null ? '' : ` to ${formatTimestamp(endNs)}`;
+  const from = beginNs === null ? '' : `, ${formatTimeSinceStart(beginNs)}`;
+  const to = endNs === null ? '' : ` to ${formatTimeSinceStart(endNs)}`;
   const took = beginNs === null || endNs === null ? '' : ` (${formatDuration(endNs - beginNs)})`;
   const ended = { ok: '', fail: '; it failed', info: '; its outcome is unknown' }[outcome];
   const unneeded = isWeak ? '; the counterexample does not depend on its result' : '';
   const details = `${client} on ${node}${from}${to}${took}${ended}${unneeded}`;
   const where =
     line > 0
-      ? h('a', { href: `#line-${line}` }, `line ${line} of history.jsonl`)
+      ? createHtmlElement('a', { href: `#line-${line}` }, `line ${line} of history.jsonl`)
       : 'synthetic operation';
-  return [h('strong', {}, text), document.createTextNode(`, ${details}, `), h('span', {}, where)];
+  return [
+    createHtmlElement('strong', {}, text),
+    document.createTextNode(`, ${details}, `),
+    createHtmlElement('span', {}, where),
+  ];
 }

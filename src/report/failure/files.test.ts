@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { judgeFile } from '../../analysis/judge/index.ts';
-import { HOSTILE_TEXT, createSampleRunDirectory } from '../testing/sample-run.ts';
+import { STRING_NEEDING_ESCAPES, createSampleRunDirectory } from '../testing/sample-run.ts';
 import { writeHistoryExplanation, writeFailureDirectory } from './files.ts';
 
 test('failure/ contains the history of each failed key, which includes the faults and fails on its own', async () => {
@@ -40,7 +40,7 @@ test('the written counterexample is minimal and fails when checked on its own', 
 });
 
 test('the explanation of a history file goes to the given directory, and its images contain no script', async () => {
-  using run = await createSampleRunDirectory({ isStale: true, key: HOSTILE_TEXT });
+  using run = await createSampleRunDirectory({ isStale: true, key: STRING_NEEDING_ESCAPES });
   const { verdict } = await judgeFile(run.paths.history);
   const directory = join(run.paths.root, 'here');
   const written = await writeHistoryExplanation(run.paths.history, verdict, {
@@ -65,7 +65,7 @@ test('the explanation of a history file goes to the given directory, and its ima
 });
 
 test('writing failure/ twice produces identical files', async () => {
-  using run = await createSampleRunDirectory({ isStale: true, key: HOSTILE_TEXT });
+  using run = await createSampleRunDirectory({ isStale: true, key: STRING_NEEDING_ESCAPES });
   const { verdict } = await judgeFile(run.paths.history, { now: () => 0 });
   const read = (): readonly string[] =>
     readdirSync(run.paths.failureDir)

@@ -11,11 +11,11 @@ import { makeDirectories } from '../../results/make-directories.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
-import { MinimalHistory } from './minimal-history.ts';
+import { CounterexampleHistory } from './minimal-history.ts';
 import { type JudgeVerdict, failuresInOrder } from '../../results/verdict.ts';
 import { isolationMarkdown } from '../isolation/documents.ts';
 
-export interface ExplainOptions {
+export interface ExplanationFileOptions {
   readonly directory: string;
   readonly stem: string;
   readonly reading?: HistoryReadSettings | undefined;
@@ -50,7 +50,7 @@ export async function writeFailureDirectory(
   }
   const failures = failuresInOrder(verdict).slice(0, EXPLAINED_KEYS_MAX);
   const names = assignKeyFileNames(failures.map(({ key }) => key));
-  const minimal = failures.map((failure) => new MinimalHistory(failure.counterexample));
+  const minimal = failures.map((failure) => new CounterexampleHistory(failure.counterexample));
   const files = (await writeKeyHistories(paths, names, minimal, signal)) ? names : undefined;
   const output = { directory: paths.failureDir, stem: 'explain' };
   await writeExplanation(output, verdict, minimal, files);
@@ -66,7 +66,7 @@ export async function writeFailureDirectory(
 export async function writeHistoryExplanation(
   history: string,
   verdict: JudgeVerdict,
-  { directory, stem, reading, signal }: ExplainOptions,
+  { directory, stem, reading, signal }: ExplanationFileOptions,
 ): Promise<string> {
   await makeDirectory(directory);
   const file = path.join(directory, `${stem}.md`);
@@ -75,7 +75,7 @@ export async function writeHistoryExplanation(
     return file;
   }
   const failures = failuresInOrder(verdict).slice(0, EXPLAINED_KEYS_MAX);
-  const minimal = failures.map((failure) => new MinimalHistory(failure.counterexample));
+  const minimal = failures.map((failure) => new CounterexampleHistory(failure.counterexample));
   // A pipe cannot be read again, and the ids of a rearranged history are not positions in the file.
   if (history !== STDIN_PATH && verdict.isRearranged !== true) {
     let chunks = 0;
@@ -99,9 +99,9 @@ export async function makeDirectory(directory: string, fix?: string): Promise<vo
 
 /** @param files - the file name of each key's full history, if those were written */
 async function writeExplanation(
-  { directory, stem }: ExplainOptions,
+  { directory, stem }: ExplanationFileOptions,
   verdict: JudgeVerdict,
-  minimal: readonly MinimalHistory[],
+  minimal: readonly CounterexampleHistory[],
   files?: ReadonlyMap<string | null, string>,
 ): Promise<void> {
   const failures = failuresInOrder(verdict).slice(0, EXPLAINED_KEYS_MAX);
@@ -127,7 +127,7 @@ async function writeExplanation(
 async function writeKeyHistories(
   { history, failureDir }: RunPaths,
   files: ReadonlyMap<string | null, string>,
-  minimal: readonly MinimalHistory[],
+  minimal: readonly CounterexampleHistory[],
   signal: AbortSignal | undefined,
 ): Promise<boolean> {
   const extracts = new Map(

@@ -10,7 +10,7 @@ const SYNTHETIC_PROCESS_ID_BASE = 1_000_000_000;
  * complete. If the original events are added, they are used, because they have more fields than the
  * verdict.
  */
-export class MinimalHistory {
+export class CounterexampleHistory {
   readonly #parts: readonly CounterexampleOperation[];
   /** The positions of the original events that the counterexample contains. */
   readonly #wanted: ReadonlySet<number | null>;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Timeline } from './timeline.ts';
+import type { CounterexampleLayout } from './timeline.ts';
 import { timelineSvg } from './timeline-svg.ts';
 import type { CounterexampleOperation } from '../../results/verdict.ts';
 
@@ -30,7 +30,7 @@ test('an SVG timeline label fits inside its bar in the widest supported font', (
     end: 2 * i + 1,
     isCulprit: i === 2,
   }));
-  const timeline: Timeline = {
+  const timeline: CounterexampleLayout = {
     lanes: [{ title: 'process 0', bars }],
     timestamps: [0, 1, 2, 3, 4, 5],
   };

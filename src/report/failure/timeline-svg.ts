@@ -1,10 +1,10 @@
 import {
   formatTimestamps,
   formatBarLabel,
-  layoutEvents,
+  computeEventXPositions,
   type OperationBar,
-  type Timestamp,
-  type Timeline,
+  type TimestampOrLineLabel,
+  type CounterexampleLayout,
 } from './timeline.ts';
 import { sanitizeLine, truncate } from '../markdown.ts';
 import { serializeXmlDocument, type XmlElement } from '../xml.ts';
@@ -37,11 +37,11 @@ const COLOURS = {
  * bar is white if the proof does not need the result, and hatched if the operation never completed.
  * Events are evenly spaced, with their timestamps below.
  */
-export function timelineSvg(timeline: Timeline, title: string): string {
+export function timelineSvg(timeline: CounterexampleLayout, title: string): string {
   const { lanes, timestamps } = timeline;
   const titles = Math.max(...lanes.map((lane) => lane.title.length)) * CHARACTER_WIDTH;
   const left = MARGIN + Math.ceil(titles) + 14;
-  const xs = layoutEvents(timeline, { left, gap: EVENT_GAP_PX_MIN }, barLabelWidth);
+  const xs = computeEventXPositions(timeline, { left, gap: EVENT_GAP_PX_MIN }, barLabelWidth);
   const last = xs.at(-1) ?? left;
   const bars = lanes.flatMap((lane) => lane.bars);
   const openOverhangs = bars
@@ -132,7 +132,7 @@ function renderBar(
 
 /** Renders the timestamps below their events, rotated so that they do not overlap. */
 function renderTimeAxis(
-  instants: readonly (Timestamp | undefined)[],
+  instants: readonly (TimestampOrLineLabel | undefined)[],
   xs: readonly number[],
   y: number,
 ): readonly XmlElement[] {

@@ -1,5 +1,5 @@
 import type { InstantForm } from '../../../checker/index.ts';
-import { formatTimestamp } from '../../lib/duration.ts';
+import { formatTimeSinceStart } from '../../lib/duration.ts';
 import { formatProcess } from '../../results/operation-text.ts';
 import type { ReportedOperation, CounterexampleOperation } from '../../results/verdict.ts';
 
@@ -21,14 +21,14 @@ export interface ProcessLane {
 }
 
 /** The layout that the text and SVG timelines share. */
-export interface Timeline {
+export interface CounterexampleLayout {
   readonly lanes: readonly ProcessLane[];
   /** The timestamp of each drawn event; undefined for synthetic events. */
-  readonly timestamps: readonly (Timestamp | undefined)[];
+  readonly timestamps: readonly (TimestampOrLineLabel | undefined)[];
 }
 
 /** Nanoseconds since the start of the run, or a label such as `line 7` if the file has no times. */
-export type Timestamp = number | string;
+export type TimestampOrLineLabel = number | string;
 
 /**
  * Lays out a counterexample with one lane per process and the synthetic operation first. A process
@@ -40,7 +40,7 @@ export type Timestamp = number | string;
 export function buildTimeline(
   operations: readonly CounterexampleOperation[],
   culprit: number,
-): Timeline {
+): CounterexampleLayout {
   const events = operations
     .flatMap((operation, i) => {
       const begin = { i, time: invokeTimestampOf(operation), position: operation.id, isEnd: false };
@@ -75,8 +75,8 @@ export function buildTimeline(
 }
 
 /** Returns the x coordinate of each event, so that every bar is at least `widthOf(bar)` wide. */
-export function layoutEvents(
-  { lanes, timestamps }: Timeline,
+export function computeEventXPositions(
+  { lanes, timestamps }: CounterexampleLayout,
   { left, gap }: { readonly left: number; readonly gap: number },
   widthOf: (bar: OperationBar) => number,
 ): readonly number[] {
@@ -91,12 +91,12 @@ export function layoutEvents(
   return xs;
 }
 
-export function invokeTimestampOf(operation: ReportedOperation): Timestamp {
+export function invokeTimestampOf(operation: ReportedOperation): TimestampOrLineLabel {
   return operation.invokeTime ?? `line ${operation.line}`;
 }
 
 /** Returns undefined if the operation never completed. */
-export function returnTimestampOf(operation: ReportedOperation): Timestamp | undefined {
+export function returnTimestampOf(operation: ReportedOperation): TimestampOrLineLabel | undefined {
   const { returnTime, returnLine } = operation;
   return returnTime ?? (returnLine === undefined ? undefined : `line ${returnLine}`);
 }
@@ -109,7 +109,7 @@ export function formatBarLabel({ operation }: OperationBar): string {
 
 /** Formats timestamps as `0.010 s`, with more digits if needed to distinguish them. */
 export function formatTimestamps(
-  timestamps: readonly (Timestamp | undefined)[],
+  timestamps: readonly (TimestampOrLineLabel | undefined)[],
 ): readonly string[] {
   const isEarly = timestamps.every((timestamp) => typeof timestamp !== 'number' || timestamp < 1e6);
   const forms: readonly InstantForm[] = isEarly ? [3, 'µs', 'ns'] : [3, 6, 9];
@@ -117,7 +117,7 @@ export function formatTimestamps(
   let texts: readonly string[] = [];
   for (const form of forms) {
     texts = timestamps.map((timestamp) =>
-      typeof timestamp === 'number' ? formatTimestamp(timestamp, form) : (timestamp ?? ''),
+      typeof timestamp === 'number' ? formatTimeSinceStart(timestamp, form) : (timestamp ?? ''),
     );
     if (new Set(texts).size === different) break;
   }

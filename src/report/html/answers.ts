@@ -1,5 +1,5 @@
 import type { ViolationFaqEntry } from '../browser/data.ts';
-import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
+import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
 import { formatProcess } from '../../results/operation-text.ts';
 import {
   type ViolatingOperation,
@@ -81,7 +81,7 @@ function answerWhatWentWrong(
   const { read, overwrittenBy: write, staleByNs } = stale;
   const late = staleByNs === null ? '' : `, ${formatDuration(staleByNs)} later`;
   const acknowledged =
-    write.returnTime === null ? '' : `, acknowledged at ${formatTimestamp(write.returnTime)}`;
+    write.returnTime === null ? '' : `, acknowledged at ${formatTimeSinceStart(write.returnTime)}`;
   return {
     question: 'Which write was lost?',
     answer: [

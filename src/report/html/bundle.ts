@@ -1,20 +1,20 @@
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 
-export interface PageBundle {
+export interface BundledScriptAndStyle {
   readonly script: string;
   readonly style: string;
 }
 
-let made: Promise<PageBundle> | undefined;
+let made: Promise<BundledScriptAndStyle> | undefined;
 
 /** A clone builds the bundle on first use. The published package includes it (src/dev/build). */
-export async function cachedPageBundle(): Promise<PageBundle> {
+export async function cachedPageBundle(): Promise<BundledScriptAndStyle> {
   made ??= buildPageBundle();
   return made;
 }
 
-async function buildPageBundle(): Promise<PageBundle> {
+async function buildPageBundle(): Promise<BundledScriptAndStyle> {
   const { build } = await import('esbuild');
   const entry = fileURLToPath(new URL('../browser/main.ts', import.meta.url));
   const style = fileURLToPath(new URL('../browser/style.css', import.meta.url));

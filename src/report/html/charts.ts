@@ -6,7 +6,7 @@ import type {
   LatencyQuantileSeries,
   OutageInterval,
 } from '../browser/data.ts';
-import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
+import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
 import {
   decodeCounts,
   mergeCounts,
@@ -81,14 +81,14 @@ function toPageFaults({ faults }: LoadedRunDirectory): readonly ChartFaultBand[]
 function spanToPageFault(span: FaultSpan, endNs: number): ChartFaultBand {
   const { fault = 0, kind, victims, beginNs, endNs: healNs } = span;
   const name = truncateAndSanitize(span.name, 80);
-  const until = healNs === null ? 'still active' : `until ${formatTimestamp(healNs)}`;
+  const until = healNs === null ? 'still active' : `until ${formatTimeSinceStart(healNs)}`;
   return {
     number: fault + 1,
     name,
     victims,
     startNs: beginNs,
     healNs: healNs ?? Math.max(beginNs, endNs),
-    evidence: `fault ${fault + 1} ${name}${formatVictims(victims)}, from ${formatTimestamp(beginNs)}, ${until}`,
+    evidence: `fault ${fault + 1} ${name}${formatVictims(victims)}, from ${formatTimeSinceStart(beginNs)}, ${until}`,
     ...faultColours(kind),
   };
 }
@@ -118,7 +118,7 @@ function listOutages(statistics: RunStatisticsSnapshot): readonly OutageInterval
     startNs,
     endNs,
     explanation:
-      `unavailable for ${formatDuration(durationNs)}, from ${formatTimestamp(startNs)}` +
+      `unavailable for ${formatDuration(durationNs)}, from ${formatTimeSinceStart(startNs)}` +
       (fault === null
         ? ''
         : `, ${fault.when} fault ${fault.fault + 1}, ${truncateAndSanitize(fault.name, 80)}`),

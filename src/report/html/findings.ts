@@ -23,7 +23,7 @@ export function buildNonVerdictFindings(record: LoadedRunDirectory): readonly Fi
   ];
   return findings
     .filter(({ lines }) => lines.length > 0)
-    .map((finding) => ({ ...finding, lines: limitLines(finding.lines) }))
+    .map((finding) => ({ ...finding, lines: truncateFindingLines(finding.lines) }))
     .toSorted((a, b) => Number(a.tone === 'good') - Number(b.tone === 'good'));
 }
 
@@ -68,7 +68,7 @@ function summarizeOtherProblems(record: LoadedRunDirectory): FindingBox {
   return { title: 'Other problems', tone: 'doubt', lines };
 }
 
-function limitLines(lines: readonly string[]): readonly string[] {
+function truncateFindingLines(lines: readonly string[]): readonly string[] {
   const shown = lines.slice(0, FINDING_LINES_MAX).map((line) => truncateAndSanitize(line, 1_000));
   const more = lines.length - shown.length;
   return more === 0 ? shown : [...shown, `… and ${more} more`];

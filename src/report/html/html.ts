@@ -18,13 +18,16 @@ const HTML_ENTITIES: Readonly<Record<string, string>> = {
 };
 
 /** A template tag that escapes every value except `Html`, because recorded data is untrusted. */
-export function html(strings: TemplateStringsArray, ...parts: readonly TemplateValue[]): SafeHtml {
-  return new SafeHtml(strings.map((text, i) => text + renderValue(parts[i])).join(''));
+export function escapedHtml(
+  strings: TemplateStringsArray,
+  ...parts: readonly TemplateValue[]
+): SafeHtml {
+  return new SafeHtml(strings.map((text, i) => text + escapeTemplateValue(parts[i])).join(''));
 }
 
-function renderValue(part: TemplateValue): string {
+function escapeTemplateValue(part: TemplateValue): string {
   if (part === null || part === undefined) return '';
   if (part instanceof SafeHtml) return part.text;
-  if (typeof part === 'object') return part.map(renderValue).join('');
+  if (typeof part === 'object') return part.map(escapeTemplateValue).join('');
   return String(part).replaceAll(/[&<>"']/g, (character) => HTML_ENTITIES[character] ?? '');
 }

@@ -6,7 +6,7 @@ import type {
   Table,
   VerdictSeverity,
 } from '../browser/data.ts';
-import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
+import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { formatProgram } from '../../results/program.ts';
 import { verdictHeadline } from '../../results/verdict-headline.ts';
@@ -114,7 +114,7 @@ function formatRunHeaderFacts({
       `${operations.ok} ok, ${operations.fail} failed, ${operations.info} with unknown ` +
         `outcome; ${Math.round(okPerSecond)} ok/s; longest unavailability ` +
         `${formatDuration(unavailability.durationNs)}, from ` +
-        formatTimestamp(unavailability.startNs),
+        formatTimeSinceStart(unavailability.startNs),
     );
   }
   if (verdict !== undefined && verdict.stale.total > 0) {

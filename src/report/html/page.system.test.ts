@@ -9,7 +9,7 @@ import { isTestDependencyAvailable } from '../../dev/testing/present.ts';
 import { readRunRecord } from '../record.ts';
 import { openBrowser, openPage, type BrowserPageHandle } from '../../dev/testing/browser.ts';
 import { createLargeRun } from '../testing/large-run.ts';
-import { type SampleRun, createSampleRunDirectory } from '../testing/sample-run.ts';
+import { type TemporaryRunDirectory, createSampleRunDirectory } from '../testing/sample-run.ts';
 import { reportPage } from './index.ts';
 import { sideBySidePage } from './side-by-side.ts';
 
@@ -26,7 +26,7 @@ const FIRST_RELEASE = fileURLToPath(
 
 const MARKUP = '</script><script>globalThis.isHit=1</script><img src=x onerror="isHit=1"><!--';
 
-async function write({ paths }: SampleRun): Promise<string> {
+async function write({ paths }: TemporaryRunDirectory): Promise<string> {
   const record = await readRunRecord(paths.root);
   await reportPage.write(paths.report, record, { opsCsvHistoryBytesMax: 0 });
   return paths.report;
@@ -40,7 +40,7 @@ describe.runIf(await isTestDependencyAvailable('chromium'))('report.html in a br
   });
   afterAll(() => browser.close());
 
-  async function shown(run: SampleRun): Promise<BrowserPageHandle> {
+  async function shown(run: TemporaryRunDirectory): Promise<BrowserPageHandle> {
     return openPage(browser, pathToFileURL(await write(run)).href);
   }
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import { SafeHtml, html } from './html.ts';
+import { SafeHtml, escapedHtml } from './html.ts';
 import type { PageData, SideBySideData } from '../browser/data.ts';
-import type { PageBundle } from './bundle.ts';
+import type { BundledScriptAndStyle } from './bundle.ts';
 
 export interface HtmlPage {
   readonly title: string;
@@ -20,8 +20,8 @@ export function renderHtmlPage({ title, style, script, body }: HtmlPage): string
   const code = script === undefined ? undefined : escapeScriptOrStyle(script);
   const styleTags =
     typeof style === 'string'
-      ? embedStyle(escapeScriptOrStyle(style), code)
-      : html`<link rel="stylesheet" href="${style.href}" />`.text;
+      ? renderCspAndStyle(escapeScriptOrStyle(style), code)
+      : escapedHtml`<link rel="stylesheet" href="${style.href}" />`.text;
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -29,7 +29,7 @@ export function renderHtmlPage({ title, style, script, body }: HtmlPage): string
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
 ${styleTags}
-${html`<title>${title}</title>`.text}
+${escapedHtml`<title>${title}</title>`.text}
 </head>
 <body>
 ${body.text}
@@ -44,7 +44,7 @@ export function cspHashSource(text: string): string {
 }
 
 /** The policy is not escaped, because `gong serve` copies it from the page into a header. */
-function embedStyle(css: string, code: string | undefined): string {
+function renderCspAndStyle(css: string, code: string | undefined): string {
   const scripts = code === undefined ? '' : `script-src ${cspHashSource(code)}; `;
   const policy = `default-src 'none'; ${scripts}style-src ${cspHashSource(css)}; base-uri 'none'; form-action 'none'`;
   return `<meta http-equiv="Content-Security-Policy" content="${policy}">\n<style>${css}</style>`;
@@ -58,7 +58,10 @@ function escapeScriptOrStyle(text: string): string {
 }
 
 /** Renders a self-contained page whose script draws the embedded data. */
-export function renderScriptedPage(data: PageData | SideBySideData, bundle: PageBundle): string {
+export function renderScriptedPage(
+  data: PageData | SideBySideData,
+  bundle: BundledScriptAndStyle,
+): string {
   // SAFETY: history data is untrusted. Without a `<`, it cannot end the element or open a tag.
   const json = JSON.stringify(data).replaceAll('<', String.raw`\u003c`);
   const body = new SafeHtml(

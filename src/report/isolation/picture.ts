@@ -7,13 +7,13 @@ const DRAWN_TRANSACTIONS_MAX = 6;
 const KEY_LENGTH_MAX = 12;
 
 /** One transaction of a cycle and the label of its outgoing edge. */
-interface CycleNode {
+interface CycleTransactionLabels {
   readonly name: string;
   readonly label: string;
 }
 
 /** Converts edges to diagram nodes. A long cycle loses its middle, and a long key its start. */
-function toCycleNodes(edges: readonly ReportedEdge[]): readonly CycleNode[] {
+function toCycleNodes(edges: readonly ReportedEdge[]): readonly CycleTransactionLabels[] {
   const stops = edges.map(({ from, type, key }) => {
     const whole = key ?? '';
     const short = whole.length > KEY_LENGTH_MAX ? `..${whole.slice(2 - KEY_LENGTH_MAX)}` : whole;

@@ -11,7 +11,7 @@ import {
 } from '../../../checker/transactions/testing/small-history.ts';
 import { isolationHtml, isolationMarkdown } from './documents.ts';
 import { drawCycleAsText } from './picture.ts';
-import { isolationText } from './text.ts';
+import { formatIsolationResult } from './text.ts';
 
 function writeSkew(level: IsolationLevel, key: string = 'x'): IsolationResult {
   const lines = toJsonLines(
@@ -25,7 +25,7 @@ function writeSkew(level: IsolationLevel, key: string = 'x'): IsolationResult {
   return result;
 }
 
-test.each([isolationText, isolationMarkdown, isolationHtml])(
+test.each([formatIsolationResult, isolationMarkdown, isolationHtml])(
   '%o names, draws and explains an allowed anomaly',
   (render) => {
     const shown = render(writeSkew('read-committed'));
@@ -46,24 +46,26 @@ test('each undecided level is listed with its reason, also in a stored result th
     'snapshot-isolation': 'memory',
     'strong-snapshot-isolation': 'no-real-time',
   } as const;
-  const text = isolationText({ ...kept, levels, unknownReasons });
+  const text = formatIsolationResult({ ...kept, levels, unknownReasons });
   expect(text).toMatch(/undecided: snapshot-isolation\. .*memory/);
   expect(text).toMatch(/undecided: strong-snapshot-isolation\. .*real-time order/);
-  expect(isolationText({ ...kept, levels })).toMatch(/undecided: .*, .* step limit/);
+  expect(formatIsolationResult({ ...kept, levels })).toMatch(/undecided: .*, .* step limit/);
 });
 
 test('the text counts the edges that the result of a very long cycle omits', () => {
   const result = writeSkew('serializable');
   const sentences = Array.from({ length: 200 }, () => 'an edge');
   const anomalies = result.anomalies.map((its) => ({ ...its, sentences, omittedEdges: 800 }));
-  expect(isolationText({ ...result, anomalies })).toContain('… 988 more (--json has 188 of them)');
+  expect(formatIsolationResult({ ...result, anomalies })).toContain(
+    '… 988 more (--json has 188 of them)',
+  );
 });
 
 test('isolation reports escape markup and control characters in keys', () => {
   const result = writeSkew('serializable', '<b>\n\u001B[2J');
   expect(isolationHtml(result)).not.toContain('<b>');
   expect(isolationMarkdown(result)).toContain(String.raw`read \<b>`);
-  expect(isolationText(result)).not.toContain('\u001B');
+  expect(formatIsolationResult(result)).not.toContain('\u001B');
 });
 
 test('a cycle is drawn from left to right, and downwards when it is too wide', () => {

@@ -15,7 +15,7 @@ import {
 const ANOMALY_EXAMPLES_MAX = 3;
 const DIAGRAM_WIDTH_COLUMNS = 76;
 
-export function isolationText(
+export function formatIsolationResult(
   result: IsolationResult,
   options: { readonly elapsedNs?: number; readonly notes?: readonly string[] } = {},
 ): string {

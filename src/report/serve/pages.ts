@@ -2,12 +2,14 @@ import path from 'node:path';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatSize } from '../../lib/size.ts';
 import type { ListedRun } from '../json.ts';
-import { SafeHtml, html } from '../html/html.ts';
-import { type RunFilter, type RunListPage, verdictOf } from './run-index.ts';
+import { SafeHtml, escapedHtml } from '../html/html.ts';
+import { type RunFilter, type RunListPage, classifyRunVerdict } from './run-index.ts';
 import { renderHtmlPage } from '../html/shell.ts';
 
 /** Each verdict has a symbol and a label, so that it never depends on colour alone. */
-function verdictLabels(property = 'linearizable'): Record<ReturnType<typeof verdictOf>, string> {
+function verdictLabels(
+  property = 'linearizable',
+): Record<ReturnType<typeof classifyRunVerdict>, string> {
   return {
     valid: `✓ ${property}`,
     invalid: `✗ NOT ${property}`,
@@ -30,7 +32,7 @@ export function renderRunListPage(
   const labels = { '': 'all', ...verdictLabels(), valid: '✓ valid', invalid: '✗ violation' };
   const options = Object.entries(labels).map(
     ([value, label]) =>
-      html`<option value="${value}" ${new SafeHtml(value === filter.verdict ? 'selected' : '')}>
+      escapedHtml`<option value="${value}" ${new SafeHtml(value === filter.verdict ? 'selected' : '')}>
         ${label}
       </option>`,
   );
@@ -38,7 +40,7 @@ export function renderRunListPage(
     runs.length === 0 ? 'none' : `${filter.from + 1} to ${filter.from + runs.length}, newest first`;
   return renderPage(
     'Gong: runs',
-    html`<h1>Runs</h1>
+    escapedHtml`<h1>Runs</h1>
       <form>
         <label
           >verdict<select name="verdict">
@@ -53,20 +55,20 @@ export function renderRunListPage(
       </form>
       <p>
         ${total} runs in total; showing ${shown}.
-        ${hasNightlyReports ? html`See also the <a href="/runs/nights/">nightly reports</a>.` : ''}
+        ${hasNightlyReports ? escapedHtml`See also the <a href="/runs/nights/">nightly reports</a>.` : ''}
       </p>
       ${renderThroughputTrend(runs)}
       <form class="runs" action="/side-by-side">
         <table>
           <thead>
             <tr>
-              ${RUN_TABLE_COLUMNS.map(({ title, isNumber }) => html`<th scope="col" class="${isNumber === true ? 'number' : ''}">${title}</th>`)}
+              ${RUN_TABLE_COLUMNS.map(({ title, isNumber }) => escapedHtml`<th scope="col" class="${isNumber === true ? 'number' : ''}">${title}</th>`)}
             </tr>
           </thead>
           <tbody>
             ${runs.map(
               (run) =>
-                html`<tr>
+                escapedHtml`<tr>
                   ${RUN_TABLE_COLUMNS.map(({ cell }) => cell(run))}
                 </tr>`,
             )}
@@ -82,12 +84,12 @@ export function renderRunListPage(
 }
 
 function verdictText(run: ListedRun): string {
-  return verdictLabels(run.isolation)[verdictOf(run)];
+  return verdictLabels(run.isolation)[classifyRunVerdict(run)];
 }
 
 function paginationLink({ verdict, text }: RunFilter, from: number, label: string): SafeHtml {
   const query = new URLSearchParams({ verdict, text, from: String(Math.max(0, from)) });
-  return html`<a href="/?${query.toString()}">${label}</a>`;
+  return escapedHtml`<a href="/?${query.toString()}">${label}</a>`;
 }
 
 interface RunTableColumn {
@@ -96,8 +98,9 @@ interface RunTableColumn {
   readonly cell: (run: ListedRun) => SafeHtml;
 }
 
-const textCell = (text: string | number | null): SafeHtml => html`<td>${text ?? '?'}</td>`;
-const numberCell = (text: string | null): SafeHtml => html`<td class="number">${text ?? '?'}</td>`;
+const textCell = (text: string | number | null): SafeHtml => escapedHtml`<td>${text ?? '?'}</td>`;
+const numberCell = (text: string | null): SafeHtml =>
+  escapedHtml`<td class="number">${text ?? '?'}</td>`;
 const durationCell = (ns: number | null): SafeHtml =>
   numberCell(ns === null ? null : formatDuration(ns));
 
@@ -105,7 +108,7 @@ const RUN_TABLE_COLUMNS: readonly RunTableColumn[] = [
   {
     title: '',
     cell: (run) =>
-      html`<td>
+      escapedHtml`<td>
         <input
           type="checkbox"
           name="run"
@@ -117,7 +120,7 @@ const RUN_TABLE_COLUMNS: readonly RunTableColumn[] = [
   {
     title: 'run',
     cell: (run) =>
-      html`<td class="name">
+      escapedHtml`<td class="name">
         <a href="${runUrlOf(run)}report.html">${runNameOf(run)}</a><br />
         <a href="${runUrlOf(run)}">files</a>
         <a href="${runUrlOf(run)}history.jsonl?download">history</a>
@@ -125,7 +128,7 @@ const RUN_TABLE_COLUMNS: readonly RunTableColumn[] = [
   },
   {
     title: 'verdict',
-    cell: (run) => html`<td class="${verdictOf(run)}">${verdictText(run)}</td>`,
+    cell: (run) => escapedHtml`<td class="${classifyRunVerdict(run)}">${verdictText(run)}</td>`,
   },
   { title: 'exit', cell: ({ exit, meaning }) => textCell(`${exit ?? ''} ${meaning}`.trim()) },
   { title: 'workload', cell: ({ workload }) => textCell(workload) },
@@ -160,20 +163,22 @@ const [BAR_WIDTH_PX, BAR_HEIGHT_PX_MAX] = [10, 60];
 /** Draws the throughput of the listed runs as a bar chart, oldest first. */
 function renderThroughputTrend(runs: readonly ListedRun[]): SafeHtml {
   const known = runs.filter(({ okPerSecond }) => okPerSecond !== null).toReversed();
-  if (known.length < 2) return html``;
+  if (known.length < 2) return escapedHtml``;
   const most = Math.max(...known.map(({ okPerSecond }) => okPerSecond ?? 0), 1);
   const bars = known.map((run, i) => {
     const height = ((run.okPerSecond ?? 0) / most) * BAR_HEIGHT_PX_MAX;
     const [x, y] = [i * BAR_WIDTH_PX, BAR_HEIGHT_PX_MAX - height];
     const isBad = run.valid === false;
-    const mark = isBad ? html`<text x="${x + 1}" y="${BAR_HEIGHT_PX_MAX + 12}">✗</text>` : '';
-    return html`<a href="${runUrlOf(run)}report.html" class="${isBad ? 'bad' : ''}">
+    const mark = isBad
+      ? escapedHtml`<text x="${x + 1}" y="${BAR_HEIGHT_PX_MAX + 12}">✗</text>`
+      : '';
+    return escapedHtml`<a href="${runUrlOf(run)}report.html" class="${isBad ? 'bad' : ''}">
       <title>${runNameOf(run)}: ${run.okPerSecond?.toFixed(0)} ok/s, ${verdictText(run)}</title>
       <rect x="${x}" y="${y}" width="${BAR_WIDTH_PX - 2}" height="${height}" />
       ${mark}
     </a>`;
   });
-  return html`<figure>
+  return escapedHtml`<figure>
     <svg
       class="trend"
       viewBox="0 0 ${known.length * BAR_WIDTH_PX} ${BAR_HEIGHT_PX_MAX + 14}"
@@ -196,14 +201,14 @@ export function renderFileListPage(
   const rows = files.map(({ name, bytes }) => {
     const target = `${encodeURIComponent(name)}${bytes === undefined ? '/' : ''}`;
     const size = bytes === undefined ? 'directory' : formatSize(bytes);
-    return html`<tr>
+    return escapedHtml`<tr>
       <td class="name"><a href="${target}">${name}</a></td>
       <td class="number">${size}</td>
     </tr>`;
   });
   return renderPage(
     `Gong: ${address}`,
-    html`<h1>${address}</h1>
+    escapedHtml`<h1>${address}</h1>
       <p><a href="/">all runs</a></p>
       <table>
         <tbody>

@@ -24,7 +24,7 @@ const READ_CONCURRENCY = 16;
  * A cache of the runs in a results directory. It reads only the runs that a page needs, and rereads
  * a run only after its directory changes.
  */
-export class RunIndex {
+export class RunListingCache {
   readonly #resultsDir: string;
   readonly #known = new Map<string, { readonly changedMs: number; readonly run: ListedRun }>();
 
@@ -32,7 +32,10 @@ export class RunIndex {
     this.#resultsDir = resultsDir;
   }
 
-  async listPage({ verdict, text, from }: RunFilter, size: number): Promise<RunListPage> {
+  async listFilteredRunPage(
+    { verdict, text, from }: RunFilter,
+    size: number,
+  ): Promise<RunListPage> {
     const directories = await listRunDirectories(this.#resultsDir);
     const terms = text.toLowerCase().split(/\s+/);
     const matching: ListedRun[] = [];
@@ -73,7 +76,7 @@ export class RunIndex {
 
 function matchesFilter(run: ListedRun, verdict: string, terms: readonly string[]): boolean {
   const known = ['valid', 'invalid', 'unknown', 'none'];
-  if (known.includes(verdict) && verdict !== verdictOf(run)) return false;
+  if (known.includes(verdict) && verdict !== classifyRunVerdict(run)) return false;
   const { directory, workload, target, nemesis, plantedBug, seed, meaning, set } = run;
   const suite = path.basename(path.dirname(directory));
   const fields = [suite, path.basename(directory), workload, target, nemesis, plantedBug, seed];
@@ -81,7 +84,7 @@ function matchesFilter(run: ListedRun, verdict: string, terms: readonly string[]
   return terms.every((word) => all.includes(word));
 }
 
-export function verdictOf({ valid }: ListedRun): 'valid' | 'invalid' | 'unknown' | 'none' {
+export function classifyRunVerdict({ valid }: ListedRun): 'valid' | 'invalid' | 'unknown' | 'none' {
   if (valid === null) return 'none';
   if (valid === 'unknown') return 'unknown';
   return valid ? 'valid' : 'invalid';

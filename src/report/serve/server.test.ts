@@ -3,7 +3,7 @@ import http from 'node:http';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { MANIFEST } from '../testing/sample-run.ts';
+import { SAMPLE_MANIFEST } from '../testing/sample-run.ts';
 import { type ResultsHttpServer, serveRuns } from './server.ts';
 
 const scratch = mkdtempSync(path.join(tmpdir(), 'gong-serve-'));
@@ -14,7 +14,7 @@ let server: ResultsHttpServer;
 function writeRun(name: string, config: object, verdict?: boolean): void {
   const directory = path.join(results, 'nightly', name);
   mkdirSync(directory, { recursive: true });
-  const manifest = { ...MANIFEST, ...config };
+  const manifest = { ...SAMPLE_MANIFEST, ...config };
   writeFileSync(path.join(directory, 'manifest.json'), JSON.stringify(manifest));
   writeFileSync(path.join(directory, 'history.jsonl'), '{"index":0}\n');
   if (verdict === undefined) return;
@@ -115,7 +115,7 @@ test('the page of a run in progress reloads automatically unless ?still is given
   const running = 'running/20261221T040000Z-3';
   const directory = path.join(results, running);
   mkdirSync(directory, { recursive: true });
-  writeFileSync(path.join(directory, 'manifest.json'), JSON.stringify(MANIFEST));
+  writeFileSync(path.join(directory, 'manifest.json'), JSON.stringify(SAMPLE_MANIFEST));
   const address = `/runs/${running}/report.html`;
   const followed = await sendRequest(address);
   expect(followed.body).toContain('"IN PROGRESS"');

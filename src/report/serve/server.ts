@@ -11,7 +11,7 @@ import { UserError } from '../../lib/user-error.ts';
 import { renderFileListPage, renderRunListPage } from './pages.ts';
 import { renderReportOnDemand, renderRunComparison } from './reports.ts';
 import { resolveServedFile, type ServedFile, contentType } from './run-files.ts';
-import { type RunFilter, RunIndex } from './run-index.ts';
+import { type RunFilter, RunListingCache } from './run-index.ts';
 import { STYLE_SHEET } from '../html/style.ts';
 import { cspHashSource } from '../html/shell.ts';
 
@@ -38,7 +38,7 @@ export interface ResultsHttpServer extends AsyncDisposable {
  * @throws UserError (`infrastructure`, GONG-E298) if it cannot listen on the port
  */
 export async function serveRuns(resultsDir: string, port: number): Promise<ResultsHttpServer> {
-  const site = { resultsDir, runs: new RunIndex(resultsDir) };
+  const site = { resultsDir, runs: new RunListingCache(resultsDir) };
   const server = http.createServer((request, response) => {
     handleRequest(site, request, response).catch((error: unknown) => {
       // A browser that disconnects during a download is not an error.
@@ -79,7 +79,7 @@ function httpStatusOf(error: unknown): number {
 
 interface RunServerContext {
   readonly resultsDir: string;
-  readonly runs: RunIndex;
+  readonly runs: RunListingCache;
 }
 
 async function handleRequest(
@@ -135,7 +135,7 @@ async function sendRunList(
     text: query.get('text') ?? '',
     from: Number.isSafeInteger(from) && from > 0 ? from : 0,
   };
-  const found = await runs.listPage(filter, RUNS_PER_PAGE);
+  const found = await runs.listFilteredRunPage(filter, RUNS_PER_PAGE);
   const hasNightlyReports = existsSync(path.join(resultsDir, 'nights'));
   const page = renderRunListPage(found, filter, { size: RUNS_PER_PAGE, hasNightlyReports });
   sendText(response, HTML_CONTENT_TYPE, page);

@@ -1,13 +1,16 @@
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { RunStatistics } from '../../analysis/statistics/run-statistics.ts';
 import { writeJson } from '../../results/atomic-file.ts';
-import { type SampleRun, createSampleRunDirectory } from './sample-run.ts';
+import { type TemporaryRunDirectory, createSampleRunDirectory } from './sample-run.ts';
 
 const LINES_PER_WRITE = 20_000;
 const CLIENT_COUNT = 50;
 
 /** Creates the sample run with a generated history of the given size, and matching statistics. */
-export async function createLargeRun(operations: number, durationNs = 600e9): Promise<SampleRun> {
+export async function createLargeRun(
+  operations: number,
+  durationNs = 600e9,
+): Promise<TemporaryRunDirectory> {
   const run = await createSampleRunDirectory();
   const statistics = new RunStatistics({ startNs: 0 });
   const stepNs = durationNs / operations;

@@ -53,9 +53,9 @@ export interface GeneratedHistoryFile {
   readonly faults: readonly OperationOrFaultSpan[];
 }
 
-type Random = () => number;
+type RandomNumberSource = () => number;
 
-function pickRandom<T>(random: Random, from: readonly T[]): T {
+function pickRandom<T>(random: RandomNumberSource, from: readonly T[]): T {
   return defined(from[Math.floor(random() * from.length)], 'cannot pick from an empty list');
 }
 
@@ -82,11 +82,14 @@ export function generateRecordedHistory(name: string, seed: number): GeneratedHi
     ...(style === 'named' && { timeUnit: 'ns' }),
     ...(state !== undefined && { firstStates: { all: { type: 'known', state } } }),
   };
-  const { operations, faults } = pairEvents(events);
+  const { operations, faults } = pairOperationsAndFaults(events);
   return { model, style, text, reading, events, operations, faults };
 }
 
-function assignNodes(events: readonly HistoryEvent[], random: Random): readonly HistoryEvent[] {
+function assignNodes(
+  events: readonly HistoryEvent[],
+  random: RandomNumberSource,
+): readonly HistoryEvent[] {
   return events.map((event) => {
     const node = defined(
       NODE_NAMES[Number(event.process) % NODE_NAMES.length],
@@ -98,7 +101,10 @@ function assignNodes(events: readonly HistoryEvent[], random: Random): readonly 
 }
 
 /** Inserts faults that may overlap, may never heal and may have no number. */
-function insertFaults(events: readonly HistoryEvent[], random: Random): readonly HistoryEvent[] {
+function insertFaults(
+  events: readonly HistoryEvent[],
+  random: RandomNumberSource,
+): readonly HistoryEvent[] {
   const isNumbered = random() < 0.7;
   const open = new Map<string, number>();
   return events.flatMap((event, at) => {
@@ -128,9 +134,9 @@ function formatEventLine(
 
 function formatAsIntervalRows(
   events: readonly EventWithLineNumber[],
-  random: Random,
+  random: RandomNumberSource,
 ): Pick<GeneratedHistoryFile, 'text' | 'events'> {
-  const rows = pairEvents(events)
+  const rows = pairOperationsAndFaults(events)
     .operations.map((operation) => ({ ...operation, rank: random() }))
     .toSorted((a, b) => a.rank - b.rank);
   const lines = rows.map(({ begin, end }) => {
@@ -148,7 +154,7 @@ function formatAsIntervalRows(
   };
 }
 
-function pairEvents(
+function pairOperationsAndFaults(
   events: readonly EventWithLineNumber[],
 ): Pick<GeneratedHistoryFile, 'operations' | 'faults'> {
   const pairs = (
@@ -165,13 +171,13 @@ function pairEvents(
       (event, begin) => event.process === begin.process,
     ),
     faults: pairs(
-      (event) => event.process === 'nemesis' && victimsOf(event).length > 0,
+      (event) => event.process === 'nemesis' && readFaultVictims(event).length > 0,
       (event, begin) => event.process === 'nemesis' && event.f === begin.f,
     ),
   };
 }
 
 /** Returns the victims of a fault's start event; none for a heal event. */
-export function victimsOf({ value }: HistoryEvent): readonly string[] {
+export function readFaultVictims({ value }: HistoryEvent): readonly string[] {
   return (value as { readonly victims?: readonly string[] }).victims ?? [];
 }

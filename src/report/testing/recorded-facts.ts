@@ -4,7 +4,7 @@ import { verifyExplanation } from '../../../checker/testing/verify-explanation.t
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import {
-  victimsOf,
+  readFaultVictims,
   type EventWithLineNumber,
   type OperationOrFaultSpan,
   type GeneratedHistoryFile,
@@ -101,7 +101,7 @@ export class ExplanationOracle {
   formatFaultsDuring(operation: OperationOrFaultSpan): readonly string[] {
     return this.faultsDuring(operation).map(({ begin, end }) => {
       const until = end === undefined ? 'the end' : this.formatEventTime(end);
-      return `${begin.f} of ${victimsOf(begin).join(', ')}, ${this.formatEventTime(begin)} to ${until}`;
+      return `${begin.f} of ${readFaultVictims(begin).join(', ')}, ${this.formatEventTime(begin)} to ${until}`;
     });
   }
 

@@ -15,9 +15,9 @@ import {
 import { writeJson } from '../../results/atomic-file.ts';
 
 /** A string with characters that need escaping in every report format. */
-export const HOSTILE_TEXT = '=k|`_<b>&"\'\u0007\u202E\n::error::%,]]>';
+export const STRING_NEEDING_ESCAPES = '=k|`_<b>&"\'\u0007\u202E\n::error::%,]]>';
 
-export interface SampleRun extends Disposable {
+export interface TemporaryRunDirectory extends Disposable {
   readonly paths: RunPaths;
 }
 
@@ -32,7 +32,7 @@ export interface SampleOptions {
   readonly thresholds?: readonly unknown[];
 }
 
-export const MANIFEST: Manifest = {
+export const SAMPLE_MANIFEST: Manifest = {
   schema: 1,
   gong: '0.1.0',
   node: 'v26.10.0',
@@ -145,14 +145,19 @@ function sampleStatistics(): RunStatisticsSnapshot {
 export const SAMPLE_STATISTICS: RunStatisticsSnapshot = sampleStatistics();
 
 /** Creates a checked run directory like that of `gong run`. Disposal deletes it. */
-export async function createSampleRunDirectory(options: SampleOptions = {}): Promise<SampleRun> {
+export async function createSampleRunDirectory(
+  options: SampleOptions = {},
+): Promise<TemporaryRunDirectory> {
   const base = mkdtempSync(join(tmpdir(), 'gong-report-'));
   const root = join(base, 'results', 'run', '20261121T082207Z-7');
   mkdirSync(root, { recursive: true });
   const paths = runPaths(root);
-  await writeManifest(paths.manifest, MANIFEST);
+  await writeManifest(paths.manifest, SAMPLE_MANIFEST);
   writeFileSync(paths.history, sampleHistory(options).map(writeJsonlLine).join(''));
-  const { verdict } = await judgeFile(paths.history, { model: MANIFEST.model, now: () => 0 });
+  const { verdict } = await judgeFile(paths.history, {
+    model: SAMPLE_MANIFEST.model,
+    now: () => 0,
+  });
   await writeJson(paths.verdict, verdict);
   const { thresholds, gateFailures = [], outcome } = options;
   await writeJson(paths.stats, { ...SAMPLE_STATISTICS, ...(thresholds && { thresholds }) });

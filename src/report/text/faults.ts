@@ -1,6 +1,6 @@
 import type { InstantForm } from '../../../checker/index.ts';
 import { evidence } from '../../../nemesis/index.ts';
-import { formatTimestamp } from '../../lib/duration.ts';
+import { formatTimeSinceStart } from '../../lib/duration.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import type { FaultWindow } from '../../results/verdict.ts';
 
@@ -26,8 +26,8 @@ export function describeFault(fault: FaultRecord): string {
       .map(({ node, pidBefore, pidAfter }) => `${node} restarted (pid ${pidBefore} → ${pidAfter})`),
   ].filter((part) => part !== undefined);
   return (
-    `${name} ${formatVictims(fault.victims)}  ${formatTimestamp(fault.startedNs)} to ` +
-    `${formatTimestamp(fault.healedNs)}: ${seen.join(', ')}`
+    `${name} ${formatVictims(fault.victims)}  ${formatTimeSinceStart(fault.startedNs)} to ` +
+    `${formatTimeSinceStart(fault.healedNs)}: ${seen.join(', ')}`
   );
 }
 
@@ -45,7 +45,7 @@ export function describeActiveFault(
   const of = victims.length === 0 ? '' : ` of ${victims.join(', ')}`;
   const [start, heal] = lines === undefined ? [startTime, healTime] : [lines.start, lines.heal];
   const format = (at: number): string =>
-    lines === undefined ? formatTimestamp(at, form) : `line ${at}`;
+    lines === undefined ? formatTimeSinceStart(at, form) : `line ${at}`;
   return `${name}${of}, ${format(start)} to ${heal === null ? 'the end' : format(heal)}`;
 }
 

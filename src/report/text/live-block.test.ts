@@ -22,20 +22,20 @@ test('the live block is redrawn in place below messages and erased at the end', 
   const view = makeRunView(terminal);
   view.print('the plan\n');
   view.stage('settle');
-  expect(terminal.screen).toBe('the plan\n  waiting for the cluster to settle');
+  expect(terminal.screenText).toBe('the plan\n  waiting for the cluster to settle');
   view.progress(PROGRESS);
   view.print('interrupted: healing\n');
-  expect(terminal.screen.split('\n').slice(0, 2)).toEqual(['the plan', 'interrupted: healing']);
-  expect(terminal.screen).toContain('2431 ok/s   p50 3.10 ms   p99 12.0 ms');
+  expect(terminal.screenText.split('\n').slice(0, 2)).toEqual(['the plan', 'interrupted: healing']);
+  expect(terminal.screenText).toContain('2431 ok/s   p50 3.10 ms   p99 12.0 ms');
   view.stage('judge');
-  expect(terminal.screen).toMatch(/^the plan\ninterrupted: healing\n {2}.*history$/);
+  expect(terminal.screenText).toMatch(/^the plan\ninterrupted: healing\n {2}.*history$/);
   view.close();
-  expect(terminal.screen).toBe('the plan\ninterrupted: healing');
+  expect(terminal.screenText).toBe('the plan\ninterrupted: healing');
   expect(terminal.cursor).toEqual({ row: 2, column: 0 });
   view.progress(PROGRESS);
   view.stage('report');
   view.print('exit 0\n');
-  expect(terminal.screen).toBe('the plan\ninterrupted: healing\nexit 0');
+  expect(terminal.screenText).toBe('the plan\ninterrupted: healing\nexit 0');
 });
 
 test('the cursor stays visible at the start of the line below the live block', () => {
@@ -46,7 +46,7 @@ test('the cursor stays visible at the start of the line below the live block', (
   terminal.write('^C\n');
   view.progress({ ...PROGRESS, elapsedNs: 13e9 });
   expect(terminal.written).not.toContain('\u001B[?25');
-  expect(terminal.screen).toContain('13 of 30 s');
+  expect(terminal.screenText).toContain('13 of 30 s');
 });
 
 test('only the last drawn block is on the screen, for any width and content', () => {
@@ -64,14 +64,14 @@ test('only the last drawn block is on the screen, for any width and content', ()
       let messageCount = 0;
       for (const { lines, hasMessage } of list) {
         if (hasMessage) {
-          block.print('m\n');
+          block.eraseAndPrint('m\n');
           messageCount++;
         }
         block.draw(lines);
         expect(terminal.cursor).toEqual({ row: messageCount + lines.length, column: 0 });
       }
       block.erase();
-      expect(terminal.screen).toBe('m\n'.repeat(messageCount).trimEnd());
+      expect(terminal.screenText).toBe('m\n'.repeat(messageCount).trimEnd());
     }),
   );
 });
@@ -89,7 +89,7 @@ test('erasing the live block removes all wrapped rows after the terminal is narr
 test('the live block replaces escape sequences and wide characters', () => {
   const terminal = new FakeTerminal(40);
   new RedrawableTerminalLines(terminal).draw(['a\u001B[31mb\t\u4E2D\u0301']);
-  expect(terminal.screen).toBe('a?[31mb???');
+  expect(terminal.screenText).toBe('a?[31mb???');
 });
 
 test('the progress block shows time, rate, latency, counts, leader and fault within 80 columns', () => {

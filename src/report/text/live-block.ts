@@ -38,13 +38,13 @@ export class RedrawableTerminalLines {
   }
 
   /** Erases the block and prints text in its place. The next `draw` restores the block below it. */
-  print(text: string): void {
+  eraseAndPrint(text: string): void {
     this.#screen.write(`${this.#ansiClearSequence()}${text}`);
     this.#drawn = [];
   }
 
   erase(): void {
-    if (this.#drawn.length > 0) this.print('');
+    if (this.#drawn.length > 0) this.eraseAndPrint('');
   }
 
   get #columns(): number {

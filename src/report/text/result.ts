@@ -3,7 +3,7 @@ import { describeExpectations } from '../known-failures.ts';
 import { describeNodeExit, hasCrashed, summarizeCrashes } from '../node-exit.ts';
 import type { RunResults } from '../record.ts';
 import { describeEarlyStop } from './run-details.ts';
-import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
+import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
 import type { KnownViolationsReport } from '../../results/expectations.ts';
 import { describeFault, formatVictims } from './faults.ts';
 import { describeStatistics } from './statistics.ts';
@@ -73,7 +73,7 @@ function describeFaultsBeforeCrash(
     .slice(-PRE_CRASH_FAULTS_SHOWN_MAX)
     .map(
       (one) =>
-        `${one.kind}:${one.shape}${formatVictims(one.victims)} at ${formatTimestamp(one.startedNs)}`,
+        `${one.kind}:${one.shape}${formatVictims(one.victims)} at ${formatTimeSinceStart(one.startedNs)}`,
     );
   if (before.length === 0) return '';
   return (

@@ -5,7 +5,7 @@ import { exitCodeName } from './exit.ts';
 import { describeActiveFaults } from './faults.ts';
 import type { EarlyStopReason } from '../../results/cluster-log.ts';
 import { assertNever } from '../../lib/assert.ts';
-import { formatTimestamp } from '../../lib/duration.ts';
+import { formatTimeSinceStart } from '../../lib/duration.ts';
 
 /** Formats the exit code of a run, such as `exit 1, violation`. */
 export function describeRunExit({ outcome }: RunResults): string {
@@ -43,7 +43,7 @@ export function formatKeyLabel(key: string | null): string {
 }
 
 export function describeEarlyStop(end: EarlyStopReason): string {
-  const at = formatTimestamp(end.atNs);
+  const at = formatTimeSinceStart(end.atNs);
   switch (end.type) {
     case 'violation':
       return `stopped at ${at}, at the first violation (--stop-on-violation)`;

@@ -1,5 +1,5 @@
 import { plural } from '../../lib/text.ts';
-import { formatDuration, formatTimestamp, SECOND } from '../../lib/duration.ts';
+import { formatDuration, formatTimeSinceStart, SECOND } from '../../lib/duration.ts';
 import { truncate } from '../markdown.ts';
 import type { ExactValueOrLowerBound } from '../../analysis/staleness/delta.ts';
 import {
@@ -58,7 +58,7 @@ export function formatStalenessReport(report: StalenessReport): StaleReadsText {
     (a, b) => (b.lateNs ?? b.versionsBehind) - (a.lateNs ?? a.versionsBehind),
   );
   return {
-    headline: formatHeadline(report),
+    headline: formatStaleReadSummary(report),
     header: ['node', 'reads', 'stale', 'late p50', 'p99', 'max', 'versions', 'worst at'],
     rows: isMeasured ? rows.map(formatNodeRow) : [],
     properties: [
@@ -75,7 +75,7 @@ export function formatStalenessReport(report: StalenessReport): StaleReadsText {
           `${plural(reads, 'read')} not measured: ${UNMEASURED_REASON_TEXTS[why]}`,
       ),
       ...(isMeasured || unmeasured.length > 0 || deviatesFromSingleCopy(report)
-        ? describeConsistency(report)
+        ? describeWeakGuarantees(report)
         : []),
     ],
     worst: worst.slice(0, WORST_READS_SHOWN_MAX).map(describeStaleRead),
@@ -88,7 +88,7 @@ export function deviatesFromSingleCopy({ k }: StalenessReport): boolean {
 }
 
 /** Describes the Δ-atomicity, k-atomicity and session guarantees of the whole history. */
-function describeConsistency(report: StalenessReport): readonly string[] {
+function describeWeakGuarantees(report: StalenessReport): readonly string[] {
   return [
     describeDeltaAtomicity(report.delta),
     describeKAtomicity(report.k),
@@ -97,7 +97,7 @@ function describeConsistency(report: StalenessReport): readonly string[] {
   ];
 }
 
-function formatHeadline({ rows, readMode }: StalenessReport): string {
+function formatStaleReadSummary({ rows, readMode }: StalenessReport): string {
   const [all] = rows;
   const mode = readMode === null ? '' : ` (--read-mode ${readMode})`;
   if (all === undefined || all.reads === 0) return `no read could be measured${mode}`;
@@ -118,7 +118,7 @@ function formatNodeRow(row: NodeStalenessRow): readonly string[] {
     stale === 0 ? '0' : formatStaleShare(row),
     ...[p50Ns, p99Ns, maxNs].map((ns) => (ns === null ? '-' : formatStaleness(ns))),
     String(versionsMax),
-    worstAtNs === null ? '-' : formatTimestamp(worstAtNs),
+    worstAtNs === null ? '-' : formatTimeSinceStart(worstAtNs),
   ];
 }
 
@@ -189,7 +189,7 @@ function describeStaleRead(read: ReportedStaleRead): string {
   const during = faults.length === 0 ? '' : `, during ${faults.join(', ')}`;
   return (
     `line ${line}: read${key === null ? '' : ` of ${truncate(key, 40)}`} by process ${process}${where}` +
-    `${atNs === null ? '' : ` at ${formatTimestamp(atNs)}`} returned ${formatValue(value)}, overwritten by ${formatValue(newerValue)}: ` +
+    `${atNs === null ? '' : ` at ${formatTimeSinceStart(atNs)}`} returned ${formatValue(value)}, overwritten by ${formatValue(newerValue)}: ` +
     `${late}${plural(read.versionsBehind, 'version')} behind${during}`
   );
 }

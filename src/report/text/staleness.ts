@@ -4,18 +4,20 @@ import { formatStaleShare } from './stale-reads.ts';
 import type { StalenessRow } from '../../analysis/statistics/staleness.ts';
 
 /** The formatted staleness of one read mode: a summary and a table with one row per node. */
-export interface StalenessText {
+export interface StalenessSummaryAndTable {
   readonly headline: string;
   readonly header: readonly string[];
   readonly rows: readonly (readonly string[])[];
 }
 
 /** Formats the staleness that the workload recorded, with one entry per read mode. */
-export function describeWorkloadStaleness(rows: readonly StalenessRow[]): readonly StalenessText[] {
+export function describeWorkloadStaleness(
+  rows: readonly StalenessRow[],
+): readonly StalenessSummaryAndTable[] {
   return rows
     .filter(({ node }) => node === null)
     .map((all) => ({
-      headline: formatHeadline(all),
+      headline: formatStaleReadSummary(all),
       header: ['node', 'reads', 'stale', 'late p50', 'p99', 'max', 'versions p50', 'p99', 'max'],
       rows: rows
         .filter((row) => row.readMode === all.readMode && row.node !== null)
@@ -23,7 +25,7 @@ export function describeWorkloadStaleness(rows: readonly StalenessRow[]): readon
     }));
 }
 
-function formatHeadline({ readMode, reads, stale, age, versions }: StalenessRow): string {
+function formatStaleReadSummary({ readMode, reads, stale, age, versions }: StalenessRow): string {
   const of = `of ${reads} reads (--read-mode ${readMode})`;
   if (stale === 0) return `none ${of} was stale`;
   return (

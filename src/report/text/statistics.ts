@@ -1,5 +1,5 @@
 import { plural } from '../../lib/text.ts';
-import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
+import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
 import { describeWorkloadStaleness } from './staleness.ts';
 import { formatErrorSummary } from '../../analysis/statistics/operation-counts.ts';
 import { RUN_PHASES } from '../../analysis/statistics/phase.ts';
@@ -70,7 +70,7 @@ function formatIndentedTable(
 
 function describeUnavailability(name: string, seen: UnavailabilitySnapshot): string[] {
   const { longest, thresholdNs, count, totalNs, windows } = seen;
-  const most = `${name}  longest ${formatDuration(longest.durationNs)}, from ${formatTimestamp(longest.startNs)}`;
+  const most = `${name}  longest ${formatDuration(longest.durationNs)}, from ${formatTimeSinceStart(longest.startNs)}`;
   if (count === 0) return [most];
   const periods = `${plural(count, 'period')} of ${formatDuration(thresholdNs)} or more`;
   return [
@@ -80,7 +80,7 @@ function describeUnavailability(name: string, seen: UnavailabilitySnapshot): str
 }
 
 function describeOutageWindow({ startNs, endNs, durationNs, fault }: UnavailabilityWindow): string {
-  const when = `  ${formatDuration(durationNs)}  ${formatTimestamp(startNs)} to ${formatTimestamp(endNs)}`;
+  const when = `  ${formatDuration(durationNs)}  ${formatTimeSinceStart(startNs)} to ${formatTimeSinceStart(endNs)}`;
   if (fault === null) return `${when}, no fault nearby`;
   const name = `fault ${fault.fault + 1}, ${fault.name}`;
   return `${when}, ${fault.when === 'during' ? 'in' : 'after'} ${name}`;

@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import { expect, test } from 'vitest';
 import { formatForTerminal } from './terminal.ts';
-import { fakeOutput } from '../../dev/testing/fake-terminal.ts';
+import { createDiscardingStream } from '../../dev/testing/fake-terminal.ts';
 
 const TEXT = [
   'operations  3 ok, 0 fail',
@@ -13,11 +13,11 @@ const TEXT = [
 ].join('\n');
 
 test('output to a pipe is neither wrapped nor coloured', () => {
-  expect(formatForTerminal(TEXT, fakeOutput())).toBe(TEXT);
+  expect(formatForTerminal(TEXT, createDiscardingStream())).toBe(TEXT);
 });
 
 test('terminal output is wrapped without losing words, and the verdict is coloured', () => {
-  const output = formatForTerminal(TEXT, fakeOutput({ columns: 80 }));
+  const output = formatForTerminal(TEXT, createDiscardingStream({ columns: 80 }));
   expect(output).toContain('\u001B[31mNOT LINEARIZABLE');
   expect(output.split('\u001B[').length).toBeGreaterThan(3);
   const plain = stripVTControlCharacters(output);
@@ -30,7 +30,7 @@ test('terminal output is wrapped without losing words, and the verdict is colour
 });
 
 test('a terminal without colour support gets no escape sequences', () => {
-  expect(formatForTerminal(TEXT, fakeOutput({ columns: 80, colourDepth: 1 }))).not.toContain(
-    '\u001B',
-  );
+  expect(
+    formatForTerminal(TEXT, createDiscardingStream({ columns: 80, colourDepth: 1 })),
+  ).not.toContain('\u001B');
 });

@@ -2,9 +2,9 @@ import { sanitizeLine, truncate } from '../markdown.ts';
 import {
   formatBarLabel,
   buildTimeline,
-  layoutEvents,
+  computeEventXPositions,
   type OperationBar,
-  type Timeline,
+  type CounterexampleLayout,
 } from '../failure/timeline.ts';
 import type { NonLinearizableKeyReport } from '../../results/verdict.ts';
 
@@ -19,21 +19,24 @@ const DRAWN_OPERATIONS_MAX = 12;
  * not fit.
  */
 export function timelineText(
-  timeline: Timeline,
+  timeline: CounterexampleLayout,
   widthMax: number = TIMELINE_COLUMNS_MAX,
 ): readonly string[] {
   return drawWithLabelledBars(timeline, widthMax) ?? drawWithNumberedBars(timeline);
 }
 
 /** @returns undefined if the labels make the timeline too wide */
-function drawWithLabelledBars(timeline: Timeline, widthMax: number): readonly string[] | undefined {
+function drawWithLabelledBars(
+  timeline: CounterexampleLayout,
+  widthMax: number,
+): readonly string[] | undefined {
   const lines = drawLanes(timeline, (bar) =>
     truncate(sanitizeLine(formatBarLabel(bar)), LABEL_LENGTH_MAX),
   );
   return lines.some((line) => line.length > widthMax) ? undefined : lines;
 }
 
-function drawWithNumberedBars(timeline: Timeline): readonly string[] {
+function drawWithNumberedBars(timeline: CounterexampleLayout): readonly string[] {
   return drawLanes(timeline, ({ number }) => `#${number}`);
 }
 
@@ -56,10 +59,13 @@ export function drawCounterexample(
   return [...lines, names.join(', ')];
 }
 
-function drawLanes(timeline: Timeline, label: (bar: OperationBar) => string): readonly string[] {
+function drawLanes(
+  timeline: CounterexampleLayout,
+  label: (bar: OperationBar) => string,
+): readonly string[] {
   const { lanes } = timeline;
   const spacing = { left: 0, gap: EVENT_GAP_COLUMNS };
-  const columns = layoutEvents(timeline, spacing, (bar) => label(bar).length + 1);
+  const columns = computeEventXPositions(timeline, spacing, (bar) => label(bar).length + 1);
   const width = (columns.at(-1) ?? 0) + 1;
   const bars = lanes.flatMap((lane) => lane.bars);
   const labelEnds = bars.map((bar) => (columns[bar.begin] ?? 0) + label(bar).length + 5);

@@ -20,7 +20,7 @@ import {
   type UndecidedReason,
   failuresInOrder,
 } from '../../results/verdict.ts';
-import { isolationText } from '../isolation/text.ts';
+import { formatIsolationResult } from '../isolation/text.ts';
 import { formatTable } from './table.ts';
 
 const EXAMPLE_ELEMENTS_MAX = 4;
@@ -44,7 +44,8 @@ export interface ExplainOptions {
 
 /** Formats a verdict as about one screen of plain text that ends with a newline. */
 export function explainVerdict(verdict: JudgeVerdict, options: ExplainOptions = {}): string {
-  if (verdict.transactions !== undefined) return isolationText(verdict.transactions, verdict);
+  if (verdict.transactions !== undefined)
+    return formatIsolationResult(verdict.transactions, verdict);
   const { draw, notes = [], elements } = options;
   const lines = [verdictHeadline(verdict), formatCheckSummary(verdict)];
   lines.push(...notes.map((note) => `  note: ${note}`));
@@ -173,7 +174,7 @@ function explainCounterexample(failure: NonLinearizableKeyReport): readonly stri
 function formatFailedKeyTable(failures: readonly NonLinearizableKeyReport[]): readonly string[] {
   const rows = failures.map(({ key, sentence, couldNotPlace }) => [
     key ?? '(no key)',
-    `line ${couldNotPlace.line}: ${abbreviate(sentence, EXPLANATION_LENGTH_MAX)}`,
+    `line ${couldNotPlace.line}: ${truncateWithEllipsis(sentence, EXPLANATION_LENGTH_MAX)}`,
   ]);
   return formatTable(rows, { indent: '  ' });
 }
@@ -203,7 +204,7 @@ function explainActiveFault(
     : `${text}; ${server} served it`;
 }
 
-const UNDECIDED_REASONS: Readonly<Record<UndecidedReason, string>> = {
+const UNDECIDED_REASON_LABELS: Readonly<Record<UndecidedReason, string>> = {
   time: 'the time budget ran out',
   memory: 'the memory budget ran out',
   interrupted: 'interrupted',
@@ -229,15 +230,15 @@ function explainUndecidedKeys(verdict: JudgeVerdict): readonly string[] {
               `${completions} completions linearizable`,
           ],
     );
-    return [`not decided (${UNDECIDED_REASONS[reason]}): ${names}${more}`, ...progress];
+    return [`not decided (${UNDECIDED_REASON_LABELS[reason]}): ${names}${more}`, ...progress];
   });
 }
 
 function formatModelState(state: Json): string {
-  return abbreviate(state === null ? 'absent' : JSON.stringify(state), 80);
+  return truncateWithEllipsis(state === null ? 'absent' : JSON.stringify(state), 80);
 }
 
-function abbreviate(text: string, lengthMax: number): string {
+function truncateWithEllipsis(text: string, lengthMax: number): string {
   return text.length > lengthMax ? `${text.slice(0, lengthMax - 1)}…` : text;
 }
 
@@ -272,7 +273,7 @@ function formatElementCountsLine(totals: string, groups: Record<string, SomeElem
 
 function formatElementGroup(what: string, { count, first }: SomeElements): string {
   const texts = first.slice(0, EXAMPLE_ELEMENTS_MAX).map(({ key, element }) => {
-    const short = abbreviate(JSON.stringify(element), ELEMENT_LENGTH_MAX);
+    const short = truncateWithEllipsis(JSON.stringify(element), ELEMENT_LENGTH_MAX);
     return key === null ? short : `${short} of ${key.slice(0, ELEMENT_LENGTH_MAX)}`;
   });
   return `${count} ${what}: ${texts.join(', ')}${count > texts.length ? ', …' : ''}`;

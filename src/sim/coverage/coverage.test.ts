@@ -4,17 +4,17 @@ import { makeConfiguration } from '../../raft/core/configuration.ts';
 import { LOG_START } from '../../raft/core/log.ts';
 import {
   type Entry,
-  type Input,
+  type RaftCoreInput,
   logIndex,
   type Message,
   type NodeId,
   nodeId,
   type Ready,
-  term,
+  toTerm,
 } from '../../raft/core/types.ts';
 import type { Command } from '../../raft/kv/commands.ts';
 import type { ApplyOutcome } from '../../raft/kv/state-machine.ts';
-import { encodeStamped } from '../../raft/kv/stamped-command.ts';
+import { encodeTimestampedCommand } from '../../raft/kv/stamped-command.ts';
 import type { StoreResponse } from '../../raft/driver/requests.ts';
 import { makeCoverageObserver, findUnreachedCounters, zeroCounts } from './coverage.ts';
 import { COVERAGE_NAMES, type CoverageName } from './names.ts';
@@ -51,7 +51,7 @@ class CoverageFixture {
   /**
    * Reports a step. Role, term, leader and indexes default to those of the node's previous step.
    */
-  step(node: NodeId, overrides: Partial<Ready>, inputs: readonly Input[] = []): this {
+  step(node: NodeId, overrides: Partial<Ready>, inputs: readonly RaftCoreInput[] = []): this {
     const { role, term: at, leader, commitIndex, lastIndex } = this.#last.get(node) ?? READY;
     const ready = { ...READY, role, term: at, leader, commitIndex, lastIndex, ...overrides };
     this.#last.set(node, ready);
@@ -60,7 +60,7 @@ class CoverageFixture {
   }
 
   lead(node: NodeId, at: number): this {
-    this.step(node, { role: 'candidate', term: term(at), hardState: makeHardState(at, node) });
+    this.step(node, { role: 'candidate', term: toTerm(at), hardState: makeHardState(at, node) });
     return this.step(node, { role: 'leader', leader: node, messages: [append(n2, { at })] });
   }
 
@@ -96,7 +96,7 @@ const READY: Ready = {
   chunks: [],
   needSnapshot: [],
   role: 'follower',
-  term: term(0),
+  term: toTerm(0),
   leader: undefined,
   commitIndex: logIndex(0),
   firstIndex: logIndex(1),
@@ -111,8 +111,8 @@ function append(
   const { at, prev = 0, entries = [], round = 0 } = what;
   const message = {
     type: 'append-entries',
-    term: term(at),
-    prev: { index: logIndex(prev), term: term(prev === 0 ? 0 : at) },
+    term: toTerm(at),
+    prev: { index: logIndex(prev), term: toTerm(prev === 0 ? 0 : at) },
     entries,
     leaderCommit: logIndex(0),
     round,
@@ -123,19 +123,23 @@ function append(
 function response(success: boolean, at: number): Message {
   const refused = { success: false, prevIndex: logIndex(3), hint: LOG_START } as const;
   const result = success ? ({ success: true, matchIndex: logIndex(1) } as const) : refused;
-  return { type: 'append-response', term: term(at), round: 0, result };
+  return { type: 'append-response', term: toTerm(at), round: 0, result };
 }
 
 function voteRequest(preVote: boolean, at: number, last: { index: number; term: number }): Message {
-  const lastLog = { index: logIndex(last.index), term: term(last.term) };
-  return { type: 'request-vote', preVote, term: term(at), lastLog };
+  const lastLog = { index: logIndex(last.index), term: toTerm(last.term) };
+  return { type: 'request-vote', preVote, term: toTerm(at), lastLog };
 }
 
 function refusal(preVote: boolean, at: number): Message {
-  return { type: 'vote-response', preVote, term: term(at), granted: false };
+  return { type: 'vote-response', preVote, term: toTerm(at), granted: false };
 }
 
-const from = (node: NodeId, message: Message): Input => ({ type: 'message', from: node, message });
+const from = (node: NodeId, message: Message): RaftCoreInput => ({
+  type: 'message',
+  from: node,
+  message,
+});
 
 const ELECTED: readonly CoverageName[] = ['election-started', 'election-won'];
 
@@ -147,7 +151,7 @@ test('coverage counts lost and won elections and leader step-downs (§5.2, thesi
     .step(n1, { messages: [preVote] })
     .lead(n1, 1)
     .step(n1, { role: 'follower' });
-  seen.lead(n1, 2).step(n1, { role: 'follower', term: term(3) });
+  seen.lead(n1, 2).step(n1, { role: 'follower', term: toTerm(3) });
   expect(seen.counted()).toEqual({
     'pre-vote-started': 2,
     'pre-vote-failed': 1,
@@ -161,7 +165,7 @@ test('coverage counts lost and won elections and leader step-downs (§5.2, thesi
 test('coverage counts a split vote when two candidates fail, and a candidate that yields (§5.2)', () => {
   const seen = new CoverageFixture();
   for (const node of nodes) {
-    seen.step(node, { role: 'candidate', term: term(4), hardState: makeHardState(4, node) });
+    seen.step(node, { role: 'candidate', term: toTerm(4), hardState: makeHardState(4, node) });
   }
   seen.step(n1, { role: 'pre-candidate' }).step(n2, { role: 'pre-candidate' });
   seen.step(nodeId('n3'), { role: 'follower', leader: n1 });
@@ -180,7 +184,7 @@ test.each([
   ['vote-refused-given-already', voteRequest(false, 2, { index: 9, term: 2 })],
 ] as const)('coverage counts a rejected vote as %s (§5.4.1, §6, thesis §9.6)', (name, message) => {
   const seen = new CoverageFixture().start(n1, 1, logFromTerms(1, 2));
-  seen.step(n1, { term: term(2), hardState: makeHardState(2, 'n3') });
+  seen.step(n1, { term: toTerm(2), hardState: makeHardState(2, 'n3') });
   const { preVote } = message as { preVote: boolean };
   const answer = { to: n2, message: refusal(preVote, 2) };
   seen.step(n1, { messagesAfterSync: [answer] }, [from(n2, message)]);
@@ -189,7 +193,7 @@ test.each([
 });
 
 test('coverage attributes a rejected vote to an outdated log if the voter has not voted (§5.4.1)', () => {
-  const seen = new CoverageFixture().start(n1, 1, logFromTerms(1, 2)).step(n1, { term: term(3) });
+  const seen = new CoverageFixture().start(n1, 1, logFromTerms(1, 2)).step(n1, { term: toTerm(3) });
   const answer = { to: n2, message: refusal(false, 3) };
   const voteInput = from(n2, voteRequest(false, 3, { index: 9, term: 1 }));
   seen.step(n1, { messagesAfterSync: [answer] }, [voteInput]);
@@ -199,7 +203,7 @@ test('coverage attributes a rejected vote to an outdated log if the voter has no
 test('coverage counts truncating, rejected, repeated and stale appends at a follower (§5.3)', () => {
   const seen = new CoverageFixture()
     .start(n1, 1, logFromTerms(1, 1, 1))
-    .step(n1, { term: term(2) });
+    .step(n1, { term: toTerm(2) });
   const repeated = append(n1, { at: 2, entries: logFromTerms(1, 1, 1) }).message;
   seen.step(n1, {}, [from(n2, repeated)]);
   seen.step(n1, {}, [from(n2, append(n1, { at: 2, entries: logFromTerms(1) }).message)]);
@@ -241,13 +245,13 @@ test('coverage counts the commit of an older-term entry only once across leaders
 
 test('coverage counts Figure 8 when a later leader replicates older entries to a majority (§5.4.2)', () => {
   const seen = new CoverageFixture().start(n1, 1, logFromTerms(1, 2)).lead(n1, 4);
-  seen.step(n2, { term: term(4), entries: logFromTerms(1, 2) });
+  seen.step(n2, { term: toTerm(4), entries: logFromTerms(1, 2) });
   expect(seen.counted(...ELECTED)).toEqual({ 'figure-8': 2 });
 });
 
 test('coverage counts reads that wait for a commit, share a round or are rejected (§8, thesis §6.4)', () => {
   const seen = new CoverageFixture().lead(n1, 1);
-  const read: Input = { type: 'read', id: 1 };
+  const read: RaftCoreInput = { type: 'read', id: 1 };
   seen.step(n1, {}, [read]);
   seen.step(n1, { messages: [append(n2, { at: 1, round: 1 })] }, [read]);
   seen.step(n1, { messages: [append(n2, { at: 1, round: 2 })] }, [read]);
@@ -263,13 +267,13 @@ test('coverage counts reads that wait for a commit, share a round or are rejecte
 
 const readIndexRequest = (lease: boolean): Message => ({
   type: 'read-index',
-  term: term(1),
+  term: toTerm(1),
   ask: 8,
   lease,
 });
 const readIndexResponse = (lease: boolean, readIndex?: number): Message => ({
   type: 'read-index-response',
-  term: term(1),
+  term: toTerm(1),
   ask: 8,
   readIndex: readIndex === undefined ? undefined : logIndex(readIndex),
   lease,
@@ -296,7 +300,7 @@ test('coverage counts the read index requests of followers and their outcomes (t
 
 test('coverage counts lease reads and their fallback to a quorum round (thesis §6.4.1)', () => {
   const seen = new CoverageFixture().lead(n1, 1);
-  const lease: Input = { type: 'read', id: 1, lease: true };
+  const lease: RaftCoreInput = { type: 'read', id: 1, lease: true };
   const byLease = { id: 1, readIndex: logIndex(1), leaseEndNs: 9 };
   seen.step(n1, { reads: [byLease] }, [lease]);
   seen.step(n1, { messages: [{ to: n2, message: readIndexResponse(true, 1) }] }, [
@@ -315,7 +319,7 @@ test('coverage counts lease reads and their fallback to a quorum round (thesis �
 
 test('coverage counts completed, aborted and rejected leadership transfers (thesis §3.10)', () => {
   const seen = new CoverageFixture().lead(n1, 1);
-  const wish = from(n1, { type: 'timeout-now', term: term(1) });
+  const wish = from(n1, { type: 'timeout-now', term: toTerm(1) });
   seen.step(n1, { transfers: [{ id: 1, type: 'refused', why: '' }] });
   seen.step(n1, { transferee: n2, refused: [4, 5] });
   seen.step(n1, { transferee: undefined, transfers: [{ id: 2, type: 'unknown', why: '' }] });
@@ -326,20 +330,20 @@ test('coverage counts completed, aborted and rejected leadership transfers (thes
       { id: 4, type: 'done', leader: n1 },
     ],
   });
-  seen.step(n2, { leader: n1, term: term(1) }).step(n2, {}, [wish]);
+  seen.step(n2, { leader: n1, term: toTerm(1) }).step(n2, {}, [wish]);
   const voteRequest = {
     type: 'request-vote',
     preVote: false,
-    term: term(2),
+    term: toTerm(2),
     lastLog: LOG_START,
   } as const;
   const request = { ...voteRequest, transfer: true } as const;
-  const stands = { role: 'candidate', term: term(2), leader: undefined } as const;
+  const stands = { role: 'candidate', term: toTerm(2), leader: undefined } as const;
   const messagesAfterSync = [{ to: n1, message: request }];
   seen.step(n2, { ...stands, hardState: makeHardState(2, n2), messagesAfterSync }, [wish]);
-  seen.step(nodeId('n3'), { leader: n1, term: term(1) });
+  seen.step(nodeId('n3'), { leader: n1, term: toTerm(1) });
   const granted = { ...refusal(false, 2), granted: true } as Message;
-  const voted = { term: term(2), hardState: makeHardState(2, n2), leader: undefined };
+  const voted = { term: toTerm(2), hardState: makeHardState(2, n2), leader: undefined };
   const yes = { ...voted, messagesAfterSync: [{ to: n2, message: granted }] };
   seen.step(nodeId('n3'), yes, [from(n2, request)]);
   seen.step(n2, { role: 'leader', leader: n2 });
@@ -360,7 +364,7 @@ test('coverage counts completed, aborted and rejected leadership transfers (thes
 
 test('coverage counts proposals that are rejected or replaced by another leader (§5.3)', () => {
   const seen = new CoverageFixture().lead(n1, 1);
-  seen.step(n1, { accepted: [{ id: 1, index: logIndex(1), term: term(1) }], refused: [2] });
+  seen.step(n1, { accepted: [{ id: 1, index: logIndex(1), term: toTerm(1) }], refused: [2] });
   seen.coverage.onEntryApplied?.({ node: n1, number: 1 }, commandEntry(1, 2), undefined);
   expect(seen.counted(...ELECTED)).toEqual({ 'proposal-refused': 1, 'proposal-replaced': 1 });
 });
@@ -398,7 +402,7 @@ test('coverage counts the effect of an entry once, even if several nodes apply i
   const seen = new CoverageFixture();
   const { coverage } = seen;
   const counted = (index: number, command: Command, applied: Partial<ApplyOutcome>): void => {
-    const data = encodeStamped({ timeMs: 0, acknowledged: 0, command });
+    const data = encodeTimestampedCommand({ timeMs: 0, acknowledged: 0, command });
     const result = { type: 'done', applied: true, value: null } as const;
     const whole = { result, isRepeated: false, expired: { sessions: 0, locks: 0 }, ...applied };
     for (const node of [n1, n2]) {

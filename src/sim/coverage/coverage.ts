@@ -3,7 +3,7 @@ import { NO_CONFIGURATION } from '../../raft/core/configuration.ts';
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
 import type { NodeId, Entry } from '../../raft/core/types.ts';
 import { COVERAGE_NAMES, type CoverageName, NODES_MIN_BY_COUNTER } from './names.ts';
-import { countStepEvents, type TrackedCluster, type TrackedNode } from './steps.ts';
+import { countStepEvents, type ClusterCoverageState, type NodeCoverageState } from './steps.ts';
 import {
   countSnapshotEvent,
   countSnapshotEventsInStep,
@@ -13,7 +13,7 @@ import {
 import { TIMEOUT_MESSAGE } from '../../raft/driver/pending.ts';
 import type { Incarnation, SimObserver, StopReason } from '../observer.ts';
 import type { ApplyOutcome } from '../../raft/kv/state-machine.ts';
-import { decodeStamped } from '../../raft/kv/stamped-command.ts';
+import { decodeTimestampedCommand } from '../../raft/kv/stamped-command.ts';
 
 export type CoverageCounts = Record<CoverageName, number>;
 
@@ -43,7 +43,7 @@ export function findUnreachedCounters(
   return COVERAGE_NAMES.filter((name) => counts[name] === 0 && nodes >= NODES_MIN_BY_COUNTER[name]);
 }
 
-interface IncarnationCoverageState extends TrackedNode {
+interface IncarnationCoverageState extends NodeCoverageState {
   /** The segment that the node last wrote to. */
   file: string | undefined;
   /** Whether the node has finished recovery. */
@@ -66,7 +66,7 @@ export function makeCoverageObserver(options: {
       newTrackedIncarnation(node),
     ]),
   );
-  const cluster: TrackedCluster = {
+  const cluster: ClusterCoverageState = {
     nodes: [...incarnations.values()],
     committed: 0,
     candidacies: new Map(),
@@ -221,7 +221,7 @@ function countAppliedEntry(
     if (result.reason === 'session') counts['session-refused'] += 1;
     return;
   }
-  const { type } = decodeStamped(data).command;
+  const { type } = decodeTimestampedCommand(data).command;
   if (type === 'cas' && !result.applied) counts['cas-not-applied'] += 1;
   if (type === 'open-session') counts['session-opened'] += 1;
   if (type === 'acquire') counts[result.applied ? 'lock-granted' : 'lock-refused'] += 1;

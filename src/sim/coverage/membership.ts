@@ -1,14 +1,14 @@
 import { isJoint, isMember, isVoter, members } from '../../raft/core/configuration.ts';
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
-import type { Input, Ready } from '../../raft/core/types.ts';
+import type { RaftCoreInput, Ready } from '../../raft/core/types.ts';
 import type { CoverageCounts } from './coverage.ts';
-import type { TrackedNode } from './steps.ts';
+import type { NodeCoverageState } from './steps.ts';
 
 /** Counts the membership events of a step. `seen` is the node's state before the step. */
 export function countMembershipEvents(
   counts: CoverageCounts,
-  seen: TrackedNode,
-  inputs: readonly Input[],
+  seen: NodeCoverageState,
+  inputs: readonly RaftCoreInput[],
   ready: Ready,
 ): void {
   for (const input of inputs) {
@@ -31,15 +31,15 @@ export function countMembershipEvents(
 }
 
 /** Returns whether the node's configuration is committed and excludes the node as a voter. */
-export function isRemovedFromVoters({ node }: TrackedNode, ready: Ready): boolean {
+export function isRemovedFromVoters({ node }: NodeCoverageState, ready: Ready): boolean {
   const { configuration, configurationIndex, commitIndex } = ready;
   return !isVoter(configuration, node) && configurationIndex <= commitIndex;
 }
 
 function countNonMemberVote(
   counts: CoverageCounts,
-  seen: TrackedNode,
-  from: TrackedNode['node'],
+  seen: NodeCoverageState,
+  from: NodeCoverageState['node'],
   ready: Ready,
 ): void {
   const { configuration } = ready;
@@ -55,7 +55,7 @@ function countNonMemberVote(
 
 function countConfigurationEntries(
   counts: CoverageCounts,
-  seen: TrackedNode,
+  seen: NodeCoverageState,
   firstIndex: number,
   { entries, role, configuration }: Ready,
 ): void {
@@ -80,7 +80,7 @@ function countConfigurationEntries(
 
 function countLeaderMembershipEvents(
   counts: CoverageCounts,
-  seen: TrackedNode,
+  seen: NodeCoverageState,
   ready: Ready,
 ): void {
   const isElected = seen.role !== 'leader' || seen.term !== ready.term;

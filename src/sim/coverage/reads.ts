@@ -1,6 +1,6 @@
-import type { Input, Ready } from '../../raft/core/types.ts';
+import type { RaftCoreInput, Ready } from '../../raft/core/types.ts';
 import type { CoverageCounts } from './coverage.ts';
-import type { TrackedNode } from './steps.ts';
+import type { NodeCoverageState } from './steps.ts';
 
 /**
  * Counts read index requests, their responses and lease reads.
@@ -9,7 +9,7 @@ import type { TrackedNode } from './steps.ts';
  */
 export function countReadIndexEvents(
   counts: CoverageCounts,
-  inputs: readonly Input[],
+  inputs: readonly RaftCoreInput[],
   ready: Ready,
 ): number {
   const { role, reads, messages, commitIndex } = ready;
@@ -53,8 +53,8 @@ export function countReadIndexEvents(
 /** Counts the outcomes and side effects of leadership transfers. */
 export function countLeaderTransfers(
   counts: CoverageCounts,
-  seen: TrackedNode,
-  inputs: readonly Input[],
+  seen: NodeCoverageState,
+  inputs: readonly RaftCoreInput[],
   ready: Ready,
 ): void {
   const { transfers, transferee, refused, messagesAfterSync } = ready;

@@ -1,5 +1,5 @@
 import { assertNever } from '../../lib/assert.ts';
-import type { Input, Ready } from '../../raft/core/types.ts';
+import type { RaftCoreInput, Ready } from '../../raft/core/types.ts';
 import type { SnapshotEvent } from '../../raft/driver/ports.ts';
 import type { CoverageCounts } from './coverage.ts';
 
@@ -60,7 +60,7 @@ export function countSnapshotEvent(
 export function countSnapshotEventsInStep(
   counts: CoverageCounts,
   seen: SnapshotProgress,
-  inputs: readonly Input[],
+  inputs: readonly RaftCoreInput[],
   ready: Ready,
 ): void {
   if (ready.logChange?.type === 'compacted') counts['log-compacted'] += 1;

@@ -1,7 +1,7 @@
 import type {
   AppendEntries,
   Entry,
-  Input,
+  RaftCoreInput,
   NodeId,
   Ready,
   RequestVote,
@@ -13,7 +13,7 @@ import type { CoverageCounts } from './coverage.ts';
 import { countReadIndexEvents, countLeaderTransfers } from './reads.ts';
 
 /** The state of a node that coverage tracks between steps. */
-export interface TrackedNode {
+export interface NodeCoverageState {
   readonly node: NodeId;
   role: Role;
   term: number;
@@ -39,8 +39,8 @@ export interface TrackedNode {
 }
 
 /** The cluster-wide state that coverage tracks. */
-export interface TrackedCluster {
-  readonly nodes: TrackedNode[];
+export interface ClusterCoverageState {
+  readonly nodes: NodeCoverageState[];
   /** The highest index that any node has committed. */
   committed: number;
   /** The elections by term. */
@@ -56,9 +56,9 @@ interface TermElectionTally {
 /** Counts the events of a step and updates the tracked state. */
 export function countStepEvents(
   counts: CoverageCounts,
-  cluster: TrackedCluster,
-  seen: TrackedNode,
-  inputs: readonly Input[],
+  cluster: ClusterCoverageState,
+  seen: NodeCoverageState,
+  inputs: readonly RaftCoreInput[],
   ready: Ready,
 ): void {
   let rejectable = 0;
@@ -113,7 +113,7 @@ export function countStepEvents(
 /** Returns 1 if the append may be rejected for a log mismatch, otherwise 0. */
 function countReceivedAppend(
   counts: CoverageCounts,
-  seen: TrackedNode,
+  seen: NodeCoverageState,
   message: AppendEntries,
   ready: Ready,
 ): number {
@@ -132,8 +132,8 @@ function countReceivedAppend(
 
 function countRoleChanges(
   counts: CoverageCounts,
-  cluster: TrackedCluster,
-  seen: TrackedNode,
+  cluster: ClusterCoverageState,
+  seen: NodeCoverageState,
   ready: Ready,
 ): void {
   const { node, role, term } = seen;
@@ -175,7 +175,7 @@ function sendsPreVoteRequests({ messages }: Ready): boolean {
 /** Returns the latest read round among the appends, or -1 if there are none. */
 function countSentMessages(
   counts: CoverageCounts,
-  seen: TrackedNode,
+  seen: NodeCoverageState,
   ready: Ready,
   rejectable: number,
 ): number {
@@ -199,7 +199,7 @@ function countSentMessages(
 /** All waiting reads join the next round. A leader starts no round before its first commit. */
 function countReadRounds(
   counts: CoverageCounts,
-  seen: TrackedNode,
+  seen: NodeCoverageState,
   reads: number,
   round: number,
 ): void {
@@ -220,8 +220,8 @@ function countReadRounds(
 /** Counts granted and rejected votes. The reason for a rejection is derived from the request. */
 function countVoteResponses(
   counts: CoverageCounts,
-  seen: TrackedNode,
-  inputs: readonly Input[],
+  seen: NodeCoverageState,
+  inputs: readonly RaftCoreInput[],
   ready: Ready,
 ): void {
   for (const { to, message } of ready.messagesAfterSync) {
@@ -255,7 +255,7 @@ function countVoteResponses(
 }
 
 function findVoteRequest(
-  inputs: readonly Input[],
+  inputs: readonly RaftCoreInput[],
   from: NodeId,
   preVote: boolean,
 ): RequestVote | undefined {
@@ -267,15 +267,15 @@ function findVoteRequest(
   return undefined;
 }
 
-function isCandidateLogBehind({ lastLog }: RequestVote, { terms }: TrackedNode): boolean {
+function isCandidateLogBehind({ lastLog }: RequestVote, { terms }: NodeCoverageState): boolean {
   const lastTerm = terms.at(-1) ?? 0;
   return lastLog.term === lastTerm ? lastLog.index < terms.length - 1 : lastLog.term < lastTerm;
 }
 
 function countAppendedEntries(
   counts: CoverageCounts,
-  cluster: TrackedCluster,
-  seen: TrackedNode,
+  cluster: ClusterCoverageState,
+  seen: NodeCoverageState,
   { entries, term }: Ready,
 ): void {
   const { terms } = seen;
@@ -296,8 +296,8 @@ function countAppendedEntries(
  * commit (Raft §5.4.2, Figure 8c).
  */
 function isRaftFigure8Case(
-  { nodes, committed }: TrackedCluster,
-  { node, configuration }: TrackedNode,
+  { nodes, committed }: ClusterCoverageState,
+  { node, configuration }: NodeCoverageState,
   { index, term }: Entry,
 ): boolean {
   if (index <= committed) return false;
@@ -309,7 +309,7 @@ function isRaftFigure8Case(
 
 function countCommittedEntries(
   counts: CoverageCounts,
-  cluster: TrackedCluster,
+  cluster: ClusterCoverageState,
   { committed, commitIndex, role, term }: Ready,
 ): void {
   if (commitIndex <= cluster.committed) return;

@@ -1,5 +1,5 @@
 import { defined } from '../../lib/assert.ts';
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import type { DirectoryChangeSurvival } from './events.ts';
 import { SimFile } from './file.ts';
 
@@ -84,7 +84,7 @@ export class SimDirectory {
   }
 
   /** Fails a sync: each change up to `sequence` randomly becomes durable or never does. */
-  failSync(sequence: number, random: Random): DirectoryChangeSurvival[] {
+  simulateFailedSync(sequence: number, random: SeededRandomGenerator): DirectoryChangeSurvival[] {
     return this.#takeUnsyncedChanges(sequence).map((change) => {
       const survived = random.integer(0, 1) === 1;
       if (survived) applyNameChange(this.#durable, change);
@@ -93,8 +93,8 @@ export class SimDirectory {
   }
 
   /** Simulates a power failure, which each unsynced change survives independently. */
-  losePower(random: Random): DirectoryChangeSurvival[] {
-    const fates = this.failSync(Infinity, random);
+  losePower(random: SeededRandomGenerator): DirectoryChangeSurvival[] {
+    const fates = this.simulateFailedSync(Infinity, random);
     this.#names = new Map(this.#durable);
     return fates;
   }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { assert, defined } from '../../lib/assert.ts';
-import { makeRandom, type Random } from '../../lib/prng.ts';
+import { makeRandom, type SeededRandomGenerator } from '../../lib/prng.ts';
 import type { Disk } from '../../raft/driver/ports.ts';
 import type { PowerLossReport, TornWriteOutcome } from './events.ts';
 import { DiskFixture } from '../testing/disk-fixture.ts';
@@ -110,7 +110,12 @@ function torn(text: string, written: Write, fate: TornWriteOutcome): string[] {
 
 const toText = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
 
-async function step(random: Random, model: Model, disk: Disk, fresh: () => string): Promise<void> {
+async function step(
+  random: SeededRandomGenerator,
+  model: Model,
+  disk: Disk,
+  fresh: () => string,
+): Promise<void> {
   const names = [...model.names.keys()];
   const roll = random.integer(0, 19);
   if (names.length === 0 || roll === 0) {
@@ -194,7 +199,7 @@ test('the simulated disk matches a reference model in names, sizes and sectors a
         continue;
       }
       const synced = [...model.durable.keys()].map((name) => {
-        const text = model.names.get(name)?.cache.slice(0, lone.disk.syncedBytes(name)) ?? '';
+        const text = model.names.get(name)?.cache.slice(0, lone.disk.countSyncedBytes(name)) ?? '';
         return [name, text] as const;
       });
       const report = lone.disk.losePower();

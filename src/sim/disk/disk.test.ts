@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
-import { makeRandom, type Random } from '../../lib/prng.ts';
+import { makeRandom, type SeededRandomGenerator } from '../../lib/prng.ts';
 import { DiskFixture } from '../testing/disk-fixture.ts';
 
-function bytes(random: Random, size: number): Uint8Array {
+function bytes(random: SeededRandomGenerator, size: number): Uint8Array {
   return Uint8Array.from({ length: size }, () => random.integer(1, 255));
 }
 
@@ -26,14 +26,14 @@ test('synced data with a synced name survives a power failure, while unsynced da
     await lone.runUntilDone(async () => {
       handle.append('a', first);
       await handle.sync('a');
-      expect(lone.disk.syncedBytes('a'), 'the name is not durable yet').toBe(0);
+      expect(lone.disk.countSyncedBytes('a'), 'the name is not durable yet').toBe(0);
       await handle.syncDirectory();
-      expect(lone.disk.syncedBytes('a')).toBe(700);
+      expect(lone.disk.countSyncedBytes('a')).toBe(700);
       handle.append('a', second);
       handle.append('b', second);
       await handle.sync('b');
     });
-    expect(lone.disk.syncedBytes('a')).toBe(700);
+    expect(lone.disk.countSyncedBytes('a')).toBe(700);
     lone.disk.losePower();
     const after = await contents(lone);
     const a = defined(after.get('a'), 'its name was synced');

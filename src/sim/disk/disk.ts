@@ -1,5 +1,5 @@
 import { defined } from '../../lib/assert.ts';
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import type { Disk } from '../../raft/driver/ports.ts';
 import { SimDirectory } from './directory.ts';
 import type { DiskObserver, DiskOperation, PowerLossReport } from './events.ts';
@@ -39,12 +39,12 @@ interface PendingDiskCall {
  */
 export class SimDisk {
   readonly #sim: Simulation;
-  readonly #random: Random;
+  readonly #random: SeededRandomGenerator;
   readonly #emit: DiskObserver;
   readonly #profile: DiskLatencyProfile;
-  readonly #latency: Random;
-  readonly #slowness: Random;
-  readonly #readErrorRandom: Random;
+  readonly #latency: SeededRandomGenerator;
+  readonly #slowness: SeededRandomGenerator;
+  readonly #readErrorRandom: SeededRandomGenerator;
   #directory = new SimDirectory();
   /** Whether the directory is currently a copy of another node's. */
   isCopy = false;
@@ -62,7 +62,7 @@ export class SimDisk {
 
   constructor(
     sim: Simulation,
-    random: Random,
+    random: SeededRandomGenerator,
     profile: DiskLatencyProfile,
     observer: DiskObserver,
   ) {
@@ -154,9 +154,11 @@ export class SimDisk {
   }
 
   /** Returns how many bytes of a file survive any crash intact, or 0 if its name is not durable. */
-  syncedBytes(name: string): number {
+  countSyncedBytes(name: string): number {
     const file = this.#directory.durableFiles.get(name);
-    return file === undefined || file !== this.#directory.findFile(name) ? 0 : file.syncedBytes;
+    return file === undefined || file !== this.#directory.findFile(name)
+      ? 0
+      : file.syncedPrefixBytes;
   }
 
   /**
@@ -165,7 +167,7 @@ export class SimDisk {
    *
    * @param isSelected - selects the files; the names of other files may be unsynced
    */
-  durableFiles(
+  copyDurableFiles(
     isSelected: (name: string) => boolean = () => true,
   ): readonly { readonly name: string; readonly bytes: Uint8Array }[] | undefined {
     const { visibleFiles, durableFiles } = this.#directory;
@@ -227,7 +229,7 @@ export class SimDisk {
    *   directory is already a copy
    */
   replaceWithCopyOf(from: SimDisk): (() => void) | undefined {
-    const files = from.durableFiles() ?? [];
+    const files = from.copyDurableFiles() ?? [];
     if (files.length === 0 || this.isCopy) return undefined;
     const own = this.#directory;
     this.#directory = SimDirectory.fromDurableFiles(files);
@@ -290,11 +292,11 @@ export class SimDisk {
   }
 
   /** Returns a PRNG stream for one event, which removing other events does not affect. */
-  #forkRandomForEvent(event: string): Random {
+  #forkRandomForEvent(event: string): SeededRandomGenerator {
     return this.#random.fork(`${event} at ${this.#sim.now()}`);
   }
 
-  #applyOrDropPendingCalls(random: Random): void {
+  #applyOrDropPendingCalls(random: SeededRandomGenerator): void {
     const calls = [...this.#calls];
     this.#calls.clear();
     for (const { effect } of calls) {
@@ -378,7 +380,10 @@ export class SimDisk {
     const fails = this.#failingSyncs.shift() !== undefined;
     return () => {
       if (fails) {
-        const fates = this.#directory.failSync(sequence, this.#forkRandomForEvent('failed sync'));
+        const fates = this.#directory.simulateFailedSync(
+          sequence,
+          this.#forkRandomForEvent('failed sync'),
+        );
         for (const fate of fates) this.#emit({ type: 'name-fate', fate });
         throw new DiskError('EIO', 'sync-directory', '');
       }
@@ -389,7 +394,7 @@ export class SimDisk {
   }
 
   #emitSyncedEvent(name: string): void {
-    this.#emit({ type: 'synced', name, bytes: this.syncedBytes(name) });
+    this.#emit({ type: 'synced', name, bytes: this.countSyncedBytes(name) });
   }
 
   #rename(from: string, to: string): void {

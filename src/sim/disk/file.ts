@@ -1,4 +1,4 @@
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import type { TornWriteShape, TornWriteOutcome } from './events.ts';
 
 /** The unit that a disk writes atomically. */
@@ -30,7 +30,7 @@ export class SimFile {
   #hasDroppedData = false;
 
   /** The length of the prefix that survives any crash intact, excluding preallocated zeros. */
-  get syncedBytes(): number {
+  get syncedPrefixBytes(): number {
     return Math.min(this.#intact, this.#end);
   }
 
@@ -104,7 +104,7 @@ export class SimFile {
    * Fails a sync of all writes up to `sequence`. The kernel marks the pages clean whether or not
    * they were written, so no later sync writes them.
    */
-  failSync(sequence: number, name: string, random: Random): TornWriteOutcome[] {
+  failSync(sequence: number, name: string, random: SeededRandomGenerator): TornWriteOutcome[] {
     const fates = this.#takeUnsyncedWrites(sequence).map(({ at, bytes }) => {
       return { name, bytes: bytes.length, shape: this.#tearWrite(at, bytes, random) };
     });
@@ -113,7 +113,7 @@ export class SimFile {
   }
 
   /** Discards the cache and tears each unsynced write at random. */
-  losePower(name: string, random: Random): TornWriteOutcome[] {
+  losePower(name: string, random: SeededRandomGenerator): TornWriteOutcome[] {
     const fates = this.failSync(Infinity, name, random);
     this.#dropPageCache();
     return fates;
@@ -150,7 +150,7 @@ export class SimFile {
   }
 
   /** Picks how a write tears and stores the surviving part. */
-  #tearWrite(at: number, bytes: Uint8Array, random: Random): TornWriteShape {
+  #tearWrite(at: number, bytes: Uint8Array, random: SeededRandomGenerator): TornWriteShape {
     const shape = random.pick(TORN_WRITE_SHAPES);
     if (shape === 'prefix') {
       const kept = random.integer(0, bytes.length - 1);
@@ -163,7 +163,7 @@ export class SimFile {
   }
 
   /** Stores a write with at least one sector missing. The file size is still updated. */
-  #writePartialSectors(at: number, bytes: Uint8Array, random: Random): void {
+  #writePartialSectors(at: number, bytes: Uint8Array, random: SeededRandomGenerator): void {
     const first = Math.floor(at / SECTOR_BYTES);
     const last = Math.floor((at + bytes.length - 1) / SECTOR_BYTES);
     const missing = random.integer(first, last);

@@ -1,6 +1,6 @@
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import {
-  batchAt,
+  readIntactBatchAt,
   parseSegmentName,
   parseWalSegments,
   type SegmentFile,
@@ -22,9 +22,13 @@ export interface FlippedBit {
  *
  * @returns fewer than `count` flips if too few batches qualify or the log is already damaged
  */
-export function flipWalBits(disk: SimDisk, random: Random, count: number): readonly FlippedBit[] {
+export function flipWalBits(
+  disk: SimDisk,
+  random: SeededRandomGenerator,
+  count: number,
+): readonly FlippedBit[] {
   const batches = random
-    .shuffle(findCorruptibleWalBatches(disk.durableFiles(isWalSegment) ?? []))
+    .shuffle(findCorruptibleWalBatches(disk.copyDurableFiles(isWalSegment) ?? []))
     .slice(0, count);
   return batches.map(({ file, at, end }) => {
     const offset = random.integer(at, end - 1);
@@ -43,9 +47,13 @@ export function isWalSegment(name: string): boolean {
  * @param which - the snapshot file; by default a random one
  * @returns false if there is no snapshot
  */
-export function flipSnapshotBit(disk: SimDisk, random: Random, which?: string): boolean {
+export function flipSnapshotBit(
+  disk: SimDisk,
+  random: SeededRandomGenerator,
+  which?: string,
+): boolean {
   const isSnapshot = (name: string): boolean => parseSnapshotName(name) !== undefined;
-  const snapshots = (disk.durableFiles(isSnapshot) ?? []).filter(
+  const snapshots = (disk.copyDurableFiles(isSnapshot) ?? []).filter(
     ({ name, bytes }) => bytes.length > 0 && (which === undefined || name === which),
   );
   if (snapshots.length === 0) return false;
@@ -63,7 +71,7 @@ function findCorruptibleWalBatches(
       const before = batches[i - 1];
       if (at > 0 || before === undefined) return true;
       // If recovery started this segment, the previous segment may hold a copy of the batch.
-      return batchAt(before.file.bytes, before.end)?.number !== number;
+      return readIntactBatchAt(before.file.bytes, before.end)?.number !== number;
     });
   } catch (error) {
     if (error instanceof WalDamage) return [];

@@ -10,7 +10,7 @@ import { isWalSegment } from './flip.ts';
 export function canVoteFromDisk(disk: SimDisk): boolean {
   if (disk.isCopy) return false;
   try {
-    const { batches } = parseWalSegments(disk.durableFiles(isWalSegment) ?? []);
+    const { batches } = parseWalSegments(disk.copyDurableFiles(isWalSegment) ?? []);
     const contents = new WalContents();
     const head = batches.findIndex(({ payload }) => startsWithSegmentHead(payload));
     for (const { payload } of batches.slice(Math.max(0, head))) contents.replay(payload);

@@ -1,4 +1,4 @@
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
 import { type CrashSideOfCall, type PortCall, RECOVERY_IO_CALLS } from '../node-ports.ts';
 import type { SimNode } from '../node.ts';
@@ -25,7 +25,7 @@ export interface CrashFault {
 export async function injectCrashFault(
   cluster: SimCluster,
   fault: CrashFault,
-  random: Random,
+  random: SeededRandomGenerator,
 ): Promise<AsyncDisposable> {
   const ends = chooseVictims(cluster, fault.victims, random).map((victim) =>
     armNodeCrashes(cluster, cluster.node(victim), fault, random.fork(victim)),
@@ -38,7 +38,7 @@ function armNodeCrashes(
   cluster: SimCluster,
   node: SimNode,
   { how, call, nth, moment, again }: CrashFault,
-  random: Random,
+  random: SeededRandomGenerator,
 ): () => void {
   const { minNs, maxNs } = cluster.profile.restartNs;
   let deathsLeft = 1 + again;

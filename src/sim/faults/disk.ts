@@ -1,5 +1,5 @@
 import { assertNever } from '../../lib/assert.ts';
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
 import { flipWalBits, flipSnapshotBit } from '../disk/flip.ts';
 import type { SimNode } from '../node.ts';
@@ -43,7 +43,7 @@ export type DiskFaultMode =
 export async function injectDiskFault(
   cluster: SimCluster,
   { victims, trouble }: DiskFault,
-  random: Random,
+  random: SeededRandomGenerator,
 ): Promise<AsyncDisposable> {
   const ends = chooseVictims(cluster, victims, random).map((victim) =>
     startNodeDiskFault(cluster, cluster.node(victim), trouble, random.fork(victim)),
@@ -56,7 +56,7 @@ function startNodeDiskFault(
   cluster: SimCluster,
   node: SimNode,
   trouble: DiskFaultMode,
-  random: Random,
+  random: SeededRandomGenerator,
 ): () => void {
   const { disk } = node;
   switch (trouble.type) {
@@ -88,7 +88,11 @@ function startNodeDiskFault(
   }
 }
 
-function corruptNextSnapshotRead(cluster: SimCluster, node: SimNode, random: Random): () => void {
+function corruptNextSnapshotRead(
+  cluster: SimCluster,
+  node: SimNode,
+  random: SeededRandomGenerator,
+): () => void {
   const stop = cluster.addTriggerListener('snapshot-read', (reader, file) => {
     if (reader === node.node && corruptSnapshot(cluster, node, random, file)) stop();
   });
@@ -99,7 +103,7 @@ function corruptNextSnapshotRead(cluster: SimCluster, node: SimNode, random: Ran
 function corruptSnapshot(
   cluster: SimCluster,
   node: SimNode,
-  random: Random,
+  random: SeededRandomGenerator,
   file?: string,
 ): boolean {
   if (!cluster.mayCorruptDisk(node.node) || !flipSnapshotBit(node.disk, random, file)) return false;
@@ -121,7 +125,7 @@ export interface WrongDataDirectoryFault {
 export function injectCopiedDirectoryFault(
   cluster: SimCluster,
   { victims }: WrongDataDirectoryFault,
-  random: Random,
+  random: SeededRandomGenerator,
 ): AsyncDisposable {
   const [victim] = chooseVictims(cluster, victims, random);
   const others = cluster.nodes.filter((one) => one !== victim);
@@ -151,7 +155,7 @@ export interface LostDirectoryFault {
 export function injectLostDirectoryFault(
   cluster: SimCluster,
   { victims }: LostDirectoryFault,
-  random: Random,
+  random: SeededRandomGenerator,
 ): AsyncDisposable {
   const victim = chooseVictims(cluster, victims, random).find((one) =>
     cluster.mayEraseDirectory(one),

@@ -1,5 +1,5 @@
 import { assertNever } from '../../lib/assert.ts';
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
 import {
   type AbsurdTermFault,
@@ -67,7 +67,7 @@ export interface PowerFailureFault {
 export async function injectFault(
   cluster: SimCluster,
   fault: SimFault,
-  random: Random,
+  random: SeededRandomGenerator,
 ): Promise<AsyncDisposable> {
   switch (fault.type) {
     case 'network':
@@ -108,7 +108,7 @@ export async function injectFault(
 function injectClockFault(
   cluster: SimCluster,
   { victims, change }: ClockFault,
-  random: Random,
+  random: SeededRandomGenerator,
 ): AsyncDisposable {
   const nodes = chooseVictims(cluster, victims, random).map((victim) => cluster.node(victim));
   if (change.type === 'drift')
@@ -120,7 +120,7 @@ function injectClockFault(
 function injectPowerFailure(
   cluster: SimCluster,
   { victims }: PowerFailureFault,
-  random: Random,
+  random: SeededRandomGenerator,
 ): AsyncDisposable {
   const nodes = chooseVictims(cluster, victims, random).map((victim) => cluster.node(victim));
   for (const node of nodes) node.stop({ type: 'power-failure' });
@@ -137,7 +137,7 @@ export interface LeaderTransferFault {
 function injectLeaderTransfer(
   cluster: SimCluster,
   { to }: LeaderTransferFault,
-  random: Random,
+  random: SeededRandomGenerator,
 ): void {
   const [target] = to === undefined ? [] : chooseVictims(cluster, to, random);
   cluster

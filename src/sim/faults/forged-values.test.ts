@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
-import { batchAt } from '../../raft/driver/wal-segments.ts';
+import { readIntactBatchAt } from '../../raft/driver/wal-segments.ts';
 import { injectFault } from './faults.ts';
 import { WalPayloadForger } from './forged-values.ts';
 import { startTestCluster } from '../testing/small-cluster.ts';
@@ -9,7 +9,7 @@ import { startTestCluster } from '../testing/small-cluster.ts';
 /** Returns the salts of the valid WAL batches embedded in an encoded value. */
 function saltsIn(value: string): readonly number[] {
   const bytes = new TextEncoder().encode(value);
-  return Array.from(bytes.keys()).flatMap((at) => batchAt(bytes, at)?.salt ?? []);
+  return Array.from(bytes.keys()).flatMap((at) => readIntactBatchAt(bytes, at)?.salt ?? []);
 }
 
 test('forged values contain valid WAL batches, both unsalted and with a guessable salt', () => {

@@ -1,4 +1,4 @@
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import { encodeBatch, type BatchSaltAndSyncMark } from '../../raft/driver/wal-segments.ts';
 import type { SimCluster } from '../cluster.ts';
 
@@ -16,7 +16,7 @@ export class WalPayloadForger {
   ];
 
   /** Returns a value with a batch in each of several sectors, so some survive a torn write. */
-  generateWalLookalikeValue(random: Random, bytesMin: number = 0): string {
+  generateWalLookalikeValue(random: SeededRandomGenerator, bytesMin: number = 0): string {
     const batch = random.pick(this.#batches);
     const filler = 'x'.repeat(random.integer(0, 400));
     const chunk = `${filler}${batch}`;
@@ -49,7 +49,7 @@ const KV_CLIENT_OPTIONS = { model: 'kv', inSessions: false };
 export function writeWalLookalikeValues(
   cluster: SimCluster,
   { everyNs, bytesMin }: WalLookalikeValuesFault,
-  random: Random,
+  random: SeededRandomGenerator,
 ): AsyncDisposable {
   const forger = new WalPayloadForger();
   const ended = new AbortController();

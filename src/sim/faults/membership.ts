@@ -1,6 +1,6 @@
 import { assertNever } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import type { NodeId } from '../../raft/core/types.ts';
 import type { SimCluster } from '../cluster.ts';
 
@@ -34,7 +34,7 @@ const CHANGE_REQUEST_ATTEMPTS_MAX = 200;
 export function injectMembershipFault(
   cluster: SimCluster,
   { aim, isUndone }: MembershipFault,
-  random: Random,
+  random: SeededRandomGenerator,
 ): AsyncDisposable {
   const before = currentVoters(cluster);
   const voters = chooseNewVoters(cluster, aim, random.fork('aim'));
@@ -67,7 +67,7 @@ export function hasUndamagedDiskMajority(
 function chooseNewVoters(
   cluster: SimCluster,
   aim: RelativeMembershipChange,
-  random: Random,
+  random: SeededRandomGenerator,
 ): readonly NodeId[] | undefined {
   const { nodes, damaged } = cluster;
   const current = currentVoters(cluster);
@@ -92,7 +92,7 @@ function pickLeavingVoters(
   { leader }: SimCluster,
   current: readonly NodeId[],
   { count, of }: { readonly count: number; readonly of: RemovedVoterRole },
-  random: Random,
+  random: SeededRandomGenerator,
 ): readonly NodeId[] {
   const shuffled = random.shuffle(current);
   const isLeader = (node: NodeId): boolean => node === leader;
@@ -112,7 +112,7 @@ function pickLeavingVoters(
 async function requestChangeWithRetries(
   cluster: SimCluster,
   voters: readonly NodeId[],
-  random: Random,
+  random: SeededRandomGenerator,
   isOver: () => boolean,
 ): Promise<void> {
   const { requestTimeoutNs } = cluster.profile.node;

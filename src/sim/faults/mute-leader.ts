@@ -1,4 +1,4 @@
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import type { NodeId } from '../../raft/core/types.ts';
 import type { SimCluster } from '../cluster.ts';
 import { injectNetworkFault } from './network.ts';
@@ -26,7 +26,7 @@ export interface MuteLeaderFault {
 export function injectMuteLeaderFault(
   cluster: SimCluster,
   { once = 'elected', afterNsMax, lastsNsMax }: MuteLeaderFault,
-  random: Random,
+  random: SeededRandomGenerator,
 ): AsyncDisposable {
   let isOn = true;
   const silences = new Set<AsyncDisposable>();

@@ -1,11 +1,11 @@
 import type { Link } from '../../contracts/names.ts';
 import { assertNever } from '../../lib/assert.ts';
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
 import type { MessageFaultRates } from '../network/message-faults.ts';
 import { type VictimSelector, chooseVictims, toFaultHandle } from './victims.ts';
 import { LOG_START } from '../../raft/core/log.ts';
-import { type Message, type Term, term } from '../../raft/core/types.ts';
+import { type Message, type Term, toTerm } from '../../raft/core/types.ts';
 import { TERM_OR_INDEX_MAX } from '../../raft/driver/peer-check.ts';
 import { encodePeerMessage } from '../../raft/driver/peer-message.ts';
 
@@ -37,7 +37,7 @@ export type LinkFaultMode =
 export async function injectNetworkFault(
   cluster: SimCluster,
   { links: choice, trouble }: NetworkFault,
-  random: Random,
+  random: SeededRandomGenerator,
 ): Promise<AsyncDisposable> {
   const links = selectLinks(cluster, choice, random);
   switch (trouble.type) {
@@ -59,7 +59,11 @@ export async function injectNetworkFault(
 }
 
 /** Returns the selected links in node order. */
-function selectLinks(cluster: SimCluster, choice: LinkSelector, random: Random): readonly Link[] {
+function selectLinks(
+  cluster: SimCluster,
+  choice: LinkSelector,
+  random: SeededRandomGenerator,
+): readonly Link[] {
   const { nodes } = cluster;
   const all = nodes.flatMap((from) =>
     nodes.filter((to) => to !== from).map((to) => ({ from, to })),
@@ -99,12 +103,12 @@ const EXTREME_RAFT_TERMS = [
 export function injectAbsurdTermFault(
   cluster: SimCluster,
   { victims }: AbsurdTermFault,
-  random: Random,
+  random: SeededRandomGenerator,
 ): void {
   const [victim] = chooseVictims(cluster, victims, random);
   const others = cluster.nodes.filter((node) => node !== victim);
   if (victim === undefined || others.length === 0) return;
-  const message = random.pick(makeRejectionMessages(term(random.pick(EXTREME_RAFT_TERMS))));
+  const message = random.pick(makeRejectionMessages(toTerm(random.pick(EXTREME_RAFT_TERMS))));
   const from = random.pick(others);
   cluster.network.hasInvalidMessages = true;
   cluster.node(victim).receive(from, encodePeerMessage({ type: 'raft', message }));

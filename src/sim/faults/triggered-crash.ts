@@ -1,5 +1,5 @@
 import { MILLISECOND } from '../../lib/duration.ts';
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
 import type { CrashSideOfCall, PortCall } from '../node-ports.ts';
 
@@ -32,7 +32,7 @@ const TRIGGER_BY_FAULT_TYPE = {
 export function injectTriggeredCrash(
   cluster: SimCluster,
   { type, how, call, nthMax, moment }: TriggeredCrashFault,
-  random: Random,
+  random: SeededRandomGenerator,
 ): AsyncDisposable {
   const { restartNs } = cluster.profile;
   const immediateNs = { minNs: MILLISECOND, maxNs: Math.max(MILLISECOND, restartNs.minNs) };

@@ -1,6 +1,6 @@
 import { nodeId, type NodeId } from '../../raft/core/types.ts';
 import { assert } from '../../lib/assert.ts';
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
 
 /**
@@ -15,7 +15,7 @@ export type VictimSelector =
 export function chooseVictims(
   cluster: SimCluster,
   victims: VictimSelector,
-  random: Random,
+  random: SeededRandomGenerator,
 ): readonly NodeId[] {
   const { nodes } = cluster;
   const chosen = drawVictims(cluster, victims, random);
@@ -27,7 +27,7 @@ export function chooseVictims(
 function drawVictims(
   cluster: SimCluster,
   victims: VictimSelector,
-  random: Random,
+  random: SeededRandomGenerator,
 ): readonly string[] {
   const { nodes, leader } = cluster;
   const some = (count: number): readonly NodeId[] => random.shuffle(nodes).slice(0, count);

@@ -11,7 +11,7 @@ import type { Ready, NodeId } from '../../raft/core/types.ts';
 import type { NodeStateMirror } from './node-view.ts';
 import { formatConfiguration } from '../trace/format.ts';
 import type { ViolationCallback } from './report.ts';
-import type { MembershipChangeResponse, MembershipChange } from '../../raft/driver/membership.ts';
+import type { MembershipChangeResponse, RequestedVoterSet } from '../../raft/driver/membership.ts';
 import type { CommittedEntries } from './state-machine-safety.ts';
 
 /**
@@ -118,7 +118,7 @@ export function makeConfirmedChangeCheck(
   report: ViolationCallback,
   committed: CommittedEntries,
 ): {
-  onChangeRequest(node: NodeId, request: number, change: MembershipChange): void;
+  onChangeRequest(node: NodeId, request: number, change: RequestedVoterSet): void;
   onChangeResponse(node: NodeId, request: number, answer: MembershipChangeResponse): void;
   onNodeStopped(node: NodeId): void;
 } {

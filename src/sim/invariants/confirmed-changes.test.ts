@@ -10,9 +10,9 @@ function withPendingChange(): {
   readonly cluster: ScriptedCluster;
   readonly answer: (answer: MembershipChangeResponse) => void;
 } {
-  const cluster = new ScriptedCluster(3).elect('n1', 1);
+  const cluster = new ScriptedCluster(3).electLeader('n1', 1);
   cluster.stepAndSyncAll(['n2', 'n3'], { term: 1, entries: logFromTerms(1) });
-  cluster.step('n1', { commit: 1 }).applyEntries('n1', 1);
+  cluster.emitScriptedStep('n1', { commit: 1 }).applyEntries('n1', 1);
   const incarnation = cluster.incarnationOf('n1');
   const change = { voters: ['n1', 'n2'].map(nodeId), addresses: new Map() };
   cluster.observer.onMembershipRequest(incarnation, 1, change);
@@ -29,7 +29,7 @@ function commit(cluster: ScriptedCluster, voters: readonly string[]): void {
     configurationEntry(3, 1, voters),
   ]) {
     cluster.stepAndSyncAll(ALL, { term: 1, entries: [entry] });
-    cluster.step('n1', { commit: entry.index }).applyEntries('n1', entry.index);
+    cluster.emitScriptedStep('n1', { commit: entry.index }).applyEntries('n1', entry.index);
   }
 }
 

@@ -1,6 +1,6 @@
 import type { RestoredState } from '../../raft/core/core.ts';
-import { type HardState, type LogPosition, type Ready, term } from '../../raft/core/types.ts';
-import type { WalRecords } from '../../raft/driver/wal.ts';
+import { type HardState, type LogPosition, type Ready, toTerm } from '../../raft/core/types.ts';
+import type { AtomicWalUpdate } from '../../raft/driver/wal.ts';
 import { type Configuration, NO_CONFIGURATION } from '../../raft/core/configuration.ts';
 import { LogMirror } from './log-view.ts';
 
@@ -8,10 +8,10 @@ import { LogMirror } from './log-view.ts';
 interface UnsyncedWalBatch {
   readonly file: string;
   readonly end: number;
-  readonly records: readonly WalRecords[];
+  readonly records: readonly AtomicWalUpdate[];
 }
 
-export const INITIAL_HARD_STATE: HardState = { term: term(0), votedFor: undefined };
+export const INITIAL_HARD_STATE: HardState = { term: toTerm(0), votedFor: undefined };
 
 /**
  * The durable state of a node's disk, derived from its writes and the disk's sync events rather
@@ -31,7 +31,7 @@ export class DurableDiskState {
   /** The unsynced batches in write order, which is also recovery order. */
   #unsynced: UnsyncedWalBatch[] = [];
   /** The records passed to the WAL but not written yet. The next batch takes all of them. */
-  #handed: WalRecords[] = [];
+  #handed: AtomicWalUpdate[] = [];
   /** The last reported batch. `#isMoreSynced` is set if its file was synced beyond its end. */
   #last: { readonly file: string; readonly end: number } | undefined;
   #isMoreSynced = false;
@@ -64,7 +64,7 @@ export class DurableDiskState {
     }
   }
 
-  onWalWritten(file: string, end: number, records: readonly WalRecords[]): void {
+  onWalWritten(file: string, end: number, records: readonly AtomicWalUpdate[]): void {
     if (this.#handed.length > 0) this.#handed.splice(0, records.filter(isRaftStepRecord).length);
     this.#written.add(file);
     this.#last = { file, end };
@@ -92,7 +92,7 @@ export class DurableDiskState {
   }
 
   /** The last position of the newest durable snapshot. */
-  get newestSnapshot(): LogPosition | undefined {
+  get newestSnapshotPosition(): LogPosition | undefined {
     let newest: LogPosition | undefined;
     for (const last of this.#snapshots.values()) {
       if (newest === undefined || last.index > newest.index) newest = last;
@@ -123,14 +123,14 @@ export class DurableDiskState {
 
   /** The last position that survives any crash, in the log or else in the newest snapshot. */
   get lastDurablePosition(): LogPosition {
-    const { newestSnapshot: snapshot, log } = this;
+    const { newestSnapshotPosition: snapshot, log } = this;
     if (snapshot === undefined || log.containsPosition(snapshot)) return log.lastPosition;
     return snapshot;
   }
 
   /** The configuration at `lastDurablePosition`, or undefined if the log does not reach it. */
   get configuration(): Configuration | undefined {
-    const { newestSnapshot: snapshot, log } = this;
+    const { newestSnapshotPosition: snapshot, log } = this;
     return snapshot === undefined || log.containsPosition(snapshot) ? log.configuration : undefined;
   }
 
@@ -176,12 +176,12 @@ export class DurableDiskState {
    */
   hasDurableEntry(position: LogPosition): boolean {
     if (this.log.containsPosition(position)) return true;
-    return position.index <= (this.newestSnapshot?.index ?? 0);
+    return position.index <= (this.newestSnapshotPosition?.index ?? 0);
   }
 }
 
 /** Returns whether the records come from a step, unlike settings and the newcomer flag. */
-function isRaftStepRecord({ hardState, base, entries = [] }: WalRecords): boolean {
+function isRaftStepRecord({ hardState, base, entries = [] }: AtomicWalUpdate): boolean {
   return hardState !== undefined || base !== undefined || entries.length > 0;
 }
 
@@ -201,7 +201,7 @@ function replayWalBatch(
     const first = entries?.[0];
     if (entries === undefined || first === undefined) continue;
     if (first.index <= contents.log.lastIndex) replaced = Math.min(replaced, first.index);
-    for (const entry of entries) contents.log.putEntry(entry);
+    for (const entry of entries) contents.log.truncateAndAppendEntry(entry);
   }
   return replaced;
 }

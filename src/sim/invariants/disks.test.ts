@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { InvariantError } from '../../lib/assert.ts';
-import { type Input, nodeId } from '../../raft/core/types.ts';
+import { type RaftCoreInput, nodeId } from '../../raft/core/types.ts';
 import { DiskError } from '../disk/disk.ts';
 import {
   appendAckInput,
@@ -10,19 +10,21 @@ import {
   logFromTerms,
   ScriptedCluster,
   grantedVoteInput,
-  voteRequest,
+  makeVoteRequestInput,
 } from './testing/scripted-cluster.ts';
 
 /** Creates a cluster whose leader n1 has committed one entry on the disks of n1 and n2. */
 function committed(): ScriptedCluster {
-  const cluster = new ScriptedCluster(3).elect('n1', 1);
+  const cluster = new ScriptedCluster(3).electLeader('n1', 1);
   cluster.stepAndSyncAll(['n2'], { term: 1, entries: logFromTerms(1) });
-  return cluster.step('n1', { commit: 1 }).applyEntries('n1', 1);
+  return cluster.emitScriptedStep('n1', { commit: 1 }).applyEntries('n1', 1);
 }
 
 test('a commit that is on one of three disks violates the disk majority invariant (§5.3)', () => {
-  const cluster = new ScriptedCluster(3).elect('n1', 1);
-  cluster.step('n2', { term: 1, entries: logFromTerms(1) }).step('n1', { commit: 1 });
+  const cluster = new ScriptedCluster(3).electLeader('n1', 1);
+  cluster
+    .emitScriptedStep('n2', { term: 1, entries: logFromTerms(1) })
+    .emitScriptedStep('n1', { commit: 1 });
   expect(cluster.firstViolation).toBe(
     'acknowledged-on-majority-of-disks: n1 committed entry 1 of term 1 as leader of term 1, ' +
       'but the entry is only on the disks of n1 (of 3 voters)',
@@ -30,7 +32,7 @@ test('a commit that is on one of three disks violates the disk majority invarian
 });
 
 test('acknowledging an uncommitted index violates the disk majority invariant (§8)', () => {
-  const cluster = new ScriptedCluster(3).elect('n1', 1);
+  const cluster = new ScriptedCluster(3).electLeader('n1', 1);
   cluster.sendResponse('n1', cluster.submitRequest('n1', 'command'), 1);
   expect(cluster.firstViolation).toBe(
     'acknowledged-on-majority-of-disks: n1 acknowledged index 1 to a client, but no node has committed it',
@@ -49,11 +51,11 @@ test('overwriting an acknowledged entry so that only a minority holds it is a vi
 
 test('a stale append that truncates acknowledged entries is a violation (§5.3)', () => {
   const cluster = new ScriptedCluster(3)
-    .elect('n1', 1)
-    .step('n1', { entries: [commandEntry(2, 1)] })
+    .electLeader('n1', 1)
+    .emitScriptedStep('n1', { entries: [commandEntry(2, 1)] })
     .syncWal('n1');
   cluster.stepAndSyncAll(['n2'], { term: 1, entries: logFromTerms(1, 1) });
-  cluster.step('n1', { commit: 2 }).applyEntries('n1', 1, 2);
+  cluster.emitScriptedStep('n1', { commit: 2 }).applyEntries('n1', 1, 2);
   cluster
     .sendResponse('n1', cluster.submitRequest('n1', 'command'), 2)
     .stepAndSyncAll(['n2'], { entries: logFromTerms(1) });
@@ -70,11 +72,11 @@ test('rewriting an acknowledged entry, or dropping it on a minority, is no viola
 });
 
 test('the disk majority invariant counts only the synced part of a file (§5.3)', () => {
-  const cluster = new ScriptedCluster(3).elect('n1', 1);
+  const cluster = new ScriptedCluster(3).electLeader('n1', 1);
   cluster
-    .step('n2', { term: 1, entries: logFromTerms(1) })
+    .emitScriptedStep('n2', { term: 1, entries: logFromTerms(1) })
     .syncWal('n2', 150)
-    .step('n1', { commit: 1 });
+    .emitScriptedStep('n1', { commit: 1 });
   expect(cluster.firstViolation).toContain('acknowledged-on-majority-of-disks');
 });
 
@@ -97,9 +99,9 @@ test('writing a lower term to disk violates disk-term-never-back (§5.1)', () =>
 
 test('an in-memory term below the recovered term violates disk-term-never-back (§5.1)', () => {
   const cluster = new ScriptedCluster(3)
-    .step('n1', { term: 3, hard: makeHardState(3) })
+    .emitScriptedStep('n1', { term: 3, hard: makeHardState(3) })
     .syncWal('n1');
-  cluster.stop('n1').start('n1').step('n1', { term: 0 });
+  cluster.stop('n1').start('n1').emitScriptedStep('n1', { term: 0 });
   expect(cluster.firstViolation).toBe('disk-term-never-back: n1 went back from term 3 to term 0');
 });
 
@@ -125,14 +127,14 @@ test('a node may vote again in a new term, or after a power failure lost its uns
 });
 
 test('a vote that arrives before it is durable violates vote-kept (§5.2, Figure 2)', () => {
-  const cluster = new ScriptedCluster(3).step('n1', {
+  const cluster = new ScriptedCluster(3).emitScriptedStep('n1', {
     role: 'candidate',
     term: 2,
     hard: makeHardState(2, 'n1'),
   });
   cluster
-    .step('n2', { term: 2, hard: makeHardState(2, 'n1') })
-    .step('n1', {}, [grantedVoteInput('n2', 2)]);
+    .emitScriptedStep('n2', { term: 2, hard: makeHardState(2, 'n1') })
+    .emitScriptedStep('n1', {}, [grantedVoteInput('n2', 2)]);
   expect(cluster.firstViolation).toBe(
     'vote-kept: n1 received the vote of n2 in term 2, but the disk of n2 holds term 0 with a ' +
       'vote for nobody',
@@ -140,26 +142,31 @@ test('a vote that arrives before it is durable violates vote-kept (§5.2, Figure
 });
 
 test("requesting votes before the candidate's own vote is durable violates vote-kept (§5.2, Figure 2)", () => {
-  const cluster = new ScriptedCluster(3).step('n1', {
+  const cluster = new ScriptedCluster(3).emitScriptedStep('n1', {
     role: 'candidate',
     term: 2,
     hard: makeHardState(2, 'n1'),
   });
-  const requestVote = (): ScriptedCluster => cluster.step('n2', {}, [voteRequest('n1', 2)]);
+  const requestVote = (): ScriptedCluster =>
+    cluster.emitScriptedStep('n2', {}, [makeVoteRequestInput('n1', 2)]);
   expect(requestVote().firstViolation).toBe(
     'vote-kept: n1 requested votes in term 2, but its disk holds term 0 with a vote for nobody',
   );
 });
 
 test('a vote request sent after a durable self-vote may arrive late without a violation (§5.2)', () => {
-  const cluster = new ScriptedCluster(3).step('n1', {
+  const cluster = new ScriptedCluster(3).emitScriptedStep('n1', {
     role: 'candidate',
     term: 2,
     hard: makeHardState(2, 'n1'),
   });
-  cluster.syncWal('n1').step('n2', {}, [voteRequest('n1', 2)]);
-  cluster.step('n1', { role: 'follower', term: 3, hard: makeHardState(3) }).syncWal('n1');
-  expect(cluster.step('n3', {}, [voteRequest('n1', 2)]).firstViolation).toBeUndefined();
+  cluster.syncWal('n1').emitScriptedStep('n2', {}, [makeVoteRequestInput('n1', 2)]);
+  cluster
+    .emitScriptedStep('n1', { role: 'follower', term: 3, hard: makeHardState(3) })
+    .syncWal('n1');
+  expect(
+    cluster.emitScriptedStep('n3', {}, [makeVoteRequestInput('n1', 2)]).firstViolation,
+  ).toBeUndefined();
 });
 
 test.each([
@@ -176,15 +183,17 @@ test.each([
   'a follower that acknowledges an entry that %s violates acknowledgement-on-disk (§5.3)',
   (_, entries, isSynced, index, what) => {
     const cluster = new ScriptedCluster(3)
-      .elect('n1', 1)
-      .step('n1', { entries: [commandEntry(2, 1)] });
-    cluster.step('n2', {
+      .electLeader('n1', 1)
+      .emitScriptedStep('n1', { entries: [commandEntry(2, 1)] });
+    cluster.emitScriptedStep('n2', {
       term: 1,
       hard: makeHardState(1, 'n1'),
       entries: isSynced ? entries : logFromTerms(1, 1),
     });
     if (isSynced) cluster.syncWal('n2');
-    expect(cluster.step('n1', {}, [appendAckInput('n2', 1, index)]).firstViolation).toBe(
+    expect(
+      cluster.emitScriptedStep('n1', {}, [appendAckInput('n2', 1, index)]).firstViolation,
+    ).toBe(
       'acknowledgement-on-disk: n2 acknowledged index 2 to n1, leader of term 1, which holds ' +
         `entry 2 of term 1 there, but the disk of n2 ${what}`,
     );
@@ -192,20 +201,20 @@ test.each([
 );
 
 test('a late acknowledgement is not checked once the leader or the follower is in a later term (§5.3)', () => {
-  const cluster = new ScriptedCluster(3).elect('n1', 1);
+  const cluster = new ScriptedCluster(3).electLeader('n1', 1);
   cluster.stepAndSyncAll(['n2'], {
     term: 1,
     hard: makeHardState(1, 'n1'),
     entries: logFromTerms(1),
   });
-  cluster.step('n1', {}, [appendAckInput('n2', 1, 1)]);
+  cluster.emitScriptedStep('n1', {}, [appendAckInput('n2', 1, 1)]);
   cluster.stepAndSyncAll(['n2'], {
     term: 3,
     hard: makeHardState(3),
     entries: [commandEntry(1, 3)],
   });
-  cluster.step('n1', {}, [appendAckInput('n2', 1, 1)]);
-  cluster.elect('n1', 4).step('n1', {}, [appendAckInput('n2', 3, 7)]);
+  cluster.emitScriptedStep('n1', {}, [appendAckInput('n2', 1, 1)]);
+  cluster.electLeader('n1', 4).emitScriptedStep('n1', {}, [appendAckInput('n2', 3, 7)]);
   expect(cluster.firstViolation).toBeUndefined();
 });
 
@@ -213,11 +222,13 @@ test('a late acknowledgement is not checked once the leader or the follower is i
  * Makes n2, which holds entries of terms 1 and 2, vote in term 3 for n1, whose log ends at `last`.
  */
 function voted(last: readonly [number, number]): ScriptedCluster {
-  const cluster = new ScriptedCluster(3).elect('n3', 1).elect('n3', 2);
+  const cluster = new ScriptedCluster(3).electLeader('n3', 1).electLeader('n3', 2);
   cluster.stepAndSyncAll(['n2'], { term: 2, hard: makeHardState(2), entries: logFromTerms(1, 2) });
-  cluster.step('n1', { role: 'candidate', term: 3, hard: makeHardState(3, 'n1') }).syncWal('n1');
-  return cluster.step('n2', { term: 3, hard: makeHardState(3, 'n1'), votes: 'n1' }, [
-    voteRequest('n1', 3, last),
+  cluster
+    .emitScriptedStep('n1', { role: 'candidate', term: 3, hard: makeHardState(3, 'n1') })
+    .syncWal('n1');
+  return cluster.emitScriptedStep('n2', { term: 3, hard: makeHardState(3, 'n1'), votes: 'n1' }, [
+    makeVoteRequestInput('n1', 3, last),
   ]);
 }
 
@@ -240,16 +251,16 @@ test('a vote for a candidate whose log is at least as up to date is no violation
 });
 
 test('a late vote from a voter that has moved to a later term is no violation (§5.2)', () => {
-  const cluster = new ScriptedCluster(3).step('n1', {
+  const cluster = new ScriptedCluster(3).emitScriptedStep('n1', {
     role: 'candidate',
     term: 2,
     hard: makeHardState(2, 'n1'),
   });
-  cluster.step('n2', { term: 2, hard: makeHardState(2, 'n1') }).syncWal('n2');
+  cluster.emitScriptedStep('n2', { term: 2, hard: makeHardState(2, 'n1') }).syncWal('n2');
   cluster
-    .step('n2', { term: 3, hard: makeHardState(3, 'n3') })
+    .emitScriptedStep('n2', { term: 3, hard: makeHardState(3, 'n3') })
     .syncWal('n2')
-    .step('n1', {}, [grantedVoteInput('n2', 2)]);
+    .emitScriptedStep('n1', {}, [grantedVoteInput('n2', 2)]);
   expect(cluster.firstViolation).toBeUndefined();
 });
 
@@ -297,15 +308,15 @@ test.each([
   'an unsynced write may be %s, and does not count towards a majority of disks',
   (_how, entries, expected) => {
     const cluster = new ScriptedCluster(3)
-      .elect('n1', 1)
-      .step('n1', { entries: [commandEntry(2, 1)] })
+      .electLeader('n1', 1)
+      .emitScriptedStep('n1', { entries: [commandEntry(2, 1)] })
       .syncWal('n1');
     cluster
       .stepAndSyncAll(['n2'], { term: 1, entries: logFromTerms(1) })
-      .step('n2', { entries: [commandEntry(2, 1)] });
+      .emitScriptedStep('n2', { entries: [commandEntry(2, 1)] });
     cluster.stop('n2', { type: 'killed' }).start('n2', { entries });
     expect(cluster.firstViolation, 'the restart is no violation').toBeUndefined();
-    expect(cluster.step('n1', { commit: 2 }).firstViolation).toContain(expected);
+    expect(cluster.emitScriptedStep('n1', { commit: 2 }).firstViolation).toContain(expected);
   },
 );
 
@@ -313,10 +324,12 @@ test.each([
   ['in place', 'wal'],
   ['in a new file', 'wal-2'],
 ])('entries that recovery syncs %s count as durable', (_where, file) => {
-  const cluster = new ScriptedCluster(3).elect('n1', 1);
-  cluster.step('n2', { term: 1, entries: logFromTerms(1) }).stop('n2', { type: 'killed' });
+  const cluster = new ScriptedCluster(3).electLeader('n1', 1);
+  cluster
+    .emitScriptedStep('n2', { term: 1, entries: logFromTerms(1) })
+    .stop('n2', { type: 'killed' });
   cluster.observer.onFileSynced(nodeId('n2'), file, 10_000);
-  cluster.start('n2', { entries: logFromTerms(1) }).step('n1', { commit: 1 });
+  cluster.start('n2', { entries: logFromTerms(1) }).emitScriptedStep('n1', { commit: 1 });
   expect(cluster.firstViolation).toBeUndefined();
 });
 
@@ -325,7 +338,7 @@ test('recovery may find a batch that was written by the call in which the node d
   const { observer } = cluster;
   const handed = { hardState: makeHardState(1, 'n1'), entries: [] };
   cluster.observer = { ...observer, onWalWritten: () => {} };
-  cluster.step('n2', { term: 1, hard: handed.hardState });
+  cluster.emitScriptedStep('n2', { term: 1, hard: handed.hardState });
   cluster.observer = observer;
   cluster.stop('n2').start('n2', { hardState: handed.hardState });
   expect(cluster.firstViolation).toBeUndefined();
@@ -350,11 +363,11 @@ test('a kill, a power failure or a disk error does not violate node-failed', () 
 /** Creates a cluster that has committed two entries and acknowledged them to a client. */
 function acknowledged(): ScriptedCluster {
   const cluster = new ScriptedCluster(3)
-    .elect('n1', 1)
-    .step('n1', { entries: [commandEntry(2, 1)] })
+    .electLeader('n1', 1)
+    .emitScriptedStep('n1', { entries: [commandEntry(2, 1)] })
     .syncWal('n1');
   cluster.stepAndSyncAll(['n2'], { term: 1, entries: logFromTerms(1, 1) });
-  cluster.step('n1', { commit: 2 }).applyEntries('n1', 1, 2);
+  cluster.emitScriptedStep('n1', { commit: 2 }).applyEntries('n1', 1, 2);
   return cluster.sendResponse('n1', cluster.submitRequest('n1', 'command'), 2);
 }
 
@@ -370,11 +383,11 @@ test('a linearizable read that misses an earlier acknowledged write is a violati
 
 test('a linearizable read that is older than an earlier read is a violation (thesis §6.4)', () => {
   const cluster = acknowledged()
-    .step('n1', { entries: [commandEntry(3, 1)] })
+    .emitScriptedStep('n1', { entries: [commandEntry(3, 1)] })
     .syncWal('n1');
   cluster
     .stepAndSyncAll(['n2'], { entries: [commandEntry(3, 1)] })
-    .step('n1', { commit: 3 })
+    .emitScriptedStep('n1', { commit: 3 })
     .applyEntries('n1', 3);
   cluster.sendResponse('n1', cluster.submitRequest('n1', 'read'), 3);
   expect(
@@ -383,7 +396,7 @@ test('a linearizable read that is older than an earlier read is a violation (the
 });
 
 test('a linearizable read served in a term that ended before the read began is a violation (thesis §6.4)', () => {
-  const cluster = acknowledged().elect('n2', 2);
+  const cluster = acknowledged().electLeader('n2', 2);
   expect(cluster.sendResponse('n1', cluster.submitRequest('n1', 'read'), 2).firstViolation).toBe(
     'read-reflects-acknowledged: a linearizable read at n1 was served by n1 in term 1, ' +
       'though n2 was elected in term 2 before the read began',
@@ -393,7 +406,7 @@ test('a linearizable read served in a term that ended before the read began is a
 test('the old leader may serve a read that arrived before the next election (thesis §6.4)', () => {
   const cluster = acknowledged();
   const early = cluster.submitRequest('n1', 'read');
-  expect(cluster.elect('n2', 2).sendResponse('n1', early, 2).firstViolation).toBeUndefined();
+  expect(cluster.electLeader('n2', 2).sendResponse('n1', early, 2).firstViolation).toBeUndefined();
 });
 
 test.each([
@@ -402,42 +415,48 @@ test.each([
 ] as const)('a read %s may miss an acknowledged write (thesis §6.4)', (_which, what) => {
   const cluster = new ScriptedCluster(3);
   const early = cluster.submitRequest('n3', 'read');
-  cluster.elect('n1', 1).stepAndSyncAll(['n2'], { term: 1, entries: logFromTerms(1) });
-  cluster.step('n1', { commit: 1 }).applyEntries('n1', 1);
+  cluster.electLeader('n1', 1).stepAndSyncAll(['n2'], { term: 1, entries: logFromTerms(1) });
+  cluster.emitScriptedStep('n1', { commit: 1 }).applyEntries('n1', 1);
   cluster.sendResponse('n1', cluster.submitRequest('n1', 'command'), 1);
   cluster.sendResponse('n3', what === 'read' ? early : cluster.submitRequest('n3', 'stale'), 0);
   expect(cluster.firstViolation).toBeUndefined();
 });
 
-const readInput: Input = { type: 'read', id: 5 };
+const readInput: RaftCoreInput = { type: 'read', id: 5 };
 
 test('confirming a read after reaching only a minority violates read-confirmed (§6.4)', () => {
   const cluster = new ScriptedCluster(3)
-    .elect('n1', 1)
-    .step('n2', { term: 1 }, [heartbeatInput('n1', 1)]);
-  cluster.step('n1', {}, [readInput]);
-  expect(cluster.step('n1', { reads: [5] }).firstViolation).toBe(
+    .electLeader('n1', 1)
+    .emitScriptedStep('n2', { term: 1 }, [heartbeatInput('n1', 1)]);
+  cluster.emitScriptedStep('n1', {}, [readInput]);
+  expect(cluster.emitScriptedStep('n1', { reads: [5] }).firstViolation).toBe(
     'read-confirmed: n1 confirmed a linearizable read as leader of term 1, but only n1 (of 3 ' +
       'voters) heard from it after the read arrived',
   );
 });
 
 test('a majority that heard the leader confirms a read even if it then moves to a later term (§6.4)', () => {
-  const cluster = new ScriptedCluster(3).elect('n1', 1).step('n1', {}, [readInput]);
-  cluster.step('n2', { term: 2 }, [heartbeatInput('n1', 1)]);
-  cluster.step('n2', {}, [heartbeatInput('n3', 2)]).step('n1', { reads: [5] });
+  const cluster = new ScriptedCluster(3)
+    .electLeader('n1', 1)
+    .emitScriptedStep('n1', {}, [readInput]);
+  cluster.emitScriptedStep('n2', { term: 2 }, [heartbeatInput('n1', 1)]);
+  cluster
+    .emitScriptedStep('n2', {}, [heartbeatInput('n3', 2)])
+    .emitScriptedStep('n1', { reads: [5] });
   expect(cluster.firstViolation).toBeUndefined();
 });
 
 test('heartbeats from before a restart do not confirm a new read with the same id (§6.4)', () => {
-  const cluster = new ScriptedCluster(3).elect('n1', 1).step('n1', {}, [readInput]);
+  const cluster = new ScriptedCluster(3)
+    .electLeader('n1', 1)
+    .emitScriptedStep('n1', {}, [readInput]);
   cluster
-    .step('n2', { term: 1 }, [heartbeatInput('n1', 1)])
+    .emitScriptedStep('n2', { term: 1 }, [heartbeatInput('n1', 1)])
     .stop('n1')
     .start('n1');
   cluster
-    .elect('n1', 2)
-    .step('n1', {}, [readInput])
-    .step('n1', { reads: [5] });
+    .electLeader('n1', 2)
+    .emitScriptedStep('n1', {}, [readInput])
+    .emitScriptedStep('n1', { reads: [5] });
   expect(cluster.firstViolation).toContain('read-confirmed: n1 confirmed');
 });

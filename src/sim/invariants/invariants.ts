@@ -1,7 +1,7 @@
 import { defined } from '../../lib/assert.ts';
 import type {
   HardState,
-  Input,
+  RaftCoreInput,
   LogCompactionOrReset,
   NodeId,
   Ready,
@@ -87,7 +87,7 @@ export function makeInvariantChecker(options: InvariantOptions): SimObserver {
   const lastHard = new Map<NodeId, HardState>();
   const diskFaults = new DiskFaultTracker();
 
-  const received = (view: NodeStateMirror, inputs: readonly Input[]): void => {
+  const received = (view: NodeStateMirror, inputs: readonly RaftCoreInput[]): void => {
     for (const input of inputs) {
       if (input.type !== 'message') continue;
       const { message } = input;
@@ -102,7 +102,11 @@ export function makeInvariantChecker(options: InvariantOptions): SimObserver {
   };
   const isSoleVoter = ({ node, disk }: NodeStateMirror): boolean =>
     isSameSet(allVoters(disk.log.configuration), [node]);
-  const onRaftStep = ({ node }: Incarnation, inputs: readonly Input[], ready: Ready): void => {
+  const onRaftStep = (
+    { node }: Incarnation,
+    inputs: readonly RaftCoreInput[],
+    ready: Ready,
+  ): void => {
     const view = of(node);
     received(view, inputs);
     rounds.onStepInputs(view, inputs);

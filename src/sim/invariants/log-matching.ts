@@ -27,7 +27,7 @@ export function checkLogMatching(
       return;
     }
     recordOrCompareEntry(report, tree, view, entry, previousTerm);
-    log.putEntry(entry);
+    log.truncateAndAppendEntry(entry);
   }
 }
 

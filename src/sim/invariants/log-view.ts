@@ -85,7 +85,7 @@ export class LogMirror {
     this.#entries = [];
     this.#bytes = 0;
     this.#configurations = [{ index: base.index, configuration }];
-    for (const entry of entries) this.putEntry(entry);
+    for (const entry of entries) this.truncateAndAppendEntry(entry);
   }
 
   /** Discards the entries up to and including `base`. */
@@ -103,7 +103,7 @@ export class LogMirror {
   }
 
   /** Stores an entry at its index, truncating the log from there, unless that would leave a gap. */
-  putEntry(entry: Entry): void {
+  truncateAndAppendEntry(entry: Entry): void {
     const at = entry.index - this.#base.index - 1;
     // Entries before the base are in a snapshot.
     if (at < 0 || at > this.#entries.length) return;

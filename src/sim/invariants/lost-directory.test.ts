@@ -11,9 +11,9 @@ import {
  * Creates a cluster in which n2 loses its directory after an entry on n1 and n2 was acknowledged.
  */
 function lost(): ScriptedCluster {
-  const cluster = new ScriptedCluster(3).elect('n1', 1);
+  const cluster = new ScriptedCluster(3).electLeader('n1', 1);
   cluster.stepAndSyncAll(['n2'], { term: 1, entries: logFromTerms(1) });
-  cluster.step('n1', { commit: 1 }).applyEntries('n1', 1);
+  cluster.emitScriptedStep('n1', { commit: 1 }).applyEntries('n1', 1);
   cluster
     .sendResponse('n1', cluster.submitRequest('n1', 'command'), 1)
     .stop('n2', { type: 'killed' });

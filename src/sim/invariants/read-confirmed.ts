@@ -1,5 +1,5 @@
 import { allVoters, hasQuorum } from '../../raft/core/configuration.ts';
-import type { Input, NodeId, Ready, RequestId } from '../../raft/core/types.ts';
+import type { RaftCoreInput, NodeId, Ready, RequestId } from '../../raft/core/types.ts';
 import type { NodeStateMirror } from './node-view.ts';
 import type { ViolationCallback } from './report.ts';
 
@@ -15,7 +15,7 @@ export function makeReadQuorumCheck(
   views: readonly NodeStateMirror[],
 ): {
   /** Called with the inputs of a step. */
-  onStepInputs(view: NodeStateMirror, inputs: readonly Input[]): void;
+  onStepInputs(view: NodeStateMirror, inputs: readonly RaftCoreInput[]): void;
   /** Called with the output of a step and the view after it. */
   onStepOutput(view: NodeStateMirror, ready: Ready): void;
   onNodeStopped(node: NodeId): void;

@@ -9,7 +9,7 @@ import {
   parseSnapshotName,
   snapshotName,
 } from '../../raft/driver/snapshot-format.ts';
-import type { WalRecords } from '../../raft/driver/wal.ts';
+import type { AtomicWalUpdate } from '../../raft/driver/wal.ts';
 import type { StateMachine } from '../../raft/kv/state-machine.ts';
 import { hasSameMembers } from '../same-members.ts';
 import type { CommittedEntries } from './state-machine-safety.ts';
@@ -29,7 +29,7 @@ export function makeSnapshotSafetyCheck(
 ): {
   /** Called when the first `bytes` of a file are durable under its name. */
   onFileSynced(view: NodeStateMirror, file: string, bytes: number, atNs: number): void;
-  onWalWritten(view: NodeStateMirror, records: readonly WalRecords[]): void;
+  onWalWritten(view: NodeStateMirror, records: readonly AtomicWalUpdate[]): void;
   onSnapshotEvent(
     view: NodeStateMirror,
     event: SnapshotEvent,
@@ -74,7 +74,7 @@ export function makeSnapshotSafetyCheck(
     },
     onWalWritten({ node, disk }, records) {
       for (const { base } of records) {
-        const held = disk.newestSnapshot?.index ?? 0;
+        const held = disk.newestSnapshotPosition?.index ?? 0;
         if (base === undefined || base.index <= held) continue;
         const explanation =
           `${node} compacts its log up to ${formatPosition(base)}, but its disk has ` +
@@ -85,7 +85,7 @@ export function makeSnapshotSafetyCheck(
     onSnapshotEvent(view, event, damagedDisks) {
       switch (event.type) {
         case 'restored': {
-          const newest = view.disk.newestSnapshot;
+          const newest = view.disk.newestSnapshotPosition;
           const { last, machine } = event;
           if (last !== undefined) {
             checkState(view, last, machine);

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { nodeId } from '../../raft/core/types.ts';
 import type { StoreResponse } from '../../raft/driver/requests.ts';
 import type { Command } from '../../raft/kv/commands.ts';
-import type { Result } from '../../raft/kv/result.ts';
-import { encodeStamped } from '../../raft/kv/stamped-command.ts';
+import type { CommandResult } from '../../raft/kv/result.ts';
+import { encodeTimestampedCommand } from '../../raft/kv/stamped-command.ts';
 import { makeStateMachineInvariants } from './state-machine.ts';
 import { commandEntry } from './testing/scripted-cluster.ts';
 
@@ -34,8 +34,8 @@ class ScriptedStateMachines {
       readonly isRepeated?: boolean;
     } = {},
   ): this {
-    const result: Result = { type: 'done', applied: true, value };
-    const data = encodeStamped({ timeMs, acknowledged: 0, command });
+    const result: CommandResult = { type: 'done', applied: true, value };
+    const data = encodeTimestampedCommand({ timeMs, acknowledged: 0, command });
     const client = sequence === undefined ? {} : { client: { id: 1, sequence } };
     const applied = { result, isRepeated, expired: { sessions: 0, locks: 0 } };
     this.invariants.onEntryApplied(node, { ...commandEntry(index, 1), data, ...client }, applied);

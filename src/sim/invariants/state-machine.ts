@@ -1,8 +1,11 @@
 import type { Entry, NodeId } from '../../raft/core/types.ts';
 import type { StoreResponse, Request, SessionSequenceNumber } from '../../raft/driver/requests.ts';
-import type { Result } from '../../raft/kv/result.ts';
+import type { CommandResult } from '../../raft/kv/result.ts';
 import type { ApplyOutcome } from '../../raft/kv/state-machine.ts';
-import { decodeStamped, type TimestampedCommand } from '../../raft/kv/stamped-command.ts';
+import {
+  decodeTimestampedCommand,
+  type TimestampedCommand,
+} from '../../raft/kv/stamped-command.ts';
 import type { ViolationCallback } from './report.ts';
 
 /** The first application of an entry in the cluster. */
@@ -15,7 +18,7 @@ interface FirstApplyRecord {
 interface AppliedSessionWrite {
   readonly index: number;
   readonly node: NodeId;
-  readonly result: Result;
+  readonly result: CommandResult;
 }
 
 /**
@@ -41,7 +44,7 @@ export function makeStateMachineInvariants(report: ViolationCallback): {
         return checkSameApplyResult(report, entry.index, first, { node, applied });
       firsts.set(entry.index, { node, applied });
       if (entry.client !== undefined) checkAppliedOnce(report, effects, entry, { node, applied });
-      checkLocks(node, applied, decodeStamped(entry.data));
+      checkLocks(node, applied, decodeTimestampedCommand(entry.data));
     },
     onClientRequest(node, request, what) {
       if (what.type !== 'command' || what.session === undefined) return;
@@ -154,14 +157,16 @@ function formatSessionWrite(write: Pick<SessionSequenceNumber, 'id' | 'sequence'
 }
 
 /** Converts a response into the state machine result that it reports. */
-function responseToResult(answer: Exclude<StoreResponse, { readonly type: 'unknown' }>): Result {
+function responseToResult(
+  answer: Exclude<StoreResponse, { readonly type: 'unknown' }>,
+): CommandResult {
   if (answer.type === 'ok') return { type: 'done', applied: answer.applied, value: answer.value };
   const { error, reason = 'conflict' } = answer;
   return { type: 'refused', reason, error };
 }
 
 /** Formats a result canonically, so that results can be compared as strings. */
-function formatResult(result: Result): string {
+function formatResult(result: CommandResult): string {
   if (result.type === 'refused') return `a refusal (${result.error})`;
   return `${result.applied ? '' : 'not applied, '}${JSON.stringify(result.value)}`;
 }

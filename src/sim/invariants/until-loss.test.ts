@@ -12,11 +12,13 @@ import { makeLazyFsyncInvariants } from './until-loss.ts';
  * Creates a cluster that has committed an entry which two of three nodes wrote but did not sync.
  */
 function written(): ScriptedCluster {
-  const cluster = new ScriptedCluster(3, makeLazyFsyncInvariants).elect('n1', 1);
+  const cluster = new ScriptedCluster(3, makeLazyFsyncInvariants).electLeader('n1', 1);
   cluster
-    .step('n2', { term: 1, entries: logFromTerms(1) })
-    .step('n1', { entries: [commandEntry(2, 1)] });
-  cluster.step('n2', { entries: [commandEntry(2, 1)] }).step('n1', { commit: 2 });
+    .emitScriptedStep('n2', { term: 1, entries: logFromTerms(1) })
+    .emitScriptedStep('n1', { entries: [commandEntry(2, 1)] });
+  cluster
+    .emitScriptedStep('n2', { entries: [commandEntry(2, 1)] })
+    .emitScriptedStep('n1', { commit: 2 });
   return cluster.applyEntries('n1', 1, 2);
 }
 

@@ -1,13 +1,13 @@
 import type {
   HardState,
-  Input,
+  RaftCoreInput,
   LogPosition,
   NodeId,
   Ready,
   RequestVote,
   VoteResponse,
 } from '../../raft/core/types.ts';
-import type { WalRecords } from '../../raft/driver/wal.ts';
+import type { AtomicWalUpdate } from '../../raft/driver/wal.ts';
 import { formatPosition } from './log-view.ts';
 import type { NodeStateMirror } from './node-view.ts';
 import type { ViolationCallback } from './report.ts';
@@ -25,7 +25,7 @@ export function checkHardStateWrites(
   report: ViolationCallback,
   node: NodeId,
   last: HardState,
-  records: readonly WalRecords[],
+  records: readonly AtomicWalUpdate[],
 ): HardState {
   let before = last;
   for (const { hardState } of records) {
@@ -103,7 +103,7 @@ export function checkVoteForUpToDateLog(
   report: ViolationCallback,
   before: LogPosition,
   { node, log }: NodeStateMirror,
-  inputs: readonly Input[],
+  inputs: readonly RaftCoreInput[],
   ready: Ready,
 ): void {
   for (const input of inputs) {

@@ -1,10 +1,10 @@
 import { defined } from '../../lib/assert.ts';
 import { type Configuration, hasQuorum, NO_CONFIGURATION } from '../../raft/core/configuration.ts';
-import type { Input, NodeId, Ready, Role } from '../../raft/core/types.ts';
+import type { RaftCoreInput, NodeId, Ready, Role } from '../../raft/core/types.ts';
 import type { Incarnation, SimObserver } from '../observer.ts';
 
 /** Availability statistics of a simulated run. None of them is a violation by itself. */
-export interface LivenessStats {
+export interface AvailabilityStats {
   /** The number of requests that reached a node. */
   readonly requests: number;
   /** The number of requests that were rejected, timed out or were lost with their node. */
@@ -16,8 +16,8 @@ export interface LivenessStats {
   readonly leaderlessNsMax: number;
 }
 
-export interface LivenessObserver extends SimObserver {
-  livenessStats(): LivenessStats;
+export interface AvailabilityObserver extends SimObserver {
+  livenessStats(): AvailabilityStats;
 }
 
 interface TrackedNode {
@@ -49,7 +49,7 @@ export function makeLivenessObserver(options: {
   readonly nodes: readonly NodeId[];
   readonly electionTimeoutNsMin: number;
   readonly isQuorumConnected: () => boolean;
-}): LivenessObserver {
+}): AvailabilityObserver {
   const { sim, nodes, electionTimeoutNsMin, isQuorumConnected } = options;
   const seenNodes = new Map<NodeId, TrackedNode>();
   for (const node of nodes) {
@@ -81,7 +81,7 @@ export function makeLivenessObserver(options: {
   let [ledNs, nextSampleNs, leaderlessSinceNs] = [0, 0, 0];
   let wasConnected = false;
 
-  const hear = (seen: TrackedNode, inputs: readonly Input[], nowNs: number): void => {
+  const hear = (seen: TrackedNode, inputs: readonly RaftCoreInput[], nowNs: number): void => {
     for (const input of inputs) {
       if (input.type !== 'message' || input.message.type !== 'append-response') continue;
       if (input.message.term === seen.term) seen.heardNs.set(input.from, nowNs);

@@ -3,7 +3,7 @@ import { TIMEOUT_MESSAGE } from '../../raft/driver/pending.ts';
 import type { SimCluster } from '../cluster.ts';
 import {
   findQuorumLeader,
-  livenessBounds,
+  deriveRecoveryBounds,
   failWithViolation,
   checkLiveness,
   formatSeconds,
@@ -81,7 +81,7 @@ function catchUpBoundNs(profile: SimProfile, nodes: number, bytes: number): numb
   const { chunkBytes = Infinity, windowBytes = Infinity } = node.snapshots ?? {};
   const chunks = Math.ceil(bytes / Math.min(chunkBytes, windowBytes)) + 10;
   const chunkNs = 2 * (latency.maxNs + turnNs) + disk.sync.maxNs + disk.read.maxNs;
-  return livenessBounds({ profile, nodes, entries: 0 }).leaderNs + 3 * chunks * chunkNs;
+  return deriveRecoveryBounds({ profile, nodes, entries: 0 }).leaderNs + 3 * chunks * chunkNs;
 }
 
 async function awaitFollowerCatchUp(

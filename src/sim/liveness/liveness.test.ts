@@ -3,13 +3,13 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { RaftSafetyRules } from '../../raft/core/rules.ts';
 import { makeConfiguration } from '../../raft/core/configuration.ts';
 import { LOG_START } from '../../raft/core/log.ts';
-import { type Input, nodeId, term } from '../../raft/core/types.ts';
+import { type RaftCoreInput, nodeId, toTerm } from '../../raft/core/types.ts';
 import { SimCluster } from '../cluster.ts';
 import { makeHardState } from '../invariants/testing/scripted-cluster.ts';
 import {
   isQuorumConnected,
-  livenessBounds,
-  type LivenessResult,
+  deriveRecoveryBounds,
+  type MeasuredRecoveryTimes,
   checkLiveness,
 } from './liveness.ts';
 import { makeLivenessObserver } from './availability.ts';
@@ -22,7 +22,7 @@ const ms = (min: number, max: number) => ({ minNs: min * MILLISECOND, maxNs: max
 async function prove(
   rules: Partial<RaftSafetyRules>,
   before: (cluster: SimCluster) => Promise<unknown> = async () => {},
-): Promise<LivenessResult | undefined> {
+): Promise<MeasuredRecoveryTimes | undefined> {
   const { sim, cluster, play } = startTestCluster({
     seed: 'liveness',
     profile: QUICK_RESTART_PROFILE,
@@ -88,9 +88,9 @@ test('a quorum does not count as connected if its nodes are down, paused or cut 
 });
 
 test('liveness bounds grow with narrow election timeouts, clock drift, restart time and log length (§5.6)', () => {
-  const bounds = livenessBounds({ profile: QUICK_RESTART_PROFILE, nodes: 3, entries: 100 });
+  const bounds = deriveRecoveryBounds({ profile: QUICK_RESTART_PROFILE, nodes: 3, entries: 100 });
   const grown = (change: Partial<SimProfile>, entries = 100) =>
-    livenessBounds({ profile: { ...QUICK_RESTART_PROFILE, ...change }, nodes: 3, entries });
+    deriveRecoveryBounds({ profile: { ...QUICK_RESTART_PROFILE, ...change }, nodes: 3, entries });
   const narrow = { ...QUICK_RESTART_PROFILE.node, electionTimeout: ms(150, 160) };
   expect(grown({ node: narrow }).leaderNs, 'more split votes').toBeGreaterThan(bounds.leaderNs);
   expect(grown({ driftPpmMax: 100_000 }).leaderNs).toBeGreaterThan(bounds.leaderNs);
@@ -120,7 +120,7 @@ function watched(isConnected: () => boolean = () => true) {
     atNs: number,
     node: typeof n1,
     what: { role: 'follower' | 'candidate' | 'leader'; at: number },
-    inputs: readonly Input[] = [],
+    inputs: readonly RaftCoreInput[] = [],
   ): void => {
     clock.ns = atNs;
     const { role, at } = what;
@@ -134,7 +134,7 @@ function watched(isConnected: () => boolean = () => true) {
       configuration,
       write: undefined,
       role,
-      term: term(at),
+      term: toTerm(at),
       leader: undefined,
     };
     watch.onRaftStep?.({ node, number: 1 }, inputs, { ...rest, ...ready, deadlineNs: 0 } as never);
@@ -142,12 +142,12 @@ function watched(isConnected: () => boolean = () => true) {
   return { watch, step };
 }
 
-const heard: Input = {
+const heard: RaftCoreInput = {
   type: 'message',
   from: n2,
   message: {
     type: 'append-response',
-    term: term(1),
+    term: toTerm(1),
     round: 0,
     result: { success: true, matchIndex: 0 as never },
   },

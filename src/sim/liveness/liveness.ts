@@ -33,7 +33,7 @@ const WAL_BATCHES_PER_ENTRY_MAX = 3;
  *
  * @param options.entries - the length of the longest log
  */
-export function livenessBounds(options: {
+export function deriveRecoveryBounds(options: {
   readonly profile: SimProfile;
   readonly nodes: number;
   readonly entries: number;
@@ -73,7 +73,7 @@ function rangeWidthNs({ minNs, maxNs }: RangeNs): number {
 }
 
 /** The measured recovery of a cluster after the last heal. */
-export interface LivenessResult {
+export interface MeasuredRecoveryTimes {
   readonly bounds: LivenessBounds;
   /** The times until a quorum followed a leader, and from then until a command succeeded. */
   readonly leaderNs: number;
@@ -90,11 +90,11 @@ export interface LivenessResult {
 export async function checkLiveness(
   sim: Simulation,
   cluster: SimCluster,
-): Promise<LivenessResult | undefined> {
+): Promise<MeasuredRecoveryTimes | undefined> {
   const { nodes, profile } = cluster;
   if (!cluster.hasQuorumWithout(cluster.nodesUnableToVote)) return undefined;
   const entries = Math.max(0, ...cluster.nodeStatuses().map(({ log }) => log.lastIndex));
-  const bounds = livenessBounds({ profile, nodes: nodes.length, entries });
+  const bounds = deriveRecoveryBounds({ profile, nodes: nodes.length, entries });
   const healedNs = sim.now();
   const leaderNs = await pollUntil(
     sim,

@@ -1,6 +1,6 @@
 import type { LinkDelay, LinkTraffic } from '../../contracts/cluster.ts';
 import { assert } from '../../lib/assert.ts';
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import type { Simulation } from '../simulation.ts';
 
 /** A message or a control packet in flight on a link. */
@@ -29,7 +29,7 @@ interface DelayedPacket {
  */
 export class LinkTrafficShaper {
   readonly #sim: Simulation;
-  readonly #random: Random;
+  readonly #random: SeededRandomGenerator;
   /** The number of active cuts. */
   #cuts = 0;
   readonly #delays = new Set<LinkDelay>();
@@ -48,7 +48,7 @@ export class LinkTrafficShaper {
   };
 
   /** @param random - draws the jitter of slow links */
-  constructor(sim: Simulation, random: Random) {
+  constructor(sim: Simulation, random: SeededRandomGenerator) {
     this.#sim = sim;
     this.#random = random;
   }

@@ -1,5 +1,5 @@
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import type { NodeId } from '../../raft/core/types.ts';
 import type { EnvironmentEventKind } from '../coverage/names.ts';
 import { SimConnection, ControlPacket } from './connection.ts';
@@ -21,7 +21,7 @@ export const RECONNECT_NS_MAX: number =
   STALL_TIMEOUT_NS + HALF_OPEN_DETECTION_NS_MAX + DIAL_TIMEOUT_NS + 2 * RECONNECT_BACKOFF_NS.max;
 
 /** The network's interface to a node. */
-export interface Endpoint {
+export interface NodeNetworkEndpoint {
   readonly node: NodeId;
   /** `down` means that the process is gone. `off` means no power, and so no TCP resets. */
   readonly state: 'up' | 'down' | 'off';
@@ -38,9 +38,9 @@ export interface LinkOptions {
   /** The bytes that a blocked connection can buffer. */
   readonly bufferBytes: number;
   /** The PRNG stream of this link. */
-  readonly random: Random;
-  readonly from: Endpoint;
-  readonly to: Endpoint;
+  readonly random: SeededRandomGenerator;
+  readonly from: NodeNetworkEndpoint;
+  readonly to: NodeNetworkEndpoint;
   readonly happened: (what: EnvironmentEvent) => void;
 }
 
@@ -52,8 +52,8 @@ export class Link {
   readonly gate: LinkTrafficShaper;
   readonly troubles: ActiveMessageFaults = new ActiveMessageFaults();
   readonly #options: LinkOptions;
-  readonly #latency: Random;
-  readonly #dials: Random;
+  readonly #latency: SeededRandomGenerator;
+  readonly #dials: SeededRandomGenerator;
   /** The connections that `to` has accepted and that have not ended. */
   readonly #connections = new Set<SimConnection>();
   /** The connection on which `from` currently sends. */

@@ -1,4 +1,4 @@
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 
 /**
  * Random per-message faults on a link. Raft messages may be lost, duplicated and reordered.
@@ -23,7 +23,7 @@ export interface DrawnMessageFaults {
   readonly lateNs: number | undefined;
 }
 
-const NORMAL_DELIVERY: DrawnMessageFaults = {
+const NO_MESSAGE_FAULTS: DrawnMessageFaults = {
   isLost: false,
   copyLateNs: undefined,
   lateNs: undefined,
@@ -31,18 +31,18 @@ const NORMAL_DELIVERY: DrawnMessageFaults = {
 
 /** The active message faults of one link, each with its own PRNG stream. */
 export class ActiveMessageFaults {
-  readonly #troubles = new Map<MessageFaultRates, Random>();
+  readonly #troubles = new Map<MessageFaultRates, SeededRandomGenerator>();
 
   /** Returns a function that removes the fault. `random` must serve only this fault and link. */
-  addFault(trouble: MessageFaultRates, random: Random): () => void {
+  addFault(trouble: MessageFaultRates, random: SeededRandomGenerator): () => void {
     const own = { ...trouble };
     this.#troubles.set(own, random);
     return () => void this.#troubles.delete(own);
   }
 
   drawMessageOutcome(mayArriveTwice: boolean): DrawnMessageFaults {
-    if (this.#troubles.size === 0) return NORMAL_DELIVERY;
-    let fate = NORMAL_DELIVERY;
+    if (this.#troubles.size === 0) return NO_MESSAGE_FAULTS;
+    let fate = NO_MESSAGE_FAULTS;
     for (const [{ lossRate, duplicateRate, reorderRate, lateNsMax }, random] of this.#troubles) {
       // Draw the same count of numbers for every message, whatever the outcome.
       const isLost = random.float() < lossRate;

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { nodeId as name } from '../../contracts/names.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
-import { LATENCY, NetworkFixture } from '../testing/network-fixture.ts';
+import { LINK_LATENCY_RANGE, NetworkFixture } from '../testing/network-fixture.ts';
 
 const n = (number: number) => name(`n${number}`);
 const link = (from: number, to: number) => ({ from: n(from), to: n(to) });
@@ -12,7 +12,7 @@ const range = (first: number, last: number) =>
 /** Creates a network and waits until all nodes are connected. */
 async function connected(size = 2, options?: { bufferBytes?: number }): Promise<NetworkFixture> {
   const lone = new NetworkFixture('connected', size, options);
-  await lone.advanceTime(2 * LATENCY.maxNs);
+  await lone.advanceTime(2 * LINK_LATENCY_RANGE.maxNs);
   return lone;
 }
 
@@ -28,15 +28,15 @@ test('messages arrive in order, once each, within the latency range', async () =
   expect(lone.receivedPayloads('n2', 'n1')).toEqual(range(101, 150));
   expect(lone.receivedPayloads('n1', 'n3')).toEqual([]);
   for (const { atNs } of lone.received) {
-    expect(atNs).toBeGreaterThanOrEqual(sentAtNs + LATENCY.minNs);
-    expect(atNs).toBeLessThanOrEqual(sentAtNs + LATENCY.maxNs);
+    expect(atNs).toBeGreaterThanOrEqual(sentAtNs + LINK_LATENCY_RANGE.minNs);
+    expect(atNs).toBeLessThanOrEqual(sentAtNs + LINK_LATENCY_RANGE.maxNs);
   }
 });
 
 test('send returns false until the connection is established', async () => {
   const lone = new NetworkFixture('early', 2);
   expect(lone.send('n1', 'n2', 1)).toBe(false);
-  await lone.advanceTime(2 * LATENCY.maxNs);
+  await lone.advanceTime(2 * LINK_LATENCY_RANGE.maxNs);
   expect(lone.send('n1', 'n2', 2)).toBe(true);
   await lone.advanceTime(SECOND);
   expect(lone.receivedPayloads('n1', 'n2')).toEqual([2]);
@@ -50,7 +50,7 @@ test('a link redials a stopped peer until the peer is back', async () => {
   const made = lone.countEvents('connection-made');
   lone.start('n2');
   // Wait for the longest backoff of the real transport plus a round trip.
-  await lone.advanceTime(500 * MILLISECOND + 2 * LATENCY.maxNs);
+  await lone.advanceTime(500 * MILLISECOND + 2 * LINK_LATENCY_RANGE.maxNs);
   expect(lone.countEvents('connection-made')).toBe(made + 2);
   expect(lone.send('n1', 'n2', 2)).toBe(true);
   expect(lone.send('n2', 'n1', 3)).toBe(true);
@@ -67,10 +67,10 @@ test('messages in flight to a dying process are lost, and the sender receives a 
   const diedAtNs = lone.sim.now();
   lone.stop('n2', 'down');
   expect(lone.send('n1', 'n2', 2), 'the sender has not seen the reset yet').toBe(true);
-  await lone.advanceTime(LATENCY.maxNs);
+  await lone.advanceTime(LINK_LATENCY_RANGE.maxNs);
   expect(lone.disconnected).toHaveLength(1);
   expect(lone.disconnected[0]).toMatchObject({ node: 'n1', peer: 'n2' });
-  expect(lone.disconnected[0]?.atNs).toBeGreaterThanOrEqual(diedAtNs + LATENCY.minNs);
+  expect(lone.disconnected[0]?.atNs).toBeGreaterThanOrEqual(diedAtNs + LINK_LATENCY_RANGE.minNs);
   expect(lone.send('n1', 'n2', 3)).toBe(false);
   lone.start('n2');
   await lone.advanceTime(2 * SECOND);
@@ -110,7 +110,7 @@ test('an idle half-open connection is detected by the first message after the po
   await lone.advanceTime(3 * SECOND);
   expect(lone.disconnected).toEqual([]);
   expect(lone.send('n1', 'n2', 1)).toBe(true);
-  await lone.advanceTime(2 * LATENCY.maxNs);
+  await lone.advanceTime(2 * LINK_LATENCY_RANGE.maxNs);
   expect(lone.disconnected).toMatchObject([{ node: 'n1', peer: 'n2' }]);
   expect(lone.received).toEqual([]);
 });
@@ -234,7 +234,7 @@ test('a slow link applies its longest delay and counts the delayed bytes', async
   await lone.advanceTime(SECOND);
   expect(lone.receivedPayloads('n1', 'n2')).toEqual(range(1, 20));
   const times = lone.received.filter(({ to }) => to === 'n2').map(({ atNs }) => atNs - sentAtNs);
-  expect(Math.max(...times)).toBeLessThanOrEqual(400 * MILLISECOND + LATENCY.maxNs);
+  expect(Math.max(...times)).toBeLessThanOrEqual(400 * MILLISECOND + LINK_LATENCY_RANGE.maxNs);
   expect((await control.traffic(link(1, 2))).delayedBytes).toBe(60);
   await slow[Symbol.asyncDispose]();
 });
@@ -247,7 +247,7 @@ test('ending a delay releases waiting messages in order without counting them as
   await lone.advanceTime(SECOND);
   await slow[Symbol.asyncDispose]();
   for (const number of range(4, 6)) lone.send('n1', 'n2', number);
-  await lone.advanceTime(LATENCY.maxNs);
+  await lone.advanceTime(LINK_LATENCY_RANGE.maxNs);
   expect(lone.receivedPayloads('n1', 'n2')).toEqual(range(1, 6));
   expect((await control.traffic(link(1, 2))).delayedBytes).toBe(0);
 });
@@ -312,7 +312,7 @@ test('periodic resets repeat until healAll, which also ends cuts and delays', as
   expect((await control.traffic(link(1, 2))).resets).toBe(resets);
   lone.send('n2', 'n1', 1);
   lone.send('n1', 'n2', 2);
-  await lone.advanceTime(LATENCY.maxNs);
+  await lone.advanceTime(LINK_LATENCY_RANGE.maxNs);
   expect([lone.receivedPayloads('n2', 'n1'), lone.receivedPayloads('n1', 'n2')]).toEqual([
     [1],
     [2],

@@ -1,7 +1,7 @@
 import type { LinkControl } from '../../contracts/cluster.ts';
 import { defined } from '../../lib/assert.ts';
 import type { NodeId } from '../../raft/core/types.ts';
-import { type Endpoint, Link } from './link.ts';
+import { type NodeNetworkEndpoint, Link } from './link.ts';
 import type { EnvironmentEvent } from '../observer.ts';
 import type { RangeNs } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
@@ -23,7 +23,7 @@ export class SimNetwork {
   /** Whether a fault has injected an invalid message. Otherwise such a message is a bug. */
   hasInvalidMessages = false;
   readonly #options: SimNetworkOptions;
-  readonly #endpoints: Endpoint[] = [];
+  readonly #endpoints: NodeNetworkEndpoint[] = [];
   /** The links by sender and receiver. */
   readonly #links = new Map<string, Map<string, Link>>();
 
@@ -33,7 +33,7 @@ export class SimNetwork {
   }
 
   /** Adds a node and creates its links to all existing nodes. */
-  addEndpoint(endpoint: Endpoint): void {
+  addEndpoint(endpoint: NodeNetworkEndpoint): void {
     this.#links.set(endpoint.node, new Map());
     for (const other of this.#endpoints) {
       this.#addLink(endpoint, other);
@@ -76,7 +76,7 @@ export class SimNetwork {
     return [...this.#links.values()].flatMap((links) => [...links.values()]);
   }
 
-  #addLink(from: Endpoint, to: Endpoint): void {
+  #addLink(from: NodeNetworkEndpoint, to: NodeNetworkEndpoint): void {
     const { sim, latency, bufferBytes = SEND_BUFFER_BYTES, happened } = this.#options;
     const random = sim.forkRandom(`network/${from.node}>${to.node}`);
     const link = new Link({ sim, latency, bufferBytes, random, from, to, happened });

@@ -3,7 +3,7 @@ import { SECOND } from '../../lib/duration.ts';
 import { TEST_PROFILE } from '../testing/test-profile.ts';
 import { runScenario } from './run-scenario.ts';
 import type { Scenario } from './scenario.ts';
-import { scenarioJson } from './scenario-file.ts';
+import { toVersionedScenarioJson } from './scenario-file.ts';
 import { scenarioSchema } from './scenario-schema.ts';
 
 /** Creates a scenario with the named faults, three seconds apart. */
@@ -46,15 +46,17 @@ test('faults after a membership change choose their victims among the new voters
 
 test('membership and transfer faults survive a schedule round trip, and require enough spare nodes', () => {
   const some = scenario('membership:add', 'transfer:to-follower');
-  expect(scenarioSchema.parse(JSON.parse(JSON.stringify(scenarioJson(some))))).toEqual(some);
-  const none = { ...scenarioJson(some), spares: 0 };
+  expect(scenarioSchema.parse(JSON.parse(JSON.stringify(toVersionedScenarioJson(some))))).toEqual(
+    some,
+  );
+  const none = { ...toVersionedScenarioJson(some), spares: 0 };
   expect(() => scenarioSchema.parse(none)).toThrow('membership:add needs 1 spare node');
 });
 
 test('a schedule whose membership change is malformed or names unknown nodes is rejected', () => {
   const [fault] = scenario('membership:several').faults;
   const pinned = (value: unknown): unknown => ({
-    ...scenarioJson(scenario()),
+    ...toVersionedScenarioJson(scenario()),
     faults: [{ ...fault, what: { ...fault?.what, pinned: { victims: ['n1'], value } } }],
   });
   expect(() => scenarioSchema.parse(pinned({ changes: [['n1', 'n7']] }))).not.toThrow();

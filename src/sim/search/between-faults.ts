@@ -1,5 +1,5 @@
 import type { SimCluster } from '../cluster.ts';
-import { livenessBounds, checkLiveness } from '../liveness/liveness.ts';
+import { deriveRecoveryBounds, checkLiveness } from '../liveness/liveness.ts';
 import type { RangeNs } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 import type { Scenario } from './scenario.ts';
@@ -36,7 +36,7 @@ export async function checkLivenessBetweenFaults(
     await sim.sleep(beganNs + minNs + 1 - sim.now(), ended);
     if (ended.aborted || !isRequired()) return;
     const entries = Math.max(0, ...cluster.nodeStatuses().map(({ log }) => log.lastIndex));
-    const { leaderNs, progressNs } = livenessBounds({ profile, nodes, entries });
+    const { leaderNs, progressNs } = deriveRecoveryBounds({ profile, nodes, entries });
     if (beganNs + maxNs - sim.now() >= leaderNs + progressNs) await checkLiveness(sim, cluster);
   }
 }

@@ -16,7 +16,7 @@ import type { Simulation } from '../simulation.ts';
 import type { ClientLoadSettings, ScheduledOperation } from './scenario.ts';
 import { LogicalClient } from '../../harness/interpreter/logical-client.ts';
 
-export interface RunningClients {
+export interface RunningClientsHandle {
   /** Resolves to the first unused process id once all clients have stopped. */
   readonly working: Promise<number>;
   readonly finalReads: () => readonly Invocation[];
@@ -43,7 +43,7 @@ interface StartClientsOptions {
 export function startClients(
   load: ClientLoadSettings,
   options: StartClientsOptions,
-): RunningClients {
+): RunningClientsHandle {
   const { sim, cluster, ports, ended } = options;
   const workload = requireWorkload(load);
   const { operations } = load;

@@ -12,7 +12,7 @@ import { readJsonFile } from './scenario-file.ts';
 import { scenarioSchema } from './scenario-schema.ts';
 
 /** A regression scenario that once failed and must pass on the correct node. */
-export interface CorpusEntry {
+export interface RegressionScenario {
   /** The file name without its extension. */
   readonly name: string;
   /** A one-sentence description of the failure. */
@@ -51,7 +51,7 @@ const entrySchema = z.strictObject({
  *
  * @throws UserError (`usage`, GONG-E157) if an entry is malformed
  */
-export function readCorpus(directory: string = CORPUS_DIRECTORY): readonly CorpusEntry[] {
+export function readCorpus(directory: string = CORPUS_DIRECTORY): readonly RegressionScenario[] {
   const files = readdirSync(directory).filter((file) => file.endsWith('.json'));
   return files.toSorted().map((file) => {
     const { schema: _, ...read } = readJsonFile(join(directory, file), entrySchema);
@@ -60,7 +60,7 @@ export function readCorpus(directory: string = CORPUS_DIRECTORY): readonly Corpu
 }
 
 export interface CorpusFailure {
-  readonly entry: CorpusEntry;
+  readonly entry: RegressionScenario;
   readonly violation: Violation;
 }
 
@@ -73,9 +73,9 @@ export interface CorpusResult {
 /** Runs the corpus in order on the correct node, until an entry fails or the signal is aborted. */
 export async function runCorpus(
   options: {
-    readonly entries?: readonly CorpusEntry[];
+    readonly entries?: readonly RegressionScenario[];
     readonly signal?: AbortSignal;
-    readonly onRun?: (entry: CorpusEntry) => void;
+    readonly onRun?: (entry: RegressionScenario) => void;
     /** Replaces `runScenario` in tests. */
     readonly run?: (scenario: Scenario) => Promise<ScenarioResult>;
   } = {},

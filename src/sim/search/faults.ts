@@ -2,7 +2,7 @@ import type { Json } from '../../../checker/index.ts';
 import type { ResolvedFault } from '../../contracts/nemesis.ts';
 import { nodeId } from '../../raft/core/types.ts';
 import { assertNever, defined } from '../../lib/assert.ts';
-import { makeRandom, type Random } from '../../lib/prng.ts';
+import { makeRandom, type SeededRandomGenerator } from '../../lib/prng.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import type { SimCluster } from '../cluster.ts';
@@ -126,7 +126,7 @@ export async function healAllFaults(cluster: SimCluster): Promise<void> {
 interface InjectionContext {
   readonly sim: Simulation;
   readonly cluster: SimCluster;
-  readonly random: Random;
+  readonly random: SeededRandomGenerator;
   readonly onResolved: (resolved: ResolvedFault) => void;
 }
 
@@ -169,7 +169,7 @@ export function namesOnlyExistingNodes(
 function resolveFaultVictims(
   cluster: SimCluster,
   what: { readonly kind: string; readonly shape: string },
-  random: Random,
+  random: SeededRandomGenerator,
 ): ResolvedFault | undefined {
   const { nodes, configuration, membership } = cluster;
   const voters = nodes.filter((node) => configuration.voters.includes(node));

@@ -1,9 +1,9 @@
 export { readCorpus, runCorpus } from './corpus.ts';
 export { makeDefectOptions, constrainForDefect } from './planted.ts';
-export { runScenario, type ScenarioOptions, type ScenarioResult } from './run-scenario.ts';
+export { runScenario, type RunScenarioOptions, type ScenarioResult } from './run-scenario.ts';
 export { digestRun, runSeed } from './run-seed.ts';
 export { scenarioNodeNames, type Scenario } from './scenario.ts';
-export { readScenarioFile, scenarioJson, validateScenario } from './scenario-file.ts';
+export { readScenarioFile, toVersionedScenarioJson, validateScenario } from './scenario-file.ts';
 export {
   type DefectSearchResult,
   searchForDefect,
@@ -12,7 +12,7 @@ export {
   type SearchProgress,
   type SearchResult,
 } from './search.ts';
-export { shrink, SHRINK_BUDGET } from './shrink/shrink.ts';
+export { shrinkFailingScenario, SHRINK_BUDGET } from './shrink/shrink.ts';
 export type { FailingRunSize, ShrinkOptions, ShrinkResult } from './shrink/shrink.ts';
 export { type ScenarioConstraints, drawScenario } from './swarm/swarm.ts';
 export { SIMULATED_WORKLOADS } from './workloads.ts';

@@ -7,7 +7,7 @@ import { nodeId } from '../../raft/core/types.ts';
 import type { Defect } from '../../raft/defects/defect.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { TraceWriter } from '../trace/trace.ts';
-import { replaceBlock, formatMarkdownTable } from '../../dev/testing/markdown.ts';
+import { replaceMarkedSection, formatMarkdownTable } from '../../dev/testing/markdown.ts';
 import { readCorpus } from './corpus.ts';
 import { makeDefectOptions } from './planted.ts';
 import { runScenario, type ScenarioResult } from './run-scenario.ts';
@@ -53,7 +53,7 @@ test('the table in docs/raft/planted-bugs.md matches the code (vitest -u updates
     ],
     ...[...DEFECTS.values()].map(rowOf),
   ]);
-  const page = replaceBlock(readFileSync(BUGS, 'utf8'), 'planted-bugs', bugs);
+  const page = replaceMarkedSection(readFileSync(BUGS, 'utf8'), 'planted-bugs', bugs);
   await expect(page).toMatchFileSnapshot(BUGS);
 });
 
@@ -64,7 +64,7 @@ test('the trace in docs/raft/simulator.md matches its scenario (vitest -u update
   const [, names = '', ...events] = lines;
   const end = events.filter((line) => Number.parseFloat(line) >= EXCERPT_START_S);
   const trace = ['```text', names, ...end, '```'].join('\n');
-  const page = replaceBlock(readFileSync(TRACES, 'utf8'), 'trace', trace);
+  const page = replaceMarkedSection(readFileSync(TRACES, 'utf8'), 'trace', trace);
   await expect(page).toMatchFileSnapshot(TRACES);
 });
 

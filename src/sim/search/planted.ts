@@ -1,7 +1,7 @@
 import { defined } from '../../lib/assert.ts';
 import { type Defect, rulesWithDefect } from '../../raft/defects/defect.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
-import type { ScenarioOptions } from './run-scenario.ts';
+import type { RunScenarioOptions } from './run-scenario.ts';
 import type { ScenarioConstraints } from './swarm/swarm.ts';
 
 /**
@@ -11,7 +11,7 @@ import type { ScenarioConstraints } from './swarm/swarm.ts';
  */
 export function makeDefectOptions(
   name: string | undefined,
-): Pick<ScenarioOptions, 'rules' | 'planted'> {
+): Pick<RunScenarioOptions, 'rules' | 'planted'> {
   if (name === undefined) return {};
   const defect = requireDefect(name);
   const { rules, stateRules } = rulesWithDefect(defect);

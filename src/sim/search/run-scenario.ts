@@ -12,7 +12,7 @@ import { type CoverageCounts, makeCoverageObserver } from '../coverage/coverage.
 import { makeInvariantChecker } from '../invariants/invariants.ts';
 import { logBytesMax } from '../invariants/log-bounded.ts';
 import { makeLazyFsyncInvariants } from '../invariants/until-loss.ts';
-import { type LivenessStats, makeLivenessObserver } from '../liveness/availability.ts';
+import { type AvailabilityStats, makeLivenessObserver } from '../liveness/availability.ts';
 import { checkLiveness, isQuorumConnected } from '../liveness/liveness.ts';
 import { checkSnapshotCatchUp } from '../liveness/catch-up.ts';
 import { checkLeadershipTransfer } from '../liveness/transfer.ts';
@@ -35,7 +35,7 @@ const FIRST_LEADER_WAIT_ELECTION_TIMEOUTS = 20;
 /** A run with more events per simulated second is considered to be in a livelock. */
 const EVENTS_PER_SIMULATED_SECOND_MAX = 200_000;
 
-export interface ScenarioOptions {
+export interface RunScenarioOptions {
   readonly rules?: RaftSafetyRules;
   readonly planted?: NonRaftPlantedBugs;
   readonly observers?: readonly SimObserver[];
@@ -69,7 +69,7 @@ export interface ScenarioResult {
   /** The number of simulation events, not of history events. */
   readonly events: number;
   readonly coverage: CoverageCounts;
-  readonly liveness: LivenessStats;
+  readonly liveness: AvailabilityStats;
   /** The injected nemesis faults, in injection order. */
   readonly injected: readonly InjectedFault[];
   /** The start time of the clients. The times of faults and operations are relative to it. */
@@ -84,7 +84,7 @@ export interface ScenarioResult {
  */
 export async function runScenario(
   scenario: Scenario,
-  options: ScenarioOptions = {},
+  options: RunScenarioOptions = {},
 ): Promise<ScenarioResult> {
   const sim = new Simulation(scenario.seed);
   const nodes = scenarioNodeNames(scenario).map(nodeId);
@@ -116,7 +116,7 @@ export async function runScenario(
     planted: options.planted,
     observers,
   });
-  const context: RunContext = {
+  const context: ScenarioRunState = {
     sim,
     cluster,
     observer: combineObservers(observers),
@@ -177,7 +177,7 @@ function linearizabilityViolation(
 /** Reports progress once per simulated second, without scheduling any event. */
 function makeProgressObservers(
   sim: Simulation,
-  listener: ScenarioOptions['onProgress'],
+  listener: RunScenarioOptions['onProgress'],
 ): readonly SimObserver[] {
   if (listener === undefined) return [];
   let nextNs = SECOND;
@@ -189,7 +189,7 @@ function makeProgressObservers(
   return [{ onRaftStep }];
 }
 
-interface RunContext {
+interface ScenarioRunState {
   readonly sim: Simulation;
   readonly cluster: SimCluster;
   readonly observer: Required<SimObserver>;
@@ -200,7 +200,7 @@ interface RunContext {
   clientsBeganNs: number;
 }
 
-async function runClientsAndFaults(scenario: Scenario, context: RunContext): Promise<void> {
+async function runClientsAndFaults(scenario: Scenario, context: ScenarioRunState): Promise<void> {
   const { sim, cluster, observer, history, injected, isLivenessRequired } = context;
   const { load, profile, durationNs } = scenario;
   cluster.startAllNodes();

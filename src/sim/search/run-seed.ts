@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import type { HistoryEvent } from '../../../checker/index.ts';
 import type { CoverageCounts } from '../coverage/coverage.ts';
-import type { LivenessStats } from '../liveness/availability.ts';
+import type { AvailabilityStats } from '../liveness/availability.ts';
 import type { Violation } from '../violation.ts';
 import { countInvocations } from './memory-history.ts';
-import { runScenario, type ScenarioOptions, type ScenarioResult } from './run-scenario.ts';
+import { runScenario, type RunScenarioOptions, type ScenarioResult } from './run-scenario.ts';
 import type { Scenario } from './scenario.ts';
 import { type ScenarioConstraints, drawScenario } from './swarm/swarm.ts';
 
@@ -17,7 +17,7 @@ export interface ScenarioWithResult extends ScenarioResult {
 export async function runSeed(
   seed: string,
   constraints: ScenarioConstraints = {},
-  options: ScenarioOptions = {},
+  options: RunScenarioOptions = {},
 ): Promise<ScenarioWithResult> {
   const scenario = drawScenario(seed, constraints);
   return { scenario, ...(await runScenario(scenario, options)) };
@@ -33,7 +33,7 @@ export interface SeedRunSummary {
   readonly events: number;
   readonly operations: number;
   readonly coverage: CoverageCounts;
-  readonly liveness: LivenessStats;
+  readonly liveness: AvailabilityStats;
   /** The number of keys whose history check gave up. */
   readonly undecided: number;
   /** A hash of the history and the event count, identical on every thread and machine. */
@@ -64,7 +64,7 @@ export function digestRun(history: readonly HistoryEvent[], events: number): str
 }
 
 /** Hashes the digests of several runs, in order. */
-export function digestRuns(outcomes: readonly SeedRunSummary[]): string {
+export function combineRunDigests(outcomes: readonly SeedRunSummary[]): string {
   const hash = createHash('sha256');
   for (const { seed, digest } of outcomes) hash.update(`${seed} ${digest}\n`);
   return hash.digest('hex').slice(0, 16);

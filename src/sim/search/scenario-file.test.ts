@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
-import { readScenarioFile, scenarioJson } from './scenario-file.ts';
+import { readScenarioFile, toVersionedScenarioJson } from './scenario-file.ts';
 import { scenarioSchema } from './scenario-schema.ts';
 import { drawScenario } from './swarm/swarm.ts';
 
@@ -24,7 +24,7 @@ function editedJson(change: (scenario: UntypedScenario) => void): string {
   const what = { type: 'nemesis', kind: 'kill', shape: 'one' };
   const faults = [{ atNs: 0, durationNs: 1, seed: 'a', what }];
   const scenario = structuredClone({
-    ...scenarioJson(drawn),
+    ...toVersionedScenarioJson(drawn),
     faults,
   }) as unknown as UntypedScenario;
   change(scenario);
@@ -34,7 +34,7 @@ function editedJson(change: (scenario: UntypedScenario) => void): string {
 test('every drawn scenario survives a JSON round trip', () => {
   for (let seed = 0; seed < 300; seed++) {
     const drawn = drawScenario(String(seed));
-    const written = JSON.stringify(scenarioJson(drawn));
+    const written = JSON.stringify(toVersionedScenarioJson(drawn));
     expect(scenarioSchema.parse(JSON.parse(written))).toEqual(drawn);
   }
 });

@@ -6,7 +6,7 @@ import type { Scenario } from './scenario.ts';
 import { SCENARIO_SCHEMA_VERSION, scenarioSchema } from './scenario-schema.ts';
 
 /** Returns the file form of a scenario: its JSON with the format version. */
-export function scenarioJson(scenario: Scenario): Readonly<Record<string, unknown>> {
+export function toVersionedScenarioJson(scenario: Scenario): Readonly<Record<string, unknown>> {
   return { schema: SCENARIO_SCHEMA_VERSION, ...scenario };
 }
 
@@ -17,7 +17,11 @@ export function readScenarioFile(file: string): Scenario {
 
 /** Validates a scenario that was derived from `file`. @throws UserError (`usage`, GONG-E157) */
 export function validateScenario(file: string, scenario: Scenario): Scenario {
-  return parseWithSchema(file, JSON.parse(JSON.stringify(scenarioJson(scenario))), scenarioSchema);
+  return parseWithSchema(
+    file,
+    JSON.parse(JSON.stringify(toVersionedScenarioJson(scenario))),
+    scenarioSchema,
+  );
 }
 
 /** @throws UserError (`usage`, GONG-E157), which names the path of the first invalid field */

@@ -1,10 +1,10 @@
 import { availableParallelism } from 'node:os';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { addCounts, type CoverageCounts, zeroCounts } from '../coverage/coverage.ts';
-import type { LivenessStats } from '../liveness/availability.ts';
+import type { AvailabilityStats } from '../liveness/availability.ts';
 import type { Violation } from '../violation.ts';
 import { SeedWorker, type SeedWorkerOptions } from './pool.ts';
-import { digestRuns, type SeedRunSummary } from './run-seed.ts';
+import { combineRunDigests, type SeedRunSummary } from './run-seed.ts';
 import type { Scenario } from './scenario.ts';
 import { drawScenario } from './swarm/swarm.ts';
 import { constrainForDefect } from './planted.ts';
@@ -48,7 +48,7 @@ export interface SearchResult {
   /** The sums over all seeds. */
   readonly coverage: CoverageCounts;
   /** The sums over all seeds, and the longest leaderless time. */
-  readonly liveness: LivenessStats;
+  readonly liveness: AvailabilityStats;
   /** The number of keys whose history check gave up. */
   readonly undecided: number;
   readonly isInterrupted: boolean;
@@ -184,7 +184,7 @@ class SeedSearchCoordinator {
       },
       undecided: sum(({ undecided }) => undecided),
       isInterrupted: signal?.aborted === true,
-      digest: digestRuns(counted),
+      digest: combineRunDigests(counted),
       outcomes: counted,
     };
   }

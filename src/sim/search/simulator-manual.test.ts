@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { INVARIANT_DESCRIPTIONS } from '../invariants/report.ts';
-import { replaceBlock, formatMarkdownTable } from '../../dev/testing/markdown.ts';
+import { replaceMarkedSection, formatMarkdownTable } from '../../dev/testing/markdown.ts';
 
 const PAGE = join(import.meta.dirname, '../../../docs/raft/simulator.md');
 
@@ -15,6 +15,6 @@ test('the invariant table in docs/raft/simulator.md matches the code (vitest -u 
       section,
     ]),
   ]);
-  const page = replaceBlock(readFileSync(PAGE, 'utf8'), 'invariants', invariants);
+  const page = replaceMarkedSection(readFileSync(PAGE, 'utf8'), 'invariants', invariants);
   await expect(page).toMatchFileSnapshot(PAGE);
 });

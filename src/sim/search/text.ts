@@ -7,11 +7,11 @@ import type {
   FailingRunSize,
   ShrinkResult,
 } from './index.ts';
-import { formatDuration, formatTimestamp, SECOND } from '../../lib/duration.ts';
+import { formatDuration, formatTimeSinceStart, SECOND } from '../../lib/duration.ts';
 import { formatPercent, plural } from '../../lib/text.ts';
 import { formatTable } from '../../report/text/table.ts';
 import type { Defect } from '../../raft/defects/index.ts';
-import type { LivenessStats } from '../liveness/availability.ts';
+import type { AvailabilityStats } from '../liveness/availability.ts';
 import type { Violation } from '../violation.ts';
 import { countInvocations } from './memory-history.ts';
 import { measureFailingRunSize } from './shrink/shrink.ts';
@@ -63,7 +63,7 @@ export function describeRun(
   return `${lines.join('\n')}\n`;
 }
 
-export function describeInterrupted(name: SeedOrSchedule): string {
+export function formatInterruptedRun(name: SeedOrSchedule): string {
   return `${nameOf(name)}  NOTHING PROVED  the run was interrupted\n`;
 }
 
@@ -73,7 +73,7 @@ export function describeFailure(report: FailureReport): string {
   const lines = [
     `BROKEN  ${violation.invariant} (${violation.section})`,
     `  ${violation.sentence}`,
-    `  at ${formatTimestamp(violation.atNs)} of simulated time`,
+    `  at ${formatTimeSinceStart(violation.atNs)} of simulated time`,
     `reproduce ${again}`,
   ];
   if (shrunk !== undefined) {
@@ -221,7 +221,7 @@ export interface SearchJson {
   readonly events: number;
   readonly undecided: number;
   readonly interrupted: boolean;
-  readonly liveness: LivenessStats;
+  readonly liveness: AvailabilityStats;
   readonly coverage: Readonly<Record<string, number>>;
   /** The reachable coverage counters that stayed at zero. */
   readonly neverMet: readonly string[];
@@ -272,7 +272,7 @@ function failureJson(report: FailureReport | undefined, seed: string | null): Fa
 }
 
 /** The output of `gong sim --seed … --json`. */
-export interface RunJson {
+export interface SingleRunJsonReport {
   readonly schema: 1;
   readonly seed: string | null;
   readonly schedule: string | null;
@@ -285,14 +285,16 @@ export interface RunJson {
   readonly failure: FailureJson | null;
 }
 
-export function interruptedJson(
+export function buildInterruptedRunJson(
   name: SeedOrSchedule,
-): Pick<RunJson, 'schema' | 'seed' | 'schedule' | 'valid' | 'interrupted' | 'failure'> {
+): Pick<SingleRunJsonReport, 'schema' | 'seed' | 'schedule' | 'valid' | 'interrupted' | 'failure'> {
   const { seed, schedule } = seedAndScheduleFields(name);
   return { schema: 1, seed, schedule, valid: null, interrupted: true, failure: null };
 }
 
-function seedAndScheduleFields(name: SeedOrSchedule): Pick<RunJson, 'seed' | 'schedule'> {
+function seedAndScheduleFields(
+  name: SeedOrSchedule,
+): Pick<SingleRunJsonReport, 'seed' | 'schedule'> {
   return 'seed' in name
     ? { seed: name.seed, schedule: null }
     : { seed: null, schedule: name.schedule };
@@ -302,7 +304,7 @@ export function buildRunJson(
   name: SeedOrSchedule,
   run: ScenarioResult,
   report: FailureReport | undefined,
-): RunJson {
+): SingleRunJsonReport {
   const { seed, schedule } = seedAndScheduleFields(name);
   const completed = run.history.filter(({ type }) => type === 'ok').length;
   return {

@@ -1,12 +1,12 @@
 import { MILLISECOND } from '../../lib/duration.ts';
 import { nodeId, type NodeId } from '../../raft/core/types.ts';
-import type { Endpoint } from '../network/link.ts';
+import type { NodeNetworkEndpoint } from '../network/link.ts';
 import { SimNetwork } from '../network/network.ts';
 import type { EnvironmentEvent } from '../observer.ts';
 import type { RangeNs } from '../profile.ts';
 import { Simulation } from '../simulation.ts';
 
-export const LATENCY: RangeNs = { minNs: MILLISECOND, maxNs: 5 * MILLISECOND };
+export const LINK_LATENCY_RANGE: RangeNs = { minNs: MILLISECOND, maxNs: 5 * MILLISECOND };
 
 export interface ReceivedMessage {
   readonly from: NodeId;
@@ -30,7 +30,7 @@ export class NetworkFixture {
     this.sim = new Simulation(seed);
     this.network = new SimNetwork({
       sim: this.sim,
-      latency: LATENCY,
+      latency: LINK_LATENCY_RANGE,
       bufferBytes: options.bufferBytes,
       happened: (what) => void this.happened.push(what),
     });
@@ -71,7 +71,7 @@ export class NetworkFixture {
     return this.happened.filter((what) => what.kind === kind).length;
   }
 
-  #makeEndpoint(node: NodeId): Endpoint {
+  #makeEndpoint(node: NodeId): NodeNetworkEndpoint {
     const stateOf = () => this.#states.get(node) ?? 'down';
     return {
       node,

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { defined } from '../../lib/assert.ts';
-import { makeRandom, type Random } from '../../lib/prng.ts';
+import { makeRandom, type SeededRandomGenerator } from '../../lib/prng.ts';
 import type { RestoredState } from '../../raft/core/core.ts';
-import { type Entry, logIndex, nodeId, term } from '../../raft/core/types.ts';
-import { Wal, WalDamage, type WalRecords } from '../../raft/driver/wal.ts';
+import { type Entry, logIndex, nodeId, toTerm } from '../../raft/core/types.ts';
+import { Wal, WalDamage, type AtomicWalUpdate } from '../../raft/driver/wal.ts';
 import { parseSegmentName } from '../../raft/driver/wal-segments.ts';
 import { describeDiskEvent, type DiskEvent } from '../disk/events.ts';
 import { flipWalBits } from '../disk/flip.ts';
@@ -12,8 +12,8 @@ import { DiskFixture } from './disk-fixture.ts';
 
 const WAL_NODE_IDENTITY = { clusterId: 'c', node: nodeId('n1') };
 const EMPTY_WAL_STATE: RestoredState = {
-  hardState: { term: term(0), votedFor: undefined },
-  base: { index: logIndex(0), term: term(0) },
+  hardState: { term: toTerm(0), votedFor: undefined },
+  base: { index: logIndex(0), term: toTerm(0) },
   entries: [],
 };
 
@@ -37,7 +37,7 @@ class WalDurabilityError extends Error {
 export class WalCrashTester {
   readonly fixture: DiskFixture;
   readonly counts: Map<string, number> = new Map();
-  readonly #random: Random;
+  readonly #random: SeededRandomGenerator;
   readonly #segmentBytesMax: number;
   #states: RestoredState[] = [EMPTY_WAL_STATE];
   #durable = 0;
@@ -131,7 +131,7 @@ export class WalCrashTester {
     this.#crash = this.#drawCrashTrigger();
     this.#crashed = Promise.withResolvers();
     const faults = this.#drawFaults();
-    for (const { name, bytes } of this.fixture.disk.durableFiles() ?? []) {
+    for (const { name, bytes } of this.fixture.disk.copyDurableFiles() ?? []) {
       const isSegment = parseSegmentName(name) !== undefined;
       if (isSegment && bytes.length === 0) this.#incrementCounter('empty segment found');
     }
@@ -227,14 +227,14 @@ export class WalCrashTester {
     });
   }
 
-  #drawRecords({ hardState, base, entries }: RestoredState): WalRecords {
+  #drawRecords({ hardState, base, entries }: RestoredState): AtomicWalUpdate {
     const random = this.#random;
     const last = base.index + entries.length;
     const at = random.integer(0, 3) > 0 ? last + 1 : random.integer(base.index + 1, last + 1);
     if (at <= last) this.#incrementCounter('conflict');
     const added: Entry[] = Array.from({ length: random.integer(0, 3) }, (_, i) => ({
       index: logIndex(at + i),
-      term: term(this.#incarnation),
+      term: toTerm(this.#incarnation),
       kind: 'command',
       data: this.#drawEntryData(),
     }));
@@ -245,10 +245,10 @@ export class WalCrashTester {
     const moved = logIndex(random.integer(base.index, last));
     const held = moved === base.index ? base.term : entries[moved - base.index - 1]?.term;
     // A snapshot may end at any index, and the entries continue after it.
-    const behind = { index: logIndex(at - 1), term: term(this.#incarnation) };
-    const compacted = { index: moved, term: held ?? term(0) };
+    const behind = { index: logIndex(at - 1), term: toTerm(this.#incarnation) };
+    const compacted = { index: moved, term: held ?? toTerm(0) };
     return {
-      ...(isVote ? { hardState: { term: term(hardState.term + 1), votedFor } } : {}),
+      ...(isVote ? { hardState: { term: toTerm(hardState.term + 1), votedFor } } : {}),
       ...(isBase ? { base: isReplaced ? behind : compacted } : {}),
       ...(isReplaced ? { isReplaced } : {}),
       ...(added.length > 0 ? { entries: added } : {}),
@@ -305,7 +305,7 @@ export class WalCrashTester {
     this.#isDown = true;
     this.#incrementCounter(`${how} in ${this.#stage}`);
     this.#incrementCounter(`ended at ${this.#lastCall}`);
-    if (this.fixture.disk.durableFiles() === undefined)
+    if (this.fixture.disk.copyDurableFiles() === undefined)
       this.#incrementCounter(`unsynced names at ${how}`);
     if (how === 'kill') this.fixture.disk.onProcessKilled();
     else this.fixture.disk.losePower();
@@ -321,7 +321,7 @@ export class WalCrashTester {
 /** Returns the log content after persisting `records`. */
 function stateAfterRecords(
   { hardState, base, entries }: RestoredState,
-  records: WalRecords,
+  records: AtomicWalUpdate,
 ): RestoredState {
   const start = records.base ?? base;
   let kept = records.isReplaced ? [] : entries.filter((entry) => entry.index > start.index);

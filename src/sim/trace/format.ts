@@ -3,7 +3,7 @@ import { assertNever } from '../../lib/assert.ts';
 import type {
   Entry,
   HardState,
-  Input,
+  RaftCoreInput,
   LogPosition,
   Message,
   NodeId,
@@ -16,7 +16,7 @@ import { decodePeerMessage } from '../../raft/driver/peer-message.ts';
 import type { StoreResponse, Request } from '../../raft/driver/requests.ts';
 import type { JsonResponseValue } from '../../raft/kv/datum.ts';
 import type { Command } from '../../raft/kv/commands.ts';
-import { decodeStamped } from '../../raft/kv/stamped-command.ts';
+import { decodeTimestampedCommand } from '../../raft/kv/stamped-command.ts';
 import type { SnapshotEvent } from '../../raft/driver/ports.ts';
 import type { StopReason } from '../observer.ts';
 
@@ -53,7 +53,7 @@ export function formatEntries(entries: readonly Entry[]): string {
 function formatEntryContent({ kind, data, client }: Entry): string {
   switch (kind) {
     case 'command':
-      return formatSessionPrefix(client) + formatCommand(decodeStamped(data).command);
+      return formatSessionPrefix(client) + formatCommand(decodeTimestampedCommand(data).command);
     case 'configuration':
       return `members ${formatConfiguration(decodeConfiguration(data))}`;
     case 'noop':
@@ -239,14 +239,14 @@ export function formatPeerMessage(bytes: Uint8Array): string {
 }
 
 /** Describes an input of the Raft core, omitting the ids of proposals and reads. */
-export function formatRaftInput(what: Input): string {
+export function formatRaftInput(what: RaftCoreInput): string {
   switch (what.type) {
     case 'tick':
       return 'timer';
     case 'message':
       return `<${what.from} ${formatRaftMessage(what.message)}`;
     case 'propose':
-      return `proposal ${formatSessionPrefix(what.client)}${formatCommand(decodeStamped(what.data).command)}`;
+      return `proposal ${formatSessionPrefix(what.client)}${formatCommand(decodeTimestampedCommand(what.data).command)}`;
     case 'read':
       return what.lease === true ? 'lease read' : 'read';
     case 'change-configuration':

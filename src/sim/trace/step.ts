@@ -2,7 +2,7 @@ import { assertNever } from '../../lib/assert.ts';
 import type {
   Entry,
   Envelope,
-  Input,
+  RaftCoreInput,
   NodeId,
   Ready,
   Role,
@@ -190,7 +190,7 @@ function describeClientEffects(ready: Ready): string[] {
 }
 
 /** Returns whether the `story` level shows this input even if it had no effect. */
-export function isShownInBriefTrace(input: Input, known: TracedNodeState): boolean {
+export function isShownInBriefTrace(input: RaftCoreInput, known: TracedNodeState): boolean {
   if (input.type !== 'message') return false;
   const { message } = input;
   switch (message.type) {
@@ -219,7 +219,11 @@ function isVoteForCurrentElection({ preVote }: VoteResponse, { role }: TracedNod
 }
 
 /** Returns whether the input caused the step's effects. Other inputs are omitted. */
-export function didInputCauseEffects(input: Input, known: TracedNodeState, ready: Ready): boolean {
+export function didInputCauseEffects(
+  input: RaftCoreInput,
+  known: TracedNodeState,
+  ready: Ready,
+): boolean {
   if (input.type === 'propose') return ready.accepted.length === 0;
   if (input.type !== 'message') return false;
   const { message } = input;

@@ -1,11 +1,11 @@
 import type { RestoredState } from '../../raft/core/core.ts';
-import type { Entry, HardState, Input, NodeId, Ready } from '../../raft/core/types.ts';
+import type { Entry, HardState, RaftCoreInput, NodeId, Ready } from '../../raft/core/types.ts';
 import { decodePeerMessage } from '../../raft/driver/peer-message.ts';
 import type { ApplyOutcome } from '../../raft/kv/state-machine.ts';
-import type { MembershipChangeResponse, MembershipChange } from '../../raft/driver/membership.ts';
+import type { MembershipChangeResponse, RequestedVoterSet } from '../../raft/driver/membership.ts';
 import type { StoreResponse, Request } from '../../raft/driver/requests.ts';
 import type { SnapshotEvent } from '../../raft/driver/ports.ts';
-import type { WalRecords } from '../../raft/driver/wal.ts';
+import type { AtomicWalUpdate } from '../../raft/driver/wal.ts';
 import type { EnvironmentEvent, Incarnation, SimObserver, StopReason } from '../observer.ts';
 import { TraceLaneLayout } from './lanes.ts';
 import {
@@ -80,7 +80,7 @@ function isHeartbeatTraffic(message: Uint8Array | undefined): boolean {
 interface UnsyncedWalRecords {
   readonly file: string;
   readonly end: number;
-  readonly records: readonly WalRecords[];
+  readonly records: readonly AtomicWalUpdate[];
 }
 
 interface NodeLaneState {
@@ -143,7 +143,7 @@ export class TraceWriter implements SimObserver {
     this.#writeLine(node, [formatStopReason(what), ...notes], 'X');
   }
 
-  onRaftStep({ node }: Incarnation, inputs: readonly Input[], ready: Ready): void {
+  onRaftStep({ node }: Incarnation, inputs: readonly RaftCoreInput[], ready: Ready): void {
     const lane = this.#nodes.get(node);
     if (lane === undefined) return;
     const { known } = lane;
@@ -170,7 +170,7 @@ export class TraceWriter implements SimObserver {
     { node }: Incarnation,
     file: string,
     end: number,
-    records: readonly WalRecords[],
+    records: readonly AtomicWalUpdate[],
   ): void {
     const lane = this.#nodes.get(node);
     if (lane === undefined) return;
@@ -213,7 +213,7 @@ export class TraceWriter implements SimObserver {
     this.#writeLine(node, [`answers #${number} ${text}`]);
   }
 
-  onMembershipRequest({ node }: Incarnation, number: number, { voters }: MembershipChange): void {
+  onMembershipRequest({ node }: Incarnation, number: number, { voters }: RequestedVoterSet): void {
     this.#writeLine(node, [`client asks #${number} members ${voters.join(' ')}`]);
   }
 
@@ -256,7 +256,7 @@ export class TraceWriter implements SimObserver {
 }
 
 /** Summarizes WAL records, for example as `t3 vote n1` and `5..7@3`. */
-function summarizeRecords(records: readonly WalRecords[]): string[] {
+function summarizeRecords(records: readonly AtomicWalUpdate[]): string[] {
   let hard: HardState | undefined;
   for (const { hardState } of records) hard = hardState ?? hard;
   const entries = mergeWrittenEntries(records.map((one) => one.entries ?? []));

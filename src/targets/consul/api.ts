@@ -4,7 +4,7 @@ import type { Connection } from '../http/connection.ts';
 import { tryParseJson } from '../responses.ts';
 
 /** A key's value and the Raft index of its last modification. */
-interface KeyEntry {
+interface KeyValueWithIndex {
   readonly value: string | null;
   /** 0 for a missing key, as Consul's compare-and-set expects. */
   readonly modifyIndex: number;
@@ -39,7 +39,11 @@ export class ConsulApi {
     this.#connection = connection;
   }
 
-  async readEntry(key: string, readMode: string, endMs: number): Promise<KeyEntry | ApiFailure> {
+  async readEntry(
+    key: string,
+    readMode: string,
+    endMs: number,
+  ): Promise<KeyValueWithIndex | ApiFailure> {
     const mode = readMode === 'default' ? '' : `?${readMode}`;
     const reply = await this.send({ method: 'GET', path: `${keyPath(key)}${mode}` }, endMs);
     if (reply.type !== 'answer') return reply;
@@ -65,7 +69,7 @@ export class ConsulApi {
   async send(request: HttpRequest, endMs: number): Promise<ApiResult> {
     const leftNs = (endMs - performance.now()) * 1e6;
     if (leftNs <= 0) return { type: 'refused', error: 'timed out before sending' };
-    const result = await this.#connection.exchange(request, leftNs);
+    const result = await this.#connection.sendAndReadResponse(request, leftNs);
     if (result.type === 'never-sent') return { type: 'refused', error: result.error };
     if (result.type === 'maybe-sent') return { type: 'unknown', error: result.error };
     const { status, body } = result;
@@ -92,7 +96,7 @@ export function unparsableResponseFailure(body: string): ApiFailure {
   return { type: 'unknown', error: `unexpected response: ${body.slice(0, 200)}` };
 }
 
-function parseEntry(body: string): KeyEntry | undefined {
+function parseEntry(body: string): KeyValueWithIndex | undefined {
   const entries = tryParseJson(body) as readonly Readonly<Record<string, unknown>>[] | undefined;
   const { Value, ModifyIndex: modifyIndex, Session: session, LockIndex } = entries?.[0] ?? {};
   if (typeof modifyIndex !== 'number') return undefined;

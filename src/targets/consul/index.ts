@@ -102,8 +102,8 @@ export class ConsulStatusProber {
   async probe(url: string, timeoutNs: number): Promise<NodeStatus | undefined> {
     await using first = new Connection(url);
     await using second = new Connection(url);
-    const leaderAddress = getJson(second, '/v1/status/leader', timeoutNs);
-    const self = (await getJson(first, '/v1/agent/self', timeoutNs)) as
+    const leaderAddress = fetchJsonIfOk(second, '/v1/status/leader', timeoutNs);
+    const self = (await fetchJsonIfOk(first, '/v1/agent/self', timeoutNs)) as
       AgentSelfResponse | undefined;
     return (
       this.#parseAgentStatus(url, self) ?? this.#inferStatusFromLeader(url, await leaderAddress)
@@ -141,7 +141,11 @@ export class ConsulStatusProber {
 }
 
 /** Returns undefined unless the server responds with status 200 and JSON. */
-async function getJson(connection: Connection, path: string, timeoutNs: number): Promise<unknown> {
-  const result = await connection.exchange({ method: 'GET', path }, timeoutNs);
+async function fetchJsonIfOk(
+  connection: Connection,
+  path: string,
+  timeoutNs: number,
+): Promise<unknown> {
+  const result = await connection.sendAndReadResponse({ method: 'GET', path }, timeoutNs);
   return result.type === 'answer' && result.status === 200 ? tryParseJson(result.body) : undefined;
 }

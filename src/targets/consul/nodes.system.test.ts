@@ -116,7 +116,9 @@ describe.runIf(await isTestDependencyAvailable('consul'))(
       const body = '{"Node":"n1"}';
       await vi.waitFor(async () => {
         const request = { method: 'PUT', path: '/v1/catalog/deregister', body } as const;
-        expect(await connection.exchange(request, 30 * SECOND)).toMatchObject({ status: 200 });
+        expect(await connection.sendAndReadResponse(request, 30 * SECOND)).toMatchObject({
+          status: 200,
+        });
       }, WAIT);
       const second = await vi.waitFor(async () => {
         const completion = await lock(1, 'acquire', null, key);
@@ -140,7 +142,9 @@ describe.runIf(await isTestDependencyAvailable('consul'))(
       await using open = new AsyncDisposableStack();
       for (let i = 0; i < 210; i++) {
         const request = { method: 'GET', path: '/v1/status/leader' } as const;
-        const response = await open.use(new Connection(url)).exchange(request, 30 * SECOND);
+        const response = await open
+          .use(new Connection(url))
+          .sendAndReadResponse(request, 30 * SECOND);
         expect(response).toMatchObject({ status: 200 });
       }
       expect(await target.probe(url, 30 * SECOND)).toMatchObject({

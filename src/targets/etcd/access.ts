@@ -44,7 +44,7 @@ function readUserAndPassword({ user: name, passwordFile }: EtcdSettings): User |
   if (name === '') {
     if (passwordFile === '') return undefined;
     const what = 'etcd.passwordFile requires etcd.user';
-    throw accessError(what, 'a password needs a user name', CREDENTIALS_HINT);
+    throw credentialsUsageError(what, 'a password needs a user name', CREDENTIALS_HINT);
   }
   const password =
     passwordFile === ''
@@ -54,7 +54,11 @@ function readUserAndPassword({ user: name, passwordFile }: EtcdSettings): User |
           .replace(/\r?\n$/, '');
   if (password !== '') return { name, password };
   const where = passwordFile === '' ? `${PASSWORD_ENV_VAR} is not set` : `${passwordFile} is empty`;
-  throw accessError(`no password was given for etcd.user=${name}`, where, CREDENTIALS_HINT);
+  throw credentialsUsageError(
+    `no password was given for etcd.user=${name}`,
+    where,
+    CREDENTIALS_HINT,
+  );
 }
 
 const CREDENTIALS_HINT =
@@ -67,7 +71,7 @@ function loadTlsContext({ cert, key, cacert }: EtcdSettings): tls.SecureContext 
     'pass PEM files: --set etcd.cert=FILE --set etcd.key=FILE for the client, and --set ' +
     'etcd.cacert=FILE for the CA of the nodes';
   if ((cert === '') !== (key === '')) {
-    throw accessError(
+    throw credentialsUsageError(
       'etcd.cert and etcd.key must be set together',
       'only one of the two settings is set',
       fix,
@@ -82,7 +86,7 @@ function loadTlsContext({ cert, key, cacert }: EtcdSettings): tls.SecureContext 
     return tls.createSecureContext({ ...own, ...trusted });
   } catch (cause) {
     const what = 'etcd.cert, etcd.key and etcd.cacert are not a valid TLS configuration';
-    throw accessError(what, errorMessage(cause), fix);
+    throw credentialsUsageError(what, errorMessage(cause), fix);
   }
 }
 
@@ -91,11 +95,11 @@ function readSettingFile(setting: string, file: string): Buffer {
     return readFileSync(file);
   } catch (cause) {
     const fix = 'pass the path of a readable file';
-    throw accessError(`cannot read ${setting}=${file}`, errorMessage(cause), fix);
+    throw credentialsUsageError(`cannot read ${setting}=${file}`, errorMessage(cause), fix);
   }
 }
 
-function accessError(what: string, why: string, fix: string): UserError {
+function credentialsUsageError(what: string, why: string, fix: string): UserError {
   return new UserError({ kind: 'usage', code: 'GONG-E229', what, why, fix });
 }
 
@@ -109,7 +113,7 @@ export function explainAccessError(
   if (found === undefined) return undefined;
   const client = user === undefined ? 'an anonymous client' : `etcd.user=${user.name}`;
   const what = `${url} denied access to ${tls === undefined ? client : `${client} with this TLS configuration`}`;
-  return accessError(what, `${found.why}: ${error.trim()}`, found.fix);
+  return credentialsUsageError(what, `${found.why}: ${error.trim()}`, found.fix);
 }
 
 /** Patterns for the error messages of etcd, Go's TLS library and Node's TLS library. */

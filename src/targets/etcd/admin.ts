@@ -86,13 +86,16 @@ async function listMembers(
   });
 }
 
-type MembershipStep =
+type MembershipChangeAction =
   | { readonly type: 'add'; readonly name: string }
   | { readonly type: 'invite' | 'remove'; readonly member: Member }
   | { readonly type: 'none' };
 
 /** Handles unstarted members first, as they count for quorum. Adds members before removing any. */
-function nextMembershipStep(members: readonly Member[], voters: readonly string[]): MembershipStep {
+function nextMembershipStep(
+  members: readonly Member[],
+  voters: readonly string[],
+): MembershipChangeAction {
   const waiting = members.find(({ hasStarted }) => !hasStarted);
   if (waiting !== undefined) {
     return { type: voters.includes(waiting.name) ? 'invite' : 'remove', member: waiting };

@@ -14,7 +14,7 @@ import {
   toGatewayRequest,
   prefixRange,
 } from './requests.ts';
-import { Watcher } from './watcher.ts';
+import { WatchEventRecorder } from './watcher.ts';
 
 /** The maximum number of lists that a client watches at once. Each needs a connection. */
 const WATCHERS_MAX = 8;
@@ -36,11 +36,11 @@ export function connectTo(
     return new KubernetesClient({ url, access, gateway, isSerializable, served });
   }
   /** Watchers by list, with the most recently used last. */
-  const watchers = new Map<string, Watcher>();
+  const watchers = new Map<string, WatchEventRecorder>();
 
   /** Returns the watcher of a list, and closes the least recently used one if there are too many. */
-  function getOrOpenWatcher(key: string): Watcher {
-    const watcher = watchers.get(key) ?? new Watcher(url, prefixRange(key), access);
+  function getOrOpenWatcher(key: string): WatchEventRecorder {
+    const watcher = watchers.get(key) ?? new WatchEventRecorder(url, prefixRange(key), access);
     watchers.delete(key);
     watchers.set(key, watcher);
     for (const [oldest, evicted] of watchers) {

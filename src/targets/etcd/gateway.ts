@@ -58,7 +58,7 @@ export class JsonGatewayClient implements AsyncDisposable {
   async #post(path: string, body: object, deadlineNs: number): Promise<GatewayResult> {
     const headers = authHeaders(this.#access, this.#url);
     const request = { method: 'POST', path, headers, body: JSON.stringify(body) } as const;
-    const result = await this.#connection.exchange(request, deadlineNs);
+    const result = await this.#connection.sendAndReadResponse(request, deadlineNs);
     if (result.type !== 'answer') {
       return { ...result, type: result.type === 'never-sent' ? 'refused' : 'unknown' };
     }

@@ -136,7 +136,7 @@ function promisedConsistency(readMode: string): ConsistencyPromise {
   return { consistency: 'weaker', models: SUPPORTED_MODELS, allows: ['stale-read'], note };
 }
 
-interface ProbeContext {
+interface ClusterProbeState {
   readonly names: MemberIdNameMap;
   readonly nodes: LaunchedNodeUrls;
   readonly access: EtcdCredentials;
@@ -153,7 +153,7 @@ interface ProbeContext {
 async function probeMemberStatus(
   url: string,
   timeoutNs: number,
-  { names, nodes, access, admitted }: ProbeContext,
+  { names, nodes, access, admitted }: ClusterProbeState,
 ): Promise<NodeStatus | ProbeFailure | undefined> {
   await using gateway = new JsonGatewayClient(url, access);
   const mustCheckAccess = nodes.peerUrls.size === 0 && !admitted.has(url);

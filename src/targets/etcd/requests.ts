@@ -66,7 +66,8 @@ export function toGatewayRequest(
   call: Call,
   options: { readonly isSerializable: boolean },
 ): GatewayRequest | undefined {
-  if (call.type === 'command') return commandRequest(model, call.command, options.isSerializable);
+  if (call.type === 'command')
+    return commandToGatewayRequest(model, call.command, options.isSerializable);
   const { key } = call;
   const serializable = options.isSerializable ? { serializable: true } : {};
   if (model === 'set' || model === 'append-list') {
@@ -98,7 +99,7 @@ export function prefixRange(name: string): object {
 }
 const SORT_BY_CREATION = { sort_order: 'ASCEND', sort_target: 'CREATE' };
 
-function commandRequest(
+function commandToGatewayRequest(
   model: string,
   command: Command,
   isSerializable: boolean,
@@ -110,7 +111,8 @@ function commandRequest(
       return requestWithoutResult('/v3/kv/deleterange', { key: toBase64(command.key) });
     case 'cas': {
       const { key, from, to } = command;
-      const change = to === null ? deleteOperation(key) : { request_put: putOperation(key, to) };
+      const change =
+        to === null ? buildTxnDeleteOp(key) : { request_put: encodePutFields(key, to) };
       return conditionalTxnRequest([valueEqualsCondition(key, from)], [change]);
     }
     case 'incr':
@@ -153,7 +155,7 @@ function commandRequest(
     case 'release':
       return conditionalTxnRequest(
         [createdAtRevisionCondition(command.key, command.token)],
-        [deleteOperation(command.key)],
+        [buildTxnDeleteOp(command.key)],
       );
     // etcd cannot find and delete the first key of a range in one request, and has no sessions.
     case 'dequeue':
@@ -173,7 +175,7 @@ function requestWithoutResult(path: string, body: object): GatewayRequest {
 }
 
 function putRequest(key: string, value: string): GatewayRequest {
-  return requestWithoutResult('/v3/kv/put', putOperation(key, value));
+  return requestWithoutResult('/v3/kv/put', encodePutFields(key, value));
 }
 
 /** Proto3 omits false values, so `succeeded` is absent when the comparison fails. */
@@ -188,12 +190,12 @@ function conditionalTxnRequest(
   };
 }
 
-function putOperation(key: string, value: string, lease?: string): object {
+function encodePutFields(key: string, value: string, lease?: string): object {
   const pair = { key: toBase64(key), value: toBase64(value) };
   return lease === undefined ? pair : { ...pair, lease };
 }
 
-function deleteOperation(key: string): object {
+function buildTxnDeleteOp(key: string): object {
   return { request_delete_range: { key: toBase64(key) } };
 }
 
@@ -214,8 +216,8 @@ function createdAtRevisionCondition(key: string, revision: number): object {
 
 function toTxnOperation(operation: TxnOperation, isSerializable: boolean): object {
   const { type, key } = operation;
-  if (type === 'delete') return deleteOperation(key);
-  if (type === 'put') return { request_put: putOperation(key, operation.value) };
+  if (type === 'delete') return buildTxnDeleteOp(key);
+  if (type === 'put') return { request_put: encodePutFields(key, operation.value) };
   return {
     request_range: { key: toBase64(key), ...(isSerializable ? { serializable: true } : {}) },
   };
@@ -233,7 +235,7 @@ function putLockRequest(key: string, condition: object, ttlMs: number): GatewayR
     ...(neverExpires ? {} : { leaseSeconds: Math.ceil(ttlMs / 1000) }),
     body: (lease) => ({
       compare: [condition],
-      success: [{ request_put: putOperation(key, 'held', lease) }],
+      success: [{ request_put: encodePutFields(key, 'held', lease) }],
     }),
   };
 }
@@ -244,7 +246,7 @@ function putLockRequest(key: string, condition: object, ttlMs: number): GatewayR
  */
 function incrementRequest(key: string, by: number): GatewayRequest {
   const count = [
-    { request_put: putOperation(key, String(by)) },
+    { request_put: encodePutFields(key, String(by)) },
     { request_range: { key: toBase64(key) } },
   ];
   const first = { compare: [keyAbsentCondition(key)], success: count };
@@ -294,7 +296,7 @@ function multiKeyTxnRequest(
     const earlier = operations.slice(0, i).filter((item) => item.key === key && 'value' in item);
     const unique = operation.type === 'append' ? `-${operation.value}` : '';
     const name = `${key}/${String(earlier.length).padStart(3, '0')}${unique}`;
-    return { request_put: putOperation(name, operation.value) };
+    return { request_put: encodePutFields(name, operation.value) };
   });
   return {
     path: '/v3/kv/txn',

@@ -8,7 +8,7 @@ import {
   BOOLEAN_PARSER,
 } from '../../lib/setting-forms.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { defineSettings, type RawSettings } from '../define-settings.ts';
+import { defineSettings, type UnparsedSettingValues } from '../define-settings.ts';
 
 /** The parsed `--set` values of the etcd target. */
 export interface EtcdSettings {
@@ -88,7 +88,7 @@ const parser = defineSettings<EtcdSettings>('etcd', 'GONG-E227', SETTING_DEFINIT
 });
 
 /** @throws UserError (`usage`): GONG-E226 for an unknown name, GONG-E227 for invalid values */
-export function parseSettings(settings: RawSettings): EtcdSettings {
+export function parseSettings(settings: UnparsedSettingValues): EtcdSettings {
   rejectPasswords(settings);
   const parsed = parser.parse(settings);
   const { heartbeatIntervalNs, electionTimeoutNs } = parsed;
@@ -110,13 +110,13 @@ export function parseSettings(settings: RawSettings): EtcdSettings {
   return parsed;
 }
 
-export function resolveSettings(settings: RawSettings): RawSettings {
+export function resolveSettings(settings: UnparsedSettingValues): UnparsedSettingValues {
   parseSettings(settings);
   return parser.resolve(settings);
 }
 
 /** Rejects a password in the settings, such as `etcd.user=NAME:PASSWORD`, without repeating it. */
-function rejectPasswords(settings: RawSettings): void {
+function rejectPasswords(settings: UnparsedSettingValues): void {
   const isInUser = (settings['etcd.user'] ?? '').includes(':');
   if (!isInUser && settings['etcd.password'] === undefined) return;
   throw invalidSettingError(

@@ -38,7 +38,7 @@ const REQUEST_TIMEOUT_MS = 2_000;
 export async function waitForInvitation(node: EtcdWrapperConfig): Promise<JoinInvitation> {
   const invited = Promise.withResolvers<JoinInvitation>();
   const server = createServer((request, response) => {
-    const responded = handleRequest(node, request).then(({ status, body, invitation }) => {
+    const responded = handleStandbyRequest(node, request).then(({ status, body, invitation }) => {
       response.writeHead(status, { 'content-type': 'application/json' });
       response.end(JSON.stringify(body), () => {
         if (invitation !== undefined) invited.resolve(invitation);
@@ -64,7 +64,7 @@ interface StandbyResponse {
   readonly invitation?: JoinInvitation;
 }
 
-async function handleRequest(
+async function handleStandbyRequest(
   node: EtcdWrapperConfig,
   request: IncomingMessage,
 ): Promise<StandbyResponse> {

@@ -35,6 +35,6 @@ export function streamWatch(
   };
   const body = JSON.stringify({ create_request: request });
   void connection
-    .exchange({ method: 'POST', path: '/v3/watch', headers, body }, Infinity, parseChunk)
+    .sendAndReadResponse({ method: 'POST', path: '/v3/watch', headers, body }, Infinity, parseChunk)
     .then((ended) => onEnd(ended.type === 'answer' ? 'the server ended the watch' : ended.error));
 }

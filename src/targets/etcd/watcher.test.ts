@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { startRawServer } from '../testing/raw-server.ts';
-import { Watcher } from './watcher.ts';
+import { WatchEventRecorder } from './watcher.ts';
 
 const CREATED = { result: { created: true } };
 
@@ -34,7 +34,7 @@ async function startFakeWatchServer(...messages: readonly object[][]) {
     });
   });
   onTestFinished(() => server[Symbol.asyncDispose]());
-  const watcher = new Watcher(server.url, { key: 'a' });
+  const watcher = new WatchEventRecorder(server.url, { key: 'a' });
   onTestFinished(() => watcher[Symbol.asyncDispose]());
   return { watcher, begins: startRevisions };
 }

@@ -17,7 +17,7 @@ export interface PutEvent {
  * etcd sends no events for compacted revisions, so their keys are read from the store instead. This
  * requires keys that are written once and never deleted, such as list elements.
  */
-export class Watcher implements AsyncDisposable {
+export class WatchEventRecorder implements AsyncDisposable {
   readonly #url: string;
   readonly #access: EtcdCredentials;
   /** The key range, in the request's format. */

@@ -47,7 +47,7 @@ async function awaitInitialClusterFlags(): Promise<{ flags: string[]; isInvited:
  * Runs etcd until it exits and returns whether it was removed. A removed member exits with 0 after
  * a second, but a status request in that time makes it panic (at least in 3.4).
  */
-async function runEtcd(flags: readonly string[]): Promise<boolean> {
+async function runUntilExitOrRemoval(flags: readonly string[]): Promise<boolean> {
   etcd = spawn('etcd', [...node.flags, ...flags], { stdio: ['ignore', 'inherit', 'pipe'] });
   let isMissing = false;
   etcd.stderr?.on('data', (chunk: Buffer) => {
@@ -60,7 +60,7 @@ async function runEtcd(flags: readonly string[]): Promise<boolean> {
 
 for (;;) {
   const { flags, isInvited } = await awaitInitialClusterFlags();
-  const isRemoved = await runEtcd(flags);
+  const isRemoved = await runUntilExitOrRemoval(flags);
   if (isEnding) process.exit(0);
   const isJoinRejected = isInvited && !hasJoinedCluster();
   if (!isRemoved && !isJoinRejected) {

@@ -35,7 +35,7 @@ const isStringList = (value: unknown): boolean =>
   Array.isArray(value) && value.length > 0 && value.every(isNonEmptyString);
 
 /** The check of each property type, by its name in error messages. */
-const TYPE_CHECKS = {
+const TYPE_PREDICATES_BY_NAME = {
   string: isNonEmptyString,
   function: isFunction,
   boolean: (value) => typeof value === 'boolean',
@@ -49,7 +49,7 @@ const TYPE_CHECKS = {
 /** The members of a target definition, with their types and whether they are optional. */
 const DEFINITION_PROPERTIES: readonly (readonly [
   member: keyof TargetDefinition,
-  kind: keyof typeof TYPE_CHECKS,
+  kind: keyof typeof TYPE_PREDICATES_BY_NAME,
   isOptional: boolean,
 ])[] = [
   ['name', 'string', true],
@@ -93,7 +93,7 @@ export function validateTargetDefinition(file: string, exported: unknown): Targe
     if (value === undefined && isOptional) continue;
     if (value === undefined)
       throw invalidPropertyError(file, member, `is missing (expected type: ${kind})`);
-    if (!TYPE_CHECKS[kind](value))
+    if (!TYPE_PREDICATES_BY_NAME[kind](value))
       throw invalidPropertyError(file, member, `has the wrong type (expected: ${kind})`);
   }
   const known = DEFINITION_PROPERTIES.map(([member]): string => member);

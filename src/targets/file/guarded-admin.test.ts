@@ -4,14 +4,14 @@ import type { TargetAdmin } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { NeverSentError } from '../http/http-client.ts';
 import { validateTargetDefinition } from './definition.ts';
-import { guardAdmin } from './guarded-target.ts';
+import { wrapAdminCatchingErrors } from './guarded-target.ts';
 import { UserCodeBoundary } from './user-code.ts';
 
 const LIMIT_NS = 20 * MILLISECOND;
 const VOTERS = [nodeId('n1')];
 
 const guarded = (admin: object): TargetAdmin =>
-  guardAdmin(admin, new UserCodeBoundary('./mine.ts'));
+  wrapAdminCatchingErrors(admin, new UserCodeBoundary('./mine.ts'));
 
 const changed = (response: () => unknown) =>
   guarded({ changeMembers: response }).changeMembers?.('', VOTERS, LIMIT_NS);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Completion, Invocation } from '../../contracts/client.ts';
 import type { Answer, ClientDefinition, TargetDefinition } from '../../contracts/target.ts';
 import { NeverSentError } from '../http/http-client.ts';
-import { guardTarget } from './guarded-target.ts';
+import { wrapWithContractChecks } from './guarded-target.ts';
 import { UserCodeBoundary } from './user-code.ts';
 import { withKeyPrefix } from '../key-prefix.ts';
 
@@ -20,7 +20,7 @@ function targetWith(overrides: Partial<TargetDefinition>) {
     connect: () => ({ invoke: async () => ({ type: 'ok', value: null }) }),
     ...overrides,
   };
-  return { code, target: guardTarget(definition, { code, name: 'mine' }) };
+  return { code, target: wrapWithContractChecks(definition, { code, name: 'mine' }) };
 }
 
 function clientWith(invoke: (invocation: Invocation) => unknown, close?: () => Promise<void>) {

@@ -16,12 +16,12 @@ const DEADLINE_GRACE_MS = 500;
 const CLOSE_TIMEOUT_MS = 1_000;
 
 /** Operations whose result value must equal the invoked value. */
-const WRITE_FUNCTIONS = ['write', 'put', 'delete', 'cas'];
+const VALUE_ECHOING_FUNCTIONS = ['write', 'put', 'delete', 'cas'];
 /** Lock operations, which a store may decline with `applied: false`. */
 const LOCK_FUNCTIONS: readonly string[] = ['acquire', 'renew', 'release'];
 
 /** Wraps a target file's client and enforces the contract that the harness relies on. */
-export class GuardedClient implements Client {
+export class ContractCheckingClient implements Client {
   readonly #code: UserCodeBoundary;
   readonly #connect: () => ClientDefinition | Promise<ClientDefinition>;
   readonly #written: WrittenTypeTracker;
@@ -145,7 +145,7 @@ export class GuardedClient implements Client {
     value: unknown,
     bad: (why: string) => UserError,
   ): Json {
-    if (WRITE_FUNCTIONS.includes(f)) {
+    if (VALUE_ECHOING_FUNCTIONS.includes(f)) {
       if (value === undefined || isDeepStrictEqual(value, invoked)) return invoked;
       throw bad(`must have the value passed to ${f}, or no value`);
     }

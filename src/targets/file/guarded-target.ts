@@ -13,13 +13,13 @@ import type {
 import path from 'node:path';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
-import type { RawSettings } from '../define-settings.ts';
+import type { UnparsedSettingValues } from '../define-settings.ts';
 import { NeverSentError } from '../http/http-client.ts';
 import { isRecord, parseMembers } from '../responses.ts';
 import { mapNodesToRoleNames } from '../roles.ts';
 import { asConsistencyPromise, findMalformedWeakness, isStringRecord } from './definition.ts';
 import { formatError, firstLine, formatValue } from './error-text.ts';
-import { GuardedClient } from './guarded-client.ts';
+import { ContractCheckingClient } from './guarded-client.ts';
 import { resolveLaunchPaths } from './launch-paths.ts';
 import { UserCodeTimeoutError, type UserCodeBoundary } from './user-code.ts';
 import { WrittenTypeTracker } from './values.ts';
@@ -34,7 +34,7 @@ interface DefinitionWithErrorBoundary {
 }
 
 /** Wraps a target file's definition and enforces the contract that the harness relies on. */
-export function guardTarget(
+export function wrapWithContractChecks(
   definition: TargetDefinition,
   setup: { readonly code: UserCodeBoundary; readonly name: string },
 ): Target {
@@ -73,13 +73,21 @@ export function guardTarget(
       fatalPatterns: [...(definition.fatalPatterns ?? [])],
     }),
     ...(definition.electionTimeoutNsMax !== undefined && {
-      electionTimeoutNsMax: (settings: RawSettings) => readElectionTimeout(file, settings),
+      electionTimeoutNsMax: (settings: UnparsedSettingValues) =>
+        readElectionTimeout(file, settings),
     }),
     probe: (url, timeoutNs) =>
       probeNodeStatus({ ...file, hasLeader, role: roleByUrl.get(url) }, url, timeoutNs),
     connect: (url, options) =>
-      new GuardedClient(code, () => definition.connect(url, options), written, options.model),
-    ...(definition.admin === undefined ? {} : { admin: guardAdmin(definition.admin, code) }),
+      new ContractCheckingClient(
+        code,
+        () => definition.connect(url, options),
+        written,
+        options.model,
+      ),
+    ...(definition.admin === undefined
+      ? {}
+      : { admin: wrapAdminCatchingErrors(definition.admin, code) }),
   };
 }
 
@@ -124,8 +132,8 @@ function readPromisedConsistency(
 /** An exception from the file's `resolveSettings` means invalid settings, not a broken file. */
 function resolveSettings(
   { definition, code }: DefinitionWithErrorBoundary,
-  settings: RawSettings,
-): RawSettings {
+  settings: UnparsedSettingValues,
+): UnparsedSettingValues {
   const [first] = Object.keys(settings);
   if (definition.resolveSettings === undefined) {
     if (first === undefined) return settings;
@@ -177,7 +185,7 @@ function readLaunchSpec(
 
 function readElectionTimeout(
   { definition, code }: DefinitionWithErrorBoundary,
-  settings: RawSettings,
+  settings: UnparsedSettingValues,
 ): number {
   const ns: unknown = callUserFunction(code, 'electionTimeoutNsMax', () =>
     definition.electionTimeoutNsMax?.(settings),
@@ -246,7 +254,7 @@ function parseNodeStatus(status: Record<string, unknown>): NodeStatus {
 }
 
 /** Wraps a target file's admin operations, so that any misbehaviour becomes an unknown outcome. */
-export function guardAdmin(admin: TargetAdmin, code: UserCodeBoundary): TargetAdmin {
+export function wrapAdminCatchingErrors(admin: TargetAdmin, code: UserCodeBoundary): TargetAdmin {
   const within = <T>(timeoutNs: number, act: () => T | Promise<T>): Promise<T> =>
     code.runWithTimeout(timeoutNs / MILLISECOND + TIMEOUT_GRACE_MS, act);
   const guarded: Required<TargetAdmin> = {

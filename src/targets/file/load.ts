@@ -7,7 +7,7 @@ import { type LoadedModule, loadModule } from '../../lib/modules/load-module.ts'
 import { isRecord } from '../responses.ts';
 import { validateTargetDefinition } from './definition.ts';
 import { formatError } from './error-text.ts';
-import { guardTarget } from './guarded-target.ts';
+import { wrapWithContractChecks } from './guarded-target.ts';
 import { UserCodeTimeoutError, UserCodeBoundary } from './user-code.ts';
 
 const IMPORT_TIMEOUT_MS = 10_000;
@@ -62,7 +62,7 @@ export async function loadTargetFile(specifier: string): Promise<LoadedTarget> {
   if (exported === undefined) throw noTargetError(specifier, Object.keys(loaded));
   const definition = validateTargetDefinition(specifier, exported);
   const name = path.basename(file).replace(/\.[a-z]+$/i, '');
-  return { target: guardTarget(definition, { code, name }), code };
+  return { target: wrapWithContractChecks(definition, { code, name }), code };
 }
 
 function loadError(specifier: string, why: string, fix: string, cause?: unknown): UserError {

@@ -23,7 +23,7 @@ test('a request with an invalid path or header is never sent', async () => {
     { ...GET, headers: { a: '1\r\nb: 2' } },
   ];
   for (const request of requests) {
-    expect(await connection.exchange(request, GENEROUS_TIMEOUT_NS)).toMatchObject({
+    expect(await connection.sendAndReadResponse(request, GENEROUS_TIMEOUT_NS)).toMatchObject({
       type: 'never-sent',
     });
   }
@@ -36,11 +36,11 @@ test('headers and body are sent as given, with Content-Length in bytes', async (
   });
   await using connection = new Connection(server.url);
   const request = { method: 'PUT', path: '/x', body: '"é"' } as const;
-  expect(await connection.exchange(request, GENEROUS_TIMEOUT_NS)).toMatchObject({
+  expect(await connection.sendAndReadResponse(request, GENEROUS_TIMEOUT_NS)).toMatchObject({
     status: 200,
     body: 'é',
   });
-  await connection.exchange(
+  await connection.sendAndReadResponse(
     { ...request, headers: { 'content-type': 'text/plain' } },
     GENEROUS_TIMEOUT_NS,
   );
@@ -57,7 +57,7 @@ test('a 1xx response is skipped, and a response without a length ends when the c
   await using connection = new Connection(server.url);
   for (let i = 0; i < 2; i++) {
     const result = { type: 'answer', status: 200, body: 'to the end' };
-    expect(await connection.exchange(GET, GENEROUS_TIMEOUT_NS)).toEqual(result);
+    expect(await connection.sendAndReadResponse(GET, GENEROUS_TIMEOUT_NS)).toEqual(result);
   }
   expect(server.accepted()).toBe(2);
 });
@@ -67,7 +67,7 @@ test("a response that is not HTTP leaves the request's outcome unknown", async (
     socket.on('data', () => socket.write('220 mail.example ESMTP\r\n'));
   });
   await using connection = new Connection(server.url);
-  expect(await connection.exchange(GET, GENEROUS_TIMEOUT_NS)).toMatchObject({
+  expect(await connection.sendAndReadResponse(GET, GENEROUS_TIMEOUT_NS)).toMatchObject({
     type: 'maybe-sent',
     error: expect.stringContaining('invalid HTTP'),
   });
@@ -83,7 +83,7 @@ test('a streaming response is delivered in chunks until the connection is closed
   await using connection = new Connection(server.url);
   const taken = Promise.withResolvers<void>();
   let text = '';
-  const ended = connection.exchange(GET, Infinity, (chunk) => {
+  const ended = connection.sendAndReadResponse(GET, Infinity, (chunk) => {
     text += Buffer.from(chunk).toString();
     if (text === 'abc') taken.resolve();
   });
@@ -112,10 +112,12 @@ test('no request is sent to a server with an untrusted TLS certificate', async (
   const address = server.address();
   const url = `https://127.0.0.1:${typeof address === 'object' ? address?.port : 0}`;
   await using connection = new Connection(url);
-  expect(await connection.exchange(GET, GENEROUS_TIMEOUT_NS)).toMatchObject({ type: 'never-sent' });
+  expect(await connection.sendAndReadResponse(GET, GENEROUS_TIMEOUT_NS)).toMatchObject({
+    type: 'never-sent',
+  });
   expect(requestCount).toBe(0);
   tls.setDefaultCACertificates([...trusted, ca ?? '']);
-  expect(await connection.exchange(GET, GENEROUS_TIMEOUT_NS)).toMatchObject({
+  expect(await connection.sendAndReadResponse(GET, GENEROUS_TIMEOUT_NS)).toMatchObject({
     type: 'answer',
     body: 'safe',
   });

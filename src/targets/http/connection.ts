@@ -71,7 +71,7 @@ export class Connection implements AsyncDisposable {
    * @param deadlineNs - the timeout, relative to now; Infinity for a streaming response
    * @param onData - receives the body in chunks, in which case the returned body is empty
    */
-  exchange(
+  sendAndReadResponse(
     request: HttpRequest,
     deadlineNs: number,
     onData?: ChunkHandler,

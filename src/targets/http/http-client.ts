@@ -42,7 +42,7 @@ export class HttpClient implements AsyncDisposable {
    */
   async request(request: HttpRequest, deadlineNs: number): Promise<HttpAnswer> {
     const path = `${this.#base}${request.path}`;
-    const result = await this.#connection.exchange({ ...request, path }, deadlineNs);
+    const result = await this.#connection.sendAndReadResponse({ ...request, path }, deadlineNs);
     if (result.type === 'answer') return { status: result.status, body: result.body };
     throw result.type === 'never-sent' ? new NeverSentError(result.error) : new Error(result.error);
   }

@@ -7,7 +7,10 @@ export async function readMetric(
   timeoutNs: number,
 ): Promise<number | undefined> {
   await using connection = new Connection(url);
-  const result = await connection.exchange({ method: 'GET', path: '/metrics' }, timeoutNs);
+  const result = await connection.sendAndReadResponse(
+    { method: 'GET', path: '/metrics' },
+    timeoutNs,
+  );
   if (result.type !== 'answer' || result.status !== 200) return undefined;
   const line = result.body.split('\n').find((one) => one.startsWith(`${name} `));
   const value = Number(line?.slice(name.length));

@@ -120,7 +120,7 @@ const PROGRAM_CATALOG: readonly ServerPackageSpec[] = [
 ];
 
 /** The default version of each program, by target name. */
-export const DEFAULT_PROGRAMS: ReadonlyMap<string, ServerPackageSpec> = new Map(
+export const DEFAULT_SPEC_BY_TARGET: ReadonlyMap<string, ServerPackageSpec> = new Map(
   PROGRAM_CATALOG.filter((one) => one === findInCatalog(one.target)).map((one) => [
     one.target,
     one,

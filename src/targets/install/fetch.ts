@@ -21,7 +21,7 @@ import {
   unpackedPackagesDirectory,
   findExecutableIn,
   findProgram,
-  LAUNCHERS_DIRECTORY,
+  LAUNCH_SCRIPTS_SUBDIR,
   listLibraryDirectories,
 } from './find.ts';
 
@@ -57,7 +57,7 @@ export async function fetchProgram(
     }
     const file = findExecutableIn(root, program);
     if (file === undefined) throw new Error(`the packages do not contain ${program.command}`);
-    await relocatePackages(root, file);
+    await makePackagesRelocatable(root, file);
     // Another process may have fetched the program meanwhile, and may be running it.
     if (findProgram(program) === undefined) {
       await rm(to, { recursive: true, force: true });
@@ -151,7 +151,7 @@ function fetchError({ target, packages, suite }: ServerPackageSpec, cause: unkno
  *
  * @param file - the executable's path, relative to `root`
  */
-export async function relocatePackages(root: string, file: string): Promise<void> {
+export async function makePackagesRelocatable(root: string, file: string): Promise<void> {
   await makeLinksRelative(root);
   const [loader] = globSync('{usr/,}lib/*/ld-linux*.so.*', { cwd: root });
   if (loader === undefined) return;
@@ -162,8 +162,8 @@ export async function relocatePackages(root: string, file: string): Promise<void
     'root=${0%/*}/..',
     `exec "$root/${loader}" --library-path "${libraries.join(':')}" "$root/${file}" "$@"`,
   ];
-  await mkdir(path.join(root, LAUNCHERS_DIRECTORY));
-  const launcher = path.join(root, LAUNCHERS_DIRECTORY, path.basename(file));
+  await mkdir(path.join(root, LAUNCH_SCRIPTS_SUBDIR));
+  const launcher = path.join(root, LAUNCH_SCRIPTS_SUBDIR, path.basename(file));
   await writeFile(launcher, `${lines.join('\n')}\n`, { mode: 0o755 });
 }
 

@@ -18,7 +18,7 @@ export interface FoundProgram {
 }
 
 /** The subdirectory for scripts that start a program with a newer C library than the machine's. */
-export const LAUNCHERS_DIRECTORY = 'launchers';
+export const LAUNCH_SCRIPTS_SUBDIR = 'launchers';
 
 /** Returns the directory of all programs that Gong has fetched or built. */
 export function programsCacheDirectory(): string {
@@ -53,7 +53,7 @@ function findCachedProgram(program: ServerPackageSpec): FoundProgram | undefined
   const root = unpackedPackagesDirectory(program);
   const file = findExecutableIn(root, program);
   if (file === undefined) return undefined;
-  const launcher = path.join(root, LAUNCHERS_DIRECTORY, program.command);
+  const launcher = path.join(root, LAUNCH_SCRIPTS_SUBDIR, program.command);
   if (isExecutable(launcher)) return { file: launcher, env: {}, isFetched: true, root };
   const libraries = listLibraryDirectories(root);
   const env = libraries.length === 0 ? {} : { LD_LIBRARY_PATH: libraries.join(path.delimiter) };

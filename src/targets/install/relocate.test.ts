@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { relocatePackages } from './fetch.ts';
+import { makePackagesRelocatable } from './fetch.ts';
 
 test('relocated packages use their own files and loader, even in a path with a space', async () => {
   const directory = fs.mkdtempSync(path.join(tmpdir(), 'gong-relocate-'));
@@ -16,7 +16,7 @@ test('relocated packages use their own files and loader, even in a path with a s
   fs.writeFileSync(`${root}/store.conf`, 'own');
   fs.symlinkSync('/store.conf', `${root}/usr/store.conf`);
 
-  await relocatePackages(root, 'usr/bin/store');
+  await makePackagesRelocatable(root, 'usr/bin/store');
   fs.renameSync(root, moved);
 
   expect(fs.readFileSync(`${moved}/usr/store.conf`, 'utf8')).toBe('own');
@@ -36,7 +36,7 @@ test('relocation does not modify an outside directory that the packages link to'
   fs.symlinkSync(`${directory}/file`, `${directory}/outside/link`);
   fs.symlinkSync(`${directory}/outside`, `${directory}/root/certs`);
 
-  await relocatePackages(`${directory}/root`, 'usr/bin/store');
+  await makePackagesRelocatable(`${directory}/root`, 'usr/bin/store');
 
   expect(fs.readlinkSync(`${directory}/outside/link`)).toBe(`${directory}/file`);
 });

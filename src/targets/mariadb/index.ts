@@ -18,7 +18,7 @@ import {
   setSessionDefaults,
   queryIfVariableExists,
 } from './session.ts';
-import { MYSQL_WIRE } from './wire.ts';
+import { MYSQL_DRIVER_AND_DIALECT } from './wire.ts';
 
 /** See `SYNC_BINLOG_FLAGS` in `launch.ts`. */
 const UNSYNCED_COMMIT_WEAKNESS: Weakness = {
@@ -32,7 +32,7 @@ const UNSYNCED_COMMIT_WEAKNESS: Weakness = {
 export function makeMariadbTarget(): Target {
   return makeSqlTarget({
     name: 'mariadb',
-    wire: MYSQL_WIRE,
+    wire: MYSQL_DRIVER_AND_DIALECT,
     portDefault: 3306,
     levels: ['read-uncommitted', 'read-committed', 'repeatable-read', 'serializable'],
     choices: { snapshotIsolation: ['false', 'true'] },
@@ -57,7 +57,7 @@ export function makeMariadbTarget(): Target {
 export function makeTidbTarget(): Target {
   return makeSqlTarget({
     name: 'tidb',
-    wire: MYSQL_WIRE,
+    wire: MYSQL_DRIVER_AND_DIALECT,
     portDefault: 4000,
     levels: ['read-committed', 'repeatable-read'],
     choices: { txnMode: ['optimistic', 'pessimistic'] },

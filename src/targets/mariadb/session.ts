@@ -1,7 +1,7 @@
 import type { ProvenRollbackPredicate } from '../sql/client.ts';
 import type { SqlSettings } from '../sql/settings.ts';
 import { type QueryFunction, levelToSql } from '../sql/wire.ts';
-import { MYSQL_WIRE } from './wire.ts';
+import { MYSQL_DRIVER_AND_DIALECT } from './wire.ts';
 
 const UNKNOWN_VARIABLE_ERRNO = '1193';
 const DEADLOCK_ERRNO = '1213';
@@ -58,7 +58,7 @@ function createGaleraRollbackCheck(
   syncWait: number,
 ): ProvenRollbackPredicate {
   return async (error, query) => {
-    if (MYSQL_WIRE.classifyError(error)?.code !== DEADLOCK_ERRNO) return true;
+    if (MYSQL_DRIVER_AND_DIALECT.classifyError(error)?.code !== DEADLOCK_ERRNO) return true;
     if (viewId === undefined) return false;
     if (syncWait === SYNC_WAIT_ALL) return (await readGaleraViewId(query)) === viewId;
     await setSyncWait(query, SYNC_WAIT_ALL);
@@ -73,7 +73,7 @@ async function readGaleraViewId(query: QueryFunction): Promise<string | undefine
   try {
     return (await query(PRIMARY_VIEW_ID_SQL)).value;
   } catch (error) {
-    if (MYSQL_WIRE.classifyError(error) === undefined) throw error;
+    if (MYSQL_DRIVER_AND_DIALECT.classifyError(error) === undefined) throw error;
     return undefined;
   }
 }
@@ -99,7 +99,7 @@ export async function queryIfVariableExists(
   try {
     return (await query(sql)).value;
   } catch (error) {
-    if (MYSQL_WIRE.classifyError(error)?.code !== UNKNOWN_VARIABLE_ERRNO) throw error;
+    if (MYSQL_DRIVER_AND_DIALECT.classifyError(error)?.code !== UNKNOWN_VARIABLE_ERRNO) throw error;
     return undefined;
   }
 }

@@ -4,7 +4,7 @@ import { duplexPair } from 'node:stream';
 import { getCACertificates, setDefaultCACertificates, TLSSocket } from 'node:tls';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { startRawServer } from '../testing/raw-server.ts';
-import { MYSQL_WIRE } from './wire.ts';
+import { MYSQL_DRIVER_AND_DIALECT } from './wire.ts';
 
 /** `n1.pem` is valid for the name n1 and the address 127.0.0.1. */
 const readPem = (name: string): string =>
@@ -52,7 +52,7 @@ async function logIn(host: string): Promise<{ error: unknown; hasSentLogin: bool
   vi.spyOn(socket, 'connect').mockImplementation(() => connect(port, '127.0.0.1'));
   const login = { host, port, user: 'gong', database: 'gong', password: 'secret', hasTls: true };
   const error = await (
-    await MYSQL_WIRE.loadDriver()
+    await MYSQL_DRIVER_AND_DIALECT.loadDriver()
   )(socket, login).then(
     () => undefined,
     (reason: unknown) => reason,

@@ -3,7 +3,7 @@ import {
   type ErrorKind,
   type LoginFunction,
   KV_TABLE_NAME,
-  type SqlProtocol,
+  type SqlDriverAndDialect,
 } from '../sql/wire.ts';
 
 /**
@@ -35,7 +35,7 @@ const UPSERT_SQL_PREFIX = `INSERT INTO ${KV_TABLE_NAME} (k, v) VALUES (?, ?) ON 
 let driver: Promise<LoginFunction> | undefined;
 
 /** The MySQL wire protocol, which MariaDB and TiDB use. */
-export const MYSQL_WIRE: SqlProtocol = {
+export const MYSQL_DRIVER_AND_DIALECT: SqlDriverAndDialect = {
   passwordVariable: 'MYSQL_PWD',
   // The columns are binary, because text comparisons would ignore case.
   createTable: `CREATE TABLE IF NOT EXISTS ${KV_TABLE_NAME} (k VARBINARY(255) PRIMARY KEY, v LONGBLOB NOT NULL) ENGINE=InnoDB`,

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { DEFAULT_LOGIN_NAME } from '../sql/settings.ts';
-import { ProgramRunner } from '../sql/steps.ts';
+import { SequentialProcessRunner } from '../sql/steps.ts';
 import type { GaleraNodeConfig } from './galera.ts';
 import type { MariadbWrapperConfig } from './launch.ts';
 import { startRelay } from './relay.ts';
@@ -14,7 +14,7 @@ const { command, env, base, home, args, galera } = JSON.parse(
 const data = path.join(home, 'data');
 const wrappers = path.join(home, 'bin');
 const EXECUTABLE_SEARCH_PATH = [path.join(base, 'bin'), process.env['PATH']].join(path.delimiter);
-const steps = new ProgramRunner({
+const steps = new SequentialProcessRunner({
   cwd: home,
   env: {
     ...process.env,

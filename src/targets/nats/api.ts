@@ -40,7 +40,10 @@ const DEFINITE_ERRORS: ReadonlySet<number | undefined> = new Set([
 ]);
 
 /** @throws OperationError when there is no response, or it is not a JSON object */
-export async function requestApi(send: SendRequest, request: Request): Promise<JetStreamReply> {
+export async function sendJetStreamRequest(
+  send: SendRequest,
+  request: Request,
+): Promise<JetStreamReply> {
   const text = (await send(request)).string();
   const reply = tryParseJson(text);
   if (typeof reply === 'object' && reply !== null) return reply;
@@ -64,7 +67,7 @@ export async function publish(
   message: Omit<Request, 'isChange'>,
 ): Promise<void> {
   const request = { ...message, isChange: true };
-  const reply = await requestApi(send, request);
+  const reply = await sendJetStreamRequest(send, request);
   if (reply.error !== undefined || typeof reply.seq !== 'number')
     throw toOperationError(request, reply);
 }
@@ -78,7 +81,7 @@ export async function getFromLeader(
 ): Promise<StoredMessage | undefined> {
   const subject = `$JS.API.STREAM.MSG.GET.${stream}`;
   const request = { subject, body: JSON.stringify(query), isChange: false };
-  const reply = await requestApi(send, request);
+  const reply = await sendJetStreamRequest(send, request);
   if (reply.error?.err_code === NO_MESSAGE_FOUND_CODE) return undefined;
   const { seq, data = '' } = reply.message ?? {};
   if (typeof seq !== 'number' || typeof data !== 'string') throw toOperationError(request, reply);

@@ -11,12 +11,12 @@ import {
   getFromLeader,
   publish,
   type StoredMessage,
-  requestApi,
+  sendJetStreamRequest,
   toOperationError,
   type JetStreamReply,
 } from './api.ts';
 import { type SendRequest, Connection } from './connection.ts';
-import { KV_BUCKET_STREAM, subjectOf, QUEUE_STREAM } from './streams.ts';
+import { KV_BUCKET_STREAM, encodeKeyAsSubject, QUEUE_STREAM } from './streams.ts';
 
 export const SUPPORTED_MODELS: readonly string[] = ['register', 'cas-register', 'queue'];
 
@@ -50,7 +50,7 @@ async function readFromLeader(send: SendRequest, key: string): Promise<AttemptOu
 
 /** Reads from any replica. The response does not identify the replica. */
 async function readFromAnyReplica(send: SendRequest, key: string): Promise<AttemptOutcome> {
-  const subject = `$JS.API.DIRECT.GET.${KV_BUCKET_STREAM.name}.${subjectOf(KV_BUCKET_STREAM, key)}`;
+  const subject = `$JS.API.DIRECT.GET.${KV_BUCKET_STREAM.name}.${encodeKeyAsSubject(KV_BUCKET_STREAM, key)}`;
   const response = await send({ subject, isChange: false });
   const { headers } = response;
   if (headers?.code === 404) return okResult(null);
@@ -72,7 +72,11 @@ async function write(
     ...(value === null && { 'KV-Operation': 'DEL' }),
     ...(revision !== undefined && { 'Nats-Expected-Last-Subject-Sequence': String(revision) }),
   };
-  await publish(send, { subject: subjectOf(KV_BUCKET_STREAM, key), body: value ?? '', headers });
+  await publish(send, {
+    subject: encodeKeyAsSubject(KV_BUCKET_STREAM, key),
+    body: value ?? '',
+    headers,
+  });
   return okResult();
 }
 
@@ -102,7 +106,7 @@ async function compareAndSet(
 
 function getLastMessage(send: SendRequest, key: string): Promise<StoredMessage | undefined> {
   return getFromLeader(send, KV_BUCKET_STREAM.name, {
-    last_by_subj: subjectOf(KV_BUCKET_STREAM, key),
+    last_by_subj: encodeKeyAsSubject(KV_BUCKET_STREAM, key),
   });
 }
 
@@ -118,13 +122,13 @@ const SEQUENCE_NOT_FOUND_CODE = 10_043;
 const DELETE_FAILED_ERROR_CODE = 10_057;
 
 async function enqueue(send: SendRequest, key: string, element: string): Promise<AttemptOutcome> {
-  await publish(send, { subject: subjectOf(QUEUE_STREAM, key), body: element });
+  await publish(send, { subject: encodeKeyAsSubject(QUEUE_STREAM, key), body: element });
   return okResult();
 }
 
 /** Tries the next message if another client was faster, until the operation's deadline. */
 async function dequeue(send: SendRequest, key: string): Promise<AttemptOutcome> {
-  const subject = subjectOf(QUEUE_STREAM, key);
+  const subject = encodeKeyAsSubject(QUEUE_STREAM, key);
   for (let seq = 1; ;) {
     const oldest = await getFromLeader(send, QUEUE_STREAM.name, { next_by_subj: subject, seq });
     if (oldest === undefined) return okResult(null);
@@ -133,7 +137,7 @@ async function dequeue(send: SendRequest, key: string): Promise<AttemptOutcome> 
       body: JSON.stringify({ seq: oldest.sequence, no_erase: true }),
       isChange: true,
     };
-    const reply = await requestApi(send, request);
+    const reply = await sendJetStreamRequest(send, request);
     if (reply.success === true) return okResult(oldest.text);
     if (!wasAlreadyDeleted(reply)) throw toOperationError(request, reply);
     seq = oldest.sequence + 1;

@@ -3,7 +3,7 @@ import { isTestDependencyAvailable } from '../../dev/testing/present.ts';
 import {
   expectQueueSemantics,
   expectRegisterSemantics,
-  eventually,
+  retryUntilPasses,
   ThreeNodeCluster,
 } from '../testing/three-nodes.ts';
 import { makeNatsTarget } from './index.ts';
@@ -25,9 +25,9 @@ describe.runIf(await isTestDependencyAvailable('nats'))('a NATS cluster of three
     const { leader, follower } = await servers.waitForLeader();
     const operate = servers.makeOperationRunner(servers.newKey(), 'register', 'direct');
     const read = () => operate(follower, 'read');
-    await eventually(async () => expect(await read()).toEqual({ type: 'ok', value: null }));
-    await eventually(async () => expect((await operate(leader, 'write', 1)).type).toBe('ok'));
-    await eventually(async () => expect(await read()).toEqual({ type: 'ok', value: 1 }));
+    await retryUntilPasses(async () => expect(await read()).toEqual({ type: 'ok', value: null }));
+    await retryUntilPasses(async () => expect((await operate(leader, 'write', 1)).type).toBe('ok'));
+    await retryUntilPasses(async () => expect(await read()).toEqual({ type: 'ok', value: 1 }));
   });
 
   test('a partitioned stream leader is replaced in a higher term', async () => {

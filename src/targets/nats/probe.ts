@@ -2,7 +2,7 @@ import type { ServerInfo } from '@nats-io/transport-node';
 import type { NodeStatus, ProbeFailure } from '../../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { OperationError } from '../stepwise/client.ts';
-import { requestApi, toOperationError, type JetStreamReply } from './api.ts';
+import { sendJetStreamRequest, toOperationError, type JetStreamReply } from './api.ts';
 import { type SendRequest, Connection, type Request } from './connection.ts';
 import {
   KV_BUCKET_STREAM,
@@ -40,8 +40,8 @@ export class StreamSetupAndLeaderProber {
       for (const stream of [KV_BUCKET_STREAM, QUEUE_STREAM]) {
         if (!this.#seen.has(stream)) await this.#ensureStreamExists(send, stream);
       }
-      const reply = await requestApi(send, streamInfoRequest(this.watched));
-      requireLeader(this.watched, reply);
+      const reply = await sendJetStreamRequest(send, streamInfoRequest(this.watched));
+      requireStreamLeader(this.watched, reply);
       const server = connection.serverInfo;
       return server === undefined
         ? { failure: 'the connection was lost' }
@@ -53,19 +53,19 @@ export class StreamSetupAndLeaderProber {
   }
 
   async #ensureStreamExists(send: SendRequest, stream: StreamDefinition): Promise<void> {
-    let reply = await requestApi(send, streamInfoRequest(stream));
+    let reply = await sendJetStreamRequest(send, streamInfoRequest(stream));
     const waitedMs = performance.now() - (this.#createdAtMs.get(stream) ?? -Infinity);
     if (reply.error?.err_code === STREAM_NOT_FOUND_CODE && waitedMs > STREAM_CREATE_RETRY_MS) {
       this.#createdAtMs.set(stream, performance.now());
       const body = streamConfigJson(stream, Math.min(this.#urls.size, REPLICAS_MAX));
       const subject = `$JS.API.STREAM.CREATE.${stream.name}`;
-      reply = await requestApi(send, { subject, body, isChange: false });
+      reply = await sendJetStreamRequest(send, { subject, body, isChange: false });
       this.#creationError = reply.error;
     } else if (reply.error?.err_code === STREAM_NOT_FOUND_CODE) {
       // The last creation error explains why the stream is missing.
       reply = { error: this.#creationError ?? reply.error };
     }
-    requireLeader(stream, reply);
+    requireStreamLeader(stream, reply);
     this.#seen.add(stream);
   }
 
@@ -87,7 +87,7 @@ function streamInfoRequest({ name }: StreamDefinition): Request {
   return { subject: `$JS.API.STREAM.INFO.${name}`, isChange: false };
 }
 
-function requireLeader(stream: StreamDefinition, reply: JetStreamReply): void {
+function requireStreamLeader(stream: StreamDefinition, reply: JetStreamReply): void {
   if (reply.error !== undefined || reply.state === undefined)
     throw toOperationError(streamInfoRequest(stream), reply);
   // A standalone server reports no leader.

@@ -25,7 +25,7 @@ export const QUEUE_STREAM: StreamDefinition = {
 };
 
 /** Escapes a key into one subject token, because dots, wildcards and spaces are special. */
-export function subjectOf({ prefix }: StreamDefinition, key: string): string {
+export function encodeKeyAsSubject({ prefix }: StreamDefinition, key: string): string {
   const token = key.replace(/[^\w-]/gu, (character) => `=${character.codePointAt(0)}=`);
   return `${prefix}.${token === '' ? '=' : token}`;
 }

@@ -32,7 +32,10 @@ export function makePlantedTarget({ name, promises }: IsolationBugDefinition): T
     },
     async probe(url, timeoutNs) {
       await using connection = new Connection(url);
-      const { type } = await connection.exchange({ method: 'GET', path: '/status' }, timeoutNs);
+      const { type } = await connection.sendAndReadResponse(
+        { method: 'GET', path: '/status' },
+        timeoutNs,
+      );
       return type === 'answer' ? {} : undefined;
     },
     connect: connectTo,

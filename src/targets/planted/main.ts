@@ -14,14 +14,14 @@ const random = makeRandom(name);
 const store = new TransactionalStore(rules, random, () => setTimeout(random.integer(1, 3)));
 const sessions = new WeakMap<object, Session>();
 
-async function handleRequest(
+async function handleTxnHttpRequest(
   request: IncomingMessage,
 ): Promise<readonly [status: number, body: object]> {
   if (request.url !== '/txn') return [request.url === '/status' ? 200 : 404, {}];
   const session = sessions.get(request.socket) ?? { revision: 0 };
   sessions.set(request.socket, session);
   try {
-    const result = await store.transact((await json(request)) as Transaction, session);
+    const result = await store.runTransaction((await json(request)) as Transaction, session);
     return result === undefined ? [409, { error: 'aborted', definite: true }] : [200, result];
   } catch (error) {
     return [400, { error: String(error) }];
@@ -30,7 +30,7 @@ async function handleRequest(
 
 // A session lasts as long as its connection, so idle connections stay open.
 createServer({ keepAliveTimeout: 0 }, (request, response) => {
-  void handleRequest(request).then(([status, body]) => {
+  void handleTxnHttpRequest(request).then(([status, body]) => {
     response.statusCode = status;
     return response.end(JSON.stringify(body));
   });

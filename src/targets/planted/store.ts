@@ -1,8 +1,8 @@
 import { assertNever } from '../../lib/assert.ts';
-import type { Random } from '../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import type { CallResponse } from '../../raft/client/calls.ts';
 import type { Operation, Transaction } from '../../raft/kv/transaction.ts';
-import type { Value } from '../../raft/kv/value.ts';
+import type { NullableStringValue } from '../../raft/kv/value.ts';
 import { applyOperation } from '../../raft/kv/values.ts';
 import type { ConcurrencyControlRules } from './rules.ts';
 
@@ -24,8 +24,8 @@ interface TxnState {
   /** The first version of each key that the transaction read. */
   readonly seen: Map<string, VersionedValue>;
   /** The last and the first value that the transaction wrote to each key. */
-  readonly written: Map<string, Value>;
-  readonly firstWritten: Map<string, Value>;
+  readonly written: Map<string, NullableStringValue>;
+  readonly firstWritten: Map<string, NullableStringValue>;
 }
 
 /**
@@ -34,22 +34,29 @@ interface TxnState {
  */
 export class TransactionalStore {
   readonly #rules: ConcurrencyControlRules;
-  readonly #random: Random;
+  readonly #random: SeededRandomGenerator;
   readonly #pause: () => Promise<unknown>;
-  readonly #versions = new VersionStore();
-  readonly #cache = new VersionStore();
+  readonly #versions = new MultiVersionStore();
+  readonly #cache = new MultiVersionStore();
   /** For each key, resolves when the last transaction that requested its lock has ended. */
   readonly #locks = new Map<string, Promise<void>>();
 
   /** @param pause - yields to other transactions */
-  constructor(rules: ConcurrencyControlRules, random: Random, pause: () => Promise<unknown>) {
+  constructor(
+    rules: ConcurrencyControlRules,
+    random: SeededRandomGenerator,
+    pause: () => Promise<unknown>,
+  ) {
     this.#rules = rules;
     this.#random = random;
     this.#pause = pause;
   }
 
   /** @returns undefined when the transaction aborted */
-  async transact(transaction: Transaction, session: Session): Promise<CallResponse | undefined> {
+  async runTransaction(
+    transaction: Transaction,
+    session: Session,
+  ): Promise<CallResponse | undefined> {
     const { compares, success } = transaction;
     using _locks = await this.#acquireLocks(success);
     const isReadOnly = success.every(({ type }) => type === 'get');
@@ -63,7 +70,7 @@ export class TransactionalStore {
     if (compares.some(({ key, value }) => this.#read(attempt, key) !== value)) {
       return { applied: false, value: [] };
     }
-    const responses: Value[] = [];
+    const responses: NullableStringValue[] = [];
     for (const operation of success) {
       if (operation.type === 'get') responses.push(this.#read(attempt, operation.key));
       else {
@@ -115,7 +122,7 @@ export class TransactionalStore {
     }
   }
 
-  #read(attempt: TxnState, key: string, isForWrite = false): Value {
+  #read(attempt: TxnState, key: string, isForWrite = false): NullableStringValue {
     const { writes, seesOwnWrites, remembersReads } = this.#rules;
     const own = attempt.written.get(key);
     if (own !== undefined && writes === 'at-commit' && (seesOwnWrites || isForWrite)) return own;
@@ -127,7 +134,10 @@ export class TransactionalStore {
   #write(attempt: TxnState, operation: Operation): void {
     const { key } = operation;
     let value = this.#read(attempt, key, true);
-    const register = { read: () => value, write: (_: string, next: Value) => (value = next) };
+    const register = {
+      read: () => value,
+      write: (_: string, next: NullableStringValue) => (value = next),
+    };
     applyOperation(register, operation);
     if (this.#rules.repeatsAppends && this.#shouldTriggerBug()) applyOperation(register, operation);
     if (!attempt.written.has(key)) attempt.firstWritten.set(key, value);
@@ -157,7 +167,7 @@ export class TransactionalStore {
 }
 
 interface VersionedValue {
-  readonly value: Value;
+  readonly value: NullableStringValue;
   /** The revision that wrote this value. */
   readonly revision: number;
 }
@@ -165,7 +175,7 @@ interface VersionedValue {
 const ABSENT_KEY_VERSION: VersionedValue = { value: null, revision: 0 };
 
 /** A multi-version store of every value that each key has had. */
-class VersionStore {
+class MultiVersionStore {
   readonly #byKey = new Map<string, VersionedValue[]>();
   /** The newest revision, which each `writeRevision` increments. */
   revision = 0;
@@ -178,7 +188,7 @@ class VersionStore {
   }
 
   /** Makes these values visible atomically, as a new revision. */
-  writeRevision(values: Iterable<readonly [string, Value]>): void {
+  writeRevision(values: Iterable<readonly [string, NullableStringValue]>): void {
     this.revision++;
     for (const [key, value] of values) {
       const versions = this.#byKey.get(key) ?? [];

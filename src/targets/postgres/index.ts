@@ -18,14 +18,14 @@ import {
   YUGABYTE_ISOLATION_QUERIES,
 } from './isolation.ts';
 import { containerLaunchSpec, localLaunchSpec } from './launch.ts';
-import { isYugabyteOutcomeUnknown, POSTGRES_WIRE } from './wire.ts';
+import { isYugabyteOutcomeUnknown, PG_DRIVER_AND_DIALECT } from './wire.ts';
 
 /** The defaults shared by all systems that use PostgreSQL's protocol. */
 export const PG_COMPATIBLE_SYSTEM_BASE: Pick<
   SqlDatabaseDefinition,
   'wire' | 'levels' | 'documentedGuarantee' | 'prepareSession' | 'readVersion'
 > = {
-  wire: POSTGRES_WIRE,
+  wire: PG_DRIVER_AND_DIALECT,
   levels: ['read-committed', 'repeatable-read', 'serializable'],
   documentedGuarantee: ({ isolation }) => ({ isolation: toIsolationLevel(isolation) }),
   prepareSession: (query, { isolation }) => setIsolationLevel(query, isolation),

@@ -1,6 +1,6 @@
 import { usageError } from '../../lib/failure-message.ts';
 import { type QueryFunction, levelToSql, type SqlIsolationLevel } from '../sql/wire.ts';
-import { POSTGRES_WIRE } from './wire.ts';
+import { PG_DRIVER_AND_DIALECT } from './wire.ts';
 
 /** Describes how to read the effective isolation level of a system that may substitute another. */
 export interface EffectiveIsolationQueries {
@@ -72,7 +72,7 @@ async function readEffectiveIsolation(
     try {
       return (await query(sql)).value?.toLowerCase().replace(' ', '-');
     } catch (error) {
-      if (!UNDEFINED_NAME_SQLSTATES.has(POSTGRES_WIRE.classifyError(error)?.code ?? ''))
+      if (!UNDEFINED_NAME_SQLSTATES.has(PG_DRIVER_AND_DIALECT.classifyError(error)?.code ?? ''))
         throw error;
     } finally {
       await query('ROLLBACK');

@@ -3,7 +3,7 @@ import {
   type ErrorKind,
   type LoginFunction,
   KV_TABLE_NAME,
-  type SqlProtocol,
+  type SqlDriverAndDialect,
 } from '../sql/wire.ts';
 
 /**
@@ -36,7 +36,7 @@ const MISSING_PASSWORD_ERROR = new Error(
 let driver: Promise<LoginFunction> | undefined;
 
 /** The PostgreSQL wire protocol, which CockroachDB and YugabyteDB also use. */
-export const POSTGRES_WIRE: SqlProtocol = {
+export const PG_DRIVER_AND_DIALECT: SqlDriverAndDialect = {
   passwordVariable: 'PGPASSWORD',
   createTable: `CREATE TABLE IF NOT EXISTS ${KV_TABLE_NAME} (k TEXT PRIMARY KEY, v TEXT NOT NULL)`,
   upsert: `${UPSERT_SQL_PREFIX} excluded.v`,

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { openTcpConnection, startTcpRelay } from '../relay/tcp.ts';
 import { DEFAULT_LOGIN_NAME } from '../sql/settings.ts';
-import { ProgramRunner } from '../sql/steps.ts';
+import { SequentialProcessRunner } from '../sql/steps.ts';
 import type { PostgresWrapperConfig } from './launch.ts';
 import { prepareNonRootUser } from './other-user.ts';
 import { markSharedMemoryForRemoval } from './shared-memory.ts';
@@ -16,7 +16,7 @@ mkdirSync(home, { recursive: true });
 const access = await prepareNonRootUser(launch.user, launch.programs, home);
 // PGPORT, PGSSLMODE and the like are meant for the user's own servers.
 const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('PG'));
-const steps = new ProgramRunner({
+const steps = new SequentialProcessRunner({
   ...access.options,
   cwd: '/',
   env: { ...Object.fromEntries(inherited), ...access.programs.env, LC_ALL: 'C', TZ: 'GMT' },
@@ -32,7 +32,7 @@ await startTcpRelay(launch.behindLinks, () => openTcpConnection(launch.server));
 if (!existsSync(data)) {
   // Use a draft directory, so that a node that is killed meanwhile starts over.
   rmSync(draft, { recursive: true, force: true });
-  await (launch.primary === undefined ? createPrimary() : takeBaseBackup(launch.primary));
+  await (launch.primary === undefined ? initPrimaryDataDir() : takeBaseBackup(launch.primary));
   renameSync(draft, data);
 }
 // The previous server has exited, but its pid may now belong to a zombie or another process.
@@ -43,7 +43,7 @@ process.exit(
 );
 
 /** Only an unprivileged user may log in, because a superuser could run commands on this machine. */
-async function createPrimary(): Promise<void> {
+async function initPrimaryDataDir(): Promise<void> {
   const flags = ['--username=postgres', '--auth=reject', '--encoding=UTF8', '--no-sync'];
   await steps.runOrExit(program('initdb'), [...inDraft, ...flags]);
   const rules = [DEFAULT_LOGIN_NAME, 'replication'].map(

@@ -30,7 +30,7 @@ export function connectTo(url: string, { readMode, model, inSessions }: ConnectO
   const attempt: SingleRequestSender = async (call, stamp, deadlineNs) =>
     toAttemptOutcome(
       call,
-      await connection.exchange(toHttpRequest(call, { readMode, stamp }), deadlineNs),
+      await connection.sendAndReadResponse(toHttpRequest(call, { readMode, stamp }), deadlineNs),
     );
   const close = (): Promise<void> => connection[Symbol.asyncDispose]();
   if (inSessions) {

@@ -2,7 +2,7 @@ import type { DataFile } from '../../contracts/cluster.ts';
 import type { DataFileDamage, DamageKind, ReadOnlyNodeFiles } from '../../contracts/target.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { parseSnapshotName } from '../../raft/driver/snapshot-format.ts';
-import { batchAt, parseSegmentName } from '../../raft/driver/wal-segments.ts';
+import { readIntactBatchAt, parseSegmentName } from '../../raft/driver/wal-segments.ts';
 
 /** This many bytes contain a segment's first two batches, unless they are very large. */
 const SEGMENT_READ_BYTES_MAX = 64 * 1024;
@@ -55,8 +55,8 @@ async function chooseWalByteToFlip(
 ): Promise<DataFileDamage | undefined> {
   for (const { path, first } of segments) {
     const bytes = await files.read(path, 0, SEGMENT_READ_BYTES_MAX);
-    const batch = batchAt(bytes, 0);
-    const next = batch === undefined ? undefined : batchAt(bytes, batch.end);
+    const batch = readIntactBatchAt(bytes, 0);
+    const next = batch === undefined ? undefined : readIntactBatchAt(bytes, batch.end);
     if (batch?.number === first && next?.number === first + 1) {
       return { path, at: batch.end - Math.ceil(batch.payload.length / 2) };
     }

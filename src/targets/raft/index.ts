@@ -78,7 +78,7 @@ export function makeRaftTarget(
       ],
       env: {},
     }),
-    ...(entry === NODE_ENTRY_POINT_PATH ? { container: CONTAINER_LAUNCH, versions } : {}),
+    ...(entry === NODE_ENTRY_POINT_PATH ? { container: CONTAINER_LAUNCH_SPEC, versions } : {}),
     resolveSettings,
     settingWarnings: (settings) => settingWarnings(parseNodeSettings(settings)),
     electionTimeoutNsMax: (settings) => parseNodeSettings(settings).electionTimeout.maxNs,
@@ -99,7 +99,7 @@ export function makeRaftTarget(
 }
 
 /** The raft image contains Node and the bundled production node. */
-const CONTAINER_LAUNCH: ContainerLaunch = {
+const CONTAINER_LAUNCH_SPEC: ContainerLaunch = {
   image: 'raft',
   hasLibcClock: true,
   launch: (request) => ({
@@ -212,5 +212,5 @@ async function sendOnNewConnection(
   timeoutNs: number,
 ): Promise<HttpExchangeResult> {
   await using connection = new Connection(url);
-  return await connection.exchange(request, timeoutNs);
+  return await connection.sendAndReadResponse(request, timeoutNs);
 }

@@ -29,7 +29,7 @@ export function connectTo(
         throw unsupportedOperationError(invocation, model, UNSUPPORTED_OP_ERROR_CONTEXT);
       const isCompared = call.type === 'command' && call.command.type === 'cas';
       const leftNs = makeRemainingTimeGetter(deadlineNs);
-      const result = await connection.exchange(command, deadlineNs);
+      const result = await connection.sendAndReadReply(command, deadlineNs);
       const attempted = toAttemptOutcome(result, isCompared);
       if (wait > 0 && call.type === 'command' && attempted.type === 'ok' && attempted.applied) {
         const error = await waitForReplicas(connection, wait, leftNs());
@@ -50,7 +50,10 @@ async function waitForReplicas(
 ): Promise<string | undefined> {
   // Leave some time for the response. A timeout of 0 would mean no timeout.
   const timeoutMs = Math.max(1, Math.floor((0.8 * leftNs) / MILLISECOND));
-  const waited = await connection.exchange(['WAIT', String(replicas), String(timeoutMs)], leftNs);
+  const waited = await connection.sendAndReadReply(
+    ['WAIT', String(replicas), String(timeoutMs)],
+    leftNs,
+  );
   if (waited.type !== 'reply') return `WAIT: ${waited.error}`;
   const { reply } = waited;
   if (isErrorReply(reply)) return `WAIT: ${reply.refusal}`;

@@ -39,7 +39,7 @@ export class Connection implements AsyncDisposable {
   }
 
   /** Never rejects. @param deadlineNs - the timeout from now, including the time to connect */
-  exchange(args: readonly string[], deadlineNs: number): Promise<RequestResult> {
+  sendAndReadReply(args: readonly string[], deadlineNs: number): Promise<RequestResult> {
     assert(this.#pending === undefined, 'a request was sent while another was pending');
     const { promise, resolve } = Promise.withResolvers<RequestResult>();
     const onTimeout = (): void => this.#failPendingRequest('timed out waiting for a response');

@@ -20,12 +20,12 @@ import { promisedConsistency } from './promises.ts';
 import { sentinelFailoverNsMax, nodeRolesFor } from './sentinel.ts';
 import { readServerSettings } from './server-settings.ts';
 import { makeRedisSettingsParser } from './settings.ts';
-import type { RawSettings } from '../define-settings.ts';
+import type { UnparsedSettingValues } from '../define-settings.ts';
 
 /** Creates the Redis or Valkey target: a primary, replicas, and optional Sentinels for failover. */
 export function makeRedisTarget(
   flavor: 'redis' | 'valkey' = 'redis',
-  runSettings: RawSettings = {},
+  runSettings: UnparsedSettingValues = {},
 ): Target & LaunchableTarget {
   const config = makeRedisSettingsParser(flavor).parse(runSettings);
   const hasFailover = config.sentinels > 0;

@@ -27,7 +27,7 @@ export class RedisStatusProber {
     await using connection = new Connection(url);
     const leftNs = makeRemainingTimeGetter(timeoutNs);
     const send: SendCommand = async (...items) => {
-      const result = await connection.exchange(items, leftNs());
+      const result = await connection.sendAndReadReply(items, leftNs());
       return result.type === 'reply' ? result.reply : null;
     };
     // A server that is loading its data responds to INFO but rejects PING.

@@ -41,7 +41,7 @@ describe.runIf(await isTestDependencyAvailable('redis'))('two running Redis serv
       const url = defined(endpoints[1], 'the cluster has two nodes');
       const connection = closing.use(new Connection(url));
       const readAfter = async (command: string) => {
-        await connection.exchange(command.split(' '), REQUEST.timeoutNs);
+        await connection.sendAndReadReply(command.split(' '), REQUEST.timeoutNs);
         return Object.values((await target.readServerSettings?.({ ...REQUEST, endpoints })) ?? {});
       };
       expect(await readAfter('PING')).toEqual(['always', 'false']);

@@ -3,7 +3,7 @@ import { Connection, makeRemainingTimeGetter } from './connection.ts';
 import { parseFields } from './probe.ts';
 import type { Reply } from './reply.ts';
 import type { RedisVariant, RedisSettings } from './settings.ts';
-import type { RawSettings } from '../define-settings.ts';
+import type { UnparsedSettingValues } from '../define-settings.ts';
 
 type FsyncPolicy = RedisSettings['fsync'];
 
@@ -11,7 +11,7 @@ type FsyncPolicy = RedisSettings['fsync'];
 const FSYNC_LEVELS: readonly FsyncPolicy[] = ['never', 'everysec', 'always'];
 
 /** Every Sentinel subscribes to this channel on each server that it monitors. */
-const SENTINEL_CHANNEL = '__sentinel__:hello';
+const SENTINEL_HELLO_CHANNEL = '__sentinel__:hello';
 
 /**
  * Reads the durability of running servers, and whether Sentinels monitor them. The least durable server
@@ -23,7 +23,7 @@ const SENTINEL_CHANNEL = '__sentinel__:hello';
 export async function readServerSettings(
   flavor: RedisVariant,
   { endpoints, explicitSettings, timeoutNs }: ReadServerSettingsArgs,
-): Promise<RawSettings> {
+): Promise<UnparsedSettingValues> {
   const servers = await Promise.all(endpoints.map((url) => readServerConfig(url, timeoutNs)));
   const levels = servers.map(
     ({ fsync }) => fsync ?? explicitSettings[`${flavor}.fsync`] ?? 'never',
@@ -41,13 +41,16 @@ async function readServerConfig(
   await using connection = new Connection(url);
   const leftNs = makeRemainingTimeGetter(timeoutNs);
   const request = async (...args: readonly string[]): Promise<Reply> => {
-    const result = await connection.exchange(args, leftNs());
+    const result = await connection.sendAndReadReply(args, leftNs());
     if (result.type === 'reply') return result.reply;
     throw new Error(`${new URL(url).host}: ${result.error}`);
   };
   const config = parseFields(await request('CONFIG', 'GET', 'append*'));
-  const subscribers = parseFields(await request('PUBSUB', 'NUMSUB', SENTINEL_CHANNEL));
-  return { fsync: parseFsync(config), hasSentinels: Number(subscribers.get(SENTINEL_CHANNEL)) > 0 };
+  const subscribers = parseFields(await request('PUBSUB', 'NUMSUB', SENTINEL_HELLO_CHANNEL));
+  return {
+    fsync: parseFsync(config),
+    hasSentinels: Number(subscribers.get(SENTINEL_HELLO_CHANNEL)) > 0,
+  };
 }
 
 function parseFsync(config: ReadonlyMap<string, string>): FsyncPolicy | undefined {

@@ -28,7 +28,7 @@ async function sendSetupCommand(): Promise<void> {
   await using connection = new Connection(`redis://${server.host}:${server.port}`);
   for (;;) {
     await sleep(20);
-    const sent = await connection.exchange(setup, SECOND);
+    const sent = await connection.sendAndReadReply(setup, SECOND);
     if (sent.type !== 'reply') continue;
     if (isErrorReply(sent.reply))
       process.stderr.write(`${setup.join(' ')}: ${sent.reply.refusal}\n`);

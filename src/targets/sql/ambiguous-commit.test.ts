@@ -3,9 +3,9 @@ import type { Invocation } from '../../contracts/client.ts';
 import type { Target } from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { makeMariadbTarget } from '../mariadb/index.ts';
-import { MYSQL_WIRE } from '../mariadb/wire.ts';
+import { MYSQL_DRIVER_AND_DIALECT } from '../mariadb/wire.ts';
 import { makeCockroachTarget, makePostgresTarget, makeYugabyteTarget } from '../postgres/index.ts';
-import { POSTGRES_WIRE } from '../postgres/wire.ts';
+import { PG_DRIVER_AND_DIALECT } from '../postgres/wire.ts';
 import { stubDriver } from './testing/stub-driver.ts';
 
 const APPEND: Invocation = { f: 'txn', value: [['append', 1, 1]] };
@@ -22,7 +22,7 @@ describe('SQLSTATE 40001', () => {
   const CONFLICT = 'could not serialize access due to concurrent update';
 
   function failAt(keyword: string, message: string, detail?: string): void {
-    stubDriver(POSTGRES_WIRE, (sql) => {
+    stubDriver(PG_DRIVER_AND_DIALECT, (sql) => {
       if (!sql.startsWith(keyword)) return undefined;
       throw Object.assign(new Error(message), { code: '40001', severity: 'ERROR', detail });
     });
@@ -54,7 +54,7 @@ describe.each(['sync-wait', 'local'])('MariaDB error 1213 in read mode %s', (rea
   /** Fakes a node in view 3 whose commit fails. Only a synchronizing read sees `readViewId`. */
   function failCommit(wsrepOn: string, readViewId: () => string | undefined, keyword = 'COMMIT') {
     const session = { syncWait: '0', hasFailed: false };
-    stubDriver(MYSQL_WIRE, (sql) => {
+    stubDriver(MYSQL_DRIVER_AND_DIALECT, (sql) => {
       session.syncWait = /wsrep_sync_wait = (\d+)/.exec(sql)?.[1] ?? session.syncWait;
       if (sql === 'SELECT @@wsrep_on') return wsrepOn;
       if (sql.includes('wsrep_cluster_conf_id'))

@@ -1,18 +1,22 @@
 import { expect, test } from 'vitest';
 import type { Invocation } from '../../contracts/client.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { MYSQL_WIRE } from '../mariadb/wire.ts';
-import { POSTGRES_WIRE } from '../postgres/wire.ts';
+import { MYSQL_DRIVER_AND_DIALECT } from '../mariadb/wire.ts';
+import { PG_DRIVER_AND_DIALECT } from '../postgres/wire.ts';
 import { startRawServer } from '../testing/raw-server.ts';
 import { connectTo } from './client.ts';
-import type { QueryFunction, SqlProtocol } from './wire.ts';
+import type { QueryFunction, SqlDriverAndDialect } from './wire.ts';
 
 const APPEND: Invocation = { f: 'txn', value: [['append', 1, 1]] };
 const LOGIN = { user: 'gong', database: 'gong', password: '', hasTls: false };
-const WIRES = { postgres: POSTGRES_WIRE, mysql: MYSQL_WIRE };
+const WIRES = { postgres: PG_DRIVER_AND_DIALECT, mysql: MYSQL_DRIVER_AND_DIALECT };
 
 /** Runs a transaction on a fake driver that fails the given statements. */
-async function failingAt(statements: readonly string[], real: SqlProtocol, code: string | number) {
+async function failingAt(
+  statements: readonly string[],
+  real: SqlDriverAndDialect,
+  code: string | number,
+) {
   const sent: string[] = [];
   const fields = typeof code === 'string' ? { code, severity: 'ERROR' } : { errno: code };
   const query: QueryFunction = async (sql) => {
@@ -22,7 +26,7 @@ async function failingAt(statements: readonly string[], real: SqlProtocol, code:
     return { value: undefined, matched: 1 };
   };
   let isClosed = (): boolean => false;
-  const wire: SqlProtocol = {
+  const wire: SqlDriverAndDialect = {
     ...real,
     loadDriver: async () => async (socket) => {
       isClosed = () => socket.destroyed;
@@ -62,7 +66,7 @@ test.each([
 });
 
 test('a session whose rollback fails is closed', async () => {
-  expect(await failingAt(['INSERT', 'ROLLBACK'], MYSQL_WIRE, 1213)).toMatchObject({
+  expect(await failingAt(['INSERT', 'ROLLBACK'], MYSQL_DRIVER_AND_DIALECT, 1213)).toMatchObject({
     type: 'fail',
     isClosed: true,
   });

@@ -1,8 +1,8 @@
 import type { Client, Completion } from '../../contracts/client.ts';
 import { Connection, type ConnectionOptions, describeError } from './connection.ts';
-import { type SqlOperation, toSqlOperation } from './operations.ts';
+import { type SqlStatementsRunner, toSqlOperation } from './operations.ts';
 import { Table } from './table.ts';
-import type { QueryFunction, SqlProtocol } from './wire.ts';
+import type { QueryFunction, SqlDriverAndDialect } from './wire.ts';
 
 /**
  * Decides whether an abort error at commit really proves a rollback. It is called only for errors
@@ -29,7 +29,7 @@ export function connectTo(options: ClientOptions, model: string): Client {
   return {
     async invoke(invocation, deadlineNs) {
       const operation = toSqlOperation(model, invocation);
-      const attempt = new OperationAttempt(options.wire, operation, isRolledBack);
+      const attempt = new OperationOutcomeTracker(options.wire, operation, isRolledBack);
       try {
         return await connection.runInSession(deadlineNs, (query) =>
           invocation.f === 'txn'
@@ -49,16 +49,20 @@ export function connectTo(options: ClientOptions, model: string): Client {
 }
 
 /** Tracks the progress of one operation, to classify an error as `fail` or `info`. */
-class OperationAttempt {
+class OperationOutcomeTracker {
   /** True while the server may still have the transaction open. */
   isOpen = false;
   /** True from the moment that the commit is sent until a rollback is proven. */
   #mayHaveCommitted = false;
-  readonly #wire: SqlProtocol;
-  readonly #operation: SqlOperation;
+  readonly #wire: SqlDriverAndDialect;
+  readonly #operation: SqlStatementsRunner;
   readonly #isRolledBack: ProvenRollbackPredicate;
 
-  constructor(wire: SqlProtocol, operation: SqlOperation, isRolledBack: ProvenRollbackPredicate) {
+  constructor(
+    wire: SqlDriverAndDialect,
+    operation: SqlStatementsRunner,
+    isRolledBack: ProvenRollbackPredicate,
+  ) {
     this.#wire = wire;
     this.#operation = operation;
     this.#isRolledBack = isRolledBack;

@@ -1,12 +1,17 @@
 import { Socket } from 'node:net';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { errorMessage } from '../../lib/text.ts';
-import type { LoginFunction, LoginCredentials, QueryFunction, SqlProtocol } from './wire.ts';
+import type {
+  LoginFunction,
+  LoginCredentials,
+  QueryFunction,
+  SqlDriverAndDialect,
+} from './wire.ts';
 
 export interface ConnectionOptions {
   readonly url: string;
   readonly portDefault: number;
-  readonly wire: SqlProtocol;
+  readonly wire: SqlDriverAndDialect;
   readonly login: LoginCredentials;
   /** Sets up each new session. */
   readonly prepare?: (query: QueryFunction) => Promise<void>;
@@ -79,7 +84,7 @@ export class Connection implements Disposable {
 }
 
 /** Formats an error for the history, starting with the server's error code. */
-export function describeError(wire: SqlProtocol, error: unknown): string {
+export function describeError(wire: SqlDriverAndDialect, error: unknown): string {
   const cause: unknown = error instanceof AggregateError ? error.errors[0] : error;
   const message = errorMessage(cause);
   const code = wire.classifyError(error)?.code;

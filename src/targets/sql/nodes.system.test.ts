@@ -14,13 +14,13 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { isTestDependencyAvailable } from '../../dev/testing/present.ts';
 import { makeMariadbTarget } from '../mariadb/index.ts';
 import { prepareMariadbSession } from '../mariadb/session.ts';
-import { MYSQL_WIRE } from '../mariadb/wire.ts';
+import { MYSQL_DRIVER_AND_DIALECT } from '../mariadb/wire.ts';
 import { makeCockroachTarget, makePostgresTarget, makeYugabyteTarget } from '../postgres/index.ts';
-import { POSTGRES_WIRE } from '../postgres/wire.ts';
+import { PG_DRIVER_AND_DIALECT } from '../postgres/wire.ts';
 import { startRawServer } from '../testing/raw-server.ts';
 import { Connection } from './connection.ts';
 import { Table } from './table.ts';
-import type { SqlProtocol } from './wire.ts';
+import type { SqlDriverAndDialect } from './wire.ts';
 
 // The timeouts allow for a busy machine.
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
@@ -29,7 +29,7 @@ const GENEROUS_TIMEOUT_NS = 60 * SECOND;
 const [n1, n2] = ['n1', 'n2'].map(nodeId) as [NodeId, NodeId];
 
 /** Sets up a cluster that the tests of one `describe` block share. */
-function useCluster(target: Target, wire: SqlProtocol, nodes: number) {
+function useCluster(target: Target, wire: SqlDriverAndDialect, nodes: number) {
   let directory = '';
   let cluster: LocalCluster;
   const untilServing = (node: NodeId) =>
@@ -211,7 +211,7 @@ function testKill(fixture: ClusterFixture): void {
 }
 
 describe.runIf(await isTestDependencyAvailable('postgres'))('PostgreSQL with a standby', () => {
-  const fixture = useCluster(makePostgresTarget(), POSTGRES_WIRE, 2);
+  const fixture = useCluster(makePostgresTarget(), PG_DRIVER_AND_DIALECT, 2);
   testOperations(fixture);
   testDrops(fixture);
 
@@ -292,7 +292,7 @@ describe.runIf(await isTestDependencyAvailable('postgres'))('PostgreSQL with a s
 });
 
 describe.runIf(await isTestDependencyAvailable('mariadb'))('a single MariaDB server', () => {
-  const fixture = useCluster(makeMariadbTarget(), MYSQL_WIRE, 1);
+  const fixture = useCluster(makeMariadbTarget(), MYSQL_DRIVER_AND_DIALECT, 1);
   testOperations(fixture);
   testDrops(fixture);
 
@@ -309,7 +309,7 @@ describe.runIf(await isTestDependencyAvailable('mariadb'))('a single MariaDB ser
 });
 
 describe.runIf(await isTestDependencyAvailable('mariadb'))('a Galera cluster of two nodes', () => {
-  const fixture = useCluster(makeMariadbTarget(), MYSQL_WIRE, 2);
+  const fixture = useCluster(makeMariadbTarget(), MYSQL_DRIVER_AND_DIALECT, 2);
   let keys = 0;
 
   test.each([
@@ -324,7 +324,7 @@ describe.runIf(await isTestDependencyAvailable('mariadb'))('a Galera cluster of 
         expect(await fixture.invoke(n1, write(key, 10))).toMatchObject({ type: 'ok' });
         using session = fixture.session(n1);
         const ended = session.runInSession(GENEROUS_TIMEOUT_NS, async (query) => {
-          const table = new Table(MYSQL_WIRE, query);
+          const table = new Table(MYSQL_DRIVER_AND_DIALECT, query);
           await query(`SET innodb_snapshot_isolation = ${setting}`);
           await query('BEGIN');
           expect(await table.read(key)).toBe(10);
@@ -336,7 +336,9 @@ describe.runIf(await isTestDependencyAvailable('mariadb'))('a Galera cluster of 
           return 'committed';
         });
         expect(
-          await ended.catch((error: unknown) => MYSQL_WIRE.classifyError(error)?.code ?? error),
+          await ended.catch(
+            (error: unknown) => MYSQL_DRIVER_AND_DIALECT.classifyError(error)?.code ?? error,
+          ),
         ).toBe(end);
       }, WAIT);
     },

@@ -22,19 +22,19 @@ export const SUPPORTED_MODELS: readonly string[] = [
 type MicroOperation = readonly [word: string, key: string | number, value: Json];
 
 /** Runs the statements of an operation, without BEGIN and COMMIT. */
-export type SqlOperation = (table: Table) => Promise<Completion>;
+export type SqlStatementsRunner = (table: Table) => Promise<Completion>;
 
 /** @throws UserError (`usage`, GONG-E465) for an operation that SQL targets do not support */
-export function toSqlOperation(model: string, invocation: Invocation): SqlOperation {
+export function toSqlOperation(model: string, invocation: Invocation): SqlStatementsRunner {
   const operation = REGISTER_MODELS.includes(model)
     ? toRegisterOperation(invocation)
-    : toTxnOperation(model, invocation);
+    : makeTxnExecutor(model, invocation);
   if (operation !== undefined) return operation;
   const fields = { target: 'SQL', code: 'GONG-E465', models: SUPPORTED_MODELS };
   throw unsupportedOperationError(invocation, model, fields);
 }
 
-function toRegisterOperation({ f, key = '', value }: Invocation): SqlOperation | undefined {
+function toRegisterOperation({ f, key = '', value }: Invocation): SqlStatementsRunner | undefined {
   if (f === 'read') return async (table) => ({ type: 'ok', value: await table.read(key) });
   if (f === 'write') {
     return async (table) => {
@@ -51,10 +51,10 @@ function toRegisterOperation({ f, key = '', value }: Invocation): SqlOperation |
 }
 
 /** Reads take no explicit locks, so that only the isolation level protects the transaction. */
-function toTxnOperation(
+function makeTxnExecutor(
   model: string,
   { f, key: group, value }: Invocation,
-): SqlOperation | undefined {
+): SqlStatementsRunner | undefined {
   if (f !== 'txn' || !Array.isArray(value)) return undefined;
   const microOps = value as readonly MicroOperation[];
   if (!microOps.every(([type]) => MICRO_OPS_BY_MODEL.get(model)?.includes(type) === true))

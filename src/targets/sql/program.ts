@@ -1,6 +1,6 @@
 import path from 'node:path';
 import { UserError } from '../../lib/user-error.ts';
-import { type FoundProgram, LAUNCHERS_DIRECTORY, requireProgram } from '../install/find.ts';
+import { type FoundProgram, LAUNCH_SCRIPTS_SUBDIR, requireProgram } from '../install/find.ts';
 
 /**
  * Finds a database server and checks that its companion tools can run.
@@ -10,7 +10,7 @@ import { type FoundProgram, LAUNCHERS_DIRECTORY, requireProgram } from '../insta
 export function requireServerProgram(target: string, version: string | undefined): FoundProgram {
   const program = requireProgram(target, version);
   const { file, root } = program;
-  if (root === undefined || path.dirname(file) !== path.join(root, LAUNCHERS_DIRECTORY))
+  if (root === undefined || path.dirname(file) !== path.join(root, LAUNCH_SCRIPTS_SUBDIR))
     return program;
   throw new UserError({
     kind: 'infrastructure',

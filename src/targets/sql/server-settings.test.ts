@@ -2,10 +2,10 @@ import { describe, expect, test } from 'vitest';
 import type { Target } from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { makeMariadbTarget, makeTidbTarget } from '../mariadb/index.ts';
-import { MYSQL_WIRE } from '../mariadb/wire.ts';
+import { MYSQL_DRIVER_AND_DIALECT } from '../mariadb/wire.ts';
 import { makeCockroachTarget, makePostgresTarget, makeYugabyteTarget } from '../postgres/index.ts';
 import { makePatroniTarget } from '../postgres/patroni/index.ts';
-import { POSTGRES_WIRE } from '../postgres/wire.ts';
+import { PG_DRIVER_AND_DIALECT } from '../postgres/wire.ts';
 import { stubDriver } from './testing/stub-driver.ts';
 
 type Strings = Readonly<Record<string, string>>;
@@ -28,7 +28,7 @@ async function readPromise(target: Target, explicitSettings: Strings, nodes = 1)
 
 /** Fakes a PostgreSQL-compatible server that supports only the given queries. */
 function stubPostgres(responses: Strings): void {
-  stubDriver(POSTGRES_WIRE, (sql) => {
+  stubDriver(PG_DRIVER_AND_DIALECT, (sql) => {
     if (sql in responses || !/^(SELECT|SHOW)/.test(sql)) return responses[sql];
     const code = sql.startsWith('SELECT') ? '42883' : '42704';
     throw Object.assign(new Error('does not exist'), { code, severity: 'ERROR' });
@@ -43,7 +43,7 @@ describe('MariaDB', () => {
 
   function stubServers(...servers: readonly Strings[]): void {
     const durable = { log_bin: '1', sync_binlog: '1', innodb_flush_log_at_trx_commit: '1' };
-    stubDriver(MYSQL_WIRE, (sql, port) => {
+    stubDriver(MYSQL_DRIVER_AND_DIALECT, (sql, port) => {
       const variables: Strings = { ...durable, ...servers[port - 1] };
       const value = variables[sql.replace('SELECT @@', '')];
       if (value !== undefined) return value;
@@ -102,7 +102,7 @@ describe('MariaDB', () => {
 
   test('a denied login is a usage error, and another error names the server', async () => {
     const failWith = (errno: number): void =>
-      stubDriver(MYSQL_WIRE, () => {
+      stubDriver(MYSQL_DRIVER_AND_DIALECT, () => {
         throw Object.assign(new Error('no'), { errno });
       });
     failWith(1045);
@@ -159,7 +159,7 @@ test.each([
   [makeMariadbTarget(), '11.8.2-MariaDB-ubu2404-log', '11.8.2'],
   [makePatroniTarget(), '15.18 (Debian)', 'of unknown version with PostgreSQL 15.18'],
 ])('the version of $name is read from the server', async (target, response, version) => {
-  for (const wire of [POSTGRES_WIRE, MYSQL_WIRE])
+  for (const wire of [PG_DRIVER_AND_DIALECT, MYSQL_DRIVER_AND_DIALECT])
     stubDriver(wire, (sql) => (sql.includes('current_setting') ? undefined : response));
   expect(await target.serverVersion?.('sql://127.0.0.1:1', timeoutNs)).toBe(version);
 });

@@ -1,7 +1,7 @@
 import { usageError } from '../../lib/failure-message.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { Connection, type ConnectionOptions, describeError } from './connection.ts';
-import type { QueryFunction, SqlProtocol } from './wire.ts';
+import type { QueryFunction, SqlDriverAndDialect } from './wire.ts';
 
 /** The configuration of running servers, by names without the target's prefix. */
 export type ServerSettings = Readonly<Record<string, string>>;
@@ -72,7 +72,7 @@ export function anyServerHasSetting(servers: ServerSettings, name: string, value
 }
 
 export function loginDeniedError(
-  { name, wire }: { readonly name: string; readonly wire: SqlProtocol },
+  { name, wire }: { readonly name: string; readonly wire: SqlDriverAndDialect },
   url: string,
   why: string,
 ): UserError {

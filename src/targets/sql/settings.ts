@@ -1,7 +1,7 @@
 import { usageError } from '../../lib/failure-message.ts';
 import { type SettingValueParser, choiceParser } from '../../lib/setting-forms.ts';
 import { defineSettings, type SettingsParser } from '../define-settings.ts';
-import type { SqlIsolationLevel, SqlProtocol } from './wire.ts';
+import type { SqlIsolationLevel, SqlDriverAndDialect } from './wire.ts';
 
 /** The user and database name on servers that Gong starts, and the default for other servers. */
 export const DEFAULT_LOGIN_NAME = 'gong';
@@ -9,7 +9,7 @@ export const DEFAULT_LOGIN_NAME = 'gong';
 /** The properties of a SQL system that determine its settings. */
 export interface SqlSettingsSpec {
   readonly name: string;
-  readonly wire: SqlProtocol;
+  readonly wire: SqlDriverAndDialect;
   /** The supported isolation levels, from the weakest to the strongest, which is the default. */
   readonly levels: readonly SqlIsolationLevel[];
   /** Additional settings and their allowed values, with the default first. */

@@ -13,7 +13,7 @@ export interface ProgramRunnerOptions extends Pick<SpawnOptions, 'cwd' | 'env' |
  * Runs a node's programs in sequence: first the initialization steps, then the server. On SIGTERM
  * or a closed stdin, it stops the running program and exits.
  */
-export class ProgramRunner {
+export class SequentialProcessRunner {
   readonly #options: ProgramRunnerOptions;
   #child: ChildProcess | undefined;
   #isStopping = false;

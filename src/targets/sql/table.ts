@@ -1,13 +1,13 @@
 import type { Json } from '../../../checker/index.ts';
 import { tryParseJson } from '../responses.ts';
-import { type QueryFunction, KV_TABLE_NAME, type SqlProtocol } from './wire.ts';
+import { type QueryFunction, KV_TABLE_NAME, type SqlDriverAndDialect } from './wire.ts';
 
 /** Gong's table as a key-value store. Each method is one statement; null stands for an absent key. */
 export class Table {
-  readonly #wire: SqlProtocol;
+  readonly #wire: SqlDriverAndDialect;
   readonly #query: QueryFunction;
 
-  constructor(wire: SqlProtocol, query: QueryFunction) {
+  constructor(wire: SqlDriverAndDialect, query: QueryFunction) {
     this.#wire = wire;
     this.#query = query;
   }

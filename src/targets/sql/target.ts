@@ -159,7 +159,7 @@ export function makeSqlTarget(
       try {
         using connection = new Connection(connectionOptions(url));
         const status = await connection.runInSession(timeoutNs, (query) =>
-          readStatus(system, query),
+          probeAndCreateTable(system, query),
         );
         admitted.add(url);
         return status;
@@ -235,7 +235,7 @@ function promisedConsistency(
 }
 
 /** A node serves once it has the table, which the first probe of a writable node creates. */
-async function readStatus(
+async function probeAndCreateTable(
   { wire, isStandby, failover }: SqlDatabaseDefinition,
   query: QueryFunction,
 ): Promise<NodeStatus> {

@@ -41,7 +41,7 @@ export type LoginFunction = (
 export type ErrorKind = 'aborted' | 'duplicate' | 'no-table' | 'denied' | 'other';
 
 /** A wire protocol with its driver and its dialect of SQL. Statements have `?` for parameters. */
-export interface SqlProtocol {
+export interface SqlDriverAndDialect {
   /** The environment variable that holds the password. */
   readonly passwordVariable: string;
   readonly createTable: string;

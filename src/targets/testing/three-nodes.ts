@@ -12,7 +12,7 @@ import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 
 /** Waits until `check` stops throwing. The limit is generous, since the machine may be busy. */
-export function eventually<T>(check: () => Promise<T>): Promise<T> {
+export function retryUntilPasses<T>(check: () => Promise<T>): Promise<T> {
   return vi.waitFor(check, { timeout: 110_000, interval: 250 });
 }
 
@@ -45,7 +45,7 @@ export class ThreeNodeCluster implements AsyncDisposable {
   waitForLeader(
     nodes: readonly NodeId[] = this.#cluster.nodes,
   ): Promise<{ leader: NodeId; follower: NodeId; followers: NodeId[]; term: number }> {
-    return eventually(async () => {
+    return retryUntilPasses(async () => {
       const probes = nodes.map((node) => this.#target.probe(this.#cluster.url(node), 2 * SECOND));
       const all = (await Promise.all(probes)).map((one) => (one && 'role' in one ? one : {}));
       const at = all.findIndex(({ role }) => role === 'leader');

@@ -16,7 +16,12 @@ import {
   deleteZnodeRequest,
   multiRequest,
 } from './requests.ts';
-import { type SendRequest, Session, requireValue, type ValueOrConflict } from './session.ts';
+import {
+  type SendRequest,
+  Session,
+  unwrapOrThrowConflict,
+  type ValueOrConflict,
+} from './session.ts';
 
 export const SUPPORTED_MODELS: readonly string[] = [
   'register',
@@ -26,7 +31,7 @@ export const SUPPORTED_MODELS: readonly string[] = [
 ];
 
 /** The barrier request of each read mode, with the default mode first. */
-export const BARRIER_BY_READ_MODE: ReadonlyMap<string, ReadBarrier> = new Map([
+export const BARRIER_BY_READ_MODE: ReadonlyMap<string, PreReadSyncRequest> = new Map([
   ['sync', SYNC_REQUEST],
   ['local', undefined],
   ['quorum', NO_OP_WRITE_REQUEST],
@@ -47,7 +52,7 @@ export function connectTo(url: string, { readMode, model }: ConnectOptions): Cli
 function performOperation(
   send: SendRequest,
   call: Call,
-  barrier: ReadBarrier,
+  barrier: PreReadSyncRequest,
 ): Promise<AttemptOutcome> | undefined {
   if (call.type === 'read') return read(send, znodePathOf(call.key), barrier);
   const { command } = call;
@@ -66,12 +71,12 @@ function performOperation(
 // A register is the data of one znode. Empty data means an absent key.
 
 /** A request that is sent before a read to bring the server up to date. */
-type ReadBarrier = Request<null> | undefined;
+type PreReadSyncRequest = Request<null> | undefined;
 
 async function read(
   send: SendRequest,
   path: string,
-  barrier: ReadBarrier,
+  barrier: PreReadSyncRequest,
 ): Promise<AttemptOutcome> {
   return okResult((await readVersioned(send, path, barrier)).content);
 }
@@ -82,7 +87,9 @@ async function write(
   value: string | null,
   version: number = ANY_VERSION,
 ): Promise<AttemptOutcome> {
-  requireValue(await sendCreatingMissingZnode(send, path, setData(path, value ?? '', version)));
+  unwrapOrThrowConflict(
+    await sendCreatingMissingZnode(send, path, setData(path, value ?? '', version)),
+  );
   return okResult();
 }
 
@@ -100,13 +107,13 @@ async function compareAndSet(
 async function readVersioned(
   send: SendRequest,
   path: string,
-  barrier: ReadBarrier,
+  barrier: PreReadSyncRequest,
 ): Promise<VersionedContent<string | null>> {
-  if (barrier !== undefined) requireValue(await send(barrier));
+  if (barrier !== undefined) unwrapOrThrowConflict(await send(barrier));
   const result = await send(getData(path));
   // A znode has version 0 from its creation until its first write.
   if (result === 'NoNode') return { content: null, version: 0 };
-  const { content, version } = requireValue(result);
+  const { content, version } = unwrapOrThrowConflict(result);
   return { content: content === '' ? null : content, version };
 }
 
@@ -114,23 +121,23 @@ async function readVersioned(
 
 async function enqueue(send: SendRequest, path: string, element: string): Promise<AttemptOutcome> {
   const create = createZnodeRequest(`${path}/element-`, element, 'sequential');
-  requireValue(await sendCreatingMissingZnode(send, path, create));
+  unwrapOrThrowConflict(await sendCreatingMissingZnode(send, path, create));
   return okResult();
 }
 
 /** The client that deletes a child has dequeued it. Children are tried from oldest to newest. */
 async function dequeue(send: SendRequest, path: string): Promise<AttemptOutcome> {
-  requireValue(await send(NO_OP_WRITE_REQUEST));
+  unwrapOrThrowConflict(await send(NO_OP_WRITE_REQUEST));
   const listed = await send(getChildrenRequest(path));
-  const names = listed === 'NoNode' ? [] : requireValue(listed).content;
+  const names = listed === 'NoNode' ? [] : unwrapOrThrowConflict(listed).content;
   if (names.length === 0) return okResult(null);
   for (const name of names) {
     const element = await send(getData(`${path}/${name}`));
     if (element === 'NoNode') continue;
-    const { content } = requireValue(element);
+    const { content } = unwrapOrThrowConflict(element);
     const removed = await send(deleteZnodeRequest(`${path}/${name}`, ANY_VERSION));
     if (removed === 'NoNode') continue;
-    requireValue(removed);
+    unwrapOrThrowConflict(removed);
     return okResult(content);
   }
   // Other clients took all listed elements, but more may have arrived. Retry until the deadline.
@@ -145,9 +152,9 @@ const HOLDER_ZNODE_PREFIX = 'holder-';
 const ZNODE_SEQUENCE_DIGITS = 10;
 
 async function acquire(send: SendRequest, path: string, ttlMs: number): Promise<AttemptOutcome> {
-  requireValue(await send(NO_OP_WRITE_REQUEST));
+  unwrapOrThrowConflict(await send(NO_OP_WRITE_REQUEST));
   // Each grant increments the lock znode's version, so only one of two racing clients wins.
-  const { content: holders, version } = requireValue(
+  const { content: holders, version } = unwrapOrThrowConflict(
     await sendCreatingMissingZnode(send, path, getChildrenRequest(path)),
   );
   const guards: Request<unknown>[] = [setData(path, '', version)];
@@ -155,7 +162,7 @@ async function acquire(send: SendRequest, path: string, ttlMs: number): Promise<
     const found = await send(getData(`${path}/${name}`));
     // The lock was held a moment ago, during this operation.
     if (found === 'NoNode') return NOT_APPLIED_OUTCOME;
-    const lease = requireValue(found);
+    const lease = unwrapOrThrowConflict(found);
     if (Number(lease.content) > Date.now()) return NOT_APPLIED_OUTCOME;
     // A concurrent renewal changes this version, so the holder retains the lock.
     guards.push(deleteZnodeRequest(`${path}/${name}`, lease.version));
@@ -165,7 +172,7 @@ async function acquire(send: SendRequest, path: string, ttlMs: number): Promise<
   const granted = await send(multiRequest(guards, grant));
   // Another client acquired or renewed the lock meanwhile, so it was held during this operation.
   if (granted === 'BadVersion') return NOT_APPLIED_OUTCOME;
-  return okResult(Number(requireValue(granted).slice(-ZNODE_SEQUENCE_DIGITS)));
+  return okResult(Number(unwrapOrThrowConflict(granted).slice(-ZNODE_SEQUENCE_DIGITS)));
 }
 
 async function renew(
@@ -173,23 +180,23 @@ async function renew(
   path: string,
   { token, ttlMs }: { readonly token: number; readonly ttlMs: number },
 ): Promise<AttemptOutcome> {
-  const extend = setData(holderPath(path, token), formatLeaseExpiry(ttlMs), ANY_VERSION);
+  const extend = setData(lockOwnerZnodePath(path, token), formatLeaseExpiry(ttlMs), ANY_VERSION);
   return toLockOperationOutcome(await send(extend));
 }
 
 async function release(send: SendRequest, path: string, token: number): Promise<AttemptOutcome> {
   return toLockOperationOutcome(
-    await send(deleteZnodeRequest(holderPath(path, token), ANY_VERSION)),
+    await send(deleteZnodeRequest(lockOwnerZnodePath(path, token), ANY_VERSION)),
   );
 }
 
 function toLockOperationOutcome(result: ValueOrConflict<unknown>): AttemptOutcome {
   if (result === 'NoNode') return NOT_APPLIED_OUTCOME;
-  requireValue(result);
+  unwrapOrThrowConflict(result);
   return okResult();
 }
 
-function holderPath(path: string, token: number): string {
+function lockOwnerZnodePath(path: string, token: number): string {
   return `${path}/${HOLDER_ZNODE_PREFIX}${String(token).padStart(ZNODE_SEQUENCE_DIGITS, '0')}`;
 }
 

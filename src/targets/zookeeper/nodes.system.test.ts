@@ -4,7 +4,7 @@ import { isTestDependencyAvailable } from '../../dev/testing/present.ts';
 import {
   expectQueueSemantics,
   expectRegisterSemantics,
-  eventually,
+  retryUntilPasses,
   ThreeNodeCluster,
 } from '../testing/three-nodes.ts';
 import { makeZooKeeperTarget } from './index.ts';
@@ -52,10 +52,12 @@ describe.runIf(await isTestDependencyAvailable('zookeeper'))(
       {
         await using _cut = await nodes.isolate(leader);
         expect((await nodes.waitForLeader(followers)).term).toBeGreaterThan(term);
-        await eventually(async () => expect((await operate(follower, 'write', 2)).type).toBe('ok'));
+        await retryUntilPasses(async () =>
+          expect((await operate(follower, 'write', 2)).type).toBe('ok'),
+        );
         expect((await operate(leader, 'read')).type).toBe('fail');
       }
-      await eventually(async () =>
+      await retryUntilPasses(async () =>
         expect(await operate(leader, 'read')).toMatchObject({ value: 2 }),
       );
     });

@@ -91,7 +91,7 @@ export class Session implements AsyncDisposable {
 }
 
 /** @throws OperationError (`fail`) for a conflict, because the request changed nothing */
-export function requireValue<T>(result: ValueOrConflict<T>): T {
+export function unwrapOrThrowConflict<T>(result: ValueOrConflict<T>): T {
   if (typeof result !== 'string') return result.value;
   throw new OperationError('fail', `another client changed the znode first: ${result}`);
 }

@@ -1,6 +1,6 @@
 import { MILLISECOND } from '../../lib/duration.ts';
 import { durationParser } from '../../lib/setting-forms.ts';
-import { defineSettings, type RawSettings } from '../define-settings.ts';
+import { defineSettings, type UnparsedSettingValues } from '../define-settings.ts';
 
 /** The leader and a follower disconnect after this many ticks without a message. */
 export const SYNC_LIMIT_TICKS = 5;
@@ -15,10 +15,10 @@ const { parse } = defineSettings('zookeeper', 'GONG-E431', {
   },
 });
 
-export function tickTimeMs(settings: RawSettings): number {
+export function tickTimeMs(settings: UnparsedSettingValues): number {
   return Math.round(parse(settings).tickTime / MILLISECOND);
 }
 
-export function resolveSettings(settings: RawSettings): RawSettings {
+export function resolveSettings(settings: UnparsedSettingValues): UnparsedSettingValues {
   return { 'zookeeper.tickTime': `${tickTimeMs(settings)}ms` };
 }

@@ -5,7 +5,7 @@ import type {
   OperationSource,
 } from '../../../src/contracts/workload.ts';
 import { assert, assertNever } from '../../../src/lib/assert.ts';
-import { makeRandom, type Random } from '../../../src/lib/prng.ts';
+import { makeRandom, type SeededRandomGenerator } from '../../../src/lib/prng.ts';
 
 /** A completed operation. */
 export interface SimulatedOperation {
@@ -22,7 +22,7 @@ export interface SourceDriverOptions {
   readonly seed: string;
   /** The limit on drawn operations, for endless sources. */
   readonly max?: number;
-  readonly outcome?: (invocation: Invocation, random: Random) => Completion['type'];
+  readonly outcome?: (invocation: Invocation, random: SeededRandomGenerator) => Completion['type'];
 }
 
 export interface OperationTrace {
@@ -44,13 +44,13 @@ export function simulateSource(
   source: OperationSource,
   options: SourceDriverOptions,
 ): OperationTrace {
-  return new SourceDriver(source, options).run();
+  return new OperationSourceSimulator(source, options).run();
 }
 
-class SourceDriver {
+class OperationSourceSimulator {
   readonly #source: OperationSource;
   readonly #options: SourceDriverOptions;
-  readonly #random: Random;
+  readonly #random: SeededRandomGenerator;
   readonly #states: ClientState[];
   readonly #processes: number[];
   readonly #operations: SimulatedOperation[] = [];

@@ -1,7 +1,7 @@
 // Sources for testing the interpreter and the combinators, especially how they handle waits.
 import type { Invocation } from '../../../src/contracts/client.ts';
 import type { NextOperationRequest, OperationSource } from '../../../src/contracts/workload.ts';
-import type { Random } from '../../../src/lib/prng.ts';
+import type { SeededRandomGenerator } from '../../../src/lib/prng.ts';
 import { SOURCE_DONE_INSTRUCTION, invokeInstruction, WAIT_FOR_COMPLETION } from '../base.ts';
 
 export function endlessSource(
@@ -14,7 +14,7 @@ export function endlessSource(
 export function staggerOperations(
   meanNs: number,
   source: OperationSource,
-  random: Random,
+  random: SeededRandomGenerator,
 ): OperationSource {
   let untilNs = -Infinity;
   return {

@@ -9,7 +9,7 @@ import {
   pair,
   REJECTED,
 } from '../../../../checker/index.ts';
-import { listOf } from '../../../../checker/internal.ts';
+import { asArrayOrEmpty } from '../../../../checker/internal.ts';
 import { workloads } from '../../../../workloads/index.ts';
 import type { Completion, Invocation } from '../../../contracts/client.ts';
 import { nodeId } from '../../../contracts/names.ts';
@@ -22,7 +22,7 @@ import { HistoryRecorder } from '../../../harness/recorder.ts';
 import { SimulatedClock } from '../../../harness/testing/simulated-clock.ts';
 import { assert, defined } from '../../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
-import { makeRandom, type Random } from '../../../lib/prng.ts';
+import { makeRandom, type SeededRandomGenerator } from '../../../lib/prng.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
 import { classifyInvalidKeys } from '../classify.ts';
 import { isRead, type SearchLimits } from '../relaxation.ts';
@@ -119,7 +119,7 @@ export async function simulateRun(options: {
       // As on a real clock, no two events have the same time.
       clock: { now: () => clock.now() + events.length, sleep: (ns) => clock.sleep(ns) },
       sink: { append: (line) => void events.push(JSON.parse(line) as HistoryEvent) },
-      onFinished: (operation) => losses.record(operation),
+      onFinished: (operation) => losses.trackFinishedOperation(operation),
     }),
     connect: () => ({ invoke, [Symbol.asyncDispose]: async () => {} }),
     deadlineNs: SECOND,
@@ -183,13 +183,13 @@ class SimulatedStore {
   readonly dropped: Invocation[] = [];
   readonly #model: Model;
   readonly #flaws: SimulatedStoreBugs;
-  readonly #random: Random;
+  readonly #random: SeededRandomGenerator;
   readonly #states = new Map<string | undefined, Json[]>();
   /** The write time of each version after the initial state. */
   readonly #times = new Map<string | undefined, number[]>();
   #reads = 0;
 
-  constructor(model: Model, flaws: SimulatedStoreBugs, random: Random) {
+  constructor(model: Model, flaws: SimulatedStoreBugs, random: SeededRandomGenerator) {
     this.#model = model;
     this.#flaws = flaws;
     this.#random = random;
@@ -225,17 +225,20 @@ class SimulatedStore {
 
 function computeResponse({ f, value }: Invocation, state: Json): Json {
   if (f === 'incr') return Number(state) + Number(value);
-  if (f === 'dequeue') return listOf(state)[0] ?? null;
+  if (f === 'dequeue') return asArrayOrEmpty(state)[0] ?? null;
   if (f !== 'txn') return isRead({ f, input: value }) ? state : value;
   // The workload reads before it writes.
-  return listOf(value).map((step) => {
-    const [stepType, key = null] = listOf(step);
-    const entry = listOf(state).find((each) => listOf(each)[0] === key);
-    return stepType === 'read' ? [stepType, key, listOf(entry)[1] ?? null] : step;
+  return asArrayOrEmpty(value).map((step) => {
+    const [stepType, key = null] = asArrayOrEmpty(step);
+    const entry = asArrayOrEmpty(state).find((each) => asArrayOrEmpty(each)[0] === key);
+    return stepType === 'read' ? [stepType, key, asArrayOrEmpty(entry)[1] ?? null] : step;
   });
 }
 
 function corruptResult(f: string, value: Json): Json {
-  if (f === 'txn') return listOf(value).map((step) => listOf(step).with(2, NEVER_WRITTEN_VALUE));
-  return Array.isArray(value) ? [...listOf(value), NEVER_WRITTEN_VALUE] : NEVER_WRITTEN_VALUE;
+  if (f === 'txn')
+    return asArrayOrEmpty(value).map((step) => asArrayOrEmpty(step).with(2, NEVER_WRITTEN_VALUE));
+  return Array.isArray(value)
+    ? [...asArrayOrEmpty(value), NEVER_WRITTEN_VALUE]
+    : NEVER_WRITTEN_VALUE;
 }

@@ -11,11 +11,11 @@ import { SessionAssigner } from '../../../../checker/sessions.ts';
 import { canonicalJson } from '../../../../checker/history/json.ts';
 import { ABORTED } from '../../../../checker/transactions/history.ts';
 import { FastTransactionReader } from '../../../../checker/transactions/index.ts';
-import { makeRandom, type Random } from '../../../lib/prng.ts';
+import { makeRandom, type SeededRandomGenerator } from '../../../lib/prng.ts';
 import { usageError } from '../../../lib/failure-message.ts';
-import { type ByteSource, byteSourceFromStream, decodeHead } from '../byte-source.ts';
+import { type ByteSource, byteSourceFromStream, decodeLeadingBytes } from '../byte-source.ts';
 import { type LoadedHistory, type HistoryReadSettings, readHistoryWithFallback } from '../read.ts';
-import { generateRecording, type GeneratedHistory } from './generate-recording.ts';
+import { generateRandomHistory, type GeneratedHistory } from './generate-recording.ts';
 import { serializeRecording, type SerializedHistory } from './serialize.ts';
 
 /** The code path that a test case took, so that callers can assert coverage of all paths. */
@@ -32,12 +32,12 @@ const CORRUPTING_BYTES = new TextEncoder().encode('{}[]():"\\ \n,09-.e#;_');
  */
 async function compareReaders(seed: string): Promise<ReaderCodePath> {
   const random = makeRandom(seed);
-  const recording = generateRecording(random);
+  const recording = generateRandomHistory(random);
   const serialized = serializeRecording(recording, random);
   const bytes = new TextEncoder().encode(serialized.text);
   try {
     return recording.kind.endsWith('transactions')
-      ? await compareTransactions(recording, serialized, bytes, random)
+      ? await compareTxnReaders(recording, serialized, bytes, random)
       : await compareReadOperations(recording, serialized, bytes);
   } catch (cause) {
     const text = new TextDecoder().decode(bytes).replace(/ {100,}/, ' ');
@@ -53,7 +53,10 @@ async function readHistoryBytes(
 ): Promise<LoadedHistory> {
   const source = (): Promise<ByteSource> =>
     byteSourceFromStream(Readable.from([Buffer.from(bytes)]), bytes.length);
-  return readHistoryWithFallback({ path: 'history', head: decodeHead(bytes), source }, { reading });
+  return readHistoryWithFallback(
+    { path: 'history', head: decodeLeadingBytes(bytes), source },
+    { reading },
+  );
 }
 
 /** Disables all fast paths by setting an empty field mapping. */
@@ -95,7 +98,7 @@ async function compareReadOperations(
   const found = viewOf(fast).operations;
   deepStrictEqual(
     found.map(({ f, input, output, outcome, process, invokeTime, returnTime }) => {
-      const client = sessions.names[sessions.next(process, invokeTime, returnTime)];
+      const client = sessions.names[sessions.assignNextSession(process, invokeTime, returnTime)];
       return { f, input, output, outcome, client: client?.replace('process ', '') };
     }),
     happened.map(({ f, input, output, outcome, client }) => {
@@ -119,11 +122,11 @@ async function compareReadOperations(
   return 'objects';
 }
 
-async function compareTransactions(
+async function compareTxnReaders(
   { operations }: GeneratedHistory,
   serialized: SerializedHistory,
   bytes: Uint8Array,
-  random: Random,
+  random: SeededRandomGenerator,
 ): Promise<ReaderCodePath> {
   const isDamaged = random.float() < 0.3;
   if (isDamaged) {
@@ -168,7 +171,10 @@ async function compareTransactions(
   return fast === undefined ? 'declined' : 'fast';
 }
 
-function readWithFastReader(bytes: Uint8Array, random: Random): TransactionHistory | undefined {
+function readWithFastReader(
+  bytes: Uint8Array,
+  random: SeededRandomGenerator,
+): TransactionHistory | undefined {
   const reader = new FastTransactionReader();
   const cut = random.integer(0, bytes.length);
   const isAccepted = reader.push(bytes.subarray(0, cut)) && reader.push(bytes.subarray(cut));

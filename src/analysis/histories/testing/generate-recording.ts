@@ -1,5 +1,5 @@
 import type { Json } from '../../../../checker/index.ts';
-import type { Random } from '../../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../../lib/prng.ts';
 
 export const GENERATED_WORKLOAD_KINDS = [
   'registers',
@@ -10,7 +10,7 @@ export const GENERATED_WORKLOAD_KINDS = [
 export type GeneratedWorkloadKind = (typeof GENERATED_WORKLOAD_KINDS)[number];
 
 /** An operation of a generated history. No two events have the same timestamp. */
-export interface RecordedOperation {
+export interface GeneratedOperation {
   readonly client: number;
   readonly f: string;
   readonly key: Json;
@@ -24,7 +24,7 @@ export interface RecordedOperation {
 /** Generated operations in invocation order. They need not be linearizable. */
 export interface GeneratedHistory {
   readonly kind: GeneratedWorkloadKind;
-  readonly operations: readonly RecordedOperation[];
+  readonly operations: readonly GeneratedOperation[];
 }
 
 const ORDINARY_SAMPLE_KEYS: readonly Json[] = ['x', 'y', 0, 7, 'k-1'];
@@ -38,7 +38,7 @@ const EDGE_CASE_KEYS: readonly Json[] = [
   true,
 ];
 
-export function generateRecording(random: Random): GeneratedHistory {
+export function generateRandomHistory(random: SeededRandomGenerator): GeneratedHistory {
   const kind = random.pick(GENERATED_WORKLOAD_KINDS);
   const isOdd = random.float() < 0.4;
   const keys = isOdd ? [...ORDINARY_SAMPLE_KEYS, ...EDGE_CASE_KEYS] : ORDINARY_SAMPLE_KEYS;
@@ -50,7 +50,7 @@ export function generateRecording(random: Random): GeneratedHistory {
   };
   const list = (): Json => Array.from({ length: random.integer(0, 4) }, fresh);
   const single = (): Json => (random.float() < 0.3 ? null : fresh());
-  const call = (): Pick<RecordedOperation, 'f' | 'key' | 'input' | 'output'> => {
+  const call = (): Pick<GeneratedOperation, 'f' | 'key' | 'input' | 'output'> => {
     const key = random.pick(keys);
     const isRead = random.float() < 0.5;
     if (kind === 'lists' || kind === 'registers') {
@@ -78,7 +78,7 @@ export function generateRecording(random: Random): GeneratedHistory {
     used.add(next);
     return next;
   };
-  const operations = Array.from({ length: random.integer(1, 14) }, (): RecordedOperation => {
+  const operations = Array.from({ length: random.integer(1, 14) }, (): GeneratedOperation => {
     const client = random.integer(0, clients - 1);
     const start = after(free[client] ?? 0);
     const end = after(start);

@@ -1,6 +1,6 @@
 import type { Json } from '../../../../checker/index.ts';
-import type { Random } from '../../../lib/prng.ts';
-import type { RecordedOperation, GeneratedHistory } from './generate-recording.ts';
+import type { SeededRandomGenerator } from '../../../lib/prng.ts';
+import type { GeneratedOperation, GeneratedHistory } from './generate-recording.ts';
 
 /** A generated history, serialized as a third-party program might write it. */
 export interface SerializedHistory {
@@ -33,7 +33,7 @@ const FIELD_INFERENCE_PREFIX_CHARS = 1 << 15;
 
 export function serializeRecording(
   { kind, operations }: GeneratedHistory,
-  random: Random,
+  random: SeededRandomGenerator,
 ): SerializedHistory {
   const chance = (share: number): boolean => random.float() < share;
   const format = random.pick(['json', 'json', 'edn', 'csv'] as const);
@@ -98,7 +98,7 @@ export function serializeRecording(
       const cell = cells[field];
       return cell === undefined ? [] : [writer.formatObjectField(names.get(field) ?? field, cell)];
     });
-    return `${format === 'edn' && chance(0.2) ? '#jepsen.history.Op' : ''}{${writer.join(members)}}`;
+    return `${format === 'edn' && chance(0.2) ? '#jepsen.history.Op' : ''}{${writer.joinWithSeparator(members)}}`;
   });
   const padAt = chance(0.7) ? random.integer(1, 3) : -1;
   const spaced = lines.flatMap((line, i) => [
@@ -117,7 +117,7 @@ export function serializeRecording(
 }
 
 /** Makes the key a string, because CSV and Gong's format cannot distinguish 7 from "7". */
-function toSerializableKey({ key }: RecordedOperation, format: SerializedHistory['format']): Json {
+function toSerializableKey({ key }: GeneratedOperation, format: SerializedHistory['format']): Json {
   return format === 'edn' ? key : `k${JSON.stringify(key).replaceAll(/\W/g, '_')}`;
 }
 
@@ -130,11 +130,11 @@ function formatCsvCell(field: EventFieldName, json = ''): string {
 /** Serializes values, randomly choosing among equivalent notations. */
 class RandomNotationSerializer {
   readonly #isEdn: boolean;
-  readonly #random: Random;
+  readonly #random: SeededRandomGenerator;
   readonly #oddity: number;
   readonly #separator: string;
 
-  constructor(isEdn: boolean, random: Random, oddity: number) {
+  constructor(isEdn: boolean, random: SeededRandomGenerator, oddity: number) {
     this.#isEdn = isEdn;
     this.#random = random;
     this.#oddity = oddity;
@@ -151,7 +151,7 @@ class RandomNotationSerializer {
       : `"${name}"${this.#pickNotation(':', ': ', ' :\t')}${value}`;
   }
 
-  join(parts: readonly string[]): string {
+  joinWithSeparator(parts: readonly string[]): string {
     return parts.join(this.#pickNotation(this.#separator, this.#isEdn ? ' ,\t' : '\t, '));
   }
 
@@ -161,13 +161,13 @@ class RandomNotationSerializer {
     if (typeof value === 'number') return this.#formatNumber(value);
     if (typeof value === 'string') return this.#formatString(value);
     if (Array.isArray(value)) {
-      const inner = this.join(value.map((element: Json) => this.write(element)));
+      const inner = this.joinWithSeparator(value.map((element: Json) => this.write(element)));
       return this.#pickNotation(`[${inner}]`, this.#isEdn ? `(${inner})` : `[ ${inner} ]`);
     }
     const members = Object.entries(value).map(([name, its]) =>
       this.formatObjectField(name, this.write(its)),
     );
-    return `{${this.join(this.#random.shuffle(members))}}`;
+    return `{${this.joinWithSeparator(this.#random.shuffle(members))}}`;
   }
 
   #formatNumber(value: number): string {

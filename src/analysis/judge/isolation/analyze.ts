@@ -5,7 +5,7 @@ import { formatDuration, SECOND } from '../../../lib/duration.ts';
 import { UserError } from '../../../lib/user-error.ts';
 import { formatWorstAnomaly } from '../../../results/run-isolation.ts';
 import { AnalysisBudget, ReadAbortedError } from '../analysis-budget.ts';
-import type { AnalysisRequest, IsolationAnalysis, ModelVerdictResult } from '../analysis.ts';
+import type { AnalysisRequest, IsolationAnalysisResult, ModelVerdictResult } from '../analysis.ts';
 import type { LoadedTransactions } from './load.ts';
 import { checkIsolationLevels } from './decide.ts';
 
@@ -16,11 +16,11 @@ export async function analyzeTransactions(
   loaded: LoadedTransactions,
   request: AnalysisRequest,
   allowance: AnalysisBudget,
-): Promise<IsolationAnalysis> {
+): Promise<IsolationAnalysisResult> {
   const { interpretation } = loaded;
   const { name, isVerified, clockErrorNs = 0 } = request;
   const begin = allowance.now();
-  const judge = async (read: TransactionReadResult): Promise<IsolationAnalysis> => {
+  const judge = async (read: TransactionReadResult): Promise<IsolationAnalysisResult> => {
     const { history, isTorn: torn } = read;
     const { isolation } = interpretation;
     const { result, verifyNs } = await checkIsolationLevels(
@@ -71,10 +71,10 @@ function makePostVerdictBudget({
 
 /** Marks levels as unknown if clock error can explain their violations. */
 function markUnknownDueToClocks(
-  exact: IsolationAnalysis,
-  withClockError: IsolationAnalysis,
+  exact: IsolationAnalysisResult,
+  withClockError: IsolationAnalysisResult,
   clockErrorNs: number,
-): IsolationAnalysis {
+): IsolationAnalysisResult {
   const entries = Object.entries(withClockError.result.levels).map(([level, valid]) => [
     level,
     valid === exact.result.levels[level as IsolationResult['isolation']] ? valid : 'unknown',

@@ -6,10 +6,10 @@ import type {
   Json,
 } from '../../../../checker/index.ts';
 import { recordPlantedBugHistory } from '../../../dev/testing/record-planted.ts';
-import { BalanceCheck } from './balances.ts';
+import { BankIsolationChecker } from './balances.ts';
 
 function checkBalances(events: readonly HistoryEvent[], level: IsolationLevel): IsolationResult {
-  const check = new BalanceCheck();
+  const check = new BankIsolationChecker();
   for (const event of events) check.addEvent(event);
   return check.finish(level);
 }

@@ -41,7 +41,7 @@ interface BalanceWritersAndReaders {
  *
  * The condition of a committed transaction counts as a read.
  */
-export class BalanceCheck {
+export class BankIsolationChecker {
   readonly #counts = { completed: 0, crashed: 0, failed: 0 };
   readonly #pending = new Map<HistoryEvent['process'], HistoryEvent>();
   /** The opening total of each bank. */

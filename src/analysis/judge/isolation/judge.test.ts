@@ -7,13 +7,13 @@ import { SECOND } from '../../../lib/duration.ts';
 import { formatJsonLines, recordPlantedBugHistory } from '../../../dev/testing/record-planted.ts';
 import { judgeRunIsolation } from './judge.ts';
 import { LiveIsolationJudge } from './running-judge.ts';
-import type { IsolationTask } from './verdict.ts';
+import type { IsolationCheckSpec } from './verdict.ts';
 
 const BUDGET = { budgetNs: 600 * SECOND, memoryBytesMax: 1024 ** 3 };
 const directory = mkdtempSync(join(tmpdir(), 'gong-isolation-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-async function taskOf(store: string, length = Infinity): Promise<IsolationTask> {
+async function taskOf(store: string, length = Infinity): Promise<IsolationCheckSpec> {
   const path = join(directory, `${store}.jsonl`);
   writeFileSync(
     path,

@@ -7,7 +7,7 @@ import {
   ThreadLostError,
 } from '../../../lib/threads/thread.ts';
 import type { AnalysisLimits } from '../analysis-budget.ts';
-import { type TransactionCounts, type IsolationTask, partialVerdict } from './verdict.ts';
+import { type TransactionCounts, type IsolationCheckSpec, partialVerdict } from './verdict.ts';
 
 const ISOLATION_THREAD_URL = new URL('./thread.ts', import.meta.url);
 const MEBIBYTE = 1024 ** 2;
@@ -22,7 +22,7 @@ export interface IsolationBudget extends Pick<AnalysisLimits, 'freeReadNs' | 'si
 }
 
 export interface IsolationThreadProtocol extends ThreadProtocol {
-  readonly question: IsolationTask & Omit<IsolationBudget, 'signal'>;
+  readonly question: IsolationCheckSpec & Omit<IsolationBudget, 'signal'>;
   readonly answer: JudgeVerdict;
   readonly progress: TransactionCounts;
 }
@@ -33,7 +33,7 @@ export interface IsolationThreadProtocol extends ThreadProtocol {
  * @throws UserError if the file is unreadable or does not contain transactions
  */
 export async function judgeRunIsolation(
-  task: IsolationTask,
+  task: IsolationCheckSpec,
   { signal, ...budget }: IsolationBudget,
 ): Promise<JudgeVerdict> {
   const begin = performance.now();

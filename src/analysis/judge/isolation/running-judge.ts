@@ -6,7 +6,7 @@ import { formatWorstAnomaly } from '../../../results/run-isolation.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
 import type { FirstLiveViolation } from '../live-judge.ts';
 import { type IsolationBudget, judgeRunIsolation } from './judge.ts';
-import { type FoundAnomalies, type IsolationTask, partialVerdict } from './verdict.ts';
+import { type FoundAnomalies, type IsolationCheckSpec, partialVerdict } from './verdict.ts';
 
 /** The pause between live checks, as a multiple of the duration of the last check. */
 const PAUSE_TO_CHECK_TIME_RATIO = 3;
@@ -31,7 +31,7 @@ export interface IsolationJudgeOptions {
  * outcomes can only add information.
  */
 export class LiveIsolationJudge implements AsyncDisposable {
-  readonly #task: IsolationTask;
+  readonly #task: IsolationCheckSpec;
   readonly #violated = new AbortController();
   readonly #ended = new AbortController();
   readonly #watching: Promise<void> | undefined;
@@ -40,7 +40,7 @@ export class LiveIsolationJudge implements AsyncDisposable {
   violation: FirstLiveViolation | undefined;
   readonly violated: AbortSignal = this.#violated.signal;
 
-  constructor(task: IsolationTask, options: IsolationJudgeOptions) {
+  constructor(task: IsolationCheckSpec, options: IsolationJudgeOptions) {
     this.#task = task;
     if (!options.isWatching) return;
     this.#watching = this.#checkPeriodically(options).catch((error: unknown) => {

@@ -6,7 +6,7 @@ import { MILLISECOND } from '../../../lib/duration.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
 import { WorkerRequestServer } from '../../../lib/threads/host.ts';
 import { AnalysisBudget, type StopReason } from '../analysis-budget.ts';
-import { BalanceCheck } from './balances.ts';
+import { BankIsolationChecker } from './balances.ts';
 import { checkIsolationLevels } from './decide.ts';
 import type { IsolationThreadProtocol } from './judge.ts';
 import { isolationVerdict, partialVerdict } from './verdict.ts';
@@ -19,11 +19,11 @@ const MEMORY_PER_HISTORY_BYTE = { lists: 2, registers: 4 };
 const host = new WorkerRequestServer<IsolationThreadProtocol>();
 const now = (): number => Math.round(performance.now() * MILLISECOND);
 
-host.serve((task) => (task.by === 'balances' ? judgeBalances(task) : judgeDependencies(task)));
+host.serve((task) => (task.by === 'balances' ? judgeBalances(task) : judgeDependencyGraph(task)));
 
 async function judgeBalances(task: IsolationRequest): Promise<JudgeVerdict> {
   const begin = now();
-  const check = new BalanceCheck();
+  const check = new BankIsolationChecker();
   const allowance = new AnalysisBudget({ ...task, isMemoryShared: true });
   for await (const events of streamHistoryEvents(task.path)) {
     for (const event of events) check.addEvent(event);
@@ -35,7 +35,7 @@ async function judgeBalances(task: IsolationRequest): Promise<JudgeVerdict> {
 }
 
 /** Checks the longest prefix that fits in memory; its anomalies are also the history's. */
-async function judgeDependencies(task: IsolationRequest): Promise<JudgeVerdict> {
+async function judgeDependencyGraph(task: IsolationRequest): Promise<JudgeVerdict> {
   const begin = now();
   const perByte = MEMORY_PER_HISTORY_BYTE[task.model === 'list-append' ? 'lists' : 'registers'];
   const full = new AbortController();

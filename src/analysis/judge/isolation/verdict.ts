@@ -9,7 +9,7 @@ import type { RunIsolationResult } from '../../../results/run-isolation.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
 
 /** The history to check for isolation, with the level and the method. */
-export interface IsolationTask extends Pick<RunIsolationResult, 'isolation' | 'by'> {
+export interface IsolationCheckSpec extends Pick<RunIsolationResult, 'isolation' | 'by'> {
   readonly path: string;
   readonly model: string;
 }
@@ -18,7 +18,7 @@ export function makeIsolationTask(
   path: string,
   model: string,
   { isolation, objects }: IsolationCheckMode,
-): IsolationTask {
+): IsolationCheckSpec {
   return { path, model, isolation, by: objects === 'balances' ? 'balances' : 'dependencies' };
 }
 
@@ -65,7 +65,7 @@ type VerdictTimings = Pick<JudgeVerdict, 'elapsedNs'> &
 
 /** Returns the verdict on a partially checked history: invalid or `unknown`. */
 export function partialVerdict(
-  task: IsolationTask,
+  task: IsolationCheckSpec,
   found: FoundAnomalies,
   { reason, ...reading }: VerdictTimings & { readonly reason: keyof typeof PARTIAL_CHECK_CAVEATS },
 ): JudgeVerdict {
@@ -77,7 +77,7 @@ export function partialVerdict(
 
 /** In a run's verdict, transactions count as operations, and the history as one key. */
 export function isolationVerdict(
-  { model, by }: IsolationTask,
+  { model, by }: IsolationCheckSpec,
   result: IsolationResult,
   { elapsedNs, readNs = 0, torn = false }: VerdictTimings,
 ): JudgeVerdict {

@@ -19,7 +19,7 @@ export interface KeyedHistory {
   readonly grouped: GroupedColumns;
 }
 
-export function keyedHistory(options: GenerateOptions): KeyedHistory {
+export function generateKeyedHistory(options: GenerateOptions): KeyedHistory {
   const paired = pair(generateRegisterHistory(options));
   assert(paired.ok, 'the generated events do not pair up into operations');
   const grouped = groupByKey(columnsOf(paired.history.operations));

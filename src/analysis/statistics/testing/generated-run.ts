@@ -60,7 +60,7 @@ export function operationsOf({ events }: GeneratedRun): OperationMeasurement[] {
   return events.flatMap((one) => (one.type === 'operation' ? [one.measurement] : []));
 }
 
-export function faultsOf({ events }: GeneratedRun): FaultInterval[] {
+export function extractFaultIntervals({ events }: GeneratedRun): FaultInterval[] {
   return events.flatMap((one) => {
     if (one.type !== 'began') return [];
     const { fault, timeNs: beganNs } = one;

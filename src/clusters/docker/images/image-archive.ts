@@ -74,7 +74,7 @@ export async function loadImage(
       { name: 'manifest.json', text: JSON.stringify(manifest) },
       ...files,
     ],
-    (tar) => docker.loadImage(tar, { quiet: true, ...abortOption(signal) }),
+    (tar) => docker.loadImage(tar, { quiet: true, ...toAbortSignalOption(signal) }),
   );
   if (why !== undefined) throw new Error(`Docker rejected image ${tag}: ${why}`);
 }
@@ -100,7 +100,7 @@ export async function streamTarToEngine(
 }
 
 /** Returns Dockerode's option for an abort signal. */
-export function abortOption(signal: AbortSignal | undefined): {
+export function toAbortSignalOption(signal: AbortSignal | undefined): {
   readonly abortSignal?: AbortSignal;
 } {
   return signal === undefined ? {} : { abortSignal: signal };

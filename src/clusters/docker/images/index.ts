@@ -8,7 +8,7 @@ import { isAlive } from '../../local/proc.ts';
 import { bundleProgram } from './bundle.ts';
 import { isPromiseFulfilled } from './command.ts';
 import { buildFromPackages } from './from-packages.ts';
-import { abortOption, streamTarToEngine } from './image-archive.ts';
+import { toAbortSignalOption, streamTarToEngine } from './image-archive.ts';
 import { type ImageName, type Recipe, recipeFor, RECIPES } from './recipes.ts';
 import { walkDirectory } from './tar.ts';
 
@@ -27,13 +27,13 @@ export interface EnsureImageOptions {
   /** Rebuilds an existing image from current base images or packages. */
   readonly isForced?: boolean;
   /** By default, official images are used if a registry responds, and otherwise Debian packages. */
-  readonly source?: ImageSource | undefined;
+  readonly source?: ImageBuildMethod | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Called with a progress line before each slow step. */
   readonly onProgress?: ((line: string) => void) | undefined;
 }
 
-export type ImageSource = 'official' | 'packages';
+export type ImageBuildMethod = 'official' | 'packages';
 
 export interface BuildContext extends EnsureImageOptions {
   /** An empty working directory. */
@@ -249,7 +249,7 @@ export async function buildFromOfficial(
       forcerm: true,
       // A forced build must install current packages.
       nocache: context.isForced === true,
-      ...abortOption(context.signal),
+      ...toAbortSignalOption(context.signal),
     }),
   );
 }

@@ -33,7 +33,7 @@ export function createOptionsFactory(): () => DockerClusterOptions {
   };
 }
 
-export function until<T>(assertion: () => T | Promise<T>): Promise<T> {
+export function waitForAssertion<T>(assertion: () => T | Promise<T>): Promise<T> {
   return vi.waitFor(assertion, { timeout: 30_000, interval: 20 });
 }
 
@@ -47,5 +47,5 @@ export async function fetchFakeNodeStatus(
 }
 
 export function waitForNodeStatus(cluster: Cluster, node: NodeId): Promise<FakeStatus> {
-  return until(() => fetchFakeNodeStatus(cluster, node));
+  return waitForAssertion(() => fetchFakeNodeStatus(cluster, node));
 }

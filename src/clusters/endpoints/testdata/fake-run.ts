@@ -7,7 +7,7 @@ import { endpointsCluster } from '../endpoints-cluster.ts';
 import { FaultScriptRunner } from '../hooks.ts';
 
 const [script = '', logFile = '', waitsFor = 'start'] = process.argv.slice(2);
-const hooks = await FaultScriptRunner.open({
+const hooks = await FaultScriptRunner.startWithWatchdog({
   scripts: [script],
   cluster: endpointsCluster(['http://127.0.0.1:1']),
   seed: '7',

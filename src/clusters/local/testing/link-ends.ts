@@ -8,7 +8,7 @@ import { claimPorts } from '../ports.ts';
 import { HOST } from '../protocol.ts';
 
 /** One end of a test connection, which records everything that it receives. */
-export class ConnectionEnd {
+export class RecordingSocket {
   readonly socket: Socket;
   readonly #hash = createHash('sha256');
   bytes = 0;
@@ -37,10 +37,10 @@ export class ConnectionEnd {
 /** Listens on the peer port of the destination node and records each connection. */
 export async function startRecordingServer(
   port: number,
-): Promise<{ ends: ConnectionEnd[]; close: () => void }> {
-  const ends: ConnectionEnd[] = [];
+): Promise<{ ends: RecordingSocket[]; close: () => void }> {
+  const ends: RecordingSocket[] = [];
   const server = createServer({ allowHalfOpen: true }, (socket) =>
-    ends.push(new ConnectionEnd(socket)),
+    ends.push(new RecordingSocket(socket)),
   );
   server.listen(port, HOST);
   await once(server, 'listening');
@@ -53,9 +53,9 @@ export async function startRecordingServer(
 }
 
 /** Connects to a link as the source node would. */
-export async function connectToLinkPort(port: number): Promise<ConnectionEnd> {
+export async function connectToLinkPort(port: number): Promise<RecordingSocket> {
   const socket = connect({ host: HOST, port, allowHalfOpen: true });
-  const end = new ConnectionEnd(socket);
+  const end = new RecordingSocket(socket);
   onTestFinished(() => void socket.destroy());
   await once(socket, 'connect');
   return end;
@@ -65,7 +65,7 @@ export async function connectToLinkPort(port: number): Promise<ConnectionEnd> {
 export interface TestLinkFixture {
   readonly port: number;
   readonly targetPort: number;
-  readonly server: { readonly ends: readonly ConnectionEnd[]; readonly close: () => void };
+  readonly server: { readonly ends: readonly RecordingSocket[]; readonly close: () => void };
   readonly proxy: LinkProxy;
 }
 
@@ -79,21 +79,21 @@ export async function createTestLinkFixture(): Promise<TestLinkFixture> {
   return { port, targetPort, server, proxy };
 }
 
-export function until(assertion: () => void): Promise<void> {
+export function waitForAssertion(assertion: () => void): Promise<void> {
   return vi.waitFor(assertion, { timeout: 30_000, interval: 5 });
 }
 
 /** Connects through the link and exchanges one message in each direction. */
 export async function connectThrough(
   link: TestLinkFixture,
-): Promise<{ from: ConnectionEnd; to: ConnectionEnd }> {
+): Promise<{ from: RecordingSocket; to: RecordingSocket }> {
   const index = link.server.ends.length;
   const from = await connectToLinkPort(link.port);
-  await until(() => expect(link.server.ends.length).toBe(index + 1));
+  await waitForAssertion(() => expect(link.server.ends.length).toBe(index + 1));
   const to = defined(link.server.ends[index], 'the server accepted the connection');
   from.socket.write('hello');
   to.socket.write('welcome');
-  await until(() => expect([to.text, from.text]).toEqual(['hello', 'welcome']));
+  await waitForAssertion(() => expect([to.text, from.text]).toEqual(['hello', 'welcome']));
   return { from, to };
 }
 
@@ -105,6 +105,6 @@ export async function waitForInFlightData(): Promise<void> {
   for (let i = 1; i <= 20; i++) {
     const before = from.bytes;
     from.socket.write('x');
-    await until(() => expect(from.bytes).toBe(before + 1));
+    await waitForAssertion(() => expect(from.bytes).toBe(before + 1));
   }
 }

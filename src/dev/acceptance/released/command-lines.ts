@@ -55,7 +55,7 @@ function classifyCommand(args: readonly string[]): KitCommandCase['type'] {
  * Finds the earlier lines that fill a directory which this line uses. For example, a nightly run
  * continues the log that `gong merge` wrote.
  */
-export function findPrerequisites(
+export function findPrerequisiteCommands(
   line: KitCommandCase,
   all: readonly KitCommandCase[],
 ): readonly KitCommandCase[] {

@@ -110,8 +110,8 @@ export async function verifyReleasedNodeData({
       must(isDeepStrictEqual(answer.value, value), `${route}: ${JSON.stringify(answer)}`);
     }
     for (const held of readKitJson(kit, 'held.json') as readonly HeldSessionAndLock[]) {
-      await verifySession(sendJson, held);
-      await verifyLock(sendJson, held);
+      await verifySessionSurvived(sendJson, held);
+      await verifyLockSurvived(sendJson, held);
     }
     return await collectRouteOutputs(send);
   } finally {
@@ -120,7 +120,7 @@ export async function verifyReleasedNodeData({
   }
 }
 
-function expectResponse(what: string, answer: ResponseBody, isRight: boolean): void {
+function assertResponseCorrect(what: string, answer: ResponseBody, isRight: boolean): void {
   must(isRight, `${what}: ${JSON.stringify(answer)}`);
 }
 
@@ -128,45 +128,49 @@ function expectResponse(what: string, answer: ResponseBody, isRight: boolean): v
  * Verifies that the session is alive and that a retried write takes effect once, even across the
  * upgrade.
  */
-async function verifySession(
+async function verifySessionSurvived(
   sendJson: JsonRequestSender,
   { session, counter, firstAnswer }: HeldSessionAndLock,
 ): Promise<void> {
   const keepAlive = await sendJson(`POST /sessions/${session}`);
-  expectResponse('a keep-alive', keepAlive, keepAlive.applied === true);
+  assertResponseCorrect('a keep-alive', keepAlive, keepAlive.applied === true);
   const increment = async (sequence: number): Promise<ResponseBody> => {
     const headers = { 'gong-session': `${session}/${sequence}` };
     return sendJson(`POST /kv/${counter}/incr`, { headers, body: '{"by":1}' });
   };
   if (firstAnswer !== undefined) {
     const stored = await increment(1);
-    expectResponse('a retry of a stored write', stored, stored.value === firstAnswer);
+    assertResponseCorrect('a retry of a stored write', stored, stored.value === firstAnswer);
   }
   const [first, second] = [await increment(2), await increment(2)];
   const isOnce = typeof first.value === 'number' && first.value === second.value;
-  expectResponse('a retry of a new write', second, isOnce);
+  assertResponseCorrect('a retry of a new write', second, isOnce);
 }
 
 /**
  * Verifies that the lock is held until its owner releases it, and that the next token is greater.
  */
-async function verifyLock(
+async function verifyLockSurvived(
   sendJson: JsonRequestSender,
   { lock, owner, token }: HeldSessionAndLock,
 ): Promise<void> {
   const holder = await sendJson(`GET /lock/${lock}`);
   const { value } = holder;
   const isHeld = typeof value === 'object' && value !== null && 'owner' in value;
-  expectResponse('the holder of the lock', holder, isHeld && value.owner === owner);
+  assertResponseCorrect('the holder of the lock', holder, isHeld && value.owner === owner);
   const acquire = { body: '{"owner":"another","ttlMs":1000}' };
   const refused = await sendJson(`POST /lock/${lock}/acquire`, acquire);
-  expectResponse('acquiring a held lock', refused, refused.applied === false);
+  assertResponseCorrect('acquiring a held lock', refused, refused.applied === false);
   const released = await sendJson(`POST /lock/${lock}/release`, {
     body: JSON.stringify({ token }),
   });
-  expectResponse('releasing the lock', released, released.applied === true);
+  assertResponseCorrect('releasing the lock', released, released.applied === true);
   const taken = await sendJson(`POST /lock/${lock}/acquire`, acquire);
-  expectResponse('the next token', taken, typeof taken.value === 'number' && taken.value > token);
+  assertResponseCorrect(
+    'the next token',
+    taken,
+    typeof taken.value === 'number' && taken.value > token,
+  );
 }
 
 async function collectRouteOutputs(

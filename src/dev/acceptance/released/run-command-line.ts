@@ -8,7 +8,7 @@ import {
   collectValuesAtPaths,
 } from '../documents.ts';
 import { type ProcessResult, startProcess, createTempDirectory } from '../gong.ts';
-import { type KitCommandCase, findPrerequisites } from './command-lines.ts';
+import { type KitCommandCase, findPrerequisiteCommands } from './command-lines.ts';
 import type { ReleaseKitTestContext } from './kit.ts';
 
 /** JSON fields whose values depend on neither the machine nor the date, for any command. */
@@ -45,7 +45,7 @@ export async function runCommandLine(
     const argv = [path.join(root, 'src/cli/gong.mjs'), ...args.flatMap(expand)];
     return startProcess(argv, { id, cwd: out, env, exit }).ended;
   };
-  for (const earlier of findPrerequisites(line, all)) await run(earlier);
+  for (const earlier of findPrerequisiteCommands(line, all)) await run(earlier);
   const ended = await run(line);
   const document: unknown = line.args.includes('--json') ? JSON.parse(ended.stdout) : {};
   return {

@@ -4,13 +4,13 @@ import { STORE_PROGRAM, STORE_TARGET_FILE } from '../external-store.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const TERMINAL_SIZE = { rows: 24, columns: 80 };
-const FATAL_MESSAGE = 'the commit index went backwards';
+const FAILED_ASSERTION_TEXT = 'the commit index went backwards';
 
 /** Ways in which the store fails at its 20th write. */
 const STORE_FAILURE_CASES = [
   {
     name: 'a node that dies by an assertion, followed by a long dump',
-    code: `try { assert.fail('${FATAL_MESSAGE}'); } catch (error) {
+    code: `try { assert.fail('${FAILED_ASSERTION_TEXT}'); } catch (error) {
       writeSync(2, error.stack + '\\n' + 'thread 7: waiting\\n'.repeat(500));
       process.exit(2);
     }`,
@@ -18,7 +18,7 @@ const STORE_FAILURE_CASES = [
   },
   {
     name: 'a node that logs a fatal line and keeps running',
-    code: `writeSync(2, 'CORRUPT: ${FATAL_MESSAGE}\\n');`,
+    code: `writeSync(2, 'CORRUPT: ${FAILED_ASSERTION_TEXT}\\n');`,
     members: 'fatalPatterns: [/^CORRUPT: /],',
   },
 ];
@@ -60,7 +60,10 @@ export const assertion: Scenario = {
       const { stdout } = await gong([...args, ...LOW_RATE_FLAGS], { id, cwd, exit: 6 });
       const rows = stdout.match(new RegExp(`.{1,${TERMINAL_SIZE.columns}}`, 'g')) ?? [];
       const screen = rows.slice(0, TERMINAL_SIZE.rows).join('');
-      must(screen.includes(FATAL_MESSAGE), `the first screen lacks the node's message:\n${stdout}`);
+      must(
+        screen.includes(FAILED_ASSERTION_TEXT),
+        `the first screen lacks the node's message:\n${stdout}`,
+      );
       log(`${name}: exit 6, ${stdout.split('\n')[0]}`);
     }
   },

@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
 import { type OperationCounts, sumCounts } from '../../../analysis/statistics/operation-counts.ts';
-import type { Measurement } from '../../../experiments/bench/load/measurement.ts';
+import type { LoadMeasurement } from '../../../experiments/bench/load/measurement.ts';
 import type { BenchJson } from '../../../experiments/bench/document.ts';
 import { MEASUREMENT_LEAD_IN_MS } from '../../../experiments/bench/measure-all.ts';
 import { awaitAllSettled } from '../../../lib/await-all-settled.ts';
@@ -66,7 +66,7 @@ export const benchAccounting: Scenario = {
         ...SLOW_MOCK_SETTINGS,
         measuredMs: 600,
       }));
-      await awaitAllSettled(trials.map((trial) => runTrial(trial, context)));
+      await awaitAllSettled(trials.map((trial) => checkBenchAccounting(trial, context)));
       return;
     }
     const deviations: string[] = [];
@@ -87,7 +87,7 @@ async function runUndisturbedTrial(
 ): Promise<readonly string[]> {
   for (let attempt = 1; attempt <= TRIAL_ATTEMPTS_MAX; attempt++) {
     const [beganMs, stolenBefore] = [performance.now(), stealSecondsOfMachine()];
-    const deviations = await runTrial(trial, context);
+    const deviations = await checkBenchAccounting(trial, context);
     const cpuSeconds = (availableParallelism() * (performance.now() - beganMs)) / 1000;
     const share = (stealSecondsOfMachine() - stolenBefore) / cpuSeconds;
     const isValid = share <= CPU_STEAL_FRACTION_MAX;
@@ -101,7 +101,7 @@ async function runUndisturbedTrial(
 /**
  * Checks the counts, and returns the timings that are out of tolerance (none in the short form).
  */
-async function runTrial(
+async function checkBenchAccounting(
   trial: BenchTrialSettings,
   context: ScenarioContext,
 ): Promise<readonly string[]> {
@@ -126,12 +126,16 @@ async function runTrial(
     gateFailures.some(({ gate }) => gate === 'bench-error-rate'),
     `${title}: the errors are not the reason for exit 5\n${ended.stderr}`,
   );
-  checkCounts(`${title}, warm-up`, unmeasured, mock.loads.slice(0, STALL_TEST_CASES.length).flat());
+  assertLoggedCounts(
+    `${title}, warm-up`,
+    unmeasured,
+    mock.loads.slice(0, STALL_TEST_CASES.length).flat(),
+  );
   return STALL_TEST_CASES.flatMap(({ stall }, i) => {
     const subject = `${title}, stall at the ${stall}`;
     const [one, log] = [figures[i], mock.loads[STALL_TEST_CASES.length + i]];
     must(one !== undefined && log !== undefined, `${subject}: no measurement\n${ended.stderr}`);
-    const counts = checkCounts(subject, sumCounts([one.leadIn, one]), log);
+    const counts = assertLoggedCounts(subject, sumCounts([one.leadIn, one]), log);
     must(one.latency.count === one.succeeded, `${subject}: a success has no latency`);
     print(`${subject}: ${counts}, as in the log`);
     return isShort
@@ -171,7 +175,7 @@ function createMockBehaviour(
 }
 
 /** Throws unless the counts equal those of the log, and returns them as text. */
-function checkCounts(
+function assertLoggedCounts(
   subject: string,
   counts: OperationCounts,
   log: readonly MockRequestRecord[],
@@ -203,7 +207,7 @@ function checkCounts(
 
 /** Returns the figures that are out of tolerance. */
 function findTimingMismatches(
-  figures: Measurement,
+  figures: LoadMeasurement,
   log: readonly MockRequestRecord[],
   print: ScenarioContext['log'],
 ): readonly string[] {

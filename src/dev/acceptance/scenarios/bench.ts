@@ -43,11 +43,11 @@ export const bench: Scenario = {
   },
 };
 
-type RunBench = (args: readonly string[]) => Promise<ProcessResult>;
+type BenchCommandRunner = (args: readonly string[]) => Promise<ProcessResult>;
 
 async function checkBenchResultTable(
   { isShort, id, log }: ScenarioContext,
-  runBench: RunBench,
+  runBench: BenchCommandRunner,
 ): Promise<void> {
   const ended = await runBench(['--nodes', '3', ...(isShort ? SHORT_LOAD_FLAGS : [])]);
   must(ended.code === 0, `ended with ${ended.code}\n${ended.stdout}${ended.stderr}`);
@@ -68,7 +68,7 @@ async function checkBenchResultTable(
 
 async function checkBenchFindsPlantedBug(
   { log }: ScenarioContext,
-  runBench: RunBench,
+  runBench: BenchCommandRunner,
 ): Promise<void> {
   const planted = ['--defect', 'client-reads-old-values'];
   const ended = await runBench([...planted, ...SHORT_LOAD_FLAGS]);
@@ -100,7 +100,7 @@ async function checkInterruption({ id, log }: ScenarioContext, results: string):
 }
 
 /** Gong's throughput, and the mean of the autocannon runs directly before and after it. */
-interface ThroughputPair {
+interface ThroughputVsAutocannon {
   readonly ours: number;
   readonly theirs: number;
   /** The CPU cores that other programs used during the pair. */
@@ -110,7 +110,7 @@ interface ThroughputPair {
 /** Loads the leader of one cluster alternately with `gong bench` and with autocannon. */
 async function compareWithAutocannon(
   { id, log }: ScenarioContext,
-  runBench: RunBench,
+  runBench: BenchCommandRunner,
   directory: string,
 ): Promise<void> {
   await using nodes = await DevCluster.start({ target: makeRaftTarget(), directory });
@@ -137,8 +137,8 @@ async function compareWithAutocannon(
     // New nodes need a warm-up before their throughput is steady.
     await byHand(WARM_UP_SECONDS);
     let before = await byHand();
-    const pairs: ThroughputPair[] = [];
-    const quiet = (): readonly ThroughputPair[] =>
+    const pairs: ThroughputVsAutocannon[] = [];
+    const quiet = (): readonly ThroughputVsAutocannon[] =>
       pairs.filter(({ others }) => others <= BACKGROUND_CORES_MAX);
     while (pairs.length < MEASUREMENT_PAIRS_MAX && quiet().length < MEASUREMENT_PAIR_COUNT) {
       const watch = new BackgroundCpuMeter(nodes.pids);

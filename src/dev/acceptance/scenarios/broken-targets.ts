@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { PlantedStoreBugs } from '../../../targets/testing/small-store.ts';
-import { gong, createTempDirectory, formatResult } from '../gong.ts';
+import { gong, createTempDirectory, formatProcessResult } from '../gong.ts';
 import { readExampleTarget, startStore, STORE_PROGRAM } from '../external-store.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
@@ -161,7 +161,7 @@ async function runCase(one: BrokenTargetCase, { id, log }: ScenarioContext): Pro
   else where.push('--endpoints', owned.use(await startStore(id, store)).url);
   const args = ['run', '--target', './my-target.ts', '--duration', '4s', ...where];
   const ended = await gong(args, { id, cwd: directory.path });
-  const text = formatResult(ended);
+  const text = formatProcessResult(ended);
   must(ended.code !== null && exits.includes(ended.code), `${name}: ${text}`);
   must(expected.test(text), `${name} does not say ${expected}: ${text}`);
   must(!/^\s+at .+:\d+:\d+/m.test(ended.stderr), `${name} shows a stack: ${text}`);

@@ -6,7 +6,7 @@ import {
   readSampleHistories,
   type SampleHistory,
 } from '../../testing/brought.ts';
-import { BalanceCheck } from '../../../analysis/judge/isolation/balances.ts';
+import { BankIsolationChecker } from '../../../analysis/judge/isolation/balances.ts';
 import { USER_HISTORIES_DIR, isDependencyPresent } from '../../testing/needs.ts';
 import { gong, createTempDirectory } from '../gong.ts';
 import { buildLargeHistories } from '../large-cases.ts';
@@ -108,13 +108,13 @@ interface UserHistoryCase extends SampleHistory {
 }
 
 interface CheckJsonLine {
-  readonly valid: CheckOutput['valid'];
+  readonly valid: CheckCommandOutput['valid'];
   readonly remarks?: readonly string[];
   readonly failures?: readonly { readonly sentence: string }[];
 }
 
 /** The verdict and the messages for one file. */
-interface CheckOutput {
+interface CheckCommandOutput {
   readonly valid: boolean | 'unknown' | null;
   readonly text: string;
 }
@@ -164,7 +164,7 @@ function checkDuplicateAccountOpen({ log }: ScenarioContext): void {
     ['if', 'a', null],
     ['write', 'a', 9],
   ];
-  const check = new BalanceCheck();
+  const check = new BankIsolationChecker();
   for (const [index, type] of (['invoke', 'ok', 'invoke', 'ok'] as const).entries()) {
     check.addEvent({ index, time: index, type, process: 0, f: 'txn', key: 'bank', value });
   }
@@ -188,7 +188,7 @@ async function listSharedCases({ log }: ScenarioContext): Promise<readonly UserH
 
 function matchesExpectedResult(
   one: UserHistoryCase,
-  outputs: CheckOutput | undefined,
+  outputs: CheckCommandOutput | undefined,
   { log }: ScenarioContext,
 ): boolean {
   const { file, claim, valid, says = '' } = one;
@@ -208,8 +208,8 @@ function buildFlags({ folder, flags = {} }: UserHistoryCase): readonly string[] 
 async function checkEachFile(
   all: readonly UserHistoryCase[],
   context: ScenarioContext,
-): Promise<ReadonlyMap<UserHistoryCase, CheckOutput>> {
-  const outputs = new Map<UserHistoryCase, CheckOutput>();
+): Promise<ReadonlyMap<UserHistoryCase, CheckCommandOutput>> {
+  const outputs = new Map<UserHistoryCase, CheckCommandOutput>();
   await runConcurrently(all, availableParallelism(), async (one) => {
     outputs.set(one, await checkFile(one, context));
   });
@@ -217,7 +217,10 @@ async function checkEachFile(
 }
 
 /** Checks one file in its own process, and reads the text output. */
-async function checkFile(one: UserHistoryCase, { id }: ScenarioContext): Promise<CheckOutput> {
+async function checkFile(
+  one: UserHistoryCase,
+  { id }: ScenarioContext,
+): Promise<CheckCommandOutput> {
   const file = path.join(one.folder, one.file);
   const { code, stdout, stderr } = await gong(['check', file, ...buildFlags(one)], { id });
   const valid = code === 0 ? true : code === 1 ? false : code === 64 ? null : 'unknown';
@@ -229,8 +232,8 @@ async function checkFile(one: UserHistoryCase, { id }: ScenarioContext): Promise
 async function checkInBatches(
   all: readonly UserHistoryCase[],
   { id }: ScenarioContext,
-): Promise<ReadonlyMap<UserHistoryCase, CheckOutput>> {
-  const outputs = new Map<UserHistoryCase, CheckOutput>();
+): Promise<ReadonlyMap<UserHistoryCase, CheckCommandOutput>> {
+  const outputs = new Map<UserHistoryCase, CheckCommandOutput>();
   const groups = Map.groupBy(all, (one) => buildFlags(one).join('\0'));
   await Promise.all(
     Array.from(groups.values(), async (some) => {

@@ -88,7 +88,7 @@ async function checkWithModel(
   log(`${model}, ${valid ? 'valid' : 'invalid'}: ${files.length} of ${files.length}`);
 }
 
-interface VerdictLine {
+interface CheckVerdictJson {
   readonly file: string;
   readonly valid: boolean | 'unknown' | null;
   readonly witnessesVerified: number;
@@ -99,7 +99,7 @@ interface VerdictLine {
   }[];
 }
 
-function parseVerdictLines(stdout: string): readonly VerdictLine[] {
+function parseVerdictLines(stdout: string): readonly CheckVerdictJson[] {
   const lines = stdout.trimEnd().split('\n');
   return lines.filter((line) => line !== '').map((line) => JSON.parse(line));
 }

@@ -39,7 +39,7 @@ interface InvalidHistoryCase {
 }
 
 /** A history that was derived from a counterexample, and its expected verdict. */
-interface DerivedHistory {
+interface CounterexampleVariant {
   readonly file: string;
   readonly valid: boolean | 'unknown';
   readonly events: number;
@@ -64,7 +64,10 @@ export const counterexamples: Scenario = {
     const known = (await isDependencyPresent('corpus', log)) ? listInvalidCorpusCases() : [];
     const cases = [
       ...known,
-      ...(await generateCases(directory.path, isShort ? GENERATED_HISTORY_SPECS.length : 500)),
+      ...(await generateInvalidHistories(
+        directory.path,
+        isShort ? GENERATED_HISTORY_SPECS.length : 500,
+      )),
     ];
     let operations = 0;
     let largest = 0;
@@ -75,7 +78,7 @@ export const counterexamples: Scenario = {
         ['--model', model],
         id,
       );
-      const derived: DerivedHistory[] = [];
+      const derived: CounterexampleVariant[] = [];
       for (const [i, verdict] of verdicts.entries()) {
         must(verdict.valid === false, `${verdict.file}: ${verdict.valid}`);
         const events = readJsonLines(verdict.file) as readonly HistoryEvent[];
@@ -113,7 +116,7 @@ export const counterexamples: Scenario = {
   },
 };
 
-function chooseEngine({ events }: DerivedHistory): 'wgl' | 'auto' {
+function chooseEngine({ events }: CounterexampleVariant): 'wgl' | 'auto' {
   return events <= WGL_ENGINE_EVENTS_MAX ? 'wgl' : 'auto';
 }
 
@@ -143,23 +146,23 @@ async function writeDerivedHistories(
   members: readonly CounterexampleOperation[],
   modelName: string,
   stem: string,
-): Promise<readonly DerivedHistory[]> {
+): Promise<readonly CounterexampleVariant[]> {
   const model = MODELS.get(modelName);
   must(model !== undefined, `there is a model ${modelName}`);
   const byId = new Map(members.map((member) => [member.id, member]));
   const own = members.filter(({ isOwn }) => isOwn).flatMap(buildInitialStateEvents);
   // Events are ordered by their original index. Those that the checker added come first.
-  const chosen = [...own, ...selectEvents(events, byId)]
+  const chosen = [...own, ...selectOperationEvents(events, byId)]
     .toSorted((a, b) => a.index - b.index)
     .map((event, index) => ({ ...event, index }));
   const paired = pair(chosen);
   must(paired.ok, `${stem}: no history`);
   const strong = paired.history.operations.filter(({ outcome }) => outcome === 'ok');
-  const written: DerivedHistory[] = [];
+  const written: CounterexampleVariant[] = [];
   const write = async (
     suffix: string,
     some: readonly HistoryEvent[],
-    valid: DerivedHistory['valid'],
+    valid: CounterexampleVariant['valid'],
   ) => {
     const file = `${stem}-${suffix}.jsonl`;
     const lines = some.map((event, index) => `${JSON.stringify({ ...event, index })}\n`);
@@ -181,7 +184,7 @@ async function writeDerivedHistories(
 /**
  * Selects the events of the counterexample's operations. Weakened operations have no completion.
  */
-function selectEvents(
+function selectOperationEvents(
   events: readonly HistoryEvent[],
   byId: ReadonlyMap<number, CounterexampleOperation>,
 ): readonly HistoryEvent[] {
@@ -277,7 +280,7 @@ const GENERATED_HISTORY_SPECS: readonly {
   { model: 'mutex', operationsMax: Infinity, options: { object: 'lock' } },
 ];
 
-async function generateCases(
+async function generateInvalidHistories(
   directory: string,
   count: number,
 ): Promise<readonly InvalidHistoryCase[]> {

@@ -10,7 +10,7 @@ import { must, type Scenario } from '../scenario.ts';
 
 const PLANTED_ERROR_PATH = fileURLToPath(new URL('../planted-error.ts', import.meta.url));
 const RUN_STAGE_NAMES = ['up', 'settle', 'run', 'heal', 'final-reads', 'down', 'judge', 'report'];
-const SCREEN_LINES = 24;
+const ERROR_LINES_MAX = 24;
 
 interface ExpectedError {
   readonly code: number;
@@ -47,7 +47,7 @@ export const errors: Scenario = {
     };
     const run = async (name: string, args: readonly string[], expected: ExpectedError) => {
       const ended = await gong(['run', '--results-dir', results, ...args], { id });
-      must(ended.stderr.split('\n').length <= SCREEN_LINES, `${name}: more than a screen`);
+      must(ended.stderr.split('\n').length <= ERROR_LINES_MAX, `${name}: more than a screen`);
       await check(name, ended, expected);
     };
     const usage = (name: string, pattern: RegExp): ExpectedError => ({ code: 64, name, pattern });

@@ -22,7 +22,7 @@ interface ClusterLogLine {
   readonly healedNs: number;
 }
 
-interface InjectedFaults {
+interface TimedFaultLog {
   readonly faults: readonly ClusterLogLine[];
   /** The time at which the clients started. */
   readonly beganNs: number;
@@ -68,7 +68,7 @@ export const faults: Scenario = {
   },
 };
 
-function readInjectedFaults(directory: string): InjectedFaults {
+function readInjectedFaults(directory: string): TimedFaultLog {
   const lines = readJsonLines(path.join(directory, 'cluster.jsonl')) as readonly ClusterLogLine[];
   const faultLines = lines.filter(
     ({ type, outcome }) => type === 'fault' && outcome === 'injected',
@@ -83,10 +83,10 @@ function readInjectedFaults(directory: string): InjectedFaults {
 
 /** Returns the largest differences in time between two runs, and throws if their victims differ. */
 function compareFaultTimes(
-  first: InjectedFaults,
-  second: InjectedFaults,
+  first: TimedFaultLog,
+  second: TimedFaultLog,
 ): { startNs: number; effectNs: number } {
-  const named = ({ faults: all }: InjectedFaults): string =>
+  const named = ({ faults: all }: TimedFaultLog): string =>
     JSON.stringify(all.map(({ kind, shape, victims }) => [kind, shape, victims]));
   must(named(first) === named(second), `${named(first)}\nbut again\n${named(second)}`);
   const worst = (times: (fault: ClusterLogLine, beganNs: number) => readonly number[]): number => {

@@ -49,13 +49,13 @@ async function runUntilBusy(id: string, results: string, command = process.execP
   await waitUntil('clients to run', 120_000, () => {
     must(run.child.exitCode === null, `gong ended by itself:\n${run.stderrSoFar()}`);
     if ((run.stderrSoFar().match(/ok\/s/g) ?? []).length < 2) return false;
-    const completed = readFileSync(findHistory(results), 'utf8').match(/"type":"ok"/g) ?? [];
+    const completed = readFileSync(findHistoryPath(results), 'utf8').match(/"type":"ok"/g) ?? [];
     return completed.length > OPS_BEFORE_KILL_MIN;
   });
   return run;
 }
 
-function findHistory(results: string): string {
+function findHistoryPath(results: string): string {
   const [runDirectory = ''] = readdirSync(path.join(results, 'run'));
   return path.join(results, 'run', runDirectory, 'history.jsonl');
 }
@@ -78,7 +78,7 @@ async function checkCleanupAfterKill(
   const seconds = (performance.now() - began) / 1000;
   must(isShort || seconds <= CLEANUP_SECONDS_MAX, `they were gone after ${seconds} s`);
   await run.ended;
-  const checked = await gong(['check', findHistory(results.path), '--json'], { id, exit: 0 });
+  const checked = await gong(['check', findHistoryPath(results.path), '--json'], { id, exit: 0 });
   const { completed } = JSON.parse(checked.stdout);
   must(completed > OPS_BEFORE_KILL_MIN, `only ${completed} operations were kept`);
   log(

@@ -1,6 +1,6 @@
 import { readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { measureProcess, median, writeHistory } from '../../benchmarks/checker/measure.ts';
+import { measureProcess, median, writeGeneratedHistory } from '../../benchmarks/checker/measure.ts';
 import { parseCheckJsonLine } from '../../testing/check-line-schema.ts';
 import { HISTORY_CORPUS_DIR, isDependencyPresent } from '../../testing/needs.ts';
 import { GONG_PROGRAM, gong, startProcess, createTempDirectory } from '../gong.ts';
@@ -186,7 +186,10 @@ async function checkLargeInputs({ isShort, id, log }: ScenarioContext): Promise<
   await using directory = await createTempDirectory();
   const own = path.join(directory.path, 'large.jsonl');
   const edn = path.join(directory.path, 'large.edn');
-  writeHistory({ ...REGISTER_HISTORY_OPTIONS, operations: isShort ? 20_000 : 400_000 }, own);
+  writeGeneratedHistory(
+    { ...REGISTER_HISTORY_OPTIONS, operations: isShort ? 20_000 : 400_000 },
+    own,
+  );
   await gong(['convert', own, '--output', edn], { id, exit: 0 });
   const paces = { own: [] as number[], edn: [] as number[] };
   for (let round = 0; round < (isShort ? 1 : 5); round++) {
@@ -204,7 +207,7 @@ async function checkLargeInputs({ isShort, id, log }: ScenarioContext): Promise<
   );
   must(isShort || share >= EDN_SPEED_RATIO_MIN, 'less than a third');
   if (isShort) return;
-  writeHistory({ ...REGISTER_HISTORY_OPTIONS, operations: 5_200_000 }, own);
+  writeGeneratedHistory({ ...REGISTER_HISTORY_OPTIONS, operations: 5_200_000 }, own);
   const { size } = statSync(own);
   must(size > 1e9, `only ${size} bytes`);
   const run = await measureProcess(

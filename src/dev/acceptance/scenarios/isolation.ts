@@ -73,7 +73,7 @@ export const isolation: Scenario = {
         const cases = CASES_BY_DATABASE[target].filter(
           ({ isOnlyLong = false }) => !(isShort && isOnlyLong),
         );
-        for (const one of cases) await reproduceAnomalies(target, one, context);
+        for (const one of cases) await checkIsolationCase(target, one, context);
       }),
     );
     if (!isShort) {
@@ -84,7 +84,7 @@ export const isolation: Scenario = {
   },
 };
 
-async function reproduceAnomalies(
+async function checkIsolationCase(
   target: string,
   { flags, level, shows, durations = RUN_DURATIONS.long }: IsolationCase,
   { isShort, id, log }: ScenarioContext,

@@ -8,7 +8,7 @@ import { must, type Scenario } from '../scenario.ts';
 const NEMESIS_FLAG_VALUE = 'partition,kill,membership,transfer';
 const MEMBERSHIP_FAULT_KINDS = ['membership', 'transfer'];
 
-interface Fault {
+interface FaultOutcomeJson {
   readonly kind: string;
   readonly shape: string;
   readonly outcome: string;
@@ -16,7 +16,7 @@ interface Fault {
 
 interface RunResultJson {
   readonly directory: string;
-  readonly faults: readonly Fault[];
+  readonly faults: readonly FaultOutcomeJson[];
   readonly statistics: { readonly operations: { readonly ok: number } };
   readonly verdict: { readonly valid: unknown; readonly keys: { readonly valid: number } };
 }
@@ -52,7 +52,7 @@ export const membership: Scenario = {
         );
       }
       for (const one of injected) shapes.add(`${one.kind}:${one.shape}`);
-      log(`${name}: ${summarizeRun(result)}`);
+      log(`${name}: ${verifyMembershipRun(result)}`);
     };
     for (let seed = 1; seed <= (isShort ? 1 : 10); seed++) {
       await run(`seed ${seed}`, '--seed', String(seed));
@@ -72,7 +72,7 @@ export const membership: Scenario = {
  * Summarizes a run, and throws unless the members and the leader changed and every new node served
  * a client.
  */
-function summarizeRun({ directory, statistics, verdict, faults }: RunResultJson): string {
+function verifyMembershipRun({ directory, statistics, verdict, faults }: RunResultJson): string {
   const cluster = readJsonLines(path.join(directory, 'cluster.jsonl')) as readonly RunLogLine[];
   const voters = cluster.flatMap((line) => (line.type === 'members' ? (line.voters ?? []) : []));
   const led = new Set(cluster.flatMap(({ node, role }) => (role === 'leader' ? [node] : [])));

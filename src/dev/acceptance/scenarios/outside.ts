@@ -151,14 +151,14 @@ async function listOpenPorts(
 /** Lists the inodes of the open sockets of a process. */
 function listSocketInodes(pid: number): readonly string[] {
   // The process may exit or close a socket during the scan.
-  const found = ignoreErrors(() => readdirSync(`/proc/${pid}/fd`)) ?? [];
+  const found = readOrUndefined(() => readdirSync(`/proc/${pid}/fd`)) ?? [];
   return found.flatMap((fd) => {
-    const leadsTo = ignoreErrors(() => readlinkSync(`/proc/${pid}/fd/${fd}`)) ?? '';
+    const leadsTo = readOrUndefined(() => readlinkSync(`/proc/${pid}/fd/${fd}`)) ?? '';
     return /^socket:\[(\d+)\]$/.exec(leadsTo)?.[1] ?? [];
   });
 }
 
-function ignoreErrors<T>(read: () => T): T | undefined {
+function readOrUndefined<T>(read: () => T): T | undefined {
   try {
     return read();
   } catch {

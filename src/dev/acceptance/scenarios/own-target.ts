@@ -7,7 +7,7 @@ import {
   ROOT,
   startProcess,
   createTempDirectory,
-  formatResult,
+  formatProcessResult,
   readJsonLines,
   runShellScript,
   type StartOptions,
@@ -37,12 +37,14 @@ export const ownTarget: Scenario = {
   },
 };
 
-interface Project {
+interface TempTargetProject {
   readonly path: string;
   readonly target: string;
 }
 
-async function withProject(act: (project: Project) => Promise<void>): Promise<void> {
+async function withTargetProject(
+  act: (project: TempTargetProject) => Promise<void>,
+): Promise<void> {
   await using directory = await createTempDirectory();
   const target = path.join(directory.path, 'my-target.ts');
   await writeFile(target, readExampleTarget());
@@ -50,7 +52,7 @@ async function withProject(act: (project: Project) => Promise<void>): Promise<vo
 }
 
 function runGongInProject(
-  { path: cwd, target }: Project,
+  { path: cwd, target }: TempTargetProject,
   url: string,
   options: string,
   expected: Pick<StartOptions, 'id' | 'exit'>,
@@ -74,13 +76,13 @@ async function checkManualExample({ id, log }: ScenarioContext): Promise<void> {
     clone,
     id,
   );
-  must(/^LINEARIZABLE$/m.test(ended.stdout), formatResult(ended));
+  must(/^LINEARIZABLE$/m.test(ended.stdout), formatProcessResult(ended));
   log(`the manual's example: LINEARIZABLE, ${/\d+ ok\/s/.exec(ended.stdout)?.[0] ?? ''}`);
 }
 
 async function checkLostWrite({ id, log }: ScenarioContext): Promise<void> {
   await using store = await startStore(id, { loseEvery: 200 });
-  await withProject(async (project) => {
+  await withTargetProject(async (project) => {
     // The run stops at the first violation, so it does not depend on the machine's speed.
     await runGongInProject(project, store.url, '--duration 60s --stop-on-violation', {
       id,
@@ -95,7 +97,7 @@ const buildStopAndContinueScript = (pid: number): string =>
 
 async function checkScriptFault({ id, log }: ScenarioContext): Promise<void> {
   await using store = await startStore(id);
-  await withProject(async (project) => {
+  await withTargetProject(async (project) => {
     const script = await writeCallLoggingScript(
       project.path,
       'cut.sh',
@@ -135,7 +137,7 @@ async function checkFailingScripts({ id, isShort, log }: ScenarioContext): Promi
   for (const [what, body, code] of isShort
     ? FAILING_FAULT_SCRIPTS.slice(-1)
     : FAILING_FAULT_SCRIPTS) {
-    await withProject(async (project) => {
+    await withTargetProject(async (project) => {
       const script = await writeCallLoggingScript(project.path, 'cut.sh', body);
       const options = '--duration 6s --nemesis exec:./cut.sh --nemesis-interval 2s';
       const impatience = what === 'hangs' ? ' --hook-timeout 2s' : '';
@@ -145,7 +147,7 @@ async function checkFailingScripts({ id, isShort, log }: ScenarioContext): Promi
       });
       must(
         ended.stderr.includes(code),
-        `a script that ${what}: no ${code}\n${formatResult(ended)}`,
+        `a script that ${what}: no ${code}\n${formatProcessResult(ended)}`,
       );
       must(/^ {2}fix {3}\S/m.test(ended.stderr), `a script that ${what}: no fix`);
       const calls = readScriptCalls(script);
@@ -158,7 +160,12 @@ async function checkFailingScripts({ id, isShort, log }: ScenarioContext): Promi
 }
 
 /** Starts a run, and waits until it has called its fault script. */
-async function startScriptedRun(project: Project, url: string, id: string, script: string) {
+async function startScriptedRun(
+  project: TempTargetProject,
+  url: string,
+  id: string,
+  script: string,
+) {
   const args = ['--target', project.target, '--endpoints', url, '--nemesis', 'exec:./cut.sh'];
   const options = ['--duration', '20s', '--nemesis-interval', '8s'];
   const running = startProcess([GONG_PROGRAM, 'run', ...args, ...options], {
@@ -174,7 +181,7 @@ async function startScriptedRun(project: Project, url: string, id: string, scrip
 
 async function checkInterruption({ id, log }: ScenarioContext): Promise<void> {
   await using store = await startStore(id);
-  await withProject(async (project) => {
+  await withTargetProject(async (project) => {
     const script = await writeCallLoggingScript(
       project.path,
       'cut.sh',
@@ -183,7 +190,7 @@ async function checkInterruption({ id, log }: ScenarioContext): Promise<void> {
     const running = await startScriptedRun(project, store.url, id, script);
     running.child.kill('SIGINT');
     const ended = await running.ended;
-    must(ended.code === 130, `SIGINT in the middle of a start: ${formatResult(ended)}`);
+    must(ended.code === 130, `SIGINT in the middle of a start: ${formatProcessResult(ended)}`);
     must(
       readScriptCalls(script).at(-1) === 'heal',
       `not healed: ${readScriptCalls(script).join()}`,
@@ -200,7 +207,7 @@ async function checkHealAfterKill({ id, isShort, log }: ScenarioContext): Promis
   ] as const;
   for (const [what, hang] of isShort ? moments.slice(0, 1) : moments) {
     await using store = await startStore(id);
-    await withProject(async (project) => {
+    await withTargetProject(async (project) => {
       const body = `${buildStopAndContinueScript(store.pid)}\n[ $1 = heal ] || ${hang || 'true'}`;
       const script = await writeCallLoggingScript(project.path, 'cut.sh', body);
       const running = await startScriptedRun(project, store.url, id, script);

@@ -19,7 +19,7 @@ const SNAPSHOT_STEP_CPU_MS_MAX = 10;
 const HEARTBEAT_GAP_RATIO_MAX = 2;
 const CONNECTION_COUNT = 32;
 /** Long timeouts keep the leader stable and writes from failing on a busy machine. */
-const LONG_TIMEOUTS = {
+const LONG_TIMEOUT_SETTINGS = {
   'raft.heartbeatInterval': '50ms',
   'raft.electionTimeout': '5000..10000ms',
   'raft.requestTimeout': '30s',
@@ -27,7 +27,7 @@ const LONG_TIMEOUTS = {
 const SHORT_FORM_SETTINGS = {
   'raft.snapshotThreshold': '2000',
   'raft.snapshotTrailing': '2000',
-  ...LONG_TIMEOUTS,
+  ...LONG_TIMEOUT_SETTINGS,
 };
 
 function startNodes(
@@ -151,7 +151,7 @@ async function countLogEntries(nodes: DevCluster, id: NodeId): Promise<number> {
 
 async function checkSnapshotSlices({ isShort, log }: ScenarioContext): Promise<void> {
   const keys = isShort ? 100_000 : 1_000_000;
-  const settings = { ...LONG_TIMEOUTS, 'raft.snapshotTrailing': '100' };
+  const settings = { ...LONG_TIMEOUT_SETTINGS, 'raft.snapshotTrailing': '100' };
   await using directory = await createTempDirectory();
   const start = (threshold: string): Promise<DevCluster> =>
     startNodes(directory.path, { ...settings, 'raft.snapshotThreshold': threshold });

@@ -28,7 +28,7 @@ export const readAnywhere: Scenario = {
         const ended = await gong(args, { id, exit: 0 });
         await assertNoProcessLeft(id);
         const { directory, verdict } = JSON.parse(ended.stdout);
-        const { received, served } = countReads(directory);
+        const { received, served } = countNodeReads(directory);
         must(
           received.size === NODE_COUNT,
           `only ${[...received.keys()].join(', ')} received reads`,
@@ -49,7 +49,7 @@ export const readAnywhere: Scenario = {
 };
 
 /** Counts the successful reads that each node received, and those that it served itself. */
-function countReads(directory: string): {
+function countNodeReads(directory: string): {
   readonly received: ReadonlyMap<string, number>;
   readonly served: ReadonlyMap<string, number>;
 } {

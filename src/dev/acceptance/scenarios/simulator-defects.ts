@@ -69,7 +69,7 @@ async function checkAllDefectsFound(
     // A liveness violation must wait for its time bound, so its schedule cannot become small.
     if (!invariant.startsWith('liveness')) checkScheduleShrunk(defect, before, after);
     log(
-      `${defect}: ${invariant}, seed ${seed}, ${(wallNs / 1e9).toFixed(1)} s; ${formatSizes(before, after)}`,
+      `${defect}: ${invariant}, seed ${seed}, ${(wallNs / 1e9).toFixed(1)} s; ${formatShrinkResult(before, after)}`,
     );
   }
   const short = rows.filter(({ after }) => after.faults < WELL_SHRUNK_SCHEDULES_GOAL.faults);
@@ -106,7 +106,7 @@ async function assertDefectFound(
     trace.trimEnd().includes(`VIOLATION of ${invariant}`),
     'the trace does not show the violation',
   );
-  log(`${defect}: ${invariant} again, in a schedule of ${formatSizes(before, after)}`);
+  log(`${defect}: ${invariant} again, in a schedule of ${formatShrinkResult(before, after)}`);
 }
 
 function checkScheduleShrunk(defect: string, before: FailingRunSize, after: FailingRunSize): void {
@@ -125,7 +125,7 @@ function checkScheduleShrunk(defect: string, before: FailingRunSize, after: Fail
   must(schedule <= SHRUNK_SIZE_RATIO_MAX, `${defect}: ${schedule} of its schedule is left`);
 }
 
-function formatSizes(before: FailingRunSize, after: FailingRunSize): string {
+function formatShrinkResult(before: FailingRunSize, after: FailingRunSize): string {
   return (
     `${before.events} events, ${before.faults} faults, ${before.operations} operations -> ` +
     `${after.events}, ${after.faults}, ${after.operations}`

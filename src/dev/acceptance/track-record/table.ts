@@ -1,5 +1,5 @@
 import { buildRunArgs, type TrackRecordCase } from './cases.ts';
-import type { Trial } from './trials.ts';
+import type { TrackRecordRun } from './trials.ts';
 
 const TABLE_START_MARKER = '<!-- npm run track-record writes this table. -->';
 const TABLE_END_MARKER = '<!-- End of the track record. -->';
@@ -7,7 +7,7 @@ const TABLE_END_MARKER = '<!-- End of the track record. -->';
 /** Builds a header and one row for each case. The last column is the command. */
 export function buildRows(
   cases: readonly TrackRecordCase[],
-  trials: readonly Trial[],
+  trials: readonly TrackRecordRun[],
 ): readonly (readonly string[])[] {
   const rows = cases.map((of) => {
     const own = trials.filter((trial) => trial.of === of);
@@ -17,7 +17,7 @@ export function buildRows(
   return [['system, setting', 'guarantee', 'found', 'time', 'command'], ...rows];
 }
 
-function formatFindings(trials: readonly Trial[], { finding }: TrackRecordCase): string {
+function formatFindings(trials: readonly TrackRecordRun[], { finding }: TrackRecordCase): string {
   const expected = trials.filter(({ mismatch }) => mismatch === undefined);
   const operations = expected.reduce((sum, trial) => sum + trial.operations, 0);
   const what = finding?.name ?? `nothing in ${operations.toLocaleString('en')} operations`;
@@ -25,7 +25,7 @@ function formatFindings(trials: readonly Trial[], { finding }: TrackRecordCase):
   return `${what}, ${expected.length} of ${trials.length}${mark}`;
 }
 
-function formatTimeRange(trials: readonly Trial[]): string {
+function formatTimeRange(trials: readonly TrackRecordRun[]): string {
   const times = trials.map(({ seconds }) => Math.round(seconds));
   return `${[...new Set([Math.min(...times), Math.max(...times)])].join(' to ')} s`;
 }

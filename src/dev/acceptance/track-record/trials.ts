@@ -9,7 +9,7 @@ import { runConcurrently } from '../concurrency.ts';
 import { buildRunArgs, type TrackRecordCase } from './cases.ts';
 
 /** One run of a track-record case. */
-export interface Trial {
+export interface TrackRecordRun {
   readonly of: TrackRecordCase;
   readonly seed: number;
   /** The duration of the whole command, including the start of the nodes. */
@@ -40,7 +40,7 @@ const CONCURRENT_RUNS_MAX = 2;
 export async function runTrials(
   cases: readonly TrackRecordCase[],
   options: TrialOptions,
-): Promise<readonly Trial[]> {
+): Promise<readonly TrackRecordRun[]> {
   const { id, isShort, log, signal } = options;
   const programs = [...new Set(cases.map(({ target }) => target))];
   log(`fetching the missing programs of ${programs.join(', ')}`);
@@ -51,7 +51,7 @@ export async function runTrials(
       of.finding === undefined ? SEED_COUNTS_PER_CASE.clean : SEED_COUNTS_PER_CASE.finding;
     return Array.from({ length: isShort ? 1 : seeds }, (_, i) => ({ of, seed: i + 1 }));
   });
-  const trials: Trial[] = [];
+  const trials: TrackRecordRun[] = [];
   const isStopped = (): boolean => signal?.aborted === true;
   await runConcurrently(runs, CONCURRENT_RUNS_MAX, async ({ of, seed }) => {
     if (isStopped()) return;
@@ -66,7 +66,11 @@ export async function runTrials(
   return trials;
 }
 
-async function runTrial(of: TrackRecordCase, seed: number, options: TrialOptions): Promise<Trial> {
+async function runTrial(
+  of: TrackRecordCase,
+  seed: number,
+  options: TrialOptions,
+): Promise<TrackRecordRun> {
   const { id, isShort, resultsDir } = options;
   const scratch = await mkdtemp(path.join(tmpdir(), 'gong-trial-'));
   const where = ['--results-dir', resultsDir, '--suite', 'track-record'];

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { makeRandom } from '../../../lib/prng.ts';
 import { evaluateGoals, simulateComparisons } from './goals.ts';
-import type { CalibrationCondition, RecordedRun } from './recorded-run.ts';
+import type { SlowdownLoadCombination, RecordedRun } from './recorded-run.ts';
 
 const random = makeRandom(1);
 
 /** Generates runs with 5 % of noise, plus the planted slowdown. */
-function record(condition: CalibrationCondition, pairs: number): RecordedRun[] {
+function record(condition: SlowdownLoadCombination, pairs: number): RecordedRun[] {
   return Array.from({ length: 2 * pairs }, (_, i) => {
     const variant = i % 2 === 0 ? 'base' : 'other';
     const isSlower = variant === 'other' && condition.planted === 'slower';
@@ -16,7 +16,10 @@ function record(condition: CalibrationCondition, pairs: number): RecordedRun[] {
   });
 }
 
-function goals(condition: CalibrationCondition, runs: readonly RecordedRun[]): readonly boolean[] {
+function goals(
+  condition: SlowdownLoadCombination,
+  runs: readonly RecordedRun[],
+): readonly boolean[] {
   const judged = simulateComparisons(runs, {
     condition,
     metric: 'cpuMicroseconds',

@@ -1,5 +1,5 @@
-import type { Random } from '../../../lib/prng.ts';
-import type { CalibrationCondition, Metric, RecordedRun } from './recorded-run.ts';
+import type { SeededRandomGenerator } from '../../../lib/prng.ts';
+import type { SlowdownLoadCombination, Metric, RecordedRun } from './recorded-run.ts';
 import {
   type ComparisonOutcomeShares,
   bootstrapComparisons,
@@ -9,7 +9,7 @@ import { formatPercent } from '../../../lib/text.ts';
 import { median } from '../checker/measure.ts';
 
 const COMPARE_BUDGET_SECONDS = 600;
-const COMPARISON_PRECISION = 0.05;
+const TARGET_HALF_WIDTH = 0.05;
 /** The largest allowed share of identical variants that are reported as different. */
 const FALSE_POSITIVE_RATE_MAX = 0.06;
 /** The smallest allowed share of slowdowns that are detected. */
@@ -19,7 +19,7 @@ const RECORDED_PAIRS_MIN = 20;
 
 /** The results of simulated comparisons for one metric under one condition. */
 export interface CalibrationResult {
-  readonly condition: CalibrationCondition;
+  readonly condition: SlowdownLoadCombination;
   readonly metric: Metric;
   readonly pairs: number;
   /** The median of other / base. */
@@ -30,10 +30,10 @@ export interface CalibrationResult {
 }
 
 export interface CalibrationOptions {
-  readonly condition: CalibrationCondition;
+  readonly condition: SlowdownLoadCombination;
   readonly metric: Metric;
   readonly series: number;
-  readonly random: Random;
+  readonly random: SeededRandomGenerator;
 }
 
 /** Simulates comparisons on the recorded runs. Returns undefined if the condition has none. */
@@ -50,7 +50,7 @@ export function simulateComparisons(
     series,
     random,
     isIdentical: condition.planted === 'identical',
-    precision: COMPARISON_PRECISION,
+    precision: TARGET_HALF_WIDTH,
     budgetSeconds: COMPARE_BUDGET_SECONDS,
   });
   return {
@@ -92,7 +92,7 @@ export function evaluateGoals(judged: readonly CalibrationResult[]): Calibration
 
 function collectRunPairs(
   runs: readonly RecordedRun[],
-  { planted, machine }: CalibrationCondition,
+  { planted, machine }: SlowdownLoadCombination,
   metric: Metric,
 ): RunPairWithDuration[] {
   const those = runs.filter((run) => run.planted === planted && run.machine === machine);

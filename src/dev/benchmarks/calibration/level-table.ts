@@ -1,5 +1,5 @@
 import { defined } from '../../../lib/assert.ts';
-import type { Random } from '../../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../../lib/prng.ts';
 import { significanceLevelAt } from '../../../analysis/statistics/sequential-testing.ts';
 import { criticalRankSum } from '../../../analysis/statistics/signed-ranks.ts';
 
@@ -19,7 +19,7 @@ export interface LevelSimulationOptions {
   /** The number of interim tests in a series: one after every value. */
   readonly testCount: number;
   readonly series: number;
-  readonly random: Random;
+  readonly random: SeededRandomGenerator;
 }
 
 /**

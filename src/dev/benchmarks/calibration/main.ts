@@ -9,7 +9,7 @@ import { startProcess } from '../../../experiments/bench/load/server-process.ts'
 import { evaluateGoals, simulateComparisons, type CalibrationResult } from './goals.ts';
 import { measureRun } from './measured-run.ts';
 import {
-  type CalibrationCondition,
+  type SlowdownLoadCombination,
   fromCsv,
   BACKGROUND_LOAD_KINDS,
   METRICS,
@@ -29,7 +29,7 @@ const HELP = `npm run bench:calibration -- [options]
 `;
 const SLOWDOWN_FRACTION = 0.1;
 /** The conditions alternate, so that machine noise affects all of them equally. */
-const CALIBRATION_CONDITIONS: readonly CalibrationCondition[] = PLANTED_SLOWDOWN_KINDS.flatMap(
+const CALIBRATION_CONDITIONS: readonly SlowdownLoadCombination[] = PLANTED_SLOWDOWN_KINDS.flatMap(
   (planted) => BACKGROUND_LOAD_KINDS.map((machine) => ({ planted, machine })),
 );
 

@@ -9,12 +9,12 @@ export const PLANTED_SLOWDOWN_KINDS = ['identical', 'slower'] as const;
 /** The background load of the machine. */
 export const BACKGROUND_LOAD_KINDS = ['calm', 'neighbour'] as const;
 
-export interface CalibrationCondition {
+export interface SlowdownLoadCombination {
   readonly planted: (typeof PLANTED_SLOWDOWN_KINDS)[number];
   readonly machine: (typeof BACKGROUND_LOAD_KINDS)[number];
 }
 
-export interface RecordedRun extends CalibrationCondition, Readonly<Record<Metric, number>> {
+export interface RecordedRun extends SlowdownLoadCombination, Readonly<Record<Metric, number>> {
   /** The number of the pair, which two runs share. */
   readonly pair: number;
   readonly variant: 'base' | 'other';

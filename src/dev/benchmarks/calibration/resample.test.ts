@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { makeRandom, type Random } from '../../../lib/prng.ts';
+import { makeRandom, type SeededRandomGenerator } from '../../../lib/prng.ts';
 import { fromCsv, type RecordedRun, toCsv } from './recorded-run.ts';
 import { bootstrapComparisons, type RunPairWithDuration } from './resample.ts';
 
 /**
  * Generates log-normal runs on a machine that gets 50 % slower, and noisier, during the recording.
  */
-function record(random: Random, ratio: number): RunPairWithDuration[] {
+function record(random: SeededRandomGenerator, ratio: number): RunPairWithDuration[] {
   const normal = (): number =>
     Math.sqrt(-2 * Math.log(1 - random.float())) * Math.cos(2 * Math.PI * random.float());
   return Array.from({ length: 80 }, (_, i) => {

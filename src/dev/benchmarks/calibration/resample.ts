@@ -1,4 +1,4 @@
-import type { Random } from '../../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../../lib/prng.ts';
 import {
   comparePairs,
   type PairedComparisonResult,
@@ -17,7 +17,7 @@ export interface ResampleOptions {
   /** Whether the variants are identical, so that their roles may be swapped. */
   readonly isIdentical: boolean;
   readonly precision: number;
-  readonly random: Random;
+  readonly random: SeededRandomGenerator;
 }
 
 /** The share of the series that ended with each result. */

@@ -7,19 +7,19 @@ import type { Socket } from 'node:net';
 const share = Number(new URL(import.meta.url).searchParams.get('share'));
 
 /** Returns the CPU time of all threads since the process started. */
-function cpuMicroseconds(): number {
+function readCpuMicroseconds(): number {
   const { user, system } = process.cpuUsage();
   return user + system;
 }
 
-let seen = cpuMicroseconds();
+let seen = readCpuMicroseconds();
 
 /** Spins for the configured share of the CPU time used since the previous call. */
 function burnExtraCpu(): void {
-  const until = cpuMicroseconds();
+  const until = readCpuMicroseconds();
   const end = until + share * (until - seen);
   let now = until;
-  while (now < end) now = cpuMicroseconds();
+  while (now < end) now = readCpuMicroseconds();
   seen = now;
 }
 

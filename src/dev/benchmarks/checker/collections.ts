@@ -1,22 +1,22 @@
-import type { Random } from '../../../lib/prng.ts';
-import type { PendingCall, InvocationContext, SimulatedObject } from './history.ts';
+import type { SeededRandomGenerator } from '../../../lib/prng.ts';
+import type { SimulatedOperation, InvocationContext, SimulatedObject } from './history.ts';
 
 /** A FIFO queue of unique values. Its planted violation is a lost element. */
 export class SimulatedQueue implements SimulatedObject {
-  readonly #random: Random;
-  readonly #elements: { readonly value: number; readonly call: PendingCall }[] = [];
+  readonly #random: SeededRandomGenerator;
+  readonly #elements: { readonly value: number; readonly call: SimulatedOperation }[] = [];
   /** The completion position of each acknowledged enqueue. */
-  readonly #returned = new Map<PendingCall, number>();
+  readonly #returned = new Map<SimulatedOperation, number>();
   #head = 0;
   #next = 1;
   #isPlanting = false;
   #hasLost = false;
 
-  constructor(random: Random) {
+  constructor(random: SeededRandomGenerator) {
     this.#random = random;
   }
 
-  startCall({ position, isCrashed, isPlanting }: InvocationContext): PendingCall {
+  startCall({ position, isCrashed, isPlanting }: InvocationContext): SimulatedOperation {
     this.#isPlanting ||= isPlanting;
     // The probabilities hold the backlog at about 50 elements.
     const isEnqueue = this.#random.float() < (this.#elements.length - this.#head < 50 ? 0.6 : 0.4);
@@ -25,7 +25,7 @@ export class SimulatedQueue implements SimulatedObject {
     return newCall(f, input, position, isCrashed);
   }
 
-  tryTakeEffect(call: PendingCall): boolean {
+  tryTakeEffect(call: SimulatedOperation): boolean {
     if (call.f === 'enqueue') {
       call.output = call.input;
       this.#elements.push({ value: Number(call.input), call });
@@ -39,7 +39,7 @@ export class SimulatedQueue implements SimulatedObject {
     return true;
   }
 
-  onCallEnded(call: PendingCall, position: number): void {
+  onCallEnded(call: SimulatedOperation, position: number): void {
     if (call.f === 'enqueue' && !call.isCrashed) this.#returned.set(call, position);
   }
 
@@ -56,7 +56,7 @@ export class SimulatedQueue implements SimulatedObject {
 
 /** A grow-only set. Its planted violation is an add that a later read misses. */
 export class SimulatedSet implements SimulatedObject {
-  readonly #random: Random;
+  readonly #random: SeededRandomGenerator;
   readonly #readShare: number;
   readonly #elements: number[] = [];
   #next = 1;
@@ -64,12 +64,12 @@ export class SimulatedSet implements SimulatedObject {
   #isPlanting = false;
   #isPlanted = false;
 
-  constructor(random: Random, readShare: number) {
+  constructor(random: SeededRandomGenerator, readShare: number) {
     this.#random = random;
     this.#readShare = readShare;
   }
 
-  startCall({ position, isCrashed, isPlanting }: InvocationContext): PendingCall {
+  startCall({ position, isCrashed, isPlanting }: InvocationContext): SimulatedOperation {
     this.#isPlanting ||= isPlanting;
     const mustRead = this.#isPlanting && !this.#isPlanted && !isCrashed;
     const isRead = mustRead || this.#random.float() < this.#readShare;
@@ -78,7 +78,7 @@ export class SimulatedSet implements SimulatedObject {
       : newCall('add', String(this.#next++), position, isCrashed);
   }
 
-  tryTakeEffect(call: PendingCall): boolean {
+  tryTakeEffect(call: SimulatedOperation): boolean {
     if (call.f === 'add') {
       call.output = call.input;
       this.#elements.push(Number(call.input));
@@ -90,13 +90,13 @@ export class SimulatedSet implements SimulatedObject {
     return true;
   }
 
-  onCallEnded(call: PendingCall, position: number): void {
+  onCallEnded(call: SimulatedOperation, position: number): void {
     if (call.f === 'add' && !call.isCrashed) {
       this.#acknowledged = { value: Number(call.input), returnedAt: position };
     }
   }
 
-  #pickAddToOmit(call: PendingCall): number | undefined {
+  #pickAddToOmit(call: SimulatedOperation): number | undefined {
     const add = this.#acknowledged;
     if (!this.#isPlanting || this.#isPlanted || call.isCrashed || add === undefined) {
       return undefined;
@@ -110,11 +110,11 @@ export class SimulatedSet implements SimulatedObject {
 /** A mutex. Its planted violation is two holders at the same time. */
 export class SimulatedLock implements SimulatedObject {
   #holder: number | undefined;
-  readonly #clientOf = new Map<PendingCall, number>();
+  readonly #clientOf = new Map<SimulatedOperation, number>();
   /** Whether the holder's `acquire` has completed and its `release` is not yet invoked. */
   #isHeldForCertain = false;
   #isPlanting = false;
-  #planted: PendingCall | undefined;
+  #planted: SimulatedOperation | undefined;
   #isPlanted = false;
   readonly #holding = new Set<number>();
 
@@ -123,7 +123,7 @@ export class SimulatedLock implements SimulatedObject {
     position,
     isCrashed,
     isPlanting,
-  }: InvocationContext): PendingCall | undefined {
+  }: InvocationContext): SimulatedOperation | undefined {
     this.#isPlanting ||= isPlanting;
     const isHolding = this.#holding.has(client);
     const waitsForPlant = this.#isPlanting && !this.#isPlanted;
@@ -135,7 +135,7 @@ export class SimulatedLock implements SimulatedObject {
     return call;
   }
 
-  tryTakeEffect(call: PendingCall): boolean {
+  tryTakeEffect(call: SimulatedOperation): boolean {
     const client = this.#clientOf.get(call);
     if (call.f === 'release') this.#holder = undefined;
     else if (this.#holder === undefined) this.#holder = client;
@@ -148,7 +148,7 @@ export class SimulatedLock implements SimulatedObject {
     return true;
   }
 
-  onCallEnded(call: PendingCall): void {
+  onCallEnded(call: SimulatedOperation): void {
     const client = this.#clientOf.get(call);
     this.#clientOf.delete(call);
     if (client === undefined) return;
@@ -164,7 +164,12 @@ export class SimulatedLock implements SimulatedObject {
   }
 }
 
-function newCall(f: string, input: string, invokedAt: number, isCrashed: boolean): PendingCall {
+function newCall(
+  f: string,
+  input: string,
+  invokedAt: number,
+  isCrashed: boolean,
+): SimulatedOperation {
   return {
     f,
     input,

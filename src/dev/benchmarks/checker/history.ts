@@ -1,5 +1,5 @@
 import { assertNever } from '../../../lib/assert.ts';
-import { makeRandom, type Random } from '../../../lib/prng.ts';
+import { makeRandom, type SeededRandomGenerator } from '../../../lib/prng.ts';
 import { SimulatedLock, SimulatedQueue, SimulatedSet } from './collections.ts';
 import { SimulatedRegister } from './register.ts';
 import { generateTransactions } from './transactions.ts';
@@ -60,7 +60,7 @@ export const FOREIGN_JSON_FIELD_ORDER: JsonFieldLayout['order'] = [
   'request',
 ];
 
-export interface PendingCall {
+export interface SimulatedOperation {
   readonly f: string;
   /** The argument, as JSON text. */
   readonly input: string;
@@ -79,11 +79,11 @@ export interface PendingCall {
 /** A simulated object that clients operate on. */
 export interface SimulatedObject {
   /** Starts an operation. Returns undefined if the client has none to start now. */
-  startCall(call: InvocationContext): PendingCall | undefined;
+  startCall(call: InvocationContext): SimulatedOperation | undefined;
   /** Lets the operation take effect. Returns false if it must wait. */
-  tryTakeEffect(call: PendingCall): boolean;
+  tryTakeEffect(call: SimulatedOperation): boolean;
   /** Records that the operation has completed or timed out. */
-  onCallEnded(call: PendingCall, position: number): void;
+  onCallEnded(call: SimulatedOperation, position: number): void;
 }
 
 export interface InvocationContext {
@@ -106,7 +106,7 @@ interface SingleObjectHistoryOptions extends HistoryOptions {
   readonly object: Exclude<HistoryOptions['object'], 'transactions'>;
 }
 
-interface KeyedObject {
+interface KeyedSimulatedObject {
   readonly key: string;
   readonly simulated: SimulatedObject;
   /** Whether this key gets the violation. */
@@ -115,7 +115,7 @@ interface KeyedObject {
 
 interface SimulatedClientState {
   process: number;
-  call: PendingCall | undefined;
+  call: SimulatedOperation | undefined;
   startedAt: number;
 }
 
@@ -123,15 +123,18 @@ const OUTPUT_CHUNK_CHARS = 1 << 16;
 
 class HistoryGenerator {
   readonly #options: SingleObjectHistoryOptions;
-  readonly #random: Random;
-  readonly #objects: readonly KeyedObject[];
+  readonly #random: SeededRandomGenerator;
+  readonly #objects: readonly KeyedSimulatedObject[];
   readonly #clients: SimulatedClientState[];
   /**
    * Crashed operations that take no effect before their timeout, and those of them that may do so
    * later.
    */
-  readonly #lost = new Set<PendingCall>();
-  readonly #lateCalls: { readonly call: PendingCall; readonly simulated: SimulatedObject }[] = [];
+  readonly #lost = new Set<SimulatedOperation>();
+  readonly #lateCalls: {
+    readonly call: SimulatedOperation;
+    readonly simulated: SimulatedObject;
+  }[] = [];
   #processes: number;
   #text = '';
   #position = 0;
@@ -194,7 +197,11 @@ class HistoryGenerator {
     yield this.#takeBufferedText();
   }
 
-  #invokeOperation(client: SimulatedClientState, object: KeyedObject, number: number): boolean {
+  #invokeOperation(
+    client: SimulatedClientState,
+    object: KeyedSimulatedObject,
+    number: number,
+  ): boolean {
     const { simulated, key, isChosen } = object;
     const { crashRate = 0, violationAt = Infinity, operations } = this.#options;
     const call = simulated.startCall({
@@ -216,11 +223,11 @@ class HistoryGenerator {
     return true;
   }
 
-  #isCallLost(call: PendingCall): boolean {
+  #isCallLost(call: SimulatedOperation): boolean {
     return call.isCrashed && this.#lost.has(call);
   }
 
-  #completeOperation(client: SimulatedClientState, call: PendingCall, key: string): void {
+  #completeOperation(client: SimulatedClientState, call: SimulatedOperation, key: string): void {
     if (call.isCrashed) {
       this.#appendEventLine('info', client, key, call.f, call.input, false);
       client.process = this.#processes++;
@@ -297,7 +304,7 @@ class HistoryGenerator {
 
 function createSimulatedObject(
   options: SingleObjectHistoryOptions,
-  random: Random,
+  random: SeededRandomGenerator,
 ): SimulatedObject {
   switch (options.object) {
     case 'register':

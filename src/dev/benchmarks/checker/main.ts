@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { type RowMeasurement, measureRow } from './measure-row.ts';
-import { buildBenchmarkRows, buildJsonFieldOrderRows, type BenchmarkRow } from './rows.ts';
+import { buildBenchmarkRows, buildJsonFieldOrderRows, type CheckerBenchmarkCase } from './rows.ts';
 
 const HELP = `npm run bench:checker -- [options]
 
@@ -54,7 +54,7 @@ function formatLine(cells: readonly string[]): string {
 }
 
 function formatRowCells(
-  row: BenchmarkRow,
+  row: CheckerBenchmarkCase,
   measured: RowMeasurement,
   before: RowMeasurement | undefined,
 ): readonly string[] {
@@ -88,7 +88,7 @@ function formatRowCells(
 }
 
 function meetsLimits(
-  { limit, ratioMax = Infinity }: BenchmarkRow,
+  { limit, ratioMax = Infinity }: CheckerBenchmarkCase,
   measured: RowMeasurement,
 ): boolean {
   const { seconds, mebibytes, ratio = 0 } = measured;

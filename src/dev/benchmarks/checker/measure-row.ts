@@ -1,8 +1,13 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
-import { measureProcess, median, type ProcessOutputAndUsage, writeHistory } from './measure.ts';
-import type { BenchmarkRow } from './rows.ts';
+import {
+  measureProcess,
+  median,
+  type ProcessOutputAndUsage,
+  writeGeneratedHistory,
+} from './measure.ts';
+import type { CheckerBenchmarkCase } from './rows.ts';
 
 /** The measurements of one benchmark row: medians over several fresh processes. */
 export interface RowMeasurement {
@@ -48,15 +53,15 @@ const CHECK_TIMEOUT_MS = 120_000;
 
 /** Generates the row's history, and checks it in fresh processes. */
 export async function measureRow(
-  row: BenchmarkRow,
+  row: CheckerBenchmarkCase,
   options: MeasureOptions,
 ): Promise<RowMeasurement> {
   const file = path.join(options.directory, 'history');
-  writeHistory(row.options, file);
+  writeGeneratedHistory(row.options, file);
   const { layout, ...own } = row.options;
   const ownFile = path.join(options.directory, 'own.jsonl');
   // All layout rows share one history, so the reference file is written once.
-  if (layout !== undefined && !existsSync(ownFile)) writeHistory(own, ownFile);
+  if (layout !== undefined && !existsSync(ownFile)) writeGeneratedHistory(own, ownFile);
   try {
     const [command, ...first] = options.command;
     const model = MODEL_BY_OBJECT_TYPE[row.options.object];
@@ -102,7 +107,7 @@ const MODEL_BY_OBJECT_TYPE = {
   lock: 'mutex',
   // Isolation checks need no model.
   transactions: '',
-} as const satisfies Record<BenchmarkRow['options']['object'], string>;
+} as const satisfies Record<CheckerBenchmarkCase['options']['object'], string>;
 
 interface CheckJsonLine {
   readonly valid?: boolean | 'unknown' | null;
@@ -114,7 +119,7 @@ interface CheckJsonLine {
 }
 
 function summarizeRowRuns(
-  row: BenchmarkRow,
+  row: CheckerBenchmarkCase,
   runs: readonly ProcessOutputAndUsage[],
   others: readonly ProcessOutputAndUsage[],
 ): RowMeasurement {

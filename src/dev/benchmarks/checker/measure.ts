@@ -11,7 +11,7 @@ export interface ProcessOutputAndUsage {
   readonly mebibytes: number;
 }
 
-export function writeHistory(options: HistoryOptions, file: string): void {
+export function writeGeneratedHistory(options: HistoryOptions, file: string): void {
   const descriptor = openSync(file, 'w');
   try {
     for (const text of generateHistory(options)) writeSync(descriptor, text);

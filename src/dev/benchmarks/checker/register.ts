@@ -1,7 +1,12 @@
-import type { Random } from '../../../lib/prng.ts';
-import type { PendingCall, HistoryOptions, InvocationContext, SimulatedObject } from './history.ts';
+import type { SeededRandomGenerator } from '../../../lib/prng.ts';
+import type {
+  SimulatedOperation,
+  HistoryOptions,
+  InvocationContext,
+  SimulatedObject,
+} from './history.ts';
 
-interface RegisterCall extends PendingCall {
+interface RegisterCall extends SimulatedOperation {
   /** The value that the operation writes; 0 for a read. */
   readonly produces: number;
   /** The value that a CAS expects. */
@@ -21,7 +26,7 @@ const RECENT_WRITES_MAX = 512;
 /** A register with CAS. The value 0 means absent. */
 export class SimulatedRegister implements SimulatedObject {
   readonly #options: HistoryOptions;
-  readonly #random: Random;
+  readonly #random: SeededRandomGenerator;
   #state = 0;
   #written = 0;
   #acknowledged: AcknowledgedWrite[] = [];
@@ -34,7 +39,7 @@ export class SimulatedRegister implements SimulatedObject {
   #lastPlantReturn = -1;
   #isPlantPending = false;
 
-  constructor(options: HistoryOptions, random: Random) {
+  constructor(options: HistoryOptions, random: SeededRandomGenerator) {
     this.#options = options;
     this.#random = random;
     const values = (options.values ?? 0) + 1;

@@ -2,7 +2,7 @@ import { makeRandom } from '../../../lib/prng.ts';
 import { FOREIGN_JSON_FIELD_ORDER, type HistoryOptions } from './history.ts';
 
 /** One history of the checker benchmark. */
-export interface BenchmarkRow {
+export interface CheckerBenchmarkCase {
   readonly name: string;
   readonly options: HistoryOptions;
   readonly valid: boolean;
@@ -19,7 +19,7 @@ export interface BenchmarkRow {
   readonly ratioMax?: number;
 }
 
-interface RowTemplate {
+interface BenchmarkCaseTemplate {
   readonly name: string;
   readonly options: Omit<HistoryOptions, 'seed' | 'violationAt'>;
   /**
@@ -42,12 +42,12 @@ const ends = [undefined, 0.99] as const;
 /** Builds the templates that differ in their numbers of clients and operations. */
 function buildTemplatesBySize(
   label: string,
-  options: Omit<RowTemplate['options'], 'clients' | 'operations'>,
-  sizes: readonly (Omit<RowTemplate, 'name' | 'options'> & {
+  options: Omit<BenchmarkCaseTemplate['options'], 'clients' | 'operations'>,
+  sizes: readonly (Omit<BenchmarkCaseTemplate, 'name' | 'options'> & {
     clients: number;
     thousands: number;
   })[],
-): readonly RowTemplate[] {
+): readonly BenchmarkCaseTemplate[] {
   return sizes.map(({ clients, thousands, ...rest }) => ({
     name: `${label} ${clients} clients ${thousands < K ? `${thousands}k` : `${thousands / K}M`}`,
     options: { ...options, operations: thousands * K, clients },
@@ -58,12 +58,12 @@ function buildTemplatesBySize(
 function resourceLimits(
   seconds: number,
   mebibytes = MEMORY_MEBIBYTES_MAX,
-): NonNullable<RowTemplate['limit']> {
+): NonNullable<BenchmarkCaseTemplate['limit']> {
   return { seconds, mebibytes };
 }
 
-const BENCHMARK_ROW_TEMPLATES: readonly RowTemplate[] = [
-  ...[10, 30, 100].map((clients): RowTemplate => ({
+const BENCHMARK_ROW_TEMPLATES: readonly BenchmarkCaseTemplate[] = [
+  ...[10, 30, 100].map((clients): BenchmarkCaseTemplate => ({
     name: `unique ${clients} clients 1M`,
     options: { ...register, operations: 1000 * K, clients },
     violations: [undefined, 0.1, 0.5, 0.99],
@@ -77,7 +77,7 @@ const BENCHMARK_ROW_TEMPLATES: readonly RowTemplate[] = [
     { clients: 15, thousands: 1, violations: ends, porcupine: [1.4, 4.8] },
     { clients: 20, thousands: 1, porcupine: [Infinity, Infinity] },
   ]),
-  ...[0.01, 0.05].map((crashRate): RowTemplate => ({
+  ...[0.01, 0.05].map((crashRate): BenchmarkCaseTemplate => ({
     name: `unique ${100 * crashRate}% crashed 10k`,
     options: { ...register, operations: 10 * K, clients: 10, crashRate },
     limit: resourceLimits(0.5),
@@ -95,7 +95,7 @@ const BENCHMARK_ROW_TEMPLATES: readonly RowTemplate[] = [
     { clients: 25, thousands: 1, porcupine: [NaN, 2.9] },
     { clients: 30, thousands: 1, limit: resourceLimits(1.5), porcupine: [NaN, Infinity] },
   ]),
-  ...[0.01, 0.05].map((crashRate): RowTemplate => ({
+  ...[0.01, 0.05].map((crashRate): BenchmarkCaseTemplate => ({
     name: `cas ${100 * crashRate}% crashed 1k`,
     options: { ...cas5, operations: K, clients: 10, crashRate },
     limit: resourceLimits(1),
@@ -107,7 +107,7 @@ const BENCHMARK_ROW_TEMPLATES: readonly RowTemplate[] = [
     limit: resourceLimits(3),
     porcupine: [9.5, NaN],
   },
-  ...(['table', 'table of events'] as const).map((layout): RowTemplate => ({
+  ...(['table', 'table of events'] as const).map((layout): BenchmarkCaseTemplate => ({
     name: `${layout} 10M`,
     options: { ...register, operations: 10_000 * K, clients: 10, keys: 100, layout },
     violations: [undefined],
@@ -131,7 +131,7 @@ const BENCHMARK_ROW_TEMPLATES: readonly RowTemplate[] = [
   ...buildTemplatesBySize('open: cas', cas5, [
     { clients: 30, thousands: 10, porcupine: [Infinity, Infinity], isOpen: true },
   ]),
-  ...[0.01, 0.05].map((crashRate): RowTemplate => ({
+  ...[0.01, 0.05].map((crashRate): BenchmarkCaseTemplate => ({
     name: `open: cas ${100 * crashRate}% crashed 10k`,
     options: { ...cas5, operations: 10 * K, clients: 10, crashRate },
     porcupine: crashRate === 0.01 ? [0.4, Infinity] : [Infinity, Infinity],
@@ -140,10 +140,10 @@ const BENCHMARK_ROW_TEMPLATES: readonly RowTemplate[] = [
 ];
 
 /** Builds all rows of the benchmark, with histories from this seed. */
-export function buildBenchmarkRows(seed: number): readonly BenchmarkRow[] {
+export function buildBenchmarkRows(seed: number): readonly CheckerBenchmarkCase[] {
   return BENCHMARK_ROW_TEMPLATES.flatMap(
     ({ name, options, limit, porcupine, isOpen = false, violations }) =>
-      (violations ?? [undefined, 0.5]).map((violationAt, i): BenchmarkRow => {
+      (violations ?? [undefined, 0.5]).map((violationAt, i): CheckerBenchmarkCase => {
         const known = porcupine?.[i];
         return {
           name: violationAt === undefined ? name : `${name}, violation at ${100 * violationAt}%`,
@@ -163,12 +163,12 @@ const RANDOM_FIELD_ORDER_COUNT = 20;
  * Builds rows for one history in foreign JSON layouts: random field orders, with and without an
  * index.
  */
-export function buildJsonFieldOrderRows(seed: number): readonly BenchmarkRow[] {
+export function buildJsonFieldOrderRows(seed: number): readonly CheckerBenchmarkCase[] {
   const random = makeRandom(seed).fork('layouts');
   return Array.from({ length: RANDOM_FIELD_ORDER_COUNT }, () =>
     random.shuffle(FOREIGN_JSON_FIELD_ORDER),
   ).flatMap((order, i) =>
-    [true, false].map((hasIndex): BenchmarkRow => {
+    [true, false].map((hasIndex): CheckerBenchmarkCase => {
       const layout = { order: order.filter((name) => hasIndex || name !== 'index') };
       return {
         name: `layouts: order ${i + 1} ${hasIndex ? 'with' : 'without'} index`,

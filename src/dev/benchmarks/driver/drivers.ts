@@ -1,6 +1,6 @@
 import { defined } from '../../../lib/assert.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
-import { makeRandom, type Random } from '../../../lib/prng.ts';
+import { makeRandom, type SeededRandomGenerator } from '../../../lib/prng.ts';
 import { makeConfiguration } from '../../../raft/core/configuration.ts';
 import { PAPER_RULES } from '../../../raft/core/rules.ts';
 import { nodeId, type NodeId } from '../../../raft/core/types.ts';
@@ -13,7 +13,7 @@ import { EventQueue } from '../../../sim/event-queue.ts';
 const MICROTASK_DRAIN_TURNS = 8;
 
 /** The messages and WAL batches of a run, for measuring each stage afterwards. */
-export interface RecordedTraffic {
+export interface RecordedDriverIo {
   readonly messages: Uint8Array[];
   readonly batches: Uint8Array[];
 }
@@ -23,7 +23,7 @@ export interface DriverClusterOptions {
   readonly seed: number;
   readonly operationsPerSecond: number;
   /** Records the traffic if given. Recording costs memory, so the total is measured without it. */
-  readonly traffic?: RecordedTraffic;
+  readonly traffic?: RecordedDriverIo;
 }
 
 /**
@@ -35,7 +35,7 @@ export class SimulatedDriverCluster {
   readonly #events = new EventQueue();
   #nowNs = 0;
   readonly #options: DriverClusterOptions;
-  readonly #random: Random;
+  readonly #random: SeededRandomGenerator;
   readonly #ids: readonly NodeId[];
   readonly #drivers = new Map<NodeId, Driver>();
   /**
@@ -76,7 +76,7 @@ export class SimulatedDriverCluster {
     const count = (answer: StoreResponse): void => void (this.responses[answer.type] += 1);
     const next = (): void => {
       const driver = defined(this.#drivers.get(random.pick(this.#ids)), 'a driver has not started');
-      driver.submit(generateRandomRequest(random), count);
+      driver.submitClientRequest(generateRandomRequest(random), count);
       if (this.#nowNs + interval < untilNs) this.#events.add(this.#nowNs + interval, next);
     };
     next();
@@ -131,7 +131,9 @@ export class SimulatedDriverCluster {
     this.messages += 1;
     this.#options.traffic?.messages.push(bytes);
     const delayNs = this.#random.integer(0.2 * MILLISECOND, 1 * MILLISECOND);
-    this.#events.add(this.#nowNs + delayNs, () => this.#drivers.get(to)?.receive(from, bytes));
+    this.#events.add(this.#nowNs + delayNs, () =>
+      this.#drivers.get(to)?.handlePeerMessage(from, bytes),
+    );
     return true;
   }
 
@@ -194,7 +196,7 @@ async function drainMicrotasks(): Promise<void> {
 
 const WORKLOAD_KEYS = Array.from({ length: 20 }, (_, i) => `key${i}`);
 
-function generateRandomRequest(random: Random): Request {
+function generateRandomRequest(random: SeededRandomGenerator): Request {
   const key = random.pick(WORKLOAD_KEYS);
   const value = String(random.integer(0, 99_999));
   switch (random.integer(0, 4)) {

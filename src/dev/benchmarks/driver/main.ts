@@ -3,9 +3,12 @@
 import { parseArgs } from 'node:util';
 import { formatTable } from '../../../report/text/table.ts';
 import { median } from '../checker/measure.ts';
-import { SimulatedDriverCluster, type RecordedTraffic } from './drivers.ts';
+import { SimulatedDriverCluster, type RecordedDriverIo } from './drivers.ts';
 import { crc32c } from '../../../lib/crc32c.ts';
-import { decodeStamped, encodeStamped } from '../../../raft/kv/stamped-command.ts';
+import {
+  decodeTimestampedCommand,
+  encodeTimestampedCommand,
+} from '../../../raft/kv/stamped-command.ts';
 import { StateMachine } from '../../../raft/kv/state-machine.ts';
 import {
   decodePeerMessage,
@@ -33,7 +36,7 @@ const given = {
   seed: Number(values.seed),
 };
 
-function cpuNs(): number {
+function readCpuNs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) * 1000;
 }
@@ -44,9 +47,9 @@ async function measureEndToEndCpu(): Promise<{
 }> {
   const drivers = new SimulatedDriverCluster(given);
   await drivers.start();
-  const before = cpuNs();
+  const before = readCpuNs();
   await drivers.runClientLoad(given.seconds);
-  return { ns: cpuNs() - before, drivers };
+  return { ns: readCpuNs() - before, drivers };
 }
 
 const rows: string[][] = [];
@@ -59,9 +62,9 @@ function addRow(name: string, value: number, unit = ''): void {
 function measureStage<T>(name: string, inputs: readonly T[], handle: (input: T) => unknown): void {
   const times: number[] = [];
   for (let round = 0; round < 12; round++) {
-    const before = cpuNs();
+    const before = readCpuNs();
     for (const input of inputs) handle(input);
-    times.push(cpuNs() - before);
+    times.push(readCpuNs() - before);
   }
   addRow(name, median(times.slice(2)) / inputs.length, 'ns');
 }
@@ -90,7 +93,7 @@ addRow('simulated seconds per CPU second', (given.seconds * 1e9) / ns);
 addRow('an operation', ns / operations, 'ns');
 addRow('a turn', ns / last.turns, 'ns');
 
-const traffic: RecordedTraffic = { messages: [], batches: [] };
+const traffic: RecordedDriverIo = { messages: [], batches: [] };
 const recorded = new SimulatedDriverCluster({ ...given, traffic });
 await recorded.start();
 await recorded.runClientLoad(Math.min(given.seconds, 60));
@@ -101,9 +104,11 @@ const machine = new StateMachine();
 let index = 0;
 measureStage('decode a message', traffic.messages, decodePeerMessage);
 measureStage('encode a message', decoded, encodePeerMessage);
-measureStage('frame a WAL batch', payloads, (bytes) => encodeBatch(1, (out) => out.raw(bytes)));
+measureStage('frame a WAL batch', payloads, (bytes) =>
+  encodeBatch(1, (out) => out.writeRawBytes(bytes)),
+);
 measureStage('checksum of a WAL batch', payloads, (payload) => crc32c(payload));
-measureStage('encode a command', commands.map(decodeStamped), encodeStamped);
+measureStage('encode a command', commands.map(decodeTimestampedCommand), encodeTimestampedCommand);
 measureStage('decode and apply a command', commands, (data) =>
   machine.apply({ index: ++index, data }),
 );

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import {
   aggregateRepetitions,
   isBackgroundLoadLow,
-  type BenchmarkRepetition,
+  type MeasurementPerSystem,
   computeMedianAndRange,
 } from './figures.ts';
 import { evaluateGoals } from './goals.ts';
@@ -28,7 +28,7 @@ function repetition(
   gong: number,
   etcd: number,
   rest: Partial<Measurement> = {},
-): BenchmarkRepetition {
+): MeasurementPerSystem {
   return { gong: measured(gong, rest), etcd: measured(etcd), bare: measured(20_000) };
 }
 
@@ -93,7 +93,7 @@ test('at 64 connections, linearizable reads must reach three quarters of a bare 
 });
 
 test('the reference node must not be slower than the nodes of another checkout', () => {
-  const against = (other: number): readonly BenchmarkRepetition[] => [
+  const against = (other: number): readonly MeasurementPerSystem[] => [
     { ...repetition(4000, 1000), other: measured(other) },
     { ...repetition(400, 1000), other: measured(other / 10) },
   ];

@@ -9,7 +9,7 @@ export interface OperationAndConnections {
 }
 
 /** One measurement of each system, taken back to back so that the noise is similar. */
-export interface BenchmarkRepetition {
+export interface MeasurementPerSystem {
   readonly gong: Measurement;
   /** Undefined if etcd is not installed. */
   readonly etcd: Measurement | undefined;
@@ -21,7 +21,7 @@ export interface BenchmarkRepetition {
 /** A repetition counts as disturbed if other programs used more cores than this. */
 export const BACKGROUND_CORES_MAX = 0.35;
 
-export function isBackgroundLoadLow({ gong, etcd, other, bare }: BenchmarkRepetition): boolean {
+export function isBackgroundLoadLow({ gong, etcd, other, bare }: MeasurementPerSystem): boolean {
   return [gong, etcd, other, bare].every(
     (one) => one === undefined || one.othersCores <= BACKGROUND_CORES_MAX,
   );
@@ -59,12 +59,12 @@ export interface AggregatedMeasurements {
 /** Aggregates at least one repetition. */
 export function aggregateRepetitions(
   combination: OperationAndConnections,
-  repetitions: readonly BenchmarkRepetition[],
+  repetitions: readonly MeasurementPerSystem[],
 ): AggregatedMeasurements {
   const quiet = repetitions.filter(isBackgroundLoadLow);
   const counted = quiet.length > 0 ? quiet : repetitions;
   const ratio = (
-    to: keyof BenchmarkRepetition,
+    to: keyof MeasurementPerSystem,
     field: 'requestsPerSecond' | 'p99Ms',
   ): MedianAndRange | undefined =>
     computeMedianAndRange(

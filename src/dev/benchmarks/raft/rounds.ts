@@ -2,7 +2,7 @@ import { defined } from '../../../lib/assert.ts';
 import {
   type OperationAndConnections,
   isBackgroundLoadLow,
-  type BenchmarkRepetition,
+  type MeasurementPerSystem,
 } from './figures.ts';
 import { type LoadOptions, type Measurement, measureLoad } from './load.ts';
 import type { BenchmarkedStore } from './system.ts';
@@ -24,7 +24,7 @@ export interface RoundsOptions {
   readonly deadlineMs: number;
   readonly onRepetition: (
     combination: OperationAndConnections,
-    repetition: BenchmarkRepetition,
+    repetition: MeasurementPerSystem,
   ) => void;
 }
 
@@ -35,12 +35,12 @@ export interface RoundsOptions {
 export async function measureRounds(
   systems: ComparedSystems,
   options: RoundsOptions,
-): Promise<ReadonlyMap<OperationAndConnections, readonly BenchmarkRepetition[]>> {
+): Promise<ReadonlyMap<OperationAndConnections, readonly MeasurementPerSystem[]>> {
   const { combinations, repetitions, deadlineMs } = options;
-  const found = new Map<OperationAndConnections, BenchmarkRepetition[]>(
+  const found = new Map<OperationAndConnections, MeasurementPerSystem[]>(
     combinations.map((combination) => [combination, []]),
   );
-  const listOf = (combination: OperationAndConnections): BenchmarkRepetition[] =>
+  const listOf = (combination: OperationAndConnections): MeasurementPerSystem[] =>
     defined(found.get(combination), 'the combination is unknown');
   const repeat = async (combination: OperationAndConnections, turn: number): Promise<void> => {
     const repetition = await measureCombination(systems, combination, turn, options);
@@ -69,7 +69,7 @@ async function measureCombination(
   combination: OperationAndConnections,
   turn: number,
   { leadInMs, measuredMs }: RoundsOptions,
-): Promise<BenchmarkRepetition> {
+): Promise<MeasurementPerSystem> {
   const load: LoadOptions = { ...combination, leadInMs, measuredMs };
   const measured = new Map<BenchmarkedStore, Measurement>();
   const order = [gong, other, etcd, bare].filter((system) => system !== undefined);

@@ -51,7 +51,7 @@ export function startRaftSystem(options: RaftSystemOptions): Promise<Benchmarked
     const spec = raft.launch(request);
     return { ...spec, args: [...execArgv, ...spec.args] };
   };
-  return startSystem(root === undefined ? 'gong' : 'other gong', 'stale', {
+  return startBenchmarkedCluster(root === undefined ? 'gong' : 'other gong', 'stale', {
     target: { ...raft, launch },
     directory,
     settings: { ...RAFT_SETTINGS, ...settings },
@@ -60,10 +60,10 @@ export function startRaftSystem(options: RaftSystemOptions): Promise<Benchmarked
 
 export function startEtcdSystem(directory: string, count = 3): Promise<BenchmarkedCluster> {
   const options = { target: makeEtcdTarget(), directory, count, settings: ETCD_SETTINGS };
-  return startSystem('etcd', 'serializable', options);
+  return startBenchmarkedCluster('etcd', 'serializable', options);
 }
 
-async function startSystem(
+async function startBenchmarkedCluster(
   name: string,
   staleReadMode: string,
   options: DevClusterOptions,

@@ -24,7 +24,7 @@ export interface SimulationSpeedResult {
 }
 
 /** The speedup from a second core, as medians. */
-export interface ThreadSpeedup {
+export interface SecondCoreSpeedup {
   /** Simulated seconds per second of wall time, with one thread and with two. */
   readonly one: number;
   readonly two: number;
@@ -92,7 +92,7 @@ export async function measureThreadSpeedup(given: {
   readonly seeds: readonly string[];
   readonly simTimeNs: number;
   readonly rounds: number;
-}): Promise<ThreadSpeedup> {
+}): Promise<SecondCoreSpeedup> {
   const { nodes, seeds, simTimeNs, rounds } = given;
   const speed = async (threads: number): Promise<number> => {
     const result = await searchSeeds({ seeds, constraints: { nodes, simTimeNs }, threads });

@@ -95,7 +95,7 @@ const SYNTAX_TOKENS_TO_INSERT =
     .split(' ')
     .concat(['\n', '\r\n', '\t', '\u0000', '\uFEFF']);
 
-const MUTATIONS: readonly ByteMutator[] = [
+const BYTE_MUTATORS: readonly ByteMutator[] = [
   (bytes, random) => {
     const flipped = new Uint8Array(bytes);
     const at = randomOffset(bytes, random);
@@ -139,7 +139,7 @@ export function mutateText(text: string, seed: number): Uint8Array {
   let bytes: Uint8Array = encodeUtf8(text);
   const count = 1 + Math.floor(3 * random() ** 2);
   for (let i = 0; i < count; i++) {
-    const mutate = MUTATIONS[Math.floor(MUTATIONS.length * random())];
+    const mutate = BYTE_MUTATORS[Math.floor(BYTE_MUTATORS.length * random())];
     bytes = mutate?.(bytes, random) ?? bytes;
   }
   return bytes;

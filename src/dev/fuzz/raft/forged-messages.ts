@@ -9,13 +9,13 @@ import {
   type Message,
   nodeId,
   type Term,
-  term,
+  toTerm,
 } from '../../../raft/core/types.ts';
 import type { PeerMessage } from '../../../raft/driver/peer-message.ts';
 import { READ_CONSISTENCY_LEVELS, type Request } from '../../../raft/driver/requests.ts';
 import { SnapshotEncoder } from '../../../raft/driver/snapshot-format.ts';
 import { StateMachine } from '../../../raft/kv/state-machine.ts';
-import { encodeStamped } from '../../../raft/kv/stamped-command.ts';
+import { encodeTimestampedCommand } from '../../../raft/kv/stamped-command.ts';
 import { concatBytes } from './mutation.ts';
 
 /** The log state of the node that receives a forged message. */
@@ -57,7 +57,11 @@ const command = fc.oneof(
   {
     weight: 8,
     arbitrary: fc.constant(
-      encodeStamped({ timeMs: 5, acknowledged: 0, command: { type: 'put', key: 'k', value: 'v' } }),
+      encodeTimestampedCommand({
+        timeMs: 5,
+        acknowledged: 0,
+        command: { type: 'put', key: 'k', value: 'v' },
+      }),
     ),
   },
   fc.uint8Array({ maxLength: 12 }),
@@ -74,7 +78,7 @@ const configuration = fc
     addresses: new Map(),
   }));
 
-interface EntryDraft {
+interface ForgedEntrySpec {
   readonly kind: EntryKind;
   readonly data: Uint8Array;
   readonly termDelta: number;
@@ -84,7 +88,7 @@ interface EntryDraft {
 function arbitraryEntryDraft(
   kind: EntryKind,
   data: fc.Arbitrary<Uint8Array>,
-): fc.Arbitrary<EntryDraft> {
+): fc.Arbitrary<ForgedEntrySpec> {
   return fc.record({ kind: fc.constant(kind), data, termDelta: fc.nat({ max: 1 }), session: flag });
 }
 
@@ -98,13 +102,13 @@ const entryDraft = fc.oneof(
   arbitraryEntryDraft('configuration', configurationData),
 );
 
-function draftsToLogEntries(drafts: readonly EntryDraft[], prev: LogPosition): Entry[] {
+function draftsToLogEntries(drafts: readonly ForgedEntrySpec[], prev: LogPosition): Entry[] {
   let at: number = prev.term;
   return drafts.map(({ kind, data, termDelta, session }, i) => {
     at = clamp(at + termDelta);
     const index = logIndex(clamp(prev.index + 1 + i));
     const client = session ? { client: { id: i, sequence: 1 } } : {};
-    return { index, term: term(at), kind, data, ...client };
+    return { index, term: toTerm(at), kind, data, ...client };
   });
 }
 
@@ -114,14 +118,14 @@ const position = fc
   .tuple(nearIndex, nearTerm)
   .map(([index, at]) => (known: ReceiverLogState): LogPosition => ({
     index: logIndex(index(known)),
-    term: term(at(known)),
+    term: toTerm(at(known)),
   }));
 
 function forgeRaftMessage(
   at: LogStateNumberPicker,
   make: (known: ReceiverLogState, at: Term) => Message,
 ): ForgedMessageFactory {
-  return (known) => ({ type: 'raft', message: make(known, term(at(known))) });
+  return (known) => ({ type: 'raft', message: make(known, toTerm(at(known))) });
 }
 
 const index = nearIndex.map((at) => (known: ReceiverLogState) => logIndex(at(known)));

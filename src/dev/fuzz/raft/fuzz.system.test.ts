@@ -6,7 +6,7 @@ import { sendOnNewConnection } from './connection.ts';
 import { fuzzHttp } from './http-target.ts';
 import { fuzzLiars } from './liars-target.ts';
 import { FuzzedProcessCluster } from './live-cluster.ts';
-import { mutate } from './mutation.ts';
+import { mutateByteCopy } from './mutation.ts';
 import { fuzzPeers } from './peers-target.ts';
 import { fuzzSnapshots } from './snapshots-target.ts';
 import type { FuzzerFunction } from './target.ts';
@@ -50,7 +50,7 @@ test('WAL recovery rejects a damaged batch that valid batches follow', async () 
   await new Promise<void>((resolve) => wal.persist({ entries: [] }, resolve));
   await new Promise<void>((resolve) => wal.persist({ entries: [] }, resolve));
   const [name = '', file] = [...disk.files][0] ?? [];
-  const { bytes, touched } = mutate(file?.bytes ?? new Uint8Array(0), [
+  const { bytes, touched } = mutateByteCopy(file?.bytes ?? new Uint8Array(0), [
     { type: 'flip', at: 30, bit: 3 },
   ]);
   expect(touched).toEqual({ start: 30, end: 31 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { sendOnNewConnection } from './connection.ts';
 import { FuzzedProcessCluster } from './live-cluster.ts';
-import { concatBytes, mutate, mutations } from './mutation.ts';
+import { concatBytes, mutateByteCopy, mutations } from './mutation.ts';
 import type { FuzzerFunction } from './target.ts';
 
 const CONCURRENT_CONNECTIONS = 64;
@@ -192,8 +192,8 @@ const stream = fc.record({
 export const fuzzHttp: FuzzerFunction = async (options) => {
   await using cluster = await FuzzedProcessCluster.start({ hasToken: false });
   const load = { stream, connections: CONCURRENT_CONNECTIONS, batchesPerHealthCheck: 25 };
-  return await cluster.fuzz(options, load, async ({ to, requests, damage }) => {
-    const { bytes } = mutate(concatBytes(...requests), damage);
+  return await cluster.sendFuzzedStreams(options, load, async ({ to, requests, damage }) => {
+    const { bytes } = mutateByteCopy(concatBytes(...requests), damage);
     const { clientPort } = cluster.node(to);
     return extractResponseStatuses(
       await sendOnNewConnection(clientPort, bytes, IDLE_CLOSE_TIMEOUT_MS),

@@ -8,7 +8,7 @@ import { encodePeerMessage } from '../../../raft/driver/peer-message.ts';
 import { TestDriverCluster } from '../../../raft/driver/testing/drivers.ts';
 import { WalDamage } from '../../../raft/driver/wal.ts';
 import { type ReceiverLogState, forgedMessage } from './forged-messages.ts';
-import { mutate, mutations } from './mutation.ts';
+import { mutateByteCopy, mutations } from './mutation.ts';
 import { type FuzzerFunction, type ArbitraryValueType, OutcomeTally } from './target.ts';
 
 const FORGED_MESSAGES_PER_CLUSTER_MAX = 60;
@@ -39,7 +39,7 @@ export const fuzzLiars: FuzzerFunction = async ({ inputs, seed, path = '' }) => 
   const tally = new OutcomeTally();
   await fc.assert(
     fc.asyncProperty(input, async ({ lies, writes }) => {
-      tally.add('messages sent', lies.length);
+      tally.incrementCount('messages sent', lies.length);
       const sent: string[] = [];
       try {
         await sendForgedMessages(await startTestCluster(writes, tally), lies, { sent, tally });
@@ -69,8 +69,10 @@ async function sendForgedMessages(
     sent.push(
       `${liar} to ${target}: ${JSON.stringify(message)}${damage === null ? '' : ' damaged'}`,
     );
-    const received = damage === null ? bytes : mutate(bytes, damage).bytes;
-    tally.add(tryReceiveMessage(() => drivers.driver(target).receive(liar, received)));
+    const received = damage === null ? bytes : mutateByteCopy(bytes, damage).bytes;
+    tally.incrementCount(
+      tryReceiveMessage(() => drivers.driver(target).handlePeerMessage(liar, received)),
+    );
     await drivers.advanceClock(waitMs * MILLISECOND);
     stillUp();
   }
@@ -82,14 +84,17 @@ async function sendForgedMessages(
 async function startTestCluster(writes: number, tally: OutcomeTally): Promise<TestDriverCluster> {
   const drivers = new TestDriverCluster(3, 'always', {
     snapshots: { threshold: 4, trailing: 2, sliceBytes: 64, chunkBytes: 64, windowBytes: 128 },
-    observer: () => ({ onSnapshotEvent: ({ type }) => tally.add(`snapshots ${type}`) }),
+    observer: () => ({ onSnapshotEvent: ({ type }) => tally.incrementCount(`snapshots ${type}`) }),
     driver: {
-      onRejected: ({ reason }) => tally.add(`rejected: ${reason.replaceAll(/\d+/g, 'N')}`),
+      onRejected: ({ reason }) =>
+        tally.incrementCount(`rejected: ${reason.replaceAll(/\d+/g, 'N')}`),
     },
   });
   // Nodes that accepted a forged message may send messages that others reject.
   drivers.route = (_from, _to, _bytes, arrive) =>
-    drivers.scheduleAfter(0, () => tally.add(`between nodes: ${tryReceiveMessage(arrive)}`));
+    drivers.scheduleAfter(0, () =>
+      tally.incrementCount(`between nodes: ${tryReceiveMessage(arrive)}`),
+    );
   await drivers.startAll();
   const leader = await drivers.runUntilElected();
   for (let i = 0; i < writes; i++) {

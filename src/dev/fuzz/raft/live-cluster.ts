@@ -59,7 +59,7 @@ export class FuzzedProcessCluster implements AsyncDisposable {
    *
    * @param send - sends one stream, and returns the outcomes to count
    */
-  async fuzz<Stream>(
+  async sendFuzzedStreams<Stream>(
     { inputs, seed, path: replay = '' }: FuzzOptions,
     load: { stream: fc.Arbitrary<Stream>; connections: number; batchesPerHealthCheck: number },
     send: (stream: Stream) => Promise<readonly string[]>,
@@ -71,7 +71,8 @@ export class FuzzedProcessCluster implements AsyncDisposable {
     const numRuns = Math.ceil(inputs / connections);
     await fc.assert(
       fc.asyncProperty(batch, async (streams) => {
-        for (const outcome of (await Promise.all(streams.map(send))).flat()) tally.add(outcome);
+        for (const outcome of (await Promise.all(streams.map(send))).flat())
+          tally.incrementCount(outcome);
         batches += 1;
         if (batches % batchesPerHealthCheck === 0) await this.checkHealth();
       }),

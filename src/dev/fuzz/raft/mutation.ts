@@ -45,7 +45,7 @@ export const mutations: fc.Arbitrary<Mutation[]> = fc.array(mutation, {
  * Returns a damaged copy, and the changed range in the original's offsets. If bytes moved, the
  * range has no end.
  */
-export function mutate(
+export function mutateByteCopy(
   original: Uint8Array,
   list: readonly Mutation[],
 ): { readonly bytes: Uint8Array; readonly touched: ChangedRange } {

@@ -7,7 +7,7 @@ import { encodeFrame, encodeHandshake, FrameReader } from '../../../raft/node/fr
 import { sendOnNewConnection } from './connection.ts';
 import { FuzzedProcessCluster } from './live-cluster.ts';
 import { forgedMessage } from './forged-messages.ts';
-import { concatBytes, mutate, type Mutation, mutations } from './mutation.ts';
+import { concatBytes, mutateByteCopy, type Mutation, mutations } from './mutation.ts';
 import type { FuzzerFunction, ArbitraryValueType } from './target.ts';
 
 /** A node accepts more connections than this from one peer, so the real peers are not displaced. */
@@ -59,7 +59,7 @@ const stream = fc.record({
 export const fuzzPeers: FuzzerFunction = async (options) => {
   await using cluster = await FuzzedProcessCluster.start({ hasToken: true });
   const load = { stream, connections: CONCURRENT_CONNECTIONS, batchesPerHealthCheck: 200 };
-  return await cluster.fuzz(options, load, async (one) => {
+  return await cluster.sendFuzzedStreams(options, load, async (one) => {
     const { bytes, what } = encodePeerStream(one, cluster.token ?? '');
     await sendOnNewConnection(cluster.node(one.to).peerPort, bytes, 0);
     return [what];
@@ -77,8 +77,8 @@ function encodePeerStream(
   let head: Uint8Array = whole;
   if (handshake !== undefined) {
     head = handshake.isFrame
-      ? encodeFrame('handshake', mutate(whole.subarray(10), handshake.mutations).bytes)
-      : mutate(whole, handshake.mutations).bytes;
+      ? encodeFrame('handshake', mutateByteCopy(whole.subarray(10), handshake.mutations).bytes)
+      : mutateByteCopy(whole, handshake.mutations).bytes;
   }
   const parts = chunks
     .map((one) => encodeStreamChunk(one, whole))
@@ -98,11 +98,11 @@ function encodeStreamChunk(
 ): Uint8Array {
   switch (one.type) {
     case 'frame':
-      return encodeFrame('message', mutate(one.payload, one.mutations).bytes);
+      return encodeFrame('message', mutateByteCopy(one.payload, one.mutations).bytes);
     case 'damaged':
-      return mutate(encodeFrame('message', one.payload), one.mutations).bytes;
+      return mutateByteCopy(encodeFrame('message', one.payload), one.mutations).bytes;
     case 'handshake':
-      return mutate(handshake, one.mutations).bytes;
+      return mutateByteCopy(handshake, one.mutations).bytes;
     case 'raw':
       return one.bytes;
     default:
@@ -113,7 +113,7 @@ function encodeStreamChunk(
 /** Returns whether the bytes contain a decodable message, which this fuzzer must not send. */
 function hasDecodableMessage(bytes: Uint8Array): boolean {
   try {
-    for (const { kind, payload: read } of new FrameReader().push(bytes)) {
+    for (const { kind, payload: read } of new FrameReader().decodeFramesFromChunk(bytes)) {
       if (kind !== 'message') continue;
       const message = decodePeerMessage(read);
       if (message.type === 'raft') checkPeerMessage(message.message);

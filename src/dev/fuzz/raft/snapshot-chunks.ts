@@ -2,7 +2,7 @@ import { ByteReader, ByteWriter } from '../../../lib/bytes.ts';
 import { crc32c } from '../../../lib/crc32c.ts';
 
 /** A chunk of a snapshot file; see `snapshot-format.ts`. */
-export interface SnapshotRecord {
+export interface SnapshotFileChunk {
   readonly kind: number;
   readonly number: number;
   readonly payload: Uint8Array;
@@ -11,8 +11,8 @@ export interface SnapshotRecord {
 const SNAPSHOT_MAGIC_NUMBER = 0x47534e50;
 
 /** Splits an undamaged snapshot file into its chunks. */
-export function decodeSnapshotRecords(bytes: Uint8Array): SnapshotRecord[] {
-  const chunks: SnapshotRecord[] = [];
+export function decodeSnapshotRecords(bytes: Uint8Array): SnapshotFileChunk[] {
+  const chunks: SnapshotFileChunk[] = [];
   const reader = new ByteReader(bytes);
   while (reader.remaining > 0) {
     reader.u32();
@@ -29,14 +29,16 @@ export function decodeSnapshotRecords(bytes: Uint8Array): SnapshotRecord[] {
 }
 
 /** Builds a snapshot file with valid checksums from arbitrary chunks. */
-export function encodeSnapshotRecords(chunks: readonly SnapshotRecord[]): Uint8Array {
+export function encodeSnapshotRecords(chunks: readonly SnapshotFileChunk[]): Uint8Array {
   const file = new ByteWriter();
   let chain = 0;
   for (const { kind, number, payload } of chunks) {
     const header = new ByteWriter();
     header.u32(SNAPSHOT_MAGIC_NUMBER).u8(kind).u32(number).u32(payload.length).u32(crc32c(payload));
-    chain = crc32c(new ByteWriter().u32(chain).raw(header.viewWrittenBytes()).viewWrittenBytes());
-    file.raw(header.viewWrittenBytes()).u32(chain).raw(payload);
+    chain = crc32c(
+      new ByteWriter().u32(chain).writeRawBytes(header.viewWrittenBytes()).viewWrittenBytes(),
+    );
+    file.writeRawBytes(header.viewWrittenBytes()).u32(chain).writeRawBytes(payload);
   }
   return file.viewWrittenBytes();
 }

@@ -2,16 +2,16 @@ import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { assertNever, defined } from '../../../lib/assert.ts';
-import { logIndex, nodeId, term } from '../../../raft/core/types.ts';
+import { logIndex, nodeId, toTerm } from '../../../raft/core/types.ts';
 import { parseSnapshotName, snapshotName } from '../../../raft/driver/snapshot-format.ts';
 import { MemoryDisk } from '../../../raft/driver/testing/memory-disk.ts';
 import { TestDriverCluster } from '../../../raft/driver/testing/drivers.ts';
 import { WalDamage } from '../../../raft/driver/wal.ts';
-import { mutate, mutations } from './mutation.ts';
+import { mutateByteCopy, mutations } from './mutation.ts';
 import {
   decodeSnapshotRecords,
   encodeSnapshotRecords,
-  type SnapshotRecord,
+  type SnapshotFileChunk,
 } from './snapshot-chunks.ts';
 import { type FuzzerFunction, type ArbitraryValueType, OutcomeTally } from './target.ts';
 
@@ -65,7 +65,7 @@ export const fuzzSnapshots: FuzzerFunction = async ({ inputs, seed, path = '' })
   await fc.assert(
     fc.asyncProperty(input, async ({ node, damage: list }) => {
       const before = defined(stored[node], 'each spec must have a stored node');
-      tally.add(await restartAndVerifyNode(before, applyDamage(before.files, list)));
+      tally.incrementCount(await restartAndVerifyNode(before, applyDamage(before.files, list)));
     }),
     { numRuns: inputs, seed, path },
   );
@@ -142,7 +142,7 @@ function damageFile(
 ): boolean {
   switch (one.type) {
     case 'bytes':
-      files.set(name, mutate(bytes, one.mutations).bytes);
+      files.set(name, mutateByteCopy(bytes, one.mutations).bytes);
       return false;
     case 'remove':
       files.delete(name);
@@ -175,14 +175,14 @@ function forgeSnapshotFile(
   // Earlier damage left no valid chunk to forge.
   if (chunk === undefined) return false;
   if (one.type === 'forge') {
-    chunks[at] = { ...chunk, payload: mutate(chunk.payload, one.mutations).bytes };
+    chunks[at] = { ...chunk, payload: mutateByteCopy(chunk.payload, one.mutations).bytes };
   } else if (one.type === 'drop-piece') chunks.splice(at, 1);
   else chunks.push(...chunks.splice(at, 1));
   files.set(name, encodeSnapshotRecords(chunks));
   return true;
 }
 
-function tryDecodeRecords(bytes: Uint8Array): SnapshotRecord[] {
+function tryDecodeRecords(bytes: Uint8Array): SnapshotFileChunk[] {
   try {
     return decodeSnapshotRecords(bytes);
   } catch {
@@ -191,7 +191,7 @@ function tryDecodeRecords(bytes: Uint8Array): SnapshotRecord[] {
 }
 
 function snapshotFileNameAt(index: number, at = 1): string {
-  return snapshotName({ index: logIndex(Math.max(0, index)), term: term(at) });
+  return snapshotName({ index: logIndex(Math.max(0, index)), term: toTerm(at) });
 }
 
 /** Restarts the node on the damaged files, checks its data, and returns the kind of outcome. */

@@ -21,7 +21,7 @@ export type FuzzerFunction = (options: FuzzOptions) => Promise<FuzzReport>;
 export class OutcomeTally {
   readonly counts: Record<string, number> = {};
 
-  add(name: string, count: number = 1): void {
+  incrementCount(name: string, count: number = 1): void {
     this.counts[name] = (this.counts[name] ?? 0) + count;
   }
 }

@@ -2,18 +2,18 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { defined } from '../../../lib/assert.ts';
 import type { RestoredState } from '../../../raft/core/core.ts';
-import { type Entry, logIndex, nodeId, term } from '../../../raft/core/types.ts';
+import { type Entry, logIndex, nodeId, toTerm } from '../../../raft/core/types.ts';
 import { TestDriverCluster } from '../../../raft/driver/testing/drivers.ts';
 import { MemoryDisk } from '../../../raft/driver/testing/memory-disk.ts';
-import { Wal, WalDamage, type WalRecords } from '../../../raft/driver/wal.ts';
+import { Wal, WalDamage, type AtomicWalUpdate } from '../../../raft/driver/wal.ts';
 import {
   encodeBatch,
   parseWalSegments,
   segmentName,
-  type StoredBatch,
+  type BatchWithLocation,
 } from '../../../raft/driver/wal-segments.ts';
-import { encodeStamped } from '../../../raft/kv/stamped-command.ts';
-import { concatBytes, mutate, mutations } from './mutation.ts';
+import { encodeTimestampedCommand } from '../../../raft/kv/stamped-command.ts';
+import { concatBytes, mutateByteCopy, mutations } from './mutation.ts';
 import { type FuzzerFunction, type ArbitraryValueType, OutcomeTally } from './target.ts';
 
 const FUZZED_NODE_ID = nodeId('n1');
@@ -58,7 +58,7 @@ export const fuzzWal: FuzzerFunction = async ({ inputs, seed, path = '' }) => {
     fc.asyncProperty(input, async ({ steps, segmentBytesMax, damage: list }) => {
       const stored = await writeStepsToWal(steps, segmentBytesMax);
       const harmed = applyDamage(stored.disk, list);
-      tally.add(await restartAndVerifyNode(stored.states, harmed));
+      tally.incrementCount(await restartAndVerifyNode(stored.states, harmed));
     }),
     { numRuns: inputs, seed, path },
   );
@@ -66,12 +66,12 @@ export const fuzzWal: FuzzerFunction = async ({ inputs, seed, path = '' }) => {
 };
 
 /** The acknowledged state after each batch of the log. */
-type AcknowledgedStates = readonly RestoredState[];
+type AckedBatchStates = readonly RestoredState[];
 
 async function writeStepsToWal(
   steps: readonly WalWriteStep[],
   segmentBytesMax: number,
-): Promise<{ readonly disk: MemoryDisk; readonly states: AcknowledgedStates }> {
+): Promise<{ readonly disk: MemoryDisk; readonly states: AckedBatchStates }> {
   const disk = new MemoryDisk();
   const { wal, restored } = await Wal.open(disk, {
     identity: { clusterId: 'test', node: FUZZED_NODE_ID },
@@ -92,7 +92,7 @@ async function writeStepsToWal(
   return { disk, states };
 }
 
-function buildRecords(one: WalWriteStep, last: RestoredState): WalRecords {
+function buildRecords(one: WalWriteStep, last: RestoredState): AtomicWalUpdate {
   const retained = last.entries.slice(0, Math.max(0, last.entries.length - one.replaces));
   const entries: Entry[] = [];
   // A leader that replaces entries has a later term than they do (Raft §5.4.3).
@@ -102,18 +102,18 @@ function buildRecords(one: WalWriteStep, last: RestoredState): WalRecords {
     const command = { type: 'put', key: 'k', value: 'v'.repeat(size) } as const;
     entries.push({
       index: logIndex(retained.length + entries.length + 1),
-      term: term(at),
+      term: toTerm(at),
       kind: 'command',
-      data: encodeStamped({ timeMs: 0, acknowledged: 0, command }),
+      data: encodeTimestampedCommand({ timeMs: 0, acknowledged: 0, command }),
     });
   }
-  const hardState = { term: term(at), votedFor: one.vote ? FUZZED_NODE_ID : undefined };
+  const hardState = { term: toTerm(at), votedFor: one.vote ? FUZZED_NODE_ID : undefined };
   return { hardState, entries };
 }
 
 function stateAfterRecords(
   last: RestoredState,
-  { hardState, entries = [] }: WalRecords,
+  { hardState, entries = [] }: AtomicWalUpdate,
 ): RestoredState {
   const from = entries[0]?.index ?? Infinity;
   const retained = last.entries.filter((entry) => entry.index < from);
@@ -154,13 +154,13 @@ function pickFile(files: ReadonlyMap<string, Uint8Array>, index: number): [strin
 
 function damageBytes(
   files: Map<string, Uint8Array>,
-  batches: readonly StoredBatch[],
+  batches: readonly BatchWithLocation[],
   one: Extract<WalDamageSpec, { readonly type: 'bytes' }>,
   touched: Set<number>,
 ): void {
   if (files.size === 0) return;
   const [name, bytes] = pickFile(files, one.file);
-  const result = mutate(bytes, one.mutations);
+  const result = mutateByteCopy(bytes, one.mutations);
   files.set(name, result.bytes);
   for (const batch of batches) {
     const isHit = batch.at < result.touched.end && batch.end > result.touched.start;
@@ -170,7 +170,7 @@ function damageBytes(
 
 function removeOrRenameFile(
   files: Map<string, Uint8Array>,
-  batches: readonly StoredBatch[],
+  batches: readonly BatchWithLocation[],
   one: Extract<WalDamageSpec, { readonly type: 'remove' | 'rename' }>,
   touched: Set<number>,
 ): void {
@@ -188,7 +188,7 @@ function removeOrRenameFile(
 
 function forgeWalBatch(
   files: Map<string, Uint8Array>,
-  batches: readonly StoredBatch[],
+  batches: readonly BatchWithLocation[],
   one: Extract<WalDamageSpec, { readonly type: 'payload' | 'number' }>,
 ): void {
   const batch = defined(batches[one.batch % batches.length], 'the WAL must have a batch');
@@ -196,16 +196,16 @@ function forgeWalBatch(
   // Earlier damage has removed the batch.
   if (bytes === undefined || bytes.length < batch.end) return;
   const payload =
-    one.type === 'payload' ? mutate(batch.payload, one.mutations).bytes : batch.payload;
+    one.type === 'payload' ? mutateByteCopy(batch.payload, one.mutations).bytes : batch.payload;
   const number = batch.number + (one.type === 'number' ? one.delta : 0);
-  const forged = encodeBatch(Math.max(0, number), (writer) => writer.raw(payload), batch);
+  const forged = encodeBatch(Math.max(0, number), (writer) => writer.writeRawBytes(payload), batch);
   const [before, after] = [bytes.subarray(0, batch.at), bytes.subarray(batch.end)];
   files.set(batch.file.name, concatBytes(before, forged, after));
 }
 
 /** Restarts the node on the damaged WAL, checks its state, and returns the kind of outcome. */
 async function restartAndVerifyNode(
-  states: AcknowledgedStates,
+  states: AckedBatchStates,
   { disk, touched, isForged }: DamagedDisk,
 ): Promise<string> {
   const restoredStates: RestoredState[] = [];
@@ -236,7 +236,7 @@ async function restartAndVerifyNode(
  * Damage at the end of a log is indistinguishable from a torn write.
  */
 function checkNothingLost(
-  states: AcknowledgedStates,
+  states: AckedBatchStates,
   { hardState, entries }: RestoredState,
   touched: ReadonlySet<number>,
 ): string {

@@ -1,4 +1,4 @@
-import type { Random } from '../../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../../lib/prng.ts';
 
 export const KEY_DISTRIBUTIONS = ['uniform', 'zipfian'] as const;
 export type KeyDistribution = (typeof KEY_DISTRIBUTIONS)[number];
@@ -10,12 +10,12 @@ const ZIPFIAN_EXPONENT = 0.99;
 export function createKeySampler(
   keys: number,
   distribution: KeyDistribution,
-): (random: Random) => number {
+): (random: SeededRandomGenerator) => number {
   if (distribution === 'zipfian') return createZipfianSampler(keys);
   return (random) => random.integer(0, keys - 1);
 }
 
-function createZipfianSampler(keys: number): (random: Random) => number {
+function createZipfianSampler(keys: number): (random: SeededRandomGenerator) => number {
   const upTo = new Float64Array(keys);
   let total = 0;
   for (let i = 0; i < keys; i++) upTo[i] = total += 1 / (i + 1) ** ZIPFIAN_EXPONENT;

@@ -1,4 +1,4 @@
-import { fellBehindTargetRate, type Measurement, hasTooManyErrors } from './measurement.ts';
+import { fellBehindTargetRate, type LoadMeasurement, hasTooManyErrors } from './measurement.ts';
 
 export const LATENCY_QUANTILES = ['p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
 export type Quantile = (typeof LATENCY_QUANTILES)[number];
@@ -56,7 +56,7 @@ export class KneeSearch {
   }
 
   /** Records the measurement at the rate `nextRate`. */
-  recordMeasurement(figures: Measurement): void {
+  recordMeasurement(figures: LoadMeasurement): void {
     const reasons = findOverloadReasons(this.#bound, figures);
     if (reasons.length === 0) this.#highestGoodRate = this.#next;
     else {
@@ -82,7 +82,10 @@ export class KneeSearch {
   }
 }
 
-function findOverloadReasons(bound: LatencyBound, figures: Measurement): readonly OverloadReason[] {
+function findOverloadReasons(
+  bound: LatencyBound,
+  figures: LoadMeasurement,
+): readonly OverloadReason[] {
   const { latency } = figures;
   const reasons: OverloadReason[] = [];
   if (hasTooManyErrors(figures, bound.maxErrorRate)) reasons.push('errors');

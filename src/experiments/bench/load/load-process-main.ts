@@ -1,4 +1,4 @@
-// The entry point of the child process that `LoadProcess` starts.
+// The entry point of the child process that `LoadGeneratorProcess` starts.
 import { defined } from '../../../lib/assert.ts';
 import { generateHttpLoad } from './http-load.ts';
 import type { LoadProcessMessage, HttpLoadJob, LoadProcessCommand } from './load-process.ts';

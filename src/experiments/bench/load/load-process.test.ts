@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { LoadProcess } from './load-process.ts';
+import { LoadGeneratorProcess } from './load-process.ts';
 
 const requestsOf = () => [{ method: 'GET', path: '/' }] as const;
 const load = { connections: 2, requestsOf, leadInMs: 20, measuredMs: 100 };
@@ -15,7 +15,7 @@ async function serve(): Promise<string> {
 }
 
 test('a load process runs several loads and reports the start and end of each measured interval', async () => {
-  await using sender = new LoadProcess();
+  await using sender = new LoadGeneratorProcess();
   const url = await serve();
   const moments: string[] = [];
   for (const name of ['first', 'second']) {
@@ -32,7 +32,7 @@ test('a load process runs several loads and reports the start and end of each me
 });
 
 test('aborting a load in the load process ends it immediately and keeps its results', async () => {
-  await using sender = new LoadProcess();
+  await using sender = new LoadGeneratorProcess();
   const interrupted = new AbortController();
   const seen = await sender.runLoad({
     ...load,
@@ -45,7 +45,7 @@ test('aborting a load in the load process ends it immediately and keeps its resu
 });
 
 test('a load is rejected if its process is killed', async () => {
-  await using sender = new LoadProcess();
+  await using sender = new LoadGeneratorProcess();
   const begin = () => void process.kill(sender.pid ?? 0, 'SIGKILL');
   const lost = sender.runLoad({ ...load, url: await serve(), begin });
   await expect(lost).rejects.toThrow('the load generator exited');

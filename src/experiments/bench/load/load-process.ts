@@ -45,7 +45,7 @@ export type LoadProcessMessage =
  * Runs `generateHttpLoad` in a dedicated process, so that other work cannot delay it. The process is
  * reused for all measurements, which keeps its code JIT-compiled.
  */
-export class LoadProcess implements AsyncDisposable {
+export class LoadGeneratorProcess implements AsyncDisposable {
   readonly #child: ChildProcess;
   readonly #exited: Promise<unknown>;
   /** Resolves when the process has loaded its code, or has ended. Until then it competes for the CPU. */

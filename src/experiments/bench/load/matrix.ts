@@ -1,12 +1,12 @@
 import type { OperationCounter } from '../../../analysis/statistics/operation-counts.ts';
-import type { Measurement } from './measurement.ts';
+import type { LoadMeasurement } from './measurement.ts';
 import { type LatencyBound, type ThroughputKnee, KneeSearch } from './knee.ts';
 import { type BenchCombination, measureCombination, type MeasureOptions } from './measure.ts';
 import type { BenchOperation } from './operations.ts';
 
 /** Collects the results while the load runs, so that they survive an error. */
 export interface BenchResultsAccumulator {
-  readonly figures: Measurement[];
+  readonly figures: LoadMeasurement[];
   readonly knees: ThroughputKnee[];
   /** Counts the operations that belong to no reported measurement, such as those of the warm-up. */
   readonly unmeasured: OperationCounter;
@@ -19,7 +19,7 @@ export interface MatrixOptions extends MeasureOptions, Omit<BenchResultsAccumula
   /** If set, searches for the highest rate that meets this bound. */
   readonly knee: LatencyBound | undefined;
   readonly signal: AbortSignal;
-  readonly onFigures: (figures: Measurement) => void;
+  readonly onFigures: (figures: LoadMeasurement) => void;
 }
 
 const KNEE_SEARCH_START_RATE = 100;
@@ -73,7 +73,7 @@ async function warmUp(options: MatrixOptions): Promise<void> {
   }
 }
 
-function countAsUnmeasured(figures: Measurement, { unmeasured }: MatrixOptions): void {
+function countAsUnmeasured(figures: LoadMeasurement, { unmeasured }: MatrixOptions): void {
   unmeasured.add(figures.leadIn);
   unmeasured.add(figures);
 }

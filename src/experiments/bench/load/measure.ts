@@ -1,13 +1,13 @@
 import type { Clock } from '../../../contracts/clock.ts';
 import type { NodeId } from '../../../contracts/names.ts';
 import type { HttpRequest } from '../../../contracts/target.ts';
-import { makeRandom, type Random } from '../../../lib/prng.ts';
+import { makeRandom, type SeededRandomGenerator } from '../../../lib/prng.ts';
 import { generateClientLoad } from './client-load.ts';
 import type { LoadTiming } from './load-timing.ts';
 import { errorRateOf } from '../../../analysis/statistics/operation-counts.ts';
-import type { Measurement } from './measurement.ts';
+import type { LoadMeasurement } from './measurement.ts';
 import type { LoadResult } from './ledger.ts';
-import type { LoadProcess } from './load-process.ts';
+import type { LoadGeneratorProcess } from './load-process.ts';
 import { ResourceMeter } from './meter.ts';
 import {
   type KeySpaceSettings,
@@ -26,7 +26,7 @@ export interface BenchCombination {
 export interface MeasureOptions extends Pick<LoadTiming, 'leadInMs' | 'measuredMs' | 'signal'> {
   readonly store: BenchCluster;
   /** The process that generates load for HTTP targets. */
-  readonly sender: LoadProcess;
+  readonly sender: LoadGeneratorProcess;
   readonly data: KeySpaceSettings;
   readonly clock: Clock;
   readonly seed: string;
@@ -47,11 +47,11 @@ const REQUEST_OVERHEAD_BYTES = 512;
 export async function measureCombination(
   combination: BenchCombination,
   options: MeasureOptions,
-): Promise<Measurement> {
+): Promise<LoadMeasurement> {
   const { store, leadInMs, measuredMs, signal } = options;
   const { operation, connections, ratePerSecond } = combination;
   const leader = await store.findLeader();
-  const meter = new ResourceMeter(store.processGroups(), options.sender.pid);
+  const meter = new ResourceMeter(store.getProcessGroups(), options.sender.pid);
   // The load does not wait for these requests: a stalled store would postpone its own measurement.
   const syncs: Promise<number | undefined>[] = [];
   const readSyncs = (): void =>
@@ -147,7 +147,7 @@ function prepareRequests(
     PREPARED_BYTES_MAX / (data.valueBytes + REQUEST_OVERHEAD_BYTES),
   );
   const each = Math.ceil(count / connections);
-  const request = (random: Random): HttpRequest | undefined =>
+  const request = (random: SeededRandomGenerator): HttpRequest | undefined =>
     requests.buildRequest(draw(random), operation);
   if (request(makeRandom(seed)) === undefined) return undefined;
   return (connection) => {

@@ -24,7 +24,7 @@ export type Bottleneck =
  * The results of one operation at one connection count. The counts cover every operation that was
  * due or in flight during the measured interval.
  */
-export interface Measurement extends OperationCounts {
+export interface LoadMeasurement extends OperationCounts {
   readonly operation: string;
   readonly connections: number;
   /** The requested rate of an open loop; null for a closed loop. */
@@ -63,7 +63,7 @@ export interface Measurement extends OperationCounts {
 }
 
 /** @param maxErrorRate - a fraction from 0 to 1 */
-export function hasTooManyErrors(figures: Measurement, maxErrorRate: number): boolean {
+export function hasTooManyErrors(figures: LoadMeasurement, maxErrorRate: number): boolean {
   return Math.max(figures.errorRate, figures.slowErrorTimeShare ?? 0) > maxErrorRate;
 }
 
@@ -71,7 +71,7 @@ export function hasTooManyErrors(figures: Measurement, maxErrorRate: number): bo
 const ACHIEVED_RATE_RATIO_MIN = 0.95;
 
 /** Whether an open loop completed operations more slowly than they were due. Failures count as completed. */
-export function fellBehindTargetRate(figures: Measurement): boolean {
+export function fellBehindTargetRate(figures: LoadMeasurement): boolean {
   const { askedPerSecond, perSecond, started, failed } = figures;
   const failedShare = started === 0 ? 0 : failed / started;
   return perSecond < ACHIEVED_RATE_RATIO_MIN * (askedPerSecond ?? 0) * (1 - failedShare);

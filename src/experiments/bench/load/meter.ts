@@ -1,5 +1,5 @@
 import { availableParallelism } from 'node:os';
-import { type Measurement, findBottleneck, type ResourceUse } from './measurement.ts';
+import { type LoadMeasurement, findBottleneck, type ResourceUse } from './measurement.ts';
 import { ProcessTree } from '../../../lib/processes/tree.ts';
 import { cpuSecondsOfMachine, type ProcessUsage, readUsage } from '../../../lib/processes/usage.ts';
 
@@ -32,7 +32,7 @@ export class ResourceMeter {
     this.#last = this.#takeSnapshot();
   }
 
-  summarizeUsage(): Pick<Measurement, 'nodes' | 'generator' | 'othersCores' | 'limit'> {
+  summarizeUsage(): Pick<LoadMeasurement, 'nodes' | 'generator' | 'othersCores' | 'limit'> {
     const last = this.#last ?? this.#takeSnapshot();
     const first = this.#first ?? last;
     const seconds = Math.max(0.001, (last.atMs - first.atMs) / 1000);

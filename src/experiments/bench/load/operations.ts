@@ -1,5 +1,5 @@
 import type { Invocation } from '../../../contracts/client.ts';
-import type { Random } from '../../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../../lib/prng.ts';
 import { type KeyDistribution, createKeySampler } from './keys.ts';
 
 export interface BenchOperation {
@@ -27,7 +27,7 @@ const TRANSACTION_KEY_GROUP_NAME = 'bench-txn';
 export function createOperationSampler(
   { type, readShare }: BenchOperation,
   { keys, distribution, valueBytes }: KeySpaceSettings,
-): (random: Random) => Invocation {
+): (random: SeededRandomGenerator) => Invocation {
   const drawKey = createKeySampler(keys, distribution);
   const values = twoValuesOfSize(valueBytes);
   return (random) => {

@@ -58,7 +58,7 @@ export async function populateKeys(prepared: PrepareOptions): Promise<void> {
 }
 
 /** Samples the store's responses for the bare server; undefined without HTTP requests. */
-export async function sampleResponses(
+export async function captureCannedResponses(
   prepared: PrepareOptions,
 ): Promise<CannedResponses | undefined> {
   const { store, operations, data, signal } = prepared;

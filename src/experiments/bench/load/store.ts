@@ -39,7 +39,7 @@ export class BenchCluster {
     return leaders.toSorted((a, b) => b.term - a.term)[0]?.node ?? first;
   }
 
-  processGroups(): ReadonlyMap<NodeId, number> {
+  getProcessGroups(): ReadonlyMap<NodeId, number> {
     const { nodes, processes } = this.#cluster;
     return new Map(
       nodes.flatMap((node): [NodeId, number][] => {

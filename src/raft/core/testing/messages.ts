@@ -2,7 +2,7 @@ import { makeConfiguration } from '../configuration.ts';
 import {
   type AppendEntries,
   type AppendResponse,
-  type Input,
+  type RaftCoreInput,
   type InstallSnapshot,
   logIndex,
   type LogPosition,
@@ -10,17 +10,17 @@ import {
   nodeId,
   type Ready,
   type RequestVote,
-  term,
+  toTerm,
   type VoteResponse,
 } from '../types.ts';
 import { ELECTION_TIMEOUT_RANGE_NS } from './network.ts';
 
-export function messageFrom(sender: string, message: Message): Input {
+export function messageFrom(sender: string, message: Message): RaftCoreInput {
   return { type: 'message', from: nodeId(sender), message };
 }
 
 /** Returns a proposal whose data is its id. */
-export function makeProposalInput(id: number): Input {
+export function makeProposalInput(id: number): RaftCoreInput {
   return { type: 'propose', id, data: Uint8Array.of(id) };
 }
 
@@ -29,16 +29,16 @@ export function acknowledgementsFrom(
   one: { readonly ready: Ready },
   match: number,
   ...names: string[]
-): Input[] {
+): RaftCoreInput[] {
   return names.map((name) => {
     const rounds = one.ready.messages.flatMap(({ to, message }) =>
       to === nodeId(name) && message.type === 'append-entries' ? [message.round] : [],
     );
-    return messageFrom(name, appendAck(one.ready.term, match, Math.max(0, ...rounds)));
+    return messageFrom(name, makeAppendSuccess(one.ready.term, match, Math.max(0, ...rounds)));
   });
 }
 
-export function makeMembershipChangeInput(id: number, ...voters: readonly string[]): Input {
+export function makeMembershipChangeInput(id: number, ...voters: readonly string[]): RaftCoreInput {
   const named = voters.map((voter) => nodeId(voter));
   return { type: 'change-configuration', id, voters: named, addresses: new Map() };
 }
@@ -52,13 +52,13 @@ export function makeRequestVote(
   return {
     type: 'request-vote',
     preVote,
-    term: term(at),
-    lastLog: { term: term(lastTerm), index: logIndex(lastIndex) },
+    term: toTerm(at),
+    lastLog: { term: toTerm(lastTerm), index: logIndex(lastIndex) },
   };
 }
 
 export function voteResponse(at: number, granted: boolean, preVote = false): VoteResponse {
-  return { type: 'vote-response', preVote, term: term(at), granted };
+  return { type: 'vote-response', preVote, term: toTerm(at), granted };
 }
 
 /** @param prev - index and term */
@@ -69,8 +69,8 @@ export function makeAppendEntries(
 ): AppendEntries {
   return {
     type: 'append-entries',
-    term: term(at),
-    prev: { index: logIndex(prev[0]), term: term(prev[1]) },
+    term: toTerm(at),
+    prev: { index: logIndex(prev[0]), term: toTerm(prev[1]) },
     entries: [],
     leaderCommit: logIndex(0),
     round: 0,
@@ -78,10 +78,10 @@ export function makeAppendEntries(
   };
 }
 
-export function appendAck(at: number, matchIndex: number, round = 0): AppendResponse {
+export function makeAppendSuccess(at: number, matchIndex: number, round = 0): AppendResponse {
   return {
     type: 'append-response',
-    term: term(at),
+    term: toTerm(at),
     round,
     result: { success: true, matchIndex: logIndex(matchIndex) },
     patienceNs: ELECTION_TIMEOUT_RANGE_NS.minNs,
@@ -96,7 +96,7 @@ export function makeFirstSnapshotChunk(
 ): InstallSnapshot {
   return {
     type: 'install-snapshot',
-    term: term(at),
+    term: toTerm(at),
     last,
     configuration: makeConfiguration(['n1', 'n2'].map(nodeId)),
     offset: 0,

@@ -1,6 +1,6 @@
 import { assert, defined } from '../../../lib/assert.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
-import { makeRandom, type Random } from '../../../lib/prng.ts';
+import { makeRandom, type SeededRandomGenerator } from '../../../lib/prng.ts';
 import { type Configuration, makeConfiguration, NO_CONFIGURATION } from '../configuration.ts';
 import type { CoreConfig } from '../core-config.ts';
 import { makeRaftCore, type RaftCore } from '../core.ts';
@@ -10,13 +10,13 @@ import {
   type Entry,
   type Envelope,
   type HardState,
-  type Input,
+  type RaftCoreInput,
   logIndex,
   type Message,
   nodeId,
   type NodeId,
   type Ready,
-  term,
+  toTerm,
 } from '../types.ts';
 
 export const HEARTBEAT_NS: number = 100 * MILLISECOND;
@@ -75,7 +75,7 @@ export class TestNetwork {
   inFlight: InFlightMessage[] = [];
   readonly #rules: RaftSafetyRules;
   readonly #settings: typeof TEST_CORE_SETTINGS;
-  readonly #random: Random;
+  readonly #random: SeededRandomGenerator;
   readonly #initial: Configuration;
   readonly #onReady: (node: TestNode, ready: Ready) => void;
 
@@ -105,7 +105,7 @@ export class TestNetwork {
     for (const id of ids) {
       const entries = [...(options.logs?.[id] ?? [])];
       const hardState = options.hardStates?.[id] ?? {
-        term: entries.at(-1)?.term ?? term(0),
+        term: entries.at(-1)?.term ?? toTerm(0),
         votedFor: undefined,
       };
       const core = this.#createRaftCore(id, { hardState, entries });
@@ -132,7 +132,7 @@ export class TestNetwork {
     return [...this.nodes.values()].filter((node) => node.isUp && node.ready.role === 'leader');
   }
 
-  step(name: string, ...inputs: Input[]): Ready {
+  step(name: string, ...inputs: RaftCoreInput[]): Ready {
     const node = this.node(name);
     assert(node.isUp, `${name} is down`);
     const ready = node.core.step(inputs, this.nowNs);
@@ -148,7 +148,7 @@ export class TestNetwork {
     return ready;
   }
 
-  sync(name: string): void {
+  flushNodeDisk(name: string): void {
     const node = this.node(name);
     const writes = node.writes;
     node.writes = [];
@@ -209,7 +209,8 @@ export class TestNetwork {
   /** Delivers and syncs until nothing is in flight. Messages that `isOpen` rejects are dropped. */
   deliverUntilIdle(isOpen: (flight: InFlightMessage) => boolean = () => true): void {
     for (let round = 0; round < 10_000; round++) {
-      for (const node of this.nodes.values()) if (node.writes.length > 0) this.sync(node.id);
+      for (const node of this.nodes.values())
+        if (node.writes.length > 0) this.flushNodeDisk(node.id);
       const flight = this.inFlight[0];
       if (flight === undefined) return;
       if (isOpen(flight)) this.deliver(flight);
@@ -253,7 +254,7 @@ export class TestNetwork {
 export function logOf(...terms: readonly number[]): Entry[] {
   return terms.map((value, i) => ({
     index: logIndex(i + 1),
-    term: term(value),
+    term: toTerm(value),
     kind: 'command',
     data: Uint8Array.of(value),
   }));

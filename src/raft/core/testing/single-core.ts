@@ -5,7 +5,7 @@ import type { CoreConfig } from '../core-config.ts';
 import { makeRaftCore, type RaftCore, type RestoredState } from '../core.ts';
 import { LOG_START } from '../log.ts';
 import { PAPER_RULES } from '../rules.ts';
-import { type Input, type Message, nodeId, type Ready, term } from '../types.ts';
+import { type RaftCoreInput, type Message, nodeId, type Ready, toTerm } from '../types.ts';
 import { messageFrom, voteResponse } from './messages.ts';
 import { ELECTION_TIMEOUT_RANGE_NS, TEST_CORE_SETTINGS } from './network.ts';
 
@@ -14,7 +14,7 @@ export const THREE_NODE_CONFIGURATION: Configuration = makeConfiguration(
 );
 
 /** A test fixture with a single core, `n1` of three, and a manual clock. */
-export class SingleCore {
+export class SingleCoreFixture {
   readonly core: RaftCore;
   nowNs = 0;
   ready: Ready;
@@ -32,7 +32,7 @@ export class SingleCore {
       rules: PAPER_RULES,
       random: makeRandom('lone'),
       restored: {
-        hardState: { term: entries.at(-1)?.term ?? term(0), votedFor: undefined },
+        hardState: { term: entries.at(-1)?.term ?? toTerm(0), votedFor: undefined },
         base: LOG_START,
         entries,
         ...restored,
@@ -42,7 +42,7 @@ export class SingleCore {
     this.ready = this.core.step([], 0);
   }
 
-  step(...inputs: readonly Input[]): Ready {
+  step(...inputs: readonly RaftCoreInput[]): Ready {
     this.ready = this.core.step(inputs, this.nowNs);
     return this.ready;
   }
@@ -53,7 +53,7 @@ export class SingleCore {
   }
 
   /** Makes all writes durable. */
-  sync(): Ready {
+  markWritesDurable(): Ready {
     return this.step({ type: 'synced', write: this.ready.write ?? Infinity });
   }
 
@@ -63,7 +63,7 @@ export class SingleCore {
     this.step(messageFrom('n2', voteResponse(this.ready.term + 1, true, true)));
     this.step(messageFrom('n2', voteResponse(this.ready.term, true)));
     assert(this.ready.role === 'leader', 'two of three votes must elect the node');
-    return this.sync();
+    return this.markWritesDurable();
   }
 
   /** Returns the messages that the last step sent to the node. */

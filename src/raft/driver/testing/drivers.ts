@@ -140,7 +140,7 @@ export class TestDriverCluster {
     limitNs: number = 5000 * MILLISECOND,
   ): Promise<StoreResponse | undefined> {
     const answers: StoreResponse[] = [];
-    this.driver(id).submit(request, (answer) => answers.push(answer));
+    this.driver(id).submitClientRequest(request, (answer) => answers.push(answer));
     const until = this.nowNs + limitNs;
     await this.runUntil(() => answers.length > 0 || this.nowNs > until);
     return answers[0];
@@ -193,7 +193,7 @@ export class TestDriverCluster {
     this.tap(from, to, bytes);
     const copy = bytes.slice();
     this.route(from, to, copy, () => {
-      if (this.isOpen(from, to)) this.drivers.get(to)?.receive(from, copy);
+      if (this.isOpen(from, to)) this.drivers.get(to)?.handlePeerMessage(from, copy);
     });
     return true;
   }

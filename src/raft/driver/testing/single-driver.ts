@@ -3,7 +3,7 @@ import { makeRandom } from '../../../lib/prng.ts';
 import { type Configuration, makeConfiguration } from '../../core/configuration.ts';
 import type { CoreConfig } from '../../core/core-config.ts';
 import { PAPER_RULES } from '../../core/rules.ts';
-import { appendAck, voteResponse } from '../../core/testing/messages.ts';
+import { makeAppendSuccess, voteResponse } from '../../core/testing/messages.ts';
 import { ELECTION_TIMEOUT_RANGE_NS, HEARTBEAT_NS } from '../../core/testing/network.ts';
 import { type Message, nodeId, type NodeId } from '../../core/types.ts';
 import { Driver, type DriverOptions } from '../driver.ts';
@@ -17,7 +17,7 @@ type SingleDriverOptions = Partial<Omit<DriverOptions, 'config'>> & {
 };
 
 /** A single driver, `n1` of three, with a manual clock. The test plays its peers. */
-export class SingleDriver {
+export class SingleDriverHarness {
   nowNs = 0;
   readonly disk: MemoryDisk;
   /** The messages sent so far. Tests clear this list. */
@@ -41,8 +41,8 @@ export class SingleDriver {
   static async start(
     { config, ...options }: SingleDriverOptions = {},
     disk: MemoryDisk = new MemoryDisk(),
-  ): Promise<SingleDriver> {
-    const single = new SingleDriver(disk);
+  ): Promise<SingleDriverHarness> {
+    const single = new SingleDriverHarness(disk);
     const { driver } = await Driver.start({
       config: {
         ...DRIVER_TEST_CORE_SETTINGS,
@@ -112,7 +112,7 @@ export class SingleDriver {
 
   async receive(from: string, ...messages: readonly PeerMessage[]): Promise<void> {
     for (const message of messages) {
-      this.driver.receive(nodeId(from), encodePeerMessage(message));
+      this.driver.handlePeerMessage(nodeId(from), encodePeerMessage(message));
     }
     await this.runUntilIdle();
   }
@@ -134,14 +134,15 @@ export class SingleDriver {
     await this.advanceClock(ELECTION_TIMEOUT_RANGE_NS.maxNs);
     await this.receiveRaft('n2', voteResponse(1, true, true));
     await this.receiveRaft('n2', voteResponse(1, true));
-    await this.receiveRaft('n2', appendAck(1, 1));
+    await this.receiveRaft('n2', makeAppendSuccess(1, 1));
     this.sent.length = 0;
   }
 
   /** Submits the requests and returns a list that collects their responses. */
   submit(...requests: readonly Request[]): StoreResponse[] {
     const answers: StoreResponse[] = [];
-    for (const request of requests) this.driver.submit(request, (answer) => answers.push(answer));
+    for (const request of requests)
+      this.driver.submitClientRequest(request, (answer) => answers.push(answer));
     return answers;
   }
 }

@@ -5,24 +5,24 @@ import {
   logIndex,
   type LogPosition,
   nodeId,
-  term,
+  toTerm,
 } from '../../core/types.ts';
-import { encodeStamped } from '../../kv/stamped-command.ts';
+import { encodeTimestampedCommand } from '../../kv/stamped-command.ts';
 import { StateMachine } from '../../kv/state-machine.ts';
 import { SnapshotEncoder } from '../snapshot-format.ts';
 
 /** The configuration of all test snapshots, which belong to cluster `c`. */
 export const SNAPSHOT_CONFIGURATION: Configuration = makeConfiguration(['n1', 'n2'].map(nodeId));
 
-export function positionAt(index: number, of = 3): LogPosition {
-  return { index: logIndex(index), term: term(of) };
+export function makeLogPosition(index: number, of = 3): LogPosition {
+  return { index: logIndex(index), term: toTerm(of) };
 }
 
 /** Returns a state machine in which `k` was set to `value` at the given log time. */
 export function stateMachineWithValue(value: string, timeMs = 0): StateMachine {
   const machine = new StateMachine();
   const command = { type: 'put', key: 'k', value } as const;
-  const data = encodeStamped({ timeMs, acknowledged: 0, command });
+  const data = encodeTimestampedCommand({ timeMs, acknowledged: 0, command });
   machine.apply({ index: logIndex(1), data });
   return machine;
 }

@@ -1,7 +1,7 @@
 import { assertNever } from '../../../lib/assert.ts';
 import type { Command, CommandOf } from '../commands.ts';
 import type { JsonResponseValue } from '../datum.ts';
-import type { Result } from '../result.ts';
+import type { CommandResult } from '../result.ts';
 import type { TimestampedCommand } from '../stamped-command.ts';
 import type { Operation } from '../transaction.ts';
 
@@ -9,11 +9,11 @@ export interface NaiveSession {
   readonly expiryMs: number;
   deadlineMs: number;
   floor: number;
-  readonly answers: Map<number, Result>;
+  readonly answers: Map<number, CommandResult>;
 }
 
 /** A reference model of the state machine, without copy-on-write, limits or garbage collection. */
-export class NaiveMachine {
+export class ReferenceStateMachine {
   values: Map<string, string> = new Map();
   readonly sets: Map<string, Set<string>> = new Map();
   readonly queues: Map<string, string[]> = new Map();
@@ -27,7 +27,7 @@ export class NaiveMachine {
     index: number,
     { timeMs, acknowledged, command }: TimestampedCommand,
     client?: { readonly id: number; readonly sequence: number },
-  ): Result {
+  ): CommandResult {
     this.#index = index;
     this.timeMs = Math.max(this.timeMs, timeMs);
     if (client === undefined) return this.#executeCommand(command);
@@ -48,7 +48,7 @@ export class NaiveMachine {
     return session !== undefined && session.deadlineMs > this.timeMs ? session : undefined;
   }
 
-  #executeCommand(command: Command): Result {
+  #executeCommand(command: Command): CommandResult {
     switch (command.type) {
       case 'put':
       case 'delete':
@@ -120,7 +120,7 @@ export class NaiveMachine {
     }
   }
 
-  #applyOperation(operation: Operation): Result {
+  #applyOperation(operation: Operation): CommandResult {
     const { key } = operation;
     const value = this.values.get(key);
     switch (operation.type) {
@@ -153,7 +153,7 @@ export class NaiveMachine {
     }
   }
 
-  #applyLockCommand(command: CommandOf<'acquire' | 'renew' | 'release'>): Result {
+  #applyLockCommand(command: CommandOf<'acquire' | 'renew' | 'release'>): CommandResult {
     const { key } = command;
     const lock = this.locks.get(key);
     const isHeld = lock !== undefined && lock.deadlineMs > this.timeMs;
@@ -189,10 +189,10 @@ export class NaiveMachine {
   }
 }
 
-function makeDoneResult(applied: boolean, value: JsonResponseValue = null): Result {
+function makeDoneResult(applied: boolean, value: JsonResponseValue = null): CommandResult {
   return { type: 'done', applied, value };
 }
 
-function refusedResult(reason: 'conflict' | 'session'): Result {
+function refusedResult(reason: 'conflict' | 'session'): CommandResult {
   return { type: 'refused', reason, error: '' };
 }

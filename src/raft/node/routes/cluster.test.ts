@@ -2,10 +2,10 @@ import { Readable } from 'node:stream';
 import type http from 'node:http';
 import { expect, test } from 'vitest';
 import { nodeId } from '../../core/types.ts';
-import type { MembershipChangeResponse, MembershipChange } from '../../driver/membership.ts';
+import type { MembershipChangeResponse, RequestedVoterSet } from '../../driver/membership.ts';
 import { TestDriverCluster } from '../../driver/testing/drivers.ts';
 import { JsonBodyReader } from '../json-body.ts';
-import { serveClusterMembers, type ClusterControl } from './cluster.ts';
+import { serveClusterMembers, type MembershipDriverMethods } from './cluster.ts';
 
 const drivers = new TestDriverCluster(1);
 await drivers.startAll();
@@ -13,8 +13,8 @@ const status = drivers.driver(nodeId('n1')).status();
 
 /** Returns a fake driver that records membership changes and gives each the same response. */
 function fakeControl(answer: MembershipChangeResponse) {
-  const changes: MembershipChange[] = [];
-  const control: ClusterControl = {
+  const changes: RequestedVoterSet[] = [];
+  const control: MembershipDriverMethods = {
     status: () => status,
     changeMembers(change, done) {
       changes.push(change);
@@ -26,7 +26,7 @@ function fakeControl(answer: MembershipChangeResponse) {
 
 const OK = fakeControl({ type: 'ok', index: 7 });
 
-function call(method: string, text: string, control: ClusterControl, rest = 'members') {
+function call(method: string, text: string, control: MembershipDriverMethods, rest = 'members') {
   const request = Readable.from([Buffer.from(text)]) as http.IncomingMessage;
   request.headers = {};
   return serveClusterMembers({ control, bodies: new JsonBodyReader(4096), request, method, rest });

@@ -1,7 +1,7 @@
 import type http from 'node:http';
 import { type NodeId, nodeId } from '../../core/types.ts';
 import type { Driver } from '../../driver/driver.ts';
-import type { MembershipChangeResponse, MembershipChange } from '../../driver/membership.ts';
+import type { MembershipChangeResponse, RequestedVoterSet } from '../../driver/membership.ts';
 import { BadRequest, methodNotAllowed } from '../bad-request.ts';
 import { getField } from '../fields.ts';
 import type { JsonBodyReader } from '../json-body.ts';
@@ -9,14 +9,14 @@ import { parseAddress } from '../peer-address.ts';
 import type { RouteHandler } from './call.ts';
 
 /** The driver methods that `/cluster/members` uses. */
-export type ClusterControl = Pick<Driver, 'changeMembers' | 'status'>;
+export type MembershipDriverMethods = Pick<Driver, 'changeMembers' | 'status'>;
 
 /** More voters are almost certainly a mistake, since every write waits for half of them. */
 const VOTERS_MAX = 100;
 const NODE_NAME_BYTES_MAX = 128;
 
 interface ClusterApiRequest {
-  readonly control: ClusterControl;
+  readonly control: MembershipDriverMethods;
   readonly bodies: JsonBodyReader;
   readonly request: http.IncomingMessage;
   readonly method: string;
@@ -54,12 +54,12 @@ export async function serveClusterMembers(call: ClusterApiRequest): Promise<Clus
   return { status: 503, body: { error: answer.error, definite: answer.type === 'refused' } };
 }
 
-function describeMembership(control: ClusterControl): object {
+function describeMembership(control: MembershipDriverMethods): object {
   const { id, leader = null, term, members } = control.status();
   return { ...members, leader, term, servedBy: id };
 }
 
-function parseMembershipChange(body: object): MembershipChange {
+function parseMembershipChange(body: object): RequestedVoterSet {
   const named = getField(body, 'voters');
   if (!Array.isArray(named) || named.length === 0 || named.length > VOTERS_MAX) {
     throw new BadRequest(400, `voters must be a list of 1 to ${VOTERS_MAX} names`);

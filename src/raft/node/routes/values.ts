@@ -19,7 +19,7 @@ import {
 export const valueRoute: RouteHandler = (call) => {
   const { rest, options, method } = call;
   const slash = rest.indexOf('/');
-  if (slash >= 0) return routeUpdate(call, rest.slice(0, slash), rest.slice(slash + 1));
+  if (slash >= 0) return selectUpdateBodyParser(call, rest.slice(0, slash), rest.slice(slash + 1));
   if (rest === '') throw unknownPathError();
   const key = parseUrlEncodedKey(rest, options.limits);
   switch (method) {
@@ -39,7 +39,7 @@ export const valueRoute: RouteHandler = (call) => {
   }
 };
 
-function routeUpdate(
+function selectUpdateBodyParser(
   call: RoutedRequest,
   encoded: string,
   change: string,

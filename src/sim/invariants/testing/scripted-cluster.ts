@@ -7,15 +7,15 @@ import {
   type Entry,
   type Envelope,
   type HardState,
-  type Input,
+  type RaftCoreInput,
   logIndex,
   nodeId,
   type Ready,
   type Role,
-  term,
+  toTerm,
 } from '../../../raft/core/types.ts';
 import type { StoreResponse, Request } from '../../../raft/driver/requests.ts';
-import type { WalRecords } from '../../../raft/driver/wal.ts';
+import type { AtomicWalUpdate } from '../../../raft/driver/wal.ts';
 import {
   type Incarnation,
   type SimObserver,
@@ -28,7 +28,7 @@ import { type InvariantOptions, makeInvariantChecker } from '../invariants.ts';
 /** Creates a command entry whose content defaults to its index and term. */
 export function commandEntry(index: number, at: number, text: string = `${index}/${at}`): Entry {
   const data = new TextEncoder().encode(text);
-  return { index: logIndex(index), term: term(at), kind: 'command', data };
+  return { index: logIndex(index), term: toTerm(at), kind: 'command', data };
 }
 
 export function configurationEntry(
@@ -43,7 +43,7 @@ export function configurationEntry(
     learners: learners.map(nodeId),
   });
   const data = encodeConfiguration(configuration);
-  return { index: logIndex(index), term: term(at), kind: 'configuration', data };
+  return { index: logIndex(index), term: toTerm(at), kind: 'configuration', data };
 }
 
 /** Creates a log from the terms of its entries, starting at index 1. */
@@ -52,11 +52,11 @@ export function logFromTerms(...terms: readonly number[]): readonly Entry[] {
 }
 
 export function makeHardState(at: number, votedFor?: string): HardState {
-  return { term: term(at), votedFor: votedFor === undefined ? undefined : nodeId(votedFor) };
+  return { term: toTerm(at), votedFor: votedFor === undefined ? undefined : nodeId(votedFor) };
 }
 
 /** The output of a scripted step. Omitted fields keep their previous value or are empty. */
-export interface ScriptedStep {
+export interface ScriptedStepOutput {
   readonly role?: Role;
   readonly term?: number;
   readonly commit?: number;
@@ -149,7 +149,11 @@ export class ScriptedCluster {
   }
 
   /** Performs one step and writes its records. `syncWal` makes them durable. */
-  step(id: string, fields: ScriptedStep, inputs: readonly Input[] = []): this {
+  emitScriptedStep(
+    id: string,
+    fields: ScriptedStepOutput,
+    inputs: readonly RaftCoreInput[] = [],
+  ): this {
     const scripted = this.#requireNode(id);
     const { entries = [], hard: hardState } = fields;
     scripted.role = fields.role ?? scripted.role;
@@ -187,7 +191,7 @@ export class ScriptedCluster {
       chunks: [],
       needSnapshot: [],
       role: scripted.role,
-      term: term(scripted.term),
+      term: toTerm(scripted.term),
       leader: undefined,
       commitIndex: logIndex(scripted.commit),
       firstIndex: logIndex(1),
@@ -198,7 +202,7 @@ export class ScriptedCluster {
     return this.writeWal(id, { hardState, entries });
   }
 
-  writeWal(id: string, ...records: readonly WalRecords[]): this {
+  writeWal(id: string, ...records: readonly AtomicWalUpdate[]): this {
     const scripted = this.#requireNode(id);
     scripted.end += 100;
     this.observer.onWalWritten(scripted.incarnation, 'wal', scripted.end, records);
@@ -212,18 +216,20 @@ export class ScriptedCluster {
   }
 
   /** Performs and syncs the same step on several nodes. */
-  stepAndSyncAll(ids: readonly string[], fields: ScriptedStep): this {
-    for (const id of ids) this.step(id, fields).syncWal(id);
+  stepAndSyncAll(ids: readonly string[], fields: ScriptedStepOutput): this {
+    for (const id of ids) this.emitScriptedStep(id, fields).syncWal(id);
     return this;
   }
 
   /** Elects a node in term `at` with durable votes, and appends `own` to its log. */
-  elect(
+  electLeader(
     id: string,
     at: number,
     own: readonly Entry[] = [commandEntry(this.#requireNode(id).log.length + 1, at)],
   ): this {
-    this.step(id, { role: 'candidate', term: at, hard: makeHardState(at, id) }).syncWal(id);
+    this.emitScriptedStep(id, { role: 'candidate', term: at, hard: makeHardState(at, id) }).syncWal(
+      id,
+    );
     const voters = [...this.#nodes].filter(
       ([name, scripted]) => name !== id && scripted.hard.term < at,
     );
@@ -231,7 +237,7 @@ export class ScriptedCluster {
       scripted.hard = makeHardState(at, id);
       this.writeWal(name, { hardState: scripted.hard }).syncWal(name);
     }
-    return this.step(id, { role: 'leader', entries: own }).syncWal(id);
+    return this.emitScriptedStep(id, { role: 'leader', entries: own }).syncWal(id);
   }
 
   applyEntries(id: string, ...entries: readonly (Entry | number)[]): this {
@@ -274,37 +280,47 @@ export class ScriptedCluster {
 }
 
 function outgoingVoteGrant(to: string, at: number): Envelope {
-  const message = { type: 'vote-response', preVote: false, term: term(at), granted: true } as const;
+  const message = {
+    type: 'vote-response',
+    preVote: false,
+    term: toTerm(at),
+    granted: true,
+  } as const;
   return { to: nodeId(to), message };
 }
 
 /** Creates a vote request from a candidate whose log ends at `last`. */
-export function voteRequest(
+export function makeVoteRequestInput(
   from: string,
   at: number,
   last: readonly [number, number] = [0, 0],
-): Input {
-  const lastLog = { index: logIndex(last[0]), term: term(last[1]) };
-  const message = { type: 'request-vote', preVote: false, term: term(at), lastLog } as const;
+): RaftCoreInput {
+  const lastLog = { index: logIndex(last[0]), term: toTerm(last[1]) };
+  const message = { type: 'request-vote', preVote: false, term: toTerm(at), lastLog } as const;
   return { type: 'message', from: nodeId(from), message };
 }
 
 /** Creates a successful append response up to index `match`. */
-export function appendAckInput(from: string, at: number, match: number): Input {
+export function appendAckInput(from: string, at: number, match: number): RaftCoreInput {
   const result = { success: true, matchIndex: logIndex(match) } as const;
-  const message = { type: 'append-response', term: term(at), round: 0, result } as const;
+  const message = { type: 'append-response', term: toTerm(at), round: 0, result } as const;
   return { type: 'message', from: nodeId(from), message };
 }
 
 /** Creates an empty append from the leader of term `at`. */
-export function heartbeatInput(from: string, at: number): Input {
-  const position = { index: logIndex(0), term: term(0) };
+export function heartbeatInput(from: string, at: number): RaftCoreInput {
+  const position = { index: logIndex(0), term: toTerm(0) };
   const fields = { prev: position, entries: [], leaderCommit: logIndex(0), round: 0 } as const;
-  const message = { type: 'append-entries', term: term(at), ...fields } as const;
+  const message = { type: 'append-entries', term: toTerm(at), ...fields } as const;
   return { type: 'message', from: nodeId(from), message };
 }
 
-export function grantedVoteInput(from: string, at: number): Input {
-  const message = { type: 'vote-response', preVote: false, term: term(at), granted: true } as const;
+export function grantedVoteInput(from: string, at: number): RaftCoreInput {
+  const message = {
+    type: 'vote-response',
+    preVote: false,
+    term: toTerm(at),
+    granted: true,
+  } as const;
   return { type: 'message', from: nodeId(from), message };
 }

@@ -4,7 +4,7 @@ import type { ShrinkCandidateGenerator, FailingRun, ShrinkPass } from './candida
 import { variantsWithFewerNodes, withoutLastSpareNode } from './nodes.ts';
 import { simplifyProfile } from './profile.ts';
 import {
-  editOperations,
+  mapScriptedOperations,
   removeTimeInterval,
   listScheduleTimestamps,
   roundSchedule,
@@ -15,13 +15,13 @@ import { pinVictimsToOneNode } from './victims.ts';
 export const SHRINK_PASSES: readonly ShrinkPass[] = [
   truncateAtViolation,
   keepScheduleSuffix,
-  removeFaults,
+  proposeFewerFaults,
   removeTimeIntervals,
   convertLoadToScript,
-  removeOperations,
-  removeNodes,
+  proposeFewerOperations,
+  proposeFewerNodes,
   removeIdleGaps,
-  shortenFaults,
+  proposeShorterFaults,
   reduceClientLoad,
   simplifyProfile,
   resetUnusedLoadSettings,
@@ -29,14 +29,14 @@ export const SHRINK_PASSES: readonly ShrinkPass[] = [
 ];
 
 /** The cosmetic passes, which run once at the end because further shrinking would undo them. */
-export const FINAL_SHRINK_PASSES: readonly ShrinkPass[] = [roundTimes];
+export const FINAL_SHRINK_PASSES: readonly ShrinkPass[] = [proposeRoundedTimes];
 
 /** Removes everything that is scheduled after the violation. */
 function* truncateAtViolation(best: () => FailingRun): ShrinkCandidateGenerator {
   const { scenario, result } = best();
   const { violation, verdict, clientsBeganNs } = result;
   if (violation === undefined || verdict !== undefined) {
-    yield* shortenRun(best);
+    yield* proposeShorterDurations(best);
     return;
   }
   const durationNs = Math.max(MILLISECOND, Math.ceil(violation.atNs - clientsBeganNs));
@@ -79,7 +79,7 @@ function* keepScheduleSuffix(best: () => FailingRun): ShrinkCandidateGenerator {
 }
 
 /** Shortens a run whose violation is found only by the history check at the end. */
-function* shortenRun(best: () => FailingRun): ShrinkCandidateGenerator {
+function* proposeShorterDurations(best: () => FailingRun): ShrinkCandidateGenerator {
   for (const share of [1 / 16, 1 / 8, 1 / 4, 1 / 2, 3 / 4, 7 / 8, 15 / 16]) {
     const { scenario } = best();
     const durationNs = Math.ceil(scenario.durationNs * share);
@@ -99,11 +99,11 @@ function truncateScenario(scenario: Scenario, durationNs: number): Scenario {
       ...fault,
       durationNs: Math.min(fault.durationNs, durationNs - fault.atNs),
     })),
-    load: editOperations(scenario, (operations) => operations.filter(begins)),
+    load: mapScriptedOperations(scenario, (operations) => operations.filter(begins)),
   };
 }
 
-function* removeFaults(best: () => FailingRun): ShrinkCandidateGenerator {
+function* proposeFewerFaults(best: () => FailingRun): ShrinkCandidateGenerator {
   yield* removeItemsByBisection<ScheduledFault>('faults', {
     list: () => best().scenario.faults,
     having: (faults) => ({ ...best().scenario, faults }),
@@ -132,7 +132,7 @@ function* convertLoadToScript(best: () => FailingRun): ShrinkCandidateGenerator 
   };
 }
 
-function* removeOperations(best: () => FailingRun): ShrinkCandidateGenerator {
+function* proposeFewerOperations(best: () => FailingRun): ShrinkCandidateGenerator {
   yield* removeItemsByBisection<ScheduledOperation>('operations', {
     list: () => best().scenario.load.operations ?? [],
     having: (operations) => ({ ...best().scenario, load: { ...best().scenario.load, operations } }),
@@ -207,7 +207,7 @@ function* removeIdleGaps(best: () => FailingRun): ShrinkCandidateGenerator {
   }
 }
 
-function* shortenFaults(best: () => FailingRun): ShrinkCandidateGenerator {
+function* proposeShorterFaults(best: () => FailingRun): ShrinkCandidateGenerator {
   for (let at = best().scenario.faults.length - 1; at >= 0; at--) {
     for (const share of [0.1, 0.5, 0.8]) {
       const { scenario } = best();
@@ -239,7 +239,7 @@ function* reduceClientLoad(best: () => FailingRun): ShrinkCandidateGenerator {
   }
 }
 
-function* removeNodes(best: () => FailingRun): ShrinkCandidateGenerator {
+function* proposeFewerNodes(best: () => FailingRun): ShrinkCandidateGenerator {
   while ((best().scenario.spares ?? 0) > 0) {
     const scenario = withoutLastSpareNode(best().scenario);
     if (!(yield { what: 'remove a spare node', scenario })) break;
@@ -267,7 +267,7 @@ function* resetUnusedLoadSettings(best: () => FailingRun): ShrinkCandidateGenera
 }
 
 /** Rounds the scheduled times for readability. */
-function* roundTimes(best: () => FailingRun): ShrinkCandidateGenerator {
+function* proposeRoundedTimes(best: () => FailingRun): ShrinkCandidateGenerator {
   for (const unitNs of [10 * MILLISECOND, MILLISECOND]) {
     const { scenario } = best();
     const isRound = (ns: number): boolean => ns % unitNs === 0;

@@ -7,7 +7,7 @@ import { runScenario, type ScenarioResult } from '../run-scenario.ts';
 import type { Scenario, ScheduledFault } from '../scenario.ts';
 import { variantsWithFewerNodes, withoutLastSpareNode } from './nodes.ts';
 import { removeTimeInterval } from './time.ts';
-import { shrink, type ShrinkOptions } from './shrink.ts';
+import { shrinkFailingScenario, type ShrinkOptions } from './shrink.ts';
 import { drawScenario } from '../swarm/swarm.ts';
 
 /** Creates a fault that starts at `seed` × 100 ms. */
@@ -66,7 +66,7 @@ const holds = (scenario: Scenario, ...seeds: readonly number[]): boolean =>
 
 test('shrinking keeps only the faults that the failure needs', async () => {
   const run = fakeRun((one) => (holds(one, 13, 37, 61) ? 'election-safety' : undefined));
-  const shrunk = await shrink(scenarioOf(64), VIOLATION, { run });
+  const shrunk = await shrinkFailingScenario(scenarioOf(64), VIOLATION, { run });
   expect(shrunk.scenario.faults.map(({ seed }) => seed)).toEqual(['13', '37', '61']);
   expect(shrunk.after).toMatchObject({ faults: 3, operations: 0, nodes: 1 });
   expect(shrunk.before).toMatchObject({ faults: 64, operations: 100, nodes: 5 });
@@ -75,13 +75,13 @@ test('shrinking keeps only the faults that the failure needs', async () => {
 
 test('shrinking removes idle time and shortens faults', async () => {
   const run = fakeRun((one) => (holds(one, 13, 61) ? 'election-safety' : undefined));
-  const { after } = await shrink(scenarioOf(64), VIOLATION, { run });
+  const { after } = await shrinkFailingScenario(scenarioOf(64), VIOLATION, { run });
   expect(after.simulatedNs).toBeLessThan(100 * MILLISECOND);
 });
 
 test('shrinking rejects a candidate that violates a different invariant', async () => {
   const run = fakeRun((one) => (one.faults.length < 10 ? 'log-matching' : 'election-safety'));
-  const { scenario, result } = await shrink(scenarioOf(64), VIOLATION, { run });
+  const { scenario, result } = await shrinkFailingScenario(scenarioOf(64), VIOLATION, { run });
   expect(scenario.faults).toHaveLength(10);
   expect(result.violation?.invariant).toBe('election-safety');
 });
@@ -90,7 +90,7 @@ test('shrinking tries other seeds when a reduction no longer fails with the curr
   const run = fakeRun((one) =>
     one.faults.length > 30 || one.seed.endsWith('~2') ? 'election-safety' : undefined,
   );
-  const { scenario } = await shrink(scenarioOf(64), VIOLATION, { run });
+  const { scenario } = await shrinkFailingScenario(scenarioOf(64), VIOLATION, { run });
   expect(scenario.faults).toHaveLength(0);
   expect(scenario.seed).toBe('1~2');
 });
@@ -98,16 +98,19 @@ test('shrinking tries other seeds when a reduction no longer fails with the curr
 test('shrinking stops at its budget or signal and returns the best scenario so far', async () => {
   const run = fakeRun((one) => (holds(one, 13) ? 'election-safety' : undefined));
   const budget = { tries: 20, events: Infinity };
-  const bounded = await shrink(scenarioOf(64), VIOLATION, { run, budget });
+  const bounded = await shrinkFailingScenario(scenarioOf(64), VIOLATION, { run, budget });
   expect(bounded.tried).toBe(20);
   expect(bounded.isFixedPoint).toBe(false);
   expect(holds(bounded.scenario, 13)).toBe(true);
-  const events = await shrink(scenarioOf(64), VIOLATION, {
+  const events = await shrinkFailingScenario(scenarioOf(64), VIOLATION, {
     run,
     budget: { tries: Infinity, events: 100_000 },
   });
   expect(events.events).toBeLessThan(130_000);
-  const aborted = await shrink(scenarioOf(64), VIOLATION, { run, signal: AbortSignal.abort() });
+  const aborted = await shrinkFailingScenario(scenarioOf(64), VIOLATION, {
+    run,
+    signal: AbortSignal.abort(),
+  });
   expect(aborted.after).toEqual(aborted.before);
 });
 
@@ -117,13 +120,15 @@ test('shrinking rejects a candidate that cannot run', async () => {
     if (scenario.nodes < 4) throw new Error('the shape needs four nodes');
     return sound(scenario, eventsMax);
   };
-  const { scenario } = await shrink(scenarioOf(8), VIOLATION, { run });
+  const { scenario } = await shrinkFailingScenario(scenarioOf(8), VIOLATION, { run });
   expect(scenario.nodes).toBe(4);
 });
 
 test('shrinking throws if the scenario does not reproduce the violation', async () => {
   const run = fakeRun(() => undefined);
-  await expect(shrink(scenarioOf(1), VIOLATION, { run })).rejects.toThrow('election-safety');
+  await expect(shrinkFailingScenario(scenarioOf(1), VIOLATION, { run })).rejects.toThrow(
+    'election-safety',
+  );
 });
 
 /**
@@ -154,7 +159,11 @@ test.each(QUICK)(
     const { scenario, violation } = await failing(defect);
     // The large reductions come first, so a small budget is enough.
     const options = { defect, budget: { tries: 600, events: 1_000_000 } };
-    const { before, after, result, ...shrunk } = await shrink(scenario, violation, options);
+    const { before, after, result, ...shrunk } = await shrinkFailingScenario(
+      scenario,
+      violation,
+      options,
+    );
     expect(result.violation?.invariant).toBe(violation.invariant);
     const entries = before.faults + before.operations;
     expect(after.faults + after.operations).toBeLessThanOrEqual(entries / 4);
@@ -171,8 +180,8 @@ test('shrinking is deterministic', async () => {
   const { scenario, violation } = await failing('vote-twice');
   const budget = { tries: 50, events: Infinity };
   const [one, two] = [
-    await shrink(scenario, violation, { defect: 'vote-twice', budget }),
-    await shrink(scenario, violation, { defect: 'vote-twice', budget }),
+    await shrinkFailingScenario(scenario, violation, { defect: 'vote-twice', budget }),
+    await shrinkFailingScenario(scenario, violation, { defect: 'vote-twice', budget }),
   ];
   expect(two).toEqual(one);
 });

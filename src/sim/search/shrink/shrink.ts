@@ -80,7 +80,7 @@ const RESEED_LIMITS_BY_ROUND = [
  *
  * @throws InvariantError if `scenario` does not end with `violation`
  */
-export async function shrink(
+export async function shrinkFailingScenario(
   scenario: Scenario,
   violation: Violation,
   options: ShrinkOptions = {},
@@ -130,7 +130,7 @@ export function measureFailingRunSize(scenario: Scenario, result: ScenarioResult
 }
 
 /** Estimates the effort of reading a failure: faults and nodes cost far more than events. */
-function failureComplexity({ scenario, result }: FailingRun): number {
+function estimateReadingEffort({ scenario, result }: FailingRun): number {
   const { events, operations, faults, nodes } = measureFailingRunSize(scenario, result);
   return events + 100 * operations + 1000 * faults + 1000 * nodes;
 }
@@ -140,7 +140,7 @@ const COMPLEXITY_GROWTH_FACTOR_MAX = 1.1;
 /** The extra events that a candidate may run beyond the tolerance. */
 const CANDIDATE_EXTRA_EVENTS_MAX = 200;
 
-type ReseedLimits = (typeof RESEED_LIMITS_BY_ROUND)[number];
+type ReseedRoundLimits = (typeof RESEED_LIMITS_BY_ROUND)[number];
 type ScenarioRunner = NonNullable<ShrinkOptions['run']>;
 type ShrinkerOptions = ShrinkOptions & { readonly run: ScenarioRunner };
 
@@ -162,7 +162,7 @@ class Shrinker {
   }
 
   /** Repeats all passes until none helps. Returns false if the budget or the signal stopped it. */
-  async runToFixedPoint(otherSeeds: ReseedLimits): Promise<boolean> {
+  async runToFixedPoint(otherSeeds: ReseedRoundLimits): Promise<boolean> {
     for (;;) {
       const before = this.best;
       if (!(await this.runPassesOnce(SHRINK_PASSES, otherSeeds))) return false;
@@ -171,7 +171,10 @@ class Shrinker {
   }
 
   /** Runs each pass once. Returns false if the budget or the signal stopped it. */
-  async runPassesOnce(passes: readonly ShrinkPass[], otherSeeds: ReseedLimits): Promise<boolean> {
+  async runPassesOnce(
+    passes: readonly ShrinkPass[],
+    otherSeeds: ReseedRoundLimits,
+  ): Promise<boolean> {
     for (const pass of passes) {
       const candidates = pass(() => this.best);
       let next = candidates.next(false);
@@ -189,16 +192,19 @@ class Shrinker {
     return this.tried >= budget.tries || this.events >= budget.events;
   }
 
-  async #tryCandidate(candidate: ShrinkCandidate, { least, most }: ReseedLimits): Promise<boolean> {
+  async #tryCandidate(
+    candidate: ShrinkCandidate,
+    { least, most }: ReseedRoundLimits,
+  ): Promise<boolean> {
     const { what, scenario, isSimpler, share = 0, seeds = 0 } = candidate;
     const costMax =
-      failureComplexity(this.best) * (isSimpler === true ? COMPLEXITY_GROWTH_FACTOR_MAX : 1);
+      estimateReadingEffort(this.best) * (isSimpler === true ? COMPLEXITY_GROWTH_FACTOR_MAX : 1);
     const otherSeeds = Math.max(seeds, least, Math.round(share * most));
     for (const seed of this.#seedsToTry(scenario.seed, otherSeeds)) {
       if (this.#isBudgetSpentOrAborted) return false;
       const found = await this.#reproduceFailure({ ...scenario, seed });
       if (found === undefined) continue;
-      const cost = failureComplexity(found);
+      const cost = estimateReadingEffort(found);
       if (isSimpler === true ? cost > costMax : cost >= costMax) continue;
       this.best = found;
       this.steps.push(what);

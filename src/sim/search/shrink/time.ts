@@ -30,7 +30,7 @@ export function removeTimeInterval(scenario: Scenario, interval: Interval): Scen
         const atNs = moved(fault.atNs);
         return { ...fault, atNs, durationNs: Math.max(1, moved(faultEndNs(fault)) - atNs) };
       }),
-    load: editOperations(scenario, (operations) =>
+    load: mapScriptedOperations(scenario, (operations) =>
       operations
         .filter(({ atNs }) => !isInside(atNs))
         .map((one) => ({ ...one, atNs: moved(one.atNs) })),
@@ -48,7 +48,9 @@ export function roundSchedule(scenario: Scenario, unitNs: number): Scenario {
       const atNs = near(fault.atNs);
       return { ...fault, atNs, durationNs: Math.max(unitNs, near(faultEndNs(fault)) - atNs) };
     }),
-    load: editOperations(scenario, (all) => all.map((one) => ({ ...one, atNs: near(one.atNs) }))),
+    load: mapScriptedOperations(scenario, (all) =>
+      all.map((one) => ({ ...one, atNs: near(one.atNs) })),
+    ),
   };
 }
 
@@ -68,7 +70,7 @@ function faultEndNs({ atNs, durationNs }: ScheduledFault): number {
 }
 
 /** Returns the load with its scripted operations replaced. A generated load stays unchanged. */
-export function editOperations(
+export function mapScriptedOperations(
   { load }: Scenario,
   edit: (operations: readonly ScheduledOperation[]) => readonly ScheduledOperation[],
 ): ClientLoadSettings {

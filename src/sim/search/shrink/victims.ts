@@ -13,7 +13,7 @@ export function* pinVictimsToOneNode(best: () => FailingRun): ShrinkCandidateGen
       const { scenario } = best();
       const fault = scenario.faults[at];
       if (fault === undefined || fault.what.type === 'nemesis') break;
-      const what = replaceVictims(
+      const what = pinVictimsToNode(
         fault.what as unknown as Json,
         node,
       ) as unknown as typeof fault.what;
@@ -42,11 +42,11 @@ function* pinNemesisFaults(best: () => FailingRun): ShrinkCandidateGenerator {
 }
 
 /** Replaces every victim selection with `node`, unless it already names a single node. */
-function replaceVictims(json: Json, node: string): Json {
+function pinVictimsToNode(json: Json, node: string): Json {
   if (json === null || typeof json !== 'object' || Array.isArray(json)) return json;
   return Object.fromEntries(
     Object.entries(json).map(([name, value = null]: [string, Json | undefined]) => {
-      if (!VICTIM_SELECTOR_FIELDS.has(name)) return [name, replaceVictims(value, node)];
+      if (!VICTIM_SELECTOR_FIELDS.has(name)) return [name, pinVictimsToNode(value, node)];
       return [name, Array.isArray(value) && value.length === 1 ? value : [node]];
     }),
   );

@@ -3,9 +3,9 @@ import type { Capability } from '../../../contracts/cluster.ts';
 import type { NemesisShape } from '../../../contracts/nemesis.ts';
 import { assertNever } from '../../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
-import type { Random } from '../../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../../lib/prng.ts';
 import type { RangeNs } from '../../profile.ts';
-import { drawChance, logUniform, pickWeighted } from '../draws.ts';
+import { drawBernoulli, logUniform, pickWeighted } from '../draws.ts';
 import type { NemesisOrSimFault, ScheduledFault } from '../scenario.ts';
 import { MEMBERSHIP_CHANGE_FAMILY, MUTED_LEADER_FAULT_FAMILY } from './membership.ts';
 import { type RareFaultEligibility, RARE_FAULTS } from './rare-faults.ts';
@@ -68,14 +68,17 @@ function eligibleFaultShapes(kind: string): readonly NemesisShape[] {
   return (nemeses.get(kind)?.shapes ?? []).filter(({ isOnlyByName }) => isOnlyByName !== true);
 }
 
-function drawFaultShapeWeights(random: Random): ReadonlyMap<NemesisShape, number> {
+function drawFaultShapeWeights(random: SeededRandomGenerator): ReadonlyMap<NemesisShape, number> {
   const all = drawnTogether.flatMap(({ kind }) => eligibleFaultShapes(kind));
   return new Map(all.map((shape) => [shape, logUniform(random, 1, 100)]));
 }
 
 /** A group of faults that a seed enables or disables as a whole. */
 interface FaultFamily extends Omit<SimFaultFamily, 'draw'> {
-  readonly draw: (setting: WeightedFaultParameters, random: Random) => NemesisOrSimFault;
+  readonly draw: (
+    setting: WeightedFaultParameters,
+    random: SeededRandomGenerator,
+  ) => NemesisOrSimFault;
 }
 
 const FAULT_FAMILIES: readonly FaultFamily[] = [
@@ -99,12 +102,12 @@ function toFaultFamily({ draw, ...family }: SimFaultFamily): FaultFamily {
 
 function drawRareFamilies(
   setting: ScenarioFaultParameters,
-  random: Random,
+  random: SeededRandomGenerator,
 ): readonly FaultFamily[] {
   return RARE_FAULT_FAMILIES.filter(({ name, share, nodesMin, isEligible }) => {
     if (setting.nodes < nodesMin || isEligible?.(setting) === false) return false;
     return (
-      setting.requiredFamilies?.includes(name) === true || drawChance(random.fork(name), share)
+      setting.requiredFamilies?.includes(name) === true || drawBernoulli(random.fork(name), share)
     );
   });
 }
@@ -133,7 +136,7 @@ const FAULTS_PER_SEQUENCE_MAX = 80;
  */
 export function drawFaults(
   given: ScenarioFaultParameters,
-  random: Random,
+  random: SeededRandomGenerator,
 ): readonly ScheduledFault[] {
   const setting: WeightedFaultParameters = {
     ...given,
@@ -158,12 +161,12 @@ export function drawFaults(
     addLane('membership', [[1, toFaultFamily(MEMBERSHIP_CHANGE_FAMILY)]]);
     const silences = random.fork('lane/silence');
     // This draw is always true, but removing it would change the faults of existing seeds.
-    if (drawChance(silences, 1))
+    if (drawBernoulli(silences, 1))
       addLane('silence', [[1, toFaultFamily(MUTED_LEADER_FAULT_FAMILY)]], silences);
   }
   const senders = random.fork('lane/senders');
   const mayCrashSenders = given.nodes > 2 && given.clocks !== 'drifting';
-  if (mayCrashSenders && drawChance(senders, given.compactsOften ? 1 : 0.1)) {
+  if (mayCrashSenders && drawBernoulli(senders, given.compactsOften ? 1 : 0.1)) {
     addLane('senders', [[1, toFaultFamily(SNAPSHOT_SENDER_CRASH_FAMILY)]], senders);
   }
   const required = FAULT_FAMILIES.filter(({ name }) => given.requiredFamilies?.includes(name));
@@ -180,7 +183,7 @@ type WeightedFaultFamilies = readonly (readonly [number, FaultFamily])[];
 
 function drawFaultFamilies(
   { nodes, clocks, changesTimeout }: ScenarioFaultParameters,
-  random: Random,
+  random: SeededRandomGenerator,
 ): WeightedFaultFamilies {
   const possible = FAULT_FAMILIES.filter(
     ({ nodesMin, name }) => nodesMin <= nodes && (clocks !== 'bounded' || name !== 'clock-jump'),
@@ -205,7 +208,7 @@ function drawFaultFamilies(
     case 'all':
       return possible.map((family) => [1, family]);
     case 'some': {
-      const some = possible.filter(() => drawChance(random, 0.4));
+      const some = possible.filter(() => drawBernoulli(random, 0.4));
       return some.map((family) => [logUniform(random, 1, 10), family]);
     }
     default:
@@ -216,10 +219,10 @@ function drawFaultFamilies(
 /** Draws one long-lasting fault family that the other faults overlap. */
 function drawBackgroundFaultFamily(
   families: WeightedFaultFamilies,
-  random: Random,
+  random: SeededRandomGenerator,
 ): WeightedFaultFamilies | undefined {
   const possible = families.filter(([, { isBackground }]) => isBackground === true);
-  if (possible.length === 0 || drawChance(random, 0.3)) return undefined;
+  if (possible.length === 0 || drawBernoulli(random, 0.3)) return undefined;
   const lasts = { min: 8, max: 60 };
   return [[1, { ...pickWeighted(random, possible), lasts }]];
 }
@@ -227,7 +230,7 @@ function drawBackgroundFaultFamily(
 /** Draws the fault-free intervals. A short run has none. */
 function drawFaultFreeIntervals(
   { durationNs, calmNs }: ScenarioFaultParameters,
-  random: Random,
+  random: SeededRandomGenerator,
 ): readonly RangeNs[] {
   const countMax = Math.min(4, Math.floor(durationNs / (4 * calmNs)));
   const count = random.integer(0, countMax);
@@ -249,7 +252,7 @@ interface FaultSequenceSpec {
 /** Draws a sequence of non-overlapping faults. Different lanes overlap each other. */
 function drawFaultSequence(
   { setting, families, calm, lane }: FaultSequenceSpec,
-  random: Random,
+  random: SeededRandomGenerator,
 ): ScheduledFault[] {
   const { durationNs, electionNs } = setting;
   const least = Math.max(100 * MILLISECOND, durationNs / FAULTS_PER_SEQUENCE_MAX);

@@ -1,7 +1,7 @@
 import { MILLISECOND } from '../../../lib/duration.ts';
-import type { Random } from '../../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../../lib/prng.ts';
 import type { SimProfile } from '../../profile.ts';
-import { drawChance, logUniform } from '../draws.ts';
+import { drawBernoulli, logUniform } from '../draws.ts';
 import type { ClientLoadSettings } from '../scenario.ts';
 import type { ScenarioFaultParameters } from './faults.ts';
 import type { ScenarioConstraints } from './swarm.ts';
@@ -25,7 +25,7 @@ const NO_LEASE_MODIFIERS: LeaseScenarioModifiers = {
 
 /** Enables lease reads in some seeds. Drift stays within the bound unless constrained not to. */
 export function drawLeaseSettings(
-  random: Random,
+  random: SeededRandomGenerator,
   {
     readsByLease,
     driftsBeyondBound,
@@ -33,13 +33,13 @@ export function drawLeaseSettings(
 ): LeaseScenarioModifiers {
   if (driftsBeyondBound === true) return drawLeasesBeyondDriftBound(random);
   if (readsByLease === true) return drawLeasesAtDriftBound(random);
-  if (!drawChance(random, 0.4)) return NO_LEASE_MODIFIERS;
+  if (!drawBernoulli(random, 0.4)) return NO_LEASE_MODIFIERS;
   // Draw either a realistic or an extreme drift bound.
-  const leaseDriftPpm = drawChance(random, 0.5)
+  const leaseDriftPpm = drawBernoulli(random, 0.5)
     ? logUniform(random, 10, 1000)
     : logUniform(random, 1000, 300_000);
   const leaseShare = random.pick([0.2, 0.5, 1]);
-  const isReadHeavy = drawChance(random, 0.5);
+  const isReadHeavy = drawBernoulli(random, 0.5);
   const keen = random.fork('keen');
   return {
     load: (load) => ({ ...(isReadHeavy ? makeLoadReadHeavy(load, keen) : load), leaseShare }),
@@ -53,14 +53,14 @@ export function drawLeaseSettings(
 }
 
 /** Lets clocks drift up to the configured bound, which exposes a lease that is too long. */
-function drawLeasesAtDriftBound(random: Random): LeaseScenarioModifiers {
+function drawLeasesAtDriftBound(random: SeededRandomGenerator): LeaseScenarioModifiers {
   const leaseDriftPpm = logUniform(random, 10_000, 300_000);
   const leases = drawLeaseOnlySettings(random, leaseDriftPpm, leaseDriftPpm);
   return { ...leases, on: (profile) => ({ ...leases.on(profile), clockBoundPpm: leaseDriftPpm }) };
 }
 
 /** Lets clocks drift until a slow leader's lease outlasts a fast follower's election timeout. */
-function drawLeasesBeyondDriftBound(random: Random): LeaseScenarioModifiers {
+function drawLeasesBeyondDriftBound(random: SeededRandomGenerator): LeaseScenarioModifiers {
   const leaseDriftPpm = logUniform(random, 10, 1000);
   return drawLeaseOnlySettings(random, leaseDriftPpm, logUniform(random, 200_000, 500_000));
 }
@@ -72,7 +72,7 @@ function drawLeasesBeyondDriftBound(random: Random): LeaseScenarioModifiers {
  * @param driftPpmMax - the real drift bound
  */
 function drawLeaseOnlySettings(
-  random: Random,
+  random: SeededRandomGenerator,
   leaseDriftPpm: number,
   driftPpmMax: number,
 ): LeaseScenarioModifiers {
@@ -91,7 +91,10 @@ function drawLeaseOnlySettings(
  * Makes clients mostly read, with short deadlines. Otherwise they would block on writes to an
  * isolated leader and send no reads just when its lease expires.
  */
-function makeLoadReadHeavy(load: ClientLoadSettings, random: Random): ClientLoadSettings {
+function makeLoadReadHeavy(
+  load: ClientLoadSettings,
+  random: SeededRandomGenerator,
+): ClientLoadSettings {
   return {
     ...load,
     concurrency: random.integer(15, 40),

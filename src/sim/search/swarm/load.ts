@@ -1,6 +1,6 @@
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
-import type { Random } from '../../../lib/prng.ts';
-import { drawChance, logUniform, pickWeighted } from '../draws.ts';
+import type { SeededRandomGenerator } from '../../../lib/prng.ts';
+import { drawBernoulli, logUniform, pickWeighted } from '../draws.ts';
 import type { ClientLoadSettings } from '../scenario.ts';
 import { SIMULATED_WORKLOADS } from '../workloads.ts';
 
@@ -12,15 +12,18 @@ const OPERATIONS_PER_SECOND = 50;
  *
  * @param fixedWorkload - overrides the drawn workload
  */
-export function drawLoad(random: Random, fixedWorkload?: string): ClientLoadSettings {
+export function drawClientLoad(
+  random: SeededRandomGenerator,
+  fixedWorkload?: string,
+): ClientLoadSettings {
   const concurrency = pickWeighted(random, [
     [1, 1],
     [3, random.integer(2, 5)],
     [3, random.integer(6, 12)],
     [1, random.integer(13, 30)],
   ]);
-  const isOpen = drawChance(random, 0.5);
-  const hasFewValues = drawChance(random, 0.3);
+  const isOpen = drawBernoulli(random, 0.5);
+  const hasFewValues = drawBernoulli(random, 0.3);
   const registers = random.pick(['register', 'rw-register']);
   const workload = fixedWorkload ?? drawWorkload(registers, random.fork('workload'));
   return {
@@ -42,14 +45,14 @@ export function drawLoad(random: Random, fixedWorkload?: string): ClientLoadSett
 }
 
 /** Half of the seeds use registers, which are cheapest to check. The rest use other workloads. */
-function drawWorkload(registers: string, random: Random): string {
-  if (drawChance(random, 0.5)) return registers;
+function drawWorkload(registers: string, random: SeededRandomGenerator): string {
+  if (drawBernoulli(random, 0.5)) return registers;
   const others = [...SIMULATED_WORKLOADS.keys()].filter(
     (name) => !REGISTER_WORKLOADS.includes(name),
   );
   const drawn = random.pick(others.filter((name) => !SEPARATELY_DRAWN_WORKLOADS.includes(name)));
   const later = random.fork('later');
-  return drawChance(later, SEPARATELY_DRAWN_WORKLOADS.length / others.length)
+  return drawBernoulli(later, SEPARATELY_DRAWN_WORKLOADS.length / others.length)
     ? later.pick(SEPARATELY_DRAWN_WORKLOADS)
     : drawn;
 }
@@ -58,7 +61,10 @@ const REGISTER_WORKLOADS = ['register', 'rw-register'];
 /** These newer workloads are drawn separately so that most seeds kept their scenario. */
 const SEPARATELY_DRAWN_WORKLOADS = ['bank', 'staleness', 'churn'];
 
-function drawWorkloadSettings(workload: string, random: Random): Readonly<Record<string, number>> {
+function drawWorkloadSettings(
+  workload: string,
+  random: SeededRandomGenerator,
+): Readonly<Record<string, number>> {
   switch (workload) {
     case 'append':
     case 'set':

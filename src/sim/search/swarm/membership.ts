@@ -1,7 +1,7 @@
-import type { Random } from '../../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../../lib/prng.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
 import type { RelativeMembershipChange } from '../../faults/membership.ts';
-import { drawChance, logUniform, pickWeighted } from '../draws.ts';
+import { drawBernoulli, logUniform, pickWeighted } from '../draws.ts';
 import type { SimFaultFamily } from './sim-faults.ts';
 
 /** The fraction of seeds with membership changes. */
@@ -10,11 +10,11 @@ const NODES_MAX = 7;
 
 /** Draws the number of spare nodes, or undefined if the seed has no membership changes. */
 export function drawSpareNodeCount(
-  random: Random,
+  random: SeededRandomGenerator,
   nodes: number,
   isRequired: boolean = false,
 ): number | undefined {
-  if (!drawChance(random, MEMBERSHIP_SEED_FRACTION) && !isRequired) return undefined;
+  if (!drawBernoulli(random, MEMBERSHIP_SEED_FRACTION) && !isRequired) return undefined;
   const wished = pickWeighted(random, [
     [1, 0],
     [3, 1],
@@ -32,11 +32,11 @@ export const MEMBERSHIP_CHANGE_FAMILY: SimFaultFamily = {
   draw: (_, random) => ({
     type: 'membership',
     aim: drawMembershipGoal(random),
-    isUndone: drawChance(random, 0.4),
+    isUndone: drawBernoulli(random, 0.4),
   }),
 };
 
-function drawMembershipGoal(random: Random): RelativeMembershipChange {
+function drawMembershipGoal(random: SeededRandomGenerator): RelativeMembershipChange {
   const of = random.pick(['leader', 'follower', 'any'] as const);
   // Change one node, a few, or as many as possible.
   const count = pickWeighted(random, [

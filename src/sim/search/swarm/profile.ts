@@ -1,7 +1,7 @@
 import { MICROSECOND, MILLISECOND, SECOND } from '../../../lib/duration.ts';
-import type { Random } from '../../../lib/prng.ts';
-import type { NodeProfile, RangeNs, SimProfile } from '../../profile.ts';
-import { drawChance, logUniform, drawRangeNs, pickWeighted } from '../draws.ts';
+import type { SeededRandomGenerator } from '../../../lib/prng.ts';
+import type { SharedNodeSettings, RangeNs, SimProfile } from '../../profile.ts';
+import { drawBernoulli, logUniform, drawRangeNs, pickWeighted } from '../draws.ts';
 import type { ScenarioConstraints } from './swarm.ts';
 
 const KIBIBYTE = 1024;
@@ -14,7 +14,10 @@ type ProfileConstraints = ScenarioConstraints & { readonly driftPpmMax?: number 
  * requirement (§5.6, broadcast time ≪ election timeout), so that liveness can be checked for every
  * seed. The margin varies from narrow to wide.
  */
-export function drawProfile(random: Random, constraints: ProfileConstraints = {}): SimProfile {
+export function drawProfile(
+  random: SeededRandomGenerator,
+  constraints: ProfileConstraints = {},
+): SimProfile {
   const { isFar = false } = constraints;
   const latency = drawRangeNs(random.fork('latency'), {
     minNs: isFar ? 20 * MILLISECOND : 100 * MICROSECOND,
@@ -56,8 +59,8 @@ export function drawProfile(random: Random, constraints: ProfileConstraints = {}
       ),
       ...drawLogByteLimits(random.fork('log bytes'), constraints.boundsLog),
       // Safety must not depend on PreVote or CheckQuorum.
-      preVote: drawChance(elections, 0.85),
-      checkQuorum: drawChance(elections, 0.85),
+      preVote: drawBernoulli(elections, 0.85),
+      checkQuorum: drawBernoulli(elections, 0.85),
       ...drawBatchDelay(random.fork('batch delay')),
       ...drawFsyncMode(random.fork('syncs'), constraints.syncsLazily),
     },
@@ -65,18 +68,20 @@ export function drawProfile(random: Random, constraints: ProfileConstraints = {}
 }
 
 function drawNodeSettings(
-  random: Random,
+  random: SeededRandomGenerator,
   broadcastNs: number,
   driftPpmMax: number,
   { changesTimeout }: ScenarioConstraints,
-): Omit<NodeProfile, 'segmentBytesMax'> {
+): Omit<SharedNodeSettings, 'segmentBytesMax'> {
   const heartbeatIntervalNs = logUniform(random, 30 * MILLISECOND, 200 * MILLISECOND);
   // The fastest clock must tolerate a slightly late heartbeat from the slowest clock.
   const apart = (1e6 + driftPpmMax) / (1e6 - driftPpmMax);
   const least = Math.ceil(apart * (heartbeatIntervalNs * 1.5 + 2 * broadcastNs));
   const minNs = logUniform(random, least, 5 * least);
   // A narrow timeout range provokes split votes.
-  const spread = drawChance(random, 0.3) ? 1.02 + 0.2 * random.float() : 1.3 + 1.7 * random.float();
+  const spread = drawBernoulli(random, 0.3)
+    ? 1.02 + 0.2 * random.float()
+    : 1.3 + 1.7 * random.float();
   const timeoutOf = (ns: number): RangeNs => ({ minNs: ns, maxNs: Math.ceil(ns * spread) });
   return {
     ...(changesTimeout === true
@@ -97,11 +102,11 @@ function drawNodeSettings(
 
 /** In some seeds, the election timeout changes node by node as nodes restart. */
 function drawElectionTimeoutChange(
-  random: Random,
+  random: SeededRandomGenerator,
   least: number,
   minNs: number,
-): Pick<NodeProfile, 'nextElectionTimeout'> {
-  if (!drawChance(random, 0.3)) return {};
+): Pick<SharedNodeSettings, 'nextElectionTimeout'> {
+  if (!drawBernoulli(random, 0.3)) return {};
   const nextNs = logUniform(random, least, minNs);
   return { nextElectionTimeout: { minNs: nextNs, maxNs: 2 * nextNs } };
 }
@@ -111,12 +116,13 @@ function drawElectionTimeoutChange(
  * hit while one is taken, sent or installed.
  */
 function drawSegmentSnapshotSettings(
-  random: Random,
-): Pick<NodeProfile, 'segmentBytesMax' | 'snapshots'> {
+  random: SeededRandomGenerator,
+): Pick<SharedNodeSettings, 'segmentBytesMax' | 'snapshots'> {
   const segments = random.fork('segments');
   // Without snapshots no segment is removed, so small segments would make every start read
   // thousands of files.
-  if (drawChance(random, 0.1)) return { segmentBytesMax: segments.pick([65_536, 64 * MEBIBYTE]) };
+  if (drawBernoulli(random, 0.1))
+    return { segmentBytesMax: segments.pick([65_536, 64 * MEBIBYTE]) };
   const threshold = logUniform(random, 20, 500);
   return {
     segmentBytesMax: pickWeighted(segments, [
@@ -129,7 +135,7 @@ function drawSegmentSnapshotSettings(
     snapshots: {
       threshold,
       // Retain from no entries to enough that the previous snapshot is still usable.
-      trailing: drawChance(random, 0.2) ? 0 : logUniform(random, 1, 2 * threshold),
+      trailing: drawBernoulli(random, 0.2) ? 0 : logUniform(random, 1, 2 * threshold),
       sliceBytes: random.pick([256, 1024, 65_536]),
       chunkBytes: random.pick([64, 512, 4096, 65_536]),
       windowBytes: random.pick([64, 1024, 16_384, 262_144]),
@@ -139,9 +145,9 @@ function drawSegmentSnapshotSettings(
 
 /** Compacts so aggressively that a follower which misses a few entries needs a snapshot. */
 function withFrequentCompaction(
-  log: Pick<NodeProfile, 'segmentBytesMax' | 'snapshots'>,
+  log: Pick<SharedNodeSettings, 'segmentBytesMax' | 'snapshots'>,
   isRequired: boolean = false,
-): Pick<NodeProfile, 'segmentBytesMax' | 'snapshots'> {
+): Pick<SharedNodeSettings, 'segmentBytesMax' | 'snapshots'> {
   if (!isRequired) return log;
   // One small chunk at a time makes a snapshot transfer last a while.
   const chunking = { chunkBytes: 64, windowBytes: 64 };
@@ -150,30 +156,33 @@ function withFrequentCompaction(
 
 /** In some seeds, logs are limited by bytes and clients write large values. */
 function drawLogByteLimits(
-  random: Random,
+  random: SeededRandomGenerator,
   isRequired: boolean = false,
-): Pick<NodeProfile, 'snapshots'> {
-  if (!drawChance(random, 0.05) && !isRequired) return {};
+): Pick<SharedNodeSettings, 'snapshots'> {
+  if (!drawBernoulli(random, 0.05) && !isRequired) return {};
   const bytes = (): number => logUniform(random, 64 * KIBIBYTE, 160 * KIBIBYTE);
   const entries = { threshold: 100_000, trailing: 100_000 };
   return { snapshots: { ...entries, thresholdBytes: bytes(), trailingBytes: bytes() } };
 }
 
 /** Most seeds use the default of no delay. Any delay stays far below the request timeout. */
-function drawBatchDelay(random: Random): Pick<NodeProfile, 'batchDelayNs'> {
-  if (drawChance(random, 0.85)) return {};
+function drawBatchDelay(random: SeededRandomGenerator): Pick<SharedNodeSettings, 'batchDelayNs'> {
+  if (drawBernoulli(random, 0.85)) return {};
   return { batchDelayNs: logUniform(random, 100 * MICROSECOND, 20 * MILLISECOND) };
 }
 
 /** Most seeds sync every write, since little can be checked after a power failure otherwise. */
-function drawFsyncMode(random: Random, isLazy: boolean = false): Pick<NodeProfile, 'fsync'> {
-  if (!drawChance(random, 0.15) && !isLazy) return {};
-  if (drawChance(random, 0.4)) return { fsync: { mode: 'never' } };
+function drawFsyncMode(
+  random: SeededRandomGenerator,
+  isLazy: boolean = false,
+): Pick<SharedNodeSettings, 'fsync'> {
+  if (!drawBernoulli(random, 0.15) && !isLazy) return {};
+  if (drawBernoulli(random, 0.4)) return { fsync: { mode: 'never' } };
   return { fsync: { mode: 'interval', everyNs: logUniform(random, MILLISECOND, 2 * SECOND) } };
 }
 
 /** Draws no drift, a realistic drift, or one large enough to expose any reliance on clocks. */
-function drawClockDrift(random: Random): number {
+function drawClockDrift(random: SeededRandomGenerator): number {
   return pickWeighted(random, [
     [2, 0],
     [3, logUniform(random, 10, 500)],

@@ -1,26 +1,26 @@
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
-import type { Random } from '../../../lib/prng.ts';
+import type { SeededRandomGenerator } from '../../../lib/prng.ts';
 import type { CrashFault } from '../../faults/crash.ts';
 import type { DiskFaultMode } from '../../faults/disk.ts';
 import type { SimFault } from '../../faults/faults.ts';
 import type { LinkSelector } from '../../faults/network.ts';
 import type { VictimSelector } from '../../faults/victims.ts';
 import { PORT_CALLS } from '../../node-ports.ts';
-import { drawChance, logUniform, pickWeighted } from '../draws.ts';
+import { drawBernoulli, logUniform, pickWeighted } from '../draws.ts';
 
 /** The properties of a scenario that influence its simulator-only faults. */
 export interface SimFaultDrawParameters {
   readonly nodes: number;
   /** The maximum election timeout. */
   readonly electionNs: number;
-  readonly faultBias: FaultBias;
+  readonly faultBias: SeedFaultPreferences;
 }
 
 /**
  * The fault preferences of a seed. They are drawn once so that its faults hit the same spot
  * repeatedly, since scattered faults rarely combine into a bug.
  */
-export interface FaultBias {
+export interface SeedFaultPreferences {
   readonly victims: readonly (readonly [number, VictimSelector])[];
   readonly links: readonly (readonly [number, LinkDirection])[];
   readonly calls: readonly CrashFault['call'][];
@@ -32,13 +32,13 @@ const VICTIM_SELECTORS = ['one', 'leader', 'follower', 'minority', 'majority', '
 const LINK_DIRECTIONS = ['sent', 'received', 'both', 'random'] as const;
 type LinkDirection = (typeof LINK_DIRECTIONS)[number];
 
-export function drawFaultBias(random: Random): FaultBias {
+export function drawFaultBias(random: SeededRandomGenerator): SeedFaultPreferences {
   const bias = <T>(choices: readonly T[]): readonly (readonly [number, T])[] =>
     choices.map((choice) => [logUniform(random, 1, 100), choice]);
   return {
     victims: bias(VICTIM_SELECTORS),
     links: bias(LINK_DIRECTIONS),
-    calls: drawChance(random, 0.5)
+    calls: drawBernoulli(random, 0.5)
       ? ['any', ...PORT_CALLS]
       : random.shuffle<CrashFault['call']>(PORT_CALLS).slice(0, random.integer(1, 3)),
     nthMax: logUniform(random, 1, 100),
@@ -53,7 +53,7 @@ export interface SimFaultFamily {
   readonly isBackground?: true;
   /** The duration range, in election timeouts. */
   readonly lasts: { readonly min: number; readonly max: number };
-  readonly draw: (setting: SimFaultDrawParameters, random: Random) => SimFault;
+  readonly draw: (setting: SimFaultDrawParameters, random: SeededRandomGenerator) => SimFault;
 }
 
 const SHORT_FAULT_DURATION_RANGE = { min: 0.01, max: 3 };
@@ -68,10 +68,11 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     lasts: LONG_FAULT_DURATION_RANGE,
     draw: (setting, random) => {
       const { electionNs } = setting;
-      const rate = (): number => (drawChance(random, 0.4) ? 0 : logUniform(random, 1, 400) / 1000);
+      const rate = (): number =>
+        drawBernoulli(random, 0.4) ? 0 : logUniform(random, 1, 400) / 1000;
       return {
         type: 'network',
-        links: drawLinks(setting, random),
+        links: drawLinkSelector(setting, random),
         trouble: {
           type: 'messages',
           lossRate: rate(),
@@ -89,7 +90,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     lasts: LONG_FAULT_DURATION_RANGE,
     draw: (setting, random) => ({
       type: 'network',
-      links: drawLinks(setting, random),
+      links: drawLinkSelector(setting, random),
       trouble: { type: 'cut' },
     }),
   },
@@ -103,7 +104,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
       const jitterNs = random.integer(0, delayNs);
       return {
         type: 'network',
-        links: drawLinks(setting, random),
+        links: drawLinkSelector(setting, random),
         trouble: { type: 'slow', delayNs, jitterNs },
       };
     },
@@ -114,7 +115,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     lasts: LONG_FAULT_DURATION_RANGE,
     draw: (setting, random) => ({
       type: 'network',
-      links: drawLinks(setting, random),
+      links: drawLinkSelector(setting, random),
       trouble: { type: 'reset', everyNs: logUniform(random, 5 * MILLISECOND, setting.electionNs) },
     }),
   },
@@ -126,10 +127,10 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     lasts: { min: 2, max: 60 },
     draw: ({ faultBias }, random) => {
       // Draw a realistic drift, or one large enough to expose any reliance on clocks.
-      const ppm = drawChance(random, 0.3)
+      const ppm = drawBernoulli(random, 0.3)
         ? logUniform(random, 100, 50_000)
         : random.integer(50_000, 700_000);
-      const partsPerMillion = drawChance(random, 0.6) ? -ppm : ppm;
+      const partsPerMillion = drawBernoulli(random, 0.6) ? -ppm : ppm;
       return {
         type: 'clock',
         victims: pickWeighted(random, faultBias.victims),
@@ -203,7 +204,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     lasts: SHORT_FAULT_DURATION_RANGE,
     draw: ({ faultBias }, random) => ({
       type: 'transfer',
-      ...(drawChance(random, 0.2) ? {} : { to: pickWeighted(random, faultBias.victims) }),
+      ...(drawBernoulli(random, 0.2) ? {} : { to: pickWeighted(random, faultBias.victims) }),
     }),
   },
   {
@@ -280,7 +281,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
 
 /** Returns the `draw` of a disk fault family. The victims are drawn before the trouble. */
 function makeDiskFaultGenerator(
-  drawTrouble: (random: Random) => DiskFaultMode,
+  drawTrouble: (random: SeededRandomGenerator) => DiskFaultMode,
 ): SimFaultFamily['draw'] {
   return ({ faultBias }, random) => ({
     type: 'disk',
@@ -320,7 +321,10 @@ export function makeVictimFaultGenerator(
   return ({ faultBias }, random) => ({ type, victims: pickWeighted(random, faultBias.victims) });
 }
 
-function drawLinks({ faultBias }: SimFaultDrawParameters, random: Random): LinkSelector {
+function drawLinkSelector(
+  { faultBias }: SimFaultDrawParameters,
+  random: SeededRandomGenerator,
+): LinkSelector {
   const direction = pickWeighted(random, faultBias.links);
   if (direction === 'random') return { count: logUniform(random, 1, 12) };
   return { of: pickWeighted(random, faultBias.victims), direction };

@@ -1,11 +1,11 @@
 import { SECOND } from '../../../lib/duration.ts';
-import { makeRandom, type Random } from '../../../lib/prng.ts';
-import { livenessBounds } from '../../liveness/liveness.ts';
-import { drawChance, pickWeighted } from '../draws.ts';
+import { makeRandom, type SeededRandomGenerator } from '../../../lib/prng.ts';
+import { deriveRecoveryBounds } from '../../liveness/liveness.ts';
+import { drawBernoulli, pickWeighted } from '../draws.ts';
 import type { Scenario } from '../scenario.ts';
 import { drawFaults } from './faults.ts';
 import { drawLeaseSettings } from './leases.ts';
-import { drawLoad } from './load.ts';
+import { drawClientLoad } from './load.ts';
 import { drawSpareNodeCount } from './membership.ts';
 import { drawProfile } from './profile.ts';
 
@@ -74,7 +74,7 @@ export function drawScenario(seed: string, constraints: ScenarioConstraints = {}
     ...(spares === undefined ? {} : { spares }),
     durationNs,
     profile,
-    load: leases.load(drawLoad(random.fork('load'), constraints.workload ?? leases.workload)),
+    load: leases.load(drawClientLoad(random.fork('load'), constraints.workload ?? leases.workload)),
     faults: drawFaults(
       {
         nodes,
@@ -98,12 +98,12 @@ export function drawScenario(seed: string, constraints: ScenarioConstraints = {}
  * seeds enough for a liveness check.
  */
 function drawFaultFreeDurationNs(
-  random: Random,
+  random: SeededRandomGenerator,
   { profile, nodes, durationNs }: Pick<Scenario, 'profile' | 'nodes' | 'durationNs'>,
 ): number {
   const entries = Math.ceil((durationNs / SECOND) * ESTIMATED_LOG_ENTRIES_PER_SECOND);
-  const { leaderNs, progressNs } = livenessBounds({ profile, nodes, entries });
-  if (drawChance(random, 1 / 3)) return leaderNs + progressNs;
+  const { leaderNs, progressNs } = deriveRecoveryBounds({ profile, nodes, entries });
+  if (drawBernoulli(random, 1 / 3)) return leaderNs + progressNs;
   return (
     FAULT_FREE_ELECTION_TIMEOUTS * profile.node.electionTimeout.maxNs +
     profile.restartNs.maxNs +

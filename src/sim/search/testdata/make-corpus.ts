@@ -4,7 +4,7 @@
 import { writeFileSync } from 'node:fs';
 import { DEFECTS } from '../../../raft/defects/index.ts';
 import { SECOND } from '../../../lib/duration.ts';
-import { searchForDefect, scenarioJson, shrink } from '../index.ts';
+import { searchForDefect, toVersionedScenarioJson, shrinkFailingScenario } from '../index.ts';
 
 const FOUND_IN_GONG_VERSION = '0.1.0';
 const names = process.argv.slice(2);
@@ -12,7 +12,9 @@ const names = process.argv.slice(2);
 for (const defect of names.length > 0 ? names : DEFECTS.keys()) {
   const { found, seeds } = await searchForDefect(defect, { budgetNs: 600 * SECOND });
   if (found === undefined) throw new Error(`${defect} was not found in ${seeds} seeds`);
-  const { scenario, result, tried } = await shrink(found.scenario, found.violation, { defect });
+  const { scenario, result, tried } = await shrinkFailingScenario(found.scenario, found.violation, {
+    defect,
+  });
   const about = result.violation?.sentence ?? found.violation.sentence;
   const { invariant: finds } = found.violation;
   const entry = {
@@ -21,7 +23,7 @@ for (const defect of names.length > 0 ? names : DEFECTS.keys()) {
     foundIn: FOUND_IN_GONG_VERSION,
     defect,
     finds,
-    scenario: scenarioJson(scenario),
+    scenario: toVersionedScenarioJson(scenario),
   };
   const path = new URL(`../corpus/${defect}.json`, import.meta.url);
   writeFileSync(path, `${JSON.stringify(entry, null, 2)}\n`);

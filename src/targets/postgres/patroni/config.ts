@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { TcpAddress } from '../../relay/tcp.ts';
 import { DEFAULT_LOGIN_NAME, type SqlSettings } from '../../sql/settings.ts';
 import { SERVER_OPTIONS } from '../launch.ts';
-import { POSTGRES_WIRE } from '../wire.ts';
+import { PG_DRIVER_AND_DIALECT } from '../wire.ts';
 import type { PatroniNodeAddresses } from './network.ts';
 
 export interface PatroniNodeSpec {
@@ -17,7 +17,7 @@ CREATE ROLE ${DEFAULT_LOGIN_NAME} LOGIN IN ROLE pg_read_all_stats;
 CREATE DATABASE ${DEFAULT_LOGIN_NAME} OWNER ${DEFAULT_LOGIN_NAME} CONNECTION LIMIT 0;
 \\connect ${DEFAULT_LOGIN_NAME}
 SET ROLE ${DEFAULT_LOGIN_NAME};
-${POSTGRES_WIRE.createTable};
+${PG_DRIVER_AND_DIALECT.createTable};
 ALTER DATABASE ${DEFAULT_LOGIN_NAME} CONNECTION LIMIT -1;
 `;
 

@@ -2,7 +2,7 @@
 import { chownSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { openTcpConnection, startTcpRelay } from '../../relay/tcp.ts';
-import { ProgramRunner } from '../../sql/steps.ts';
+import { SequentialProcessRunner } from '../../sql/steps.ts';
 import { prepareNonRootUser, removeOnExit } from '../other-user.ts';
 import { markSharedMemoryForRemoval } from '../shared-memory.ts';
 import { etcdEnvironment, patroniConfig, SETUP_SQL } from './config.ts';
@@ -18,7 +18,7 @@ mkdirSync(home, { recursive: true });
 const access = await prepareNonRootUser('nobody', launch.programs, home);
 const folder = await createPrivateDirectory();
 const usr = path.dirname(access.programs.folder);
-const steps = new ProgramRunner({
+const steps = new SequentialProcessRunner({
   ...access.options,
   cwd: folder,
   // Nothing is inherited: PATRONI_*, ETCD_* and PG* are meant for the user's own servers.
@@ -38,7 +38,7 @@ const steps = new ProgramRunner({
   },
   stopSignal: 'SIGTERM',
 });
-// Kill the whole group, because `ProgramRunner` kills only its child and the servers are grandchildren.
+// Kill the whole group, because `SequentialProcessRunner` kills only its child and the servers are grandchildren.
 process.stdin.on('close', () => process.kill(-process.pid, 'SIGKILL'));
 
 await routeLinkByProtocol(network);

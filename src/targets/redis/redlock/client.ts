@@ -24,7 +24,7 @@ interface LockOperationContext {
  * A lock counts as held from its grant until its release starts or its validity time ends. The
  * history records only that, because Redlock guarantees only mutual exclusion.
  */
-export class LockClient implements Client {
+export class RedlockAppClient implements Client {
   readonly #own: Connection;
   readonly #all: readonly Connection[];
   readonly #grants: HeldLockRegistry;
@@ -38,7 +38,7 @@ export class LockClient implements Client {
   async invoke({ f, key = 'gong', value }: Invocation, deadlineNs: number): Promise<Completion> {
     const leftNs = makeRemainingTimeGetter(deadlineNs);
     const { default: Package } = await import('redlock');
-    const ping = await this.#own.exchange(['PING'], leftNs() / 2);
+    const ping = await this.#own.sendAndReadReply(['PING'], leftNs() / 2);
     // No lock request has been sent yet.
     if (ping.type !== 'reply') return { type: 'fail', error: ping.error };
     const timeoutNs = (): number => Math.min(leftNs(), deadlineNs * PER_SERVER_DEADLINE_SHARE);
@@ -141,7 +141,7 @@ class RedlockClientAdapter implements Redlock.CompatibleRedisClient {
   }
 
   async #sendCommand(command: LuaEvalArgs, callback?: ReplyCallback): Promise<void> {
-    const sent = await this.#connection.exchange(command.map(String), this.#timeoutNs());
+    const sent = await this.#connection.sendAndReadReply(command.map(String), this.#timeoutNs());
     const reply = sent.type === 'reply' ? sent.reply : { refusal: sent.error };
     const error = isErrorReply(reply) ? new Error(reply.refusal) : null;
     // After NOSCRIPT, the library sends the full script.

@@ -11,7 +11,7 @@ import { RedisStatusProber } from '../probe.ts';
 import { restartWeaknesses } from '../promises.ts';
 import { readServerSettings } from '../server-settings.ts';
 import { makeRedisSettingsParser } from '../settings.ts';
-import { HeldLockRegistry, LockClient } from './client.ts';
+import { HeldLockRegistry, RedlockAppClient } from './client.ts';
 
 const models = ['lease-lock'];
 
@@ -50,7 +50,7 @@ export function makeRedlockTarget(endpoints: readonly string[] = []): Target & L
       return `${version} on Redis ${redis ?? 'of unknown version'}`;
     },
     connect: (url) =>
-      new LockClient(
+      new RedlockAppClient(
         url,
         defined(others.get(url), 'the URL is neither a launched node nor an endpoint'),
         grants,

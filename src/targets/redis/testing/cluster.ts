@@ -6,7 +6,7 @@ import { launchLocalCluster } from '../../../clusters/local/launch.ts';
 import type { LocalCluster } from '../../../clusters/local/local-cluster.ts';
 import type { LaunchableTarget, Target } from '../../../contracts/target.ts';
 import { SECOND } from '../../../lib/duration.ts';
-import type { RawSettings } from '../../define-settings.ts';
+import type { UnparsedSettingValues } from '../../define-settings.ts';
 
 /** The timeout allows for a busy machine. */
 export const WAIT_FOR_OPTIONS = { timeout: 90_000, interval: 100 };
@@ -16,7 +16,7 @@ export async function startCluster(
   closing: AsyncDisposableStack,
   target: Target & LaunchableTarget,
   nodes: number,
-  settings: RawSettings = {},
+  settings: UnparsedSettingValues = {},
 ): Promise<LocalCluster> {
   const directory = mkdtempSync(join(tmpdir(), 'gong-redis-'));
   closing.defer(() => rmSync(directory, { recursive: true, force: true }));

@@ -1,9 +1,9 @@
 import { onTestFinished, vi } from 'vitest';
-import type { SqlProtocol } from '../wire.ts';
+import type { SqlDriverAndDialect } from '../wire.ts';
 
 /** Replaces the driver for one test. `respond` returns the value of a statement, or throws the server's error. */
 export function stubDriver(
-  wire: SqlProtocol,
+  wire: SqlDriverAndDialect,
   respond: (sql: string, port: number) => string | undefined,
 ): void {
   const spy = vi.spyOn(wire, 'loadDriver').mockResolvedValue(async (_, { port }) => ({

@@ -5,7 +5,7 @@ import {
   type OperationCounts,
   OperationCounter,
 } from '../../../../analysis/statistics/operation-counts.ts';
-import type { Measurement } from '../measurement.ts';
+import type { LoadMeasurement } from '../measurement.ts';
 import { OPERATION_TIMEOUT_NS } from '../ledger.ts';
 
 export const EMPTY_COUNTS: OperationCounts = new OperationCounter(OPERATION_TIMEOUT_NS).counts();
@@ -14,7 +14,7 @@ export const EMPTY_COUNTS: OperationCounts = new OperationCounter(OPERATION_TIME
 export function makeCountsWithErrors(
   count: number,
   error: Partial<ErrorGroupTally> = {},
-): Partial<Measurement> {
+): Partial<LoadMeasurement> {
   const tally = new OperationCounter(OPERATION_TIMEOUT_NS);
   tally.add({ ...EMPTY_COUNTS, succeeded: 1000 - count });
   tally.addErrorKind({ outcome: 'failed', kind: 'HTTP 503', count, maxNs: 1e6, ...error });
@@ -23,7 +23,10 @@ export function makeCountsWithErrors(
 }
 
 /** Returns a measurement of 1000 operations per second at 1 ms each, with the given overrides. */
-export function makeMeasurement(change: Partial<Measurement> = {}, latencyNs = 1e6): Measurement {
+export function makeMeasurement(
+  change: Partial<LoadMeasurement> = {},
+  latencyNs = 1e6,
+): LoadMeasurement {
   const latency = new LatencyHistogram();
   latency.record(latencyNs);
   const used = { cores: 0.5, busiestThread: 0.4, memoryBytes: 2 ** 20 };
