@@ -38,9 +38,9 @@ for (const { file, text, isProduct } of readSources()) {
     }
     if (!file.endsWith('.test.ts')) {
       const name = readDeclaredName(node);
-      if (/^(Class|TSInterface)Declaration$/.test(node.type)) owner = name ?? '';
+      if (/^(Class|TSInterface|TSTypeAlias)[DE]/.test(node.type)) owner = name ? `${name}.` : '';
       // A method is named together with its class or interface.
-      const prefix = node.type.includes('Method') ? `${owner}.` : '';
+      const prefix = node.type.includes('Method') ? owner : '';
       if (name !== undefined) add(items.identifiers, prefix + name);
     }
     const string = renderStringExpression(node);

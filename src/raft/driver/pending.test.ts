@@ -44,7 +44,7 @@ test('a timeout rejects reads and held requests, and gives other writes an unkno
     ['write', { type: 'unknown', error: TIMEOUT_MESSAGE }],
     ['held', { type: 'refused', error: TIMEOUT_MESSAGE }],
   ]);
-  expect(requests).toMatchObject({ deadlineNs: 101, size: 1, isHolding: false });
+  expect(requests).toMatchObject({ deadlineNs: 101, size: 1, hasHeldRequests: false });
 });
 
 test('a request gets one response, and a forwarded one only from its target', () => {
