@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { propertyTestRuns } from '../../../checker/testing/runs.ts';
 import { workloads } from '../../../workloads/index.ts';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import { SECOND } from '../../lib/duration.ts';
@@ -7,7 +8,7 @@ import { summarizeViolations } from './excuses.ts';
 import { classifyEvents, type SimulatedStoreBugs, simulateRun } from './testing/simulated-run.ts';
 
 const WORKLOADS = ['rw-register', 'register', 'kv', 'set', 'append', 'watch', 'counter', 'txn'];
-const RUNS = { seed: 46, numRuns: 4 };
+const RUNS = { seed: 46, numRuns: propertyTestRuns(4, 2) };
 
 const stores = fc.record({
   seed: fc.nat().map(String),

@@ -69,8 +69,11 @@ import { thresholds } from './scenarios/thresholds.ts';
 import { workloads } from './scenarios/workloads.ts';
 import { TaskOrderedPrinter, runConcurrently } from './concurrency.ts';
 
-/** Quiet scenarios run in pairs, so light and heavy ones alternate. */
+/** The longest scenarios start first. Quiet ones run in pairs, so light and heavy ones alternate. */
 const SCENARIOS: readonly Scenario[] = [
+  released,
+  installedPackage,
+  nightly,
   mainJob,
   seeds,
   staleRead,
@@ -80,7 +83,6 @@ const SCENARIOS: readonly Scenario[] = [
   sweep,
   stopOnViolation,
   longRun,
-  nightly,
   nightlyShards,
   blindNightly,
   falseGreens,
@@ -98,7 +100,6 @@ const SCENARIOS: readonly Scenario[] = [
   powerFailure,
   errors,
   results,
-  released,
   ownTarget,
   thresholds,
   histories,
@@ -135,7 +136,6 @@ const SCENARIOS: readonly Scenario[] = [
   systems,
   systemsDocker,
   gates,
-  installedPackage,
 ];
 
 const { values, positionals } = parseArgs({

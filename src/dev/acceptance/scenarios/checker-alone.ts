@@ -3,6 +3,11 @@ import path from 'node:path';
 import { ROOT, startProcess, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
+const NATIVE_LOADER_FLAGS = [
+  '--experimental.viteModuleRunner=false',
+  '--experimental.nodeLoader=false',
+];
+
 export const checkerAlone: Scenario = {
   name: 'checker-alone',
   promise: 'a copy of checker/ type-checks, passes its tests, and runs the example of its README',
@@ -20,19 +25,17 @@ export const checkerAlone: Scenario = {
         .ended;
       return ended.stdout;
     };
-    await run('tsc', ['--noEmit', '--project', '.']);
-    log('type-checks');
-
     const example = await readReadmeExample(path.join(home, 'README.md'));
     must(example.split('\n').length <= 20, 'the example has at most 20 lines');
     await writeFile(path.join(home, 'example.ts'), example);
     await run('tsc', ['--noEmit', '--project', '.']);
+    log('type-checks');
     const output = await run('node', ['example.ts']);
     must(output.includes('false'), `the example printed ${output}`);
     log(`the README's example printed: ${output.trimEnd()}`);
 
     // `npm test` has run these tests, so the short form loads all files but runs few tests.
-    const chosen = isShort ? ['--testNamePattern', 'drain'] : [];
+    const chosen = isShort ? ['--testNamePattern', 'drain', ...NATIVE_LOADER_FLAGS] : [];
     const tested = await run('vitest', ['run', '--no-isolate', '--test-timeout=600000', ...chosen]);
     const count = /Tests\s+.*?(\d+) passed/.exec(tested.replaceAll(ANSI_COLOUR_REGEX, ''))?.[1];
     must(count !== undefined && Number(count) > 0, `no test ran: ${tested}`);

@@ -22,6 +22,7 @@ export const etcd: Scenario = {
     await using results = await createTempDirectory();
     const run = async (exit: number, ...args: readonly string[]): Promise<ProcessResult> => {
       const common = ['--target', 'etcd', '--cluster', 'docker', '--results-dir', results.path];
+      if (isShort) common.push('--nodes', '3');
       const ended = await gong(['run', ...common, ...args, '--json'], { id, exit });
       await assertNoProcessLeft(id);
       return ended;

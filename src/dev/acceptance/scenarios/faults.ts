@@ -35,7 +35,7 @@ export const faults: Scenario = {
     'faults within 100 ms',
   async run({ isShort, id, log }) {
     await using results = await createTempDirectory();
-    const base = ['run', '--nodes', '5', '--json', '--results-dir', results.path];
+    const base = ['run', '--nodes', isShort ? '3' : '5', '--json', '--results-dir', results.path];
     base.push(...(isShort ? ['--duration', '24s', ...LOW_RATE_FLAGS] : ['--duration', '60s']));
     const run = async (args: readonly string[]): Promise<string> => {
       const ended = await gong([...base, ...args], { id, exit: 0 });

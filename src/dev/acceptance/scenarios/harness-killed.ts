@@ -20,31 +20,26 @@ export const harnessKilled: Scenario = {
     `kill -9 of gong leaves no process after ${CLEANUP_SECONDS_MAX} s, not even a stopped node, ` +
     'and its history can be checked; Ctrl-C saves the run',
   async run(context) {
+    const old = findOutdatedNodeJs();
+    if (old === undefined)
+      context.log('no older Node is installed: the switch to the pinned runtime is not tested');
     // The tests of the local cluster cover this case, too.
     if (!context.isShort) await checkCleanupAfterKill(context, 'a plain kill -9', () => undefined);
-    await checkCleanupAfterKill(context, 'kill -9 with a stopped node', (id) => {
+    const stopNode = (id: string): void => {
       const [node] = listTaggedProcesses(id).filter(({ command }) =>
         /raft.node.main\./.test(command),
       );
       must(node !== undefined, 'no node runs');
       process.kill(node.pid, 'SIGSTOP');
-    });
-    const old = findOutdatedNodeJs();
-    if (old === undefined)
-      context.log('no older Node is installed: the switch to the pinned runtime is not tested');
-    else
-      await checkCleanupAfterKill(
-        context,
-        `kill -9 of gong.mjs under ${old}`,
-        () => undefined,
-        old,
-      );
+    };
+    const name = `kill -9 with a stopped node, started by ${old ?? 'the pinned runtime'}`;
+    await checkCleanupAfterKill(context, name, stopNode, old);
     await checkInterruption(context);
   },
 };
 
 async function runUntilBusy(id: string, results: string, command = process.execPath) {
-  const args = ['run', '--duration', '60s', '--nemesis', 'partition,kill:one'];
+  const args = ['run', '--nodes', '3', '--duration', '60s', '--nemesis', 'partition,kill:one'];
   const run = startProcess([GONG_PROGRAM, ...args, '--results-dir', results], { id, command });
   await waitUntil('clients to run', 120_000, () => {
     must(run.child.exitCode === null, `gong ended by itself:\n${run.stderrSoFar()}`);
@@ -70,8 +65,8 @@ async function checkCleanupAfterKill(
   const run = await runUntilBusy(id, results.path, command);
   prepare(id);
   const before = listTaggedProcesses(id).length;
-  // The processes are Gong, its supervisor and five nodes; a fault may have killed one node.
-  must(before >= 6, `only ${before} processes run`);
+  // The processes are Gong, its supervisor and three nodes; a fault may have killed one node.
+  must(before >= 4, `only ${before} processes run`);
   run.child.kill('SIGKILL');
   const began = performance.now();
   await assertNoProcessLeft(id);

@@ -24,8 +24,8 @@ interface CorpusHistory extends Pick<CorpusEntry, 'file' | 'format' | 'model' | 
   readonly reading: readonly string[];
 }
 
-/** The short form takes every 25th history; a unit test checks the verdicts of all. */
-const SHORT_FORM_SAMPLE_STRIDE = 25;
+/** The short form takes every 100th history; the corpus tests convert and check all. */
+const SHORT_FORM_SAMPLE_STRIDE = 100;
 const FORMATS = ['jsonl', 'edn', 'csv', 'txt'];
 const MEMORY_MEBIBYTES_MAX = 4096;
 const REGISTER_HISTORY_OPTIONS = { object: 'register', seed: 7, clients: 10, keys: 10 } as const;
@@ -43,7 +43,7 @@ export const histories: Scenario = {
     if (!context.isShort) await checkOriginalHistories(context);
     await checkRoundTrips(context);
     await checkDamagedInputs(context);
-    await checkLargeInputs(context);
+    if (!context.isShort) await checkLargeInputs(context);
   },
 };
 
@@ -182,17 +182,14 @@ async function checkDamagedInputs({ isShort, id, log }: ScenarioContext): Promis
   must(isShort || Math.max(...slowest) < 1000, 'reading one input took more than a second');
 }
 
-async function checkLargeInputs({ isShort, id, log }: ScenarioContext): Promise<void> {
+async function checkLargeInputs({ id, log }: ScenarioContext): Promise<void> {
   await using directory = await createTempDirectory();
   const own = path.join(directory.path, 'large.jsonl');
   const edn = path.join(directory.path, 'large.edn');
-  writeGeneratedHistory(
-    { ...REGISTER_HISTORY_OPTIONS, operations: isShort ? 20_000 : 400_000 },
-    own,
-  );
+  writeGeneratedHistory({ ...REGISTER_HISTORY_OPTIONS, operations: 400_000 }, own);
   await gong(['convert', own, '--output', edn], { id, exit: 0 });
   const paces = { own: [] as number[], edn: [] as number[] };
-  for (let round = 0; round < (isShort ? 1 : 5); round++) {
+  for (let round = 0; round < 5; round++) {
     for (const [name, file] of [['own', own] as const, ['edn', edn] as const]) {
       const { stdout } = await gong(['check', file, '--json'], { id });
       const { valid, readNs } = JSON.parse(stdout);
@@ -205,8 +202,7 @@ async function checkLargeInputs({ isShort, id, log }: ScenarioContext): Promise<
     `EDN is read at ${median(paces.edn).toFixed(0)} MB/s, JSON lines at ${median(paces.own).toFixed(0)}: ` +
       `${share.toFixed(2)} of it`,
   );
-  must(isShort || share >= EDN_SPEED_RATIO_MIN, 'less than a third');
-  if (isShort) return;
+  must(share >= EDN_SPEED_RATIO_MIN, 'less than a third');
   writeGeneratedHistory({ ...REGISTER_HISTORY_OPTIONS, operations: 5_200_000 }, own);
   const { size } = statSync(own);
   must(size > 1e9, `only ${size} bytes`);

@@ -54,8 +54,8 @@ export const outside: Scenario = {
       { DOCKER_HOST: `unix://${socket}` },
       { DOCKER_HOST: `unix://${socket}`, TESTCONTAINERS_HOST_OVERRIDE: 'localhost' },
     ];
-    // The short form tries a host name, an IPv6 address and a Unix socket.
-    const tried = spellings.filter((_, i) => !isShort || [0, 2, 5].includes(i));
+    // The short form tries the host name; a test with a fake engine tries every form.
+    const tried = isShort ? spellings.slice(0, 1) : spellings;
     for (const [i, spelled] of tried.entries()) {
       const name = Object.values(spelled).join(' and ');
       const args = [

@@ -37,7 +37,7 @@ export const installedPackage: Scenario = {
     await checkLibrary(home, context);
     await checkReadOnlyInstall(home, context);
     if (await isDependencyPresent('docker', log)) {
-      await shell('npx gong run --cluster docker --nodes 3 --duration 5s', home, id);
+      await shell('npx gong run --cluster docker --nodes 1 --duration 5s', home, id);
       log('nodes in containers: the same');
     }
     if (isShort) return;
@@ -70,7 +70,7 @@ async function createProject(parent: string, name: string): Promise<string> {
 async function checkCommands(home: string, { id, isShort, log }: ScenarioContext): Promise<void> {
   const { stdout: version } = await shell('npx gong --version', home, id);
   must(/^\d+\.\d+\.\d+$/.test(version.trim()), `--version says ${version}`);
-  const reference = await shell('npx gong run --duration 10s --nemesis kill', home, id);
+  const reference = await shell('npx gong run --nodes 3 --duration 10s --nemesis kill', home, id);
   must(/^LINEARIZABLE$/m.test(reference.stdout), reference.stdout);
   const own = await shell('npx gong run --target ./target.ts --nodes 1 --duration 4s', home, id);
   must(/^LINEARIZABLE$/m.test(own.stdout), own.stdout);
@@ -118,10 +118,15 @@ async function checkReadOnlyInstall(home: string, { id, log }: ScenarioContext):
     id,
   );
   const gong = 'node node_modules/gong/src/cli/gong.mjs';
-  await shell(`${who} ${gong} run --duration 6s --results-dir '${results}' >&2`, home, id, {
-    HOME: results,
-    TMPDIR: results,
-  });
+  await shell(
+    `${who} ${gong} run --nodes 1 --duration 4s --results-dir '${results}' >&2`,
+    home,
+    id,
+    {
+      HOME: results,
+      TMPDIR: results,
+    },
+  );
   await shell('chmod -R u+w node_modules', home, id);
   log('read-only node_modules: passed');
 }

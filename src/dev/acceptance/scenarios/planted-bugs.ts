@@ -45,7 +45,10 @@ export const plantedBugs: Scenario = {
     const controls = isShort ? commands.slice(0, 1) : pickEvenly(commands, CONTROL_RUN_COUNT);
     // The printed command goes through a shell, as it would after a user copied it.
     const program = `exec '${process.execPath}' '${GONG_PROGRAM}'`;
-    for (const command of controls) await runShellScript(`${program} ${command}`, ROOT, context.id);
+    // Other short forms have passing runs with the same faults.
+    const suffix = isShort ? ' --dry-run' : '';
+    for (const command of controls)
+      await runShellScript(`${program} ${command}${suffix}`, ROOT, context.id);
     log(`without a planted bug: ${controls.length} of the same runs pass`);
   },
 };

@@ -19,7 +19,7 @@ export const raftSimulator: Scenario = {
     await using results = await createTempDirectory();
     // A test replays the corpus.
     const where = ['--no-corpus', '--json', '--results-dir', results.path];
-    const [count, simTime] = isShort ? [8, '30s'] : [1000, '120s'];
+    const [count, simTime] = isShort ? [2, '30s'] : [1000, '120s'];
     const range = ['sim', '--seeds', `1..${count}`, '--sim-time', simTime];
     const run = await gong([...range, ...where], { id, exit: 0 });
     const found = JSON.parse(run.stdout);

@@ -1,9 +1,7 @@
 import path from 'node:path';
-import { gong, createTempDirectory, readJsonLines } from '../gong.ts';
+import { gong, createTempDirectory, LOW_RATE_FLAGS, readJsonLines } from '../gong.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
-
-const NODE_COUNT = 5;
 
 interface HistoryLine {
   readonly type: string;
@@ -19,9 +17,10 @@ export const readAnywhere: Scenario = {
     'and so are lease reads',
   async run({ isShort, id, log }) {
     await using results = await createTempDirectory();
-    const base = ['run', '--nodes', String(NODE_COUNT), '--nemesis', 'partition,kill,pause'];
+    const nodeCount = isShort ? 3 : 5;
+    const base = ['run', '--nodes', String(nodeCount), '--nemesis', 'partition,kill,pause'];
     base.push('--read-from', 'any', '--results-dir', results.path, '--json');
-    base.push(...(isShort ? ['--duration', '20s'] : ['--duration', '60s']));
+    base.push(...(isShort ? ['--duration', '20s', ...LOW_RATE_FLAGS] : ['--duration', '60s']));
     for (const mode of isShort ? ['linearizable'] : ['linearizable', 'lease']) {
       for (let seed = 1; seed <= (isShort ? 1 : 10); seed++) {
         const args = [...base, '--read-mode', mode, '--seed', String(seed)];
@@ -29,13 +28,10 @@ export const readAnywhere: Scenario = {
         await assertNoProcessLeft(id);
         const { directory, verdict } = JSON.parse(ended.stdout);
         const { received, served } = countNodeReads(directory);
-        must(
-          received.size === NODE_COUNT,
-          `only ${[...received.keys()].join(', ')} received reads`,
-        );
+        must(received.size === nodeCount, `only ${[...received.keys()].join(', ')} received reads`);
         if (mode === 'linearizable') {
           must(
-            served.size === NODE_COUNT,
+            served.size === nodeCount,
             `reads were served by ${[...served.keys()].join(', ')} only`,
           );
         }

@@ -37,6 +37,7 @@ export const simulatorDefects: Scenario = {
   promise:
     'the simulator finds each planted bug within a minute and shrinks its schedule to a ' +
     'quarter; without a bug it finds nothing',
+  nightlyOnly: 'the tests of gong sim find and shrink a bug, and the corpus replays all bugs',
   async run(context) {
     const { isShort, id, log } = context;
     await using results = await createTempDirectory();

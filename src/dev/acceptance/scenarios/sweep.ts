@@ -4,7 +4,7 @@ import { GONG_PROGRAM, gong, startProcess, createTempDirectory } from '../gong.t
 import { assertNoProcessLeft, waitUntil } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const COMMON_RUN_FLAGS = ['--nodes', '3', '--duration', '2s', '--rate', '100/s', '--repeat', '1'];
+const COMMON_RUN_FLAGS = ['--nodes', '1', '--duration', '2s', '--rate', '100/s', '--repeat', '1'];
 
 export const sweep: Scenario = {
   name: 'sweep',

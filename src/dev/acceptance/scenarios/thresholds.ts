@@ -1,6 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { gong, createTempDirectory } from '../gong.ts';
+import { gong, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
@@ -25,6 +25,7 @@ export const thresholds: Scenario = {
     await using results = await createTempDirectory();
     const runWithThresholds = (exit: number, ...expressions: readonly string[]) => {
       const args = ['run', '--nodes', '3', '--duration', '6s', '--results-dir', results.path];
+      args.push(...LOW_RATE_FLAGS);
       return gong([...args, ...expressions.flatMap((text) => ['--threshold', text])], { id, exit });
     };
     const written = async (name: string) =>

@@ -35,7 +35,7 @@ export const workloads: Scenario = {
     must(names.length > 0, 'no workload is for the reference store');
     const hasDocker = await isDependencyPresent('docker', log);
     const clusters = hasDocker ? TESTED_CLUSTER_KINDS : ['local'];
-    const chosen = isShort ? sampleCombinations(names, clusters) : allCombinations(names, clusters);
+    const chosen = isShort ? sampleCombinations(names) : allCombinations(names, clusters);
     await using results = await createTempDirectory();
     const failures: string[] = [];
     await runConcurrently(
@@ -59,15 +59,11 @@ function allCombinations(
   );
 }
 
-/** Selects one run for each nemesis, with alternating clusters and different workloads. */
-function sampleCombinations(
-  workloadNames: readonly string[],
-  clusters: readonly string[],
-): readonly RunCombination[] {
-  const pick = (list: readonly string[], at: number): string => list[at % list.length] ?? '';
-  return NEMESES.map((nemesis, i) => ({
-    cluster: pick(clusters, i),
-    workload: pick(workloadNames, 3 * i),
+/** Selects local runs of two workloads. The scenario `docker` has the same faults in containers. */
+function sampleCombinations(workloadNames: readonly string[]): readonly RunCombination[] {
+  return ['partition', 'kill'].map((nemesis, i) => ({
+    cluster: 'local',
+    workload: workloadNames[(3 * i + 3) % workloadNames.length] ?? '',
     nemesis,
   }));
 }
