@@ -18,6 +18,7 @@ import { reset } from './reset.ts';
 import { rolling } from './rolling.ts';
 import { slow } from './slow.ts';
 import { transfer } from './transfer.ts';
+import { wipe } from './wipe.ts';
 
 /**
  * All nemeses by kind, in healing order: nodes can restart only when disks and memory are restored,
@@ -25,7 +26,7 @@ import { transfer } from './transfer.ts';
  */
 export const nemeses: ReadonlyMap<string, Nemesis> = new Map(
   [partition, disk, power, damage, clock, cpu, memory, kill, pause, slow, reset]
-    .concat([loss, bandwidth, rolling, exec, membership, transfer, flap])
+    .concat([loss, bandwidth, rolling, exec, wipe, membership, transfer, flap])
     .map((nemesis) => [nemesis.kind, nemesis]),
 );
 

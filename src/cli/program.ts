@@ -3,7 +3,7 @@ import packageJson from '../../package.json' with { type: 'json' };
 import { addCompareCommand } from './compare/commands.ts';
 import { addBenchCommand } from './bench/commands.ts';
 import { type Shell, SHELLS } from './completion/shells.ts';
-import { addDefectArgs } from '../experiments/run/defect-args.ts';
+import { addImpliedArgs } from '../experiments/run/implied-args.ts';
 import type { DoctorFlags } from './doctor/doctor.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { exitCodeOf, formatStack, usageError } from '../lib/failure-message.ts';
@@ -13,6 +13,7 @@ import {
   loadValidNamesForHelp,
 } from './check/commands.ts';
 import type { ImageBuildFlags } from './image.ts';
+import { addHuntCommand } from './hunt/commands.ts';
 import { addInitCommand } from './init/commands.ts';
 import type { ListFlags } from './ls.ts';
 import { addNightlyCommand } from './nightly/commands.ts';
@@ -47,7 +48,7 @@ export async function runProgram(
   let code: ExitCode = EXIT.pass;
   const names = await loadValidNamesForHelp(argv);
   try {
-    const args = await addDefectArgs(argv);
+    const args = await addImpliedArgs(argv);
     const program = makeProgram(args, hooks, names, (exit) => (code = exit));
     await program.parseAsync([...args], { from: 'user' });
     return code;
@@ -96,10 +97,15 @@ function makeProgram(
     .showSuggestionAfterError(true);
   program.commandsGroup('Run tests:');
   const run = addRunCommand(program).action(async (flags: RunFlags) => {
+    if (flags.untilFailure !== undefined) {
+      const { repeatUntilFailure } = await import('../experiments/run/until-failure.ts');
+      return setExit(await repeatUntilFailure({ flags, argv, hooks }, flags.untilFailure));
+    }
     const { performRun } = await import('../experiments/run/run.ts');
     setExit((await performRun({ flags, argv, hooks })).exit);
   });
   const context = { program, run, argv, perform: hooks.perform, setExit };
+  addHuntCommand(context);
   addNightlyCommand(context);
   addSimCommand(context);
   program.commandsGroup('Check recorded histories:');
@@ -183,11 +189,22 @@ function addRunCommand(program: Command): Command {
       DEFAULT_RUN_FLAGS.nemesisInterval,
     )
     .option(
+      '--faults-at-once <n>',
+      'let up to this many faults overlap; each of n sequences has one fault per interval (default: 1)',
+    )
+    .option(
+      '--fault-duration <range>',
+      'duration of each fault, such as 2..8s (default: a share of the interval)',
+    )
+    .option(
       '--hook-timeout <time>',
       'timeout for each call of a fault script (--nemesis exec:FILE)',
       DEFAULT_RUN_FLAGS.hookTimeout,
     )
-    .option('--schedule <file>', 'replay the faults of a run directory or a schedule file')
+    .option(
+      '--schedule <file>',
+      'replay the faults of a run directory or a schedule file, or a replay file of gong hunt',
+    )
     .option(
       '--from <version>',
       'version that the nodes start with, for --nemesis rolling:upgrade or rolling:downgrade',
@@ -235,6 +252,12 @@ function addRunCommand(program: Command): Command {
     .option('--expect <file>', 'JSON file of known violations that do not fail the run')
     .option('--stop-on-violation', 'stop the run at the first violation (default with --defect)')
     .option('--no-stop-on-violation', 'continue after a violation, even with --defect')
+    .option('--until-failure <n>', 'repeat the run until it fails, at most this many times')
+    .option('--no-protocol-checks', 'do not check the roles and terms that the nodes report')
+    .option(
+      '--progress-timeout <time>',
+      'exit with 3 if no read or no write succeeds for this long although a majority is healthy',
+    )
     .option('--max-disk <size>', 'stop the run before it writes more than this, such as 2GiB')
     .option('--no-html', 'do not write report.html')
     .option('--dry-run', 'print the plan and exit without starting anything')

@@ -32,7 +32,11 @@ export function inheritRunOptions(
   run: Command,
   omitted: readonly string[] = ['--suite', '--defect', '--no-html'],
 ): void {
-  const skipped = new Set([...omitted, ...command.options.map(({ long }) => long)]);
+  const skipped = new Set([
+    '--until-failure',
+    ...omitted,
+    ...command.options.map(({ long }) => long),
+  ]);
   for (const option of run.options) if (!skipped.has(option.long)) command.addOption(option);
 }
 

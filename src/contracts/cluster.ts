@@ -216,6 +216,8 @@ export type DiskObservation =
       readonly hasSynced: boolean;
       readonly hasUnsynced: boolean;
     }
+  /** The number of files that a wipe deleted. */
+  | { readonly type: 'wipe'; readonly node: NodeId; readonly files: number }
   | DamageObservation;
 
 /** The result of starting a node on a damaged data file. */
@@ -273,6 +275,8 @@ export interface NodeFiles extends AsyncDisposable {
   /** Moves a file out of the data directory, so that it can be restored later. */
   moveAside(path: string): Promise<void>;
   restore(path: string): Promise<void>;
+  /** Empties the data directory. */
+  removeAll(): Promise<void>;
 }
 
 /** Gives access to the data files of nodes. */
@@ -320,7 +324,7 @@ export interface Cluster extends AsyncDisposable {
   readonly membership?: MembershipControl;
   readonly leadership?: LeadershipControl;
   readonly disks?: DiskControl;
-  /** File access for `damage`, which also needs a target that chooses what to damage. */
+  /** File access for `wipe`, and for `damage`, whose target must choose what to damage. */
   readonly files?: FileControl;
   readonly damage?: DamageControl;
   readonly clocks?: ClockControl;
@@ -348,10 +352,13 @@ export type Capability =
   | 'hooks'
   | 'membership'
   | 'leadership'
-  | 'damage';
+  | 'damage'
+  /** The cluster has `files`, and the target survives the loss of one node's data. */
+  | 'wipe';
 
 export function hasCapability(cluster: Cluster, capability: Capability): boolean {
   if (capability === 'loss') return cluster.links?.dropPackets !== undefined;
   if (capability === 'bandwidth') return cluster.links?.throttle !== undefined;
+  if (capability === 'wipe') return cluster.files !== undefined;
   return cluster[capability] !== undefined;
 }

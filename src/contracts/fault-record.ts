@@ -116,6 +116,8 @@ export type FaultRecord = FaultIdentity &
         readonly healedNs: number;
         /** The names of the `Evidence` that the fault was required to produce. */
         readonly required: readonly string[];
+        /** Set if the fault was allowed to overlap others: whether one was active close to it. */
+        readonly overlapped?: boolean;
         readonly election: ElectionEvidence | null;
         readonly processes: readonly PidChangeEvidence[];
         readonly victimOperations: VictimOperationCounts;
@@ -151,6 +153,8 @@ export type FaultRecord = FaultIdentity &
         readonly waitedNs: number;
         /** The voters, if there were too few. */
         readonly voters?: readonly string[];
+        /** The voters that had not caught up, if the fault needs a healthy cluster. */
+        readonly lagging?: readonly string[];
       }
     /** The run ended before the fault was due. */
     | { readonly outcome: 'skipped' }

@@ -23,7 +23,17 @@ export interface PlannedFault {
   readonly resolved?: ResolvedFault;
   /** For a step of an upgrade or downgrade, the nodes to restart, in order. */
   readonly assigned?: readonly NodeId[];
+  /**
+   * Set if the fault may overlap others. It then starts at its time in any state of the cluster,
+   * and is not extended for its evidence. The faults of one lane run one after the other.
+   */
+  readonly lane?: number;
+  /** For a fault with a lane: the event that the fault waits for, from `atNs` on. */
+  readonly on?: FaultTrigger;
 }
+
+/** A leader was just elected, a node is catching up, or the members are changing. */
+export type FaultTrigger = 'election' | 'catch-up' | 'membership-change';
 
 /** The observed state of the cluster, from which a fault's victims are chosen. */
 export interface ClusterView {
@@ -43,6 +53,8 @@ export interface ClusterView {
   readonly roles?: RolesByNode;
   /** See `Target.onlyFollowersDial`. */
   readonly onlyFollowersDial?: boolean;
+  /** The voters that do not respond, or have not applied the entries committed a probe earlier. */
+  readonly lagging?: readonly NodeId[];
 }
 
 /** A fault whose victims have been chosen. */

@@ -246,6 +246,14 @@ export interface TargetVersions {
   ): Promise<void>;
 }
 
+/** The settings that `gong hunt` applies unless the user sets them. None may weaken a guarantee. */
+export interface HuntSettings {
+  /** The settings of every trial, such as short election timeouts. */
+  readonly always?: Readonly<Record<string, string>>;
+  /** Groups of settings, each of which some trials use, such as frequent snapshots. */
+  readonly sometimes?: readonly Readonly<Record<string, string>>[];
+}
+
 /** A system under test: how to launch it, probe its status and connect to it. */
 export interface Target {
   readonly name: string;
@@ -260,6 +268,20 @@ export interface Target {
    * ready when every node responds, and faults that target the leader are rejected.
    */
   readonly hasLeader?: boolean;
+  /**
+   * Set if the nodes run Raft, and `probe` reports their current Raft role and term. Two leaders in
+   * one term, or a former leader with a lower term, are then violations instead of warnings.
+   */
+  readonly protocol?: 'raft' | undefined;
+  /** Whether nodes keep their term and vote in a power failure. By default they may not. */
+  survivesPowerFailure?(settings: Readonly<Record<string, string>>): boolean;
+  /**
+   * The faults under which the store keeps its guarantee, as `kind` or `kind:shape`. `gong hunt`
+   * draws only these, and `wipe` must be listed to be available at all. Default: `partition`,
+   * `kill` and `pause`.
+   */
+  readonly survives?: readonly string[] | undefined;
+  readonly huntSettings?: HuntSettings | undefined;
   /**
    * The node roles, if the target has several. Faults affect nodes of every role. A node that takes
    * no part in elections may omit role and term from its status.
@@ -373,6 +395,14 @@ export interface TargetDefinition {
   readonly readModes?: readonly string[];
   /** See `Target.hasLeader`. By default false. */
   readonly hasLeader?: boolean;
+  /** See `Target.protocol`. Requires `hasLeader`. */
+  readonly protocol?: 'raft';
+  /** See `Target.survives`. */
+  readonly survives?: readonly string[];
+  /** See `HuntSettings`. Requires `resolveSettings`. */
+  readonly huntSettings?: HuntSettings;
+  /** The number of nodes to start when `--nodes` is omitted. */
+  readonly nodes?: number;
   /** See `Target.roles`. By default all nodes are alike. */
   readonly roles?: readonly NodeRole[];
   /** See `Target.answersAlone`. By default false. */

@@ -32,6 +32,8 @@ export interface NextOperationRequest {
   readonly client: number;
   /** The current time, in nanoseconds since the run began. */
   readonly nowNs: number;
+  /** True while a fault is active or has just healed. Some keys should then stay in use. */
+  readonly isUnderFault?: boolean;
 }
 
 /** A generator's response to a client: invoke an operation, wait or stop. */

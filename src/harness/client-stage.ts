@@ -1,8 +1,10 @@
 import type { Cluster } from '../contracts/cluster.ts';
+import type { NodeId } from '../contracts/names.ts';
 import type { Generator } from '../contracts/workload.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
 import { selectServingNodes } from '../lib/roles.ts';
-import type { ClusterEvent } from '../results/cluster-log.ts';
+import type { ClusterEvent, ClusterFinding } from '../results/cluster-log.ts';
+import { isReservedReader } from '../results/reserved-readers.ts';
 import { type FaultInterval, PhaseTracker } from '../analysis/statistics/phase.ts';
 import { countUnsentOperations, type LoadGenerationStats } from '../analysis/statistics/load.ts';
 import {
@@ -27,6 +29,9 @@ import {
 import type { ClientDependencies, OperationRecorder } from './interpreter/ports.ts';
 import { type ClientNodeChooser, createClientNodeChooser } from './interpreter/placement.ts';
 import { ProcessGroupCpuMeter } from '../lib/processes/group-cpu.ts';
+import type { FinishedKeyTracker } from './finished-keys.ts';
+import { LivenessChecker } from './liveness-check.ts';
+import { ReservedReaders } from './reserved-readers.ts';
 import { LoadMeter } from './load-meter.ts';
 import { NemesisRunner } from './faults/runner.ts';
 import type { ClusterStatusPoller } from './observer.ts';
@@ -48,10 +53,13 @@ export interface WorkloadStageOptions {
   readonly limits: RunTimeouts;
   readonly cluster: Cluster;
   readonly observer: ClusterStatusPoller;
-  readonly generator: Generator;
+  readonly keys: FinishedKeyTracker;
   readonly recorder: HistoryRecorder;
   readonly ports: ClientDependencies;
   readonly log: (event: ClusterEvent) => void;
+  readonly report: (finding: ClusterFinding) => void;
+  /** See `NemesisRunnerOptions`. */
+  readonly onStateAtRisk: (nodes: readonly NodeId[]) => Disposable | undefined;
   /** Ends this stage early, after an error or Ctrl-C. */
   readonly stop: AbortSignal;
   /** Reports the error of one task. This aborts `stop`, which ends the other tasks. */
@@ -71,6 +79,10 @@ export class WorkloadStage {
   /** Measures read staleness. Undefined unless the workload writes version numbers. */
   readonly #staleness: StalenessTracker | undefined;
   readonly #nemesis: NemesisRunner;
+  /** Undefined in a run without faults. */
+  readonly #readers: ReservedReaders | undefined;
+  /** Undefined without a progress timeout. */
+  readonly #liveness: LivenessChecker | undefined;
   readonly #meter: ProgressMeter;
   readonly #pace: OperationPacer;
   readonly #load: LoadMeter;
@@ -109,13 +121,15 @@ export class WorkloadStage {
       isolation === undefined ? undefined : new TransactionConflictDetector(workload);
     this.#staleness = workload.countsUp === true ? new StalenessTracker() : undefined;
     this.#mutations = new Set(workload.mutations);
+    this.#liveness = this.#createLivenessChecker();
     this.#nemesis = this.#createNemesisRunner();
+    this.#readers = context.options.plan.length === 0 ? undefined : this.#createReservedReaders();
     this.#meter = new ProgressMeter(this.#beganNs);
   }
 
   /** Runs the clients and the faults to completion, and returns the first unused process id. */
   async run(): Promise<number> {
-    const { options, cluster, generator, ports, stop } = this.#context;
+    const { options, cluster, ports, stop } = this.#context;
     const { clock, load } = options;
     const issuing = new AbortController();
     const end = AbortSignal.any([issuing.signal, stop]);
@@ -125,7 +139,7 @@ export class WorkloadStage {
     const clients = runGeneratorOnClients({
       ...ports,
       recorder: this.#trackInFlight(ports.recorder),
-      generator,
+      generator: this.#createFaultAwareGenerator(),
       pace: this.#pace,
       nodes: cluster.nodes,
       concurrency: load.concurrency,
@@ -138,12 +152,49 @@ export class WorkloadStage {
     const tasks = [
       faults,
       clients,
+      this.#readers?.run(end),
+      this.#liveness?.run(end),
       this.#reportProgress(end),
       this.#stopClientsWhenDone(faults, issuing),
     ];
-    await Promise.all(tasks.map((task: Promise<unknown>) => task.catch(this.#context.fail)));
+    await Promise.all(tasks.map(async (task) => task?.catch(this.#context.fail)));
     this.#endedNs = clock.now();
     return firstUnusedProcess;
+  }
+
+  #isUnderFault(nowNs: number): boolean {
+    return this.#phases.classifyOperationPhase(nowNs) !== 'steady';
+  }
+
+  #createFaultAwareGenerator(): Generator {
+    const { generator } = this.#context.keys;
+    return {
+      ...generator,
+      next: (request) =>
+        generator.next(
+          this.#isUnderFault(request.nowNs) ? { ...request, isUnderFault: true } : request,
+        ),
+    };
+  }
+
+  #createReservedReaders(): ReservedReaders {
+    const { options, cluster, observer, ports, keys } = this.#context;
+    return new ReservedReaders({
+      ...ports,
+      workload: options.workload,
+      keys,
+      count: selectServingNodes(cluster.nodes, observer.view().roles).length,
+      chooseNode: this.#createClientPlacement(),
+      isUnderFault: () => this.#isUnderFault(options.clock.now()),
+    });
+  }
+
+  #createLivenessChecker(): LivenessChecker | undefined {
+    const { options, observer, report } = this.#context;
+    const { clock, progressTimeoutNs: timeoutNs } = options;
+    if (timeoutNs === undefined) return undefined;
+    const activeFaults = () => this.#nemesis.activeFaults;
+    return new LivenessChecker({ clock, observer, timeoutNs, activeFaults, report });
   }
 
   #createClientPlacement(): ClientNodeChooser {
@@ -164,10 +215,12 @@ export class WorkloadStage {
     });
   }
 
-  /** Counts a finished operation. Final reads are not measured. */
+  /** Counts a finished operation. Final reads and reserved readers are not measured. */
   recordFinishedOperation(operation: FinishedOperation): void {
-    if (this.#endedNs !== undefined) return;
+    if (this.#endedNs !== undefined || isReservedReader(operation.process)) return;
     const { invocation, intendedNs, completedNs, completion } = operation;
+    this.#readers?.record(operation);
+    this.#liveness?.record(operation, this.#mutations.has(invocation.f));
     this.#statistics.record({
       f: invocation.f,
       outcome: completion.type,
@@ -259,9 +312,10 @@ export class WorkloadStage {
       return nemesis && findShape(nemesis, shape);
     });
     const required = shapes.flatMap((shape) => shape?.evidence ?? []);
-    const promises = plan.map(({ kind, shape, word: spec = `${kind}:${shape}`, resolved }, i) => {
-      const isScheduled = resolved !== undefined;
-      return { spec, hitsLeader: shapes[i]?.hitsLeader === true && !isScheduled, isScheduled };
+    const promises = plan.map(({ kind, shape, word, resolved, lane }, i) => {
+      const [isScheduled, mayOverlap] = [resolved !== undefined, lane !== undefined];
+      const hitsLeader = shapes[i]?.hitsLeader === true && !isScheduled;
+      return { spec: word ?? `${kind}:${shape}`, hitsLeader, isScheduled, mayOverlap };
     });
     return { evidence: new Map(required.map((one) => [one.name, one])), promises };
   }
@@ -301,7 +355,7 @@ export class WorkloadStage {
   }
 
   #createNemesisRunner(): NemesisRunner {
-    const { options, limits, cluster, observer, recorder, log } = this.#context;
+    const { options, limits, cluster, observer, recorder, log, onStateAtRisk } = this.#context;
     const { clock, target, settings, nemeses, plan, durationNs } = options;
     return new NemesisRunner({
       clock,
@@ -315,6 +369,9 @@ export class WorkloadStage {
       windows: this.#victimOperations,
       electionTimeoutNsMax: target.electionTimeoutNsMax?.(settings) ?? DEFAULT_ELECTION_TIMEOUT_NS,
       phases: this.#phases,
+      survivesPowerFailure: target.survivesPowerFailure?.(settings),
+      onStateAtRisk,
+      beforeHeal: this.#liveness?.waitForOutcome.bind(this.#liveness),
       beganNs: this.#beganNs,
       latestNs: this.#beganNs + durationNs + limits.extensionNs,
     });
@@ -335,6 +392,7 @@ export class WorkloadStage {
     const recoveredNs = plan.length === 0 ? 0 : healedNs + FINAL_RECOVERY_NS;
     const endNs = Math.max(this.#beganNs + durationNs, recoveredNs);
     await clock.sleep(Math.max(0, endNs - clock.now()), stop);
+    await this.#liveness?.waitForOutcome(stop);
     issuing.abort();
   }
 
@@ -352,7 +410,7 @@ export class WorkloadStage {
         ...this.#meter.finishInterval(nowNs),
         counts: this.#statistics.counts,
         phase: this.#phases.classifyOperationPhase(nowNs),
-        activeFault: this.#nemesis.activeFault,
+        activeFaults: this.#nemesis.activeFaults,
         leader: observer.leader(),
         term: observer.termMax,
         ...(judge?.counts && { judgedNs: Math.max(0, judge.counts.timeNs - this.#beganNs) }),

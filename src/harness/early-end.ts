@@ -53,6 +53,12 @@ export class EarlyStopMonitor {
     }
   }
 
+  /** Ends the run because of a violation that the background checker cannot see. */
+  stopAtViolation(sentence: string, time: number): void {
+    const violation = { key: null, sentence, time };
+    this.#endRun({ type: 'violation', atNs: this.#options.clock.now(), violation });
+  }
+
   #endRun(end: EarlyStopReason): void {
     if (this.#end !== undefined) return;
     this.#end = end;

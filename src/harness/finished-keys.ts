@@ -11,11 +11,16 @@ export class FinishedKeyTracker {
   readonly #inFlight = new Map<string, number>();
   /** Keys that the generator has retired but that still have operations in flight. */
   readonly #finishing = new Set<string>();
+  /** The keys that have had an operation and are not yet reported. */
+  readonly #open = new Set<string>();
   /** The wrapped generator. Callers must use it instead of the original one. */
   readonly generator: Generator;
 
   constructor(generator: Generator, onFinished: (key: string) => void) {
-    this.#onFinished = onFinished;
+    this.#onFinished = (key) => {
+      this.#open.delete(key);
+      onFinished(key);
+    };
     const takeFinished = (): void => {
       for (const key of generator.takeFinishedKeys()) this.#finishKeyWhenIdle(key);
     };
@@ -36,11 +41,23 @@ export class FinishedKeyTracker {
     };
   }
 
-  #onOperationStarted({ key }: Invocation): void {
-    if (key !== undefined) this.#inFlight.set(key, (this.#inFlight.get(key) ?? 0) + 1);
+  /**
+   * Keeps a key open until disposal, for an operation that the generator did not produce. Returns
+   * undefined if the generator has retired the key.
+   */
+  holdKey(key: string): Disposable | undefined {
+    if (!this.#open.has(key) || this.#finishing.has(key)) return undefined;
+    this.#onOperationStarted({ key });
+    return { [Symbol.dispose]: () => this.#onOperationEnded({ key }) };
   }
 
-  #onOperationEnded({ key }: Invocation): void {
+  #onOperationStarted({ key }: Pick<Invocation, 'key'>): void {
+    if (key === undefined) return;
+    this.#open.add(key);
+    this.#inFlight.set(key, (this.#inFlight.get(key) ?? 0) + 1);
+  }
+
+  #onOperationEnded({ key }: Pick<Invocation, 'key'>): void {
     const count = key === undefined ? undefined : this.#inFlight.get(key);
     if (key === undefined || count === undefined) return;
     if (count > 1) {

@@ -6,6 +6,7 @@ import type { NodeId } from '../contracts/names.ts';
 import type { Workload } from '../contracts/workload.ts';
 import { awaitAllSettled } from '../lib/await-all-settled.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
+import { isReservedReader } from '../results/reserved-readers.ts';
 import { AtRiskKeyRetainer, type AtRiskKeyRetainerOptions } from './exposed-keys.ts';
 import { readFromEveryNode } from './interpreter/final-reads.ts';
 import type { ClientDependencies } from './interpreter/ports.ts';
@@ -89,7 +90,8 @@ export class LostWriteProber {
   }
 
   trackFinishedOperation(operation: FinishedOperation): void {
-    this.#nextProcess = Math.max(this.#nextProcess, operation.process + 1);
+    if (!isReservedReader(operation.process))
+      this.#nextProcess = Math.max(this.#nextProcess, operation.process + 1);
     if (this.#reads === undefined) {
       this.#exposed?.trackKeyUsage(operation);
       this.#writes?.trackReadOrWrite(operation);

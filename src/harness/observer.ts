@@ -7,8 +7,10 @@ import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import type { RolesByNode } from '../lib/roles.ts';
 import type { ElectionEvidence } from '../contracts/fault-record.ts';
 import type { ClusterEvent } from '../results/cluster-log.ts';
+import type { ProbeSample } from './protocol-checks.ts';
 
 const PROBE_INTERVAL_NS = 200 * MILLISECOND;
+const FAST_PROBE_INTERVAL_NS = 20 * MILLISECOND;
 const PROBE_TIMEOUT_NS = 500 * MILLISECOND;
 const STATUS_TTL_NS = SECOND;
 const CONDITION_POLL_NS = 20 * MILLISECOND;
@@ -35,6 +37,10 @@ interface NodeStatusSample {
   readonly status: NodeStatus | undefined;
   /** Why the probe failed, if the target gave a reason. */
   readonly failure: string | undefined;
+  /** The highest commit index of any node when the probe ended. */
+  readonly committed: number;
+  /** Whether the node had not reached the `committed` index of its previous probe. */
+  readonly isBehind: boolean;
 }
 
 export interface ClusterStatusPollerOptions {
@@ -57,6 +63,9 @@ export interface ClusterStatusPollerOptions {
   readonly isMeasuring?: (() => boolean) | undefined;
   /** Writes an observation to `cluster.jsonl`. */
   readonly record: (event: ClusterEvent) => void;
+  /** Returns the process id of a node that Gong started. */
+  readonly pidOf?: (node: NodeId) => number | undefined;
+  readonly onProbe?: (sample: ProbeSample) => void;
 }
 
 /** Probes each node about five times per second and records changes of leadership. */
@@ -67,6 +76,7 @@ export class ClusterStatusPoller {
   readonly #nodesById = new Map<string, NodeId>();
   #transitions: NodeRoleChange[] = [];
   #termMax = 0;
+  #fastProbeRequests = 0;
   #members: MembershipConfig | undefined;
   #voters: readonly NodeId[];
 
@@ -81,11 +91,18 @@ export class ClusterStatusPoller {
     const repeat = async (observe: () => Promise<void>): Promise<void> => {
       while (!signal.aborted) {
         if (!isMeasuring()) await observe();
-        await clock.sleep(PROBE_INTERVAL_NS, signal);
+        const isFast = this.#fastProbeRequests > 0;
+        await clock.sleep(isFast ? FAST_PROBE_INTERVAL_NS : PROBE_INTERVAL_NS, signal);
       }
     };
     const observations = nodes.map((node) => () => this.#probeNodeStatus(node));
     await Promise.all([...observations, () => this.#refreshMembers()].map(repeat));
+  }
+
+  /** Shortens the probe interval until disposal, so that an event is noticed soon. */
+  probeFaster(): Disposable {
+    this.#fastProbeRequests++;
+    return { [Symbol.dispose]: () => void this.#fastProbeRequests-- };
   }
 
   /** The highest term seen so far, ignoring nodes that neither vote nor lead. */
@@ -119,6 +136,13 @@ export class ClusterStatusPoller {
     return this.#latest.get(node)?.failure;
   }
 
+  /** See `ClusterView.lagging`. */
+  laggingVoters(): readonly NodeId[] {
+    return this.#voters.filter(
+      (node) => this.status(node) === undefined || this.#latest.get(node)?.isBehind === true,
+    );
+  }
+
   view(): ClusterView {
     const { nodes, hasLeader = true, first, roles, onlyFollowersDial } = this.#options;
     return {
@@ -126,6 +150,7 @@ export class ClusterStatusPoller {
       voters: this.#voters,
       leader: this.leader(),
       hasLeader,
+      lagging: this.laggingVoters(),
       ...(first && { first }),
       ...(roles && { roles }),
       ...(onlyFollowersDial === true && { onlyFollowersDial }),
@@ -141,6 +166,16 @@ export class ClusterStatusPoller {
       const status = this.status(node);
       return status?.role === 'leader' && status.term === this.#termMax;
     });
+  }
+
+  /**
+   * Returns the responding node that claims leadership in the highest term among such claims. Unlike
+   * `leader`, it may have been replaced, but it is also found after terms have decreased.
+   */
+  apparentLeader(): NodeId | undefined {
+    const termOf = (node: NodeId): number => this.status(node)?.term ?? 0;
+    const claims = this.#options.nodes.filter((node) => this.status(node)?.role === 'leader');
+    return claims.toSorted((a, b) => termOf(b) - termOf(a))[0];
   }
 
   /**
@@ -250,9 +285,19 @@ export class ClusterStatusPoller {
     this.#recordRoleChange({ atNs, node, term, role: 'leader' });
   }
 
+  /** Lowers `termMax` if all voters report lower terms. Otherwise no leader would be found again. */
+  #followDecreasedTerms(): void {
+    const terms = this.#voters.map((node) => this.status(node)?.term ?? Infinity);
+    const leaderTerm = this.#options.nodes.map((node) =>
+      this.status(node)?.role === 'leader' ? (this.status(node)?.term ?? 0) : 0,
+    );
+    this.#termMax = Math.min(this.#termMax, Math.max(...terms, ...leaderTerm));
+  }
+
   async #probeNodeStatus(node: NodeId): Promise<void> {
-    const { clock, probe, record } = this.#options;
+    const { clock, probe, record, pidOf, onProbe } = this.#options;
     const probedNs = clock.now();
+    const pidBefore = pidOf?.(node);
     const response = await probe(node, PROBE_TIMEOUT_NS);
     const isFailure = response !== undefined && 'failure' in response;
     const status = isFailure ? undefined : response;
@@ -262,8 +307,19 @@ export class ClusterStatusPoller {
     const before = latest?.status;
     // Two probes of a node may overlap. An older response must not replace a newer one.
     if (latest === undefined || latest.probedNs <= probedNs) {
-      this.#latest.set(node, { probedNs, atNs: time, status, failure });
+      const commits = this.#voters.map((one) => this.status(one)?.commitIndex ?? 0);
+      const committed = Math.max(status?.commitIndex ?? 0, ...commits);
+      const applied = status?.lastApplied ?? status?.commitIndex ?? Infinity;
+      const isBehind = applied < (latest?.committed ?? 0);
+      this.#latest.set(node, { probedNs, atNs: time, status, failure, committed, isBehind });
     }
+    onProbe?.({
+      node,
+      sentNs: probedNs,
+      receivedNs: time,
+      status,
+      pids: [pidBefore, pidOf?.(node)],
+    });
     if (status === undefined) {
       const error = failure === undefined ? {} : { error: failure };
       record({ time, type: 'unreachable', node, ...error });
@@ -279,6 +335,7 @@ export class ClusterStatusPoller {
     // Ignore the terms of removed nodes, which may campaign forever without getting votes.
     const counts = role === 'leader' || this.#voters.includes(node);
     if (counts) this.#termMax = Math.max(this.#termMax, term ?? 0);
+    this.#followDecreasedTerms();
     record({
       time,
       type: 'status',

@@ -16,7 +16,7 @@ export interface RunProgress {
   /** The totals of ok, fail and info operations since the workload started. */
   readonly counts: OutcomeCounts;
   readonly phase: Phase;
-  readonly activeFault: ActiveFault | undefined;
+  readonly activeFaults: readonly Pick<ActiveFault, 'kind' | 'shape' | 'victims'>[];
   readonly leader: string | undefined;
   /** The highest term seen in the cluster. */
   readonly term: number;

@@ -7,6 +7,7 @@ import type { LiveProgressCounts, FirstLiveViolation } from '../analysis/judge/i
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
 import type {
+  ClusterFinding,
   EarlyStopReason,
   SanityCheckFailure,
   TimestampedNodeExit,
@@ -133,6 +134,12 @@ export interface RunOptions {
   readonly judge?: BackgroundChecker;
   /** Whether the first violation ends the run. */
   readonly stopOnViolation?: boolean;
+  /** Whether to check the status probes against the rules of Raft. True by default. */
+  readonly checksProtocol?: boolean;
+  /** How long healthy nodes may complete no read or no write; by default unlimited. */
+  readonly progressTimeoutNs?: number | undefined;
+  /** Called for each finding as soon as it is made, because a run that fails later has no result. */
+  readonly onFinding?: (finding: ClusterFinding) => void;
   /** The disk limit. When it is reached, clients stop, faults heal and the final reads follow. */
   readonly disk?: DiskBudget;
 }

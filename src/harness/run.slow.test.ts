@@ -233,9 +233,9 @@ describe('a run', () => {
     expect(seen[0]).toMatchObject({ totalNs: DURATION_NS, leader: 'n1', term: 1 });
     expect(seen[0]?.okPerSecond).toBeGreaterThan(0);
     expect(seen[0]?.p50Ns).toBeGreaterThan(0);
-    expect(seen.some(({ activeFault }) => activeFault !== undefined)).toBe(true);
-    for (const { phase, activeFault } of seen)
-      expect(phase === 'fault').toBe(activeFault !== undefined);
+    expect(seen.some(({ activeFaults }) => activeFaults.length > 0)).toBe(true);
+    for (const { phase, activeFaults } of seen)
+      expect(phase === 'fault').toBe(activeFaults.length > 0);
     expect(new Set(seen.map(({ phase }) => phase))).toEqual(
       new Set(['steady', 'fault', 'recovery']),
     );

@@ -5,7 +5,12 @@ import { unwrapSuppressedError } from '../lib/first-error.ts';
 import { makeRandom } from '../lib/prng.ts';
 import { assignRoles, selectServingNodes } from '../lib/roles.ts';
 import { UserError } from '../lib/user-error.ts';
-import type { ClusterEvent, EarlyStopReason, SanityCheckFailure } from '../results/cluster-log.ts';
+import type {
+  ClusterEvent,
+  ClusterFinding,
+  EarlyStopReason,
+  SanityCheckFailure,
+} from '../results/cluster-log.ts';
 import { describePlantedBug, PLANTED_BUG_EVENT_NAME } from '../results/planted-bug.ts';
 import { writeSummaryCsv } from '../results/summary.ts';
 import { writeJson } from '../results/atomic-file.ts';
@@ -23,6 +28,7 @@ import { LostWriteProber } from './loss-check.ts';
 import { NodeExitTracker } from './node-exits.ts';
 import { ClusterStatusPoller } from './observer.ts';
 import { healEverything } from './faults/final-heal.ts';
+import { ProtocolChecker } from './protocol-checks.ts';
 import { HistoryRecorder } from './recorder.ts';
 import { openRunFiles, type RunFileWriters } from './run-files.ts';
 import {
@@ -73,6 +79,8 @@ class RunSession {
   readonly #keys: FinishedKeyTracker;
   readonly #losses: LostWriteProber;
   readonly #exits: NodeExitTracker;
+  readonly #protocol: ProtocolChecker | undefined;
+  #hasStalled = false;
   #clients: WorkloadStage | undefined;
   #firstUnusedProcess = 0;
   #isHealed = false;
@@ -106,6 +114,10 @@ class RunSession {
     );
     const onEnd = (end: EarlyStopReason): void => files.log.appendEntry(`ends early: ${end.type}`);
     this.#early = new EarlyStopMonitor({ clock, judge, disk, onEnd });
+    this.#protocol =
+      options.checksProtocol === false
+        ? undefined
+        : new ProtocolChecker(options.target.protocol === 'raft', (one) => this.#report(one));
   }
 
   async run(): Promise<UncheckedRunResult> {
@@ -128,8 +140,10 @@ class RunSession {
     // Gates are skipped after an interruption, and after a violation, which takes precedence.
     const isComplete = input !== undefined && !signal.aborted && !this.#hasFoundViolation;
     const isDiskSpent = this.#early.reason?.type === 'disk';
-    const gateFailures = isComplete ? runSanityChecks({ ...input, finalAnswers, isDiskSpent }) : [];
-    const passedGates = isComplete ? listPassedGates({ ...input, finalAnswers }, gateFailures) : [];
+    // A stall explains why too little was done, and exit code 5 would hide it.
+    const isGated = isComplete && !this.#hasStalled;
+    const gateFailures = isGated ? runSanityChecks({ ...input, finalAnswers, isDiskSpent }) : [];
+    const passedGates = isGated ? listPassedGates({ ...input, finalAnswers }, gateFailures) : [];
     const measured = this.#clients?.snapshot();
     // Thresholds are meaningless for a partial run.
     const statistics = isComplete && measured ? await this.#addThresholds(measured) : measured;
@@ -222,6 +236,8 @@ class RunSession {
       isMeasuring,
       probe: (node, timeoutNs) => target.probe(cluster.url(node), timeoutNs),
       record: (event) => this.#logEvent(event),
+      pidOf: (node) => cluster.processes?.pid(node),
+      onProbe: (sample) => this.#protocol?.observe(sample),
     });
     this.#runInBackground((signal) => observer.run(signal));
     return observer;
@@ -261,10 +277,12 @@ class RunSession {
       limits: this.#limits,
       cluster,
       observer,
-      generator: this.#keys.generator,
+      keys: this.#keys,
       recorder: this.#recorder,
       ports: this.#clientDependencies(cluster),
       log: (event) => this.#logEvent(event),
+      report: (finding) => this.#report(finding),
+      onStateAtRisk: (nodes) => this.#protocol?.suspend(nodes),
       stop: AbortSignal.any([this.#stop, this.#early.signal]),
       fail: (error) => this.#failRun(error),
     });
@@ -311,7 +329,7 @@ class RunSession {
   async #healAllFaultsOnce(cluster: Cluster): Promise<void> {
     if (this.#isHealed) return;
     const { nemeses, plan } = this.#options;
-    const onDemand = new Set<Capability>(['processes', 'restarts', 'membership']);
+    const onDemand = new Set<Capability>(['processes', 'restarts', 'wipe', 'membership']);
     const isSelected = ({ kind, requires }: Nemesis): boolean => {
       if (requires === 'membership' && this.#stop.aborted) return false;
       return !onDemand.has(requires) || plan.some((planned) => planned.kind === kind);
@@ -396,6 +414,17 @@ class RunSession {
       const on = event.victims.length === 0 ? '' : ` on ${event.victims.join(', ')}`;
       this.#files.log.appendEntry(`${event.kind}:${event.shape}${on}`);
     }
+  }
+
+  #report(finding: ClusterFinding): void {
+    const { onFinding, stopOnViolation } = this.#options;
+    const { severity, check, sentence, atNs } = finding;
+    onFinding?.(finding);
+    this.#files.cluster.append({ time: atNs, type: 'finding', ...finding });
+    this.#files.log.appendEntry(`${check}: ${sentence}`);
+    this.#hasStalled ||= severity === 'stall';
+    if (severity === 'violation' && stopOnViolation === true)
+      this.#early.stopAtViolation(sentence, atNs);
   }
 
   #tryLog(text: string): void {

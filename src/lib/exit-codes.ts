@@ -1,7 +1,7 @@
 /** The exit codes of `gong`. */
 export const EXIT = {
   pass: 0,
-  /** The verdict is invalid. Only `exitCodeOfVerdict` returns this code. */
+  /** The verdict is invalid, or the probes contradict the protocol that the target declares. */
   violation: 1,
   /** A budget ran out before the verdict was known. */
   unknown: 2,

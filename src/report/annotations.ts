@@ -4,6 +4,7 @@ import {
   describeViolatingOperation,
   formatKeyLabel,
 } from './text/run-details.ts';
+import { findingHeadline } from './cluster-findings.ts';
 import { summarizeCrashes, describeNodeExit, hasCrashed } from './node-exit.ts';
 import { describeExpectationOutcome } from './known-failures.ts';
 import { truncate } from './markdown.ts';
@@ -63,6 +64,10 @@ function runProblemAnnotations(facts: RunResults): Annotation[] {
     annotations.push({ level, title, message });
   };
   for (const { code, what, why } of outcome?.errors ?? []) add('error', code, `${what}\n${why}`);
+  for (const finding of facts.findings) {
+    const level = finding.severity === 'warning' ? 'warning' : 'error';
+    add(level, findingHeadline(finding), finding.sentence);
+  }
   for (const { description, lastLines = [] } of summarizeCrashes(exits).listed) {
     add('error', 'A node crashed', [description, ...lastLines].join('\n'));
   }

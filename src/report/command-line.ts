@@ -20,7 +20,8 @@ export function withoutDefectFlag<T extends Pick<Manifest, 'argv'>>(run: T): T {
 }
 
 export function withoutFaultFlags<T extends Pick<Manifest, 'argv'>>(run: T): T {
-  const argv = removeOptions(run.argv, ['--nemesis', '--schedule', '--from', '--to']);
+  const timing = ['--schedule', '--faults-at-once', '--fault-duration'];
+  const argv = removeOptions(run.argv, ['--nemesis', ...timing, '--from', '--to']);
   // The flag must be explicit, because a planted bug brings its own default faults.
   return { ...run, argv: [...argv, '--nemesis', 'none'] };
 }

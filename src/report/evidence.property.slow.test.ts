@@ -333,6 +333,7 @@ function checkSummaries(verdict: JudgeVerdict, facts: ExplanationOracle): void {
     faults: [],
     gateFailures: [],
     exits: [],
+    findings: [],
     missing: [],
     manifest: undefined,
     historyBytes: 0,

@@ -1,6 +1,7 @@
 export { addAnomaliesToOutcome } from './anomalies.ts';
 export { formatRunCommand, shellQuote, withoutDefectFlag } from './command-line.ts';
 export { githubAnnotations } from './annotations.ts';
+export { describeClusterFinding, exitCodeOfFinding } from './cluster-findings.ts';
 export { exitCodeName } from './text/exit.ts';
 export { describeNodeExit, hasCrashed } from './node-exit.ts';
 export { formatVictims } from './text/faults.ts';

@@ -1,6 +1,7 @@
 import type { FaultRecord } from '../contracts/fault-record.ts';
 import type { AnomalyKindTally } from '../results/anomalies.ts';
 import type {
+  ClusterFinding,
   EarlyStopReason,
   SanityCheckFailure,
   TimestampedNodeExit,
@@ -54,6 +55,8 @@ export interface RunJson {
   readonly gateFailures: readonly SanityCheckFailure[];
   /** The nodes that exited unexpectedly. Crashes have `"finding": "node-crashed"`. */
   readonly unexpectedExits: readonly TimestampedNodeExit[];
+  /** The results of the protocol checks and of `--progress-timeout`. */
+  readonly clusterFindings: readonly ClusterFinding[];
   readonly errors: readonly HarnessErrorRecord[];
   readonly expectations: KnownViolationsReport | null;
   /** The violations by kind, most serious first. Null if the run did not finish. */
@@ -125,6 +128,7 @@ export function buildRunJson(facts: RunResults, identity: RunIdentifyingFields):
     gatesKept: outcome?.gatesKept ?? [],
     gateFailures,
     unexpectedExits: exits,
+    clusterFindings: facts.findings,
     errors: outcome?.errors ?? [],
     expectations: outcome?.expectations ?? null,
     anomalies: outcome?.anomalies ?? null,

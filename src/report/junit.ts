@@ -63,6 +63,7 @@ export const junit: ReportFileWriter = {
 export function junitXml(record: LoadedRunDirectory): string {
   const suites = [
     linearizabilitySuite(record),
+    clusterFindingSuite(record),
     buildNodeCrashSuite(record),
     sanityCheckSuite(record),
     thresholdSuite(record),
@@ -137,6 +138,15 @@ function validKeyCases({ keys, completed, valid }: JudgeVerdict): readonly TestC
     cases.push(passedCase(`keys that hold, ${first} to ${last}`));
   }
   return cases;
+}
+
+function clusterFindingSuite({ findings }: LoadedRunDirectory): JunitTestSuite {
+  const cases = findings.map(({ check, severity, sentence }, i) =>
+    severity === 'warning'
+      ? skippedCase(`${check} (${i + 1})`, `warning: ${sentence}`)
+      : failedCase(`${check} (${i + 1})`, check, sentence),
+  );
+  return { name: 'protocol', seconds: 0, cases };
 }
 
 function buildNodeCrashSuite({ exits }: LoadedRunDirectory): JunitTestSuite {

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { usageError } from '../lib/failure-message.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
 import {
+  type ClusterFinding,
   type SanityCheckFailure,
   type TimestampedNodeExit,
   readClusterLog,
@@ -34,6 +35,7 @@ export interface RunResults {
   readonly faults: readonly FaultRecord[];
   readonly gateFailures: readonly SanityCheckFailure[];
   readonly exits: readonly TimestampedNodeExit[];
+  readonly findings: readonly ClusterFinding[];
   /** Undefined if the run did not finish. */
   readonly outcome: RunOutcome | undefined;
 }
@@ -118,13 +120,17 @@ function splitStatisticsAndLoad(
   return { statistics, load };
 }
 
-type ClusterLogRecords = Pick<RunResults, 'faults' | 'gateFailures' | 'exits' | 'outcome'>;
+type ClusterLogRecords = Pick<
+  RunResults,
+  'faults' | 'gateFailures' | 'exits' | 'findings' | 'outcome'
+>;
 
 async function readClusterRecords(path: string, missing: string[]): Promise<ClusterLogRecords> {
   // Faults are keyed by number, because a run that fails while saving writes them twice.
   const faults = new Map<number, FaultRecord>();
   const gates = new Map<string, SanityCheckFailure>();
   const exits: TimestampedNodeExit[] = [];
+  const findings: ClusterFinding[] = [];
   let outcome: RunOutcome | undefined;
   try {
     for await (const event of readClusterLog(path)) {
@@ -136,6 +142,9 @@ async function readClusterRecords(path: string, missing: string[]): Promise<Clus
       } else if (event.type === 'unexpected-exit') {
         const { type: _type, time: atNs, ...exit } = event;
         exits.push({ ...exit, atNs });
+      } else if (event.type === 'finding') {
+        const { type: _type, time: _time, ...finding } = event;
+        findings.push(finding);
       } else if (event.type === 'outcome') {
         const { type: _type, time: _time, ...rest } = event;
         outcome = rest;
@@ -147,7 +156,13 @@ async function readClusterRecords(path: string, missing: string[]): Promise<Clus
   } catch (error) {
     missing.push(`cluster.jsonl cannot be read completely: ${describeReadError(error)}`);
   }
-  return { faults: [...faults.values()], gateFailures: [...gates.values()], exits, outcome };
+  return {
+    faults: [...faults.values()],
+    gateFailures: [...gates.values()],
+    exits,
+    findings,
+    outcome,
+  };
 }
 
 /** Returns the formatted time since the last write of a run in progress, or else undefined. */

@@ -13,6 +13,7 @@ import type { ReportFileWriter } from './format.ts';
 import { writeAtomically } from '../results/atomic-file.ts';
 import type { LoadedRunDirectory } from './record.ts';
 import { formatRunCommand, formatManifestOptionValue, withoutDefectFlag } from './command-line.ts';
+import { describeClusterFinding } from './cluster-findings.ts';
 import { describePlantedBug } from '../results/planted-bug.ts';
 import { formatProgram } from '../results/program.ts';
 import { verdictHeadline } from '../results/verdict-headline.ts';
@@ -46,6 +47,7 @@ export function summaryMarkdown(
     headlineSection(record),
     bulletSection('Violations by kind', (record.outcome?.anomalies ?? []).map(describeAnomaly)),
     formatViolationsSection(record),
+    bulletSection('Protocol and progress', record.findings.map(describeClusterFinding)),
     crashesSection(record),
     bulletSection('Known failures', formatKnownFailureLines(record), SECTION_ITEMS_MAX),
     sanityChecksSection(record),

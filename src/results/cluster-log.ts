@@ -26,6 +26,27 @@ export interface SanityCheckFailure {
   readonly sentence: string;
 }
 
+/** A role and term that two consecutive probes of one process reported. */
+export interface ConfirmedStatus {
+  readonly node: string;
+  readonly role: string;
+  readonly term: number;
+  /** When the first probe was sent, and when the second one ended. */
+  readonly fromNs: number;
+  readonly untilNs: number;
+}
+
+/** A problem that the status probes show, regardless of whether the history is linearizable. */
+export interface ClusterFinding {
+  readonly check: 'two-leaders' | 'term-decreased' | 'no-progress';
+  /** A violation causes exit code 1, and a stall exit code 3. */
+  readonly severity: 'violation' | 'stall' | 'warning';
+  readonly atNs: number;
+  readonly sentence: string;
+  /** The statuses that contradict each other; empty for a stall. */
+  readonly statuses: readonly ConfirmedStatus[];
+}
+
 /** An unexpected exit of a node's process. */
 export interface NodeExitDetails {
   readonly node: string;
@@ -121,6 +142,7 @@ export type ClusterEvent = { readonly time: number } & (
     } & FaultIdentity)
   /** Written after the clients have stopped, when the fault's evidence is complete. */
   | ({ readonly type: 'fault' } & FaultRecord)
+  | ({ readonly type: 'finding' } & ClusterFinding)
   | ({ readonly type: 'gate' } & SanityCheckFailure)
   | ({ readonly type: 'unexpected-exit' } & NodeExitDetails)
   /** The last event; absent if Gong did not finish the run. */

@@ -4,7 +4,7 @@ import type { JudgeVerdict } from './verdict.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 
 /**
- * Returns the exit code for a verdict. This is the only source of exit code 1.
+ * Returns the exit code for a verdict.
  *
  * @param expectations - if `--expect` covers all violations, the rest of the verdict decides
  */

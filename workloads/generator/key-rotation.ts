@@ -5,9 +5,13 @@ import type {
   OperationSource,
 } from '../../src/contracts/workload.ts';
 import { assert, defined } from '../../src/lib/assert.ts';
+import { MILLISECOND } from '../../src/lib/duration.ts';
 import type { SeededRandomGenerator } from '../../src/lib/prng.ts';
 import { SOURCE_DONE_INSTRUCTION, mergeWaitInstructions } from './base.ts';
 import { pickWeighted, sum } from './weighted.ts';
+
+/** Under a fault, each key in the colder half of the slots gets one operation in this time. */
+const COLD_KEY_INTERVAL_NS = 50 * MILLISECOND;
 
 export interface KeyRotationOptions {
   /** The relative probability of each active key. */
@@ -24,6 +28,8 @@ interface ActiveKey {
   readonly key: string;
   readonly source: OperationSource;
   operationsLeft: number;
+  /** When the key was last drawn under a fault. */
+  drawnNs: number;
 }
 
 /**
@@ -55,7 +61,8 @@ export class RotatingKeyOperationSource implements OperationSource {
   }
 
   next(request: NextOperationRequest): GeneratorDecision {
-    const first = pickWeighted(this.#options.weights, this.#totalWeight, this.#random);
+    const drawn = pickWeighted(this.#options.weights, this.#totalWeight, this.#random);
+    const first = request.isUnderFault === true ? this.#spareColdKey(drawn, request.nowNs) : drawn;
     const draw = this.#drawFromSlot(first, request);
     if (draw.type !== 'wait') return draw;
     let wait = draw;
@@ -85,6 +92,18 @@ export class RotatingKeyOperationSource implements OperationSource {
   /** Returns, once each, the keys that neither `next` nor `finalReadKeys` will use again. */
   takeFinishedKeys(): readonly string[] {
     return this.#finished.splice(0);
+  }
+
+  /**
+   * Redirects a draw from a recently used cold key to the hottest slot. Cold keys thus outlast a
+   * fault at any throughput, and clients on both sides of a partition use them.
+   */
+  #spareColdKey(slot: number, nowNs: number): number {
+    const active = defined(this.#slots[slot], 'the slot has no active key');
+    if (slot < this.#slots.length / 2) return slot;
+    if (nowNs - active.drawnNs < COLD_KEY_INTERVAL_NS) return 0;
+    active.drawnNs = nowNs;
+    return slot;
   }
 
   #drawFromSlot(slot: number, request: NextOperationRequest): GeneratorDecision {
@@ -122,6 +141,6 @@ export class RotatingKeyOperationSource implements OperationSource {
       this.#finishKeyIfUnused(defined(this.#recent.shift(), 'there is no recent key'));
     }
     const { keyOps, source } = this.#options;
-    return { key, source: source(key), operationsLeft: keyOps };
+    return { key, source: source(key), operationsLeft: keyOps, drawnNs: -Infinity };
   }
 }

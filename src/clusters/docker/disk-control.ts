@@ -46,7 +46,7 @@ group() {
 
 /** Gives each node its own disk, into which faults can be injected. */
 export const DISK_FAULTS_FEATURE: PodFaultPlugin = {
-  capabilities: ['disks', 'damage'],
+  capabilities: ['disks', 'damage', 'wipe'],
   async open(context) {
     const manager = await DiskManager.createNodeDisks(context);
     return {
@@ -339,6 +339,7 @@ function openNodeFiles(manager: DiskManager, node: NodeId): NodeFiles {
     },
     moveAside: async (path) => void (await manager.run(`mv ${mount(path)} ${stash(path)}`)),
     restore: async (path) => void (await manager.run(`mv ${stash(path)} ${mount(path)}`)),
+    removeAll: async () => void (await manager.run(`find /mnt/${node} -mindepth 1 -delete`)),
     [Symbol.asyncDispose]: async () => void (await manager.run(`released ${node}`)),
   };
 }

@@ -4,7 +4,7 @@ import type { NodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { ExitReporter } from '../exit-reporter.ts';
-import { KeyedSerialQueue } from '../serial-queue.ts';
+import { KeyedSerialQueue } from '../../lib/serial-queue.ts';
 import type { ContainerShell } from './container-shell.ts';
 import type { NodeContainer, NodeExit } from './node-container.ts';
 

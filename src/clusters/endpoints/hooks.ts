@@ -10,7 +10,7 @@ import type {
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { extendCluster } from '../extend-cluster.ts';
-import { KeyedSerialQueue } from '../serial-queue.ts';
+import { KeyedSerialQueue } from '../../lib/serial-queue.ts';
 import type { WatchdogOptions } from './hook-protocol.ts';
 import { WatchdogClient, WatchdogLostError } from './watchdog-client.ts';
 import {

@@ -1,5 +1,5 @@
 import { mkdirSync } from 'node:fs';
-import { mkdir, open, readdir, rename, stat } from 'node:fs/promises';
+import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import type { FileControl } from '../../contracts/cluster.ts';
 import type { UpgradeVersionPair } from '../../contracts/machine.ts';
@@ -204,6 +204,10 @@ export function createLocalFileControl(dataDir: string): FileControl {
         },
         moveAside: (file) => move(file, root, stash),
         restore: (file) => move(file, stash, root),
+        async removeAll() {
+          for (const name of await readdir(root))
+            await rm(path.join(root, name), { recursive: true });
+        },
         [Symbol.asyncDispose]: async () => {},
       };
     },

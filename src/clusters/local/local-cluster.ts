@@ -12,7 +12,7 @@ import { assert, defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { ExitReporter } from '../exit-reporter.ts';
-import { KeyedSerialQueue } from '../serial-queue.ts';
+import { KeyedSerialQueue } from '../../lib/serial-queue.ts';
 import type { NodeLaunchSpecs } from './node-commands.ts';
 import { hasListener } from './port-owner.ts';
 import { advertisedPeerHost, type PortLayout, portInUseError } from './ports.ts';

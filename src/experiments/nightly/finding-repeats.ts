@@ -9,10 +9,10 @@ import {
   type FaultCountAndActiveFaults,
   chooseNextReproduction,
   type ReproductionCounts,
-} from './repeats.ts';
+} from '../hunt/shrink.ts';
 import { buildReportJson } from '../../report/index.ts';
 import { findViolatingOperations } from '../../results/verdict.ts';
-import { readOptionalRunRecord } from './run-facts.ts';
+import { readOptionalRunRecord } from '../outcome/failure-name.ts';
 import { writeJson } from '../../results/atomic-file.ts';
 
 type InjectedFault = Extract<FaultRecord, { readonly outcome: 'injected' }>;

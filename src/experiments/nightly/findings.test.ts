@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
-import { groupRunsByFinding, buildCrashSignature, nameViolation } from './findings.ts';
+import { buildCrashSignature, nameViolation } from '../outcome/failure-name.ts';
+import { groupRunsByFinding } from './findings.ts';
 import type { LoggedRun } from './log.ts';
 
 function violation(workload: string, kind: AnomalyKind, cell: string = workload): LoggedRun {

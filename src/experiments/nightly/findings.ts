@@ -8,8 +8,6 @@ export interface FailedRunGroup {
   readonly runs: readonly LoggedRun[];
 }
 
-const FATAL_LINE_LENGTH_MAX = 120;
-
 /** Groups the search runs by finding. The finding with the most runs comes first. */
 export function groupRunsByFinding(runs: readonly LoggedRun[]): readonly FailedRunGroup[] {
   const searches = runs.filter(({ purpose }) => purpose === 'search');
@@ -36,22 +34,4 @@ function findRunWithCausingAnomaly(
   return causes
     .map((cause) => searches.find(({ cell, anomaly }) => cell === run.cell && anomaly === cause))
     .find((found) => found !== undefined);
-}
-
-/** Names a violation. `isolation` is undefined for a violation of linearizability. */
-export function nameViolation(violation: {
-  readonly target: string;
-  readonly workload: string;
-  readonly kind: string;
-  readonly isolation?: string | undefined;
-}): string {
-  const { target, workload, kind, isolation } = violation;
-  const broken = isolation === undefined ? 'not linearizable' : `breaks ${isolation}`;
-  return `${target}: ${broken} (${workload}, ${kind})`;
-}
-
-/** The name omits addresses, timestamps and line numbers, which differ from crash to crash. */
-export function buildCrashSignature(target: string, fatalLine: string = ''): string {
-  const pattern = fatalLine.replaceAll(/0x[\da-f]+|\d+/gi, '#').trim();
-  return `${target}: a node crashed${pattern === '' ? '' : `: ${pattern.slice(0, FATAL_LINE_LENGTH_MAX)}`}`;
 }

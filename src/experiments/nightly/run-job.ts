@@ -5,7 +5,7 @@ import type { Combination } from './combinations.ts';
 import { didRunTestStore, type LoggedRun } from './log.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import type { SearchJson } from '../../sim/search/text.ts';
-import { type ChildRunResult, describeFirstError, runInChildProcess } from './child-run.ts';
+import { type ChildRunResult, describeFirstError, runInChildProcess } from '../run/child-run.ts';
 import {
   readCrashSignature,
   readRunLogFields,

@@ -5,7 +5,7 @@ import type { Combination } from './combinations.ts';
 import type { LoggedRun } from './log.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { CLIENT_BUGS } from '../../targets/client-bugs.ts';
-import { SKIP_DEFECT_ARGS_ENV_VAR, addDefectArgs } from '../run/defect-args.ts';
+import { SKIP_DEFECT_ARGS_ENV_VAR, addImpliedArgs } from '../run/implied-args.ts';
 import { FLAWED_TARGET_PATH, ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { chooseSelfTest } from './self-test-runs.ts';
 import { evaluateSelfTests } from './self-test-results.ts';
@@ -65,7 +65,7 @@ test('a self-test run has the workload, faults and options of its combination', 
   );
   process.env[SKIP_DEFECT_ARGS_ENV_VAR] = '1';
   try {
-    expect(await addDefectArgs(['run', ...args])).toEqual(['run', ...args]);
+    expect(await addImpliedArgs(['run', ...args])).toEqual(['run', ...args]);
   } finally {
     delete process.env[SKIP_DEFECT_ARGS_ENV_VAR];
   }

@@ -2,7 +2,7 @@ import { type Combination, optionsToArgs } from './combinations.ts';
 import type { LoggedRun } from './log.ts';
 import { seedRanges } from './simulated.ts';
 import type { SearchJson } from '../../sim/search/text.ts';
-import { type ChildRunResult, describeFirstError } from './child-run.ts';
+import { type ChildRunResult, describeFirstError } from '../run/child-run.ts';
 import type { NightlyRunJob } from './run-job.ts';
 
 /** Returns the next seed range that a combination has not searched yet, if any. */

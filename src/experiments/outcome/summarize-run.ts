@@ -1,6 +1,8 @@
 import { type AnomalyKindTally, tallyAnomaliesByKind } from '../../report/anomalies.ts';
 import {
+  describeClusterFinding,
   describeNodeExit,
+  exitCodeOfFinding,
   hasCrashed,
   type LoadedRunDirectory,
   listThresholdResults,
@@ -63,13 +65,16 @@ function explainUnusedExpectations({ outcome, manifest }: LoadedRunDirectory): s
   return ` (${file} has no entry with the target "${manifest.target}" and the workload "${manifest.workload}")`;
 }
 
-/** Lists every failure of a run other than a violation, with the exit code that it causes. */
+/** Lists every failure of a run other than a violation in its history, with the exit code that it causes. */
 function listNonViolationFailures(
   record: LoadedRunDirectory,
 ): readonly { exit: ExitCode; why: string }[] {
   const { exits, gateFailures, statistics, verdict, outcome } = record;
   const failures: { exit: ExitCode; why: string }[] = [];
   const add = (exit: ExitCode, why: string): void => void failures.push({ exit, why });
+  for (const finding of record.findings) {
+    add(exitCodeOfFinding(finding), describeClusterFinding(finding));
+  }
   for (const exit of exits) {
     if (hasCrashed(exit)) add(EXIT.nodeCrashed, describeNodeExit(exit));
     else if (exit.explainedBy === undefined) add(EXIT.infrastructure, describeNodeExit(exit));

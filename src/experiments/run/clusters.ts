@@ -16,11 +16,12 @@ const MANAGED_CLUSTER_CAPABILITIES = [
 
 export const LOCAL_CLUSTER_KIND: ClusterKind = {
   about:
-    'local processes with proxied links (--cluster local); membership, leadership and damage ' +
+    'local processes with proxied links (--cluster local); membership, leadership, damage and wipe ' +
     'faults need support from the target',
   capabilities: new Set<Capability>([
     ...MANAGED_CLUSTER_CAPABILITIES,
     'damage',
+    'wipe',
     'bandwidth',
     'restarts',
   ]),
@@ -28,7 +29,7 @@ export const LOCAL_CLUSTER_KIND: ClusterKind = {
 
 const DOCKER_CLUSTER_KIND: ClusterKind = {
   about:
-    'Docker containers (--cluster docker); membership, leadership and damage faults need ' +
+    'Docker containers (--cluster docker); membership, leadership, damage and wipe faults need ' +
     'support from the target; clock faults need nodes that read the time through libc',
   capabilities: new Set<Capability>([
     ...MANAGED_CLUSTER_CAPABILITIES,
@@ -37,6 +38,7 @@ const DOCKER_CLUSTER_KIND: ClusterKind = {
     'restarts',
     'disks',
     'damage',
+    'wipe',
     'clocks',
     'resources',
   ]),
@@ -47,6 +49,7 @@ export const TARGET_DEPENDENT_CAPABILITIES: ReadonlySet<Capability> = new Set<Ca
   'membership',
   'leadership',
   'damage',
+  'wipe',
   'clocks',
 ]);
 

@@ -73,7 +73,7 @@ test.each<[object, RegExp]>([
 
 test('a documented weakness that names an unknown fault is rejected', () => {
   const weaknesses = [{ allows: ['lost-write'], note: 'n', faults: ['crash'] }] as const;
-  expect(() => requireKnownFaults({ ...CACHED, weaknesses }, 'store')).toThrow(
+  expect(() => requireKnownFaults({ ...CACHED, weaknesses }, { name: 'store' })).toThrow(
     'unknown fault "crash"',
   );
 });

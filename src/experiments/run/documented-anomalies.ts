@@ -1,6 +1,6 @@
 import { nemeses } from '../../../nemesis/index.ts';
 import type { Weakness } from '../../contracts/anomaly.ts';
-import type { ConsistencyPromise } from '../../contracts/target.ts';
+import type { ConsistencyPromise, Target } from '../../contracts/target.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import type { DocumentedAnomalies } from '../../results/anomalies.ts';
 import { usageError } from '../../lib/failure-message.ts';
@@ -38,16 +38,19 @@ export function findFaultNameProblem(name: string): string | undefined {
   return `the shapes of ${kind} are ${shapes.join(', ')}`;
 }
 
-/** @throws UserError (`usage`, GONG-E550) if a weakness names a fault that does not exist */
-export function requireKnownFaults({ weaknesses = [] }: ConsistencyPromise, target: string): void {
-  for (const name of weaknesses.flatMap(({ faults = [] }) => faults)) {
+/** @throws UserError (`usage`, GONG-E550) if the target names a fault that does not exist */
+export function requireKnownFaults(
+  { weaknesses = [] }: ConsistencyPromise,
+  { name: target, survives = [] }: Pick<Target, 'name' | 'survives'>,
+): void {
+  for (const name of [...weaknesses.flatMap(({ faults = [] }) => faults), ...survives]) {
     const why = findFaultNameProblem(name);
     if (why === undefined) continue;
     throw usageError({
       code: 'GONG-E550',
-      what: `a weakness of ${target} names the unknown fault ${JSON.stringify(name)}`,
+      what: `the target ${target} names the unknown fault ${JSON.stringify(name)}`,
       why,
-      fix: 'correct "faults" in the target\'s promises(); gong nemeses lists the valid faults',
+      fix: 'correct survives, or "faults" in promises(); gong nemeses lists the valid faults',
     });
   }
 }

@@ -1,4 +1,4 @@
-import { parseDuration } from '../../lib/duration.ts';
+import { type DurationRange, parseDuration, parseDurationRange } from '../../lib/duration.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
 function invalidValueError(flag: string, text: string, form: string, example: string): Error {
@@ -15,6 +15,12 @@ export function parseDurationFlag(flag: string, text: string): number {
   const ns = parseDuration(text);
   if (ns !== undefined && ns > 0) return ns;
   throw invalidValueError(flag, text, 'a positive duration with a unit', '30s');
+}
+
+export function parseDurationRangeFlag(flag: string, text: string): DurationRange {
+  const range = parseDurationRange(text);
+  if (range !== undefined && range.minNs > 0) return range;
+  throw invalidValueError(flag, text, 'a positive duration or a range of durations', '2..8s');
 }
 
 export function parseIntegerFlag(

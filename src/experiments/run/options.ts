@@ -4,7 +4,7 @@ import { nodeId } from '../../contracts/names.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 import type { Target } from '../../contracts/target.ts';
 import { READ_ROUTING_MODES, type ReadRoutingMode } from '../../harness/interpreter/placement.ts';
-import { planFaults } from '../../harness/faults/plan.ts';
+import { type FaultPlanRequest, planFaults } from '../../harness/faults/plan.ts';
 import { loadScheduleAsFaultPlan } from '../../harness/faults/schedule.ts';
 import { readScheduleFile } from '../../harness/faults/schedule-file.ts';
 import { assignNodesToSteps, spreadVersionSteps } from '../../harness/faults/version-steps.ts';
@@ -21,6 +21,7 @@ import {
   type Budget,
   parseBudgetFlag,
   parseDurationFlag,
+  parseDurationRangeFlag,
   parseIntegerFlag,
   requireOneOf,
   parseSizeFlag,
@@ -53,6 +54,8 @@ export interface RunFlags extends SystemUnderTestFlags, UpgradeVersionFlags, Cli
   readonly duration: string;
   readonly operationTimeout: string;
   readonly nemesisInterval: string;
+  readonly faultsAtOnce?: string;
+  readonly faultDuration?: string;
   readonly schedule?: string;
   readonly spares?: string;
   readonly readFrom: string;
@@ -61,6 +64,9 @@ export interface RunFlags extends SystemUnderTestFlags, UpgradeVersionFlags, Cli
   readonly budget: string;
   readonly expect?: string;
   readonly stopOnViolation?: boolean;
+  readonly protocolChecks?: boolean;
+  readonly progressTimeout?: string;
+  readonly untilFailure?: string;
   readonly maxDisk?: string;
   readonly html?: boolean;
   readonly dryRun?: boolean;
@@ -94,6 +100,8 @@ export interface RunConfig extends SystemUnderTest {
   readonly thresholds: readonly Threshold[];
   readonly budget: Budget;
   readonly stopOnViolation: boolean;
+  readonly checksProtocol: boolean;
+  readonly progressTimeoutNs: number | undefined;
   readonly maxDiskBytes: number | undefined;
 }
 
@@ -151,6 +159,11 @@ export async function readRunConfig(
     seed,
     budget: parseBudgetFlag('--budget', flags.budget),
     stopOnViolation: flags.stopOnViolation === true,
+    checksProtocol: flags.protocolChecks !== false,
+    progressTimeoutNs:
+      flags.progressTimeout === undefined
+        ? undefined
+        : parseDurationFlag('--progress-timeout', flags.progressTimeout),
     maxDiskBytes:
       flags.maxDisk === undefined ? undefined : parseSizeFlag('--max-disk', flags.maxDisk),
     plan,
@@ -214,10 +227,20 @@ function buildFaultPlan(
   const intervalNs = parseDurationFlag('--nemesis-interval', nemesisInterval);
   const nodes = Array.from({ length: run.nodes + spares }, (_, i) => nodeId(`n${i + 1}`));
   const common = { nemeses: compatible, capabilities, spares, seed, durationNs };
+  const overlap = parseOverlapFlags(flags);
+  const isOverlapGiven = flags.faultsAtOnce !== undefined || flags.faultDuration !== undefined;
   if (schedule === undefined) {
-    const drawn = planFaults({ ...common, specs: nemesis, nodes: run.nodes, intervalNs });
+    const drawn = planFaults({
+      ...common,
+      ...overlap,
+      specs: nemesis,
+      nodes: run.nodes,
+      intervalNs,
+    });
+    if (isOverlapGiven && drawn.length === 0) throw overlapWithoutNemesisError();
     return assignNodesToSteps(spreadVersionSteps(drawn, run), nodes);
   }
+  if (isOverlapGiven) throw overlapWithoutNemesisError();
   if (nemesis !== 'none') {
     throw usageError({
       code: 'GONG-E121',
@@ -227,6 +250,37 @@ function buildFaultPlan(
     });
   }
   return assignNodesToSteps(loadScheduleAsFaultPlan({ ...common, path: schedule, nodes }), nodes);
+}
+
+const FAULTS_AT_ONCE_MAX = 16;
+
+export function parseOverlapFlags({
+  faultsAtOnce,
+  faultDuration,
+}: Pick<RunFlags, 'faultsAtOnce' | 'faultDuration'>): Pick<
+  FaultPlanRequest,
+  'faultsAtOnce' | 'faultDuration'
+> {
+  const bounds = { min: 1, max: FAULTS_AT_ONCE_MAX };
+  return {
+    faultsAtOnce:
+      faultsAtOnce === undefined
+        ? undefined
+        : parseIntegerFlag('--faults-at-once', faultsAtOnce, bounds),
+    faultDuration:
+      faultDuration === undefined
+        ? undefined
+        : parseDurationRangeFlag('--fault-duration', faultDuration),
+  };
+}
+
+function overlapWithoutNemesisError(): Error {
+  return usageError({
+    code: 'GONG-E127',
+    what: '--faults-at-once and --fault-duration need --nemesis',
+    why: 'these options apply to generated faults; a schedule has its own times',
+    fix: 'pass --nemesis, such as --nemesis partition,kill, or remove these options',
+  });
 }
 
 const DEFAULT_SPARE_NODES = 2;

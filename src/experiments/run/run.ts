@@ -6,7 +6,7 @@ import { assertEngineAvailable } from '../../clusters/docker/engine.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { Cluster } from '../../contracts/cluster.ts';
 import { executeRun } from '../../harness/run.ts';
-import type { HarnessStage, UncheckedRunResult } from '../../harness/run-options.ts';
+import type { HarnessStage, RunOptions, UncheckedRunResult } from '../../harness/run-options.ts';
 import { systemClock } from '../../harness/system-clock.ts';
 import { type LiveHistoryChecker, startRunJudge } from '../../analysis/judge/index.ts';
 import type { IsolationBudget } from '../../analysis/judge/isolation/judge.ts';
@@ -16,11 +16,12 @@ import {
   describeNodeExit,
   hasCrashed,
   exitCodeName,
+  exitCodeOfFinding,
   buildRunJson,
 } from '../../report/index.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { nemeses } from '../../../nemesis/index.ts';
-import type { TimestampedNodeExit } from '../../results/cluster-log.ts';
+import type { ClusterFinding, TimestampedNodeExit } from '../../results/cluster-log.ts';
 import type { KnownViolationsReport } from '../../results/expectations.ts';
 import { measureDiskUsage } from '../../results/disk-use.ts';
 import { createDiscardableRunDir, type DiscardableRunDir } from '../../results/run-dir.ts';
@@ -61,7 +62,7 @@ import { errorMessage } from '../../lib/text.ts';
 /** The checker's time budget after an interruption, when the user wants a quick exit. */
 const INTERRUPTED_CHECK_BUDGET_NS = 5_000_000_000;
 
-const INTERRUPT_MESSAGE =
+export const INTERRUPT_MESSAGE: string =
   'healing faults, stopping and saving results (interrupt again to exit immediately)';
 
 export type RunStage = HarnessStage | 'judge' | 'report';
@@ -193,6 +194,7 @@ export interface RunResultAndVerdict {
   readonly program: TestedProgram | null;
   /** The nodes that exited unexpectedly. They are recorded even if the run has no result. */
   readonly exits: readonly TimestampedNodeExit[];
+  readonly findings: readonly ClusterFinding[];
   /** The errors of the run, in order. The verdict on the recorded history still counts. */
   readonly errors: readonly unknown[];
   readonly notes: readonly string[];
@@ -219,6 +221,7 @@ export async function executeAndCheckRun(context: RunContext): Promise<RunResult
   const errors: unknown[] = [];
   const notes: string[] = [];
   const exits: TimestampedNodeExit[] = [];
+  const findings: ClusterFinding[] = [];
   let result: UncheckedRunResult | undefined;
   let verdict: RunResultAndVerdict['verdict'];
   await using background = startBackgroundChecker(context, (text) => {
@@ -227,9 +230,12 @@ export async function executeAndCheckRun(context: RunContext): Promise<RunResult
     if (config.stopOnViolation) view.print(`${text}\n`);
   });
   try {
-    result = await executeOnCluster(context, background, (exit) => {
-      exits.push(exit);
-      view.print(`${describeNodeExit(exit)}\n`);
+    result = await executeOnCluster(context, background, {
+      onNodeExit: (exit) => {
+        exits.push(exit);
+        view.print(`${describeNodeExit(exit)}\n`);
+      },
+      onFinding: (finding) => void findings.push(finding),
     });
     // A run that stops at a violation does not wait for the cluster to recover.
     const awaitedRecovery = !result.interrupted && result.endedEarly?.type !== 'violation';
@@ -268,7 +274,7 @@ export async function executeAndCheckRun(context: RunContext): Promise<RunResult
     }
   }
   const manifest = await readManifest(paths.manifest).catch(() => undefined);
-  return { result, verdict, program: manifest?.program ?? null, exits, errors, notes };
+  return { result, verdict, program: manifest?.program ?? null, exits, findings, errors, notes };
 }
 
 function startBackgroundChecker(
@@ -286,7 +292,7 @@ function startBackgroundChecker(
 async function executeOnCluster(
   { config, paths, signals, hooks, view, clock }: RunContext,
   judge: LiveHistoryChecker,
-  onNodeExit: (exit: TimestampedNodeExit) => void,
+  listeners: Pick<RunOptions, 'onNodeExit' | 'onFinding'>,
 ): Promise<UncheckedRunResult> {
   const { maxDiskBytes, target, versions } = config;
   let cluster: Cluster | undefined;
@@ -312,7 +318,7 @@ async function executeOnCluster(
       ...(maxDiskBytes !== undefined && {
         disk: { maxBytes: maxDiskBytes, usedBytes: () => measureDiskUsage(directories) },
       }),
-      onNodeExit,
+      ...listeners,
       onProgress: (progress) => view.progress(progress),
       progressIntervalNs: view.progressIntervalNs,
       onStage: async (stage) => {
@@ -428,7 +434,7 @@ async function reportRun(
 
 /** Returns the exit code of a run, not counting errors in writing its reports. */
 export function decideRunExit(
-  { result, verdict, exits, errors }: RunResultAndVerdict,
+  { result, verdict, exits, findings, errors }: RunResultAndVerdict,
   signals: ShutdownSignalHandle,
   expectations?: KnownViolationsReport,
 ): ExitCode {
@@ -437,6 +443,7 @@ export function decideRunExit(
     ...(verdict === undefined ? [] : [exitCodeOfVerdict(verdict, expectations)]),
     ...(signals.exit === undefined ? [] : [signals.exit]),
     ...exits.flatMap(exitCodesForNodeExit),
+    ...findings.map(exitCodeOfFinding),
     ...((result?.gateFailures.length ?? 0) > 0 ? [EXIT.provedNothing] : []),
     ...(result?.statistics?.thresholds.some(({ kept }) => !kept) ? [EXIT.thresholdBroken] : []),
   ]);

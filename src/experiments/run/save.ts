@@ -10,7 +10,11 @@ import {
   writeReports,
 } from '../../report/index.ts';
 import type { AnomalyKindTally } from '../../results/anomalies.ts';
-import { ClusterEventLogWriter, type TimestampedNodeExit } from '../../results/cluster-log.ts';
+import {
+  ClusterEventLogWriter,
+  type ClusterFinding,
+  type TimestampedNodeExit,
+} from '../../results/cluster-log.ts';
 import type { KnownViolationsReport } from '../../results/expectations.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
@@ -30,6 +34,7 @@ export function collectRunFacts(ended: {
   readonly result: UncheckedRunResult | undefined;
   readonly verdict: JudgeVerdict | undefined;
   readonly exits: readonly TimestampedNodeExit[];
+  readonly findings: readonly ClusterFinding[];
   readonly errors: readonly unknown[];
   readonly expectations?: KnownViolationsReport | undefined;
   readonly anomalies?: readonly AnomalyKindTally[] | undefined;
@@ -42,6 +47,7 @@ export function collectRunFacts(ended: {
     faults: result?.faults ?? [],
     gateFailures: result?.gateFailures ?? [],
     exits,
+    findings: ended.findings,
     outcome: {
       exit,
       interrupted: isInterrupted,

@@ -114,7 +114,7 @@ export async function loadSystemUnderTest(
   const context = { readMode, settings, nodes, ...(serverSettings && { serverSettings }) };
   const compatible = chooseWorkload(target, target.promises(context), workload);
   const promise = target.promises({ ...context, model: compatible.workload.model });
-  requireKnownFaults(promise, target.name);
+  requireKnownFaults(promise, target);
   // A store that Gong did not start empty may still hold the keys of an earlier run.
   const keyPrefix =
     isFile || endpoints !== undefined ? `gong-${Date.now().toString(36)}-` : undefined;
@@ -162,6 +162,9 @@ function supportedCapabilities(
   const known = new Set<Capability>([
     ...adminCapabilities(target),
     ...(target.damage === undefined ? [] : (['damage'] as const)),
+    ...(target.survives?.some((name) => /^wipe(:|$)/.test(name)) === true
+      ? (['wipe'] as const)
+      : []),
     ...(target.container?.hasLibcClock === true ? (['clocks'] as const) : []),
   ]);
   return new Set(
@@ -249,12 +252,12 @@ function requireLaunchableTarget(
       fix: 'test a running cluster with --endpoints URL,…, or add launch to the target',
     });
   }
-  if (!isFile || flags.nodes !== undefined) return;
+  if (!isFile || flags.nodes !== undefined || target.nodesDefault !== undefined) return;
   throw usageError({
     code: 'GONG-E149',
     what: `--target ${flags.target} requires --nodes`,
     why: 'with a default node count, unreplicated nodes would be tested as one store and show false violations',
-    fix: 'pass --nodes 1 for a single-process store, or the number of replicas',
+    fix: 'pass --nodes 1 for a single-process store, or the number of replicas; or declare nodes in the target file',
   });
 }
 

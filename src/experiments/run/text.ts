@@ -81,11 +81,8 @@ function describeCluster(config: RunConfig): string {
 }
 
 export function describeProgress(progress: RunProgress): string {
-  const { counts, activeFault } = progress;
-  const fault =
-    activeFault === undefined
-      ? ''
-      : `  fault ${activeFault.kind}:${activeFault.shape}${formatVictims(activeFault.victims)}`;
+  const { counts, activeFaults } = progress;
+  const fault = activeFaults.length === 0 ? '' : `  ${describeFaultsInProgress(progress)}`;
   // Term 0 means that the store reports no terms, so no leader is shown.
   const leader =
     progress.term === 0 ? '' : `  leader ${progress.leader ?? '?'}  term ${progress.term}`;
@@ -96,6 +93,11 @@ export function describeProgress(progress: RunProgress): string {
     `  ok ${counts.ok}  fail ${counts.fail}  info ${counts.info}` +
     `${leader}${fault}${describeCheckerLag(progress)}\n`
   );
+}
+
+export function describeFaultsInProgress({ activeFaults }: RunProgress): string {
+  const names = activeFaults.map((one) => `${one.kind}:${one.shape}${formatVictims(one.victims)}`);
+  return names.length === 0 ? 'no fault' : `fault ${names.join(' + ')}`;
 }
 
 /** Returns a note if the background checker has fallen behind, or else ''. */
@@ -122,7 +124,8 @@ function describePlannedFault(fault: PlannedFault, position: number): string {
   const at = formatTimeSinceStart(fault.atNs);
   const on = formatVictims(fault.resolved?.victims ?? fault.assigned ?? []);
   const name = `${fault.kind}:${fault.shape}${on}`;
-  return `    ${position + 1}. ${name} at ${at} for ${formatDuration(fault.durationNs)}`;
+  const trigger = fault.on === undefined ? '' : `, on the next ${fault.on},`;
+  return `    ${position + 1}. ${name} at ${at}${trigger} for ${formatDuration(fault.durationNs)}`;
 }
 
 function summarizeFaults(plan: readonly PlannedFault[]): readonly string[] {

@@ -1,7 +1,6 @@
 import type { WriteStream } from 'node:tty';
 import type { RunProgress } from '../../harness/progress.ts';
 import { formatDuration } from '../../lib/duration.ts';
-import { formatVictims } from '../../report/index.ts';
 import {
   progressBar,
   canRedrawInPlace,
@@ -9,7 +8,12 @@ import {
   type TerminalOutput,
 } from '../../report/text/live-block.ts';
 import type { RunStage } from './run.ts';
-import { describeCheckerLag, describeProgress, formatSeconds } from './text.ts';
+import {
+  describeCheckerLag,
+  describeFaultsInProgress,
+  describeProgress,
+  formatSeconds,
+} from './text.ts';
 
 const PROGRESS_BAR_COLUMNS = 24;
 
@@ -77,12 +81,7 @@ function createLiveBlockView(screen: TerminalOutput): RunProgressDisplay {
 /** Returns the four progress lines shown during the workload, most important first. */
 export function progressLines(progress: RunProgress): readonly string[] {
   const { elapsedNs, totalNs, okPerSecond, p50Ns, p99Ns, counts, leader, term } = progress;
-  const { activeFault: fault } = progress;
   const share = totalNs > 0 ? elapsedNs / totalNs : 0;
-  const faultText =
-    fault === undefined
-      ? 'no fault'
-      : `fault ${fault.kind}:${fault.shape}${formatVictims(fault.victims)}`;
   const leadership =
     leader === undefined && term === 0 ? '' : `leader ${leader ?? '?'}   term ${term}   `;
   // Latency percentiles need at least one successful operation.
@@ -94,6 +93,6 @@ export function progressLines(progress: RunProgress): readonly string[] {
     `  ${progressBar(share, PROGRESS_BAR_COLUMNS)}  ${Math.round(elapsedNs / 1e9)} of ${formatSeconds(totalNs)}${describeCheckerLag(progress)}`,
     `  ${Math.round(okPerSecond)} ok/s   ${latency}`,
     `  ok ${counts.ok}   fail ${counts.fail}   info ${counts.info}`,
-    `  ${leadership}${faultText}`,
+    `  ${leadership}${describeFaultsInProgress(progress)}`,
   ];
 }

@@ -53,6 +53,8 @@ export interface InjectionDependencies {
   readonly beganNs: number;
   /** Notified just before a fault is injected and when its heal is complete. */
   readonly phases?: Pick<PhaseTracker, 'recordFaultStart' | 'recordFaultHeal'>;
+  /** Called before the heal of a fault; the fault stays active until the result resolves. */
+  readonly beforeHeal?: ((signal: AbortSignal) => Promise<void>) | undefined;
 }
 
 /** A planned fault, and the nemesis that injects it. */
@@ -180,8 +182,8 @@ export class FaultInjection {
     await this.#runFaultStep('take effect', async () => watch?.readCountersAtActivation());
     const admin = await this.#watchAdminOperations(injected);
     const election = await this.#keepFaultActive({ requestedNs, startedNs }, signal);
-    if (planned.resolved === undefined)
-      await this.#waitForEvidence(startedNs, { links: watch, admin }, signal);
+    if (!isTimed(planned)) await this.#waitForEvidence(startedNs, { links: watch, admin }, signal);
+    await this.#ports.beforeHeal?.(signal);
     const releasedNs = clock.now();
     const links = await this.#readLinkEvidence(watch);
     await this.#probeVictims();
@@ -264,7 +266,7 @@ export class FaultInjection {
 
   /**
    * Holds the fault for its duration. A fault that must cause an election is held until one is
-   * seen, because a split vote would otherwise fail the run at random. A scheduled fault ends on
+   * seen, because a split vote would otherwise fail the run at random. A timed fault ends on
    * schedule.
    */
   async #keepFaultActive(
@@ -276,7 +278,7 @@ export class FaultInjection {
     const { termBefore, resolved } = this.#faultTarget;
     const query = { sinceNs: requestedNs, termBefore, victims: resolved.victims };
     const election = (): ElectionEvidence | undefined => observer.findElection(query);
-    if (planned.resolved !== undefined) {
+    if (isTimed(planned)) {
       // Heal on time after a slightly late injection, but never shorten the fault by much.
       const lateNs = Math.min(
         requestedNs - (this.#faultTarget.notBeforeNs ?? requestedNs),
@@ -381,14 +383,17 @@ export class FaultInjection {
   }
 }
 
+/** Returns whether a fault lasts exactly as planned: it names its victims, or may overlap others. */
+function isTimed({ resolved, lane }: PlannedFault): boolean {
+  return resolved !== undefined || lane !== undefined;
+}
+
 /**
- * Returns the evidence that a fault must show. A scheduled fault hits the nodes that it names,
- * whichever one leads, so it need not cause an election.
+ * Returns the evidence that a fault must show. A timed fault may miss the leader or end soon, so it
+ * need not cause an election.
  */
 function requiredEvidence({ planned, shape }: PlannedFaultWithNemesis): NemesisShape['evidence'] {
-  return planned.resolved === undefined
-    ? shape.evidence
-    : shape.evidence.filter(({ isElection }) => isElection !== true);
+  return shape.evidence.filter(({ isElection }) => isElection !== true || !isTimed(planned));
 }
 
 function isJsonObject(value: Json): value is { readonly [key: string]: Json } {

@@ -1,6 +1,6 @@
 import type { NemesisShape, PlannedFault } from '../../contracts/nemesis.ts';
 import { defined } from '../../lib/assert.ts';
-import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { type DurationRange, formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeRandom, type SeededRandomGenerator } from '../../lib/prng.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { type NemesisSelection, type NemesisSelectionOptions, selectNemeses } from './selection.ts';
@@ -21,17 +21,23 @@ const LEADER_FAULT_DURATION_SHARE_MIN = 0.5;
 /** To affect enough operations, a fault lasts this long or two fifths of a short interval. */
 const FAULT_DURATION_NS_MIN = 500 * MILLISECOND;
 const SHORT_INTERVAL_DURATION_SHARE = 0.4;
+/** The default durations of overlapping faults, as shares of the interval. */
+const OVERLAPPING_DURATION_SHARES = { min: 0.3, max: 0.8 };
 
 export interface FaultPlanRequest extends NemesisSelectionOptions {
   readonly seed: string;
   readonly durationNs: number;
   /** The time from the earliest start of one fault to that of the next. */
   readonly intervalNs: number;
+  /** The number of lanes, each of which has a fault in every interval; by default 1. */
+  readonly faultsAtOnce?: number | undefined;
+  /** The range of fault durations; by default they depend on the interval. */
+  readonly faultDuration?: DurationRange | undefined;
 }
 
 /**
  * Generates the fault plan of a run from its seed. Every entry of `--nemesis` occurs at least once,
- * and so does a leader fault if the entries allow one. Faults do not overlap.
+ * and so does a leader fault if the entries allow one. Faults overlap only with `faultsAtOnce`.
  *
  * @returns the faults in time order; empty if no nemesis is named
  * @throws UserError (`usage`) as `selectNemeses` does, and GONG-E022 if the duration is too short
@@ -39,7 +45,8 @@ export interface FaultPlanRequest extends NemesisSelectionOptions {
 export function planFaults(request: FaultPlanRequest): readonly PlannedFault[] {
   const selections = selectNemeses(request);
   if (selections.length === 0) return [];
-  const { durationNs, intervalNs } = request;
+  const { durationNs, intervalNs, faultsAtOnce = 1, faultDuration } = request;
+  if (faultsAtOnce > 1 || faultDuration !== undefined) return planLanes(request, selections);
   const shortestNs = FIRST_FAULT_DELAY_NS + faultSpanNsMax(intervalNs) + FINAL_RECOVERY_NS;
   const slots = Math.floor((durationNs - shortestNs) / intervalNs) + 1;
   const faults = selections.length;
@@ -58,6 +65,47 @@ export function planFaults(request: FaultPlanRequest): readonly PlannedFault[] {
       word: spec,
     };
   });
+}
+
+/**
+ * Plans independent sequences of faults. In each lane, a fault starts one interval after the
+ * previous one, or shortly after its heal if that is later.
+ */
+function planLanes(
+  request: FaultPlanRequest,
+  selections: readonly NemesisSelection[],
+): readonly PlannedFault[] {
+  const { durationNs, intervalNs, faultsAtOnce: lanes = 1 } = request;
+  const { minNs, maxNs } = request.faultDuration ?? {
+    minNs: OVERLAPPING_DURATION_SHARES.min * intervalNs,
+    maxNs: OVERLAPPING_DURATION_SHARES.max * intervalNs,
+  };
+  const gapNs = START_JITTER_SHARE_MAX * intervalNs;
+  // The first faults of all lanes start within the shortest duration, so they overlap.
+  const offsetNsMax = lanes === 1 ? gapNs : Math.min(minNs, intervalNs);
+  const rounds = Math.ceil(selections.length / lanes);
+  const stepNsMax = Math.max(intervalNs, maxNs + gapNs) + gapNs;
+  const leastNs =
+    FIRST_FAULT_DELAY_NS + offsetNsMax + (rounds - 1) * stepNsMax + maxNs + FINAL_RECOVERY_NS;
+  if (durationNs < leastNs) throw durationTooShortError(request, leastNs, selections.length);
+  const random = makeRandom(request.seed).fork('plan');
+  const slots: Pick<PlannedFault, 'atNs' | 'durationNs' | 'lane'>[] = [];
+  for (let lane = 0; lane < lanes; lane++) {
+    let atNs = FIRST_FAULT_DELAY_NS + ((lane + random.float()) / lanes) * offsetNsMax;
+    for (;;) {
+      const lengthNs = Math.round(minNs + random.float() * (maxNs - minNs));
+      if (atNs + lengthNs + FINAL_RECOVERY_NS > durationNs) break;
+      slots.push({ atNs: Math.floor(atNs), durationNs: lengthNs, ...(lanes > 1 && { lane }) });
+      atNs += Math.max(intervalNs, lengthNs + gapNs) + random.float() * gapNs;
+    }
+  }
+  const drawn = drawFaultShapes(selections, slots.length, random);
+  return slots
+    .toSorted((a, b) => a.atNs - b.atNs)
+    .map((slot, i) => {
+      const { spec, kind, shape } = defined(drawn[i], 'a slot has no fault');
+      return { kind, shape: shape.shape, ...slot, seed: `${request.seed}/fault/${i}`, word: spec };
+    });
 }
 
 /**
@@ -146,6 +194,6 @@ function durationTooShortError(
     why:
       `${plural(faults, 'fault')} must fit, ${formatDuration(request.intervalNs)} apart and ` +
       'followed by time to recover',
-    fix: `pass at least --duration ${least}, or a shorter --nemesis-interval`,
+    fix: `pass at least --duration ${least}, or a shorter ${request.faultDuration === undefined ? '--nemesis-interval' : '--fault-duration'}`,
   });
 }

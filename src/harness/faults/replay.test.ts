@@ -137,7 +137,7 @@ test('a scheduled fault waits neither for the cluster to settle nor for a slow h
   const active: unknown[] = [];
   for (const ms of [1_200, 1_700, 2_200, 3_700]) {
     const afterNs = BEGAN_NS + ms * MILLISECOND;
-    void clock.sleep(afterNs).then(() => active.push(runner.activeFault?.kind));
+    void clock.sleep(afterNs).then(() => active.push(runner.activeFaults.at(-1)?.kind));
   }
   const records = await run();
   // The second fault stays active when the late heal of the first one ends.

@@ -200,13 +200,13 @@ test('an abort heals the active fault immediately and skips the remaining ones',
   ]);
   void clock.sleep(2 * SECOND).then(() => {
     expect(store.downNodes).toHaveLength(1);
-    expect(runner.activeFault?.kind).toBe('kill');
+    expect(runner.activeFaults[0]?.kind).toBe('kill');
     stop.abort();
   });
   const records = await run();
   expect(records.map(({ outcome }) => outcome)).toEqual(['injected', 'skipped']);
   expect(store.downNodes).toEqual([]);
-  expect(runner.activeFault).toBeUndefined();
+  expect(runner.activeFaults).toEqual([]);
   expect(clock.now()).toBeLessThan(3 * SECOND);
 });
 

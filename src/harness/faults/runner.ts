@@ -1,5 +1,6 @@
+import type { Capability } from '../../contracts/cluster.ts';
 import type { NodeId } from '../../contracts/names.ts';
-import type { Nemesis, PlannedFault, ResolvedFault } from '../../contracts/nemesis.ts';
+import type { ClusterView, Nemesis, PlannedFault, ResolvedFault } from '../../contracts/nemesis.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
@@ -14,7 +15,10 @@ import {
   pickFaultIdentityFields,
   type PlannedFaultWithNemesis,
 } from './injection.ts';
+import { areInConflict, SharedProcessControl } from './overlap.ts';
+import { FINAL_RECOVERY_NS } from './plan.ts';
 import { findShape } from './selection.ts';
+import { watchForTrigger } from './triggers.ts';
 import { isVersionChangeStep } from './version-steps.ts';
 
 const VICTIM_CHOICE_TIMEOUT_NS = 10 * SECOND;
@@ -26,41 +30,65 @@ const FAULT_GAP_NS = SECOND;
 /** How long before its time a scheduled fault is prepared. */
 const FAULT_PREPARATION_LEAD_NS = 100 * MILLISECOND;
 
+/** An overlapping fault waits this long, or its own duration, for its trigger and for its victims. */
+const OVERLAPPING_FAULT_WAIT_NS = 3 * SECOND;
+/** Faults after which a node may have forgotten its term and vote. A removed node may reset itself. */
+const STATE_ERASING_CAPABILITIES: readonly Capability[] = ['wipe', 'damage', 'membership', 'hooks'];
+
 export interface NemesisRunnerOptions extends InjectionDependencies {
   readonly nemeses: ReadonlyMap<string, Nemesis>;
   readonly plan: readonly PlannedFault[];
   readonly log: (event: ClusterEvent) => void;
   /** No generated fault starts after this time. Scheduled faults are exempt. */
   readonly latestNs: number;
+  /** See `Target.survivesPowerFailure`. */
+  readonly survivesPowerFailure?: boolean | undefined;
+  /** Called before a fault that may erase the state of these nodes; disposed after its heal. */
+  readonly onStateAtRisk?: ((nodes: readonly NodeId[]) => Disposable | undefined) | undefined;
 }
 
 export interface ActiveFault {
+  readonly fault: number;
   readonly kind: string;
   readonly shape: string;
   readonly victims: readonly NodeId[];
+  /** Whether all other nodes stay connected and at full speed. */
+  readonly sparesOthers: boolean;
+  readonly erasesState: boolean;
+}
+
+/** An overlapping fault that is due or active. */
+interface DueFault {
+  readonly step: PlannedFaultWithNemesis;
+  readonly healed: Promise<void>;
 }
 
 /** The record of a planned fault before the operations on its victims are counted. */
 type PartialFaultRecord = Exclude<FaultRecord, { outcome: 'injected' }> | PartialInjectionRecord;
 
 /**
- * Executes a plan of faults, one after the other. Scheduled faults with known victims start exactly
- * at their times: neither a slow heal nor an unsettled cluster delays them.
+ * Executes a plan of faults. Generated faults run one after the other, each on a settled cluster.
+ * Scheduled faults with known victims start exactly at their times: neither a slow heal nor an
+ * unsettled cluster delays them. Faults with a lane overlap as planned.
  */
 export class NemesisRunner {
   readonly #options: NemesisRunnerOptions;
   readonly #records: PartialFaultRecord[] = [];
-  #active: ActiveFault | undefined;
+  readonly #active = new Set<ActiveFault>();
+  readonly #due = new Set<DueFault>();
+  readonly #processes: SharedProcessControl;
   /** When the last heal finished. */
   #healedNs: number;
 
   constructor(options: NemesisRunnerOptions) {
     this.#options = options;
     this.#healedNs = options.beganNs;
+    this.#processes = new SharedProcessControl(options.cluster);
   }
 
-  get activeFault(): ActiveFault | undefined {
-    return this.#active;
+  /** The active faults, oldest first. */
+  get activeFaults(): readonly ActiveFault[] {
+    return [...this.#active];
   }
 
   /**
@@ -78,11 +106,13 @@ export class NemesisRunner {
     let previousEndNs = 0;
     for (const [fault, planned] of this.#options.plan.entries()) {
       const step = this.#buildFaultStep(fault, planned);
-      if (planned.resolved !== undefined) {
+      if (planned.lane !== undefined) {
+        scheduled.push(this.#runOverlappingFault(step, stop).catch(abortOnError));
+      } else if (planned.resolved !== undefined) {
         scheduled.push(this.#runScheduledFault(step, planned.resolved, stop).catch(abortOnError));
       } else {
         await Promise.all(scheduled);
-        // An extended fault delays the following ones, so that faults never overlap.
+        // An extended fault delays the following ones, so that they do not overlap.
         const gapNs = Math.min(FAULT_GAP_NS, planned.atNs - previousEndNs);
         const earliestNs = fault === 0 ? 0 : this.#healedNs + gapNs;
         await this.#runGeneratedFault(step, earliestNs, stop).catch(abortOnError);
@@ -100,8 +130,28 @@ export class NemesisRunner {
     return this.#records
       .toSorted((a, b) => a.fault - b.fault)
       .map((one) =>
-        one.outcome === 'injected' ? withOperationCounts(one, windows.counts(one.fault)) : one,
+        one.outcome === 'injected'
+          ? withOperationCounts(this.#addOverlapFacts(one), windows.counts(one.fault))
+          : one,
       );
+  }
+
+  #addOverlapFacts(record: PartialInjectionRecord): PartialInjectionRecord {
+    const { plan, cluster } = this.#options;
+    if (plan[record.fault]?.lane === undefined) return record;
+    const overlapped = this.#records.some(
+      (other) =>
+        other !== record &&
+        other.outcome === 'injected' &&
+        other.startedNs < record.healedNs + FINAL_RECOVERY_NS &&
+        record.startedNs < other.healedNs + FINAL_RECOVERY_NS,
+    );
+    // Another kill may have kept a victim down beyond this heal.
+    const processes = record.processes.map((one) => {
+      const node = cluster.nodes.find((each) => each === one.node);
+      return { ...one, pidAfter: one.pidAfter ?? (node && cluster.processes?.pid(node)) ?? null };
+    });
+    return { ...record, overlapped, processes };
   }
 
   #buildFaultStep(fault: number, planned: PlannedFault): PlannedFaultWithNemesis {
@@ -128,18 +178,55 @@ export class NemesisRunner {
       await observer.waitUntil(() => observer.isSettled(), leftNs, signal);
     }
     if (signal.aborted || atNs > latestNs) return this.#recordSkippedFault(step);
+    await this.#chooseVictimsAndExecute(step, signal);
+  }
+
+  /** Runs a fault at its time, or as soon as its lane and all conflicting faults have healed. */
+  async #runOverlappingFault(step: PlannedFaultWithNemesis, signal: AbortSignal): Promise<void> {
+    const { clock, observer, beganNs } = this.#options;
+    const { planned, nemesis } = step;
+    await clock.sleep(Math.max(0, beganNs + planned.atNs - clock.now()), signal);
+    const earlier = [...this.#due].filter(
+      ({ step: other }) =>
+        other.planned.lane === planned.lane ||
+        areInConflict(other.nemesis.requires, nemesis.requires),
+    );
+    const { promise: healed, resolve: release } = Promise.withResolvers<void>();
+    const due = { step, healed };
+    this.#due.add(due);
+    try {
+      await Promise.all(earlier.map((one) => one.healed));
+      if (planned.on !== undefined) {
+        using _probing = observer.probeFaster();
+        await observer.waitUntil(watchForTrigger(planned.on, observer), waitLimitNs(step), signal);
+      }
+      if (signal.aborted) return this.#recordSkippedFault(step);
+      const { resolved } = planned;
+      await (resolved === undefined
+        ? this.#chooseVictimsAndExecute(step, signal)
+        : this.#executeFault(step, { resolved, termBefore: observer.termMax }, signal));
+    } finally {
+      this.#due.delete(due);
+      release();
+    }
+  }
+
+  async #chooseVictimsAndExecute(
+    step: PlannedFaultWithNemesis,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { clock, observer } = this.#options;
     const resolveStartNs = clock.now();
     const hit = await this.#chooseVictims(step, signal);
     if (hit !== undefined) return this.#executeFault(step, hit, signal);
     if (signal.aborted) return this.#recordSkippedFault(step);
-    const waitedNs = clock.now() - resolveStartNs;
-    const { voters } = observer.view();
-    const tooFew = voters.length < step.shape.nodesMin ? { voters } : {};
+    const { voters, lagging = [] } = observer.view();
     this.#records.push({
       ...pickFaultIdentityFields(step),
       outcome: 'unresolved',
-      waitedNs,
-      ...tooFew,
+      waitedNs: clock.now() - resolveStartNs,
+      ...(voters.length < step.shape.nodesMin && { voters }),
+      ...(step.nemesis.requires === 'wipe' && lagging.length > 0 && { lagging }),
     });
   }
 
@@ -161,21 +248,28 @@ export class NemesisRunner {
     hit: VictimsAndPriorState,
     signal: AbortSignal,
   ): Promise<void> {
-    const { clock, log, recordEvent } = this.#options;
-    const { planned, fault } = step;
+    const { clock, log, recordEvent, cluster, observer, onStateAtRisk } = this.#options;
+    const { planned, fault, nemesis, shape } = step;
     const { victims, value } = hit.resolved;
-    log({ time: clock.now(), type: 'inject', ...pickFaultIdentityFields(step), victims, value });
-    const active = { kind: planned.kind, shape: planned.shape, victims };
+    const identity = pickFaultIdentityFields(step);
+    log({ time: clock.now(), type: 'inject', ...identity, victims, value });
+    const erasesState =
+      STATE_ERASING_CAPABILITIES.includes(nemesis.requires) ||
+      (nemesis.kind === 'power' && this.#options.survivesPowerFailure !== true);
+    const sparesOthers = shape.evidence.some(({ service }) => service === 'gone');
+    const active = { ...identity, victims, sparesOthers, erasesState };
     const markActive = (): Disposable => {
-      this.#active = active;
-      // The next fault may already have begun while this one was healing.
-      return {
-        [Symbol.dispose]: () => {
-          if (this.#active === active) this.#active = undefined;
-        },
-      };
+      this.#active.add(active);
+      return { [Symbol.dispose]: () => void this.#active.delete(active) };
     };
-    const injection = new FaultInjection(this.#options, step, hit);
+    // A script chooses its own victims.
+    const atRisk = nemesis.requires === 'hooks' ? cluster.nodes : victims;
+    using _unchecked = erasesState ? onStateAtRisk?.(atRisk) : undefined;
+    const isShared = planned.lane !== undefined && nemesis.requires === 'processes';
+    const ports = isShared
+      ? { ...this.#options, cluster: this.#processes.clusterFor(fault) }
+      : this.#options;
+    const injection = new FaultInjection(ports, step, hit);
     try {
       const wasInjected = await injection.run(signal, markActive);
       if (wasInjected) recordEvent(planned.kind, { phase: 'heal', fault });
@@ -185,6 +279,12 @@ export class NemesisRunner {
       const record = injection.buildRecordIfInjected();
       if (record !== undefined) this.#records.push(record);
     }
+    // No store survives another failure before a wiped node has its data again.
+    if (nemesis.requires === 'wipe') {
+      const isRestored = (): boolean =>
+        observer.isSettled() && observer.laggingVoters().length === 0;
+      await observer.waitUntil(isRestored, CLUSTER_SETTLE_TIMEOUT_NS, signal);
+    }
     this.#healedNs = Math.max(this.#healedNs, clock.now());
   }
 
@@ -192,29 +292,66 @@ export class NemesisRunner {
     this.#records.push({ ...pickFaultIdentityFields(step), outcome: 'skipped' });
   }
 
-  /**
-   * Tries to choose victims until it succeeds or times out. Every attempt uses the same seed, and
-   * probes the nodes again, because a leader can be replaced within a second.
-   */
+  /** Tries to choose victims until it succeeds or times out. */
   async #chooseVictims(
-    { planned, shape }: PlannedFaultWithNemesis,
+    step: PlannedFaultWithNemesis,
     signal: AbortSignal,
   ): Promise<VictimsAndPriorState | undefined> {
     const { clock, observer } = this.#options;
-    const deadlineNs = clock.now() + VICTIM_CHOICE_TIMEOUT_NS;
-    for (;;) {
-      await observer.probeAllNodes();
+    const isOverlapping = step.planned.lane !== undefined && step.nemesis.requires !== 'wipe';
+    const deadlineNs = clock.now() + (isOverlapping ? waitLimitNs(step) : VICTIM_CHOICE_TIMEOUT_NS);
+    using _probing = isOverlapping ? observer.probeFaster() : undefined;
+    for (let attempt = 0; ; attempt++) {
+      // A leader can be replaced within a second. An overlapping fault cannot wait for paused nodes.
+      if (!isOverlapping) await observer.probeAllNodes();
       if (signal.aborted) return undefined;
-      const view = observer.view();
-      // There are fewer voters than at the beginning if a membership change was not undone.
-      const isPossible = view.voters.length >= shape.nodesMin;
-      const resolved = isPossible
-        ? shape.resolve(view, makeRandom(planned.seed), planned.assigned)
-        : undefined;
+      const resolved = isOverlapping
+        ? this.#resolveAmongOtherFaults(step, attempt)
+        : resolveShape(step, observer.view(), step.planned.seed);
       if (resolved !== undefined) return { resolved, termBefore: observer.termMax };
       const leftNs = deadlineNs - clock.now();
       if (leftNs <= 0) return undefined;
       await clock.sleep(Math.min(VICTIM_CHOICE_RETRY_NS, leftNs), signal);
     }
   }
+
+  /**
+   * Chooses victims relative to the leader, so that a replay hits nodes in the same roles. Returns
+   * undefined for a kill or pause that would change nothing; the next attempt draws again.
+   */
+  #resolveAmongOtherFaults(
+    step: PlannedFaultWithNemesis,
+    attempt: number,
+  ): ResolvedFault | undefined {
+    const { observer } = this.#options;
+    const { planned, nemesis } = step;
+    const view = observer.view();
+    const leader = observer.apparentLeader();
+    const at = Math.max(
+      0,
+      view.voters.findIndex((node) => node === leader),
+    );
+    const voters = [...view.voters.slice(at), ...view.voters.slice(0, at)];
+    const seed = nemesis.requires === 'processes' ? `${planned.seed}/${attempt}` : planned.seed;
+    const resolved = resolveShape(step, { ...view, voters, leader }, seed);
+    const isStopped = (node: NodeId): boolean =>
+      this.#processes.isKilled(node) ||
+      (nemesis.kind === 'pause' && this.#processes.isPaused(node));
+    const isFutile = nemesis.requires === 'processes' && resolved?.victims.every(isStopped);
+    return isFutile === true ? undefined : resolved;
+  }
+}
+
+function resolveShape(
+  { planned, shape }: PlannedFaultWithNemesis,
+  view: ClusterView,
+  seed: string,
+): ResolvedFault | undefined {
+  // There are fewer voters than at the beginning if a membership change was not undone.
+  if (view.voters.length < shape.nodesMin) return undefined;
+  return shape.resolve(view, makeRandom(seed), planned.assigned);
+}
+
+function waitLimitNs({ planned }: PlannedFaultWithNemesis): number {
+  return Math.max(OVERLAPPING_FAULT_WAIT_NS, planned.durationNs);
 }

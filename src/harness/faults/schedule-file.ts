@@ -2,12 +2,14 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import type { Json } from '../../../checker/index.ts';
+import type { FaultTrigger } from '../../contracts/nemesis.ts';
 import { parseDuration } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { parseClusterLog } from '../../results/cluster-log.ts';
 import { readTextFile } from '../../results/text-file.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { usageError } from '../../lib/failure-message.ts';
+import { FAULT_TRIGGERS } from './triggers.ts';
 
 type JsonRecord = Readonly<Record<string, Json>>;
 
@@ -21,6 +23,7 @@ export interface ScheduledFault {
   readonly durationNs: number;
   readonly seed?: string | undefined;
   readonly word?: string | undefined;
+  readonly on?: FaultTrigger | undefined;
   /** The nodes to hit. Undefined if the shape chooses them. */
   readonly victims: readonly string[] | undefined;
   readonly value: Json | undefined;
@@ -30,6 +33,8 @@ export interface ScheduleFile {
   readonly faults: readonly ScheduledFault[];
   /** The `--duration` of the recorded run, if known. */
   readonly recordedNs: number | undefined;
+  /** Whether every fault starts at its time and lasts its duration, in any state of the cluster. */
+  readonly isExact?: boolean;
 }
 
 /** A duration such as `"5s"`, or a number of nanoseconds. */
@@ -50,6 +55,7 @@ const FAULT_SCHEMA = z.object({
   duration: durationSchema(1),
   seed: z.string({ error: 'expected a string or a number' }).optional(),
   word: z.string().optional().catch(undefined),
+  on: z.enum(FAULT_TRIGGERS, { error: `expected ${FAULT_TRIGGERS.join(', ')}` }).optional(),
   nodes: z.array(z.string(INVALID_NODE_LIST_ERROR), INVALID_NODE_LIST_ERROR).optional(),
 });
 const ALLOWED_FAULT_FIELDS = [
@@ -106,25 +112,30 @@ function readScheduleFromRunDirectory(path: string): ScheduleFile {
       path,
       'the directory has no manifest.json, so it is not a run directory',
     );
-  const injected = existsSync(log) ? readInjectedFaults(log) : [];
-  if (injected.length === 0) return readScheduleFile(manifest);
-  return { faults: injected, recordedNs: readRecordedDuration(manifest) };
+  const injected = existsSync(log) ? readInjectedFaults(log) : undefined;
+  if (injected === undefined || injected.faults.length === 0) return readScheduleFile(manifest);
+  return { ...injected, recordedNs: readRecordedDuration(manifest) };
 }
 
 function readScheduleFromClusterLog(path: string, text: string): ScheduleFile {
-  const faults = readInjectedFaults(path, text);
-  if (faults.length === 0)
+  const injected = readInjectedFaults(path, text);
+  if (injected.faults.length === 0)
     throw invalidScheduleError(path, 'none of the recorded faults was injected');
   const manifest = join(dirname(path), 'manifest.json');
-  return { faults, recordedNs: existsSync(manifest) ? readRecordedDuration(manifest) : undefined };
+  return {
+    ...injected,
+    recordedNs: existsSync(manifest) ? readRecordedDuration(manifest) : undefined,
+  };
 }
 
-function readInjectedFaults(path: string, text?: string): readonly ScheduledFault[] {
-  return parseClusterLog(path, text).flatMap((event) =>
-    event.type === 'fault' && event.outcome === 'injected'
-      ? [parseFault(event, `${path}, fault ${event.fault + 1}`)]
-      : [],
+function readInjectedFaults(path: string, text?: string): Omit<ScheduleFile, 'recordedNs'> {
+  const records = parseClusterLog(path, text).filter(
+    (event) => event.type === 'fault' && event.outcome === 'injected',
   );
+  return {
+    faults: records.map((event) => parseFault(event, `${path}, fault ${event.fault + 1}`)),
+    isExact: records.some(({ overlapped }) => overlapped !== undefined),
+  };
 }
 
 function readRecordedDuration(manifest: string): number | undefined {
@@ -139,10 +150,12 @@ function readRecordedDuration(manifest: string): number | undefined {
 
 function parseScheduleJson(path: string, parsed: unknown): ScheduleFile {
   if (!isJsonObject(parsed)) throw invalidScheduleError(path, `expected ${SCHEDULE_FORMATS_HELP}`);
-  const { plan, faults, schema } = parsed;
+  const { plan, faults, schema, timing, options } = parsed;
   if (isSimulatedSchedule(parsed)) return parseSimulatedFaults(path, parsed.faults);
-  if (Array.isArray(plan))
-    return { faults: parseFaults(path, 'plan', plan), recordedNs: undefined };
+  if (Array.isArray(plan)) {
+    const isExact = plan.some((one) => isJsonObject(one) && one['lane'] !== undefined);
+    return { faults: parseFaults(path, 'plan', plan), recordedNs: undefined, isExact };
+  }
   if (!Array.isArray(faults)) {
     const why = `the file has neither "faults" nor "plan"; expected ${SCHEDULE_FORMATS_HELP}`;
     throw invalidScheduleError(path, why);
@@ -162,7 +175,11 @@ function parseScheduleJson(path: string, parsed: unknown): ScheduleFile {
     const why = `"schema" is ${JSON.stringify(schema) ?? 'missing'}, but this Gong reads version 1`;
     throw invalidScheduleError(path, why);
   }
-  const written = parseFaults(path, 'faults', faults);
+  if (timing !== undefined && timing !== 'exact')
+    throw invalidScheduleError(`${path}, timing`, 'the only valid value is "exact"');
+  // A replay file may consist of its options alone.
+  const isOnlyOptions = options !== undefined && faults.length === 0;
+  const written = isOnlyOptions ? [] : parseFaults(path, 'faults', faults);
   // A mistyped field in a hand-written file would otherwise be silently ignored.
   const known = new Set([...ALLOWED_FAULT_FIELDS, 'leader', 'resolved']);
   for (const [i, one] of faults.entries()) {
@@ -171,7 +188,7 @@ function parseScheduleJson(path: string, parsed: unknown): ScheduleFile {
     const why = `unknown field; the fields of a fault are ${ALLOWED_FAULT_FIELDS.join(', ')}`;
     throw invalidScheduleError(`${path}, faults[${i}].${unknown}`, why);
   }
-  return { faults: written, recordedNs: undefined };
+  return { faults: written, recordedNs: undefined, isExact: timing === 'exact' };
 }
 
 /** A fault in a schedule that `gong sim` wrote. */

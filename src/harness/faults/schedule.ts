@@ -7,7 +7,7 @@ import type {
   ResolvedFault,
 } from '../../contracts/nemesis.ts';
 import { InvariantError } from '../../lib/assert.ts';
-import { formatDuration, formatTimeSinceStart, SECOND } from '../../lib/duration.ts';
+import { formatDuration, SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { plural } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
@@ -31,22 +31,27 @@ export interface ScheduleLoadOptions {
 
 /**
  * Converts a schedule file into a plan, in time order. Faults that name their nodes hit exactly
- * those nodes at exactly their times. The others are resolved as with `--nemesis`.
+ * those nodes at exactly their times. The others are resolved as with `--nemesis`, unless the file
+ * has exact timing, overlapping faults or triggers: then every fault gets its own lane.
  *
  * @throws UserError (`usage`): GONG-E122 for an invalid file, GONG-E123 for an unknown kind or
  *   shape, GONG-E124 for an unsupported fault, GONG-E125 for an unknown node, GONG-E126 if the run
- *   is too short, GONG-E127 if two faults overlap
+ *   is too short
  */
 export function loadScheduleAsFaultPlan(request: ScheduleLoadOptions): readonly PlannedFault[] {
-  const { faults, recordedNs } = readScheduleFile(request.path);
+  const { faults, recordedNs, isExact } = readScheduleFile(request.path);
   const inOrder = faults.toSorted((a, b) => a.atNs - b.atNs);
-  const plan = inOrder.map((fault, i) => planScheduledFault(fault, i, request));
-  for (const [i, next] of inOrder.entries()) {
-    const before = inOrder[i - 1];
-    if (before !== undefined && before.atNs + before.durationNs > next.atNs) {
-      throw overlapError(before, next);
-    }
-  }
+  const hasLanes =
+    isExact === true ||
+    inOrder.some(
+      ({ on, atNs, durationNs }, i) =>
+        on !== undefined || atNs + durationNs > (inOrder[i + 1]?.atNs ?? Infinity),
+    );
+  const plan = inOrder.map((fault, lane) => ({
+    ...planScheduledFault(fault, lane, request),
+    ...(hasLanes && { lane }),
+    ...(fault.on !== undefined && { on: fault.on }),
+  }));
   // Extended faults can outlast the recorded --duration, which must still suffice for a replay.
   const endNs =
     Math.max(...plan.map(({ atNs, durationNs }) => atNs + durationNs)) + FINAL_RECOVERY_NS;
@@ -204,17 +209,6 @@ function requireKnownNodes(
     what: `${location} names unknown nodes: ${unknownNodes.join(', ')}`,
     why: `the nodes of this run are ${nodes.join(', ')}`,
     fix: 'increase --nodes, or change the nodes in the schedule',
-  });
-}
-
-function overlapError(before: ScheduledFault, next: ScheduledFault): UserError {
-  return faultUsageError('GONG-E127', {
-    what: `${next.location} starts while ${before.location} is active`,
-    why:
-      `the first fault heals at ${formatTimeSinceStart(before.atNs + before.durationNs)} and the ` +
-      `second starts at ${formatTimeSinceStart(next.atNs)}; the effects of overlapping faults cannot ` +
-      'be told apart',
-    fix: 'start the second fault after the first has healed',
   });
 }
 

@@ -39,6 +39,8 @@ const DOCKER_ONLY_CAPABILITIES: readonly Capability[] = ['disks', 'loss', 'resou
 export function suggestSupportedCluster({ requires }: Nemesis, kind: string): string {
   if (DOCKER_ONLY_CAPABILITIES.includes(requires))
     return `remove ${kind}, or pass --cluster docker`;
+  if (requires === 'wipe')
+    return `remove ${kind}, or choose a target that Gong starts and that lists wipe in survives`;
   if (requires === 'clocks') {
     return (
       `remove ${kind}, or pass --cluster docker with a target that reads the time through ` +

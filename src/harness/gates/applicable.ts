@@ -1,6 +1,6 @@
 import { RUN_PHASES } from '../../analysis/statistics/phase.ts';
 import type { SanityCheckFailure } from '../../results/cluster-log.ts';
-import { listRequiredEvidence } from './faults.ts';
+import { listRequiredEvidence, wasEffective } from './faults.ts';
 import type { SanityCheckInput } from './gates.ts';
 
 /**
@@ -45,6 +45,9 @@ export function listApplicableGates(input: SanityCheckInput): readonly GateWithF
     const name = `fault-${record.fault + 1}`;
     // A skipped fault passes no gate. It fails one if no other fault of its kind was injected.
     if (record.outcome === 'skipped') continue;
+    // An overlapping fault without evidence passes no gate either.
+    if (input.promises?.[record.fault]?.mayOverlap === true && !wasEffective(record, input))
+      continue;
     add(`${name}-injected`);
     if (record.outcome !== 'injected') continue;
     for (const one of listRequiredEvidence(record, input.evidence)) add(`${name}-${one.name}`);

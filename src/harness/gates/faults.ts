@@ -14,6 +14,8 @@ export interface RequestedFaultSpec {
   readonly hitsLeader: boolean;
   /** True if a schedule named the victims. Clients then need not notice all the effects. */
   readonly isScheduled?: boolean;
+  /** True if the fault may overlap others, which can hide its effects. */
+  readonly mayOverlap?: boolean;
 }
 
 export interface FaultGateInput {
@@ -33,9 +35,32 @@ export interface FaultGateInput {
 /** Checks that every planned fault left evidence that it worked. */
 export function checkFaultGates(input: FaultGateInput): readonly SanityCheckFailure[] {
   const excused = findToleratedSkips(input);
-  return input.faults
-    .filter((record) => !excused.has(record))
-    .flatMap((record) => checkFaultEvidence(record, input));
+  const effective = input.faults.filter((one) => wasEffective(one, input));
+  const shownKinds = new Set(effective.map(({ kind }) => kind));
+  return input.faults.flatMap((record) => {
+    if (excused.has(record)) return [];
+    // An overlapping fault may hit nodes that are already down. One effective fault per kind suffices.
+    const mayOverlap = input.promises?.[record.fault]?.mayOverlap === true;
+    if (mayOverlap && !isVersionChangeStep(record) && !hasLeaked(record, input)) {
+      if (shownKinds.has(record.kind)) return [];
+      shownKinds.add(record.kind);
+    }
+    return checkFaultEvidence(record, input);
+  });
+}
+
+/** Returns whether data crossed a cut, which no other fault can explain. */
+function hasLeaked(record: FaultRecord, { evidence }: FaultGateInput): boolean {
+  return (
+    record.outcome === 'injected' &&
+    (record.links?.forwardedBytes ?? 0) > 0 &&
+    listRequiredEvidence(record, evidence).some(({ isOfCut }) => isOfCut === true)
+  );
+}
+
+/** Returns whether a fault was injected and showed all of its evidence. */
+export function wasEffective(record: FaultRecord, input: FaultGateInput): boolean {
+  return checkFaultEvidence(record, input).length === 0;
 }
 
 /**
@@ -97,10 +122,13 @@ function explainNotInjected(
       : `expected ${name} to be injected, but earlier faults were extended until no time was ` +
           'left: increase --nemesis-interval';
   }
+  const { voters, lagging } = record;
   const cause =
-    record.voters === undefined
-      ? 'no leader was known'
-      : `the cluster had too few voters (${record.voters.join(', ')})`;
+    voters !== undefined
+      ? `the cluster had too few voters (${voters.join(', ')})`
+      : lagging !== undefined
+        ? `${lagging.join(', ')} had not caught up`
+        : 'no leader was known';
   return (
     `expected ${name} to find its victims, but ${cause} for ${formatDuration(record.waitedNs)}: ` +
     'check the node statuses in cluster.jsonl, and increase --nemesis-interval'

@@ -88,6 +88,8 @@ function expectedAvailableNs(
   return faults
     .filter((one) => one.outcome === 'injected')
     .map((record) => {
+      // Together with another fault, any fault may stop the service.
+      if (record.overlapped === true) return 0;
       const voters = record.voters?.length ?? nodes;
       const services = listRequiredEvidence(record, evidence).map(({ service }) => service);
       if (services.includes('slow')) return phase === 'recovery' ? recoveryNs : 0;

@@ -15,7 +15,7 @@ export const STORAGE_DEFECTS: readonly Defect[] = [
     clientSees: 'an acknowledged write is lost after a power failure',
     breaks: 'safety',
     disk: (disk) => ({ ...disk, sync: async () => {} }),
-    seenWith: '--nodes 3 --workload append --nemesis kill:all --duration 11s',
+    seenWith: '--nodes 3 --workload append --nemesis kill:all --duration 11s --no-protocol-checks',
   },
   // A node syncs its files but not their directory.
   {
@@ -24,7 +24,7 @@ export const STORAGE_DEFECTS: readonly Defect[] = [
     clientSees: 'an acknowledged write is lost after a power failure',
     breaks: 'safety',
     disk: (disk) => ({ ...disk, syncDirectory: async () => {} }),
-    seenWith: '--nodes 3 --workload append --nemesis kill:all --duration 11s',
+    seenWith: '--nodes 3 --workload append --nemesis kill:all --duration 11s --no-protocol-checks',
   },
   // A node that starts with an empty directory votes normally, although it may have lost its disk.
   {

@@ -1,5 +1,6 @@
 import { plural } from '../../lib/text.ts';
 import type { FindingBox } from '../browser/data.ts';
+import { describeClusterFinding } from '../cluster-findings.ts';
 import { summarizeCrashes } from '../node-exit.ts';
 import { formatKnownFailureLines } from '../known-failures.ts';
 import type { LoadedRunDirectory } from '../record.ts';
@@ -14,6 +15,7 @@ const FINDING_LINES_MAX = 60;
 export function buildNonVerdictFindings(record: LoadedRunDirectory): readonly FindingBox[] {
   const findings = [
     summarizeAnomalyKinds(record),
+    summarizeClusterFindings(record),
     summarizeNodeCrashes(record),
     summarizeSanityChecks(record),
     summarizeThresholds(record),
@@ -31,6 +33,11 @@ function summarizeAnomalyKinds({ outcome }: LoadedRunDirectory): FindingBox {
   const found = outcome?.anomalies ?? [];
   const tone = found.every(({ excusedBy }) => excusedBy === 'expectation') ? 'doubt' : 'bad';
   return { title: 'Violations by kind', tone, lines: found.map(describeAnomaly) };
+}
+
+function summarizeClusterFindings({ findings }: LoadedRunDirectory): FindingBox {
+  const tone = findings.every(({ severity }) => severity === 'warning') ? 'doubt' : 'bad';
+  return { title: 'Protocol and progress', tone, lines: findings.map(describeClusterFinding) };
 }
 
 function summarizeNodeCrashes({ exits }: LoadedRunDirectory): FindingBox {

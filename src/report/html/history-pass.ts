@@ -1,6 +1,7 @@
 import type { HistoryEvent } from '../../../checker/index.ts';
 import type { ViolationTimelineData } from '../browser/data.ts';
 import { failuresInOrder, type JudgeVerdict, worstStaleRead } from '../../results/verdict.ts';
+import { isReservedReader } from '../../results/reserved-readers.ts';
 import { readHistoryChunks } from '../history-chunks.ts';
 import { type FaultSpan, recordFaultEvent, toTimelineFault } from './fault-spans.ts';
 import { TimeLatencyHistogram } from './operation-buckets.ts';
@@ -44,6 +45,7 @@ export async function readHistoryForPage(
   const recordEvent = (event: HistoryEvent): void => {
     if (event.process === 'nemesis') return recordFaultEvent(faults, event);
     if (contexts.size > 0) contexts.get(event.key ?? null)?.recordEvent(event);
+    if (isReservedReader(event.process)) return;
     if (event.type === 'invoke') {
       pending.set(event.process, event);
       return;

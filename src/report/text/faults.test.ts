@@ -131,7 +131,12 @@ test('a disk fault is described by its effect, with nodes of the same effect gro
   const write = { type: 'write', isHealed: false, error: null, tookNs: SECOND } as const;
   const damage = { type: 'damage', wanted: 'bit-flip', done: 'bit-flip' } as const;
   const lost = { type: 'power-failure', hasSynced: true, hasUnsynced: false } as const;
-  const owed = { write: 'disk-refused', 'power-failure': 'unsynced-lost', damage: 'damage-met' };
+  const owed = {
+    write: 'disk-refused',
+    'power-failure': 'unsynced-lost',
+    damage: 'damage-met',
+    wipe: 'data-deleted',
+  };
   const describeEffects = (...disks: readonly [DiskObservation, ...DiskObservation[]]): string =>
     describeFault(fault({ kind: 'disk', required: [owed[disks[0].type]], disks })).replace(
       /^.*succeed, /,

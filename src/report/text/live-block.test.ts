@@ -12,7 +12,7 @@ const PROGRESS = {
   p50Ns: 3.1e6,
   p99Ns: 12e6,
   counts: { ok: 29_172, fail: 12, info: 3 },
-  activeFault: { kind: 'partition', shape: 'leader-minority', victims: ['n1', 'n5'] },
+  activeFaults: [{ kind: 'partition', shape: 'leader-minority', victims: ['n1', 'n5'] }],
   leader: 'n2',
   term: 3,
 } as unknown as RunProgress;

@@ -1,4 +1,5 @@
 import { formatPercent, plural } from '../../lib/text.ts';
+import { findingHeadline } from '../cluster-findings.ts';
 import { describeExpectations } from '../known-failures.ts';
 import { describeNodeExit, hasCrashed, summarizeCrashes } from '../node-exit.ts';
 import type { RunResults } from '../record.ts';
@@ -34,12 +35,14 @@ export function describeMeasurements(facts: RunResults): string {
   return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
 }
 
-/** Formats the text below the verdict: node crashes, failed sanity checks and known failures. */
-export function describeRunProblems({ exits, faults, gateFailures, outcome }: RunResults): string {
+/** Formats the text below the verdict: findings, crashes, failed sanity checks and known failures. */
+export function describeRunProblems(facts: RunResults): string {
+  const { exits, faults, findings, gateFailures, outcome } = facts;
   const failed = gateFailures.map(
     ({ gate, sentence }) => `PROVED NOTHING  ${gate}\n  ${sentence}\n`,
   );
   return (
+    findings.map((one) => `${findingHeadline(one)}\n  ${one.sentence}\n`).join('') +
     describeCrashes(exits) +
     describeFaultsBeforeCrash(exits, faults) +
     failed.join('') +

@@ -62,6 +62,12 @@ export function makeEtcdTarget(): EtcdTarget {
     readModes: ['linearizable', 'serializable'],
     functions: SUPPORTED_FUNCTIONS,
     hasLeader: true,
+    // The status has the term of the last applied entry, so the protocol checks can only warn.
+    survives: 'partition kill pause slow reset flap membership transfer power loss'.split(' '),
+    huntSettings: {
+      always: { 'etcd.electionTimeout': '300ms', 'etcd.heartbeatInterval': '30ms' },
+      sometimes: [{ 'etcd.snapshotCount': '100' }, { 'etcd.preVote': 'false' }],
+    },
     fatalPatterns: FATAL_LOG_PATTERNS,
     // The read mode also applies to read-only transactions, but not to lock operations.
     promises: ({ readMode, model }) =>

@@ -40,6 +40,15 @@ const TYPE_PREDICATES_BY_NAME = {
   function: isFunction,
   boolean: (value) => typeof value === 'boolean',
   list: Array.isArray,
+  "'raft'": (value) => value === 'raft',
+  'positive integer': (value) => Number.isInteger(value) && Number(value) > 0,
+  'list of fault names': (value) => Array.isArray(value) && value.every(isNonEmptyString),
+  '{ always?: settings, sometimes?: settings[] }': (value) => {
+    if (!isRecord(value)) return false;
+    const { always = {}, sometimes = [], ...unknown } = value;
+    const groups = Array.isArray(sometimes) ? [always, ...sometimes] : [undefined];
+    return Object.keys(unknown).length === 0 && groups.every(isStringRecord);
+  },
   'list of regular expressions': (value) =>
     Array.isArray(value) && value.every((one) => one instanceof RegExp),
   'list of strings': isStringList,
@@ -56,6 +65,10 @@ const DEFINITION_PROPERTIES: readonly (readonly [
   ['functions', 'list of strings', false],
   ['readModes', 'list of strings', true],
   ['hasLeader', 'boolean', true],
+  ['protocol', "'raft'", true],
+  ['survives', 'list of fault names', true],
+  ['huntSettings', '{ always?: settings, sometimes?: settings[] }', true],
+  ['nodes', 'positive integer', true],
   ['roles', 'list', true],
   ['answersAlone', 'boolean', true],
   ['promises', 'function', false],
@@ -102,6 +115,8 @@ export function validateTargetDefinition(file: string, exported: unknown): Targe
   const definition = exported as TargetDefinition;
   rejectUnknownProperty(file, 'admin.', definition.admin ?? {}, ADMIN_METHOD_NAMES);
   if (definition.roles !== undefined) validateRoles(file, definition.roles);
+  if (definition.protocol !== undefined && definition.hasLeader !== true)
+    throw invalidPropertyError(file, 'protocol', 'requires hasLeader: true');
   return definition;
 }
 

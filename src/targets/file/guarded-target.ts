@@ -44,7 +44,7 @@ export function wrapWithContractChecks(
   const hasLeader = definition.hasLeader ?? false;
   const searchDirs = { workingDir: process.cwd(), folder: path.dirname(path.resolve(code.file)) };
   const missing = new Set<string>();
-  const { roles, answersAlone = false } = definition;
+  const { roles, answersAlone = false, protocol, survives, huntSettings, nodes } = definition;
   /** The role of each launched node, by URL. */
   const roleByUrl = new Map<string, string | undefined>();
   const withRoles = (request: LaunchRequest): LaunchRequest => {
@@ -60,6 +60,10 @@ export function wrapWithContractChecks(
     hasLeader,
     roles,
     answersAlone,
+    protocol,
+    survives,
+    huntSettings,
+    ...(nodes !== undefined && { nodesDefault: () => nodes }),
     promises: (context) => readPromisedConsistency(file, context),
     resolveSettings: (settings) => resolveSettings(file, settings),
     ...(definition.launch !== undefined && {

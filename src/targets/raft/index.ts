@@ -10,6 +10,7 @@ import type {
   Target,
   TargetVersions,
   HttpRequest,
+  HuntSettings,
   TargetAdmin,
 } from '../../contracts/target.ts';
 import {
@@ -35,6 +36,21 @@ const NODE_ENTRY_POINT_PATH = fileURLToPath(new URL('../../raft/node/main.ts', i
 
 /** The version name of this installation's node. Any other version name is a commit. */
 const CURRENT_VERSION_NAME = 'current';
+
+const SURVIVED_FAULTS =
+  'partition kill pause slow reset flap membership transfer wipe power loss clock'.split(' ');
+
+/** Short timeouts fit more elections into a trial. Each group makes a rare code path common. */
+const HUNT_SETTINGS: HuntSettings = {
+  always: { 'raft.electionTimeout': '250..500ms', 'raft.heartbeatInterval': '40ms' },
+  sometimes: [
+    { 'raft.maxEntriesPerAppend': '1', 'raft.maxInflightAppends': '1' },
+    { 'raft.snapshotThreshold': '100', 'raft.snapshotTrailing': '0' },
+    { 'raft.preVote': 'false' },
+    { 'raft.electionTimeout': '250..270ms' },
+    { 'raft.sessionExpiry': '1s' },
+  ],
+};
 
 export interface RaftTarget extends Target {
   launch(request: LaunchRequest): LaunchSpec;
@@ -65,6 +81,10 @@ export function makeRaftTarget(
     readModes: ['linearizable', 'lease', 'stale'],
     functions: SUPPORTED_OPERATION_NAMES,
     hasLeader: true,
+    protocol: 'raft',
+    survivesPowerFailure: (settings) => parseNodeSettings(settings).fsync === 'always',
+    survives: SURVIVED_FAULTS,
+    huntSettings: HUNT_SETTINGS,
     hasSessions: true,
     promises: ({ readMode, model = 'register' }) =>
       promisedConsistency(modelHasReads(model) ? readMode : 'linearizable'),

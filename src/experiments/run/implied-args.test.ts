@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
-import { addDefectArgs } from './defect-args.ts';
+import { addImpliedArgs } from './implied-args.ts';
 import { runProgram } from '../../cli/program.ts';
 
 // The timeout is long because the first test loads all modules of `gong run`.
@@ -14,23 +14,23 @@ const EXPOSING_FLAGS = defined(
 
 test("the flags that expose a planted bug are inserted before the user's flags", async () => {
   const own = ['--nodes', '5', '--defect=forwarded-twice'];
-  expect(await addDefectArgs(['run', ...own])).toEqual([
+  expect(await addImpliedArgs(['run', ...own])).toEqual([
     'run',
     ...EXPOSING_FLAGS,
     '--stop-on-violation',
     ...own,
   ]);
   // An already expanded command line is not expanded again.
-  const written = await addDefectArgs(['run', ...own]);
-  expect(await addDefectArgs(written)).toBe(written);
+  const written = await addImpliedArgs(['run', ...own]);
+  expect(await addImpliedArgs(written)).toBe(written);
   const scheduled = ['--defect', 'forwarded-twice', '--schedule', 'faults.json'];
-  const args = await addDefectArgs(['run', ...scheduled]);
+  const args = await addImpliedArgs(['run', ...scheduled]);
   expect(args.slice(1 + EXPOSING_FLAGS.length, -scheduled.length)).toContain('none');
 });
 
 test('a command line without gong run --defect is left unchanged', async () => {
   for (const line of [['run', '--nodes', '3'], ['sim', '--defect', 'vote-twice'], []]) {
-    expect(await addDefectArgs(line)).toBe(line);
+    expect(await addImpliedArgs(line)).toBe(line);
   }
 });
 
@@ -40,7 +40,7 @@ test.each([
   { words: ['--defect='] },
   { words: ['--defect', 'vote-thrice'] },
 ])('$words fails with an error that lists all planted bugs', async ({ words: args }) => {
-  await expect(addDefectArgs(['run', ...args])).rejects.toMatchObject({
+  await expect(addImpliedArgs(['run', ...args])).rejects.toMatchObject({
     code: 'GONG-E063',
     why: expect.stringContaining('forwarded-twice'),
   });

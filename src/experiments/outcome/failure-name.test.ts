@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { findFatalLine } from './run-facts.ts';
+import { findFatalLine } from './failure-name.ts';
 
 const NODE_SOURCE = ['file:///store.mjs:19', "    if (isFatal) throw new Error('x');", '      ^'];
 

@@ -5,7 +5,7 @@ import { escapeToOneLine } from '../../lib/one-line.ts';
 import type { RunJson } from '../../report/json.ts';
 import type { HarnessErrorRecord } from '../../results/cluster-log.ts';
 import { SEND_ERRORS_ENV_VAR } from '../../report/text/print-failure.ts';
-import { SKIP_DEFECT_ARGS_ENV_VAR } from '../run/defect-args.ts';
+import { SKIP_DEFECT_ARGS_ENV_VAR } from './implied-args.ts';
 
 export interface ChildRunResult<Result = RunJson> {
   /** Null if the child was killed by a signal. */

@@ -17,9 +17,15 @@ export interface ReproductionCounts {
   readonly failed: number;
 }
 
-const RUNS_PER_ATTEMPT_MAX = 10;
-/** An attempt must reproduce the failure this often, within `RUNS_PER_ATTEMPT_MAX` runs, to be useful. */
-const REQUIRED_REPRODUCTIONS = 3;
+/** An attempt works if it reproduces the failure `required` times within `runsMax` runs. */
+export interface ShrinkPolicy {
+  readonly runsMax: number;
+  readonly required: number;
+}
+
+const THOROUGH_POLICY: ShrinkPolicy = { runsMax: 10, required: 3 };
+/** A schedule of this many faults is first reduced in halves and quarters. */
+const CHUNKED_FAULTS_MIN = 6;
 
 export type ReproductionDecision =
   /** `known` is an attempt with more faults that already works. */
@@ -34,17 +40,18 @@ export type ReproductionDecision =
 
 /**
  * Chooses the next attempt to reproduce a violation: without faults, then with the active faults,
- * then with all. The first attempt that works is minimized by removing one fault at a time.
+ * then with all. The first attempt that works is minimized by removing ever smaller parts.
  *
  * @param tried - the results so far, by attempt name
  */
 export function chooseNextReproduction(
   faults: FaultCountAndActiveFaults,
   tried: ReadonlyMap<string, ReproductionCounts>,
+  policy: ShrinkPolicy = THOROUGH_POLICY,
 ): ReproductionDecision {
   let known: ReproductionFaultSubset | undefined;
   for (const attempt of listInitialAttempts(faults)) {
-    const state = classifyAttempt(attempt, tried);
+    const state = classifyAttempt(attempt, tried, policy);
     if (state === 'open') return { type: 'try', attempt, known: undefined };
     if (state === 'works') {
       known = attempt;
@@ -52,12 +59,17 @@ export function chooseNextReproduction(
     }
   }
   if (known === undefined) return { type: 'unknown' };
-  for (const fault of known.faults) {
-    const rest: readonly number[] = known.faults.filter((other) => other !== fault);
-    const fewer = createFaultSubset(rest, faults);
-    const state = classifyAttempt(fewer, tried);
-    if (state === 'open') return { type: 'try', attempt: fewer, known };
-    if (state === 'works') known = fewer;
+  let size = known.faults.length < CHUNKED_FAULTS_MIN ? 1 : Math.ceil(known.faults.length / 2);
+  for (; size > 0; size = size === 1 ? 0 : Math.ceil(size / 2)) {
+    const before: readonly number[] = known.faults;
+    for (let start = 0; start < before.length; start += size) {
+      const removed = before.slice(start, start + size);
+      const rest: readonly number[] = known.faults.filter((other) => !removed.includes(other));
+      const fewer = createFaultSubset(rest, faults);
+      const state = classifyAttempt(fewer, tried, policy);
+      if (state === 'open') return { type: 'try', attempt: fewer, known };
+      if (state === 'works') known = fewer;
+    }
   }
   return { type: 'known', attempt: known };
 }
@@ -80,12 +92,15 @@ export function chooseBestReproduction(
     const { runs, failed } = triedOf(attempt);
     return failed / Math.max(1, runs);
   };
-  const whole = createFaultSubset(allFaultNumbers(faults), faults);
   const best = listInitialAttempts(faults).reduce(
     (one, other) => (shareOf(other) > shareOf(one) ? other : one),
-    whole,
+    wholeSchedule(faults),
   );
   return { attempt: best, tried: triedOf(best) };
+}
+
+export function wholeSchedule(faults: FaultCountAndActiveFaults): ReproductionFaultSubset {
+  return createFaultSubset(allFaultNumbers(faults), faults);
 }
 
 function listInitialAttempts(
@@ -118,8 +133,9 @@ function createFaultSubset(
 function classifyAttempt(
   { name }: ReproductionFaultSubset,
   tried: ReadonlyMap<string, ReproductionCounts>,
+  { runsMax, required }: ShrinkPolicy,
 ): 'open' | 'works' | 'useless' {
   const { runs, failed } = tried.get(name) ?? { runs: 0, failed: 0 };
-  if (failed >= REQUIRED_REPRODUCTIONS) return 'works';
-  return failed + (RUNS_PER_ATTEMPT_MAX - runs) >= REQUIRED_REPRODUCTIONS ? 'open' : 'useless';
+  if (failed >= required) return 'works';
+  return failed + (runsMax - runs) >= required ? 'open' : 'useless';
 }

@@ -3,7 +3,7 @@ import {
   chooseBestReproduction,
   chooseNextReproduction,
   type ReproductionCounts,
-} from './repeats.ts';
+} from './shrink.ts';
 
 const WORKS = { runs: 3, failed: 3 };
 const USELESS = { runs: 8, failed: 0 };

@@ -1,0 +1,74 @@
+import type { DiskObservation } from '../src/contracts/cluster.ts';
+import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
+import type { Nemesis } from '../src/contracts/nemesis.ts';
+import { defined } from '../src/lib/assert.ts';
+import {
+  describeDiskObservations,
+  diskObservations,
+  findMissingVictimEvidence,
+  SEE_DISK_LOGS_HINT,
+} from './evidence.ts';
+import { requireVictims } from './fault-value.ts';
+import { kill, newProcess } from './kill.ts';
+import { pickFollower } from './node-shapes.ts';
+
+/** Evidence that the data directory of every victim had files, which were deleted. */
+const dataDeleted: EvidenceRequirement = {
+  name: 'data-deleted',
+  describeMissing: (fault) =>
+    findMissingVictimEvidence(
+      fault,
+      (node) =>
+        diskObservations(fault, 'wipe', node).some(({ files }) => files > 0)
+          ? undefined
+          : `expected files to delete on ${node}, but its data directory was empty`,
+      SEE_DISK_LOGS_HINT,
+    ),
+  isObservedBeforeHeal: () => true,
+  describeObserved: (fault) =>
+    describeDiskObservations(fault, 'wipe', ({ files }) => `lost ${files} files`),
+};
+
+/**
+ * Kills one node and deletes its data. The heal restarts the node, which must recover from its
+ * peers.
+ *
+ * A wiped node forgets its votes and the entries that it acknowledged, so no store survives a wipe
+ * together with other failures. The fault therefore needs a healthy cluster, and spares the leader.
+ */
+export const wipe: Nemesis = {
+  kind: 'wipe',
+  requires: 'wipe',
+  about: 'kills one node, deletes its data and restarts it',
+  band: { label: 'wipe', light: '#7c2d12', dark: '#fdba74' },
+  shapes: [
+    {
+      shape: 'one',
+      about: 'one random node other than the leader',
+      hitsLeader: false,
+      nodesMin: 2,
+      evidence: [newProcess, dataDeleted],
+      resolve(view, random) {
+        if ((view.lagging ?? []).length > 0) return undefined;
+        const victims =
+          view.hasLeader === true ? pickFollower(view, random) : [random.pick(view.voters)];
+        return victims && { victims, leader: undefined, value: { nodes: victims } };
+      },
+      valueForVictims: (victims) => ({ nodes: victims }),
+    },
+  ],
+  async inject(cluster, fault, shape, clock) {
+    const control = defined(cluster.files, "the wipe fault requires access to the nodes' files");
+    await using killed = new AsyncDisposableStack();
+    killed.use(await kill.inject(cluster, fault, shape, clock));
+    const looks: DiskObservation[] = [];
+    for (const node of requireVictims(cluster, wipe.kind, fault)) {
+      await using stored = await control.open(node);
+      looks.push({ type: 'wipe', node, files: (await stored.list()).length });
+      await stored.removeAll();
+    }
+    const healing = killed.move();
+    return { looks, [Symbol.asyncDispose]: () => healing.disposeAsync() };
+  },
+  healAll: (cluster) => kill.healAll(cluster),
+};

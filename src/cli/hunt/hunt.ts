@@ -1,0 +1,79 @@
+import { assertEngineAvailable } from '../../clusters/docker/engine.ts';
+import { performHunt } from '../../experiments/hunt/hunt.ts';
+import { countDefaultJobs, resolveSearchSpace } from '../../experiments/hunt/space.ts';
+import { parseDurationFlag, parseIntegerFlag } from '../../experiments/run/flag-values.ts';
+import { parseOverlapFlags, randomSeed, type RunFlags } from '../../experiments/run/options.ts';
+import { REPLAY_VALUE_OPTIONS, type ReplayOptions } from '../../experiments/run/replay-file.ts';
+import { INTERRUPT_MESSAGE } from '../../experiments/run/run.ts';
+import { locateProgram } from '../../experiments/run/tested-program.ts';
+import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { installShutdownHandlers } from '../../lib/processes/signals.ts';
+import { formatForTerminal } from '../../report/text/terminal.ts';
+import { describeHuntPlan, describeHuntResult, HuntProgressView } from './text.ts';
+
+const JOBS_MAX = 64;
+
+export interface HuntFlags extends Omit<RunFlags, 'nemesis'> {
+  readonly nemesis?: string;
+  readonly keepGoing?: boolean;
+  readonly jobs?: string;
+  readonly shrink: boolean;
+  readonly shrinkBudget?: string;
+}
+
+/**
+ * `gong hunt`: searches for bugs in a store.
+ *
+ * @param isGiven - whether the user passed the option with this camel-case name
+ * @throws UserError (`usage`, `infrastructure`)
+ */
+export async function runHuntCommand(
+  flags: HuntFlags,
+  isGiven: (name: string) => boolean,
+): Promise<ExitCode> {
+  const { defect, nemesis, resultsDir, shrinkBudget, seed = randomSeed() } = flags;
+  const budgetNs = parseDurationFlag('--budget', flags.budget);
+  const shrinkBudgetNs =
+    shrinkBudget === undefined ? undefined : parseDurationFlag('--shrink-budget', shrinkBudget);
+  const overlap = parseOverlapFlags(flags);
+  const names = [...REPLAY_VALUE_OPTIONS, 'set', 'protocolChecks'] as const;
+  const options: ReplayOptions = {
+    target: flags.target,
+    ...Object.fromEntries(names.filter(isGiven).map((name) => [name, flags[name]])),
+  };
+  const space = await resolveSearchSpace({ options, defect, nemesis });
+  const jobs =
+    flags.jobs === undefined
+      ? countDefaultJobs(space.base)
+      : parseIntegerFlag('--jobs', flags.jobs, { min: 1, max: JOBS_MAX });
+  const plan = describeHuntPlan({ space, seed, budgetNs, jobs });
+  process.stderr.write(formatForTerminal(plan, process.stderr));
+  if (flags.dryRun === true) return EXIT.pass;
+  if (space.base.isInContainers) await assertEngineAvailable();
+  // This throws if the program is not installed.
+  locateProgram(space.base);
+  using observer = new HuntProgressView(process.stderr, { budgetNs, json: flags.json });
+  using signals = installShutdownHandlers(INTERRUPT_MESSAGE, (text) => observer.print(text.trim()));
+  const result = await performHunt({
+    ...overlap,
+    space,
+    seed,
+    options,
+    defect,
+    budgetNs,
+    shrinkBudgetNs: flags.shrink ? shrinkBudgetNs : 0,
+    jobs,
+    keepGoing: flags.keepGoing === true,
+    resultsDir,
+    signals,
+    observer,
+  });
+  observer.close();
+  process.stdout.write(
+    flags.json === true
+      ? `${JSON.stringify(result)}\n`
+      : describeHuntResult(result, process.stdout),
+  );
+  process.stderr.write(`\nexit ${result.exit} (${result.meaning})   seed ${seed}\n`);
+  return result.exit;
+}

@@ -1,0 +1,179 @@
+import type { EndedTrial, HuntObserver, HuntRequest } from '../../experiments/hunt/hunt.ts';
+import type { Reproduction } from '../../experiments/hunt/reproduce.ts';
+import type { HuntFinding, HuntResult, TrialCounts } from '../../experiments/hunt/result.ts';
+import { formatSeconds } from '../../experiments/run/text.ts';
+import { formatDuration } from '../../lib/duration.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
+import { escapeToOneLine } from '../../lib/one-line.ts';
+import { plural } from '../../lib/text.ts';
+import { exitCodeName } from '../../report/index.ts';
+import {
+  canRedrawInPlace,
+  progressBar,
+  RedrawableTerminalLines,
+  type TerminalOutput,
+} from '../../report/text/live-block.ts';
+import { formatForTerminal } from '../../report/text/terminal.ts';
+import { describePlantedBug } from '../../results/planted-bug.ts';
+
+const PROGRESS_BAR_COLUMNS = 24;
+const REDRAW_INTERVAL_MS = 1_000;
+
+const listDistinct = (names: readonly (string | number)[], separator = ', '): string =>
+  [...new Set(names)].join(separator);
+
+export function describeHuntPlan(
+  request: Pick<HuntRequest, 'space' | 'seed' | 'budgetNs' | 'jobs'>,
+): string {
+  const { space, seed, budgetNs, jobs } = request;
+  const { target, defect } = space.base;
+  const choices = space.workloads.flat();
+  const kinds = space.clusters.flatMap(({ faults }) =>
+    faults.map(({ kind, shape, isRestricted }) => (isRestricted ? `${kind}:${shape}` : kind)),
+  );
+  const sizes = listDistinct(
+    space.clusters.map(({ nodes }) => nodes),
+    ' or ',
+  );
+  return [
+    `gong hunt  seed ${seed}`,
+    ...(defect === undefined ? [] : [`  ${describePlantedBug(defect.name)}`]),
+    `  cluster   ${sizes} ${target.name} ${sizes === '1' ? 'node' : 'nodes'}`,
+    `  budget    ${formatDuration(budgetNs)}, ${plural(jobs, 'trial')} at a time`,
+    `  workloads ${listDistinct(choices.map(({ config }) => config.workload.name))}`,
+    `  reads     ${listDistinct(choices.map(({ config }) => config.readMode))}`,
+    `  faults    ${kinds.length === 0 ? 'none, so the hunt tests only concurrency' : listDistinct(kinds)}`,
+    ...(choices.some(({ hasDocumentedAnomalies }) => hasDocumentedAnomalies)
+      ? ['  note      anomalies that the target documents are not findings']
+      : []),
+    '',
+  ].join('\n');
+}
+
+/** Prints one line for each trial. On a terminal, the totals stay below these lines. */
+export class HuntProgressView implements HuntObserver, Disposable {
+  readonly #stream: TerminalOutput;
+  readonly #budgetNs: number;
+  readonly #startMs = performance.now();
+  readonly #timer: NodeJS.Timeout | undefined;
+  #block: RedrawableTerminalLines | undefined;
+  #totals = 'the first trial is running';
+
+  constructor(
+    stream: TerminalOutput & { readonly isTTY?: boolean },
+    options: { readonly budgetNs: number; readonly json: boolean | undefined },
+  ) {
+    this.#stream = stream;
+    this.#budgetNs = options.budgetNs;
+    if (!canRedrawInPlace(stream, options)) return;
+    this.#block = new RedrawableTerminalLines(stream);
+    this.#timer = setInterval(() => this.#draw(), REDRAW_INTERVAL_MS).unref();
+  }
+
+  trialEnded(ended: EndedTrial, totals: TrialCounts & { readonly states: number }): void {
+    const { number, trial, result, newStates, elapsedNs } = ended;
+    const { workload, readMode } = trial.options;
+    const kinds = listDistinct(
+      trial.faults.map(({ kind }) => kind),
+      '+',
+    );
+    const faults = kinds === '' ? 'no faults' : `${trial.faults.length} × ${kinds}`;
+    const outcome =
+      result.exit === EXIT.pass
+        ? `pass, ${plural(newStates, 'new state')}`
+        : (result.finding ?? `${exitCodeName(result.exit)}: ${result.why ?? ''}`);
+    this.#totals = `${describeTrialCounts(totals)}, ${plural(totals.states, 'state')}`;
+    const time = formatSeconds(elapsedNs).padStart(6);
+    this.print(`${time}  trial ${number}  ${workload}/${readMode}, ${faults}: ${outcome}`);
+  }
+
+  print(line: string): void {
+    const text = `${escapeToOneLine(line)}\n`;
+    if (this.#block === undefined) this.#stream.write(text);
+    else this.#block.eraseAndPrint(text);
+    this.#draw();
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+    this.#block?.erase();
+    this.#block = undefined;
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  #draw(): void {
+    const elapsedNs = (performance.now() - this.#startMs) * 1e6;
+    const bar = progressBar(Math.min(1, elapsedNs / this.#budgetNs), PROGRESS_BAR_COLUMNS);
+    const time = `${Math.round(elapsedNs / 1e9)} of ${formatSeconds(this.#budgetNs)}`;
+    this.#block?.draw([`  ${bar}  ${time}`, `  ${this.#totals}`]);
+  }
+}
+
+function describeTrialCounts({ passed, failed, inconclusive }: TrialCounts): string {
+  const total = plural(passed + failed + inconclusive, 'trial');
+  return `${total} (${passed} passed, ${failed} failed, ${inconclusive} inconclusive)`;
+}
+
+export function describeHuntResult(result: HuntResult, stream: NodeJS.WriteStream): string {
+  const { trials, searchNs, states, failoverNs, findings, warning, lastProblem, exit } = result;
+  const wrap = (lines: readonly string[]): string =>
+    formatForTerminal(lines.map((line) => `${line}\n`).join(''), stream);
+  const listCounts = (counts: Readonly<Record<string, number>>): string =>
+    Object.entries(counts)
+      .map(([name, count]) => `${name} ${count}`)
+      .join(', ') || 'none';
+  const failover = failoverNs === null ? '' : `, failover in ${formatDuration(failoverNs)}`;
+  const lines = [
+    '',
+    `${describeTrialCounts(trials)} in ${formatSeconds(searchNs)}, ${plural(states, 'cluster state')}${failover}`,
+    ...(trials.passed === 0
+      ? []
+      : [
+          `passed workloads  ${listCounts(result.workloads)}`,
+          `passed faults     ${listCounts(result.faults)}`,
+        ]),
+    ...(warning === null
+      ? []
+      : [warning, "  a target that declares protocol: 'raft' fails on this"]),
+  ];
+  if (findings.length > 0) {
+    // The command is not wrapped, so that it can be copied.
+    const blocks = findings.map((one) => `${wrap(describeFinding(one))}  replay  ${one.command}\n`);
+    return wrap(lines) + blocks.join('');
+  }
+  lines.push('', headlineWithoutFinding(result));
+  if (lastProblem !== null && exit !== EXIT.pass) {
+    lines.push(`  last problem: ${escapeToOneLine(lastProblem.why)}`);
+    if (lastProblem.directory !== null) lines.push(`  run: ${lastProblem.directory}`);
+  }
+  return wrap(lines);
+}
+
+function headlineWithoutFinding({ exit }: HuntResult): string {
+  if (exit === EXIT.pass) return 'NOTHING FOUND';
+  if (exit === EXIT.provedNothing) return 'PROVED NOTHING  most trials were inconclusive';
+  return `HUNT ENDED EARLY  ${exitCodeName(exit)}`;
+}
+
+function describeFinding(finding: HuntFinding): readonly string[] {
+  const { name, sentence, trial, foundNs, directory, faults, trialFaults, reproduction } = finding;
+  const size = faults === trialFaults ? '' : `, shrunk from ${trialFaults}`;
+  return [
+    '',
+    `FOUND  ${escapeToOneLine(name)}`,
+    `  ${escapeToOneLine(sentence)}`,
+    `  trial   ${trial}, after ${formatSeconds(foundNs)}: ${directory}/report.html`,
+    `  faults  ${faults}${size}`,
+    ...(reproduction === null ? [] : [`  rate    ${describeReproduction(reproduction)}`]),
+  ];
+}
+
+function describeReproduction({ runs, failed, passesToConfirm }: Reproduction): string {
+  if (runs === 0) return 'not measured';
+  return passesToConfirm === null
+    ? `failed 0 of ${runs}; the failure is too rare for replays to confirm a fix`
+    : `failed ${failed} of ${runs}; ${passesToConfirm} passes in a row would confirm a fix with 95 % confidence`;
+}

@@ -1,0 +1,41 @@
+import { nemeses } from '../../../nemesis/index.ts';
+import { selectNemeses } from '../../harness/faults/selection.ts';
+import { UserError } from '../../lib/user-error.ts';
+import { dropUnusableLeaderShapes, type SystemUnderTest } from '../run/system.ts';
+import type { DrawableFault } from './schedules.ts';
+
+const DEFAULT_SURVIVED_FAULTS: readonly string[] = ['partition', 'kill', 'pause'];
+/** A run with membership faults gets this many spare nodes by default. */
+const ASSUMED_SPARES = 2;
+
+/**
+ * Lists the shapes that a search may draw.
+ *
+ * @param named - the value of `--nemesis`. By default, the faults that the target survives and the
+ *   cluster supports
+ * @throws UserError (`usage`) if a named fault is unknown or unsupported
+ */
+export function listDrawableFaults(
+  { target, capabilities, nodes }: Pick<SystemUnderTest, 'target' | 'capabilities' | 'nodes'>,
+  named?: string,
+  spares: number = ASSUMED_SPARES,
+): readonly DrawableFault[] {
+  const select = (specs: string): readonly DrawableFault[] => {
+    const usable = dropUnusableLeaderShapes(target, nemeses, specs);
+    return selectNemeses({ specs, nemeses: usable, capabilities, nodes, spares }).flatMap(
+      ({ spec, nemesis: { kind }, shapes }) =>
+        shapes.map(({ shape, hitsLeader }) => {
+          return { kind, shape, hitsLeader, isRestricted: named === undefined && spec !== kind };
+        }),
+    );
+  };
+  if (named !== undefined) return select(named);
+  return (target.survives ?? DEFAULT_SURVIVED_FAULTS).flatMap((spec) => {
+    try {
+      return select(spec);
+    } catch (error) {
+      if (error instanceof UserError) return [];
+      throw error;
+    }
+  });
+}

@@ -1,0 +1,63 @@
+import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
+import type { Reproduction } from './reproduce.ts';
+
+export const HUNT_SCHEMA_VERSION = 1;
+
+export interface TrialCounts {
+  readonly passed: number;
+  readonly failed: number;
+  /** The trials that proved nothing, reached no verdict or had an infrastructure error. */
+  readonly inconclusive: number;
+}
+
+export interface HuntFinding {
+  /** A name such as `store: not linearizable (register, stale-read)`. */
+  readonly name: string;
+  readonly exit: ExitCode;
+  readonly sentence: string;
+  /** The number of the first trial with this finding, and its end since the start of the hunt. */
+  readonly trial: number;
+  readonly foundNs: number;
+  /** The run directory of that trial. */
+  readonly directory: string;
+  readonly replayFile: string;
+  /** The shell command that replays the file. */
+  readonly command: string;
+  /** The number of faults in the trial and in the replay file. */
+  readonly trialFaults: number;
+  readonly faults: number;
+  /** Null with `--no-shrink`. */
+  readonly reproduction: Reproduction | null;
+}
+
+/** The output of `gong hunt --json`. */
+export interface HuntResult {
+  readonly schema: typeof HUNT_SCHEMA_VERSION;
+  readonly exit: ExitCode;
+  readonly meaning: string;
+  readonly seed: string;
+  readonly target: string;
+  readonly plantedBug: string | null;
+  /** The duration of the search, without shrinking. */
+  readonly searchNs: number;
+  readonly trials: TrialCounts;
+  /** Null if no election was observed. */
+  readonly failoverNs: number | null;
+  /** The number of distinct cluster states. */
+  readonly states: number;
+  /** The passed trials of each workload, and the faults of each kind that they injected. */
+  readonly workloads: Readonly<Record<string, number>>;
+  readonly faults: Readonly<Record<string, number>>;
+  readonly findings: readonly HuntFinding[];
+  /** The first protocol warning, if a target that does not declare Raft caused one. */
+  readonly warning: string | null;
+  /** The reason and the run directory of the last trial that was inconclusive or ended the hunt. */
+  readonly lastProblem: { readonly why: string; readonly directory: string | null } | null;
+}
+
+/** @param others - the exit codes of the findings, of an interruption and of an aborted trial */
+export function decideHuntExit(trials: TrialCounts, others: readonly ExitCode[]): ExitCode {
+  const { passed, failed, inconclusive } = trials;
+  const provedNothing = failed === 0 && (passed === 0 || inconclusive > passed);
+  return worstExit([...others, provedNothing ? EXIT.provedNothing : EXIT.pass]);
+}

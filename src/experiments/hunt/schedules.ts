@@ -1,0 +1,186 @@
+import type { FaultTrigger } from '../../contracts/nemesis.ts';
+import { type DurationRange, MILLISECOND, SECOND } from '../../lib/duration.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
+
+/** A fault of a trial. Its shape and seed choose the victims when the fault starts. */
+export interface TrialFault {
+  readonly kind: string;
+  readonly shape: string;
+  readonly atNs: number;
+  readonly durationNs: number;
+  readonly seed: string;
+  readonly on?: FaultTrigger;
+}
+
+/** A shape that the target survives. */
+export interface DrawableFault {
+  readonly kind: string;
+  readonly shape: string;
+  readonly hitsLeader: boolean;
+  /** True if only some shapes of the kind are allowed. Two of them could add up to another. */
+  readonly isRestricted: boolean;
+}
+
+export interface ScheduleLimits {
+  readonly faults: readonly DrawableFault[];
+  /** The time that scales all durations: about one failover. */
+  readonly unitNs: number;
+  /** The time by which every fault has healed. */
+  readonly endNs: number;
+  readonly faultsAtOnce: number;
+  /** Replaces the durations that `unitNs` gives. */
+  readonly faultDuration?: DurationRange | undefined;
+}
+
+/** The clients write for this long before the first fault. */
+export const FIRST_TRIAL_FAULT_NS: number = SECOND / 2;
+
+/** These kinds expose most bugs, so more trials use them. */
+const PRIMARY_KINDS: ReadonlySet<string> = new Set(['partition', 'kill']);
+const KIND_PROBABILITY = { primary: 0.5, other: 0.15 };
+/** Log-uniform ranges, in units: faults that end before an election, and faults that span several. */
+const DURATION_UNITS = { min: 0.5, max: 6 };
+const GAP_UNITS = { min: 0.5, max: 4 };
+const LEADER_SHAPE_PROBABILITY = 0.4;
+const FOLLOW_UP_PROBABILITY = 0.4;
+const MUTATIONS_MAX = 3;
+
+/** Processes need about this long to restart and reconnect, however fast the election is. */
+const UNIT_NS_MIN = SECOND / 2;
+const DEFAULT_UNIT_NS = SECOND;
+
+/** Returns `ScheduleLimits.unitNs` for a store with this failover time, if it is known. */
+export function faultTimeUnitNs(failoverNs: number | undefined): number {
+  return Math.max(UNIT_NS_MIN, failoverNs ?? DEFAULT_UNIT_NS);
+}
+
+/**
+ * Draws a schedule from a random subset of the fault kinds. Kinds that are left out cannot mask the
+ * effects of the others (Groce et al. 2012, Swarm testing).
+ */
+export function drawSchedule(
+  limits: ScheduleLimits,
+  random: SeededRandomGenerator,
+): readonly TrialFault[] {
+  if (limits.faults.length === 0) return [];
+  const swarm = { ...limits, faults: drawKinds(limits.faults, random) };
+  const lanes = random.integer(1, limits.faultsAtOnce);
+  const drawGap = (): number => lanes * drawLogUniform(GAP_UNITS, random) * limits.unitNs;
+  const faults: TrialFault[] = [];
+  for (let lane = 0; lane < lanes; lane++) {
+    let atNs = FIRST_TRIAL_FAULT_NS + (lane * random.float() * drawGap()) / lanes;
+    while (atNs < limits.endNs) {
+      const fault = drawFault(swarm, atNs, random);
+      faults.push(fault);
+      if (random.float() < FOLLOW_UP_PROBABILITY) faults.push(drawFollowUp(swarm, fault, random));
+      atNs += fault.durationNs + drawGap();
+    }
+  }
+  return fitToLimits(faults, limits);
+}
+
+/** Adds, removes, moves or replaces a few faults of a schedule. */
+export function mutateSchedule(
+  parent: readonly TrialFault[],
+  limits: ScheduleLimits,
+  random: SeededRandomGenerator,
+): readonly TrialFault[] {
+  const faults = [...parent];
+  const own = limits.faults.filter(({ kind }) => parent.some((one) => one.kind === kind));
+  const swarm = { ...limits, faults: own };
+  for (let left = random.integer(1, MUTATIONS_MAX); left > 0 && own.length > 0; left--) {
+    const fault = random.pick(faults);
+    const shiftNs = (2 * random.float() - 1) * limits.unitNs;
+    const replacements = random.pick([
+      () => (faults.length > 1 ? [] : [fault]),
+      () => [fault, drawFollowUp(swarm, fault, random)],
+      () => [fault, drawFault(limits, fault.atNs + random.float() * fault.durationNs, random)],
+      () => [drawFault(swarm, fault.atNs, random)],
+      () => [{ ...fault, atNs: fault.atNs + shiftNs, durationNs: drawDuration(limits, random) }],
+    ]);
+    faults.splice(faults.indexOf(fault), 1, ...replacements());
+  }
+  return fitToLimits(faults, limits);
+}
+
+function drawKinds(
+  faults: readonly DrawableFault[],
+  random: SeededRandomGenerator,
+): readonly DrawableFault[] {
+  const all = [...new Set(faults.map(({ kind }) => kind))];
+  for (;;) {
+    const kinds = all.filter(
+      (kind) => random.float() < KIND_PROBABILITY[PRIMARY_KINDS.has(kind) ? 'primary' : 'other'],
+    );
+    if (kinds.length > 0) return faults.filter(({ kind }) => kinds.includes(kind));
+  }
+}
+
+function drawFault(
+  limits: ScheduleLimits,
+  atNs: number,
+  random: SeededRandomGenerator,
+  leaderProbability = LEADER_SHAPE_PROBABILITY,
+): TrialFault {
+  const shapes = random.pick([...Map.groupBy(limits.faults, ({ kind }) => kind).values()]);
+  const onLeader = shapes.filter(({ hitsLeader }) => hitsLeader);
+  const isOnLeader = onLeader.length > 0 && random.float() < leaderProbability;
+  const { kind, shape } = random.pick(isOnLeader ? onLeader : shapes);
+  const seed = String(random.integer(0, 999_999));
+  return { kind, shape, atNs, durationNs: drawDuration(limits, random), seed };
+}
+
+/** Draws a fault that waits for an event which `cause` is likely to bring about. */
+function drawFollowUp(
+  limits: ScheduleLimits,
+  cause: TrialFault,
+  random: SeededRandomGenerator,
+): TrialFault {
+  const { kind, shape, atNs, durationNs } = cause;
+  const hitsLeader = limits.faults.some(
+    (one) => one.kind === kind && one.shape === shape && one.hitsLeader,
+  );
+  const [on, fromNs]: [FaultTrigger, number] =
+    kind === 'membership'
+      ? ['membership-change', atNs]
+      : hitsLeader || kind === 'transfer'
+        ? ['election', atNs + 50 * MILLISECOND]
+        : [random.pick(['catch-up', 'election']), atNs + durationNs];
+  return { ...drawFault(limits, fromNs, random, 2 * LEADER_SHAPE_PROBABILITY), on };
+}
+
+function drawDuration(
+  { unitNs, faultDuration: range }: ScheduleLimits,
+  random: SeededRandomGenerator,
+): number {
+  return range === undefined
+    ? drawLogUniform(DURATION_UNITS, random) * unitNs
+    : range.minNs + random.float() * (range.maxNs - range.minNs);
+}
+
+function drawLogUniform(
+  { min, max }: { readonly min: number; readonly max: number },
+  random: SeededRandomGenerator,
+): number {
+  return min * (max / min) ** random.float();
+}
+
+/** Sorts the faults, rounds their times, and drops those that exceed the limits. */
+function fitToLimits(faults: readonly TrialFault[], limits: ScheduleLimits): readonly TrialFault[] {
+  const round = (ns: number): number => Math.max(1, Math.round(ns / MILLISECOND)) * MILLISECOND;
+  const fitted: TrialFault[] = [];
+  for (const fault of faults.toSorted((a, b) => a.atNs - b.atNs)) {
+    const atNs = round(Math.max(FIRST_TRIAL_FAULT_NS, fault.atNs));
+    const durationNs = round(Math.min(fault.durationNs, limits.endNs - atNs));
+    const drawable = limits.faults.find(
+      ({ kind, shape }) => kind === fault.kind && shape === fault.shape,
+    );
+    const active = fitted.filter((one) => one.atNs + one.durationNs > atNs);
+    // A fault that waits for its trigger could overlap the next one.
+    if (fault.on !== undefined && limits.faultsAtOnce === 1) continue;
+    const isTooShort = durationNs < (limits.faultDuration?.minNs ?? limits.unitNs / 4);
+    if (drawable === undefined || isTooShort || active.length >= limits.faultsAtOnce) continue;
+    fitted.push({ ...fault, atNs, durationNs });
+  }
+  return fitted;
+}

@@ -1,0 +1,39 @@
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
+import { drawSchedule, mutateSchedule, type ScheduleLimits, type TrialFault } from './schedules.ts';
+
+/** The share of schedules that vary an earlier one instead of being drawn anew. */
+const MUTATION_PROBABILITY = 0.4;
+/** Each later trial lowers the weight of a schedule by this factor, as its states become common. */
+const WEIGHT_DECAY = 0.9;
+
+/** Draws fault schedules, and favours variations of those that reached new cluster states. */
+export class ScheduleSearch {
+  readonly #seen = new Set<string>();
+  #corpus: { readonly faults: readonly TrialFault[]; readonly weight: number }[] = [];
+
+  get stateCount(): number {
+    return this.#seen.size;
+  }
+
+  /** Records the states that a schedule reached, and returns the new ones. */
+  remember(faults: readonly TrialFault[], states: readonly string[]): readonly string[] {
+    const fresh = states.filter((state) => !this.#seen.has(state));
+    for (const state of fresh) this.#seen.add(state);
+    this.#corpus = this.#corpus.map((one) => ({ ...one, weight: one.weight * WEIGHT_DECAY }));
+    if (fresh.length > 0 && faults.length > 0) this.#corpus.push({ faults, weight: fresh.length });
+    return fresh;
+  }
+
+  drawSchedule(limits: ScheduleLimits, random: SeededRandomGenerator): readonly TrialFault[] {
+    const isAllowed = ({ kind, shape }: TrialFault): boolean =>
+      limits.faults.some((one) => one.kind === kind && one.shape === shape);
+    const parents = this.#corpus.filter(({ faults }) => faults.every(isAllowed));
+    let left = random.float() * parents.reduce((sum, { weight }) => sum + weight, 0);
+    const parent = parents.find(({ weight }) => (left -= weight) < 0);
+    const mutated =
+      parent !== undefined && random.float() < MUTATION_PROBABILITY
+        ? mutateSchedule(parent.faults, limits, random)
+        : [];
+    return mutated.length > 0 ? mutated : drawSchedule(limits, random);
+  }
+}

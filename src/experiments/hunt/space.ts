@@ -1,0 +1,163 @@
+import { mkdtempDisposableSync } from 'node:fs';
+import { availableParallelism, tmpdir } from 'node:os';
+import path from 'node:path';
+import { workloads } from '../../../workloads/index.ts';
+import { nodeId } from '../../contracts/names.ts';
+import { UserError } from '../../lib/user-error.ts';
+import { DEFECTS } from '../../raft/defects/index.ts';
+import { PLANTED_STORES } from '../../targets/planted/stores.ts';
+import { DEFAULT_RUN_FLAGS } from '../run/defaults.ts';
+import { documentedAnomalies } from '../run/documented-anomalies.ts';
+import { loadExpectFlagFile } from '../run/expectations.ts';
+import { readRunConfig, type RunConfig } from '../run/options.ts';
+import type { ReplayOptions } from '../run/replay-file.ts';
+import { listDrawableFaults } from './drawable-faults.ts';
+import type { DrawableFault } from './schedules.ts';
+
+/** Small clusters start sooner, and fewer faults take their quorum. Some bugs need five nodes. */
+const NODE_COUNTS = [3, 3, 3, 5];
+const JOBS_MAX = 8;
+/** Containers need about this many cores per cluster. */
+const CORES_PER_DOCKER_JOB = 4;
+
+/** The user's choices. A hunt draws everything that they leave open. */
+export interface HuntChoices {
+  readonly options: ReplayOptions;
+  readonly defect: string | undefined;
+  readonly nemesis: string | undefined;
+}
+
+/** A workload with a read mode that a trial may use. */
+export interface WorkloadChoice {
+  readonly config: RunConfig;
+  /** Whether the target documents violations for this choice, which are then no findings. */
+  readonly hasDocumentedAnomalies: boolean;
+}
+
+export interface ClusterChoice {
+  readonly nodes: number;
+  readonly faults: readonly DrawableFault[];
+}
+
+export interface SearchSpace {
+  /** The run with the user's options and the defaults. */
+  readonly base: RunConfig;
+  /** Groups of similar choices. The group of the default workload comes first. */
+  readonly workloads: readonly (readonly WorkloadChoice[])[];
+  /** A cluster is listed several times if it should be drawn more often. */
+  readonly clusters: readonly ClusterChoice[];
+}
+
+/**
+ * Determines the workloads, read modes, cluster sizes and faults that a target supports.
+ *
+ * @throws UserError (`usage`) as `gong run` does for the user's options
+ */
+export async function resolveSearchSpace(choices: HuntChoices): Promise<SearchSpace> {
+  const { options, defect, nemesis } = choices;
+  const flags = { ...DEFAULT_RUN_FLAGS, ...options, ...(defect !== undefined && { defect }) };
+  const resolve = (change: ReplayOptions): Promise<RunConfig> =>
+    readRunConfig({ ...flags, ...change });
+  const base = await resolveBaseRun(resolve, options);
+  await loadExpectFlagFile(flags);
+  const isSizeOpen =
+    options.nodes === undefined &&
+    base.endpoints === undefined &&
+    base.target.nodesDefault === undefined &&
+    !base.isTargetFile;
+  const spares = options.spares === undefined ? undefined : base.spares;
+  const clusters = (isSizeOpen ? NODE_COUNTS : [base.nodes]).map((nodes) => ({
+    nodes,
+    faults: PLANTED_STORES.has(defect ?? '')
+      ? []
+      : listDrawableFaults({ ...base, nodes }, nemesis, spares),
+  }));
+  const size = base.endpoints === undefined ? { nodes: String(clusters[0]?.nodes) } : {};
+  const found = await listWorkloadChoices(base, choices, (change) =>
+    resolve({ ...size, ...change }),
+  );
+  // The workloads of dependency cycles differ little in the replication bugs that they expose.
+  const groups = Map.groupBy(
+    found,
+    ({ config: { workload } }) => workload.isolationBy ?? workload.name,
+  );
+  return { base, workloads: [...groups.values()], clusters };
+}
+
+/** A target file need not declare its size if it elects a leader, because it is then replicated. */
+async function resolveBaseRun(
+  resolve: (change: ReplayOptions) => Promise<RunConfig>,
+  options: ReplayOptions,
+): Promise<RunConfig> {
+  try {
+    return await resolve({});
+  } catch (error) {
+    const isSizeMissing =
+      error instanceof UserError && error.code === 'GONG-E149' && options.nodes === undefined;
+    const sized = isSizeMissing ? await resolve({ nodes: String(NODE_COUNTS[0]) }) : undefined;
+    if (sized?.target.hasLeader !== true) throw error;
+    return sized;
+  }
+}
+
+async function listWorkloadChoices(
+  base: RunConfig,
+  { options, defect }: HuntChoices,
+  resolve: (change: ReplayOptions) => Promise<RunConfig>,
+): Promise<readonly WorkloadChoice[]> {
+  const names = options.workload === undefined ? workloads.keys() : [];
+  // A bug in leases is inactive in any other read mode.
+  const needed = DEFECTS.get(defect ?? '')?.sought?.readsByLease === true ? 'lease' : undefined;
+  const named = options.readMode ?? needed;
+  const all: WorkloadChoice[] = [];
+  for (const workload of new Set([base.workload.name, ...names])) {
+    for (const readMode of named === undefined ? base.target.readModes : [named]) {
+      const config = await resolve({ workload, readMode }).catch((error: unknown) => {
+        if (error instanceof UserError) return undefined;
+        throw error;
+      });
+      if (config === undefined) continue;
+      const { weaknesses } = documentedAnomalies(config.promise, config.workload);
+      all.push({ config, hasDocumentedAnomalies: weaknesses.length > 0 });
+    }
+  }
+  // A user who names a weak read mode wants its violations reported, as by `gong run`.
+  if (options.readMode !== undefined)
+    return all.map((choice) => ({ ...choice, hasDocumentedAnomalies: false }));
+  const strong = all.filter(({ config }) => config.promise.consistency === 'linearizable');
+  return strong.length > 0 ? strong : all.filter(({ config }) => config.readMode === base.readMode);
+}
+
+/** Returns how many trials can run at once without disturbing each other. */
+export function countDefaultJobs(config: RunConfig): number {
+  if (config.endpoints !== undefined || (config.isTargetFile && !usesAssignedResources(config)))
+    return 1;
+  const cores = availableParallelism() / (config.isInContainers ? CORES_PER_DOCKER_JOB : 1);
+  return Math.max(1, Math.min(JOBS_MAX, Math.floor(cores)));
+}
+
+/**
+ * Returns whether the command of a node mentions its port and data directory. If not, it may use
+ * fixed ones, and two clusters would corrupt each other.
+ */
+function usesAssignedResources({ target, settings }: RunConfig): boolean {
+  using directory = mkdtempDisposableSync(path.join(tmpdir(), 'gong-'));
+  const [node, clientPort] = [nodeId('n1'), 20_471];
+  try {
+    const spec = target.launch?.({
+      node,
+      clusterId: 'gong',
+      dataDir: directory.path,
+      host: '127.0.0.1',
+      clientPort,
+      peerPort: clientPort + 1,
+      peers: [],
+      initial: [node],
+      settings,
+    });
+    const text = JSON.stringify(spec ?? {});
+    return text.includes(path.basename(directory.path)) && text.includes(String(clientPort));
+  } catch {
+    return false;
+  }
+}

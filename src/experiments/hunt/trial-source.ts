@@ -1,0 +1,203 @@
+import { defined } from '../../lib/assert.ts';
+import { SECOND } from '../../lib/duration.ts';
+import { makeRandom, type SeededRandomGenerator } from '../../lib/prng.ts';
+import { parseClusterLog } from '../../results/cluster-log.ts';
+import { splitSetting } from '../run/flag-values.ts';
+import type { ReplayOptions } from '../run/replay-file.ts';
+import { faultTimeUnitNs, type ScheduleLimits, type TrialFault } from './schedules.ts';
+import { ScheduleSearch } from './search.ts';
+import type { ClusterChoice, SearchSpace, WorkloadChoice } from './space.ts';
+import { listClusterStates, measureFailoverNs } from './states.ts';
+import { durationForFaults, type Trial, type TrialResult } from './trial.ts';
+
+const FAULTS_AT_ONCE = 3;
+/** The time for the faults of a trial, in failover times. Some bugs need a long sequence. */
+const TRIAL_LENGTH_UNITS = [12, 12, 24];
+const TRIAL_WITHOUT_FAULTS_DURATION = '5s';
+/** The first trial holds a fault on the leader for at least this long, and until an election. */
+const FAILOVER_FAULT = { atNs: SECOND, durationNs: 3 * SECOND };
+/** A store may stall for this many failover times, and long enough for reconnection backoffs. */
+const PROGRESS_TIMEOUT = { failovers: 15, leastNs: 10 * SECOND };
+/** The assumed failover time of a store for which Gong has no measurement. */
+const UNKNOWN_FAILOVER_NS = 2 * SECOND;
+/** An open loop keeps sending writes to a deposed leader, and leaves CPU for other trials. */
+const OPEN_LOOP = { probability: 0.7, rateMax: 300, clientsPerNode: [10, 40] };
+const CLOSED_LOOP_CLIENTS_PER_NODE = [2, 6];
+const READ_SHARES = [0.2, 0.5, 0.9];
+const OPTIONAL_SETTINGS_PROBABILITY = 0.35;
+
+export interface TrialSourceOptions extends Partial<Pick<ScheduleLimits, 'faultDuration'>> {
+  readonly space: SearchSpace;
+  readonly seed: string;
+  /** The user's options, which every trial uses. */
+  readonly options: ReplayOptions;
+  readonly faultsAtOnce?: number | undefined;
+}
+
+/** Draws the trials of a hunt, and adapts to the results of earlier ones. */
+export class TrialSource {
+  readonly #options: TrialSourceOptions;
+  readonly #search = new ScheduleSearch();
+  /** Each group of workloads is used once before any repeats. */
+  #deck: SearchSpace['workloads'][number][] = [];
+  #failoverNs: number | undefined;
+  #okPerSecond: number | undefined;
+  #drawn = 0;
+
+  constructor(options: TrialSourceOptions) {
+    this.#options = options;
+  }
+
+  /** The measured time from a fault on the leader to the next election. */
+  get failoverNs(): number | undefined {
+    return this.#failoverNs;
+  }
+
+  get stateCount(): number {
+    return this.#search.stateCount;
+  }
+
+  /** @param lengthNsMax - the longest time for the faults; a trial may need more to fit one fault */
+  drawTrial(lengthNsMax: number): Trial {
+    const { space, options } = this.#options;
+    const number = ++this.#drawn;
+    const seed = `${this.#options.seed}-${number}`;
+    const random = makeRandom(seed).fork('trial');
+    const isFirst = number === 1;
+    const cluster = isFirst
+      ? defined(space.clusters[0], 'no cluster')
+      : random.pick(space.clusters);
+    const choice = this.#drawWorkload(isFirst, random);
+    const { workload, readMode, endpoints } = choice.config;
+    const measuring = isFirst ? planFailoverFault(cluster) : undefined;
+    const faults = measuring ?? this.#drawFaults(cluster, lengthNsMax, random);
+    const drawn: ReplayOptions = {
+      ...(endpoints === undefined && { nodes: String(cluster.nodes) }),
+      workload: workload.name,
+      readMode,
+      duration: faults.length === 0 ? TRIAL_WITHOUT_FAULTS_DURATION : durationForFaults(faults),
+      ...this.#drawLoad(cluster.nodes, isFirst, random),
+      progressTimeout: `${this.#progressTimeoutSeconds()}s`,
+    };
+    const set = this.#drawSettings(choice, isFirst, random);
+    return {
+      options: { ...drawn, ...options, ...(set.length > 0 && { set }), seed },
+      faults,
+      // Faults with exact timing drift, so only a sequence guarantees that they never overlap.
+      isExact: measuring === undefined && !this.#mustNotOverlap(cluster),
+      hasDocumentedAnomalies: choice.hasDocumentedAnomalies,
+    };
+  }
+
+  /** Records the result of a trial, and returns the number of new cluster states. */
+  learn({ faults, options }: Trial, { record }: TrialResult): number {
+    if (record === undefined) return 0;
+    this.#failoverNs ??= measureFailoverNs(record.faults);
+    if (options.rate === undefined) this.#okPerSecond ??= record.load?.startedPerSecond;
+    const states = listClusterStates(parseClusterLog(record.paths.cluster));
+    return this.#search.remember(faults, states).length;
+  }
+
+  #mustNotOverlap({ faults }: ClusterChoice): boolean {
+    return this.#options.faultsAtOnce === 1 || faults.some(({ isRestricted }) => isRestricted);
+  }
+
+  #drawWorkload(isFirst: boolean, random: SeededRandomGenerator): WorkloadChoice {
+    const { workloads } = this.#options.space;
+    if (this.#deck.length === 0) {
+      this.#deck = isFirst
+        ? [...random.shuffle(workloads.slice(1)), ...workloads.slice(0, 1)]
+        : random.shuffle(workloads);
+    }
+    return random.pick(defined(this.#deck.pop(), 'the target supports no workload'));
+  }
+
+  #drawFaults(
+    cluster: ClusterChoice,
+    lengthNsMax: number,
+    random: SeededRandomGenerator,
+  ): readonly TrialFault[] {
+    const { faultsAtOnce = FAULTS_AT_ONCE, faultDuration } = this.#options;
+    const unitNs = faultTimeUnitNs(this.#failoverNs ?? this.#declaredFailoverNs());
+    const lengthNs = Math.min(lengthNsMax, random.pick(TRIAL_LENGTH_UNITS) * unitNs);
+    const endNs = Math.max(lengthNs, SECOND + (faultDuration?.maxNs ?? unitNs));
+    const limits = {
+      faults: cluster.faults,
+      unitNs,
+      endNs,
+      faultsAtOnce: this.#mustNotOverlap(cluster) ? 1 : faultsAtOnce,
+      faultDuration,
+    };
+    return this.#search.drawSchedule(limits, random);
+  }
+
+  #declaredFailoverNs(): number | undefined {
+    const { target, explicitSettings } = this.#options.space.base;
+    const settings = target.resolveSettings({ ...this.#usualSettings(), ...explicitSettings });
+    return target.electionTimeoutNsMax?.(settings);
+  }
+
+  #progressTimeoutSeconds(): number {
+    const known = [this.#failoverNs, this.#declaredFailoverNs()].flatMap((ns) => ns ?? []);
+    const failoverNs = known.length === 0 ? UNKNOWN_FAILOVER_NS : Math.max(...known);
+    const timeoutNs = Math.max(PROGRESS_TIMEOUT.leastNs, PROGRESS_TIMEOUT.failovers * failoverNs);
+    return Math.ceil(timeoutNs / SECOND);
+  }
+
+  #drawLoad(nodes: number, isFirst: boolean, random: SeededRandomGenerator): ReplayOptions {
+    const { probability, rateMax, clientsPerNode } = OPEN_LOOP;
+    // The first trial measures the throughput, which limits later rates.
+    if (isFirst || random.float() >= probability)
+      return {
+        concurrency: String(Math.max(4, nodes * random.pick(CLOSED_LOOP_CLIENTS_PER_NODE))),
+      };
+    const rate = Math.max(50, Math.min(rateMax, Math.round(this.#okPerSecond ?? rateMax)));
+    return { concurrency: String(nodes * random.pick(clientsPerNode)), rate: `${rate}/s` };
+  }
+
+  /** Running nodes have their own settings. */
+  #usualSettings(): Readonly<Record<string, string>> {
+    const { target, endpoints } = this.#options.space.base;
+    return this.#withoutUserSettings(endpoints === undefined ? target.huntSettings?.always : {});
+  }
+
+  /** The settings of a group depend on each other, so a user's value replaces the whole group. */
+  #withoutUserSettings(
+    group: Readonly<Record<string, string>> = {},
+  ): Readonly<Record<string, string>> {
+    const { explicitSettings } = this.#options.space.base;
+    return Object.keys(group).some((name) => name in explicitSettings) ? {} : group;
+  }
+
+  #drawSettings(
+    { config }: WorkloadChoice,
+    isFirst: boolean,
+    random: SeededRandomGenerator,
+  ): readonly string[] {
+    const { target, workload, endpoints } = config;
+    const usual = this.#usualSettings();
+    const { always = {}, sometimes = [] } = target.huntSettings ?? {};
+    const groups = (isFirst || endpoints !== undefined ? [] : sometimes)
+      // A variation of the usual settings may not suit the user's values.
+      .filter((group) => Object.keys(group).every((name) => name in always === name in usual))
+      .filter(() => random.float() < OPTIONAL_SETTINGS_PROBABILITY)
+      .map((group) => this.#withoutUserSettings(group));
+    const hasReadShare = workload.settings?.some(({ name }) => name === 'readShare') === true;
+    const settings = new Map([
+      ...[usual, ...groups].flatMap((group) => Object.entries(group)),
+      ...(hasReadShare && !isFirst
+        ? [['workload.readShare', String(random.pick(READ_SHARES))] as const]
+        : []),
+      ...(this.#options.options.set ?? []).map(splitSetting),
+    ]);
+    return Array.from(settings, ([name, value]) => `${name}=${value}`);
+  }
+}
+
+/** Returns a schedule that deposes the leader once, if the faults allow that. */
+function planFailoverFault({ faults }: ClusterChoice): readonly TrialFault[] | undefined {
+  const candidates = faults.filter(({ hitsLeader, shape }) => hitsLeader && shape === 'leader');
+  // A partitioned leader keeps running, so this fault can also show stale reads.
+  const fault = candidates.find(({ kind }) => kind === 'partition') ?? candidates[0];
+  return fault && [{ kind: fault.kind, shape: fault.shape, ...FAILOVER_FAULT, seed: '1' }];
+}

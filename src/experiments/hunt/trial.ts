@@ -1,0 +1,95 @@
+import { mkdir } from 'node:fs/promises';
+import path from 'node:path';
+import { FINAL_RECOVERY_NS } from '../../harness/faults/plan.ts';
+import { MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { EXIT, type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
+import type { LoadedRunDirectory } from '../../report/index.ts';
+import { writeJson } from '../../results/atomic-file.ts';
+import { nameFailure, readOptionalRunRecord } from '../outcome/failure-name.ts';
+import { summarizeRun } from '../outcome/summarize-run.ts';
+import { describeFirstError, runInChildProcess } from '../run/child-run.ts';
+import type { ReplayOptions } from '../run/replay-file.ts';
+import type { TrialFault } from './schedules.ts';
+
+/** A history that needs longer is skipped, because further trials are worth more. */
+const TRIAL_CHECKER_BUDGET = '15s,2GiB';
+
+/** One short run. A replay file holds all of it. */
+export interface Trial {
+  readonly options: ReplayOptions;
+  readonly faults: readonly TrialFault[];
+  /** If false, the faults run one at a time, and each is extended until it shows its evidence. */
+  readonly isExact: boolean;
+  /** Whether violations that the target documents are expected. */
+  readonly hasDocumentedAnomalies: boolean;
+}
+
+export interface TrialResult {
+  readonly exit: ExitCode;
+  /** The name under which equal failures are grouped. */
+  readonly finding: string | undefined;
+  /** Why the trial failed or was inconclusive. */
+  readonly why: string | undefined;
+  /** Undefined if the run left no directory. */
+  readonly record: LoadedRunDirectory | undefined;
+  readonly seconds: number;
+}
+
+/** Returns the contents of a schedule file with these faults. */
+export function toScheduleFile(faults: readonly TrialFault[], isExact: boolean): object {
+  const format = (ns: number): string => `${ns / MILLISECOND}ms`;
+  return {
+    schema: 1,
+    ...(isExact && { timing: 'exact' }),
+    faults: faults.map(({ kind, shape, atNs, durationNs, on, seed }) => {
+      return { kind, shape, at: format(atNs), duration: format(durationNs), on, seed };
+    }),
+  };
+}
+
+export function toReplayFile({ options, faults, isExact }: Trial): object {
+  return { schema: 1, options, ...toScheduleFile(faults, isExact) };
+}
+
+/** Returns the shortest `--duration` that fits the faults and the recovery from them. */
+export function durationForFaults(faults: readonly TrialFault[]): string {
+  const endNs = Math.max(...faults.map(({ atNs, durationNs }) => atNs + durationNs));
+  return `${Math.ceil((10 * (endNs + FINAL_RECOVERY_NS)) / SECOND) / 10}s`;
+}
+
+/**
+ * Runs a trial in a child process.
+ *
+ * @param directory - a new directory for the trial's files, which the caller removes
+ */
+export async function runTrial(
+  trial: Trial,
+  context: { readonly directory: string; readonly defect: string | undefined },
+  signal: AbortSignal,
+): Promise<TrialResult> {
+  const { directory, defect } = context;
+  const file = path.join(directory, 'trial.json');
+  await mkdir(directory, { recursive: true });
+  await writeJson(file, toReplayFile(trial));
+  const args = ['run', '--schedule', file, '--results-dir', directory, '--suite', 'hunt'];
+  args.push('--no-html', '--budget', TRIAL_CHECKER_BUDGET);
+  if (defect !== undefined) args.push('--defect', defect);
+  // The first violation may be an expected one.
+  const expectsViolations = trial.hasDocumentedAnomalies || trial.options.expect !== undefined;
+  if (!expectsViolations) args.push('--stop-on-violation');
+  const run = await runInChildProcess(args, signal);
+  const record = await readOptionalRunRecord(run.result?.directory);
+  const { seconds } = run;
+  const recorded = toKnownExitCode(run.exit);
+  if (record === undefined) {
+    // Exit code 1 without a result is a crash of the child, not a verdict.
+    const exit = recorded === EXIT.violation ? EXIT.bug : recorded;
+    return { exit, finding: undefined, why: describeFirstError(run), record, seconds };
+  }
+  const honorsPromise = trial.hasDocumentedAnomalies;
+  const summary = await summarizeRun(record, { honorsPromise, exit: recorded });
+  const { target = '', workload = '' } = record.manifest ?? {};
+  const failure = await nameFailure(record, summary, { target, workload, honorsPromise });
+  const why = summary.why ?? undefined;
+  return { exit: summary.exit, finding: failure?.finding, why, record, seconds };
+}

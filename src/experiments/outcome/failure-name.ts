@@ -1,0 +1,141 @@
+import { createReadStream } from 'node:fs';
+import { createInterface } from 'node:readline';
+import type { AnomalyKind } from '../../contracts/anomaly.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
+import { sanitizeLine } from '../../lib/log-tail.ts';
+import { UserError } from '../../lib/user-error.ts';
+import {
+  exitCodeOfFinding,
+  hasCrashed,
+  type LoadedRunDirectory,
+  readRunRecord,
+} from '../../report/index.ts';
+import { nodeLogPath } from '../../results/paths.ts';
+import type { RunExitAndAnomalies } from './summarize-run.ts';
+
+const FATAL_LINE_LENGTH_MAX = 120;
+
+/** Node.js prints the source line, a caret, the thrown value, and then this line. */
+const NODEJS_CRASH_FOOTER_PATTERN = /^Node\.js v\d/;
+const CARET_LINE_PATTERN = /^\s*\^+\s*$/;
+/** Go prints this line, and then the stack of every goroutine. */
+const GO_PANIC_PATTERN: RegExp = /^(panic|fatal error): /;
+const GO_STACK_FRAME_PATTERN: RegExp = /\.go:\d+|^goroutine \d+/;
+/** Rust prints the message on the following line. */
+const RUST_PANIC_PATTERN = /panicked at .*:$/;
+const FATAL_LINE_PATTERN =
+  /\b(fatal|panic|panicked)\b|\bassert(ion)?\b.*\bfail|^Exception in thread|what\(\):/i;
+/** Lines that runtimes and shells print after the cause. */
+const CRASH_TRAILER_PATTERN =
+  /^(Aborted|exit status \d+|note: run with|stack backtrace:|\s*\.\.\. \d+ more|\s*[\]}]\s*$)/;
+
+export interface NamedFailure {
+  /** The name under which equal failures of different runs are grouped. */
+  readonly finding: string;
+  readonly anomaly?: AnomalyKind;
+  readonly sentence: string | undefined;
+}
+
+/** Names the violation, crash or stall of a run. Returns undefined for any other outcome. */
+export async function nameFailure(
+  record: LoadedRunDirectory | undefined,
+  { exit, anomalies }: Pick<RunExitAndAnomalies, 'exit' | 'anomalies'>,
+  run: { readonly target: string; readonly workload: string; readonly honorsPromise: boolean },
+): Promise<NamedFailure | undefined> {
+  const { target, workload, honorsPromise } = run;
+  if (exit === EXIT.nodeCrashed) {
+    const line = record && (await readFatalLine(record));
+    return { finding: buildCrashSignature(target, line), sentence: line };
+  }
+  const anomaly = anomalies.find(
+    ({ excusedBy }) => excusedBy !== 'expectation' && !(honorsPromise && excusedBy === 'promise'),
+  );
+  const observed = record?.findings.find((one) => exitCodeOfFinding(one) === exit);
+  if (exit !== EXIT.pass && anomaly === undefined && observed !== undefined) {
+    const name =
+      observed.severity === 'stall' ? 'no progress' : `violates Raft (${observed.check})`;
+    return { finding: `${target}: ${name}`, sentence: observed.sentence };
+  }
+  if (exit !== EXIT.violation) return undefined;
+  const { transactions } = record?.verdict ?? {};
+  const kind = anomaly?.kind ?? 'other';
+  const isolation = transactions?.valid === false ? transactions.isolation : undefined;
+  const finding = nameViolation({ target, workload, kind, isolation });
+  return { finding, anomaly: kind, sentence: anomaly?.explanation };
+}
+
+/** Names a violation. `isolation` is undefined for a violation of linearizability. */
+export function nameViolation(violation: {
+  readonly target: string;
+  readonly workload: string;
+  readonly kind: string;
+  readonly isolation?: string | undefined;
+}): string {
+  const { target, workload, kind, isolation } = violation;
+  const broken = isolation === undefined ? 'not linearizable' : `breaks ${isolation}`;
+  return `${target}: ${broken} (${workload}, ${kind})`;
+}
+
+/** The name omits addresses, timestamps and line numbers, which differ from crash to crash. */
+export function buildCrashSignature(target: string, fatalLine: string = ''): string {
+  const pattern = fatalLine.replaceAll(/0x[\da-f]+|\d+/gi, '#').trim();
+  return `${target}: a node crashed${pattern === '' ? '' : `: ${pattern.slice(0, FATAL_LINE_LENGTH_MAX)}`}`;
+}
+
+/** @returns undefined if the run left no directory, or the directory was removed */
+export async function readOptionalRunRecord(
+  directory: string | undefined,
+): Promise<LoadedRunDirectory | undefined> {
+  if (directory === undefined) return undefined;
+  try {
+    return await readRunRecord(directory);
+  } catch (error) {
+    if (error instanceof UserError) return undefined;
+    throw error;
+  }
+}
+
+export async function readFatalLine({
+  exits,
+  paths,
+}: LoadedRunDirectory): Promise<string | undefined> {
+  const crash = exits.find(hasCrashed);
+  if (crash === undefined) return undefined;
+  const { node, fatalLine, lastLines = [] } = crash;
+  if (fatalLine !== undefined) return fatalLine;
+  const isGoDump = lastLines.some((line) => GO_STACK_FRAME_PATTERN.test(line));
+  const panic = isGoDump ? await findGoPanic(nodeLogPath(paths, node)) : undefined;
+  return panic ?? findFatalLine(lastLines);
+}
+
+/** The goroutine dump pushes the message out of the last lines. */
+async function findGoPanic(logFile: string): Promise<string | undefined> {
+  const input = createReadStream(logFile);
+  try {
+    for await (const line of createInterface({ input })) {
+      if (GO_PANIC_PATTERN.test(line)) return sanitizeLine(line);
+    }
+    return undefined;
+  } catch {
+    // Without the log, the finding is named after the node's last lines.
+    return undefined;
+  } finally {
+    input.destroy();
+  }
+}
+
+/** Picks the cause of a crash from the last lines of a node's log, without stack frames. */
+export function findFatalLine(lines: readonly string[]): string | undefined {
+  if (NODEJS_CRASH_FOOTER_PATTERN.test(lines.at(-1) ?? '')) {
+    const caret = lines.findLastIndex((line) => CARET_LINE_PATTERN.test(line));
+    const thrown = lines.slice(caret + 1, -1);
+    return (thrown.find((line) => /^\S*(Error|Exception)\b/.test(line)) ?? thrown[0])?.trim();
+  }
+  const fatal = lines.findLastIndex(
+    (line) => FATAL_LINE_PATTERN.test(line) && !GO_STACK_FRAME_PATTERN.test(line),
+  );
+  const line = lines[fatal];
+  if (line === undefined)
+    return lines.findLast((each) => !CRASH_TRAILER_PATTERN.test(each))?.trim();
+  return (RUST_PANIC_PATTERN.test(line) ? (lines[fatal + 1] ?? line) : line).trim();
+}

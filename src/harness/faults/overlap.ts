@@ -1,0 +1,108 @@
+import type { Capability, Cluster, ProcessControl } from '../../contracts/cluster.ts';
+import type { NodeId } from '../../contracts/names.ts';
+import { KeyedSerialQueue } from '../../lib/serial-queue.ts';
+
+/** Faults that stop, restart or reconfigure nodes by their own means. */
+const NODE_CONTROLLING_CAPABILITIES: ReadonlySet<Capability> = new Set<Capability>([
+  'restarts',
+  'damage',
+  'disks',
+  'resources',
+  'clocks',
+]);
+const ADMIN_CAPABILITIES: ReadonlySet<Capability> = new Set<Capability>([
+  'membership',
+  'leadership',
+]);
+
+/**
+ * Returns whether two faults must not be active together, given the capabilities that they use.
+ * Link faults compose, and `SharedProcessControl` lets kills and pauses compose.
+ */
+export function areInConflict(one: Capability, other: Capability): boolean {
+  const excludes = (a: Capability, b: Capability): boolean =>
+    a === 'wipe' ||
+    (a === 'hooks' && b === 'hooks') ||
+    (ADMIN_CAPABILITIES.has(a) && ADMIN_CAPABILITIES.has(b)) ||
+    (NODE_CONTROLLING_CAPABILITIES.has(a) &&
+      (b === 'processes' || NODE_CONTROLLING_CAPABILITIES.has(b)));
+  return excludes(one, other) || excludes(other, one);
+}
+
+/**
+ * Lets overlapping faults kill and pause the same node and heal in any order. A node stays down
+ * until its last kill heals, and stays paused until its last pause heals.
+ */
+export class SharedProcessControl {
+  readonly #cluster: Cluster;
+  readonly #queue = new KeyedSerialQueue();
+  /** The faults that hold each node down or paused. */
+  readonly #kills = new Map<NodeId, Set<number>>();
+  readonly #pauses = new Map<NodeId, Set<number>>();
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+  }
+
+  isKilled(node: NodeId): boolean {
+    return holdersOf(this.#kills, node).size > 0;
+  }
+
+  isPaused(node: NodeId): boolean {
+    return holdersOf(this.#pauses, node).size > 0;
+  }
+
+  /** Returns the cluster through which one kill or pause acts. The caller must not dispose it. */
+  clusterFor(fault: number): Cluster {
+    const cluster = this.#cluster;
+    const { processes } = cluster;
+    if (processes === undefined) return cluster;
+    return {
+      nodes: cluster.nodes,
+      processes: this.#controlFor(fault, processes),
+      url: (node) => cluster.url(node),
+      onUnexpectedExit: (listener) => cluster.onUnexpectedExit(listener),
+      [Symbol.asyncDispose]: async () => {},
+    };
+  }
+
+  #controlFor(fault: number, processes: ProcessControl): ProcessControl {
+    const isRunning = (node: NodeId): boolean => processes.pid(node) !== undefined;
+    return {
+      pid: (node) => processes.pid(node),
+      kill: (node) => {
+        holdersOf(this.#kills, node).add(fault);
+        return this.#queue.run(node, async () => {
+          if (isRunning(node)) await processes.kill(node);
+        });
+      },
+      start: (node) => {
+        holdersOf(this.#kills, node).delete(fault);
+        return this.#queue.run(node, async () => {
+          if (this.isKilled(node) || isRunning(node)) return;
+          await processes.start(node);
+          if (this.isPaused(node)) await processes.pause(node);
+        });
+      },
+      pause: (node) => {
+        const wasPaused = this.isPaused(node);
+        holdersOf(this.#pauses, node).add(fault);
+        return this.#queue.run(node, async () => {
+          if (!wasPaused && isRunning(node)) await processes.pause(node);
+        });
+      },
+      resume: (node) => {
+        holdersOf(this.#pauses, node).delete(fault);
+        return this.#queue.run(node, async () => {
+          if (!this.isPaused(node)) await processes.resume(node);
+        });
+      },
+    };
+  }
+}
+
+function holdersOf(holders: Map<NodeId, Set<number>>, node: NodeId): Set<number> {
+  const known = holders.get(node) ?? new Set();
+  holders.set(node, known);
+  return known;
+}

@@ -1,0 +1,135 @@
+import type { Clock } from '../contracts/clock.ts';
+import type { NodeId } from '../contracts/names.ts';
+import { formatDuration, formatTimeSinceStart, MILLISECOND } from '../lib/duration.ts';
+import { leavesMajorityOfEachRole, selectServingNodes } from '../lib/roles.ts';
+import type { ClusterFinding } from '../results/cluster-log.ts';
+import type { ActiveFault } from './faults/runner.ts';
+import type { ClusterStatusPoller } from './observer.ts';
+import type { FinishedOperation } from './recorder.ts';
+
+const CHECK_INTERVAL_NS = 100 * MILLISECOND;
+/** A stall that has lasted this share of the timeout is observed until its end or the timeout. */
+const SUSPECTED_STALL_SHARE = 0.15;
+/** Every healthy node must have failed this many operations, since clients may avoid the leader. */
+const FAILURES_PER_NODE_MIN = 2;
+
+export interface LivenessCheckOptions {
+  readonly clock: Clock;
+  readonly observer: ClusterStatusPoller;
+  /** The value of `--progress-timeout`. */
+  readonly timeoutNs: number;
+  readonly activeFaults: () => readonly ActiveFault[];
+  readonly report: (finding: ClusterFinding) => void;
+}
+
+/** The reads or the writes of a run, since their last success or the last change of health. */
+interface Stall {
+  sinceNs: number;
+  readonly failures: Map<NodeId, number>;
+}
+
+/**
+ * Detects a store that completes no read or no write although enough nodes are healthy: a majority
+ * if the target elects a leader, and otherwise all nodes.
+ *
+ * A node is healthy if it responds to probes and no fault affects it. Time counts only while every
+ * active fault leaves the other nodes connected and at full speed, and each change restarts it.
+ */
+export class LivenessChecker {
+  readonly #options: LivenessCheckOptions;
+  /** An operation class is listed after its first success. */
+  readonly #stalls = new Map<'read' | 'write', Stall>();
+  /** Nodes that lost their data and have not caught up. They may be unable to vote. */
+  readonly #recovering = new Set<NodeId>();
+  /** The healthy nodes; empty if they are too few. */
+  #healthy: readonly NodeId[] = [];
+  #situation = '';
+  #hasReported = false;
+
+  constructor(options: LivenessCheckOptions) {
+    this.#options = options;
+  }
+
+  record({ node, completion, invokedNs, completedNs }: FinishedOperation, isWrite: boolean): void {
+    const name = isWrite ? 'write' : 'read';
+    const stall = this.#stalls.get(name);
+    if (completion.type === 'ok') {
+      if (stall === undefined)
+        this.#stalls.set(name, { sinceNs: completedNs, failures: new Map() });
+      else restart(stall, completedNs);
+    } else if (stall !== undefined && invokedNs >= stall.sinceNs) {
+      stall.failures.set(node, (stall.failures.get(node) ?? 0) + 1);
+    }
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted && !this.#hasReported) {
+      this.#updateHealth();
+      this.#reportStall();
+      await this.#options.clock.sleep(CHECK_INTERVAL_NS, signal);
+    }
+  }
+
+  /** Waits while a stall is under way. A heal or the end of the run would hide its outcome. */
+  async waitForOutcome(signal: AbortSignal): Promise<void> {
+    const { observer, timeoutNs } = this.#options;
+    const isOver = (): boolean =>
+      this.#hasReported || this.#listStalls(SUSPECTED_STALL_SHARE * timeoutNs).length === 0;
+    await observer.waitUntil(isOver, timeoutNs, signal);
+  }
+
+  #updateHealth(): void {
+    const { observer, clock, activeFaults } = this.#options;
+    const faults = activeFaults();
+    const { voters, hasLeader, roles, lagging = [] } = observer.view();
+    for (const node of this.#recovering) if (!lagging.includes(node)) this.#recovering.delete(node);
+    const victims = faults.flatMap((fault) => fault.victims);
+    for (const fault of faults) {
+      if (fault.erasesState) for (const node of fault.victims) this.#recovering.add(node);
+    }
+    const unhealthy = voters.filter(
+      (node) =>
+        victims.includes(node) || this.#recovering.has(node) || observer.status(node) === undefined,
+    );
+    const areEnough =
+      hasLeader === true
+        ? 2 * unhealthy.length < voters.length && leavesMajorityOfEachRole(unhealthy, roles)
+        : unhealthy.length === 0;
+    const isChanging = (observer.members?.outgoing.length ?? 0) > 0;
+    const isExpectedToServe =
+      areEnough && !isChanging && faults.every(({ sparesOthers }) => sparesOthers);
+    const healthy = voters.filter((node) => !unhealthy.includes(node));
+    this.#healthy = isExpectedToServe ? selectServingNodes(healthy, roles) : [];
+    const situation = JSON.stringify([this.#healthy, healthy, faults.map(({ fault }) => fault)]);
+    if (situation === this.#situation) return;
+    this.#situation = situation;
+    for (const stall of this.#stalls.values()) restart(stall, clock.now());
+  }
+
+  #listStalls(lengthNsMin: number): readonly (readonly [string, Stall])[] {
+    const nowNs = this.#options.clock.now();
+    if (this.#healthy.length === 0) return [];
+    return [...this.#stalls].filter(([, { sinceNs }]) => nowNs - sinceNs >= lengthNsMin);
+  }
+
+  #reportStall(): void {
+    const { clock, timeoutNs, report } = this.#options;
+    const [found] = this.#listStalls(timeoutNs).filter(([, { failures }]) =>
+      this.#healthy.every((node) => (failures.get(node) ?? 0) >= FAILURES_PER_NODE_MIN),
+    );
+    if (found === undefined) return;
+    const [name, { sinceNs }] = found;
+    const atNs = clock.now();
+    const sentence =
+      `no ${name} succeeded for ${formatDuration(atNs - sinceNs)} from ` +
+      `${formatTimeSinceStart(sinceNs)}, although ${this.#healthy.join(', ')} responded to ` +
+      'probes and no fault affected them';
+    this.#hasReported = true;
+    report({ check: 'no-progress', severity: 'stall', atNs, sentence, statuses: [] });
+  }
+}
+
+function restart(stall: Stall, nowNs: number): void {
+  stall.sinceNs = nowNs;
+  if (stall.failures.size > 0) stall.failures.clear();
+}
