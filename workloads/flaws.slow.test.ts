@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { propertyTestRuns } from '../checker/testing/runs.ts';
 import { checkHistoryLinearizability } from '../src/sim/search/verdict.ts';
 import { defined } from '../src/lib/assert.ts';
 import { SECOND } from '../src/lib/duration.ts';
@@ -49,7 +50,7 @@ describe.each(BY_KEY)('the $name workload', (workload) => {
   });
 
   test.each(STORE_BUGS_BY_WORKLOAD[name] ?? [])('finds a store with the flaw %s', async (flaw) => {
-    const seeds = ['1', '2', '3'];
+    const seeds = ['1', '2', '3'].slice(0, propertyTestRuns(3, 3));
     const found: boolean[] = [];
     for (const seed of seeds) {
       // Most kubernetes flaws appear early, and its histories take longer to check.

@@ -61,7 +61,10 @@ test.each(MODEL_NAMES)('every explanation of a non-linearizable %s history is tr
   const histories = name === 'etcd' ? 200 : 4_000;
   const forms = new Set<string>();
   const wrong: string[] = [];
-  for (let seed = 1; seed <= propertyTestRuns(histories, 12); seed++) {
+  const required = REQUIRED_FORMS[name] ?? ['generic'];
+  const lastSeed = () =>
+    required.every((form) => forms.has(form)) ? propertyTestRuns(histories, 40) : histories;
+  for (let seed = 1; seed <= lastSeed(); seed++) {
     try {
       for (const form of verifyExplanations(name, seed)) forms.add(form);
     } catch (cause) {
@@ -69,5 +72,5 @@ test.each(MODEL_NAMES)('every explanation of a non-linearizable %s history is tr
     }
   }
   expect(wrong.slice(0, 5)).toEqual([]);
-  expect([...forms]).toEqual(expect.arrayContaining([...(REQUIRED_FORMS[name] ?? ['generic'])]));
+  expect([...forms]).toEqual(expect.arrayContaining([...required]));
 });

@@ -11,6 +11,7 @@ export type {
   ConnectOptions,
   ConsistencyPromise,
   HttpRequest,
+  HuntSettings,
   LaunchDefinition,
   LaunchRequest,
   NodeStatus,

@@ -8,7 +8,7 @@ import { summarizeViolations } from './excuses.ts';
 import { classifyEvents, type SimulatedStoreBugs, simulateRun } from './testing/simulated-run.ts';
 
 const WORKLOADS = ['rw-register', 'register', 'kv', 'set', 'append', 'watch', 'counter', 'txn'];
-const RUNS = { seed: 46, numRuns: propertyTestRuns(4, 2) };
+const RUNS = { seed: 46, numRuns: propertyTestRuns(4) };
 
 const stores = fc.record({
   seed: fc.nat().map(String),

@@ -2,6 +2,7 @@ import path from 'node:path';
 import { createTempDirectory, ROOT, runShellScript } from './gong.ts';
 
 let tarball: Promise<string> | undefined;
+let installation: Promise<string> | undefined;
 
 /** Builds and packs Gong once for all scenarios, and returns the path of the tarball. */
 export function packTarball(id: string): Promise<string> {
@@ -14,4 +15,14 @@ export function packTarball(id: string): Promise<string> {
     return path.join(directory, stdout.trim().split('\n').at(-1) ?? '');
   });
   return tarball;
+}
+
+/** Installs the tarball once for all scenarios, and returns the `node_modules` directory. */
+export function installTarball(id: string): Promise<string> {
+  installation ??= createTempDirectory().then(async ({ path: directory }) => {
+    const flags = '--prefix . --ignore-scripts --no-audit --no-fund';
+    await runShellScript(`npm install ${flags} ${await packTarball(id)}`, directory, id);
+    return path.join(directory, 'node_modules');
+  });
+  return installation;
 }

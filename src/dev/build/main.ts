@@ -11,10 +11,16 @@ const DIST_DIR = path.join(REPO_ROOT, 'dist');
 
 /**
  * Gong uses only the Docker client of testcontainers. As a dependency, it would add 110 packages
- * and 36 MB.
+ * and 36 MB. The other two consist of 140 modules, which would slow the start of most commands.
  */
 const BUNDLED_DEPENDENCIES: readonly BundledDependency[] = [
   { name: 'testcontainers', exports: ['getContainerRuntimeClient'], optional: ['cpu-features'] },
+  { name: 'zod', exports: ['z'], optional: [] },
+  {
+    name: 'hdr-histogram-js',
+    exports: ['build', 'decodeFromCompressedBase64', 'encodeIntoCompressedBase64'],
+    optional: [],
+  },
 ];
 
 rmSync(DIST_DIR, { recursive: true, force: true });

@@ -4,7 +4,7 @@ import { UserError } from '../../lib/user-error.ts';
 import { dropUnusableLeaderShapes, type SystemUnderTest } from '../run/system.ts';
 import type { DrawableFault } from './schedules.ts';
 
-const DEFAULT_SURVIVED_FAULTS: readonly string[] = ['partition', 'kill', 'pause'];
+export const DEFAULT_SURVIVED_FAULTS: readonly string[] = ['partition', 'kill', 'pause'];
 /** A run with membership faults gets this many spare nodes by default. */
 const ASSUMED_SPARES = 2;
 

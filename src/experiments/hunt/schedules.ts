@@ -35,6 +35,8 @@ export interface ScheduleLimits {
 /** The clients write for this long before the first fault. */
 export const FIRST_TRIAL_FAULT_NS: number = SECOND / 2;
 
+export const DEFAULT_FAULTS_AT_ONCE = 3;
+
 /** These kinds expose most bugs, so more trials use them. */
 const PRIMARY_KINDS: ReadonlySet<string> = new Set(['partition', 'kill']);
 const KIND_PROBABILITY = { primary: 0.5, other: 0.15 };

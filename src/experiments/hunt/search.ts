@@ -5,6 +5,7 @@ import { drawSchedule, mutateSchedule, type ScheduleLimits, type TrialFault } fr
 const MUTATION_PROBABILITY = 0.4;
 /** Each later trial lowers the weight of a schedule by this factor, as its states become common. */
 const WEIGHT_DECAY = 0.9;
+const WEIGHT_MIN = 0.001;
 
 /** Draws fault schedules, and favours variations of those that reached new cluster states. */
 export class ScheduleSearch {
@@ -19,7 +20,9 @@ export class ScheduleSearch {
   remember(faults: readonly TrialFault[], states: readonly string[]): readonly string[] {
     const fresh = states.filter((state) => !this.#seen.has(state));
     for (const state of fresh) this.#seen.add(state);
-    this.#corpus = this.#corpus.map((one) => ({ ...one, weight: one.weight * WEIGHT_DECAY }));
+    this.#corpus = this.#corpus
+      .map((one) => ({ ...one, weight: one.weight * WEIGHT_DECAY }))
+      .filter(({ weight }) => weight > WEIGHT_MIN);
     if (fresh.length > 0 && faults.length > 0) this.#corpus.push({ faults, weight: fresh.length });
     return fresh;
   }

@@ -4,13 +4,17 @@ import { makeRandom, type SeededRandomGenerator } from '../../lib/prng.ts';
 import { parseClusterLog } from '../../results/cluster-log.ts';
 import { splitSetting } from '../run/flag-values.ts';
 import type { ReplayOptions } from '../run/replay-file.ts';
-import { faultTimeUnitNs, type ScheduleLimits, type TrialFault } from './schedules.ts';
+import {
+  DEFAULT_FAULTS_AT_ONCE,
+  faultTimeUnitNs,
+  type ScheduleLimits,
+  type TrialFault,
+} from './schedules.ts';
 import { ScheduleSearch } from './search.ts';
 import type { ClusterChoice, SearchSpace, WorkloadChoice } from './space.ts';
 import { listClusterStates, measureFailoverNs } from './states.ts';
 import { durationForFaults, type Trial, type TrialResult } from './trial.ts';
 
-const FAULTS_AT_ONCE = 3;
 /** The time for the faults of a trial, in failover times. Some bugs need a long sequence. */
 const TRIAL_LENGTH_UNITS = [12, 12, 24];
 const TRIAL_WITHOUT_FAULTS_DURATION = '5s';
@@ -117,7 +121,7 @@ export class TrialSource {
     lengthNsMax: number,
     random: SeededRandomGenerator,
   ): readonly TrialFault[] {
-    const { faultsAtOnce = FAULTS_AT_ONCE, faultDuration } = this.#options;
+    const { faultsAtOnce = DEFAULT_FAULTS_AT_ONCE, faultDuration } = this.#options;
     const unitNs = faultTimeUnitNs(this.#failoverNs ?? this.#declaredFailoverNs());
     const lengthNs = Math.min(lengthNsMax, random.pick(TRIAL_LENGTH_UNITS) * unitNs);
     const endNs = Math.max(lengthNs, SECOND + (faultDuration?.maxNs ?? unitNs));

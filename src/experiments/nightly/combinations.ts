@@ -1,5 +1,6 @@
 import type { RunOptions, SuiteConfig, SuiteTarget } from './config/config.ts';
 import type { SimulatedRunsAndSeeds } from './simulated.ts';
+import type { DrawableFault } from '../hunt/schedules.ts';
 import { flagOfOption } from '../run/flag-values.ts';
 
 /** One combination of target, workload, faults and settings in a suite. */
@@ -13,6 +14,8 @@ export interface Combination {
   readonly simulated?: SimulatedRunsAndSeeds;
   /** The planted bugs that can have an effect on this combination. */
   readonly plantedBugs?: readonly string[];
+  /** The faults that the search may draw; undefined if the suite determines the faults. */
+  readonly drawableFaults?: readonly DrawableFault[];
 }
 
 export type CombinationOptions = Readonly<Record<string, string | readonly string[]>>;

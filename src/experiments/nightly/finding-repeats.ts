@@ -10,6 +10,7 @@ import {
   chooseNextReproduction,
   type ReproductionCounts,
 } from '../hunt/shrink.ts';
+import { toScheduleFile } from '../hunt/trial.ts';
 import { buildReportJson } from '../../report/index.ts';
 import { findViolatingOperations } from '../../results/verdict.ts';
 import { readOptionalRunRecord } from '../outcome/failure-name.ts';
@@ -22,6 +23,8 @@ const FAULT_START_TOLERANCE_NS = 1_000_000_000;
 
 interface FailedRunReplayInputs {
   readonly faults: readonly InjectedFault[];
+  /** The planned faults, if the search drew them. */
+  readonly schedule: LoggedRun['schedule'];
   readonly known: FaultCountAndActiveFaults;
   /** The arguments of `gong run`, without the faults. */
   readonly args: readonly string[];
@@ -116,6 +119,7 @@ export class ReproductionPlanner {
     const { nemesis: _nemesis, ...rest } = cell.options;
     const failed = {
       faults: injected,
+      schedule: run.schedule,
       known: {
         count: injected.length,
         active: injected.flatMap((fault, i) => (isInForce(fault) ? [i + 1] : [])),
@@ -129,13 +133,19 @@ export class ReproductionPlanner {
 }
 
 async function writeReproductionSchedule(
-  { faults, args, prefix }: FailedRunReplayInputs,
+  { faults, schedule, args, prefix }: FailedRunReplayInputs,
   { name, faults: some }: ReproductionFaultSubset,
 ): Promise<ReproductionCommand> {
   if (some.length === 0) return { name, args: [...args, '--nemesis', 'none'] };
   const file = `${prefix}-${some.length}-of-${faults.length}-faults.json`;
-  const written = faults.filter((_, i) => some.includes(i + 1)).map(toScheduleEntry);
-  await writeJson(file, { schema: 1, faults: written });
+  const chosen = faults.filter((_, i) => some.includes(i + 1));
+  const planned = schedule?.filter((_, i) => chosen.some(({ fault }) => fault === i));
+  await writeJson(
+    file,
+    planned === undefined
+      ? { schema: 1, faults: chosen.map(toScheduleEntry) }
+      : toScheduleFile(planned, true),
+  );
   return { name, args: [...args, '--schedule', file] };
 }
 

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import type { TestedProgram } from '../../results/program.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
+import type { TrialFault } from '../hunt/schedules.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 
 const STORE_UNTESTED_EXIT_CODES: ReadonlySet<number | null> = new Set([
@@ -51,6 +52,12 @@ export interface LoggedRun {
   readonly crash?: string;
   readonly directory?: string;
   readonly program?: TestedProgramWithTarget;
+  /** The faults that the search drew, if the run reached new states or did not pass. */
+  readonly schedule?: readonly TrialFault[];
+  /** The hashes of the cluster states that no earlier run of the target reached. */
+  readonly newStates?: readonly string[];
+  /** The time from a fault on the leader to the next election. */
+  readonly failoverNs?: number;
   /** For a simulated run: the range of seeds to search, such as `1..10`. */
   readonly seeds?: string;
   /** For a simulated run: a hash of all events, which depends only on the seeds. */

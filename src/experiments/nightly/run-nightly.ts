@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import path from 'node:path';
 import { errorMessage, plural } from '../../lib/text.ts';
+import { withFaultSearch } from './fault-search.ts';
 import { type Combination, optionsToArgs, selectShard } from './combinations.ts';
 import { NightlyLog, type NightlyStartOrEndEntry } from './log.ts';
 import { exitCodeOf, formatErrorForTerminal } from '../../lib/failure-message.ts';
@@ -91,7 +92,7 @@ export async function startOrResumeNightly(options: NightlyOptions): Promise<Sav
     simulatedSeeds: `${suite.name} ${options.seed ?? date}`,
     budgetS: suite.budgetNs / 1e9,
     log,
-    runJob,
+    runJob: withFaultSearch(runJob, { folder, combinations, runs: () => log.runs }),
     signal: signals.signal,
     report,
   });

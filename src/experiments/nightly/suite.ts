@@ -16,6 +16,7 @@ import {
 } from './simulated.ts';
 import { SIMULATED_WORKLOADS } from '../../sim/search/workloads.ts';
 import { workloads } from '../../../workloads/index.ts';
+import { DEFAULT_SURVIVED_FAULTS, listDrawableFaults } from '../hunt/drawable-faults.ts';
 import { loadExpectFlagFile } from '../run/expectations.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { parseDurationFlag, requireOneOf } from '../run/flag-values.ts';
@@ -25,8 +26,6 @@ import { listApplicablePlantedBugs, listSimulatedBugs } from './self-test-runs.t
 
 /** The configuration that applies if there is no configuration file. */
 const DEFAULT_CONFIG: GongConfig = { suites: { nightly: {} } };
-/** The faults to try if the suite lists none. */
-const DEFAULT_NEMESES = ['none', 'partition', 'kill', 'pause', 'partition,kill,pause'] as const;
 
 /** The error codes for an unsupported workload (GONG-E147) or fault (GONG-E024, GONG-E154). */
 const UNSUPPORTED_ERROR_CODES = new Set(['GONG-E147', 'GONG-E024', 'GONG-E154']);
@@ -94,6 +93,7 @@ export async function readSuite(
       combinations.push({
         ...combination,
         plantedBugs: listApplicablePlantedBugs(combination.options, run),
+        ...(suite.nemeses === undefined && findDrawableFaults(combination.options, run)),
       });
   }
   if (combinations.length === 0) {
@@ -195,13 +195,28 @@ export function toRunFlags(options: CombinationOptions): RunFlags {
   return { ...DEFAULT_RUN_FLAGS, ...options, seed: '0' };
 }
 
-/** Returns the target's default workload and the default faults that it supports. */
+/** Returns the faults for the search, unless the combination has none or restricts their plan. */
+function findDrawableFaults(
+  options: CombinationOptions,
+  run: RunConfig,
+): Pick<Combination, 'drawableFaults'> {
+  const nemesis = String(options['nemesis']);
+  const isPlanned = ['schedule', 'nemesisInterval', 'threshold'].some((name) => name in options);
+  if (nemesis === 'none' || nemesis.includes(':') || isPlanned) return {};
+  return { drawableFaults: listDrawableFaults(run, nemesis, run.spares) };
+}
+
+/** Returns the target's default workload, and the default faults that it supports and survives. */
 async function findDefaultWorkloadAndFaults(
   options: CombinationOptions,
 ): Promise<DefaultWorkloadsAndFaults> {
-  const { workload } = await readRunConfig(toRunFlags(options));
+  const { workload, target } = await readRunConfig(toRunFlags(options));
+  const survived = target.survives ?? DEFAULT_SURVIVED_FAULTS;
+  const ofKinds = DEFAULT_SURVIVED_FAULTS.map((kind) =>
+    survived.filter((spec) => spec.split(':')[0] === kind).join(','),
+  ).filter((specs) => specs !== '');
   const nemeses: string[] = [];
-  for (const nemesis of DEFAULT_NEMESES) {
+  for (const nemesis of new Set(['none', ...ofKinds, ofKinds.join(',') || 'none'])) {
     const flags = toRunFlags({ ...options, workload: workload.name, nemesis });
     const config = await readRunConfig(flags).catch(() => undefined);
     if (config !== undefined) nemeses.push(nemesis);

@@ -1,9 +1,12 @@
-import http from 'node:http';
+import type http from 'node:http';
 import https from 'node:https';
 import type net from 'node:net';
 import { sendJsonResponse } from './http.ts';
 import { mutualTlsOptions, type TlsIdentity } from './tls-identity.ts';
 import type { SharedToken } from './token.ts';
+
+// An import would also load Node's WebSocket client, which delays every start by 30 ms.
+const { createServer } = process.getBuiltinModule('node:http');
 
 /** Authentication and limits for client connections. */
 export interface ClientServerOptions {
@@ -70,7 +73,7 @@ export class ClientHttpServer {
       this.#admitRequest(request, response, api);
     this.server =
       options.tls === undefined
-        ? http.createServer(limits, listener)
+        ? createServer(limits, listener)
         : https.createServer(
             { ...limits, ...mutualTlsOptions(options.tls), handshakeTimeout: headersTimeout },
             listener,

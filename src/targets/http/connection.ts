@@ -1,4 +1,3 @@
-import { validateHeaderName, validateHeaderValue } from 'node:http';
 import net from 'node:net';
 import tls from 'node:tls';
 import { HTTPParser } from 'http-parser-js';
@@ -6,6 +5,9 @@ import type { HttpRequest } from '../../contracts/target.ts';
 import { assert } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { errorMessage } from '../../lib/text.ts';
+
+// An import would also load Node's WebSocket client, which takes 30 ms.
+const { validateHeaderName, validateHeaderValue } = process.getBuiltinModule('node:http');
 
 /** The result of one HTTP exchange, for a client that never retries. */
 export type HttpExchangeResult =

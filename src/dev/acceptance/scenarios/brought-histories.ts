@@ -143,11 +143,12 @@ export const broughtHistories: Scenario = {
   },
 };
 
-/** Runs each case on the project's own input and on that of the shared collection. */
-async function checkRecordedCases({ id, log }: ScenarioContext): Promise<void> {
+/** Runs each case on the project's own input. The long form repeats it on the shared original. */
+async function checkRecordedCases({ id, isShort, log }: ScenarioContext): Promise<void> {
   await using directory = await createTempDirectory();
   const cases = [...CLI_REGRESSION_CASES, ...buildLargeHistories()];
-  const runs = prepareCaseRuns(cases, directory.path, await isDependencyPresent('cases', log));
+  const hasOriginals = !isShort && (await isDependencyPresent('cases', log));
+  const runs = prepareCaseRuns(cases, directory.path, hasOriginals);
   const wrong: string[] = [];
   await runConcurrently(runs, availableParallelism(), async (run) => {
     const { code, stdout, stderr } = await gong(run.args, { id, cwd: directory.path });

@@ -34,8 +34,8 @@ export const checkerAlone: Scenario = {
     must(output.includes('false'), `the example printed ${output}`);
     log(`the README's example printed: ${output.trimEnd()}`);
 
-    // `npm test` has run these tests, so the short form loads all files but runs few tests.
-    const chosen = isShort ? ['--testNamePattern', 'drain', ...NATIVE_LOADER_FLAGS] : [];
+    // `npm test` has run these tests, so the short form runs one file.
+    const chosen = isShort ? ['history/drains', ...NATIVE_LOADER_FLAGS] : [];
     const tested = await run('vitest', ['run', '--no-isolate', '--test-timeout=600000', ...chosen]);
     const count = /Tests\s+.*?(\d+) passed/.exec(tested.replaceAll(ANSI_COLOUR_REGEX, ''))?.[1];
     must(count !== undefined && Number(count) > 0, `no test ran: ${tested}`);

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { findOutdatedNodeJs, ROOT, runShellScript as shell, createTempDirectory } from '../gong.ts';
 import { isDependencyPresent } from '../../testing/needs.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
-import { packTarball } from '../tarball.ts';
+import { installTarball, packTarball } from '../tarball.ts';
 
 const USER_PROJECT_DIR = path.join(ROOT, 'src/dev/acceptance/testdata/user-project');
 /** The user id of `nobody`, who cannot write where root can. */
@@ -26,13 +26,13 @@ export const installedPackage: Scenario = {
 
     // The path has a space and a non-ASCII letter.
     const home = await createProject(directory.path, 'a project é');
-    const install = await shell(`npm install --ignore-scripts ${tarball}`, home, id);
+    await shell(`cp -a '${await installTarball(id)}' .`, home, id);
     const { stdout } = await shell(
       'du -sk --exclude="node-linux-*" node_modules | cut -f 1',
       home,
       id,
     );
-    log(`installed in ${install.seconds.toFixed(0)} s, ${Math.round(Number(stdout) / 1024)} MiB`);
+    log(`installed ${Math.round(Number(stdout) / 1024)} MiB`);
     await checkCommands(home, context);
     await checkLibrary(home, context);
     await checkReadOnlyInstall(home, context);

@@ -1,14 +1,14 @@
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { findIncompatibilities, type StableOutputFields } from '../documents.ts';
-import { createTempDirectory, ROOT, runShellScript } from '../gong.ts';
+import { ROOT } from '../gong.ts';
 import { type KitCommandCase, readCommandLines } from '../released/command-lines.ts';
 import { listKitDirectories, type ReleaseKitTestContext, readKitJson } from '../released/kit.ts';
 import { runLibraryProgram } from '../released/library.ts';
 import { verifyReleasedNodeData } from '../released/node-data.ts';
 import { runCommandLine } from '../released/run-command-line.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
-import { packTarball } from '../tarball.ts';
+import { installTarball } from '../tarball.ts';
 import { runConcurrently } from '../concurrency.ts';
 
 const CONCURRENT_COMMANDS_MAX = 2;
@@ -27,10 +27,7 @@ export const released: Scenario = {
     'programs written for a release, and data stored by it, work with the installed package ' +
     'and in a checkout',
   async run({ id, isShort, log }) {
-    await using project = await createTempDirectory();
-    const install = `npm install --prefix . --ignore-scripts ${await packTarball(id)}`;
-    await runShellScript(install, project.path, id);
-    const installed = path.join(project.path, 'node_modules/gong');
+    const installed = path.join(await installTarball(id), 'gong');
     for (const root of isShort ? [installed] : [installed, ROOT]) {
       for (const kit of listKitDirectories()) {
         const trial = { kit, root, id };

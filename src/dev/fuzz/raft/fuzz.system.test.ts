@@ -14,11 +14,11 @@ import { fuzzWal } from './wal-target.ts';
 
 // These are the short forms of `npm run fuzz`. A failure prints the seed that reproduces it.
 test.each<[string, FuzzerFunction, number, RegExp]>([
-  ['a damaged WAL', fuzzWal, 3000, /refused to start/],
+  ['a damaged WAL', fuzzWal, 1000, /refused to start/],
   ['damaged snapshots', fuzzSnapshots, 500, /the damage reported/],
-  ['Byzantine peer messages', fuzzLiars, 3000, /^rejected: /m],
-  ['malformed streams on the peer port', fuzzPeers, 1500, /writes acknowledged/],
-  ['malformed requests on the client port', fuzzHttp, 1500, /writes acknowledged/],
+  ['Byzantine peer messages', fuzzLiars, 1500, /^rejected: /m],
+  ['malformed streams on the peer port', fuzzPeers, 750, /writes acknowledged/],
+  ['malformed requests on the client port', fuzzHttp, 750, /writes acknowledged/],
 ])('the node survives fuzzing with %s', async (_name, fuzz, inputs, happened) => {
   const report = await fuzz({ inputs, seed: 7 });
   expect(report.inputs).toBeGreaterThanOrEqual(inputs);
