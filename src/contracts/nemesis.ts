@@ -30,6 +30,8 @@ export interface PlannedFault {
   readonly lane?: number;
   /** For a fault with a lane: the event that the fault waits for, from `atNs` on. */
   readonly on?: FaultTrigger;
+  /** For a fault with a lane: how long it waits for its event, and then for its victims. */
+  readonly waitNs?: number;
 }
 
 /** A leader was just elected, a node is catching up, or the members are changing. */

@@ -1,6 +1,6 @@
 import { assertEngineAvailable } from '../../clusters/docker/engine.ts';
 import { performHunt } from '../../experiments/hunt/hunt.ts';
-import { countDefaultJobs, resolveSearchSpace } from '../../experiments/hunt/space.ts';
+import { findDefaultJobLimits, resolveSearchSpace } from '../../experiments/hunt/space.ts';
 import { parseDurationFlag, parseIntegerFlag } from '../../experiments/run/flag-values.ts';
 import { parseOverlapFlags, randomSeed, type RunFlags } from '../../experiments/run/options.ts';
 import { REPLAY_VALUE_OPTIONS, type ReplayOptions } from '../../experiments/run/replay-file.ts';
@@ -42,10 +42,9 @@ export async function runHuntCommand(
     ...Object.fromEntries(names.filter(isGiven).map((name) => [name, flags[name]])),
   };
   const space = await resolveSearchSpace({ options, defect, nemesis });
+  const count = flags.jobs && parseIntegerFlag('--jobs', flags.jobs, { min: 1, max: JOBS_MAX });
   const jobs =
-    flags.jobs === undefined
-      ? countDefaultJobs(space.base)
-      : parseIntegerFlag('--jobs', flags.jobs, { min: 1, max: JOBS_MAX });
+    typeof count === 'number' ? { min: count, max: count } : findDefaultJobLimits(space.base);
   const plan = describeHuntPlan({ space, seed, budgetNs, jobs });
   process.stderr.write(formatForTerminal(plan, process.stderr));
   if (flags.dryRun === true) return EXIT.pass;

@@ -39,7 +39,7 @@ export function describeHuntPlan(
     `gong hunt  seed ${seed}`,
     ...(defect === undefined ? [] : [`  ${describePlantedBug(defect.name)}`]),
     `  cluster   ${sizes} ${target.name} ${sizes === '1' ? 'node' : 'nodes'}`,
-    `  budget    ${formatDuration(budgetNs)}, ${plural(jobs, 'trial')} at a time`,
+    `  budget    ${formatDuration(budgetNs)}, ${jobs.min === jobs.max ? '' : `${jobs.min} to `}${plural(jobs.max, 'trial')} at a time`,
     `  workloads ${listDistinct(choices.map(({ config }) => config.workload.name))}`,
     `  reads     ${listDistinct(choices.map(({ config }) => config.readMode))}`,
     `  faults    ${kinds.length === 0 ? 'none, so the hunt tests only concurrency' : listDistinct(kinds)}`,

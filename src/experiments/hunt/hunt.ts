@@ -4,9 +4,11 @@ import path from 'node:path';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { parseDuration, SECOND } from '../../lib/duration.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { KeyedSerialQueue } from '../../lib/serial-queue.ts';
 import type { ShutdownSignalHandle } from '../../lib/processes/signals.ts';
 import { describeClusterFinding, exitCodeName } from '../../report/index.ts';
 import { classifyRunExit } from '../outcome/run-class.ts';
+import { waitForIdleCores } from './idle-cores.ts';
 import { dropUnusedFaults, shrinkAndMeasure } from './reproduce.ts';
 import {
   decideHuntExit,
@@ -16,6 +18,7 @@ import {
   type TrialCounts,
 } from './result.ts';
 import { saveTrial, writeReplayFile } from './save.ts';
+import type { JobLimits } from './space.ts';
 import { runTrial, type Trial, type TrialResult } from './trial.ts';
 import { TrialSource, type TrialSourceOptions } from './trial-source.ts';
 
@@ -33,7 +36,7 @@ export interface HuntRequest extends TrialSourceOptions {
   readonly budgetNs: number;
   /** The time for shrinking and measuring all findings; 0 to skip both. */
   readonly shrinkBudgetNs: number | undefined;
-  readonly jobs: number;
+  readonly jobs: JobLimits;
   readonly keepGoing: boolean;
   readonly resultsDir: string;
   readonly signals: ShutdownSignalHandle;
@@ -79,6 +82,8 @@ class Hunt {
   readonly #source: TrialSource;
   readonly #startMs = performance.now();
   readonly #searchEnded = new AbortController();
+  readonly #budgetSpent = new AbortController();
+  readonly #admissions = new KeyedSerialQueue();
   readonly #counts = { passed: 0, failed: 0, inconclusive: 0 };
   readonly #workloads: Record<string, number> = {};
   readonly #faults: Record<string, number> = {};
@@ -90,6 +95,9 @@ class Hunt {
   #overheadNs = TRIAL_OVERHEAD_NS;
   #startupFailures = 0;
   #started = 0;
+  #running = 0;
+  /** The most trials that have run at once. Shrinking uses as many. */
+  #runningMax = 1;
 
   constructor(request: HuntRequest, scratch: string) {
     this.#request = request;
@@ -99,14 +107,12 @@ class Hunt {
 
   async perform(): Promise<HuntResult> {
     const { jobs, signals, seed, space, defect } = this.#request;
-    await awaitAllSettled(
-      Array.from({ length: jobs }, () =>
-        this.#runTrials().catch((error: unknown) => {
-          this.#searchEnded.abort();
-          throw error;
-        }),
-      ),
-    );
+    const startWorker = (isExtra: boolean): Promise<void> =>
+      this.#runTrials(isExtra).catch((error: unknown) => {
+        this.#searchEnded.abort();
+        throw error;
+      });
+    await awaitAllSettled(Array.from({ length: jobs.max }, (_, i) => startWorker(i >= jobs.min)));
     const searchNs = this.#elapsedNs();
     const findings = await this.#reportFindings();
     const others = [this.#abortExit, signals.exit].flatMap((exit) => exit ?? []);
@@ -138,12 +144,17 @@ class Hunt {
     return Math.round((performance.now() - this.#startMs) * 1e6);
   }
 
-  async #runTrials(): Promise<void> {
+  /** @param isExtra - whether each trial must wait for idle cores */
+  async #runTrials(isExtra: boolean): Promise<void> {
     const { budgetNs, signals } = this.#request;
     const signal = AbortSignal.any([signals.signal, this.#searchEnded.signal]);
-    while (!signal.aborted) {
+    const admitting = AbortSignal.any([signal, this.#budgetSpent.signal]);
+    for (;;) {
+      // One at a time, so that each measurement includes the trial that the previous one admitted.
+      if (isExtra) await this.#admissions.run('', () => waitForIdleCores(admitting));
       const leftNs = budgetNs - this.#elapsedNs() - this.#overheadNs;
-      if (leftNs < TRIAL_LENGTH_NS_MIN && this.#started > 0) return;
+      if (leftNs < TRIAL_LENGTH_NS_MIN && this.#started > 0) this.#budgetSpent.abort();
+      if (admitting.aborted) return;
       const trial = this.#source.drawTrial(leftNs);
       const number = this.#started + 1;
       const { result, directory } = await this.#run(trial, signal);
@@ -159,7 +170,10 @@ class Hunt {
   ): Promise<{ result: TrialResult; directory: string }> {
     const { run = runTrial, defect } = this.#request;
     const directory = path.join(this.#scratch, String(++this.#started));
-    return { result: await run(trial, { directory, defect }, signal), directory };
+    this.#runningMax = Math.max(this.#runningMax, ++this.#running);
+    const result = await run(trial, { directory, defect }, signal);
+    this.#running--;
+    return { result, directory };
   }
 
   /** Records a trial, and returns whether its files are still needed. */
@@ -232,14 +246,14 @@ class Hunt {
   }
 
   async #shrinkFinding(failure: SavedFailure, endNs: number): Promise<HuntFinding> {
-    const { jobs, signals, observer, defect, shrinkBudgetNs } = this.#request;
+    const { signals, observer, defect, shrinkBudgetNs } = this.#request;
     const { name, directory, used, result } = failure;
     const { trial, reproduction } =
       shrinkBudgetNs === 0
         ? { trial: used, reproduction: null }
         : await shrinkAndMeasure(used, {
             repeat: (one, times) => this.#repeat(one, times),
-            jobs,
+            jobs: this.#runningMax,
             exit: result.exit,
             trialSeconds: result.seconds,
             secondsLeft: () => (signals.signal.aborted ? 0 : (endNs - this.#elapsedNs()) / SECOND),

@@ -10,6 +10,8 @@ export interface TrialFault {
   readonly durationNs: number;
   readonly seed: string;
   readonly on?: FaultTrigger;
+  /** See `PlannedFault.waitNs`. */
+  readonly waitNs?: number;
 }
 
 /** A shape that the target survives. */
@@ -37,9 +39,15 @@ export const FIRST_TRIAL_FAULT_NS: number = SECOND / 2;
 
 export const DEFAULT_FAULTS_AT_ONCE = 3;
 
-/** These kinds expose most bugs, so more trials use them. */
-const PRIMARY_KINDS: ReadonlySet<string> = new Set(['partition', 'kill']);
-const KIND_PROBABILITY = { primary: 0.5, other: 0.15 };
+/** Kills and partitions expose most bugs. Consecutive schedules use them in these combinations. */
+const PRIMARY_MIXES: readonly (readonly string[])[] = [
+  ['kill'],
+  ['partition', 'kill'],
+  ['partition'],
+  [],
+];
+const OTHER_KIND_PROBABILITY = 0.15;
+const WAIT_UNITS = 2;
 /** Log-uniform ranges, in units: faults that end before an election, and faults that span several. */
 const DURATION_UNITS = { min: 0.5, max: 6 };
 const GAP_UNITS = { min: 0.5, max: 4 };
@@ -59,15 +67,23 @@ export function faultTimeUnitNs(failoverNs: number | undefined): number {
 /**
  * Draws a schedule from a random subset of the fault kinds. Kinds that are left out cannot mask the
  * effects of the others (Groce et al. 2012, Swarm testing).
+ *
+ * @param round - the number of schedules drawn before
  */
 export function drawSchedule(
   limits: ScheduleLimits,
+  round: number,
   random: SeededRandomGenerator,
 ): readonly TrialFault[] {
   if (limits.faults.length === 0) return [];
-  const swarm = { ...limits, faults: drawKinds(limits.faults, random) };
-  const lanes = random.integer(1, limits.faultsAtOnce);
-  const drawGap = (): number => lanes * drawLogUniform(GAP_UNITS, random) * limits.unitNs;
+  const swarm = { ...limits, faults: drawKinds(limits.faults, round, random) };
+  const lanes = Math.max(
+    random.integer(1, limits.faultsAtOnce),
+    random.integer(1, limits.faultsAtOnce),
+  );
+  // More lanes have longer gaps, so that the cluster sometimes makes progress.
+  const drawGap = (): number =>
+    ((1 + lanes) / 2) * drawLogUniform(GAP_UNITS, random) * limits.unitNs;
   const faults: TrialFault[] = [];
   for (let lane = 0; lane < lanes; lane++) {
     let atNs = FIRST_TRIAL_FAULT_NS + (lane * random.float() * drawGap()) / lanes;
@@ -107,15 +123,18 @@ export function mutateSchedule(
 
 function drawKinds(
   faults: readonly DrawableFault[],
+  round: number,
   random: SeededRandomGenerator,
 ): readonly DrawableFault[] {
   const all = [...new Set(faults.map(({ kind }) => kind))];
-  for (;;) {
-    const kinds = all.filter(
-      (kind) => random.float() < KIND_PROBABILITY[PRIMARY_KINDS.has(kind) ? 'primary' : 'other'],
-    );
-    if (kinds.length > 0) return faults.filter(({ kind }) => kinds.includes(kind));
-  }
+  const others = all.filter((kind) => !PRIMARY_MIXES.flat().includes(kind));
+  const kinds = [
+    ...all.filter((kind) => PRIMARY_MIXES[round % PRIMARY_MIXES.length]?.includes(kind)),
+    ...others.filter(() => random.float() < OTHER_KIND_PROBABILITY),
+  ];
+  if (kinds.length === 0)
+    kinds.push(...random.shuffle(others.length > 0 ? others : all).slice(0, 2));
+  return faults.filter(({ kind }) => kinds.includes(kind));
 }
 
 function drawFault(
@@ -182,7 +201,7 @@ function fitToLimits(faults: readonly TrialFault[], limits: ScheduleLimits): rea
     if (fault.on !== undefined && limits.faultsAtOnce === 1) continue;
     const isTooShort = durationNs < (limits.faultDuration?.minNs ?? limits.unitNs / 4);
     if (drawable === undefined || isTooShort || active.length >= limits.faultsAtOnce) continue;
-    fitted.push({ ...fault, atNs, durationNs });
+    fitted.push({ ...fault, atNs, durationNs, waitNs: round(WAIT_UNITS * limits.unitNs) });
   }
   return fitted;
 }

@@ -2,7 +2,9 @@ import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import { drawSchedule, mutateSchedule, type ScheduleLimits, type TrialFault } from './schedules.ts';
 
 /** The share of schedules that vary an earlier one instead of being drawn anew. */
-const MUTATION_PROBABILITY = 0.4;
+const MUTATION_PROBABILITY = 0.35;
+/** In the first trials every state is new, so their novelty says little. */
+const CORPUS_SIZE_MIN = 4;
 /** Each later trial lowers the weight of a schedule by this factor, as its states become common. */
 const WEIGHT_DECAY = 0.9;
 const WEIGHT_MIN = 0.001;
@@ -10,6 +12,7 @@ const WEIGHT_MIN = 0.001;
 /** Draws fault schedules, and favours variations of those that reached new cluster states. */
 export class ScheduleSearch {
   readonly #seen = new Set<string>();
+  #rounds = 0;
   #corpus: { readonly faults: readonly TrialFault[]; readonly weight: number }[] = [];
 
   get stateCount(): number {
@@ -23,7 +26,7 @@ export class ScheduleSearch {
     this.#corpus = this.#corpus
       .map((one) => ({ ...one, weight: one.weight * WEIGHT_DECAY }))
       .filter(({ weight }) => weight > WEIGHT_MIN);
-    if (fresh.length > 0 && faults.length > 0) this.#corpus.push({ faults, weight: fresh.length });
+    if (fresh.length > 0 && faults.length > 1) this.#corpus.push({ faults, weight: fresh.length });
     return fresh;
   }
 
@@ -34,9 +37,11 @@ export class ScheduleSearch {
     let left = random.float() * parents.reduce((sum, { weight }) => sum + weight, 0);
     const parent = parents.find(({ weight }) => (left -= weight) < 0);
     const mutated =
-      parent !== undefined && random.float() < MUTATION_PROBABILITY
+      parent !== undefined &&
+      parents.length >= CORPUS_SIZE_MIN &&
+      random.float() < MUTATION_PROBABILITY
         ? mutateSchedule(parent.faults, limits, random)
         : [];
-    return mutated.length > 0 ? mutated : drawSchedule(limits, random);
+    return mutated.length > 0 ? mutated : drawSchedule(limits, this.#rounds++, random);
   }
 }

@@ -128,12 +128,19 @@ async function listWorkloadChoices(
   return strong.length > 0 ? strong : all.filter(({ config }) => config.readMode === base.readMode);
 }
 
+/** The number of trials that always run at once, and the limit while cores are idle. */
+export interface JobLimits {
+  readonly min: number;
+  readonly max: number;
+}
+
 /** Returns how many trials can run at once without disturbing each other. */
-export function countDefaultJobs(config: RunConfig): number {
+export function findDefaultJobLimits(config: RunConfig): JobLimits {
   if (config.endpoints !== undefined || (config.isTargetFile && !usesAssignedResources(config)))
-    return 1;
+    return { min: 1, max: 1 };
   const cores = availableParallelism() / (config.isInContainers ? CORES_PER_DOCKER_JOB : 1);
-  return Math.max(1, Math.min(JOBS_MAX, Math.floor(cores)));
+  const min = Math.max(1, Math.min(JOBS_MAX, Math.floor(cores)));
+  return { min, max: config.isInContainers ? min : Math.min(JOBS_MAX, 2 * min) };
 }
 
 /**

@@ -41,8 +41,9 @@ export function toScheduleFile(faults: readonly TrialFault[], isExact: boolean):
   return {
     schema: 1,
     ...(isExact && { timing: 'exact' }),
-    faults: faults.map(({ kind, shape, atNs, durationNs, on, seed }) => {
-      return { kind, shape, at: format(atNs), duration: format(durationNs), on, seed };
+    faults: faults.map(({ kind, shape, atNs, durationNs, on, waitNs, seed }) => {
+      const wait = waitNs === undefined ? undefined : format(waitNs);
+      return { kind, shape, at: format(atNs), duration: format(durationNs), on, wait, seed };
     }),
   };
 }
@@ -90,6 +91,8 @@ export async function runTrial(
   const summary = await summarizeRun(record, { honorsPromise, exit: recorded });
   const { target = '', workload = '' } = record.manifest ?? {};
   const failure = await nameFailure(record, summary, { target, workload, honorsPromise });
-  const why = summary.why ?? undefined;
+  // The verdict explains a violation best, unless its first one may be an expected one.
+  const explanation = expectsViolations ? undefined : record.verdict?.failures[0]?.sentence;
+  const why = explanation ?? failure?.sentence ?? summary.why ?? undefined;
   return { exit: summary.exit, finding: failure?.finding, why, record, seconds };
 }

@@ -30,8 +30,8 @@ const FAULT_GAP_NS = SECOND;
 /** How long before its time a scheduled fault is prepared. */
 const FAULT_PREPARATION_LEAD_NS = 100 * MILLISECOND;
 
-/** An overlapping fault waits this long, or its own duration, for its trigger and for its victims. */
-const OVERLAPPING_FAULT_WAIT_NS = 3 * SECOND;
+/** The default of `PlannedFault.waitNs`. */
+const OVERLAPPING_FAULT_WAIT_NS = 5 * SECOND;
 /** Faults after which a node may have forgotten its term and vote. A removed node may reset itself. */
 const STATE_ERASING_CAPABILITIES: readonly Capability[] = ['wipe', 'damage', 'membership', 'hooks'];
 
@@ -353,5 +353,5 @@ function resolveShape(
 }
 
 function waitLimitNs({ planned }: PlannedFaultWithNemesis): number {
-  return Math.max(OVERLAPPING_FAULT_WAIT_NS, planned.durationNs);
+  return planned.waitNs ?? OVERLAPPING_FAULT_WAIT_NS;
 }

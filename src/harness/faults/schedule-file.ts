@@ -24,6 +24,7 @@ export interface ScheduledFault {
   readonly seed?: string | undefined;
   readonly word?: string | undefined;
   readonly on?: FaultTrigger | undefined;
+  readonly waitNs?: number | undefined;
   /** The nodes to hit. Undefined if the shape chooses them. */
   readonly victims: readonly string[] | undefined;
   readonly value: Json | undefined;
@@ -56,6 +57,7 @@ const FAULT_SCHEMA = z.object({
   seed: z.string({ error: 'expected a string or a number' }).optional(),
   word: z.string().optional().catch(undefined),
   on: z.enum(FAULT_TRIGGERS, { error: `expected ${FAULT_TRIGGERS.join(', ')}` }).optional(),
+  wait: durationSchema(0).optional(),
   nodes: z.array(z.string(INVALID_NODE_LIST_ERROR), INVALID_NODE_LIST_ERROR).optional(),
 });
 const ALLOWED_FAULT_FIELDS = [
@@ -244,6 +246,7 @@ function parseFault(input: unknown, location: string): ScheduledFault {
     ...input,
     at: at ?? atNs,
     duration: duration ?? durationNs,
+    wait: input['wait'] ?? input['waitNs'],
     seed: typeof seed === 'number' ? String(seed) : seed,
     nodes: target['victims'] ?? target['nodes'],
   });
@@ -251,12 +254,13 @@ function parseFault(input: unknown, location: string): ScheduledFault {
     const [issue] = error.issues;
     throw invalidScheduleError(`${location}.${String(issue?.path[0])}`, issue?.message ?? '');
   }
-  const { nodes: victims, at: startNs, duration: lengthNs, ...named } = data;
+  const { nodes: victims, at: startNs, duration: lengthNs, wait, ...named } = data;
   return {
     location,
     ...named,
     atNs: startNs,
     durationNs: lengthNs,
+    ...(wait !== undefined && { waitNs: wait }),
     victims,
     value: target['value'],
   };

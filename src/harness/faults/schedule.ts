@@ -51,6 +51,7 @@ export function loadScheduleAsFaultPlan(request: ScheduleLoadOptions): readonly 
     ...planScheduledFault(fault, lane, request),
     ...(hasLanes && { lane }),
     ...(fault.on !== undefined && { on: fault.on }),
+    ...(fault.waitNs !== undefined && { waitNs: fault.waitNs }),
   }));
   // Extended faults can outlast the recorded --duration, which must still suffice for a replay.
   const endNs =
