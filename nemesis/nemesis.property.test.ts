@@ -115,7 +115,7 @@ test('only shapes that depend on the leader stay unresolved while no leader is k
     expect(isUnresolved()).toBe(isAbout);
     expect(isUnresolved(false)).toBe(isAbout);
     // The leader must not be the bridge node, or no traffic would try to cross the cut.
-    expect(isUnresolved(true)).toBe(isAbout || shape.shape === 'bridge');
+    expect(isUnresolved(true)).toBe(isAbout || shape.shape === 'bridge' || nemesis.kind === 'wipe');
   }
 });
 

@@ -40,7 +40,7 @@ export const wipe: Nemesis = {
   kind: 'wipe',
   requires: 'wipe',
   about: 'kills one node, deletes its data and restarts it',
-  band: { label: 'wipe', light: '#7c2d12', dark: '#fdba74' },
+  band: { label: 'wipe', light: '#713f12', dark: '#fde68a' },
   shapes: [
     {
       shape: 'one',

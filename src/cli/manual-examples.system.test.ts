@@ -27,7 +27,7 @@ const ROOT = path.resolve(import.meta.dirname, '../..');
 /**
  * Each block of commands runs unchanged in its own shell, with these exceptions:
  *
- * - `gong run`, `nightly`, `compare`, `sweep`, `bench`, `target fetch` and `stale --read-modes` get
+ * - `gong run`, `hunt`, `nightly`, `compare`, `sweep`, `bench`, `target fetch` and `stale --read-modes` get
  *   `--dry-run`, so they are parsed and planned but start nothing. `gong init` skips its first run.
  * - `gong sim --seeds` skips the corpus.
  * - `gong image` finds no Docker engine and must exit with 75 after parsing its flags.
@@ -40,7 +40,7 @@ const ROOT = path.resolve(import.meta.dirname, '../..');
 const SHELL_PRELUDE = `
 gong() {
   case $1 in
-    run | nightly | compare | sweep | bench) "$NODE" "$GONG" "$@" --dry-run ;;
+    run | hunt | nightly | compare | sweep | bench) "$NODE" "$GONG" "$@" --dry-run ;;
     init) "$NODE" "$GONG" "$@" --no-check ;;
     stale) "$NODE" "$GONG" "$@" $(case "$*" in *--read-modes*) echo --dry-run ;; esac) ;;
     target) "$NODE" "$GONG" "$@" $([ "$2" = fetch ] && echo --dry-run) ;;
@@ -163,7 +163,7 @@ async function checkPage(page: string): Promise<readonly string[]> {
     const { code, stdout, stderr } = await run(commands);
     if (code !== 0) problems.push(`${location} exited with ${String(code)}: ${stderr}`);
     // A dry run does not print the output of a real run.
-    const isPlanned = commands.some((command) => /gong (run|bench)\b/.test(command));
+    const isPlanned = commands.some((command) => /gong (run|hunt|bench)\b/.test(command));
     printed = isPlanned ? undefined : withoutTime(stdout);
   }
   return problems;

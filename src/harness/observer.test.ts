@@ -187,7 +187,13 @@ test('a leaderless cluster is settled when every node responds', async () => {
   await clock.drive(observer.probeAllNodes());
   expect(observer.isSettled()).toBe(true);
   const voters = [n1, n2];
-  expect(observer.view()).toEqual({ nodes: voters, voters, leader: undefined, hasLeader: false });
+  expect(observer.view()).toEqual({
+    nodes: voters,
+    voters,
+    lagging: [],
+    leader: undefined,
+    hasLeader: false,
+  });
   expect(observer.termMax).toBe(0);
   expect(events.at(-1)).toMatchObject({ type: 'status', role: null, term: null });
 });

@@ -31,6 +31,7 @@ export function addHuntCommand({ program, run, setExit }: CommandContext): void 
       '--progress-timeout <time>',
       'how long a healthy majority may complete no read or no write (default: 15 failover times, at least 10s)',
     )
+    .option('--no-protocol-checks', 'check neither the reported roles and terms nor the progress')
     .option('--seed <seed>', 'seed for drawing the trials');
   inheritRunOptions(hunt, run, OMITTED_RUN_FLAGS);
   hunt.action(async (flags: HuntFlags) => {

@@ -28,6 +28,7 @@ import { faults } from './scenarios/faults.ts';
 import { gates } from './scenarios/gates.ts';
 import { histories } from './scenarios/histories.ts';
 import { harnessKilled } from './scenarios/harness-killed.ts';
+import { huntKilled, huntSound, huntStores } from './scenarios/hunt.ts';
 import { isolation } from './scenarios/isolation.ts';
 import { longRun } from './scenarios/long-run.ts';
 import { blindNightly } from './scenarios/blind-nightly.ts';
@@ -93,6 +94,9 @@ const SCENARIOS: readonly Scenario[] = [
   checkerAlone,
   checkerMatrix,
   harnessKilled,
+  huntKilled,
+  huntStores,
+  huntSound,
   docker,
   dockerKilled,
   outside,

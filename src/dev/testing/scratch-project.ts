@@ -38,8 +38,14 @@ export class ScratchProject implements Disposable {
     return readFileSync(join(this.root, file), 'utf8');
   }
 
-  writeJson(file: string, content: unknown): void {
-    writeFileSync(join(this.root, file), JSON.stringify(content));
+  /** Writes a file and returns its path. */
+  write(file: string, text: string): string {
+    writeFileSync(join(this.root, file), text);
+    return join(this.root, file);
+  }
+
+  writeJson(file: string, content: unknown): string {
+    return this.write(file, JSON.stringify(content));
   }
 
   [Symbol.dispose](): void {

@@ -125,7 +125,12 @@ async function listWorkloadChoices(
   if (options.readMode !== undefined)
     return all.map((choice) => ({ ...choice, hasDocumentedAnomalies: false }));
   const strong = all.filter(({ config }) => config.promise.consistency === 'linearizable');
-  return strong.length > 0 ? strong : all.filter(({ config }) => config.readMode === base.readMode);
+  // A workload without reads is linearizable in a weak mode too, but that mode would add nothing.
+  const modes = strong.filter(({ config }) => config.workload === strong[0]?.config.workload);
+  const chosen = strong.filter(({ config }) =>
+    modes.some((one) => one.config.readMode === config.readMode),
+  );
+  return chosen.length > 0 ? chosen : all.filter(({ config }) => config.readMode === base.readMode);
 }
 
 /** The number of trials that always run at once, and the limit while cores are idle. */

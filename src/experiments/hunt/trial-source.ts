@@ -17,6 +17,8 @@ import { durationForFaults, type Trial, type TrialResult } from './trial.ts';
 
 /** The time for the faults of a trial, in failover times. Some bugs need a long sequence. */
 const TRIAL_LENGTH_UNITS = [12, 12, 24];
+/** Most trials have few faults, so that a failure is readable even if it is too rare to shrink. */
+const SHORT_TRIALS = { faultsMax: 8, first: 60, laterLongShare: 0.25 };
 const TRIAL_WITHOUT_FAULTS_DURATION = '5s';
 /** The first trial holds a fault on the leader for at least this long, and until an election. */
 const FAILOVER_FAULT = { atNs: SECOND, durationNs: 3 * SECOND };
@@ -81,7 +83,9 @@ export class TrialSource {
       readMode,
       duration: faults.length === 0 ? TRIAL_WITHOUT_FAULTS_DURATION : durationForFaults(faults),
       ...this.#drawLoad(cluster.nodes, isFirst, random),
-      progressTimeout: `${this.#progressTimeoutSeconds()}s`,
+      ...(options.protocolChecks !== false && {
+        progressTimeout: `${this.#progressTimeoutSeconds()}s`,
+      }),
     };
     const set = this.#drawSettings(choice, isFirst, random);
     return {
@@ -132,12 +136,15 @@ export class TrialSource {
       faultsAtOnce: this.#mustNotOverlap(cluster) ? 1 : faultsAtOnce,
       faultDuration,
     };
-    return this.#search.drawSchedule(limits, random);
+    const isLong = this.#drawn > SHORT_TRIALS.first && random.float() < SHORT_TRIALS.laterLongShare;
+    return this.#search
+      .drawSchedule(limits, random)
+      .slice(0, isLong ? undefined : SHORT_TRIALS.faultsMax);
   }
 
   #declaredFailoverNs(): number | undefined {
     const { target, explicitSettings } = this.#options.space.base;
-    const settings = target.resolveSettings({ ...this.#usualSettings(), ...explicitSettings });
+    const settings = target.resolveSettings({ ...this.#commonSettings(), ...explicitSettings });
     return target.electionTimeoutNsMax?.(settings);
   }
 
@@ -160,7 +167,7 @@ export class TrialSource {
   }
 
   /** Running nodes have their own settings. */
-  #usualSettings(): Readonly<Record<string, string>> {
+  #commonSettings(): Readonly<Record<string, string>> {
     const { target, endpoints } = this.#options.space.base;
     return this.#withoutUserSettings(endpoints === undefined ? target.huntSettings?.always : {});
   }
@@ -179,16 +186,16 @@ export class TrialSource {
     random: SeededRandomGenerator,
   ): readonly string[] {
     const { target, workload, endpoints } = config;
-    const usual = this.#usualSettings();
+    const common = this.#commonSettings();
     const { always = {}, sometimes = [] } = target.huntSettings ?? {};
     const groups = (isFirst || endpoints !== undefined ? [] : sometimes)
-      // A variation of the usual settings may not suit the user's values.
-      .filter((group) => Object.keys(group).every((name) => name in always === name in usual))
+      // A variation of the common settings may not suit the user's values.
+      .filter((group) => Object.keys(group).every((name) => name in always === name in common))
       .filter(() => random.float() < OPTIONAL_SETTINGS_PROBABILITY)
       .map((group) => this.#withoutUserSettings(group));
     const hasReadShare = workload.settings?.some(({ name }) => name === 'readShare') === true;
     const settings = new Map([
-      ...[usual, ...groups].flatMap((group) => Object.entries(group)),
+      ...[common, ...groups].flatMap((group) => Object.entries(group)),
       ...(hasReadShare && !isFirst
         ? [['workload.readShare', String(random.pick(READ_SHARES))] as const]
         : []),

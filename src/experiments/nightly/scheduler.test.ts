@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { NightlyLog } from './log.ts';
 import { createSampleRunDirectory } from '../../report/testing/sample-run.ts';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
+import { evaluateSelfTests } from './self-test-results.ts';
 import { NightlyScheduler } from './scheduler.ts';
 
 test('attempts to reproduce a finding leave time for the combinations that have not run', async () => {
@@ -34,4 +35,30 @@ test('attempts to reproduce a finding leave time for the combinations that have 
     'search b',
     'search c',
   ]);
+});
+
+test('a nightly run that misses its planted bugs tries three, beyond its budget, and proves nothing', async () => {
+  using project = new ScratchProject();
+  const options = { duration: '2s', workload: 'lock' };
+  const night = new NightlyScheduler({
+    name: 'n',
+    folder: project.root,
+    combinations: [{ id: 'a', target: 'raft', options, plantedBugs: ['lock-granted-while-held'] }],
+    versionOf: () => 'v',
+    seeds: '1',
+    simulatedSeeds: '1',
+    budgetS: 20,
+    log: new NightlyLog(path.join(project.root, 'log.jsonl')),
+    runJob: async () => ({ facts: { exit: 0 }, seconds: 10 }),
+    signal: new AbortController().signal,
+    report: () => {},
+  });
+  await night.run();
+  expect(night.runs.map(({ purpose }) => purpose)).toEqual([
+    'search',
+    'control',
+    'control',
+    'control',
+  ]);
+  expect(evaluateSelfTests(night.runs, []).blind).not.toBeNull();
 });

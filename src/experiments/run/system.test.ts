@@ -69,7 +69,7 @@ test('the default system is five local Raft nodes without a key prefix', async (
   const system = await read({});
   expect(system).toMatchObject({ nodes: 5, endpoints: undefined, readMode: 'linearizable' });
   const broken = ['processes', 'links', 'bandwidth', 'restarts', 'hooks', 'damage'];
-  expect(system.capabilities).toEqual(new Set([...broken, 'membership', 'leadership']));
+  expect(system.capabilities).toEqual(new Set([...broken, 'wipe', 'membership', 'leadership']));
   expect(system.keyPrefix).toBeUndefined();
   expect(describeDocumentedAnomalies({ ...system, workload: register })).toBeUndefined();
 });

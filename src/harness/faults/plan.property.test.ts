@@ -218,3 +218,29 @@ test('a fault kind without a shape uses only the shapes that the node count allo
   const plan = planFaults({ ...request, specs: 'kill', nodes: 1, durationNs: 60 * SECOND });
   expect(new Set(plan.map(({ shape }) => shape))).toEqual(new Set(['one']));
 });
+
+test('a plan with several lanes overlaps, respects its limits and has every entry', () => {
+  fc.assert(
+    fc.property(requests, fc.integer({ min: 2, max: 4 }), (some, faultsAtOnce) => {
+      const faultDuration = { minNs: 2 * SECOND, maxNs: 8 * SECOND };
+      const plan = planFaults({ ...some, faultsAtOnce, faultDuration });
+      const activeAt = (ns: number) =>
+        plan.filter(({ atNs, durationNs }) => atNs <= ns && ns < atNs + durationNs).length;
+      expect(Math.max(...plan.map(({ atNs }) => activeAt(atNs)))).toBe(faultsAtOnce);
+      expect(new Set(plan.map(({ word }) => word))).toEqual(new Set(some.specs.split(',')));
+      for (const { atNs, durationNs } of plan) {
+        expect(durationNs).toBeGreaterThanOrEqual(faultDuration.minNs);
+        expect(durationNs).toBeLessThanOrEqual(faultDuration.maxNs);
+        expect(atNs + durationNs + FINAL_RECOVERY_NS).toBeLessThanOrEqual(some.durationNs);
+      }
+    }),
+  );
+});
+
+test('one fault at once gives the default plan, and a duration range alone gives no lanes', () => {
+  expect(planFaults({ ...request, faultsAtOnce: 1 })).toEqual(planFaults(request));
+  const plan = planFaults({ ...request, faultDuration: { minNs: SECOND, maxNs: SECOND } });
+  expect(plan.map(({ lane, durationNs }) => [lane, durationNs])).toEqual(
+    plan.map(() => [undefined, SECOND]),
+  );
+});

@@ -342,13 +342,20 @@ test('a damaged line of a cluster log is rejected with its line number', () => {
   });
 });
 
-test('overlapping scheduled faults are rejected, but one may start exactly when the other heals', () => {
-  const next = (at: string) => writeSchedule({ ...kill, at }, kill);
-  expect(catchScheduleError(next('7s'))).toMatchObject({
-    code: 'GONG-E127',
-    message: expect.stringMatching(/faults\[0\] starts while .*faults\[1\] is active/),
-  });
-  expect(read(next('7500ms'))).toHaveLength(2);
+test('overlap, a trigger or exact timing gives every scheduled fault its own lane', () => {
+  const lanesOf = (path: string) => read(path).map(({ lane }) => lane);
+  expect(lanesOf(writeSchedule({ ...kill, at: '7s' }, kill))).toEqual([0, 1]);
+  expect(lanesOf(writeSchedule({ ...kill, at: '7500ms' }, kill))).toEqual([undefined, undefined]);
+  expect(lanesOf(write('exact.json', { schema: 1, timing: 'exact', faults: [kill] }))).toEqual([0]);
+  expect(read(writeSchedule({ ...kill, on: 'election', wait: '2s' }))).toMatchObject([
+    { lane: 0, on: 'election', waitNs: 2 * SECOND },
+  ]);
+});
+
+test('an unknown trigger or timing is rejected', () => {
+  expect(catchScheduleError(writeSchedule({ ...kill, on: 'elect' })).message).toMatch(/\.on$/);
+  const path = write('loose.json', { schema: 1, timing: 'loose', faults: [kill] });
+  expect(catchScheduleError(path)).toMatchObject({ code: 'GONG-E122' });
 });
 
 test('a duration that is too short for the schedule is rejected, and the suggested duration suffices', () => {

@@ -1,0 +1,138 @@
+import { globSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { connectEngine } from '../../../clusters/docker/engine.ts';
+import { createRunId } from '../../../clusters/docker/labels.ts';
+import { listRunResources } from '../../../clusters/docker/testing/run-resources.ts';
+import type { HuntResult } from '../../../experiments/hunt/result.ts';
+import { isDependencyPresent } from '../../testing/needs.ts';
+import { createTempDirectory, gong, GONG_PROGRAM, ROOT, startProcess } from '../gong.ts';
+import { assertNoProcessLeft, listTaggedProcesses, waitUntil } from '../processes.ts';
+import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
+
+const STORES_DIR = path.join(ROOT, 'src/dev/acceptance/testdata/stores');
+const PYSYNCOBJ = `--target ${STORES_DIR}/pysyncobj.ts`;
+const LEASE_STORE = `--target ${STORES_DIR}/lease-store.ts`;
+const SHRUNK_FAULTS_MAX = 8;
+const WAIT_MS = 180_000;
+
+async function hunt(flags: string, resultsDir: string, { id, log }: ScenarioContext) {
+  const args = ['hunt', ...flags.split(' '), '--results-dir', resultsDir, '--json'];
+  const { stdout, stderr } = await gong(args, { id });
+  must(stdout !== '', stderr);
+  const result: HuntResult = JSON.parse(stdout);
+  const [found] = result.findings;
+  const outcome =
+    found === undefined
+      ? `exit ${result.exit}, ${JSON.stringify(result.trials)}`
+      : `${found.name} after ${(found.foundNs / 1e9).toFixed(0)} s, ${found.faults} faults, ${JSON.stringify(found.reproduction)}`;
+  log(`${flags.replace(STORES_DIR, '.')}: ${outcome}`);
+  return { ...result, found };
+}
+
+/** Makes `of` attempts, and throws unless at least `least` succeed. */
+async function requireSuccesses(
+  [least, of]: readonly [number, number],
+  attempt: (seed: number) => Promise<boolean>,
+): Promise<void> {
+  let count = 0;
+  for (let seed = 1; seed <= of; seed++) if (await attempt(seed)) count++;
+  must(count >= least, `only ${count} of ${of} attempts succeeded`);
+}
+
+export const huntStores: Scenario = {
+  name: 'hunt-stores',
+  promise:
+    'gong hunt finds the lost term and the lost writes of PySyncObj and the long lease of a ' +
+    'primary/backup store, and its replay file tells the broken store from the fixed one',
+  nightlyOnly: 'it measures how soon a random search succeeds',
+  async run(context) {
+    const { id, log } = context;
+    await using results = await createTempDirectory();
+    const search = (flags: string) => hunt(flags, results.path, context);
+    await requireSuccesses([9, 10], async (seed) => {
+      return (await search(`${LEASE_STORE} --budget 60s --no-shrink --seed ${seed}`)).exit === 1;
+    });
+    const { found } = await search(`${LEASE_STORE} --budget 2m --seed 11`);
+    const repeats = String(found?.reproduction?.passesToConfirm);
+    const replay = ['run', '--schedule', found?.replayFile ?? '', '--until-failure', repeats];
+    replay.push('--results-dir', results.path, '--no-html');
+    for (const [lease, exit] of [
+      ['2', 1],
+      ['0.8', 0],
+    ] as const) {
+      await requireSuccesses([4, 5], async () => {
+        const { code, stdout } = await gong([...replay, '--set', `lease=${lease}`], { id });
+        log(`replay with a lease of ${lease} s: ${stdout.trimEnd().split('\n').at(-1)}`);
+        return code === exit;
+      });
+    }
+    await requireSuccesses([9, 10], async (seed) => {
+      const { found } = await search(`${PYSYNCOBJ} --budget 60s --no-shrink --seed ${seed}`);
+      return found?.name.includes('violates Raft') === true;
+    });
+    await requireSuccesses([4, 5], async (seed) => {
+      const { found } = await search(
+        `${PYSYNCOBJ} --budget 5m --no-protocol-checks --seed ${seed}`,
+      );
+      return found?.exit === 1 && found.faults <= SHRUNK_FAULTS_MAX;
+    });
+  },
+};
+
+export const huntSound: Scenario = {
+  name: 'hunt-sound',
+  promise: 'hunts of 20 minutes find nothing in the reference node and in etcd',
+  nightlyOnly: 'a short hunt adds little to the other runs with faults',
+  async run(context) {
+    const targets = ['raft', ...((await isDependencyPresent('etcd', context.log)) ? ['etcd'] : [])];
+    for (const target of targets) {
+      const flags = `--target ${target} --budget ${context.isShort ? '1m' : '20m'} --no-shrink`;
+      const { exit, found } = await hunt(flags, path.join(ROOT, 'results'), context);
+      must(exit === 0, `${target}: exit ${exit} ${found?.directory ?? ''}`);
+    }
+  },
+};
+
+export const huntKilled: Scenario = {
+  name: 'hunt-killed',
+  promise: 'Ctrl-C and kill -9 of a hunt during overlapping faults leave no process or container',
+  async run(context) {
+    const { isShort, log } = context;
+    const hasDocker = !isShort && (await isDependencyPresent('docker', log));
+    for (const cluster of hasDocker ? ['local', 'docker'] : ['local']) {
+      for (const signal of ['SIGINT', 'SIGKILL'] as const) await stopHunt(cluster, signal, context);
+    }
+  },
+};
+
+async function stopHunt(
+  cluster: string,
+  signal: NodeJS.Signals,
+  { id, log }: ScenarioContext,
+): Promise<void> {
+  await using directory = await createTempDirectory();
+  // No fault hits the leader, so the first trial already has overlapping faults. They last a minute.
+  const flags =
+    `hunt --cluster ${cluster} --nodes 3 --rate 50/s --jobs 1 --seed 2 --faults-at-once 16 ` +
+    '--nemesis partition:one,kill:one,pause:one --fault-duration 60s';
+  const env = { TMPDIR: directory.path };
+  const run = startProcess([GONG_PROGRAM, ...flags.split(' ')], { id, env, cwd: directory.path });
+  await waitUntil('two faults to be active', WAIT_MS, () => {
+    must(run.child.exitCode === null, `the hunt ended by itself:\n${run.stderrSoFar()}`);
+    const [history] = globSync(`${directory.path}/gong-hunt-*/1/hunt/*/history.jsonl`);
+    const starts = history && readFileSync(history, 'utf8').match(/"phase":"start"/g);
+    return (starts?.length ?? 0) >= 2;
+  });
+  const trial = listTaggedProcesses(id).find(({ command }) => command.includes('--schedule'));
+  run.child.kill(signal);
+  const { code } = await run.ended;
+  must(signal === 'SIGKILL' || code === 130, `exit ${code} after ${signal}`);
+  await assertNoProcessLeft(id);
+  if (cluster === 'docker') {
+    const engine = await connectEngine();
+    const isClean = async (): Promise<boolean> =>
+      (await listRunResources(engine, createRunId('2-1', trial?.pid))).length === 0;
+    await waitUntil('the engine to have nothing left of the trial', WAIT_MS, isClean);
+  }
+  log(`${cluster}, ${signal}: nothing left`);
+}

@@ -1,0 +1,128 @@
+import { readFileSync } from 'node:fs';
+import { expect, onTestFinished, test } from 'vitest';
+import { ScratchProject } from '../../dev/testing/scratch-project.ts';
+import { SECOND } from '../../lib/duration.ts';
+import type { ExitCode } from '../../lib/exit-codes.ts';
+import { readRunRecord } from '../../report/index.ts';
+import { createSampleRunDirectory } from '../../report/testing/sample-run.ts';
+import { addImpliedArgs } from '../run/implied-args.ts';
+import type { ReplayOptions } from '../run/replay-file.ts';
+import { type HuntRequest, performHunt } from './hunt.ts';
+import { decideHuntExit } from './result.ts';
+import { resolveSearchSpace } from './space.ts';
+import type { Trial } from './trial.ts';
+import { TrialSource } from './trial-source.ts';
+
+const spaceOf = (options: ReplayOptions, nemesis?: string) =>
+  resolveSearchSpace({ options, nemesis, defect: undefined });
+
+async function drawTrials(options: ReplayOptions, nemesis?: string): Promise<readonly Trial[]> {
+  const source = new TrialSource({ space: await spaceOf(options, nemesis), seed: '1', options });
+  return Array.from({ length: 60 }, () => source.drawTrial(Infinity));
+}
+
+const distinct = (trials: readonly Trial[], name: keyof ReplayOptions) =>
+  new Set(trials.map(({ options }) => options[name]));
+
+/** Performs a hunt whose trials end with the given exit codes, and interrupts it after the last. */
+async function hunt(exits: readonly ExitCode[], change: Partial<HuntRequest> = {}) {
+  const project = new ScratchProject();
+  onTestFinished(() => project[Symbol.dispose]());
+  using sample = await createSampleRunDirectory({ isStale: true });
+  const record = await readRunRecord(sample.paths.root);
+  const ended = new AbortController();
+  const left = [...exits];
+  const options = { target: 'raft' };
+  return await performHunt({
+    space: await spaceOf(options),
+    seed: '1',
+    options,
+    defect: undefined,
+    budgetNs: 3_600 * SECOND,
+    shrinkBudgetNs: 0,
+    jobs: { min: 1, max: 1 },
+    keepGoing: false,
+    resultsDir: project.root,
+    signals: { signal: ended.signal, exit: undefined, [Symbol.dispose]: () => {} },
+    observer: { trialEnded: () => left.length === 0 && ended.abort(), print: () => {} },
+    run: async () => {
+      const exit = left.shift() ?? 0;
+      return { exit, finding: `finding ${exit}`, why: `exit ${exit}`, record, seconds: 1 };
+    },
+    ...change,
+  });
+}
+
+test('trials use every workload and linearizable read mode, and no stale reads', async () => {
+  const trials = await drawTrials({ target: 'raft' });
+  for (const name of ['register', 'lock', 'sessions', 'queue', 'bank'])
+    expect(distinct(trials, 'workload')).toContain(name);
+  expect(distinct(trials, 'readMode')).toEqual(new Set(['linearizable', 'lease']));
+  expect(trials[0]).toMatchObject({
+    isExact: false,
+    faults: [{ kind: 'partition', shape: 'leader' }],
+  });
+});
+
+test("the user's options apply to every trial, and replace the settings of their group", async () => {
+  const set = ['raft.heartbeatInterval=400ms'];
+  const options = { workload: 'kv', readMode: 'stale', nodes: '4', concurrency: '7', set };
+  const trials = await drawTrials(options, 'pause');
+  for (const trial of trials) {
+    expect(trial.options).toMatchObject({ ...options, set: expect.arrayContaining(set) });
+    expect(trial.options.set?.join()).not.toContain('electionTimeout');
+    expect(new Set(trial.faults.map(({ kind }) => kind))).toEqual(new Set(['pause']));
+    expect(trial.hasDocumentedAnomalies).toBe(false);
+  }
+});
+
+test('a target file gets only the faults that it survives, one at a time if it names a shape', async () => {
+  using project = new ScratchProject();
+  const target = project.write(
+    'store.ts',
+    `export const target = {
+      functions: ['read', 'write'], nodes: 3, survives: ['pause', 'kill:one'],
+      promises: () => ({ consistency: 'linearizable' }),
+      launch: () => ({ command: 'true' }), probe: async () => ({}), connect: () => ({}),
+    };`,
+  );
+  const trials = await drawTrials({ target });
+  const kills = trials.flatMap(({ faults }) => faults).filter(({ kind }) => kind !== 'pause');
+  expect(new Set(kills.map(({ kind, shape }) => `${kind}:${shape}`))).toEqual(
+    new Set(['kill:one']),
+  );
+  expect(trials.filter(({ isExact }) => isExact)).toEqual([]);
+  expect(distinct(trials, 'nodes')).toEqual(new Set(['3']));
+});
+
+test('a hunt stops at its first finding, and writes a file whose options gong run applies', async () => {
+  const { exit, trials, findings } = await hunt([0, 5, 1, 0]);
+  expect([exit, trials]).toEqual([1, { passed: 1, failed: 1, inconclusive: 1 }]);
+  const file = findings[0]?.replayFile ?? '';
+  const { options } = JSON.parse(readFileSync(file, 'utf8'));
+  const args = await addImpliedArgs(['run', '--schedule', file, '--nodes=7']);
+  expect(args.join(' ')).toContain(`--workload ${options.workload}`);
+  expect(args.filter((arg) => arg.startsWith('--nodes'))).toEqual(['--nodes=7']);
+});
+
+test('with --keep-going, a hunt reports each distinct finding once and exits with the worst', async () => {
+  const { exit, findings } = await hunt([3, 6, 0, 6], { keepGoing: true });
+  expect([exit, findings.map(({ trial }) => trial)]).toEqual([6, [1, 2]]);
+});
+
+test('a hunt ends after a usage error, or after three trials that could not start', async () => {
+  expect(await hunt([64, 0, 0])).toMatchObject({ exit: 64, trials: { passed: 0 } });
+  expect(await hunt([75, 75, 75, 0])).toMatchObject({ exit: 75, trials: { passed: 0 } });
+  expect(await hunt([0, 75, 0, 75, 0, 75, 0])).toMatchObject({ exit: 0 });
+});
+
+test.each([
+  [0, 0, 5],
+  [1, 2, 5],
+  [2, 2, 0],
+])(
+  'a hunt with %i passed and %i inconclusive trials exits with %i',
+  (passed, inconclusive, exit) => {
+    expect(decideHuntExit({ passed, failed: 0, inconclusive }, [])).toBe(exit);
+  },
+);

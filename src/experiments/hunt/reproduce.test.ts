@@ -1,0 +1,71 @@
+import { expect, test } from 'vitest';
+import { SECOND } from '../../lib/duration.ts';
+import { countPassesToConfirm, shrinkAndMeasure } from './reproduce.ts';
+import type { Trial } from './trial.ts';
+
+const WHOLE: Trial = {
+  options: { duration: '42s' },
+  faults: Array.from({ length: 20 }, (_, i) => {
+    return {
+      kind: 'kill',
+      shape: 'one',
+      atNs: 2 * i * SECOND,
+      durationNs: SECOND,
+      seed: String(i),
+    };
+  }),
+  isExact: true,
+  hasDocumentedAnomalies: false,
+};
+
+function shrink(fails: (seeds: readonly string[], run: number) => boolean, runsMax = 200) {
+  let runs = 0;
+  return shrinkAndMeasure(WHOLE, {
+    repeat: async ({ faults }, times) =>
+      Array.from({ length: times }, () =>
+        fails(
+          faults.map(({ seed }) => seed),
+          ++runs,
+        )
+          ? 1
+          : 0,
+      ),
+    jobs: 2,
+    exit: 1,
+    trialSeconds: 1,
+    secondsLeft: () => runsMax - runs,
+    report: () => {},
+  });
+}
+
+test.each([
+  [4, 10, 19],
+  [10, 10, 3],
+  [0, 10, null],
+])('after %i failures in %i runs, the passes that confirm a fix are %s', (failed, runs, passes) => {
+  expect(countPassesToConfirm({ failed, runs })).toBe(passes);
+});
+
+test('a schedule shrinks to the faults that the failure needs, without long gaps', async () => {
+  const { trial, reproduction } = await shrink(
+    (seeds) => seeds.includes('5') && seeds.includes('14'),
+  );
+  expect(trial.faults.map(({ seed, atNs }) => [seed, atNs / SECOND])).toEqual([
+    ['5', 2.5],
+    ['14', 5.5],
+  ]);
+  expect(trial.options.duration).toBe('8.5s');
+  expect(reproduction).toEqual({ runs: 10, failed: 10, passesToConfirm: 3 });
+});
+
+test('a smaller schedule that failed only once by chance is abandoned', async () => {
+  const { trial, reproduction } = await shrink((seeds, run) => run === 1 || seeds.length === 20);
+  expect([trial, reproduction.failed]).toEqual([WHOLE, 10]);
+});
+
+test('without time, the whole schedule is reported without a rate', async () => {
+  expect(await shrink(() => true, 0)).toEqual({
+    trial: WHOLE,
+    reproduction: { runs: 0, failed: 0, passesToConfirm: null },
+  });
+});

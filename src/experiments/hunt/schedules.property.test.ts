@@ -1,0 +1,66 @@
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { makeRandom } from '../../lib/prng.ts';
+import { drawSchedule, mutateSchedule, type ScheduleLimits } from './schedules.ts';
+import { ScheduleSearch } from './search.ts';
+
+const FAULTS = ['kill:one', 'kill:leader', 'partition:one', 'pause:one', 'membership:add'].map(
+  (name) => {
+    const [kind = '', shape = ''] = name.split(':');
+    return { kind, shape, hitsLeader: shape === 'leader', isRestricted: false };
+  },
+);
+const LIMITS: ScheduleLimits = {
+  faults: FAULTS,
+  unitNs: SECOND,
+  endNs: 12 * SECOND,
+  faultsAtOnce: 3,
+};
+
+test('drawn and mutated schedules stay within their limits', () => {
+  const limits = fc.record({
+    faults: fc.subarray(FAULTS, { minLength: 1 }),
+    unitNs: fc.integer({ min: 500, max: 3_000 }).map((ms) => ms * MILLISECOND),
+    endNs: fc.integer({ min: 5, max: 30 }).map((seconds) => seconds * SECOND),
+    faultsAtOnce: fc.integer({ min: 1, max: 4 }),
+  });
+  fc.assert(
+    fc.property(limits, fc.nat(), (some, seed) => {
+      const random = makeRandom(seed);
+      const drawn = drawSchedule(some, seed, random);
+      expect(drawn).not.toEqual([]);
+      for (const schedule of [drawn, mutateSchedule(drawn, some, random)]) {
+        for (const { kind, shape, atNs, durationNs } of schedule) {
+          expect(some.faults).toContainEqual(expect.objectContaining({ kind, shape }));
+          expect(atNs + durationNs).toBeLessThanOrEqual(some.endNs);
+          const active = schedule.filter(
+            (one) => one.atNs <= atNs && atNs < one.atNs + one.durationNs,
+          );
+          expect(active.length).toBeLessThanOrEqual(some.faultsAtOnce);
+        }
+      }
+    }),
+  );
+});
+
+test('schedules use every kind and every trigger', () => {
+  const random = makeRandom(1);
+  const faults = Array.from({ length: 40 }, (_, i) => drawSchedule(LIMITS, i, random)).flat();
+  expect(new Set(faults.map(({ kind }) => kind)).size).toBe(4);
+  expect(new Set(faults.flatMap(({ on }) => on ?? [])).size).toBe(3);
+});
+
+test('the search varies the schedules that reached new states, and no others', () => {
+  const search = new ScheduleSearch();
+  const random = makeRandom(1);
+  const scheduleOf = (seed: string) =>
+    drawSchedule(LIMITS, 1, random).map((fault) => ({ ...fault, seed }));
+  for (const state of 'abcdef') search.remember(scheduleOf('novel'), [state]);
+  expect(search.remember(scheduleOf('known'), ['a', 'b'])).toEqual([]);
+  const drawn = Array.from({ length: 100 }, () => search.drawSchedule(LIMITS, random));
+  const countFrom = (parent: string) =>
+    drawn.filter((faults) => faults.some(({ seed }) => seed === parent)).length;
+  expect(countFrom('novel')).toBeGreaterThan(20);
+  expect([countFrom('known'), search.stateCount]).toEqual([0, 6]);
+});

@@ -1,0 +1,48 @@
+import { expect, test } from 'vitest';
+import { ScratchProject } from '../../dev/testing/scratch-project.ts';
+import { readScheduleFile } from '../../harness/faults/schedule-file.ts';
+import { withFaultSearch } from './fault-search.ts';
+import type { LoggedRun } from './log.ts';
+import type { NightlyRunJob } from './run-job.ts';
+import { readSuite } from './suite.ts';
+
+async function readCombinations(project: ScratchProject, suite: object) {
+  const config = project.writeJson('gong.config.json', { suites: { nightly: suite } });
+  return (await readSuite(undefined, { config })).combinations;
+}
+
+test('only a suite that names no faults gets them from the search', async () => {
+  using project = new ScratchProject();
+  const searched = async (suite: object) =>
+    (await readCombinations(project, suite))
+      .filter(({ drawableFaults }) => drawableFaults !== undefined)
+      .map(({ options }) => options['nemesis']);
+  expect(await searched({})).toEqual(['partition', 'kill', 'pause', 'partition,kill,pause']);
+  expect(await searched({ nemeses: ['kill'] })).toEqual([]);
+});
+
+test('later runs get a drawn schedule, a failed seed repeats it, and an inconclusive one is replaced', async () => {
+  using project = new ScratchProject();
+  const combinations = await readCombinations(project, {});
+  const cell = combinations.find(({ id }) => id.endsWith(' kill'))!;
+  const runs: LoggedRun[] = [];
+  /** Returns the schedule of each attempt; undefined for an ordinary plan. */
+  const perform = async (seed: string, ...exits: number[]) => {
+    const files: (string | undefined)[] = [];
+    const runJob = async ({ args }: NightlyRunJob) => {
+      files.push(args.includes('--schedule') ? args.at(-1) : undefined);
+      return { facts: { exit: exits.shift() ?? null }, seconds: 1 };
+    };
+    const options = { folder: project.root, combinations, runs: () => runs };
+    const job = { cell, seed, purpose: 'search', args: [], why: '' } as const;
+    const { facts } = await withFaultSearch(runJob, options)(job, new AbortController().signal);
+    runs.push({ ...facts, cell: cell.id, seed } as LoggedRun);
+    return files.map((file) => file && readScheduleFile(file).faults);
+  };
+  expect(await perform('1', 0)).toEqual([undefined]);
+  const failed = await perform('2', 1);
+  expect(failed).toEqual([expect.arrayContaining([expect.objectContaining({ kind: 'kill' })])]);
+  expect(await perform('2', 0)).toEqual(failed);
+  expect(await perform('3', 5, 0)).toEqual([expect.any(Array), undefined]);
+  expect(runs.map(({ exit }) => exit)).toEqual([0, 1, 0, 0]);
+});

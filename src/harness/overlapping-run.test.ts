@@ -1,0 +1,199 @@
+import { readFileSync } from 'node:fs';
+import { expect, onTestFinished, test } from 'vitest';
+import { nemeses } from '../../nemesis/index.ts';
+import { queue } from '../../workloads/queue.ts';
+import { register } from '../../workloads/register.ts';
+import type { InjectedFault } from '../contracts/evidence.ts';
+import { nodeId } from '../contracts/names.ts';
+import type { PlannedFault } from '../contracts/nemesis.ts';
+import { ScratchProject } from '../dev/testing/scratch-project.ts';
+import { MILLISECOND, SECOND } from '../lib/duration.ts';
+import type { ClusterFinding } from '../results/cluster-log.ts';
+import { isReservedReader } from '../results/reserved-readers.ts';
+import { createRunDir } from '../results/run-dir.ts';
+import type { RunOptions } from './run-options.ts';
+import { executeRun } from './run.ts';
+import { FakeStore } from './testing/fake-store.ts';
+import { SimulatedClock } from './testing/simulated-clock.ts';
+
+interface HistoryLine {
+  readonly index: number;
+  readonly time: number;
+  readonly type: string;
+  readonly process: number;
+  readonly key: string;
+  readonly node: string;
+}
+
+/** Plans a fault from its name, such as `kill:leader`, and its times in seconds. */
+function planned(name: string, at: number, length: number, more = {}): PlannedFault {
+  const [kind = '', shape = ''] = name.split(':');
+  return { kind, shape, atNs: at * SECOND, durationNs: length * SECOND, seed: name, ...more };
+}
+
+const inLanes = (...plan: PlannedFault[]) => plan.map((fault, lane) => ({ lane, ...fault }));
+
+async function run(
+  plan: readonly PlannedFault[],
+  change: (store: FakeStore, clock: SimulatedClock) => Partial<RunOptions> = () => ({}),
+) {
+  const project = new ScratchProject();
+  onTestFinished(() => project[Symbol.dispose]());
+  const location = { resultsDir: project.root, suite: 'run', seed: '7', startedAt: new Date() };
+  const paths = await createRunDir(location);
+  const clock = new SimulatedClock();
+  const store = new FakeStore(clock, 5);
+  store.latencyNs = 40 * MILLISECOND;
+  const findings: ClusterFinding[] = [];
+  const result = await clock.drive(
+    executeRun({
+      seed: '7',
+      target: store.createFakeTarget(),
+      settings: {},
+      readMode: 'linearizable',
+      up: async () => store.cluster(),
+      workload: register,
+      load: { concurrency: 10, keyOps: 50, values: undefined, ratePerSecond: undefined },
+      nemeses,
+      plan,
+      durationNs: 10 * SECOND,
+      paths,
+      clock,
+      signal: new AbortController().signal,
+      onFinding: (finding) => void findings.push(finding),
+      ...change(store, clock),
+    }),
+  );
+  const lines = readFileSync(paths.history, 'utf8').trimEnd().split('\n');
+  const history = lines.map((line): HistoryLine => JSON.parse(line));
+  const reserved = history.filter(({ process }) => isReservedReader(process));
+  return {
+    ...result,
+    faults: result.faults as InjectedFault[],
+    store,
+    findings,
+    history,
+    reserved,
+  };
+}
+
+const seconds = (ns: number | undefined) => Math.round((10 * (ns ?? NaN)) / SECOND) / 10;
+const spanOf = ({ atNs, durationNs }: InjectedFault) => [seconds(atNs), seconds(atNs + durationNs)];
+
+test('faults overlap as planned, heal in another order, and leave a healthy cluster', async () => {
+  const { faults, gateFailures, store } = await run(
+    inLanes(planned('partition:one', 1, 5), planned('kill:one', 2, 2), planned('kill:all', 3, 2)),
+  );
+  expect(faults.map(spanOf)).toEqual([
+    [1, 6],
+    [2, 4],
+    [3, 5],
+  ]);
+  expect(faults.map(({ overlapped }) => overlapped)).toEqual([true, true, true]);
+  expect([gateFailures, store.downNodes, store.activePartitionCount]).toEqual([[], [], 0]);
+});
+
+test('a fault waits for its lane and for a conflicting fault', async () => {
+  const { faults } = await run(
+    inLanes(
+      planned('kill:one', 1, 2),
+      planned('partition:one', 2, 1, { lane: 0 }),
+      planned('cpu:one', 2, 1),
+    ),
+  );
+  expect(faults.map(({ atNs }) => seconds(atNs))).toEqual([1, 3, 3]);
+});
+
+test('a fault on an election hits the new leader, and starts anyway if none is elected', async () => {
+  const { faults } = await run(
+    inLanes(
+      planned('kill:leader', 1, 3),
+      planned('pause:leader', 1.05, 1, { on: 'election' }),
+      planned('kill:one', 6, 1, { on: 'election', waitNs: SECOND }),
+    ),
+  );
+  const [first, second, third] = faults;
+  expect(second?.victims).toEqual([first?.election?.node]);
+  expect((second?.startedNs ?? NaN) - (first?.election?.atNs ?? NaN)).toBeLessThan(SECOND / 10);
+  expect(seconds(third?.atNs)).toBe(7);
+});
+
+test('a fault on a catch-up starts when a killed node responds again', async () => {
+  const { faults } = await run(
+    inLanes(planned('kill:follower', 1, 2), planned('kill:leader', 2, 1, { on: 'catch-up' })),
+  );
+  expect(faults[1]?.atNs).toBeGreaterThanOrEqual(3 * SECOND);
+  expect(faults[1]?.atNs).toBeLessThan(3.2 * SECOND);
+});
+
+test('a kind of which no overlapping fault had an effect fails a gate', async () => {
+  const idle = { ...nemeses.get('pause')!, inject: async () => new AsyncDisposableStack() };
+  const { gateFailures } = await run(
+    inLanes(planned('kill:follower', 1, 2), planned('pause:all', 2, 2), planned('pause:all', 5, 2)),
+    () => ({ nemeses: new Map([...nemeses, ['pause', idle]]) }),
+  );
+  expect(gateFailures.map(({ gate }) => gate)).toEqual(['fault-2-stopped']);
+});
+
+test('reserved readers read on every node under a fault, outside the statistics', async () => {
+  const finished = new Map<string, number>();
+  const keyFinished = (key: string, line: number) => void finished.set(key, line);
+  const judge = { keyFinished, violation: undefined, violated: new AbortController().signal };
+  const load = { concurrency: 10, keyOps: 5, values: undefined, ratePerSecond: 50 };
+  const {
+    reserved,
+    history,
+    faults,
+    statistics,
+    load: started,
+  } = await run([planned('partition:leader', 2, 2)], () => ({ judge, load }));
+  const invoked = reserved.filter(({ type }) => type === 'invoke');
+  expect(new Set(invoked.map(({ node }) => node)).size).toBe(5);
+  expect(invoked[0]?.time).toBeGreaterThanOrEqual(faults[0]?.startedNs ?? NaN);
+  expect(invoked.at(-1)?.time).toBeLessThanOrEqual((faults[0]?.healedNs ?? NaN) + 2 * SECOND);
+  expect(statistics?.counts).toMatchObject({ started: expect.closeTo(500, -1.5) });
+  expect(started?.startedPerSecond).toBeCloseTo(50, -0.5);
+  expect(finished.size).toBeGreaterThan(0);
+  expect(history.filter(({ key, index }) => index >= (finished.get(key) ?? Infinity))).toEqual([]);
+});
+
+test('reserved readers follow --read-from, and are absent without faults or reads', async () => {
+  const fault = [planned('pause:follower', 2, 2)];
+  const fromLeader = await run(fault, () => ({ readFrom: 'leader' }));
+  expect(new Set(fromLeader.reserved.map(({ node }) => node))).toEqual(new Set(['n1']));
+  expect((await run([])).reserved).toEqual([]);
+  expect((await run(fault, () => ({ workload: queue }))).reserved).toEqual([]);
+});
+
+test('a store that elects no leader in a healthy majority is reported, and its fault is held', async () => {
+  const { findings, faults, gateFailures } = await run(
+    inLanes(planned('kill:leader', 1, 2)),
+    (store) => {
+      store.blocksElections = true;
+      return { progressTimeoutNs: 6 * SECOND };
+    },
+  );
+  expect(findings).toMatchObject([{ check: 'no-progress', severity: 'stall' }]);
+  expect(faults[0]?.durationNs).toBeGreaterThanOrEqual(6 * SECOND);
+  expect(gateFailures).toEqual([]);
+});
+
+test.each(['kill:majority', 'pause:all', 'partition:majority', 'kill:leader', 'partition:leader'])(
+  'a long %s is no stall of a correct store',
+  async (name) => {
+    const options = { progressTimeoutNs: 4 * SECOND };
+    expect((await run(inLanes(planned(name, 1, 7)), () => options)).findings).toEqual([]);
+  },
+);
+
+test('a decreased term of a former leader ends a run that stops on a violation', async () => {
+  const { findings, endedEarly } = await run([], (store, clock) => {
+    const target = store.createFakeTarget();
+    const isReset = (url: string) => url.endsWith(nodeId('n1')) && clock.now() > 3 * SECOND;
+    const probe: typeof target.probe = async (url, ns) =>
+      isReset(url) ? { id: 'n1', role: 'follower', term: 0 } : target.probe(url, ns);
+    return { target: { ...target, protocol: 'raft', probe }, stopOnViolation: true };
+  });
+  expect(findings).toMatchObject([{ check: 'term-decreased', severity: 'violation' }]);
+  expect(endedEarly?.type).toBe('violation');
+});
