@@ -107,14 +107,15 @@ test('the same seed chooses the same victims, and a resolved fault survives a JS
 
 test('only shapes that depend on the leader stay unresolved while no leader is known', () => {
   const view = { nodes: named(7), voters: named(5), leader: undefined };
-  for (const { shape } of all) {
+  for (const { nemesis, shape } of all) {
     const isUnresolved = (hasLeader?: boolean): boolean =>
       shape.resolve(hasLeader === undefined ? view : { ...view, hasLeader }, makeRandom(1)) ===
       undefined;
     const isAbout = isAboutLeader(shape) || shape.shape === 'follower';
     expect(isUnresolved()).toBe(isAbout);
     expect(isUnresolved(false)).toBe(isAbout);
-    // The leader must not be the bridge node, or no traffic would try to cross the cut.
+    // The leader must not be the bridge node, or no traffic would try to cross the cut. A wipe
+    // spares the leader.
     expect(isUnresolved(true)).toBe(isAbout || shape.shape === 'bridge' || nemesis.kind === 'wipe');
   }
 });

@@ -9,12 +9,13 @@ import {
   SEE_DISK_LOGS_HINT,
 } from './evidence.ts';
 import { requireVictims } from './fault-value.ts';
-import { kill, newProcess } from './kill.ts';
+import { kill } from './kill.ts';
 import { pickFollower } from './node-shapes.ts';
 
 /** Evidence that the data directory of every victim had files, which were deleted. */
 const dataDeleted: EvidenceRequirement = {
   name: 'data-deleted',
+  service: 'gone',
   describeMissing: (fault) =>
     findMissingVictimEvidence(
       fault,
@@ -47,7 +48,7 @@ export const wipe: Nemesis = {
       about: 'one random node other than the leader',
       hitsLeader: false,
       nodesMin: 2,
-      evidence: [newProcess, dataDeleted],
+      evidence: [dataDeleted],
       resolve(view, random) {
         if ((view.lagging ?? []).length > 0) return undefined;
         const victims =

@@ -46,7 +46,7 @@ const PRIMARY_MIXES: readonly (readonly string[])[] = [
   ['partition'],
   [],
 ];
-const OTHER_KIND_PROBABILITY = 0.15;
+const OTHER_KIND_PROBABILITY = 0.12;
 const WAIT_UNITS = 2;
 /** Log-uniform ranges, in units: faults that end before an election, and faults that span several. */
 const DURATION_UNITS = { min: 0.5, max: 6 };
@@ -199,6 +199,8 @@ function fitToLimits(faults: readonly TrialFault[], limits: ScheduleLimits): rea
     const active = fitted.filter((one) => one.atNs + one.durationNs > atNs);
     // A fault that waits for its trigger could overlap the next one.
     if (fault.on !== undefined && limits.faultsAtOnce === 1) continue;
+    // A wipe pauses all other faults until its node has caught up.
+    if (fault.kind === 'wipe' && fitted.some(({ kind }) => kind === 'wipe')) continue;
     const isTooShort = durationNs < (limits.faultDuration?.minNs ?? limits.unitNs / 4);
     if (drawable === undefined || isTooShort || active.length >= limits.faultsAtOnce) continue;
     fitted.push({ ...fault, atNs, durationNs, waitNs: round(WAIT_UNITS * limits.unitNs) });

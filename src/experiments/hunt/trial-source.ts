@@ -117,7 +117,12 @@ export class TrialSource {
         ? [...random.shuffle(workloads.slice(1)), ...workloads.slice(0, 1)]
         : random.shuffle(workloads);
     }
-    return random.pick(defined(this.#deck.pop(), 'the target supports no workload'));
+    const group = defined(this.#deck.pop(), 'the target supports no workload');
+    // Read modes alternate, in another order in each round of the workloads.
+    const modes = [...Map.groupBy(group, ({ config }) => config.readMode).values()];
+    const round = Math.floor((this.#drawn - 1) / workloads.length);
+    const turn = ((this.#drawn - 1) % workloads.length) + round;
+    return random.pick(modes[turn % modes.length] ?? group);
   }
 
   #drawFaults(

@@ -77,6 +77,8 @@ export class NemesisRunner {
   readonly #active = new Set<ActiveFault>();
   readonly #due = new Set<DueFault>();
   readonly #processes: SharedProcessControl;
+  /** Whether a wiped node has failed to catch up. No further fault starts then. */
+  #isDataAtRisk = false;
   /** When the last heal finished. */
   #healedNs: number;
 
@@ -248,6 +250,7 @@ export class NemesisRunner {
     hit: VictimsAndPriorState,
     signal: AbortSignal,
   ): Promise<void> {
+    if (this.#isDataAtRisk) return this.#recordSkippedFault(step);
     const { clock, log, recordEvent, cluster, observer, onStateAtRisk } = this.#options;
     const { planned, fault, nemesis, shape } = step;
     const { victims, value } = hit.resolved;
@@ -283,7 +286,11 @@ export class NemesisRunner {
     if (nemesis.requires === 'wipe') {
       const isRestored = (): boolean =>
         observer.isSettled() && observer.laggingVoters().length === 0;
-      await observer.waitUntil(isRestored, CLUSTER_SETTLE_TIMEOUT_NS, signal);
+      this.#isDataAtRisk = !(await observer.waitUntil(
+        isRestored,
+        CLUSTER_SETTLE_TIMEOUT_NS,
+        signal,
+      ));
     }
     this.#healedNs = Math.max(this.#healedNs, clock.now());
   }
@@ -299,7 +306,9 @@ export class NemesisRunner {
   ): Promise<VictimsAndPriorState | undefined> {
     const { clock, observer } = this.#options;
     const isOverlapping = step.planned.lane !== undefined && step.nemesis.requires !== 'wipe';
-    const deadlineNs = clock.now() + (isOverlapping ? waitLimitNs(step) : VICTIM_CHOICE_TIMEOUT_NS);
+    const deadlineNs =
+      clock.now() +
+      (step.planned.lane === undefined ? VICTIM_CHOICE_TIMEOUT_NS : waitLimitNs(step));
     using _probing = isOverlapping ? observer.probeFaster() : undefined;
     for (let attempt = 0; ; attempt++) {
       // A leader can be replaced within a second. An overlapping fault cannot wait for paused nodes.

@@ -98,7 +98,10 @@ function checkFaultEvidence(record: FaultRecord, input: FaultGateInput): SanityC
     const sentence = explainNotInjected(record, name, input);
     return [{ gate: gate('injected'), sentence }];
   }
-  const { promises, electionTimeoutNsMax = Infinity } = input;
+  const { promises } = input;
+  // Another fault may have kept nodes from noticing this one.
+  const electionTimeoutNsMax =
+    record.overlapped === true ? Infinity : (input.electionTimeoutNsMax ?? Infinity);
   const { spec: word, isScheduled = false } = promises?.[record.fault] ?? {};
   return listRequiredEvidence(record, input.evidence).flatMap((one) => {
     const missing = one.describeMissing(record, { word, isScheduled, electionTimeoutNsMax });
