@@ -30,7 +30,8 @@ interface Stall {
 
 /**
  * Detects a store that completes no read or no write although enough nodes are healthy: a majority
- * if the target elects a leader, and otherwise all nodes.
+ * if the target elects a leader, and otherwise all nodes. It also detects a healthy node that lags
+ * behind and applies nothing.
  *
  * A node is healthy if it responds to probes and no fault affects it. Time counts only while every
  * active fault leaves the other nodes connected and at full speed, and each change restarts it.
@@ -43,6 +44,8 @@ export class LivenessChecker {
   readonly #recovering = new Set<NodeId>();
   /** The healthy nodes; empty if they are too few. */
   #healthy: readonly NodeId[] = [];
+  /** The applied index of each healthy node that lags, and when that index last changed. */
+  readonly #stuck = new Map<NodeId, { readonly index: number; readonly sinceNs: number }>();
   #situation = '';
   #hasReported = false;
 
@@ -65,6 +68,7 @@ export class LivenessChecker {
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted && !this.#hasReported) {
       this.#updateHealth();
+      this.#updateStuckNodes();
       this.#reportStall();
       await this.#options.clock.sleep(CHECK_INTERVAL_NS, signal);
     }
@@ -73,8 +77,11 @@ export class LivenessChecker {
   /** Waits while a stall is under way. A heal or the end of the run would hide its outcome. */
   async waitForOutcome(signal: AbortSignal): Promise<void> {
     const { observer, timeoutNs } = this.#options;
+    const suspectedNs = SUSPECTED_STALL_SHARE * timeoutNs;
     const isOver = (): boolean =>
-      this.#hasReported || this.#listStalls(SUSPECTED_STALL_SHARE * timeoutNs).length === 0;
+      this.#hasReported ||
+      (this.#listStalls(suspectedNs).length === 0 &&
+        this.#findStuckNode(suspectedNs) === undefined);
     await observer.waitUntil(isOver, timeoutNs, signal);
   }
 
@@ -104,6 +111,31 @@ export class LivenessChecker {
     if (situation === this.#situation) return;
     this.#situation = situation;
     for (const stall of this.#stalls.values()) restart(stall, clock.now());
+    this.#stuck.clear();
+  }
+
+  #updateStuckNodes(): void {
+    const { observer, clock, activeFaults } = this.#options;
+    // During a fault, the node that has the missing entries may be unreachable.
+    const lagging = activeFaults().length === 0 ? observer.laggingVoters() : [];
+    for (const node of this.#healthy) {
+      const { commitIndex, lastApplied: index = commitIndex } = observer.status(node) ?? {};
+      if (index === undefined || !lagging.includes(node)) this.#stuck.delete(node);
+      else if (this.#stuck.get(node)?.index !== index)
+        this.#stuck.set(node, { index, sinceNs: clock.now() });
+    }
+  }
+
+  #findStuckNode(lengthNsMin: number): string | undefined {
+    const nowNs = this.#options.clock.now();
+    for (const [node, { index, sinceNs }] of this.#stuck) {
+      if (nowNs - sinceNs < lengthNsMin) continue;
+      return (
+        `${node} applied nothing beyond index ${index} ${describeSpan(sinceNs, nowNs)}, although ` +
+        'other nodes had committed more and no fault was active'
+      );
+    }
+    return undefined;
   }
 
   #listStalls(lengthNsMin: number): readonly (readonly [string, Stall])[] {
@@ -117,16 +149,20 @@ export class LivenessChecker {
     const [found] = this.#listStalls(timeoutNs).filter(([, { failures }]) =>
       this.#healthy.every((node) => (failures.get(node) ?? 0) >= FAILURES_PER_NODE_MIN),
     );
-    if (found === undefined) return;
-    const [name, { sinceNs }] = found;
     const atNs = clock.now();
     const sentence =
-      `no ${name} succeeded for ${formatDuration(atNs - sinceNs)} from ` +
-      `${formatTimeSinceStart(sinceNs)}, although ${this.#healthy.join(', ')} responded to ` +
-      'probes and no fault affected them';
+      found === undefined
+        ? this.#findStuckNode(timeoutNs)
+        : `no ${found[0]} succeeded ${describeSpan(found[1].sinceNs, atNs)}, although ` +
+          `${this.#healthy.join(', ')} responded to probes and no fault affected them`;
+    if (sentence === undefined) return;
     this.#hasReported = true;
     report({ check: 'no-progress', severity: 'stall', atNs, sentence, statuses: [] });
   }
+}
+
+function describeSpan(fromNs: number, untilNs: number): string {
+  return `for ${formatDuration(untilNs - fromNs)} from ${formatTimeSinceStart(fromNs)}`;
 }
 
 function restart(stall: Stall, nowNs: number): void {

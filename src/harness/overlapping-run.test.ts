@@ -178,6 +178,14 @@ test('a store that elects no leader in a healthy majority is reported, and its f
   expect(gateFailures).toEqual([]);
 });
 
+test('a healthy node that never catches up is reported', async () => {
+  const { findings } = await run([], (store) => {
+    store.starved.add(nodeId('n3'));
+    return { progressTimeoutNs: 4 * SECOND };
+  });
+  expect(findings).toMatchObject([{ severity: 'stall', sentence: expect.stringMatching(/^n3 /) }]);
+});
+
 test.each(['kill:majority', 'pause:all', 'partition:majority', 'kill:leader', 'partition:leader'])(
   'a long %s is no stall of a correct store',
   async (name) => {

@@ -112,7 +112,7 @@ export function mutateSchedule(
     const replacements = random.pick([
       () => (faults.length > 1 ? [] : [fault]),
       () => [fault, drawFollowUp(swarm, fault, random)],
-      () => [fault, drawFault(limits, fault.atNs + random.float() * fault.durationNs, random)],
+      () => [fault, drawFault(swarm, fault.atNs + random.float() * fault.durationNs, random)],
       () => [drawFault(swarm, fault.atNs, random)],
       () => [{ ...fault, atNs: fault.atNs + shiftNs, durationNs: drawDuration(limits, random) }],
     ]);
@@ -130,8 +130,9 @@ function drawKinds(
   const others = all.filter((kind) => !PRIMARY_MIXES.flat().includes(kind));
   const kinds = [
     ...all.filter((kind) => PRIMARY_MIXES[round % PRIMARY_MIXES.length]?.includes(kind)),
-    ...others.filter(() => random.float() < OTHER_KIND_PROBABILITY),
+    ...others.filter((kind) => kind !== 'wipe' && random.float() < OTHER_KIND_PROBABILITY),
   ];
+  // A wipe is slow, so it occurs only in schedules without kills and partitions.
   if (kinds.length === 0)
     kinds.push(...random.shuffle(others.length > 0 ? others : all).slice(0, 2));
   return faults.filter(({ kind }) => kinds.includes(kind));
@@ -146,7 +147,9 @@ function drawFault(
   const shapes = random.pick([...Map.groupBy(limits.faults, ({ kind }) => kind).values()]);
   const onLeader = shapes.filter(({ hitsLeader }) => hitsLeader);
   const isOnLeader = onLeader.length > 0 && random.float() < leaderProbability;
-  const { kind, shape } = random.pick(isOnLeader ? onLeader : shapes);
+  // Only a fault on all nodes at once shows whether acknowledged data is durable.
+  const onAll = shapes.filter(({ shape }) => shape === 'all');
+  const { kind, shape } = random.pick(isOnLeader ? onLeader : [...shapes, ...onAll, ...onAll]);
   const seed = String(random.integer(0, 999_999));
   return { kind, shape, atNs, durationNs: drawDuration(limits, random), seed };
 }

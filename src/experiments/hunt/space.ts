@@ -3,6 +3,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import path from 'node:path';
 import { workloads } from '../../../workloads/index.ts';
 import { nodeId } from '../../contracts/names.ts';
+import type { Workload } from '../../contracts/workload.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
@@ -76,12 +77,17 @@ export async function resolveSearchSpace(choices: HuntChoices): Promise<SearchSp
   const found = await listWorkloadChoices(base, choices, (change) =>
     resolve({ ...size, ...change }),
   );
-  // The workloads of dependency cycles differ little in the replication bugs that they expose.
-  const groups = Map.groupBy(
-    found,
-    ({ config: { workload } }) => workload.isolationBy ?? workload.name,
+  const groups = Map.groupBy(found, ({ config }) =>
+    found.find((other) => hasAllOperationsOf(other.config.workload, config.workload)),
   );
   return { base, workloads: [...groups.values()], clusters };
+}
+
+/** Workloads with the same operations test the same code of a store, so they share their trials. */
+function hasAllOperationsOf(one: Workload, other: Workload): boolean {
+  return (
+    one.inSessions === other.inSessions && other.functions.every((f) => one.functions.includes(f))
+  );
 }
 
 /** A target file need not declare its size if it elects a leader, because it is then replicated. */

@@ -26,11 +26,14 @@ const FAILOVER_FAULT = { atNs: SECOND, durationNs: 3 * SECOND };
 const PROGRESS_TIMEOUT = { failovers: 15, leastNs: 10 * SECOND };
 /** The assumed failover time of a store for which Gong has no measurement. */
 const UNKNOWN_FAILOVER_NS = 2 * SECOND;
-/** An open loop keeps sending writes to a deposed leader, and leaves CPU for other trials. */
-const OPEN_LOOP = { probability: 0.7, rateMax: 300, clientsPerNode: [10, 40] };
+/**
+ * An open loop keeps writing to both the old and the new leader, and leaves CPU for other trials.
+ * At the lower rate, some clients are still free when the first requests time out.
+ */
+const OPEN_LOOP = { probability: 0.8, rates: [100, 100, 300], clients: 150 };
 const CLOSED_LOOP_CLIENTS_PER_NODE = [2, 6];
 const READ_SHARES = [0.2, 0.5, 0.9];
-const OPTIONAL_SETTINGS_PROBABILITY = 0.35;
+const OPTIONAL_SETTINGS_PROBABILITY = 0.45;
 
 export interface TrialSourceOptions extends Partial<Pick<ScheduleLimits, 'faultDuration'>> {
   readonly space: SearchSpace;
@@ -118,6 +121,7 @@ export class TrialSource {
         : random.shuffle(workloads);
     }
     const group = defined(this.#deck.pop(), 'the target supports no workload');
+    if (isFirst) return defined(group[0], 'the group is empty');
     // Read modes alternate, in another order in each round of the workloads.
     const modes = [...Map.groupBy(group, ({ config }) => config.readMode).values()];
     const round = Math.floor((this.#drawn - 1) / workloads.length);
@@ -161,14 +165,17 @@ export class TrialSource {
   }
 
   #drawLoad(nodes: number, isFirst: boolean, random: SeededRandomGenerator): ReplayOptions {
-    const { probability, rateMax, clientsPerNode } = OPEN_LOOP;
+    const { probability, rates, clients } = OPEN_LOOP;
     // The first trial measures the throughput, which limits later rates.
     if (isFirst || random.float() >= probability)
       return {
         concurrency: String(Math.max(4, nodes * random.pick(CLOSED_LOOP_CLIENTS_PER_NODE))),
       };
-    const rate = Math.max(50, Math.min(rateMax, Math.round(this.#okPerSecond ?? rateMax)));
-    return { concurrency: String(nodes * random.pick(clientsPerNode)), rate: `${rate}/s` };
+    const rate = Math.max(
+      50,
+      Math.min(random.pick(rates), Math.round(this.#okPerSecond ?? Infinity)),
+    );
+    return { concurrency: String(clients), rate: `${rate}/s` };
   }
 
   /** Running nodes have their own settings. */

@@ -46,8 +46,7 @@ const HUNT_SETTINGS: HuntSettings = {
   sometimes: [
     { 'raft.maxEntriesPerAppend': '4', 'raft.maxInflightAppends': '1' },
     { 'raft.snapshotThreshold': '100', 'raft.snapshotTrailing': '0' },
-    { 'raft.preVote': 'false' },
-    { 'raft.electionTimeout': '250..270ms' },
+    { 'raft.preVote': 'false', 'raft.electionTimeout': '250..275ms' },
     { 'raft.sessionExpiry': '1s' },
   ],
 };
