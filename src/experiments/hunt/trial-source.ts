@@ -33,6 +33,8 @@ const UNKNOWN_FAILOVER_NS = 2 * SECOND;
 const OPEN_LOOP = { probability: 0.8, rates: [100, 100, 300], clients: 150 };
 const CLOSED_LOOP_CLIENTS_PER_NODE = [2, 6];
 const READ_SHARES = [0.2, 0.5, 0.9];
+/** At a lower rate, the highest read share would leave too few writes. */
+const READ_HEAVY_RATE_MIN = 200;
 const OPTIONAL_SETTINGS_PROBABILITY = 0.45;
 
 export interface TrialSourceOptions extends Partial<Pick<ScheduleLimits, 'faultDuration'>> {
@@ -90,7 +92,10 @@ export class TrialSource {
         progressTimeout: `${this.#progressTimeoutSeconds()}s`,
       }),
     };
-    const set = this.#drawSettings(choice, isFirst, random);
+    const isLowRate =
+      Number.parseFloat(options.rate ?? drawn.rate ?? 'Infinity') < READ_HEAVY_RATE_MIN;
+    const readShare = random.pick(isLowRate ? READ_SHARES.slice(0, -1) : READ_SHARES);
+    const set = this.#drawSettings(choice, isFirst ? undefined : readShare, random);
     return {
       options: { ...drawn, ...options, ...(set.length > 0 && { set }), seed },
       faults,
@@ -192,15 +197,16 @@ export class TrialSource {
     return Object.keys(group).some((name) => name in explicitSettings) ? {} : group;
   }
 
+  /** @param readShare - undefined for the first trial, which varies no setting */
   #drawSettings(
     { config }: WorkloadChoice,
-    isFirst: boolean,
+    readShare: number | undefined,
     random: SeededRandomGenerator,
   ): readonly string[] {
     const { target, workload, endpoints } = config;
     const common = this.#commonSettings();
     const { always = {}, sometimes = [] } = target.huntSettings ?? {};
-    const groups = (isFirst || endpoints !== undefined ? [] : sometimes)
+    const groups = (readShare === undefined || endpoints !== undefined ? [] : sometimes)
       // A variation of the common settings may not suit the user's values.
       .filter((group) => Object.keys(group).every((name) => name in always === name in common))
       .filter(() => random.float() < OPTIONAL_SETTINGS_PROBABILITY)
@@ -208,8 +214,8 @@ export class TrialSource {
     const hasReadShare = workload.settings?.some(({ name }) => name === 'readShare') === true;
     const settings = new Map([
       ...[common, ...groups].flatMap((group) => Object.entries(group)),
-      ...(hasReadShare && !isFirst
-        ? [['workload.readShare', String(random.pick(READ_SHARES))] as const]
+      ...(hasReadShare && readShare !== undefined
+        ? [['workload.readShare', String(readShare)] as const]
         : []),
       ...(this.#options.options.set ?? []).map(splitSetting),
     ]);
