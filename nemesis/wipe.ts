@@ -30,6 +30,15 @@ const dataDeleted: EvidenceRequirement = {
     describeDiskObservations(fault, 'wipe', ({ files }) => `lost ${files} files`),
 };
 
+/** Evidence that the wiped node recovered its data. Otherwise no later fault was injected. */
+const dataRestored: EvidenceRequirement = {
+  name: 'data-restored',
+  describeMissing: ({ caughtUp }) =>
+    caughtUp === false
+      ? 'expected the wiped node to catch up within 10 s, but it did not: see its log, or reduce --rate'
+      : undefined,
+};
+
 /**
  * Kills one node and deletes its data. The heal restarts the node, which must recover from its
  * peers.
@@ -48,7 +57,7 @@ export const wipe: Nemesis = {
       about: 'one random node other than the leader',
       hitsLeader: false,
       nodesMin: 2,
-      evidence: [dataDeleted],
+      evidence: [dataDeleted, dataRestored],
       resolve(view, random) {
         if ((view.lagging ?? []).length > 0) return undefined;
         const victims =

@@ -250,6 +250,7 @@ function addRunCommand(program: Command): Command {
       DEFAULT_RUN_FLAGS.budget,
     )
     .option('--expect <file>', 'JSON file of known violations that do not fail the run')
+    .option('--allow-documented', 'do not fail for anomalies that the target documents')
     .option('--stop-on-violation', 'stop the run at the first violation (default with --defect)')
     .option('--no-stop-on-violation', 'continue after a violation, even with --defect')
     .option('--until-failure <n>', 'repeat the run until it fails, at most this many times')

@@ -34,6 +34,7 @@ export function inheritRunOptions(
 ): void {
   const skipped = new Set([
     '--until-failure',
+    '--allow-documented',
     ...omitted,
     ...command.options.map(({ long }) => long),
   ]);

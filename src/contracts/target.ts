@@ -395,6 +395,8 @@ export interface TargetDefinition {
   readonly readModes?: readonly string[];
   /** See `Target.hasLeader`. By default false. */
   readonly hasLeader?: boolean;
+  /** See `Target.needsLeader`. Requires `hasLeader`. */
+  needsLeader?(f: string, readMode: string): boolean;
   /** See `Target.protocol`. Requires `hasLeader`. */
   readonly protocol?: 'raft';
   /** See `Target.survives`. */

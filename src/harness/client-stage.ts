@@ -371,7 +371,7 @@ export class WorkloadStage {
       phases: this.#phases,
       survivesPowerFailure: target.survivesPowerFailure?.(settings),
       onStateAtRisk,
-      beforeHeal: this.#liveness?.waitForOutcome.bind(this.#liveness),
+      beforeHeal: this.#liveness?.waitBeforeHeal.bind(this.#liveness),
       beganNs: this.#beganNs,
       latestNs: this.#beganNs + durationNs + limits.extensionNs,
     });
@@ -392,7 +392,7 @@ export class WorkloadStage {
     const recoveredNs = plan.length === 0 ? 0 : healedNs + FINAL_RECOVERY_NS;
     const endNs = Math.max(this.#beganNs + durationNs, recoveredNs);
     await clock.sleep(Math.max(0, endNs - clock.now()), stop);
-    await this.#liveness?.waitForOutcome(stop);
+    await this.#liveness?.waitForRecovery(stop);
     issuing.abort();
   }
 

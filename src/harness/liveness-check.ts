@@ -1,6 +1,6 @@
 import type { Clock } from '../contracts/clock.ts';
 import type { NodeId } from '../contracts/names.ts';
-import { formatDuration, formatTimeSinceStart, MILLISECOND } from '../lib/duration.ts';
+import { formatDuration, formatTimeSinceStart, MILLISECOND, SECOND } from '../lib/duration.ts';
 import { leavesMajorityOfEachRole, selectServingNodes } from '../lib/roles.ts';
 import type { ClusterFinding } from '../results/cluster-log.ts';
 import type { ActiveFault } from './faults/runner.ts';
@@ -10,6 +10,10 @@ import type { FinishedOperation } from './recorder.ts';
 const CHECK_INTERVAL_NS = 100 * MILLISECOND;
 /** A stall that has lasted this share of the timeout is observed until its end or the timeout. */
 const SUSPECTED_STALL_SHARE = 0.15;
+/** At the end of a run, even a stall of this length is observed. */
+const FINAL_STALL_NS = SECOND;
+/** A store that commits this many entries while its writes time out is overloaded, not stalled. */
+const OVERLOAD_ENTRIES_MIN = 50;
 /** Every healthy node must have failed this many operations, since clients may avoid the leader. */
 const FAILURES_PER_NODE_MIN = 2;
 
@@ -25,6 +29,8 @@ export interface LivenessCheckOptions {
 /** The reads or the writes of a run, since their last success or the last change of health. */
 interface Stall {
   sinceNs: number;
+  /** Whether an operation has succeeded since the last change of health. */
+  hasSucceeded: boolean;
   readonly failures: Map<NodeId, number>;
 }
 
@@ -44,8 +50,10 @@ export class LivenessChecker {
   readonly #recovering = new Set<NodeId>();
   /** The healthy nodes; empty if they are too few. */
   #healthy: readonly NodeId[] = [];
-  /** The applied index of each healthy node that lags, and when that index last changed. */
+  /** The applied index of each node that lags, and when that index last changed. */
   readonly #stuck = new Map<NodeId, { readonly index: number; readonly sinceNs: number }>();
+  /** The highest commit index at the start of the current stall of writes. */
+  #committedBefore = { sinceNs: -1, index: 0 };
   #situation = '';
   #hasReported = false;
 
@@ -57,9 +65,10 @@ export class LivenessChecker {
     const name = isWrite ? 'write' : 'read';
     const stall = this.#stalls.get(name);
     if (completion.type === 'ok') {
-      if (stall === undefined)
-        this.#stalls.set(name, { sinceNs: completedNs, failures: new Map() });
-      else restart(stall, completedNs);
+      const current = stall ?? { sinceNs: 0, hasSucceeded: true, failures: new Map() };
+      current.hasSucceeded = true;
+      restart(current, completedNs);
+      this.#stalls.set(name, current);
     } else if (stall !== undefined && invokedNs >= stall.sinceNs) {
       stall.failures.set(node, (stall.failures.get(node) ?? 0) + 1);
     }
@@ -69,20 +78,43 @@ export class LivenessChecker {
     while (!signal.aborted && !this.#hasReported) {
       this.#updateHealth();
       this.#updateStuckNodes();
+      this.#excuseOverload();
       this.#reportStall();
       await this.#options.clock.sleep(CHECK_INTERVAL_NS, signal);
     }
   }
 
-  /** Waits while a stall is under way. A heal or the end of the run would hide its outcome. */
-  async waitForOutcome(signal: AbortSignal): Promise<void> {
+  /** Waits while a stall is under way, because a heal would hide its outcome. */
+  async waitBeforeHeal(signal: AbortSignal): Promise<void> {
     const { observer, timeoutNs } = this.#options;
-    const suspectedNs = SUSPECTED_STALL_SHARE * timeoutNs;
-    const isOver = (): boolean =>
-      this.#hasReported ||
-      (this.#listStalls(suspectedNs).length === 0 &&
-        this.#findStuckNode(suspectedNs) === undefined);
+    const isOver = (): boolean => !this.#isStalledFor(SUSPECTED_STALL_SHARE * timeoutNs);
     await observer.waitUntil(isOver, timeoutNs, signal);
+  }
+
+  /** Waits until reads and writes succeed after the last heal, or until a stall is reported. */
+  async waitForRecovery(signal: AbortSignal): Promise<void> {
+    const { observer, timeoutNs } = this.#options;
+    const hasRecovered = (): boolean =>
+      this.#stalls.values().every(({ hasSucceeded }) => hasSucceeded) &&
+      !this.#isStalledFor(Math.min(FINAL_STALL_NS, timeoutNs));
+    // A node that is still starting restarts the time once more.
+    await observer.waitUntil(() => this.#hasReported || hasRecovered(), 2 * timeoutNs, signal);
+  }
+
+  #isStalledFor(lengthNs: number): boolean {
+    if (this.#hasReported) return false;
+    return this.#listStalls(lengthNs).length > 0 || this.#findStuckNode(lengthNs) !== undefined;
+  }
+
+  #excuseOverload(): void {
+    const { observer, clock } = this.#options;
+    const writes = this.#stalls.get('write');
+    if (writes === undefined) return;
+    const index = Math.max(...observer.voters.map((one) => observer.status(one)?.commitIndex ?? 0));
+    if (this.#committedBefore.sinceNs !== writes.sinceNs)
+      this.#committedBefore = { sinceNs: writes.sinceNs, index };
+    if (index - this.#committedBefore.index < OVERLOAD_ENTRIES_MIN) return;
+    for (const stall of this.#stalls.values()) restart(stall, clock.now());
   }
 
   #updateHealth(): void {
@@ -110,15 +142,19 @@ export class LivenessChecker {
     const situation = JSON.stringify([this.#healthy, healthy, faults.map(({ fault }) => fault)]);
     if (situation === this.#situation) return;
     this.#situation = situation;
-    for (const stall of this.#stalls.values()) restart(stall, clock.now());
+    for (const stall of this.#stalls.values()) {
+      stall.hasSucceeded = false;
+      restart(stall, clock.now());
+    }
     this.#stuck.clear();
   }
 
   #updateStuckNodes(): void {
     const { observer, clock, activeFaults } = this.#options;
     // During a fault, the node that has the missing entries may be unreachable.
-    const lagging = activeFaults().length === 0 ? observer.laggingVoters() : [];
-    for (const node of this.#healthy) {
+    const isComplete = observer.voters.every((node) => observer.status(node) !== undefined);
+    const lagging = activeFaults().length === 0 && isComplete ? observer.laggingVoters() : [];
+    for (const node of observer.voters) {
       const { commitIndex, lastApplied: index = commitIndex } = observer.status(node) ?? {};
       if (index === undefined || !lagging.includes(node)) this.#stuck.delete(node);
       else if (this.#stuck.get(node)?.index !== index)

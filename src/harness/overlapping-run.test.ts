@@ -1,10 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { nemeses } from '../../nemesis/index.ts';
+import { pause } from '../../nemesis/pause.ts';
 import { queue } from '../../workloads/queue.ts';
 import { register } from '../../workloads/register.ts';
 import type { InjectedFault } from '../contracts/evidence.ts';
-import { nodeId } from '../contracts/names.ts';
+import type { NodeFiles } from '../contracts/cluster.ts';
+import { type NodeId, nodeId } from '../contracts/names.ts';
 import type { PlannedFault } from '../contracts/nemesis.ts';
 import { ScratchProject } from '../dev/testing/scratch-project.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
@@ -127,7 +129,7 @@ test('a fault on a catch-up starts when a killed node responds again', async () 
 });
 
 test('a kind of which no overlapping fault had an effect fails a gate', async () => {
-  const idle = { ...nemeses.get('pause')!, inject: async () => new AsyncDisposableStack() };
+  const idle = { ...pause, inject: async () => new AsyncDisposableStack() };
   const { gateFailures } = await run(
     inLanes(planned('kill:follower', 1, 2), planned('pause:all', 2, 2), planned('pause:all', 5, 2)),
     () => ({ nemeses: new Map([...nemeses, ['pause', idle]]) }),
@@ -176,6 +178,47 @@ test('a store that elects no leader in a healthy majority is reported, and its f
   expect(findings).toMatchObject([{ check: 'no-progress', severity: 'stall' }]);
   expect(faults[0]?.durationNs).toBeGreaterThanOrEqual(6 * SECOND);
   expect(gateFailures).toEqual([]);
+});
+
+test('a store that stops serving after the last heal is reported, however long the timeout', async () => {
+  const { findings } = await run(inLanes(planned('kill:follower', 1, 7)), (store, clock) => {
+    const target = store.createFakeTarget();
+    const connect: typeof target.connect = (url, options) => {
+      const client = target.connect(url, options);
+      return {
+        ...client,
+        invoke: async (invocation, deadlineNs) =>
+          clock.now() > 8.2 * SECOND && invocation.f !== 'read'
+            ? { type: 'fail', error: 'no leader' }
+            : client.invoke(invocation, deadlineNs),
+      };
+    };
+    return { target: { ...target, connect }, progressTimeoutNs: 30 * SECOND };
+  });
+  expect(findings).toMatchObject([{ sentence: expect.stringMatching(/^no write /) }]);
+});
+
+test('a wipe deletes the files of a follower, and fails a gate if the node stays behind', async () => {
+  for (const isStarved of [false, true]) {
+    const wiped: string[] = [];
+    const { gateFailures, faults } = await run(
+      inLanes(planned('wipe:one', 1, 1), planned('kill:leader', 1.5, 1)),
+      (store) => {
+        const open = async (node: NodeId) =>
+          Object.assign(new AsyncDisposableStack(), {
+            list: async () => [{ path: 'log', bytes: 1 }],
+            async removeAll() {
+              wiped.push(node);
+              if (isStarved) store.starved.add(node);
+            },
+          }) as unknown as NodeFiles;
+        return { up: async () => ({ ...store.cluster(), files: { open } }) };
+      },
+    );
+    expect(wiped).toEqual([expect.not.stringMatching('n1')]);
+    expect(faults[1]?.outcome).toBe(isStarved ? 'skipped' : 'injected');
+    expect(gateFailures[0]?.gate).toBe(isStarved ? 'fault-1-data-restored' : undefined);
+  }
 });
 
 test('a healthy node that never catches up is reported', async () => {

@@ -10,7 +10,7 @@ import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
  */
 export function exitCodeOfVerdict(
   verdict: ValidityAndCompletedCount & Pick<JudgeVerdict, 'keys'>,
-  expectations?: KnownViolationsReport,
+  expectations?: Pick<KnownViolationsReport, 'excuses'>,
 ): ExitCode {
   if (verdict.valid === false) {
     if (expectations?.excuses !== true) return EXIT.violation;

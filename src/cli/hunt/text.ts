@@ -1,5 +1,5 @@
 import type { EndedTrial, HuntObserver, HuntRequest } from '../../experiments/hunt/hunt.ts';
-import type { Reproduction } from '../../experiments/hunt/reproduce.ts';
+import { MEASUREMENT_RUNS, type Reproduction } from '../../experiments/hunt/reproduce.ts';
 import type { HuntFinding, HuntResult, TrialCounts } from '../../experiments/hunt/result.ts';
 import { formatSeconds } from '../../experiments/run/text.ts';
 import { formatDuration } from '../../lib/duration.ts';
@@ -137,7 +137,7 @@ export function describeHuntResult(result: HuntResult, stream: NodeJS.WriteStrea
         ]),
     ...(warning === null
       ? []
-      : [warning, "  a target that declares protocol: 'raft' fails on this"]),
+      : [warning, '  this is no finding, because the target does not declare the Raft protocol']),
   ];
   if (findings.length > 0) {
     // The command is not wrapped, so that it can be copied.
@@ -172,8 +172,10 @@ function describeFinding(finding: HuntFinding): readonly string[] {
 }
 
 function describeReproduction({ runs, failed, passesToConfirm }: Reproduction): string {
-  if (runs === 0) return 'not measured';
+  const hint =
+    runs < MEASUREMENT_RUNS ? ' (a longer --shrink-budget would measure the rate better)' : '';
+  if (runs === 0) return `not measured${hint}`;
   return passesToConfirm === null
-    ? `failed 0 of ${runs}; the failure is too rare for replays to confirm a fix`
-    : `failed ${failed} of ${runs}; ${passesToConfirm} passes in a row would confirm a fix with 95 % confidence`;
+    ? `failed 0 of ${runs}, so passing replays would not confirm a fix${hint}`
+    : `failed ${failed} of ${runs}; ${passesToConfirm} passes in a row would confirm a fix with 95 % confidence${hint}`;
 }

@@ -25,7 +25,7 @@ export function listDrawableFaults(
     return selectNemeses({ specs, nemeses: usable, capabilities, nodes, spares }).flatMap(
       ({ spec, nemesis: { kind }, shapes }) =>
         shapes.map(({ shape, hitsLeader }) => {
-          return { kind, shape, hitsLeader, isRestricted: named === undefined && spec !== kind };
+          return { kind, shape, hitsLeader, isRestricted: spec !== kind };
         }),
     );
   };

@@ -53,9 +53,9 @@ async function hunt(exits: readonly ExitCode[], change: Partial<HuntRequest> = {
   });
 }
 
-test('trials use every workload and linearizable read mode, and no stale reads', async () => {
+test('trials use every kind of workload and every linearizable read mode, and no stale reads', async () => {
   const trials = await drawTrials({ target: 'raft' });
-  for (const name of ['register', 'lock', 'sessions', 'queue', 'bank'])
+  for (const name of ['register', 'lock', 'sessions', 'queue', 'counter'])
     expect(distinct(trials, 'workload')).toContain(name);
   expect(distinct(trials, 'readMode')).toEqual(new Set(['linearizable', 'lease']));
   expect(trials[0]).toMatchObject({
@@ -72,7 +72,7 @@ test("the user's options apply to every trial, and replace the settings of their
     expect(trial.options).toMatchObject({ ...options, set: expect.arrayContaining(set) });
     expect(trial.options.set?.join()).not.toContain('electionTimeout');
     expect(new Set(trial.faults.map(({ kind }) => kind))).toEqual(new Set(['pause']));
-    expect(trial.hasDocumentedAnomalies).toBe(false);
+    expect(trial.options.allowDocumented).toBeUndefined();
   }
 });
 

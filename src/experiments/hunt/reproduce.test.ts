@@ -15,7 +15,6 @@ const WHOLE: Trial = {
     };
   }),
   isExact: true,
-  hasDocumentedAnomalies: false,
 };
 
 function shrink(fails: (seeds: readonly string[], run: number) => boolean, runsMax = 200) {

@@ -4,11 +4,16 @@ import type { ExitCode } from '../../lib/exit-codes.ts';
 import { plural } from '../../lib/text.ts';
 import type { LoadedRunDirectory } from '../../report/index.ts';
 import { FIRST_TRIAL_FAULT_NS, type TrialFault } from './schedules.ts';
-import { chooseNextReproduction, type ReproductionCounts, wholeSchedule } from './shrink.ts';
+import {
+  chooseNextReproduction,
+  type ReproductionCounts,
+  wholeSchedule,
+  WITHOUT_FAULTS,
+} from './shrink.ts';
 import { durationForFaults, type Trial } from './trial.ts';
 
 const CONFIDENCE = 0.95;
-const MEASUREMENT_RUNS = 10;
+export const MEASUREMENT_RUNS = 10;
 /** A shrunk schedule that passes this often in a row failed by luck, and is abandoned. */
 const UNLUCKY_PASSES = 4;
 /** The last faults before a failure are tried on their own first. */
@@ -74,6 +79,8 @@ async function shrinkSchedule(whole: Trial, options: ReproduceOptions): Promise<
   const numbers = whole.faults.map((_, i) => i + 1);
   const faults = { count, active: numbers.slice(-RECENT_FAULTS) };
   const tried = new Map([[wholeSchedule(faults).name, { runs: 1, failed: 1 }]]);
+  // Most failures need a fault, so the attempt without any gets a single round.
+  if (count > 0) tried.set(WITHOUT_FAULTS, { runs: 1, failed: 0 });
   const policy = { runsMax: Math.max(2, Math.min(jobs, 4)), required: 1 };
   const reservedSeconds = Math.min(
     secondsLeft() / 2,
@@ -88,7 +95,9 @@ async function shrinkSchedule(whole: Trial, options: ReproduceOptions): Promise<
     const before = tried.get(name) ?? { runs: 0, failed: 0 };
     const counts = await countFailures(trial, Math.min(jobs, policy.runsMax), before, options);
     tried.set(name, counts);
-    report(`${name}: failed ${counts.failed} of ${counts.runs}`);
+    report(
+      `trying ${some.length} of ${plural(count, 'fault')}: failed ${counts.failed} of ${counts.runs}`,
+    );
     if (counts.failed > 0) working.push(trial);
   }
   return working;

@@ -7,7 +7,8 @@ import { writeManifest } from '../../results/manifest.ts';
 import { createRunDir } from '../../results/run-dir.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import { readDefaultSettings } from '../run/recorded-settings.ts';
-import type { Reproduction } from './reproduce.ts';
+import { TRIAL_FILE_NAME } from '../run/replay-file.ts';
+import { MEASUREMENT_RUNS, type Reproduction } from './reproduce.ts';
 import { toReplayFile, type Trial } from './trial.ts';
 
 /** Returns the arguments of `gong` that replay a file. A planted bug is never part of the file. */
@@ -32,7 +33,7 @@ export async function saveTrial(
   await cp(from.root, paths.root, { recursive: true }).catch((cause: unknown) => {
     throw makeFileWriteError(paths.root, cause);
   });
-  const schedule = path.join(paths.root, 'trial.json');
+  const schedule = path.join(paths.root, TRIAL_FILE_NAME);
   await writeJson(schedule, toReplayFile(trial));
   if (manifest !== undefined) {
     const argv = ['gong', ...replayArgs(schedule, manifest.plantedBug)];
@@ -53,8 +54,7 @@ export async function writeReplayFile(
   const { trial, finding, reproduction } = replay;
   const replayFile = path.join(directory, 'replay.json');
   await writeJson(replayFile, { schema: 1, finding, reproduction, ...toReplayFile(trial) });
-  const passes = reproduction?.passesToConfirm ?? null;
-  const repeats = passes === null ? [] : ['--until-failure', String(passes)];
+  const repeats = ['--until-failure', String(reproduction?.passesToConfirm ?? MEASUREMENT_RUNS)];
   const args = ['npx', 'gong', ...replayArgs(replayFile, defect), ...repeats];
   return { replayFile, command: args.map(shellQuote).join(' ') };
 }

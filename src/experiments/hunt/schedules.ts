@@ -48,6 +48,11 @@ const PRIMARY_MIXES: readonly (readonly string[])[] = [
 ];
 const OTHER_KIND_PROBABILITY = 0.12;
 const WAIT_UNITS = 2;
+/** These faults wait for the store, often far beyond their duration, so a schedule has few. */
+const SLOW_KIND_LIMITS: ReadonlyMap<string, number> = new Map([
+  ['wipe', 1],
+  ['membership', 3],
+]);
 /** Log-uniform ranges, in units: faults that end before an election, and faults that span several. */
 const DURATION_UNITS = { min: 0.5, max: 6 };
 const GAP_UNITS = { min: 0.5, max: 4 };
@@ -202,8 +207,8 @@ function fitToLimits(faults: readonly TrialFault[], limits: ScheduleLimits): rea
     const active = fitted.filter((one) => one.atNs + one.durationNs > atNs);
     // A fault that waits for its trigger could overlap the next one.
     if (fault.on !== undefined && limits.faultsAtOnce === 1) continue;
-    // A wipe pauses all other faults until its node has caught up.
-    if (fault.kind === 'wipe' && fitted.some(({ kind }) => kind === 'wipe')) continue;
+    const earlier = fitted.filter(({ kind }) => kind === fault.kind).length;
+    if (earlier >= (SLOW_KIND_LIMITS.get(fault.kind) ?? Infinity)) continue;
     const isTooShort = durationNs < (limits.faultDuration?.minNs ?? limits.unitNs / 4);
     if (drawable === undefined || isTooShort || active.length >= limits.faultsAtOnce) continue;
     fitted.push({ ...fault, atNs, durationNs, waitNs: round(WAIT_UNITS * limits.unitNs) });

@@ -23,6 +23,8 @@ export interface ShrinkPolicy {
   readonly required: number;
 }
 
+export const WITHOUT_FAULTS = 'without faults';
+
 const THOROUGH_POLICY: ShrinkPolicy = { runsMax: 10, required: 3 };
 /** A schedule of this many faults is first reduced in halves and quarters. */
 const CHUNKED_FAULTS_MIN = 6;
@@ -122,7 +124,7 @@ function createFaultSubset(
 ): ReproductionFaultSubset {
   const name =
     some.length === 0
-      ? 'without faults'
+      ? WITHOUT_FAULTS
       : some.length === count
         ? 'with all of its faults'
         : `with ${some.length === 1 ? 'fault' : 'faults'} ${some.join(', ')} of its ${count}`;

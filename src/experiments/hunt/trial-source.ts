@@ -86,6 +86,7 @@ export class TrialSource {
       ...(endpoints === undefined && { nodes: String(cluster.nodes) }),
       workload: workload.name,
       readMode,
+      ...(choice.hasDocumentedAnomalies && { allowDocumented: true }),
       duration: faults.length === 0 ? TRIAL_WITHOUT_FAULTS_DURATION : durationForFaults(faults),
       ...this.#drawLoad(cluster.nodes, isFirst, random),
       ...(options.protocolChecks !== false && {
@@ -101,7 +102,6 @@ export class TrialSource {
       faults,
       // Faults with exact timing drift, so only a sequence guarantees that they never overlap.
       isExact: measuring === undefined && !this.#mustNotOverlap(cluster),
-      hasDocumentedAnomalies: choice.hasDocumentedAnomalies,
     };
   }
 
@@ -115,7 +115,9 @@ export class TrialSource {
   }
 
   #mustNotOverlap({ faults }: ClusterChoice): boolean {
-    return this.#options.faultsAtOnce === 1 || faults.some(({ isRestricted }) => isRestricted);
+    const { faultsAtOnce } = this.#options;
+    if (faultsAtOnce !== undefined) return faultsAtOnce === 1;
+    return faults.some(({ isRestricted }) => isRestricted);
   }
 
   #drawWorkload(isFirst: boolean, random: SeededRandomGenerator): WorkloadChoice {

@@ -6,6 +6,7 @@ import { EXIT, type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
 import type { LoadedRunDirectory } from '../../report/index.ts';
 import { writeJson } from '../../results/atomic-file.ts';
 import { nameFailure, readOptionalRunRecord } from '../outcome/failure-name.ts';
+import { classifyRunExit } from '../outcome/run-class.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
 import { describeFirstError, runInChildProcess } from '../run/child-run.ts';
 import type { ReplayOptions } from '../run/replay-file.ts';
@@ -20,8 +21,6 @@ export interface Trial {
   readonly faults: readonly TrialFault[];
   /** If false, the faults run one at a time, and each is extended until it shows its evidence. */
   readonly isExact: boolean;
-  /** Whether violations that the target documents are expected. */
-  readonly hasDocumentedAnomalies: boolean;
 }
 
 export interface TrialResult {
@@ -76,18 +75,19 @@ export async function runTrial(
   args.push('--no-html', '--budget', TRIAL_CHECKER_BUDGET);
   if (defect !== undefined) args.push('--defect', defect);
   // The first violation may be an expected one.
-  const expectsViolations = trial.hasDocumentedAnomalies || trial.options.expect !== undefined;
+  const honorsPromise = trial.options.allowDocumented === true;
+  const expectsViolations = honorsPromise || trial.options.expect !== undefined;
   if (!expectsViolations) args.push('--stop-on-violation');
   const run = await runInChildProcess(args, signal);
   const record = await readOptionalRunRecord(run.result?.directory);
   const { seconds } = run;
   const recorded = toKnownExitCode(run.exit);
   if (record === undefined) {
-    // Exit code 1 without a result is a crash of the child, not a verdict.
-    const exit = recorded === EXIT.violation ? EXIT.bug : recorded;
+    // Without a run directory, an exit code is no verdict.
+    const isVerdict = ['passed', 'failed'].includes(classifyRunExit(recorded));
+    const exit = isVerdict ? EXIT.bug : recorded;
     return { exit, finding: undefined, why: describeFirstError(run), record, seconds };
   }
-  const honorsPromise = trial.hasDocumentedAnomalies;
   const summary = await summarizeRun(record, { honorsPromise, exit: recorded });
   const { target = '', workload = '' } = record.manifest ?? {};
   const failure = await nameFailure(record, summary, { target, workload, honorsPromise });

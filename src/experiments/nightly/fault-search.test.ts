@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { readScheduleFile } from '../../harness/faults/schedule-file.ts';
+import { defined } from '../../lib/assert.ts';
 import { withFaultSearch } from './fault-search.ts';
 import type { LoggedRun } from './log.ts';
 import type { NightlyRunJob } from './run-job.ts';
@@ -24,7 +25,10 @@ test('only a suite that names no faults gets them from the search', async () => 
 test('later runs get a drawn schedule, a failed seed repeats it, and an inconclusive one is replaced', async () => {
   using project = new ScratchProject();
   const combinations = await readCombinations(project, {});
-  const cell = combinations.find(({ id }) => id.endsWith(' kill'))!;
+  const cell = defined(
+    combinations.find(({ id }) => id.endsWith(' kill')),
+    'the kill combination',
+  );
   const runs: LoggedRun[] = [];
   /** Returns the schedule of each attempt; undefined for an ordinary plan. */
   const perform = async (seed: string, ...exits: number[]) => {

@@ -67,6 +67,7 @@ export interface RunFlags extends SystemUnderTestFlags, UpgradeVersionFlags, Cli
   readonly protocolChecks?: boolean;
   readonly progressTimeout?: string;
   readonly untilFailure?: string;
+  readonly allowDocumented?: boolean;
   readonly maxDisk?: string;
   readonly html?: boolean;
   readonly dryRun?: boolean;

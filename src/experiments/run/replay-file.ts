@@ -1,9 +1,11 @@
+import { existsSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { z } from 'zod';
 import { invalidScheduleError } from '../../harness/faults/schedule-file.ts';
 import { readTextFile } from '../../results/text-file.ts';
 import { flagOfOption } from './flag-values.ts';
 
-/** The options of `gong run` that a replay file may hold, other than `set` and `protocolChecks`. */
+/** The options of `gong run` that a replay file may hold and that have one value. */
 export const REPLAY_VALUE_OPTIONS = [
   'target',
   'cluster',
@@ -28,20 +30,31 @@ export const REPLAY_VALUE_OPTIONS = [
 
 export type ReplayOptions = {
   readonly [Name in (typeof REPLAY_VALUE_OPTIONS)[number]]?: string;
-} & { readonly set?: readonly string[]; readonly protocolChecks?: boolean };
+} & {
+  readonly set?: readonly string[];
+  readonly protocolChecks?: boolean;
+  readonly allowDocumented?: boolean;
+};
 
-const VALUE_SCHEMA = z.union([z.string(), z.number().transform(String)], {
-  error: 'expected a string or a number',
-});
+const VALUE_SCHEMA = z.union(
+  [z.string().refine((text) => !text.includes('\0')), z.number().transform(String)],
+  {
+    error: 'expected a string or a number',
+  },
+);
 const OPTIONS_SCHEMA = z.strictObject({
   ...Object.fromEntries(REPLAY_VALUE_OPTIONS.map((name) => [name, VALUE_SCHEMA.optional()])),
   set: z.array(z.string()).optional(),
   protocolChecks: z.boolean().optional(),
+  allowDocumented: z.boolean().optional(),
 });
 const REPLAY_FILE_SCHEMA = z.looseObject({
   options: z.unknown().refine((value) => value !== undefined),
   reproduction: z.object({ passesToConfirm: z.number() }).optional().catch(undefined),
 });
+
+/** The replay file in the run directory of a trial. */
+export const TRIAL_FILE_NAME = 'trial.json';
 
 export interface ReplayFile {
   readonly options: ReplayOptions;
@@ -55,7 +68,10 @@ export interface ReplayFile {
  *
  * @throws UserError (`usage`, GONG-E122) if the options are invalid
  */
-export function readReplayFile(path: string): ReplayFile | undefined {
+export function readReplayFile(schedule: string): ReplayFile | undefined {
+  const isRunFile = ['manifest.json', 'cluster.jsonl'].includes(basename(schedule));
+  const ofTrial = join(isRunFile ? dirname(schedule) : schedule, TRIAL_FILE_NAME);
+  const path = existsSync(ofTrial) ? ofTrial : schedule;
   let parsed: unknown;
   try {
     parsed = JSON.parse(readTextFile(path));
@@ -81,7 +97,7 @@ export function replayOptionsToArgs(
   options: ReplayOptions,
   given: (flag: string) => string | undefined,
 ): readonly string[] {
-  const { set = [], protocolChecks = true } = options;
+  const { set = [], protocolChecks = true, allowDocumented = false } = options;
   const isReplaced = (name: string): boolean =>
     given(flagOfOption(name)) !== undefined ||
     (given('--endpoints') !== undefined && ['nodes', 'spares', 'cluster'].includes(name));
@@ -96,5 +112,6 @@ export function replayOptionsToArgs(
       .filter((pair) => !isOtherWorkload || !pair.startsWith('workload.'))
       .flatMap((pair) => ['--set', pair]),
     ...(protocolChecks ? [] : ['--no-protocol-checks']),
+    ...(allowDocumented ? ['--allow-documented'] : []),
   ];
 }

@@ -378,7 +378,12 @@ async function reportRun(
   const { flags, config, paths, signals, outcome, expectations, anomalies, clock, hooks } = context;
   const { result, verdict, program, errors, notes } = outcome;
   const promise = describeDocumentedAnomalies(config);
-  const known = decideRunExit(outcome, signals, expectations);
+  const isDocumented =
+    flags.allowDocumented === true &&
+    anomalies !== undefined &&
+    anomalies.length > 0 &&
+    anomalies.every(({ excusedBy }) => excusedBy !== null);
+  const known = decideRunExit(outcome, signals, isDocumented ? { excuses: true } : expectations);
   const isInterrupted = signals.exit !== undefined;
   const facts = collectRunFacts({
     ...outcome,
@@ -436,7 +441,7 @@ async function reportRun(
 export function decideRunExit(
   { result, verdict, exits, findings, errors }: RunResultAndVerdict,
   signals: ShutdownSignalHandle,
-  expectations?: KnownViolationsReport,
+  expectations?: Pick<KnownViolationsReport, 'excuses'>,
 ): ExitCode {
   return worstExit([
     ...errors.map(exitCodeOf),

@@ -4,6 +4,7 @@ import { plural } from '../../lib/text.ts';
 import { buildReportJson, exitCodeName, readRunRecord } from '../../report/index.ts';
 import { classifyRunExit } from '../outcome/run-class.ts';
 import { parseIntegerFlag } from './flag-values.ts';
+import type { RunFlags } from './options.ts';
 import { readReplayFile } from './replay-file.ts';
 import { INTERRUPT_MESSAGE, performRun, type RunRequest } from './run.ts';
 
@@ -40,7 +41,7 @@ export async function repeatUntilFailure(request: RunRequest, count: string): Pr
     ...(isDecisive ? exits.slice(isOver ? -1 : 0) : []),
     signals.exit ?? EXIT.pass,
   ]);
-  const needed = flags.schedule && readReplayFile(flags.schedule)?.passesToConfirm;
+  const needed = findPassesToConfirm(flags);
   const repeats = { limit, runs: exits.length, passed, inconclusive };
   if (isJson && directory !== undefined) {
     const {
@@ -56,7 +57,7 @@ export async function repeatUntilFailure(request: RunRequest, count: string): Pr
       ...(inconclusive > 0 ? [`${inconclusive} inconclusive`] : []),
       ...(isOver ? [`run ${exits.length} ended with ${exit} (${exitCodeName(exit)})`] : []),
     ];
-    if (typeof needed === 'number' && exit === EXIT.pass) {
+    if (needed !== undefined && exit === EXIT.pass) {
       parts.push(
         passed >= needed
           ? 'that confirms a fix with 95 % confidence'
@@ -66,4 +67,26 @@ export async function repeatUntilFailure(request: RunRequest, count: string): Pr
     process.stdout.write(`${parts.join('; ')}\n`);
   }
   return exit;
+}
+
+/** The options on which the failure rate of a replay depends. A fix may change target and settings. */
+const MEASURED_OPTIONS = [
+  'nodes',
+  'workload',
+  'duration',
+  'concurrency',
+  'rate',
+  'readMode',
+  'progressTimeout',
+] as const;
+
+/** Returns undefined unless the run replays a measured failure with its own load and checks. */
+function findPassesToConfirm(flags: RunFlags): number | undefined {
+  const replay = flags.schedule === undefined ? undefined : readReplayFile(flags.schedule);
+  if (replay === undefined) return undefined;
+  const { options, passesToConfirm } = replay;
+  const isUnchanged =
+    MEASURED_OPTIONS.every((name) => flags[name] === options[name]) &&
+    flags.protocolChecks === (options.protocolChecks ?? true);
+  return isUnchanged ? passesToConfirm : undefined;
 }

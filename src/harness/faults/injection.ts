@@ -284,7 +284,9 @@ export class FaultInjection {
         requestedNs - (this.#faultTarget.notBeforeNs ?? requestedNs),
         LATE_FAULT_SHORTENING_NS_MAX,
       );
-      const endNs = requestedNs + planned.durationNs - lateNs;
+      // A kill may wait for another fault to restart its node, which must not use up its duration.
+      const isShared = planned.lane !== undefined && this.#step.nemesis.requires === 'processes';
+      const endNs = (isShared ? startedNs : requestedNs) + planned.durationNs - lateNs;
       await clock.sleep(Math.max(0, endNs - clock.now()), signal);
       await this.#waitForLastStep(signal);
       return election() ?? null;

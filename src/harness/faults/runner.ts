@@ -1,9 +1,8 @@
 import type { Capability } from '../../contracts/cluster.ts';
 import type { NodeId } from '../../contracts/names.ts';
-import type { ClusterView, Nemesis, PlannedFault, ResolvedFault } from '../../contracts/nemesis.ts';
+import type { Nemesis, PlannedFault, ResolvedFault } from '../../contracts/nemesis.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { makeRandom } from '../../lib/prng.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
 import {
@@ -20,9 +19,8 @@ import { FINAL_RECOVERY_NS } from './plan.ts';
 import { findShape } from './selection.ts';
 import { watchForTrigger } from './triggers.ts';
 import { isVersionChangeStep } from './version-steps.ts';
+import { chooseVictims, waitLimitNs } from './victims.ts';
 
-const VICTIM_CHOICE_TIMEOUT_NS = 10 * SECOND;
-const VICTIM_CHOICE_RETRY_NS = 20 * MILLISECOND;
 /** How long a fault waits for the cluster to recover from the previous fault. */
 const CLUSTER_SETTLE_TIMEOUT_NS = 10 * SECOND;
 /** The time between a heal and the start of the next fault when the plan is behind schedule. */
@@ -30,8 +28,6 @@ const FAULT_GAP_NS = SECOND;
 /** How long before its time a scheduled fault is prepared. */
 const FAULT_PREPARATION_LEAD_NS = 100 * MILLISECOND;
 
-/** The default of `PlannedFault.waitNs`. */
-const OVERLAPPING_FAULT_WAIT_NS = 5 * SECOND;
 /** Faults after which a node may have forgotten its term and vote. A removed node may reset itself. */
 const STATE_ERASING_CAPABILITIES: readonly Capability[] = ['wipe', 'damage', 'membership', 'hooks'];
 
@@ -77,6 +73,8 @@ export class NemesisRunner {
   readonly #active = new Set<ActiveFault>();
   readonly #due = new Set<DueFault>();
   readonly #processes: SharedProcessControl;
+  /** The process of each node after the last heal. */
+  #finalPids: ReadonlyMap<string, number | undefined> = new Map();
   /** Whether a wiped node has failed to catch up. No further fault starts then. */
   #isDataAtRisk = false;
   /** When the last heal finished. */
@@ -122,6 +120,8 @@ export class NemesisRunner {
       previousEndNs = planned.atNs + planned.durationNs;
     }
     await Promise.all(scheduled);
+    const { nodes, processes } = this.#options.cluster;
+    this.#finalPids = new Map(nodes.map((node) => [node, processes?.pid(node)]));
     if (failed.signal.aborted) throw failed.signal.reason;
     return this.#healedNs;
   }
@@ -139,7 +139,7 @@ export class NemesisRunner {
   }
 
   #addOverlapFacts(record: PartialInjectionRecord): PartialInjectionRecord {
-    const { plan, cluster } = this.#options;
+    const { plan } = this.#options;
     if (plan[record.fault]?.lane === undefined) return record;
     const overlapped = this.#records.some(
       (other) =>
@@ -148,11 +148,12 @@ export class NemesisRunner {
         other.startedNs < record.healedNs + FINAL_RECOVERY_NS &&
         record.startedNs < other.healedNs + FINAL_RECOVERY_NS,
     );
-    // Another kill may have kept a victim down beyond this heal.
-    const processes = record.processes.map((one) => {
-      const node = cluster.nodes.find((each) => each === one.node);
-      return { ...one, pidAfter: one.pidAfter ?? (node && cluster.processes?.pid(node)) ?? null };
-    });
+    // Another kill may have taken a victim down before this one, or kept it down beyond this heal.
+    const running = record.processes.filter(({ pidBefore }) => pidBefore !== null);
+    const processes = (running.length > 0 ? running : record.processes).map((one) => ({
+      ...one,
+      pidAfter: one.pidAfter ?? this.#finalPids.get(one.node) ?? null,
+    }));
     return { ...record, overlapped, processes };
   }
 
@@ -200,7 +201,8 @@ export class NemesisRunner {
       await Promise.all(earlier.map((one) => one.healed));
       if (planned.on !== undefined) {
         using _probing = observer.probeFaster();
-        await observer.waitUntil(watchForTrigger(planned.on, observer), waitLimitNs(step), signal);
+        const waitNs = Math.min(waitLimitNs(step), this.#options.latestNs - clock.now());
+        await observer.waitUntil(watchForTrigger(planned.on, observer), waitNs, signal);
       }
       if (signal.aborted) return this.#recordSkippedFault(step);
       const { resolved } = planned;
@@ -219,7 +221,7 @@ export class NemesisRunner {
   ): Promise<void> {
     const { clock, observer } = this.#options;
     const resolveStartNs = clock.now();
-    const hit = await this.#chooseVictims(step, signal);
+    const hit = await chooseVictims(step, { clock, observer, processes: this.#processes }, signal);
     if (hit !== undefined) return this.#executeFault(step, hit, signal);
     if (signal.aborted) return this.#recordSkippedFault(step);
     const { voters, lagging = [] } = observer.view();
@@ -286,11 +288,11 @@ export class NemesisRunner {
     if (nemesis.requires === 'wipe') {
       const isRestored = (): boolean =>
         observer.isSettled() && observer.laggingVoters().length === 0;
-      this.#isDataAtRisk = !(await observer.waitUntil(
-        isRestored,
-        CLUSTER_SETTLE_TIMEOUT_NS,
-        signal,
-      ));
+      const caughtUp = await observer.waitUntil(isRestored, CLUSTER_SETTLE_TIMEOUT_NS, signal);
+      this.#isDataAtRisk = !caughtUp;
+      const at = this.#records.findIndex((one) => one.fault === fault);
+      const record = this.#records[at];
+      if (record?.outcome === 'injected') this.#records[at] = { ...record, caughtUp };
     }
     this.#healedNs = Math.max(this.#healedNs, clock.now());
   }
@@ -298,69 +300,4 @@ export class NemesisRunner {
   #recordSkippedFault(step: PlannedFaultWithNemesis): void {
     this.#records.push({ ...pickFaultIdentityFields(step), outcome: 'skipped' });
   }
-
-  /** Tries to choose victims until it succeeds or times out. */
-  async #chooseVictims(
-    step: PlannedFaultWithNemesis,
-    signal: AbortSignal,
-  ): Promise<VictimsAndPriorState | undefined> {
-    const { clock, observer } = this.#options;
-    const isOverlapping = step.planned.lane !== undefined && step.nemesis.requires !== 'wipe';
-    const deadlineNs =
-      clock.now() +
-      (step.planned.lane === undefined ? VICTIM_CHOICE_TIMEOUT_NS : waitLimitNs(step));
-    using _probing = isOverlapping ? observer.probeFaster() : undefined;
-    for (let attempt = 0; ; attempt++) {
-      // A leader can be replaced within a second. An overlapping fault cannot wait for paused nodes.
-      if (!isOverlapping) await observer.probeAllNodes();
-      if (signal.aborted) return undefined;
-      const resolved = isOverlapping
-        ? this.#resolveAmongOtherFaults(step, attempt)
-        : resolveShape(step, observer.view(), step.planned.seed);
-      if (resolved !== undefined) return { resolved, termBefore: observer.termMax };
-      const leftNs = deadlineNs - clock.now();
-      if (leftNs <= 0) return undefined;
-      await clock.sleep(Math.min(VICTIM_CHOICE_RETRY_NS, leftNs), signal);
-    }
-  }
-
-  /**
-   * Chooses victims relative to the leader, so that a replay hits nodes in the same roles. Returns
-   * undefined for a kill or pause that would change nothing; the next attempt draws again.
-   */
-  #resolveAmongOtherFaults(
-    step: PlannedFaultWithNemesis,
-    attempt: number,
-  ): ResolvedFault | undefined {
-    const { observer } = this.#options;
-    const { planned, nemesis } = step;
-    const view = observer.view();
-    const leader = observer.apparentLeader();
-    const at = Math.max(
-      0,
-      view.voters.findIndex((node) => node === leader),
-    );
-    const voters = [...view.voters.slice(at), ...view.voters.slice(0, at)];
-    const seed = nemesis.requires === 'processes' ? `${planned.seed}/${attempt}` : planned.seed;
-    const resolved = resolveShape(step, { ...view, voters, leader }, seed);
-    const isStopped = (node: NodeId): boolean =>
-      this.#processes.isKilled(node) ||
-      (nemesis.kind === 'pause' && this.#processes.isPaused(node));
-    const isFutile = nemesis.requires === 'processes' && resolved?.victims.every(isStopped);
-    return isFutile === true ? undefined : resolved;
-  }
-}
-
-function resolveShape(
-  { planned, shape }: PlannedFaultWithNemesis,
-  view: ClusterView,
-  seed: string,
-): ResolvedFault | undefined {
-  // There are fewer voters than at the beginning if a membership change was not undone.
-  if (view.voters.length < shape.nodesMin) return undefined;
-  return shape.resolve(view, makeRandom(seed), planned.assigned);
-}
-
-function waitLimitNs({ planned }: PlannedFaultWithNemesis): number {
-  return planned.waitNs ?? OVERLAPPING_FAULT_WAIT_NS;
 }

@@ -41,7 +41,7 @@ export function checkFaultGates(input: FaultGateInput): readonly SanityCheckFail
     if (excused.has(record)) return [];
     // An overlapping fault may hit nodes that are already down. One effective fault per kind suffices.
     const mayOverlap = input.promises?.[record.fault]?.mayOverlap === true;
-    if (mayOverlap && !isVersionChangeStep(record) && !hasLeaked(record, input)) {
+    if (mayOverlap && !isVersionChangeStep(record) && !isInexcusable(record, input)) {
       if (shownKinds.has(record.kind)) return [];
       shownKinds.add(record.kind);
     }
@@ -49,8 +49,9 @@ export function checkFaultGates(input: FaultGateInput): readonly SanityCheckFail
   });
 }
 
-/** Returns whether data crossed a cut, which no other fault can explain. */
-function hasLeaked(record: FaultRecord, { evidence }: FaultGateInput): boolean {
+/** Returns whether data crossed a cut or a wiped node stayed empty. No other fault explains that. */
+function isInexcusable(record: FaultRecord, { evidence }: FaultGateInput): boolean {
+  if (record.outcome === 'injected' && record.caughtUp === false) return true;
   return (
     record.outcome === 'injected' &&
     (record.links?.forwardedBytes ?? 0) > 0 &&

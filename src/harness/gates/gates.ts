@@ -138,7 +138,10 @@ function checkFinalReadGate({
       sentence:
         `expected every node to serve at least one read after the last heal, but ${names} ` +
         `served none (${errors.join('; ')}): check ` +
-        `${hasNodeLogs ? `logs/${silent[0]?.node}.log and ` : ''}cluster.jsonl`,
+        `${hasNodeLogs ? `logs/${silent[0]?.node}.log and ` : ''}cluster.jsonl` +
+        (silent.length < finalAnswers.length
+          ? '; if followers refuse reads, declare needsLeader in the target'
+          : ''),
     },
   ];
 }

@@ -9,11 +9,13 @@ export function describeFault(fault: FaultRecord): string {
   const name = `fault ${fault.fault + 1}  ${fault.kind}:${fault.shape}`;
   if (fault.outcome === 'skipped') return `${name}  not injected: the run ended first`;
   if (fault.outcome === 'unresolved') {
-    const why = fault.voters === undefined ? 'no leader was known' : 'too few voting members';
+    const cause = fault.lagging === undefined ? 'no leader was known' : 'a node had not caught up';
+    const why = fault.voters === undefined ? cause : 'too few voting members';
     return `${name}  not injected: ${why}`;
   }
   const { election, victimOperations } = fault;
   const { fail, info, delayed = 0 } = victimOperations;
+  const isRestarting = fault.links === undefined && fault.kind !== 'pause';
   const seen = [
     `${fail + info} operations on the affected nodes did not succeed`,
     delayed > 0 ? `${delayed} were delayed` : undefined,
@@ -23,6 +25,8 @@ export function describeFault(fault: FaultRecord): string {
       : `${election.node} became leader in term ${election.term} (was ${election.termBefore})`,
     ...fault.processes
       .filter(({ pidBefore, pidAfter }) => pidBefore !== pidAfter)
+      // Another fault may have restarted the node.
+      .filter(({ pidBefore }) => fault.overlapped !== true || (isRestarting && pidBefore !== null))
       .map(({ node, pidBefore, pidAfter }) => `${node} restarted (pid ${pidBefore} → ${pidAfter})`),
   ].filter((part) => part !== undefined);
   return (

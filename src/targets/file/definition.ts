@@ -65,6 +65,7 @@ const DEFINITION_PROPERTIES: readonly (readonly [
   ['functions', 'list of strings', false],
   ['readModes', 'list of strings', true],
   ['hasLeader', 'boolean', true],
+  ['needsLeader', 'function', true],
   ['protocol', "'raft'", true],
   ['survives', 'list of fault names', true],
   ['huntSettings', '{ always?: settings, sometimes?: settings[] }', true],
@@ -115,8 +116,10 @@ export function validateTargetDefinition(file: string, exported: unknown): Targe
   const definition = exported as TargetDefinition;
   rejectUnknownProperty(file, 'admin.', definition.admin ?? {}, ADMIN_METHOD_NAMES);
   if (definition.roles !== undefined) validateRoles(file, definition.roles);
-  if (definition.protocol !== undefined && definition.hasLeader !== true)
-    throw invalidPropertyError(file, 'protocol', 'requires hasLeader: true');
+  for (const member of ['protocol', 'needsLeader'] as const) {
+    if (definition[member] !== undefined && definition.hasLeader !== true)
+      throw invalidPropertyError(file, member, 'requires hasLeader: true');
+  }
   return definition;
 }
 

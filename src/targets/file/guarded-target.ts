@@ -64,6 +64,8 @@ export function wrapWithContractChecks(
     survives,
     huntSettings,
     ...(nodes !== undefined && { nodesDefault: () => nodes }),
+    needsLeader: (f, readMode) =>
+      callUserFunction(code, 'needsLeader', () => definition.needsLeader?.(f, readMode)) === true,
     promises: (context) => readPromisedConsistency(file, context),
     resolveSettings: (settings) => resolveSettings(file, settings),
     ...(definition.launch !== undefined && {

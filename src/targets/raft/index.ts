@@ -44,7 +44,7 @@ const SURVIVED_FAULTS =
 const HUNT_SETTINGS: HuntSettings = {
   always: { 'raft.electionTimeout': '250..500ms', 'raft.heartbeatInterval': '40ms' },
   sometimes: [
-    { 'raft.maxEntriesPerAppend': '4', 'raft.maxInflightAppends': '1' },
+    { 'raft.maxEntriesPerAppend': '6', 'raft.maxInflightAppends': '1' },
     { 'raft.snapshotThreshold': '100', 'raft.snapshotTrailing': '0' },
     { 'raft.preVote': 'false', 'raft.electionTimeout': '250..275ms' },
     { 'raft.sessionExpiry': '1s' },

@@ -1,0 +1,83 @@
+import type { Clock } from '../../contracts/clock.ts';
+import type { NodeId } from '../../contracts/names.ts';
+import type { ClusterView, ResolvedFault } from '../../contracts/nemesis.ts';
+import { MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { makeRandom } from '../../lib/prng.ts';
+import type { ClusterStatusPoller } from '../observer.ts';
+import type { PlannedFaultWithNemesis, VictimsAndPriorState } from './injection.ts';
+import type { SharedProcessControl } from './overlap.ts';
+
+const VICTIM_CHOICE_TIMEOUT_NS = 10 * SECOND;
+const VICTIM_CHOICE_RETRY_NS = 20 * MILLISECOND;
+/** The default of `PlannedFault.waitNs`. */
+const OVERLAPPING_FAULT_WAIT_NS = 5 * SECOND;
+
+interface VictimChoiceContext {
+  readonly clock: Clock;
+  readonly observer: ClusterStatusPoller;
+  readonly processes: SharedProcessControl;
+}
+
+/** Tries to choose victims until it succeeds or times out. */
+export async function chooseVictims(
+  step: PlannedFaultWithNemesis,
+  context: VictimChoiceContext,
+  signal: AbortSignal,
+): Promise<VictimsAndPriorState | undefined> {
+  const { clock, observer } = context;
+  const isOverlapping = step.planned.lane !== undefined && step.nemesis.requires !== 'wipe';
+  const deadlineNs =
+    clock.now() + (step.planned.lane === undefined ? VICTIM_CHOICE_TIMEOUT_NS : waitLimitNs(step));
+  using _probing = isOverlapping ? observer.probeFaster() : undefined;
+  for (let attempt = 0; ; attempt++) {
+    // A leader can be replaced within a second. An overlapping fault cannot wait for paused nodes.
+    if (!isOverlapping) await observer.probeAllNodes();
+    if (signal.aborted) return undefined;
+    const resolved = isOverlapping
+      ? resolveAmongOtherFaults(step, context, attempt)
+      : resolveShape(step, observer.view(), step.planned.seed);
+    if (resolved !== undefined) return { resolved, termBefore: observer.termMax };
+    const leftNs = deadlineNs - clock.now();
+    if (leftNs <= 0) return undefined;
+    await clock.sleep(Math.min(VICTIM_CHOICE_RETRY_NS, leftNs), signal);
+  }
+}
+
+/**
+ * Chooses victims relative to the leader, so that a replay hits nodes in the same roles. Returns
+ * undefined for a kill or pause that would change nothing; the next attempt draws again.
+ */
+function resolveAmongOtherFaults(
+  step: PlannedFaultWithNemesis,
+  { observer, processes }: VictimChoiceContext,
+  attempt: number,
+): ResolvedFault | undefined {
+  const { planned, nemesis } = step;
+  const view = observer.view();
+  const leader = observer.apparentLeader();
+  const at = Math.max(
+    0,
+    view.voters.findIndex((node) => node === leader),
+  );
+  const voters = [...view.voters.slice(at), ...view.voters.slice(0, at)];
+  const seed = nemesis.requires === 'processes' ? `${planned.seed}/${attempt}` : planned.seed;
+  const resolved = resolveShape(step, { ...view, voters, leader }, seed);
+  const isStopped = (node: NodeId): boolean =>
+    processes.isKilled(node) || (nemesis.kind === 'pause' && processes.isPaused(node));
+  const isFutile = nemesis.requires === 'processes' && resolved?.victims.every(isStopped);
+  return isFutile === true ? undefined : resolved;
+}
+
+function resolveShape(
+  { planned, shape }: PlannedFaultWithNemesis,
+  view: ClusterView,
+  seed: string,
+): ResolvedFault | undefined {
+  // There are fewer voters than at the beginning if a membership change was not undone.
+  if (view.voters.length < shape.nodesMin) return undefined;
+  return shape.resolve(view, makeRandom(seed), planned.assigned);
+}
+
+export function waitLimitNs({ planned }: PlannedFaultWithNemesis): number {
+  return planned.waitNs ?? OVERLAPPING_FAULT_WAIT_NS;
+}
