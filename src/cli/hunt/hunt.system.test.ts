@@ -12,7 +12,9 @@ test('a hunt finds and shrinks a planted bug, and its replay file fails only wit
   const hunt: HuntResult = await run(
     `hunt ${bug} --workload lock --nodes 1 --nemesis none --jobs 1 --seed 1 --shrink-budget 1s`,
   );
-  expect(hunt).toMatchObject({ exit: 1, findings: [{ faults: 0, reproduction: { failed: 1 } }] });
+  expect(hunt).toMatchObject({ exit: 1, findings: [{ faults: 0 }] });
+  const { runs, failed } = hunt.findings[0]?.reproduction ?? { runs: 1, failed: 0 };
+  expect(failed).toBe(runs);
   const replay = `run --schedule ${hunt.findings[0]?.replayFile} --no-html --until-failure 2`;
   expect(await run(`${replay} ${bug} --stop-on-violation`)).toMatchObject({
     exit: 1,
