@@ -143,7 +143,7 @@ describe.each(TESTED_MODELS.map((model) => [model.name, model] as const))(
     test('a linearizable history stays linearizable when a prefix with a unique final state is replaced by that state', () => {
       let cuts = 0;
       let overlapping = 0;
-      for (let seed = 1; seed <= propertyTestRuns(200, 8); seed++) {
+      for (let seed = 1; seed <= propertyTestRuns(200); seed++) {
         const table = Table.of(simulateCorruptedHistory(randomOptions(name, seed)));
         const random = mulberry32(seed);
         const last = Math.floor(table.events.length * random());
@@ -167,7 +167,7 @@ describe.each(TESTED_MODELS.map((model) => [model.name, model] as const))(
       }
       // One operation cannot summarize a state that takes several operations to reach.
       expect(cuts).toBeGreaterThan(
-        MODELS_WITH_GROWING_STATE.includes(name) ? propertyTestRuns(5) : propertyTestRuns(40, 8),
+        MODELS_WITH_GROWING_STATE.includes(name) ? propertyTestRuns(5) : propertyTestRuns(40),
       );
       expect(overlapping).toBeGreaterThan(model.assign === undefined ? -1 : 5);
     });

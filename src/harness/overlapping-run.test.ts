@@ -198,15 +198,16 @@ test('a store that stops serving after the last heal is reported, however long t
   expect(findings).toMatchObject([{ sentence: expect.stringMatching(/^no write /) }]);
 });
 
-test('a wipe deletes the files of a follower, and fails a gate if the node stays behind', async () => {
-  for (const isStarved of [false, true]) {
+test('a wipe empties a follower, and fails a gate if it had no files or stays behind', async () => {
+  for (const gate of [undefined, 'fault-1-data-deleted', 'fault-1-data-restored']) {
+    const isStarved = gate === 'fault-1-data-restored';
     const wiped: string[] = [];
     const { gateFailures, faults } = await run(
       inLanes(planned('wipe:one', 1, 1), planned('kill:leader', 1.5, 1)),
       (store) => {
         const open = async (node: NodeId) =>
           Object.assign(new AsyncDisposableStack(), {
-            list: async () => [{ path: 'log', bytes: 1 }],
+            list: async () => (gate === 'fault-1-data-deleted' ? [] : [{ path: 'log', bytes: 1 }]),
             async removeAll() {
               wiped.push(node);
               if (isStarved) store.starved.add(node);
@@ -217,7 +218,7 @@ test('a wipe deletes the files of a follower, and fails a gate if the node stays
     );
     expect(wiped).toEqual([expect.not.stringMatching('n1')]);
     expect(faults[1]?.outcome).toBe(isStarved ? 'skipped' : 'injected');
-    expect(gateFailures[0]?.gate).toBe(isStarved ? 'fault-1-data-restored' : undefined);
+    expect(gateFailures[0]?.gate).toBe(gate);
   }
 });
 

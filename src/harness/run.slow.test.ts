@@ -14,6 +14,7 @@ import type { Target } from '../contracts/target.ts';
 import { SECOND } from '../lib/duration.ts';
 import type { ClusterEvent, TimestampedNodeExit } from '../results/cluster-log.ts';
 import type { RunPaths } from '../results/paths.ts';
+import { isReservedReader } from '../results/reserved-readers.ts';
 import { createRunDir } from '../results/run-dir.ts';
 import type { StatsFile } from '../analysis/statistics/load.ts';
 import { planFaults } from './faults/plan.ts';
@@ -208,7 +209,10 @@ describe('a run', () => {
     const nodes = Map.groupBy(fresh, ({ node }) => node);
     expect(new Set(nodes.keys())).toEqual(new Set(store.nodes));
     expect(new Set([...nodes.values()].map(({ length }) => length)).size).toBe(1);
-    const ok = events.filter(({ type, process }) => type === 'ok' && used.has(process));
+    const ok = events.filter(
+      ({ type, process }) =>
+        type === 'ok' && used.has(process) && !isReservedReader(Number(process)),
+    );
     expect(result.statistics?.operations.ok).toBe(ok.length);
   });
 

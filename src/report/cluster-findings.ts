@@ -1,5 +1,7 @@
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import type { ClusterFinding } from '../results/cluster-log.ts';
+import { verdictHeadline } from '../results/verdict-headline.ts';
+import type { RunResults } from './record.ts';
 
 const SEVERITIES: Readonly<
   Record<ClusterFinding['severity'], { readonly headline: string; readonly exit: ExitCode }>
@@ -16,6 +18,14 @@ export function exitCodeOfFinding({ severity }: ClusterFinding): ExitCode {
 export function findingHeadline({ severity, check }: ClusterFinding): string {
   const { headline } = SEVERITIES[severity];
   return severity === 'stall' ? headline : `${headline}  ${check}`;
+}
+
+/** Returns the headline of a run's reports. A failed check comes before a verdict that passed. */
+export function runHeadline({ verdict, findings }: RunResults): string {
+  const ofVerdict = verdict === undefined ? 'NO VERDICT' : verdictHeadline(verdict);
+  const failed = ['violation', 'stall'] as const;
+  const worst = failed.find((severity) => findings.some((one) => one.severity === severity));
+  return worst === undefined || verdict?.valid === false ? ofVerdict : SEVERITIES[worst].headline;
 }
 
 /** Formats a finding as one line. */

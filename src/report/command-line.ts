@@ -43,6 +43,13 @@ export function formatManifestOptionValue(config: Manifest['config'], name: stri
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
+/** Describes the source of a run's faults, such as `nemesis kill`. */
+export function formatFaultSource(config: Manifest['config']): string {
+  return typeof config['schedule'] === 'string'
+    ? 'scheduled faults'
+    : `nemesis ${formatManifestOptionValue(config, 'nemesis')}`;
+}
+
 export function shellQuote(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }

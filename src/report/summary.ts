@@ -12,11 +12,15 @@ import { opsCsvSkippedNote } from './ops-csv-limit.ts';
 import type { ReportFileWriter } from './format.ts';
 import { writeAtomically } from '../results/atomic-file.ts';
 import type { LoadedRunDirectory } from './record.ts';
-import { formatRunCommand, formatManifestOptionValue, withoutDefectFlag } from './command-line.ts';
-import { describeClusterFinding } from './cluster-findings.ts';
+import {
+  formatFaultSource,
+  formatRunCommand,
+  formatManifestOptionValue,
+  withoutDefectFlag,
+} from './command-line.ts';
+import { describeClusterFinding, runHeadline } from './cluster-findings.ts';
 import { describePlantedBug } from '../results/planted-bug.ts';
 import { formatProgram } from '../results/program.ts';
-import { verdictHeadline } from '../results/verdict-headline.ts';
 import { cachedRunStaleness } from './run-staleness.ts';
 import { formatStalenessReport, deviatesFromSingleCopy } from './text/stale-reads.ts';
 import { describeWorkloadStaleness } from './text/staleness.ts';
@@ -66,7 +70,7 @@ export function summaryMarkdown(
 
 function headlineSection(record: LoadedRunDirectory): readonly string[] {
   const { verdict, outcome, manifest } = record;
-  const items = verdict === undefined ? 'NO VERDICT' : verdictHeadline(verdict);
+  const items = runHeadline(record);
   const known = outcome?.expectations?.excuses === true ? ', known failure' : '';
 
   const lines = [`# Gong: ${escapeMarkdown(items)}${known} (${describeRunExit(record)})`];
@@ -81,7 +85,7 @@ function headlineSection(record: LoadedRunDirectory): readonly string[] {
     lines.push(
       '',
       `${escapeMarkdown(workload)} on ${nodes} ${escapeMarkdown(target)} nodes${where} for ${option('duration')}, ` +
-        `reads ${option('readMode')}, nemesis ${option('nemesis')}, seed ${escapeMarkdown(seed)}.`,
+        `reads ${option('readMode')}, ${escapeMarkdown(formatFaultSource(config))}, seed ${escapeMarkdown(seed)}.`,
       `Tested ${escapeMarkdown(formatProgram(manifest))}.`,
       `Started ${escapeMarkdown(startedAt)}; Gong ${escapeMarkdown(gong)}, Node ${escapeMarkdown(node)}.`,
     );

@@ -189,8 +189,9 @@ const MISSING_EVIDENCE_CASES: Readonly<Record<string, readonly [string, Nemesis]
 };
 
 test('every kind of fault evidence has a test case in which it is missing', () => {
-  // The evidence that a partition implies is tested separately.
-  expect(new Set(Object.keys(MISSING_EVIDENCE_CASES))).toEqual(new Set(evidence.keys()));
+  // The evidence that a partition implies, and that of a wipe, is tested separately.
+  const tested = [...Object.keys(MISSING_EVIDENCE_CASES), 'data-deleted', 'data-restored'];
+  expect(new Set(tested)).toEqual(new Set(evidence.keys()));
 });
 
 describe('only the gate for the planted problem fails', () => {

@@ -9,9 +9,10 @@ import type {
 import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { formatProgram } from '../../results/program.ts';
-import { verdictHeadline } from '../../results/verdict-headline.ts';
+import { runHeadline } from '../cluster-findings.ts';
 import {
   formatRunCommand,
+  formatFaultSource,
   formatManifestOptionValue,
   withoutDefectFlag,
   withoutFaultFlags,
@@ -44,7 +45,7 @@ export async function buildPageData(
   const pass = await readHistoryForPage(history, verdict);
   const { violations, problem } = pass;
   const { staleness } = await cachedRunStaleness(record);
-  const verdictText = verdict === undefined ? 'NO VERDICT' : verdictHeadline(verdict);
+  const verdictText = runHeadline(record);
   const data: PageData = {
     title: `${truncateAndSanitize(verdictText)}: Gong`,
     headline: truncateAndSanitize(verdictText),
@@ -67,7 +68,8 @@ export async function buildPageData(
   return { data, problem };
 }
 
-function verdictSeverityOf({ verdict, outcome }: LoadedRunDirectory): VerdictSeverity {
+function verdictSeverityOf({ findings, verdict, outcome }: LoadedRunDirectory): VerdictSeverity {
+  if (findings.some(({ severity }) => severity !== 'warning')) return 'bad';
   if (verdict?.valid === false && outcome?.expectations?.excuses !== true) return 'bad';
   return outcome?.exit === 0 ? 'good' : outcome?.exit === 6 ? 'bad' : 'doubt';
 }
@@ -103,7 +105,7 @@ function formatRunHeaderFacts({
     const where = cluster === 'docker' ? ' in containers' : '';
     facts.push(
       `${workload} on ${nodes} ${target} nodes${where} for ${formatManifestOptionValue(config, 'duration')}, ` +
-        `reads ${formatManifestOptionValue(config, 'readMode')}, nemesis ${formatManifestOptionValue(config, 'nemesis')}`,
+        `reads ${formatManifestOptionValue(config, 'readMode')}, ${formatFaultSource(config)}`,
       `tested ${formatProgram(manifest)}`,
       `seed ${seed}, started ${startedAt}, Gong ${gong}`,
     );
