@@ -339,7 +339,9 @@ function openNodeFiles(manager: DiskManager, node: NodeId): NodeFiles {
     },
     moveAside: async (path) => void (await manager.run(`mv ${mount(path)} ${stash(path)}`)),
     restore: async (path) => void (await manager.run(`mv ${stash(path)} ${mount(path)}`)),
-    removeAll: async () => void (await manager.run(`find /mnt/${node} -mindepth 1 -delete`)),
+    // The `find` of Debian's BusyBox has no `-delete`.
+    removeAll: async () =>
+      void (await manager.run(`(cd /mnt/${node} && rm -rf ./* ./.[!.]* ./..?*)`)),
     [Symbol.asyncDispose]: async () => void (await manager.run(`released ${node}`)),
   };
 }

@@ -183,6 +183,21 @@ describe.runIf(hasEngine)('disk faults in containers', () => {
     expect(await inContainer(n1, 'ls', '/data/a')).toBe('b\n');
   });
 
+  test('removeAll deletes all files of one node, including hidden files', async () => {
+    const files = defined(cluster.files, 'disk faults include file access');
+    await inContainer(n1, 'sh', '-c', 'mkdir -p /data/d; touch /data/d/e /data/.f /data/..g');
+    await inContainer(n2, 'touch', '/data/untouched');
+    await processes.kill(n1);
+    {
+      await using stored = await files.open(n1);
+      expect(await stored.list()).toContainEqual({ path: '..g', bytes: 0 });
+      await stored.removeAll();
+      expect(await stored.list()).toEqual([]);
+    }
+    await processes.start(n1);
+    expect(await inContainer(n2, 'ls', '/data')).toContain('untouched');
+  });
+
   test('healAll heals all remaining disk faults', async () => {
     await disks.injectFailure([n1], { type: 'full' });
     await disks.failPower([n2]);
