@@ -227,6 +227,7 @@ function addRunCommand(program: Command): Command {
       '--read-mode <mode>',
       "read mode of the target, such as linearizable, lease or stale (default: the target's first mode)",
     )
+    .option('--sessions', 'resend unanswered writes within client sessions, with any workload')
     .option(
       '--isolation <level>',
       'transaction isolation level: one that the target offers, or one below its guaranteed level',

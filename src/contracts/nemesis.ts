@@ -34,8 +34,8 @@ export interface PlannedFault {
   readonly waitNs?: number;
 }
 
-/** A leader was just elected, a node is catching up, or the members are changing. */
-export type FaultTrigger = 'election' | 'catch-up' | 'membership-change';
+/** A leader was elected, a node is catching up, the members are changing, or a write succeeded. */
+export type FaultTrigger = 'election' | 'catch-up' | 'membership-change' | 'write';
 
 /** The observed state of the cluster, from which a fault's victims are chosen. */
 export interface ClusterView {

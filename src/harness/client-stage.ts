@@ -219,12 +219,16 @@ export class WorkloadStage {
   recordFinishedOperation(operation: FinishedOperation): void {
     if (this.#endedNs !== undefined || isReservedReader(operation.process)) return;
     const { invocation, intendedNs, completedNs, completion } = operation;
-    this.#readers?.record(operation);
-    this.#liveness?.record(operation, this.#mutations.has(invocation.f));
+    const isMutation = this.#mutations.has(invocation.f);
+    if (isMutation && completion.type === 'ok' && completion.applied !== false) {
+      this.#nemesis.triggers.recordAcknowledgedWrite();
+      this.#readers?.recordAcknowledgedWrite(invocation.key);
+    }
+    this.#liveness?.record(operation, isMutation);
     this.#statistics.record({
       f: invocation.f,
       outcome: completion.type,
-      isMutation: this.#mutations.has(invocation.f),
+      isMutation,
       intendedNs,
       completedNs,
     });

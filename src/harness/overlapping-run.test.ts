@@ -22,6 +22,7 @@ interface HistoryLine {
   readonly index: number;
   readonly time: number;
   readonly type: string;
+  readonly f: string;
   readonly process: number;
   readonly key: string;
   readonly node: string;
@@ -126,6 +127,18 @@ test('a fault on a catch-up starts when a killed node responds again', async () 
   );
   expect(faults[1]?.atNs).toBeGreaterThanOrEqual(3 * SECOND);
   expect(faults[1]?.atNs).toBeLessThan(3.2 * SECOND);
+});
+
+test('a fault on a write starts at the next acknowledgement, and starts anyway without one', async () => {
+  const { faults, history } = await run(
+    inLanes(
+      planned('kill:all', 1.01, 3, { on: 'write' }),
+      planned('partition:one', 2, 1, { on: 'write', waitNs: SECOND }),
+    ),
+  );
+  const acknowledged = history.filter(({ type, f }) => type === 'ok' && f !== 'read');
+  expect(acknowledged.map(({ time }) => time)).toContain(faults[0]?.startedNs);
+  expect(faults.map(({ atNs }) => seconds(atNs))).toEqual([1, 3]);
 });
 
 test('a kind of which no overlapping fault had an effect fails a gate', async () => {

@@ -7,7 +7,6 @@ import { FIRST_RESERVED_PROCESS } from '../results/reserved-readers.ts';
 import type { FinishedKeyTracker } from './finished-keys.ts';
 import { LogicalClient } from './interpreter/logical-client.ts';
 import type { ClientDependencies } from './interpreter/ports.ts';
-import type { FinishedOperation } from './recorder.ts';
 
 const READ_INTERVAL_NS = 50 * MILLISECOND;
 
@@ -35,9 +34,8 @@ export class ReservedReaders {
     this.#options = options;
   }
 
-  record({ invocation: { f, key }, completion }: FinishedOperation): void {
-    const isWritten = completion.type === 'ok' && completion.applied !== false;
-    if (isWritten && this.#options.workload.mutations.includes(f)) this.#lastWrittenKey = key;
+  recordAcknowledgedWrite(key: string | undefined): void {
+    this.#lastWrittenKey = key;
   }
 
   /** Reads until `signal` aborts, and waits for the reads in flight. */

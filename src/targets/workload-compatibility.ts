@@ -36,6 +36,22 @@ export function chooseWorkload(
   };
 }
 
+/**
+ * Returns the workload with clients that resend unanswered writes within a session.
+ *
+ * @throws UserError (`usage`, GONG-E147) if the target has no sessions
+ */
+export function addSessions(system: { target: Target; workload: Workload }): Workload {
+  const { target, workload } = system;
+  if (target.hasSessions === true) return { ...workload, inSessions: true };
+  throw usageError({
+    code: 'GONG-E147',
+    what: `${target.name} does not support --sessions`,
+    why: 'the target does not declare hasSessions, so a resent write could take effect twice',
+    fix: 'omit --sessions',
+  });
+}
+
 /** Returns a GONG-E147 error if the target lacks the workload's operations or model. */
 export function findWorkloadMismatch(
   target: Target,

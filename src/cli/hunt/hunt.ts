@@ -36,7 +36,7 @@ export async function runHuntCommand(
   const shrinkBudgetNs =
     shrinkBudget === undefined ? undefined : parseDurationFlag('--shrink-budget', shrinkBudget);
   const overlap = parseOverlapFlags(flags);
-  const names = [...REPLAY_VALUE_OPTIONS, 'set', 'protocolChecks'] as const;
+  const names = [...REPLAY_VALUE_OPTIONS, 'set', 'protocolChecks', 'sessions'] as const;
   const options: ReplayOptions = {
     target: flags.target,
     ...Object.fromEntries(names.filter(isGiven).map((name) => [name, flags[name]])),

@@ -55,9 +55,11 @@ async function hunt(exits: readonly ExitCode[], change: Partial<HuntRequest> = {
 
 test('trials use every kind of workload and every linearizable read mode, and no stale reads', async () => {
   const trials = await drawTrials({ target: 'raft' });
-  for (const name of ['register', 'lock', 'sessions', 'queue', 'counter'])
+  for (const name of ['register', 'lock', 'queue', 'counter'])
     expect(distinct(trials, 'workload')).toContain(name);
   expect(distinct(trials, 'readMode')).toEqual(new Set(['linearizable', 'lease']));
+  expect(distinct(trials, 'sessions')).toEqual(new Set([undefined, true]));
+  expect(distinct(await drawTrials({ target: 'etcd' }), 'sessions')).not.toContain(true);
   expect(trials[0]).toMatchObject({
     isExact: false,
     faults: [{ kind: 'partition', shape: 'leader' }],

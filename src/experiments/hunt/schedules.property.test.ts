@@ -48,7 +48,7 @@ test('schedules use every kind and every trigger', () => {
   const random = makeRandom(1);
   const faults = Array.from({ length: 40 }, (_, i) => drawSchedule(LIMITS, i, random)).flat();
   expect(new Set(faults.map(({ kind }) => kind)).size).toBe(4);
-  expect(new Set(faults.flatMap(({ on }) => on ?? [])).size).toBe(3);
+  expect(new Set(faults.flatMap(({ on }) => on ?? [])).size).toBe(4);
 });
 
 test('the search varies the schedules that reached new states, and no others', () => {

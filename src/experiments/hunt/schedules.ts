@@ -58,6 +58,7 @@ const DURATION_UNITS = { min: 0.5, max: 6 };
 const GAP_UNITS = { min: 0.5, max: 4 };
 const LEADER_SHAPE_PROBABILITY = 0.4;
 const FOLLOW_UP_PROBABILITY = 0.4;
+const ON_WRITE_PROBABILITY = 0.3;
 const MUTATIONS_MAX = 3;
 
 /** Processes need about this long to restart and reconnect, however fast the election is. */
@@ -156,7 +157,10 @@ function drawFault(
   const onAll = shapes.filter(({ shape }) => shape === 'all');
   const { kind, shape } = random.pick(isOnLeader ? onLeader : [...shapes, ...onAll, ...onAll]);
   const seed = String(random.integer(0, 999_999));
-  return { kind, shape, atNs, durationNs: drawDuration(limits, random), seed };
+  const fault = { kind, shape, atNs, durationNs: drawDuration(limits, random), seed };
+  // A store that acknowledges a write too early loses it only in the next few milliseconds.
+  const isOnWrite = shape === 'all' || random.float() < ON_WRITE_PROBABILITY;
+  return isOnWrite && limits.faultsAtOnce > 1 ? { ...fault, on: 'write' } : fault;
 }
 
 /** Draws a fault that waits for an event which `cause` is likely to bring about. */

@@ -85,9 +85,7 @@ export async function resolveSearchSpace(choices: HuntChoices): Promise<SearchSp
 
 /** Workloads with the same operations test the same code of a store, so they share their trials. */
 function hasAllOperationsOf(one: Workload, other: Workload): boolean {
-  return (
-    one.inSessions === other.inSessions && other.functions.every((f) => one.functions.includes(f))
-  );
+  return other.functions.every((f) => one.functions.includes(f));
 }
 
 /** A target file need not declare its size if it elects a leader, because it is then replicated. */
@@ -132,7 +130,8 @@ async function listWorkloadChoices(
     return all.map((choice) => ({ ...choice, hasDocumentedAnomalies: false }));
   const strong = all.filter(({ config }) => config.promise.consistency === 'linearizable');
   // A workload without reads is linearizable in a weak mode too, but that mode would add nothing.
-  const modes = strong.filter(({ config }) => config.workload === strong[0]?.config.workload);
+  const first = strong[0]?.config.workload.name;
+  const modes = strong.filter(({ config }) => config.workload.name === first);
   const chosen = strong.filter(({ config }) =>
     modes.some((one) => one.config.readMode === config.readMode),
   );

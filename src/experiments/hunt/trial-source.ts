@@ -35,6 +35,7 @@ const CLOSED_LOOP_CLIENTS_PER_NODE = [2, 6];
 const READ_SHARES = [0.2, 0.5, 0.9];
 /** At a lower rate, the highest read share would leave too few writes. */
 const READ_HEAVY_RATE_MIN = 200;
+const SESSIONS_PROBABILITY = 0.5;
 const OPTIONAL_SETTINGS_PROBABILITY = 0.45;
 
 export interface TrialSourceOptions extends Partial<Pick<ScheduleLimits, 'faultDuration'>> {
@@ -79,13 +80,15 @@ export class TrialSource {
       ? defined(space.clusters[0], 'no cluster')
       : random.pick(space.clusters);
     const choice = this.#drawWorkload(isFirst, random);
-    const { workload, readMode, endpoints } = choice.config;
+    const { target, workload, readMode, endpoints } = choice.config;
     const measuring = isFirst ? planFailoverFault(cluster) : undefined;
     const faults = measuring ?? this.#drawFaults(cluster, lengthNsMax, random);
+    const mayUseSessions = !isFirst && target.hasSessions === true;
     const drawn: ReplayOptions = {
       ...(endpoints === undefined && { nodes: String(cluster.nodes) }),
       workload: workload.name,
       readMode,
+      ...(mayUseSessions && random.float() < SESSIONS_PROBABILITY && { sessions: true }),
       ...(choice.hasDocumentedAnomalies && { allowDocumented: true }),
       duration: faults.length === 0 ? TRIAL_WITHOUT_FAULTS_DURATION : durationForFaults(faults),
       ...this.#drawLoad(cluster.nodes, isFirst, random),

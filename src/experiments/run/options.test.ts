@@ -18,6 +18,14 @@ function writeTempFile(name: string, text: string): string {
 const MEMBERS = `functions: ['read', 'write', 'cas'], promises: () => ({ consistency: 'linearizable' }),
   probe: async () => ({}), connect: () => ({}), launch: () => ({ command: 'x' })`;
 
+test('--sessions applies to any workload, and needs a target with sessions', async () => {
+  const { workload } = await read({ workload: 'counter', sessions: true });
+  expect(workload).toMatchObject({ name: 'counter', inSessions: true });
+  await expect(read({ target: 'etcd', sessions: true })).rejects.toMatchObject({
+    code: 'GONG-E147',
+  });
+});
+
 describe('spare nodes', () => {
   test('are started by default only for membership faults, and always with --spares', async () => {
     expect(await read({})).toMatchObject({ nodes: 5, spares: 0 });

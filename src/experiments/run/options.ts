@@ -44,6 +44,7 @@ import { parseThresholdFlags } from './threshold-flags.ts';
 import { type UpgradeVersionFlags, parseVersionFlags } from './version-flags.ts';
 import { INVENTED_VALUES_BUG } from '../../targets/client-bugs.ts';
 import { plantedStoreConflictError } from '../../targets/planted/index.ts';
+import { addSessions } from '../../targets/workload-compatibility.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
 
 /** The options of `gong run`, as parsed from the command line but not yet validated. */
@@ -51,6 +52,7 @@ export interface RunFlags extends SystemUnderTestFlags, UpgradeVersionFlags, Cli
   readonly nemesis: string;
   /** If undefined, a default workload that the target supports is used. */
   readonly workload?: string;
+  readonly sessions?: boolean;
   readonly duration: string;
   readonly operationTimeout: string;
   readonly nemesisInterval: string;
@@ -128,7 +130,7 @@ export async function readRunConfig(
     workloads.get(named ?? ''),
     serverSettings,
   );
-  const { workload } = system;
+  const workload = flags.sessions === true ? addSessions(system) : system.workload;
   const load = parseLoadFlags(flags, workload);
   const durationNs = parseDurationFlag('--duration', flags.duration);
   const seed = flags.seed ?? randomSeed();
@@ -138,6 +140,7 @@ export async function readRunConfig(
   const scripts = listFaultScripts(plan, nemeses);
   return {
     ...system,
+    workload,
     model: selectModel(workload, system.promise),
     durationNs,
     load,

@@ -12,6 +12,7 @@ export function collectEffectiveSettings(flags: RunFlags, config: RunConfig): Ma
     rate: flags.rate ?? null,
     operationTimeout: flags.operationTimeout,
     workload: config.load.settings ?? {},
+    ...(flags.sessions === true && { sessions: true }),
     keyOps: config.load.keyOps,
     values: config.load.values ?? null,
     nemesis: flags.nemesis,

@@ -32,6 +32,7 @@ export type ReplayOptions = {
   readonly [Name in (typeof REPLAY_VALUE_OPTIONS)[number]]?: string;
 } & {
   readonly set?: readonly string[];
+  readonly sessions?: boolean;
   readonly protocolChecks?: boolean;
   readonly allowDocumented?: boolean;
 };
@@ -45,6 +46,7 @@ const VALUE_SCHEMA = z.union(
 const OPTIONS_SCHEMA = z.strictObject({
   ...Object.fromEntries(REPLAY_VALUE_OPTIONS.map((name) => [name, VALUE_SCHEMA.optional()])),
   set: z.array(z.string()).optional(),
+  sessions: z.boolean().optional(),
   protocolChecks: z.boolean().optional(),
   allowDocumented: z.boolean().optional(),
 });
@@ -97,7 +99,7 @@ export function replayOptionsToArgs(
   options: ReplayOptions,
   given: (flag: string) => string | undefined,
 ): readonly string[] {
-  const { set = [], protocolChecks = true, allowDocumented = false } = options;
+  const { set = [], sessions = false, protocolChecks = true, allowDocumented = false } = options;
   const isReplaced = (name: string): boolean =>
     given(flagOfOption(name)) !== undefined ||
     (given('--endpoints') !== undefined && ['nodes', 'spares', 'cluster'].includes(name));
@@ -111,6 +113,7 @@ export function replayOptionsToArgs(
     ...set
       .filter((pair) => !isOtherWorkload || !pair.startsWith('workload.'))
       .flatMap((pair) => ['--set', pair]),
+    ...(sessions ? ['--sessions'] : []),
     ...(protocolChecks ? [] : ['--no-protocol-checks']),
     ...(allowDocumented ? ['--allow-documented'] : []),
   ];

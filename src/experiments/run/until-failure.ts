@@ -77,6 +77,7 @@ const MEASURED_OPTIONS = [
   'concurrency',
   'rate',
   'readMode',
+  'sessions',
   'progressTimeout',
 ] as const;
 

@@ -17,7 +17,7 @@ import {
 import { areInConflict, SharedProcessControl } from './overlap.ts';
 import { FINAL_RECOVERY_NS } from './plan.ts';
 import { findShape } from './selection.ts';
-import { watchForTrigger } from './triggers.ts';
+import { FaultTriggers } from './triggers.ts';
 import { isVersionChangeStep } from './version-steps.ts';
 import { chooseVictims, waitLimitNs } from './victims.ts';
 
@@ -68,6 +68,7 @@ type PartialFaultRecord = Exclude<FaultRecord, { outcome: 'injected' }> | Partia
  * unsettled cluster delays them. Faults with a lane overlap as planned.
  */
 export class NemesisRunner {
+  readonly triggers: FaultTriggers;
   readonly #options: NemesisRunnerOptions;
   readonly #records: PartialFaultRecord[] = [];
   readonly #active = new Set<ActiveFault>();
@@ -82,6 +83,7 @@ export class NemesisRunner {
 
   constructor(options: NemesisRunnerOptions) {
     this.#options = options;
+    this.triggers = new FaultTriggers(options.clock, options.observer);
     this.#healedNs = options.beganNs;
     this.#processes = new SharedProcessControl(options.cluster);
   }
@@ -200,9 +202,8 @@ export class NemesisRunner {
     try {
       await Promise.all(earlier.map((one) => one.healed));
       if (planned.on !== undefined) {
-        using _probing = observer.probeFaster();
         const waitNs = Math.min(waitLimitNs(step), this.#options.latestNs - clock.now());
-        await observer.waitUntil(watchForTrigger(planned.on, observer), waitNs, signal);
+        await this.triggers.waitFor(planned.on, waitNs, signal);
       }
       if (signal.aborted) return this.#recordSkippedFault(step);
       const { resolved } = planned;

@@ -1,12 +1,43 @@
+import type { Clock } from '../../contracts/clock.ts';
 import type { FaultTrigger } from '../../contracts/nemesis.ts';
 import { assertNever } from '../../lib/assert.ts';
 import type { ClusterStatusPoller } from '../observer.ts';
 
-export const FAULT_TRIGGERS = ['election', 'catch-up', 'membership-change'] as const;
+export const FAULT_TRIGGERS = ['election', 'catch-up', 'membership-change', 'write'] as const;
 
-/** Returns a condition that holds once the event is observed, from now on. */
-export function watchForTrigger(
-  trigger: FaultTrigger,
+/** Lets faults wait for the events that trigger them. */
+export class FaultTriggers {
+  readonly #clock: Clock;
+  readonly #observer: ClusterStatusPoller;
+  /** Aborts at the next acknowledged write. Undefined while no fault waits for one. */
+  #nextWrite: AbortController | undefined;
+
+  constructor(clock: Clock, observer: ClusterStatusPoller) {
+    this.#clock = clock;
+    this.#observer = observer;
+  }
+
+  recordAcknowledgedWrite(): void {
+    this.#nextWrite?.abort();
+    this.#nextWrite = undefined;
+  }
+
+  /** Resolves at the next event, after `withinNs`, or when `signal` aborts. */
+  async waitFor(trigger: FaultTrigger, withinNs: number, signal: AbortSignal): Promise<void> {
+    if (trigger === 'write') {
+      // Polling would be too slow: a store may sync or replicate the write within milliseconds.
+      this.#nextWrite ??= new AbortController();
+      const ended = AbortSignal.any([signal, this.#nextWrite.signal]);
+      return this.#clock.sleep(Math.max(0, withinNs), ended);
+    }
+    using _probing = this.#observer.probeFaster();
+    await this.#observer.waitUntil(watchProbes(trigger, this.#observer), withinNs, signal);
+  }
+}
+
+/** Returns a condition that holds once the probes show the event, from now on. */
+function watchProbes(
+  trigger: Exclude<FaultTrigger, 'write'>,
   observer: ClusterStatusPoller,
 ): () => boolean {
   switch (trigger) {
