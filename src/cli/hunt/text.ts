@@ -72,7 +72,8 @@ export class HuntProgressView implements HuntObserver, Disposable {
 
   trialEnded(ended: EndedTrial, totals: TrialCounts & { readonly states: number }): void {
     const { number, trial, result, newStates, elapsedNs } = ended;
-    const { workload, readMode } = trial.options;
+    const { workload, readMode, sessions } = trial.options;
+    const load = `${workload}/${readMode}${sessions === true ? '/sessions' : ''}`;
     const kinds = listDistinct(
       trial.faults.map(({ kind }) => kind),
       '+',
@@ -84,7 +85,7 @@ export class HuntProgressView implements HuntObserver, Disposable {
         : (result.finding ?? `${exitCodeName(result.exit)}: ${result.why ?? ''}`);
     this.#totals = `${describeTrialCounts(totals)}, ${plural(totals.states, 'state')}`;
     const time = formatSeconds(elapsedNs).padStart(6);
-    this.print(`${time}  trial ${number}  ${workload}/${readMode}, ${faults}: ${outcome}`);
+    this.print(`${time}  trial ${number}  ${load}, ${faults}: ${outcome}`);
   }
 
   print(line: string): void {

@@ -72,7 +72,7 @@ export const huntStores: Scenario = {
     });
     await requireSuccesses([4, 5], async (seed) => {
       const { found } = await search(
-        `${PYSYNCOBJ} --budget 5m --no-protocol-checks --seed ${seed}`,
+        `${PYSYNCOBJ} --budget 5m --shrink-budget 1m --no-protocol-checks --seed ${seed}`,
       );
       return found?.exit === 1 && found.faults <= SHRUNK_FAULTS_MAX;
     });
