@@ -155,10 +155,10 @@ test('a finished register is reported once and never used again, and few stay un
       const named = new Set<string>();
       for (let i = 0; i < 2_000; i++) {
         const { key = '' } = operationOf(generator, i);
-        expect(finished).not.toContain(key);
+        expect(finished.has(key), key).toBe(false);
         named.add(key);
         for (const one of generator.takeFinishedKeys()) {
-          expect(finished).not.toContain(one);
+          expect(finished.has(one), one).toBe(false);
           finished.add(one);
         }
       }
@@ -166,7 +166,7 @@ test('a finished register is reported once and never used again, and few stay un
       expect(finished.isDisjointFrom(last)).toBe(true);
       expect(named.difference(finished).size).toBeLessThanOrEqual(40);
     }),
-    { numRuns: 30 },
+    { numRuns: 10 },
   );
 });
 

@@ -44,11 +44,25 @@ jobs:
         with: { persist-credentials: false }
       - uses: actions/setup-node@v6
         with: { node-version: 24, cache: npm }
-      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends etcd-server
+      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends etcd-server python3-pysyncobj
       - run: npm ci
       - run: npm run acceptance -- nightly-only
         env:
           GONG_REQUIRE: etcd
+  # Both test tiers with all random cases. The per-commit run uses a fraction of them.
+  tests:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    env:
+      GONG_RUNS: all
+    steps:
+      - uses: actions/checkout@v6
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@v6
+        with: { node-version: 24, cache: npm }
+      - run: npm ci
+      - run: npm test
+      - run: npm run test:system
   # The current node must open the data of the released one.
   upgrade:
     runs-on: ubuntu-latest

@@ -16,9 +16,10 @@ import { counterEngine } from './counter.ts';
 import type { Decision, Engine } from './decision.ts';
 import { listEngine } from './list.ts';
 import { setEngine } from './set.ts';
+import { propertyTestRuns } from '../testing/runs.ts';
 
 const UNLIMITED: Budget = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
-const RUNS = 1_500;
+const RUNS = propertyTestRuns(3_200);
 
 /** Runs one engine. Returns undefined if the engine does not support the history. */
 function decide(

@@ -35,8 +35,9 @@ import {
 import { ExplanationOracle } from './testing/recorded-facts.ts';
 import { timelineText } from './text/timeline.ts';
 import { explainVerdict, explainFailure } from './text/verdict.ts';
+import { propertyTestRuns } from '../../checker/testing/runs.ts';
 
-const HISTORIES = process.env['GONG_RUNS'] === 'all' ? 1_000 : 16;
+const HISTORIES = propertyTestRuns(1_000, 125);
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-evidence-'));
 const paths = runPaths(directory);
@@ -404,7 +405,7 @@ async function checkReports(
 test.each([...MODELS.keys()])('reports on %s histories state only recorded facts', async (name) => {
   let failures = 0;
   // The search takes long on etcd histories.
-  const histories = name === 'etcd' ? HISTORIES / 4 : HISTORIES;
+  const histories = name === 'etcd' ? HISTORIES / 2 : HISTORIES;
   for (let seed = 1; seed <= histories; seed++) {
     try {
       failures += (await checkReports(name, seed)).length;

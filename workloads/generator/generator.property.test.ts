@@ -134,6 +134,7 @@ describe('key rotation', () => {
         }
         expect(finished.size).toBeGreaterThan(20);
       }),
+      { numRuns: 20 },
     );
   });
 

@@ -18,6 +18,7 @@ import {
 import { defined } from '../../lib/assert.ts';
 import { HISTORY_CORPUS_DIR } from '../../dev/testing/needs.ts';
 import { isTestDependencyAvailable } from '../../dev/testing/present.ts';
+import { propertyTestRuns } from '../../../checker/testing/runs.ts';
 
 const isPresent = await isTestDependencyAvailable('corpus');
 
@@ -33,6 +34,9 @@ interface Entry {
 const entries = isPresent
   ? (JSON.parse(readFileSync(`${HISTORY_CORPUS_DIR}index.json`, 'utf8')) as readonly Entry[])
   : [];
+/** Similar histories are adjacent in the index, so an even sample has every kind. */
+const STRIDE = 4 / propertyTestRuns(4);
+const OFFSET = Number(process.env['GONG_TEST_SEED'] ?? 0) % STRIDE;
 const BUDGET = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: 4e9 };
 
 function parseEvents(text: string, options: ReadOptions): readonly HistoryEvent[] {
@@ -61,7 +65,7 @@ function isValid(events: readonly HistoryEvent[], model: string): boolean | 'unk
 }
 
 describe.runIf(isPresent)('corpus histories converted to other formats', () => {
-  test.each(entries)(
+  test.each(entries.filter((_, i) => i % STRIDE === OFFSET))(
     '$file keeps its verdict after conversion to EDN, CSV and text',
     ({ file, model, valid, initial = null, nil }) => {
       const text = readFileSync(`${HISTORY_CORPUS_DIR}${file}`, 'utf8');

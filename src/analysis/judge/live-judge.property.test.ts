@@ -14,6 +14,7 @@ import { judgeFile } from './judge.ts';
 import { LiveJudge, type LiveCheckResourceLimits, type FirstLiveViolation } from './live-judge.ts';
 import { stripDurations } from './testing/untimed.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
+import { propertyTestRuns } from '../../../checker/testing/runs.ts';
 
 const TESTDATA = fileURLToPath(new URL('../../../checker/testdata/', import.meta.url));
 const directory = mkdtempSync(join(tmpdir(), 'gong-live-'));
@@ -155,9 +156,9 @@ test('live checking gives the verdict of judgeFile for any chunking or truncatio
       expect(stripDurations(live.verdict)).toEqual(stripDurations(whole));
       expect(live.violations.length === 0 || whole.valid === false).toBe(true);
     }),
-    { numRuns: 150 },
+    { numRuns: propertyTestRuns(320) },
   );
-  expect(decidedBefore).toBeGreaterThan(50);
+  expect(decidedBefore).toBeGreaterThan(10);
 });
 
 describe.each([

@@ -12,7 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
-import { makeDefectOptions, runSeed } from '../../sim/search/index.ts';
+import { makeDefectOptions, readCorpus, runSeed } from '../../sim/search/index.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { writeHistory } from '../../experiments/sim/failure.ts';
 
@@ -92,11 +92,12 @@ test('the same seed writes a byte-identical trace and overwrites an existing fil
   expect(traced('b')).toBe(first);
 });
 
-test('a search without failures exits with 0 and prints its coverage', () => {
+test('the correct node passes the corpus and a search, which prints its coverage', () => {
   using here = mkdtempDisposableSync(join(tmpdir(), 'gong-'));
   const run = sim(here.path, '--seeds', '1..3', '--sim-time', '5s', '--threads', '1');
   expect(run.status, run.stderr).toBe(0);
   expect(run.stdout).toMatch(/^3 seeds /);
+  expect(run.stdout).toMatch(new RegExp(`corpus +${readCorpus().length} `));
   expect(run.stdout).toMatch(/coverage {2}\d+ of \d+ counters /);
   expect(run.stdout).toContain('NOTHING BROKEN');
   expect(readdirSync(here.path)).toEqual([]);

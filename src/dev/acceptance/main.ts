@@ -70,7 +70,7 @@ import { thresholds } from './scenarios/thresholds.ts';
 import { workloads } from './scenarios/workloads.ts';
 import { TaskOrderedPrinter, runConcurrently } from './concurrency.ts';
 
-/** The longest scenarios start first. Quiet ones run in pairs, so light and heavy ones alternate. */
+/** The longest scenarios start first. Among the quiet ones, light and heavy ones alternate. */
 const SCENARIOS: readonly Scenario[] = [
   released,
   installedPackage,
@@ -164,12 +164,12 @@ if (unknown.length > 0) {
 
 /**
  * Long forms run one at a time. Short forms mostly wait, so several run at once; the quiet ones
- * follow in pairs.
+ * follow with fewer at once.
  */
 const groups: readonly (readonly [atOnce: number, scenarios: readonly Scenario[]])[] = values.short
   ? [
       [availableParallelism() + 2, chosen.filter(({ isQuiet }) => isQuiet !== true)],
-      [2, chosen.filter(({ isQuiet }) => isQuiet === true)],
+      [availableParallelism() + 1, chosen.filter(({ isQuiet }) => isQuiet === true)],
     ]
   : [[1, chosen]];
 const order = groups.flatMap(([, scenarios]) => scenarios);

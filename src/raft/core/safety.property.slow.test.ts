@@ -14,6 +14,7 @@ import {
   type Ready,
   type Term,
 } from './types.ts';
+import { propertyTestRuns } from '../../../checker/testing/runs.ts';
 
 const MS = 1_000_000;
 
@@ -191,7 +192,8 @@ function expectProgress(network: TestNetwork): void {
 
 test('random schedules of loss, duplication, reordering and crashes preserve the safety properties of Figure 3', () => {
   const total = { elections: 0, committed: 0, served: 0 };
-  for (let seed = 1; seed <= 150; seed++) {
+  const seeds = propertyTestRuns(150);
+  for (let seed = 1; seed <= seeds; seed++) {
     try {
       const checker = runSchedule(seed, PAPER_RULES, 3000);
       total.elections += checker.elections;
@@ -202,9 +204,9 @@ test('random schedules of loss, duplication, reordering and crashes preserve the
     }
   }
   // Guard against a vacuous pass.
-  expect(total.elections).toBeGreaterThan(300);
-  expect(total.committed).toBeGreaterThan(5000);
-  expect(total.served).toBeGreaterThan(3000);
+  expect(total.elections).toBeGreaterThan(2 * seeds);
+  expect(total.committed).toBeGreaterThan(30 * seeds);
+  expect(total.served).toBeGreaterThan(20 * seeds);
 });
 
 /** The defects that core-only schedules can expose. The simulator finds all defects. */

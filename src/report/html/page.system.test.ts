@@ -12,6 +12,7 @@ import { createLargeRun } from '../testing/large-run.ts';
 import { type TemporaryRunDirectory, createSampleRunDirectory } from '../testing/sample-run.ts';
 import { reportPage } from './index.ts';
 import { sideBySidePage } from './side-by-side.ts';
+import { propertyTestRuns } from '../../../checker/testing/runs.ts';
 
 /** The timeout allows for a busy machine. */
 const LONG_TIMEOUT = { timeout: 240_000 };
@@ -171,11 +172,14 @@ describe.runIf(await isTestDependencyAvailable('chromium'))('report.html in a br
     expect(statSync(run.paths.report).size).toBeLessThan(2 ** 20);
   });
 
-  test('a million operations are drawn as a density in a file under 10 MB', async () => {
-    using run = await createLargeRun(1_000_000);
+  test('the operations of a large run are drawn as a density in a file under 10 MB', async () => {
+    const operations = propertyTestRuns(1_000_000);
+    using run = await createLargeRun(operations);
     await using opened = await shown(run);
     const { page, problems } = opened;
-    expect(await page.locator('header').innerText()).toContain('989690 ok');
+    expect(await page.locator('header').innerText()).toContain(
+      `${operations - Math.ceil(operations / 97)} ok`,
+    );
     expect(await page.locator('#time').innerText()).toContain(
       'darker cells contain more operations',
     );

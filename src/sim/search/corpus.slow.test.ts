@@ -9,11 +9,7 @@ import { makeDefectOptions, readCorpus, runCorpus, runScenario } from './index.t
 
 const corpus = readCorpus();
 
-test.each(corpus)('corpus scenario $name passes on the correct node', async (entry) => {
-  const { ran, failure } = await runCorpus({ entries: [entry] });
-  expect({ ran, failure }).toEqual({ ran: 1, failure: undefined });
-});
-
+// The test of `gong sim --seeds` runs the whole corpus on the correct node.
 test.each(corpus.filter(({ defect }) => defect !== null))(
   'corpus scenario $name still fails with its planted bug',
   async ({ defect, finds, scenario }) => {

@@ -107,7 +107,7 @@ test.each<[string, string]>([
 
 test('a seed produces the same events and trace regardless of the order in which seeds run', async () => {
   const constraints = { simTimeNs: 4 * SECOND };
-  const seeds = ['11', '12', '13', '14'];
+  const seeds = ['11', '12'];
   const runs = [];
   for (const seed of [...seeds, ...seeds.toReversed()]) {
     const trace: string[] = [];
@@ -129,7 +129,7 @@ test('a seed produces the same events and trace regardless of the order in which
   expect(new Set(runs.map(({ digest }) => digest)).size).toBe(seeds.length);
 });
 
-const TRACED = { seed: '5', constraints: { simTimeNs: 15 * SECOND } };
+const TRACED = { seed: '5', constraints: { simTimeNs: 8 * SECOND } };
 
 async function traceOf(yieldToEventLoop?: () => Promise<void>): Promise<string> {
   const lines: string[] = [];

@@ -20,14 +20,14 @@ function* forEver(outcome: string): Generator<string> {
 
 test('a search produces the same digests on one thread and on two', async () => {
   const constraints = { simTimeNs: 5 * SECOND };
-  const one = await searchSeeds({ seeds: seeds(6), constraints, threads: 1 });
-  const two = await searchSeeds({ seeds: seeds(6), constraints, threads: 2 });
+  const one = await searchSeeds({ seeds: seeds(3), constraints, threads: 1 });
+  const two = await searchSeeds({ seeds: seeds(3), constraints, threads: 2 });
   const seen = ({ outcomes }: SearchResult) =>
     outcomes.map(({ seed, digest, events, violation }) => ({ seed, digest, events, violation }));
   expect(seen(two)).toEqual(seen(one));
-  expect(new Set(seen(one).map(({ digest }) => digest)).size).toBe(6);
-  expect(one).toMatchObject({ ran: 6, firstFailure: undefined, isInterrupted: false });
-  expect(one.simulatedNs).toBeGreaterThan(30 * SECOND);
+  expect(new Set(seen(one).map(({ digest }) => digest)).size).toBe(3);
+  expect(one).toMatchObject({ ran: 3, firstFailure: undefined, isInterrupted: false });
+  expect(one.simulatedNs).toBeGreaterThan(15 * SECOND);
 });
 
 test.each([1, 2, 3])(

@@ -4,7 +4,7 @@ import { connectEngine, type DockerEngineConnection } from '../../../clusters/do
 import { createRunId } from '../../../clusters/docker/labels.ts';
 import { listRunResources } from '../../../clusters/docker/testing/run-resources.ts';
 import { isDependencyPresent } from '../../testing/needs.ts';
-import { GONG_PROGRAM, startProcess, createTempDirectory } from '../gong.ts';
+import { GONG_PROGRAM, startProcess, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { waitUntil } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
@@ -55,7 +55,7 @@ export const dockerKilled: Scenario = {
 /** Starts a run in containers, and waits until its clients have been served for a while. */
 async function startBusyRun(engine: DockerEngineConnection, id: string, results: string) {
   const args = ['--cluster', 'docker', '--nodes', '3', '--seed', SEED, '--duration', '10m'];
-  args.push('--nemesis', 'partition,pause', '--results-dir', results);
+  args.push('--nemesis', 'partition,pause', ...LOW_RATE_FLAGS, '--results-dir', results);
   const run = startProcess([GONG_PROGRAM, 'run', ...args], { id });
   await waitUntil('clients to run', 180_000, () => {
     must(run.child.exitCode === null, `gong ended by itself:\n${run.stderrSoFar()}`);

@@ -5,7 +5,7 @@ import { formatDuration, SECOND } from '../../../lib/duration.ts';
 import { parseClusterLog } from '../../../results/cluster-log.ts';
 import { runPaths } from '../../../results/paths.ts';
 import { isDependencyPresent } from '../../testing/needs.ts';
-import { GONG_PROGRAM, startProcess, createTempDirectory } from '../gong.ts';
+import { GONG_PROGRAM, startProcess, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const DOCKER_FAULT_KINDS = ['partition', 'kill', 'pause', 'slow', 'loss', 'clock', 'disk'];
@@ -27,8 +27,8 @@ export const docker: Scenario = {
       const nodes = isShort ? '3' : '5';
       const args = ['run', '--cluster', 'docker', '--nodes', nodes, '--seed', String(seed)];
       args.push('--json', '--results-dir', results.path, '--nemesis', DOCKER_FAULT_KINDS.join(','));
-      args.push(...(isShort ? ['--duration', '40s', '--nemesis-interval', '4s'] : []));
-      args.push(...(isShort ? [] : ['--duration', '150s']));
+      args.push('--duration', isShort ? '40s' : '150s');
+      if (isShort) args.push('--nemesis-interval', '4s', ...LOW_RATE_FLAGS);
       const run = startProcess([GONG_PROGRAM, ...args], { id, exit: 0 });
       const { stdout } = await run.ended;
       const left = await listRunResources(engine, createRunId(String(seed), run.child.pid));

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { isDependencyPresent } from '../../testing/needs.ts';
-import { type ProcessResult, gong, createTempDirectory } from '../gong.ts';
+import { type ProcessResult, gong, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 import { checkMinorityStaleRead } from './stale-read.ts';
@@ -22,7 +22,7 @@ export const etcd: Scenario = {
     await using results = await createTempDirectory();
     const run = async (exit: number, ...args: readonly string[]): Promise<ProcessResult> => {
       const common = ['--target', 'etcd', '--cluster', 'docker', '--results-dir', results.path];
-      if (isShort) common.push('--nodes', '3');
+      if (isShort) common.push('--nodes', '3', ...LOW_RATE_FLAGS);
       const ended = await gong(['run', ...common, ...args, '--json'], { id, exit });
       await assertNoProcessLeft(id);
       return ended;

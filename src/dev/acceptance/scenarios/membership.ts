@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { nemeses } from '../../../../nemesis/index.ts';
 import { SIMULATED_WORKLOADS } from '../../../sim/search/index.ts';
-import { gong, createTempDirectory, readJsonLines } from '../gong.ts';
+import { gong, createTempDirectory, readJsonLines, LOW_RATE_FLAGS } from '../gong.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
@@ -39,6 +39,7 @@ export const membership: Scenario = {
     const duration = isShort ? '--duration 20s --nemesis-interval 4s' : '--duration 60s';
     const command = `run --nodes 5 --nemesis ${NEMESIS_FLAG_VALUE} ${duration} --json`;
     const base = [...command.split(' '), '--results-dir', results.path];
+    if (isShort) base.push(...LOW_RATE_FLAGS);
     const shapes = new Set<string>();
     const run = async (name: string, ...args: readonly string[]): Promise<void> => {
       const ended = await gong([...base, ...args], { id, exit: 0 });

@@ -1,6 +1,12 @@
 import { cp, mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { findOutdatedNodeJs, ROOT, runShellScript as shell, createTempDirectory } from '../gong.ts';
+import {
+  findOutdatedNodeJs,
+  ROOT,
+  runShellScript as shell,
+  createTempDirectory,
+  LOW_RATE_FLAGS,
+} from '../gong.ts';
 import { isDependencyPresent } from '../../testing/needs.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { installTarball, packTarball } from '../tarball.ts';
@@ -8,6 +14,7 @@ import { installTarball, packTarball } from '../tarball.ts';
 const USER_PROJECT_DIR = path.join(ROOT, 'src/dev/acceptance/testdata/user-project');
 /** The user id of `nobody`, who cannot write where root can. */
 const NOBODY_USER_ID = 65_534;
+const GONG_RUN = `run ${LOW_RATE_FLAGS.join(' ')}`;
 const TSC = path.join(ROOT, 'node_modules/.bin/tsc');
 /** Runs TypeScript in projects whose Node cannot. */
 const TSX = path.join(ROOT, 'node_modules/.bin/tsx');
@@ -37,7 +44,7 @@ export const installedPackage: Scenario = {
     await checkLibrary(home, context);
     await checkReadOnlyInstall(home, context);
     if (await isDependencyPresent('docker', log)) {
-      await shell('npx gong run --cluster docker --nodes 1 --duration 5s', home, id);
+      await shell(`npx gong ${GONG_RUN} --cluster docker --nodes 1 --duration 5s`, home, id);
       log('nodes in containers: the same');
     }
     if (isShort) return;
@@ -70,7 +77,11 @@ async function createProject(parent: string, name: string): Promise<string> {
 async function checkCommands(home: string, { id, isShort, log }: ScenarioContext): Promise<void> {
   const { stdout: version } = await shell('npx gong --version', home, id);
   must(/^\d+\.\d+\.\d+$/.test(version.trim()), `--version says ${version}`);
-  const reference = await shell('npx gong run --nodes 3 --duration 10s --nemesis kill', home, id);
+  const reference = await shell(
+    `npx gong ${GONG_RUN} --nodes 3 --duration 10s --nemesis kill`,
+    home,
+    id,
+  );
   must(/^LINEARIZABLE$/m.test(reference.stdout), reference.stdout);
   const own = await shell('npx gong run --target ./target.ts --nodes 1 --duration 4s', home, id);
   must(/^LINEARIZABLE$/m.test(own.stdout), own.stdout);
@@ -119,7 +130,7 @@ async function checkReadOnlyInstall(home: string, { id, log }: ScenarioContext):
   );
   const gong = 'node node_modules/gong/src/cli/gong.mjs';
   await shell(
-    `${who} ${gong} run --nodes 1 --duration 4s --results-dir '${results}' >&2`,
+    `${who} ${gong} ${GONG_RUN} --nodes 1 --duration 4s --results-dir '${results}' >&2`,
     home,
     id,
     {

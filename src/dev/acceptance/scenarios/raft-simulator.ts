@@ -19,7 +19,7 @@ export const raftSimulator: Scenario = {
     await using results = await createTempDirectory();
     // A test replays the corpus.
     const where = ['--no-corpus', '--json', '--results-dir', results.path];
-    const [count, simTime] = isShort ? [2, '30s'] : [1000, '120s'];
+    const [count, simTime] = isShort ? [1, '10s'] : [1000, '120s'];
     const range = ['sim', '--seeds', `1..${count}`, '--sim-time', simTime];
     const run = await gong([...range, ...where], { id, exit: 0 });
     const found = JSON.parse(run.stdout);
@@ -42,8 +42,16 @@ export const raftSimulator: Scenario = {
     }
     must(isShort || zero.length === 0, `never met: ${zero.join(', ')}`);
 
+    // The short form skips the first seeds, which pass.
     const beyond = await gong(
-      ['sim', '--seeds', '1..1000', '--drift-beyond-bound', '--no-shrink', ...where],
+      [
+        'sim',
+        '--seeds',
+        `${isShort ? 6 : 1}..1000`,
+        '--drift-beyond-bound',
+        '--no-shrink',
+        ...where,
+      ],
       { id, exit: 1 },
     );
     const { failure, seeds } = JSON.parse(beyond.stdout);

@@ -30,23 +30,23 @@ export interface DecompressionBombResult {
 
 /** Reads small files that decompress to 2 GiB. The reader must reject each quickly. */
 export async function* readDecompressionBombs(): AsyncGenerator<DecompressionBombResult> {
-  for (const filling of BOMB_FILLER_TEXTS) {
+  for (const [i, filling] of BOMB_FILLER_TEXTS.entries()) {
     const text = Buffer.from(filling.repeat(Math.ceil(CHUNK_BYTES / filling.length)));
-    for (const [name, pack] of [['gzip', gzipSync] as const, ['zstd', zstdCompressSync] as const]) {
-      const file = path.join(tmpdir(), `gong-bomb-${randomBytes(6).toString('hex')}`);
-      const chunk = pack(text);
-      await writeFile(file, Buffer.concat(Array.from({ length: BOMB_CHUNK_COUNT }, () => chunk)));
-      const begin = performance.now();
-      try {
-        await readHistory(file);
-        throw new Error(`${JSON.stringify(filling)} packed by ${name} was read as a history`);
-      } catch (error) {
-        if (!(error instanceof UserError)) throw error;
-        const what = `${JSON.stringify(filling)} in ${name}`;
-        yield { what, ms: performance.now() - begin, message: error.message };
-      } finally {
-        await rm(file);
-      }
+    // The readers see only the decompressed text, so each text needs one format.
+    const [name, pack] = i % 2 === 0 ? ['gzip', gzipSync] : ['zstd', zstdCompressSync];
+    const file = path.join(tmpdir(), `gong-bomb-${randomBytes(6).toString('hex')}`);
+    const chunk = pack(text);
+    await writeFile(file, Buffer.concat(Array.from({ length: BOMB_CHUNK_COUNT }, () => chunk)));
+    const begin = performance.now();
+    try {
+      await readHistory(file);
+      throw new Error(`${JSON.stringify(filling)} packed by ${name} was read as a history`);
+    } catch (error) {
+      if (!(error instanceof UserError)) throw error;
+      const what = `${JSON.stringify(filling)} in ${name}`;
+      yield { what, ms: performance.now() - begin, message: error.message };
+    } finally {
+      await rm(file);
     }
   }
 }

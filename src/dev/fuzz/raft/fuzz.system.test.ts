@@ -15,7 +15,7 @@ import { fuzzWal } from './wal-target.ts';
 // These are the short forms of `npm run fuzz`. A failure prints the seed that reproduces it.
 test.each<[string, FuzzerFunction, number, RegExp]>([
   ['a damaged WAL', fuzzWal, 1000, /refused to start/],
-  ['damaged snapshots', fuzzSnapshots, 500, /the damage reported/],
+  ['damaged snapshots', fuzzSnapshots, 150, /the damage reported/],
   ['Byzantine peer messages', fuzzLiars, 1500, /^rejected: /m],
   ['malformed streams on the peer port', fuzzPeers, 750, /writes acknowledged/],
   ['malformed requests on the client port', fuzzHttp, 750, /writes acknowledged/],
