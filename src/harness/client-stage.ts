@@ -121,8 +121,8 @@ export class WorkloadStage {
       isolation === undefined ? undefined : new TransactionConflictDetector(workload);
     this.#staleness = workload.countsUp === true ? new StalenessTracker() : undefined;
     this.#mutations = new Set(workload.mutations);
-    this.#liveness = this.#createLivenessChecker();
     this.#nemesis = this.#createNemesisRunner();
+    this.#liveness = this.#createLivenessChecker();
     this.#readers = context.options.plan.length === 0 ? undefined : this.#createReservedReaders();
     this.#meter = new ProgressMeter(this.#beganNs);
   }
@@ -193,8 +193,7 @@ export class WorkloadStage {
     const { options, observer, report } = this.#context;
     const { clock, progressTimeoutNs: timeoutNs } = options;
     if (timeoutNs === undefined) return undefined;
-    const activeFaults = () => this.#nemesis.activeFaults;
-    return new LivenessChecker({ clock, observer, timeoutNs, activeFaults, report });
+    return new LivenessChecker({ clock, observer, timeoutNs, faults: this.#nemesis, report });
   }
 
   #createClientPlacement(): ClientNodeChooser {
@@ -375,7 +374,7 @@ export class WorkloadStage {
       phases: this.#phases,
       survivesPowerFailure: target.survivesPowerFailure?.(settings),
       onStateAtRisk,
-      beforeHeal: this.#liveness?.waitBeforeHeal.bind(this.#liveness),
+      beforeHeal: async (signal) => this.#liveness?.waitBeforeHeal(signal),
       beganNs: this.#beganNs,
       latestNs: this.#beganNs + durationNs + limits.extensionNs,
     });

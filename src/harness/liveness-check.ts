@@ -3,7 +3,7 @@ import type { NodeId } from '../contracts/names.ts';
 import { formatDuration, formatTimeSinceStart, MILLISECOND, SECOND } from '../lib/duration.ts';
 import { leavesMajorityOfEachRole, selectServingNodes } from '../lib/roles.ts';
 import type { ClusterFinding } from '../results/cluster-log.ts';
-import type { ActiveFault } from './faults/runner.ts';
+import type { NemesisRunner } from './faults/runner.ts';
 import type { ClusterStatusPoller } from './observer.ts';
 import type { FinishedOperation } from './recorder.ts';
 
@@ -22,7 +22,7 @@ export interface LivenessCheckOptions {
   readonly observer: ClusterStatusPoller;
   /** The value of `--progress-timeout`. */
   readonly timeoutNs: number;
-  readonly activeFaults: () => readonly ActiveFault[];
+  readonly faults: Pick<NemesisRunner, 'startedFaults' | 'membershipChangedNs'>;
   readonly report: (finding: ClusterFinding) => void;
 }
 
@@ -118,9 +118,9 @@ export class LivenessChecker {
   }
 
   #updateHealth(): void {
-    const { observer, clock, activeFaults } = this.#options;
-    const faults = activeFaults();
-    const { voters, hasLeader, roles, lagging = [] } = observer.view();
+    const { observer, clock } = this.#options;
+    const { startedFaults: faults, membershipChangedNs } = this.#options.faults;
+    const { nodes, voters, hasLeader, roles, lagging = [] } = observer.view();
     for (const node of this.#recovering) if (!lagging.includes(node)) this.#recovering.delete(node);
     const victims = faults.flatMap((fault) => fault.victims);
     for (const fault of faults) {
@@ -134,9 +134,17 @@ export class LivenessChecker {
       hasLeader === true
         ? 2 * unhealthy.length < voters.length && leavesMajorityOfEachRole(unhealthy, roles)
         : unhealthy.length === 0;
-    const isChanging = (observer.members?.outgoing.length ?? 0) > 0;
-    const isExpectedToServe =
-      areEnough && !isChanging && faults.every(({ sparesOthers }) => sparesOthers);
+    // Only a leader reports the members, so the last report before an outage may be outdated.
+    const areVotersKnown =
+      observer.membersRequestedNs >= membershipChangedNs &&
+      (observer.members?.outgoing.length ?? 0) === 0;
+    // If all nodes are up and connected, every set of voters has a quorum.
+    const isUndisturbed =
+      faults.every(({ kind }) => kind === 'membership') &&
+      nodes.every((node) => observer.status(node) !== undefined);
+    const isExpectedToServe = areVotersKnown
+      ? areEnough && faults.every(({ sparesOthers }) => sparesOthers)
+      : areEnough && isUndisturbed;
     const healthy = voters.filter((node) => !unhealthy.includes(node));
     this.#healthy = isExpectedToServe ? selectServingNodes(healthy, roles) : [];
     const situation = JSON.stringify([this.#healthy, healthy, faults.map(({ fault }) => fault)]);
@@ -150,10 +158,10 @@ export class LivenessChecker {
   }
 
   #updateStuckNodes(): void {
-    const { observer, clock, activeFaults } = this.#options;
+    const { observer, clock, faults } = this.#options;
     // During a fault, the node that has the missing entries may be unreachable.
     const isComplete = observer.voters.every((node) => observer.status(node) !== undefined);
-    const lagging = activeFaults().length === 0 && isComplete ? observer.laggingVoters() : [];
+    const lagging = faults.startedFaults.length === 0 && isComplete ? observer.laggingVoters() : [];
     for (const node of observer.voters) {
       const { commitIndex, lastApplied: index = commitIndex } = observer.status(node) ?? {};
       if (index === undefined || !lagging.includes(node)) this.#stuck.delete(node);

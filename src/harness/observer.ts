@@ -79,6 +79,7 @@ export class ClusterStatusPoller {
   #fastProbeRequests = 0;
   #members: MembershipConfig | undefined;
   #voters: readonly NodeId[];
+  #membersRequestedNs = -Infinity;
 
   constructor(options: ClusterStatusPollerOptions) {
     this.#options = options;
@@ -227,6 +228,11 @@ export class ClusterStatusPoller {
     return true;
   }
 
+  /** When the current value of `members` was requested. It may predate any later change. */
+  get membersRequestedNs(): number {
+    return this.#membersRequestedNs;
+  }
+
   /** Probes every node now. Resolves when all have responded or timed out. */
   async probeAllNodes(): Promise<void> {
     await Promise.all(this.#options.nodes.map((node) => this.#probeNodeStatus(node)));
@@ -241,6 +247,7 @@ export class ClusterStatusPoller {
     const { clock, members, record } = this.#options;
     const leader = this.leader();
     if (members === undefined || leader === undefined) return;
+    const requestedNs = clock.now();
     const reported = await members(leader);
     // Ignore a leader that was deposed meanwhile: its change may never have been committed.
     if (reported === undefined || this.leader() !== leader) return;
@@ -252,6 +259,7 @@ export class ClusterStatusPoller {
     const { isCommitted: _, ...before } = this.#members ?? {};
     this.#members = { ...names, isCommitted: reported.isCommitted ?? true };
     this.#voters = names.voters;
+    this.#membersRequestedNs = requestedNs;
     if (JSON.stringify(names) === JSON.stringify(before)) return;
     record({ time: clock.now(), type: 'members', node: leader, ...names });
   }

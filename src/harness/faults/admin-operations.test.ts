@@ -220,3 +220,40 @@ test('a run fails when the original members cannot be restored at the end', asyn
   });
   await expect(runPlan([], breaking)).resolves.toMatchObject({ gateFailures: [] });
 });
+
+test('an outage during an unfinished membership change is a stall only while all nodes are up', async () => {
+  const findStallSeconds = async (...names: readonly string[]) => {
+    const findings: unknown[] = [];
+    const plan = buildPlan('membership:remove', ...names).map((fault, lane) => ({
+      ...fault,
+      lane,
+      atNs: (1 + lane) * SECOND,
+      durationNs: 8 * SECOND,
+    }));
+    await runPlan(plan, {
+      progressTimeoutNs: 4 * SECOND,
+      onFinding: ({ atNs }) => void findings.push(Math.floor(atNs / SECOND)),
+      break(store) {
+        // The request has no response, and the store stops serving but reports the old members.
+        let isStalled = false;
+        store.admin.changeMembers = async () => {
+          isStalled = true;
+          return { type: 'unknown', error: 'timed out' };
+        };
+        const target = store.createFakeTarget();
+        const connect: typeof target.connect = (url, options) => {
+          const client = target.connect(url, options);
+          const invoke: typeof client.invoke = async (...args) =>
+            isStalled ? { type: 'fail', error: 'no leader' } : client.invoke(...args);
+          return { ...client, invoke };
+        };
+        store.createFakeTarget = () => ({ ...target, connect });
+      },
+    });
+    return findings;
+  };
+  expect(await findStallSeconds()).toEqual([5]);
+  paths = await emptyRun('8');
+  // The stall counts only from the end of the pause.
+  expect(await findStallSeconds('pause:follower')).toEqual([14]);
+});

@@ -72,6 +72,9 @@ export class NemesisRunner {
   readonly #options: NemesisRunnerOptions;
   readonly #records: PartialFaultRecord[] = [];
   readonly #active = new Set<ActiveFault>();
+  /** The faults from the start of their injection to the end of their heal. */
+  readonly #started = new Set<ActiveFault>();
+  #membershipChangedNs = -Infinity;
   readonly #due = new Set<DueFault>();
   readonly #processes: SharedProcessControl;
   /** The process of each node after the last heal. */
@@ -91,6 +94,18 @@ export class NemesisRunner {
   /** The active faults, oldest first. */
   get activeFaults(): readonly ActiveFault[] {
     return [...this.#active];
+  }
+
+  /** The active faults, and those that are being injected or healed, whose effect is unknown. */
+  get startedFaults(): readonly ActiveFault[] {
+    return Array.from(this.#started, (fault) =>
+      this.#active.has(fault) ? fault : { ...fault, sparesOthers: false },
+    );
+  }
+
+  /** When the last membership fault healed; `Infinity` while one is under way. */
+  get membershipChangedNs(): number {
+    return this.#membershipChangedNs;
   }
 
   /**
@@ -276,11 +291,16 @@ export class NemesisRunner {
       ? { ...this.#options, cluster: this.#processes.clusterFor(fault) }
       : this.#options;
     const injection = new FaultInjection(ports, step, hit);
+    const changesMembers = nemesis.requires === 'membership';
+    this.#started.add(active);
+    if (changesMembers) this.#membershipChangedNs = Infinity;
     try {
       const wasInjected = await injection.run(signal, markActive);
       if (wasInjected) recordEvent(planned.kind, { phase: 'heal', fault });
       else this.#recordSkippedFault(step);
     } finally {
+      this.#started.delete(active);
+      if (changesMembers) this.#membershipChangedNs = clock.now();
       // Record a fault that did not heal too, because its record helps to find the cause.
       const record = injection.buildRecordIfInjected();
       if (record !== undefined) this.#records.push(record);
