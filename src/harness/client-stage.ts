@@ -1,5 +1,4 @@
 import type { Cluster } from '../contracts/cluster.ts';
-import type { NodeId } from '../contracts/names.ts';
 import type { Generator } from '../contracts/workload.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
 import { selectServingNodes } from '../lib/roles.ts';
@@ -33,7 +32,7 @@ import type { FinishedKeyTracker } from './finished-keys.ts';
 import { LivenessChecker } from './liveness-check.ts';
 import { ReservedReaders } from './reserved-readers.ts';
 import { LoadMeter } from './load-meter.ts';
-import { NemesisRunner } from './faults/runner.ts';
+import { NemesisRunner, type NemesisRunnerOptions } from './faults/runner.ts';
 import type { ClusterStatusPoller } from './observer.ts';
 import { FINAL_RECOVERY_NS } from './faults/plan.ts';
 import { ProgressMeter } from './progress.ts';
@@ -58,8 +57,7 @@ export interface WorkloadStageOptions {
   readonly ports: ClientDependencies;
   readonly log: (event: ClusterEvent) => void;
   readonly report: (finding: ClusterFinding) => void;
-  /** See `NemesisRunnerOptions`. */
-  readonly onStateAtRisk: (nodes: readonly NodeId[]) => Disposable | undefined;
+  readonly onStateAtRisk: NemesisRunnerOptions['onStateAtRisk'];
   /** Ends this stage early, after an error or Ctrl-C. */
   readonly stop: AbortSignal;
   /** Reports the error of one task. This aborts `stop`, which ends the other tasks. */

@@ -98,3 +98,11 @@ test('a fault that erases state forgets the terms so far, and later terms are ch
   for (const node of ['n1', 'n2']) confirm(node, leader(5));
   expect(checks()).toEqual(['two-leaders']);
 });
+
+test('a removed leader may discard its term after the membership change has ended', () => {
+  const { checker, confirm, findings } = setUp();
+  checker.suspend([nodeId('n4')], true)[Symbol.dispose]();
+  confirm('n4', leader(8));
+  confirm('n4', follower(0));
+  expect(findings).toEqual([]);
+});

@@ -40,6 +40,7 @@ export class ProtocolChecker {
   readonly #ledTerms = new Map<string, ConfirmedStatus>();
   /** The number of active faults that may erase the state of each node. */
   readonly #suspended = new Map<NodeId, number>();
+  readonly #mayReset = new Set<NodeId>();
   readonly #reported = new Map<string, ClusterFinding['check']>();
   #termMax = 0;
   /** A node that lost its state may vote again in the terms up to this one. */
@@ -51,8 +52,13 @@ export class ProtocolChecker {
     this.#report = report;
   }
 
-  /** Ignores the nodes until disposal, and forgets their terms. */
-  suspend(nodes: readonly NodeId[]): Disposable {
+  /**
+   * Ignores the nodes until disposal, and forgets their terms.
+   *
+   * @param mayResetLater - true for a membership change: a node may learn of its removal at any time
+   */
+  suspend(nodes: readonly NodeId[], mayResetLater: boolean = false): Disposable {
+    if (mayResetLater) for (const node of nodes) this.#mayReset.add(node);
     const change = (by: number): void => {
       for (const node of nodes) {
         this.#suspended.set(node, (this.#suspended.get(node) ?? 0) + by);
@@ -83,7 +89,7 @@ export class ProtocolChecker {
     this.#previous.set(node, { node, role, term, process, fromNs: sentNs, untilNs: receivedNs });
     if (before?.process !== process || before.role !== role || before.term !== term) return;
     const seen = { node, role, term, fromNs: before.fromNs, untilNs: receivedNs };
-    this.#checkTerm(member, seen);
+    if (!this.#mayReset.has(node)) this.#checkTerm(member, seen);
     if (role === 'leader') this.#checkLeader(member, seen);
   }
 

@@ -282,7 +282,7 @@ class RunSession {
       ports: this.#clientDependencies(cluster),
       log: (event) => this.#logEvent(event),
       report: (finding) => this.#report(finding),
-      onStateAtRisk: (nodes) => this.#protocol?.suspend(nodes),
+      onStateAtRisk: (nodes, mayResetLater) => this.#protocol?.suspend(nodes, mayResetLater),
       stop: AbortSignal.any([this.#stop, this.#early.signal]),
       fail: (error) => this.#failRun(error),
     });

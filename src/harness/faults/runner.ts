@@ -40,7 +40,8 @@ export interface NemesisRunnerOptions extends InjectionDependencies {
   /** See `Target.survivesPowerFailure`. */
   readonly survivesPowerFailure?: boolean | undefined;
   /** Called before a fault that may erase the state of these nodes; disposed after its heal. */
-  readonly onStateAtRisk?: ((nodes: readonly NodeId[]) => Disposable | undefined) | undefined;
+  readonly onStateAtRisk?:
+    ((nodes: readonly NodeId[], mayResetLater: boolean) => Disposable | undefined) | undefined;
 }
 
 export interface ActiveFault {
@@ -285,13 +286,13 @@ export class NemesisRunner {
     };
     // A script chooses its own victims.
     const atRisk = nemesis.requires === 'hooks' ? cluster.nodes : victims;
-    using _unchecked = erasesState ? onStateAtRisk?.(atRisk) : undefined;
+    const changesMembers = nemesis.requires === 'membership';
+    using _unchecked = erasesState ? onStateAtRisk?.(atRisk, changesMembers) : undefined;
     const isShared = planned.lane !== undefined && nemesis.requires === 'processes';
     const ports = isShared
       ? { ...this.#options, cluster: this.#processes.clusterFor(fault) }
       : this.#options;
     const injection = new FaultInjection(ports, step, hit);
-    const changesMembers = nemesis.requires === 'membership';
     this.#started.add(active);
     if (changesMembers) this.#membershipChangedNs = Infinity;
     try {
