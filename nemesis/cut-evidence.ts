@@ -137,5 +137,7 @@ function partialPartitionSides(fault: InjectedFault): readonly string[][] | unde
 function describeCutLinks({ links, injectionNs }: InjectedFault): readonly string[] {
   if (links === undefined) return [];
   const within = injectionNs === undefined ? '' : ` within ${formatDuration(injectionNs)}`;
-  return [`${links.links} links cut${within}, ${links.forwardedBytes} bytes leaked`];
+  const { oppositeBytes: opposite } = links;
+  const other = opposite === undefined ? '' : `, ${opposite} crossed the other way`;
+  return [`${links.links} links cut${within}, ${links.forwardedBytes} bytes leaked${other}`];
 }

@@ -61,7 +61,7 @@ export function nemesesAsJson(all: readonly Nemesis[], clusters: ClusterKindsByN
       kind,
       about,
       requires,
-      clusters: supportingClusters(requires, clusters),
+      clusters: supportingClusters({ kind, requires }, clusters),
       takesOwnWord: nemesis.buildShapeFromName !== undefined,
       shapes: shapes.map(({ shape, about: what, nodesMin, hitsLeader, evidence }) => {
         return { shape, about: what, nodesMin, hitsLeader, evidence: listEvidenceNames(evidence) };
@@ -71,18 +71,20 @@ export function nemesesAsJson(all: readonly Nemesis[], clusters: ClusterKindsByN
 }
 
 function supportingClusters(
-  requires: Nemesis['requires'],
+  { kind, requires }: Pick<Nemesis, 'kind' | 'requires'>,
   clusters: ClusterKindsByName,
 ): readonly string[] {
   return [...clusters]
-    .filter(([, { capabilities }]) => capabilities.has(requires))
+    .filter(
+      ([, one]) => one.capabilities.has(requires) && one.unsupportedFaults?.has(kind) !== true,
+    )
     .map(([name]) => name);
 }
 
 export function describeNemeses(all: readonly Nemesis[], clusters: ClusterKindsByName): string {
   const names = [...clusters.keys()];
   const rows = all.map(({ kind, requires, about }) => {
-    const able = supportingClusters(requires, clusters);
+    const able = supportingClusters({ kind, requires }, clusters);
     return [kind, ...names.map((name) => (able.includes(name) ? 'yes' : '-')), about];
   });
   const table = formatTable([
@@ -107,7 +109,7 @@ export function formatFaultVariants(
   return kinds
     .flatMap(({ kind, about, requires, shapes }) => [
       `${kind}: ${about}`,
-      `clusters: ${supportingClusters(requires, clusters).join(', ')}`,
+      `clusters: ${supportingClusters({ kind, requires }, clusters).join(', ')}`,
       '',
       ...(shapes.length === 0
         ? [`gong run --nemesis ${kind}:ARG takes a custom argument.`]

@@ -81,6 +81,9 @@ interface CliRunHooks extends RunHooks {
   readonly perform?: PerformRunFunction;
 }
 
+/** The commands that run their clients in this process. The others start `gong run`. */
+const IN_PROCESS_COMMANDS = new Set(['run', 'bench', 'compare', 'sweep', 'stale']);
+
 function makeProgram(
   argv: readonly string[],
   hooks: CliRunHooks,
@@ -122,6 +125,14 @@ function makeProgram(
   program.commandsGroup('Set up:');
   addInitCommand(context);
   addSetupCommands(context);
+  program.hook('preAction', async (_, command) => {
+    const flags = command.opts<RunFlags>();
+    const startsNodes = flags.dryRun !== true && flags.endpoints === undefined;
+    if (flags.cluster !== 'netns' || !startsNodes || !IN_PROCESS_COMMANDS.has(command.name()))
+      return;
+    const { enterNamespaces } = await import('../experiments/run/namespaces.ts');
+    await enterNamespaces(command === run ? flags : undefined);
+  });
   program.helpCommand('help [command]', 'show the help of a command');
   return program;
 }
@@ -141,7 +152,7 @@ function addRunCommand(program: Command): Command {
     )
     .option(
       '--cluster <kind>',
-      'where to start the nodes: local or docker',
+      'where to start the nodes: local, netns or docker',
       DEFAULT_RUN_FLAGS.cluster,
     )
     .option(

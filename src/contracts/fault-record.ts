@@ -38,7 +38,9 @@ export interface LinkEvidence {
   readonly links: number;
   /** The bytes that crossed the links during the fault. */
   readonly forwardedBytes: number;
-  /** The links that those bytes crossed, such as `n1->n2`. */
+  /** For a one-way fault, the bytes that crossed in the other direction. */
+  readonly oppositeBytes?: number;
+  /** The links that `forwardedBytes` crossed, such as `n1->n2`. */
   readonly leaked: readonly string[];
   /** The bytes held back on links from victims, on links to victims, and on all links. */
   readonly heldFromVictimsBytes: number;

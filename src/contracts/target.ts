@@ -333,6 +333,8 @@ export interface Target {
    * @throws UserError (`usage`) if a setting is unknown or out of range
    */
   launch?(request: LaunchRequest): LaunchSpec;
+  /** True if `launch` works only with link proxies, which `--cluster netns` does not have. */
+  readonly needsLinkProxies?: boolean;
   /** Absent if only one version of the target can be started. */
   readonly versions?: TargetVersions;
   /** Returns notes on anything unusual about the launches. Shown if the cluster fails to start. */
@@ -411,7 +413,7 @@ export interface TargetDefinition {
   readonly answersAlone?: boolean;
   /** Returns the consistency that the store promises under the given settings. */
   promises(context: PromiseContext): ConsistencyPromise;
-  /** Returns a node's command for `--cluster local`. If absent, a run needs `--endpoints`. */
+  /** Returns a node's command for `--cluster local` and `netns`. If absent, a run needs `--endpoints`. */
   launch?(request: LaunchRequest): LaunchDefinition;
   /** See `Target.fatalPatterns`. Applies only with `launch`. */
   readonly fatalPatterns?: readonly RegExp[];

@@ -1,3 +1,4 @@
+import { requireNamespaceSupport } from '../../clusters/netns/tools.ts';
 import { assertEngineAvailable } from '../../clusters/docker/engine.ts';
 import { performHunt } from '../../experiments/hunt/hunt.ts';
 import { findDefaultJobLimits, resolveSearchSpace } from '../../experiments/hunt/space.ts';
@@ -49,6 +50,7 @@ export async function runHuntCommand(
   process.stderr.write(formatForTerminal(plan, process.stderr));
   if (flags.dryRun === true) return EXIT.pass;
   if (space.base.isInContainers) await assertEngineAvailable();
+  if (space.base.isInNamespaces) requireNamespaceSupport();
   // This throws if the program is not installed.
   locateProgram(space.base);
   using observer = new HuntProgressView(process.stderr, { budgetNs, json: flags.json });

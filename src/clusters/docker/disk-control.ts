@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type {
-  DiskControl,
   ActiveDiskFault,
   DiskObservation,
   DiskFailureMode,
@@ -11,19 +10,13 @@ import type { NodeId } from '../../contracts/names.ts';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { DiskFaultControl, type DiskProbeOptions, type WriteObservation } from '../disk-faults.ts';
 import { DiskManager } from './disk-manager.ts';
 import type { PodFaultPlugin } from './pod-feature.ts';
 import type { PodProcessManager } from './pods.ts';
 
-type WriteObservation = Extract<DiskObservation, { type: 'write' }>;
-type ExpectedExitsByNode = ReadonlyMap<NodeId, Disposable>;
-
 /** The number of synced writes in one disk probe. */
 const WRITES_PER_PROBE = 5;
-/** A probe that takes longer than this proves that the disk is slow. */
-const SLOW_DISK_THRESHOLD_MS = 6_000;
-/** Time limit for all other probes, generous enough for a busy machine. */
-const DISK_PROBE_TIMEOUT_MS = 60_000;
 const PROBE_INTERVAL_MS = 20;
 /** The directory for probe files. It belongs to the file system, so nodes do not read it. */
 const PROBE_DIR = 'lost+found';
@@ -58,55 +51,23 @@ export const DISK_FAULTS_FEATURE: PodFaultPlugin = {
   },
 };
 
-export class DiskFaultInjector implements DiskControl {
+export class DiskFaultInjector extends DiskFaultControl {
   readonly #manager: DiskManager;
   readonly #pods: PodProcessManager;
-  readonly #activeFaults = new Set<AsyncDisposable>();
 
   constructor(manager: DiskManager, pods: PodProcessManager) {
+    super(pods);
     this.#manager = manager;
     this.#pods = pods;
-  }
-
-  async injectFailure(
-    nodes: readonly NodeId[],
-    trouble: DiskFailureMode,
-  ): Promise<ActiveDiskFault> {
-    const observations: DiskObservation[] = [];
-    await using healing = new AsyncDisposableStack();
-    // A node may exit when it cannot write, but not when its disk is only slow.
-    const allowances: ExpectedExitsByNode =
-      trouble.type === 'slow' ? new Map() : this.#allowNodeExits(nodes, healing);
-    healing.defer(async () => {
-      await this.#healDiskFailure(nodes, trouble);
-      await this.#restartStoppedNodes(nodes, allowances);
-      observations.push(
-        ...(await this.#probeDisks(nodes, { isHealed: true, limitMs: DISK_PROBE_TIMEOUT_MS })),
-      );
-    });
-    await this.#manager.run(nodes.map((node) => `mounted ${node}`).join('\n'));
-    for (const node of nodes) await this.#injectDiskFailure(node, trouble);
-    const limitMs = trouble.type === 'slow' ? SLOW_DISK_THRESHOLD_MS : DISK_PROBE_TIMEOUT_MS;
-    const seen = await this.#probeDisks(nodes, { isHealed: false, limitMs });
-    observations.push(...seen);
-    const unaffected = seen.find(({ error }) => (error === null) !== (trouble.type === 'slow'));
-    if (unaffected !== undefined) {
-      const what =
-        unaffected.error === null ? 'writes succeed' : `writes fail: ${unaffected.error}`;
-      throw new Error(
-        `the ${trouble.type} disk fault on ${unaffected.node} did not take effect: ${what}`,
-      );
-    }
-    return this.#createFaultHandle(observations, healing.move());
   }
 
   async failPower(nodes: readonly NodeId[]): Promise<ActiveDiskFault> {
     const { processes } = this.#pods;
     await using healing = new AsyncDisposableStack();
-    const allowances = this.#allowNodeExits(nodes, healing);
+    const allowances = this.allowNodeExits(nodes, healing);
     const observations: DiskObservation[] = [];
     healing.defer(async () => {
-      await this.#restartStoppedNodes(nodes, allowances);
+      await this.restartStoppedNodes(nodes, allowances);
       for (const node of nodes) observations.push(await this.#checkMarkerFiles(node));
     });
     // Two marker files distinguish a power failure from a crash. The synced file must survive.
@@ -124,31 +85,12 @@ export class DiskFaultInjector implements DiskControl {
     await this.#manager.run([...nodes.map(unsynced), ...nodes.map(fail)].join('\n'));
     await awaitAllSettled(nodes.map((node) => processes.kill(node)));
     await this.#manager.run(nodes.map((node) => `repaired ${node}`).join('\n'));
-    return this.#createFaultHandle(observations, healing.move());
+    return this.createFaultHandle(observations, healing.move());
   }
 
-  async healAll(): Promise<void> {
-    await awaitAllSettled(
-      Array.from(this.#activeFaults, async (fault) => fault[Symbol.asyncDispose]()),
-    );
-  }
-
-  #createFaultHandle(
-    observations: readonly DiskObservation[],
-    healing: AsyncDisposableStack,
-  ): ActiveDiskFault {
-    let healed: Promise<void> | undefined;
-    const fault: ActiveDiskFault = {
-      looks: observations,
-      [Symbol.asyncDispose]: () => {
-        this.#activeFaults.delete(fault);
-        // A cluster that is shutting down has no disks left to heal.
-        healed ??= this.#pods.isShuttingDown ? Promise.resolve() : healing.disposeAsync();
-        return healed;
-      },
-    };
-    this.#activeFaults.add(fault);
-    return fault;
+  protected async failDisks(nodes: readonly NodeId[], trouble: DiskFailureMode): Promise<void> {
+    await this.#manager.run(nodes.map((node) => `mounted ${node}`).join('\n'));
+    for (const node of nodes) await this.#injectDiskFailure(node, trouble);
   }
 
   async #injectDiskFailure(node: NodeId, trouble: DiskFailureMode): Promise<void> {
@@ -175,7 +117,7 @@ sync -f ${mount}`);
     }
   }
 
-  async #healDiskFailure(nodes: readonly NodeId[], trouble: DiskFailureMode): Promise<void> {
+  protected async repairDisks(nodes: readonly NodeId[], trouble: DiskFailureMode): Promise<void> {
     switch (trouble.type) {
       case 'full':
         for (const node of nodes) {
@@ -212,29 +154,10 @@ if [ -e "$group/io.max" ]; then echo "${device} wiops=${writesPerSecond ?? 'max'
 else echo "${device} ${writesPerSecond ?? 0}" >"$group/blkio.throttle.write_iops_device"; fi`);
   }
 
-  #allowNodeExits(nodes: readonly NodeId[], healing: AsyncDisposableStack): ExpectedExitsByNode {
-    return new Map(nodes.map((node) => [node, healing.use(this.#pods.allowExits(node))]));
-  }
-
-  /** Restarts stopped nodes. Their disks are healed, so another exit counts as a crash. */
-  async #restartStoppedNodes(
-    nodes: readonly NodeId[],
-    allowances: ExpectedExitsByNode,
-  ): Promise<void> {
-    const { processes } = this.#pods;
-    const down = nodes.filter((node) => processes.pid(node) === undefined);
-    await awaitAllSettled(
-      down.map(async (node) => {
-        allowances.get(node)?.[Symbol.dispose]();
-        await processes.start(node);
-      }),
-    );
-  }
-
   /** Probes each disk with synced writes from inside the node's cgroup, so throttling applies. */
-  async #probeDisks(
+  protected async probeDisks(
     nodes: readonly NodeId[],
-    { isHealed, limitMs }: { readonly isHealed: boolean; readonly limitMs: number },
+    { isHealed, limitMs }: DiskProbeOptions,
   ): Promise<readonly WriteObservation[]> {
     const args = Array.from(
       { length: WRITES_PER_PROBE },

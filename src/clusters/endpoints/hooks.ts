@@ -10,6 +10,7 @@ import type {
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { extendCluster } from '../extend-cluster.ts';
+import { isInsideNamespaces } from '../netns/enter.ts';
 import { KeyedSerialQueue } from '../../lib/serial-queue.ts';
 import type { WatchdogOptions } from './hook-protocol.ts';
 import { WatchdogClient, WatchdogLostError } from './watchdog-client.ts';
@@ -69,6 +70,7 @@ export class FaultScriptRunner implements FaultScriptControl, AsyncDisposable {
       GONG_NODES: cluster.nodes.join(','),
       GONG_ENDPOINTS: cluster.nodes.map((node) => cluster.url(node)).join(','),
       GONG_SEED: seed,
+      ...(isInsideNamespaces() && { GONG_NETNS_PID: String(process.pid) }),
     };
     const absolute = scripts.map((script) => path.resolve(script));
     const setup = { scripts: absolute, env, limitMs: limitNs / 1e6, logFile };

@@ -1,7 +1,8 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { closeSync, openSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { assertNever } from '../../lib/assert.ts';
+import { type HelperProcess, spawnHelper } from '../helper-process.ts';
+import { isInsideNamespaces } from '../netns/enter.ts';
+import { spawnOutsideHelper } from '../netns/outside-helper.ts';
 import type { WatchdogResponse, WatchdogOptions, WatchdogRequest } from './hook-protocol.ts';
 import { killGroup, type ScriptResult } from './script-call.ts';
 
@@ -23,7 +24,7 @@ interface PendingCall {
 
 /** The client of the watchdog process, which runs fault scripts and heals if Gong dies. */
 export class WatchdogClient {
-  readonly #child: ChildProcess;
+  readonly #child: HelperProcess;
   readonly #limitMs: number;
   readonly #pending = new Map<number, PendingCall>();
   readonly #ready = Promise.withResolvers<void>();
@@ -33,17 +34,10 @@ export class WatchdogClient {
 
   private constructor(options: WatchdogOptions) {
     this.#limitMs = options.limitMs;
-    const log = openSync(options.logFile, 'a');
-    try {
-      // A detached session keeps Ctrl-C from reaching the watchdog and its scripts.
-      this.#child = spawn(
-        process.execPath,
-        [fileURLToPath(new URL('./hook-watchdog.ts', import.meta.url)), JSON.stringify(options)],
-        { detached: true, stdio: ['ignore', log, log, 'ipc'] },
-      );
-    } finally {
-      closeSync(log);
-    }
+    const program = fileURLToPath(new URL('./hook-watchdog.ts', import.meta.url));
+    // Scripts always run in the machine's own network.
+    const start = isInsideNamespaces() ? spawnOutsideHelper : spawnHelper;
+    this.#child = start({ args: [program, JSON.stringify(options)], logFile: options.logFile });
     this.#child.on('message', (message) => {
       // The watchdog is the same version of Gong, so its messages need no validation.
       this.#handleWatchdogMessage(message as WatchdogResponse);

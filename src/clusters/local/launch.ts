@@ -1,5 +1,5 @@
 import { mkdirSync } from 'node:fs';
-import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
+import { copyFile, mkdir, open, readdir, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import type { FileControl } from '../../contracts/cluster.ts';
 import type { UpgradeVersionPair } from '../../contracts/machine.ts';
@@ -62,7 +62,8 @@ export async function launchLocalCluster(options: LocalClusterOptions): Promise<
   options.signal?.throwIfAborted();
   for (let attempt = 1; ; attempt++) {
     try {
-      return await attemptClusterLaunch(options, await choosePorts(nodes, options.basePort));
+      const { layout, claimed } = await choosePorts(nodes, options.basePort);
+      return await launchClusterAt(layout, options, claimed);
     } catch (error) {
       const isLostRace =
         error instanceof UserError && error.code === 'GONG-E031' && options.basePort === undefined;
@@ -90,9 +91,11 @@ async function choosePorts(
   return { layout };
 }
 
-async function attemptClusterLaunch(
+/** Starts a cluster at the given addresses. See `launchLocalCluster`. */
+export async function launchClusterAt(
+  layout: PortLayout,
   options: LocalClusterOptions,
-  { layout, claimed }: ChosenPorts,
+  claimed?: ClaimedPorts,
 ): Promise<LocalCluster> {
   await using opening = new AsyncDisposableStack();
   opening.use(claimed);
@@ -133,20 +136,20 @@ function buildLaunchSpecs(
   const initial = names.slice(0, options.nodes);
   const isDirect = options.hasDirectLinks === true;
   return new Map(
-    layout.nodes.map(({ node, clientPort, peerPort }) => [
+    layout.nodes.map(({ node, host = HOST, clientPort, peerPort }) => [
       node,
       options.target.launch({
         node,
         clusterId: options.clusterId,
         dataDir: path.join(options.dataDir, node),
-        host: HOST,
+        host,
         clientPort,
         peerPort,
         peers: layout.nodes
           .filter((peer) => peer.node !== node)
           .map((peer) => ({
             id: peer.node,
-            host: HOST,
+            host: peer.host ?? HOST,
             port: isDirect ? peer.peerPort : linkPort(layout, node, peer.node),
           })),
         ...(!isDirect && {
@@ -180,7 +183,9 @@ export function createLocalFileControl(dataDir: string): FileControl {
       const stash = path.join(dataDir, `${node}.away`);
       const move = async (file: string, from: string, to: string): Promise<void> => {
         await mkdir(path.dirname(path.join(to, file)), { recursive: true });
-        await rename(path.join(from, file), path.join(to, file));
+        // The data directory may be a file system of its own, so a rename is not always possible.
+        await copyFile(path.join(from, file), path.join(to, file));
+        await rm(path.join(from, file));
       };
       return {
         async list() {

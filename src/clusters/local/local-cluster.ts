@@ -121,7 +121,17 @@ export class LocalCluster implements Cluster {
   }
 
   url(node: NodeId): string {
-    return `http://${HOST}:${this.#portsOf(node).clientPort}`;
+    const { host = HOST, clientPort } = this.#portsOf(node);
+    return `http://${host}:${clientPort}`;
+  }
+
+  get isShuttingDown(): boolean {
+    return this.#supervisor.isShuttingDown;
+  }
+
+  /** Treats exits of the node as expected until disposal. The caller must restart the node. */
+  allowExits(node: NodeId): Disposable {
+    return this.#exits.allowExits(node);
   }
 
   get supervisorPid(): number | undefined {

@@ -18,6 +18,8 @@ const PORT_MIN = 1_024;
 
 export interface NodePorts {
   readonly node: NodeId;
+  /** The node's own address, if it has one. By default it is `HOST`. */
+  readonly host?: string;
   readonly clientPort: number;
   readonly peerPort: number;
 }

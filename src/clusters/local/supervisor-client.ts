@@ -1,9 +1,9 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { closeSync, openSync } from 'node:fs';
+import type { ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import type { NodeId } from '../../contracts/names.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
+import { spawnHelper } from '../helper-process.ts';
 import { identifyProcess, killAndWait, type ProcessIdentity } from './proc.ts';
 import type {
   SerializedError,
@@ -64,17 +64,11 @@ export class SupervisorClient implements AsyncDisposable {
   private constructor(options: SupervisorOptions) {
     this.#logFile = options.logFile;
     this.#onNodeEvent = options.onNodeEvent;
-    const log = openSync(options.logFile, 'a');
-    try {
-      // A detached session keeps Ctrl-C from reaching the supervisor and its nodes.
-      this.#child = spawn(
-        process.execPath,
-        [fileURLToPath(new URL('./supervisor.ts', import.meta.url)), ...options.removeOnExit],
-        { detached: true, stdio: ['ignore', log, log, 'ipc'] },
-      );
-    } finally {
-      closeSync(log);
-    }
+    const program = fileURLToPath(new URL('./supervisor.ts', import.meta.url));
+    this.#child = spawnHelper({
+      args: [program, ...options.removeOnExit],
+      logFile: options.logFile,
+    });
     this.#child.on('message', (message) => {
       // The supervisor is the same version of Gong, so its messages need no validation.
       this.#handleSupervisorMessage(message as SupervisorMessage);

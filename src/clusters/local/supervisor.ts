@@ -2,8 +2,8 @@
  * The supervisor process of a local cluster. It runs the link proxies outside the clients' event
  * loop and is the parent of the nodes. If the harness dies, it kills all nodes and exits.
  */
-import { rm } from 'node:fs/promises';
 import { assertNever } from '../../lib/assert.ts';
+import { removeDataDirectory } from './data-directory.ts';
 import { LinkProxyManager } from './link-table.ts';
 import { NodeProcesses } from './node-processes.ts';
 import type {
@@ -93,7 +93,7 @@ async function shutDown(options: { harnessIsGone: boolean; exitCode: number }): 
   try {
     await nodes.waitForAllExits(NODE_EXIT_TIMEOUT_MS);
     if (options.harnessIsGone) {
-      for (const directory of removeOnExit) await rm(directory, { recursive: true, force: true });
+      for (const directory of removeOnExit) removeDataDirectory(directory);
     }
   } finally {
     process.exit(options.exitCode);

@@ -1,7 +1,8 @@
 import { nemeses } from '../../../nemesis/index.ts';
 import { selectNemeses } from '../../harness/faults/selection.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { dropUnusableLeaderShapes, type SystemUnderTest } from '../run/system.ts';
+import type { SystemUnderTest } from '../run/system.ts';
+import { dropUnsupportedShapes, dropUnusableLeaderShapes } from '../run/usable-faults.ts';
 import type { DrawableFault } from './schedules.ts';
 
 export const DEFAULT_SURVIVED_FAULTS: readonly string[] = ['partition', 'kill', 'pause'];
@@ -16,12 +17,17 @@ const ASSUMED_SPARES = 2;
  * @throws UserError (`usage`) if a named fault is unknown or unsupported
  */
 export function listDrawableFaults(
-  { target, capabilities, nodes }: Pick<SystemUnderTest, 'target' | 'capabilities' | 'nodes'>,
+  system: Pick<SystemUnderTest, 'target' | 'capabilities' | 'unsupportedFaults' | 'nodes'>,
   named?: string,
   spares: number = ASSUMED_SPARES,
 ): readonly DrawableFault[] {
+  const { target, capabilities, nodes } = system;
   const select = (specs: string): readonly DrawableFault[] => {
-    const usable = dropUnusableLeaderShapes(target, nemeses, specs);
+    const usable = dropUnusableLeaderShapes(
+      target,
+      dropUnsupportedShapes(system, nemeses, specs),
+      specs,
+    );
     return selectNemeses({ specs, nemeses: usable, capabilities, nodes, spares }).flatMap(
       ({ spec, nemesis: { kind }, shapes }) =>
         shapes.map(({ shape, hitsLeader }) => {

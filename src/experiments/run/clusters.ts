@@ -4,6 +4,8 @@ import type { Capability } from '../../contracts/cluster.ts';
 export interface ClusterKind {
   readonly about: string;
   readonly capabilities: ReadonlySet<Capability>;
+  /** The reason for each `kind` or `kind:shape` that is unavailable despite the capabilities. */
+  readonly unsupportedFaults?: ReadonlyMap<string, string>;
 }
 
 const MANAGED_CLUSTER_CAPABILITIES = [
@@ -25,6 +27,19 @@ export const LOCAL_CLUSTER_KIND: ClusterKind = {
     'bandwidth',
     'restarts',
   ]),
+};
+
+const NETNS_CLUSTER_KIND: ClusterKind = {
+  about:
+    'local processes in network namespaces (--cluster netns, Linux); as local, but also loss and ' +
+    'full or read-only disks; slow links need netem in the kernel',
+  capabilities: new Set<Capability>([...LOCAL_CLUSTER_KIND.capabilities, 'loss', 'disks']),
+  unsupportedFaults: new Map(
+    ['power', 'disk:slow', 'disk:slow-leader', 'disk:slow-all'].map((name) => [
+      name,
+      'the disks of --cluster netns are in memory',
+    ]),
+  ),
 };
 
 const DOCKER_CLUSTER_KIND: ClusterKind = {
@@ -67,6 +82,7 @@ export const SIMULATED_CLUSTER_KIND: ClusterKind = {
 /** The cluster kinds that Gong can start, by their `--cluster` value. */
 export const STARTABLE_CLUSTERS: ReadonlyMap<string, ClusterKind> = new Map([
   ['local', LOCAL_CLUSTER_KIND],
+  ['netns', NETNS_CLUSTER_KIND],
   ['docker', DOCKER_CLUSTER_KIND],
 ]);
 

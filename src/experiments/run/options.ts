@@ -34,13 +34,17 @@ import {
 } from './load-flags.ts';
 import { listFaultScripts } from './scripts.ts';
 import {
-  dropUnusableLeaderShapes,
   selectModel,
   loadSystemUnderTest,
   type SystemUnderTest,
   type SystemUnderTestFlags,
 } from './system.ts';
 import { parseThresholdFlags } from './threshold-flags.ts';
+import {
+  dropUnsupportedShapes,
+  dropUnusableLeaderShapes,
+  requireSupportedFault,
+} from './usable-faults.ts';
 import { type UpgradeVersionFlags, parseVersionFlags } from './version-flags.ts';
 import { INVENTED_VALUES_BUG } from '../../targets/client-bugs.ts';
 import { plantedStoreConflictError } from '../../targets/planted/index.ts';
@@ -237,6 +241,7 @@ function buildFaultPlan(
     const drawn = planFaults({
       ...common,
       ...overlap,
+      nemeses: dropUnsupportedShapes(run, compatible, nemesis),
       specs: nemesis,
       nodes: run.nodes,
       intervalNs,
@@ -253,7 +258,9 @@ function buildFaultPlan(
       fix: 'pass only one of the two options',
     });
   }
-  return assignNodesToSteps(loadScheduleAsFaultPlan({ ...common, path: schedule, nodes }), nodes);
+  const plan = loadScheduleAsFaultPlan({ ...common, path: schedule, nodes });
+  for (const { kind, shape } of plan) requireSupportedFault(run, `${kind}:${shape}`);
+  return assignNodesToSteps(plan, nodes);
 }
 
 const FAULTS_AT_ONCE_MAX = 16;

@@ -1,7 +1,8 @@
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { removeDataDirectory } from '../../clusters/local/data-directory.ts';
 import { assertEngineAvailable } from '../../clusters/docker/engine.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { Cluster } from '../../contracts/cluster.ts';
@@ -301,7 +302,7 @@ async function executeOnCluster(
   const directories = [paths.root, ...(dataDir === undefined ? [] : [dataDir])];
   // Remove the data on any exit. If this process is killed, the supervisor removes it.
   const remove = (): void => {
-    if (dataDir !== undefined) rmSync(dataDir, { recursive: true, force: true });
+    if (dataDir !== undefined) removeDataDirectory(dataDir);
   };
   process.once('exit', remove);
   try {
@@ -336,7 +337,7 @@ async function executeOnCluster(
     });
   } finally {
     try {
-      if (dataDir !== undefined) await rm(dataDir, { recursive: true, force: true });
+      remove();
       // Exit handlers would otherwise accumulate over a series of runs.
       process.off('exit', remove);
     } catch {

@@ -4,7 +4,8 @@ import { createRunId } from '../../clusters/docker/labels.ts';
 import { endpointsCluster } from '../../clusters/endpoints/endpoints-cluster.ts';
 import { withDataCorruption } from '../../clusters/damage.ts';
 import { FaultScriptRunner, withFaultScripts } from '../../clusters/endpoints/hooks.ts';
-import { launchLocalCluster } from '../../clusters/local/launch.ts';
+import { launchLocalCluster, type LocalClusterOptions } from '../../clusters/local/launch.ts';
+import { launchNetnsCluster } from '../../clusters/netns/launch.ts';
 import { withRestarts } from '../../clusters/restarts.ts';
 import { withAdminOperations } from '../../clusters/admin-operations.ts';
 import type { Clock } from '../../contracts/clock.ts';
@@ -70,6 +71,7 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
   const { config, paths, dataDir, signal, print } = parts;
   const { target, endpoints, nodes, spares, settings, seed, basePort } = config;
   if (endpoints !== undefined) return endpointsCluster(endpoints);
+  const uses = new Set(config.plan.flatMap(({ kind }) => nemeses.get(kind)?.requires ?? []));
   if (config.isInContainers) {
     // The Docker client is slow to load, and most runs do not need it.
     const { launchDockerCluster } = await import('../../clusters/docker/launch.ts');
@@ -81,7 +83,7 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
       archiveDir: shouldArchiveData(config) ? paths.archiveDir : undefined,
       settings,
       clusterId: createRunId(seed),
-      uses: new Set(config.plan.flatMap(({ kind }) => nemeses.get(kind)?.requires ?? [])),
+      uses,
       basePort,
       signal,
       onImages: (images) => recordContainerImages(paths.manifest, images),
@@ -89,13 +91,10 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
     });
   }
   const directory = defined(dataDir, 'a local cluster has no data directory');
-  const { versions } = config;
-  for (const version of versions === undefined ? [] : [versions.older, versions.newer]) {
-    await target.versions?.prepare?.(version, { signal, onProgress: (line) => print(`${line}\n`) });
-  }
+  await prepareVersions(config, signal, print);
   const executables = new Set<string>();
   await using started = new AsyncDisposableStack();
-  const cluster = await launchLocalCluster({
+  const options: LocalClusterOptions = {
     target: {
       launch(request) {
         const spec = defined(target.launch?.(request), 'the target has no launch function');
@@ -108,19 +107,34 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
     dataDir: directory,
     logDir: paths.logsDir,
     settings,
-    versions,
+    versions: config.versions,
     hasDirectLinks: config.hasDirectLinks,
     clusterId: `gong-${seed}-${process.pid}`,
     basePort,
     removeOnExit: [directory],
     signal,
-  });
-  started.use(cluster);
+  };
+  const cluster = started.use(
+    await (config.isInNamespaces
+      ? launchNetnsCluster(options, uses.has('disks'))
+      : launchLocalCluster(options)),
+  );
   // A built-in target may be launched by a wrapper, and its program is already recorded.
   const [executable] = config.isTargetFile && executables.size === 1 ? executables : [];
   if (executable !== undefined) await recordProgramPath(paths.manifest, executable);
   started.move();
   return cluster;
+}
+
+/** Fetches or builds both versions of an upgrade. */
+export async function prepareVersions(
+  { target, versions }: RunConfig,
+  signal: AbortSignal,
+  print: (text: string) => void,
+): Promise<void> {
+  for (const version of versions === undefined ? [] : [versions.older, versions.newer]) {
+    await target.versions?.prepare?.(version, { signal, onProgress: (line) => print(`${line}\n`) });
+  }
 }
 
 /** Returns the error for `--endpoints` nodes that stopped responding and did not recover. */

@@ -10,11 +10,11 @@ import { makeRaftTarget } from '../../targets/raft/index.ts';
 import { listFaultScripts } from './scripts.ts';
 import {
   describeDocumentedAnomalies,
-  dropUnusableLeaderShapes,
   selectModel,
   loadSystemUnderTest,
   type SystemUnderTestFlags,
 } from './system.ts';
+import { dropUnusableLeaderShapes } from './usable-faults.ts';
 
 const register = defined(workloads.get('register'), 'the register workload');
 const staleness = defined(workloads.get('staleness'), 'the staleness workload');

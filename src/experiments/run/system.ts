@@ -1,8 +1,8 @@
 import { fileURLToPath } from 'node:url';
 import type { IsolationLevel } from '../../../checker/index.ts';
 import { adminCapabilities } from '../../clusters/admin-operations.ts';
+import { probeNamespaceSupport } from '../../clusters/netns/tools.ts';
 import type { Capability } from '../../contracts/cluster.ts';
-import type { Nemesis, NemesisShape } from '../../contracts/nemesis.ts';
 import type { ConsistencyPromise, Target } from '../../contracts/target.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import { listRolesByPosition } from '../../lib/roles.ts';
@@ -58,7 +58,10 @@ export interface SystemUnderTest extends WorkloadChoice {
   /** The node URLs of a running cluster; undefined if Gong starts the cluster. */
   readonly endpoints: readonly string[] | undefined;
   readonly isInContainers: boolean;
+  readonly isInNamespaces: boolean;
   readonly capabilities: ReadonlySet<Capability>;
+  /** See `ClusterKind.unsupportedFaults`. */
+  readonly unsupportedFaults: ReadonlyMap<string, string>;
   readonly readMode: string;
   readonly settings: Readonly<Record<string, string>>;
   /** The settings that the user passed, without defaults. */
@@ -119,6 +122,7 @@ export async function loadSystemUnderTest(
   const keyPrefix =
     isFile || endpoints !== undefined ? `gong-${Date.now().toString(36)}-` : undefined;
   const ready = configureTarget(target, { settings, endpoints, nodes });
+  const isInNamespaces = endpoints === undefined && flags.cluster === 'netns';
   const prefixed = keyPrefix === undefined ? ready : withKeyPrefix(ready, keyPrefix);
   return {
     ...compatible,
@@ -128,6 +132,11 @@ export async function loadSystemUnderTest(
     nodes,
     endpoints,
     isInContainers: endpoints === undefined && flags.cluster === 'docker',
+    isInNamespaces,
+    unsupportedFaults: new Map([
+      ...(cluster.unsupportedFaults ?? []),
+      ...(isInNamespaces ? listFaultsWithoutKernelSupport() : []),
+    ]),
     capabilities: supportedCapabilities(endpoints ? EXTERNAL_CLUSTER_KIND : cluster, target),
     readMode,
     settings,
@@ -139,6 +148,12 @@ export async function loadSystemUnderTest(
     hookTimeoutNs,
     uncaughtError,
   };
+}
+
+function listFaultsWithoutKernelSupport(): readonly [string, string][] {
+  const support = probeNamespaceSupport();
+  const lacksNetem = 'hasNetem' in support && !support.hasNetem;
+  return lacksNetem ? [['slow', 'this kernel has no netem, which delays packets']] : [];
 }
 
 /** Configures the target for this run. Throws a usage error if its roles need more nodes. */
@@ -207,13 +222,13 @@ function parseDefectFlag(flags: SystemUnderTestFlags): PlantedBug | undefined {
   const conflict = [
     target === 'raft' ? undefined : `--target ${target}`,
     endpoints === undefined ? undefined : '--endpoints',
-    cluster === 'local' ? undefined : `--cluster ${cluster}`,
+    cluster !== 'docker' ? undefined : `--cluster ${cluster}`,
   ].find((word) => word !== undefined);
   if (conflict === undefined) return DEFECTS.get(name) ?? PLANTED_STORES.get(name);
   throw usageError({
     code: 'GONG-E280',
     what: `--defect ${name} cannot be used with ${conflict}`,
-    why: 'server bugs can be planted only in the reference Raft node on a local cluster',
+    why: 'server bugs can be planted only in the reference Raft node, as a local process',
     fix: `remove ${conflict}, or plant a client bug: --defect ${[...CLIENT_BUGS.keys()].join(', or ')}`,
   });
 }
@@ -244,6 +259,14 @@ function requireLaunchableTarget(
       fix: 'use --cluster local, or test a running cluster with --endpoints URL,…',
     });
   }
+  if (flags.cluster === 'netns' && target.needsLinkProxies === true) {
+    throw usageError({
+      code: 'GONG-E210',
+      what: `--cluster netns cannot be used with ${target.name}`,
+      why: "the target routes its connections through Gong's link proxies",
+      fix: 'use --cluster local',
+    });
+  }
   if (target.launch === undefined) {
     throw usageError({
       code: 'GONG-E149',
@@ -259,40 +282,6 @@ function requireLaunchableTarget(
     why: 'with a default node count, unreplicated nodes would be tested as one store and show false violations',
     fix: 'pass --nodes 1 for a single-process store, or the number of replicas; or declare nodes in the target file',
   });
-}
-
-/**
- * Returns the nemeses without the shapes that need a leader, if the target has no leader.
- *
- * @param specs - the value of `--nemesis`
- * @throws UserError (`usage`, GONG-E154) if `--nemesis` names such a shape
- */
-export function dropUnusableLeaderShapes(
-  target: Target,
-  nemeses: ReadonlyMap<string, Nemesis>,
-  specs: string,
-): ReadonlyMap<string, Nemesis> {
-  if (target.hasLeader === true) return nemeses;
-  // A fixed primary can be identified, but there is no failover if it is hit.
-  const isPossible = ({ hitsLeader, needsLeader = false }: NemesisShape): boolean =>
-    !hitsLeader && (!needsLeader || target.onlyFollowersDial === true);
-  for (const word of specs.split(',').map((one) => one.trim())) {
-    const [kind = '', shape] = word.split(':');
-    const named = nemeses.get(kind)?.shapes.find((one) => one.shape === shape);
-    if (named === undefined || isPossible(named)) continue;
-    throw usageError({
-      code: 'GONG-E154',
-      what: `--nemesis ${word} needs a leader, but ${target.name} does not declare one`,
-      why: 'the target does not set hasLeader: true, so Gong cannot identify the leader',
-      fix: `choose another shape of ${kind}, or set hasLeader and return role and term from the target's probe`,
-    });
-  }
-  return new Map(
-    [...nemeses].map(([kind, nemesis]) => [
-      kind,
-      { ...nemesis, shapes: nemesis.shapes.filter(isPossible) },
-    ]),
-  );
 }
 
 /** Returns the workload's model, or its lagging model if the target promises only weaker reads. */

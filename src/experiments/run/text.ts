@@ -75,6 +75,7 @@ function describeCluster(config: RunConfig): string {
   const beside = spares === 0 ? '' : ` and ${spares} spare`;
   const count = `${plural(nodes, `${target.name} node`)}${beside}`;
   if (endpoints !== undefined) return `${count}, already running: ${endpoints.join(', ')}`;
+  if (config.isInNamespaces) return `${count}, one network namespace each`;
   return isInContainers
     ? `${count}, one container each`
     : `${count} on this machine, with proxied links`;

@@ -6,6 +6,8 @@ import type { LinkEvidence } from '../../contracts/fault-record.ts';
 export class LinkTrafficWatcher {
   readonly #control: LinkControl;
   readonly #links: readonly Link[];
+  /** The opposite direction of each link that the fault affects in one direction only. */
+  readonly #opposite: readonly Link[];
   /** The counters before the fault. All traffic held, delayed or reset since then is evidence. */
   #before: readonly LinkTraffic[] = [];
   /** The counters when the fault took effect. Bytes that the kernel had by then are not a leak. */
@@ -14,6 +16,9 @@ export class LinkTrafficWatcher {
   constructor(control: LinkControl, links: readonly Link[]) {
     this.#control = control;
     this.#links = links;
+    this.#opposite = links
+      .filter(({ from, to }) => !links.some((other) => other.from === to && other.to === from))
+      .map(({ from, to }) => ({ from: to, to: from }));
   }
 
   /** Takes the first reading of the counters. Must be called before the fault is injected. */
@@ -38,6 +43,12 @@ export class LinkTrafficWatcher {
     return {
       links: this.#links.length,
       forwardedBytes: total(forwarded),
+      ...(this.#opposite.length > 0 && {
+        oppositeBytes: this.#opposite.reduce(
+          (sum, _, i) => sum + forwarded(this.#links.length + i),
+          0,
+        ),
+      }),
       leaked: this.#links
         .filter((_, i) => forwarded(i) > 0)
         .map((link) => `${link.from}->${link.to}`),
@@ -53,6 +64,8 @@ export class LinkTrafficWatcher {
   }
 
   #readCounters(): Promise<readonly LinkTraffic[]> {
-    return Promise.all(this.#links.map((link) => this.#control.traffic(link)));
+    return Promise.all(
+      [...this.#links, ...this.#opposite].map((link) => this.#control.traffic(link)),
+    );
   }
 }

@@ -33,11 +33,11 @@ export function selectNemeses(request: NemesisSelectionOptions): readonly Nemesi
   return [...new Set(named)].map((spec) => parseNemesisEntry(spec, request));
 }
 
-const DOCKER_ONLY_CAPABILITIES: readonly Capability[] = ['disks', 'loss', 'resources'];
-
 /** Returns the fix to suggest if the cluster does not support this kind of fault. */
 export function suggestSupportedCluster({ requires }: Nemesis, kind: string): string {
-  if (DOCKER_ONLY_CAPABILITIES.includes(requires))
+  if (requires === 'loss' || kind === 'disk')
+    return `remove ${kind}, or pass --cluster docker or --cluster netns`;
+  if (requires === 'disks' || requires === 'resources')
     return `remove ${kind}, or pass --cluster docker`;
   if (requires === 'wipe')
     return `remove ${kind}, or choose a target that Gong starts and that lists wipe in survives`;

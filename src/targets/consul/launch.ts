@@ -33,15 +33,15 @@ export function consulLaunchSpec(
   request: LaunchRequest,
   { program, wrapper, hasGrpcTls = false }: ConsulNodeOptions,
 ): LaunchSpec {
-  const { peerPort, peers } = request;
+  const { host, peerPort, peers } = request;
   const { file: command, env } = program;
   const addresses = planRelayAddresses(request);
   // Older versions reject the unknown key.
   const versionArgs = hasGrpcTls ? ['-hcl=ports { grpc_tls = -1 }'] : [];
   if (addresses === undefined) {
     // With direct links there is no relay, and each node has its own port.
-    const own = unproxiedPeerAddress(peerPort);
-    const others = peers.map(({ port }) => gossipAddress(unproxiedPeerAddress(port)));
+    const own = unproxiedPeerAddress({ host, port: peerPort });
+    const others = peers.map((peer) => gossipAddress(unproxiedPeerAddress(peer)));
     const args = buildArgs(request, { listens: own.host, announced: own, others });
     return { command, args: [...args, ...versionArgs], env };
   }

@@ -59,11 +59,11 @@ interface GaleraAddresses {
 
 /** Gives each node its own loopback addresses, so that it can use three of the cluster's ports. */
 function assignAddresses(request: LaunchRequest): GaleraAddresses {
-  const { node, common, peerPort, peers } = request;
+  const { node, common, host, peerPort, peers } = request;
   const addresses = planRelayAddresses(request);
   if (addresses === undefined) {
-    const others = peers.map(({ port }) => unproxiedPeerAddress(port));
-    return { listens: unproxiedPeerAddress(peerPort), others, relay: undefined };
+    const others = peers.map(unproxiedPeerAddress);
+    return { listens: unproxiedPeerAddress({ host, port: peerPort }), others, relay: undefined };
   }
   const { announcedAddress, sourceAddress, relayConfigFor } = addresses;
   const memberOf = (name: string): GaleraMemberAddresses => ({

@@ -94,6 +94,8 @@ export function makeRaftTarget(
         built.get(request.version) ?? entry,
         ...extraArgs,
         ...buildArgs(request),
+        // Any other address is in a network that only Gong and the nodes can reach.
+        ...(request.host === '127.0.0.1' ? [] : ['--insecure']),
       ],
       env: {},
     }),

@@ -65,10 +65,16 @@ export function loopbackHostForPort(port: number, last: number): string {
   return `127.${64 + (port >> 9)}.${(port >> 1) & 255}.${last}`;
 }
 
-/** Returns a unique loopback address for a peer port, in a cluster without link proxies. */
-export function unproxiedPeerAddress(peerPort: number): TcpAddress {
+/** Returns an address whose host is unique to the node, in a cluster without link proxies. */
+export function unproxiedPeerAddress({ host, port }: TcpAddress): TcpAddress {
+  if (hasOwnAddress(host)) return { host, port };
   // Adjacent ports differ only in the last byte of the address.
-  return { host: loopbackHostForPort(peerPort, 1 + (peerPort % 2)), port: peerPort };
+  return { host: loopbackHostForPort(port, 1 + (port % 2)), port };
+}
+
+/** Returns whether a node has its own network namespace, and so shares no address with others. */
+export function hasOwnAddress(host: string): boolean {
+  return host !== '127.0.0.1';
 }
 
 /** Listens on the advertised address instead of the server. Rejects when a port is in use. */

@@ -2,6 +2,7 @@ import { delimiter, join, resolve } from 'node:path';
 import type { NodeId } from '../../contracts/names.ts';
 import type { LaunchRequest } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
+import { hasOwnAddress } from '../relay/announced.ts';
 import type { FoundProgram } from '../install/find.ts';
 import type { WrappedProgram } from '../relay/run-and-exit.ts';
 import { type RelayConfig, type ServerPorts } from './relay.ts';
@@ -66,11 +67,13 @@ export function buildWrapperConfig(
   const java = defined(program.runtime, 'ZooKeeper has no Java runtime');
   const idOf = (name: NodeId): number => initial.indexOf(name) + 1;
   const isDirect = common === undefined;
-  const server = loopbackHostForPort(peerPort, idOf(node));
+  const server = hasOwnAddress(host) ? host : loopbackHostForPort(peerPort, idOf(node));
   const peers = request.peers.map(({ id, ...link }) => ({
     name: id,
     id: idOf(id),
-    host: loopbackHostForPort(isDirect ? link.port : peerPort, idOf(id)),
+    host: hasOwnAddress(host)
+      ? link.host
+      : loopbackHostForPort(isDirect ? link.port : peerPort, idOf(id)),
     link,
   }));
   const classPath = CLASSPATH_JAR_NAMES.map((jar) =>

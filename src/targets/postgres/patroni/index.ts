@@ -53,7 +53,7 @@ function failoverWeaknesses(
 
 /** Creates the Patroni target. Each node runs PostgreSQL, Patroni and an etcd member. */
 export function makePatroniTarget(): Target {
-  return makeSqlTarget({
+  const target = makeSqlTarget({
     ...PG_COMPATIBLE_SYSTEM_BASE,
     name: 'patroni',
     portDefault: 5432,
@@ -95,6 +95,7 @@ export function makePatroniTarget(): Target {
     // Patroni restarts a crashed server, so only the log shows the crash.
     fatalPatterns: [...FATAL_LOG_PATTERNS, /was terminated by signal (4|6|7|8|11):/],
   });
+  return { ...target, needsLinkProxies: true };
 }
 
 /** The term is PostgreSQL's timeline, which grows with each promotion. */

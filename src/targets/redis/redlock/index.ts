@@ -30,6 +30,7 @@ export function makeRedlockTarget(endpoints: readonly string[] = []): Target & L
     nodesDefault: () => 3,
     promises: promisedConsistency,
     readServerSettings: (request) => readServerSettings('redlock', request),
+    needsLinkProxies: true,
     launch(request) {
       const links = request.peers.map(({ host, port }) => `redis://${host}:${port}`);
       others.set(`http://${request.host}:${request.clientPort}`, links);

@@ -1,0 +1,44 @@
+/**
+ * Clients must reach the nodes at their real addresses, to follow redirects for example. A command
+ * therefore runs itself again in new namespaces, and the first process stays outside.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readlinkSync } from 'node:fs';
+import { constants } from 'node:os';
+import { serveHelperRequests } from './outside-helper.ts';
+import { requireNamespaceSupport } from './tools.ts';
+
+/** Holds the network namespace of the outer process. */
+const OUTER_NETNS_ENV_VAR = 'GONG_OUTER_NETNS';
+
+const readOwnNetns = (): string => readlinkSync('/proc/self/ns/net');
+
+/** SAFETY: only a process for which this is true may create bridges and mounts. */
+export function isInsideNamespaces(): boolean {
+  const outer = process.env[OUTER_NETNS_ENV_VAR];
+  return outer !== undefined && outer !== readOwnNetns();
+}
+
+/**
+ * Runs the command line of this process in new namespaces, and returns its exit code.
+ *
+ * @throws UserError (`infrastructure`, GONG-E217)
+ */
+export async function rerunInNamespaces(): Promise<number> {
+  const { unshareFlags } = requireNamespaceSupport();
+  const command = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
+  const child = spawn('unshare', [...unshareFlags, ...command], {
+    // The IPC channel closes when this process is killed, and the child then exits.
+    stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
+    env: { ...process.env, [OUTER_NETNS_ENV_VAR]: readOwnNetns() },
+  });
+  // Ctrl-C in a terminal reaches the child twice, which it treats as one signal.
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+    process.on(signal, () => child.kill(signal));
+  }
+  // Any other message is an error report for the parent of this process.
+  serveHelperRequests(child, (message) => process.send?.(message, undefined, undefined, () => {}));
+  const [code, signal] = (await once(child, 'close')) as [number, NodeJS.Signals | null];
+  return signal === null ? code : 128 + constants.signals[signal];
+}

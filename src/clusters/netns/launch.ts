@@ -1,0 +1,95 @@
+import type { Cluster } from '../../contracts/cluster.ts';
+import { type NodeId, nodeId } from '../../contracts/names.ts';
+import { defined } from '../../lib/assert.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import { extendCluster } from '../extend-cluster.ts';
+import { launchClusterAt, type LocalClusterOptions } from '../local/launch.ts';
+import { PacketFilter } from '../packets/packet-filter.ts';
+import { EMPTY_SEGMENT_MATCH, formatTable, formatTestRules, lossMatch } from '../packets/rules.ts';
+import { MemoryDiskFaults, mountNodeDisks } from './disks.ts';
+import { isInsideNamespaces } from './enter.ts';
+import { NamespaceLinks } from './links.ts';
+import { createNodeNetwork, NODE_DEVICE } from './network.ts';
+import { namespaceError } from './tools.ts';
+
+/** All nodes use the same ports. Some stores also use the ports just below the peer port. */
+const CLIENT_PORT = 7_100;
+const PEER_PORT_OFFSET = 10;
+/** The capabilities with which Gong controls the namespaces are not for the nodes. */
+const DROP_CAPABILITIES = ['setpriv', '--ambient-caps=-all', '--inh-caps=-all', '--'];
+
+const FILTER_REQUIREMENTS = {
+  testRules: formatTestRules('filter', [`INPUT ${EMPTY_SEGMENT_MATCH} ${lossMatch(0.5)} -j DROP`]),
+  unsupported: (why: string) =>
+    namespaceError(
+      `the kernel cannot filter packets: ${why}`,
+      'run sudo modprobe -a nf_tables nft_compat xt_length xt_statistic, or use --cluster local',
+    ),
+};
+
+/**
+ * Starts local processes, each in its own network namespace. See `launchLocalCluster`.
+ *
+ * @param hasDisks - whether the nodes need disks that can fail
+ * @throws UserError also GONG-E217 (no packet filter) and GONG-E218 (outside the namespaces)
+ */
+export async function launchNetnsCluster(
+  options: LocalClusterOptions,
+  hasDisks: boolean,
+): Promise<Cluster> {
+  if (!isInsideNamespaces()) {
+    throw usageError({
+      code: 'GONG-E218',
+      what: '--cluster netns cannot be an option of a variant',
+      why: 'the whole command must run in the namespaces',
+      fix: 'pass --cluster netns to the command itself; a variant may then use --cluster local',
+    });
+  }
+  const { target, dataDir, basePort, spares = 0 } = options;
+  const names = Array.from({ length: options.nodes + spares }, (_, i) => nodeId(`n${i + 1}`));
+  const clientPort = basePort === undefined ? CLIENT_PORT : basePort + 1;
+  const peerPort = clientPort + PEER_PORT_OFFSET;
+  await using stack = new AsyncDisposableStack();
+  const { nodes } = stack.use(await createNodeNetwork(names));
+  const filter = await PacketFilter.open(nodes, { by: 'sender' }, FILTER_REQUIREMENTS);
+  // Without these rules, which need further kernel modules, a node must listen on its own address.
+  const forwarding = buildLoopbackRules([clientPort, peerPort]);
+  await Promise.allSettled(names.map((node) => filter.applyRules(node, forwarding)));
+  if (hasDisks) await mountNodeDisks(dataDir, names);
+  const pathOf = (name: NodeId): string =>
+    defined(nodes.find(({ node }) => node === name)?.path, `unknown node ${name}`);
+  const cluster = await launchClusterAt(
+    {
+      nodes: nodes.map(({ node, address: host }) => ({ node, host, clientPort, peerPort })),
+      links: [],
+      dialerPort: 0,
+    },
+    {
+      ...options,
+      hasDirectLinks: true,
+      target: {
+        launch(request) {
+          const spec = target.launch(request);
+          const prefix = [`--net=${pathOf(request.node)}`, ...DROP_CAPABILITIES];
+          return { ...spec, command: 'nsenter', args: [...prefix, spec.command, ...spec.args] };
+        },
+      },
+    },
+  );
+  stack.use(cluster);
+  const resources = stack.move();
+  return extendCluster(cluster, {
+    links: new NamespaceLinks(nodes, filter),
+    ...(hasDisks && { disks: new MemoryDiskFaults(dataDir, cluster) }),
+    [Symbol.asyncDispose]: () => resources.disposeAsync(),
+  });
+}
+
+/** Forwards connections to 127.0.0.1 unless the node listens on its own address. */
+function buildLoopbackRules(ports: readonly number[]): string {
+  const incoming = `-A PREROUTING -i ${NODE_DEVICE} -p tcp`;
+  return formatTable('nat', [
+    `${incoming} -m socket --nowildcard -j ACCEPT`,
+    ...ports.map((port) => `${incoming} --dport ${port} -j DNAT --to-destination 127.0.0.1`),
+  ]);
+}

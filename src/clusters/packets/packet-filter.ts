@@ -1,0 +1,179 @@
+import type { Link, NodeId } from '../../contracts/names.ts';
+import { assert, defined } from '../../lib/assert.ts';
+import { errorMessage } from '../../lib/text.ts';
+import {
+  buildCounterRules,
+  buildFilterRules,
+  type CounterName,
+  type CutDirection,
+  type LinkPacketState,
+  type NodeAddress,
+  type PacketCount,
+  parsePacketCount,
+} from './rules.ts';
+
+/** The network namespace of a node. */
+export interface FilteredNode extends NodeAddress {
+  /** Runs a shell script in the namespace, after all earlier ones, and returns its output. */
+  readonly run: (script: string) => Promise<string>;
+}
+
+export type PacketFault =
+  | { readonly type: 'cut'; readonly links: readonly Link[] }
+  | { readonly type: 'lose'; readonly links: readonly Link[]; readonly probability: number };
+
+const IPTABLES_VARIANTS = ['xtables-nft-multi', 'xtables-legacy-multi'];
+
+/** Drops and counts the packets between nodes, with iptables in the namespace of each node. */
+export class PacketFilter {
+  readonly #nodes: readonly FilteredNode[];
+  readonly #direction: CutDirection;
+  readonly #iptables: string;
+  readonly #faults = new Map<number, PacketFault>();
+  readonly #saving = new Map<NodeId, Promise<string>>();
+
+  private constructor(nodes: readonly FilteredNode[], direction: CutDirection, iptables: string) {
+    this.#nodes = nodes;
+    this.#direction = direction;
+    this.#iptables = iptables;
+  }
+
+  /**
+   * Installs the counters with the iptables variant that the kernel supports.
+   *
+   * @param testRules - `iptables-restore` input that needs every required feature and changes nothing
+   * @param unsupported - returns the error for a kernel that supports no variant
+   */
+  static async open(
+    nodes: readonly FilteredNode[],
+    direction: CutDirection,
+    { testRules, unsupported }: { testRules: string; unsupported: (why: string) => Error },
+  ): Promise<PacketFilter> {
+    const { node: first } = defined(nodes[0], 'the cluster has no nodes');
+    const failures: string[] = [];
+    for (const iptables of IPTABLES_VARIANTS) {
+      const filter = new PacketFilter(nodes, direction, iptables);
+      try {
+        await filter.applyRules(first, testRules);
+      } catch (error) {
+        failures.push(`${iptables}: ${errorMessage(error)}`);
+        continue;
+      }
+      await Promise.all(
+        nodes.map(({ node }) =>
+          filter.applyRules(node, buildCounterRules(node, nodes) + filter.#buildRules(node)),
+        ),
+      );
+      return filter;
+    }
+    throw unsupported(failures.join('; '));
+  }
+
+  get allLinks(): readonly Link[] {
+    const names = this.#nodes.map(({ node }) => node);
+    return names.flatMap((from) => names.filter((to) => to !== from).map((to) => ({ from, to })));
+  }
+
+  /** Returns the links without any other fields. Throws if one of them does not exist. */
+  validateLinks(links: readonly Link[]): readonly Link[] {
+    return links.map(({ from, to }) => {
+      assert(from !== to, `a node has no link to itself: ${from}`);
+      return { from: this.#getNode(from).node, to: this.#getNode(to).node };
+    });
+  }
+
+  addFault(id: number, fault: PacketFault): Promise<void> {
+    this.#faults.set(id, fault);
+    return this.#updateRules(fault.links);
+  }
+
+  async removeFault(id: number): Promise<void> {
+    const links = this.#faults.get(id)?.links ?? [];
+    this.#faults.delete(id);
+    await this.#updateRules(links);
+  }
+
+  async removeAllFaults(): Promise<void> {
+    if (this.#faults.size === 0) return;
+    this.#faults.clear();
+    await this.#updateRules(this.allLinks);
+  }
+
+  isCut(link: Link): boolean {
+    return this.#listFaults(link).some(({ type }) => type === 'cut');
+  }
+
+  /** Reads a counter of the packets that arrived at `to` from `from`. */
+  async readCounter({ from, to }: Link, name: CounterName): Promise<PacketCount> {
+    return parsePacketCount(await this.#readRules(to), from, name);
+  }
+
+  async applyRules(node: NodeId, rules: string): Promise<void> {
+    await this.#getNode(node).run(
+      `${this.#iptables} iptables-restore --noflush <<'RULES'\n${rules}RULES`,
+    );
+  }
+
+  /** Simultaneous callers share one read. */
+  #readRules(node: NodeId): Promise<string> {
+    const pending = this.#saving.get(node);
+    if (pending !== undefined) return pending;
+    const saving = this.#getNode(node).run(`${this.#iptables} iptables-save -c -t filter`);
+    this.#saving.set(node, saving);
+    queueMicrotask(() => this.#saving.delete(node));
+    return saving;
+  }
+
+  /** Rewrites the complete filter of every node at either end of the links. */
+  async #updateRules(links: readonly Link[]): Promise<void> {
+    const ends = new Set(links.flatMap(({ from, to }) => [from, to]));
+    // The rules are built synchronously, so a later update always has newer state.
+    await Promise.all(Array.from(ends, (node) => this.applyRules(node, this.#buildRules(node))));
+  }
+
+  #buildRules(node: NodeId): string {
+    return buildFilterRules(node, this.#nodes, this.#direction, (link) => this.#getState(link));
+  }
+
+  #getState(link: Link): LinkPacketState {
+    const passed = this.#listFaults(link).reduce(
+      (share, fault) => (fault.type === 'lose' ? share * (1 - fault.probability) : share),
+      1,
+    );
+    return { isCut: this.isCut(link), loss: 1 - passed };
+  }
+
+  #listFaults(link: Link): readonly PacketFault[] {
+    return [...this.#faults.values()].filter(({ links }) => includesLink(links, link));
+  }
+
+  #getNode(name: NodeId): FilteredNode {
+    return defined(
+      this.#nodes.find(({ node }) => node === name),
+      `unknown node ${name}`,
+    );
+  }
+}
+
+export function includesLink(links: readonly Link[], { from, to }: Link): boolean {
+  return links.some((link) => link.from === from && link.to === to);
+}
+
+export function formatLink({ from, to }: Link): string {
+  return `${from}->${to}`;
+}
+
+/** Injects a fault whose disposal calls `heal` once. A failed injection is healed immediately. */
+export async function injectWithRollback(
+  heal: () => Promise<unknown>,
+  inject: () => Promise<unknown>,
+): Promise<AsyncDisposable> {
+  try {
+    await inject();
+  } catch (error) {
+    await heal().catch(() => {});
+    throw error;
+  }
+  let healed: Promise<unknown> | undefined;
+  return { [Symbol.asyncDispose]: async () => void (await (healed ??= heal())) };
+}

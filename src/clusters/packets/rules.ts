@@ -1,0 +1,141 @@
+/**
+ * The iptables rules for the packets that arrive at a node from its peers. Packets are dropped at
+ * the receiver, because dropping at the sender would return an error to it.
+ */
+import type { Link, NodeId } from '../../contracts/names.ts';
+
+export interface NodeAddress {
+  readonly node: NodeId;
+  readonly address: string;
+}
+
+export interface LinkPacketState {
+  readonly isCut: boolean;
+  /** The probability that a packet is dropped. */
+  readonly loss: number;
+}
+
+/** Defines which packets belong to the link from one node to another. */
+export type CutDirection =
+  /** The packets that the node sends, on any connection and in any protocol. */
+  | { readonly by: 'sender' }
+  /** Both directions of the connections that the node opens to these TCP ports, as with proxies. */
+  | { readonly by: 'dialer'; readonly ports: readonly number[]; readonly peerPort: number };
+
+/** A node has one chain of each name for each peer. Its only rule counts and has this target. */
+const COUNTER_TARGETS = {
+  CUT: 'DROP',
+  LOST: 'DROP',
+  /** Lost packets of the opposite link, if links consist of connections. */
+  'LOST-REPLY': 'DROP',
+  OPENED: 'RETURN',
+  PASSED: 'ACCEPT',
+} as const;
+
+export type CounterName = keyof typeof COUNTER_TARGETS;
+
+export interface PacketCount {
+  readonly packets: number;
+  readonly bytes: number;
+}
+
+/**
+ * Matches the TCP segments that carry no message. Headers take up to 80 bytes, and Linux sets PSH
+ * on the last segment of every write.
+ */
+export const EMPTY_SEGMENT_MATCH = '-p tcp --tcp-flags PSH NONE -m length --length 0:80';
+
+/** Returns the `iptables-restore --noflush` input that creates the chains of a node. */
+export function buildCounterRules(node: NodeId, nodes: readonly NodeAddress[]): string {
+  const counters = nodes
+    .filter((peer) => peer.node !== node)
+    .flatMap((peer) =>
+      Object.entries(COUNTER_TARGETS).map(([name, target]) => [chainName(peer.node, name), target]),
+    );
+  return formatTable('filter', [
+    ':GONG - [0:0]',
+    ...counters.map(([chain]) => `:${chain} - [0:0]`),
+    '-A INPUT -j GONG',
+    ...counters.map(([chain, target]) => `-A ${chain} -j ${target}`),
+  ]);
+}
+
+/** Returns the complete filter of a node, which replaces the previous one atomically. */
+export function buildFilterRules(
+  node: NodeId,
+  nodes: readonly NodeAddress[],
+  direction: CutDirection,
+  stateOf: (link: Link) => LinkPacketState,
+): string {
+  const rules = nodes
+    .filter((peer) => peer.node !== node)
+    .flatMap(({ node: peer, address }) => {
+      const inward = stateOf({ from: peer, to: node });
+      const outward = stateOf({ from: node, to: peer });
+      const jump = (name: CounterName): string => `-j ${chainName(peer, name)}`;
+      // A two-way cut drops all ports and protocols.
+      const own =
+        inward.isCut && outward.isCut
+          ? [jump('CUT')]
+          : direction.by === 'sender'
+            ? listSenderRules(inward, jump)
+            : listDialerRules(direction, { inward, outward }, jump);
+      return own.map((rule) => `-A GONG -s ${address} ${rule}`);
+    });
+  return formatTable('filter', [':GONG - [0:0]', ...rules]);
+}
+
+function listSenderRules(
+  { isCut, loss }: LinkPacketState,
+  jump: (name: CounterName) => string,
+): readonly string[] {
+  return [
+    ...(loss > 0 ? [`${lossMatch(loss)} ${jump('LOST')}`] : []),
+    `-p tcp --syn ${jump('OPENED')}`,
+    // Handshakes and acknowledgements cross a one-way cut, or the opposite direction would stall.
+    `${EMPTY_SEGMENT_MATCH} -j ACCEPT`,
+    jump(isCut ? 'CUT' : 'PASSED'),
+  ];
+}
+
+function listDialerRules(
+  { ports, peerPort }: Extract<CutDirection, { by: 'dialer' }>,
+  { inward, outward }: Record<'inward' | 'outward', LinkPacketState>,
+  jump: (name: CounterName) => string,
+): readonly string[] {
+  const rules: string[] = [];
+  if (inward.isCut) rules.push(`-m multiport --dports ${ports.join(',')} ${jump('CUT')}`);
+  if (outward.isCut) rules.push(`-m multiport --sports ${ports.join(',')} ${jump('CUT')}`);
+  if (inward.loss > 0) rules.push(`--dport ${peerPort} ${lossMatch(inward.loss)} ${jump('LOST')}`);
+  if (outward.loss > 0)
+    rules.push(`--sport ${peerPort} ${lossMatch(outward.loss)} ${jump('LOST-REPLY')}`);
+  return rules.map((rule) => `-p tcp ${rule}`);
+}
+
+export function lossMatch(probability: number): string {
+  return `-m statistic --mode random --probability ${probability}`;
+}
+
+/** Parses a counter from the output of `iptables-save -c`. Throws if the chain is missing. */
+export function parsePacketCount(saved: string, peer: NodeId, name: CounterName): PacketCount {
+  const chain = chainName(peer, name);
+  const match = new RegExp(`^\\[(\\d+):(\\d+)\\] -A ${chain} -j `, 'm').exec(saved);
+  if (match === null) throw new Error(`the packet filter has no chain ${chain}`);
+  return { packets: Number(match[1]), bytes: Number(match[2]) };
+}
+
+/** Returns input for `iptables-restore` that adds each rule and deletes it again. */
+export function formatTestRules(table: string, rules: readonly string[]): string {
+  return formatTable(
+    table,
+    rules.flatMap((rule) => [`-A ${rule}`, `-D ${rule}`]),
+  );
+}
+
+export function formatTable(table: string, lines: readonly string[]): string {
+  return [`*${table}`, ...lines, 'COMMIT', ''].join('\n');
+}
+
+function chainName(peer: NodeId, name: string): string {
+  return `GONG-${peer}-${name}`;
+}
