@@ -58,21 +58,22 @@ describe('gong nemeses', () => {
       Object.fromEntries(json.nemeses.map(({ kind, clusters }) => [kind, clusters])),
     ).toMatchObject({
       // The list has one fault kind per capability.
-      partition: ['local', 'docker', 'sim'],
-      kill: ['local', 'docker', 'sim'],
-      damage: ['local', 'docker'],
-      disk: ['docker'],
+      partition: ['local', 'docker', 'netns', 'sim'],
+      kill: ['local', 'docker', 'netns', 'sim'],
+      damage: ['local', 'docker', 'netns'],
+      disk: ['docker', 'netns'],
+      power: ['docker'],
       clock: ['docker'],
       cpu: ['docker'],
-      loss: ['docker'],
-      bandwidth: ['local', 'docker'],
-      rolling: ['local', 'docker'],
-      exec: ['local', 'docker', 'endpoints'],
-      membership: ['local', 'docker', 'sim'],
-      transfer: ['local', 'docker', 'sim'],
+      loss: ['docker', 'netns'],
+      bandwidth: ['local', 'docker', 'netns'],
+      rolling: ['local', 'docker', 'netns'],
+      exec: ['local', 'docker', 'netns', 'endpoints'],
+      membership: ['local', 'docker', 'netns', 'sim'],
+      transfer: ['local', 'docker', 'netns', 'sim'],
     });
     const header = describeNemeses(all, CLUSTER_KINDS).split('\n')[0];
-    expect(header).toMatch(/LOCAL +DOCKER +ENDPOINTS +SIM/);
+    expect(header).toMatch(/LOCAL +DOCKER +NETNS +ENDPOINTS +SIM/);
     const fewer = describeNemeses(all, new Map([...CLUSTER_KINDS].slice(0, 1)));
     expect(fewer).not.toContain('ENDPOINTS');
   });

@@ -1,3 +1,4 @@
+import { probeNamespaceSupport } from '../../clusters/netns/tools.ts';
 import { diagnose, type Diagnosis } from '../../experiments/doctor/diagnosis.ts';
 import { probeDockerEngine } from '../../experiments/doctor/containers.ts';
 import { probeEtcd, probeMachine } from '../../experiments/doctor/machine.ts';
@@ -15,7 +16,12 @@ export interface DoctorJson extends Diagnosis {
 
 export async function runDoctorCommand({ resultsDir, json }: DoctorFlags): Promise<ExitCode> {
   const [machine, engine] = await Promise.all([probeMachine(resultsDir), probeDockerEngine()]);
-  const diagnosis = diagnose({ machine, engine, etcd: probeEtcd() });
+  const diagnosis = diagnose({
+    machine,
+    engine,
+    etcd: probeEtcd(),
+    namespaces: probeNamespaceSupport(),
+  });
   const asJson: DoctorJson = { schema: 1, ...diagnosis };
   process.stdout.write(
     json === true ? `${JSON.stringify(asJson)}\n` : describeDiagnosis(diagnosis, process.stdout),

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { connectEngine } from '../../clusters/docker/engine.ts';
+import { probeNamespaceSupport } from '../../clusters/netns/tools.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { DEFAULT_SPEC_BY_TARGET } from '../../targets/install/catalog.ts';
 import { findProgram } from '../../targets/install/find.ts';
@@ -21,6 +22,7 @@ export type TestDependency =
   | 'mariadb'
   | 'python'
   | 'docker'
+  | 'netns'
   | 'chromium';
 
 /**
@@ -66,6 +68,10 @@ const DEPENDENCY_PROBES: Readonly<
       ? undefined
       : 'Python is not installed (Debian: python3)',
   docker: whyDockerMissing,
+  netns() {
+    const support = probeNamespaceSupport();
+    return 'why' in support ? support.why : undefined;
+  },
   chromium: () =>
     chromiumPath() === undefined ? 'chromium is not installed (Debian: chromium)' : undefined,
 };

@@ -33,7 +33,12 @@ const engine: DockerEngineFacts = {
     hasLoopDevices: true,
   },
 };
-const fit: EnvironmentFacts = { machine, engine, etcd: { version: '3.5.16' } };
+const fit: EnvironmentFacts = {
+  machine,
+  engine,
+  etcd: { version: '3.5.16' },
+  namespaces: { unshareFlags: [], hasNetem: true },
+};
 const noEngine = {
   code: 'GONG-E201',
   what: 'no Docker engine runs',
@@ -55,7 +60,14 @@ test('every check passes and every run mode works on a fully equipped machine', 
   const diagnosis = diagnose(fit);
   expect(failedChecks(fit)).toEqual({});
   expect(diagnosis.isFit).toBe(true);
-  expect(diagnosis.ways.map(({ works }) => works)).toEqual([true, true, true]);
+  expect(diagnosis.ways.map(({ works }) => works)).toEqual([true, true, true, true]);
+});
+
+test('a machine without network namespaces gets a warning with the remedy', () => {
+  const namespaces = { why: 'ip is not installed', fix: 'sudo apt-get install iproute2' };
+  const { machine: checks, ways, isFit } = diagnose({ ...fit, namespaces });
+  expect(checks.at(-1)).toMatchObject({ status: 'warning', fix: namespaces.fix });
+  expect([isFit, ways.at(-1)?.works]).toEqual([true, false]);
 });
 
 test.each<[string, Partial<MachineFacts>, Readonly<Record<string, string>>]>([
@@ -119,11 +131,11 @@ describe('without Docker', () => {
 
   test('an etcd that is not installed can run only in containers', () => {
     const etcd = { version: undefined };
-    expect(diagnose({ ...facts, etcd }).ways.at(-1)).toEqual({
+    expect(diagnose({ ...facts, etcd }).ways[2]).toEqual({
       command: 'npx gong run --target etcd',
       works: false,
     });
-    expect(diagnose({ ...fit, etcd }).ways.at(-1)).toEqual({
+    expect(diagnose({ ...fit, etcd }).ways[2]).toEqual({
       command: 'npx gong run --target etcd --cluster docker',
       works: true,
     });
@@ -139,7 +151,7 @@ test('missing iptables support rules out container runs, and other missing featu
     rates: 'warning',
     disks: 'warning',
   });
-  expect(diagnose(facts).ways.map(({ works }) => works)).toEqual([true, false, true]);
+  expect(diagnose(facts).ways.map(({ works }) => works)).toEqual([true, false, true, true]);
 });
 
 test('a skipped container probe gives a warning', () => {
@@ -150,6 +162,7 @@ test('a skipped container probe gives a warning', () => {
 
 describe('gong doctor text output', () => {
   const bad: EnvironmentFacts = {
+    namespaces: { why: 'only Linux has network namespaces', fix: 'npx gong run --cluster docker' },
     machine: {
       ...machine,
       cores: 128,

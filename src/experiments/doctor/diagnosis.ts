@@ -50,7 +50,7 @@ const CLOCK_RESOLUTION_NS_MAX = 10_000;
 const SLOW_CLOCK_SOURCES = ['hpet', 'acpi_pm', 'jiffies', 'refined-jiffies'];
 
 /** Evaluates the collected facts without any I/O. */
-export function diagnose({ machine, engine, etcd }: EnvironmentFacts): Diagnosis {
+export function diagnose({ machine, engine, etcd, namespaces }: EnvironmentFacts): Diagnosis {
   const { platform, nodeVersion } = machine;
   const own: readonly DoctorCheckResult[] = [
     { name: 'node', status: 'ok', found: nodeVersion, why: 'runs Gong and its nodes' },
@@ -60,6 +60,7 @@ export function diagnose({ machine, engine, etcd }: EnvironmentFacts): Diagnosis
     checkOpenFiles(machine),
     checkPorts(machine),
     checkClock(machine),
+    checkNamespaces(namespaces),
   ];
   const containers =
     'code' in engine ? [describeEngineFailure(engine, platform)] : checkDockerEngine(engine);
@@ -69,7 +70,10 @@ export function diagnose({ machine, engine, etcd }: EnvironmentFacts): Diagnosis
     machine: own,
     containers,
     systems: [checkEtcd(etcd, platform)],
-    ways: listRunModes({ isFit, hasContainers, hasEtcd: etcd.version !== undefined }),
+    ways: [
+      ...listRunModes({ isFit, hasContainers, hasEtcd: etcd.version !== undefined }),
+      { command: 'npx gong run --cluster netns', works: isFit && !('why' in namespaces) },
+    ],
     isFit,
   };
 }
@@ -144,6 +148,19 @@ function checkClock({ clock: { source, stepNs } }: MachineFacts): DoctorCheckRes
     detail: 'latency measurements are coarse; verdicts are not affected',
     fix: 'cat /sys/devices/system/clocksource/*/available_clocksource',
   };
+}
+
+function checkNamespaces(support: EnvironmentFacts['namespaces']): DoctorCheckResult {
+  const facts = { name: 'netns', why: 'for --cluster netns' };
+  if ('why' in support)
+    return {
+      ...facts,
+      status: 'warning',
+      found: 'unavailable',
+      detail: support.why,
+      fix: support.fix,
+    };
+  return { ...facts, status: 'ok', found: support.hasNetem ? 'available' : 'no slow links' };
 }
 
 /** A short description and a fix command for each Docker error code. */

@@ -1,8 +1,11 @@
+import type { NamespaceSupport } from '../../clusters/netns/tools.ts';
+
 /** The raw observations of this machine, which `diagnose` evaluates. */
 export interface EnvironmentFacts {
   readonly machine: MachineFacts;
   readonly engine: DockerEngineFacts | DockerEngineFailure;
   readonly etcd: EtcdFacts;
+  readonly namespaces: NamespaceSupport;
 }
 
 export interface MachineFacts {

@@ -82,8 +82,8 @@ export const SIMULATED_CLUSTER_KIND: ClusterKind = {
 /** The cluster kinds that Gong can start, by their `--cluster` value. */
 export const STARTABLE_CLUSTERS: ReadonlyMap<string, ClusterKind> = new Map([
   ['local', LOCAL_CLUSTER_KIND],
-  ['netns', NETNS_CLUSTER_KIND],
   ['docker', DOCKER_CLUSTER_KIND],
+  ['netns', NETNS_CLUSTER_KIND],
 ]);
 
 export const CLUSTER_KINDS: ReadonlyMap<string, ClusterKind> = new Map([

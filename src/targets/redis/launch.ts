@@ -4,7 +4,7 @@ import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { type FoundProgram, requireProgram } from '../install/find.ts';
-import { planRelayAddresses, type RelayConfig } from '../relay/announced.ts';
+import { hasOwnAddress, planRelayAddresses, type RelayConfig } from '../relay/announced.ts';
 import type { WrappedProgram } from '../relay/run-and-exit.ts';
 import type { TcpAddress } from '../relay/tcp.ts';
 import { mapNodesToRoleNames } from '../roles.ts';
@@ -39,15 +39,11 @@ export interface RedisNodeOptions {
   readonly program: Pick<FoundProgram, 'file' | 'env'>;
   /** The command that runs `wrapper.ts`. */
   readonly wrapper: readonly [command: string, program: string];
-  /** Extra arguments for the server. */
-  readonly args?: readonly string[];
 }
 
 export const CONTAINER_OPTIONS: RedisNodeOptions = {
   program: { file: 'redis-server', env: {} },
   wrapper: ['node', '/gong/redis-keeper.mjs'],
-  // Clients connect from outside the container, through a port published only on loopback.
-  args: ['--protected-mode', 'no'],
 };
 
 /** @throws UserError when the program is not installed */
@@ -62,7 +58,7 @@ export function localNodeOptions(program: string, { version }: LaunchRequest): R
  */
 export function redisLaunchSpec(
   request: LaunchRequest,
-  { program, wrapper, args = [] }: RedisNodeOptions,
+  { program, wrapper }: RedisNodeOptions,
   flavor: RedisVariant = 'redis',
 ): LaunchSpec {
   const { dataDir, host, clientPort, peerPort, initial, settings } = request;
@@ -78,7 +74,8 @@ export function redisLaunchSpec(
     args: [
       ...own.args,
       ...toCommandLineFlags({ bind: host, port: clientPort, dir: path.resolve(dataDir) }),
-      ...args,
+      // Only Gong and the other nodes can reach an address other than the loopback address.
+      ...(hasOwnAddress(host) ? ['--protected-mode', 'no'] : []),
     ],
     env: program.env,
     server: { host, port: clientPort },

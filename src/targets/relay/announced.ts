@@ -72,7 +72,7 @@ export function unproxiedPeerAddress({ host, port }: TcpAddress): TcpAddress {
   return { host: loopbackHostForPort(port, 1 + (port % 2)), port };
 }
 
-/** Returns whether a node has its own network namespace, and so shares no address with others. */
+/** Returns whether a node has its own address, as in a container or a network namespace. */
 export function hasOwnAddress(host: string): boolean {
   return host !== '127.0.0.1';
 }

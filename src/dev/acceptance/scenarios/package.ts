@@ -128,9 +128,17 @@ async function checkReadOnlyInstall(home: string, { id, log }: ScenarioContext):
     home,
     id,
   );
+  // An ordinary user enters namespaces in another way than root, who runs the other tests in CI.
+  const namespaces = await shell(
+    `${who} unshare --user --net true && echo netns || true`,
+    home,
+    id,
+  );
+  const isNetns = namespaces.stdout !== '' && (await isDependencyPresent('netns', log));
+  const cluster = isNetns ? 'netns' : 'local';
   const gong = 'node node_modules/gong/src/cli/gong.mjs';
   await shell(
-    `${who} ${gong} ${GONG_RUN} --nodes 1 --duration 4s --results-dir '${results}' >&2`,
+    `${who} ${gong} ${GONG_RUN} --cluster ${cluster} --nodes 1 --duration 4s --results-dir '${results}' >&2`,
     home,
     id,
     {
@@ -139,7 +147,7 @@ async function checkReadOnlyInstall(home: string, { id, log }: ScenarioContext):
     },
   );
   await shell('chmod -R u+w node_modules', home, id);
-  log('read-only node_modules: passed');
+  log(`read-only node_modules, --cluster ${cluster}: passed`);
 }
 
 async function checkNodeVersion(
