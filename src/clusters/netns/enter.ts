@@ -14,10 +14,10 @@ const OUTER_NETNS_ENV_VAR = 'GONG_OUTER_NETNS';
 
 const readOwnNetns = (): string => readlinkSync('/proc/self/ns/net');
 
-/** SAFETY: only a process for which this is true may create bridges and mounts. */
+/** Returns whether `rerunInNamespaces` started this process. */
 export function isInsideNamespaces(): boolean {
   const outer = process.env[OUTER_NETNS_ENV_VAR];
-  return outer !== undefined && outer !== readOwnNetns();
+  return outer !== undefined && process.send !== undefined && outer !== readOwnNetns();
 }
 
 /**

@@ -5,7 +5,7 @@ import { usageError } from '../../lib/failure-message.ts';
 import { extendCluster } from '../extend-cluster.ts';
 import { launchClusterAt, type LocalClusterOptions } from '../local/launch.ts';
 import { PacketFilter } from '../packets/packet-filter.ts';
-import { EMPTY_SEGMENT_MATCH, formatTable, formatTestRules, lossMatch } from '../packets/rules.ts';
+import { emptySegmentMatch, formatTable, formatTestRules, lossMatch } from '../packets/rules.ts';
 import { MemoryDiskFaults, mountNodeDisks } from './disks.ts';
 import { isInsideNamespaces } from './enter.ts';
 import { NamespaceLinks } from './links.ts';
@@ -16,14 +16,20 @@ import { namespaceError } from './tools.ts';
 const CLIENT_PORT = 7_100;
 const PEER_PORT_OFFSET = 10;
 /** The capabilities with which Gong controls the namespaces are not for the nodes. */
-const DROP_CAPABILITIES = ['setpriv', '--ambient-caps=-all', '--inh-caps=-all', '--'];
+const DROP_CAPABILITIES = [
+  'setpriv',
+  '--ambient-caps=-all',
+  '--inh-caps=-all',
+  '--bounding-set=-net_admin,-sys_admin',
+  '--',
+];
 
 const FILTER_REQUIREMENTS = {
-  testRules: formatTestRules('filter', [`INPUT ${EMPTY_SEGMENT_MATCH} ${lossMatch(0.5)} -j DROP`]),
+  testRules: formatTestRules('filter', [`INPUT ${emptySegmentMatch(5)} ${lossMatch(0.5)} -j DROP`]),
   unsupported: (why: string) =>
     namespaceError(
       `the kernel cannot filter packets: ${why}`,
-      'run sudo modprobe -a nf_tables nft_compat xt_length xt_statistic, or use --cluster local',
+      'run sudo modprobe -a nf_tables nft_compat xt_u32 xt_statistic, or use --cluster local',
     ),
 };
 

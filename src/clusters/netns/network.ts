@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type FileHandle, open } from 'node:fs/promises';
+import { networkInterfaces } from 'node:os';
 import type { NodeId } from '../../contracts/names.ts';
 import { assert } from '../../lib/assert.ts';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
@@ -27,7 +28,7 @@ const NODE_SYSCTLS = {
   [`ipv6/conf/${NODE_DEVICE}/disable_ipv6`]: 1,
   // TCP doubles its timeout throughout a partition, which would outlast the heal by as long again.
   'ipv4/tcp_rto_max_ms': 1_000,
-  // The shorter timeout must not end connections sooner.
+  // With that timeout, this maximum lets a connection survive a partition of four minutes.
   'ipv4/tcp_retries2': 255,
   // These two are for connections that are forwarded to 127.0.0.1.
   [`ipv4/conf/${NODE_DEVICE}/route_localnet`]: 1,
@@ -42,7 +43,9 @@ let networkCount = 0;
  * kernel removes them when this process and the nodes have ended.
  */
 export async function createNodeNetwork(names: readonly NodeId[]): Promise<NodeNetwork> {
-  assert(isInsideNamespaces(), "the machine's own network must not be changed");
+  // SAFETY: a new namespace has no devices but Gong's own.
+  const isOwn = Object.keys(networkInterfaces()).every((name) => /^(lo|gong\d+)$/.test(name));
+  assert(isInsideNamespaces() && isOwn, "the machine's own network must not be changed");
   const id = networkCount++ % 256;
   const [bridge, subnet] = [`gong${id}`, `10.77.${id}`];
   await using stack = new AsyncDisposableStack();

@@ -39,11 +39,15 @@ export interface PacketCount {
   readonly bytes: number;
 }
 
-/**
- * Matches the TCP segments that carry no message. Headers take up to 80 bytes, and Linux sets PSH
- * on the last segment of every write.
- */
-export const EMPTY_SEGMENT_MATCH = '-p tcp --tcp-flags PSH NONE -m length --length 0:80';
+/** The lengths of a TCP header in words of four bytes. */
+const TCP_HEADER_WORDS = Array.from({ length: 11 }, (_, i) => 5 + i);
+
+/** Matches a TCP segment without data that has this header length and no IP options. */
+export function emptySegmentMatch(headerWords: number): string {
+  // The tests read the IP header length, the total length and the TCP header length.
+  const tests = `0>>24&0xF=5&&0&0xFFFF=${20 + 4 * headerWords}&&32>>28=${headerWords}`;
+  return `-p tcp -m u32 --u32 ${tests}`;
+}
 
 /** Returns the `iptables-restore --noflush` input that creates the chains of a node. */
 export function buildCounterRules(node: NodeId, nodes: readonly NodeAddress[]): string {
@@ -82,7 +86,14 @@ export function buildFilterRules(
             : listDialerRules(direction, { inward, outward }, jump);
       return own.map((rule) => `-A GONG -s ${address} ${rule}`);
     });
-  return formatTable('filter', [':GONG - [0:0]', ...rules]);
+  const empty = TCP_HEADER_WORDS.map(
+    (words) => `-A GONG-EMPTY ${emptySegmentMatch(words)} -j ACCEPT`,
+  );
+  return formatTable('filter', [
+    ':GONG - [0:0]',
+    ...(direction.by === 'sender' ? [':GONG-EMPTY - [0:0]', ...empty] : []),
+    ...rules,
+  ]);
 }
 
 function listSenderRules(
@@ -93,7 +104,7 @@ function listSenderRules(
     ...(loss > 0 ? [`${lossMatch(loss)} ${jump('LOST')}`] : []),
     `-p tcp --syn ${jump('OPENED')}`,
     // Handshakes and acknowledgements cross a one-way cut, or the opposite direction would stall.
-    `${EMPTY_SEGMENT_MATCH} -j ACCEPT`,
+    '-p tcp --tcp-flags PSH,FIN,RST NONE -j GONG-EMPTY',
     jump(isCut ? 'CUT' : 'PASSED'),
   ];
 }

@@ -160,7 +160,7 @@ function checkNamespaces(support: EnvironmentFacts['namespaces']): DoctorCheckRe
       detail: support.why,
       fix: support.fix,
     };
-  return { ...facts, status: 'ok', found: support.hasNetem ? 'available' : 'no slow links' };
+  return { ...facts, status: 'ok', found: support.hasNetem ? 'available' : 'available, no netem' };
 }
 
 /** A short description and a fix command for each Docker error code. */

@@ -153,7 +153,9 @@ export async function loadSystemUnderTest(
 function listFaultsWithoutKernelSupport(): readonly [string, string][] {
   const support = probeNamespaceSupport();
   const lacksNetem = 'hasNetem' in support && !support.hasNetem;
-  return lacksNetem ? [['slow', 'this kernel has no netem, which delays packets']] : [];
+  return lacksNetem
+    ? [['slow', '--cluster netns delays packets with netem, which this kernel lacks']]
+    : [];
 }
 
 /** Configures the target for this run. Throws a usage error if its roles need more nodes. */
