@@ -51,6 +51,26 @@ test('schedules use every kind and every trigger', () => {
   expect(new Set(faults.flatMap(({ on }) => on ?? [])).size).toBe(4);
 });
 
+test('some schedules restart nodes during a partition, and kill the leader as it heals', () => {
+  const faults = [
+    ...FAULTS,
+    { kind: 'kill', shape: 'all', hitsLeader: false, isRestricted: false },
+  ];
+  const limits = { ...LIMITS, faults, endNsMax: 60 * SECOND };
+  const [, , cut, inner, last, final] = drawSchedule(limits, 4, makeRandom(1));
+  const healNs = (cut?.atNs ?? NaN) + (cut?.durationNs ?? NaN);
+  expect([cut?.kind, inner?.kind, last?.shape, final?.shape]).toEqual([
+    'partition',
+    'kill',
+    'leader',
+    'all',
+  ]);
+  expect((inner?.atNs ?? NaN) + (inner?.durationNs ?? NaN)).toBeLessThan(healNs - 2 * SECOND);
+  expect(Math.abs((last?.atNs ?? NaN) - healNs)).toBeLessThanOrEqual(MILLISECOND);
+  const short = drawSchedule({ ...limits, endNsMax: 12 * SECOND }, 4, makeRandom(1));
+  expect(short.every(({ atNs, durationNs }) => atNs + durationNs <= 12 * SECOND)).toBe(true);
+});
+
 test('the search varies the schedules that reached new states, and no others', () => {
   const search = new ScheduleSearch();
   const random = makeRandom(1);

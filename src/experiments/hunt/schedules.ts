@@ -29,6 +29,8 @@ export interface ScheduleLimits {
   readonly unitNs: number;
   /** The time by which every fault has healed. */
   readonly endNs: number;
+  /** Replaces `endNs` for a schedule that needs more time. */
+  readonly endNsMax?: number;
   readonly faultsAtOnce: number;
   /** Replaces the durations that `unitNs` gives. */
   readonly faultDuration?: DurationRange | undefined;
@@ -46,6 +48,16 @@ const PRIMARY_MIXES: readonly (readonly string[])[] = [
   ['partition'],
   [],
 ];
+/** One of this many schedules is a takeover, if the target survives partitions and kills. */
+const TAKEOVER_PERIOD = 5;
+/** These partitions leave a connected majority, which can make progress without the victims. */
+const MINORITY_SHAPES = ['one', 'halves', 'leader-minority'];
+/** The time for an election and a few writes, in units. */
+const PROGRESS_UNITS = { min: 2.5, max: 4 };
+const DOWN_UNITS = { min: 0.3, max: 1 };
+/** Restarted processes need about this long before they can hold an election. */
+const STARTUP_NS = 2.5 * SECOND;
+const FULL_RESTART_PROBABILITY = 0.5;
 const OTHER_KIND_PROBABILITY = 0.12;
 const WAIT_UNITS = 2;
 /** These faults wait for the store, often far beyond their duration, so a schedule has few. */
@@ -82,6 +94,9 @@ export function drawSchedule(
   random: SeededRandomGenerator,
 ): readonly TrialFault[] {
   if (limits.faults.length === 0) return [];
+  const isTakeover = round % TAKEOVER_PERIOD === TAKEOVER_PERIOD - 1;
+  const takeover = isTakeover ? drawTakeoverSchedule(limits, random) : [];
+  if (takeover.length > 0) return takeover;
   const swarm = { ...limits, faults: drawKinds(limits.faults, round, random) };
   const lanes = Math.max(
     random.integer(1, limits.faultsAtOnce),
@@ -101,6 +116,53 @@ export function drawSchedule(
     }
   }
   return fitToLimits(faults, limits);
+}
+
+/**
+ * Draws a schedule in which an outdated minority gets the chance to take over. Independent faults
+ * rarely occur in this order. Returns no faults if the limits do not allow it.
+ *
+ * 1. Elections move the cluster away from its initial state.
+ * 2. A minority is cut off, while other nodes restart and make progress.
+ * 3. The leader is killed as the minority returns.
+ * 4. All nodes restart, so that they serve what they stored instead of what they had in memory.
+ */
+function drawTakeoverSchedule(
+  limits: ScheduleLimits,
+  random: SeededRandomGenerator,
+): readonly TrialFault[] {
+  const { unitNs, endNsMax: endNs = limits.endNs } = limits;
+  const select = (kind: string, shapes: readonly string[]): readonly DrawableFault[] =>
+    limits.faults.filter((one) => one.kind === kind && shapes.includes(one.shape));
+  const cuts = select('partition', MINORITY_SHAPES);
+  const [onLeader, onAll] = [select('kill', ['leader']), select('kill', ['all'])];
+  const canNest = limits.faultsAtOnce > 1 && limits.faultDuration === undefined;
+  if (!canNest || [cuts, onLeader, onAll].some(({ length }) => length === 0)) return [];
+  const faults: TrialFault[] = [];
+  let atNs = FIRST_TRIAL_FAULT_NS;
+  const drawNs = (units: typeof GAP_UNITS): number => drawLogUniform(units, random) * unitNs;
+  const drawOneOf = (some: readonly DrawableFault[], durationNs: number): TrialFault => {
+    const { kind, shape, seed } = drawFault({ ...limits, faults: some }, atNs, random);
+    return { kind, shape, seed, atNs, durationNs };
+  };
+  const restart = (some: readonly DrawableFault[]): void => {
+    faults.push({ ...drawOneOf(some, drawNs(DOWN_UNITS)), on: 'write' });
+    atNs += drawNs(PROGRESS_UNITS);
+  };
+  restart(onLeader);
+  restart(onLeader);
+  const cut = drawOneOf(cuts, 0);
+  atNs += drawNs(PROGRESS_UNITS) / 2;
+  restart(
+    random.float() < FULL_RESTART_PROBABILITY
+      ? onAll
+      : select('kill', ['leader', 'majority', 'all']),
+  );
+  atNs += STARTUP_NS;
+  faults.push({ ...cut, durationNs: atNs - cut.atNs }, drawOneOf(onLeader, drawNs(PROGRESS_UNITS)));
+  atNs += 2 * drawNs(PROGRESS_UNITS);
+  restart(onAll);
+  return atNs > endNs ? [] : fitToLimits(faults, { ...limits, endNs });
 }
 
 /** Adds, removes, moves or replaces a few faults of a schedule. */

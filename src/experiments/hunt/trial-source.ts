@@ -152,6 +152,7 @@ export class TrialSource {
       faults: cluster.faults,
       unitNs,
       endNs,
+      endNsMax: lengthNsMax,
       faultsAtOnce: this.#mustNotOverlap(cluster) ? 1 : faultsAtOnce,
       faultDuration,
     };
