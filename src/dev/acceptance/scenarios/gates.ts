@@ -1,7 +1,13 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type ProcessResult, gong, startProcess, createTempDirectory } from '../gong.ts';
+import {
+  type ProcessResult,
+  gong,
+  startProcess,
+  createTempDirectory,
+  LOW_RATE_FLAGS,
+} from '../gong.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 import { errorMessage } from '../../../lib/text.ts';
@@ -66,13 +72,13 @@ const GATE_CASES: readonly GateCase[] = [
   {
     gate: /^fault-1-election$/,
     nemesisDefect: 'hits-a-follower',
-    args: `${SLOW_ELECTION_FLAGS} --nemesis partition:leader --duration 7s --nemesis-interval 4s`,
+    args: `${SLOW_ELECTION_FLAGS} ${LOW_RATE_FLAGS.join(' ')} --nemesis partition:leader --duration 7s --nemesis-interval 4s`,
     isShort: true,
   },
   {
     gate: /^fault-1-cut-off-side$/,
     nemesisDefect: 'does-nothing',
-    args: `${RAFT_CLUSTER_FLAGS} --nemesis partition:one`,
+    args: `${RAFT_CLUSTER_FLAGS} ${LOW_RATE_FLAGS.join(' ')} --nemesis partition:one`,
     isShort: true,
   },
   ...(

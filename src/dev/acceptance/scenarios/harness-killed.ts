@@ -6,6 +6,7 @@ import {
   findOutdatedNodeJs,
   startProcess,
   createTempDirectory,
+  LOW_RATE_FLAGS,
 } from '../gong.ts';
 import { assertNoProcessLeft, listTaggedProcesses, waitUntil } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
@@ -40,7 +41,10 @@ export const harnessKilled: Scenario = {
 
 async function runUntilBusy(id: string, results: string, command = process.execPath) {
   const args = ['run', '--nodes', '3', '--duration', '60s', '--nemesis', 'partition,kill:one'];
-  const run = startProcess([GONG_PROGRAM, ...args, '--results-dir', results], { id, command });
+  const run = startProcess([GONG_PROGRAM, ...args, ...LOW_RATE_FLAGS, '--results-dir', results], {
+    id,
+    command,
+  });
   await waitUntil('clients to run', 120_000, () => {
     must(run.child.exitCode === null, `gong ended by itself:\n${run.stderrSoFar()}`);
     if ((run.stderrSoFar().match(/ok\/s/g) ?? []).length < 2) return false;

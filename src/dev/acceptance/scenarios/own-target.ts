@@ -11,6 +11,7 @@ import {
   readJsonLines,
   runShellScript,
   type StartOptions,
+  LOW_RATE_FLAGS,
 } from '../gong.ts';
 import {
   readScriptCalls,
@@ -167,7 +168,7 @@ async function startScriptedRun(
   script: string,
 ) {
   const args = ['--target', project.target, '--endpoints', url, '--nemesis', 'exec:./cut.sh'];
-  const options = ['--duration', '20s', '--nemesis-interval', '8s'];
+  const options = ['--duration', '20s', '--nemesis-interval', '8s', ...LOW_RATE_FLAGS];
   const running = startProcess([GONG_PROGRAM, 'run', ...args, ...options], {
     id,
     cwd: project.path,

@@ -25,8 +25,8 @@ const LONG_TIMEOUT_SETTINGS = {
   'raft.requestTimeout': '30s',
 };
 const SHORT_FORM_SETTINGS = {
-  'raft.snapshotThreshold': '2000',
-  'raft.snapshotTrailing': '2000',
+  'raft.snapshotThreshold': '500',
+  'raft.snapshotTrailing': '500',
   ...LONG_TIMEOUT_SETTINGS,
 };
 
@@ -66,7 +66,7 @@ function makePutRequestGenerator(
 }
 
 async function checkCatchUp({ isShort, log }: ScenarioContext): Promise<void> {
-  const count = isShort ? 10_000 : 50_000;
+  const count = isShort ? 2_500 : 50_000;
   const settings = isShort ? SHORT_FORM_SETTINGS : {};
   await using directory = await createTempDirectory();
   await using nodes = await startNodes(directory.path, settings);
@@ -109,7 +109,7 @@ async function checkCatchUp({ isShort, log }: ScenarioContext): Promise<void> {
 }
 
 async function checkBoundedLog({ isShort, log }: ScenarioContext): Promise<void> {
-  const count = isShort ? 15_000 : 500_000;
+  const count = isShort ? 4_000 : 500_000;
   const settings = isShort ? SHORT_FORM_SETTINGS : {};
   await using directory = await createTempDirectory();
   await using nodes = await startNodes(directory.path, settings);
@@ -127,7 +127,7 @@ async function checkBoundedLog({ isShort, log }: ScenarioContext): Promise<void>
     return one && { ...one, path: `/kv/key-${Math.floor(Math.random() * 1000)}` };
   }).finally(() => clearInterval(watch));
   must(written.failed === 0, `${written.failed} of ${count} writes failed`);
-  const entriesMax = isShort ? 8000 : 50_000;
+  const entriesMax = isShort ? 2_000 : 50_000;
   // A busy disk may delay the last snapshot; further writes trigger the next one.
   const giveUpMs = performance.now() + (isShort ? 60_000 : 0);
   let entries = await countLogEntries(nodes, leader);
@@ -150,7 +150,7 @@ async function countLogEntries(nodes: DevCluster, id: NodeId): Promise<number> {
 }
 
 async function checkSnapshotSlices({ isShort, log }: ScenarioContext): Promise<void> {
-  const keys = isShort ? 100_000 : 1_000_000;
+  const keys = isShort ? 30_000 : 1_000_000;
   const settings = { ...LONG_TIMEOUT_SETTINGS, 'raft.snapshotTrailing': '100' };
   await using directory = await createTempDirectory();
   const start = (threshold: string): Promise<DevCluster> =>
@@ -228,7 +228,7 @@ async function measureLeaderMessageGapP99(nodes: DevCluster, isShort: boolean): 
       ),
     );
   const before = await read();
-  for (let burst = 0; burst < (isShort ? 4 : 15); burst++) {
+  for (let burst = 0; burst < (isShort ? 2 : 15); burst++) {
     const { failed } = await sendWritesInLoop(
       nodes.cluster.url(leader),
       32,
