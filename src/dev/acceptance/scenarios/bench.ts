@@ -70,7 +70,7 @@ async function checkBenchFindsPlantedBug(
   { log }: ScenarioContext,
   runBench: BenchCommandRunner,
 ): Promise<void> {
-  const planted = ['--defect', 'client-reads-old-values'];
+  const planted = ['--defect', 'client-reads-old-values', '--operations', 'read', '--no-ceiling'];
   const ended = await runBench([...planted, ...SHORT_LOAD_FLAGS]);
   must(ended.code === 1, `a planted bug ended with ${ended.code}\n${ended.stdout}${ended.stderr}`);
   const line = ended.stdout.split('\n').find((one) => one.startsWith('NO RESULT'));

@@ -18,8 +18,8 @@ const RUNS_PER_DEFECT = 5;
 const CONTROL_RUN_COUNT = 10;
 /** The minimum number of planted bugs that clients can observe. */
 const PLANTED_BUG_COUNT_MIN = 12;
-/** The short form runs one bug that needs a fault and one that needs none. */
-const SHORT_FORM_DEFECTS = ['stale-leader-read', 'forwarded-twice'];
+/** The short form runs a bug that needs a fault. A test runs one that needs none. */
+const SHORT_FORM_DEFECTS = ['stale-leader-read'];
 
 export const plantedBugs: Scenario = {
   name: 'planted-bugs',

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { propertyTestRuns } from '../../../../checker/testing/runs.ts';
 import type { HistoryEvent } from '../../../../checker/index.ts';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { Violation } from '../../violation.ts';
@@ -151,7 +152,7 @@ async function failing(
 }
 
 /** The planted bugs that a few seconds of simulated time expose. */
-const QUICK = ['vote-twice', 'acknowledge-before-fsync'];
+const QUICK = ['acknowledge-before-fsync', 'vote-twice'].slice(0, propertyTestRuns(2));
 
 test.each(QUICK)(
   'shrinking reduces the failing schedule of %s to at most a quarter',
