@@ -32,8 +32,6 @@ export class PodProcessManager {
   readonly #pods = new Map<NodeId, Pod>();
   readonly #exits = new ExitReporter();
   readonly #queue = new KeyedSerialQueue();
-  /** For each active fault that may end a node, a test of whether the fault caused an exit. */
-  readonly #exitAllowances = new Set<(exit: NodeExit) => boolean>();
   #isShuttingDown = false;
 
   constructor(nodes: readonly NodeId[]) {
@@ -67,16 +65,9 @@ export class PodProcessManager {
     return defined(this.#pods.get(node), `unknown node ${node}`);
   }
 
-  /**
-   * Treats exits of the node as expected until disposal, because an active fault such as a full
-   * disk may cause them. The caller must restart the node.
-   *
-   * @param isCausedByFault - returns whether the fault caused an exit; by default, always true
-   */
-  allowExits(node: NodeId, isCausedByFault: (exit: NodeExit) => boolean = () => true): Disposable {
-    const isAllowed = (exit: NodeExit): boolean => exit.node === node && isCausedByFault(exit);
-    this.#exitAllowances.add(isAllowed);
-    return { [Symbol.dispose]: () => void this.#exitAllowances.delete(isAllowed) };
+  /** See `ExitReporter.allowExits`. */
+  allowExits(node: NodeId, isCausedByFault?: (exit: UnexpectedExit) => boolean): Disposable {
+    return this.#exits.allowExits(node, isCausedByFault);
   }
 
   onUnexpectedExit(listener: (exit: UnexpectedExit) => void): void {
@@ -89,8 +80,6 @@ export class PodProcessManager {
     // During shutdown, a container may be removed before its exit status is seen.
     const isRemoved = this.#isShuttingDown && code === null && signal === null;
     if (ended.isExpected || isRemoved) return;
-    // Use `filter` instead of `some`, so that every active fault sees the exit.
-    if ([...this.#exitAllowances].filter((isAllowed) => isAllowed(ended)).length > 0) return;
     this.#exits.report({ node, code, signal, lastLines });
   }
 

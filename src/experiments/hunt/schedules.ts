@@ -136,8 +136,8 @@ function drawTakeoverSchedule(
     limits.faults.filter((one) => one.kind === kind && shapes.includes(one.shape));
   const cuts = select('partition', MINORITY_SHAPES);
   const [onLeader, onAll] = [select('kill', ['leader']), select('kill', ['all'])];
-  const canNest = limits.faultsAtOnce > 1 && limits.faultDuration === undefined;
-  if (!canNest || [cuts, onLeader, onAll].some(({ length }) => length === 0)) return [];
+  const canOverlap = limits.faultsAtOnce > 1 && limits.faultDuration === undefined;
+  if (!canOverlap || [cuts, onLeader, onAll].some(({ length }) => length === 0)) return [];
   const faults: TrialFault[] = [];
   let atNs = FIRST_TRIAL_FAULT_NS;
   const drawNs = (units: typeof GAP_UNITS): number => drawLogUniform(units, random) * unitNs;

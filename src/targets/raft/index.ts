@@ -27,6 +27,7 @@ import {
 } from '../../raft/client/calls.ts';
 import { Connection, type HttpExchangeResult } from '../http/connection.ts';
 import { type JsonObject, parseJsonObject, parseMembers } from '../responses.ts';
+import { hasOwnAddress } from '../relay/announced.ts';
 import { connectTo } from './client.ts';
 import { chooseFileCorruption } from './damage.ts';
 import { readMetric } from '../http/metrics.ts';
@@ -94,8 +95,8 @@ export function makeRaftTarget(
         built.get(request.version) ?? entry,
         ...extraArgs,
         ...buildArgs(request),
-        // Any other address is in a network that only Gong and the nodes can reach.
-        ...(request.host === '127.0.0.1' ? [] : ['--insecure']),
+        // Such an address is in a network that only Gong and the nodes can reach.
+        ...(hasOwnAddress(request.host) ? ['--insecure'] : []),
       ],
       env: {},
     }),
