@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { columnsOf, findMalformed, MODELS, type Json, type Operation } from './index.ts';
+import { propertyTestRuns } from './testing/runs.ts';
 
 const integer = fc.oneof(fc.nat({ max: 3 }), fc.integer({ min: 0, max: 0x3fff_ffff }));
 const value = fc.oneof(
@@ -57,7 +58,7 @@ describe.each([...MODELS.values()])('$name', (model) => {
         expect(findMalformed(columnsOf(operations), model)).toEqual(wrong);
         found[wrong === undefined ? 'none' : 'malformed']++;
       }),
-      { numRuns: 300 },
+      { numRuns: propertyTestRuns(300, 2) },
     );
     // Some models expect only about 30 malformed histories, so the bound must be low.
     expect(found.malformed).toBeGreaterThan(0);

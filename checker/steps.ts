@@ -3,7 +3,8 @@ import { canonicalJson, isArray } from './history/json.ts';
 
 /** One micro-operation in Elle's notation: `["r", key, result]` or `["append", key, value]`. */
 export type RecordedTxnStep =
-  readonly [verb: string, key: Json] | readonly [verb: string, key: Json, value: Json];
+  | readonly [verb: string, key: Json]
+  | readonly [verb: string, key: Json, value: Json];
 
 export const READ_STEP_NAMES: readonly Json[] = ['r', 'read'];
 export const WRITE_STEP_NAMES: readonly Json[] = ['w', 'write', 'append'];

@@ -109,8 +109,7 @@ export function describeDiskObservations<T extends DiskObservation['type']>(
   type: T,
   describe: (observation: VariantByTypeTag<DiskObservation, T>) => string | undefined,
 ): readonly string[] {
-  return [...Map.groupBy(diskObservations(fault, type), describe)].flatMap(
-    ([text, observations]) =>
-      text === undefined ? [] : [`${observations.map(({ node }) => node).join(', ')} ${text}`],
+  return [...Map.groupBy(diskObservations(fault, type), describe)].flatMap(([text, observations]) =>
+    text === undefined ? [] : [`${observations.map(({ node }) => node).join(', ')} ${text}`],
   );
 }

@@ -13,8 +13,9 @@ import {
 import { simulateCorruptedHistory } from '../testing/simulate.ts';
 import { Table } from '../history/table.ts';
 import { lawsEngine } from './laws.ts';
+import { propertyTestRuns } from '../testing/runs.ts';
 
-const RUNS = 10_000;
+const RUNS = propertyTestRuns(10_000, 3);
 const ACCOUNTS = ['x', 'y', 'z'];
 const OPENING_BALANCE = 3;
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };

@@ -18,7 +18,7 @@ import { runToCompletion } from './run.ts';
 import { stackEngine } from './queues/stack.ts';
 
 const UNLIMITED: Budget = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
-const RUNS = propertyTestRuns(20_500, 8);
+const RUNS = propertyTestRuns(20_500, 16);
 const LONGER_RUNS = propertyTestRuns(800);
 /** The number of configurations after which the general search gives up. */
 const SEARCH_STEPS = 2_000;

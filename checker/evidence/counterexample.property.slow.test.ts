@@ -107,7 +107,7 @@ describe.each(TESTED_MODELS.map((model) => [model.name, model] as const))(
       let found = 0;
       let proofs = 0;
       let cut = 0;
-      for (let seed = 1; found < propertyTestRuns(60, 8); seed++) {
+      for (let seed = 1; found < propertyTestRuns(60, 12); seed++) {
         expect(seed, 'too few generated histories are invalid').toBeLessThan(2_000);
         const operations = simulateCorruptedHistory({
           ...randomOptions(name, seed),

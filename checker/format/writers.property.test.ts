@@ -87,7 +87,7 @@ test.each<WritableFormat>(['edn', 'csv', 'jsonl'])(
       fc.property(history, (events) => {
         expect(readBack(format, serialize(format, events))).toBe(serialize('jsonl', events));
       }),
-      { numRuns: propertyTestRuns(2000, 10) },
+      { numRuns: propertyTestRuns(2000, 20) },
     );
   },
 );

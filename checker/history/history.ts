@@ -12,7 +12,12 @@ import { resolveRequestedSteps } from '../steps.ts';
 
 /** Any JSON value. The inputs and outputs of operations are JSON values. */
 export type Json =
-  null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
+  | null
+  | boolean
+  | number
+  | string
+  | readonly Json[]
+  | { readonly [key: string]: Json };
 
 /** An invocation, or one of the three kinds of completion; see `HistoryEvent.type`. */
 export type EventType = 'invoke' | 'ok' | 'fail' | 'info';

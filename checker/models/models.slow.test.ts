@@ -8,6 +8,7 @@ import { simulateCorruptedHistory } from '../testing/simulate.ts';
 import { inferModel, MODELS } from './index.ts';
 import { REJECTED, type Model } from './model.ts';
 import { createReplay } from './replay.ts';
+import { propertyTestRuns } from '../testing/runs.ts';
 
 const named = (name: string): Model => defined(MODELS.get(name), 'a model');
 
@@ -291,7 +292,7 @@ test.each<[string, readonly Operation[], Operation, RegExp]>([
 );
 
 describe.each([...MODELS.values()])('$name', (model) => {
-  const RUNS = 300;
+  const RUNS = propertyTestRuns(300, 3);
   const history = smallHistoryArbitrary(model.name).map((options) => ({
     operations: simulateCorruptedHistory({ ...options, operations: 3 * options.operations }),
     seed: options.seed,

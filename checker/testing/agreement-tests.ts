@@ -9,7 +9,7 @@ import {
 } from './agreement.ts';
 import { propertyTestRuns } from './runs.ts';
 
-const SMALL_HISTORY_RUNS = propertyTestRuns(20_000, 10);
+const SMALL_HISTORY_RUNS = propertyTestRuns(20_000, 20);
 const LARGER_HISTORY_RUNS = propertyTestRuns(2_000);
 /** A test takes up to half a minute. The limit allows for a heavily loaded machine. */
 const TEST_TIMEOUT_MS = 600_000;

@@ -76,7 +76,7 @@ test('every statement in an anomaly explanation is true, and every form of state
       }
     }
   };
-  for (let seed = 0; seed < propertyTestRuns(16_000, 8); seed++) {
+  for (let seed = 0; seed < propertyTestRuns(16_000); seed++) {
     const drawn = drawAnyCase(seed);
     for (const objects of STORED_OBJECT_TYPES) check(drawn, objects, seed);
   }

@@ -58,68 +58,59 @@ const RUN_LONGER = RUN.with(3, '10s');
 /** A slow store keeps the CPU usage of long runs low. */
 const SLOW_STORE: PlantedStoreBugs = { serviceMs: 20 };
 
-test.concurrent(
-  'the example target file from the manual tests a running store from another directory',
-  async () => {
-    const directory = createProject({ 'my-target.ts': EXAMPLE });
-    const sound = await store(SLOW_STORE);
-    for (let round = 1; round <= 2; round++) {
-      // The second run must not be confused by the keys that the first run left in the store.
-      const run = await gong(directory, [...RUN_LONGER, '--endpoints', sound.url]);
-      expect(run).toMatchObject({ status: 0, stdout: expect.stringContaining('LINEARIZABLE') });
-    }
-  },
-);
+test.concurrent('the example target file from the manual tests a running store from another directory', async () => {
+  const directory = createProject({ 'my-target.ts': EXAMPLE });
+  const sound = await store(SLOW_STORE);
+  for (let round = 1; round <= 2; round++) {
+    // The second run must not be confused by the keys that the first run left in the store.
+    const run = await gong(directory, [...RUN_LONGER, '--endpoints', sound.url]);
+    expect(run).toMatchObject({ status: 0, stdout: expect.stringContaining('LINEARIZABLE') });
+  }
+});
 
-test.concurrent(
-  'Gong starts, kills and checks a local store whose target file defines launch',
-  async () => {
-    // The manual's example starts its store with the port as the first argument.
-    const program = `#!/bin/sh\nexec '${process.execPath}' '${STORE}' "\${1#*=}" '${JSON.stringify(SLOW_STORE)}'\n`;
-    const directory = createProject({
-      'my-target.ts': EXAMPLE,
-      'my-cluster.ts': readNamedCodeBlock('my-cluster.ts'),
-      'my-store': program,
-    });
-    const launched = ['--target', './my-cluster.ts'];
-    expect(await gong(directory, launched)).toMatchObject({
-      status: 64,
-      stderr: expect.stringContaining('GONG-E149'),
-    });
-    const run = await gong(directory, [...RUN_LONGER, ...launched, '--nodes', '1', '--json']);
-    expect(run.status, run.stderr).toBe(0);
-    expect(JSON.parse(run.stdout)).toMatchObject({ exit: 0, verdict: { valid: true } });
-  },
-);
+test.concurrent('Gong starts, kills and checks a local store whose target file defines launch', async () => {
+  // The manual's example starts its store with the port as the first argument.
+  const program = `#!/bin/sh\nexec '${process.execPath}' '${STORE}' "\${1#*=}" '${JSON.stringify(SLOW_STORE)}'\n`;
+  const directory = createProject({
+    'my-target.ts': EXAMPLE,
+    'my-cluster.ts': readNamedCodeBlock('my-cluster.ts'),
+    'my-store': program,
+  });
+  const launched = ['--target', './my-cluster.ts'];
+  expect(await gong(directory, launched)).toMatchObject({
+    status: 64,
+    stderr: expect.stringContaining('GONG-E149'),
+  });
+  const run = await gong(directory, [...RUN_LONGER, ...launched, '--nodes', '1', '--json']);
+  expect(run.status, run.stderr).toBe(0);
+  expect(JSON.parse(run.stdout)).toMatchObject({ exit: 0, verdict: { valid: true } });
+});
 
-test.concurrent(
-  'a launch path is resolved relative to the target file, and the error names both directories',
-  async () => {
-    const planted = JSON.stringify(JSON.stringify(SLOW_STORE));
-    const launching = (program: string): string =>
-      EXAMPLE.replace(
-        '  functions:',
-        `launch: ({ clientPort }) => ({
+test.concurrent('a launch path is resolved relative to the target file, and the error names both directories', async () => {
+  const planted = JSON.stringify(JSON.stringify(SLOW_STORE));
+  const launching = (program: string): string =>
+    EXAMPLE.replace(
+      '  functions:',
+      `launch: ({ clientPort }) => ({
         command: process.execPath, args: ['./${program}', String(clientPort), ${planted}],
       }),\n  functions:`,
-      );
-    const folder = createProject({
-      'my-target.ts': launching('store.mjs'),
-      'misspelt.ts': launching('stor.mjs'),
-      'store.mjs': `import ${JSON.stringify(STORE)};`,
-    });
-    const elsewhere = createProject({});
-    const run = (file: string) =>
-      gong(elsewhere, ['--target', path.join(folder, file), '--nodes', '1', '--duration', '3s']);
-    const found = await run('my-target.ts');
-    expect(found.stdout, found.stderr).toContain('LINEARIZABLE');
-    const { status, stderr } = await run('misspelt.ts');
-    expect(status).toBe(75);
-    for (const name of ['./stor.mjs', elsewhere, folder]) expect(stderr).toContain(name);
-    // The error quotes the node's last output.
-    expect(stderr).toMatch(/n1:\n[\s\S]*\| .*Cannot find module/);
-  },
-);
+    );
+  const folder = createProject({
+    'my-target.ts': launching('store.mjs'),
+    'misspelt.ts': launching('stor.mjs'),
+    'store.mjs': `import ${JSON.stringify(STORE)};`,
+  });
+  const elsewhere = createProject({});
+  const run = (file: string) =>
+    gong(elsewhere, ['--target', path.join(folder, file), '--nodes', '1', '--duration', '3s']);
+  const found = await run('my-target.ts');
+  expect(found.stdout, found.stderr).toContain('LINEARIZABLE');
+  const { status, stderr } = await run('misspelt.ts');
+  expect(status).toBe(75);
+  for (const name of ['./stor.mjs', elsewhere, folder]) expect(stderr).toContain(name);
+  // The error quotes the node's last output.
+  expect(stderr).toMatch(/n1:\n[\s\S]*\| .*Cannot find module/);
+});
 
 test("an exec fault is recorded in the history, and the script's output in the cluster log", async () => {
   const script = '#!/bin/sh\necho "$@" >> calls\necho "cut $GONG_ENDPOINTS"\n';

@@ -125,7 +125,7 @@ describe.each(INITIAL_STATE_CASES)('$model', (kind) => {
         const converted = await checkConverted(reading).catch((error: Error) => error.message);
         expect(converted).toBe(expected);
       }),
-      { numRuns: propertyTestRuns(32, 8) },
+      { numRuns: propertyTestRuns(32, 16) },
     );
   });
 
@@ -145,7 +145,7 @@ describe.each(INITIAL_STATE_CASES)('$model', (kind) => {
           }
         },
       ),
-      { numRuns: propertyTestRuns(80, 8) },
+      { numRuns: propertyTestRuns(80, 16) },
     );
   });
 });

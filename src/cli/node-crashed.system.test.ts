@@ -40,40 +40,34 @@ function createProject(planted: PlantedStoreBugs) {
 
 const RUN = 'run --target ./my-target.ts --nodes 1 --duration 3s';
 
-test.concurrent(
-  'a node crash gives exit code 6 and appears in every report of the run',
-  async () => {
-    const { gong, read } = createProject({ dieAfter: 50, serviceMs: 5 });
-    const run = await gong(RUN);
-    expect(run.status).toBe(6);
-    expect(run.stdout).toMatch(/^LINEARIZABLE$/m);
-    const crashPattern = /^NODE CRASHED {2}node n1 .*: exit 1\n.*logs\/n1\.log:\n {4}http:\/\/127/m;
-    expect(run.stdout).toMatch(crashPattern);
-    const crash = { node: 'n1', code: 1, signal: null, finding: 'node-crashed' };
-    expect(JSON.parse(read('results/latest/verdict.json'))).toMatchObject({
-      valid: true,
-      nodeCrashes: [crash],
-    });
-    expect(read('results/latest/junit.xml')).toContain('type="node-crashed"');
-    expect(read('results/latest/summary.md')).toMatch(/^# .*exit 6, node crashed/);
-    expect((await gong('ls')).stdout).toContain('6 node crashed');
-    const report = await gong('report results/latest');
-    expect([report.status, report.stdout]).toEqual([0, expect.stringMatching(crashPattern)]);
-    const json = JSON.parse((await gong('report results/latest --json')).stdout);
-    expect(json).toMatchObject({ exit: 6, meaning: 'node crashed', unexpectedExits: [crash] });
-  },
-);
+test.concurrent('a node crash gives exit code 6 and appears in every report of the run', async () => {
+  const { gong, read } = createProject({ dieAfter: 50, serviceMs: 5 });
+  const run = await gong(RUN);
+  expect(run.status).toBe(6);
+  expect(run.stdout).toMatch(/^LINEARIZABLE$/m);
+  const crashPattern = /^NODE CRASHED {2}node n1 .*: exit 1\n.*logs\/n1\.log:\n {4}http:\/\/127/m;
+  expect(run.stdout).toMatch(crashPattern);
+  const crash = { node: 'n1', code: 1, signal: null, finding: 'node-crashed' };
+  expect(JSON.parse(read('results/latest/verdict.json'))).toMatchObject({
+    valid: true,
+    nodeCrashes: [crash],
+  });
+  expect(read('results/latest/junit.xml')).toContain('type="node-crashed"');
+  expect(read('results/latest/summary.md')).toMatch(/^# .*exit 6, node crashed/);
+  expect((await gong('ls')).stdout).toContain('6 node crashed');
+  const report = await gong('report results/latest');
+  expect([report.status, report.stdout]).toEqual([0, expect.stringMatching(crashPattern)]);
+  const json = JSON.parse((await gong('report results/latest --json')).stdout);
+  expect(json).toMatchObject({ exit: 6, meaning: 'node crashed', unexpectedExits: [crash] });
+});
 
-test.concurrent(
-  'a violation takes precedence over a node crash, and both are reported',
-  async () => {
-    const { gong } = createProject({ dieAfter: 200, loseEvery: 2 });
-    const run = await gong(`${RUN} --json`);
-    expect(run.status).toBe(1);
-    expect(JSON.parse(run.stdout)).toMatchObject({
-      exit: 1,
-      verdict: { valid: false, nodeCrashes: [{ node: 'n1' }] },
-      unexpectedExits: [{ finding: 'node-crashed' }],
-    });
-  },
-);
+test.concurrent('a violation takes precedence over a node crash, and both are reported', async () => {
+  const { gong } = createProject({ dieAfter: 200, loseEvery: 2 });
+  const run = await gong(`${RUN} --json`);
+  expect(run.status).toBe(1);
+  expect(JSON.parse(run.stdout)).toMatchObject({
+    exit: 1,
+    verdict: { valid: false, nodeCrashes: [{ node: 'n1' }] },
+    unexpectedExits: [{ finding: 'node-crashed' }],
+  });
+});

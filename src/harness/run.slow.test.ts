@@ -41,7 +41,7 @@ afterEach(() => rmSync(results, { recursive: true, force: true }));
 function setUp(change: Partial<RunOptions> = {}, specs = 'partition,kill', seconds = 5) {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 5);
-  store.latencyNs = SECOND / 40;
+  store.latencyNs = SECOND / 20;
   const abort = new AbortController();
   const plan = planFaults({
     specs,

@@ -29,7 +29,8 @@ export interface SimProfile {
 
 /** The `raft.fsync` modes in which a power failure may lose recent writes. */
 export type LazyFsyncMode =
-  { readonly mode: 'interval'; readonly everyNs: number } | { readonly mode: 'never' };
+  | { readonly mode: 'interval'; readonly everyNs: number }
+  | { readonly mode: 'never' };
 
 /** The settings shared by all nodes. */
 export interface SharedNodeSettings {

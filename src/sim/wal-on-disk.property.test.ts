@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { doesRecoveryDetectDamage, WalCrashTester } from './testing/wal-crash-tester.ts';
+import { propertyTestRuns } from '../../checker/testing/runs.ts';
 
 /** The cases that the seeds must each reach several times, or the test would prove little. */
 const REQUIRED_CASES = [
@@ -56,7 +57,7 @@ function add(sum: Map<string, number>, tester: WalCrashTester): void {
 
 test('after any crash the WAL holds exactly the durable or previously recovered entries, in order', async () => {
   const sum = new Map<string, number>();
-  for (let seed = 1; seed <= 1500; seed++) {
+  for (let seed = 1; seed <= propertyTestRuns(1500, 2); seed++) {
     const tester = new WalCrashTester(seed);
     try {
       await tester.run(8);

@@ -193,11 +193,11 @@ describe.each(['register', 'cas-register', 'kv'] as const)(
             expect(verifyWitness(table, model, witness)).toBeUndefined();
           },
         ),
-        { numRuns: 2_000 },
+        { numRuns: propertyTestRuns(2_000, 2) },
       );
-      expect(seen.valid).toBeGreaterThan(200);
-      expect(seen.invalid).toBeGreaterThan(200);
-      expect(seen.refined).toBeGreaterThan(30);
+      expect(seen.valid).toBeGreaterThan(100);
+      expect(seen.invalid).toBeGreaterThan(100);
+      expect(seen.refined).toBeGreaterThan(10);
       // In a register, all crashed writes of one value are interchangeable, so they are never
       // counted separately.
       expect(seen.alone).toBeGreaterThan(name === 'register' ? -1 : 0);

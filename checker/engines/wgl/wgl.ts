@@ -237,7 +237,8 @@ export class WglSearch {
    * The order contains every operation that completed earlier.
    */
   get deepestProgress():
-    { readonly blocked: number; readonly order: readonly number[] } | undefined {
+    | { readonly blocked: number; readonly order: readonly number[] }
+    | undefined {
     if (this.#blocked === NONE) return undefined;
     const trail = this.#deepest.subarray(0, this.#deepestLength);
     return { blocked: this.#blocked, order: [...trailToLinearization(this.#problem, trail)] };

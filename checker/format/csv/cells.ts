@@ -110,7 +110,8 @@ function tryParse(text: string, parse: (text: string) => Json): Json | undefined
 
 /** The detected decimal separator, or a number that makes it ambiguous. */
 export type DetectedDecimalSeparator =
-  { readonly sign: DecimalSeparator } | { readonly ambiguous: string };
+  | { readonly sign: DecimalSeparator }
+  | { readonly ambiguous: string };
 
 /** Detects the decimal separator from a file's numbers, falling back to `defaultSign`. */
 export function detectDecimalSeparator(

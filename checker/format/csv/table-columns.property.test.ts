@@ -120,7 +120,7 @@ function compare(tableOf: (random: Random, odd: number) => string): void {
       if ('error' in expected) seen.errors++;
       else seen.histories++;
     }),
-    { numRuns: propertyTestRuns(1500, 8) },
+    { numRuns: propertyTestRuns(1500) },
   );
   expect(seen.histories).toBeGreaterThan(seen.errors / 4);
   expect(seen.errors).toBeGreaterThan(0);

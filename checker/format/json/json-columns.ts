@@ -60,7 +60,8 @@ export class JsonFastPath {
   readonly #keys = new Map<number, number>();
   /** A reference timestamp from the file, and its distance from the origin. */
   #referenceTime:
-    { readonly high: number; readonly low: number; readonly whole: number } | undefined;
+    | { readonly high: number; readonly low: number; readonly whole: number }
+    | undefined;
   /** Whether the last scanned line went to the general reader, and the event that it produced. */
   #wasDeferred = false;
   #deferredEvent: HistoryEvent | undefined;

@@ -19,7 +19,8 @@ import { findIgnoredSemanticField, isMeaningChangingField } from '../strict-json
 
 /** A malformed line, or an event that is inconsistent with the earlier events. */
 export type ScanError =
-  ({ readonly type: 'line' } & LineError) | ({ readonly type: 'history' } & HistoryError);
+  | ({ readonly type: 'line' } & LineError)
+  | ({ readonly type: 'history' } & HistoryError);
 
 /** Options of `HistoryScanner` and `openColumns`. */
 export interface ScanOptions {

@@ -37,7 +37,8 @@ export interface LoadedHistory extends Omit<ReadColumns, 'torn'> {
 
 /** The initial state of an object. `unknown` allows any state. */
 export type InitialState =
-  { readonly type: 'known'; readonly state: Json } | { readonly type: 'unknown' };
+  | { readonly type: 'known'; readonly state: Json }
+  | { readonly type: 'unknown' };
 
 export interface InitialStates {
   /** The state of every key not in `byKey`. By default those objects start empty. */
@@ -63,7 +64,8 @@ export interface ReadHistoryOptions {
   readonly guard?: (<T>(work: () => T) => T) | undefined;
   /** Called after each chunk with the bytes read so far and the total size, if known. */
   readonly onRead?:
-    ((read: { readonly position: number; readonly size: number | undefined }) => void) | undefined;
+    | ((read: { readonly position: number; readonly size: number | undefined }) => void)
+    | undefined;
 }
 
 /** The magic string at the start of Jepsen's binary `test.jepsen` files. */

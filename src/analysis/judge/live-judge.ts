@@ -31,7 +31,8 @@ export interface LiveJudgeOptions {
   readonly isWatching?: boolean;
   /** Called once, with the first violation that is found. */
   readonly onViolation?:
-    ((violation: FirstLiveViolation, failure: NonLinearizableKeyReport) => void) | undefined;
+    | ((violation: FirstLiveViolation, failure: NonLinearizableKeyReport) => void)
+    | undefined;
   readonly limits?: Partial<LiveCheckResourceLimits>;
 }
 

@@ -12,7 +12,12 @@ const IPV4_ADDRESS_TYPE = 1;
 const DOMAIN_ADDRESS_TYPE = 3;
 
 type SocksResponse =
-  'useLogin' | 'noMethod' | 'loginAccepted' | 'loginRefused' | 'connected' | 'unreachable';
+  | 'useLogin'
+  | 'noMethod'
+  | 'loginAccepted'
+  | 'loginRefused'
+  | 'connected'
+  | 'unreachable';
 
 /** The server's responses. */
 export const SOCKS_RESPONSES: Readonly<Record<SocksResponse, Buffer>> = {

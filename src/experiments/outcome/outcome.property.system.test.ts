@@ -176,6 +176,6 @@ test('resuming or merging a sweep never erases a failure or hides a missing shar
       const [root = ''] = globSync(`${project.root}/all/sweep/*`);
       expectFormatsAgree(merged, root, 'sweep', 'result.json');
     }),
-    { numRuns: propertyTestRuns(120, 8), seed: 46 },
+    { numRuns: propertyTestRuns(120), seed: 46 },
   );
 });

@@ -41,7 +41,8 @@ export interface NemesisRunnerOptions extends InjectionDependencies {
   readonly survivesPowerFailure?: boolean | undefined;
   /** Called before a fault that may erase the state of these nodes; disposed after its heal. */
   readonly onStateAtRisk?:
-    ((nodes: readonly NodeId[], mayResetLater: boolean) => Disposable | undefined) | undefined;
+    | ((nodes: readonly NodeId[], mayResetLater: boolean) => Disposable | undefined)
+    | undefined;
 }
 
 export interface ActiveFault {

@@ -51,7 +51,7 @@ async function listFailedGates({
 }: Planted): Promise<string[]> {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 5);
-  store.latencyNs = SECOND / 40;
+  store.latencyNs = SECOND / 20;
   const target = store.createFakeTarget();
   let stage = 'up';
   const withOverride = (client: Client, node: string): Client => ({

@@ -197,6 +197,7 @@ test.each(WRONG_RULES)('random schedules detect a leader that $name', ({ rules }
     try {
       runSchedule(seed, { ...PAPER_RULES, ...rules }, 3000);
     } catch {
+      console.log('SEED', seed);
       return;
     }
   }

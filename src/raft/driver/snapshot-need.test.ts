@@ -12,7 +12,7 @@ function put(key: string, value: string): Request {
 
 /**
  * Restarts a lagging follower while 2,500 writes per second make the leader compact every 40 ms.
- * Returns the number of snapshots that the follower has installed after five seconds.
+ * Returns the number of snapshots that the follower has installed after two seconds.
  */
 async function installedAfterReturn(roundTripMs: number): Promise<number> {
   const cluster = new TestDriverCluster(3, 'always', {
@@ -37,7 +37,7 @@ async function installedAfterReturn(roundTripMs: number): Promise<number> {
     cluster.scheduleAfter(4 * MS, write);
   };
   write();
-  await cluster.advanceClock(5000 * MS);
+  await cluster.advanceClock(2000 * MS);
   return cluster.driver(behind).status().snapshot.installed;
 }
 

@@ -173,7 +173,7 @@ describe.runIf(await isTestDependencyAvailable('chromium'))('report.html in a br
   });
 
   test('the operations of a large run are drawn as a density in a file under 10 MB', async () => {
-    const operations = propertyTestRuns(1_000_000);
+    const operations = propertyTestRuns(1_000_000, 4);
     using run = await createLargeRun(operations);
     await using opened = await shown(run);
     const { page, problems } = opened;

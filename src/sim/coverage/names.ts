@@ -175,7 +175,9 @@ const NODES_MIN_BY_FAULT_COUNTER = {
 
 export type EnvironmentEventKind = keyof typeof NODES_MIN_BY_FAULT_COUNTER;
 export type CoverageName =
-  keyof typeof NODES_MIN_BY_RAFT_COUNTER | EnvironmentEventKind | CrashCounterName;
+  | keyof typeof NODES_MIN_BY_RAFT_COUNTER
+  | EnvironmentEventKind
+  | CrashCounterName;
 /** Counts the processes that died in one kind of port call. */
 type CrashCounterName = `crashed-at-${PortCall}`;
 

@@ -2,7 +2,14 @@ import { assertNever } from '../../lib/assert.ts';
 import type { EnvironmentEventKind } from '../coverage/names.ts';
 
 export type DiskOperation =
-  'list' | 'read' | 'append' | 'allocate' | 'sync' | 'rename' | 'remove' | 'sync-directory';
+  | 'list'
+  | 'read'
+  | 'append'
+  | 'allocate'
+  | 'sync'
+  | 'rename'
+  | 'remove'
+  | 'sync-directory';
 
 /**
  * What survives of an unsynced write: nothing, a prefix, everything, or all but some sectors. A

@@ -9,7 +9,13 @@ import type { SimCluster } from '../cluster.ts';
  * and `majority` are the largest random minority and the smallest random majority.
  */
 export type VictimSelector =
-  'one' | 'leader' | 'follower' | 'minority' | 'majority' | 'all' | readonly string[];
+  | 'one'
+  | 'leader'
+  | 'follower'
+  | 'minority'
+  | 'majority'
+  | 'all'
+  | readonly string[];
 
 /** Returns at least one victim, in node order. */
 export function chooseVictims(

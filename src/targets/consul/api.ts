@@ -14,7 +14,8 @@ interface KeyValueWithIndex {
 
 type ApiFailure = { readonly type: 'refused' | 'unknown'; readonly error: string };
 export type ApiResult =
-  { readonly type: 'answer'; readonly status: number; readonly body: string } | ApiFailure;
+  | { readonly type: 'answer'; readonly status: number; readonly body: string }
+  | ApiFailure;
 
 /** The entries that a transaction returned, or the reason for its rollback. */
 type TransactionResult =

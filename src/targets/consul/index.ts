@@ -104,7 +104,8 @@ export class ConsulStatusProber {
     await using second = new Connection(url);
     const leaderAddress = fetchJsonIfOk(second, '/v1/status/leader', timeoutNs);
     const self = (await fetchJsonIfOk(first, '/v1/agent/self', timeoutNs)) as
-      AgentSelfResponse | undefined;
+      | AgentSelfResponse
+      | undefined;
     return (
       this.#parseAgentStatus(url, self) ?? this.#inferStatusFromLeader(url, await leaderAddress)
     );

@@ -5,7 +5,8 @@ import { NOT_A_MEMBER_ERROR } from './standby.ts';
 
 /** The result of one request to etcd's JSON gateway. */
 export type GatewayResult =
-  { readonly type: 'answer'; readonly response: JsonObject } | GatewayFailure;
+  | { readonly type: 'answer'; readonly response: JsonObject }
+  | GatewayFailure;
 
 export interface GatewayFailure {
   /** `refused`: the request certainly had no effect. `unknown`: it may have, now or later. */

@@ -77,7 +77,8 @@ export async function getFromLeader(
   send: SendRequest,
   stream: string,
   query:
-    { readonly last_by_subj: string } | { readonly next_by_subj: string; readonly seq: number },
+    | { readonly last_by_subj: string }
+    | { readonly next_by_subj: string; readonly seq: number },
 ): Promise<StoredMessage | undefined> {
   const subject = `$JS.API.STREAM.MSG.GET.${stream}`;
   const request = { subject, body: JSON.stringify(query), isChange: false };

@@ -4,7 +4,10 @@ import type { Socket } from 'node:net';
 export const KV_TABLE_NAME = 'gong_kv';
 
 export type SqlIsolationLevel =
-  'read-uncommitted' | 'read-committed' | 'repeatable-read' | 'serializable';
+  | 'read-uncommitted'
+  | 'read-committed'
+  | 'repeatable-read'
+  | 'serializable';
 
 /** Returns a level's SQL name, such as `READ COMMITTED`. */
 export function levelToSql(level: SqlIsolationLevel): string {

@@ -20,7 +20,11 @@ import { serializeRecording, type SerializedHistory } from './serialize.ts';
 
 /** The code path that a test case took, so that callers can assert coverage of all paths. */
 export type ReaderCodePath =
-  'objects' | 'fast' | 'declined' | 'damaged, fast' | 'damaged, declined';
+  | 'objects'
+  | 'fast'
+  | 'declined'
+  | 'damaged, fast'
+  | 'damaged, declined';
 
 const AUTO_READ_SETTINGS: HistoryReadSettings = { isIndependent: 'auto', isTransactional: 'auto' };
 /** The bytes used to corrupt a text: all are significant in JSON or EDN. */

@@ -13,7 +13,15 @@ export interface SerializedHistory {
 }
 
 type EventFieldName =
-  'index' | 'time' | 'type' | 'process' | 'f' | 'key' | 'value' | 'output' | 'error';
+  | 'index'
+  | 'time'
+  | 'type'
+  | 'process'
+  | 'f'
+  | 'key'
+  | 'value'
+  | 'output'
+  | 'error';
 
 const FIELD_NAME_ALIASES: Readonly<Partial<Record<EventFieldName, readonly string[]>>> = {
   time: ['timestamp', 'ts', 'Time'],

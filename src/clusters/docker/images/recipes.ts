@@ -103,7 +103,14 @@ const NODEJS_RECIPE_BASE = {
 const POSTGRES_INSTALL_DIR = 'usr/lib/postgresql/15';
 
 export type ImageName =
-  'raft' | 'tools' | 'etcd:3.4' | 'etcd:3.5' | 'consul' | 'redis' | 'postgres' | 'reaper';
+  | 'raft'
+  | 'tools'
+  | 'etcd:3.4'
+  | 'etcd:3.5'
+  | 'consul'
+  | 'redis'
+  | 'postgres'
+  | 'reaper';
 
 /** The recipes, by the names that `gong image build` accepts. */
 export const RECIPES: Readonly<Record<ImageName, Recipe>> = {

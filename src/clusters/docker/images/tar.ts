@@ -7,7 +7,8 @@ import { type Header, pack, type Pack } from 'tar-stream';
 
 /** A tar entry, whose content is either a string or a local path. */
 export type TarEntry =
-  { readonly name: string; readonly text: string } | { readonly name: string; readonly at: string };
+  | { readonly name: string; readonly text: string }
+  | { readonly name: string; readonly at: string };
 
 /** Yields all entries under a directory, recursively and sorted by name. */
 export async function* walkDirectory(

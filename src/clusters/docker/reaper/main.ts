@@ -87,7 +87,8 @@ interface Resource {
 
 async function listDockerResources(path: string): Promise<readonly Resource[]> {
   const found = JSON.parse(await callDockerApi('GET', path)) as
-    readonly Resource[] | { Volumes: Resource[] | null };
+    | readonly Resource[]
+    | { Volumes: Resource[] | null };
   return 'Volumes' in found ? (found.Volumes ?? []) : found;
 }
 

@@ -5,6 +5,7 @@ import type { Scenario } from '../scenario.ts';
 export const staleOracle: Scenario = {
   name: 'stale-oracle',
   promise: 'session guarantees, Δ and k agree with a brute-force oracle and with the checker',
+  nightlyOnly: 'the property test of the staleness analysis makes the same check',
   run({ isShort, log }) {
     const histories = isShort ? 2_000 : 30_000;
     const counts = crossCheckStaleness(histories);

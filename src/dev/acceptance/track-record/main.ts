@@ -1,7 +1,7 @@
 // Repeats the findings in real systems: npm run track-record -- [TARGET…] [--short]
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { format, resolveConfig } from 'prettier';
+import { format } from 'oxfmt';
 import { formatTable } from '../../../report/text/table.ts';
 import { EXIT } from '../../../lib/exit-codes.ts';
 import { installShutdownHandlers } from '../../../lib/processes/signals.ts';
@@ -41,13 +41,7 @@ async function main(args: readonly string[]): Promise<number> {
   if (!isShort) {
     const before = await readFile(SYSTEMS_DOC_PATH, 'utf8');
     const page = replaceTable(before, fillInRowsFromPage(before, TRACK_RECORD_CASES, rows));
-    await writeFile(
-      SYSTEMS_DOC_PATH,
-      await format(page, {
-        ...(await resolveConfig(SYSTEMS_DOC_PATH)),
-        filepath: SYSTEMS_DOC_PATH,
-      }),
-    );
+    await writeFile(SYSTEMS_DOC_PATH, (await format(SYSTEMS_DOC_PATH, page)).code);
     log(`the table in ${path.relative(ROOT, SYSTEMS_DOC_PATH)} is updated`);
   }
   return trials.every(({ mismatch }) => mismatch === undefined) ? 0 : 1;

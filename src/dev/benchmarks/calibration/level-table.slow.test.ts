@@ -10,7 +10,7 @@ import { simulateSignificanceLevels } from './level-table.ts';
 test('a shorter simulation reproduces the table of significance levels, slightly looser because it has fewer interim tests', () => {
   const rows = simulateSignificanceLevels({
     testCount: 300,
-    series: 20_000,
+    series: 10_000,
     random: makeRandom(1),
   });
   for (const { chance, level } of rows.filter((row) => row.chance >= 0.01)) {
@@ -21,7 +21,7 @@ test('a shorter simulation reproduces the table of significance levels, slightly
 
 test('the sequential test rejects series without a difference at about its nominal error rate', () => {
   const random = makeRandom(2);
-  const series = 1500;
+  const series = 600;
   const least = Array.from({ length: series }, () => {
     const values = Array.from({ length: 40 }, () => random.float() - 0.5);
     const chances = values.map((_, i) =>
