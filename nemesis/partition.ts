@@ -154,13 +154,18 @@ const PARTIAL_PARTITIONS: readonly NemesisShape[] = [
       );
       return { victims: [victim], leader: undefined, value: makeLinksValue(links) };
     },
+    // A node may only respond on connections that its peers dial.
+    replaceIfIdle(resolved) {
+      const links = readAffectedLinks('partition', resolved.value);
+      const reversed = links.map(({ from, to }) => ({ from: to, to: from }));
+      return { ...resolved, value: makeLinksValue(reversed) };
+    },
   },
 ];
 
 /**
  * Cuts links between nodes. Clients still reach every node, which exposes a store that serves from
- * the minority side. A directed link is a connection that a node dials, so a one-way cut works for
- * stores that send only on connections they dialled.
+ * the minority side. With link proxies, a directed link consists of the connections that a node dials.
  */
 export const partition: Nemesis = {
   kind: 'partition',

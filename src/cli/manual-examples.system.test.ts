@@ -29,6 +29,7 @@ const ROOT = path.resolve(import.meta.dirname, '../..');
  *
  * - `gong run`, `hunt`, `nightly`, `compare`, `sweep`, `bench`, `target fetch` and `stale --read-modes` get
  *   `--dry-run`, so they are parsed and planned but start nothing. `gong init` skips its first run.
+ * - Commands with `--compose` do not run. The scenario `compose` covers them.
  * - `gong sim --seeds` skips the corpus.
  * - `gong image` finds no Docker engine and must exit with 75 after parsing its flags.
  * - `npm` and other `npx` tools do not run, but the script or tool must exist.
@@ -39,6 +40,7 @@ const ROOT = path.resolve(import.meta.dirname, '../..');
  */
 const SHELL_PRELUDE = `
 gong() {
+  case "$*" in *--compose*) return ;; esac
   case $1 in
     run | hunt | nightly | compare | sweep | bench) "$NODE" "$GONG" "$@" --dry-run ;;
     init) "$NODE" "$GONG" "$@" --no-check ;;
@@ -184,6 +186,7 @@ test('no two manual pages show different files with the same name', () => {
 const COMPILED = {
   'my-target.ts': 'src/targets/testdata/my-target.ts',
   'my-cluster.ts': 'src/targets/testdata/my-cluster.ts',
+  'my-container.ts': 'src/targets/testdata/my-container.ts',
   'gong.config.ts': 'src/dev/acceptance/testdata/user-project/gong.config.ts',
   'bank-account.ts': 'checker/models/examples/bank-account.ts',
   'bounded-queue.ts': 'checker/models/examples/bounded-queue.ts',

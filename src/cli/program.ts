@@ -159,6 +159,15 @@ function addRunCommand(program: Command): Command {
       '--endpoints <urls>',
       'test a running cluster instead of starting one: comma-separated node URLs',
     )
+    .option('--compose <file>', 'start a private copy of the stack in this Compose file')
+    .option(
+      '--services <names>',
+      'with --compose: the comma-separated services that are the nodes (default: all, if they have one image)',
+    )
+    .option(
+      '--ports <client,peer>',
+      "with --compose: the nodes' client port and optionally their peer port, inside the containers (default: each service's first port)",
+    )
     .option(
       '--nodes <n>',
       'number of nodes (default: 5 unless the target has its own default; required to start the nodes of a target file)',

@@ -307,6 +307,20 @@ export interface UnexpectedExit {
   readonly explainedBy?: string;
 }
 
+export interface ListeningSocket {
+  readonly host: string;
+  readonly port: number;
+  /** False if the socket is bound to another address than the one that Gong connects to. */
+  readonly isReachable: boolean;
+}
+
+/** The TCP ports that Gong assigned to a node, and those on which the node listens. */
+export interface NodeSockets {
+  readonly clientPort: number;
+  readonly peerPort: number;
+  readonly listening: readonly ListeningSocket[];
+}
+
 /**
  * A running cluster. Capabilities are optional; a nemesis that needs a missing one is rejected
  * before the run starts. Disposal stops all processes.
@@ -320,6 +334,10 @@ export interface Cluster extends AsyncDisposable {
   url(node: NodeId): string;
   readonly processes?: ProcessControl;
   readonly links?: LinkControl;
+  /** True if `links` acts only on the connections that nodes open to the addresses in `peers`. */
+  readonly hasLinkProxies?: boolean;
+  /** Returns undefined if the node is down, or if the platform does not show its sockets. */
+  readonly readSockets?: (node: NodeId) => Promise<NodeSockets | undefined>;
   readonly hooks?: FaultScriptControl;
   readonly membership?: MembershipControl;
   readonly leadership?: LeadershipControl;

@@ -5,6 +5,15 @@ import type { Client, Invocation, ServedByMetadata } from './client.ts';
 import type { AdminOutcome, MembershipConfig, NodeFiles } from './cluster.ts';
 import type { NodeId } from './names.ts';
 
+/** The addresses of a node, as one node of the cluster must use them. */
+export interface NodeAddresses {
+  readonly id: NodeId;
+  readonly host: string;
+  readonly clientPort: number;
+  /** For another node, this is the port in `LaunchRequest.peers`. */
+  readonly peerPort: number;
+}
+
 /** The parameters for starting one node of a target, including its addresses. */
 export interface LaunchRequest {
   readonly node: NodeId;
@@ -20,6 +29,8 @@ export interface LaunchRequest {
    * whose nodes bypass these ports cannot be partitioned, and the run reports that.
    */
   readonly peers: readonly { readonly id: NodeId; readonly host: string; readonly port: number }[];
+  /** All nodes in order, including this one. */
+  readonly nodes: readonly NodeAddresses[];
   /**
    * For stores whose members advertise one cluster-wide address each, which the per-node addresses
    * in `peers` cannot express. Every connection to these hosts, on any port, must go through the
@@ -60,6 +71,8 @@ export interface LaunchSpec {
    * (Linux).
    */
   readonly hasDetachedChildren?: boolean;
+  /** The command for every start after the first, if it differs. */
+  readonly restart?: LaunchSpec;
 }
 
 /** How a target runs in a container. Paths and programs refer to the container's image. */
@@ -80,6 +93,22 @@ export interface ContainerLaunch {
    * @throws UserError (`usage`) if a setting is unknown or out of range
    */
   launch(request: LaunchRequest): LaunchSpec;
+}
+
+/** The command and the variables of a container. By default, those of its image apply. */
+export interface ContainerCommand {
+  readonly command?: readonly string[] | undefined;
+  readonly env: Readonly<Record<string, string>>;
+}
+
+/** How a target file's store runs in a container. */
+export interface UserContainerLaunch {
+  /** The name of an image, or the absolute path of a Dockerfile. */
+  readonly source: { readonly image: string } | { readonly dockerfile: string };
+  readonly dataDir?: string | undefined;
+  readonly clientPort?: number | undefined;
+  readonly peerPort?: number | undefined;
+  launch(request: LaunchRequest): ContainerCommand & { readonly restart?: ContainerCommand };
 }
 
 export type Role = 'leader' | 'follower' | 'candidate' | 'pre-candidate';
@@ -107,6 +136,8 @@ export interface NodeStatus {
 /** Why a node returned no status. Shown if the cluster fails to start. */
 export interface ProbeFailure {
   readonly failure: string;
+  /** True if the target file's code is probably wrong, so that waiting will not help. */
+  readonly isMistake?: boolean;
 }
 
 export interface ConnectOptions {
@@ -340,7 +371,17 @@ export interface Target {
   /** Returns notes on anything unusual about the launches. Shown if the cluster fails to start. */
   launchNotes?(): readonly string[];
   /** Absent if Gong cannot run the target in containers. */
-  readonly container?: ContainerLaunch;
+  readonly container?: ContainerLaunch | UserContainerLaunch;
+  /**
+   * Forms the cluster after the first start of its nodes. Gong repeats the call after a failure.
+   *
+   * @param urls - the client URL of each node
+   */
+  bootstrap?(
+    urls: ReadonlyMap<NodeId, string>,
+    timeoutNs: number,
+    signal: AbortSignal,
+  ): Promise<ProbeFailure | undefined>;
   /**
    * Returns the final value of every setting, including defaults, for the manifest.
    *
@@ -415,7 +456,16 @@ export interface TargetDefinition {
   promises(context: PromiseContext): ConsistencyPromise;
   /** Returns a node's command for `--cluster local` and `netns`. If absent, a run needs `--endpoints`. */
   launch?(request: LaunchRequest): LaunchDefinition;
-  /** See `Target.fatalPatterns`. Applies only with `launch`. */
+  /** Describes the nodes for `--cluster docker`. */
+  readonly container?: ContainerDefinition;
+  /**
+   * Forms the cluster, for example with `init` and `join` requests, after Gong has started the nodes
+   * for the first time. The nodes may not listen yet. Gong repeats the call until it resolves.
+   */
+  bootstrap?(nodes: readonly StartedNode[]): Promise<void> | void;
+  /** The time that the nodes may take to start. Default 30 s, and 60 s in containers. */
+  readonly startNsMax?: number;
+  /** See `Target.fatalPatterns`. Applies only to nodes that Gong starts. */
   readonly fatalPatterns?: readonly RegExp[];
   /**
    * Validates `--set` values and adds defaults; its errors are shown. If absent, there are no
@@ -453,6 +503,35 @@ export interface LaunchDefinition {
   readonly args?: readonly string[];
   readonly cwd?: string;
   readonly env?: Readonly<Record<string, string>>;
+  /** The fields that differ for every start after the first, such as `args` without `--init`. */
+  readonly restart?: Partial<Omit<LaunchDefinition, 'restart'>>;
+}
+
+/** A node that Gong has started: its launch request and its client URL. */
+export interface StartedNode extends LaunchRequest {
+  readonly url: string;
+}
+
+/** A value, or a function that returns the value for one node. */
+export type PerNode<T> = T | ((request: LaunchRequest) => T);
+
+/** A store's container. Exactly one of `image` and `dockerfile` is required. */
+export interface ContainerDefinition {
+  /** The name of an image. Gong pulls the image if the engine does not have it. */
+  readonly image?: string;
+  /** The path of a Dockerfile, whose directory is the build context. */
+  readonly dockerfile?: string;
+  /** Replaces the image's `CMD`, as the arguments after the image do in `docker run`. */
+  readonly command?: PerNode<readonly string[]>;
+  /** Replaces `command` for every start after the first. */
+  readonly restartCommand?: PerNode<readonly string[]>;
+  readonly env?: PerNode<Readonly<Record<string, string>>>;
+  /** The mount point of the node's data volume. Default `/data`. */
+  readonly dataDir?: string;
+  /** The port on which a node serves clients. Default 7100. */
+  readonly clientPort?: number;
+  /** The port on which a node accepts its peers. Default 7200. */
+  readonly peerPort?: number;
 }
 
 /** A client that a target file's `connect` returns. */

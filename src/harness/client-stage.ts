@@ -39,6 +39,7 @@ import { ProgressMeter } from './progress.ts';
 import type { FinishedOperation, HistoryRecorder } from './recorder.ts';
 import type { RunTimeouts, RunOptions } from './run-options.ts';
 import { findShape } from './faults/selection.ts';
+import { FirstOperationsCheck } from './startup/first-operations.ts';
 import { TransactionConflictDetector } from './transaction-contention.ts';
 
 const PROGRESS_INTERVAL_NS = 2_000_000_000;
@@ -81,6 +82,7 @@ export class WorkloadStage {
   readonly #readers: ReservedReaders | undefined;
   /** Undefined without a progress timeout. */
   readonly #liveness: LivenessChecker | undefined;
+  readonly #setup: FirstOperationsCheck | undefined;
   readonly #meter: ProgressMeter;
   readonly #pace: OperationPacer;
   readonly #load: LoadMeter;
@@ -123,6 +125,11 @@ export class WorkloadStage {
     this.#liveness = this.#createLivenessChecker();
     this.#readers = context.options.plan.length === 0 ? undefined : this.#createReservedReaders();
     this.#meter = new ProgressMeter(this.#beganNs);
+    const { options, cluster, observer } = context;
+    this.#setup =
+      options.checksSetup === true
+        ? new FirstOperationsCheck(options, { cluster, observer, target: options.target })
+        : undefined;
   }
 
   /** Runs the clients and the faults to completion, and returns the first unused process id. */
@@ -152,6 +159,7 @@ export class WorkloadStage {
       clients,
       this.#readers?.run(end),
       this.#liveness?.run(end),
+      this.#setup?.run(end),
       this.#reportProgress(end),
       this.#stopClientsWhenDone(faults, issuing),
     ];
@@ -222,6 +230,7 @@ export class WorkloadStage {
       this.#readers?.recordAcknowledgedWrite(invocation.key);
     }
     this.#liveness?.record(operation, isMutation);
+    this.#setup?.record(operation, this.#isUnderFault(completedNs));
     this.#statistics.record({
       f: invocation.f,
       outcome: completion.type,

@@ -36,7 +36,7 @@ interface NodeStatusSample {
   readonly atNs: number;
   readonly status: NodeStatus | undefined;
   /** Why the probe failed, if the target gave a reason. */
-  readonly failure: string | undefined;
+  readonly failure: ProbeFailure | undefined;
   /** The highest commit index of any node when the probe ended. */
   readonly committed: number;
   /** Whether the node had not reached the `committed` index of its previous probe. */
@@ -133,7 +133,7 @@ export class ClusterStatusPoller {
   }
 
   /** Returns why the node's last probe failed, if the target gave a reason. */
-  lastProbeFailure(node: NodeId): string | undefined {
+  lastProbeFailure(node: NodeId): ProbeFailure | undefined {
     return this.#latest.get(node)?.failure;
   }
 
@@ -309,7 +309,7 @@ export class ClusterStatusPoller {
     const response = await probe(node, PROBE_TIMEOUT_NS);
     const isFailure = response !== undefined && 'failure' in response;
     const status = isFailure ? undefined : response;
-    const failure = isFailure ? response.failure : undefined;
+    const failure = isFailure ? response : undefined;
     const time = clock.now();
     const latest = this.#latest.get(node);
     const before = latest?.status;
@@ -329,7 +329,7 @@ export class ClusterStatusPoller {
       pids: [pidBefore, pidOf?.(node)],
     });
     if (status === undefined) {
-      const error = failure === undefined ? {} : { error: failure };
+      const error = failure === undefined ? {} : { error: failure.failure };
       record({ time, type: 'unreachable', node, ...error });
       return;
     }

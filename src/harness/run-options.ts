@@ -132,6 +132,8 @@ export interface RunOptions {
   readonly thresholds?: readonly Threshold[];
   /** The background checker. It is notified of finished keys and may end the run early. */
   readonly judge?: BackgroundChecker;
+  /** Whether the user defined the nodes or the clients, so that Gong must look for mistakes in them. */
+  readonly checksSetup?: boolean;
   /** Whether the first violation ends the run. */
   readonly stopOnViolation?: boolean;
   /** Whether to check the status probes against the rules of Raft. True by default. */

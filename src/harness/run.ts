@@ -38,7 +38,7 @@ import {
   type UncheckedRunResult,
   type HarnessStage,
 } from './run-options.ts';
-import { notSettledError } from './settle.ts';
+import { waitForStableCluster } from './startup/settle.ts';
 import { evaluateThreshold } from './threshold-result.ts';
 import { usageError } from '../lib/failure-message.ts';
 
@@ -49,7 +49,8 @@ import { usageError } from '../lib/failure-message.ts';
  *
  * @throws UserError (`infrastructure`): GONG-E033 if the cluster does not settle, GONG-E034 if a
  *   fault does not take effect, GONG-E128 if healing fails, GONG-E041 if the run directory cannot
- *   be written; (`usage`): GONG-E024 for an unsupported fault; and any error of `up`
+ *   be written; (`usage`): GONG-E024 for an unsupported fault, GONG-E037 for a mistake in the
+ *   setup; and any error of `up`
  */
 export async function executeRun(options: RunOptions): Promise<UncheckedRunResult> {
   const files = openRunFiles(options.paths, options.linesWaitMs);
@@ -257,16 +258,19 @@ class RunSession {
 
   async #waitForStableCluster(cluster: Cluster, observer: ClusterStatusPoller): Promise<void> {
     await this.#enterStage('settle');
-    const { clock, paths, signal } = this.#options;
-    const beganNs = clock.now();
-    // Stop waiting if a node has exited, because it will never respond.
-    const isOver = (): boolean => observer.isSettled() || this.#exits.all.length > 0;
-    await observer.waitUntil(isOver, this.#limits.settleNs, this.#stop);
+    const { clock, paths, target, checksSetup = false } = this.#options;
+    await waitForStableCluster({
+      cluster,
+      observer,
+      target,
+      paths,
+      checksSetup,
+      clock,
+      exits: this.#exits.all,
+      limitNs: this.#limits.settleNs,
+      signal: this.#stop,
+    });
     this.#throwIfFailed();
-    if (observer.isSettled() || signal.aborted) return;
-    const waitedNs = clock.now() - beganNs;
-    const notes = this.#options.target.launchNotes?.() ?? [];
-    throw notSettledError({ cluster, observer, paths, waitedNs, exits: this.#exits.all, notes });
   }
 
   async #runClients(cluster: Cluster, observer: ClusterStatusPoller): Promise<void> {

@@ -10,13 +10,21 @@ export type {
   ClientDefinition,
   ConnectOptions,
   ConsistencyPromise,
+  ContainerDefinition,
   HttpRequest,
   HuntSettings,
   LaunchDefinition,
   LaunchRequest,
+  NodeAddresses,
   NodeStatus,
   PromiseContext,
+  StartedNode,
   TargetDefinition,
 } from '../contracts/target.ts';
 export type { NodeRole } from '../lib/roles.ts';
-export { type HttpAnswer, HttpClient, NeverSentError } from './http/http-client.ts';
+export {
+  type HttpAnswer,
+  HttpClient,
+  type HttpClientOptions,
+  NeverSentError,
+} from './http/http-client.ts';

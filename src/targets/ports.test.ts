@@ -17,6 +17,7 @@ function makeRequests(hasLinks: boolean): readonly LaunchRequest[] {
   const hosts = Object.fromEntries(NODES.map((node) => [node, advertisedPeerHost(NODES, node)]));
   return nodes.map((own) => ({
     ...own,
+    nodes: [],
     clusterId: 'c',
     dataDir: '/d',
     host,

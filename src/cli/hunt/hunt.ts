@@ -1,7 +1,11 @@
 import { requireNamespaceSupport } from '../../clusters/netns/tools.ts';
 import { assertEngineAvailable } from '../../clusters/docker/engine.ts';
 import { performHunt } from '../../experiments/hunt/hunt.ts';
-import { findDefaultJobLimits, resolveSearchSpace } from '../../experiments/hunt/space.ts';
+import {
+  activateDefect,
+  findDefaultJobLimits,
+  resolveSearchSpace,
+} from '../../experiments/hunt/space.ts';
 import { parseDurationFlag, parseIntegerFlag } from '../../experiments/run/flag-values.ts';
 import { parseOverlapFlags, randomSeed, type RunFlags } from '../../experiments/run/options.ts';
 import { REPLAY_VALUE_OPTIONS, type ReplayOptions } from '../../experiments/run/replay-file.ts';
@@ -38,10 +42,11 @@ export async function runHuntCommand(
     shrinkBudget === undefined ? undefined : parseDurationFlag('--shrink-budget', shrinkBudget);
   const overlap = parseOverlapFlags(flags);
   const names = [...REPLAY_VALUE_OPTIONS, 'set', 'protocolChecks', 'sessions'] as const;
-  const options: ReplayOptions = {
+  const given: ReplayOptions = {
     target: flags.target,
     ...Object.fromEntries(names.filter(isGiven).map((name) => [name, flags[name]])),
   };
+  const options = activateDefect(given, defect);
   const space = await resolveSearchSpace({ options, defect, nemesis });
   const count = flags.jobs && parseIntegerFlag('--jobs', flags.jobs, { min: 1, max: JOBS_MAX });
   const jobs =

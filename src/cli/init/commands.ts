@@ -9,9 +9,18 @@ export function addInitCommand({ program, setExit }: CommandContext): void {
     .option('--read <request>', "request that reads a key: 'GET /kv/{key}'")
     .option('--write <request>', "request that writes a key: 'PUT /kv/{key} {value}'")
     .option(
-      '--start <command>',
-      "command that starts the store: './my-store --port {port} --data {data}'",
+      '--status <request>',
+      "request that returns a node's role and term: 'GET /status .role .term'",
     )
+    .option(
+      '--start <command>',
+      'command that starts one node, with the placeholders {id}, {index}, {host}, {port}, {peerPort}, {data}, {peers}, {members} and {clientUrls}',
+    )
+    .option('--nodes <n>', 'number of nodes that --start starts (default: 1)')
+    .option('--cluster <kind>', 'where --start starts the nodes: local or netns (default: local)')
+    .option('--compose <file>', 'start the nodes from this Compose file instead of a command')
+    .option('--services <names>', 'with --compose: the comma-separated services that are the nodes')
+    .option('--ports <client,peer>', "with --compose: the nodes' ports inside the containers")
     .option('--ci <service>', 'also write a CI workflow: github, gitlab', 'none')
     .option('--yes', 'accept the defaults without prompting')
     .option('--no-check', 'skip the first test run')

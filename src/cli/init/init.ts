@@ -5,49 +5,40 @@ import path from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { findConfigs } from '../../experiments/nightly/config/read.ts';
 import { optionsToArgs, stringifyOptions } from '../../experiments/nightly/combinations.ts';
+import { shellQuote } from '../../report/command-line.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import { EXIT, type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
-import { usageError } from '../../lib/failure-message.ts';
 import { requireOneOf } from '../../experiments/run/flag-values.ts';
 import {
+  computeBudgetMinutes,
   generateConfigFile,
   type StarterSuiteOptions,
 } from '../../experiments/init/config-file.ts';
-import { parseRequestTemplate } from '../../experiments/init/request-form.ts';
+import { parseRequestTemplate, parseStatusTemplate } from '../../experiments/init/request-form.ts';
+import {
+  buildStarterSuite,
+  DEFAULT_STORE_ADDRESS,
+  type PlacementFlags,
+  resolvePlacement,
+  TARGET_MODULE_FILE_NAME,
+} from '../../experiments/init/suite.ts';
 import { generateTargetFile } from '../../experiments/init/target-file.ts';
 import { type CiService, CI_WORKFLOW_TEMPLATES } from '../../experiments/init/workflow.ts';
 
-export interface InitFlags {
+export interface InitFlags extends PlacementFlags {
   readonly address?: string;
   readonly read?: string;
   readonly write?: string;
-  readonly start?: string;
+  readonly status?: string;
   readonly ci: string;
   readonly yes?: boolean;
   readonly check: boolean;
 }
 
-const BASE_PORT_RANGE = { min: 1024, max: 32_767 };
-
-const TARGET_MODULE_FILE_NAME = 'gong-target.ts';
 const CONFIG_FILE = 'gong.config.ts';
 
-const CUSTOM_STORE_PRESET = {
-  target: `./${TARGET_MODULE_FILE_NAME}`,
-  name: 'store',
-  workloads: ['rw-register'],
-  hint: "Add 'kill' if the store must survive crashes, and 'partition' if it has several nodes.",
-} as const;
-
-const ETCD_SUITE_PRESET = {
-  target: 'etcd',
-  name: 'etcd',
-  workloads: ['register', 'append', 'lock'],
-  hint: "Without endpoints, Gong starts its own nodes, which also support 'kill' and 'partition'.",
-} as const;
-
 const DEFAULT_PROMPT_ANSWERS = {
-  address: 'http://127.0.0.1:8080',
+  address: DEFAULT_STORE_ADDRESS,
   read: 'GET /kv/{key}',
   write: 'PUT /kv/{key} {value}',
 } as const;
@@ -62,43 +53,62 @@ const SETUP_PROMPTS = {
 export async function runInitCommand(flags: InitFlags): Promise<ExitCode> {
   const services = Object.keys(CI_WORKFLOW_TEMPLATES) as CiService[];
   const ci = flags.ci === 'none' ? undefined : requireOneOf('--ci', flags.ci, services);
-  const answered = await collectSetupAnswers(flags).catch((error: unknown) => {
-    // The user pressed Ctrl-C, or the input ended.
-    if (error instanceof Error && error.name === 'AbortError') return undefined;
-    throw error;
-  });
+  const placement = await resolvePlacement(flags, flags.address ?? DEFAULT_STORE_ADDRESS);
+  const answered = await collectSetupAnswers(flags, placement.isEtcd === true).catch(
+    (error: unknown) => {
+      // The user pressed Ctrl-C, or the input ended.
+      if (error instanceof Error && error.name === 'AbortError') return undefined;
+      throw error;
+    },
+  );
   if (answered === undefined) {
     process.stderr.write('\nnothing was written\n');
     return EXIT.interrupted;
   }
   const { address, read, write, isEtcdStore } = answered;
-  const options = buildStoreRunOptions(address, flags.start);
-  const suite = { ...(isEtcdStore ? ETCD_SUITE_PRESET : CUSTOM_STORE_PRESET), options };
+  const suite = buildStarterSuite(await resolvePlacement(flags, address), isEtcdStore);
   const workflow = ci && CI_WORKFLOW_TEMPLATES[ci];
+  const sizing = {
+    budgetMinutes: computeBudgetMinutes(suite),
+    usesNamespaces: flags.cluster === 'netns',
+  };
   const store = {
     read: parseRequestTemplate('--read', read),
     write: parseRequestTemplate('--write', write),
+    status: flags.status === undefined ? undefined : parseStatusTemplate(flags.status),
     start: flags.start,
+    nodes: placement.nodes,
   };
   // A new gong.config.ts would take precedence over a configuration in any other format.
   const [existing] = findConfigs();
   const files = [
     ...(isEtcdStore ? [] : [{ path: TARGET_MODULE_FILE_NAME, text: generateTargetFile(store) }]),
     ...(existing === undefined ? [{ path: CONFIG_FILE, text: generateConfigFile(suite) }] : []),
-    ...(workflow === undefined ? [] : [workflow]),
+    ...(workflow === undefined ? [] : [{ path: workflow.path, text: workflow.generate(sizing) }]),
   ];
-  if (isEtcdStore) process.stdout.write(`found etcd at ${address}\n`);
+  if (isEtcdStore)
+    process.stdout.write(
+      `found etcd ${flags.compose === undefined ? `at ${address}` : `in ${flags.compose}`}\n`,
+    );
   for (const file of files) process.stdout.write(`${writeIfAbsent(file.path, file.text)}\n`);
   if (existing !== undefined) process.stdout.write(formatExistingConfigWarning(existing, suite));
-  if (workflow !== undefined && 'note' in workflow) process.stdout.write(`${workflow.note}\n`);
-  if (!flags.check) return EXIT.pass;
-  process.stdout.write('\nstarting a first run of 10 s:\n');
-  return runFirstTest(suite);
+  if (workflow?.note !== undefined) process.stdout.write(`${workflow.note}\n`);
+  if (flags.check) process.stdout.write('\nstarting a first run of 10 s:\n');
+  const exit = flags.check ? await runFirstTest(suite) : EXIT.pass;
+  const { basePort, ...options } = suite.options;
+  // A hunt chooses its own ports.
+  if (exit === EXIT.pass && placement.nodes > 0 && basePort === undefined) {
+    const args = ['--target', suite.target, ...optionsToArgs(stringifyOptions(options))];
+    process.stdout.write(
+      `\nnext, search for bugs under faults: npx gong hunt ${args.map(shellQuote).join(' ')}\n`,
+    );
+  }
+  return exit;
 }
 
 function formatExistingConfigWarning(file: string, initial: StarterSuiteOptions): string {
-  const { target, name, options, workloads } = initial;
-  const suite = JSON.stringify({ targets: [{ target, name, options }], workloads });
+  const { target, name, options, workloads, nemeses } = initial;
+  const suite = JSON.stringify({ targets: [{ target, name, options }], workloads, nemeses });
   return (
     `kept ${file} (already exists)\nwarning: no suite was added. To test this store, add a ` +
     `suite like this to ${file}:\n  ${suite}\n`
@@ -110,7 +120,7 @@ interface SetupAnswers extends Record<keyof typeof DEFAULT_PROMPT_ANSWERS, strin
 }
 
 /** Takes each setting from its flag, otherwise from a prompt, otherwise from the default. */
-async function collectSetupAnswers(flags: InitFlags): Promise<SetupAnswers> {
+async function collectSetupAnswers(flags: InitFlags, hasEtcdImage: boolean): Promise<SetupAnswers> {
   const isInteractive = flags.yes !== true && process.stdin.isTTY;
   using terminal = isInteractive
     ? createInterface({ input: process.stdin, output: process.stderr })
@@ -122,9 +132,12 @@ async function collectSetupAnswers(flags: InitFlags): Promise<SetupAnswers> {
     );
     return answer.trim() === '' ? undefined : answer.trim();
   };
-  const address = await prompt('address');
+  // Gong determines the address of a Compose service, and of a command with {port}.
+  const isAssigned = flags.compose !== undefined || flags.start?.includes('{port}') === true;
+  const address = isAssigned ? flags.address : await prompt('address');
   // A user who passes these flags has a custom store, so etcd detection is skipped.
   const isKnown = [flags.start, flags.read, flags.write].some((flag) => flag !== undefined);
+  if (hasEtcdImage && !isKnown) return { ...DEFAULT_PROMPT_ANSWERS, isEtcdStore: true };
   // Only an address that the user gave is probed, never the default.
   if (address !== undefined && !isKnown && (await isEtcd(address))) {
     return { ...DEFAULT_PROMPT_ANSWERS, address, isEtcdStore: true };
@@ -135,34 +148,6 @@ async function collectSetupAnswers(flags: InitFlags): Promise<SetupAnswers> {
     write: (await prompt('write')) ?? DEFAULT_PROMPT_ANSWERS.write,
     isEtcdStore: false,
   };
-}
-
-/** Returns the run options. A store that Gong starts itself has a single node. */
-function buildStoreRunOptions(
-  address: string,
-  start: string | undefined,
-): Record<string, string | number> {
-  if (!/^https?:\/\//.test(address) || !URL.canParse(address)) {
-    throw usageError({
-      code: 'GONG-E387',
-      what: `--address ${address} is not an HTTP URL`,
-      why: 'gong init generates targets only for HTTP stores',
-      fix: `for example --address ${DEFAULT_PROMPT_ANSWERS.address}; for other protocols see docs/guides/own-store.md`,
-    });
-  }
-  if (start === undefined) return { endpoints: address.replace(/\/+$/, '') };
-  if (start.includes('{port}')) return { nodes: 1 };
-  const port = Number(new URL(address).port || 80);
-  if (port <= BASE_PORT_RANGE.min || port > BASE_PORT_RANGE.max) {
-    throw usageError({
-      code: 'GONG-E387',
-      what: `Gong cannot start a store on port ${port}`,
-      why: `the port must be between ${BASE_PORT_RANGE.min + 1} and ${BASE_PORT_RANGE.max}`,
-      fix: "let Gong choose the port: --start './my-store --port {port}'",
-    });
-  }
-  // The client port of the first node is the base port plus one.
-  return { nodes: 1, basePort: port - 1 };
 }
 
 function writeIfAbsent(file: string, text: string): string {

@@ -2,33 +2,40 @@ import { createWriteStream, mkdirSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import type { Capability, Cluster } from '../../contracts/cluster.ts';
+import type { Capability, Cluster, NodeSockets } from '../../contracts/cluster.ts';
 import { nodeId } from '../../contracts/names.ts';
-import type { ContainerLaunch, LaunchSpec } from '../../contracts/target.ts';
+import type { ContainerLaunch, UserContainerLaunch } from '../../contracts/target.ts';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { assert, defined } from '../../lib/assert.ts';
 import { unwrapSuppressedError } from '../../lib/first-error.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import { UserError } from '../../lib/user-error.ts';
+import { listListeners, parseSocketTables } from '../sockets.ts';
+import { AGENT_UID } from './agent-protocol.ts';
 import { CLOCK_FAULTS_FEATURE } from './clock-control.ts';
+import { ComposeNodeSource } from './compose/nodes.ts';
+import type { ComposeStack } from './compose/stack.ts';
 import { DISK_FAULTS_FEATURE } from './disk-control.ts';
 import { connectEngine, type DockerEngineConnection } from './engine.ts';
 import { claimHostPorts, type ForwardedClientPorts } from './host-ports.ts';
-import { ensureImage, type Image } from './images/index.ts';
+import { ImageNodeSource } from './image-nodes.ts';
+import { ensureImage } from './images/index.ts';
 import { createRunLabels } from './labels.ts';
 import { NETWORK_FAULTS_FEATURE } from './links-feature.ts';
 import { LOOPBACK } from './loopback.ts';
 import { createNetwork, type PodNetwork } from './network.ts';
 import type { ActivePodFaultPlugin, PodFaultPlugin, ClusterSetupContext } from './pod-feature.ts';
-import { CLIENT_PORT, createPod, DATA_DIR, PEER_PORT } from './pod.ts';
-import { PodProcessManager } from './pods.ts';
+import { NodeContainer } from './node-container.ts';
+import type { NodeSource, UsedImage } from './node-source.ts';
+import { createSandbox } from './pod.ts';
+import { type Pod, PodProcessManager } from './pods.ts';
 import { resolveNodeUrls } from './node-urls.ts';
 import { startReaper } from './reaper/index.ts';
 import { removeRunResources } from './removal.ts';
 import { RESOURCE_FAULTS_FEATURE } from './resource-control.ts';
 
 export interface DockerClusterOptions {
-  readonly container: ContainerLaunch;
+  readonly container: ContainerLaunch | UserContainerLaunch | ComposeStack;
   /** The number of nodes, which are named n1 … nN. */
   readonly nodes: number;
   /** The number of extra nodes that run but are not initial members. The default is 0. */
@@ -42,12 +49,17 @@ export interface DockerClusterOptions {
   readonly clusterId: string;
   /** The capabilities that the run needs. No others are set up. */
   readonly uses: ReadonlySet<Capability>;
+  /**
+   * If true, network faults act on all packets, as with `--cluster netns`, but cannot delay them. By
+   * default they act through proxies, on the connections to the peer port.
+   */
+  readonly filtersPackets?: boolean | undefined;
   /** Node N gets client port `basePort + N` on 127.0.0.1. By default, free ports are chosen. */
   readonly basePort?: number | undefined;
   /** Aborts the launch and removes what it created. It has no effect after the launch. */
   readonly signal?: AbortSignal | undefined;
   /** Called with the images before any container is created. */
-  readonly onImages?: ((images: readonly Image[]) => Promise<void>) | undefined;
+  readonly onImages?: ((images: readonly UsedImage[]) => Promise<void>) | undefined;
   /** Called with a progress line for each image that must be built or fetched. */
   readonly reportProgress?: ((line: string) => void) | undefined;
 }
@@ -77,24 +89,33 @@ export async function launchDockerCluster(options: DockerClusterOptions): Promis
   requireLocalEngine(engine);
   // Prepare the images sequentially, so that shared packages are downloaded only once.
   const { signal, reportProgress: onProgress } = options;
-  const images: Image[] = [];
-  for (const name of ['reaper', 'tools', imageName(options)]) {
+  const { container } = options;
+  const source =
+    'model' in container
+      ? new ComposeNodeSource(container)
+      : new ImageNodeSource({ ...options, container });
+  const images: UsedImage[] = [];
+  for (const name of ['reaper', 'tools']) {
     images.push(await ensureImage(engine, name, { onProgress, signal }));
     signal?.throwIfAborted();
   }
+  images.push(...(await source.prepareImages(engine, { onProgress, signal })));
+  signal?.throwIfAborted();
   await options.onImages?.(images);
   for (let attempt = 1; ; attempt++) {
     try {
-      return await attemptClusterLaunch(engine, options);
+      return await attemptClusterLaunch(engine, source, options);
     } catch (error) {
       const isLostRace = options.basePort === undefined && isPortTaken(error);
-      if (!isLostRace || attempt === LAUNCH_ATTEMPTS_MAX) throw wrapEngineError(error);
+      if (!isLostRace || attempt === LAUNCH_ATTEMPTS_MAX)
+        throw wrapEngineError(error, 'source' in container);
     }
   }
 }
 
 async function attemptClusterLaunch(
   engine: DockerEngineConnection,
+  source: NodeSource,
   options: DockerClusterOptions,
 ): Promise<Cluster> {
   const { clusterId, signal, uses, archiveDir, reportProgress: onProgress } = options;
@@ -113,6 +134,8 @@ async function attemptClusterLaunch(
   const context: ClusterSetupContext = {
     engine,
     nodes,
+    peerPort: source.peerPort,
+    filtersPackets: options.filtersPackets === true,
     name: clusterId,
     labels,
     volumeOf: (node) => `${clusterId}-${node}`,
@@ -130,12 +153,12 @@ async function attemptClusterLaunch(
     opening.defer(() => archiveNodeVolumes(pods, archiveDir).catch(() => {}));
   }
   opening.defer(() => pods.stopAll());
-  await createPods({ options, context, network, ports, pods, features });
+  const startAll = await createPods({ options, source, context, network, ports, pods, features });
   signal?.throwIfAborted();
   const controls: Partial<Cluster>[] = [];
   for (const feature of features) controls.push(await feature.createControls(pods));
   signal?.throwIfAborted();
-  await awaitAllSettled(nodes.map((node) => pods.processes.start(node)));
+  await startNodes(pods, startAll);
   signal?.throwIfAborted();
   const urls = await resolveNodeUrls(pods, ports, engine.inside);
   const owned = opening.move();
@@ -145,6 +168,7 @@ async function attemptClusterLaunch(
     spares: nodes.slice(options.nodes),
     url: (node) => defined(urls.get(node), `unknown node ${node}`),
     processes: pods.processes,
+    readSockets: (node) => readPodSockets(pods.getPod(node), source.peerPort),
     onUnexpectedExit: (listener) => pods.onUnexpectedExit(listener),
     [Symbol.asyncDispose]: () => (disposal ??= owned.disposeAsync()),
   };
@@ -153,6 +177,7 @@ async function attemptClusterLaunch(
 
 interface LaunchContext {
   readonly options: DockerClusterOptions;
+  readonly source: NodeSource;
   readonly context: ClusterSetupContext;
   readonly network: PodNetwork;
   readonly ports: ForwardedClientPorts;
@@ -160,66 +185,87 @@ interface LaunchContext {
   readonly features: readonly ActivePodFaultPlugin[];
 }
 
-async function createPods(start: LaunchContext): Promise<void> {
-  const { options, context, network, ports, pods, features } = start;
-  const { engine, labels, nodes } = context;
-  // Build the commands first, so that an invalid setting fails before any container starts.
-  const specs = nodes.map((_, i) => buildNodeLaunchSpec(start, i));
-  const [tools, image] = await Promise.all([
-    context.resolveImageId('tools'),
-    context.resolveImageId(imageName(options)),
-  ]);
-  mkdirSync(options.logDir, { recursive: true });
-  await awaitAllSettled(
-    nodes.map(async (node, i) => {
-      const pod = await createPod({
+/** Adds the pods to `pods` without starting their nodes, and returns `CreatedNodes.startAll`. */
+async function createPods(start: LaunchContext): Promise<(() => Promise<void>) | undefined> {
+  const { options, source, context, network, ports, pods, features } = start;
+  const { engine, labels } = context;
+  const toolsImage = await context.resolveImageId('tools');
+  const shared = features.flatMap((feature) => feature.shared ?? []);
+  // Inside a container, host ports are unreachable and Gong cannot know which are free.
+  const isPublished = engine.inside === undefined || options.basePort !== undefined;
+  const sandboxes = await awaitAllSettled(
+    context.nodes.map((node, i) =>
+      createSandbox({
+        ...source.describePod(i),
         engine,
         node,
         name: `${context.name}-${node}`,
         labels,
         network: network.name,
         address: network.addressOf(i),
-        // Inside a container, host ports are unreachable and Gong cannot know which are free.
-        hostPort:
-          engine.inside === undefined || options.basePort !== undefined
-            ? ports.portOf(node)
-            : undefined,
-        images: { tools, node: image },
-        volume: context.volumeOf(node),
-        shared: features.flatMap(({ shared = [] }) => shared),
-        spec: defined(specs[i], `${node} has no launch spec`),
-        switchesUser: options.container.switchesUser === true,
-        logFile: join(options.logDir, `${node}.log`),
-        env: features.flatMap(({ env = [] }) => env),
-        onExit: (exit) => pods.handleExit(exit),
-      });
-      pods.add(pod);
-    }),
+        hostPort: isPublished ? ports.portOf(node) : undefined,
+        toolsImage,
+        shared,
+      }),
+    ),
   );
-}
-
-function imageName({ container: { image }, settings }: DockerClusterOptions): string {
-  return typeof image === 'string' ? image : image(settings);
-}
-
-function buildNodeLaunchSpec(
-  { options, context: { nodes }, network }: LaunchContext,
-  index: number,
-): LaunchSpec {
-  const node = defined(nodes[index], 'the node index is out of range');
-  return options.container.launch({
-    node,
-    clusterId: options.clusterId,
-    dataDir: DATA_DIR,
-    host: network.addressOf(index),
-    clientPort: CLIENT_PORT,
-    peerPort: PEER_PORT,
-    peers: nodes
-      .map((id, i) => ({ id, host: network.addressOf(i), port: PEER_PORT }))
-      .filter(({ id }) => id !== node),
-    initial: nodes.slice(0, options.nodes),
-    settings: options.settings,
+  const created = await source.createNodes({
+    ...context,
+    network: network.name,
+    sandboxes,
+    shared,
+    env: features.flatMap(({ env = [] }) => env),
+    signal: options.signal,
   });
+  mkdirSync(options.logDir, { recursive: true });
+  for (const sandbox of sandboxes) {
+    const { node } = sandbox;
+    const { dataDir, ...containers } = defined(created.nodes.get(node), `${node} was not created`);
+    const process = new NodeContainer({
+      ...containers,
+      node,
+      docker: engine.docker,
+      logFile: join(options.logDir, `${node}.log`),
+      onExit: (exit) => pods.handleExit(exit),
+    });
+    pods.add({
+      ...sandbox,
+      dataDir,
+      process,
+      get container() {
+        return process.container;
+      },
+    });
+  }
+  return created.startAll;
+}
+
+/** Calls `startAll` once, when the output of every node is being recorded. */
+async function startNodes(
+  pods: PodProcessManager,
+  startAll: (() => Promise<void>) | undefined,
+): Promise<void> {
+  const { promise: attached, resolve, reject } = Promise.withResolvers<void>();
+  const started = attached.then(startAll);
+  let waiting = pods.nodes.length;
+  const waitForAll = (): Promise<void> => {
+    if (--waiting === 0) resolve();
+    return started;
+  };
+  const starts = pods.createdPods.map(({ process }) => process.start(startAll && waitForAll));
+  Promise.all(starts).then(() => resolve(), reject);
+  await awaitAllSettled([...starts, started]);
+}
+
+/** Omits the sockets of Docker's DNS server and of the pod's agent. */
+async function readPodSockets(pod: Pod, peerPort: number): Promise<NodeSockets | undefined> {
+  const { address, clientPort, process, shell } = pod;
+  if (process.pid === undefined) return undefined;
+  const tables = await shell.run('cat /proc/net/tcp /proc/net/tcp6 || true');
+  const sockets = parseSocketTables(tables).filter(
+    ({ host, uid }) => host !== '127.0.0.11' && uid !== AGENT_UID,
+  );
+  return { clientPort, peerPort, listening: listListeners(sockets, [address]) };
 }
 
 /** Rejects a remote engine (GONG-E212), because ports are published only on its 127.0.0.1. */
@@ -240,17 +286,20 @@ function isPortTaken(error: unknown): boolean {
 }
 
 /** Wraps a Docker API error in a UserError with a code and a suggested fix. */
-function wrapEngineError(error: unknown): unknown {
+function wrapEngineError(error: unknown, isUserImage: boolean): unknown {
   const cause = unwrapSuppressedError(error);
   if (!(cause instanceof Error) || !('statusCode' in cause)) return error;
+  const isWrongCommand = isUserImage && /exec[: ]|no command specified/i.test(cause.message);
   return new UserError({
-    kind: 'infrastructure',
+    kind: isWrongCommand ? 'usage' : 'infrastructure',
     code: 'GONG-E213',
     what: 'the Docker engine could not start the cluster',
     why: escapeToOneLine(cause.message),
     fix: isPortTaken(cause)
       ? 'pass another --base-port, or omit it to use free ports'
-      : 'check the Docker log (journalctl -u docker) and run again',
+      : isWrongCommand
+        ? 'correct container.command in the target file, or the ENTRYPOINT and CMD of the image'
+        : 'check the Docker log (journalctl -u docker) and run again',
     cause: error,
   });
 }
@@ -260,8 +309,9 @@ async function archiveNodeVolumes(pods: PodProcessManager, directory: string): P
   if (pods.createdPods.length === 0) return;
   await mkdir(directory, { recursive: true });
   await Promise.all(
-    pods.createdPods.map(async ({ node, container }) => {
-      const archive = await container.getArchive({ path: DATA_DIR });
+    pods.createdPods.map(async ({ node, container, dataDir }) => {
+      if (dataDir === undefined) return;
+      const archive = await container.getArchive({ path: dataDir });
       await pipeline(archive, createWriteStream(join(directory, `${node}.tar`)));
     }),
   );

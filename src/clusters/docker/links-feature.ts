@@ -1,10 +1,11 @@
+import type { Cluster } from '../../contracts/cluster.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { PacketFilter } from '../packets/packet-filter.ts';
+import { PACKET_LINKS_TEST_RULES, PacketLinks } from '../packets/links.ts';
+import { type FilteredNode, PacketFilter } from '../packets/packet-filter.ts';
 import { formatTestRules, lossMatch } from '../packets/rules.ts';
 import { PROBE_PORT } from './agent-protocol.ts';
-import { CLIENT_PORT, PEER_PORT } from './pod.ts';
 import { bundleAgent, PodAgentClient } from './pod-agent.ts';
 import type { PodFaultPlugin, ClusterSetupContext } from './pod-feature.ts';
 import { PodLinkController } from './pod-links.ts';
@@ -14,12 +15,15 @@ import type { PodProcessManager } from './pods.ts';
 export const NETWORK_FAULTS_FEATURE: PodFaultPlugin = {
   capabilities: ['links', 'loss', 'bandwidth'],
   async open(context) {
+    if (context.filtersPackets) return { createControls: openPacketLinks };
     const program = await bundleAgent();
+    const { peerPort } = context;
     return {
       async createControls(pods) {
         const agents = await startAgents(context, pods, program);
-        const filter = await openPacketFilter(pods);
-        return { links: (await PodLinkController.open({ pods, agents, filter })).control };
+        const filter = await openDialerFilter(pods, peerPort);
+        const { control } = await PodLinkController.open({ pods, agents, filter, peerPort });
+        return { links: control, hasLinkProxies: true };
       },
     };
   },
@@ -36,32 +40,43 @@ async function startAgents(
   return new Map(await awaitAllSettled(started));
 }
 
-/** @throws UserError (`infrastructure`, GONG-E214) when the kernel cannot filter packets */
-function openPacketFilter(pods: PodProcessManager): Promise<PacketFilter> {
-  const nodes = pods.nodes.map((node) => {
-    const { address, shell } = pods.getPod(node);
-    return { node, address, run: (script: string) => shell.run(script) };
-  });
-  const ports = [PEER_PORT, CLIENT_PORT, PROBE_PORT];
+async function openPacketLinks(pods: PodProcessManager): Promise<Partial<Cluster>> {
+  const nodes = listFilteredNodes(pods);
+  // BusyBox's shell would prefer its own `tc`, which lacks most features.
+  await Promise.all(nodes.map(({ run }) => run('tc() { /usr/sbin/tc "$@"; }')));
+  const requirements = { testRules: PACKET_LINKS_TEST_RULES, unsupported: noPacketFilterError };
+  const filter = await PacketFilter.open(nodes, { by: 'sender' }, requirements);
+  return { links: new PacketLinks(nodes, filter) };
+}
+
+function openDialerFilter(pods: PodProcessManager, peerPort: number): Promise<PacketFilter> {
+  const clientPorts = pods.createdPods.map(({ clientPort }) => clientPort);
+  const ports = [...new Set([peerPort, ...clientPorts, PROBE_PORT])];
+  const testRules =
+    formatTestRules('nat', [
+      'OUTPUT -p tcp --dport 1 -m owner ! --uid-owner 1 -j REDIRECT --to-ports 1',
+    ]) +
+    formatTestRules('filter', [`INPUT -p tcp -m multiport --dports 1,2 ${lossMatch(0.5)} -j DROP`]);
   return PacketFilter.open(
-    nodes,
-    { by: 'dialer', ports, peerPort: PEER_PORT },
-    {
-      testRules:
-        formatTestRules('nat', [
-          'OUTPUT -p tcp --dport 1 -m owner ! --uid-owner 1 -j REDIRECT --to-ports 1',
-        ]) +
-        formatTestRules('filter', [
-          `INPUT -p tcp -m multiport --dports 1,2 ${lossMatch(0.5)} -j DROP`,
-        ]),
-      unsupported: (why) =>
-        new UserError({
-          kind: 'infrastructure',
-          code: 'GONG-E214',
-          what: "the Docker host's kernel does not support packet filtering in containers",
-          why,
-          fix: 'remove network faults from --nemesis (see gong nemeses), or use --cluster local',
-        }),
-    },
+    listFilteredNodes(pods),
+    { by: 'dialer', ports, peerPort },
+    { testRules, unsupported: noPacketFilterError },
   );
+}
+
+function listFilteredNodes(pods: PodProcessManager): readonly FilteredNode[] {
+  return pods.nodes.map((node) => {
+    const { address, shell } = pods.getPod(node);
+    return { node, address, run: (script) => shell.run(script) };
+  });
+}
+
+function noPacketFilterError(why: string): UserError {
+  return new UserError({
+    kind: 'infrastructure',
+    code: 'GONG-E214',
+    what: "the Docker host's kernel does not support packet filtering in containers",
+    why,
+    fix: 'remove network faults from --nemesis (see gong nemeses), or use --cluster local',
+  });
 }

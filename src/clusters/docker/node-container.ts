@@ -37,6 +37,8 @@ export interface NodeContainerOptions {
   readonly docker: Dockerode;
   /** A created container whose stdin closes when the first attached client disconnects. */
   readonly container: Dockerode.Container;
+  /** See `CreatedNode.createSuccessor`. */
+  readonly createSuccessor?: (() => Promise<Dockerode.Container>) | undefined;
   /** The file to which the container's output is appended. */
   readonly logFile: string;
   readonly onExit: (exit: NodeExit) => void;
@@ -48,10 +50,17 @@ export interface NodeContainerOptions {
  */
 export class NodeContainer {
   readonly #options: NodeContainerOptions;
+  #container: Dockerode.Container;
+  #starts = 0;
   #incarnation: ProcessIncarnation | undefined;
 
   constructor(options: NodeContainerOptions) {
     this.#options = options;
+    this.#container = options.container;
+  }
+
+  get container(): Dockerode.Container {
+    return this.#container;
   }
 
   /** The pid on the Docker host, which differs from the pid inside the container. */
@@ -59,13 +68,20 @@ export class NodeContainer {
     return this.#incarnation?.pid;
   }
 
-  /** Resolves when the process is running. The data of the previous incarnation is retained. */
-  async start(): Promise<void> {
-    const { node, container, logFile } = this.#options;
+  /**
+   * Resolves when the process is running. The data of the previous incarnation is retained.
+   *
+   * @param startContainer - starts the container in another way, once its output is being recorded
+   */
+  async start(startContainer?: () => Promise<void>): Promise<void> {
+    const { node, logFile, createSuccessor } = this.#options;
     assert(this.#incarnation === undefined, `${node} is already running`);
+    if (++this.#starts === 2 && createSuccessor !== undefined)
+      this.#container = await createSuccessor();
+    const container = this.#container;
     const logOffset = logSize(logFile);
     const log = await this.#openLog();
-    await container.start();
+    await (startContainer?.() ?? container.start());
     const { State } = await container.inspect();
     const exited = Promise.withResolvers<boolean>();
     const incarnation: ProcessIncarnation = {
@@ -131,7 +147,7 @@ export class NodeContainer {
     const incarnation = this.#incarnation;
     if (incarnation === undefined) throw new Error(`${this.#options.node} is down`);
     if (incarnation.isPaused) return;
-    await pauseWithRetries(this.#options.container);
+    await pauseWithRetries(this.#container);
     incarnation.isPaused = true;
   }
 
@@ -139,7 +155,7 @@ export class NodeContainer {
   async resume(): Promise<void> {
     const incarnation = this.#incarnation;
     if (incarnation?.isPaused !== true) return;
-    await this.#options.container.unpause();
+    await this.#container.unpause();
     incarnation.isPaused = false;
   }
 
@@ -148,13 +164,13 @@ export class NodeContainer {
     signal: NodeJS.Signals,
     limitMs: number,
   ): Promise<void> {
-    const { node, container } = this.#options;
+    const { node } = this.#options;
     const incarnation = this.#incarnation;
     if (incarnation === undefined) return;
     const requestedBefore = incarnation.requested;
     if (requestedBefore === 'nothing') incarnation.requested = requested;
     try {
-      await container.kill({ signal });
+      await this.#container.kill({ signal });
     } catch (error) {
       // The process exited before the signal arrived, so the exit is unexpected.
       if (!isNotRunningError(error)) throw error;
@@ -165,8 +181,8 @@ export class NodeContainer {
 
   /** Call this before the start, so that no output is lost. `ended` resolves at end of output. */
   async #openLog(): Promise<{ readonly ended: Promise<void> }> {
-    const { docker, container, logFile } = this.#options;
-    const stream = await container.attach({ ...ATTACH_STDIO_OPTIONS });
+    const { docker, logFile } = this.#options;
+    const stream = await this.#container.attach({ ...ATTACH_STDIO_OPTIONS });
     const file = createWriteStream(logFile, { flags: 'a' });
     // A log write error must not stop the node. The run's other files will report a full disk.
     file.on('error', () => {});

@@ -4,7 +4,7 @@ import type { NodeId } from '../../contracts/names.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { ForwardedClientPorts } from './host-ports.ts';
 import type { EnclosingContainer } from './enclosing-container.ts';
-import { CLIENT_PORT } from './pod.ts';
+import type { PodSandbox } from './pod.ts';
 import type { PodProcessManager } from './pods.ts';
 import { subnetsOverlap, parseSubnet } from './subnets.ts';
 
@@ -26,17 +26,18 @@ export async function resolveNodeUrls(
   ports: ForwardedClientPorts,
   inside?: EnclosingContainer,
 ): Promise<ReadonlyMap<NodeId, string>> {
-  const addresses = pods.nodes.map((node) => pods.getPod(node).address);
+  const all = pods.nodes.map((node) => pods.getPod(node));
+  const addresses = all.map(({ address }) => address);
   const limitMs = inside === undefined ? REACHABILITY_TIMEOUT_MS : ONLY_ROUTE_PROBE_TIMEOUT_MS;
   const isDirectlyReachable =
     addresses.every(isOnLocalSubnet) &&
-    (await Promise.all(addresses.map((address) => isReachable(address, limitMs)))).every(Boolean);
+    (await Promise.all(all.map((pod) => isReachable(pod, limitMs)))).every(Boolean);
   if (!isDirectlyReachable && inside !== undefined) throw unreachableNodesError(inside, addresses);
   return new Map(
-    pods.nodes.map((node) => [
+    all.map(({ node, address, clientPort }) => [
       node,
       isDirectlyReachable
-        ? `http://${pods.getPod(node).address}:${CLIENT_PORT}`
+        ? `http://${address}:${clientPort}`
         : `http://127.0.0.1:${ports.portOf(node)}`,
     ]),
   );
@@ -69,9 +70,9 @@ function isOnLocalSubnet(address: string): boolean {
 }
 
 /** A refused connection also proves that the pod is reachable. */
-function isReachable(address: string, timeout: number): Promise<boolean> {
+function isReachable({ address, clientPort }: PodSandbox, timeout: number): Promise<boolean> {
   return new Promise((resolve) => {
-    const socket = connect({ host: address, port: CLIENT_PORT, timeout });
+    const socket = connect({ host: address, port: clientPort, timeout });
     const end = (isThere: boolean): void => {
       socket.destroy();
       resolve(isThere);

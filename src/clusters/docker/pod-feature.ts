@@ -22,6 +22,9 @@ export interface PodFaultPlugin {
 export interface ClusterSetupContext {
   readonly engine: DockerEngineConnection;
   readonly nodes: readonly NodeId[];
+  readonly peerPort: number;
+  /** See `DockerClusterOptions.filtersPackets`. */
+  readonly filtersPackets: boolean;
   /** The name prefix for all Docker resources of this cluster. */
   readonly name: string;
   /** The labels for all Docker resources of this cluster. */

@@ -6,7 +6,6 @@ import { formatLink, injectWithRollback, type PacketFilter } from '../packets/pa
 import { formatTable, type NodeAddress } from '../packets/rules.ts';
 import { AGENT_UID, type AgentRequest } from './agent-protocol.ts';
 import type { PodAgentClient } from './pod-agent.ts';
-import { PEER_PORT } from './pod.ts';
 import type { PodProcessManager } from './pods.ts';
 
 /** A local pod responds in under a millisecond, so no response in this time means it is cut off. */
@@ -23,6 +22,7 @@ export interface PodLinksOptions {
   readonly pods: PodProcessManager;
   readonly agents: ReadonlyMap<NodeId, PodAgentClient>;
   readonly filter: PacketFilter;
+  readonly peerPort: number;
 }
 
 /**
@@ -60,14 +60,14 @@ export class PodLinkController {
           to,
           port: FIRST_PROXY_PORT + i,
           targetHost,
-          targetPort: PEER_PORT,
+          targetPort: options.peerPort,
         };
         return to === node ? [] : [spec];
       });
       await links.#getAgent(node).request({ type: 'open', links: specs });
       const redirects = specs.map(
         ({ targetHost, port }) =>
-          `-A OUTPUT -d ${targetHost} -p tcp --dport ${PEER_PORT} ` +
+          `-A OUTPUT -d ${targetHost} -p tcp --dport ${options.peerPort} ` +
           `-m owner ! --uid-owner ${AGENT_UID} -j REDIRECT --to-ports ${port}`,
       );
       await options.filter.applyRules(

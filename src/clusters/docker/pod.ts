@@ -1,63 +1,70 @@
 import type Dockerode from 'dockerode';
 import type { NodeId } from '../../contracts/names.ts';
-import type { LaunchSpec } from '../../contracts/target.ts';
-import type { DockerEngineConnection } from './engine.ts';
 import { ContainerShell, OPEN_STDIN_OPTIONS } from './container-shell.ts';
+import type { DockerEngineConnection } from './engine.ts';
 import { loopbackBinding, publishedPort } from './loopback.ts';
-import { NodeContainer, type NodeExit } from './node-container.ts';
-import type { Pod } from './pods.ts';
+import { buildVolumeMount } from './volumes.ts';
 
-/** All pods use the same ports, because each pod has its own IP address. */
+/** The default ports. All pods can use the same ones, because each pod has its own IP address. */
 export const CLIENT_PORT = 7_100;
 export const PEER_PORT = 7_200;
-/** The mount point of a node's data volume. */
-export const DATA_DIR = '/data';
 
-/** The capabilities that root needs to run a server as another user and manage it. */
-const SWITCH_USER_CAPABILITIES = ['SETUID', 'SETGID', 'CHOWN', 'FOWNER', 'DAC_OVERRIDE', 'KILL'];
+/** The settings of a pod's network namespace that its node determines. */
+export interface PodNetworkSettings {
+  readonly clientPort: number;
+  /** By default the name of the node. */
+  readonly hostname?: string;
+  /** Further host names by which other containers reach the pod. */
+  readonly aliases?: readonly string[];
+  /** Entries for `/etc/hosts`, as `NAME:ADDRESS`. */
+  readonly extraHosts?: readonly string[];
+  readonly sysctls?: Readonly<Record<string, string>>;
+}
 
-export interface PodOptions {
-  readonly engine: DockerEngineConnection;
+/** A pause container, which owns the network namespace of a node across its restarts. */
+export interface PodSandbox {
   readonly node: NodeId;
-  /** The name of the pause container. The node's container is named `<name>-node`. */
+  /** The name of the pause container, and the prefix of the pod's other resources. */
   readonly name: string;
+  /** The pod's IP address in the cluster network. */
+  readonly address: string;
+  readonly clientPort: number;
+  /** Other containers join the pod's network with the mode `container:<id>`. */
+  readonly pauseContainerId: string;
+  /** Runs scripts in the pod's network namespace, with NET_ADMIN and the programs of the tools image. */
+  readonly shell: ContainerShell;
+}
+
+export interface SandboxOptions
+  extends PodNetworkSettings, Pick<PodSandbox, 'node' | 'name' | 'address'> {
+  readonly engine: DockerEngineConnection;
   readonly labels: Record<string, string>;
   readonly network: string;
-  readonly address: string;
   /** The port on the Docker host's 127.0.0.1 that forwards to the node's client port, if any. */
   readonly hostPort: number | undefined;
-  readonly images: { readonly tools: string; readonly node: string };
-  readonly volume: string;
-  /** Directories that both containers mount. */
+  readonly toolsImage: string;
+  /** Directories that the pause container and the node both mount. */
   readonly shared: readonly string[];
-  readonly spec: LaunchSpec;
-  /** See `ContainerLaunch.switchesUser`. */
-  readonly switchesUser: boolean;
-  readonly logFile: string;
-  /** Variables in addition to those of `spec`, as `NAME=VALUE`. */
-  readonly env: readonly string[];
-  readonly onExit: (exit: NodeExit) => void;
 }
 
-/** Creates both containers of a pod without starting the node. `removeRunResources` removes them. */
-export async function createPod(setup: PodOptions): Promise<Pod> {
-  const { docker } = setup.engine;
-  const pauseContainer = await docker.createContainer(pauseContainerOptions(setup));
-  const shell = await ContainerShell.attach(docker, pauseContainer);
-  await pauseContainer.start();
-  if (setup.hostPort !== undefined) await publishedPort(pauseContainer, `${CLIENT_PORT}/tcp`);
-  const container = await docker.createContainer(nodeContainerOptions(setup, pauseContainer.id));
-  const { node, address, logFile, onExit } = setup;
-  const process = new NodeContainer({ node, docker, container, logFile, onExit });
-  return { node, address, pauseContainerId: pauseContainer.id, shell, container, process };
+/** Starts the pause container of a pod. `removeRunResources` removes it. */
+export async function createSandbox(setup: SandboxOptions): Promise<PodSandbox> {
+  const { engine, node, name, address, clientPort } = setup;
+  const container = await engine.docker.createContainer(pauseContainerOptions(setup));
+  const shell = await ContainerShell.attach(engine.docker, container);
+  await container.start();
+  if (setup.hostPort !== undefined) await publishedPort(container, `${clientPort}/tcp`);
+  return { node, name, address, clientPort, pauseContainerId: container.id, shell };
 }
 
-function pauseContainerOptions(setup: PodOptions): Dockerode.ContainerCreateOptions {
-  const port = `${CLIENT_PORT}/tcp`;
+function pauseContainerOptions(setup: SandboxOptions): Dockerode.ContainerCreateOptions {
+  const { hostname = setup.node, aliases = [], extraHosts = [], sysctls = {} } = setup;
+  const port = `${setup.clientPort}/tcp`;
+  const endpoint = { IPAMConfig: { IPv4Address: setup.address }, Aliases: [...aliases] };
   return {
     name: setup.name,
-    Hostname: setup.node,
-    Image: setup.images.tools,
+    Hostname: hostname,
+    Image: setup.toolsImage,
     Entrypoint: [],
     Cmd: ['/bin/sh'],
     Labels: setup.labels,
@@ -67,53 +74,23 @@ function pauseContainerOptions(setup: PodOptions): Dockerode.ContainerCreateOpti
       NetworkMode: setup.network,
       Mounts: buildSharedMounts(setup),
       PortBindings: setup.hostPort === undefined ? {} : { [port]: loopbackBinding(setup.hostPort) },
+      ExtraHosts: extraHosts,
+      Sysctls: sysctls,
       CapDrop: ['ALL'],
       // These apply only to the pod's network namespace. iptables-legacy needs a raw socket.
       CapAdd: ['NET_ADMIN', 'NET_RAW'],
       SecurityOpt: ['no-new-privileges'],
     },
-    NetworkingConfig: {
-      EndpointsConfig: { [setup.network]: { IPAMConfig: { IPv4Address: setup.address } } },
-    },
+    NetworkingConfig: { EndpointsConfig: { [setup.network]: endpoint } },
   };
 }
 
-function nodeContainerOptions(
-  setup: PodOptions,
-  pauseContainerId: string,
-): Dockerode.ContainerCreateOptions {
-  const { command, args, env } = setup.spec;
-  return {
-    name: `${setup.name}-node`,
-    Image: setup.images.node,
-    Entrypoint: [],
-    Cmd: [command, ...args],
-    Env: [...Object.entries(env).map(([name, value]) => `${name}=${value}`), ...setup.env],
-    Labels: setup.labels,
-    ...OPEN_STDIN_OPTIONS,
-    HostConfig: {
-      NetworkMode: `container:${pauseContainerId}`,
-      Mounts: [volumeMount(setup, setup.volume, DATA_DIR), ...buildSharedMounts(setup)],
-      CapDrop: ['ALL'],
-      ...(setup.switchesUser ? { CapAdd: SWITCH_USER_CAPABILITIES } : {}),
-      SecurityOpt: ['no-new-privileges'],
-      // The output is saved in the run directory, so Docker need not store it.
-      LogConfig: { Type: 'none', Config: {} },
-    },
-  };
-}
-
-function buildSharedMounts(setup: PodOptions): Dockerode.MountSettings[] {
-  return setup.shared.map((directory) =>
-    volumeMount(setup, `${setup.name}${directory.replaceAll('/', '-')}`, directory),
+export function buildSharedMounts({
+  name,
+  labels,
+  shared,
+}: Pick<SandboxOptions, 'name' | 'labels' | 'shared'>): Dockerode.MountSettings[] {
+  return shared.map((directory) =>
+    buildVolumeMount(labels, `${name}${directory.replaceAll('/', '-')}`, directory),
   );
-}
-
-function volumeMount({ labels }: PodOptions, volume: string, at: string): Dockerode.MountSettings {
-  return {
-    Type: 'volume',
-    Source: volume,
-    Target: at,
-    VolumeOptions: { Labels: labels, NoCopy: true, DriverConfig: { Name: '', Options: {} } },
-  };
 }

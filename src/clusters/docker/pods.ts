@@ -5,18 +5,13 @@ import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { ExitReporter } from '../exit-reporter.ts';
 import { KeyedSerialQueue } from '../../lib/serial-queue.ts';
-import type { ContainerShell } from './container-shell.ts';
 import type { NodeContainer, NodeExit } from './node-container.ts';
+import type { PodSandbox } from './pod.ts';
 
-/** A node's container, plus a pause container that owns the network namespace across restarts. */
-export interface Pod {
-  readonly node: NodeId;
-  /** The pod's IP address in the cluster network. */
-  readonly address: string;
-  /** Other containers join the pod's network with the mode `container:<id>`. */
-  readonly pauseContainerId: string;
-  /** Runs scripts in the pod's network namespace, with NET_ADMIN and the programs of the tools image. */
-  readonly shell: ContainerShell;
+/** A node's container in its sandbox. */
+export interface Pod extends PodSandbox {
+  /** The mount point of the node's data volume, if it has one. */
+  readonly dataDir: string | undefined;
   /** The node's container, for `update`, `exec` and `inspect`. Only `Pods` starts and stops it. */
   readonly container: Dockerode.Container;
   readonly process: NodeContainer;

@@ -4,9 +4,10 @@ import path from 'node:path';
 import type { FileControl } from '../../contracts/cluster.ts';
 import type { UpgradeVersionPair } from '../../contracts/machine.ts';
 import { nodeId, type NodeId } from '../../contracts/names.ts';
-import type { LaunchableTarget, LaunchSpec } from '../../contracts/target.ts';
+import type { LaunchableTarget, LaunchSpec, NodeAddresses } from '../../contracts/target.ts';
 import { assert, defined } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
+import { buildAddressFields } from '../launch-request.ts';
 import { LocalCluster } from './local-cluster.ts';
 import { buildNodeLaunchSpecs } from './node-commands.ts';
 import {
@@ -135,23 +136,18 @@ function buildLaunchSpecs(
   const names = layout.nodes.map(({ node }) => node);
   const initial = names.slice(0, options.nodes);
   const isDirect = options.hasDirectLinks === true;
+  const listAddresses = (from: NodeId): readonly NodeAddresses[] =>
+    layout.nodes.map(({ node: id, host = HOST, clientPort, peerPort }) => {
+      const port = isDirect || id === from ? peerPort : linkPort(layout, from, id);
+      return { id, host, clientPort, peerPort: port };
+    });
   return new Map(
-    layout.nodes.map(({ node, host = HOST, clientPort, peerPort }) => [
+    names.map((node) => [
       node,
       options.target.launch({
-        node,
+        ...buildAddressFields(node, listAddresses(node)),
         clusterId: options.clusterId,
         dataDir: path.join(options.dataDir, node),
-        host,
-        clientPort,
-        peerPort,
-        peers: layout.nodes
-          .filter((peer) => peer.node !== node)
-          .map((peer) => ({
-            id: peer.node,
-            host: peer.host ?? HOST,
-            port: isDirect ? peer.peerPort : linkPort(layout, node, peer.node),
-          })),
         ...(!isDirect && {
           common: {
             proxy: `socks5://${node}:gong@${HOST}:${layout.dialerPort}`,

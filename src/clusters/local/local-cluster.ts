@@ -3,6 +3,7 @@ import type {
   Cluster,
   FileControl,
   LinkControl,
+  NodeSockets,
   ProcessControl,
   UnexpectedExit,
 } from '../../contracts/cluster.ts';
@@ -14,7 +15,7 @@ import { UserError } from '../../lib/user-error.ts';
 import { ExitReporter } from '../exit-reporter.ts';
 import { KeyedSerialQueue } from '../../lib/serial-queue.ts';
 import type { NodeLaunchSpecs } from './node-commands.ts';
-import { hasListener } from './port-owner.ts';
+import { hasListener, listNodeListeners } from './port-owner.ts';
 import { advertisedPeerHost, type PortLayout, portInUseError } from './ports.ts';
 import { type SocksProxySpec, HOST, type LinkFault, type NodeProcessEvent } from './protocol.ts';
 import { SupervisorClient, SupervisorFailure } from './supervisor-client.ts';
@@ -39,12 +40,14 @@ export class LocalCluster implements Cluster {
   readonly spares: readonly NodeId[];
   readonly processes: ProcessControl;
   readonly links: LinkControl;
+  readonly hasLinkProxies: boolean;
   readonly files: FileControl;
   readonly versions?: NodeVersionSelector;
   readonly #options: LocalClusterSetup;
   readonly #supervisor: SupervisorClient;
   readonly #exits: ExitReporter;
   readonly #queue = new KeyedSerialQueue();
+  readonly #started = new Set<NodeId>();
   #nextFault = 1;
 
   private constructor(
@@ -57,6 +60,7 @@ export class LocalCluster implements Cluster {
     this.#exits = exits;
     this.nodes = options.layout.nodes.map(({ node }) => node);
     this.spares = options.spares ?? [];
+    this.hasLinkProxies = options.layout.links.length > 0;
     this.files = options.files;
     if (options.versions !== undefined) this.versions = options.versions;
     this.processes = {
@@ -125,6 +129,14 @@ export class LocalCluster implements Cluster {
     return `http://${host}:${clientPort}`;
   }
 
+  readonly readSockets = async (node: NodeId): Promise<NodeSockets | undefined> => {
+    const { host = HOST, clientPort, peerPort } = this.#portsOf(node);
+    const pid = this.processes.pid(node);
+    if (pid === undefined) return undefined;
+    const listening = await listNodeListeners(pid, { host, ports: [clientPort, peerPort] });
+    return listening && { clientPort, peerPort, listening };
+  };
+
   get isShuttingDown(): boolean {
     return this.#supervisor.isShuttingDown;
   }
@@ -163,7 +175,9 @@ export class LocalCluster implements Cluster {
       const cause = new Error(`another process is listening on ${HOST}:${port}`);
       throw await portInUseError(port, this.#options.layout, cause);
     }
-    const spec = defined(this.#options.specs.get(node), `${node} has no launch spec`);
+    const { restart, ...first } = defined(this.#options.specs.get(node), `${node} has no command`);
+    const spec = this.#started.has(node) ? (restart ?? first) : first;
+    this.#started.add(node);
     const logFile = join(this.#options.logDir, `${node}.log`);
     try {
       await this.#supervisor.request({ type: 'start', node, spec, logFile });

@@ -1,13 +1,9 @@
 import { readdir, readFile, readlink } from 'node:fs/promises';
-
-const TCP_LISTEN_STATE = '0A';
-/** The local addresses that conflict with ours: 127.0.0.1 and the wildcard, in IPv4 and IPv6. */
-const LOOPBACK_WILDCARD_HEX = [
-  '0100007F',
-  '00000000',
-  '0000000000000000FFFF00000100007F',
-  '00000000000000000000000000000000',
-];
+import type { ListeningSocket } from '../../contracts/cluster.ts';
+import { ProcessTree } from '../../lib/processes/tree.ts';
+import { listProcesses } from '../../lib/processes/usage.ts';
+import { acceptsAt, listListeners, parseSocketTables, type TcpSocket } from '../sockets.ts';
+import { HOST } from './protocol.ts';
 
 /**
  * Describes the process that uses a TCP port, such as `pid 4121 (node server.js)`. This works only
@@ -16,7 +12,7 @@ const LOOPBACK_WILDCARD_HEX = [
 export async function describePortOwner(port: number): Promise<string | undefined> {
   const all = await listSocketsOnPort(port);
   // Without a listening socket, a connection may have this local port.
-  const inode = (all.find((socket) => socket.state === TCP_LISTEN_STATE) ?? all[0])?.inode;
+  const inode = (all.find((socket) => socket.isListening) ?? all[0])?.inode;
   if (inode === undefined) return undefined;
   const pid = await pidWithSocket(inode);
   if (pid === undefined) return undefined;
@@ -27,29 +23,50 @@ export async function describePortOwner(port: number): Promise<string | undefine
 
 /** Returns whether a socket listens on the port, without connecting. Always false outside Linux. */
 export async function hasListener(port: number): Promise<boolean> {
-  return (await listSocketsOnPort(port)).some((socket) => socket.state === TCP_LISTEN_STATE);
+  return (await listSocketsOnPort(port)).some((socket) => socket.isListening);
 }
 
-/** Returns the rows of /proc/net/tcp and tcp6 with this local port (see proc_pid_net(5)). */
-async function listSocketsOnPort(port: number): Promise<{ state: string; inode: string }[]> {
-  const suffix = `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
-  const tables = await Promise.all(['/proc/net/tcp', '/proc/net/tcp6'].map(readOrEmpty));
-  return tables
-    .flatMap((table) => table.split('\n').slice(1))
-    .map((row) => row.trim().split(/\s+/))
-    .filter((fields) => LOOPBACK_WILDCARD_HEX.some((address) => fields[1] === address + suffix))
-    .map((fields) => ({ state: fields[3] ?? '', inode: fields[9] ?? '' }));
+/**
+ * Lists the listeners of a node's processes, and any listener on its assigned ports, which a
+ * detached process may own. Returns undefined outside Linux.
+ */
+export async function listNodeListeners(
+  pid: number,
+  { host, ports }: { readonly host: string; readonly ports: readonly number[] },
+): Promise<readonly ListeningSocket[] | undefined> {
+  if ((await readOrEmpty(`/proc/${pid}/net/tcp`)) === '') return undefined;
+  const own = await Promise.all(new ProcessTree(pid).members().map(listSocketInodes));
+  const inodes = new Set(own.flat());
+  const sockets = (await readSocketTables(pid)).filter(
+    ({ inode, port }) => inodes.has(inode) || ports.includes(port),
+  );
+  // A network namespace forwards the assigned ports to its loopback address.
+  return listListeners(sockets, [host, HOST]);
 }
 
-async function pidWithSocket(inode: string): Promise<string | undefined> {
-  const wanted = `socket:[${inode}]`;
-  for (const pid of (await readdirOrEmpty('/proc')).filter((name) => /^\d+$/.test(name))) {
-    for (const fd of await readdirOrEmpty(`/proc/${pid}/fd`)) {
-      const target = await readlink(`/proc/${pid}/fd/${fd}`).catch(() => '');
-      if (target === wanted) return pid;
-    }
-  }
+/** Returns the sockets that conflict with one on this port of the loopback address. */
+async function listSocketsOnPort(port: number): Promise<readonly TcpSocket[]> {
+  const sockets = await readSocketTables('self');
+  return sockets.filter((one) => one.port === port && acceptsAt(one, [HOST]));
+}
+
+/** Returns the TCP sockets in the network namespace of a process. */
+export async function readSocketTables(pid: number | 'self'): Promise<readonly TcpSocket[]> {
+  const files = ['tcp', 'tcp6'].map((name) => `/proc/${pid}/net/${name}`);
+  return parseSocketTables((await Promise.all(files.map(readOrEmpty))).join(''));
+}
+
+async function pidWithSocket(inode: string): Promise<number | undefined> {
+  for (const pid of listProcesses()) if ((await listSocketInodes(pid)).includes(inode)) return pid;
   return undefined;
+}
+
+export async function listSocketInodes(pid: number): Promise<readonly string[]> {
+  const fds = await readdirOrEmpty(`/proc/${pid}/fd`);
+  const files = await Promise.all(
+    fds.map((fd) => readlink(`/proc/${pid}/fd/${fd}`).catch(() => '')),
+  );
+  return files.flatMap((file) => /^socket:\[(\d+)\]$/.exec(file)?.[1] ?? []);
 }
 
 // Reading fails outside Linux, for another user's process, and for a process that just exited.

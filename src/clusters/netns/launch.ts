@@ -1,15 +1,17 @@
 import type { Cluster } from '../../contracts/cluster.ts';
 import { type NodeId, nodeId } from '../../contracts/names.ts';
+import type { LaunchSpec } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { extendCluster } from '../extend-cluster.ts';
 import { launchClusterAt, type LocalClusterOptions } from '../local/launch.ts';
 import { PacketFilter } from '../packets/packet-filter.ts';
-import { emptySegmentMatch, formatTable, formatTestRules, lossMatch } from '../packets/rules.ts';
+import { PACKET_LINKS_TEST_RULES, PacketLinks } from '../packets/links.ts';
+import { formatTable } from '../packets/rules.ts';
+import { NODE_DEVICE } from '../packets/traffic-shaper.ts';
 import { MemoryDiskFaults, mountNodeDisks } from './disks.ts';
 import { isInsideNamespaces } from './enter.ts';
-import { NamespaceLinks } from './links.ts';
-import { createNodeNetwork, NODE_DEVICE } from './network.ts';
+import { createNodeNetwork } from './network.ts';
 import { namespaceError } from './tools.ts';
 
 /** All nodes use the same ports. Some stores also use the ports just below the peer port. */
@@ -25,7 +27,7 @@ const DROP_CAPABILITIES = [
 ];
 
 const FILTER_REQUIREMENTS = {
-  testRules: formatTestRules('filter', [`INPUT ${emptySegmentMatch(5)} ${lossMatch(0.5)} -j DROP`]),
+  testRules: PACKET_LINKS_TEST_RULES,
   unsupported: (why: string) =>
     namespaceError(
       `the kernel cannot filter packets: ${why}`,
@@ -75,9 +77,14 @@ export async function launchNetnsCluster(
       hasDirectLinks: true,
       target: {
         launch(request) {
-          const spec = target.launch(request);
           const prefix = [`--net=${pathOf(request.node)}`, ...DROP_CAPABILITIES];
-          return { ...spec, command: 'nsenter', args: [...prefix, spec.command, ...spec.args] };
+          const enter = (spec: LaunchSpec): LaunchSpec => ({
+            ...spec,
+            command: 'nsenter',
+            args: [...prefix, spec.command, ...spec.args],
+            ...(spec.restart && { restart: enter(spec.restart) }),
+          });
+          return enter(target.launch(request));
         },
       },
     },
@@ -85,7 +92,7 @@ export async function launchNetnsCluster(
   stack.use(cluster);
   const resources = stack.move();
   return extendCluster(cluster, {
-    links: new NamespaceLinks(nodes, filter),
+    links: new PacketLinks(nodes, filter),
     ...(hasDisks && { disks: new MemoryDiskFaults(dataDir, cluster) }),
     [Symbol.asyncDispose]: () => resources.disposeAsync(),
   });

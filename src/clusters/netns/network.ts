@@ -7,6 +7,7 @@ import { assert } from '../../lib/assert.ts';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { KeyedSerialQueue } from '../../lib/serial-queue.ts';
 import type { FilteredNode } from '../packets/packet-filter.ts';
+import { NODE_DEVICE } from '../packets/traffic-shaper.ts';
 import { isInsideNamespaces } from './enter.ts';
 import { runScript } from './tools.ts';
 
@@ -18,9 +19,6 @@ export interface NodeNamespace extends FilteredNode {
 export interface NodeNetwork extends AsyncDisposable {
   readonly nodes: readonly NodeNamespace[];
 }
-
-/** The interface of each node. */
-export const NODE_DEVICE = 'eth0';
 
 /** Kernel settings of each node. A kernel that lacks one uses its own behaviour. */
 const NODE_SYSCTLS = {

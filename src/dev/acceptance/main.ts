@@ -68,6 +68,11 @@ import { sweep } from './scenarios/sweep.ts';
 import { systems, systemsDocker } from './scenarios/systems.ts';
 import { thresholds } from './scenarios/thresholds.ts';
 import { workloads } from './scenarios/workloads.ts';
+import { compose } from './scenarios/compose.ts';
+import { netnsHunts, netnsStores } from './scenarios/netns-stores.ts';
+import { ownCluster } from './scenarios/own-cluster.ts';
+import { ownImage } from './scenarios/own-image.ts';
+import { setupMistakes } from './scenarios/setup-mistakes.ts';
 import { TaskOrderedPrinter, runConcurrently } from './concurrency.ts';
 
 /** The longest scenarios start first. Among the quiet ones, light and heavy ones alternate. */
@@ -101,6 +106,12 @@ const SCENARIOS: readonly Scenario[] = [
   huntKilled,
   huntStores,
   huntSound,
+  setupMistakes,
+  ownCluster,
+  ownImage,
+  compose,
+  netnsStores,
+  netnsHunts,
   etcd,
   bench,
   openLoop,

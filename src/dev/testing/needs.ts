@@ -2,6 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { findComposeProgram } from '../../clusters/docker/compose/project.ts';
+import { errorMessage } from '../../lib/text.ts';
 import { connectEngine } from '../../clusters/docker/engine.ts';
 import { probeNamespaceSupport } from '../../clusters/netns/tools.ts';
 import { UserError } from '../../lib/user-error.ts';
@@ -22,6 +24,7 @@ export type TestDependency =
   | 'mariadb'
   | 'python'
   | 'docker'
+  | 'compose'
   | 'netns'
   | 'chromium';
 
@@ -68,6 +71,7 @@ const DEPENDENCY_PROBES: Readonly<
       ? undefined
       : 'Python is not installed (Debian: python3)',
   docker: whyDockerMissing,
+  compose: () => findComposeProgram().then(() => undefined, errorMessage),
   netns() {
     const support = probeNamespaceSupport();
     return 'why' in support ? support.why : undefined;

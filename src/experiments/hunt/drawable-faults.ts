@@ -17,7 +17,10 @@ const ASSUMED_SPARES = 2;
  * @throws UserError (`usage`) if a named fault is unknown or unsupported
  */
 export function listDrawableFaults(
-  system: Pick<SystemUnderTest, 'target' | 'capabilities' | 'unsupportedFaults' | 'nodes'>,
+  system: Pick<
+    SystemUnderTest,
+    'target' | 'capabilities' | 'unsupportedFaults' | 'isInContainers' | 'nodes'
+  >,
   named?: string,
   spares: number = ASSUMED_SPARES,
 ): readonly DrawableFault[] {

@@ -173,7 +173,10 @@ class Hunt {
     this.#runningMax = Math.max(this.#runningMax, ++this.#running);
     const result = await run(trial, { directory, defect }, signal);
     this.#running--;
-    return { result, directory };
+    // A command that has worked is no mistake of the user, for example after a lost race for a port.
+    const hasWorked = this.#counts.passed + this.#counts.failed > 0;
+    const isTransient = hasWorked && result.hasFailedToStart === true && result.exit === EXIT.usage;
+    return { result: isTransient ? { ...result, exit: EXIT.infrastructure } : result, directory };
   }
 
   /** Records a trial, and returns whether its files are still needed. */

@@ -2,7 +2,7 @@ import { mkdtempDisposableSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import path from 'node:path';
 import { workloads } from '../../../workloads/index.ts';
-import { nodeId } from '../../contracts/names.ts';
+import { buildSampleRequest } from '../../clusters/launch-request.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
@@ -49,6 +49,13 @@ export interface SearchSpace {
   readonly clusters: readonly ClusterChoice[];
 }
 
+/** Adds the options without which a planted bug is inactive. The user's options take precedence. */
+export function activateDefect(options: ReplayOptions, defect: string | undefined): ReplayOptions {
+  const { activeWith } = DEFECTS.get(defect ?? '') ?? {};
+  const set = [...(activeWith?.set ?? []), ...(options.set ?? [])];
+  return { ...activeWith, ...options, ...(set.length > 0 && { set }) };
+}
+
 /**
  * Determines the workloads, read modes, cluster sizes and faults that a target supports.
  *
@@ -64,6 +71,7 @@ export async function resolveSearchSpace(choices: HuntChoices): Promise<SearchSp
   const isSizeOpen =
     options.nodes === undefined &&
     base.endpoints === undefined &&
+    base.compose === undefined &&
     base.target.nodesDefault === undefined &&
     !base.isTargetFile;
   const spares = options.spares === undefined ? undefined : base.spares;
@@ -146,7 +154,8 @@ export interface JobLimits {
 
 /** Returns how many trials can run at once without disturbing each other. */
 export function findDefaultJobLimits(config: RunConfig): JobLimits {
-  if (config.endpoints !== undefined || (config.isTargetFile && !usesAssignedResources(config)))
+  const sharesMachine = config.isTargetFile && !config.isInContainers;
+  if (config.endpoints !== undefined || (sharesMachine && !usesAssignedResources(config)))
     return { min: 1, max: 1 };
   const cores = availableParallelism() / (config.isInContainers ? CORES_PER_DOCKER_JOB : 1);
   const min = Math.max(1, Math.min(JOBS_MAX, Math.floor(cores)));
@@ -159,19 +168,11 @@ export function findDefaultJobLimits(config: RunConfig): JobLimits {
  */
 function usesAssignedResources({ target, settings }: RunConfig): boolean {
   using directory = mkdtempDisposableSync(path.join(tmpdir(), 'gong-'));
-  const [node, clientPort] = [nodeId('n1'), 20_471];
+  const clientPort = 20_471;
   try {
-    const spec = target.launch?.({
-      node,
-      clusterId: 'gong',
-      dataDir: directory.path,
-      host: '127.0.0.1',
-      clientPort,
-      peerPort: clientPort + 1,
-      peers: [],
-      initial: [node],
-      settings,
-    });
+    const spec = target.launch?.(
+      buildSampleRequest({ dataDir: directory.path, clientPort, settings }),
+    );
     const text = JSON.stringify(spec ?? {});
     return text.includes(path.basename(directory.path)) && text.includes(String(clientPort));
   } catch {

@@ -29,6 +29,8 @@ export interface TrialResult {
   readonly finding: string | undefined;
   /** Why the trial failed or was inconclusive. */
   readonly why: string | undefined;
+  /** True if the nodes exited or did not settle before the load started. */
+  readonly hasFailedToStart?: boolean;
   /** Undefined if the run left no directory. */
   readonly record: LoadedRunDirectory | undefined;
   readonly seconds: number;
@@ -94,5 +96,6 @@ export async function runTrial(
   // The verdict explains a violation best, unless its first one may be an expected one.
   const explanation = expectsViolations ? undefined : record.verdict?.failures[0]?.sentence;
   const why = explanation ?? failure?.sentence ?? summary.why ?? undefined;
-  return { exit: summary.exit, finding: failure?.finding, why, record, seconds };
+  const hasFailedToStart = run.errors.some(({ code }) => code === 'GONG-E033');
+  return { exit: summary.exit, finding: failure?.finding, why, hasFailedToStart, record, seconds };
 }

@@ -3,13 +3,21 @@ export interface StarterSuiteOptions {
   readonly name: string;
   /** The first workload must suit every store of this kind, because the first run uses it. */
   readonly workloads: readonly [string, ...string[]];
+  readonly nemeses: readonly string[];
   readonly options: Readonly<Record<string, string | number>>;
   /** A comment for the generated file that suggests more faults. */
   readonly hint: string;
 }
 
+/** Each combination gets about ten runs a night. */
+const MINUTES_PER_COMBINATION = 5;
+
+export function computeBudgetMinutes({ workloads, nemeses }: StarterSuiteOptions): number {
+  return MINUTES_PER_COMBINATION * workloads.length * nemeses.length;
+}
+
 export function generateConfigFile(suite: StarterSuiteOptions): string {
-  const { target, name, workloads, options, hint } = suite;
+  const { target, name, workloads, nemeses, options, hint } = suite;
   const literal = (value: string | number) =>
     typeof value === 'number' ? value : toStringLiteral(value);
   const written = Object.entries(options).map(([option, value]) => `${option}: ${literal(value)}`);
@@ -21,8 +29,8 @@ export const config = defineConfig({
       targets: [{ target: ${toStringLiteral(target)}, name: ${toStringLiteral(name)}, options: { ${written.join(', ')} } }],
       workloads: [${workloads.map(toStringLiteral).join(', ')}],
       // ${hint}
-      nemeses: [${'nodes' in options ? "'none', 'pause'" : "'none'"}],
-      budget: '1h',
+      nemeses: [${nemeses.map(toStringLiteral).join(', ')}],
+      budget: '${computeBudgetMinutes(suite)}m',
     },
   },
 });
@@ -30,5 +38,5 @@ export const config = defineConfig({
 }
 
 function toStringLiteral(text: string): string {
-  return `'${text.replaceAll("'", '%27')}'`;
+  return `'${text.replaceAll(/['\\]/g, '\\$&')}'`;
 }

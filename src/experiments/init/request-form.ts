@@ -36,6 +36,26 @@ function findTemplateProblem(template: RequestTemplate, isRead: boolean): string
   return 'the text after the path must select a field of the JSON response, such as .value';
 }
 
+/** A request for a node's status, and the fields of its JSON response, such as `.raft.state`. */
+export interface StatusTemplate {
+  readonly path: string;
+  readonly role: string;
+  readonly term: string;
+}
+
+/** @throws UserError (`usage`, GONG-E386) */
+export function parseStatusTemplate(text: string): StatusTemplate {
+  const [, path, role = '.role', term = '.term'] =
+    /^GET\s+(\/\S*)(?:\s+((?:\.[\w$]+)+)\s+((?:\.[\w$]+)+))?$/.exec(text.trim()) ?? [];
+  if (path !== undefined) return { path, role, term };
+  throw usageError({
+    code: 'GONG-E386',
+    what: `--status ${text} is not a valid request template`,
+    why: 'the template consists of GET, a path, and the JSON fields that hold the role and the term',
+    fix: "for example --status 'GET /status .role .term'",
+  });
+}
+
 /** Generates a template literal that fills in key and value, each wrapped by `encode`. */
 export function toTemplateLiteral(text: string, encode: (expression: string) => string): string {
   const literal = text.replaceAll(/[\\`]|\$\{/g, (found) => `\\${found}`);

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { prefixLastCommandWithExec } from './target-file.ts';
+import { prefixLastCommandWithExec } from './start-command.ts';
 
 test.each([
   ['./store --port {port}', 'exec ./store --port {port}'],

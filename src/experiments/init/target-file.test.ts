@@ -95,7 +95,13 @@ test('a start command with a directory, a variable and quotes is launched as wri
   const start = `cd / && LOG="a 'b'" sh -c 'echo "$PWD $LOG $0"' {port}`;
   writeFileSync(file, generateTargetFile({ read, write, start }));
   const { target } = await loadTargetFile(file);
-  const node = { node: nodeId('n1'), clusterId: 'c', dataDir: folder, host: '127.0.0.1' };
+  const node = {
+    node: nodeId('n1'),
+    nodes: [],
+    clusterId: 'c',
+    dataDir: folder,
+    host: '127.0.0.1',
+  };
   const ports = { clientPort: 7101, peerPort: 7102 };
   const spec = target.launch?.({ ...node, ...ports, peers: [], initial: [], settings: {} });
   expect(execFileSync(spec?.command ?? '', spec?.args ?? []).toString()).toBe("/ a 'b' 7101\n");

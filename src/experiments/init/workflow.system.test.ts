@@ -8,6 +8,8 @@ import { parse } from 'yaml';
 import { CI_WORKFLOW_TEMPLATES } from './workflow.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../../..');
+const INPUTS = { budgetMinutes: 20, usesNamespaces: true };
+const GITHUB = CI_WORKFLOW_TEMPLATES.github.generate(INPUTS);
 const OWN = '.github/workflows';
 
 // The package's ES module build fails to load.
@@ -78,16 +80,14 @@ describe('GitHub workflows', () => {
     (name) => [`${OWN}/${name}`, readFileSync(path.join(ROOT, OWN, name), 'utf8')] as const,
   );
 
-  test.each([['from gong init', CI_WORKFLOW_TEMPLATES.github.text] as const, ...own])(
+  test.each([['from gong init', GITHUB] as const, ...own])(
     'actionlint accepts the workflow %s',
     async (_name, text) => {
       expect(await lintGithubWorkflow(text)).toEqual([]);
     },
   );
 
-  const steps = [CI_WORKFLOW_TEMPLATES.github.text, ...own.map(([, text]) => text)].flatMap(
-    listSteps,
-  );
+  const steps = [GITHUB, ...own.map(([, text]) => text)].flatMap(listSteps);
 
   test('no upload follows results/latest, which would store the last run twice', () => {
     const uploads = steps.filter(({ uses }) => uses?.startsWith('actions/upload-artifact'));
@@ -98,25 +98,24 @@ describe('GitHub workflows', () => {
 
   test('gong merge gets the download folder, where a single artifact has no subfolder', () => {
     const merged = steps.flatMap(({ run = '' }) => / merge (.*)/.exec(run)?.[1] ?? []);
-    expect(merged).toEqual(['parts', 'parts']);
+    expect(merged).toEqual(['parts']);
   });
 
   test.each([
     ['an invalid cron time', '17 2 * * *', '77 2 * * *', 'CRON'],
-    ['an undefined matrix value', 'matrix.shard', 'matrix.part', '"part" is not defined'],
+    ['an undefined property', 'github.run_id', 'github.part', '"part" is not defined'],
     ['an unknown action input', 'restore-keys:', 'restore-key:', '"restore-key"'],
   ])('actionlint detects %s', async (_name, right, wrong, expected) => {
-    const text = CI_WORKFLOW_TEMPLATES.github.text.replace(right, wrong);
+    const text = GITHUB.replace(right, wrong);
     expect(await lintGithubWorkflow(text)).toContainEqual(expect.stringContaining(expected));
   });
 });
 
 describe('the GitLab workflow', () => {
-  const { text } = CI_WORKFLOW_TEMPLATES.gitlab;
+  const text = CI_WORKFLOW_TEMPLATES.gitlab.generate(INPUTS);
 
-  test('a scheduled pipeline runs the four shards', () => {
-    const shards = [1, 2, 3, 4].map((shard) => `test gong-night: [${shard}/4]`);
-    expect(listGitlabJobs(text, 'schedule')).toEqual(shards);
+  test('a scheduled pipeline runs one nightly job', () => {
+    expect(listGitlabJobs(text, 'schedule')).toEqual(['test gong-night']);
   });
 
   test("creates no merge request pipeline, which would replace the project's own as the gate", () => {
@@ -131,6 +130,6 @@ describe('the GitLab workflow', () => {
   });
 
   test('the GitLab schema check detects an unknown keyword', () => {
-    expect(() => listGitlabJobs(text.replace('parallel:', 'paralel:'), 'push')).toThrow('paralel');
+    expect(() => listGitlabJobs(text.replace('timeout:', 'timeot:'), 'push')).toThrow('timeot');
   });
 });

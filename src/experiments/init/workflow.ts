@@ -1,7 +1,27 @@
-export const CI_WORKFLOW_TEMPLATES = {
+export interface WorkflowInputs {
+  /** The budget of the nightly suite. A generated suite is small enough for one machine. */
+  readonly budgetMinutes: number;
+  readonly usesNamespaces: boolean;
+}
+
+export type CiService = 'github' | 'gitlab';
+
+interface WorkflowTemplate {
+  readonly path: string;
+  readonly note?: string;
+  readonly generate: (inputs: WorkflowInputs) => string;
+}
+
+/** The time for the installation and the reports. */
+const JOB_OVERHEAD_MINUTES = 15;
+
+const ALLOW_NAMESPACES_STEP = `
+      - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0`;
+
+export const CI_WORKFLOW_TEMPLATES: Readonly<Record<CiService, WorkflowTemplate>> = {
   github: {
     path: '.github/workflows/gong.yml',
-    text: `name: gong
+    generate: ({ budgetMinutes, usesNamespaces }) => `name: gong
 on:
   pull_request:
   schedule:
@@ -18,7 +38,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with: { node-version: 24, cache: npm }
-      - run: npm ci
+      - run: npm ci${usesNamespaces ? ALLOW_NAMESPACES_STEP : ''}
       - run: npx gong nightly --budget 3m
       - uses: actions/upload-artifact@v6
         if: failure()
@@ -30,44 +50,19 @@ jobs:
   night:
     if: github.event_name != 'pull_request'
     runs-on: ubuntu-latest
-    timeout-minutes: 90
-    strategy:
-      fail-fast: false
-      matrix:
-        shard: [1, 2, 3, 4]
+    timeout-minutes: ${budgetMinutes + JOB_OVERHEAD_MINUTES}
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with: { node-version: 24, cache: npm }
-      - run: npm ci
+      - run: npm ci${usesNamespaces ? ALLOW_NAMESPACES_STEP : ''}
       # The log of earlier nightly runs determines which tests run first.
       - uses: actions/cache/restore@v5
         with:
           path: results/nights/log.jsonl
           key: gong-\${{ github.run_id }}-\${{ github.run_attempt }}
           restore-keys: gong-
-      - run: npx gong nightly --shard \${{ matrix.shard }}/4
-      - uses: actions/upload-artifact@v6
-        if: always()
-        with:
-          name: gong-\${{ matrix.shard }}
-          path: |
-            results
-            !results/latest
-  # Merges the shards into one summary and one log, which all shards use the next night.
-  summary:
-    needs: night
-    if: always() && needs.night.result != 'skipped'
-    runs-on: ubuntu-latest
-    timeout-minutes: 15
-    steps:
-      - uses: actions/checkout@v6
-      - uses: actions/setup-node@v6
-        with: { node-version: 24, cache: npm }
-      - run: npm ci
-      - uses: actions/download-artifact@v7
-        with: { pattern: gong-*, path: parts }
-      - run: npx gong merge parts
+      - run: npx gong nightly
       # The log matters most after a failure, so it is always saved.
       - uses: actions/cache/save@v5
         if: always()
@@ -87,7 +82,9 @@ jobs:
     path: '.gitlab/gong.yml',
     note: `include .gitlab/gong.yml in .gitlab-ci.yml. Its jobs use the stage "test" and branch pipelines;
 its first lines show how to choose another stage, or merge request pipelines`,
-    text: `# These jobs run in the stage "test". If your "stages:" has no "test", set the input "stage".
+    generate: ({
+      budgetMinutes,
+    }) => `# These jobs run in the stage "test". If your "stages:" has no "test", set the input "stage".
 # In .gitlab-ci.yml:
 #   include:
 #     - local: .gitlab/gong.yml
@@ -120,21 +117,17 @@ gong-quick:
     - npx gong nightly --budget 3m
 gong-night:
   extends: .gong
-  parallel: 4
-  # GitLab's default timeout of one hour is too short.
-  timeout: 90 minutes
+  timeout: ${budgetMinutes + JOB_OVERHEAD_MINUTES} minutes
   rules:
     - if: $CI_PIPELINE_SOURCE == "schedule"
   # The log of earlier nightly runs determines which tests run first.
   cache:
-    key: gong-$CI_NODE_INDEX
+    key: gong
     paths: [results/nights/log.jsonl]
     when: always
   script:
     - npm ci
-    - npx gong nightly --shard $CI_NODE_INDEX/$CI_NODE_TOTAL
+    - npx gong nightly
 `,
   },
-} as const;
-
-export type CiService = keyof typeof CI_WORKFLOW_TEMPLATES;
+};

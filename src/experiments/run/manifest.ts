@@ -41,7 +41,11 @@ export async function buildManifest(config: RunConfig, run: ManifestInputs): Pro
     target: config.target.name,
     program: locateProgram(config),
     ...(config.defect === undefined ? undefined : { plantedBug: config.defect.name }),
-    cluster: config.endpoints === undefined ? flags.cluster : 'endpoints',
+    cluster: config.isInContainers
+      ? 'docker'
+      : config.endpoints === undefined
+        ? flags.cluster
+        : 'endpoints',
     nodes: config.nodes,
     workload: config.workload.name,
     model: config.model,

@@ -108,6 +108,7 @@ export interface RunConfig extends SystemUnderTest {
   readonly budget: Budget;
   readonly stopOnViolation: boolean;
   readonly checksProtocol: boolean;
+  readonly checksSetup: boolean;
   readonly progressTimeoutNs: number | undefined;
   readonly maxDiskBytes: number | undefined;
 }
@@ -168,6 +169,7 @@ export async function readRunConfig(
     budget: parseBudgetFlag('--budget', flags.budget),
     stopOnViolation: flags.stopOnViolation === true,
     checksProtocol: flags.protocolChecks !== false,
+    checksSetup: system.isTargetFile || system.compose !== undefined,
     progressTimeoutNs:
       flags.progressTimeout === undefined
         ? undefined

@@ -32,6 +32,10 @@ export function collectEffectiveSettings(flags: RunFlags, config: RunConfig): Ma
     stopOnViolation: config.stopOnViolation,
     maxDisk: flags.maxDisk ?? null,
     endpoints: config.endpoints ?? null,
+    ...(flags.compose !== undefined && {
+      compose: flags.compose,
+      services: config.compose?.nodes.map(({ service }) => service) ?? [],
+    }),
     keyPrefix: config.keyPrefix ?? null,
     hookTimeout: flags.hookTimeout,
     promises: (config.isolation && config.promise.isolation) ?? config.promise.consistency,

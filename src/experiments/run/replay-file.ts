@@ -10,6 +10,9 @@ export const REPLAY_VALUE_OPTIONS = [
   'target',
   'cluster',
   'endpoints',
+  'compose',
+  'services',
+  'ports',
   'nodes',
   'spares',
   'workload',
@@ -102,7 +105,8 @@ export function replayOptionsToArgs(
   const { set = [], sessions = false, protocolChecks = true, allowDocumented = false } = options;
   const isReplaced = (name: string): boolean =>
     given(flagOfOption(name)) !== undefined ||
-    (given('--endpoints') !== undefined && ['nodes', 'spares', 'cluster'].includes(name));
+    (given('--endpoints') !== undefined &&
+      ['nodes', 'spares', 'cluster', 'compose', 'services', 'ports'].includes(name));
   // Another workload may lack the settings of the recorded one.
   const isOtherWorkload = ![undefined, options.workload].includes(given('--workload'));
   return [

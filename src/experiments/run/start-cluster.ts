@@ -76,7 +76,7 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
     // The Docker client is slow to load, and most runs do not need it.
     const { launchDockerCluster } = await import('../../clusters/docker/launch.ts');
     return launchDockerCluster({
-      container: defined(target.container, 'the target does not define a container'),
+      container: config.compose ?? defined(target.container, 'the target defines no container'),
       nodes,
       spares,
       logDir: paths.logsDir,
@@ -84,6 +84,8 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
       settings,
       clusterId: createRunId(seed),
       uses,
+      // A user's store may use any port and protocol, but only proxies can delay traffic.
+      filtersPackets: config.checksSetup && !config.plan.some(({ kind }) => kind === 'slow'),
       basePort,
       signal,
       onImages: (images) => recordContainerImages(paths.manifest, images),
@@ -98,7 +100,9 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
     target: {
       launch(request) {
         const spec = defined(target.launch?.(request), 'the target has no launch function');
-        executables.add(resolveExecutablePath(spec));
+        const kind = config.isTargetFile ? 'usage' : 'infrastructure';
+        executables.add(resolveExecutablePath(spec, kind));
+        if (spec.restart !== undefined) resolveExecutablePath(spec.restart, kind);
         return spec;
       },
     },

@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import type { IsolationLevel } from '../../../checker/index.ts';
 import { adminCapabilities } from '../../clusters/admin-operations.ts';
+import type { ComposeStack } from '../../clusters/docker/compose/stack.ts';
 import { probeNamespaceSupport } from '../../clusters/netns/tools.ts';
 import type { Capability } from '../../contracts/cluster.ts';
 import type { ConsistencyPromise, Target } from '../../contracts/target.ts';
@@ -22,6 +23,12 @@ import {
   LOCAL_CLUSTER_KIND,
   STARTABLE_CLUSTERS,
 } from './clusters.ts';
+import {
+  adaptTargetToCompose,
+  type ComposeFlags,
+  listFaultsWithoutStackSupport,
+  readComposeFlags,
+} from './compose-flags.ts';
 import { NODE_COUNT_MAX, readEndpoints } from './endpoints-flag.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { parseDurationFlag, parseIntegerFlag, requireOneOf, splitSetting } from './flag-values.ts';
@@ -34,12 +41,9 @@ import {
 import { type WorkloadChoice, chooseWorkload } from '../../targets/workload-compatibility.ts';
 
 /** The options of `gong run` that select the system under test and where it runs. */
-export interface SystemUnderTestFlags {
+export interface SystemUnderTestFlags extends ComposeFlags {
   readonly target: string;
   readonly defect?: string;
-  readonly cluster: string;
-  readonly endpoints?: string;
-  readonly nodes?: string;
   readonly readMode?: string;
   readonly isolation?: string;
   readonly set: readonly string[];
@@ -57,6 +61,8 @@ export interface SystemUnderTest extends WorkloadChoice {
   readonly nodes: number;
   /** The node URLs of a running cluster; undefined if Gong starts the cluster. */
   readonly endpoints: readonly string[] | undefined;
+  /** The stack of `--compose`, whose services are the nodes. */
+  readonly compose: ComposeStack | undefined;
   readonly isInContainers: boolean;
   readonly isInNamespaces: boolean;
   readonly capabilities: ReadonlySet<Capability>;
@@ -94,15 +100,22 @@ export async function loadSystemUnderTest(
   fromServers: Readonly<Record<string, string>> = {},
 ): Promise<SystemUnderTest> {
   requireOneOf('--cluster', flags.cluster, STARTABLE_CLUSTERS.keys());
-  const cluster = STARTABLE_CLUSTERS.get(flags.cluster) ?? LOCAL_CLUSTER_KIND;
+  const compose = await readComposeFlags(flags);
+  const kind = compose === undefined ? flags.cluster : 'docker';
+  const cluster = STARTABLE_CLUSTERS.get(kind) ?? LOCAL_CLUSTER_KIND;
   const endpoints = readEndpoints(flags);
   const hookTimeoutNs = parseDurationFlag('--hook-timeout', flags.hookTimeout);
-  const defect = parseDefectFlag(flags);
-  const { target, uncaughtError, isFile } =
-    defect === undefined || 'fakeCompletion' in defect
-      ? await findTarget(flags.target)
-      : createPlantedBugTarget(defect);
-  if (endpoints === undefined) requireLaunchableTarget(flags, target, isFile);
+  const defect = parseDefectFlag({ ...flags, cluster: kind });
+  const {
+    target: found,
+    uncaughtError,
+    isFile,
+  } = defect === undefined || 'fakeCompletion' in defect
+    ? await findTarget(flags.target)
+    : createPlantedBugTarget(defect);
+  const target = compose === undefined ? found : adaptTargetToCompose(found, isFile);
+  if (endpoints === undefined && compose === undefined)
+    requireLaunchableTarget(flags, target, isFile);
   const readMode = flags.readMode ?? target.readModes[0] ?? '';
   requireOneOf('--read-mode', readMode, target.readModes);
   const given = Object.fromEntries(flags.set.map(splitSetting));
@@ -113,14 +126,15 @@ export async function loadSystemUnderTest(
   );
   const serverSettings = endpoints === undefined ? undefined : fromServers;
   const count = flags.nodes ?? String(target.nodesDefault?.(settings) ?? DEFAULT_NODE_COUNT);
-  const nodes = endpoints?.length ?? parseIntegerFlag('--nodes', count, NODE_COUNT_BOUNDS);
+  const nodes =
+    (endpoints ?? compose?.nodes)?.length ?? parseIntegerFlag('--nodes', count, NODE_COUNT_BOUNDS);
   const context = { readMode, settings, nodes, ...(serverSettings && { serverSettings }) };
   const compatible = chooseWorkload(target, target.promises(context), workload);
   const promise = target.promises({ ...context, model: compatible.workload.model });
   requireKnownFaults(promise, target);
   // A store that Gong did not start empty may still hold the keys of an earlier run.
   const keyPrefix =
-    isFile || endpoints !== undefined ? `gong-${Date.now().toString(36)}-` : undefined;
+    isFile || (endpoints ?? compose) !== undefined ? `gong-${Date.now().toString(36)}-` : undefined;
   const ready = configureTarget(target, { settings, endpoints, nodes });
   const isInNamespaces = endpoints === undefined && flags.cluster === 'netns';
   const prefixed = keyPrefix === undefined ? ready : withKeyPrefix(ready, keyPrefix);
@@ -131,11 +145,13 @@ export async function loadSystemUnderTest(
     defect,
     nodes,
     endpoints,
-    isInContainers: endpoints === undefined && flags.cluster === 'docker',
+    compose,
+    isInContainers: endpoints === undefined && kind === 'docker',
     isInNamespaces,
     unsupportedFaults: new Map([
       ...(cluster.unsupportedFaults ?? []),
       ...(isInNamespaces ? listFaultsWithoutKernelSupport() : []),
+      ...(compose === undefined ? [] : listFaultsWithoutStackSupport(compose)),
     ]),
     capabilities: supportedCapabilities(endpoints ? EXTERNAL_CLUSTER_KIND : cluster, target),
     readMode,
@@ -182,11 +198,15 @@ function supportedCapabilities(
     ...(target.survives?.some((name) => /^wipe(:|$)/.test(name)) === true
       ? (['wipe'] as const)
       : []),
-    ...(target.container?.hasLibcClock === true ? (['clocks'] as const) : []),
+    ...(hasLibcClock(target) ? (['clocks'] as const) : []),
   ]);
   return new Set(
     [...capabilities].filter((one) => !TARGET_DEPENDENT_CAPABILITIES.has(one) || known.has(one)),
   );
+}
+
+function hasLibcClock({ container }: Target): boolean {
+  return container !== undefined && 'image' in container && container.hasLibcClock === true;
 }
 
 interface TargetLookupResult {
@@ -252,13 +272,14 @@ function requireLaunchableTarget(
   target: Target,
   isFile: boolean,
 ): void {
-  if (flags.cluster === 'docker') {
-    if (target.container !== undefined) return;
+  if (flags.cluster === 'docker' && target.container === undefined) {
     throw usageError({
       code: 'GONG-E210',
       what: `--cluster docker cannot be used with ${target.name}`,
       why: 'the target does not define a container',
-      fix: 'use --cluster local, or test a running cluster with --endpoints URL,…',
+      fix: isFile
+        ? 'add container to the target file, or pass --compose FILE; see docs/guides/own-cluster.md'
+        : 'use --cluster local, or test a running cluster with --endpoints URL,…',
     });
   }
   if (flags.cluster === 'netns' && target.needsLinkProxies === true) {
@@ -269,12 +290,15 @@ function requireLaunchableTarget(
       fix: 'use --cluster local',
     });
   }
-  if (target.launch === undefined) {
+  if (flags.cluster !== 'docker' && target.launch === undefined) {
     throw usageError({
       code: 'GONG-E149',
       what: `Gong cannot start ${target.name}`,
       why: 'the target has no launch function',
-      fix: 'test a running cluster with --endpoints URL,…, or add launch to the target',
+      fix:
+        target.container === undefined
+          ? 'test a running cluster with --endpoints URL,…, or add launch to the target'
+          : 'pass --cluster docker',
     });
   }
   if (!isFile || flags.nodes !== undefined || target.nodesDefault !== undefined) return;

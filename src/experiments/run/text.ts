@@ -75,6 +75,11 @@ function describeCluster(config: RunConfig): string {
   const beside = spares === 0 ? '' : ` and ${spares} spare`;
   const count = `${plural(nodes, `${target.name} node`)}${beside}`;
   if (endpoints !== undefined) return `${count}, already running: ${endpoints.join(', ')}`;
+  const services = config.compose?.nodes.map(
+    ({ service, clientPort }, i) => `n${i + 1} is ${service}:${clientPort}`,
+  );
+  if (services !== undefined)
+    return `${count} in a copy of the Compose stack: ${services.join(', ')}`;
   if (config.isInNamespaces) return `${count}, one network namespace each`;
   return isInContainers
     ? `${count}, one container each`

@@ -3,6 +3,7 @@ import type { Target } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { SystemUnderTest } from './system.ts';
 
+type ClusterLimits = Pick<SystemUnderTest, 'unsupportedFaults' | 'isInContainers'>;
 type NemesesByKind = ReadonlyMap<string, Nemesis>;
 
 /**
@@ -12,7 +13,7 @@ type NemesesByKind = ReadonlyMap<string, Nemesis>;
  * @throws UserError (`usage`, GONG-E024) if `--nemesis` names such a fault
  */
 export function dropUnsupportedShapes(
-  system: Pick<SystemUnderTest, 'unsupportedFaults'>,
+  system: ClusterLimits,
   nemeses: NemesesByKind,
   specs: string,
 ): NemesesByKind {
@@ -25,7 +26,7 @@ export function dropUnsupportedShapes(
 
 /** @param spec - `kind` or `kind:shape` */
 export function requireSupportedFault(
-  { unsupportedFaults }: Pick<SystemUnderTest, 'unsupportedFaults'>,
+  { unsupportedFaults, isInContainers }: ClusterLimits,
   spec: string,
 ): void {
   const why = unsupportedFaults.get(spec) ?? unsupportedFaults.get(spec.split(':', 1)[0] ?? '');
@@ -34,7 +35,7 @@ export function requireSupportedFault(
     code: 'GONG-E024',
     what: `this cluster does not support ${spec} faults`,
     why,
-    fix: `remove ${spec}, or pass --cluster docker`,
+    fix: `remove ${spec}, or ${isInContainers ? 'change the stack or its options' : 'pass --cluster docker'}`,
   });
 }
 

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { nodeId } from '../../contracts/names.ts';
+import { buildSampleRequest } from '../../clusters/launch-request.ts';
 import type { LaunchSpec } from '../../contracts/target.ts';
 import { isExecutable, resolveExecutablePath } from '../../targets/install/command.ts';
 import { gongRevision } from '../run/revision.ts';
@@ -91,6 +91,8 @@ function findCommandLineFiles({ config, args: words }: RunConfigAndArgs): {
   readonly hasProgram: boolean;
 } {
   const isLocal = config.endpoints === undefined && !config.isInContainers;
+  const isUserImage =
+    config.compose !== undefined || (config.isInContainers && config.isTargetFile);
   const installed = locateProgram(config).path;
   // Launching other built-in targets prepares data directories, and `installed` is their program.
   const samplesLaunch = isLocal && (config.isTargetFile || config.target.name === 'raft');
@@ -112,18 +114,17 @@ function findCommandLineFiles({ config, args: words }: RunConfigAndArgs): {
   return {
     files: [...candidates(words, '.').filter(isHashableInputFile), ...ofLaunch, ...programs],
     hasProgram:
-      config.endpoints === undefined && (!samplesLaunch || (launch !== undefined && !isIndirect)),
+      config.endpoints === undefined &&
+      !isUserImage &&
+      (!samplesLaunch || (launch !== undefined && !isIndirect)),
   };
 }
 
 /** Returns the launch command of a sample node, or undefined if the target throws. */
 function buildSampleLaunchCommand({ target, settings }: RunConfig): LaunchSpec | undefined {
   const dataDir = mkdtempSync(path.join(tmpdir(), 'gong-'));
-  const node = nodeId('n1');
-  const address = { host: '127.0.0.1', clientPort: 1, peerPort: 2 };
-  const cluster = { clusterId: 'gong', peers: [], initial: [node] };
   try {
-    return target.launch?.({ node, dataDir, settings, ...address, ...cluster });
+    return target.launch?.(buildSampleRequest({ dataDir, settings, clientPort: 1 }));
   } catch {
     return undefined;
   } finally {

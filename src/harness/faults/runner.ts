@@ -237,9 +237,11 @@ export class NemesisRunner {
     step: PlannedFaultWithNemesis,
     signal: AbortSignal,
   ): Promise<void> {
-    const { clock, observer } = this.#options;
+    const { clock, observer, cluster } = this.#options;
     const resolveStartNs = clock.now();
-    const hit = await chooseVictims(step, { clock, observer, processes: this.#processes }, signal);
+    const proxies = cluster.hasLinkProxies === true ? cluster.links : undefined;
+    const context = { clock, observer, processes: this.#processes, proxies };
+    const hit = await chooseVictims(step, context, signal);
     if (hit !== undefined) return this.#executeFault(step, hit, signal);
     if (signal.aborted) return this.#recordSkippedFault(step);
     const { voters, lagging = [] } = observer.view();

@@ -1,4 +1,5 @@
 import type { Clock } from '../../contracts/clock.ts';
+import type { LinkControl } from '../../contracts/cluster.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import type { ClusterView, ResolvedFault } from '../../contracts/nemesis.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
@@ -9,6 +10,8 @@ import type { SharedProcessControl } from './overlap.ts';
 
 const VICTIM_CHOICE_TIMEOUT_NS = 10 * SECOND;
 const VICTIM_CHOICE_RETRY_NS = 20 * MILLISECOND;
+/** Links count as idle if they carry nothing for this long while the clients run. */
+const IDLE_LINK_NS = SECOND;
 /** The default of `PlannedFault.waitNs`. */
 const OVERLAPPING_FAULT_WAIT_NS = 5 * SECOND;
 
@@ -16,6 +19,8 @@ interface VictimChoiceContext {
   readonly clock: Clock;
   readonly observer: ClusterStatusPoller;
   readonly processes: SharedProcessControl;
+  /** Undefined unless the links are proxies, which carry only the connections of one dialer. */
+  readonly proxies: LinkControl | undefined;
 }
 
 /** Tries to choose victims until it succeeds or times out. */
@@ -36,11 +41,35 @@ export async function chooseVictims(
     const resolved = isOverlapping
       ? resolveAmongOtherFaults(step, context, attempt)
       : resolveShape(step, observer.view(), step.planned.seed);
-    if (resolved !== undefined) return { resolved, termBefore: observer.termMax };
+    if (resolved !== undefined) {
+      const used = await avoidIdleLinks(step, resolved, context, signal);
+      return { resolved: used, termBefore: observer.termMax };
+    }
     const leftNs = deadlineNs - clock.now();
     if (leftNs <= 0) return undefined;
     await clock.sleep(Math.min(VICTIM_CHOICE_RETRY_NS, leftNs), signal);
   }
+}
+
+/** See `NemesisShape.replaceIfIdle`. Keeps the fault if the other links are idle too. */
+async function avoidIdleLinks(
+  { shape, nemesis }: PlannedFaultWithNemesis,
+  resolved: ResolvedFault,
+  { proxies, clock }: VictimChoiceContext,
+  signal: AbortSignal,
+): Promise<ResolvedFault> {
+  const other = shape.replaceIfIdle?.(resolved);
+  if (other === undefined || proxies === undefined) return resolved;
+  const countBytes = async (fault: ResolvedFault): Promise<number> => {
+    const all = await Promise.all(nemesis.links?.(fault).map((one) => proxies.traffic(one)) ?? []);
+    return all.reduce((sum, { forwardedBytes }) => sum + forwardedBytes, 0);
+  };
+  const [before, otherBefore] = [await countBytes(resolved), await countBytes(other)];
+  for (const endNs = clock.now() + IDLE_LINK_NS; clock.now() < endNs && !signal.aborted;) {
+    await clock.sleep(VICTIM_CHOICE_RETRY_NS, signal);
+    if ((await countBytes(resolved)) > before) return resolved;
+  }
+  return (await countBytes(other)) > otherBefore ? other : resolved;
 }
 
 /**

@@ -31,6 +31,8 @@ export interface Defect {
     /** Fault kinds that every scenario includes. */
     readonly faults?: readonly string[];
   };
+  /** The options without which the faulty rule never applies in a short run. `gong hunt` sets them. */
+  readonly activeWith?: { readonly sessions: true; readonly set?: readonly string[] };
   /** The `gong run` flags, if any, that expose the defect to clients within a minute. */
   readonly seenWith?: string;
 }

@@ -9,6 +9,7 @@ export const STATE_MACHINE_DEFECTS: readonly Defect[] = [
     clientSees: 'a retried write takes effect twice',
     breaks: 'safety',
     sought: { workload: 'sessions' },
+    activeWith: { sessions: true },
     stateRules: { cachedResponse: () => undefined },
     seenWith:
       '--nodes 3 --workload sessions --nemesis reset:all --duration 45s --set raft.electionTimeout=300..600ms --set raft.heartbeatInterval=50ms',
@@ -20,6 +21,7 @@ export const STATE_MACHINE_DEFECTS: readonly Defect[] = [
     clientSees: 'a retried write takes effect twice',
     breaks: 'safety',
     sought: { workload: 'sessions' },
+    activeWith: { sessions: true, set: ['raft.sessionExpiry=1s'] },
     stateRules: { refusesUnknownSession: () => false },
   },
   // A session treats a sequence number whose response it has discarded as new.
@@ -29,6 +31,7 @@ export const STATE_MACHINE_DEFECTS: readonly Defect[] = [
     clientSees: 'a retried write takes effect twice',
     breaks: 'safety',
     sought: { workload: 'sessions' },
+    activeWith: { sessions: true },
     stateRules: { isDiscardedSequence: () => false },
   },
   // The state machine grants a lock that is already held.

@@ -10,6 +10,7 @@ import { consulLaunchSpec, type ConsulWrapperConfig } from './launch.ts';
 const [n1, n2] = [nodeId('n1'), nodeId('n2')];
 const REQUEST: LaunchRequest = {
   node: n1,
+  nodes: [],
   clusterId: 'c',
   dataDir: '/d',
   host: '127.0.0.1',

@@ -11,6 +11,7 @@ const nodeOf = (request: LaunchRequest) =>
   etcdLaunchSpec(request, { nodes: new LaunchedNodeUrls(), wrapper: ['node', 'wrapper.ts'] });
 const REQUEST: LaunchRequest = {
   node: n1,
+  nodes: [],
   clusterId: 'c',
   dataDir: '/d',
   host: '10.0.0.1',

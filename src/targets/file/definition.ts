@@ -1,5 +1,10 @@
 import { ANOMALY_KINDS } from '../../contracts/anomaly.ts';
-import type { ConsistencyPromise, TargetAdmin, TargetDefinition } from '../../contracts/target.ts';
+import type {
+  ConsistencyPromise,
+  ContainerDefinition,
+  TargetAdmin,
+  TargetDefinition,
+} from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { NodeRole } from '../../lib/roles.ts';
 import type { UserError } from '../../lib/user-error.ts';
@@ -40,6 +45,11 @@ const TYPE_PREDICATES_BY_NAME = {
   function: isFunction,
   boolean: (value) => typeof value === 'boolean',
   list: Array.isArray,
+  object: isRecord,
+  port: (value) => Number.isInteger(value) && Number(value) > 0 && Number(value) < 2 ** 16,
+  'absolute path': (value) => typeof value === 'string' && /^\/./.test(value),
+  'list of strings, or function': (value) => isFunction(value) || isArgumentList(value),
+  'object of strings, or function': (value) => isFunction(value) || isStringRecord(value),
   "'raft'": (value) => value === 'raft',
   'positive integer': (value) => Number.isInteger(value) && Number(value) > 0,
   'list of fault names': (value) => Array.isArray(value) && value.every(isNonEmptyString),
@@ -74,6 +84,9 @@ const DEFINITION_PROPERTIES: readonly (readonly [
   ['answersAlone', 'boolean', true],
   ['promises', 'function', false],
   ['launch', 'function', true],
+  ['container', 'object', true],
+  ['bootstrap', 'function', true],
+  ['startNsMax', 'positive integer', true],
   ['fatalPatterns', 'list of regular expressions', true],
   ['resolveSettings', 'function', true],
   ['electionTimeoutNsMax', 'function', true],
@@ -81,6 +94,21 @@ const DEFINITION_PROPERTIES: readonly (readonly [
   ['connect', 'function', false],
   ['admin', 'object of functions', true],
 ];
+
+/** The members of `container`, all of which are optional. */
+const CONTAINER_PROPERTIES: Record<
+  keyof ContainerDefinition,
+  keyof typeof TYPE_PREDICATES_BY_NAME
+> = {
+  image: 'string',
+  dockerfile: 'string',
+  command: 'list of strings, or function',
+  restartCommand: 'list of strings, or function',
+  env: 'object of strings, or function',
+  dataDir: 'absolute path',
+  clientPort: 'port',
+  peerPort: 'port',
+};
 
 const ADMIN_METHOD_NAMES: (keyof TargetAdmin)[] = [
   'members',
@@ -116,11 +144,27 @@ export function validateTargetDefinition(file: string, exported: unknown): Targe
   const definition = exported as TargetDefinition;
   rejectUnknownProperty(file, 'admin.', definition.admin ?? {}, ADMIN_METHOD_NAMES);
   if (definition.roles !== undefined) validateRoles(file, definition.roles);
+  if (definition.container !== undefined) validateContainer(file, definition.container);
   for (const member of ['protocol', 'needsLeader'] as const) {
     if (definition[member] !== undefined && definition.hasLeader !== true)
       throw invalidPropertyError(file, member, 'requires hasLeader: true');
   }
   return definition;
+}
+
+function validateContainer(file: string, container: ContainerDefinition): void {
+  rejectUnknownProperty(file, 'container.', container, Object.keys(CONTAINER_PROPERTIES));
+  for (const [member, kind] of Object.entries(CONTAINER_PROPERTIES)) {
+    const value: unknown = Reflect.get(container, member);
+    if (value === undefined || TYPE_PREDICATES_BY_NAME[kind](value)) continue;
+    throw invalidPropertyError(
+      file,
+      `container.${member}`,
+      `has the wrong type (expected: ${kind})`,
+    );
+  }
+  if ((container.image === undefined) === (container.dockerfile === undefined))
+    throw invalidPropertyError(file, 'container', 'must have either image or dockerfile');
 }
 
 const ROLE_PROPERTY_NAMES: (keyof NodeRole)[] = ['name', 'nodes', 'servesClients'];
@@ -194,4 +238,8 @@ function areAnomalyKinds(value: unknown): boolean {
 
 export function isStringRecord(value: unknown): value is Readonly<Record<string, string>> {
   return isRecord(value) && Object.values(value).every((one) => typeof one === 'string');
+}
+
+export function isArgumentList(value: unknown): value is readonly string[] {
+  return Array.isArray(value) && value.every((one) => typeof one === 'string');
 }

@@ -53,3 +53,10 @@ function safeErrorMessage(error: Error): string {
   }
   return error.name;
 }
+
+/** Returns whether an error shows a mistake in the code that no state of the store explains. */
+export function isProgrammingError(error: unknown): boolean {
+  return /^ReferenceError|^TypeError: .* is not a (?:function|constructor)/.test(
+    formatError(error),
+  );
+}

@@ -214,7 +214,11 @@ test('a probe that throws, hangs or returns an invalid status is reported as a p
     failure: expect.stringMatching(/role \(leader, .*\) and a term/),
   });
   expect(await probing(async () => ({ role: 'primary', term: '3' }), true)).toMatchObject({
-    failure: expect.stringContaining('{"role":"primary","term":"3"}'),
+    failure: expect.stringContaining("role 'primary'"),
+    isMistake: true,
+  });
+  expect(await probing(async () => ({ role: 'starting' }), true)).toMatchObject({
+    isMistake: false,
   });
   expect(await probing(async () => ({ role: 'leader', term: 3, pid: 'x' }), true)).toMatchObject({
     role: 'leader',

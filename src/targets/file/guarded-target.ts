@@ -1,31 +1,28 @@
 import type { AdminOutcome, MembershipConfig } from '../../contracts/cluster.ts';
 import type {
   ConsistencyPromise,
-  LaunchRequest,
-  LaunchSpec,
-  NodeStatus,
-  ProbeFailure,
   PromiseContext,
   Target,
   TargetDefinition,
   TargetAdmin,
 } from '../../contracts/target.ts';
-import path from 'node:path';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { UnparsedSettingValues } from '../define-settings.ts';
 import { NeverSentError } from '../http/http-client.ts';
 import { isRecord, parseMembers } from '../responses.ts';
-import { mapNodesToRoleNames } from '../roles.ts';
 import { asConsistencyPromise, findMalformedWeakness, isStringRecord } from './definition.ts';
 import { formatError, firstLine, formatValue } from './error-text.ts';
 import { ContractCheckingClient } from './guarded-client.ts';
-import { resolveLaunchPaths } from './launch-paths.ts';
-import { UserCodeTimeoutError, type UserCodeBoundary } from './user-code.ts';
+import { GuardedLauncher } from './guarded-launch.ts';
+import { probeNodeStatus } from './guarded-probe.ts';
+import {
+  callUserFunction,
+  targetFileError,
+  TIMEOUT_GRACE_MS,
+  type UserCodeBoundary,
+} from './user-code.ts';
 import { WrittenTypeTracker } from './values.ts';
-
-/** How far a probe or admin request may overrun its timeout before it is abandoned. */
-const TIMEOUT_GRACE_MS = 250;
 
 /** A target file's definition, and the error boundary in which its functions must run. */
 interface DefinitionWithErrorBoundary {
@@ -42,17 +39,16 @@ export function wrapWithContractChecks(
   const file = { definition, code };
   const written = new WrittenTypeTracker();
   const hasLeader = definition.hasLeader ?? false;
-  const searchDirs = { workingDir: process.cwd(), folder: path.dirname(path.resolve(code.file)) };
-  const missing = new Set<string>();
-  const { roles, answersAlone = false, protocol, survives, huntSettings, nodes } = definition;
-  /** The role of each launched node, by URL. */
-  const roleByUrl = new Map<string, string | undefined>();
-  const withRoles = (request: LaunchRequest): LaunchRequest => {
-    if (roles === undefined) return request;
-    const names = mapNodesToRoleNames(roles, request);
-    roleByUrl.set(`http://${request.host}:${request.clientPort}`, names[request.node]);
-    return { ...request, roles: names };
-  };
+  const launcher = new GuardedLauncher(definition, code);
+  const {
+    roles,
+    answersAlone = false,
+    protocol,
+    survives,
+    huntSettings,
+    nodes,
+    startNsMax,
+  } = definition;
   return {
     name: definition.name ?? setup.name,
     readModes: [...(definition.readModes ?? ['default'])],
@@ -68,22 +64,14 @@ export function wrapWithContractChecks(
       callUserFunction(code, 'needsLeader', () => definition.needsLeader?.(f, readMode)) === true,
     promises: (context) => readPromisedConsistency(file, context),
     resolveSettings: (settings) => resolveSettings(file, settings),
-    ...(definition.launch !== undefined && {
-      launch(request: LaunchRequest) {
-        const found = resolveLaunchPaths(readLaunchSpec(file, withRoles(request)), searchDirs);
-        for (const one of found.missing) missing.add(one);
-        return found.spec;
-      },
-      launchNotes: () => [...missing],
-      versions: {},
-      fatalPatterns: [...(definition.fatalPatterns ?? [])],
-    }),
+    ...launcher.buildTargetMembers(),
+    ...(startNsMax !== undefined && { startNsMax }),
     ...(definition.electionTimeoutNsMax !== undefined && {
       electionTimeoutNsMax: (settings: UnparsedSettingValues) =>
         readElectionTimeout(file, settings),
     }),
     probe: (url, timeoutNs) =>
-      probeNodeStatus({ ...file, hasLeader, role: roleByUrl.get(url) }, url, timeoutNs),
+      probeNodeStatus(file, { url, role: launcher.roleAt(url) }, timeoutNs),
     connect: (url, options) =>
       new ContractCheckingClient(
         code,
@@ -95,26 +83,6 @@ export function wrapWithContractChecks(
       ? {}
       : { admin: wrapAdminCatchingErrors(definition.admin, code) }),
   };
-}
-
-/** Calls a synchronous function of the target file. @throws UserError (`usage`, GONG-E144) */
-function callUserFunction<T>(code: UserCodeBoundary, member: string, act: () => T): T {
-  try {
-    return code.run(act);
-  } catch (error) {
-    throw targetFileError(code, `${member} threw: ${formatError(error)}`, error);
-  }
-}
-
-function targetFileError(code: UserCodeBoundary, what: string, cause?: unknown): UserError {
-  return new UserError({
-    kind: 'usage',
-    code: 'GONG-E144',
-    what: `${code.file}: ${what}`,
-    why: 'Gong cannot continue without a valid return value',
-    fix: 'correct the function in the target file; see docs/guides/own-store.md',
-    cause,
-  });
 }
 
 function readPromisedConsistency(
@@ -168,27 +136,6 @@ function resolveSettings(
   throw targetFileError(code, 'resolveSettings must return an object of strings');
 }
 
-function readLaunchSpec(
-  { definition, code }: DefinitionWithErrorBoundary,
-  request: LaunchRequest,
-): LaunchSpec {
-  const spec: unknown = callUserFunction(code, 'launch', () => definition.launch?.(request));
-  if (!isRecord(spec)) throw targetFileError(code, 'launch must return an object with a command');
-  const { command, args = [], env = {}, cwd } = spec;
-  if (typeof command !== 'string' || command === '') {
-    throw targetFileError(code, 'launch returned no command');
-  }
-  if (!Array.isArray(args) || !args.every((one) => typeof one === 'string')) {
-    throw targetFileError(code, 'launch must return args as an array of strings');
-  }
-  if (!isStringRecord(env))
-    throw targetFileError(code, 'launch must return env as an object of strings');
-  if (cwd !== undefined && typeof cwd !== 'string') {
-    throw targetFileError(code, 'launch must return cwd as a string');
-  }
-  return { command, args, env, ...(cwd === undefined ? {} : { cwd }) };
-}
-
 function readElectionTimeout(
   { definition, code }: DefinitionWithErrorBoundary,
   settings: UnparsedSettingValues,
@@ -198,65 +145,6 @@ function readElectionTimeout(
   );
   if (typeof ns === 'number' && Number.isFinite(ns) && ns > 0) return ns;
   throw targetFileError(code, 'electionTimeoutNsMax must return a positive number of nanoseconds');
-}
-
-/** @throws UserError (`usage`, GONG-E146) only after an uncaught error in the target file */
-async function probeNodeStatus(
-  setup: DefinitionWithErrorBoundary & {
-    readonly hasLeader: boolean;
-    readonly role: string | undefined;
-  },
-  url: string,
-  timeoutNs: number,
-): Promise<NodeStatus | ProbeFailure | undefined> {
-  const { definition, code, hasLeader, role } = setup;
-  code.rethrowUncaughtError();
-  let status: unknown;
-  try {
-    status = await code.runWithTimeout(timeoutNs / MILLISECOND + TIMEOUT_GRACE_MS, () =>
-      definition.probe(url, timeoutNs, role),
-    );
-  } catch (error) {
-    if (error instanceof UserCodeTimeoutError) return { failure: 'the probe timed out' };
-    return { failure: `the probe failed: ${formatError(error)}` };
-  }
-  if (status === undefined) return undefined;
-  if (!isRecord(status)) return { failure: 'the probe returned neither an object nor undefined' };
-  const read = parseNodeStatus(status);
-  const isOutsideElections =
-    role !== undefined && read.role === undefined && read.term === undefined;
-  if (hasLeader && !isOutsideElections && (read.role === undefined || read.term === undefined)) {
-    return {
-      failure:
-        `the probe returned ${firstLine(formatValue(status))}, but with hasLeader it must return a ` +
-        `role (${RAFT_ROLES.join(', ')}) and a term (a number)`,
-    };
-  }
-  return read;
-}
-
-const RAFT_ROLES = ['leader', 'follower', 'candidate', 'pre-candidate'] as const;
-
-/** Treats fields of the wrong type as absent. */
-function parseNodeStatus(status: Record<string, unknown>): NodeStatus {
-  const text = (name: string): string | undefined => {
-    const value = status[name];
-    return typeof value === 'string' ? value : undefined;
-  };
-  const number = (name: string): number | undefined => {
-    const value = status[name];
-    return typeof value === 'number' && Number.isFinite(value) ? value : undefined;
-  };
-  return {
-    id: text('id'),
-    role: RAFT_ROLES.find((role) => role === status['role']),
-    term: number('term'),
-    leader: text('leader'),
-    commitIndex: number('commitIndex'),
-    lastApplied: number('lastApplied'),
-    pid: number('pid'),
-    version: text('version'),
-  };
 }
 
 /** Wraps a target file's admin operations, so that any misbehaviour becomes an unknown outcome. */

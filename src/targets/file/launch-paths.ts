@@ -21,7 +21,7 @@ export interface LaunchPathResolution {
  * Resolves relative paths that do not exist in the node's working directory against the target
  * file's directory.
  *
- * @throws UserError (`infrastructure`, GONG-E035) when the command or `cwd` is not found
+ * @throws UserError (`usage`, GONG-E035) when the command or `cwd` is not found
  */
 export function resolveLaunchPaths(
   spec: LaunchSpec,
@@ -45,16 +45,20 @@ export function resolveLaunchPaths(
   return { spec: { ...spec, command, args, ...(spec.cwd === undefined ? {} : { cwd }) }, missing };
 }
 
-function requireExistingPath(what: string, text: string, searchDirs: SearchDirectories): string {
+export function requireExistingPath(
+  what: string,
+  text: string,
+  searchDirs: SearchDirectories,
+): string {
   const found = findExistingPath(searchDirs, text);
   if (found !== undefined) return found;
   throw new UserError({
-    kind: 'infrastructure',
+    kind: 'usage',
     code: 'GONG-E035',
     what: `cannot start the nodes: ${text} does not exist`,
     why: path.isAbsolute(text)
-      ? `the target's launch function returned this path as ${what}`
-      : `the ${what} from the target's launch function exists neither in ${searchDirs.workingDir} nor in ` +
+      ? `the target file names this path as ${what}`
+      : `the ${what} from the target file exists neither in ${searchDirs.workingDir} nor in ` +
         searchDirs.folder,
     fix: `correct ${what} in the target file`,
   });

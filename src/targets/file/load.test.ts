@@ -133,7 +133,14 @@ test("a target's launch and probe functions receive the node roles", async () =>
   });
   const { target } = await load(`export const target = { ${members} };`);
   const [n1, n2] = [nodeId('n1'), nodeId('n2')];
-  const address = { clusterId: 'c', dataDir: '/d', host: '127.0.0.1', clientPort: 1, peerPort: 2 };
+  const address = {
+    nodes: [],
+    clusterId: 'c',
+    dataDir: '/d',
+    host: '127.0.0.1',
+    clientPort: 1,
+    peerPort: 2,
+  };
   const request = { ...address, node: n2, peers: [], initial: [n1, n2], settings: {} };
   expect(target.launch?.(request).env).toEqual({ n1: 'pd', n2: 'kv' });
   expect(await target.probe('http://127.0.0.1:1', 60e9)).toEqual({ id: 'kv' });
@@ -179,6 +186,7 @@ test('an exception or invalid result from a target function causes an error that
     expect.objectContaining({ code, kind: 'usage', message: expect.stringContaining(text) });
   const request = {
     node: nodeId('n1'),
+    nodes: [],
     clusterId: 'c',
     dataDir: '/d',
     host: 'h',

@@ -1,6 +1,10 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { addAbortListener } from 'node:events';
 import { UserError } from '../../lib/user-error.ts';
 import { formatError } from './error-text.ts';
+
+/** How far a probe or admin request may overrun its timeout before it is abandoned. */
+export const TIMEOUT_GRACE_MS = 250;
 
 /** Thrown when a target file's code does not finish in time. */
 export class UserCodeTimeoutError extends Error {
@@ -39,14 +43,21 @@ export class UserCodeBoundary {
   /**
    * Runs `act` with a timeout. A result that arrives later is ignored.
    *
-   * @throws UserCodeTimeoutError after `limitMs`, or the error that `act` throws
+   * @throws UserCodeTimeoutError after `limitMs` or an abort, or the error that `act` throws
    */
-  async runWithTimeout<T>(limitMs: number, act: () => T | Promise<T>): Promise<T> {
+  async runWithTimeout<T>(
+    limitMs: number,
+    act: () => T | Promise<T>,
+    signal?: AbortSignal,
+  ): Promise<T> {
     const limit = Promise.withResolvers<never>();
     // The timer also keeps the process alive while `act` waits forever.
     const timer = setTimeout(() => {
       limit.reject(new UserCodeTimeoutError(`timed out after ${Math.round(limitMs)} ms`));
     }, limitMs);
+    using _listener =
+      signal &&
+      addAbortListener(signal, () => limit.reject(new UserCodeTimeoutError('interrupted')));
     try {
       const acting = this.run(async () => act());
       return await Promise.race([acting, limit.promise]);
@@ -84,5 +95,25 @@ export function userCodeExitError(): UserError | undefined {
     what: `${code.file} exited the process`,
     why: "the file's code, or a library that it uses, called process.exit",
     fix: 'throw an error instead, so that Gong can heal faults and check the recorded history',
+  });
+}
+
+/** Calls a synchronous function of the target file. @throws UserError (`usage`, GONG-E144) */
+export function callUserFunction<T>(code: UserCodeBoundary, member: string, act: () => T): T {
+  try {
+    return code.run(act);
+  } catch (error) {
+    throw targetFileError(code, `${member} threw: ${formatError(error)}`, error);
+  }
+}
+
+export function targetFileError(code: UserCodeBoundary, what: string, cause?: unknown): UserError {
+  return new UserError({
+    kind: 'usage',
+    code: 'GONG-E144',
+    what: `${code.file}: ${what}`,
+    why: 'Gong cannot continue without a valid return value',
+    fix: 'correct the function in the target file; see docs/guides/own-store.md',
+    cause,
   });
 }

@@ -11,7 +11,13 @@ const { validateHeaderName, validateHeaderValue } = process.getBuiltinModule('no
 
 /** The result of one HTTP exchange, for a client that never retries. */
 export type HttpExchangeResult =
-  | { readonly type: 'answer'; readonly status: number; readonly body: string }
+  | {
+      readonly type: 'answer';
+      readonly status: number;
+      readonly body: string;
+      /** The `Location` header of a redirect. */
+      readonly location?: string;
+    }
   /** No byte of the request was sent, and none will be. */
   | { readonly type: 'never-sent'; readonly error: string }
   /** The request was written to the socket, and its outcome is unknown. */
@@ -34,6 +40,7 @@ interface PendingRequest {
   readonly timer: NodeJS.Timeout | undefined;
   isSent: boolean;
   status: number;
+  location?: string | undefined;
   bytes: number;
   readonly chunks: Buffer[];
 }
@@ -164,12 +171,16 @@ export class Connection implements AsyncDisposable {
   #createResponseParser(socket: net.Socket): Parser {
     const parser = new HTTPParser(HTTPParser.RESPONSE);
     let keepsAlive = false;
-    parser[HTTPParser.kOnHeadersComplete] = ({ statusCode, shouldKeepAlive }) => {
+    parser[HTTPParser.kOnHeadersComplete] = ({ statusCode, shouldKeepAlive, headers }) => {
       if (this.#socket !== socket) return;
       if (this.#pending === undefined)
         return this.#failPendingRequest('the server sent a second response to one request');
       this.#pending.status = statusCode;
       keepsAlive = shouldKeepAlive;
+      if (statusCode < 300 || statusCode >= 400) return;
+      // Names and values alternate.
+      const at = headers.findIndex((name, i) => i % 2 === 0 && /^location$/i.test(name));
+      if (at !== -1) this.#pending.location = headers[at + 1];
     };
     parser[HTTPParser.kOnBody] = (chunk, offset, length) => {
       if (this.#socket === socket) this.#receiveChunk(chunk.subarray(offset, offset + length));
@@ -181,8 +192,9 @@ export class Connection implements AsyncDisposable {
       if (!keepsAlive) this.#closeSocket();
       const [only = Buffer.alloc(0)] = pending.chunks;
       const body = pending.chunks.length > 1 ? Buffer.concat(pending.chunks) : only;
-      const { status } = pending;
-      this.#settlePendingRequest({ type: 'answer', status, body: body.toString('utf8') });
+      const { status, location } = pending;
+      const answer = { type: 'answer', status, body: body.toString('utf8') } as const;
+      this.#settlePendingRequest(location === undefined ? answer : { ...answer, location });
     };
     return parser;
   }

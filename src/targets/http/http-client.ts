@@ -1,4 +1,6 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
 import type { HttpRequest } from '../../contracts/target.ts';
+import { MILLISECOND } from '../../lib/duration.ts';
 import { Connection } from './connection.ts';
 
 export interface HttpAnswer {
@@ -14,23 +16,43 @@ export class NeverSentError extends Error {
   override readonly name = 'NeverSentError';
 }
 
+export interface HttpClientOptions {
+  /**
+   * Follows redirects that leave the request unexecuted: 301, 307 and 308, and 302 after a GET.
+   * Use this if followers redirect clients to the leader.
+   */
+  readonly followRedirects?: boolean;
+}
+
+const REDIRECTS_MAX = 3;
+
+/** Receives every response to the requests of one task, so that Gong can explain a failed probe. */
+export const responseListener: AsyncLocalStorage<(request: HttpRequest, status: number) => void> =
+  new AsyncLocalStorage();
+
 /** An HTTP client with one connection. It sends one request at a time and never retries. */
 export class HttpClient implements AsyncDisposable {
   readonly #connection: Connection;
   /** The prefix of every request path. */
   readonly #base: string;
+  readonly #origin: string;
+  readonly #followsRedirects: boolean;
+  /** The connections to other servers that redirects have named, by origin. */
+  readonly #redirected = new Map<string, Connection>();
 
   /**
    * @param url - such as `http://127.0.0.1:8080`; its path becomes a prefix of each request path
    * @throws TypeError unless it is an HTTP or HTTPS URL
    */
-  constructor(url: string) {
-    const { protocol, pathname } = new URL(url);
+  constructor(url: string, options: HttpClientOptions = {}) {
+    const { protocol, pathname, origin } = new URL(url);
     if (protocol !== 'http:' && protocol !== 'https:') {
       throw new TypeError(`${url} is not an HTTP URL`);
     }
     this.#connection = new Connection(url);
     this.#base = pathname.replace(/\/+$/, '');
+    this.#origin = origin;
+    this.#followsRedirects = options.followRedirects === true;
   }
 
   /**
@@ -41,14 +63,36 @@ export class HttpClient implements AsyncDisposable {
    * @throws Error when it may have been sent: the connection was lost or the response timed out
    */
   async request(request: HttpRequest, deadlineNs: number): Promise<HttpAnswer> {
-    const path = `${this.#base}${request.path}`;
-    const result = await this.#connection.sendAndReadResponse({ ...request, path }, deadlineNs);
-    if (result.type === 'answer') return { status: result.status, body: result.body };
-    throw result.type === 'never-sent' ? new NeverSentError(result.error) : new Error(result.error);
+    const endMs = performance.now() + deadlineNs / MILLISECOND;
+    let [origin, path, leftNs] = [this.#origin, `${this.#base}${request.path}`, deadlineNs];
+    for (let redirects = 0; ; redirects++) {
+      const sent = { ...request, path };
+      const result = await this.#connectTo(origin).sendAndReadResponse(sent, leftNs);
+      if (result.type === 'never-sent') throw new NeverSentError(result.error);
+      if (result.type === 'maybe-sent') throw new Error(result.error);
+      const { status, body, location } = result;
+      responseListener.getStore()?.(sent, status);
+      if (location === undefined || !this.#followsRedirects) return { status, body };
+      const next = URL.parse(location, origin + path);
+      const isUnexecuted =
+        [301, 307, 308].includes(status) || (status === 302 && request.method === 'GET');
+      leftNs = (endMs - performance.now()) * MILLISECOND;
+      const canFollow = isUnexecuted && redirects < REDIRECTS_MAX && leftNs > 0;
+      if (!canFollow || next === null || !/^https?:$/.test(next.protocol)) return { status, body };
+      [origin, path] = [next.origin, next.pathname + next.search];
+    }
+  }
+
+  #connectTo(origin: string): Connection {
+    if (origin === this.#origin) return this.#connection;
+    const connection = this.#redirected.get(origin) ?? new Connection(origin);
+    this.#redirected.set(origin, connection);
+    return connection;
   }
 
   async close(): Promise<void> {
-    await this.#connection[Symbol.asyncDispose]();
+    const all = [this.#connection, ...this.#redirected.values()];
+    await Promise.all(all.map((connection) => connection[Symbol.asyncDispose]()));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -112,6 +112,7 @@ test('an initial member is launched with --initial, and a spare node with --join
   const args = (node: string, initial: readonly string[]) =>
     makeRaftTarget().launch({
       node: nodeId(node),
+      nodes: [],
       clusterId: 'c',
       dataDir: '/d',
       host: '127.0.0.1',

@@ -47,7 +47,7 @@ const HUNT_SETTINGS: HuntSettings = {
   sometimes: [
     { 'raft.maxEntriesPerAppend': '6', 'raft.maxInflightAppends': '1' },
     { 'raft.snapshotThreshold': '100', 'raft.snapshotTrailing': '0' },
-    { 'raft.preVote': 'false', 'raft.electionTimeout': '250..275ms' },
+    { 'raft.preVote': 'false', 'raft.electionTimeout': '250..260ms' },
     { 'raft.sessionExpiry': '1s' },
   ],
 };

@@ -7,6 +7,7 @@ import { type RedisWrapperConfig, redisLaunchSpec } from './launch.ts';
 const [n1, n2] = [nodeId('n1'), nodeId('n2')];
 const REQUEST: LaunchRequest = {
   node: n1,
+  nodes: [],
   clusterId: 'c',
   dataDir: '/d',
   host: '127.0.0.1',

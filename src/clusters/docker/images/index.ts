@@ -195,7 +195,7 @@ async function readImageInputs(
   return { name, recipe, tag, programs };
 }
 
-async function findImageId(
+export async function findImageId(
   { docker }: DockerEngineConnection,
   tag: string,
 ): Promise<string | undefined> {

@@ -41,27 +41,7 @@ function targetWithAlwaysReadyProbe(): string {
   return `${readExampleTarget()}\ntarget.probe = async () => ({});\n`;
 }
 
-const exit = 'process.execPath';
 const BROKEN_TARGET_CASES: readonly BrokenTargetCase[] = [
-  {
-    name: 'a command that does not exist',
-    source: buildLaunchTargetSource(`'/nowhere/store'`, '[]'),
-    exits: [75],
-    expected: /GONG-E035/,
-  },
-  {
-    name: 'a store that ends at once',
-    source: buildLaunchTargetSource(exit, `['-e', 'process.exit(3)']`),
-    exits: [75],
-    expected: /GONG-E033[\s\S]*n1/,
-  },
-  {
-    name: 'a store that never listens',
-    isLong: true,
-    source: buildLaunchTargetSource(exit, `['-e', 'setInterval(() => {}, 1000)']`),
-    exits: [75],
-    expected: /GONG-E033[\s\S]*ECONNREFUSED/,
-  },
   {
     name: 'no server at the endpoint',
     source: readExampleTarget(),

@@ -6,10 +6,10 @@ import { listRunResources } from '../../../clusters/docker/testing/run-resources
 import type { HuntResult } from '../../../experiments/hunt/result.ts';
 import { isDependencyPresent } from '../../testing/needs.ts';
 import { createTempDirectory, gong, GONG_PROGRAM, ROOT, startProcess } from '../gong.ts';
+import { STORES_DIR } from '../own-stores.ts';
 import { assertNoProcessLeft, listTaggedProcesses, waitUntil } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
-const STORES_DIR = path.join(ROOT, 'src/dev/acceptance/testdata/stores');
 const PYSYNCOBJ = `--target ${STORES_DIR}/pysyncobj.ts`;
 const LEASE_STORE = `--target ${STORES_DIR}/lease-store.ts`;
 const SHRUNK_FAULTS_MAX = 8;

@@ -1,5 +1,4 @@
 import { once } from 'node:events';
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
 import { PassThrough } from 'node:stream';
@@ -12,6 +11,7 @@ import {
   createRunId,
 } from '../../../clusters/docker/labels.ts';
 import { listRunResources } from '../../../clusters/docker/testing/run-resources.ts';
+import { listSocketInodes, readSocketTables } from '../../../clusters/local/port-owner.ts';
 import { isDependencyPresent } from '../../testing/needs.ts';
 import {
   GONG_PROGRAM,
@@ -135,8 +135,10 @@ async function listOpenPorts(
   );
   const ports = containers.flat().flatMap(({ Ports }) => Ports);
   const published = ports.filter(({ PublicPort }) => PublicPort !== undefined);
-  const sockets = new Set(listTaggedProcesses(id).flatMap(({ pid }) => listSocketInodes(pid)));
-  const listening = [...listListeners('tcp'), ...listListeners('tcp6')];
+  const sockets = new Set(
+    (await Promise.all(listTaggedProcesses(id).map(({ pid }) => listSocketInodes(pid)))).flat(),
+  );
+  const listening = (await readSocketTables('self')).filter(({ isListening }) => isListening);
   return [
     ...published.map(({ IP, PublicPort }) => `${IP}:${PublicPort}`),
     ...listening
@@ -144,48 +146,8 @@ async function listOpenPorts(
         ({ inode, port }) =>
           sockets.has(inode) || published.some(({ PublicPort }) => PublicPort === port),
       )
-      .map(({ address, port }) => `${address}:${port}`),
+      .map(({ host, port }) => `${host}:${port}`),
   ];
-}
-
-/** Lists the inodes of the open sockets of a process. */
-function listSocketInodes(pid: number): readonly string[] {
-  // The process may exit or close a socket during the scan.
-  const found = readOrUndefined(() => readdirSync(`/proc/${pid}/fd`)) ?? [];
-  return found.flatMap((fd) => {
-    const leadsTo = readOrUndefined(() => readlinkSync(`/proc/${pid}/fd/${fd}`)) ?? '';
-    return /^socket:\[(\d+)\]$/.exec(leadsTo)?.[1] ?? [];
-  });
-}
-
-function readOrUndefined<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch {
-    return undefined;
-  }
-}
-
-/**
- * Parses the listening sockets in /proc/net/tcp. Addresses are hexadecimal words in host byte
- * order; see proc_pid_net(5).
- */
-function listListeners(
-  table: 'tcp' | 'tcp6',
-): readonly { readonly address: string; readonly port: number; readonly inode: string }[] {
-  const rows = readFileSync(`/proc/net/${table}`, 'utf8').trim().split('\n').slice(1);
-  return rows.flatMap((row) => {
-    const [, local = '', , state, , , , , , inode = ''] = row.trim().split(/\s+/);
-    const [hex = '', port = ''] = local.split(':');
-    if (state !== '0A') return [];
-    const bytes = Buffer.from(hex, 'hex').swap32();
-    const isV6 = bytes.length === 16;
-    const v4 = bytes.subarray(-4).join('.');
-    const isMapped = isV6 && bytes.subarray(0, 12).toString('hex') === `${'00'.repeat(10)}ffff`;
-    const isLoopback = bytes.toString('hex') === `${'00'.repeat(15)}01`;
-    const address = !isV6 || isMapped ? v4 : isLoopback ? '[::1]' : `[${bytes.toString('hex')}]`;
-    return [{ address, port: Number.parseInt(port, 16), inode }];
-  });
 }
 
 /**

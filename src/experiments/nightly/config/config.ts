@@ -39,6 +39,9 @@ export interface SuiteTarget {
 export interface RunOptions {
   readonly cluster?: string | undefined;
   readonly endpoints?: string | undefined;
+  readonly compose?: string | undefined;
+  readonly services?: string | undefined;
+  readonly ports?: string | number | undefined;
   readonly nodes?: string | number | undefined;
   readonly duration?: string | undefined;
   readonly concurrency?: string | number | undefined;

@@ -13,6 +13,9 @@ const number = z.union([nonEmptyString, z.number()]);
 const options = z.strictObject({
   cluster: nonEmptyString.optional(),
   endpoints: nonEmptyString.optional(),
+  compose: nonEmptyString.optional(),
+  services: nonEmptyString.optional(),
+  ports: number.optional(),
   nodes: number.optional(),
   duration: nonEmptyString.optional(),
   concurrency: number.optional(),

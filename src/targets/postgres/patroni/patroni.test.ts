@@ -32,6 +32,7 @@ function requestOf(name: string): LaunchRequest {
   const ports = { clientPort: 10_001, peerPort: 10_002 };
   return {
     node,
+    nodes: [],
     clusterId: 'c',
     dataDir: 'd',
     host,

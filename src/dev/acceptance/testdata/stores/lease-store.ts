@@ -1,8 +1,8 @@
 import type { TargetDefinition } from 'gong/target';
-import { definePythonStore } from './python-store.ts';
+import { defineJsonStore } from './json-store.ts';
 
 /** The setting `lease` is in seconds. The default outlasts the failover. */
 export const target: TargetDefinition = {
-  ...definePythonStore('lease_store.py'),
+  ...defineJsonStore('/usr/bin/python3', '-B', './lease_store.py'),
   resolveSettings: (settings) => ({ lease: '2', ...settings }),
 };

@@ -1,7 +1,7 @@
 import type { TargetDefinition } from 'gong/target';
-import { definePythonStore } from './python-store.ts';
+import { defineJsonStore } from './json-store.ts';
 
 export const target: TargetDefinition = {
-  ...definePythonStore('pysyncobj_store.py'),
+  ...defineJsonStore('/usr/bin/python3', '-B', './pysyncobj_store.py'),
   protocol: 'raft',
 };

@@ -22,6 +22,11 @@ class Member(TCPNode):
         return self.member_name
 
 
+def describe(name, host, port):
+    """Without link proxies, the nodes use their own addresses."""
+    return Member(name, host, port) if "common" in launch else f"{host}:{port}"
+
+
 class Registers(SyncObj):
     def __init__(self):
         config = SyncObjConf(
@@ -30,8 +35,8 @@ class Registers(SyncObj):
             fullDumpFile=f"{launch['dataDir']}/dump",
             connectionRetryTime=0.2,
         )
-        peers = [Member(peer["id"], peer["host"], peer["port"]) for peer in launch["peers"]]
-        super().__init__(Member(launch["node"], launch["host"], launch["peerPort"]), peers, config)
+        peers = [describe(peer["id"], peer["host"], peer["port"]) for peer in launch["peers"]]
+        super().__init__(describe(launch["node"], launch["host"], launch["peerPort"]), peers, config)
         self.values = {}
 
     @replicated

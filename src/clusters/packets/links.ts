@@ -8,14 +8,20 @@ import {
   injectWithRollback,
   type PacketFault,
   type PacketFilter,
-} from '../packets/packet-filter.ts';
+} from './packet-filter.ts';
+import { emptySegmentMatch, formatTestRules, lossMatch } from './rules.ts';
 import { type ShapingFault, TrafficShaper } from './traffic-shaper.ts';
 
+/** Needs every kernel feature that `PacketLinks` uses; see `PacketFilter.open`. */
+export const PACKET_LINKS_TEST_RULES: string = formatTestRules('filter', [
+  `INPUT ${emptySegmentMatch(5)} ${lossMatch(0.5)} -j DROP`,
+]);
+
 /**
- * Controls the links between network namespaces. A link consists of the packets that one node sends
+ * Controls the links between network namespaces in the kernel, on all ports. A link consists of the packets that one node sends
  * to another, so its faults act in that direction only.
  */
-export class NamespaceLinks implements LinkControl {
+export class PacketLinks implements LinkControl {
   readonly #nodes: readonly FilteredNode[];
   readonly #filter: PacketFilter;
   readonly #shaper: TrafficShaper;

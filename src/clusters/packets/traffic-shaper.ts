@@ -1,8 +1,10 @@
 import type { LinkDelay } from '../../contracts/cluster.ts';
 import type { Link, NodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
-import { type FilteredNode, formatLink, includesLink } from '../packets/packet-filter.ts';
-import { NODE_DEVICE } from './network.ts';
+import { type FilteredNode, formatLink, includesLink } from './packet-filter.ts';
+
+/** The interface of each node. */
+export const NODE_DEVICE = 'eth0';
 
 export interface ShapingFault {
   readonly links: readonly Link[];

@@ -1,0 +1,48 @@
+import { execFile } from 'node:child_process';
+import { stripVTControlCharacters } from 'node:util';
+import { escapeToOneLine } from '../../lib/one-line.ts';
+import type { DockerEngineConnection } from './engine.ts';
+
+const OUTPUT_LINES_MAX = 8;
+
+export interface DockerCommandResult {
+  readonly outcome: 'ok' | 'failed' | 'not-installed';
+  readonly stdout: string;
+  /** The last lines of the output, indented to fit below the reason of an error. */
+  readonly tail: string;
+}
+
+export interface DockerCommandOptions {
+  /** The engine that the command must use. Omit it for a command that needs none. */
+  readonly engine?: DockerEngineConnection | undefined;
+  readonly input?: string | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * Runs `docker` or `docker-compose`. Unlike the engine's API, these programs know the user's registry
+ * credentials, `.dockerignore` and BuildKit.
+ *
+ * @throws the signal's abort reason
+ */
+export async function runDockerCommand(
+  [program = '', ...args]: readonly string[],
+  { engine, input, signal }: DockerCommandOptions,
+): Promise<DockerCommandResult> {
+  const scheme = engine?.address.startsWith('/') === true ? 'unix' : 'tcp';
+  const host = engine && { DOCKER_HOST: `${scheme}://${engine.address}`, DOCKER_CONTEXT: '' };
+  const options = { env: { ...process.env, ...host }, maxBuffer: 2 ** 28, signal };
+  const { promise, resolve } = Promise.withResolvers<DockerCommandResult>();
+  const child = execFile(program, args, options, (error, stdout, stderr) => {
+    const outcome = error === null ? 'ok' : error.code === 'ENOENT' ? 'not-installed' : 'failed';
+    const lines = stripVTControlCharacters(`${stdout}\n${stderr}`).split(/[\r\n]+/);
+    const last = lines.filter((line) => line.trim() !== '').slice(-OUTPUT_LINES_MAX);
+    const tail = last.map((line) => `\n        | ${escapeToOneLine(line.slice(0, 300))}`).join('');
+    resolve({ outcome, stdout, tail });
+  });
+  // The program may exit without reading its input.
+  child.stdin?.on('error', () => {}).end(input);
+  const result = await promise;
+  signal?.throwIfAborted();
+  return result;
+}

@@ -1,0 +1,166 @@
+import { readFile, stat } from 'node:fs/promises';
+import path from 'node:path';
+import { Readable } from 'node:stream';
+import type Dockerode from 'dockerode';
+import { pack } from 'tar-stream';
+import { defined } from '../../../lib/assert.ts';
+import { awaitAllSettled } from '../../../lib/await-all-settled.ts';
+import { errorMessage } from '../../../lib/text.ts';
+import { type DockerCommandOptions, runDockerCommand } from '../cli.ts';
+import type { DockerEngineConnection } from '../engine.ts';
+import { type EnsureImageOptions, findImageId } from '../images/index.ts';
+import type { CreatedNodes, NodeCreationSetup, NodeSource, UsedImage } from '../node-source.ts';
+import { PEER_PORT, type PodNetworkSettings } from '../pod.ts';
+import { copyIntoVolume, openVolumeToAllUsers, runsAsRoot } from '../volumes.ts';
+import { composeFileError, unescapeDollars } from './project.ts';
+import { describeImage, listServiceNames, rewriteStack, type RewrittenStack } from './rewrite.ts';
+import type { ComposeStack } from './stack.ts';
+
+/**
+ * Runs the services of a Compose file, with each node in a pod. Compose creates the containers and
+ * starts them in the order of `depends_on`. Gong creates and removes everything else.
+ */
+export class ComposeNodeSource implements NodeSource {
+  readonly peerPort: number;
+  readonly #stack: ComposeStack;
+
+  constructor(stack: ComposeStack) {
+    this.#stack = stack;
+    this.peerPort = stack.peerPort ?? PEER_PORT;
+  }
+
+  describePod(index: number): PodNetworkSettings {
+    const { service, clientPort } = defined(this.#stack.nodes[index], 'the node is unknown');
+    const {
+      hostname,
+      extra_hosts: hosts = [],
+      sysctls = {},
+    } = this.#stack.model.services[service] ?? {};
+    return {
+      clientPort,
+      hostname: hostname ?? service,
+      aliases: listServiceNames(this.#stack, service),
+      extraHosts: hosts.map((entry) => entry.replace('=', ':')),
+      sysctls: Object.fromEntries(
+        Object.entries(sysctls).filter(([key]) => key.startsWith('net.')),
+      ),
+    };
+  }
+
+  async prepareImages(
+    engine: DockerEngineConnection,
+    { signal, onProgress }: EnsureImageOptions,
+  ): Promise<readonly UsedImage[]> {
+    const { model } = this.#stack;
+    const images = Object.entries(model.services).map(([name, { platform }]) => {
+      return { name, service: { ...describeImage(this.#stack, name), platform } };
+    });
+    const services = Object.fromEntries(images.map(({ name, service }) => [name, service]));
+    const input = JSON.stringify({ services, secrets: model['secrets'] });
+    const run = (args: readonly string[], names: readonly string[]): Promise<void> => {
+      onProgress?.(`${names.join(', ')}: ${args[0] === 'build' ? 'building' : 'pulling'}`);
+      return this.#runCompose('gong', [...args, ...names], { engine, signal, input });
+    };
+    const findId = (tag = ''): Promise<string | undefined> => findImageId(engine, tag);
+    const built = images.filter(({ service }) => service.build !== undefined);
+    if (built.length > 0)
+      await run(
+        ['build'],
+        built.map(({ name }) => name),
+      );
+    const missing: string[] = [];
+    for (const { name, service } of images)
+      if ((await findId(service.image)) === undefined) missing.push(name);
+    if (missing.length > 0) await run(['pull', '--quiet'], missing);
+    return Promise.all(
+      images.map(async ({ name, service: { image: tag = '' } }) => {
+        return { name, tag, id: defined(await findId(tag), `the image ${tag} is missing`) };
+      }),
+    );
+  }
+
+  async createNodes(setup: NodeCreationSetup): Promise<CreatedNodes> {
+    const { engine, sandboxes, labels, network, signal } = setup;
+    const name = setup.name.toLowerCase();
+    const nodes = this.#stack.nodes.map((one, i) => {
+      const { node, pauseContainerId } = defined(sandboxes[i], `${one.service} has no pod`);
+      return { ...one, node, pauseContainerId, volume: setup.volumeOf(node) };
+    });
+    const pods = new Map(nodes.map((one) => [one.service, one]));
+    const { model, volumes, files } = rewriteStack(this.#stack, { name, network, labels, pods });
+    await awaitAllSettled(Array.from(volumes, (volume) => createPrivateVolume(setup, ...volume)));
+    const options = { engine, signal, input: JSON.stringify(model) };
+    await this.#runCompose(name, ['create', '--no-build'], options);
+    const created = await engine.docker.listContainers({
+      all: true,
+      filters: { label: [`com.docker.compose.project=${name}`] },
+    });
+    const containersOf = (service: string): readonly Dockerode.Container[] =>
+      created
+        .filter(({ Labels }) => Labels['com.docker.compose.service'] === service)
+        .map(({ Id }) => engine.docker.getContainer(Id));
+    for (const file of files)
+      for (const container of containersOf(file.service)) await copyIntoContainer(container, file);
+    const entries = nodes.map(async ({ node, service, dataMount, volume }) => {
+      const container = defined(containersOf(service)[0], `${service} has no container`);
+      const isEmpty = dataMount !== undefined && volumes.get(volume) === undefined;
+      if (isEmpty && !runsAsRoot((await container.inspect()).Config.User))
+        await openVolumeToAllUsers(setup, volume);
+      return [
+        node,
+        { container, dataDir: dataMount && unescapeDollars(dataMount.target) },
+      ] as const;
+    });
+    return {
+      nodes: new Map(await awaitAllSettled(entries)),
+      startAll: () =>
+        this.#runCompose(name, ['up', '--detach', '--no-recreate', '--no-build'], options),
+    };
+  }
+
+  async #runCompose(
+    project: string,
+    args: readonly string[],
+    options: DockerCommandOptions,
+  ): Promise<void> {
+    const { program, file } = this.#stack;
+    const where = ['--project-name', project, '--project-directory', path.dirname(file)];
+    const command = [...program, '--ansi', 'never', '--file', '-', ...where, ...args];
+    const { outcome, tail } = await runDockerCommand(command, options);
+    if (outcome === 'ok') return;
+    const name = path.relative('.', file);
+    throw composeFileError(
+      `${program.join(' ')} ${args[0]} failed`,
+      `Compose printed:${tail}`,
+      `check that ${program.join(' ')} --file ${name} up works`,
+    );
+  }
+}
+
+/** The disk faults may have created the volume already. The engine then keeps that volume. */
+async function createPrivateVolume(
+  setup: NodeCreationSetup,
+  volume: string,
+  directory: string | undefined,
+): Promise<void> {
+  await setup.engine.docker.createVolume({ Name: volume, Labels: setup.labels });
+  if (directory === undefined) return;
+  await copyIntoVolume(setup, directory, volume).catch((error: unknown) => {
+    throw composeFileError(
+      `${directory} could not be copied`,
+      `Gong gives each writable bind mount a private copy: ${errorMessage(error)}`,
+      'stop the stack that writes to this directory, empty the directory, or mount it read-only',
+    );
+  });
+}
+
+async function copyIntoContainer(
+  container: Dockerode.Container,
+  { source, target }: RewrittenStack['files'][number],
+): Promise<void> {
+  const { mode, uid, gid } = await stat(source);
+  const archive = pack();
+  archive.entry({ name: target.slice(1), mode: mode & 0o7777, uid, gid }, await readFile(source));
+  archive.finalize();
+  await container.putArchive(Readable.from(archive), { path: '/' });
+}

@@ -1,0 +1,135 @@
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import { z } from 'zod';
+import { usageError } from '../../../lib/failure-message.ts';
+import type { UserError } from '../../../lib/user-error.ts';
+import { runDockerCommand } from '../cli.ts';
+
+const COMPOSE_PROGRAMS = [['docker', 'compose'], ['docker-compose']];
+
+/** Gong passes the fields that it does not read on to Compose. */
+type Open<Fields> = { readonly [Name in keyof Fields]?: Fields[Name] | undefined } & Readonly<
+  Record<string, unknown>
+>;
+
+export type ComposeMount = Open<{ source: string; read_only: boolean }> & {
+  readonly type: string;
+  readonly target: string;
+};
+
+export type ComposeService = Open<{
+  image: string;
+  build: object;
+  container_name: string;
+  hostname: string;
+  network_mode: string;
+  networks: Record<string, Open<{ aliases: readonly string[]; ipv4_address: string }> | null>;
+  ports: readonly Open<{ target: number; protocol: string }>[];
+  expose: readonly string[];
+  links: readonly string[];
+  extra_hosts: readonly string[];
+  sysctls: Record<string, string>;
+  labels: Record<string, string>;
+  volumes: readonly ComposeMount[];
+  volumes_from: readonly string[];
+  scale: number;
+  deploy: Open<{ replicas: number }>;
+}>;
+
+export type ComposeModel = Open<object> & {
+  readonly services: Readonly<Record<string, ComposeService>>;
+  readonly volumes: Readonly<Record<string, Open<{ external: unknown }>>>;
+};
+
+const MOUNT_SCHEMA = z.looseObject({
+  type: z.string(),
+  source: z.string().optional(),
+  target: z.string(),
+  read_only: z.boolean().optional(),
+});
+const NAMES_SCHEMA = z.array(z.string());
+const NETWORK_SCHEMA = z.looseObject({
+  aliases: NAMES_SCHEMA.optional(),
+  ipv4_address: z.string().optional(),
+});
+const SERVICE_SCHEMA = z.looseObject({
+  image: z.string().optional(),
+  build: z.looseObject({}).optional(),
+  container_name: z.string().optional(),
+  hostname: z.string().optional(),
+  network_mode: z.string().optional(),
+  networks: z.record(z.string(), NETWORK_SCHEMA.nullable()).optional(),
+  ports: z.array(z.looseObject({ target: z.number(), protocol: z.string().optional() })).optional(),
+  expose: z.array(z.coerce.string()).optional(),
+  links: NAMES_SCHEMA.optional(),
+  extra_hosts: NAMES_SCHEMA.optional(),
+  sysctls: z.record(z.string(), z.string()).optional(),
+  labels: z.record(z.string(), z.string()).optional(),
+  volumes: z.array(MOUNT_SCHEMA).optional(),
+  volumes_from: NAMES_SCHEMA.optional(),
+  scale: z.number().optional(),
+  deploy: z.looseObject({ replicas: z.number().optional() }).optional(),
+});
+const PROJECT_SCHEMA: z.ZodType<ComposeModel> = z.looseObject({
+  services: z.record(z.string(), SERVICE_SCHEMA).default({}),
+  volumes: z.record(z.string(), z.looseObject({ external: z.unknown().optional() })).default({}),
+});
+
+/** A Compose file in the canonical form of `docker compose config`, which writes `$` as `$$`. */
+export interface ComposeProject {
+  /** The absolute path of the file. */
+  readonly file: string;
+  /** The command that runs Compose. */
+  readonly program: readonly string[];
+  readonly model: ComposeModel;
+}
+
+export function composeFileError(what: string, why: string, fix: string): UserError {
+  return usageError({ code: 'GONG-E220', what: `cannot use the Compose file: ${what}`, why, fix });
+}
+
+/**
+ * Lets Compose resolve the variables, paths, includes and short forms of a file. Needs no engine.
+ *
+ * @throws UserError (`usage`, GONG-E220)
+ */
+export async function readComposeProject(given: string): Promise<ComposeProject> {
+  const file = path.resolve(given);
+  if (!existsSync(file))
+    throw composeFileError(
+      `${given} does not exist`,
+      `Gong looked for ${file}`,
+      'correct --compose',
+    );
+  const program = await findComposeProgram();
+  const args = ['--file', file, '--project-name', 'gong', 'config', '--format', 'json'];
+  const { outcome, stdout, tail } = await runDockerCommand([...program, ...args], {});
+  if (outcome !== 'ok')
+    throw composeFileError(`${given} is invalid`, `Compose rejects it:${tail}`, `correct ${given}`);
+  const { data: model, error } = PROJECT_SCHEMA.safeParse(JSON.parse(stdout));
+  if (model !== undefined) return { file, program, model };
+  const [issue] = error.issues;
+  throw composeFileError(
+    `${issue?.path.join('.')} has an unexpected form`,
+    `${program.join(' ')} config printed a value that Gong cannot read: ${issue?.message}`,
+    'install a current version of Docker Compose',
+  );
+}
+
+/** @throws UserError (`usage`, GONG-E220) */
+export async function findComposeProgram(): Promise<readonly string[]> {
+  for (const program of COMPOSE_PROGRAMS) {
+    const { outcome, stdout } = await runDockerCommand([...program, 'version', '--short'], {});
+    if (outcome === 'ok' && !/^v?1\./.test(stdout)) return program;
+  }
+  throw composeFileError(
+    'Docker Compose is not installed',
+    'neither docker compose nor docker-compose runs in version 2 or later',
+    "install Docker's Compose plugin, or docker-compose from conda-forge",
+  );
+}
+
+/** Returns the actual value of a string in the canonical form. */
+export function unescapeDollars(text: string): string {
+  return text.replaceAll('$$', '$');
+}

@@ -1,0 +1,55 @@
+/**
+ * A source of the nodes' containers: an image or a Compose file. Gong creates the network and one
+ * pause container for each node, and the source adds a container to each of these pods.
+ */
+import type Dockerode from 'dockerode';
+import type { NodeId } from '../../contracts/names.ts';
+import type { DockerEngineConnection } from './engine.ts';
+import type { EnsureImageOptions } from './images/index.ts';
+import type { ClusterSetupContext } from './pod-feature.ts';
+import type { PodNetworkSettings, PodSandbox } from './pod.ts';
+
+/** An image as the manifest of a run records it. */
+export interface UsedImage {
+  readonly name: string;
+  readonly tag: string;
+  readonly id: string;
+}
+
+export interface NodeSource {
+  /** The port on which every node accepts its peers. */
+  readonly peerPort: number;
+  /** Returns the network settings of the pod with this zero-based index. */
+  describePod(index: number): PodNetworkSettings;
+  /** Builds or pulls the images. Called once, before `createNodes`. */
+  prepareImages(
+    engine: DockerEngineConnection,
+    options: EnsureImageOptions,
+  ): Promise<readonly UsedImage[]>;
+  /** Creates the containers with the labels of the context, without starting them. */
+  createNodes(setup: NodeCreationSetup): Promise<CreatedNodes>;
+}
+
+export interface NodeCreationSetup extends ClusterSetupContext {
+  readonly network: string;
+  readonly sandboxes: readonly PodSandbox[];
+  /** Directories that each node shares with its pause container. */
+  readonly shared: readonly string[];
+  /** Additional variables of each node, as `NAME=VALUE`. */
+  readonly env: readonly string[];
+  readonly signal: AbortSignal | undefined;
+}
+
+export interface CreatedNode {
+  readonly container: Dockerode.Container;
+  /** The mount point of the node's data volume, if it has one. */
+  readonly dataDir: string | undefined;
+  /** Creates the container for all starts after the first, if their command differs. */
+  readonly createSuccessor?: (() => Promise<Dockerode.Container>) | undefined;
+}
+
+export interface CreatedNodes {
+  readonly nodes: ReadonlyMap<NodeId, CreatedNode>;
+  /** Performs the first start of all nodes. By default Gong starts each container itself. */
+  readonly startAll?: () => Promise<void>;
+}

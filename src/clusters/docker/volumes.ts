@@ -1,0 +1,67 @@
+import type Dockerode from 'dockerode';
+import type { ClusterSetupContext } from './pod-feature.ts';
+
+/** Mounts a volume, which the engine creates empty and with these labels if it is missing. */
+export function buildVolumeMount(
+  labels: Record<string, string>,
+  volume: string,
+  at: string,
+): Dockerode.MountSettings {
+  return {
+    Type: 'volume',
+    Source: volume,
+    Target: at,
+    VolumeOptions: { Labels: labels, NoCopy: true, DriverConfig: { Name: '', Options: {} } },
+  };
+}
+
+/** @param user - the `USER` of an image or a container, such as `1000:1000` */
+export function runsAsRoot(user: string | undefined = ''): boolean {
+  return /^(?:|0|root)(?::|$)/.test(user);
+}
+
+/** A new volume belongs to root, so a node that runs as another user could not write to it. */
+export function openVolumeToAllUsers(context: ClusterSetupContext, volume: string): Promise<void> {
+  return runTool(
+    context,
+    ['chmod', '777', '/to'],
+    [buildVolumeMount(context.labels, volume, '/to')],
+  );
+}
+
+/** Copies a directory of the Docker host into a volume, with the owners and modes of its files. */
+export function copyIntoVolume(
+  context: ClusterSetupContext,
+  directory: string,
+  volume: string,
+): Promise<void> {
+  return runTool(
+    context,
+    ['cp', '-a', '/from/.', '/to'],
+    [
+      { Type: 'bind', Source: directory, Target: '/from', ReadOnly: true },
+      buildVolumeMount(context.labels, volume, '/to'),
+    ],
+  );
+}
+
+/** Runs a program of the tools image, because a user's image may contain no tools. */
+async function runTool(
+  context: ClusterSetupContext,
+  command: readonly string[],
+  mounts: Dockerode.MountSettings[],
+): Promise<void> {
+  const container = await context.engine.docker.createContainer({
+    Image: await context.resolveImageId('tools'),
+    Entrypoint: [],
+    Cmd: [...command],
+    Labels: context.labels,
+    Tty: true,
+    HostConfig: { NetworkMode: 'none', Mounts: mounts, SecurityOpt: ['label=disable'] },
+  });
+  await container.start();
+  const { StatusCode: code }: { readonly StatusCode: number } = await container.wait();
+  const output = code === 0 ? '' : String(await container.logs({ stdout: true, tail: 3 }));
+  await container.remove();
+  if (code !== 0) throw new Error(output.trim());
+}

@@ -1,0 +1,42 @@
+/** Helpers for the scenarios that test the stores in `testdata/stores`. */
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import type { FaultRecord } from '../../contracts/fault-record.ts';
+import { ROOT, startProcess } from './gong.ts';
+import { must } from './scenario.ts';
+
+export const STORES_DIR: string = path.join(ROOT, 'src/dev/acceptance/testdata/stores');
+export const HASHICORP_TARGET: string = path.join(STORES_DIR, 'hashicorp/target.ts');
+
+/** Builds the hashicorp/raft store in a directory: a static program, and a Dockerfile for it. */
+export async function buildHashicorpStore(directory: string, id: string): Promise<void> {
+  // Debian's Go libraries are in this GOPATH.
+  const env = { GOPATH: '/usr/share/gocode', GO111MODULE: 'off', CGO_ENABLED: '0' };
+  const args = ['build', '-o', 'store', path.join(STORES_DIR, 'hashicorp/main.go')];
+  await startProcess(args, { id, command: 'go', cwd: directory, env, exit: 0 }).ended;
+  await writeFile(path.join(directory, '.dockerignore'), 'results\n');
+  await writeFile(
+    path.join(directory, 'Dockerfile'),
+    'FROM scratch\nCOPY store /store\nENTRYPOINT ["/store"]\n',
+  );
+}
+
+/**
+ * Checks that a run injected each fault, and describes the run. The run's own sanity checks have
+ * verified the evidence of every fault.
+ *
+ * @param json - the output of `gong run --json`
+ * @param specs - the value of `--nemesis`
+ */
+export function requireInjectedFaults(json: string, specs: string): string {
+  const { faults, verdict, gateFailures } = JSON.parse(json);
+  const injected = (faults as readonly FaultRecord[])
+    .filter(({ outcome }) => outcome === 'injected')
+    .map(({ kind, shape }) => `${kind}:${shape}`);
+  const missing = specs
+    .split(',')
+    .filter((spec) => !injected.some((one) => one === spec || one.startsWith(`${spec}:`)));
+  must(missing.length === 0, `the run did not inject ${missing.join(', ')}`);
+  must(gateFailures.length === 0, JSON.stringify(gateFailures));
+  return `${verdict.completed} operations under ${injected.join(', ')}`;
+}

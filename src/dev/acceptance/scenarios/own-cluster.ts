@@ -1,0 +1,30 @@
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { readCodeBlocks, readNamedCodeBlock } from '../../testing/manual.ts';
+import { isDependencyPresent } from '../../testing/needs.ts';
+import { createTempDirectory, runShellScript } from '../gong.ts';
+import { must, type Scenario } from '../scenario.ts';
+import { installTarball } from '../tarball.ts';
+
+export const ownCluster: Scenario = {
+  name: 'own-cluster',
+  promise: "the guide's three-node example runs as printed, and gong hunt finds its bug",
+  async run({ isShort, id, log }) {
+    if (!(await isDependencyPresent('python', log))) return;
+    await using directory = await createTempDirectory();
+    await writeFile(path.join(directory.path, 'store.py'), readNamedCodeBlock('store.py'));
+    const block = readCodeBlocks('docs/guides/own-cluster.md').find((one) => one.language === 'sh');
+    const [init, hunt] = block?.text.replaceAll('\\\n', '').split('\n') ?? [];
+    const { stdout, seconds } = await runShellScript(
+      `set -e; ln -s '${await installTarball(id)}' node_modules; echo {} >package.json
+      ${init} ${isShort ? '--no-check' : ''}
+      npx gong nightly --dry-run
+      ${hunt} ${isShort ? '--no-shrink' : ''} || echo "exit $?"`,
+      directory.path,
+      id,
+    );
+    must(/^store rw-register partition$/m.test(stdout), `the suite has no partitions:\n${stdout}`);
+    must(stdout.endsWith('exit 1\n'), stdout);
+    log(`${/^FOUND.*/m.exec(stdout)?.[0]}, ${seconds.toFixed(0)} s in all`);
+  },
+};

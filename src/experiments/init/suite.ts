@@ -1,0 +1,131 @@
+import { usageError } from '../../lib/failure-message.ts';
+import { readComposeFlags } from '../run/compose-flags.ts';
+import { NODE_COUNT_MAX } from '../run/endpoints-flag.ts';
+import { parseIntegerFlag, requireOneOf } from '../run/flag-values.ts';
+import type { StarterSuiteOptions } from './config-file.ts';
+import { listPlaceholders } from './start-command.ts';
+
+export const TARGET_MODULE_FILE_NAME = 'gong-target.ts';
+export const DEFAULT_STORE_ADDRESS = 'http://127.0.0.1:8080';
+
+const BASE_PORT_RANGE = { min: 1024, max: 32_767 };
+/** Partitions need a majority and a minority. */
+const PARTITION_NODES_MIN = 3;
+const PEER_PLACEHOLDERS = ['peers', 'members', 'clientUrls'];
+
+/** The options of `gong init` that say where the nodes run. */
+export interface PlacementFlags {
+  readonly start?: string;
+  readonly nodes?: string;
+  readonly cluster?: string;
+  readonly compose?: string;
+  readonly services?: string;
+  readonly ports?: string;
+}
+
+export interface Placement {
+  /** The options of `gong run`. */
+  readonly options: Readonly<Record<string, string | number>>;
+  /** The number of nodes that Gong starts; 0 for a running store. */
+  readonly nodes: number;
+  /** True if the nodes of a Compose file have an etcd image. */
+  readonly isEtcd?: boolean;
+}
+
+function placementError(what: string, why: string, fix: string): Error {
+  return usageError({ code: 'GONG-E387', what, why, fix });
+}
+
+/** @throws UserError (`usage`) */
+export async function resolvePlacement(flags: PlacementFlags, address: string): Promise<Placement> {
+  const { start, compose, ports, cluster = 'local' } = flags;
+  if (!/^https?:\/\//.test(address) || !URL.canParse(address)) {
+    throw placementError(
+      `--address ${address} is not an HTTP URL`,
+      'gong init generates targets only for HTTP stores',
+      `for example --address ${DEFAULT_STORE_ADDRESS}; for other protocols see docs/guides/own-store.md`,
+    );
+  }
+  requireOneOf('--cluster', cluster, ['local', 'netns']);
+  if (start !== undefined && compose !== undefined)
+    throw placementError(
+      '--start cannot be used with --compose',
+      'both options start the nodes',
+      'pass only one of them',
+    );
+  const stack = await readComposeFlags({ ...flags, cluster });
+  if (stack !== undefined && compose !== undefined) {
+    const names = stack.nodes.map(({ service }) => service);
+    return {
+      options: { compose, services: names.join(','), ...(ports !== undefined && { ports }) },
+      nodes: names.length,
+      isEtcd: names.every((name) => /\betcd\b/.test(stack.model.services[name]?.image ?? '')),
+    };
+  }
+  if (start !== undefined) return placeStartedNodes({ ...flags, start, cluster }, address);
+  if (flags.nodes === undefined && flags.cluster === undefined)
+    return { options: { endpoints: address.replace(/\/+$/, '') }, nodes: 0 };
+  throw placementError(
+    `${flags.nodes === undefined ? '--cluster' : '--nodes'} needs --start`,
+    'without a command, Gong cannot start nodes',
+    "for example --start './my-store --port {port} --peer-port {peerPort} --peers {peers} --data {data}'",
+  );
+}
+
+function placeStartedNodes(
+  { start, cluster, nodes: count = '1' }: PlacementFlags & Record<'start' | 'cluster', string>,
+  address: string,
+): Placement {
+  const nodes = parseIntegerFlag('--nodes', count, { min: 1, max: NODE_COUNT_MAX });
+  const used = listPlaceholders(start);
+  const sharesHost = nodes > 1 && cluster === 'local';
+  if (sharesHost && !used.includes('port'))
+    throw placementError(
+      `--nodes ${nodes} needs {port} in --start`,
+      'all nodes would use the same port',
+      'add {port}, or pass --cluster netns, which gives each node its own address',
+    );
+  if (sharesHost && !used.some((name) => PEER_PLACEHOLDERS.includes(name)))
+    throw placementError(
+      `--nodes ${nodes} needs the peers in --start`,
+      'nodes that do not know each other would be tested as one store',
+      'add {peers} or {members}, and {peerPort}',
+    );
+  const options = { nodes, ...(cluster === 'netns' && { cluster }) };
+  if (used.includes('port')) return { options, nodes };
+  const port = Number(new URL(address).port || 80);
+  if (port <= BASE_PORT_RANGE.min || port > BASE_PORT_RANGE.max) {
+    throw placementError(
+      `Gong cannot start a store on port ${port}`,
+      `the port must be between ${BASE_PORT_RANGE.min + 1} and ${BASE_PORT_RANGE.max}`,
+      "let Gong choose the port: --start './my-store --port {port}'",
+    );
+  }
+  // The client port of the first node is the base port plus one.
+  return { options: { ...options, basePort: port - 1 }, nodes };
+}
+
+export function buildStarterSuite(
+  { options, nodes }: Placement,
+  isEtcd: boolean,
+): StarterSuiteOptions {
+  const store = isEtcd
+    ? ({ target: 'etcd', name: 'etcd', workloads: ['register', 'append', 'lock'] } as const)
+    : ({
+        target: `./${TARGET_MODULE_FILE_NAME}`,
+        name: 'store',
+        workloads: ['rw-register'],
+      } as const);
+  if (nodes === 0) {
+    const hint =
+      "Without endpoints, Gong starts the nodes, which then support 'kill' and 'partition'.";
+    return { ...store, options, nemeses: ['none'], hint };
+  }
+  if (nodes === 1) {
+    const hint = "Add 'kill' if the store must survive crashes.";
+    return { ...store, options, nemeses: ['none', 'pause'], hint };
+  }
+  const kinds = [...(nodes >= PARTITION_NODES_MIN ? ['partition'] : []), 'kill'];
+  const hint = "Remove 'kill' if the store keeps its data only in memory.";
+  return { ...store, options, nemeses: ['none', ...kinds, [...kinds, 'pause'].join(',')], hint };
+}

@@ -1,0 +1,112 @@
+import type { ComposeStack } from '../../clusters/docker/compose/stack.ts';
+import type { Target } from '../../contracts/target.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import { NODE_COUNT_MAX } from './endpoints-flag.ts';
+import { parseIntegerFlag } from './flag-values.ts';
+
+export interface ComposeFlags {
+  readonly compose?: string;
+  readonly services?: string;
+  readonly ports?: string;
+  readonly cluster: string;
+  readonly endpoints?: string;
+  readonly nodes?: string;
+}
+
+/** A hunt resolves dozens of configurations, and each call of Compose takes a while. */
+const loadedStacks = new Map<string, Promise<ComposeStack>>();
+
+function conflictError(what: string, why: string, fix: string): Error {
+  return usageError({ code: 'GONG-E221', what, why, fix });
+}
+
+/**
+ * Loads the stack that `--compose`, `--services` and `--ports` describe. Returns undefined without
+ * `--compose`.
+ *
+ * @throws UserError (`usage`): GONG-E220 for the file, GONG-E221 for conflicting options
+ */
+export async function readComposeFlags(flags: ComposeFlags): Promise<ComposeStack | undefined> {
+  const { compose: file, services, ports, nodes } = flags;
+  if (file === undefined) {
+    if (services === undefined && ports === undefined) return undefined;
+    const flag = services === undefined ? '--ports' : '--services';
+    throw conflictError(
+      `${flag} needs --compose`,
+      'the option describes the nodes of a Compose file',
+      'pass --compose compose.yaml',
+    );
+  }
+  if (flags.endpoints !== undefined || flags.cluster === 'netns') {
+    const other = flags.endpoints === undefined ? '--cluster netns' : '--endpoints';
+    throw conflictError(
+      `--compose cannot be used with ${other}`,
+      'Gong starts its own copy of the stack in containers',
+      `remove ${other}`,
+    );
+  }
+  const [clientPort, peerPort, ...rest] = (ports?.split(',') ?? []).map((port) =>
+    parseIntegerFlag('--ports', port.trim(), { min: 1, max: 65_535 }),
+  );
+  if (rest.length > 0)
+    throw conflictError(
+      `--ports ${ports} lists too many ports`,
+      'the option takes the client port and the peer port',
+      'for example --ports 2379,2380',
+    );
+  const selection = {
+    file,
+    services: services?.split(',').map((one) => one.trim()),
+    clientPort,
+    peerPort,
+  };
+  const key = JSON.stringify([process.cwd(), selection]);
+  const { loadComposeStack } = await import('../../clusters/docker/compose/stack.ts');
+  const loading = loadedStacks.get(key) ?? loadComposeStack(selection);
+  loadedStacks.set(key, loading);
+  const stack = await loading;
+  const count = stack.nodes.length;
+  if (count <= NODE_COUNT_MAX && (nodes === undefined || nodes === String(count))) return stack;
+  throw conflictError(
+    `the Compose file has ${count} nodes`,
+    count > NODE_COUNT_MAX ? `a run supports at most ${NODE_COUNT_MAX}` : `--nodes is ${nodes}`,
+    'select the nodes with --services, and remove --nodes',
+  );
+}
+
+/**
+ * Returns the target without the features that need nodes which Gong configured.
+ *
+ * @throws UserError (`usage`, GONG-E221) if the target's guarantee depends on that configuration
+ */
+export function adaptTargetToCompose(target: Target, isFile: boolean): Target {
+  if (target.readServerSettings !== undefined || target.withSettings !== undefined) {
+    throw conflictError(
+      `--compose cannot be used with ${target.name}`,
+      "the target must read the servers' configuration before the run starts",
+      'start the stack yourself and pass --endpoints, or write a target file',
+    );
+  }
+  const {
+    admin,
+    damage: _damage,
+    huntSettings: _settings,
+    container: _container,
+    ...rest
+  } = target;
+  return isFile && admin !== undefined ? { ...rest, admin } : rest;
+}
+
+/** Returns the reason for each fault that this stack cannot have. */
+export function listFaultsWithoutStackSupport(stack: ComposeStack): readonly [string, string][] {
+  const withoutData = stack.nodes.find(({ dataMount }) => dataMount === undefined)?.service;
+  const noDisk = `the service ${withoutData} needs exactly one volume or bind mount of its own for its data`;
+  const noPort = 'a delay needs the peer port of the nodes, as in --ports 2379,2380';
+  return [
+    ...(withoutData === undefined
+      ? []
+      : ['disk', 'power', 'wipe'].map((kind): [string, string] => [kind, noDisk])),
+    ...(stack.peerPort === undefined ? [['slow', noPort] as [string, string]] : []),
+    ['membership', 'a Compose file has no spare nodes'],
+  ];
+}

@@ -1,0 +1,76 @@
+import type { Clock } from '../../contracts/clock.ts';
+import { SECOND } from '../../lib/duration.ts';
+import type { NodeExitTracker } from '../node-exits.ts';
+import {
+  exitedAtStartError,
+  type FailedStart,
+  notSettledError,
+  setupMistakeError,
+} from './errors.ts';
+import {
+  explainFailedStart,
+  findEvidentMistake,
+  MISTAKE_CONFIRMATION_NS,
+  type SetupMistake,
+  SLOW_START_HINT,
+} from './mistakes.ts';
+
+const RETRY_INTERVAL_NS = SECOND / 2;
+
+export interface StartingCluster extends FailedStart {
+  readonly clock: Clock;
+  readonly exits: NodeExitTracker['all'];
+  readonly limitNs: number;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Bootstraps a new cluster and waits until it has settled. Returns early if `signal` aborts.
+ *
+ * @throws UserError: GONG-E037 for a mistake in the setup, otherwise GONG-E033
+ */
+export async function waitForStableCluster(start: StartingCluster): Promise<void> {
+  const { clock, observer, target, exits, limitNs, signal, checksSetup } = start;
+  const beganNs = clock.now();
+  const leftNs = (): number => beganNs + limitNs - clock.now();
+  const fail = (mistake: SetupMistake): Error =>
+    setupMistakeError({ ...mistake, fix: `${mistake.fix}; ${SLOW_START_HINT}` }, start);
+  const failure = await bootstrapCluster(start, leftNs);
+  if (failure !== undefined) throw fail(failure);
+  // A node that has exited will never respond.
+  const isOver = (): boolean => observer.isSettled() || exits.length > 0;
+  // A target that declares its time to start gets all of that time.
+  const endsEarly = checksSetup && target.startNsMax === undefined;
+  const intervalNs = (): number => Math.min(endsEarly ? RETRY_INTERVAL_NS : Infinity, leftNs());
+  let plausibleNs = clock.now();
+  while (!(await observer.waitUntil(isOver, intervalNs(), signal))) {
+    if (signal.aborted || leftNs() <= 0) break;
+    const mistake = await findEvidentMistake(start);
+    if (mistake === undefined) plausibleNs = clock.now();
+    else if (clock.now() - plausibleNs > MISTAKE_CONFIRMATION_NS) throw fail(mistake);
+  }
+  if (observer.isSettled() || signal.aborted) return;
+  if (exits[0] !== undefined) throw exitedAtStartError(start, exits[0], exits);
+  const waitedNs = clock.now() - beganNs;
+  const mistake = checksSetup ? await explainFailedStart(start) : undefined;
+  throw mistake === undefined ? notSettledError(start, waitedNs) : fail(mistake);
+}
+
+/** Repeats the target's bootstrap step until it succeeds. Returns its last failure otherwise. */
+async function bootstrapCluster(
+  { target, cluster, clock, exits, signal }: StartingCluster,
+  leftNs: () => number,
+): Promise<SetupMistake | undefined> {
+  if (target.bootstrap === undefined || cluster.processes === undefined) return undefined;
+  const urls = new Map(cluster.nodes.map((node) => [node, cluster.url(node)]));
+  while (!signal.aborted && exits.length === 0) {
+    const result = await target.bootstrap(urls, Math.max(leftNs(), RETRY_INTERVAL_NS), signal);
+    if (result === undefined || signal.aborted) break;
+    if (result.isMistake === true || leftNs() <= RETRY_INTERVAL_NS) {
+      const fix = 'correct bootstrap in the target file';
+      return { what: 'the bootstrap step does not succeed', why: result.failure, fix };
+    }
+    await clock.sleep(RETRY_INTERVAL_NS, signal);
+  }
+  return undefined;
+}
