@@ -44,7 +44,7 @@ jobs:
         with: { persist-credentials: false }
       - uses: actions/setup-node@v6
         with: { node-version: 24, cache: npm }
-      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends etcd-server python3-pysyncobj
+      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends etcd-server python3-pysyncobj go-dqlite golang-go golang-github-hashicorp-raft-boltdb-dev
       - run: npm ci
       - run: npm run acceptance -- nightly-only
         env:

@@ -18,7 +18,8 @@ export class ExitReporter {
     node: NodeId,
     isCausedByFault: (exit: UnexpectedExit) => boolean = () => true,
   ): Disposable {
-    const isAllowed = (exit: UnexpectedExit): boolean => exit.node === node && isCausedByFault(exit);
+    const isAllowed = (exit: UnexpectedExit): boolean =>
+      exit.node === node && isCausedByFault(exit);
     this.#allowances.add(isAllowed);
     return { [Symbol.dispose]: () => void this.#allowances.delete(isAllowed) };
   }

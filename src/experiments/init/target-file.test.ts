@@ -9,7 +9,8 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { nodeId } from '../../contracts/names.ts';
 import { loadTargetFile } from '../../targets/file/load.ts';
 import { startSmallStore } from '../../targets/testing/small-store.ts';
-import { parseRequestTemplate } from './request-form.ts';
+import { buildAddressFields } from '../../clusters/launch-request.ts';
+import { parseRequestTemplate, parseStatusTemplate } from './request-form.ts';
 import { generateTargetFile } from './target-file.ts';
 
 const SECOND = 1_000_000_000;
@@ -105,4 +106,37 @@ test('a start command with a directory, a variable and quotes is launched as wri
   const ports = { clientPort: 7101, peerPort: 7102 };
   const spec = target.launch?.({ ...node, ...ports, peers: [], initial: [], settings: {} });
   expect(execFileSync(spec?.command ?? '', spec?.args ?? []).toString()).toBe("/ a 'b' 7101\n");
+});
+
+test('the placeholders name the addresses of all nodes, and --status identifies the leader', async () => {
+  const folder = mkdtempSync(path.join(tmpdir(), 'gong-init-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const file = path.join(folder, 'gong-target.ts');
+  const text = generateTargetFile({
+    read: parseRequestTemplate('--read', 'GET /{key}'),
+    write: parseRequestTemplate('--write', 'PUT /{key}'),
+    status: parseStatusTemplate('GET /status .raft.state .epoch'),
+    start: 'echo {id} {index} {host}:{port} {peerPort} {peers} {members} {clientUrls} ${unset}',
+    nodes: 2,
+  });
+  writeFileSync(file, text);
+  const { target } = await loadTargetFile(file);
+  const nodes = [1, 2].map((i) => ({
+    id: nodeId(`n${i}`),
+    host: `h${i}`,
+    clientPort: 8,
+    peerPort: 9,
+  }));
+  const request = { clusterId: 'c', dataDir: folder, initial: [], settings: {} };
+  const spec = target.launch?.({ ...request, ...buildAddressFields(nodeId('n2'), nodes) });
+  expect(execFileSync(spec?.command ?? '', spec?.args ?? []).toString()).toBe(
+    'n2 2 h2:8 9 h1:9 n1=h1:9,n2=h2:9 http://h1:8,http://h2:8\n',
+  );
+  const server = createServer((_, response) =>
+    response.end('{"raft":{"state":"Primary"},"epoch":"4"}'),
+  );
+  onTestFinished(() => server.close().closeAllConnections());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  expect(await target.probe(url, 60 * SECOND)).toMatchObject({ role: 'leader', term: 4 });
 });

@@ -100,3 +100,21 @@ test('an endless response is aborted at the size limit, before its deadline', as
   await expect(flooded).rejects.toThrow('16 MiB');
   await expect(flooded).rejects.not.toBeInstanceOf(NeverSentError);
 });
+
+test('a redirect is followed only on request, and only if it left the request unexecuted', async () => {
+  const leader = await serve((socket) =>
+    socket.write('HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\nok'),
+  );
+  const send = async (status: number, followRedirects: boolean, location = `${leader}/y`) => {
+    const head = `HTTP/1.1 ${status} Moved\r\nLocation: ${location}\r\ncontent-length: 0\r\n\r\n`;
+    await using http = new HttpClient(await serve((socket) => socket.write(head)), {
+      followRedirects,
+    });
+    return await http.request({ method: 'PUT', path: '/x', body: '1' }, GENEROUS_TIMEOUT_NS);
+  };
+  expect(await send(307, true)).toEqual({ status: 200, body: 'ok' });
+  expect(await send(307, false)).toEqual({ status: 307, body: '' });
+  expect(await send(303, true)).toMatchObject({ status: 303 });
+  expect(await send(302, true)).toMatchObject({ status: 302 });
+  expect(await send(307, true, '/again')).toMatchObject({ status: 307 });
+});

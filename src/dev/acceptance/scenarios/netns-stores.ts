@@ -76,7 +76,7 @@ export const netnsStores: Scenario = {
       }
     }
     const timed = await runUnprivileged([
-      path.join(ROOT, 'src/clusters/netns/testing/time-network.ts'),
+      path.join(ROOT, 'src/clusters/netns/testdata/time-network.ts'),
     ]);
     must(Number(timed.stdout) <= NETWORK_MS_MAX && timed.code === 0, formatProcessResult(timed));
     log(`the network of five nodes is up after ${timed.stdout.trim()} ms`);

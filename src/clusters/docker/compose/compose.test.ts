@@ -1,0 +1,101 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import type { ComposeModel, ComposeService } from './project.ts';
+import { listServiceNames, rewriteStack } from './rewrite.ts';
+import { selectComposeNodes } from './stack.ts';
+
+const directory = mkdtempSync(path.join(tmpdir(), 'gong-compose-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+const [DATA, CONFIG] = [path.join(directory, 'data'), path.join(directory, 'config')];
+mkdirSync(DATA);
+writeFileSync(CONFIG, '');
+
+const NODE = { image: 'store', ports: [{ target: 80, published: '8080' }] };
+
+function select(services: Record<string, ComposeService>, names?: readonly string[], volumes = {}) {
+  const model: ComposeModel = { services, volumes };
+  const selection = { services: names, clientPort: undefined, peerPort: undefined };
+  return selectComposeNodes({ file: '/compose.yaml', program: [], model }, selection);
+}
+
+function rewrite(services: Record<string, ComposeService>) {
+  const pods = new Map([['a', { pauseContainerId: 'pause', volume: 'run-n1' }]]);
+  const placement = { name: 'run', network: 'net', labels: { gong: '1' }, pods };
+  const { model, ...rest } = rewriteStack(select(services, ['a']), placement);
+  return { ...rest, model: JSON.parse(JSON.stringify(model)) };
+}
+
+test('the copy of a stack claims no name, port or network of the original', () => {
+  const a = { ...NODE, container_name: 'db', hostname: 'first', restart: 'always' };
+  const b = { ...NODE, container_name: 'web', networks: { back: { aliases: ['www'] } } };
+  const { model } = rewrite({ a, b, sidecar: { image: 'x', network_mode: 'service:a' } });
+  expect(JSON.stringify(model)).not.toMatch(/container_name|8080|back|always/);
+  expect(model).toMatchObject({
+    name: 'run',
+    networks: { default: { name: 'net', external: true } },
+    services: {
+      a: { network_mode: 'container:pause', labels: { gong: '1' } },
+      b: { networks: { default: { aliases: ['b', 'web', 'www'] } }, labels: { gong: '1' } },
+      sidecar: { network_mode: 'container:pause' },
+    },
+  });
+  const stack = select({ a, b: { ...NODE, links: ['a:primary'] } });
+  expect(listServiceNames(stack, 'a')).toEqual(['a', 'db', 'first', 'primary']);
+});
+
+test('writable mounts become private copies, and read-only bind mounts stay', () => {
+  const bind = (source: string, target: string, isReadOnly = false) => {
+    return { type: 'bind', source, target, read_only: isReadOnly };
+  };
+  const shared = { type: 'volume', source: 'shared', target: '/shared' };
+  const { model, volumes, files } = rewrite({
+    a: { ...NODE, volumes: [bind(DATA, '/data'), shared, bind(CONFIG, '/etc/config')] },
+    b: { ...NODE, volumes: [shared, bind(`${DATA}/new`, '/new'), bind(CONFIG, '/config', true)] },
+  });
+  expect([...volumes]).toEqual([
+    ['run-n1', DATA],
+    ['run-volume-2', undefined],
+    ['run-volume-3', undefined],
+  ]);
+  expect(files).toEqual([{ service: 'a', source: CONFIG, target: '/etc/config' }]);
+  expect(model.services.b.volumes).toMatchObject([
+    { source: 'run-volume-2' },
+    { source: 'run-volume-3' },
+    { type: 'bind', source: CONFIG, read_only: true },
+  ]);
+});
+
+test("a build gets a tag of its own, which also replaces the user's tag in other services", () => {
+  const { services } = rewrite({ a: { ...NODE, build: { context: '.' } }, b: NODE }).model;
+  expect(services.a.image).toMatch(/^gong\/user:/);
+  expect(services.b.image).toBe(services.a.image);
+});
+
+test('a node without ports uses the port of another node', () => {
+  const { nodes } = select({
+    a: { image: 'store' },
+    b: NODE,
+    c: { ...NODE, ports: [], expose: ['81'] },
+  });
+  expect(nodes.map(({ clientPort }) => clientPort)).toEqual([80, 80, 81]);
+});
+
+test.each<[string, ComposeService, RegExp]>([
+  ['host networking', { network_mode: 'host' }, /network_mode: host/],
+  ["another container's processes", { pid: 'container:x' }, /pid: container/],
+  ['an external volume', { volumes: [{ type: 'volume', source: 'x', target: '/x' }] }, /external/],
+  [
+    'a device',
+    { volumes: [{ type: 'bind', source: '/dev/null', target: '/x', read_only: true }] },
+    /mounts \/dev\/null/,
+  ],
+  ['a fixed address', { networks: { x: { ipv4_address: '10.0.0.1' } } }, /ipv4_address/],
+  ['replicas', { deploy: { replicas: 3 } }, /cannot be a node/],
+  ['another image', { image: 'other' }, /which services/],
+])('a service with %s is refused', (_, fields, message) => {
+  expect(() =>
+    select({ a: NODE, b: { ...NODE, ...fields } }, undefined, { x: { external: true } }),
+  ).toThrow(expect.objectContaining({ kind: 'usage', message: expect.stringMatching(message) }));
+});

@@ -1,0 +1,22 @@
+import { expect, test } from 'vitest';
+import { buildStarterSuite, DEFAULT_STORE_ADDRESS, resolvePlacement } from './suite.ts';
+
+test('the suite of a cluster has partitions and kills', async () => {
+  const flags = { nodes: '3', cluster: 'netns', start: 'db {host} {port}' };
+  expect(
+    buildStarterSuite(await resolvePlacement(flags, DEFAULT_STORE_ADDRESS), false),
+  ).toMatchObject({
+    options: { nodes: 3, cluster: 'netns' },
+    nemeses: ['none', 'partition', 'kill', 'partition,kill,pause'],
+  });
+});
+
+test.each([
+  [{ start: 'db {prot}' }, /unknown placeholder \{prot\}/],
+  [{ nodes: '3' }, /needs --start/],
+  [{ nodes: '3', start: 'db {peers}' }, /needs \{port\}/],
+  [{ nodes: '3', start: 'db {port}' }, /needs the peers/],
+  [{ start: 'db', compose: 'compose.yaml' }, /cannot be used with --compose/],
+])('gong init refuses %j', async (flags, message) => {
+  await expect(resolvePlacement(flags, DEFAULT_STORE_ADDRESS)).rejects.toThrow(message);
+});
