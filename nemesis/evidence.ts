@@ -48,7 +48,7 @@ export function describeNoEffect(
   return ok === 0
     ? `${expected}, but none was sent: use more clients (--concurrency) than nodes`
     : `${expected}, but all ${ok} succeeded although ${victims.join(', ')} should have been ` +
-        'unavailable: the fault had no effect, see the node logs';
+        'unavailable: the fault had no effect, see the node logs; if the nodes redirect clients or respond without their peers, declare answersAlone in the target';
 }
 
 /** Returns a message if the victims serve clients but had no operation during the fault. */
@@ -90,6 +90,10 @@ export function lastObservation<T extends NodeObservation['type']>(
 }
 
 export const SEE_DISK_LOGS_HINT = 'see disks in cluster.jsonl and the node logs';
+
+export function describeUnusedDisk(node: string): string {
+  return `expected ${node} to keep its data on the disk, but the disk held no file; the store may use another directory`;
+}
 
 /** Returns the disk observations of one type, optionally for one node only. */
 export function diskObservations<T extends DiskObservation['type']>(

@@ -5,6 +5,7 @@ import {
   diskObservations,
   SEE_DISK_LOGS_HINT,
   describeDiskObservations,
+  describeUnusedDisk,
   findMissingVictimEvidence,
 } from './evidence.ts';
 import { requireVictims } from './fault-value.ts';
@@ -22,6 +23,7 @@ const unsyncedDataLost: EvidenceRequirement = {
         if (observation === undefined) {
           return `expected the disk of ${node} to be inspected afterwards, but it was not`;
         }
+        if (observation.isUnused === true) return describeUnusedDisk(node);
         if (!observation.hasSynced) {
           return (
             `expected the disk of ${node} to keep synced data, but it did not: the disk is at ` +

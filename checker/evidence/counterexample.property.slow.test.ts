@@ -169,7 +169,7 @@ describe.each(TESTED_MODELS.map((model) => [model.name, model] as const))(
       expect(cuts).toBeGreaterThan(
         MODELS_WITH_GROWING_STATE.includes(name) ? propertyTestRuns(5) : propertyTestRuns(40),
       );
-      expect(overlapping).toBeGreaterThan(model.assign === undefined ? -1 : 5);
+      expect(overlapping).toBeGreaterThan(model.assign === undefined ? -1 : propertyTestRuns(5));
     });
   },
 );

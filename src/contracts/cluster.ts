@@ -208,6 +208,8 @@ export type DiskObservation =
       /** The error code, such as `ENOSPC`; null if the writes succeeded. */
       readonly error: string | null;
       readonly tookNs: number;
+      /** True if the disk held no file of the node. */
+      readonly isUnused?: boolean;
     }
   /** Whether a synced and an unsynced file, written just before a power failure, survived it. */
   | {
@@ -215,6 +217,8 @@ export type DiskObservation =
       readonly node: NodeId;
       readonly hasSynced: boolean;
       readonly hasUnsynced: boolean;
+      /** True if the disk held no file of the node before the fault. */
+      readonly isUnused?: boolean;
     }
   /** The number of files that a wipe deleted. */
   | { readonly type: 'wipe'; readonly node: NodeId; readonly files: number }
@@ -336,6 +340,8 @@ export interface Cluster extends AsyncDisposable {
   readonly links?: LinkControl;
   /** True if `links` acts only on the connections that nodes open to the addresses in `peers`. */
   readonly hasLinkProxies?: boolean;
+  /** Further addresses, as `HOST:PORT`, under which the nodes may advertise their client ports. */
+  readonly aliases?: ReadonlyMap<string, NodeId>;
   /** Returns undefined if the node is down, or if the platform does not show its sockets. */
   readonly readSockets?: (node: NodeId) => Promise<NodeSockets | undefined>;
   readonly hooks?: FaultScriptControl;

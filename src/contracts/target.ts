@@ -394,14 +394,23 @@ export interface Target {
   readonly startNsMax?: number;
   /** Returns the longest time that a healthy cluster needs to detect a dead leader. */
   electionTimeoutNsMax?(settings: Readonly<Record<string, string>>): number;
-  /** Requests a node's status. Returns undefined on timeout; node errors never reject. */
-  probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure | undefined>;
+  /**
+   * Requests a node's status. Returns undefined on timeout; node errors never reject.
+   *
+   * @param isStrict - whether a rejected request counts as a failure, even if the probe accepts any response
+   */
+  probe(
+    url: string,
+    timeoutNs: number,
+    isStrict?: boolean,
+  ): Promise<NodeStatus | ProbeFailure | undefined>;
   /**
    * The server's own version, such as `15.14`, for the results. Gong requests it from every node once the
    * cluster is up. Undefined or a rejection means unknown. Without this method, Gong uses `version` of `probe`.
    */
   serverVersion?(url: string, timeoutNs: number): Promise<string | undefined>;
-  connect(url: string, options: ConnectOptions): Client;
+  /** @param nodeUrls - if Gong started the nodes: the URL for each `HOST:PORT` that a redirect may name */
+  connect(url: string, options: ConnectOptions, nodeUrls?: ReadonlyMap<string, string>): Client;
   /** Absent if only the target's own clients can talk to it. */
   readonly requests?: TargetRequestBuilder;
   /**

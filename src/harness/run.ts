@@ -386,10 +386,12 @@ class RunSession {
   #clientDependencies(cluster: Cluster): ClientDependencies {
     const { clock, target, readMode, workload } = this.#options;
     const { model, inSessions = false } = workload;
+    const nodeUrls = this.#options.checksSetup === true ? mapAddressesToUrls(cluster) : undefined;
     return {
       clock,
       recorder: this.#recorder,
-      connect: (node) => target.connect(cluster.url(node), { readMode, model, inSessions }),
+      connect: (node) =>
+        target.connect(cluster.url(node), { readMode, model, inSessions }, nodeUrls),
       deadlineNs: this.#limits.operationNs,
       pauseAfterFailNs: this.#limits.pauseAfterFailNs,
     };
@@ -476,6 +478,14 @@ class RunSession {
     const rows = [...statistics.rows, ...statistics.phases];
     await writeSummaryCsv(paths.summaryCsv, rows, plantedBug);
   }
+}
+
+/** Returns undefined for `--endpoints`, which need not list every node. */
+function mapAddressesToUrls(cluster: Cluster): ReadonlyMap<string, string> | undefined {
+  if (cluster.processes === undefined) return undefined;
+  const own = cluster.nodes.map((node) => [new URL(cluster.url(node)).host, node] as const);
+  const all = [...(cluster.aliases ?? []), ...own];
+  return new Map(all.map(([address, node]) => [address.toLowerCase(), cluster.url(node)]));
 }
 
 function unsupportedFaultError(kind: string, requires: string | undefined): UserError {

@@ -104,8 +104,8 @@ export function withClientBug(target: Target, { fakeCompletion, distort }: Clien
   const state = new ClientBugState();
   return {
     ...target,
-    connect(url, options): Client {
-      const client = target.connect(url, options);
+    connect(url, options, nodeUrls): Client {
+      const client = target.connect(url, options, nodeUrls);
       return {
         async invoke(invocation, deadlineNs) {
           const faked = fakeCompletion?.(invocation, state);

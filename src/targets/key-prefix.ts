@@ -22,8 +22,8 @@ export function withKeyPrefix(target: Target, prefix: string): Target {
           requests.buildRequest(addPrefix(invocation), options),
       },
     }),
-    connect(url, options) {
-      const client = target.connect(url, options);
+    connect(...args) {
+      const client = target.connect(...args);
       return {
         async invoke(invocation, deadlineNs) {
           const completion = await client.invoke(addPrefix(invocation), deadlineNs);

@@ -95,6 +95,10 @@ export async function runInitCommand(flags: InitFlags): Promise<ExitCode> {
   if (workflow?.note !== undefined) process.stdout.write(`${workflow.note}\n`);
   if (flags.check) process.stdout.write('\nstarting a first run of 10 s:\n');
   const exit = flags.check ? await runFirstTest(suite) : EXIT.pass;
+  if (exit === EXIT.violation && !isEtcdStore)
+    process.stdout.write(
+      `\nif every read returned null, check the path of the read in ${TARGET_MODULE_FILE_NAME}\n`,
+    );
   const { basePort, ...options } = suite.options;
   // A hunt chooses its own ports.
   if (exit === EXIT.pass && placement.nodes > 0 && basePort === undefined) {
@@ -157,7 +161,8 @@ function writeIfAbsent(file: string, text: string): string {
     return `wrote ${file}`;
   } catch (cause) {
     const isThere = cause instanceof Error && 'code' in cause && cause.code === 'EEXIST';
-    if (isThere) return `kept ${file} (already exists)`;
+    if (isThere)
+      return `kept ${file} (already exists); delete the file to generate it from these options`;
     throw makeFileWriteError(file, cause);
   }
 }

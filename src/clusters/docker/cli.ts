@@ -37,7 +37,7 @@ export async function runDockerCommand(
     const outcome = error === null ? 'ok' : error.code === 'ENOENT' ? 'not-installed' : 'failed';
     const lines = stripVTControlCharacters(`${stdout}\n${stderr}`).split(/[\r\n]+/);
     const last = lines.filter((line) => line.trim() !== '').slice(-OUTPUT_LINES_MAX);
-    const tail = last.map((line) => `\n        | ${escapeToOneLine(line.slice(0, 300))}`).join('');
+    const tail = last.map((line) => `\n        | ${escapeToOneLine(line.slice(0, 600))}`).join('');
     resolve({ outcome, stdout, tail });
   });
   // The program may exit without reading its input.

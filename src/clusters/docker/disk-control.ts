@@ -66,9 +66,11 @@ export class DiskFaultInjector extends DiskFaultControl {
     await using healing = new AsyncDisposableStack();
     const allowances = this.allowNodeExits(nodes, healing);
     const observations: DiskObservation[] = [];
+    const unused = await this.#findUnusedDisks(nodes);
     healing.defer(async () => {
       await this.restartStoppedNodes(nodes, allowances);
-      for (const node of nodes) observations.push(await this.#checkMarkerFiles(node));
+      for (const node of nodes)
+        observations.push({ ...(await this.#checkMarkerFiles(node)), ...unused.get(node) });
     });
     // Two marker files distinguish a power failure from a crash. The synced file must survive.
     const synced = (node: NodeId): string => `mounted ${node}
@@ -159,6 +161,7 @@ else echo "${device} ${writesPerSecond ?? 0}" >"$group/blkio.throttle.write_iops
     nodes: readonly NodeId[],
     { isHealed, limitMs }: DiskProbeOptions,
   ): Promise<readonly WriteObservation[]> {
+    const unused = isHealed ? undefined : await this.#findUnusedDisks(nodes);
     const args = Array.from(
       { length: WRITES_PER_PROBE },
       (_, i) => `-c 'pwrite -q ${i * 4096} 4096' -c fsync`,
@@ -184,7 +187,14 @@ sh -c 'group=$1; [ -z "$group" ] || echo $$ >"$group/cgroup.procs"
         if (match === null) continue;
         const tookNs = Math.round((Number(match[2]) - Number(match[1])) * SECOND);
         const error = parseErrno(match[3] ?? '');
-        observations.set(node, { type: 'write', node, isHealed, error, tookNs });
+        observations.set(node, {
+          type: 'write',
+          node,
+          isHealed,
+          error,
+          tookNs,
+          ...unused?.get(node),
+        });
       }
       await sleep(PROBE_INTERVAL_MS);
     }
@@ -196,6 +206,18 @@ sh -c 'group=$1; [ -z "$group" ] || echo $$ >"$group/cgroup.procs"
     return nodes.map((node) => {
       return observations.get(node) ?? { type: 'write', node, isHealed, error: null, tookNs };
     });
+  }
+
+  /** A store that keeps its data in another directory would be unaffected by the fault. */
+  async #findUnusedDisks(
+    nodes: readonly NodeId[],
+  ): Promise<ReadonlyMap<NodeId, { isUnused: true }>> {
+    const list = (node: NodeId): string =>
+      `mounted ${node}\n[ "$(ls -A /mnt/${node} 2>&1)" != ${PROBE_DIR} ] || echo ${node}`;
+    const empty = (await this.#manager.run(nodes.map(list).join('\n'))).split('\n');
+    return new Map(
+      nodes.filter((node) => empty.includes(node)).map((node) => [node, { isUnused: true }]),
+    );
   }
 
   /** Reports which of the two marker files survived the power failure. */

@@ -3,7 +3,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import type { Capability, Cluster, NodeSockets } from '../../contracts/cluster.ts';
-import { nodeId } from '../../contracts/names.ts';
+import { type NodeId, nodeId } from '../../contracts/names.ts';
 import type { ContainerLaunch, UserContainerLaunch } from '../../contracts/target.ts';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { assert, defined } from '../../lib/assert.ts';
@@ -27,7 +27,7 @@ import { createNetwork, type PodNetwork } from './network.ts';
 import type { ActivePodFaultPlugin, PodFaultPlugin, ClusterSetupContext } from './pod-feature.ts';
 import { NodeContainer } from './node-container.ts';
 import type { NodeSource, UsedImage } from './node-source.ts';
-import { createSandbox } from './pod.ts';
+import { createSandbox, type PodNetworkSettings } from './pod.ts';
 import { type Pod, PodProcessManager } from './pods.ts';
 import { resolveNodeUrls } from './node-urls.ts';
 import { startReaper } from './reaper/index.ts';
@@ -167,6 +167,9 @@ async function attemptClusterLaunch(
     nodes,
     spares: nodes.slice(options.nodes),
     url: (node) => defined(urls.get(node), `unknown node ${node}`),
+    aliases: new Map(
+      nodes.flatMap((node, i) => listAliases(pods.getPod(node), source.describePod(i))),
+    ),
     processes: pods.processes,
     readSockets: (node) => readPodSockets(pods.getPod(node), source.peerPort),
     onUnexpectedExit: (listener) => pods.onUnexpectedExit(listener),
@@ -255,6 +258,17 @@ async function startNodes(
   const starts = pods.createdPods.map(({ process }) => process.start(startAll && waitForAll));
   Promise.all(starts).then(() => resolve(), reject);
   await awaitAllSettled([...starts, started]);
+}
+
+function listAliases(
+  { node, address, clientPort }: Pod,
+  { hostname = node, aliases = [], originalPorts = [] }: PodNetworkSettings,
+): readonly [string, NodeId][] {
+  const inside = [address, hostname, ...aliases].map((host) => `${host}:${clientPort}`);
+  return [...inside, ...originalPorts.map((port) => `${LOOPBACK}:${port}`)].map((one) => [
+    one,
+    node,
+  ]);
 }
 
 /** Omits the sockets of Docker's DNS server and of the pod's agent. */

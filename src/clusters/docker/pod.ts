@@ -16,6 +16,8 @@ export interface PodNetworkSettings {
   readonly hostname?: string;
   /** Further host names by which other containers reach the pod. */
   readonly aliases?: readonly string[];
+  /** The host ports that the user's own stack forwards to the client port. */
+  readonly originalPorts?: readonly string[];
   /** Entries for `/etc/hosts`, as `NAME:ADDRESS`. */
   readonly extraHosts?: readonly string[];
   readonly sysctls?: Readonly<Record<string, string>>;

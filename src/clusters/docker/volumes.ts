@@ -29,17 +29,21 @@ export function openVolumeToAllUsers(context: ClusterSetupContext, volume: strin
   );
 }
 
-/** Copies a directory of the Docker host into a volume, with the owners and modes of its files. */
+/**
+ * Copies the contents of a directory of the Docker host into a volume, with their owners and modes.
+ *
+ * @param file - if `source` is a file, the name of its copy
+ */
 export function copyIntoVolume(
   context: ClusterSetupContext,
-  directory: string,
-  volume: string,
+  source: string,
+  { volume, file }: { readonly volume: string; readonly file?: string },
 ): Promise<void> {
   return runTool(
     context,
-    ['cp', '-a', '/from/.', '/to'],
+    ['cp', '-a', ...(file === undefined ? ['/from/.', '/to'] : ['/from', `/to/${file}`])],
     [
-      { Type: 'bind', Source: directory, Target: '/from', ReadOnly: true },
+      { Type: 'bind', Source: source, Target: '/from', ReadOnly: true },
       buildVolumeMount(context.labels, volume, '/to'),
     ],
   );

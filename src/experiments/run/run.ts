@@ -444,11 +444,13 @@ export function decideRunExit(
   signals: ShutdownSignalHandle,
   expectations?: Pick<KnownViolationsReport, 'excuses'>,
 ): ExitCode {
+  // A wrong command makes nodes exit before they serve.
+  const hasUsageError = errors.map(exitCodeOf).includes(EXIT.usage);
   return worstExit([
     ...errors.map(exitCodeOf),
     ...(verdict === undefined ? [] : [exitCodeOfVerdict(verdict, expectations)]),
     ...(signals.exit === undefined ? [] : [signals.exit]),
-    ...exits.flatMap(exitCodesForNodeExit),
+    ...(hasUsageError ? exits.filter(hasCrashed) : exits).flatMap(exitCodesForNodeExit),
     ...findings.map(exitCodeOfFinding),
     ...((result?.gateFailures.length ?? 0) > 0 ? [EXIT.provedNothing] : []),
     ...(result?.statistics?.thresholds.some(({ kept }) => !kept) ? [EXIT.thresholdBroken] : []),

@@ -49,7 +49,10 @@ export async function explainFailedStart(
   const evident = await findEvidentMistake(inspected);
   if (evident !== undefined) return evident;
   const [node] = listSilentNodes(inspected);
-  if (node === undefined) return findUnusedLinks(inspected);
+  if (node === undefined) {
+    const unused = await findUnusedLinks(inspected);
+    return unused && { ...unused, why: `the probes report no common leader; ${unused.why}` };
+  }
   const sockets = await cluster.readSockets?.(node);
   if (sockets === undefined) return undefined;
   if (!listensOn(sockets, sockets.clientPort)) {
@@ -134,7 +137,8 @@ async function findWrongClientAddress(
   );
   for (const { port } of others.slice(0, OTHER_PORTS_MAX)) {
     const other = `${url.protocol}//${url.hostname}:${port}`;
-    const status = await target.probe(other, OTHER_PORT_PROBE_TIMEOUT_NS);
+    // An administration port may respond to any request while the node is still starting.
+    const status = await target.probe(other, OTHER_PORT_PROBE_TIMEOUT_NS, true);
     if (status === undefined || 'failure' in status) continue;
     return {
       node,

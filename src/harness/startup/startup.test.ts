@@ -183,7 +183,10 @@ test.each(['1', '2', '3', '4'])(
       plan: [{ ...PARTITION, shape: 'one-way', seed }],
     });
     const [fault] = faults;
-    const links = fault?.outcome === 'injected' ? nemeses.get('partition')?.links?.({ value: fault.value, victims: [], leader: undefined }) : [];
+    const links =
+      fault?.outcome === 'injected'
+        ? nemeses.get('partition')?.links?.({ value: fault.value, victims: [], leader: undefined })
+        : [];
     expect(links?.some(({ from }) => from === 'n1')).toBe(true);
   },
 );

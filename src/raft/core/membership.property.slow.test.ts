@@ -176,10 +176,12 @@ function onlyNew(configuration: Configuration): Configuration {
   return { ...configuration, outgoing: [] };
 }
 
-const WRONG_RULES: readonly { readonly name: string; readonly rules: Partial<RaftSafetyRules> }[] =
+/** The search starts at `firstSeed`, the last seed that was known to expose the rule. */
+const WRONG_RULES: readonly { name: string; firstSeed: number; rules: Partial<RaftSafetyRules> }[] =
   [
     {
       name: 'commits with only a majority of C_new during joint consensus (§6)',
+      firstSeed: 519,
       rules: {
         leaderCommitIndex: (state) =>
           PAPER_RULES.leaderCommitIndex({ ...state, configuration: onlyNew(state.configuration) }),
@@ -187,17 +189,17 @@ const WRONG_RULES: readonly { readonly name: string; readonly rules: Partial<Raf
     },
     {
       name: 'ends a joint configuration before it is committed (§6)',
+      firstSeed: 175,
       rules: { mayEndJointConsensus: () => true },
     },
   ];
 
-test.each(WRONG_RULES)('random schedules detect a leader that $name', ({ rules }) => {
+test.each(WRONG_RULES)('random schedules detect a leader that $name', ({ rules, firstSeed }) => {
   const seeds = 1500;
-  for (let seed = 1; seed <= seeds; seed++) {
+  for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
     try {
       runSchedule(seed, { ...PAPER_RULES, ...rules }, 3000);
     } catch {
-      console.log('SEED', seed);
       return;
     }
   }

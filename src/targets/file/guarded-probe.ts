@@ -19,7 +19,11 @@ const WRONG_REQUEST_STATUSES = [400, 401, 403, 404, 405, 501];
  */
 export async function probeNodeStatus(
   { definition, code }: { readonly definition: TargetDefinition; readonly code: UserCodeBoundary },
-  { url, role }: { readonly url: string; readonly role: string | undefined },
+  {
+    url,
+    role,
+    isStrict,
+  }: { readonly url: string; readonly role: string | undefined; readonly isStrict: boolean },
   timeoutNs: number,
 ): Promise<NodeStatus | ProbeFailure | undefined> {
   code.rethrowUncaughtError();
@@ -43,7 +47,9 @@ export async function probeNodeStatus(
     result = { failure, ...(isProgrammingError(error) && { isMistake: true }) };
   }
   const [rejection] = rejections;
-  if (rejection === undefined || (result !== undefined && !('failure' in result))) return result;
+  if (rejection === undefined) return result;
+  if (result !== undefined && !('failure' in result))
+    return isStrict ? { failure: rejection } : result;
   const failure = `${rejection}, and ${result?.failure ?? 'the probe returned undefined'}`;
   return { failure, isMistake: true };
 }

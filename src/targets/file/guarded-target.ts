@@ -9,7 +9,7 @@ import type {
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { UnparsedSettingValues } from '../define-settings.ts';
-import { NeverSentError } from '../http/http-client.ts';
+import { NeverSentError, redirectTargets } from '../http/http-client.ts';
 import { isRecord, parseMembers } from '../responses.ts';
 import { asConsistencyPromise, findMalformedWeakness, isStringRecord } from './definition.ts';
 import { formatError, firstLine, formatValue } from './error-text.ts';
@@ -70,15 +70,17 @@ export function wrapWithContractChecks(
       electionTimeoutNsMax: (settings: UnparsedSettingValues) =>
         readElectionTimeout(file, settings),
     }),
-    probe: (url, timeoutNs) =>
-      probeNodeStatus(file, { url, role: launcher.roleAt(url) }, timeoutNs),
-    connect: (url, options) =>
-      new ContractCheckingClient(
-        code,
-        () => definition.connect(url, options),
-        written,
-        options.model,
-      ),
+    probe: (url, timeoutNs, isStrict = false) =>
+      probeNodeStatus(file, { url, role: launcher.roleAt(url), isStrict }, timeoutNs),
+    connect(url, options, nodeUrls) {
+      const connect = () => definition.connect(url, options);
+      const client = new ContractCheckingClient(code, connect, written, options.model);
+      if (nodeUrls === undefined) return client;
+      return {
+        invoke: (...args) => redirectTargets.run(nodeUrls, () => client.invoke(...args)),
+        [Symbol.asyncDispose]: () => client[Symbol.asyncDispose](),
+      };
+    },
     ...(definition.admin === undefined
       ? {}
       : { admin: wrapAdminCatchingErrors(definition.admin, code) }),

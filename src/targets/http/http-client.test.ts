@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import net from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { HttpClient, NeverSentError } from './http-client.ts';
+import { HttpClient, NeverSentError, redirectTargets } from './http-client.ts';
 
 const SECOND = 1_000_000_000;
 /** A generous timeout for requests that are expected to finish. */
@@ -117,4 +117,8 @@ test('a redirect is followed only on request, and only if it left the request un
   expect(await send(303, true)).toMatchObject({ status: 303 });
   expect(await send(302, true)).toMatchObject({ status: 302 });
   expect(await send(307, true, '/again')).toMatchObject({ status: 307 });
+  await redirectTargets.run(new Map([['first:80', leader]]), async () => {
+    expect(await send(307, true, 'http://first/y')).toMatchObject({ status: 200 });
+    await expect(send(307, true)).rejects.toThrow(NeverSentError);
+  });
 });

@@ -30,6 +30,22 @@ const REDIRECTS_MAX = 3;
 export const responseListener: AsyncLocalStorage<(request: HttpRequest, status: number) => void> =
   new AsyncLocalStorage();
 
+/**
+ * Maps each `HOST:PORT` that a redirect may name to the URL of a node. A node may advertise an address
+ * that the client cannot resolve, or that belongs to another instance of the store.
+ */
+export const redirectTargets: AsyncLocalStorage<ReadonlyMap<string, string>> =
+  new AsyncLocalStorage();
+
+function resolveRedirect({ origin, host, hostname, port }: URL): string {
+  const targets = redirectTargets.getStore();
+  const address = `${hostname === 'localhost' ? '127.0.0.1' : hostname}:${port || 80}`;
+  const url = targets === undefined ? origin : (targets.get(address) ?? targets.get(host));
+  if (url === undefined)
+    throw new NeverSentError(`redirected to ${origin}, which is not a node of this run`);
+  return url;
+}
+
 /** An HTTP client with one connection. It sends one request at a time and never retries. */
 export class HttpClient implements AsyncDisposable {
   readonly #connection: Connection;
@@ -79,7 +95,7 @@ export class HttpClient implements AsyncDisposable {
       leftNs = (endMs - performance.now()) * MILLISECOND;
       const canFollow = isUnexecuted && redirects < REDIRECTS_MAX && leftNs > 0;
       if (!canFollow || next === null || !/^https?:$/.test(next.protocol)) return { status, body };
-      [origin, path] = [next.origin, next.pathname + next.search];
+      [origin, path] = [resolveRedirect(next), next.pathname + next.search];
     }
   }
 

@@ -15,14 +15,20 @@ writeFileSync(CONFIG, '');
 const NODE = { image: 'store', ports: [{ target: 80, published: '8080' }] };
 
 function select(services: Record<string, ComposeService>, names?: readonly string[], volumes = {}) {
-  const model: ComposeModel = { services, volumes };
+  const model: ComposeModel = { name: 'app', services, volumes };
   const selection = { services: names, clientPort: undefined, peerPort: undefined };
   return selectComposeNodes({ file: '/compose.yaml', program: [], model }, selection);
 }
 
 function rewrite(services: Record<string, ComposeService>) {
   const pods = new Map([['a', { pauseContainerId: 'pause', volume: 'run-n1' }]]);
-  const placement = { name: 'run', network: 'net', labels: { gong: '1' }, pods };
+  const placement = {
+    name: 'run',
+    network: 'net',
+    labels: { gong: '1' },
+    pods,
+    filesDirectory: '/files',
+  };
   const { model, ...rest } = rewriteStack(select(services, ['a']), placement);
   return { ...rest, model: JSON.parse(JSON.stringify(model)) };
 }
@@ -52,19 +58,39 @@ test('writable mounts become private copies, and read-only bind mounts stay', ()
   const shared = { type: 'volume', source: 'shared', target: '/shared' };
   const { model, volumes, files } = rewrite({
     a: { ...NODE, volumes: [bind(DATA, '/data'), shared, bind(CONFIG, '/etc/config')] },
-    b: { ...NODE, volumes: [shared, bind(`${DATA}/new`, '/new'), bind(CONFIG, '/config', true)] },
+    b: {
+      ...NODE,
+      volumes: [
+        shared,
+        bind(`${DATA}/new`, '/new'),
+        bind(CONFIG, '/config', true),
+        bind(directory, '/app', true),
+      ],
+    },
   });
   expect([...volumes]).toEqual([
-    ['run-n1', DATA],
-    ['run-volume-2', undefined],
-    ['run-volume-3', undefined],
+    ['run-n1', { copyOf: DATA }],
+    ['run-volume-2', {}],
+    ['run-volume-3', {}],
   ]);
-  expect(files).toEqual([{ service: 'a', source: CONFIG, target: '/etc/config' }]);
+  expect(files).toEqual([CONFIG]);
   expect(model.services.b.volumes).toMatchObject([
     { source: 'run-volume-2' },
     { source: 'run-volume-3' },
-    { type: 'bind', source: CONFIG, read_only: true },
+    { type: 'bind', source: '/files/0', read_only: true },
+    { type: 'bind', source: directory, read_only: true },
   ]);
+});
+
+test('the data mount may be shared with a job, but not with a node, and may not be in memory', () => {
+  const volume = (source: string) => ({ type: 'volume', source, target: `/${source}` });
+  const a = { ...NODE, volumes: [volume('logs'), volume('data')] };
+  const services = { a, b: { ...NODE, volumes: [volume('data')] } };
+  const find = (names: string[], volumes = {}) =>
+    select(services, names, volumes).nodes[0]?.dataMount?.target;
+  expect(find(['a'])).toBe('/data');
+  expect(find(['a', 'b'])).toBeUndefined();
+  expect(find(['a'], { data: { driver_opts: { type: 'tmpfs' } } })).toBeUndefined();
 });
 
 test("a build gets a tag of its own, which also replaces the user's tag in other services", () => {

@@ -1,8 +1,4 @@
-import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { Readable } from 'node:stream';
-import type Dockerode from 'dockerode';
-import { pack } from 'tar-stream';
 import { defined } from '../../../lib/assert.ts';
 import { awaitAllSettled } from '../../../lib/await-all-settled.ts';
 import { errorMessage } from '../../../lib/text.ts';
@@ -13,7 +9,7 @@ import type { CreatedNodes, NodeCreationSetup, NodeSource, UsedImage } from '../
 import { PEER_PORT, type PodNetworkSettings } from '../pod.ts';
 import { copyIntoVolume, openVolumeToAllUsers, runsAsRoot } from '../volumes.ts';
 import { composeFileError, unescapeDollars } from './project.ts';
-import { describeImage, listServiceNames, rewriteStack, type RewrittenStack } from './rewrite.ts';
+import { describeImage, listServiceNames, type PrivateVolume, rewriteStack } from './rewrite.ts';
 import type { ComposeStack } from './stack.ts';
 
 /**
@@ -33,6 +29,7 @@ export class ComposeNodeSource implements NodeSource {
     const { service, clientPort } = defined(this.#stack.nodes[index], 'the node is unknown');
     const {
       hostname,
+      ports = [],
       extra_hosts: hosts = [],
       sysctls = {},
     } = this.#stack.model.services[service] ?? {};
@@ -40,6 +37,9 @@ export class ComposeNodeSource implements NodeSource {
       clientPort,
       hostname: hostname ?? service,
       aliases: listServiceNames(this.#stack, service),
+      originalPorts: ports.flatMap(({ target, published = [] }) =>
+        target === clientPort ? published : [],
+      ),
       extraHosts: hosts.map((entry) => entry.replace('=', ':')),
       sysctls: Object.fromEntries(
         Object.entries(sysctls).filter(([key]) => key.startsWith('net.')),
@@ -87,23 +87,29 @@ export class ComposeNodeSource implements NodeSource {
       return { ...one, node, pauseContainerId, volume: setup.volumeOf(node) };
     });
     const pods = new Map(nodes.map((one) => [one.service, one]));
-    const { model, volumes, files } = rewriteStack(this.#stack, { name, network, labels, pods });
-    await awaitAllSettled(Array.from(volumes, (volume) => createPrivateVolume(setup, ...volume)));
+    const filesVolume = `${name}-files`;
+    await engine.docker.createVolume({ Name: filesVolume, Labels: labels });
+    const { Mountpoint: filesDirectory } = await engine.docker.getVolume(filesVolume).inspect();
+    const placement = { name, network, labels, pods, filesDirectory };
+    const { model, volumes, files } = rewriteStack(this.#stack, placement);
+    await awaitAllSettled([
+      ...Array.from(volumes, (volume) => createPrivateVolume(setup, ...volume)),
+      ...files.map((file, i) =>
+        copyMountSource(setup, file, { volume: filesVolume, file: String(i) }),
+      ),
+    ]);
     const options = { engine, signal, input: JSON.stringify(model) };
     await this.#runCompose(name, ['create', '--no-build'], options);
     const created = await engine.docker.listContainers({
       all: true,
       filters: { label: [`com.docker.compose.project=${name}`] },
     });
-    const containersOf = (service: string): readonly Dockerode.Container[] =>
-      created
-        .filter(({ Labels }) => Labels['com.docker.compose.service'] === service)
-        .map(({ Id }) => engine.docker.getContainer(Id));
-    for (const file of files)
-      for (const container of containersOf(file.service)) await copyIntoContainer(container, file);
     const entries = nodes.map(async ({ node, service, dataMount, volume }) => {
-      const container = defined(containersOf(service)[0], `${service} has no container`);
-      const isEmpty = dataMount !== undefined && volumes.get(volume) === undefined;
+      const found = created.find(({ Labels }) => Labels['com.docker.compose.service'] === service);
+      const container = engine.docker.getContainer(
+        defined(found, `${service} has no container`).Id,
+      );
+      const isEmpty = dataMount !== undefined && volumes.get(volume)?.copyOf === undefined;
       if (isEmpty && !runsAsRoot((await container.inspect()).Config.User))
         await openVolumeToAllUsers(setup, volume);
       return [
@@ -141,26 +147,18 @@ export class ComposeNodeSource implements NodeSource {
 async function createPrivateVolume(
   setup: NodeCreationSetup,
   volume: string,
-  directory: string | undefined,
+  { copyOf, tmpfs = {} }: PrivateVolume,
 ): Promise<void> {
-  await setup.engine.docker.createVolume({ Name: volume, Labels: setup.labels });
-  if (directory === undefined) return;
-  await copyIntoVolume(setup, directory, volume).catch((error: unknown) => {
-    throw composeFileError(
-      `${directory} could not be copied`,
-      `Gong gives each writable bind mount a private copy: ${errorMessage(error)}`,
-      'stop the stack that writes to this directory, empty the directory, or mount it read-only',
-    );
-  });
+  await setup.engine.docker.createVolume({ Name: volume, Labels: setup.labels, DriverOpts: tmpfs });
+  if (copyOf !== undefined) await copyMountSource(setup, copyOf, { volume });
 }
 
-async function copyIntoContainer(
-  container: Dockerode.Container,
-  { source, target }: RewrittenStack['files'][number],
-): Promise<void> {
-  const { mode, uid, gid } = await stat(source);
-  const archive = pack();
-  archive.entry({ name: target.slice(1), mode: mode & 0o7777, uid, gid }, await readFile(source));
-  archive.finalize();
-  await container.putArchive(Readable.from(archive), { path: '/' });
+async function copyMountSource(...args: Parameters<typeof copyIntoVolume>): Promise<void> {
+  await copyIntoVolume(...args).catch((error: unknown) => {
+    throw composeFileError(
+      `${args[1]} could not be copied`,
+      `Gong gives each writable bind mount a private copy: ${errorMessage(error)}`,
+      'stop the stack that writes to this path, empty the directory, or mount it read-only',
+    );
+  });
 }

@@ -24,7 +24,7 @@ export type ComposeService = Open<{
   hostname: string;
   network_mode: string;
   networks: Record<string, Open<{ aliases: readonly string[]; ipv4_address: string }> | null>;
-  ports: readonly Open<{ target: number; protocol: string }>[];
+  ports: readonly Open<{ target: number; published: string; protocol: string }>[];
   expose: readonly string[];
   links: readonly string[];
   extra_hosts: readonly string[];
@@ -36,9 +36,11 @@ export type ComposeService = Open<{
   deploy: Open<{ replicas: number }>;
 }>;
 
-export type ComposeModel = Open<object> & {
+export type ComposeModel = Open<{ name: string }> & {
   readonly services: Readonly<Record<string, ComposeService>>;
-  readonly volumes: Readonly<Record<string, Open<{ external: unknown }>>>;
+  readonly volumes: Readonly<
+    Record<string, Open<{ external: unknown; driver: string; driver_opts: Record<string, string> }>>
+  >;
 };
 
 const MOUNT_SCHEMA = z.looseObject({
@@ -59,7 +61,15 @@ const SERVICE_SCHEMA = z.looseObject({
   hostname: z.string().optional(),
   network_mode: z.string().optional(),
   networks: z.record(z.string(), NETWORK_SCHEMA.nullable()).optional(),
-  ports: z.array(z.looseObject({ target: z.number(), protocol: z.string().optional() })).optional(),
+  ports: z
+    .array(
+      z.looseObject({
+        target: z.number(),
+        published: z.coerce.string().optional(),
+        protocol: z.string().optional(),
+      }),
+    )
+    .optional(),
   expose: z.array(z.coerce.string()).optional(),
   links: NAMES_SCHEMA.optional(),
   extra_hosts: NAMES_SCHEMA.optional(),
@@ -71,8 +81,18 @@ const SERVICE_SCHEMA = z.looseObject({
   deploy: z.looseObject({ replicas: z.number().optional() }).optional(),
 });
 const PROJECT_SCHEMA: z.ZodType<ComposeModel> = z.looseObject({
+  name: z.string().optional(),
   services: z.record(z.string(), SERVICE_SCHEMA).default({}),
-  volumes: z.record(z.string(), z.looseObject({ external: z.unknown().optional() })).default({}),
+  volumes: z
+    .record(
+      z.string(),
+      z.looseObject({
+        external: z.unknown().optional(),
+        driver: z.string().optional(),
+        driver_opts: z.record(z.string(), z.string()).optional(),
+      }),
+    )
+    .default({}),
 });
 
 /** A Compose file in the canonical form of `docker compose config`, which writes `$` as `$$`. */
@@ -102,7 +122,7 @@ export async function readComposeProject(given: string): Promise<ComposeProject>
       'correct --compose',
     );
   const program = await findComposeProgram();
-  const args = ['--file', file, '--project-name', 'gong', 'config', '--format', 'json'];
+  const args = ['--file', file, 'config', '--format', 'json'];
   const { outcome, stdout, tail } = await runDockerCommand([...program, ...args], {});
   if (outcome !== 'ok')
     throw composeFileError(`${given} is invalid`, `Compose rejects it:${tail}`, `correct ${given}`);

@@ -1,7 +1,13 @@
 /** Rewrites a Compose file so that its stack uses only the network and the volumes of one run. */
 import { tagForUserBuild } from '../images/user-image.ts';
 import { type ComposeMount, type ComposeService, unescapeDollars } from './project.ts';
-import { classifyMount, type ComposeStack, statBindSource } from './stack.ts';
+import {
+  classifyMount,
+  type ComposeStack,
+  findTmpfsOptions,
+  type MountKind,
+  statBindSource,
+} from './stack.ts';
 
 /** These fields would claim names or ports on the host, or belong to a node's pause container. */
 const REMOVED_FIELDS = ['container_name', 'ports', 'links', 'networks', 'profiles', 'develop'];
@@ -12,6 +18,8 @@ export interface StackPlacement {
   /** The name of the project, and the prefix of its volumes. */
   readonly name: string;
   readonly network: string;
+  /** The directory of the Docker host that holds the copies of mounted files. */
+  readonly filesDirectory: string;
   readonly labels: Readonly<Record<string, string>>;
   /** The pause container and the data volume of each node, by service. */
   readonly pods: ReadonlyMap<
@@ -20,50 +28,63 @@ export interface StackPlacement {
   >;
 }
 
+export interface PrivateVolume {
+  /** The directory of the host to copy into the volume. */
+  readonly copyOf?: string;
+  /** The options of a volume in memory, which loses its data when its last container stops. */
+  readonly tmpfs?: Readonly<Record<string, string>> | undefined;
+}
+
 export interface RewrittenStack {
   readonly model: object;
-  /** The volumes to create, each with the directory to copy into it, if any. */
-  readonly volumes: ReadonlyMap<string, string | undefined>;
-  /** The files to copy into containers, in place of writable bind mounts. */
-  readonly files: readonly {
-    readonly service: string;
-    readonly source: string;
-    readonly target: string;
-  }[];
+  /** The volumes to create, by name. */
+  readonly volumes: ReadonlyMap<string, PrivateVolume>;
+  /** The files to copy into `StackPlacement.filesDirectory`, each named by its index. */
+  readonly files: readonly string[];
 }
 
 export function rewriteStack(stack: ComposeStack, placement: StackPlacement): RewrittenStack {
-  const volumes = new Map<string, string | undefined>();
-  const files: RewrittenStack['files'][number][] = [];
+  const volumes = new Map<string, PrivateVolume>();
+  const files: string[] = [];
+  const keyOf = (service: string, { type, source, target }: ComposeMount): string =>
+    `${type} ${source ?? `${service} ${target}`}`;
   /** Services that share a volume or a directory also share its replacement. */
-  const replacements = new Map<string, string>();
-  const rewriteMount = (service: string, mount: ComposeMount): readonly ComposeMount[] => {
-    const { type, source, target, read_only: isReadOnly = false } = mount;
-    const kind = isWrittenByAnyService(stack, mount) ? 'directory' : classifyMount(mount);
-    const path = unescapeDollars(source ?? '');
-    if (kind === 'file') files.push({ service, source: path, target: unescapeDollars(target) });
-    if (kind !== 'directory') return kind === 'file' ? [] : [mount];
-    const key = `${type} ${source ?? `${service} ${target}`}`;
-    const isData = stack.nodes.some(({ dataMount }) => dataMount === mount);
-    const volume =
-      (isData ? placement.pods.get(service)?.volume : replacements.get(key)) ??
-      `${placement.name}-volume-${replacements.size + 1}`;
+  const replacements = new Map(
+    stack.nodes.flatMap(({ service, dataMount }) =>
+      dataMount === undefined
+        ? []
+        : [[keyOf(service, dataMount), placement.pods.get(service)?.volume]],
+    ),
+  );
+  const rewriteMount = (service: string, mount: ComposeMount): ComposeMount => {
+    const { type, source = '', target, read_only: isReadOnly = false } = mount;
+    const kind = classifySharedMount(stack, mount);
+    const path = unescapeDollars(source);
+    if (kind === 'file') {
+      if (!files.includes(path)) files.push(path);
+      const copy = `${placement.filesDirectory}/${files.indexOf(path)}`;
+      return { type, source: copy, target, read_only: isReadOnly };
+    }
+    if (kind !== 'directory') return mount;
+    const key = keyOf(service, mount);
+    const volume = replacements.get(key) ?? `${placement.name}-volume-${replacements.size + 1}`;
     replacements.set(key, volume);
     const isCopied = type === 'bind' && statBindSource(mount) !== undefined;
-    volumes.set(volume, isCopied ? path : undefined);
+    volumes.set(volume, isCopied ? { copyOf: path } : { tmpfs: findTmpfsOptions(stack, mount) });
     // A bind mount hides the image's files, whereas a volume starts with them.
     const options = type === 'bind' ? { nocopy: true } : mount['volume'];
-    return [{ type: 'volume', source: volume, target, read_only: isReadOnly, volume: options }];
+    return { type: 'volume', source: volume, target, read_only: isReadOnly, volume: options };
   };
   const services = Object.entries(stack.model.services).map(([name, service]) => [
     name,
     {
       ...rewriteNetworking(stack, placement, name),
       ...describeImage(stack, name),
-      volumes: service.volumes?.flatMap((mount) => rewriteMount(name, mount)),
+      volumes: service.volumes?.map((mount) => rewriteMount(name, mount)),
       labels: { ...service.labels, ...placement.labels },
-      // Only a fault may restart a node, and nothing may outlive the run.
-      restart: 'no',
+      // Only a fault may restart a node, and no service may start again with the engine.
+      restart:
+        placement.pods.has(name) || (service['restart'] ?? 'no') === 'no' ? 'no' : 'on-failure',
       deploy: service.deploy && { ...service.deploy, restart_policy: undefined },
       // A terminal would change the format of the output stream.
       tty: false,
@@ -79,14 +100,13 @@ export function rewriteStack(stack: ComposeStack, placement: StackPlacement): Re
   return { model, volumes, files };
 }
 
-/** A read-only mount of a directory that another service writes must show that service's copy. */
-function isWrittenByAnyService({ model }: ComposeStack, { type, source }: ComposeMount): boolean {
-  return Object.values(model.services).some(({ volumes = [] }) =>
-    volumes.some(
-      (other) =>
-        other.type === type && other.source === source && classifyMount(other) === 'directory',
-    ),
-  );
+/** A read-only mount of a path that another service writes must show that service's copy. */
+function classifySharedMount({ model }: ComposeStack, mount: ComposeMount): MountKind {
+  const kinds = Object.values(model.services)
+    .flatMap(({ volumes = [] }) => volumes)
+    .filter(({ type, source }) => type === mount.type && source === mount.source)
+    .map(classifyMount);
+  return kinds.find((kind) => kind !== 'unchanged') ?? 'unchanged';
 }
 
 /** Returns the fields that select a service's image. A build must not replace the user's tags. */
@@ -130,7 +150,8 @@ function rewriteNetworking(stack: ComposeStack, { pods }: StackPlacement, name: 
 
 /** Returns all host names by which the other services may know a service. */
 export function listServiceNames({ model }: ComposeStack, name: string): readonly string[] {
-  const { container_name: container, hostname, networks = {} } = model.services[name] ?? {};
+  const { hostname, networks = {}, ...service } = model.services[name] ?? {};
+  const container = service.container_name ?? `${model.name}-${name}-1`;
   const aliases = Object.values(networks).flatMap((network) => network?.aliases ?? []);
   const linked = Object.values(model.services)
     .flatMap(({ links = [] }) => links.map((link) => link.split(':')))

@@ -14,7 +14,7 @@ export interface ComposeNode {
   readonly service: string;
   /** The port in the container on which the node serves clients. */
   readonly clientPort: number;
-  /** The mount that holds the node's data and that no other service uses, if Gong can identify it. */
+  /** The mount that holds the node's data and that no other node uses, if Gong can identify it. */
   readonly dataMount: ComposeMount | undefined;
 }
 
@@ -60,7 +60,15 @@ export function selectComposeNodes(
     requireSingleContainer(name, service);
     const port = clientPort ?? findClientPort(service) ?? commonPort;
     if (port !== undefined)
-      return { service: name, clientPort: port, dataMount: findDataMount(project, name) };
+      return {
+        service: name,
+        clientPort: port,
+        dataMount: findDataMount(
+          project,
+          name,
+          chosen.map((one) => one.name),
+        ),
+      };
     throw composeFileError(
       `the client port of ${name} is unknown`,
       'no node has ports or expose',
@@ -87,21 +95,39 @@ function findClientPort({ ports = [], expose = [] }: ComposeService): number | u
   return published ?? (exposed === undefined ? undefined : Number.parseInt(exposed, 10));
 }
 
-function findDataMount({ model }: ComposeProject, name: string): ComposeMount | undefined {
-  const { [name]: own, ...others } = model.services;
-  const foreign = Object.values(others).flatMap(({ volumes = [] }) => volumes);
-  const candidates = (own?.volumes ?? []).filter(
-    (mount) =>
-      classifyMount(mount) === 'directory' &&
-      !foreign.some(({ source }) => source !== undefined && source === mount.source),
-  );
-  const named = candidates.filter(({ target }) => /data|\/var\/lib\//i.test(target));
-  const found = candidates.length === 1 ? candidates : named;
-  return found.length === 1 ? found[0] : undefined;
+/** Faults on a mount without the node's data would prove nothing, so a doubtful case has no result. */
+function findDataMount(
+  project: ComposeProject,
+  name: string,
+  nodes: readonly string[],
+): ComposeMount | undefined {
+  const mountsOf = (node: string): readonly ComposeMount[] =>
+    project.model.services[node]?.volumes ?? [];
+  const writable = mountsOf(name).filter((mount) => classifyMount(mount) === 'directory');
+  const [mount, ...others] =
+    writable.length === 1
+      ? writable
+      : writable.filter(({ target }) => /data|\/var\/lib\//i.test(target));
+  if (mount === undefined || others.length > 0 || findTmpfsOptions(project, mount) !== undefined)
+    return undefined;
+  const foreign = nodes.filter((node) => node !== name).flatMap(mountsOf);
+  return foreign.some(({ source }) => source !== undefined && source === mount.source)
+    ? undefined
+    : mount;
+}
+
+export function findTmpfsOptions(
+  { model }: ComposeProject,
+  { type, source = '' }: ComposeMount,
+): Readonly<Record<string, string>> | undefined {
+  const options = type === 'volume' ? model.volumes[source]?.driver_opts : undefined;
+  return options?.['type'] === 'tmpfs' ? options : undefined;
 }
 
 /** `directory` and `file` are writable, and need a private copy. `unchanged` cannot affect the host. */
-export function classifyMount(mount: ComposeMount): 'directory' | 'file' | 'special' | 'unchanged' {
+export type MountKind = 'directory' | 'file' | 'special' | 'unchanged';
+
+export function classifyMount(mount: ComposeMount): MountKind {
   if (mount.type === 'volume') return 'directory';
   if (mount.type !== 'bind') return mount.type === 'npipe' ? 'special' : 'unchanged';
   const stats = statBindSource(mount);
@@ -149,11 +175,18 @@ function requireIsolatedService(
     );
   for (const mount of service.volumes ?? []) {
     const { type, source = '' } = mount;
-    if (type === 'volume' && Boolean(model.volumes[source]?.external))
+    const {
+      external,
+      driver = 'local',
+      driver_opts: options,
+    } = (type === 'volume' ? model.volumes[source] : undefined) ?? {};
+    const isElsewhere =
+      driver !== 'local' || (options !== undefined && options['type'] !== 'tmpfs');
+    if (Boolean(external) || isElsewhere)
       throw refuse(
         `uses the external volume ${source}`,
         'faults could damage its data',
-        'remove external',
+        'make it an ordinary volume',
       );
     if (classifyMount(mount) === 'special')
       throw refuse(`mounts ${source}`, 'Gong cannot copy a socket or a device', 'remove the mount');
