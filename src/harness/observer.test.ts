@@ -179,7 +179,7 @@ test('a leaderless cluster is settled when every node responds', async () => {
   });
   await clock.drive(observer.probeAllNodes());
   expect(observer.isSettled()).toBe(false);
-  expect(observer.lastProbeFailure(n2)).toBe('connection refused');
+  expect(observer.lastProbeFailure(n2)?.failure).toBe('connection refused');
   expect(events).toContainEqual(
     expect.objectContaining({ type: 'unreachable', node: n2, error: 'connection refused' }),
   );

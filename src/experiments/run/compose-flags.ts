@@ -87,14 +87,8 @@ export function adaptTargetToCompose(target: Target, isFile: boolean): Target {
       'start the stack yourself and pass --endpoints, or write a target file',
     );
   }
-  const {
-    admin,
-    damage: _damage,
-    huntSettings: _settings,
-    container: _container,
-    ...rest
-  } = target;
-  return isFile && admin !== undefined ? { ...rest, admin } : rest;
+  const omitted = ['damage', 'huntSettings', 'container', ...(isFile ? [] : ['admin'])];
+  return { ...target, ...Object.fromEntries(omitted.map((name) => [name, undefined])) };
 }
 
 /** Returns the reason for each fault that this stack cannot have. */

@@ -61,7 +61,10 @@ async function execute({ f, key, value }) {
 function serve(port, routes) {
   createServer((request, response) => {
     const route = routes[request.url];
-    if (route === undefined) return void response.writeHead(404).end('"no such path"');
+    if (route === undefined) {
+      response.writeHead(404).end('"no such path"');
+      return;
+    }
     void (request.method === 'GET' ? Promise.resolve() : json(request)).then(route).then(
       (result) => response.end(JSON.stringify(result)),
       (error) => response.writeHead(500).end(JSON.stringify(String(error))),
