@@ -85,7 +85,8 @@ export const huntSound: Scenario = {
   nightlyOnly: 'a short hunt adds little to the other runs with faults',
   async run(context) {
     const targets = ['raft', ...((await isDependencyPresent('etcd', context.log)) ? ['etcd'] : [])];
-    for (const target of targets) {
+    const only = process.env['GONG_TARGETS']?.split(',') ?? targets;
+    for (const target of targets.filter((one) => only.includes(one))) {
       const flags = `--target ${target} --budget ${context.isShort ? '1m' : '20m'} --no-shrink`;
       const { exit, found } = await hunt(flags, path.join(ROOT, 'results'), context);
       must(exit === 0, `${target}: exit ${exit} ${found?.directory ?? ''}`);

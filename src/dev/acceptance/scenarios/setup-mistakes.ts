@@ -61,9 +61,9 @@ const MISTAKES: readonly MistakeCase[] = [
   },
   {
     name: 'peers that bypass the proxies',
-    // The commands are built in order, so each node connects directly to the earlier ones.
-    members: `launch(r) { const peers = [...earlier]; earlier.push({ host: r.host, port: r.peerPort });
-      return launchWith({ ...r, peers }); }`,
+    members: launching(
+      'peers: r.nodes.filter(({ id }) => id !== r.node).map((one) => ({ ...one, port: one.clientPort }))',
+    ),
     cause: /bypass the link proxies[^]*--cluster netns/,
     flags: '--nemesis partition:one --nemesis-interval 10s',
   },
@@ -111,7 +111,6 @@ export const setupMistakes: Scenario = {
         path.join(directory.path, 'target.ts'),
         `import { HttpClient } from 'gong/target';
         import { launchWith, target as store } from '${STORES_DIR}/quorum/target.ts';
-        const earlier = [];
         export const target = { ...store, ${members} };`,
       );
       const args = `run --target ./target.ts --rate 100/s ${flags}`.trim().split(' ');

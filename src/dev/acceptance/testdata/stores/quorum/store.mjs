@@ -73,4 +73,4 @@ function serve(port, routes) {
 }
 
 serve(peerPort, { '/': exchange });
-serve(clientPort, { '/status': () => ({}), '/op': execute });
+serve(clientPort, { '/': exchange, '/status': () => ({}), '/op': execute });
