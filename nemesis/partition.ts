@@ -1,5 +1,10 @@
 import type { Link, NodeId } from '../src/contracts/names.ts';
-import type { ClusterView, Nemesis, NemesisShape } from '../src/contracts/nemesis.ts';
+import type {
+  ClusterView,
+  Nemesis,
+  NemesisShape,
+  ResolvedFault,
+} from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { leavesMajorityOfEachRole } from '../src/lib/roles.ts';
@@ -132,10 +137,16 @@ const PARTIAL_PARTITIONS: readonly NemesisShape[] = [
       if ((hasLeader || onlyFollowersDial) && leader === undefined) return undefined;
       const [bridge] = random.shuffle(voters.filter((node) => node !== leader));
       const ends = voters.filter((node) => node !== bridge);
-      const half = random.shuffle(ends).slice(Math.floor(ends.length / 2));
-      const groups = [sortInClusterOrder(ends, half), excludeNodes(ends, half)];
-      const value = { groups, bridge: defined(bridge, 'no voter can serve as the bridge') };
-      return { victims: ends, leader: undefined, value };
+      return resolveBridge(voters, random.shuffle(ends).slice(Math.floor(ends.length / 2)), bridge);
+    },
+    // The bridge may be a leader that the target does not report. It changes places with an end.
+    replaceIfIdle({ victims: [bridge, ...ends] }, { voters }) {
+      const others = excludeNodes(voters, ends).filter((node) => node !== bridge);
+      return resolveBridge(
+        voters,
+        [...others, ...ends].slice(0, Math.ceil(voters.length / 2) - 1),
+        bridge,
+      );
     },
   },
   {
@@ -180,6 +191,17 @@ export const partition: Nemesis = {
   healAll: async (cluster) => cluster.links?.healAll(),
   links: ({ value }) => readAffectedLinks(partition.kind, value),
 };
+
+function resolveBridge(
+  voters: readonly NodeId[],
+  half: readonly NodeId[],
+  bridge: NodeId | undefined,
+): ResolvedFault {
+  const ends = voters.filter((node) => node !== bridge);
+  const groups = [sortInClusterOrder(ends, half), excludeNodes(ends, half)];
+  const value = { groups, bridge: defined(bridge, 'no voter can serve as the bridge') };
+  return { victims: ends, leader: undefined, value };
+}
 
 function pickMinorityWithLeader(
   { voters, roles, leader }: ClusterView,

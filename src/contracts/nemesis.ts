@@ -130,7 +130,7 @@ export interface NemesisShape {
   /** The evidence that must all be observed for the fault to count as effective. */
   readonly evidence: readonly EvidenceRequirement[];
   /** Returns the fault to inject instead if the links of `resolved` carry no traffic. */
-  replaceIfIdle?(resolved: ResolvedFault): ResolvedFault;
+  replaceIfIdle?(resolved: ResolvedFault, view: ClusterView): ResolvedFault;
   /**
    * Chooses the victims. Returns undefined if it cannot yet (no known leader); the caller retries.
    */

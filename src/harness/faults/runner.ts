@@ -239,8 +239,7 @@ export class NemesisRunner {
   ): Promise<void> {
     const { clock, observer, cluster } = this.#options;
     const resolveStartNs = clock.now();
-    const proxies = cluster.hasLinkProxies === true ? cluster.links : undefined;
-    const context = { clock, observer, processes: this.#processes, proxies };
+    const context = { clock, observer, processes: this.#processes, cluster };
     const hit = await chooseVictims(step, context, signal);
     if (hit !== undefined) return this.#executeFault(step, hit, signal);
     if (signal.aborted) return this.#recordSkippedFault(step);

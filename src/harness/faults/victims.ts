@@ -1,5 +1,5 @@
 import type { Clock } from '../../contracts/clock.ts';
-import type { LinkControl } from '../../contracts/cluster.ts';
+import type { Cluster } from '../../contracts/cluster.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import type { ClusterView, ResolvedFault } from '../../contracts/nemesis.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
@@ -19,8 +19,7 @@ interface VictimChoiceContext {
   readonly clock: Clock;
   readonly observer: ClusterStatusPoller;
   readonly processes: SharedProcessControl;
-  /** Undefined unless the links are proxies, which carry only the connections of one dialer. */
-  readonly proxies: LinkControl | undefined;
+  readonly cluster: Pick<Cluster, 'links' | 'hasLinkProxies'>;
 }
 
 /** Tries to choose victims until it succeeds or times out. */
@@ -55,13 +54,16 @@ export async function chooseVictims(
 async function avoidIdleLinks(
   { shape, nemesis }: PlannedFaultWithNemesis,
   resolved: ResolvedFault,
-  { proxies, clock }: VictimChoiceContext,
+  { cluster: { links, hasLinkProxies = false }, clock, observer }: VictimChoiceContext,
   signal: AbortSignal,
 ): Promise<ResolvedFault> {
-  const other = shape.replaceIfIdle?.(resolved);
-  if (other === undefined || proxies === undefined) return resolved;
+  const view = observer.view();
+  // A proxy carries only the connections of one dialer. Other cuts are chosen to meet a known leader.
+  const mayBeIdle = hasLinkProxies || view.hasLeader === false;
+  const other = mayBeIdle ? shape.replaceIfIdle?.(resolved, view) : undefined;
+  if (other === undefined || links === undefined) return resolved;
   const countBytes = async (fault: ResolvedFault): Promise<number> => {
-    const all = await Promise.all(nemesis.links?.(fault).map((one) => proxies.traffic(one)) ?? []);
+    const all = await Promise.all(nemesis.links?.(fault).map((one) => links.traffic(one)) ?? []);
     return all.reduce((sum, { forwardedBytes }) => sum + forwardedBytes, 0);
   };
   const [before, otherBefore] = [await countBytes(resolved), await countBytes(other)];

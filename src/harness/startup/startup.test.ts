@@ -190,3 +190,15 @@ test.each(['1', '2', '3', '4'])(
     expect(links?.some(({ from }) => from === 'n1')).toBe(true);
   },
 );
+
+test.each(['1', '2', '3', '4'])(
+  'a bridge partition with seed %s cuts a link of a leader that the target does not report',
+  async (seed) => {
+    const { faults } = await run({
+      target: () => ({ hasLeader: false }),
+      traffic: ({ from }, seconds) => ({ forwardedBytes: from === 'n1' ? seconds : 0 }),
+      plan: [{ ...PARTITION, shape: 'bridge', seed }],
+    });
+    expect(faults).toMatchObject([{ victims: expect.arrayContaining(['n1']) }]);
+  },
+);
