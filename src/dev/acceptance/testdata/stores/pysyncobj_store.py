@@ -1,13 +1,26 @@
 """Registers replicated by PySyncObj. Usage: pysyncobj_store.py LAUNCH_REQUEST_JSON"""
 
+import errno
 import json
+import os
 import sys
+import threading
 
 from pysyncobj import SyncObj, SyncObjConf, replicated
 from pysyncobj.node import TCPNode
 from store_api import serve
 
 launch = json.loads(sys.argv[1])
+
+
+def exit_on_full_disk(failure):
+    """A full disk ends the thread of PySyncObj, after which the node would never serve again."""
+    threading.__excepthook__(failure)
+    if getattr(failure.exc_value, "errno", None) == errno.ENOSPC:
+        os._exit(1)
+
+
+threading.excepthook = exit_on_full_disk
 
 
 class Member(TCPNode):
