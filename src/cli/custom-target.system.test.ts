@@ -106,7 +106,7 @@ test.concurrent('a launch path is resolved relative to the target file, and the 
   const found = await run('my-target.ts');
   expect(found.stdout, found.stderr).toContain('LINEARIZABLE');
   const { status, stderr } = await run('misspelt.ts');
-  expect(status).toBe(75);
+  expect(status).toBe(64);
   for (const name of ['./stor.mjs', elsewhere, folder]) expect(stderr).toContain(name);
   // The error quotes the node's last output.
   expect(stderr).toMatch(/n1:\n[\s\S]*\| .*Cannot find module/);

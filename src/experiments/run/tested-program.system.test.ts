@@ -99,7 +99,7 @@ describe('a missing program', () => {
     using project = new ScratchProject();
     const flags = writeTarget(project, `launch: () => ({ command: 'gong-no-such-store' })`);
     const { status, stdout, stderr } = project.runGong('run', ...flags);
-    expect({ status, stdout }).toEqual({ status: 75, stdout: '' });
+    expect({ status, stdout }).toEqual({ status: 64, stdout: '' });
     expect(stderr).toMatch(/GONG-E035.*gong-no-such-store/);
     expect(readdirSync(project.root)).toEqual(['store.ts']);
   });
@@ -110,7 +110,7 @@ describe('a missing program', () => {
     mkdirSync(path.join(results, 'run/previous'), { recursive: true });
     symlinkSync('run/previous', path.join(results, 'latest'));
     const flags = writeTarget(project, `launch: () => ({ command: './missing' })`);
-    expect(project.runGong('run', ...flags).status).toBe(75);
+    expect(project.runGong('run', ...flags).status).toBe(64);
     expect(readdirSync(path.join(results, 'run'))).toEqual(['previous']);
     expect(readlinkSync(path.join(results, 'latest'))).toBe('run/previous');
   });

@@ -1,6 +1,6 @@
 import type { NodeStatus, ProbeFailure, TargetDefinition } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import { responseListener } from '../http/http-client.ts';
+import { responseListener } from '../http/request-context.ts';
 import { isRecord } from '../responses.ts';
 import { firstLine, formatError, formatValue, isProgrammingError } from './error-text.ts';
 import { TIMEOUT_GRACE_MS, type UserCodeBoundary, UserCodeTimeoutError } from './user-code.ts';

@@ -9,7 +9,8 @@ import type {
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { UnparsedSettingValues } from '../define-settings.ts';
-import { NeverSentError, redirectTargets } from '../http/http-client.ts';
+import { NeverSentError } from '../http/http-client.ts';
+import { redirectTargets } from '../http/request-context.ts';
 import { isRecord, parseMembers } from '../responses.ts';
 import { asConsistencyPromise, findMalformedWeakness, isStringRecord } from './definition.ts';
 import { formatError, firstLine, formatValue } from './error-text.ts';

@@ -2,7 +2,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import net from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { HttpClient, NeverSentError, redirectTargets } from './http-client.ts';
+import { HttpClient, NeverSentError } from './http-client.ts';
+import { redirectTargets } from './request-context.ts';
 
 const SECOND = 1_000_000_000;
 /** A generous timeout for requests that are expected to finish. */

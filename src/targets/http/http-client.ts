@@ -1,7 +1,7 @@
-import { AsyncLocalStorage } from 'node:async_hooks';
 import type { HttpRequest } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { Connection } from './connection.ts';
+import { redirectTargets, responseListener } from './request-context.ts';
 
 export interface HttpAnswer {
   readonly status: number;
@@ -25,17 +25,6 @@ export interface HttpClientOptions {
 }
 
 const REDIRECTS_MAX = 3;
-
-/** Receives every response to the requests of one task, so that Gong can explain a failed probe. */
-export const responseListener: AsyncLocalStorage<(request: HttpRequest, status: number) => void> =
-  new AsyncLocalStorage();
-
-/**
- * Maps each `HOST:PORT` that a redirect may name to the URL of a node. A node may advertise an address
- * that the client cannot resolve, or that belongs to another instance of the store.
- */
-export const redirectTargets: AsyncLocalStorage<ReadonlyMap<string, string>> =
-  new AsyncLocalStorage();
 
 function resolveRedirect({ origin, host, hostname, port }: URL): string {
   const targets = redirectTargets.getStore();

@@ -34,7 +34,7 @@ const STORES: readonly { target: string; shapes: readonly string[]; flags?: stri
   },
   { target: 'raft', shapes: [...SHAPES, ...LEADER_SHAPES] },
   { target: 'etcd', shapes: [...SHAPES, ...LEADER_SHAPES] },
-  { target: 'postgres', shapes: SHAPES },
+  { target: 'postgres', shapes: SHAPES, flags: '--allow-documented' },
 ];
 
 export const netnsStores: Scenario = {
