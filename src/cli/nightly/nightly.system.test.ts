@@ -38,7 +38,10 @@ test("each of the four shards of this repository's nightly suite covers every fa
  * Returns the problems of a nightly run whose only target cannot start and prints a Gong error
  * code.
  */
-function runBrokenTarget(prepare: (folder: string) => void = () => {}): readonly string[] {
+function runBrokenTarget(
+  exit: number,
+  prepare: (folder: string) => void = () => {},
+): readonly string[] {
   const cwd = mkdtempSync(path.join(tmpdir(), 'gong-nightly-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   const target = `
@@ -56,16 +59,18 @@ function runBrokenTarget(prepare: (folder: string) => void = () => {}): readonly
   prepare(cwd);
   const args = [path.join(import.meta.dirname, '../gong.mjs'), 'nightly', '--json'];
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8' });
-  expect(status, stderr).toBe(EXIT.infrastructure);
+  expect(status, stderr).toBe(exit);
   return (JSON.parse(stdout) as NightlyResult).problems;
 }
 
 test("an abandoned target is reported with the error of its run, not with the target's own output", () => {
-  expect(runBrokenTarget()).toEqual([expect.stringMatching(/abandoned: GONG-E03\d {2}\S/)]);
+  expect(runBrokenTarget(EXIT.usage)).toEqual([
+    expect.stringMatching(/abandoned: GONG-E03\d {2}\S/),
+  ]);
 });
 
 test('a nightly run stops when a run cannot create its directory', () => {
-  const problems = runBrokenTarget((folder) => {
+  const problems = runBrokenTarget(EXIT.infrastructure, (folder) => {
     mkdirSync(path.join(folder, 'results'));
     writeFileSync(path.join(folder, 'results/nightly'), 'a file in place of the directory');
   });
