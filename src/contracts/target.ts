@@ -138,6 +138,8 @@ export interface ProbeFailure {
   readonly failure: string;
   /** True if the target file's code is probably wrong, so that waiting will not help. */
   readonly isMistake?: boolean;
+  /** True if the node did not respond in time, which a busy machine may explain. */
+  readonly isTimeout?: boolean;
 }
 
 export interface ConnectOptions {

@@ -53,6 +53,7 @@ const SETUP_PROMPTS = {
 export async function runInitCommand(flags: InitFlags): Promise<ExitCode> {
   const services = Object.keys(CI_WORKFLOW_TEMPLATES) as CiService[];
   const ci = flags.ci === 'none' ? undefined : requireOneOf('--ci', flags.ci, services);
+  // This rejects wrong options before the user answers questions, one of which is the address.
   const placement = await resolvePlacement(flags, flags.address ?? DEFAULT_STORE_ADDRESS);
   const answered = await collectSetupAnswers(flags, placement.isEtcd === true).catch(
     (error: unknown) => {

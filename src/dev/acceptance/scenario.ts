@@ -22,3 +22,14 @@ export interface Scenario {
 export function must(condition: boolean, message: string): asserts condition {
   if (!condition) throw new Error(message);
 }
+
+/** Returns the names that `GONG_TARGETS` selects, separated by commas. By default it selects all. */
+export function selectTargets(known: readonly string[]): readonly string[] {
+  const list = process.env['GONG_TARGETS'] ?? '';
+  const names = list === '' ? known : list.split(',');
+  must(
+    names.every((name) => known.includes(name)),
+    `GONG_TARGETS may name ${known.join(', ')}`,
+  );
+  return names;
+}

@@ -8,7 +8,7 @@ import { writeJson } from '../../results/atomic-file.ts';
 import { nameFailure, readOptionalRunRecord } from '../outcome/failure-name.ts';
 import { classifyRunExit } from '../outcome/run-class.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
-import { describeFirstError, runInChildProcess } from '../run/child-run.ts';
+import { type ChildRunResult, describeFirstError, runInChildProcess } from '../run/child-run.ts';
 import type { ReplayOptions } from '../run/replay-file.ts';
 import type { TrialFault } from './schedules.ts';
 
@@ -88,14 +88,21 @@ export async function runTrial(
     // Without a run directory, an exit code is no verdict.
     const isVerdict = ['passed', 'failed'].includes(classifyRunExit(recorded));
     const exit = isVerdict ? EXIT.bug : recorded;
-    return { exit, finding: undefined, why: describeFirstError(run), record, seconds };
+    return { exit, finding: undefined, why: describeMistake(run), record, seconds };
   }
   const summary = await summarizeRun(record, { honorsPromise, exit: recorded });
   const { target = '', workload = '' } = record.manifest ?? {};
   const failure = await nameFailure(record, summary, { target, workload, honorsPromise });
   // The verdict explains a violation best, unless its first one may be an expected one.
   const explanation = expectsViolations ? undefined : record.verdict?.failures[0]?.sentence;
-  const why = explanation ?? failure?.sentence ?? summary.why ?? undefined;
-  const hasFailedToStart = run.errors.some(({ code }) => code === 'GONG-E033');
+  const mistake = summary.exit === EXIT.usage ? describeMistake(run) : undefined;
+  const why = mistake ?? explanation ?? failure?.sentence ?? summary.why ?? undefined;
+  const hasFailedToStart = run.errors.length > 0 && record.statistics === undefined;
   return { exit: summary.exit, finding: failure?.finding, why, hasFailedToStart, record, seconds };
+}
+
+/** The user never sees the output of a trial, so its error must include the cause. */
+function describeMistake(run: ChildRunResult): string | undefined {
+  const [cause] = run.errors[0]?.why.split('\n') ?? [];
+  return cause === undefined ? undefined : `${describeFirstError(run)}: ${cause}`;
 }

@@ -9,7 +9,6 @@ export interface StarterSuiteOptions {
   readonly hint: string;
 }
 
-/** Each combination gets about ten runs a night. */
 const MINUTES_PER_COMBINATION = 5;
 
 export function computeBudgetMinutes({ workloads, nemeses }: StarterSuiteOptions): number {

@@ -63,8 +63,9 @@ export async function explainFailedStart(
       fix: CLIENT_PORT_FIX,
     };
   }
-  const failure = observer.lastProbeFailure(node)?.failure ?? 'the probe returned undefined';
-  return /timed out/.test(failure) ? undefined : describeProbeMistake(node, failure);
+  const { failure = 'the probe returned undefined', isTimeout = false } =
+    observer.lastProbeFailure(node) ?? {};
+  return isTimeout ? undefined : describeProbeMistake(node, failure);
 }
 
 /** Finds nodes that connect to their peers through the link proxies, but accept no peer. */

@@ -161,7 +161,7 @@ test('a node that never listens gets its whole time, and the error names its por
 
 test('probes that time out are an infrastructure error, because the machine may be busy', async () => {
   const { error } = await run({
-    target: () => ({ probe: async () => ({ failure: 'timed out' }) }),
+    target: () => ({ probe: async () => ({ failure: 'no response', isTimeout: true }) }),
   });
   expect(error).toMatchObject({ kind: 'infrastructure', code: 'GONG-E033' });
 });

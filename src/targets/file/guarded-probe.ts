@@ -10,6 +10,8 @@ const RAFT_ROLES = ['leader', 'follower', 'candidate', 'pre-candidate'] as const
 const OTHER_ROLE_NAMES = /primary|master|leader|follower|backup|replica|secondary|slave|standby/i;
 /** These statuses reject the request itself, whatever the state of the node. */
 const WRONG_REQUEST_STATUSES = [400, 401, 403, 404, 405, 501];
+/** A probe that fails after this share of its time limit has timed out. */
+const TIMEOUT_SHARE = 0.9;
 
 /**
  * Calls the probe of a target file and validates its result.
@@ -28,6 +30,7 @@ export async function probeNodeStatus(
 ): Promise<NodeStatus | ProbeFailure | undefined> {
   code.rethrowUncaughtError();
   const rejections: string[] = [];
+  const startMs = performance.now();
   let result: NodeStatus | ProbeFailure | undefined;
   try {
     const status: unknown = await responseListener.run(
@@ -42,9 +45,16 @@ export async function probeNodeStatus(
     );
     result = validateStatus(status, definition.hasLeader === true, role);
   } catch (error) {
-    if (error instanceof UserCodeTimeoutError) return { failure: 'the probe timed out' };
+    if (error instanceof UserCodeTimeoutError)
+      return { failure: 'the probe timed out', isTimeout: true };
     const failure = `the probe failed: ${formatError(error)}`;
-    result = { failure, ...(isProgrammingError(error) && { isMistake: true }) };
+    // Libraries report their own timeouts in many ways, but only after the time is over.
+    const isTimeout = performance.now() - startMs >= (TIMEOUT_SHARE * timeoutNs) / MILLISECOND;
+    result = {
+      failure,
+      ...(isProgrammingError(error) && { isMistake: true }),
+      ...(isTimeout && { isTimeout }),
+    };
   }
   const [rejection] = rejections;
   if (rejection === undefined) return result;

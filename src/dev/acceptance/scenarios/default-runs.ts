@@ -4,7 +4,7 @@ import type { RunJson } from '../../../report/json.ts';
 import { formatAnomalyCount, describeAnomaly } from '../../../report/text/anomalies.ts';
 import { formatProgram } from '../../../results/program.ts';
 import { type ProcessResult, formatGateFailures, gong, createTempDirectory } from '../gong.ts';
-import { must, type Scenario } from '../scenario.ts';
+import { must, type Scenario, selectTargets } from '../scenario.ts';
 
 const DEFAULT_RUN_COUNT = 5;
 
@@ -18,7 +18,9 @@ export const defaultRuns: Scenario = {
     'gong run --target X without other flags exits 0, or 1 for a documented weakness, five times ' +
     'of five for every system that Gong can start',
   async run({ isShort, id, log }) {
-    const targets = selectTargets(process.env['GONG_TARGETS'] ?? '');
+    const targets = selectTargets(
+      [...TARGETS].flatMap(([name, make]) => ('launch' in make() ? [name] : [])),
+    );
     if (isShort) {
       for (const target of targets) {
         await gong(['run', '--target', target, '--dry-run'], { id, exit: 0 });
@@ -47,16 +49,6 @@ export const defaultRuns: Scenario = {
     must(failures.length === 0, failures.join('\n'));
   },
 };
-
-function selectTargets(list: string): readonly string[] {
-  const startable = [...TARGETS].flatMap(([name, make]) => ('launch' in make() ? [name] : []));
-  const names = list === '' ? startable : list.split(',');
-  must(
-    names.every((name) => startable.includes(name)),
-    `GONG_TARGETS may name ${startable.join(', ')}`,
-  );
-  return names;
-}
 
 function assessRunResult({ code, stdout, stderr }: ProcessResult): {
   summary: string;

@@ -8,7 +8,7 @@ import { isDependencyPresent } from '../../testing/needs.ts';
 import { createTempDirectory, gong, GONG_PROGRAM, ROOT, startProcess } from '../gong.ts';
 import { STORES_DIR } from '../own-stores.ts';
 import { assertNoProcessLeft, listTaggedProcesses, waitUntil } from '../processes.ts';
-import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
+import { must, type Scenario, type ScenarioContext, selectTargets } from '../scenario.ts';
 
 const PYSYNCOBJ = `--target ${STORES_DIR}/pysyncobj.ts`;
 const LEASE_STORE = `--target ${STORES_DIR}/lease-store.ts`;
@@ -85,8 +85,7 @@ export const huntSound: Scenario = {
   nightlyOnly: 'a short hunt adds little to the other runs with faults',
   async run(context) {
     const targets = ['raft', ...((await isDependencyPresent('etcd', context.log)) ? ['etcd'] : [])];
-    const only = process.env['GONG_TARGETS']?.split(',') ?? targets;
-    for (const target of targets.filter((one) => only.includes(one))) {
+    for (const target of selectTargets(targets)) {
       const flags = `--target ${target} --budget ${context.isShort ? '1m' : '20m'} --no-shrink`;
       const { exit, found } = await hunt(flags, path.join(ROOT, 'results'), context);
       must(exit === 0, `${target}: exit ${exit} ${found?.directory ?? ''}`);

@@ -16,7 +16,7 @@ import {
   requireInjectedFaults,
   STORES_DIR,
 } from '../own-stores.ts';
-import { must, type Scenario } from '../scenario.ts';
+import { must, type Scenario, selectTargets } from '../scenario.ts';
 
 const AS_NOBODY = ['--reuid=65534', '--regid=65534', '--clear-groups'];
 const NETWORK_MS_MAX = 500;
@@ -56,10 +56,10 @@ export const netnsStores: Scenario = {
         command: 'setpriv',
         env: { HOME: cwd, TMPDIR: cwd, NODE_COMPILE_CACHE: cwd },
       }).ended;
-    const only = process.env['GONG_TARGETS']?.split(',');
+    const only = selectTargets(STORES.map(({ target }) => path.parse(target).name));
     for (const { target, shapes, flags = '' } of STORES) {
       const name = path.parse(target).name;
-      if (only?.includes(name) === false) continue;
+      if (!only.includes(name)) continue;
       const partitions = shapes.map((shape) => `partition:${shape}`).join(',');
       // A crash ends the faults of a run, so the full disk has a run of its own.
       for (const specs of [`${partitions},loss,kill:one,pause:one`, 'disk:full']) {
