@@ -64,7 +64,9 @@ export const netnsStores: Scenario = {
       // A crash ends the faults of a run, so the full disk has a run of its own.
       for (const specs of [`${partitions},loss,kill:one,pause:one`, 'disk:full']) {
         const duration = `${5 * specs.split(',').length + 4}s`;
-        const options = `--cluster netns --nodes 5 --rate 50/s --seed 1 --json --nemesis ${specs} --duration ${duration} ${flags}`;
+        // At a low rate, operations overlap only if a fault delays them, and a full disk may not.
+        const load = specs === 'disk:full' ? '--concurrency 10' : '--rate 50/s';
+        const options = `--cluster netns --nodes 5 ${load} --seed 1 --json --nemesis ${specs} --duration ${duration} ${flags}`;
         const args = [GONG_PROGRAM, 'run', '--target', target, ...options.trim().split(' ')];
         const ended = await runUnprivileged(args);
         const hasCrashed = ended.code === 6 && specs === 'disk:full';
