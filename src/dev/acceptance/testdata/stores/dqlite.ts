@@ -8,7 +8,10 @@ export const target: TargetDefinition = {
   launch({ node, host, clientPort, peerPort, dataDir, peers: [first] }) {
     const args = [`--api=${host}:${clientPort}`, `--db=${host}:${peerPort}`, `--dir=${dataDir}`];
     const join = node === 'n1' ? [] : [`--join=${first?.host}:${first?.port}`];
-    return { command: 'dqlite-demo', args: [...args, ...join], restart: { args } };
+    // Nodes that create the demo's table at the same time exit with "database is locked".
+    const delayed = ['-c', `sleep ${Number(node.slice(1)) / 2}; exec "$@"`, 'sh', 'dqlite-demo'];
+    const restart = { command: 'dqlite-demo', args };
+    return { command: 'sh', args: [...delayed, ...args, ...join], restart };
   },
   async probe(url, timeoutNs) {
     await using http = new HttpClient(url);
