@@ -4,7 +4,12 @@ import type {
   InjectedFault,
 } from '../src/contracts/evidence.ts';
 import { formatDuration } from '../src/lib/duration.ts';
-import { areAllNonServingNodes, mayGoUnnoticedByClients, describeNoEffect } from './evidence.ts';
+import {
+  areAllNonServingNodes,
+  mayGoUnnoticedByClients,
+  describeNoEffect,
+  UNUSED_LINKS_NOTE,
+} from './evidence.ts';
 import { getField } from './fault-value.ts';
 
 /** After this many election timeouts, both sides of a partition must have tried to cross it. */
@@ -72,7 +77,7 @@ function checkCutBlockedTraffic(
   { isScheduled, electionTimeoutNsMax }: EvidenceCheckContext,
   isBothWays: boolean,
 ): string | undefined {
-  if (links === undefined) return undefined;
+  if (links === undefined || links.isUnused === true) return undefined;
   if (links.forwardedBytes > 0) {
     return (
       `expected nothing to cross the cut links, but the cut leaked: ${links.forwardedBytes} ` +
@@ -136,6 +141,7 @@ function partialPartitionSides(fault: InjectedFault): readonly string[][] | unde
 
 function describeCutLinks({ links, injectionNs }: InjectedFault): readonly string[] {
   if (links === undefined) return [];
+  if (links.isUnused === true) return [UNUSED_LINKS_NOTE];
   const within = injectionNs === undefined ? '' : ` within ${formatDuration(injectionNs)}`;
   const { oppositeBytes: opposite } = links;
   const other = opposite === undefined ? '' : `, ${opposite} crossed the other way`;

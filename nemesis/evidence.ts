@@ -27,6 +27,8 @@ export function areAllNonServingNodes(
   return roles !== undefined && selectServingNodes(nodes, roles).length === 0;
 }
 
+export const UNUSED_LINKS_NOTE = 'the nodes serve clients without messages to each other';
+
 /** Returns whether a fault on the victims' links may be invisible to clients. */
 export function mayGoUnnoticedByClients(fault: InjectedFault): boolean {
   return fault.answersAlone === true || areAllNonServingNodes(fault);

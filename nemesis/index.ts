@@ -11,6 +11,7 @@ import { kill } from './kill.ts';
 import { loss } from './loss.ts';
 import { membership } from './membership.ts';
 import { memory } from './memory.ts';
+import { duplicate, reorder } from './messages.ts';
 import { partition } from './partition.ts';
 import { pause } from './pause.ts';
 import { power } from './power.ts';
@@ -27,6 +28,7 @@ import { wipe } from './wipe.ts';
 export const nemeses: ReadonlyMap<string, Nemesis> = new Map(
   [partition, disk, power, damage, clock, cpu, memory, kill, pause, slow, reset]
     .concat([loss, bandwidth, rolling, exec, wipe, membership, transfer, flap])
+    .concat([duplicate, reorder])
     .map((nemesis) => [nemesis.kind, nemesis]),
 );
 

@@ -5,6 +5,7 @@ import type { Link } from '../src/contracts/names.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { SeededRandomGenerator } from '../src/lib/prng.ts';
+import { checkVictimsHadLoad, UNUSED_LINKS_NOTE } from './evidence.ts';
 import {
   type FaultParameters,
   groupsIsolatingNodes,
@@ -34,7 +35,7 @@ export function makeLinkDegradingNemesis<T>(definition: LinkNemesisDefinition<T>
   return {
     ...named,
     shapes: makeVictimSelectionShapes({
-      evidence: [evidence],
+      evidence: [excuseUnusedLinks(evidence)],
       nodesMin: 2,
       valueForVictims: (victims, nodes, random) => ({
         groups: groupsIsolatingNodes(nodes, victims),
@@ -50,5 +51,19 @@ export function makeLinkDegradingNemesis<T>(definition: LinkNemesisDefinition<T>
       read(value);
       return readAffectedLinks(kind, value);
     },
+  };
+}
+
+function excuseUnusedLinks(evidence: EvidenceRequirement): EvidenceRequirement {
+  return {
+    ...evidence,
+    describeMissing: (fault, context) =>
+      fault.links?.isUnused === true
+        ? checkVictimsHadLoad(fault)
+        : evidence.describeMissing(fault, context),
+    describeObserved: (fault) =>
+      fault.links?.isUnused === true
+        ? [UNUSED_LINKS_NOTE]
+        : (evidence.describeObserved?.(fault) ?? []),
   };
 }

@@ -7,15 +7,17 @@ import { kubernetes } from './kubernetes.ts';
 import { kv } from './kv.ts';
 import { listAppend, rwTransactions, longFork, writeSkew } from './isolation.ts';
 import { lock } from './lock.ts';
+import { maelstromWorkloads } from './maelstrom.ts';
 import { queue } from './queue.ts';
 import { register, rwRegister, sessions } from './register.ts';
 import { staleness } from './staleness.ts';
 import { txn } from './txn.ts';
 import { watch } from './watch.ts';
 
+export { maelstromWorkloads };
 export { resolveWorkloadSettings } from './settings.ts';
 
-/** All workloads by name. */
+/** The workloads from which a hunt or a suite chooses, by name. */
 export const workloads: ReadonlyMap<string, Workload> = new Map(
   [
     register,
@@ -39,3 +41,9 @@ export const workloads: ReadonlyMap<string, Workload> = new Map(
     writeSkew,
   ].map((workload) => [workload.name, workload]),
 );
+
+/** Every workload that `--workload` may name. */
+export const namedWorkloads: ReadonlyMap<string, Workload> = new Map([
+  ...workloads,
+  ...maelstromWorkloads,
+]);

@@ -39,6 +39,8 @@ export interface KeyedWorkloadOptions {
   readonly finalReadsFor: (key: string) => readonly Invocation[];
   /** The number of recent objects that get final operations. Active objects always do. */
   readonly finalKeys?: number;
+  /** See `KeyRotationOptions.burstSize`. */
+  readonly burstSize?: number;
   /** Called for each key that will not be used again. */
   readonly finished?: (key: string) => void;
 }
@@ -63,6 +65,7 @@ export function makeIndependentKeyGenerator(
       keyOps: options.keyOps,
       lastKeysMax: Math.max(finalKeys, keys),
       source,
+      burstSize: keyed.burstSize,
     },
     random,
   );

@@ -1,6 +1,7 @@
 import type { Operation } from '../history/history.ts';
 import { bank, overdraftBank } from './bank.ts';
 import { counter, growCounter } from './counter.ts';
+import { echo } from './echo.ts';
 import { etcd } from './etcd.ts';
 import { kubernetes } from './kubernetes/index.ts';
 import { kv } from './kv.ts';
@@ -41,6 +42,7 @@ export const MODELS: ReadonlyMap<string, Model> = new Map(
     bank,
     overdraftBank,
     kubernetes,
+    echo,
   ].map((model) => [model.name, model]),
 );
 

@@ -27,7 +27,9 @@ import type { SimFlags } from './sim/flags.ts';
 import { addStaleCommand } from './stale/commands.ts';
 import { addSweepCommand } from './sweep/commands.ts';
 import {
+  CLIENT_HELP,
   type CommandContext,
+  START_HELP,
   JSON_HELP,
   type JsonFlag,
   repeatableOption,
@@ -146,6 +148,18 @@ function addRunCommand(program: Command): Command {
       'system under test: a name from gong target ls, or a target file such as ./my-target.ts',
       DEFAULT_RUN_FLAGS.target,
     )
+    .option('--client <command>', CLIENT_HELP)
+    .option('--start <command>', START_HELP)
+    .option(
+      '--bin <command>',
+      "test a program that speaks Maelstrom's protocol; Maelstrom's flags work as aliases",
+    )
+    .option('--latency <ms>', 'with --bin: mean latency of the messages between nodes (default: 0)')
+    .option(
+      '--latency-dist <name>',
+      'with --bin: constant, uniform or exponential latency (default: constant)',
+    )
+    .option('--log-stderr', "with --bin: print the nodes' standard error")
     .option(
       '--defect <name>',
       'plant a known bug and add the flags that expose it; flags that you pass take precedence',
@@ -179,7 +193,7 @@ function addRunCommand(program: Command): Command {
     .option('--duration <time>', 'how long the workload runs', DEFAULT_RUN_FLAGS.duration)
     .option(
       '--concurrency <n>',
-      'number of clients; with --rate, the maximum number of operations in flight',
+      'number of clients, or 2n for two per node; with --rate, the maximum number of operations in flight',
       DEFAULT_RUN_FLAGS.concurrency,
     )
     .option(
@@ -189,7 +203,7 @@ function addRunCommand(program: Command): Command {
     )
     .option(
       '--operation-timeout <time>',
-      'how long a client waits for a response',
+      'how long a client waits for a response; with --bin, as long as in Maelstrom',
       DEFAULT_RUN_FLAGS.operationTimeout,
     )
     .option(

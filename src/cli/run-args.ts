@@ -5,6 +5,9 @@ import type { ExitCode } from '../lib/exit-codes.ts';
 
 export const JSON_HELP = 'print the result as JSON on standard output';
 export const VERBOSE_HELP = 'print stack traces of errors on standard error';
+export const CLIENT_HELP = 'client driver: a program in any language that performs the operations';
+export const START_HELP =
+  'shell command that starts a node, with placeholders such as {port}, {data} and {peers}';
 
 /** A comparison or sweep applies these options itself instead of passing them on to its runs. */
 const UNFORWARDED_FLAGS = new Set(['--set', '--seed', '--results-dir', '--dry-run', '--json']);

@@ -1,4 +1,4 @@
-import { workloads } from '../../workloads/index.ts';
+import { namedWorkloads } from '../../workloads/index.ts';
 import type { Workload, WorkloadSetting } from '../contracts/workload.ts';
 import { formatTable } from '../report/text/table.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
@@ -13,8 +13,8 @@ import type { JsonFlag } from './run-args.ts';
  * @throws UserError (`usage`, GONG-E063) for an unknown workload
  */
 export function runWorkloadsCommand(name: string | undefined, flags: JsonFlag): ExitCode {
-  if (name !== undefined) requireOneOf('gong workloads', name, workloads.keys());
-  const all = [...workloads.values()].filter((one) => name === undefined || one.name === name);
+  if (name !== undefined) requireOneOf('gong workloads', name, namedWorkloads.keys());
+  const all = [...namedWorkloads.values()].filter((one) => name === undefined || one.name === name);
   const text =
     name === undefined ? describeWorkloads(all) : all.map(describeWorkloadDetails).join('');
   process.stdout.write(flags.json === true ? `${JSON.stringify(workloadsAsJson(all))}\n` : text);

@@ -5,6 +5,7 @@ import type {
   RestartControl,
   NodeVersionSelector,
 } from './machine.ts';
+import type { MessageNetwork } from './messages.ts';
 import type { Link, NodeId } from './names.ts';
 
 /** Kills, stops, pauses and starts the processes of nodes. */
@@ -53,6 +54,9 @@ export interface LinkTraffic {
   readonly lostPackets?: number;
   /** The bytes that `throttle` queued. Absent if the cluster cannot throttle. */
   readonly throttledBytes?: number;
+  /** The effects of `disturbMessages`. Absent unless the links carry messages. */
+  readonly duplicatedMessages?: number;
+  readonly reorderedMessages?: number;
 }
 
 /** Injects faults into the links between nodes. Client connections are not affected. */
@@ -92,7 +96,21 @@ export interface LinkControl {
    * @param bytesPerSecond - a positive integer
    */
   throttle?(links: readonly Link[], bytesPerSecond: number): Promise<AsyncDisposable>;
-  /** Heals every cut, delay, repeated reset, packet loss and throttle. */
+  /**
+   * Delivers messages twice, or after the next one, until disposal. Absent unless the links carry
+   * messages.
+   */
+  disturbMessages?(
+    links: readonly Link[],
+    type: 'duplicate' | 'reorder',
+    probability: number,
+  ): Promise<AsyncDisposable>;
+  /**
+   * Returns true if the nodes have served clients without ever sending each other anything. Absent
+   * if nodes could bypass the links.
+   */
+  isUnused?(): boolean;
+  /** Heals every fault on the links. */
   healAll(): Promise<void>;
   traffic(link: Link): Promise<LinkTraffic>;
 }
@@ -338,6 +356,8 @@ export interface Cluster extends AsyncDisposable {
   url(node: NodeId): string;
   readonly processes?: ProcessControl;
   readonly links?: LinkControl;
+  /** Present if Gong routes the messages of the nodes. */
+  readonly messages?: MessageNetwork;
   /** True if `links` acts only on the connections that nodes open to the addresses in `peers`. */
   readonly hasLinkProxies?: boolean;
   /** Further addresses, as `HOST:PORT`, under which the nodes may advertise their client ports. */
@@ -368,6 +388,7 @@ export type Capability =
   | 'loss'
   /** The cluster has `links.throttle`. */
   | 'bandwidth'
+  | 'messages'
   | 'clocks'
   | 'resources'
   | 'disks'

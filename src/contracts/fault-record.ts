@@ -56,6 +56,11 @@ export interface LinkEvidence {
   readonly resets?: number;
   /** The number of connections opened since the fault took effect. */
   readonly connections?: number;
+  /** Only between Maelstrom nodes: the messages that were delivered twice, or were overtaken. */
+  readonly duplicatedMessages?: number;
+  readonly reorderedMessages?: number;
+  /** See `LinkControl.isUnused`. No fault on the links can affect such nodes. */
+  readonly isUnused?: true;
 }
 
 export interface PidChangeEvidence {

@@ -1,8 +1,9 @@
 import type { AnomalyKind, Weakness } from './anomaly.ts';
 import type { IsolationLevel, Json } from '../../checker/index.ts';
+import type { MessageCounts } from '../lib/message.ts';
 import type { NodeRole } from '../lib/roles.ts';
 import type { Client, Invocation, ServedByMetadata } from './client.ts';
-import type { AdminOutcome, MembershipConfig, NodeFiles } from './cluster.ts';
+import type { AdminOutcome, Cluster, MembershipConfig, NodeFiles } from './cluster.ts';
 import type { NodeId } from './names.ts';
 
 /** The addresses of a node, as one node of the cluster must use them. */
@@ -152,6 +153,20 @@ export interface ConnectOptions {
   readonly model: string;
   /** Whether the client must hold a session and retry unanswered requests in it; see `Workload`. */
   readonly inSessions: boolean;
+}
+
+/** The run in which a target's clients work. */
+export interface ClientContext {
+  readonly cluster: Cluster;
+  readonly logDir: string;
+  readonly settings: Readonly<Record<string, string>>;
+  /** The options of the workload's clients. */
+  readonly options: ConnectOptions;
+}
+
+/** The resources that the clients of one run share. */
+export interface AttachedClients extends AsyncDisposable {
+  countMessages(): MessageCounts;
 }
 
 export interface PromiseContext {
@@ -336,6 +351,8 @@ export interface Target {
    * Whether only the leader accepts the function `f`. Such final reads are sent only to the leader.
    */
   needsLeader?(f: string, readMode: string): boolean;
+  /** True if any node may refuse clients, and Gong cannot know which. One node must serve the final reads. */
+  readonly mayRefuseClients?: boolean;
   /**
    * Specializes the target for a run, if its properties depend on the settings or on `--endpoints`.
    */
@@ -413,6 +430,12 @@ export interface Target {
   serverVersion?(url: string, timeoutNs: number): Promise<string | undefined>;
   /** @param nodeUrls - if Gong started the nodes: the URL for each `HOST:PORT` that a redirect may name */
   connect(url: string, options: ConnectOptions, nodeUrls?: ReadonlyMap<string, string>): Client;
+  /** Called when the cluster has started, before the first `probe` or `connect`. */
+  attach?(context: ClientContext): AttachedClients;
+  /** Waits until this many further clients of a node can work without a delay. */
+  prepareClients?(url: string, options: ConnectOptions, clients: number): Promise<void>;
+  /** True if each client needs a process. */
+  readonly hasCostlyClients?: boolean;
   /** Absent if only the target's own clients can talk to it. */
   readonly requests?: TargetRequestBuilder;
   /**
@@ -503,6 +526,12 @@ export interface TargetDefinition {
    * `NeverSentError`. Requires `launch`, and `hasLeader` because requests go to the leader.
    */
   readonly admin?: TargetAdmin;
+}
+
+/** A target file whose clients are processes of a driver. Omitted members come from its handshake. */
+export interface DriverTargetDefinition extends Partial<Omit<TargetDefinition, 'connect'>> {
+  /** The driver. Without `args`, `command` may also contain the arguments. */
+  readonly client: Omit<LaunchDefinition, 'restart'>;
 }
 
 /**

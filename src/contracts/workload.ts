@@ -111,6 +111,8 @@ export interface Workload {
    * store must deduplicate them, and the history records one operation. Default: no retries.
    */
   readonly inSessions?: boolean;
+  /** In an open loop, this many operations start together. They then overlap even at a low rate. */
+  readonly burstSize?: number;
   /** Whether keys last for the entire run, regardless of `keyOps`, and are never finished. */
   readonly hasLastingKeys?: boolean;
   /**

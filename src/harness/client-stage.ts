@@ -104,10 +104,12 @@ export class WorkloadStage {
     const isPaired = (): boolean =>
       context.options.seeksOverlap === true &&
       !(this.#transactions?.hasOverlap ?? this.#contention.overlappingOperationCount > 0);
+    const burstSize = (): number =>
+      Math.min(workload.burstSize ?? 0, load.concurrency) || (isPaired() ? 2 : 1);
     this.#pace =
       ratePerSecond === undefined
         ? createClosedLoopPacer()
-        : createOpenLoopPacer(clock, ratePerSecond, isPaired);
+        : createOpenLoopPacer(clock, ratePerSecond, burstSize);
     this.#load = new LoadMeter({
       ...load,
       pace: this.#pace,

@@ -1,9 +1,12 @@
 import { type Capability, type Cluster, hasCapability } from '../contracts/cluster.ts';
 import type { NodeId } from '../contracts/names.ts';
 import type { Nemesis } from '../contracts/nemesis.ts';
+import type { AttachedClients, ConnectOptions } from '../contracts/target.ts';
+import { awaitAllSettled } from '../lib/await-all-settled.ts';
 import { unwrapSuppressedError } from '../lib/first-error.ts';
 import { makeRandom } from '../lib/prng.ts';
 import { assignRoles, selectServingNodes } from '../lib/roles.ts';
+import { unlessAborted } from '../lib/unless-aborted.ts';
 import { UserError } from '../lib/user-error.ts';
 import type {
   ClusterEvent,
@@ -82,6 +85,7 @@ class RunSession {
   readonly #exits: NodeExitTracker;
   readonly #protocol: ProtocolChecker | undefined;
   #hasStalled = false;
+  #attached: AttachedClients | undefined;
   #clients: WorkloadStage | undefined;
   #firstUnusedProcess = 0;
   #isHealed = false;
@@ -145,7 +149,7 @@ class RunSession {
     const isGated = isComplete && !this.#hasStalled;
     const gateFailures = isGated ? runSanityChecks({ ...input, finalAnswers, isDiskSpent }) : [];
     const passedGates = isGated ? listPassedGates({ ...input, finalAnswers }, gateFailures) : [];
-    const measured = this.#clients?.snapshot();
+    const measured = this.#snapshot();
     // Thresholds are meaningless for a partial run.
     const statistics = isComplete && measured ? await this.#addThresholds(measured) : measured;
     await this.#saveRunResults(gateFailures, statistics);
@@ -176,7 +180,7 @@ class RunSession {
     const steps: (() => void | Promise<void>)[] = [
       () => this.#files.log.appendEntry(`error: ${text}`),
       () => this.#owned.disposeAsync(),
-      () => this.#saveRunResults([], this.#clients?.snapshot()),
+      () => this.#saveRunResults([], this.#snapshot()),
       () => this.#files[Symbol.dispose](),
     ];
     for (const step of steps) {
@@ -200,7 +204,7 @@ class RunSession {
   /** Starts the cluster. Returns undefined if the run was interrupted meanwhile. */
   async #startCluster(): Promise<Cluster | undefined> {
     await this.#enterStage('up');
-    const { up, signal, plan, nemeses } = this.#options;
+    const { up, signal, plan, nemeses, target, paths, settings } = this.#options;
     if (signal.aborted) return undefined;
     let cluster: Cluster;
     try {
@@ -211,6 +215,8 @@ class RunSession {
       return undefined;
     }
     this.#owned.use(cluster);
+    const context = { cluster, settings, logDir: paths.logsDir, options: this.#connectOptions };
+    this.#attached = this.#owned.use(target.attach?.(context));
     // This heals the faults of a run that fails before its heal stage.
     this.#owned.defer(() => this.#healAllFaultsOnce(cluster));
     this.#runInBackground((ended) => this.#exits.watch(cluster, ended));
@@ -274,6 +280,7 @@ class RunSession {
   }
 
   async #runClients(cluster: Cluster, observer: ClusterStatusPoller): Promise<void> {
+    await this.#prepareClients(cluster, observer);
     await this.#enterStage('run');
     if (this.#stop.aborted) return;
     this.#clients = new WorkloadStage({
@@ -298,6 +305,30 @@ class RunSession {
     ended.abort();
     await watching;
     this.#throwIfFailed();
+  }
+
+  /** The start of a driver's processes must count neither as latency nor as unavailability. */
+  async #prepareClients(cluster: Cluster, observer: ClusterStatusPoller): Promise<void> {
+    const { target, load, plan } = this.#options;
+    if (target.prepareClients === undefined || this.#stop.aborted) return;
+    const nodes = selectServingNodes(cluster.nodes, observer.view().roles);
+    const reservedReaders = plan.length === 0 ? 0 : 1;
+    const started = nodes.map(async (node, i) => {
+      const clients = Math.max(0, Math.ceil((load.concurrency - i) / nodes.length));
+      const url = cluster.url(node);
+      await target.prepareClients?.(url, this.#connectOptions, clients + reservedReaders);
+    });
+    await unlessAborted(awaitAllSettled(started), this.#stop);
+  }
+
+  get #connectOptions(): ConnectOptions {
+    const { readMode, workload } = this.#options;
+    return { readMode, model: workload.model, inSessions: workload.inSessions ?? false };
+  }
+
+  #snapshot(): RunStatisticsSnapshot | undefined {
+    const [snapshot, messages] = [this.#clients?.snapshot(), this.#attached?.countMessages()];
+    return snapshot && { ...snapshot, ...(messages && { messages }) };
   }
 
   /** Whether the plan has membership faults. If not, the membership is never requested. */
@@ -369,6 +400,7 @@ class RunSession {
       nodes,
       invocations,
       firstProcess: this.#firstUnusedProcess,
+      mayRefuse: target.mayRefuseClients,
       signal: AbortSignal.any([ended.signal, this.#stop]),
     }).finally(() => ended.abort());
     const limit = clock.sleep(this.#limits.finalReadsNs, ended.signal).then(() => ended.abort());
@@ -384,14 +416,12 @@ class RunSession {
   }
 
   #clientDependencies(cluster: Cluster): ClientDependencies {
-    const { clock, target, readMode, workload } = this.#options;
-    const { model, inSessions = false } = workload;
+    const { clock, target } = this.#options;
     const nodeUrls = this.#options.checksSetup === true ? mapAddressesToUrls(cluster) : undefined;
     return {
       clock,
       recorder: this.#recorder,
-      connect: (node) =>
-        target.connect(cluster.url(node), { readMode, model, inSessions }, nodeUrls),
+      connect: (node) => target.connect(cluster.url(node), this.#connectOptions, nodeUrls),
       deadlineNs: this.#limits.operationNs,
       pauseAfterFailNs: this.#limits.pauseAfterFailNs,
     };

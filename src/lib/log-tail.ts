@@ -3,6 +3,8 @@ import { stripVTControlCharacters } from 'node:util';
 import { escapeToOneLine } from './one-line.ts';
 
 const TAIL_BYTES_MAX = 16 * 1024;
+const FOLLOWED_BYTES_MAX = 256 * 1024;
+const FOLLOW_INTERVAL_MS = 100;
 const TAIL_LINES_MAX = 15;
 const LINE_LENGTH_MAX = 200;
 /** JavaScript and Java stack frames follow the error message and would crowd it out. */
@@ -34,6 +36,27 @@ export function lastLines(logFile: string, fromByte = 0): readonly string[] {
     .filter((line) => line !== '' && !STACK_FRAME_PATTERN.test(line))
     .slice(-TAIL_LINES_MAX)
     .map(sanitizeLine);
+}
+
+/** Passes on each new line of a log, safe to print, until disposal. A flood of lines is sampled. */
+export function followLog(logFile: string, onLine: (line: string) => void): Disposable {
+  const bytes = Buffer.alloc(FOLLOWED_BYTES_MAX);
+  let offset = 0;
+  const read = (): void => {
+    offset = Math.max(offset, logSize(logFile) - bytes.length);
+    const length = withOpenFile(logFile, (file) => readSync(file, bytes, 0, bytes.length, offset));
+    const end = bytes.subarray(0, length ?? 0).lastIndexOf('\n') + 1;
+    offset += end;
+    for (const line of bytes.toString('utf8', 0, end).split('\n').slice(0, -1))
+      onLine(sanitizeLine(line));
+  };
+  const timer = setInterval(read, FOLLOW_INTERVAL_MS);
+  return {
+    [Symbol.dispose]() {
+      clearInterval(timer);
+      read();
+    },
+  };
 }
 
 /** Truncates and escapes a log line for display on a terminal. */

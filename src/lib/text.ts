@@ -23,3 +23,13 @@ export function systemErrorCode(error: unknown): string | undefined {
   const code = error instanceof Error && 'code' in error ? error.code : undefined;
   return typeof code === 'string' ? code : undefined;
 }
+
+/** Splits a command line at spaces outside quotes, and removes the quotes. */
+export function splitArgs(text: string): readonly string[] {
+  const args = text.match(/(?:[^\s"']|"[^"]*"|'[^']*')+/g) ?? [];
+  return args.map((arg) => arg.replaceAll(/"([^"]*)"|'([^']*)'/g, '$1$2'));
+}
+
+export function shellQuote(word: string): string {
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
+}

@@ -1,3 +1,4 @@
+import { shellQuote } from '../lib/text.ts';
 import type { Manifest } from '../results/manifest.ts';
 
 /** Returns the shell command that repeats a run with the same seed. */
@@ -48,8 +49,4 @@ export function formatFaultSource(config: Manifest['config']): string {
   return typeof config['schedule'] === 'string'
     ? 'scheduled faults'
     : `nemesis ${formatManifestOptionValue(config, 'nemesis')}`;
-}
-
-export function shellQuote(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }

@@ -1,5 +1,5 @@
 export { addAnomaliesToOutcome } from './anomalies.ts';
-export { formatRunCommand, shellQuote, withoutDefectFlag } from './command-line.ts';
+export { formatRunCommand, withoutDefectFlag } from './command-line.ts';
 export { githubAnnotations } from './annotations.ts';
 export { describeClusterFinding, exitCodeOfFinding } from './cluster-findings.ts';
 export { exitCodeName } from './text/exit.ts';

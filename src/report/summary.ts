@@ -5,6 +5,7 @@ import { formatErrorSummary } from '../analysis/statistics/operation-counts.ts';
 import type { LatencyRow } from '../analysis/statistics/snapshot.ts';
 import { summarizeCrashes } from './node-exit.ts';
 import { describeFault, describeActiveFaults } from './text/faults.ts';
+import { describeMessageCounts } from './text/messages.ts';
 import { describeAnomaly } from './text/anomalies.ts';
 import { formatKnownFailureLines } from './known-failures.ts';
 import { codeBlock, escapeMarkdown, markdownTable } from './markdown.ts';
@@ -181,6 +182,7 @@ function measurementsSection({ statistics, load }: LoadedRunDirectory): readonly
       `${formatDuration(unavailability.durationNs)}, from ` +
       `${formatTimeSinceStart(unavailability.startNs)}.`,
     ...(errors === undefined ? [] : [`Errors: ${escapeMarkdown(errors)}.`]),
+    ...describeMessageCounts(statistics.messages).map((line) => `Messages: ${line}.`),
     ...describeRequestedRate(load),
   ];
 }

@@ -7,6 +7,8 @@ export interface RunPaths {
   readonly history: string;
   /** The observed node states over time, and the faults with their evidence. */
   readonly cluster: string;
+  /** The messages of Maelstrom nodes. */
+  readonly messages: string;
   readonly verdict: string;
   readonly stats: string;
   readonly summaryCsv: string;
@@ -32,6 +34,7 @@ export function runPaths(root: string): RunPaths {
     manifest: join(root, 'manifest.json'),
     history: join(root, 'history.jsonl'),
     cluster: join(root, 'cluster.jsonl'),
+    messages: join(root, 'messages.jsonl'),
     verdict: join(root, 'verdict.json'),
     stats: join(root, 'stats.json'),
     summaryCsv: join(root, 'summary.csv'),

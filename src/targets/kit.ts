@@ -11,6 +11,7 @@ export type {
   ConnectOptions,
   ConsistencyPromise,
   ContainerDefinition,
+  DriverTargetDefinition,
   HttpRequest,
   HuntSettings,
   LaunchDefinition,

@@ -20,6 +20,8 @@ export interface KeyRotationOptions {
   readonly keyOps: number;
   /** How many recent keys stay unfinished for final reads. It includes all active keys. */
   readonly lastKeysMax: number;
+  /** The number of consecutive operations on one key. By default, each operation draws its key. */
+  readonly burstSize?: number | undefined;
   /** Creates the operations of one key. Each must carry that key. */
   readonly source: (key: string) => OperationSource;
 }
@@ -48,6 +50,8 @@ export class RotatingKeyOperationSource implements OperationSource {
   readonly #recent: string[] = [];
   readonly #finished: string[] = [];
   #keys = 0;
+  #draws = 0;
+  #lastSlot = 0;
   #isDone = false;
 
   constructor(options: KeyRotationOptions, random: SeededRandomGenerator) {
@@ -61,8 +65,7 @@ export class RotatingKeyOperationSource implements OperationSource {
   }
 
   next(request: NextOperationRequest): GeneratorDecision {
-    const drawn = pickWeighted(this.#options.weights, this.#totalWeight, this.#random);
-    const first = request.isUnderFault === true ? this.#spareColdKey(drawn, request.nowNs) : drawn;
+    const first = this.#chooseSlot(request);
     const draw = this.#drawFromSlot(first, request);
     if (draw.type !== 'wait') return draw;
     let wait = draw;
@@ -92,6 +95,13 @@ export class RotatingKeyOperationSource implements OperationSource {
   /** Returns, once each, the keys that neither `next` nor `finalReadKeys` will use again. */
   takeFinishedKeys(): readonly string[] {
     return this.#finished.splice(0);
+  }
+
+  #chooseSlot({ isUnderFault, nowNs }: NextOperationRequest): number {
+    if (this.#draws++ % (this.#options.burstSize ?? 1) !== 0) return this.#lastSlot;
+    const drawn = pickWeighted(this.#options.weights, this.#totalWeight, this.#random);
+    this.#lastSlot = isUnderFault === true ? this.#spareColdKey(drawn, nowNs) : drawn;
+    return this.#lastSlot;
   }
 
   /**

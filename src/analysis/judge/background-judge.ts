@@ -102,6 +102,11 @@ export class BackgroundJudge implements AsyncDisposable {
     this.#judged = this.#requestVerdict();
   }
 
+  /** Whether a violation was found, even if `isWatching` is false. */
+  get hasViolation(): boolean {
+    return this.#failure !== undefined;
+  }
+
   /** Reports that no operation on the key is invoked at or after this 0-based line. */
   markKeyFinished(key: string, line: number): void {
     this.#thread.notify({ type: 'finished', key, line });

@@ -1,3 +1,4 @@
+import type { MessageCounts } from '../../lib/message.ts';
 import type { LatencySummary } from './latency.ts';
 import type { OperationCounts } from './operation-counts.ts';
 import type { Outcome, OutcomeCounts } from './outcome.ts';
@@ -88,6 +89,8 @@ export interface RunStatisticsSnapshot {
   };
   /** Read staleness by node. Absent unless the workload writes increasing version numbers. */
   readonly staleness?: readonly StalenessRow[];
+  /** Absent unless the run used a client driver or Maelstrom nodes. */
+  readonly messages?: MessageCounts;
   /** Empty if no thresholds were requested, or if the run was interrupted or failed. */
   readonly thresholds: readonly ThresholdResult[];
 }

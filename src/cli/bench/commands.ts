@@ -1,5 +1,11 @@
 import type { BenchFlags } from '../../experiments/bench/config.ts';
-import { type CommandContext, JSON_HELP, repeatableOption } from '../run-args.ts';
+import {
+  CLIENT_HELP,
+  type CommandContext,
+  JSON_HELP,
+  repeatableOption,
+  START_HELP,
+} from '../run-args.ts';
 
 export function addBenchCommand({ program, argv, setExit }: CommandContext): void {
   program
@@ -10,6 +16,8 @@ export function addBenchCommand({ program, argv, setExit }: CommandContext): voi
       'system under test: a built-in name or a file such as ./my-target.ts',
       'raft',
     )
+    .option('--client <command>', CLIENT_HELP)
+    .option('--start <command>', START_HELP)
     .option('--defect <name>', 'enable a planted bug in every node')
     .option('--endpoints <urls>', 'comma-separated URLs of a cluster that is already running')
     .option('--nodes <n>', 'number of nodes (default: 3)')

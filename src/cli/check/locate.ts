@@ -23,7 +23,7 @@ export async function locateHistory(
   const { model, isolation } = manifest;
   const mayNeedWorkload = (isolation ?? flags.isolation ?? flags.model) !== undefined;
   const workload = mayNeedWorkload
-    ? (await import('../../../workloads/index.ts')).workloads.get(manifest.workload)
+    ? (await import('../../../workloads/index.ts')).namedWorkloads.get(manifest.workload)
     : undefined;
   return {
     path,

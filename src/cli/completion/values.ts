@@ -1,6 +1,6 @@
 import { ENGINES, FORMATS, ISOLATION_LEVELS, MODELS, WRITERS } from '../../../checker/index.ts';
 import { nemeses } from '../../../nemesis/index.ts';
-import { workloads } from '../../../workloads/index.ts';
+import { namedWorkloads } from '../../../workloads/index.ts';
 import { KEY_DISTRIBUTIONS } from '../../experiments/bench/load/keys.ts';
 import { RECIPES } from '../../clusters/docker/images/recipes.ts';
 import { READ_ROUTING_MODES } from '../../harness/interpreter/placement.ts';
@@ -26,7 +26,7 @@ export function listCompletions(): ReadonlyMap<string, readonly string[]> {
   );
   const settings = [
     ...targets.flatMap((target) => Object.keys(target.resolveSettings({}))),
-    ...[...workloads.values()].flatMap(({ settings: own = [] }) =>
+    ...[...namedWorkloads.values()].flatMap(({ settings: own = [] }) =>
       own.map(({ name }) => `workload.${name}`),
     ),
   ];
@@ -34,7 +34,7 @@ export function listCompletions(): ReadonlyMap<string, readonly string[]> {
   const ofRuns: Readonly<Record<string, readonly string[]>> = {
     '--target': [...TARGETS.keys()],
     '--cluster': [...STARTABLE_CLUSTERS.keys()],
-    '--workload': [...workloads.keys()],
+    '--workload': [...namedWorkloads.keys()],
     '--nemesis': ['none', ...nemesisWords],
     '--read-from': READ_ROUTING_MODES,
     '--set': settings.map((name) => `${name}=`),
@@ -77,7 +77,7 @@ export function listCompletions(): ReadonlyMap<string, readonly string[]> {
     'convert --to': WRITERS.keys(),
     'explain-format model': MODELS.keys(),
     'nemeses kind': nemeses.keys(),
-    'workloads name': workloads.keys(),
+    'workloads name': namedWorkloads.keys(),
     'image build names': Object.keys(RECIPES),
     'target fetch names': DEFAULT_SPEC_BY_TARGET.keys(),
   };

@@ -4,7 +4,7 @@ import type { HuntFlags } from './hunt.ts';
 /** The options of `gong run` that describe a single run, and that a hunt therefore lacks. */
 const OMITTED_RUN_FLAGS = (
   '--duration --nemesis-interval --schedule --from --to --threshold --base-port ' +
-  '--stop-on-violation --no-stop-on-violation --max-disk --no-html --suite'
+  '--stop-on-violation --no-stop-on-violation --max-disk --no-html --suite --log-stderr'
 ).split(' ');
 
 export function addHuntCommand({ program, run, setExit }: CommandContext): void {

@@ -10,6 +10,7 @@ import type { NodeId } from '../../contracts/names.ts';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { shellQuote } from '../../lib/text.ts';
 import { DiskFaultControl, type DiskProbeOptions, type WriteObservation } from '../disk-faults.ts';
 import { DiskManager } from './disk-manager.ts';
 import type { PodFaultPlugin } from './pod-feature.ts';
@@ -289,8 +290,4 @@ function openNodeFiles(manager: DiskManager, node: NodeId): NodeFiles {
       void (await manager.run(`(cd /mnt/${node} && rm -rf ./* ./.[!.]* ./..?*)`)),
     [Symbol.asyncDispose]: async () => void (await manager.run(`released ${node}`)),
   };
-}
-
-function shellQuote(text: string): string {
-  return `'${text.replaceAll("'", `'\\''`)}'`;
 }

@@ -3,7 +3,7 @@ import { assert } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 
 /** The counters that a proxy can measure. Only the kernel sees packets. */
-type TrafficCounterName = Exclude<keyof LinkTraffic, 'lostPackets'>;
+type TrafficCounterName = Exclude<keyof LinkTraffic, 'lostPackets' | `${string}Messages`>;
 
 /** One direction of a link, shared by all of its connections. */
 export interface LinkDirectionState {

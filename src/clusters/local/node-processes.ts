@@ -37,7 +37,7 @@ const ZOMBIE_CHECK_DELAY_MS = 500;
 /** The polling interval for process states, for which the kernel offers no event. */
 const STATE_POLL_INTERVAL_MS = 2;
 
-/** Manages the node processes, which are children of the supervisor. */
+/** Manages node processes. Their parent is the supervisor, or the harness for Maelstrom nodes. */
 export class NodeProcesses {
   readonly #running = new Map<NodeId, NodeProcess>();
   readonly #emit: (event: NodeProcessEvent) => void;
@@ -52,9 +52,15 @@ export class NodeProcesses {
    *
    * @param spec - its `env` extends the environment that the supervisor inherited from the harness
    * @param logFile - receives stdout and stderr
+   * @param takeOutput - if given, it receives the process at once, with stdout as a pipe
    * @throws the system error when the command cannot be run
    */
-  async start(node: NodeId, spec: LaunchSpec, logFile: string): Promise<void> {
+  async start(
+    node: NodeId,
+    spec: LaunchSpec,
+    logFile: string,
+    takeOutput?: (child: ChildProcess) => void,
+  ): Promise<void> {
     assert(!this.#isStopping, `${node} cannot start: the cluster is shutting down`);
     assert(!this.#running.has(node), `${node} is already running`);
     const log = openSync(logFile, 'a');
@@ -65,7 +71,7 @@ export class NodeProcesses {
       child = spawn(spec.command, spec.args, {
         // Use a separate process group, because the command may be a wrapper around the node.
         detached: true,
-        stdio: ['pipe', log, log],
+        stdio: ['pipe', takeOutput === undefined ? log : 'pipe', log],
         env: { ...process.env, ...spec.env },
         ...(spec.cwd === undefined ? {} : { cwd: spec.cwd }),
       });
@@ -73,6 +79,7 @@ export class NodeProcesses {
       closeSync(log);
     }
     child.stdin?.on('error', () => {});
+    takeOutput?.(child);
     const exit = Promise.withResolvers<void>();
     const running: NodeProcess = {
       child,

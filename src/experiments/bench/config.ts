@@ -23,7 +23,15 @@ import { CANARY_CLIENT_COUNT, createCanaryWorkload } from './canaries.ts';
 import { parseMaxErrorRate } from './error-rate.ts';
 import { parseOperations } from './operations-flag.ts';
 
-type ClusterFlagName = 'target' | 'defect' | 'endpoints' | 'nodes' | 'set' | 'basePort';
+type ClusterFlagName =
+  | 'target'
+  | 'client'
+  | 'start'
+  | 'defect'
+  | 'endpoints'
+  | 'nodes'
+  | 'set'
+  | 'basePort';
 type OtherRunFlagName = 'readMode' | 'seed' | 'dryRun' | 'resultsDir' | 'json' | 'verbose';
 
 export interface BenchFlags extends Pick<RunFlags, ClusterFlagName | OtherRunFlagName> {
@@ -127,12 +135,25 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
 }
 
 function toRunFlags(flags: BenchFlags): RunFlags {
-  const { target, endpoints, defect, readMode, basePort, seed, set, resultsDir } = flags;
+  const { target, client, start, endpoints, defect, readMode, basePort, seed, set, resultsDir } =
+    flags;
   // A store that defaults to one node is measured with one, because its standbys serve stale reads.
   const isAlone = TARGETS.get(target)?.().nodesDefault?.({}) === 1;
-  const needsDefault = endpoints === undefined && TARGETS.has(target) && !isAlone;
+  const needsDefault = (endpoints ?? start) === undefined && TARGETS.has(target) && !isAlone;
   const nodes = flags.nodes ?? (needsDefault ? DEFAULT_NODE_COUNT : undefined);
-  const given = { target, set, resultsDir, defect, endpoints, nodes, readMode, basePort, seed };
+  const given = {
+    target,
+    client,
+    start,
+    set,
+    resultsDir,
+    defect,
+    endpoints,
+    nodes,
+    readMode,
+    basePort,
+    seed,
+  };
   const present = Object.entries(given).filter(([, value]) => value !== undefined);
   return {
     ...DEFAULT_RUN_FLAGS,

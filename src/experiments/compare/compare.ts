@@ -5,7 +5,6 @@ import {
   describeErrorRegression,
   findDisqualifiedWinner,
 } from './result.ts';
-import { shellQuote } from '../../report/index.ts';
 import { makeDirectories } from '../../results/make-directories.ts';
 import { createComparisonDir } from '../../results/run-dir.ts';
 import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
@@ -33,7 +32,7 @@ import { renderComparisonHtml } from './page.ts';
 import { formatRunsCsv } from './runs-csv.ts';
 import { planWithBaseline, recordBaseline } from './baseline.ts';
 import { compareDirectories } from './directories.ts';
-import { errorMessage } from '../../lib/text.ts';
+import { errorMessage, shellQuote } from '../../lib/text.ts';
 import { classifyComparison, describeMetricComparison } from './answer.ts';
 
 /** The parsed options of `gong compare`, including those inherited from `gong run`. */

@@ -7,7 +7,7 @@ import { escapeToOneLine } from '../../lib/one-line.ts';
 import { listRunDirectories } from '../../report/index.ts';
 import { type Manifest, readManifest } from '../../results/manifest.ts';
 import { runPaths } from '../../results/paths.ts';
-import { workloads } from '../../../workloads/index.ts';
+import { namedWorkloads } from '../../../workloads/index.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { CompareFlags } from './compare.ts';
 import { readMeasuredRun } from './measured-run.ts';
@@ -49,7 +49,7 @@ export async function compareDirectories(
   const manifests = groups.flatMap(({ runs }) => runs.map(({ manifest }) => manifest));
   rejectIncomparableRuns(manifests, flags.force === true);
   const hasFaults = manifests.some(({ plan }) => plan.length > 0);
-  const functions = workloads.get(manifests[0]?.workload ?? '')?.functions ?? [];
+  const functions = namedWorkloads.get(manifests[0]?.workload ?? '')?.functions ?? [];
   const metrics = selectMetrics(flags.metric, hasFaults, functions);
   const runs: MeasuredRun[] = [];
   for (const [variant, group] of groups.entries()) {

@@ -1,4 +1,5 @@
-import { splitArgs, splitSetting } from '../run/flag-values.ts';
+import { splitArgs } from '../../lib/text.ts';
+import { splitSetting } from '../run/flag-values.ts';
 
 export interface NamedRunArgs {
   readonly name: string;

@@ -2,7 +2,7 @@ import { nemeses } from '../../../nemesis/index.ts';
 import { selectNemeses } from '../../harness/faults/selection.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { SystemUnderTest } from '../run/system.ts';
-import { dropUnsupportedShapes, dropUnusableLeaderShapes } from '../run/usable-faults.ts';
+import { dropUnsupportedShapes, adaptShapesToTarget } from '../run/usable-faults.ts';
 import type { DrawableFault } from './schedules.ts';
 
 export const DEFAULT_SURVIVED_FAULTS: readonly string[] = ['partition', 'kill', 'pause'];
@@ -26,7 +26,7 @@ export function listDrawableFaults(
 ): readonly DrawableFault[] {
   const { target, capabilities, nodes } = system;
   const select = (specs: string): readonly DrawableFault[] => {
-    const usable = dropUnusableLeaderShapes(
+    const usable = adaptShapesToTarget(
       target,
       dropUnsupportedShapes(system, nemeses, specs),
       specs,

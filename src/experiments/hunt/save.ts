@@ -1,6 +1,7 @@
 import { cp } from 'node:fs/promises';
 import path from 'node:path';
-import { type LoadedRunDirectory, readRunRecord, shellQuote } from '../../report/index.ts';
+import { shellQuote } from '../../lib/text.ts';
+import { type LoadedRunDirectory, readRunRecord } from '../../report/index.ts';
 import { regenerateReports } from '../../report/write.ts';
 import { writeJson } from '../../results/atomic-file.ts';
 import { writeManifest } from '../../results/manifest.ts';

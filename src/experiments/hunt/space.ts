@@ -73,7 +73,7 @@ export async function resolveSearchSpace(choices: HuntChoices): Promise<SearchSp
     base.endpoints === undefined &&
     base.compose === undefined &&
     base.target.nodesDefault === undefined &&
-    !base.isTargetFile;
+    !base.isUserTarget;
   const spares = options.spares === undefined ? undefined : base.spares;
   const clusters = (isSizeOpen ? NODE_COUNTS : [base.nodes]).map((nodes) => ({
     nodes,
@@ -117,7 +117,8 @@ async function listWorkloadChoices(
   { options, defect }: HuntChoices,
   resolve: (change: ReplayOptions) => Promise<RunConfig>,
 ): Promise<readonly WorkloadChoice[]> {
-  const names = options.workload === undefined ? workloads.keys() : [];
+  // A Maelstrom program implements one workload.
+  const names = (options.workload ?? options.bin) === undefined ? workloads.keys() : [];
   // A bug in leases is inactive in any other read mode.
   const needed = DEFECTS.get(defect ?? '')?.sought?.readsByLease === true ? 'lease' : undefined;
   const named = options.readMode ?? needed;
@@ -154,7 +155,8 @@ export interface JobLimits {
 
 /** Returns how many trials can run at once without disturbing each other. */
 export function findDefaultJobLimits(config: RunConfig): JobLimits {
-  const sharesMachine = config.isTargetFile && !config.isInContainers;
+  const sharesMachine =
+    config.isUserTarget && !config.isInContainers && config.maelstrom === undefined;
   if (config.endpoints !== undefined || (sharesMachine && !usesAssignedResources(config)))
     return { min: 1, max: 1 };
   const cores = availableParallelism() / (config.isInContainers ? CORES_PER_DOCKER_JOB : 1);

@@ -30,7 +30,7 @@ const UNKNOWN_FAILOVER_NS = 2 * SECOND;
  * An open loop keeps writing to both the old and the new leader, and leaves CPU for other trials.
  * At the lower rate, some clients are still free when the first requests time out.
  */
-const OPEN_LOOP = { probability: 0.8, rates: [100, 100, 300], clients: 150 };
+const OPEN_LOOP = { probability: 0.8, rates: [100, 100, 300], clients: 150, costlyClients: 24 };
 const CLOSED_LOOP_CLIENTS_PER_NODE = [2, 6];
 const READ_SHARES = [0.2, 0.5, 0.9];
 /** At a lower rate, the highest read share would leave too few writes. */
@@ -176,7 +176,9 @@ export class TrialSource {
   }
 
   #drawLoad(nodes: number, isFirst: boolean, random: SeededRandomGenerator): ReplayOptions {
-    const { probability, rates, clients } = OPEN_LOOP;
+    const { probability, rates, costlyClients } = OPEN_LOOP;
+    const isCostly = this.#options.space.base.target.hasCostlyClients === true;
+    const clients = isCostly ? costlyClients : OPEN_LOOP.clients;
     // The first trial measures the throughput, which limits later rates.
     if (isFirst || random.float() >= probability)
       return {

@@ -1,9 +1,9 @@
 import { usageError } from '../../lib/failure-message.ts';
+import { listPlaceholders, requireSeparateNodes } from '../../targets/start-command.ts';
 import { readComposeFlags } from '../run/compose-flags.ts';
 import { NODE_COUNT_MAX } from '../run/endpoints-flag.ts';
 import { parseIntegerFlag, requireOneOf } from '../run/flag-values.ts';
 import type { StarterSuiteOptions } from './config-file.ts';
-import { listPlaceholders } from './start-command.ts';
 
 export const TARGET_MODULE_FILE_NAME = 'gong-target.ts';
 export const DEFAULT_STORE_ADDRESS = 'http://127.0.0.1:8080';
@@ -11,7 +11,6 @@ export const DEFAULT_STORE_ADDRESS = 'http://127.0.0.1:8080';
 const BASE_PORT_RANGE = { min: 1024, max: 32_767 };
 /** Partitions need a majority and a minority. */
 const PARTITION_NODES_MIN = 3;
-const PEER_PLACEHOLDERS = ['peers', 'members', 'clientUrls'];
 
 /** The options of `gong init` that say where the nodes run. */
 export interface PlacementFlags {
@@ -78,22 +77,10 @@ function placeStartedNodes(
 ): Placement {
   const nodes = parseIntegerFlag('--nodes', count, { min: 1, max: NODE_COUNT_MAX });
   const used = listPlaceholders(start);
-  const sharesHost = nodes > 1 && cluster === 'local';
-  if (sharesHost && !used.includes('port'))
-    throw placementError(
-      `--nodes ${nodes} needs {port} in --start`,
-      'all nodes would use the same port',
-      'add {port}, or pass --cluster netns, which gives each node its own address',
-    );
-  if (sharesHost && !used.some((name) => PEER_PLACEHOLDERS.includes(name)))
-    throw placementError(
-      `--nodes ${nodes} needs the peers in --start`,
-      'nodes that do not know each other would be tested as one store',
-      'add {peers} or {members}, and {peerPort}',
-    );
+  const port = Number(new URL(address).port || 80);
+  if (cluster === 'local') requireSeparateNodes(start, nodes, port);
   const options = { nodes, ...(cluster === 'netns' && { cluster }) };
   if (used.includes('port')) return { options, nodes };
-  const port = Number(new URL(address).port || 80);
   if (port <= BASE_PORT_RANGE.min || port > BASE_PORT_RANGE.max) {
     throw placementError(
       `Gong cannot start a store on port ${port}`,

@@ -1,5 +1,5 @@
 import { type RequestTemplate, type StatusTemplate, toTemplateLiteral } from './request-form.ts';
-import { generateLaunchCode } from './start-command.ts';
+import { generateLaunchCode } from '../../targets/start-command.ts';
 
 export interface TargetFileInputs {
   readonly read: RequestTemplate;

@@ -46,7 +46,7 @@ export async function expandSuite(
       for (const nemesis of nemeses) {
         for (const settings of own.settings ?? suite.settings ?? [{}]) {
           const set = Object.entries(settings).map(([name, value]) => `${name}=${value}`);
-          const target = own.name ?? own.target;
+          const target = own.name;
           combinations.push({
             id: [target, workload, nemesis, ...set].join(' '),
             target,
@@ -59,8 +59,24 @@ export async function expandSuite(
   return combinations;
 }
 
-export function listSuiteTargets({ targets = ['raft'] }: SuiteConfig): readonly SuiteTarget[] {
-  return targets.map((entry) => (typeof entry === 'string' ? { target: entry } : entry));
+type NamedSuiteTarget = SuiteTarget & { readonly target: string; readonly name: string };
+
+export function listSuiteTargets({
+  targets = [{}],
+  options,
+}: SuiteConfig): readonly NamedSuiteTarget[] {
+  return targets.map((entry) => {
+    const own: SuiteTarget = typeof entry === 'string' ? { target: entry } : entry;
+    const { bin, client, start, endpoints, compose } = { ...options, ...own.options };
+    const isUserStore = (bin ?? (client && (start ?? endpoints ?? compose))) !== undefined;
+    const name = own.name ?? own.target ?? (isUserStore ? 'store' : 'raft');
+    return { ...own, target: own.target ?? 'raft', name };
+  });
+}
+
+/** Returns whether the options select the reference node with its own client. */
+export function isReferenceTarget({ target, client, start, bin }: CombinationOptions): boolean {
+  return target === 'raft' && (client ?? start ?? bin) === undefined;
 }
 
 export function stringifyOptions(options: RunOptions = {}): CombinationOptions {

@@ -213,7 +213,7 @@ async function hashTargetVersion(cells: readonly Combination[], revision: string
   for (const { options } of cells) {
     runs.push({ config: await readRunConfig(toRunFlags(options)), args: optionsToArgs(options) });
   }
-  const isBuiltIn = runs.some(({ config }) => !config.isTargetFile);
+  const isBuiltIn = runs.some(({ config }) => !config.isUserTarget);
   try {
     // The names of the inputs are paths, which differ between machines.
     return shortHash([isBuiltIn && revision, Object.values(await digestInputs(runs)).toSorted()]);

@@ -1,11 +1,11 @@
 import { readFile, rm } from 'node:fs/promises';
+import { shellQuote } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { type Combination, optionsToArgs } from './combinations.ts';
 import { chooseNextRun } from './choose.ts';
 import { isSelfTestDue } from './detection-rate.ts';
 import { groupRunsByFinding } from './findings.ts';
 import { didRunTestStore, type LoggedRun, type NightlyLog } from './log.ts';
-import { shellQuote } from '../../report/index.ts';
 import { EXIT, type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
 import { chooseSelfTest } from './self-test-runs.ts';
 import { ReproductionPlanner } from './finding-repeats.ts';

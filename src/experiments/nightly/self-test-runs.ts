@@ -1,5 +1,10 @@
 import type { Workload } from '../../contracts/workload.ts';
-import { type Combination, type CombinationOptions, optionsToArgs } from './combinations.ts';
+import {
+  type Combination,
+  type CombinationOptions,
+  isReferenceTarget,
+  optionsToArgs,
+} from './combinations.ts';
 import type { LoggedRun } from './log.ts';
 import { selfTestSeedRange } from './simulated.ts';
 import {
@@ -80,7 +85,7 @@ export function listApplicablePlantedBugs(
 ): readonly string[] {
   const { workload, nodes, readMode, readFrom, target, endpoints, isInContainers } = config;
   const ofClients = listClientBugs(config);
-  if (options['target'] !== 'raft' || isInContainers || endpoints !== undefined) return ofClients;
+  if (!isReferenceTarget(options) || isInContainers || endpoints !== undefined) return ofClients;
   const traits: BugTriggerConditions = {
     workload,
     nodes,

@@ -1,6 +1,11 @@
 import { createHash } from 'node:crypto';
 import type { SuiteConfig } from './config/config.ts';
-import { type Combination, listSuiteTargets } from './combinations.ts';
+import {
+  type Combination,
+  isReferenceTarget,
+  listSuiteTargets,
+  stringifyOptions,
+} from './combinations.ts';
 
 /** A small budget lowers this, down to the minimum. */
 const SIMULATED_S_PER_SEED = 60;
@@ -29,14 +34,14 @@ export function simulatedCombinations(
   amountS: number,
   known: readonly string[],
 ): readonly Combination[] {
-  const raft = listSuiteTargets(suite).find(({ target }) => target === 'raft');
+  const raft = findReferenceTarget(suite);
   if (raft === undefined || amountS === 0) return [];
   const workloads = known.filter((name) => suite.workloads?.includes(name) ?? true);
   const shareS = Math.round(amountS / workloads.length);
   const seedS = Math.max(SIMULATED_S_PER_SEED_MIN, Math.min(SIMULATED_S_PER_SEED, shareS));
   const seeds = Math.max(1, Math.round(shareS / SIMULATED_S_PER_SEED));
   const runs = Math.ceil(seeds / SEEDS_PER_RUN_MAX);
-  const name = raft.name ?? raft.target;
+  const { name } = raft;
   return workloads.map((workload) => ({
     id: `${name} ${workload} simulated`,
     target: `${name} simulated`,
@@ -48,7 +53,13 @@ export function simulatedCombinations(
 /** Returns true if the suite requests simulated time but has no target that can be simulated. */
 export function lacksSimulatedTarget(suite: SuiteConfig): boolean {
   const isRequested = typeof suite.simulated === 'string';
-  return isRequested && !listSuiteTargets(suite).some(({ target }) => target === 'raft');
+  return isRequested && findReferenceTarget(suite) === undefined;
+}
+
+function findReferenceTarget(suite: SuiteConfig) {
+  return listSuiteTargets(suite).find(({ target, options }) =>
+    isReferenceTarget({ ...stringifyOptions({ ...suite.options, ...options }), target }),
+  );
 }
 
 /**

@@ -15,7 +15,7 @@ import {
   simulatedCombinations,
 } from './simulated.ts';
 import { SIMULATED_WORKLOADS } from '../../sim/search/workloads.ts';
-import { workloads } from '../../../workloads/index.ts';
+import { namedWorkloads } from '../../../workloads/index.ts';
 import { DEFAULT_SURVIVED_FAULTS, listDrawableFaults } from '../hunt/drawable-faults.ts';
 import { loadExpectFlagFile } from '../run/expectations.ts';
 import { usageError } from '../../lib/failure-message.ts';
@@ -79,7 +79,7 @@ export async function readSuite(
     });
   }
   for (const workload of suite.workloads ?? [])
-    requireOneOf('workload', workload, workloads.keys());
+    requireOneOf('workload', workload, namedWorkloads.keys());
   const budgetNs = parseDurationFlag('--budget', budget ?? suite.budget ?? DEFAULT_TIME_BUDGET);
   const all = deduplicateCombinations(
     await expandSuite(applyDefaultDuration(suite, budgetNs), findDefaultWorkloadAndFaults),

@@ -73,6 +73,19 @@ export const EXTERNAL_CLUSTER_KIND: ClusterKind = {
   capabilities: new Set(ENDPOINTS_CAPABILITIES),
 };
 
+export const MESSAGE_CLUSTER_KIND: ClusterKind = {
+  about: 'Maelstrom nodes, whose messages Gong routes (--bin PROGRAM)',
+  capabilities: new Set<Capability>([
+    'processes',
+    'links',
+    'hooks',
+    'loss',
+    'messages',
+    'restarts',
+  ]),
+  unsupportedFaults: new Map([['reset', 'Maelstrom nodes have no connections']]),
+};
+
 /** The simulator has its own command, because it can run only the reference node. */
 export const SIMULATED_CLUSTER_KIND: ClusterKind = {
   about: 'the reference node in simulated time (gong sim)',
@@ -89,5 +102,6 @@ export const STARTABLE_CLUSTERS: ReadonlyMap<string, ClusterKind> = new Map([
 export const CLUSTER_KINDS: ReadonlyMap<string, ClusterKind> = new Map([
   ...STARTABLE_CLUSTERS,
   ['endpoints', EXTERNAL_CLUSTER_KIND],
+  ['bin', MESSAGE_CLUSTER_KIND],
   ['sim', SIMULATED_CLUSTER_KIND],
 ]);

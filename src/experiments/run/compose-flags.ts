@@ -1,6 +1,7 @@
 import type { ComposeStack } from '../../clusters/docker/compose/stack.ts';
 import type { Target } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
+import { getOrCreate } from '../../lib/get-or-create.ts';
 import { NODE_COUNT_MAX } from './endpoints-flag.ts';
 import { parseIntegerFlag } from './flag-values.ts';
 
@@ -62,9 +63,7 @@ export async function readComposeFlags(flags: ComposeFlags): Promise<ComposeStac
   };
   const key = JSON.stringify([process.cwd(), selection]);
   const { loadComposeStack } = await import('../../clusters/docker/compose/stack.ts');
-  const loading = loadedStacks.get(key) ?? loadComposeStack(selection);
-  loadedStacks.set(key, loading);
-  const stack = await loading;
+  const stack = await getOrCreate(loadedStacks, key, () => loadComposeStack(selection));
   const count = stack.nodes.length;
   if (count <= NODE_COUNT_MAX && (nodes === undefined || nodes === String(count))) return stack;
   throw conflictError(
@@ -79,15 +78,20 @@ export async function readComposeFlags(flags: ComposeFlags): Promise<ComposeStac
  *
  * @throws UserError (`usage`, GONG-E221) if the target's guarantee depends on that configuration
  */
-export function adaptTargetToCompose(target: Target, isFile: boolean): Target {
+export function adaptTargetToUserNodes(
+  target: Target,
+  flag: '--compose' | '--start',
+  isFile: boolean,
+): Target {
   if (target.readServerSettings !== undefined || target.withSettings !== undefined) {
     throw conflictError(
-      `--compose cannot be used with ${target.name}`,
+      `${flag} cannot be used with ${target.name}`,
       "the target must read the servers' configuration before the run starts",
-      'start the stack yourself and pass --endpoints, or write a target file',
+      'start the nodes yourself and pass --endpoints, or write a target file',
     );
   }
-  const omitted = ['damage', 'huntSettings', 'container', ...(isFile ? [] : ['admin'])];
+  const ofBuiltIn = ['admin', ...(flag === '--start' ? ['bootstrap', 'versions'] : [])];
+  const omitted = ['damage', 'huntSettings', 'container', ...(isFile ? [] : ofBuiltIn)];
   return { ...target, ...Object.fromEntries(omitted.map((name) => [name, undefined])) };
 }
 

@@ -99,12 +99,6 @@ export function splitSetting(pair: string): [name: string, value: string] {
   return [pair.slice(0, at), pair.slice(at + 1)];
 }
 
-/** Splits a command line at spaces outside quotes, and removes the quotes. */
-export function splitArgs(text: string): readonly string[] {
-  const args = text.match(/(?:[^\s"']|"[^"]*"|'[^']*')+/g) ?? [];
-  return args.map((arg) => arg.replaceAll(/"([^"]*)"|'([^']*)'/g, '$1$2'));
-}
-
 /** Converts an option name to its flag: `readMode` becomes `--read-mode`. */
 export function flagOfOption(name: string): string {
   return `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;

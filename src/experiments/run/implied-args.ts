@@ -1,15 +1,25 @@
-import { requireOneOf, splitArgs } from './flag-values.ts';
+import { splitArgs } from '../../lib/text.ts';
+import { requireOneOf } from './flag-values.ts';
+import { translateMaelstromFlags } from './maelstrom-aliases.ts';
 
 /** With this environment variable set to 1, `--defect` adds no flags. Child runs have it. */
 export const SKIP_DEFECT_ARGS_ENV_VAR = 'GONG_DEFECT_ALONE';
 
+const COMMANDS_WITH_RUN_OPTIONS = ['run', 'hunt', 'compare', 'sweep'];
+
 /**
- * Inserts the flags of a replay file or of `--defect` before the user's flags of `gong run`, so that
- * the user's flags take precedence. Returns any other command line unchanged.
+ * Returns the command line with Gong's own flags instead of Maelstrom's, and with the implied flags.
  *
- * @throws UserError (`usage`): GONG-E063 for an unknown defect, GONG-E122 for invalid options
+ * @throws UserError (`usage`): GONG-E063 for an unknown defect, GONG-E062 or GONG-E122 for invalid options
  */
 export async function addImpliedArgs(argv: readonly string[]): Promise<readonly string[]> {
+  if (!COMMANDS_WITH_RUN_OPTIONS.includes(argv[0] ?? '')) return argv;
+  const all = await insertReplayOrDefectArgs(argv);
+  return translateMaelstromFlags(all, (flag) => findFlagValue(all, flag));
+}
+
+/** The inserted flags precede the user's flags of `gong run`, which thus take precedence. */
+async function insertReplayOrDefectArgs(argv: readonly string[]): Promise<readonly string[]> {
   const [command, ...args] = argv;
   if (command !== 'run') return argv;
   const schedule = findFlagValue(args, '--schedule');

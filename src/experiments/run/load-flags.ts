@@ -23,8 +23,15 @@ export interface ClientLoadFlags {
  *
  * @throws UserError (`usage`): GONG-E161 for a bad workload setting, GONG-E062 for a bad value
  */
-export function parseLoadFlags(flags: ClientLoadFlags, workload: Workload): ClientLoadSettings {
-  const { concurrency, keyOps, values, rate } = flags;
+export function parseLoadFlags(
+  flags: ClientLoadFlags,
+  workload: Workload,
+  nodes = 1,
+): ClientLoadSettings {
+  const { keyOps, values, rate } = flags;
+  const concurrency = flags.concurrency.replace(/^(\d+)n$/, (_, each) =>
+    String(Number(each) * nodes),
+  );
   if (values !== undefined && workload.isolationBy === 'dependencies') {
     throw usageError({
       code: 'GONG-E503',

@@ -1,8 +1,10 @@
 import { randomInt } from 'node:crypto';
 import type { UpgradeVersionPair } from '../../contracts/machine.ts';
+import { nameMaelstromNodes } from '../../clusters/messages/launch.ts';
 import { nodeId } from '../../contracts/names.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 import type { Target } from '../../contracts/target.ts';
+import type { Workload } from '../../contracts/workload.ts';
 import { READ_ROUTING_MODES, type ReadRoutingMode } from '../../harness/interpreter/placement.ts';
 import { type FaultPlanRequest, planFaults } from '../../harness/faults/plan.ts';
 import { loadScheduleAsFaultPlan } from '../../harness/faults/schedule.ts';
@@ -13,7 +15,7 @@ import type { Threshold } from '../../harness/threshold.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import { normalizeName } from '../../../checker/startup.ts';
-import { workloads } from '../../../workloads/index.ts';
+import { namedWorkloads } from '../../../workloads/index.ts';
 import { isStalenessMeasurable } from '../../analysis/staleness/files/run-staleness.ts';
 import { documentedAnomalies } from './documented-anomalies.ts';
 import { usageError } from '../../lib/failure-message.ts';
@@ -32,6 +34,7 @@ import {
   parseLoadFlags,
   parseOperationTimeout,
 } from './load-flags.ts';
+import { requireMaelstromWorkload } from './maelstrom-flags.ts';
 import { listFaultScripts } from './scripts.ts';
 import {
   selectModel,
@@ -42,7 +45,7 @@ import {
 import { parseThresholdFlags } from './threshold-flags.ts';
 import {
   dropUnsupportedShapes,
-  dropUnusableLeaderShapes,
+  adaptShapesToTarget,
   requireSupportedFault,
 } from './usable-faults.ts';
 import { type UpgradeVersionFlags, parseVersionFlags } from './version-flags.ts';
@@ -123,20 +126,12 @@ export async function readRunConfig(
   flags: RunFlags,
   serverSettings?: Readonly<Record<string, string>>,
 ): Promise<RunConfig> {
-  const spelled = flags.workload ?? (flags.isolation === undefined ? undefined : 'list-append');
-  const named =
-    spelled &&
-    (workloads.keys().find((known) => normalizeName(known) === normalizeName(spelled)) ?? spelled);
-  if (named !== undefined) requireOneOf('--workload', named, workloads.keys());
+  const requested = findRequestedWorkload(flags);
   validateSuiteName(flags.suite);
   const set = flags.set.filter((pair) => !isWorkloadSetting(pair));
-  const system = await loadSystemUnderTest(
-    { ...flags, set },
-    workloads.get(named ?? ''),
-    serverSettings,
-  );
+  const system = await loadSystemUnderTest({ ...flags, set }, requested, serverSettings);
   const workload = flags.sessions === true ? addSessions(system) : system.workload;
-  const load = parseLoadFlags(flags, workload);
+  const load = parseLoadFlags(flags, workload, system.nodes);
   const durationNs = parseDurationFlag('--duration', flags.duration);
   const seed = flags.seed ?? randomSeed();
   const spares = countSpareNodes(flags, system);
@@ -169,7 +164,7 @@ export async function readRunConfig(
     budget: parseBudgetFlag('--budget', flags.budget),
     stopOnViolation: flags.stopOnViolation === true,
     checksProtocol: flags.protocolChecks !== false,
-    checksSetup: system.isTargetFile || system.compose !== undefined,
+    checksSetup: system.isUserTarget || (flags.compose ?? flags.client) !== undefined,
     progressTimeoutNs:
       flags.progressTimeout === undefined
         ? undefined
@@ -186,6 +181,18 @@ export async function readRunConfig(
       whyNotMeasured: whyNoStalenessMetric(workload.model, flags.values),
     }),
   };
+}
+
+/** Returns undefined if the target's default workload applies. */
+function findRequestedWorkload({ workload, isolation, bin }: RunFlags): Workload | undefined {
+  const [plain, transactional] =
+    bin === undefined ? [undefined, 'list-append'] : ['lin-kv', 'txn-list-append'];
+  const spelled = workload ?? (isolation === undefined ? plain : transactional);
+  if (spelled === undefined) return undefined;
+  const names = [...namedWorkloads.keys()];
+  const name = names.find((known) => normalizeName(known) === normalizeName(spelled)) ?? spelled;
+  if (bin !== undefined) requireMaelstromWorkload(name);
+  return namedWorkloads.get(requireOneOf('--workload', name, names));
 }
 
 export function randomSeed(): string {
@@ -233,9 +240,11 @@ function buildFaultPlan(
 ): readonly PlannedFault[] {
   const { nemesis, nemesisInterval, schedule } = flags;
   const { capabilities, spares, seed, durationNs, target } = run;
-  const compatible = dropUnusableLeaderShapes(target, nemeses, nemesis);
+  const compatible = adaptShapesToTarget(target, nemeses, nemesis);
   const intervalNs = parseDurationFlag('--nemesis-interval', nemesisInterval);
-  const nodes = Array.from({ length: run.nodes + spares }, (_, i) => nodeId(`n${i + 1}`));
+  const nodes = run.maelstrom
+    ? nameMaelstromNodes(run.nodes)
+    : Array.from({ length: run.nodes + spares }, (_, i) => nodeId(`n${i + 1}`));
   const common = { nemeses: compatible, capabilities, spares, seed, durationNs };
   const overlap = parseOverlapFlags(flags);
   const isOverlapGiven = flags.faultsAtOnce !== undefined || flags.faultDuration !== undefined;

@@ -4,6 +4,8 @@ import { TARGETS } from '../../targets/index.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from './options.ts';
 import { DEFAULT_RUN_FLAGS } from './defaults.ts';
 
+const PROGRAM_OPTIONS = ['client', 'start', 'bin', 'latency', 'latencyDist'] as const;
+
 /** Returns the effective value of every option, for `manifest.json`. */
 export function collectEffectiveSettings(flags: RunFlags, config: RunConfig): Manifest['config'] {
   return {
@@ -36,6 +38,9 @@ export function collectEffectiveSettings(flags: RunFlags, config: RunConfig): Ma
       compose: flags.compose,
       services: config.compose?.nodes.map(({ service }) => service) ?? [],
     }),
+    ...Object.fromEntries(
+      PROGRAM_OPTIONS.flatMap((name) => (flags[name] === undefined ? [] : [[name, flags[name]]])),
+    ),
     keyPrefix: config.keyPrefix ?? null,
     hookTimeout: flags.hookTimeout,
     promises: (config.isolation && config.promise.isolation) ?? config.promise.consistency,

@@ -8,6 +8,11 @@ import { flagOfOption } from './flag-values.ts';
 /** The options of `gong run` that a replay file may hold and that have one value. */
 export const REPLAY_VALUE_OPTIONS = [
   'target',
+  'client',
+  'start',
+  'bin',
+  'latency',
+  'latencyDist',
   'cluster',
   'endpoints',
   'compose',
@@ -106,7 +111,7 @@ export function replayOptionsToArgs(
   const isReplaced = (name: string): boolean =>
     given(flagOfOption(name)) !== undefined ||
     (given('--endpoints') !== undefined &&
-      ['nodes', 'spares', 'cluster', 'compose', 'services', 'ports'].includes(name));
+      ['nodes', 'spares', 'cluster', 'start', 'compose', 'services', 'ports'].includes(name));
   // Another workload may lack the settings of the recorded one.
   const isOtherWorkload = ![undefined, options.workload].includes(given('--workload'));
   return [

@@ -331,7 +331,16 @@ async function executeOnCluster(
       },
       up: async (signal) => {
         const print = (text: string): void => view.print(text);
-        cluster = await startCluster({ config, paths, dataDir, clock, signal, print });
+        const hasViolation = (): boolean => 'hasViolation' in judge && judge.hasViolation;
+        cluster = await startCluster({
+          config,
+          paths,
+          dataDir,
+          clock,
+          signal,
+          print,
+          hasViolation,
+        });
         return cluster;
       },
     });

@@ -5,17 +5,21 @@ import { endpointsCluster } from '../../clusters/endpoints/endpoints-cluster.ts'
 import { withDataCorruption } from '../../clusters/damage.ts';
 import { FaultScriptRunner, withFaultScripts } from '../../clusters/endpoints/hooks.ts';
 import { launchLocalCluster, type LocalClusterOptions } from '../../clusters/local/launch.ts';
+import { launchMessageCluster, nameMaelstromNodes } from '../../clusters/messages/launch.ts';
 import { launchNetnsCluster } from '../../clusters/netns/launch.ts';
 import { withRestarts } from '../../clusters/restarts.ts';
 import { withAdminOperations } from '../../clusters/admin-operations.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { Cluster } from '../../contracts/cluster.ts';
 import { defined } from '../../lib/assert.ts';
+import { followLog } from '../../lib/log-tail.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import { resolveExecutablePath } from '../../targets/install/command.ts';
 import { recordContainerImages } from '../../results/manifest.ts';
-import type { RunPaths } from '../../results/paths.ts';
+import { MessageLog } from '../../results/message-log.ts';
+import { nodeLogPath, type RunPaths } from '../../results/paths.ts';
+import type { MaelstromOptions } from './maelstrom-flags.ts';
 import type { RunConfig } from './options.ts';
 import { recordProgramPath } from './tested-program.ts';
 
@@ -28,6 +32,8 @@ export interface StartClusterOptions {
   readonly signal: AbortSignal;
   /** Prints a message about a slow step, such as an image build. */
   readonly print: (text: string) => void;
+  /** Returns whether the background checker has found a violation. */
+  readonly hasViolation?: () => boolean;
 }
 
 /** Starts or connects to the cluster, and attaches the fault scripts of the plan. */
@@ -93,6 +99,8 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
     });
   }
   const directory = defined(dataDir, 'a local cluster has no data directory');
+  if (config.maelstrom !== undefined)
+    return launchMaelstromNodes(parts, config.maelstrom, directory);
   await prepareVersions(config, signal, print);
   const executables = new Set<string>();
   await using started = new AsyncDisposableStack();
@@ -100,7 +108,7 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
     target: {
       launch(request) {
         const spec = defined(target.launch?.(request), 'the target has no launch function');
-        const kind = config.isTargetFile ? 'usage' : 'infrastructure';
+        const kind = config.isUserTarget ? 'usage' : 'infrastructure';
         executables.add(resolveExecutablePath(spec, kind));
         if (spec.restart !== undefined) resolveExecutablePath(spec.restart, kind);
         return spec;
@@ -124,10 +132,36 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
       : launchLocalCluster(options)),
   );
   // A built-in target may be launched by a wrapper, and its program is already recorded.
-  const [executable] = config.isTargetFile && executables.size === 1 ? executables : [];
+  const [executable] = config.isUserTarget && executables.size === 1 ? executables : [];
   if (executable !== undefined) await recordProgramPath(paths.manifest, executable);
   started.move();
   return cluster;
+}
+
+async function launchMaelstromNodes(
+  { config, paths, clock, print, hasViolation = () => false }: StartClusterOptions,
+  { spec, latency, printsStderr }: MaelstromOptions,
+  dataDir: string,
+): Promise<Cluster> {
+  const nodes = nameMaelstromNodes(config.nodes);
+  await using owned = new AsyncDisposableStack();
+  const log = owned.use(new MessageLog(paths.messages, hasViolation));
+  for (const node of printsStderr ? nodes : [])
+    owned.use(followLog(nodeLogPath(paths, node), (line) => print(`${node}: ${line}\n`)));
+  const options = {
+    nodes,
+    spec,
+    latency,
+    dataDir,
+    logDir: paths.logsDir,
+    seed: config.seed,
+    clock,
+  };
+  const cluster = owned.use(
+    await launchMessageCluster({ ...options, onMessage: (one) => log.append(one) }),
+  );
+  const running = owned.move();
+  return { ...cluster, [Symbol.asyncDispose]: () => running.disposeAsync() };
 }
 
 /** Fetches or builds both versions of an upgrade. */

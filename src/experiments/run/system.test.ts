@@ -14,7 +14,7 @@ import {
   loadSystemUnderTest,
   type SystemUnderTestFlags,
 } from './system.ts';
-import { dropUnusableLeaderShapes } from './usable-faults.ts';
+import { adaptShapesToTarget } from './usable-faults.ts';
 
 const register = defined(workloads.get('register'), 'the register workload');
 const staleness = defined(workloads.get('staleness'), 'the staleness workload');
@@ -168,21 +168,17 @@ test.each([
 
 test('fault shapes that hit the leader are unavailable for a target without a leader', async () => {
   const { target } = await read({ target: '@/launched.mjs', nodes: '3' });
-  const compatible = dropUnusableLeaderShapes(target, nemeses, 'kill,partition');
+  const compatible = adaptShapesToTarget(target, nemeses, 'kill,partition');
   expect([...compatible.keys()]).toEqual([...nemeses.keys()]);
   const shapes = [...compatible.values()].flatMap((nemesis) => nemesis.shapes);
   expect(shapes.length).toBeGreaterThan(0);
   expect(shapes.filter(({ shape }) => shape === 'leader')).toEqual([]);
-  expect(() => dropUnusableLeaderShapes(target, nemeses, 'kill, kill:leader')).toThrow(
+  expect(() => adaptShapesToTarget(target, nemeses, 'kill, kill:leader')).toThrow(
     expect.objectContaining({ code: 'GONG-E154', kind: 'usage' }),
   );
-  expect(() => dropUnusableLeaderShapes(target, nemeses, 'kill:follower')).toThrow(
-    'needs a leader',
-  );
+  expect(() => adaptShapesToTarget(target, nemeses, 'kill:follower')).toThrow('needs a leader');
   const raft = makeRaftTarget();
-  expect(dropUnusableLeaderShapes(raft, nemeses, 'kill:leader').get('kill')).toBe(
-    nemeses.get('kill'),
-  );
+  expect(adaptShapesToTarget(raft, nemeses, 'kill:leader').get('kill')).toBe(nemeses.get('kill'));
 });
 
 test.each(['http://h:1,http://h:1/', 'http://h:1,HTTP://H:1', 'http://h,http://h:80'])(

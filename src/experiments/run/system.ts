@@ -7,24 +7,22 @@ import type { Capability } from '../../contracts/cluster.ts';
 import type { ConsistencyPromise, Target } from '../../contracts/target.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import { listRolesByPosition } from '../../lib/roles.ts';
-import type { UserError } from '../../lib/user-error.ts';
 import { type Defect, DEFECTS } from '../../raft/defects/index.ts';
 import { CLIENT_BUGS, type ClientBug, withClientBug } from '../../targets/client-bugs.ts';
-import { isTargetFileSpecifier, loadTargetFile } from '../../targets/file/load.ts';
 import { withKeyPrefix } from '../../targets/key-prefix.ts';
 import { makePlantedTarget } from '../../targets/planted/index.ts';
 import { PLANTED_STORES, type IsolationBugDefinition } from '../../targets/planted/stores.ts';
 import { makeRaftTarget } from '../../targets/raft/index.ts';
-import { TARGETS } from '../../targets/index.ts';
+import { requireSeparateNodes } from '../../targets/start-command.ts';
 import {
   TARGET_DEPENDENT_CAPABILITIES,
   type ClusterKind,
   EXTERNAL_CLUSTER_KIND,
   LOCAL_CLUSTER_KIND,
+  MESSAGE_CLUSTER_KIND,
   STARTABLE_CLUSTERS,
 } from './clusters.ts';
 import {
-  adaptTargetToCompose,
   type ComposeFlags,
   listFaultsWithoutStackSupport,
   readComposeFlags,
@@ -32,6 +30,13 @@ import {
 import { NODE_COUNT_MAX, readEndpoints } from './endpoints-flag.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { parseDurationFlag, parseIntegerFlag, requireOneOf, splitSetting } from './flag-values.ts';
+import { findTarget, type FoundTarget } from './find-target.ts';
+import {
+  findMaelstromTarget,
+  type MaelstromFlags,
+  type MaelstromOptions,
+  readMaelstromFlags,
+} from './maelstrom-flags.ts';
 import { documentedAnomalies, requireKnownFaults } from './documented-anomalies.ts';
 import {
   selectIsolationLevel,
@@ -41,8 +46,10 @@ import {
 import { type WorkloadChoice, chooseWorkload } from '../../targets/workload-compatibility.ts';
 
 /** The options of `gong run` that select the system under test and where it runs. */
-export interface SystemUnderTestFlags extends ComposeFlags {
+export interface SystemUnderTestFlags extends ComposeFlags, MaelstromFlags {
   readonly target: string;
+  readonly client?: string;
+  readonly start?: string;
   readonly defect?: string;
   readonly readMode?: string;
   readonly isolation?: string;
@@ -53,9 +60,9 @@ export interface SystemUnderTestFlags extends ComposeFlags {
 
 type PlantedBug = Defect | ClientBug | IsolationBugDefinition;
 
-export interface SystemUnderTest extends WorkloadChoice {
-  readonly target: Target;
-  readonly isTargetFile: boolean;
+export interface SystemUnderTest extends WorkloadChoice, FoundTarget {
+  /** Undefined without `--bin`. */
+  readonly maelstrom: MaelstromOptions | undefined;
   /** The bug planted in every node or in the clients, if any. */
   readonly defect: PlantedBug | undefined;
   readonly nodes: number;
@@ -80,8 +87,6 @@ export interface SystemUnderTest extends WorkloadChoice {
   /** The prefix added to every key that is sent to the store. */
   readonly keyPrefix: string | undefined;
   readonly hookTimeoutNs: number;
-  /** Returns an uncaught error from the code of a target file, if there was one. */
-  readonly uncaughtError: () => UserError | undefined;
 }
 
 const DEFAULT_NODE_COUNT = 5;
@@ -100,22 +105,20 @@ export async function loadSystemUnderTest(
   fromServers: Readonly<Record<string, string>> = {},
 ): Promise<SystemUnderTest> {
   requireOneOf('--cluster', flags.cluster, STARTABLE_CLUSTERS.keys());
+  const maelstrom = readMaelstromFlags(flags);
   const compose = await readComposeFlags(flags);
   const kind = compose === undefined ? flags.cluster : 'docker';
-  const cluster = STARTABLE_CLUSTERS.get(kind) ?? LOCAL_CLUSTER_KIND;
+  const cluster = maelstrom
+    ? MESSAGE_CLUSTER_KIND
+    : (STARTABLE_CLUSTERS.get(kind) ?? LOCAL_CLUSTER_KIND);
   const endpoints = readEndpoints(flags);
   const hookTimeoutNs = parseDurationFlag('--hook-timeout', flags.hookTimeout);
   const defect = parseDefectFlag({ ...flags, cluster: kind });
-  const {
-    target: found,
-    uncaughtError,
-    isFile,
-  } = defect === undefined || 'fakeCompletion' in defect
-    ? await findTarget(flags.target)
-    : createPlantedBugTarget(defect);
-  const target = compose === undefined ? found : adaptTargetToCompose(found, isFile);
+  const { target, uncaughtError, isUserTarget } = await (maelstrom === undefined
+    ? findTarget(flags, createPlantedBugTarget(defect))
+    : findMaelstromTarget(flags, maelstrom));
   if (endpoints === undefined && compose === undefined)
-    requireLaunchableTarget(flags, target, isFile);
+    requireLaunchableTarget(flags, target, isUserTarget);
   const readMode = flags.readMode ?? target.readModes[0] ?? '';
   requireOneOf('--read-mode', readMode, target.readModes);
   const given = Object.fromEntries(flags.set.map(splitSetting));
@@ -128,20 +131,23 @@ export async function loadSystemUnderTest(
   const count = flags.nodes ?? String(target.nodesDefault?.(settings) ?? DEFAULT_NODE_COUNT);
   const nodes =
     (endpoints ?? compose?.nodes)?.length ?? parseIntegerFlag('--nodes', count, NODE_COUNT_BOUNDS);
+  if (flags.start !== undefined && kind === 'local')
+    requireSeparateNodes(flags.start, nodes, flags.basePort);
   const context = { readMode, settings, nodes, ...(serverSettings && { serverSettings }) };
   const compatible = chooseWorkload(target, target.promises(context), workload);
   const promise = target.promises({ ...context, model: compatible.workload.model });
   requireKnownFaults(promise, target);
   // A store that Gong did not start empty may still hold the keys of an earlier run.
-  const keyPrefix =
-    isFile || (endpoints ?? compose) !== undefined ? `gong-${Date.now().toString(36)}-` : undefined;
+  const mayHaveKeys = isUserTarget ? maelstrom === undefined : (endpoints ?? compose) !== undefined;
+  const keyPrefix = mayHaveKeys ? `gong-${Date.now().toString(36)}-` : undefined;
   const ready = configureTarget(target, { settings, endpoints, nodes });
   const isInNamespaces = endpoints === undefined && flags.cluster === 'netns';
   const prefixed = keyPrefix === undefined ? ready : withKeyPrefix(ready, keyPrefix);
   return {
     ...compatible,
     target: defect && 'fakeCompletion' in defect ? withClientBug(prefixed, defect) : prefixed,
-    isTargetFile: isFile,
+    isUserTarget,
+    maelstrom,
     defect,
     nodes,
     endpoints,
@@ -209,27 +215,6 @@ function hasLibcClock({ container }: Target): boolean {
   return container !== undefined && 'image' in container && container.hasLibcClock === true;
 }
 
-interface TargetLookupResult {
-  readonly target: Target;
-  readonly uncaughtError: () => UserError | undefined;
-  readonly isFile: boolean;
-}
-
-async function findTarget(word: string): Promise<TargetLookupResult> {
-  if (isTargetFileSpecifier(word)) {
-    const { target, code } = await loadTargetFile(word);
-    return { target, uncaughtError: () => code.uncaughtError, isFile: true };
-  }
-  const make = TARGETS.get(word);
-  if (make !== undefined) return { target: make(), uncaughtError: () => undefined, isFile: false };
-  throw usageError({
-    code: 'GONG-E063',
-    what: `unknown target: --target ${word}`,
-    why: `the built-in targets are ${[...TARGETS.keys()].join(', ')}; a custom target is given by its file path`,
-    fix: `pass --target raft, or a path such as --target ./${word}.ts`,
-  });
-}
-
 /** @throws UserError (`usage`): GONG-E063 for an unknown bug, GONG-E280 if it cannot be planted */
 function parseDefectFlag(flags: SystemUnderTestFlags): PlantedBug | undefined {
   const { defect: name, target, cluster, endpoints } = flags;
@@ -244,6 +229,8 @@ function parseDefectFlag(flags: SystemUnderTestFlags): PlantedBug | undefined {
   const conflict = [
     target === 'raft' ? undefined : `--target ${target}`,
     endpoints === undefined ? undefined : '--endpoints',
+    flags.start === undefined ? undefined : '--start',
+    flags.bin === undefined ? undefined : '--bin',
     cluster !== 'docker' ? undefined : `--cluster ${cluster}`,
   ].find((word) => word !== undefined);
   if (conflict === undefined) return DEFECTS.get(name) ?? PLANTED_STORES.get(name);
@@ -260,24 +247,25 @@ const BUGGY_NODE_ENTRY_PATH = fileURLToPath(
 );
 
 /** Planted bugs run in a separate program, because the production node has no switch for them. */
-function createPlantedBugTarget({ name }: PlantedBug): TargetLookupResult {
-  const store = PLANTED_STORES.get(name);
-  const target =
-    store !== undefined ? makePlantedTarget(store) : makeRaftTarget(BUGGY_NODE_ENTRY_PATH, [name]);
-  return { target, uncaughtError: () => undefined, isFile: false };
+function createPlantedBugTarget(bug: PlantedBug | undefined): Target | undefined {
+  if (bug === undefined || 'fakeCompletion' in bug) return undefined;
+  const store = PLANTED_STORES.get(bug.name);
+  return store === undefined
+    ? makeRaftTarget(BUGGY_NODE_ENTRY_PATH, [bug.name])
+    : makePlantedTarget(store);
 }
 
 function requireLaunchableTarget(
   flags: SystemUnderTestFlags,
   target: Target,
-  isFile: boolean,
+  isUserTarget: boolean,
 ): void {
   if (flags.cluster === 'docker' && target.container === undefined) {
     throw usageError({
       code: 'GONG-E210',
       what: `--cluster docker cannot be used with ${target.name}`,
       why: 'the target does not define a container',
-      fix: isFile
+      fix: isUserTarget
         ? 'add container to the target file, or pass --compose FILE; see docs/guides/own-cluster.md'
         : 'use --cluster local, or test a running cluster with --endpoints URL,…',
     });
@@ -297,11 +285,11 @@ function requireLaunchableTarget(
       why: 'the target has no launch function',
       fix:
         target.container === undefined
-          ? 'test a running cluster with --endpoints URL,…, or add launch to the target'
+          ? 'test a running cluster with --endpoints URL,…, pass --start COMMAND, or add launch to the target'
           : 'pass --cluster docker',
     });
   }
-  if (!isFile || flags.nodes !== undefined || target.nodesDefault !== undefined) return;
+  if (!isUserTarget || flags.nodes !== undefined || target.nodesDefault !== undefined) return;
   throw usageError({
     code: 'GONG-E149',
     what: `--target ${flags.target} requires --nodes`,

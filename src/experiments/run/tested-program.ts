@@ -22,7 +22,7 @@ export function locateProgram(config: RunConfig): TestedProgram {
   const { name } = config.target;
   const isLocal = config.endpoints === undefined && !config.isInContainers;
   // An upgrade fetches its two programs itself.
-  const isInstalled = isLocal && config.versions === undefined && !config.isTargetFile;
+  const isInstalled = isLocal && config.versions === undefined && !config.isUserTarget;
   if (!isInstalled || findInCatalog(name) === undefined) return { name, version: null, path: null };
   // etcd has its own error, which names more ways to install it.
   if (name === 'etcd') resolveEtcdEnvironment();

@@ -1,5 +1,6 @@
 import type { Nemesis, NemesisShape } from '../../contracts/nemesis.ts';
 import type { Target } from '../../contracts/target.ts';
+import { defined } from '../../lib/assert.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { SystemUnderTest } from './system.ts';
 
@@ -40,16 +41,17 @@ export function requireSupportedFault(
 }
 
 /**
- * Returns the nemeses without the shapes that need a leader, if the target has no leader.
+ * Returns the nemeses with the shapes that suit the target. Some shapes need a leader.
  *
  * @param specs - the value of `--nemesis`
  * @throws UserError (`usage`, GONG-E154) if `--nemesis` names such a shape
  */
-export function dropUnusableLeaderShapes(
+export function adaptShapesToTarget(
   target: Target,
-  nemeses: NemesesByKind,
+  all: NemesesByKind,
   specs: string,
 ): NemesesByKind {
+  const nemeses = target.answersAlone === true ? allowPartitionsOfTwoNodes(all) : all;
   if (target.hasLeader === true) return nemeses;
   // A fixed primary can be identified, but there is no failover if it is hit.
   const isPossible = ({ hitsLeader, needsLeader = false }: NemesisShape): boolean =>
@@ -61,11 +63,20 @@ export function dropUnusableLeaderShapes(
     throw usageError({
       code: 'GONG-E154',
       what: `--nemesis ${word} needs a leader, but ${target.name} does not declare one`,
-      why: 'the target does not set hasLeader: true, so Gong cannot identify the leader',
-      fix: `choose another shape of ${kind}, or set hasLeader and return role and term from the target's probe`,
+      why: 'Gong identifies the leader by the role and term that each node reports',
+      fix: `choose another shape of ${kind}; or set hasLeader and return role and term from the target's probe, or support the status request in a driver or a Maelstrom node`,
     });
   }
   return filterShapes(nemeses, isPossible);
+}
+
+/** Nodes that serve clients alone need no side with a quorum. */
+function allowPartitionsOfTwoNodes(nemeses: NemesesByKind): NemesesByKind {
+  const partition = defined(nemeses.get('partition'), 'the partition fault is missing');
+  const shapes = partition.shapes.map((one) =>
+    ['one', 'one-way'].includes(one.shape) ? { ...one, nodesMin: 2 } : one,
+  );
+  return new Map([...nemeses, ['partition', { ...partition, shapes }]]);
 }
 
 function filterShapes(

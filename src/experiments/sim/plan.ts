@@ -1,5 +1,5 @@
+import { shellQuote } from '../../lib/text.ts';
 import type { UserError } from '../../lib/user-error.ts';
-import { shellQuote } from '../../report/index.ts';
 import type { ScenarioConstraints, SearchProgress, Scenario } from '../../sim/search/index.ts';
 import type { TraceLevel } from '../../sim/trace/trace.ts';
 

@@ -92,10 +92,10 @@ function findCommandLineFiles({ config, args: words }: RunConfigAndArgs): {
 } {
   const isLocal = config.endpoints === undefined && !config.isInContainers;
   const isUserImage =
-    config.compose !== undefined || (config.isInContainers && config.isTargetFile);
+    config.compose !== undefined || (config.isInContainers && config.isUserTarget);
   const installed = locateProgram(config).path;
   // Launching other built-in targets prepares data directories, and `installed` is their program.
-  const samplesLaunch = isLocal && (config.isTargetFile || config.target.name === 'raft');
+  const samplesLaunch = isLocal && (config.isUserTarget || config.target.name === 'raft');
   const launch = samplesLaunch ? buildSampleLaunchCommand(config) : undefined;
   const { command = '', args = [], cwd = '.' } = launch ?? {};
   const candidates = (texts: readonly string[], from: string): readonly string[] =>

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
+import { shellQuote } from '../../lib/text.ts';
 import { listTestedPrograms, type MeasuredRun } from '../compare/comparison-report.ts';
 import { listCombinations, type SweepDimension } from './matrix.ts';
 import { defaultMetrics, type MetricDefinition } from '../compare/metrics.ts';
 import { buildCombinationLabels, buildCombinationReports } from './sweep-report.ts';
-import { shellQuote } from '../../report/index.ts';
 import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';

@@ -60,6 +60,11 @@ export class LinkTrafficWatcher {
       throttledBytes: total(since(this.#before, 'throttledBytes')),
       resets: total(since(this.#before, 'resets')),
       connections: total(since(this.#before, 'connections')),
+      ...(this.#control.disturbMessages && {
+        duplicatedMessages: total(since(this.#before, 'duplicatedMessages')),
+        reorderedMessages: total(since(this.#before, 'reorderedMessages')),
+      }),
+      ...(this.#control.isUnused?.() === true && { isUnused: true }),
     };
   }
 

@@ -39,6 +39,7 @@ export function suggestSupportedCluster({ requires }: Nemesis, kind: string): st
     return `remove ${kind}, or pass --cluster docker or --cluster netns`;
   if (requires === 'disks' || requires === 'resources')
     return `remove ${kind}, or pass --cluster docker`;
+  if (requires === 'messages') return `remove ${kind}; only Maelstrom nodes (--bin) support it`;
   if (requires === 'wipe')
     return `remove ${kind}, or choose a target that Gong starts and that lists wipe in survives`;
   if (requires === 'clocks') {

@@ -27,6 +27,8 @@ export interface FinalReadsOptions extends ClientDependencies {
   readonly nodes: readonly NodeId[];
   readonly invocations: readonly Invocation[];
   readonly firstProcess: number;
+  /** If true, a node that refuses all reads is left out, provided that another node serves them. */
+  readonly mayRefuse?: boolean | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -41,13 +43,18 @@ export async function readFromEveryNode(
   options: FinalReadsOptions,
 ): Promise<readonly NodeFinalReadSummary[]> {
   const { nodes, firstProcess } = options;
+  let hasServed = false;
+  const isExcused = (ok: number, failed: number): boolean =>
+    options.mayRefuse === true && hasServed && ok === 0 && failed > 0;
   const results = nodes.map(async (node, i) => {
     await using client = new LogicalClient(options, () => node, firstProcess + i, nodes.length);
-    return await readFromNode(client, node, options);
+    const summary = await readFromNode(client, node, options, isExcused);
+    hasServed ||= summary !== undefined && summary.ok > 0;
+    return summary ?? [];
   });
   // Wait for all nodes even if one fails: no client may still write to the history afterwards.
   const settled = await Promise.allSettled(results);
-  return settled.map((result) => {
+  return settled.flatMap((result) => {
     if (result.status === 'rejected') throw result.reason;
     return result.value;
   });
@@ -57,7 +64,8 @@ async function readFromNode(
   client: LogicalClient,
   node: NodeId,
   { invocations, clock, pauseAfterFailNs, signal }: FinalReadsOptions,
-): Promise<NodeFinalReadSummary> {
+  isExcused: (ok: number, failed: number) => boolean,
+): Promise<NodeFinalReadSummary | undefined> {
   let [ok, unanswered, failed] = [0, 0, 0];
   let error: string | undefined;
   for (const invocation of invocations) {
@@ -82,6 +90,7 @@ async function readFromNode(
       default:
         assertNever(completion);
     }
+    if (isExcused(ok, failed)) return undefined;
     error = completion.error;
   }
   return { node, reads: invocations.length, ok, error };

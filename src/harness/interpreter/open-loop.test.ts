@@ -138,7 +138,7 @@ test('the 99th percentile of a closed loop does not show the stalls of the serve
 test('an open loop that starts operations in pairs maintains its rate and then returns to even intervals', async () => {
   const clock = { now: () => 0, sleep: async () => {} };
   const dueMs: number[] = [];
-  const pace = createOpenLoopPacer(clock, 100, () => dueMs.length < 4);
+  const pace = createOpenLoopPacer(clock, 100, () => (dueMs.length < 4 ? 2 : 1));
   while (dueMs.length < 7) {
     dueMs.push(((await pace.waitForNextStart(new AbortController().signal)) ?? NaN) / MILLISECOND);
   }

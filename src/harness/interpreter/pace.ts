@@ -35,12 +35,12 @@ export function createClosedLoopPacer(): OperationPacer {
  * together, so even a high rate is met. The lateness is part of the latency, and runs report it.
  *
  * @param ratePerSecond - the positive total rate of all clients
- * @param isPaired - while this is true, every second operation is due with the one before it
+ * @param burstSize - returns the number of consecutive operations that are due together
  */
 export function createOpenLoopPacer(
   clock: Clock,
   ratePerSecond: number,
-  isPaired: () => boolean = () => false,
+  burstSize: () => number = () => 1,
 ): OperationPacer {
   const intervalNs = SECOND / ratePerSecond;
   let beganNs = clock.now();
@@ -49,7 +49,7 @@ export function createOpenLoopPacer(
   const dueNs = (index: number): number => Math.round(beganNs + index * intervalNs);
   return {
     async waitForNextStart(signal) {
-      const intendedNs = dueNs(due % 2 === 1 && isPaired() ? due - 1 : due);
+      const intendedNs = dueNs(due - (due % burstSize()));
       due++;
       const waitNs = intendedNs - clock.now();
       if (waitNs > 0) await clock.sleep(waitNs, signal);

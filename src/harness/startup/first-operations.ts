@@ -15,6 +15,8 @@ const LINK_CAPABILITIES: readonly (Capability | undefined)[] = ['links', 'bandwi
 
 /** The errors that waiting does not cure, each with its remedy. */
 const LASTING_ERRORS: readonly (readonly [pattern: RegExp, fix: string])[] = [
+  [/^error 1[02] /, 'implement this request as in docs/reference/protocol.md'],
+  [/^the driver exited/, 'correct the driver; its standard error is in logs/driver-n1.log'],
   [
     /^(?:Reference|Syntax|Range)Error|^TypeError(?!: (?:fetch failed|terminated))/,
     'correct invoke in the target file',

@@ -16,6 +16,8 @@ export interface PageData {
   readonly answers: readonly ViolationFaqEntry[];
   /** The isolation report. It is the only markup in the data and is already escaped. */
   readonly isolationHtml?: string;
+  /** The escaped markup of the sequence diagram around a violation of Maelstrom nodes. */
+  readonly messagesSvg?: string;
   readonly violations: readonly ViolationTimelineData[];
   readonly violationsLeftOut: number;
   /** Sanity checks, thresholds, crashes and other results. */

@@ -5,6 +5,7 @@ import {
   renderFindingsSection,
   renderVerdictHeader,
   renderIsolationSection,
+  renderMessagesSection,
 } from './overview.ts';
 import { renderSideBySide } from './side-by-side.ts';
 import {
@@ -31,6 +32,7 @@ function renderRunPage(run: PageData): readonly HTMLElement[] {
     renderViolationFaq(run),
     renderIsolationSection(run),
     renderViolations(run),
+    renderMessagesSection(run),
     renderFindingsSection(run),
     ...renderTimeCharts(run.charts),
     renderStaleReads(run),

@@ -57,6 +57,13 @@ export function renderIsolationSection({ isolationHtml }: PageData): HTMLElement
   return part;
 }
 
+export function renderMessagesSection({ messagesSvg }: PageData): HTMLElement | undefined {
+  if (messagesSvg === undefined) return undefined;
+  const frame = createHtmlElement('div', { class: 'sequence-diagram', tabindex: '0' });
+  frame.insertAdjacentHTML('beforeend', messagesSvg);
+  return createTitledSection('messages', 'Messages', frame);
+}
+
 export function renderFindingsSection({ findings }: PageData): HTMLElement | undefined {
   if (findings.length === 0) return undefined;
   const boxes = findings.map(({ title, tone, lines }) => {

@@ -11,6 +11,8 @@ import { makeDirectories } from '../../results/make-directories.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
+import { serializeXmlDocument } from '../xml.ts';
+import { renderMessageDiagram } from './message-diagram.ts';
 import { CounterexampleHistory } from './minimal-history.ts';
 import { type JudgeVerdict, failuresInOrder } from '../../results/verdict.ts';
 import { isolationMarkdown } from '../isolation/documents.ts';
@@ -44,15 +46,25 @@ export async function writeFailureDirectory(
   signal?: AbortSignal,
 ): Promise<void> {
   await makeDirectory(paths.failureDir);
+  const diagram = await renderMessageDiagram(paths, verdict);
+  if (diagram !== undefined)
+    await writeAtomically(
+      path.join(paths.failureDir, 'messages.svg'),
+      serializeXmlDocument(diagram),
+    );
+  const appendix =
+    diagram === undefined
+      ? ''
+      : '\n## Messages\n\n![The messages around the violation](messages.svg)\n';
   if (verdict.transactions !== undefined) {
     const file = path.join(paths.failureDir, 'explain.md');
-    return writeAtomically(file, isolationMarkdown(verdict.transactions));
+    return writeAtomically(file, isolationMarkdown(verdict.transactions) + appendix);
   }
   const failures = failuresInOrder(verdict).slice(0, EXPLAINED_KEYS_MAX);
   const names = assignKeyFileNames(failures.map(({ key }) => key));
   const minimal = failures.map((failure) => new CounterexampleHistory(failure.counterexample));
   const files = (await writeKeyHistories(paths, names, minimal, signal)) ? names : undefined;
-  const output = { directory: paths.failureDir, stem: 'explain' };
+  const output = { directory: paths.failureDir, stem: 'explain', appendix };
   await writeExplanation(output, verdict, minimal, files);
 }
 
@@ -99,7 +111,7 @@ export async function makeDirectory(directory: string, fix?: string): Promise<vo
 
 /** @param files - the file name of each key's full history, if those were written */
 async function writeExplanation(
-  { directory, stem }: ExplanationFileOptions,
+  { directory, stem, appendix = '' }: ExplanationFileOptions & { readonly appendix?: string },
   verdict: JudgeVerdict,
   minimal: readonly CounterexampleHistory[],
   files?: ReadonlyMap<string | null, string>,
@@ -120,7 +132,11 @@ async function writeExplanation(
   }
   const plantedBug = minimal[0]?.plantedBug;
   const documents = renderExplanationFiles({ verdict, failures: explained, plantedBug, stem });
-  for (const { name, text } of documents) await writeAtomically(path.join(directory, name), text);
+  for (const { name, text } of documents)
+    await writeAtomically(
+      path.join(directory, name),
+      name.endsWith('.md') ? text + appendix : text,
+    );
 }
 
 /** Writes each key's history atomically and feeds the counterexamples; false if interrupted. */

@@ -6,31 +6,17 @@ import {
   type TimestampOrLineLabel,
   type CounterexampleLayout,
 } from './timeline.ts';
+import { CHARACTER_WIDTH, COLOURS, MARGIN, svgDocument, svgRectangle, svgText } from './svg.ts';
 import { sanitizeLine, truncate } from '../markdown.ts';
 import { serializeXmlDocument, type XmlElement } from '../xml.ts';
 
-const MARGIN = 16;
 const LANE_HEIGHT = 44;
 const BAR_HEIGHT = 22;
-/** The width of one character at 12 px in the widest of the listed fonts. */
-const CHARACTER_WIDTH = 7.25;
 const EVENT_GAP_PX_MIN = 34;
 const AXIS_HEIGHT = 84;
 /** The space that the rotated timestamp of the last event needs. */
 const LAST_TIMESTAMP_WIDTH = 66;
 const LABEL_LENGTH_MAX = 40;
-
-const COLOURS = {
-  text: '#1f2328',
-  faint: '#6e7781',
-  rule: '#d0d7de',
-  strong: '#cfe3fb',
-  strongEdge: '#2f6fbf',
-  openEdge: '#8c959f',
-  culprit: '#ffd8d3',
-  culpritEdge: '#cf222e',
-  own: '#eaeef2',
-} as const;
 
 /**
  * Renders a timeline as self-contained SVG, with one lane per process and one bar per operation. A
@@ -54,22 +40,8 @@ export function timelineSvg(timeline: CounterexampleLayout, title: string): stri
   const top = MARGIN + 24;
   const bottom = top + lanes.length * LANE_HEIGHT;
   const height = bottom + AXIS_HEIGHT;
-  return serializeXmlDocument({
-    name: 'svg',
-    attributes: {
-      xmlns: 'http://www.w3.org/2000/svg',
-      width,
-      height,
-      viewBox: `0 0 ${width} ${height}`,
-      'font-family': 'ui-monospace, SFMono-Regular, Menlo, Consolas, monospace',
-      'font-size': 12,
-      role: 'img',
-    },
-    children: [
-      { name: 'title', text: sanitizeLine(title) },
-      { name: 'defs', children: [hatchPattern()] },
-      svgRectangle({ x: 0, y: 0, width, height, fill: '#ffffff' }),
-      svgText({ x: MARGIN, y: MARGIN + 10, fill: COLOURS.text, 'font-weight': 600 }, title),
+  return serializeXmlDocument(
+    svgDocument({ width, height, title, definitions: [hatchPattern()] }, [
       ...xs.map((x) => ({
         name: 'line',
         attributes: { x1: x, y1: top, x2: x, y2: bottom + 4, stroke: COLOURS.rule },
@@ -83,8 +55,8 @@ export function timelineSvg(timeline: CounterexampleLayout, title: string): stri
       }),
       ...renderTimeAxis(timestamps, xs, bottom),
       svgText({ x: MARGIN, y: height - 10, fill: COLOURS.faint, 'font-size': 11 }, legend),
-    ],
-  });
+    ]),
+  );
 }
 
 function formatLegend(bars: readonly OperationBar[]): string {
@@ -154,12 +126,4 @@ function hatchPattern(): XmlElement {
       svgRectangle({ x: 0, y: 0, width: 2, height: 8, fill: '#e7ebef' }),
     ],
   };
-}
-
-function svgRectangle(attributes: NonNullable<XmlElement['attributes']>): XmlElement {
-  return { name: 'rect', attributes };
-}
-
-function svgText(attributes: NonNullable<XmlElement['attributes']>, content: string): XmlElement {
-  return { name: 'text', attributes, text: sanitizeLine(content) };
 }

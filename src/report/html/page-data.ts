@@ -30,6 +30,9 @@ import { isolationHtml } from '../isolation/documents.ts';
 import { formatTransactionCounts } from '../isolation/wording.ts';
 import type { Json } from '../../../checker/index.ts';
 import type { Manifest } from '../../results/manifest.ts';
+import { renderMessageDiagram } from '../failure/message-diagram.ts';
+import { serializeElement } from '../xml.ts';
+import { describeMessageCounts } from '../text/messages.ts';
 import { describeRunExit } from '../text/run-details.ts';
 import { RUN_PHASES } from '../../analysis/statistics/phase.ts';
 
@@ -45,6 +48,7 @@ export async function buildPageData(
   const pass = await readHistoryForPage(history, verdict);
   const { violations, problem } = pass;
   const { staleness } = await cachedRunStaleness(record);
+  const diagram = await renderMessageDiagram(paths, verdict);
   const verdictText = runHeadline(record);
   const data: PageData = {
     title: `${truncateAndSanitize(verdictText)}: Gong`,
@@ -54,6 +58,7 @@ export async function buildPageData(
     facts: formatRunHeaderFacts(record),
     answers: buildViolationFaq(record, pass.fateOfMissedWrite),
     ...(verdict?.transactions && { isolationHtml: isolationHtml(verdict.transactions) }),
+    ...(diagram && { messagesSvg: serializeElement(diagram) }),
     violations,
     violationsLeftOut: (verdict?.keys.invalid ?? 0) - violations.length,
     findings: buildNonVerdictFindings(record),
@@ -117,6 +122,7 @@ function formatRunHeaderFacts({
         `outcome; ${Math.round(okPerSecond)} ok/s; longest unavailability ` +
         `${formatDuration(unavailability.durationNs)}, from ` +
         formatTimeSinceStart(unavailability.startNs),
+      ...describeMessageCounts(statistics.messages).map((line) => `messages: ${line}`),
     );
   }
   if (verdict !== undefined && verdict.stale.total > 0) {
@@ -186,11 +192,16 @@ function listReproduceCommands({
   return [...commands, { about: 'check the history again', command: 'npx gong check DIR' }];
 }
 
-function listLinkedFiles({ verdict, historyBytes }: LoadedRunDirectory): readonly string[] {
+function listLinkedFiles({
+  verdict,
+  historyBytes,
+  statistics,
+}: LoadedRunDirectory): readonly string[] {
   return [
     ...(verdict?.valid === false ? ['failure/explain.md'] : []),
     ...(historyBytes === undefined ? [] : ['history.jsonl']),
     ...(verdict === undefined ? [] : ['verdict.json']),
+    ...(statistics?.messages?.routed === undefined ? [] : ['messages.jsonl']),
     'cluster.jsonl',
     'summary.md',
     'run.log',

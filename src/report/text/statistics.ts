@@ -8,6 +8,7 @@ import type {
   UnavailabilitySnapshot,
   UnavailabilityWindow,
 } from '../../analysis/statistics/unavailability.ts';
+import { describeMessageCounts } from './messages.ts';
 import { formatTable } from './table.ts';
 
 const OUTAGES_SHOWN_MAX = 3;
@@ -24,6 +25,7 @@ export function describeStatistics(statistics: RunStatisticsSnapshot): string[] 
       `${Math.round(okPerSecond)} ok/s`,
     ...formatLatencyTables(statistics),
     ...(errors === undefined ? [] : [`errors  ${errors}`]),
+    ...describeMessageCounts(statistics.messages).map((line) => `messages  ${line}`),
     ...describeUnavailability('unavailable', all),
     // The overall figures hide a period in which only writes failed.
     ...(mutations === null ||

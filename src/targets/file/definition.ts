@@ -2,6 +2,7 @@ import { ANOMALY_KINDS } from '../../contracts/anomaly.ts';
 import type {
   ConsistencyPromise,
   ContainerDefinition,
+  DriverTargetDefinition,
   TargetAdmin,
   TargetDefinition,
 } from '../../contracts/target.ts';
@@ -62,12 +63,14 @@ const TYPE_PREDICATES_BY_NAME = {
   'list of regular expressions': (value) =>
     Array.isArray(value) && value.every((one) => one instanceof RegExp),
   'list of strings': isStringList,
+  'list of arguments': isArgumentList,
+  'object of strings': isStringRecord,
   'object of functions': (value) => isRecord(value) && Object.values(value).every(isFunction),
 } satisfies Record<string, (value: unknown) => boolean>;
 
 /** The members of a target definition, with their types and whether they are optional. */
 const DEFINITION_PROPERTIES: readonly (readonly [
-  member: keyof TargetDefinition,
+  member: keyof (TargetDefinition & DriverTargetDefinition),
   kind: keyof typeof TYPE_PREDICATES_BY_NAME,
   isOptional: boolean,
 ])[] = [
@@ -92,6 +95,7 @@ const DEFINITION_PROPERTIES: readonly (readonly [
   ['electionTimeoutNsMax', 'function', true],
   ['probe', 'function', false],
   ['connect', 'function', false],
+  ['client', 'object', true],
   ['admin', 'object of functions', true],
 ];
 
@@ -110,6 +114,11 @@ const CONTAINER_PROPERTIES: Record<
   peerPort: 'port',
 };
 
+const CLIENT_PROPERTIES: Record<
+  keyof DriverTargetDefinition['client'],
+  keyof typeof TYPE_PREDICATES_BY_NAME
+> = { command: 'string', args: 'list of arguments', cwd: 'string', env: 'object of strings' };
+
 const ADMIN_METHOD_NAMES: (keyof TargetAdmin)[] = [
   'members',
   'changeMembers',
@@ -121,7 +130,10 @@ const ADMIN_METHOD_NAMES: (keyof TargetAdmin)[] = [
  *
  * @throws UserError (`usage`, GONG-E143) that names the file and the member
  */
-export function validateTargetDefinition(file: string, exported: unknown): TargetDefinition {
+export function validateTargetDefinition(
+  file: string,
+  exported: unknown,
+): TargetDefinition | DriverTargetDefinition {
   if (typeof exported !== 'object' || exported === null) {
     throw usageError({
       code: 'GONG-E143',
@@ -130,9 +142,11 @@ export function validateTargetDefinition(file: string, exported: unknown): Targe
       fix: `export an object: export const target = { … }; ${SEE_DOCS_HINT}`,
     });
   }
+  const hasDriver = usesDriver(exported);
   for (const [member, kind, isOptional] of DEFINITION_PROPERTIES) {
     const value: unknown = Reflect.get(exported, member);
-    if (value === undefined && isOptional) continue;
+    if (member === 'client' && !hasDriver) continue;
+    if (value === undefined && (isOptional || hasDriver)) continue;
     if (value === undefined)
       throw invalidPropertyError(file, member, `is missing (expected type: ${kind})`);
     if (!TYPE_PREDICATES_BY_NAME[kind](value))
@@ -145,6 +159,11 @@ export function validateTargetDefinition(file: string, exported: unknown): Targe
   rejectUnknownProperty(file, 'admin.', definition.admin ?? {}, ADMIN_METHOD_NAMES);
   if (definition.roles !== undefined) validateRoles(file, definition.roles);
   if (definition.container !== undefined) validateContainer(file, definition.container);
+  if (hasDriver) validateMembers(file, 'client', exported.client, CLIENT_PROPERTIES);
+  if (hasDriver && exported.client.command === undefined)
+    throw invalidPropertyError(file, 'client.command', 'is missing (expected type: string)');
+  if (!hasDriver && isPlainObject && 'client' in exported)
+    throw invalidPropertyError(file, 'client', 'cannot be combined with connect');
   for (const member of ['protocol', 'needsLeader'] as const) {
     if (definition[member] !== undefined && definition.hasLeader !== true)
       throw invalidPropertyError(file, member, 'requires hasLeader: true');
@@ -152,17 +171,30 @@ export function validateTargetDefinition(file: string, exported: unknown): Targe
   return definition;
 }
 
-function validateContainer(file: string, container: ContainerDefinition): void {
-  rejectUnknownProperty(file, 'container.', container, Object.keys(CONTAINER_PROPERTIES));
-  for (const [member, kind] of Object.entries(CONTAINER_PROPERTIES)) {
-    const value: unknown = Reflect.get(container, member);
+/** An instance of a class with `connect` may have a field `client` of its own. */
+export function usesDriver(definition: object): definition is DriverTargetDefinition {
+  return (
+    Reflect.get(definition, 'client') !== undefined &&
+    Reflect.get(definition, 'connect') === undefined
+  );
+}
+
+function validateMembers(
+  file: string,
+  name: string,
+  object: object,
+  kinds: Record<string, keyof typeof TYPE_PREDICATES_BY_NAME>,
+): void {
+  rejectUnknownProperty(file, `${name}.`, object, Object.keys(kinds));
+  for (const [member, kind] of Object.entries(kinds)) {
+    const value: unknown = Reflect.get(object, member);
     if (value === undefined || TYPE_PREDICATES_BY_NAME[kind](value)) continue;
-    throw invalidPropertyError(
-      file,
-      `container.${member}`,
-      `has the wrong type (expected: ${kind})`,
-    );
+    throw invalidPropertyError(file, `${name}.${member}`, `has the wrong type (expected: ${kind})`);
   }
+}
+
+function validateContainer(file: string, container: ContainerDefinition): void {
+  validateMembers(file, 'container', container, CONTAINER_PROPERTIES);
   if ((container.image === undefined) === (container.dockerfile === undefined))
     throw invalidPropertyError(file, 'container', 'must have either image or dockerfile');
 }

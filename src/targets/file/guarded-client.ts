@@ -1,29 +1,22 @@
 import { setImmediate as immediate } from 'node:timers/promises';
-import { isDeepStrictEqual } from 'node:util';
-import type { Json } from '../../../checker/index.ts';
 import type { Client, Completion, Invocation } from '../../contracts/client.ts';
 import type { ClientDefinition } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { isRecord, parseRespondingNode } from '../responses.ts';
+import { isRecord } from '../responses.ts';
+import { describeInvocation, validateAnswer } from './answers.ts';
 import { formatError, firstLine, formatValue } from './error-text.ts';
 import { UserCodeTimeoutError, type UserCodeBoundary } from './user-code.ts';
-import { isJson, type WrittenTypeTracker } from './values.ts';
-import { isMultiKeyTransaction } from '../key-prefix.ts';
+import type { WrittenTypeTracker } from './values.ts';
 
 /** How far a client may overrun its deadline before it is abandoned. */
 const DEADLINE_GRACE_MS = 500;
 const CLOSE_TIMEOUT_MS = 1_000;
 
-/** Operations whose result value must equal the invoked value. */
-const VALUE_ECHOING_FUNCTIONS = ['write', 'put', 'delete', 'cas'];
-/** Lock operations, which a store may decline with `applied: false`. */
-const LOCK_FUNCTIONS: readonly string[] = ['acquire', 'renew', 'release'];
-
 /** Wraps a target file's client and enforces the contract that the harness relies on. */
 export class ContractCheckingClient implements Client {
   readonly #code: UserCodeBoundary;
-  readonly #connect: () => ClientDefinition | Promise<ClientDefinition>;
+  readonly #connect: () => unknown;
   readonly #written: WrittenTypeTracker;
   readonly #model: string;
   #client: ClientDefinition | undefined;
@@ -31,7 +24,7 @@ export class ContractCheckingClient implements Client {
   /** @param connect - called during the first operation, and counts towards its deadline */
   constructor(
     code: UserCodeBoundary,
-    connect: () => ClientDefinition | Promise<ClientDefinition>,
+    connect: () => unknown,
     written: WrittenTypeTracker,
     model: string,
   ) {
@@ -77,7 +70,9 @@ export class ContractCheckingClient implements Client {
       // Yield to the event loop, or a client that never waits would starve all others.
       if (!hasTurned()) await immediate();
     }
-    return this.#validateCompletion(invocation, response);
+    const context = { model: this.#model, written: this.#written };
+    const invalid = (why: string): Error => this.#invalidResultError(invocation, why, response);
+    return validateAnswer(invocation, response, context, invalid);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -112,52 +107,6 @@ export class ContractCheckingClient implements Client {
     return undefined;
   }
 
-  #validateCompletion(invocation: Invocation, response: unknown): Completion {
-    const bad = (why: string): UserError => this.#invalidResultError(invocation, why, response);
-    if (!isRecord(response)) throw bad('must be an object with a type');
-    const served = parseRespondingNode(response);
-    const { type, error } = response;
-    if (type === 'fail' || type === 'info') {
-      return { type, error: formatError(error), ...served };
-    }
-    if (type !== 'ok') throw bad("must have the type 'ok', 'fail' or 'info'");
-    const value = this.#validateResultValue(invocation, response['value'], bad);
-    // The transaction's condition did not hold.
-    if (invocation.f === 'txn' && response['applied'] === false) {
-      return isMultiKeyTransaction(invocation)
-        ? { type: 'fail', error: 'not applied', ...served }
-        : { type, value, applied: false, ...served };
-    }
-    const problem = isMultiKeyTransaction(invocation)
-      ? findTxnResultProblem(this.#model, invocation.value, response['value'])
-      : undefined;
-    if (problem !== undefined) throw bad(problem);
-    const { applied } = response;
-    if (applied === false && LOCK_FUNCTIONS.includes(invocation.f))
-      return { type, value, applied, ...served };
-    if (invocation.f !== 'cas') return { type, value, ...served };
-    if (typeof applied !== 'boolean') throw bad('must include applied: true or applied: false');
-    return { type, value, ...(applied ? {} : { applied }), ...served };
-  }
-
-  #validateResultValue(
-    { f, value: invoked }: Invocation,
-    value: unknown,
-    bad: (why: string) => UserError,
-  ): Json {
-    if (VALUE_ECHOING_FUNCTIONS.includes(f)) {
-      if (value === undefined || isDeepStrictEqual(value, invoked)) return invoked;
-      throw bad(`must have the value passed to ${f}, or no value`);
-    }
-    if (value === undefined && invoked !== null) return invoked;
-    if (!isJson(value)) throw bad('must have a JSON value; use null for an absent key');
-    const unexpectedType = this.#written.findUnwrittenType(value);
-    if (unexpectedType !== undefined) {
-      throw bad(`has a ${unexpectedType} value, but no ${unexpectedType} was ever written`);
-    }
-    return value;
-  }
-
   #connectError(why: string, cause?: unknown): UserError {
     return new UserError({
       kind: 'usage',
@@ -169,10 +118,8 @@ export class ContractCheckingClient implements Client {
     });
   }
 
-  #invalidResultError({ f, key, value }: Invocation, why: string, response: unknown): UserError {
-    const of = key === undefined ? '' : ` of ${key}`;
-    const invoked = value === null ? '' : ` ${JSON.stringify(value)}`;
-    const operation = f + invoked + of;
+  #invalidResultError(invocation: Invocation, why: string, response: unknown): UserError {
+    const operation = describeInvocation(invocation);
     return new UserError({
       kind: 'usage',
       code: 'GONG-E145',
@@ -217,34 +164,4 @@ function closeLateConnection(code: UserCodeBoundary, opening: unknown): void {
       if (isClient(client)) await closeClient(client);
     })
     .catch(() => {});
-}
-
-/**
- * Validates a custom client's transaction result. A client that drops a micro-operation or returns
- * numbers as strings would otherwise make the store look broken.
- *
- * @returns the problem, as the end of an error message, or undefined if the result is valid
- */
-function findTxnResultProblem(model: string, invoked: Json, returned: unknown): string | undefined {
-  if (!Array.isArray(invoked)) return undefined;
-  if (!Array.isArray(returned) || returned.length !== invoked.length) {
-    return 'must contain all micro-operations of the transaction, with the reads filled in';
-  }
-  const microOps = invoked as readonly (readonly Json[])[];
-  for (const [i, [operation, key, written]] of microOps.entries()) {
-    const microOp: readonly unknown[] = Array.isArray(returned[i]) ? returned[i] : [];
-    const [actualType, actualKey, value] = microOp;
-    if (actualType !== operation || actualKey !== key || (operation !== 'r' && value !== written)) {
-      return `changes micro-operation ${i + 1}; only reads may be filled in`;
-    }
-    if (operation !== 'r') continue;
-    if (model === 'list-append') {
-      if (Array.isArray(value) && value.every(Number.isInteger)) continue;
-      return `must read a list of integers in micro-operation ${i + 1}; use [] for an absent key`;
-    }
-    if (value !== null && !Number.isInteger(value)) {
-      return `must read an integer in micro-operation ${i + 1}; use null for an absent key`;
-    }
-  }
-  return undefined;
 }

@@ -1,7 +1,9 @@
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { NodeId } from '../../contracts/names.ts';
 import type {
   ContainerDefinition,
+  DriverTargetDefinition,
   LaunchRequest,
   LaunchSpec,
   PerNode,
@@ -12,6 +14,7 @@ import type {
 } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
+import { splitArgs } from '../../lib/text.ts';
 import { isRecord } from '../responses.ts';
 import { mapNodesToRoleNames } from '../roles.ts';
 import { isArgumentList, isStringRecord } from './definition.ts';
@@ -26,13 +29,13 @@ type StartMembers = Pick<
 
 /** Wraps the members of a target file that start nodes, and remembers each node's request. */
 export class GuardedLauncher {
-  readonly #definition: TargetDefinition;
+  readonly #definition: Partial<TargetDefinition>;
   readonly #code: UserCodeBoundary;
   readonly #searchDirs: SearchDirectories;
   readonly #requests = new Map<NodeId, LaunchRequest>();
   readonly #missingPaths = new Set<string>();
 
-  constructor(definition: TargetDefinition, code: UserCodeBoundary) {
+  constructor(definition: Partial<TargetDefinition>, code: UserCodeBoundary) {
     this.#definition = definition;
     this.#code = code;
     this.#searchDirs = { workingDir: process.cwd(), folder: path.dirname(path.resolve(code.file)) };
@@ -62,6 +65,14 @@ export class GuardedLauncher {
         bootstrap: (urls, timeoutNs, signal) => this.#bootstrap(urls, timeoutNs, signal),
       }),
     };
+  }
+
+  /** Returns the command of the file's client driver. */
+  readDriverSpec({ command, args, ...others }: DriverTargetDefinition['client']): LaunchSpec {
+    const isWhole =
+      args !== undefined || existsSync(path.resolve(this.#searchDirs.folder, command));
+    const [program, ...words] = isWhole ? [command, ...(args ?? [])] : splitArgs(command);
+    return this.#parseCommand({ ...others, command: program, args: words });
   }
 
   #completeRequest(request: LaunchRequest): LaunchRequest {

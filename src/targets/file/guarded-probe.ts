@@ -20,7 +20,10 @@ const TIMEOUT_SHARE = 0.9;
  * @throws UserError (`usage`, GONG-E146) only after an uncaught error in the target file
  */
 export async function probeNodeStatus(
-  { definition, code }: { readonly definition: TargetDefinition; readonly code: UserCodeBoundary },
+  {
+    definition,
+    code,
+  }: { readonly definition: Partial<TargetDefinition>; readonly code: UserCodeBoundary },
   {
     url,
     role,
@@ -40,7 +43,7 @@ export async function probeNodeStatus(
       },
       () =>
         code.runWithTimeout(timeoutNs / MILLISECOND + TIMEOUT_GRACE_MS, () =>
-          definition.probe(url, timeoutNs, role),
+          definition.probe?.(url, timeoutNs, role),
         ),
     );
     result = validateStatus(status, definition.hasLeader === true, role);
@@ -64,7 +67,7 @@ export async function probeNodeStatus(
   return { failure, isMistake: true };
 }
 
-function validateStatus(
+export function validateStatus(
   status: unknown,
   hasLeader: boolean,
   role: string | undefined,

@@ -27,13 +27,13 @@ import { WrittenTypeTracker } from './values.ts';
 
 /** A target file's definition, and the error boundary in which its functions must run. */
 interface DefinitionWithErrorBoundary {
-  readonly definition: TargetDefinition;
+  readonly definition: Partial<TargetDefinition>;
   readonly code: UserCodeBoundary;
 }
 
 /** Wraps a target file's definition and enforces the contract that the harness relies on. */
 export function wrapWithContractChecks(
-  definition: TargetDefinition,
+  definition: Partial<TargetDefinition>,
   setup: { readonly code: UserCodeBoundary; readonly name: string },
 ): Target {
   const { code } = setup;
@@ -53,7 +53,7 @@ export function wrapWithContractChecks(
   return {
     name: definition.name ?? setup.name,
     readModes: [...(definition.readModes ?? ['default'])],
-    functions: [...definition.functions],
+    functions: [...(definition.functions ?? [])],
     hasLeader,
     roles,
     answersAlone,
@@ -74,7 +74,7 @@ export function wrapWithContractChecks(
     probe: (url, timeoutNs, isStrict = false) =>
       probeNodeStatus(file, { url, role: launcher.roleAt(url), isStrict }, timeoutNs),
     connect(url, options, nodeUrls) {
-      const connect = () => definition.connect(url, options);
+      const connect = () => definition.connect?.(url, options);
       const client = new ContractCheckingClient(code, connect, written, options.model);
       if (nodeUrls === undefined) return client;
       return {
@@ -93,7 +93,7 @@ function readPromisedConsistency(
   context: PromiseContext,
 ): ConsistencyPromise {
   const promise = asConsistencyPromise(
-    callUserFunction(code, 'promises', () => definition.promises(context)),
+    callUserFunction(code, 'promises', () => definition.promises?.(context)),
   );
   if (promise === undefined) {
     throw targetFileError(

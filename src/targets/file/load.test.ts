@@ -30,7 +30,7 @@ const literal = (change: Readonly<Record<string, string>> = {}): string =>
     .map(([name, value]) => `${name}: ${value}`)
     .join(', ');
 
-test('isTargetFile distinguishes file paths from target names', () => {
+test('isUserTarget distinguishes file paths from target names', () => {
   for (const specifier of ['./x', '/a/b.ts', 'x.ts', 'x.mjs', 'a/b'])
     expect(isTargetFileSpecifier(specifier)).toBe(true);
   for (const specifier of ['raft', 'etcd', 'my-store'])

@@ -1,12 +1,13 @@
 import { statSync } from 'node:fs';
 import path from 'node:path';
-import type { Target } from '../../contracts/target.ts';
+import type { LaunchSpec, Target } from '../../contracts/target.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { isModulePath } from '../../lib/module-path.ts';
 import { type LoadedModule, loadModule } from '../../lib/modules/load-module.ts';
 import { isRecord } from '../responses.ts';
-import { validateTargetDefinition } from './definition.ts';
+import { usesDriver, validateTargetDefinition } from './definition.ts';
 import { formatError } from './error-text.ts';
+import { GuardedLauncher } from './guarded-launch.ts';
 import { wrapWithContractChecks } from './guarded-target.ts';
 import { UserCodeTimeoutError, UserCodeBoundary } from './user-code.ts';
 
@@ -26,7 +27,16 @@ export interface LoadedTarget {
   readonly target: Target;
   /** The error boundary around the file's code. */
   readonly code: UserCodeBoundary;
+  /** For a file with `client`: the driver, and the members that the file itself declares. */
+  readonly driver?: { readonly spec: LaunchSpec; readonly declared: Partial<Target> };
 }
+
+/** A driver's handshake supplies these members, unless the file has them. */
+const DESCRIBED_MEMBERS = new Set(
+  'functions readModes promises probe hasLeader needsLeader protocol survives answersAlone'.split(
+    ' ',
+  ),
+);
 
 /**
  * Loads the `target` or default export of a file such as `--target ./my-target.ts`.
@@ -62,7 +72,13 @@ export async function loadTargetFile(specifier: string): Promise<LoadedTarget> {
   if (exported === undefined) throw noTargetError(specifier, Object.keys(loaded));
   const definition = validateTargetDefinition(specifier, exported);
   const name = path.basename(file).replace(/\.[a-z]+$/i, '');
-  return { target: wrapWithContractChecks(definition, { code, name }), code };
+  const target = wrapWithContractChecks(definition, { code, name });
+  if (!usesDriver(definition)) return { target, code };
+  const spec = new GuardedLauncher(definition, code).readDriverSpec(definition.client);
+  const members = Object.entries(target).filter(
+    ([member]) => !DESCRIBED_MEMBERS.has(member) || Reflect.get(definition, member) !== undefined,
+  );
+  return { target, code, driver: { spec, declared: Object.fromEntries(members) } };
 }
 
 function loadError(specifier: string, why: string, fix: string, cause?: unknown): UserError {

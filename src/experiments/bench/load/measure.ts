@@ -14,6 +14,7 @@ import {
   type BenchOperation,
   createOperationSampler,
 } from './operations.ts';
+import { prepareBenchClients } from './prepare.ts';
 import type { BenchCluster } from './store.ts';
 
 export interface BenchCombination {
@@ -51,6 +52,7 @@ export async function measureCombination(
   const { store, leadInMs, measuredMs, signal } = options;
   const { operation, connections, ratePerSecond } = combination;
   const leader = await store.findLeader();
+  await prepareBenchClients(store, store.url(leader), operation, connections);
   const meter = new ResourceMeter(store.getProcessGroups(), options.sender.pid);
   // The load does not wait for these requests: a stalled store would postpone its own measurement.
   const syncs: Promise<number | undefined>[] = [];

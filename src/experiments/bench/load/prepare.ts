@@ -43,6 +43,7 @@ export async function populateKeys(prepared: PrepareOptions): Promise<void> {
   const connect = () => store.target.connect(url, { model, readMode, inSessions: false });
   const writes = initialKeyWrites(data);
   const connections = Math.min(SETUP_CONNECTION_COUNT, writes.length);
+  await prepareBenchClients(store, url, writer, connections);
   const tally = new OperationCounter(OPERATION_TIMEOUT_NS);
   await performInvocations({ clock, connect, connections, signal, tally }, writes);
   const counts = tally.counts();
@@ -55,6 +56,16 @@ export async function populateKeys(prepared: PrepareOptions): Promise<void> {
     why: `the most frequent error was: ${counts.errorKinds[0]?.kind}`,
     fix: 'check the node logs; a smaller --value-size may help',
   });
+}
+
+/** Starts the processes of a client driver, so that their start is not measured. */
+export async function prepareBenchClients(
+  { target }: BenchCluster,
+  url: string,
+  { model, readMode }: BenchOperation,
+  connections: number,
+): Promise<void> {
+  await target.prepareClients?.(url, { model, readMode, inSessions: false }, connections);
 }
 
 /** Samples the store's responses for the bare server; undefined without HTTP requests. */

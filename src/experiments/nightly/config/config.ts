@@ -26,7 +26,8 @@ export interface SuiteConfig {
 }
 
 export interface SuiteTarget {
-  readonly target: string;
+  /** A value of `--target`. The options `client`, `start` and `bin` may replace it. */
+  readonly target?: string | undefined;
   /** The target's name in reports. It is required if a suite lists the same target twice. */
   readonly name?: string | undefined;
   /** The options of `gong run` for this target. They override those of the suite. */
@@ -37,6 +38,11 @@ export interface SuiteTarget {
 
 /** The options of `gong run`, with camel-case names: `--read-mode` is `readMode`. */
 export interface RunOptions {
+  readonly client?: string | undefined;
+  readonly start?: string | undefined;
+  readonly bin?: string | undefined;
+  readonly latency?: string | number | undefined;
+  readonly latencyDist?: string | undefined;
   readonly cluster?: string | undefined;
   readonly endpoints?: string | undefined;
   readonly compose?: string | undefined;

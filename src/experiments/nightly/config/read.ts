@@ -11,6 +11,11 @@ const nonEmptyString = z.string().min(1);
 const number = z.union([nonEmptyString, z.number()]);
 
 const options = z.strictObject({
+  client: nonEmptyString.optional(),
+  start: nonEmptyString.optional(),
+  bin: nonEmptyString.optional(),
+  latency: number.optional(),
+  latencyDist: nonEmptyString.optional(),
   cluster: nonEmptyString.optional(),
   endpoints: nonEmptyString.optional(),
   compose: nonEmptyString.optional(),
@@ -41,7 +46,7 @@ const options = z.strictObject({
 const settings = z.array(z.record(z.string(), number)).min(1);
 
 const target = z.strictObject({
-  target: nonEmptyString,
+  target: nonEmptyString.optional(),
   name: nonEmptyString.optional(),
   options: options.optional(),
   settings: settings.optional(),

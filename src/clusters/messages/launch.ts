@@ -1,0 +1,101 @@
+import { mkdirSync } from 'node:fs';
+import path from 'node:path';
+import type { Cluster, ProcessControl } from '../../contracts/cluster.ts';
+import { type NodeId, nodeId } from '../../contracts/names.ts';
+import type { LaunchSpec } from '../../contracts/target.ts';
+import { defined } from '../../lib/assert.ts';
+import { awaitAllSettled } from '../../lib/await-all-settled.ts';
+import { MILLISECOND } from '../../lib/duration.ts';
+import { ProcessGuardian } from '../../lib/processes/guardian.ts';
+import { KeyedSerialQueue } from '../../lib/serial-queue.ts';
+import { errorMessage } from '../../lib/text.ts';
+import { UserError } from '../../lib/user-error.ts';
+import { ExitReporter } from '../exit-reporter.ts';
+import { NodeProcesses } from '../local/node-processes.ts';
+import { MessageRouter, type RouterOptions } from './router.ts';
+
+const STOP_GRACE_MS = 300;
+
+export interface MessageClusterOptions extends RouterOptions {
+  readonly spec: LaunchSpec;
+  /** The parent of each node's data directory. It is removed with the cluster. */
+  readonly dataDir: string;
+  readonly logDir: string;
+}
+
+/** Maelstrom counts its nodes from n0, and programs depend on these names. */
+export function nameMaelstromNodes(count: number): readonly NodeId[] {
+  return Array.from({ length: count }, (_, i) => nodeId(`n${i}`));
+}
+
+/**
+ * Starts Maelstrom nodes as children of this process. Resolves when they run, which may be before
+ * they have responded to `init`.
+ *
+ * @throws UserError (`usage`, GONG-E035) if the program cannot run
+ */
+export async function launchMessageCluster(options: MessageClusterOptions): Promise<Cluster> {
+  const { nodes, spec, dataDir, logDir } = options;
+  await using owned = new AsyncDisposableStack();
+  const guardian = owned.use(new ProcessGuardian([dataDir]));
+  const exits = new ExitReporter();
+  const pids = new Map<NodeId, number>();
+  const children = new NodeProcesses((event) => {
+    if (event.type === 'spawned') return void pids.set(event.node, event.pid);
+    const { node, code, signal, lastLines, isExpected } = event;
+    pids.delete(node);
+    if (!isExpected) exits.report({ node, code, signal, lastLines });
+  });
+  owned.defer(() => children.stopAll(STOP_GRACE_MS));
+  const router = owned.use(new MessageRouter(options));
+  const start = async (node: NodeId): Promise<void> => {
+    const directory = path.join(dataDir, node);
+    mkdirSync(directory, { recursive: true });
+    const env = { ...spec.env, GONG_DATA_DIR: directory };
+    const logFile = path.join(logDir, `${node}.log`);
+    try {
+      await children.start(node, { ...spec, env }, logFile, (child) => {
+        guardian.watch(child);
+        const input = defined(child.stdin ?? undefined, 'the node has no input');
+        const connection = router.connect(
+          node,
+          input,
+          defined(child.stdout ?? undefined, 'the node has no output'),
+        );
+        child.once('exit', () => connection[Symbol.dispose]());
+      });
+    } catch (cause) {
+      throw new UserError({
+        kind: 'usage',
+        code: 'GONG-E035',
+        what: `node ${node} could not be started`,
+        why: errorMessage(cause),
+        fix: `check that ${spec.command} is executable, and that the interpreter in its first line exists`,
+        cause,
+      });
+    }
+  };
+  const queue = new KeyedSerialQueue();
+  const processes: ProcessControl = {
+    pid: (node) => pids.get(node),
+    start: (node) => queue.run(node, () => start(node)),
+    kill: (node) => queue.run(node, () => children.kill(node)),
+    stop: (node, graceNs) =>
+      queue.run(node, () => children.stopGracefully(node, graceNs / MILLISECOND)),
+    pause: (node) => queue.run(node, () => children.pause(node)),
+    resume: (node) => queue.run(node, () => children.resume(node)),
+  };
+  mkdirSync(logDir, { recursive: true });
+  // All nodes are connected before the first message of any node is read.
+  await awaitAllSettled(nodes.map(start));
+  const running = owned.move();
+  return {
+    nodes,
+    processes,
+    links: router.links,
+    messages: router,
+    url: (node) => `stdio://${node}`,
+    onUnexpectedExit: (listener) => exits.addExitListener(listener),
+    [Symbol.asyncDispose]: () => running.disposeAsync(),
+  };
+}

@@ -1,0 +1,52 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+
+/** Each input line lists the current process groups. The arguments are directories. */
+const SCRIPT = `
+while read -r line; do groups=$line; done
+for group in $groups; do kill -s KILL -- "-$group"; done
+[ $# -eq 0 ] || rm -rf -- "$@" || { sleep 1; rm -rf -- "$@"; }`;
+
+/**
+ * Kills process groups that this process started, even after this process has been killed. A paused
+ * or hung child never notices that its input has closed.
+ */
+export class ProcessGuardian implements AsyncDisposable {
+  readonly #shell: ChildProcess;
+  readonly #ended: Promise<unknown>;
+  readonly #groups = new Set<number>();
+
+  /** @param directories - are removed after the processes have been killed */
+  constructor(directories: readonly string[] = []) {
+    // A detached session keeps Ctrl-C from reaching the shell.
+    this.#shell = spawn('/bin/sh', ['-c', SCRIPT, 'gong-guardian', ...directories], {
+      detached: true,
+      stdio: ['pipe', 'ignore', 'ignore'],
+    });
+    this.#shell.stdin?.on('error', () => {});
+    this.#ended = once(this.#shell, 'exit').catch(() => {});
+  }
+
+  /** Guards the group of a detached child until the child exits. */
+  watch(child: ChildProcess): void {
+    const { pid } = child;
+    if (pid === undefined) return;
+    this.#groups.add(pid);
+    this.#publish();
+    child.once('exit', () => {
+      this.#groups.delete(pid);
+      this.#publish();
+    });
+  }
+
+  /** Kills the remaining groups and removes the directories. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#shell.stdin?.end();
+    await this.#ended;
+  }
+
+  #publish(): void {
+    const { stdin } = this.#shell;
+    if (stdin?.writable === true) stdin.write(`${[...this.#groups].join(' ')}\n`);
+  }
+}

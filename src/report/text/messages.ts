@@ -1,0 +1,23 @@
+import type { MessageCounts } from '../../lib/message.ts';
+import { plural } from '../../lib/text.ts';
+
+/** Describes the traffic of Maelstrom nodes or of a client driver. Returns no line for other runs. */
+export function describeMessageCounts(counts: MessageCounts | undefined): readonly string[] {
+  if (counts === undefined) return [];
+  const { routed, drivers, late, repeated } = counts;
+  const perOperation = (count: number): string =>
+    (count / Math.max(1, routed?.operations ?? 0)).toFixed(2);
+  const parts = [
+    routed && `${perOperation(routed.betweenNodes)} per operation between nodes`,
+    routed &&
+      routed.withServices > 0 &&
+      `${perOperation(routed.withServices)} per operation with services`,
+    routed && routed.dropped > 0 && `${routed.dropped} dropped`,
+    drivers && `${drivers.started} driver ${drivers.started === 1 ? 'process' : 'processes'}`,
+    drivers && drivers.crashed > 0 && `${drivers.crashed} crashed`,
+    drivers && drivers.hung > 0 && `${drivers.hung} replaced after a hang`,
+    late > 0 && `${plural(late, 'late response')} ignored`,
+    repeated > 0 && `${plural(repeated, 'repeated response')} ignored`,
+  ];
+  return [parts.filter((part) => typeof part === 'string').join(', ')];
+}

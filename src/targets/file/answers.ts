@@ -1,0 +1,106 @@
+/** Validates the answers of a user's client. A mistake in the client must not look like a violation. */
+import { isDeepStrictEqual } from 'node:util';
+import type { Json } from '../../../checker/index.ts';
+import type { Completion, Invocation } from '../../contracts/client.ts';
+import { isMultiKeyTransaction } from '../key-prefix.ts';
+import { isRecord, parseRespondingNode } from '../responses.ts';
+import { formatError } from './error-text.ts';
+import { isJson, type WrittenTypeTracker } from './values.ts';
+
+/** Operations whose result value must equal the invoked value. */
+const VALUE_ECHOING_FUNCTIONS = ['write', 'put', 'delete', 'cas'];
+/** Lock operations, which a store may decline with `applied: false`. */
+const LOCK_FUNCTIONS: readonly string[] = ['acquire', 'renew', 'release'];
+
+export interface AnswerContext {
+  readonly model: string;
+  readonly written: WrittenTypeTracker;
+}
+
+/** Formats an invocation as in `write 3 of k1`. */
+export function describeInvocation({ f, key, value }: Invocation): string {
+  const argument = value === null ? '' : ` ${JSON.stringify(value)}`;
+  return `${f}${argument}${key === undefined ? '' : ` of ${key}`}`;
+}
+
+/** @param bad - builds the error for an answer of the wrong form, from the end of its message */
+export function validateAnswer(
+  invocation: Invocation,
+  response: unknown,
+  { model, written }: AnswerContext,
+  bad: (why: string) => Error,
+): Completion {
+  if (!isRecord(response)) throw bad('must be an object with a type');
+  const served = parseRespondingNode(response);
+  const { type, error } = response;
+  if (type === 'fail' || type === 'info') {
+    return { type, error: formatError(error), ...served };
+  }
+  if (type !== 'ok') throw bad("must have the type 'ok', 'fail' or 'info'");
+  const value = validateResultValue(invocation, response['value'], written, bad);
+  // The transaction's condition did not hold.
+  if (invocation.f === 'txn' && response['applied'] === false) {
+    return isMultiKeyTransaction(invocation)
+      ? { type: 'fail', error: 'not applied', ...served }
+      : { type, value, applied: false, ...served };
+  }
+  const problem = isMultiKeyTransaction(invocation)
+    ? findTxnResultProblem(model, invocation.value, response['value'])
+    : undefined;
+  if (problem !== undefined) throw bad(problem);
+  const { applied } = response;
+  if (applied === false && LOCK_FUNCTIONS.includes(invocation.f))
+    return { type, value, applied, ...served };
+  if (invocation.f !== 'cas') return { type, value, ...served };
+  if (typeof applied !== 'boolean') throw bad('must include applied: true or applied: false');
+  return { type, value, ...(applied ? {} : { applied }), ...served };
+}
+
+function validateResultValue(
+  { f, value: invoked }: Invocation,
+  value: unknown,
+  written: WrittenTypeTracker,
+  bad: (why: string) => Error,
+): Json {
+  if (VALUE_ECHOING_FUNCTIONS.includes(f)) {
+    if (value === undefined || isDeepStrictEqual(value, invoked)) return invoked;
+    throw bad(`must have the value passed to ${f}, or no value`);
+  }
+  if (value === undefined && invoked !== null) return invoked;
+  if (!isJson(value)) throw bad('must have a JSON value; use null for an absent key');
+  const unexpectedType = written.findUnwrittenType(value);
+  if (unexpectedType !== undefined) {
+    throw bad(`has a ${unexpectedType} value, but no ${unexpectedType} was ever written`);
+  }
+  return value;
+}
+
+/**
+ * Validates a custom client's transaction result. A client that drops a micro-operation or returns
+ * numbers as strings would otherwise make the store look broken.
+ *
+ * @returns the problem, as the end of an error message, or undefined if the result is valid
+ */
+function findTxnResultProblem(model: string, invoked: Json, returned: unknown): string | undefined {
+  if (!Array.isArray(invoked)) return undefined;
+  if (!Array.isArray(returned) || returned.length !== invoked.length) {
+    return 'must contain all micro-operations of the transaction, with the reads filled in';
+  }
+  const microOps = invoked as readonly (readonly Json[])[];
+  for (const [i, [operation, key, written]] of microOps.entries()) {
+    const microOp: readonly unknown[] = Array.isArray(returned[i]) ? returned[i] : [];
+    const [actualType, actualKey, value] = microOp;
+    if (actualType !== operation || actualKey !== key || (operation !== 'r' && value !== written)) {
+      return `changes micro-operation ${i + 1}; only reads may be filled in`;
+    }
+    if (operation !== 'r') continue;
+    if (model === 'list-append') {
+      if (Array.isArray(value) && value.every(Number.isInteger)) continue;
+      return `must read a list of integers in micro-operation ${i + 1}; use [] for an absent key`;
+    }
+    if (value !== null && !Number.isInteger(value)) {
+      return `must read an integer in micro-operation ${i + 1}; use null for an absent key`;
+    }
+  }
+  return undefined;
+}
