@@ -24,9 +24,9 @@ type request struct {
 	URL       string
 	ReadMode  string `json:"read_mode"`
 	Key       string
-	Value     any
-	From      any
-	To        any
+	Value     json.RawMessage
+	From      json.RawMessage
+	To        json.RawMessage
 }
 
 type object = map[string]any
@@ -35,6 +35,21 @@ var client = http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 100}}
 
 func failure(code int, text any) object {
 	return object{"type": "error", "code": code, "text": text}
+}
+
+// encode returns the JSON text of a value, because the node stores only strings. Null means absent.
+func encode(value json.RawMessage) any {
+	if string(value) == "null" {
+		return nil
+	}
+	return string(value)
+}
+
+func decode(stored any) any {
+	if text, isPresent := stored.(string); isPresent {
+		return json.RawMessage(text)
+	}
+	return nil
 }
 
 // call returns either the node's result or an error response.
@@ -97,9 +112,9 @@ func perform(node, r request) object {
 	case "read":
 		result, problem = call(r, "GET", key+"?consistency="+node.ReadMode, nil)
 	case "write":
-		result, problem = call(r, "PUT", key, object{"value": r.Value})
+		result, problem = call(r, "PUT", key, object{"value": encode(r.Value)})
 	case "cas":
-		result, problem = call(r, "POST", key+"/cas", object{"from": r.From, "to": r.To})
+		result, problem = call(r, "POST", key+"/cas", object{"from": encode(r.From), "to": encode(r.To)})
 	default:
 		problem = failure(10, r.Type+" is not supported")
 	}
@@ -110,8 +125,10 @@ func perform(node, r request) object {
 		return object{"role": result["role"], "term": result["term"]}
 	case result["applied"] == false:
 		return failure(22, "the key has another value")
+	case r.Type == "read":
+		return object{"value": decode(result["value"])}
 	default:
-		return object{"value": result["value"]}
+		return object{}
 	}
 }
 

@@ -49,17 +49,19 @@ function request(route, payload) {
   return new Promise((resolve) => (connection.resolve = resolve));
 }
 
+const encode = (value) => (value === null ? null : JSON.stringify(value));
+
 async function perform({ type, key, value, from, to }) {
   const result = await (type === 'read'
     ? request(`GET /kv/${key}?consistency=${node.read_mode}`)
     : type === 'write'
-      ? request(`PUT /kv/${key}`, { value })
-      : request(`POST /kv/${key}/cas`, { from, to }));
+      ? request(`PUT /kv/${key}`, { value: encode(value) })
+      : request(`POST /kv/${key}/cas`, { from: encode(from), to: encode(to) }));
   if ('error' in result)
     return { type: 'error', code: result.definite ? 11 : 13, text: result.error };
   return result.applied === false
     ? { type: 'error', code: 22 }
-    : { type: `${type}_ok`, value: result.value };
+    : { type: `${type}_ok`, value: JSON.parse(result.value) };
 }
 
 /** Each fault has variants. A variant strikes before or after the store has performed the request. */
