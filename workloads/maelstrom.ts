@@ -74,7 +74,7 @@ function adaptTransactions(workload: Workload, name: string): Workload {
   return { ...workload, name, settings, burstSize: BURST.length };
 }
 
-/** Creates a workload of one function without keys, whose results need no final reads. */
+/** Creates a workload of one function without keys, whose final operations show that the nodes still serve. */
 function makeKeylessWorkload(
   named: Pick<Workload, 'name' | 'about' | 'finds' | 'functions' | 'mutations'>,
   draw: (index: number) => Invocation,
@@ -88,7 +88,7 @@ function makeKeylessWorkload(
       let count = 0;
       return {
         next: () => invokeInstruction(draw(count++)),
-        finalReads: () => [],
+        finalReads: () => Array.from({ length: BURST.length }, () => draw(count++)),
         takeFinishedKeys: () => [],
       };
     },

@@ -5,7 +5,7 @@ import { perturbNamespaceResponse } from './namespace.ts';
 
 /** The functions that may respond with `applied: false`. */
 const CONDITIONAL_FUNCTIONS = ['cas', 'delete', 'renew'];
-/** The functions whose result depends on the state of the object. */
+/** The functions that have a result of their own. */
 const STATE_READING_FUNCTIONS = [
   'read',
   'get',
@@ -16,6 +16,7 @@ const STATE_READING_FUNCTIONS = [
   'renew',
   'txn',
   'generate',
+  'echo',
   'list',
 ];
 /** For each reading function: the functions whose arguments it may return. */

@@ -52,6 +52,7 @@ const NON_REGISTER_FIXTURES: readonly (readonly [string, number, Partial<Simulat
   ['bank', 23, {}],
   ['overdraft-bank', 24, {}],
   ['kubernetes', 25, {}],
+  ['echo', 26, {}],
 ];
 
 /** Small stored histories, with at least one valid and one invalid history per model. */

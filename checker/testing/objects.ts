@@ -380,6 +380,11 @@ export function simulationForModel(model: string, hasAppends: boolean): ObjectSi
       return { createObject: bankFactory(-Infinity), generateCall: generateBankCall };
     case 'unique-ids':
       return { createObject: createIdGenerator, generateCall: () => read('generate') };
+    case 'echo':
+      return {
+        createObject: () => ({ call: (_, value) => ({ type: 'ok', value }) }),
+        generateCall: ({ value }) => ({ f: 'echo', value: value() }),
+      };
     case 'txn-kv':
       return { createObject: createTxnStore, generateCall: generateConditionalTxn };
     case 'lagging-register':

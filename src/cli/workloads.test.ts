@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { MODELS } from '../../checker/index.ts';
-import { workloads } from '../../workloads/index.ts';
+import { maelstromWorkloads, namedWorkloads, workloads } from '../../workloads/index.ts';
 import { makeEtcdTarget } from '../targets/etcd/index.ts';
 import { makeRaftTarget } from '../targets/raft/index.ts';
 import { targetsForWorkload } from '../targets/index.ts';
@@ -23,7 +23,7 @@ function gong(...args: readonly string[]) {
   return { status, stdout, stderr };
 }
 
-const all = [...workloads.values()];
+const all = [...namedWorkloads.values()];
 
 test('gong workloads lists each workload with its targets and description', () => {
   const { status, stdout } = gong('workloads');
@@ -31,7 +31,8 @@ test('gong workloads lists each workload with its targets and description', () =
   expect(stdout).toBe(describeWorkloads(all));
   const rows = stdout.split('\n').map((line) => line.trim().split(/ {2,}/));
   for (const workload of all) {
-    const targets = targetsForWorkload(workload);
+    const ofMaelstrom = maelstromWorkloads.has(workload.name) ? ['--bin'] : [];
+    const targets = [...ofMaelstrom, ...targetsForWorkload(workload)];
     expect(targets).not.toEqual([]);
     const row = rows.find(([first]) => first === workload.name);
     expect(row).toEqual([workload.name, targets.join(', '), workload.about]);
@@ -76,7 +77,7 @@ test('gong workloads --json prints the same workloads as the table', () => {
 });
 
 test('every workload is supported by its model and by the reference node, or by etcd if it uses watches', () => {
-  for (const { model, functions, mutations, inSessions = false } of all) {
+  for (const { model, functions, mutations, inSessions = false } of workloads.values()) {
     const target = functions.includes('watch') ? makeEtcdTarget() : makeRaftTarget();
     const { models = [] } = target.promises({ readMode: 'linearizable', settings: {} });
     expect(target.functions).toEqual(expect.arrayContaining([...functions]));

@@ -1,4 +1,4 @@
-import { namedWorkloads } from '../../workloads/index.ts';
+import { maelstromWorkloads, namedWorkloads } from '../../workloads/index.ts';
 import type { Workload, WorkloadSetting } from '../contracts/workload.ts';
 import { formatTable } from '../report/text/table.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
@@ -53,17 +53,18 @@ export function describeWorkloads(all: readonly Workload[]): string {
   return [
     ...formatTable([
       ['WORKLOAD', 'TARGETS', 'DESCRIPTION'],
-      ...all.map((workload) => [
-        workload.name,
-        targetsForWorkload(workload).join(', '),
-        workload.about,
-      ]),
+      ...all.map((workload) => [workload.name, listTargets(workload), workload.about]),
     ]),
     '',
     'To see what a workload detects, its requirements and its settings: gong workloads queue',
     'To run it: gong run --workload queue',
     '',
   ].join('\n');
+}
+
+function listTargets(workload: Workload): string {
+  const ofMaelstrom = maelstromWorkloads.has(workload.name) ? ['--bin'] : [];
+  return [...ofMaelstrom, ...targetsForWorkload(workload)].join(', ');
 }
 
 export function describeWorkloadDetails(workload: Workload): string {
@@ -79,7 +80,7 @@ export function describeWorkloadDetails(workload: Workload): string {
   return [
     `${name}: ${about}`,
     `  detects    ${finds}`,
-    `  targets    ${targetsForWorkload(workload).join(', ')}, or a custom target that implements these functions:`,
+    `  targets    ${listTargets(workload)}, or a custom target that implements these functions:`,
     `  functions  ${functions.join(', ')}${inSessions === true ? ', in sessions' : ''}`,
     `  model      ${model} (gong check ${workload.isolationBy === 'dependencies' ? '--isolation' : '--model'})`,
     '',

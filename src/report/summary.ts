@@ -182,7 +182,9 @@ function measurementsSection({ statistics, load }: LoadedRunDirectory): readonly
       `${formatDuration(unavailability.durationNs)}, from ` +
       `${formatTimeSinceStart(unavailability.startNs)}.`,
     ...(errors === undefined ? [] : [`Errors: ${escapeMarkdown(errors)}.`]),
-    ...describeMessageCounts(statistics.messages).map((line) => `Messages: ${line}.`),
+    ...describeMessageCounts(statistics.messages).map(
+      ({ label, text }) => `Counts of ${label}: ${text}.`,
+    ),
     ...describeRequestedRate(load),
   ];
 }

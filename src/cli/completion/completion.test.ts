@@ -5,7 +5,7 @@ import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { MODELS } from '../../../checker/index.ts';
 import { nemeses } from '../../../nemesis/index.ts';
-import { workloads } from '../../../workloads/index.ts';
+import { namedWorkloads as workloads } from '../../../workloads/index.ts';
 import { type Shell, SHELLS } from './shells.ts';
 import { listCompletions } from './values.ts';
 

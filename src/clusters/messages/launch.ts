@@ -6,7 +6,7 @@ import type { LaunchSpec } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import { ProcessGuardian } from '../../lib/processes/guardian.ts';
+import { ProcessWatchdog } from '../../lib/processes/watchdog.ts';
 import { KeyedSerialQueue } from '../../lib/serial-queue.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
@@ -37,11 +37,14 @@ export function nameMaelstromNodes(count: number): readonly NodeId[] {
 export async function launchMessageCluster(options: MessageClusterOptions): Promise<Cluster> {
   const { nodes, spec, dataDir, logDir } = options;
   await using owned = new AsyncDisposableStack();
-  const guardian = owned.use(new ProcessGuardian([dataDir]));
+  const watchdog = owned.use(new ProcessWatchdog([dataDir]));
   const exits = new ExitReporter();
   const pids = new Map<NodeId, number>();
   const children = new NodeProcesses((event) => {
-    if (event.type === 'spawned') return void pids.set(event.node, event.pid);
+    if (event.type === 'spawned') {
+      pids.set(event.node, event.pid);
+      return;
+    }
     const { node, code, signal, lastLines, isExpected } = event;
     pids.delete(node);
     if (!isExpected) exits.report({ node, code, signal, lastLines });
@@ -55,7 +58,7 @@ export async function launchMessageCluster(options: MessageClusterOptions): Prom
     const logFile = path.join(logDir, `${node}.log`);
     try {
       await children.start(node, { ...spec, env }, logFile, (child) => {
-        guardian.watch(child);
+        watchdog.watch(child);
         const input = defined(child.stdin ?? undefined, 'the node has no input');
         const connection = router.connect(
           node,

@@ -139,6 +139,8 @@ export class MessageRouter implements MessageNetwork, Disposable {
     const sentNs = this.#options.clock.now();
     const service = this.#services.get(to);
     if (this.#nodes.has(to)) this.#routeToNode(sentNs, from, to, line);
+    else if (service !== undefined && this.#services.has(src))
+      this.#reject(from, 'sent a request whose src is a service', text);
     else if (service !== undefined && isMessageBody(body)) {
       this.#routed.withServices++;
       this.#afterLatency(() => {

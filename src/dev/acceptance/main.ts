@@ -19,6 +19,8 @@ import { counterexamples } from './scenarios/counterexamples.ts';
 import { defaultRuns } from './scenarios/default-runs.ts';
 import { docker } from './scenarios/docker.ts';
 import { dockerKilled } from './scenarios/docker-killed.ts';
+import { brokenDrivers, drivers, driverSpeed } from './scenarios/drivers.ts';
+import { maelstrom, maelstromRaft, maelstromSpeed } from './scenarios/maelstrom.ts';
 import { durability } from './scenarios/durability.ts';
 import { errors } from './scenarios/errors.ts';
 import { etcd } from './scenarios/etcd.ts';
@@ -106,6 +108,12 @@ const SCENARIOS: readonly Scenario[] = [
   huntKilled,
   huntStores,
   huntSound,
+  drivers,
+  brokenDrivers,
+  driverSpeed,
+  maelstrom,
+  maelstromRaft,
+  maelstromSpeed,
   setupMistakes,
   ownCluster,
   ownImage,

@@ -39,7 +39,7 @@ const ERROR_TEXT_OVERRIDES: Readonly<Record<string, string>> = {
   'GONG-E292': 'no read of the history could be measured for staleness',
   'GONG-E340': 'gong compare needs two variants',
   'GONG-E360': 'gong sweep needs at least two values in each dimension',
-  'GONG-E387': 'the options of gong init do not describe nodes that Gong can reach or start',
+  'GONG-E387': 'the options do not describe nodes that Gong can reach or start',
   'GONG-E403': 'a setting of the target consul is unknown or invalid',
   'GONG-E404': 'the target consul does not support an operation of the workload',
   'GONG-E405': 'the target redis does not support an operation of the workload',
@@ -51,6 +51,8 @@ const ERROR_TEXT_OVERRIDES: Readonly<Record<string, string>> = {
   'GONG-E431': 'a setting of the target zookeeper is unknown or invalid',
   'GONG-E440': 'the target nats has no settings',
   'GONG-E465': 'a SQL target does not support an operation of the workload',
+  'GONG-E610': 'a driver or a Maelstrom node printed a line that violates the message protocol',
+  'GONG-E614': '--client, --start, --bin or an option of --bin conflicts with another option',
   'GONG-E520': '--from and --to do not match the faults or the target',
 };
 

@@ -23,6 +23,7 @@ export type TestDependency =
   | 'postgres'
   | 'mariadb'
   | 'python'
+  | 'go'
   | 'docker'
   | 'compose'
   | 'netns'
@@ -70,6 +71,10 @@ const DEPENDENCY_PROBES: Readonly<
     spawnSync('python3', ['-c', 'import ssl']).status === 0
       ? undefined
       : 'Python is not installed (Debian: python3)',
+  go: () =>
+    spawnSync('go', ['version']).status === 0
+      ? undefined
+      : 'Go is not installed (Debian: golang-go)',
   docker: whyDockerMissing,
   compose: () => findComposeProgram().then(() => undefined, errorMessage),
   netns() {

@@ -22,7 +22,7 @@ test("the flags that expose a planted bug are inserted before the user's flags",
   ]);
   // An already expanded command line is not expanded again.
   const written = await addImpliedArgs(['run', ...own]);
-  expect(await addImpliedArgs(written)).toBe(written);
+  expect(await addImpliedArgs(written)).toEqual(written);
   const scheduled = ['--defect', 'forwarded-twice', '--schedule', 'faults.json'];
   const args = await addImpliedArgs(['run', ...scheduled]);
   expect(args.slice(1 + EXPOSING_FLAGS.length, -scheduled.length)).toContain('none');
@@ -30,7 +30,7 @@ test("the flags that expose a planted bug are inserted before the user's flags",
 
 test('a command line without gong run --defect is left unchanged', async () => {
   for (const line of [['run', '--nodes', '3'], ['sim', '--defect', 'vote-twice'], []]) {
-    expect(await addImpliedArgs(line)).toBe(line);
+    expect(await addImpliedArgs(line)).toEqual(line);
   }
 });
 

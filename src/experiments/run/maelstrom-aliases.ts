@@ -70,7 +70,9 @@ export async function translateMaelstromFlags(
   }
   if (!context.hasBin || given('--operation-timeout') !== undefined) return translated;
   const latencyMs = (parseDuration(withUnit(given('--latency') ?? '0', 'ms')) ?? 0) / MILLISECOND;
-  const timeoutMs = Math.max((workload ?? 'lin-kv') === 'lin-kv' ? 1000 : 5000, 10 * latencyMs);
+  const isLinKv =
+    workload === undefined ? !translated.includes('--isolation') : workload === 'lin-kv';
+  const timeoutMs = Math.max(isLinKv ? 1000 : 5000, 10 * latencyMs);
   return [...translated, '--operation-timeout', `${Math.ceil(timeoutMs)}ms`];
 }
 

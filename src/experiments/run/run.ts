@@ -49,6 +49,7 @@ import { collectRunFacts, saveReports } from './save.ts';
 import { isMissingProgramError, recordVersions } from './tested-program.ts';
 import { adoptServerReportedSettings } from './server-settings.ts';
 import { formatPlantedBugWarning, describePlan } from './text.ts';
+import { allowPartitionsOfTwoNodes } from './usable-faults.ts';
 import { makeRunView, type RunProgressDisplay } from './view.ts';
 import { describeDocumentedAnomalies } from './system.ts';
 import {
@@ -309,7 +310,7 @@ async function executeOnCluster(
     return await executeRun({
       ...config,
       plantedBug: config.defect?.name,
-      nemeses: hooks.nemeses ?? nemeses,
+      nemeses: hooks.nemeses ?? allowPartitionsOfTwoNodes(target, nemeses),
       concurrentTask: hooks.beside,
       seeksOverlap: hooks.seeksOverlap,
       paths,

@@ -133,7 +133,9 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
   );
   // A built-in target may be launched by a wrapper, and its program is already recorded.
   const [executable] = config.isUserTarget && executables.size === 1 ? executables : [];
-  if (executable !== undefined) await recordProgramPath(paths.manifest, executable);
+  // The shell of a command is not the tested program.
+  if (executable !== undefined && path.basename(executable) !== 'sh')
+    await recordProgramPath(paths.manifest, executable);
   started.move();
   return cluster;
 }

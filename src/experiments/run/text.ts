@@ -80,7 +80,8 @@ function describeCluster(config: RunConfig): string {
   );
   if (services !== undefined)
     return `${count} in a copy of the Compose stack: ${services.join(', ')}`;
-  if (config.maelstrom !== undefined) return `${count} on this machine, with routed messages`;
+  if (config.maelstrom !== undefined)
+    return `${plural(nodes, 'Maelstrom node')} on this machine, with routed messages`;
   if (config.isInNamespaces) return `${count}, one network namespace each`;
   return isInContainers
     ? `${count}, one container each`

@@ -51,7 +51,7 @@ export function adaptShapesToTarget(
   all: NemesesByKind,
   specs: string,
 ): NemesesByKind {
-  const nemeses = target.answersAlone === true ? allowPartitionsOfTwoNodes(all) : all;
+  const nemeses = allowPartitionsOfTwoNodes(target, all);
   if (target.hasLeader === true) return nemeses;
   // A fixed primary can be identified, but there is no failover if it is hit.
   const isPossible = ({ hitsLeader, needsLeader = false }: NemesisShape): boolean =>
@@ -71,7 +71,8 @@ export function adaptShapesToTarget(
 }
 
 /** Nodes that serve clients alone need no side with a quorum. */
-function allowPartitionsOfTwoNodes(nemeses: NemesesByKind): NemesesByKind {
+export function allowPartitionsOfTwoNodes(target: Target, nemeses: NemesesByKind): NemesesByKind {
+  if (target.answersAlone !== true) return nemeses;
   const partition = defined(nemeses.get('partition'), 'the partition fault is missing');
   const shapes = partition.shapes.map((one) =>
     ['one', 'one-way'].includes(one.shape) ? { ...one, nodesMin: 2 } : one,

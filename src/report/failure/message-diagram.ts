@@ -78,8 +78,9 @@ async function listAnomalies(
         pending.delete(event.process);
         if (wanted.has(event.index + 1)) pending.set(event.process, event);
         if (invoked === undefined) continue;
-        const { f, node = null, time: invokeTime, index } = invoked;
-        byLine.set(index + 1, { f, node, invokeTime, returnTime: event.time, isCulprit: true });
+        const { f, key = null, value: input, node = null, time: invokeTime, index } = invoked;
+        const completed = { output: event.value, returnTime: event.time };
+        byLine.set(index + 1, { f, key, input, node, invokeTime, ...completed, isCulprit: true });
       }
       if (byLine.size === wanted.size) break;
     }

@@ -1,10 +1,5 @@
 /** Selects the messages that explain a violation. */
-import {
-  CLIENT_NAME_PATTERN,
-  GONG_CLIENT,
-  isMessageBody,
-  type MessageBody,
-} from '../../lib/message.ts';
+import { CLIENT_NAME_PATTERN, isMessageBody, type MessageBody } from '../../lib/message.ts';
 import type { LoggedMessage } from '../../results/message-log.ts';
 
 /** Each operation shows at most this many messages between nodes and services. */
@@ -16,6 +11,9 @@ const FOLLOW_UP_NS = 1e6;
 
 export interface DiagramOperation {
   readonly f: string;
+  readonly key: string | null;
+  readonly input: unknown;
+  readonly output: unknown;
   readonly node: string | null;
   readonly invokeTime: number;
   readonly returnTime: number | null;
@@ -84,28 +82,47 @@ export function selectDiagramRows(
     .map((message) => ({ message, operation: rows.get(message) }));
 }
 
-/** The history has no message ids. An operation's own exchange fills its interval most tightly. */
+/** Formats arguments or a result so that an operation and its message agree: the key `k3` is 3. */
+function fingerprint(...values: readonly unknown[]): string {
+  return JSON.stringify(values)
+    .replaceAll(/"k(\d+)"/g, '$1')
+    .replaceAll('[]', 'null');
+}
+
+function isRequestOf(message: LoggedMessage, { f, key, input, node }: DiagramOperation): boolean {
+  const body = bodyOf(message);
+  const argument = f === 'cas' ? [body['from'], body['to']] : (body['value'] ?? body[f]);
+  return (
+    CLIENT_NAME_PATTERN.test(message.from) &&
+    message.to === node &&
+    fingerprint(body['type'], body['key'], argument) === fingerprint(f, key, input)
+  );
+}
+
+/**
+ * The history has no message ids. Among equal requests, an operation's own one has its result, and
+ * fills its interval most tightly.
+ */
 function findExchange(
   messages: readonly LoggedMessage[],
-  { f, node, returnTime }: DiagramOperation,
+  operation: DiagramOperation,
 ): readonly LoggedMessage[] {
-  const requests = messages.filter(
-    (one) =>
-      CLIENT_NAME_PATTERN.test(one.from) &&
-      one.from !== GONG_CLIENT &&
-      one.to === node &&
-      bodyOf(one)['type'] === f,
-  );
+  const requests = messages.filter((one) => isRequestOf(one, operation));
   const responses = new Map(
     messages
       .filter(({ to }) => CLIENT_NAME_PATTERN.test(to))
       .toReversed()
       .map((one) => [bodyOf(one)['in_reply_to'], one]),
   );
-  const answered = requests.flatMap((request) => {
+  const exchanges = requests.flatMap((request) => {
     const response = responses.get(bodyOf(request)['msg_id']);
-    return response === undefined ? [] : [[request, response] as const];
+    if (response === undefined) return [];
+    const { value, id, txn } = bodyOf(response);
+    const hasResult = fingerprint(value ?? id ?? txn) === fingerprint(operation.output);
+    return [{ pair: [request, response], hasResult, ns: response.sent - request.sent }];
   });
-  const [longest] = answered.toSorted(([a, b], [c, d]) => d.sent - c.sent - (b.sent - a.sent));
-  return returnTime === null || longest === undefined ? requests.slice(0, 1) : longest;
+  const [best] = exchanges.toSorted(
+    (a, b) => Number(b.hasResult) - Number(a.hasResult) || b.ns - a.ns,
+  );
+  return operation.returnTime === null || best === undefined ? requests.slice(0, 1) : best.pair;
 }

@@ -122,7 +122,7 @@ function formatRunHeaderFacts({
         `outcome; ${Math.round(okPerSecond)} ok/s; longest unavailability ` +
         `${formatDuration(unavailability.durationNs)}, from ` +
         formatTimeSinceStart(unavailability.startNs),
-      ...describeMessageCounts(statistics.messages).map((line) => `messages: ${line}`),
+      ...describeMessageCounts(statistics.messages).map(({ label, text }) => `${label}: ${text}`),
     );
   }
   if (verdict !== undefined && verdict.stale.total > 0) {

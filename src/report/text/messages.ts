@@ -2,7 +2,9 @@ import type { MessageCounts } from '../../lib/message.ts';
 import { plural } from '../../lib/text.ts';
 
 /** Describes the traffic of Maelstrom nodes or of a client driver. Returns no line for other runs. */
-export function describeMessageCounts(counts: MessageCounts | undefined): readonly string[] {
+export function describeMessageCounts(
+  counts: MessageCounts | undefined,
+): readonly { readonly label: string; readonly text: string }[] {
   if (counts === undefined) return [];
   const { routed, drivers, late, repeated } = counts;
   const perOperation = (count: number): string =>
@@ -13,11 +15,12 @@ export function describeMessageCounts(counts: MessageCounts | undefined): readon
       routed.withServices > 0 &&
       `${perOperation(routed.withServices)} per operation with services`,
     routed && routed.dropped > 0 && `${routed.dropped} dropped`,
-    drivers && `${drivers.started} driver ${drivers.started === 1 ? 'process' : 'processes'}`,
+    drivers && `${drivers.started} started`,
     drivers && drivers.crashed > 0 && `${drivers.crashed} crashed`,
     drivers && drivers.hung > 0 && `${drivers.hung} replaced after a hang`,
     late > 0 && `${plural(late, 'late response')} ignored`,
     repeated > 0 && `${plural(repeated, 'repeated response')} ignored`,
   ];
-  return [parts.filter((part) => typeof part === 'string').join(', ')];
+  const text = parts.filter((part) => typeof part === 'string').join(', ');
+  return [{ label: drivers === undefined ? 'messages' : 'drivers', text }];
 }

@@ -25,7 +25,7 @@ export function describeStatistics(statistics: RunStatisticsSnapshot): string[] 
       `${Math.round(okPerSecond)} ok/s`,
     ...formatLatencyTables(statistics),
     ...(errors === undefined ? [] : [`errors  ${errors}`]),
-    ...describeMessageCounts(statistics.messages).map((line) => `messages  ${line}`),
+    ...describeMessageCounts(statistics.messages).map(({ label, text }) => `${label}  ${text}`),
     ...describeUnavailability('unavailable', all),
     // The overall figures hide a period in which only writes failed.
     ...(mutations === null ||

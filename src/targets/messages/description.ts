@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { z } from 'zod';
 import { ISOLATION_LEVELS } from '../../../checker/index.ts';
+import { namedWorkloads } from '../../../workloads/index.ts';
 import { ANOMALY_KINDS } from '../../contracts/anomaly.ts';
 import type { ConsistencyPromise, LaunchSpec } from '../../contracts/target.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
@@ -14,7 +15,7 @@ import {
   handshakeError,
   invalidResponseError,
 } from '../../lib/message.ts';
-import { ProcessGuardian } from '../../lib/processes/guardian.ts';
+import { ProcessWatchdog } from '../../lib/processes/watchdog.ts';
 import { HANDSHAKE_TIMEOUT_NS } from './driver-pool.ts';
 import { DriverProcess } from './driver-process.ts';
 
@@ -62,6 +63,11 @@ const DESCRIPTION_SCHEMA = z.strictObject({
 /** Libraries often reuse the body of a request for its response. */
 const IGNORED_FIELDS = new Set(['type', 'msg_id', 'in_reply_to', 'read_mode', 'settings']);
 
+/** The functions decide about these models. `txn` has several forms, so a driver must name its models. */
+const PLAIN_MODELS = [...namedWorkloads.values()].flatMap(({ functions, model }) =>
+  functions.includes('txn') ? [] : [model],
+);
+
 /** A hunt resolves dozens of configurations, and a driver may take seconds to start. */
 const descriptions = new Map<string, Promise<DriverDescription>>();
 
@@ -78,14 +84,14 @@ export function describeDriver(request: DescribeRequest): Promise<DriverDescript
 async function requestDescription(request: DescribeRequest): Promise<DriverDescription> {
   const { spec, isolation, settings } = request;
   await using directory = await mkdtempDisposable(path.join(tmpdir(), 'gong-'));
-  await using guardian = new ProcessGuardian([directory.path]);
+  await using watchdog = new ProcessWatchdog([directory.path]);
   const logFile = path.join(directory.path, 'driver.log');
   const errors: Error[] = [];
   await using driver = new DriverProcess({
     spec,
     node: 'driver',
     logFile,
-    guardian,
+    watchdog,
     ignored: { late: 0, repeated: 0 },
     onProtocolError: (error) => errors.push(error),
   });
@@ -111,7 +117,11 @@ async function requestDescription(request: DescribeRequest): Promise<DriverDescr
   for (const mode of first.read_modes) {
     const { consistency, note, allows, isolation: level, models } = await describe(mode);
     const strength = consistency === 'weaker' ? { consistency, note, allows } : { consistency };
-    promises.set(mode, { ...strength, isolation: level, models });
+    promises.set(mode, {
+      ...strength,
+      isolation: level,
+      models: models && [...models, ...PLAIN_MODELS],
+    });
   }
   return {
     name: first.name,

@@ -13,7 +13,7 @@ import {
   type MessageCounts,
   type RequestOutcome,
 } from '../../lib/message.ts';
-import { ProcessGuardian } from '../../lib/processes/guardian.ts';
+import { ProcessWatchdog } from '../../lib/processes/watchdog.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import { DriverProcess } from './driver-process.ts';
 import { splitUrl } from './status.ts';
@@ -56,7 +56,7 @@ interface Slot {
  */
 export class DriverPool implements AsyncDisposable {
   readonly #options: DriverPoolOptions;
-  readonly #guardian = new ProcessGuardian();
+  readonly #watchdog = new ProcessWatchdog();
   /** The slots of each node URL and set of options. */
   readonly #slots = new Map<string, Slot[]>();
   readonly #running = new Set<DriverProcess>();
@@ -110,7 +110,7 @@ export class DriverPool implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
     await Promise.all(Array.from(this.#running, (one) => one[Symbol.asyncDispose]()));
-    await this.#guardian[Symbol.asyncDispose]();
+    await this.#watchdog[Symbol.asyncDispose]();
   }
 
   /** Prefers a process that is not busy with a request that has timed out. */
@@ -192,7 +192,7 @@ export class DriverPool implements AsyncDisposable {
       spec: this.#options.spec,
       node: slot.node,
       logFile: this.#logFile(slot.node),
-      guardian: this.#guardian,
+      watchdog: this.#watchdog,
       ignored: this.#ignored,
       onProtocolError: (error) => (this.#error ??= error),
     });

@@ -3,7 +3,7 @@ import { closeSync, openSync } from 'node:fs';
 import type { LaunchSpec } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { type MessageBody, protocolError, type RequestOutcome } from '../../lib/message.ts';
-import type { ProcessGuardian } from '../../lib/processes/guardian.ts';
+import type { ProcessWatchdog } from '../../lib/processes/watchdog.ts';
 import { MessagePipe } from '../../lib/processes/message-pipe.ts';
 import {
   type IgnoredResponseCounts,
@@ -20,7 +20,7 @@ export interface DriverProcessOptions {
   readonly node: string;
   /** Receives standard error. */
   readonly logFile: string;
-  readonly guardian: ProcessGuardian;
+  readonly watchdog: ProcessWatchdog;
   readonly ignored: IgnoredResponseCounts;
   readonly onProtocolError: (error: UserError) => void;
 }
@@ -38,7 +38,7 @@ export class DriverProcess implements AsyncDisposable {
   #lastId = 0;
 
   constructor(options: DriverProcessOptions) {
-    const { spec, logFile, guardian, ignored } = options;
+    const { spec, logFile, watchdog, ignored } = options;
     this.#options = options;
     this.#requests = new PendingRequests(ignored);
     const log = openSync(logFile, 'a');
@@ -50,7 +50,7 @@ export class DriverProcess implements AsyncDisposable {
       cwd: spec.cwd,
     });
     closeSync(log);
-    guardian.watch(child);
+    watchdog.watch(child);
     this.#child = child;
     const output = defined(child.stdout ?? undefined, 'the driver has no output');
     this.#pipe = new MessagePipe(

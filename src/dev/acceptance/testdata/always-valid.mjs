@@ -5,6 +5,9 @@ registerHooks({
   load(url, context, next) {
     const loaded = next(url, context);
     if (!url.endsWith('/src/results/verdict-exit.ts')) return loaded;
-    return { ...loaded, source: String(loaded.source).replaceAll('EXIT.violation', 'EXIT.pass') };
+    return {
+      ...loaded,
+      source: Buffer.from(loaded.source).toString().replaceAll('EXIT.violation', 'EXIT.pass'),
+    };
   },
 });

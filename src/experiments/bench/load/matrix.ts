@@ -66,9 +66,14 @@ async function findThroughputKnee(
 async function warmUp(options: MatrixOptions): Promise<void> {
   const { operations, ratePerSecond, signal } = options;
   const uncounted = { ...options, leadInMs: 0, measuredMs: WARM_UP_MS, onCounting: () => {} };
+  // Driver processes that no measurement uses would be warmed up for nothing.
+  const connections =
+    options.store.target.hasCostlyClients === true
+      ? Math.max(...options.connections)
+      : WARM_UP_CONNECTIONS;
   for (const operation of operations) {
     if (signal.aborted) return;
-    const combination = { operation, connections: WARM_UP_CONNECTIONS, ratePerSecond };
+    const combination = { operation, connections, ratePerSecond };
     countAsUnmeasured(await measureCombination(combination, uncounted), options);
   }
 }

@@ -25,6 +25,7 @@ export interface PrepareOptions {
 }
 
 const SETUP_CONNECTION_COUNT = 32;
+const COSTLY_CONNECTION_COUNT = 4;
 /** Enough samples for a mixed load to draw both reads and writes. */
 const RESPONSE_SAMPLE_COUNT = 64;
 
@@ -42,7 +43,9 @@ export async function populateKeys(prepared: PrepareOptions): Promise<void> {
   const { model, readMode } = writer;
   const connect = () => store.target.connect(url, { model, readMode, inSessions: false });
   const writes = initialKeyWrites(data);
-  const connections = Math.min(SETUP_CONNECTION_COUNT, writes.length);
+  const most =
+    store.target.hasCostlyClients === true ? COSTLY_CONNECTION_COUNT : SETUP_CONNECTION_COUNT;
+  const connections = Math.min(most, writes.length);
   await prepareBenchClients(store, url, writer, connections);
   const tally = new OperationCounter(OPERATION_TIMEOUT_NS);
   await performInvocations({ clock, connect, connections, signal, tally }, writes);

@@ -1,6 +1,7 @@
 import { createServer } from 'node:http';
 
 const values = new Map();
+// oxlint-disable-next-line typescript/no-misused-promises -- an error should end this test store
 createServer(async (request, response) => {
   let body = '';
   for await (const chunk of request) body += chunk;

@@ -32,7 +32,7 @@ function exchangeWithPeer({ host, port }, record) {
   const options = { host, port, method: 'POST', signal: AbortSignal.timeout(1000) };
   return new Promise((resolve, reject) => {
     const receive = (response) =>
-      json(response).then(response.statusCode === 200 ? resolve : reject, reject);
+      void json(response).then(response.statusCode === 200 ? resolve : reject, reject);
     send(options, receive).on('error', reject).end(JSON.stringify(record));
   });
 }

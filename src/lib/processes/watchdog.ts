@@ -11,7 +11,7 @@ for group in $groups; do kill -s KILL -- "-$group"; done
  * Kills process groups that this process started, even after this process has been killed. A paused
  * or hung child never notices that its input has closed.
  */
-export class ProcessGuardian implements AsyncDisposable {
+export class ProcessWatchdog implements AsyncDisposable {
   readonly #shell: ChildProcess;
   readonly #ended: Promise<unknown>;
   readonly #groups = new Set<number>();
@@ -19,7 +19,7 @@ export class ProcessGuardian implements AsyncDisposable {
   /** @param directories - are removed after the processes have been killed */
   constructor(directories: readonly string[] = []) {
     // A detached session keeps Ctrl-C from reaching the shell.
-    this.#shell = spawn('/bin/sh', ['-c', SCRIPT, 'gong-guardian', ...directories], {
+    this.#shell = spawn('/bin/sh', ['-c', SCRIPT, 'gong-watchdog', ...directories], {
       detached: true,
       stdio: ['pipe', 'ignore', 'ignore'],
     });

@@ -1,0 +1,80 @@
+import { expect, test } from 'vitest';
+import { WrittenTypeTracker } from '../file/values.ts';
+import { INTEGER_KEYS, toCompletion, toRequestBody } from './operations.ts';
+
+const READ = { f: 'read', key: 'k1', value: null };
+const WRITE = { f: 'write', key: 'k1', value: 3 };
+const CAS = { f: 'cas', key: 'k1', value: [1, 2] };
+const APPEND = {
+  f: 'txn',
+  value: [
+    ['r', 'k1', null],
+    ['append', 'k2', 5],
+  ],
+} as const;
+
+function exchange(
+  invocation: Parameters<typeof toRequestBody>[0],
+  body: string,
+  model = 'cas-register',
+) {
+  const context = { model, written: new WrittenTypeTracker(), keys: INTEGER_KEYS };
+  const request = toRequestBody(invocation, context);
+  const outcome = { type: 'response', body: JSON.parse(body), line: `{"body":${body}}` } as const;
+  return { request, completion: toCompletion(invocation, outcome, context) };
+}
+
+test.each([
+  [READ, 20, { type: 'ok', value: null }],
+  [CAS, 20, { type: 'ok', value: [1, 2], applied: false }],
+  [CAS, 22, { type: 'ok', value: [1, 2], applied: false }],
+  [CAS, 30, { type: 'fail' }],
+  [WRITE, 11, { type: 'fail' }],
+  [WRITE, 22, { type: 'fail' }],
+  [APPEND, 22, { type: 'fail' }],
+  [WRITE, 0, { type: 'info' }],
+  [WRITE, 13, { type: 'info' }],
+  [WRITE, 1000, { type: 'info' }],
+  [WRITE, '11', { type: 'info' }],
+])('%j with the error code %j completes as %j', (invocation, code, expected) => {
+  expect(exchange(invocation, JSON.stringify({ type: 'error', code })).completion).toMatchObject(
+    expected,
+  );
+});
+
+test('a transaction has integer keys, and an absent list is empty', () => {
+  const { request, completion } = exchange(
+    APPEND,
+    '{"type":"txn_ok","txn":[["r",1,null],["append",2,5]]}',
+    'list-append',
+  );
+  expect(request).toEqual({
+    type: 'txn',
+    txn: [
+      ['r', 1, null],
+      ['append', 2, 5],
+    ],
+  });
+  expect(completion).toEqual({
+    type: 'ok',
+    value: [
+      ['r', 'k1', []],
+      ['append', 'k2', 5],
+    ],
+  });
+});
+
+test('ids that are equal as doubles stay different', () => {
+  const generate = (id: string) =>
+    exchange({ f: 'generate', value: null }, `{"type":"generate_ok","id":${id}}`, 'unique-ids')
+      .completion;
+  expect(generate('4611686018427387905')).not.toEqual(generate('4611686018427387906'));
+});
+
+test.each([
+  [READ, '{"type":"read_ok"}', 'must have the field value'],
+  [WRITE, '{"type":"ok"}', 'must have the type write_ok or error'],
+  [APPEND, '{"type":"txn_ok","txn":[["r",1,null]]}', 'must contain all micro-operations'],
+])('a response of the wrong form to %j is a usage error: %s', (invocation, body, problem) => {
+  expect(() => exchange(invocation, body, 'list-append')).toThrow(problem);
+});
