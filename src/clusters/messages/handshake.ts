@@ -16,8 +16,7 @@ const POLL_INTERVAL_MS = 5;
 const responses = new Map<string, Promise<MessageBody>>();
 
 /**
- * Starts a cluster that serves no client, and returns the first `init_ok`. All nodes run, because a
- * node may wait for its peers before it responds.
+ * Starts a cluster that serves no client, and returns an `init_ok` once all nodes have sent one.
  *
  * @throws UserError (`usage`): GONG-E035, GONG-E610 or GONG-E612
  */
@@ -37,6 +36,7 @@ async function startOnce(spec: LaunchSpec, count: number): Promise<MessageBody> 
   cluster.onUnexpectedExit?.(({ node, code, signal }) => {
     exits.push(fail(node, `it exited with ${signal ?? `code ${code}`}`));
   });
+  const received = new Map<string, MessageBody>();
   for (const endMs = performance.now() + INIT_TIMEOUT_MS; performance.now() < endMs;) {
     await sleep(POLL_INTERVAL_MS);
     const error = cluster.messages?.error ?? exits[0];
@@ -45,9 +45,10 @@ async function startOnce(spec: LaunchSpec, count: number): Promise<MessageBody> 
       const outcome = cluster.messages?.initResponse(node);
       if (outcome?.type !== 'response') continue;
       const failure = describeHandshakeFailure('init', outcome);
-      if (failure === undefined) return outcome.body;
-      throw fail(node, failure);
+      if (failure !== undefined) throw fail(node, failure);
+      if (received.set(node, outcome.body).size === count) return outcome.body;
     }
   }
-  throw fail('n0', `no response to init within ${INIT_TIMEOUT_MS / 1000} s`);
+  const silent = nodes.find((node) => !received.has(node));
+  throw fail(silent ?? 'n0', `no response to init within ${INIT_TIMEOUT_MS / 1000} s`);
 }

@@ -19,7 +19,7 @@ export const maelstrom: Scenario = {
     const cwd = directory.path;
     const load = isShort
       ? '--time-limit 1'
-      : '--time-limit 4 --nemesis partition --nemesis-interval 2';
+      : '--time-limit 5 --nemesis partition --nemesis-interval 2';
     for (const workload of maelstromWorkloads.keys()) {
       // The two runs below and the tests of the operations cover the other workloads.
       if (isShort && workload !== 'txn-list-append') continue;
@@ -37,7 +37,7 @@ export const maelstrom: Scenario = {
       );
     }
     const twoNodes =
-      '-w unique-ids --node-count 2 --time-limit 4 --rate 100 --availability total --nemesis partition --nemesis-interval 2';
+      '-w unique-ids --node-count 2 --time-limit 5 --rate 100 --availability total --nemesis partition --nemesis-interval 2';
     await runWithProgram(['--bin', commandOf('node.py')], twoNodes, { id, cwd, exit: 0 });
     log('two nodes stay available during a partition');
     const example = ['--bin', commandOf(path.join(EXAMPLES_DIR, 'primary_node.py'))];

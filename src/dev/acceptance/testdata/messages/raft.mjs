@@ -5,6 +5,8 @@ import { createInterface } from 'node:readline';
 const journal = `${process.env.GONG_DATA_DIR}/journal`;
 const log = [{ term: 0 }];
 const values = new Map();
+/** A duplicated message can put a forwarded request into the log twice. */
+const executed = new Set();
 let [term, votedFor, role, leader, commitIndex, applied] = [0, null, 'follower', null, 0, 0];
 let me, peers, votes, nextIndex, matchIndex, electionAt;
 
@@ -39,7 +41,9 @@ function execute({ type, key, value, from, to }) {
 function commit(index) {
   for (commitIndex = Math.max(commitIndex, index); applied < Math.min(commitIndex, lastIndex());) {
     const { client, request, term: entryTerm } = log[++applied];
-    const response = request && execute(request);
+    const name = `${client} ${request?.msg_id}`;
+    const response = request && !executed.has(name) && execute(request);
+    executed.add(name);
     if (response && role === 'leader' && entryTerm === term)
       send(client, { ...response, in_reply_to: request.msg_id });
   }
@@ -131,6 +135,7 @@ for await (const line of createInterface({ input: process.stdin })) {
   if (body.type in handlers) handlers[body.type](src, body);
   else if (role === 'leader') propose({ client, request: body });
   else if (leader !== null && client === src) send(leader, { ...body, client });
-  else send(client, { type: 'error', code: 11, in_reply_to: body.msg_id });
+  // Another copy of a forwarded request may still take effect.
+  else send(client, { type: 'error', code: client === src ? 11 : 13, in_reply_to: body.msg_id });
 }
 process.exit();
