@@ -24,6 +24,10 @@ type PrimitiveType = 'number' | 'string' | 'boolean';
 export class WrittenTypeTracker {
   readonly #seen = new Set<PrimitiveType>();
 
+  get isEmpty(): boolean {
+    return this.#seen.size === 0;
+  }
+
   /** Records the type of an invoked value, or of its elements, such as the pair of a `cas`. */
   recordWrittenValue(value: Json): void {
     if (Array.isArray(value)) for (const one of value) this.recordWrittenValue(one);

@@ -64,6 +64,11 @@ test('a transaction has integer keys, and an absent list is empty', () => {
   });
 });
 
+test('a string before the first write is not checked, because it may be a mistake of the driver', () => {
+  expect(exchange(READ, '{"type":"read_ok","value":"1"}').completion.type).toBe('info');
+  expect(exchange(READ, '{"type":"read_ok","value":1}').completion.type).toBe('ok');
+});
+
 test('ids that are equal as doubles stay different', () => {
   const generate = (id: string) =>
     exchange({ f: 'generate', value: null }, `{"type":"generate_ok","id":${id}}`, 'unique-ids')

@@ -92,6 +92,9 @@ export function toCompletion(
     return { type: 'ok', value, ...(isUnvalidated && !applied && { applied }), ...served };
   }
   const result = field === undefined ? invocation.value : body[field];
+  // The type of a result is validated against the written values, so an early one stays unchecked.
+  if (context.written.isEmpty && ['string', 'boolean'].includes(typeof result) && result !== '')
+    return { type: 'info', error: `a ${typeof result} was returned before the first write` };
   const answer = { type: 'ok', value: normalizeResult(invocation, result, context), applied };
   return { ...validateAnswer(invocation, answer, context, invalid), ...served };
 }
