@@ -2,8 +2,17 @@ import type { HistoryEvent, Json } from '../history/history.ts';
 import { mulberry32, tryPickRandom } from './generate.ts';
 import { simulateEvents } from './simulate.ts';
 
-/** The functions whose result depends on the state of the object. */
-const STATE_READING_FUNCTIONS = ['read', 'get', 'incr', 'dequeue', 'pop', 'txn', 'generate'];
+/** The functions that have a result of their own. */
+const STATE_READING_FUNCTIONS = [
+  'read',
+  'get',
+  'incr',
+  'dequeue',
+  'pop',
+  'txn',
+  'generate',
+  'echo',
+];
 
 /** Corrupts one event: substitutes a similar operation's result, or swaps `ok` and `fail`. */
 function corruptEvent(

@@ -28,6 +28,11 @@ const REFERENCE_MODELS: Readonly<Record<string, ReferenceModel>> = {
   bank: { initial: { log: [] }, apply: (state, op) => applyBank(state, op, 0) },
   'overdraft-bank': { initial: { log: [] }, apply: (state, op) => applyBank(state, op, -Infinity) },
   'unique-ids': { initial: [], apply: applyIdGenerator },
+  echo: {
+    initial: null,
+    apply: (state, { input, output, outcome }) =>
+      outcome === 'info' || JSON.stringify(input) === JSON.stringify(output) ? [state] : [],
+  },
   'multi-register': { initial: '{}', apply: applyTransaction },
   'txn-kv': { initial: '{}', apply: applyConditionalTxn },
   etcd: { initial: { changes: [], leases: [] }, apply: applyEtcdOperation },

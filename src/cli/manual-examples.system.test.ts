@@ -12,6 +12,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { claimPorts } from '../clusters/local/ports.ts';
+import { commandOf } from '../dev/acceptance/message-programs.ts';
 import {
   type CodeBlock,
   readCodeBlocks,
@@ -132,9 +133,14 @@ const withoutTime = (text: string): string => text.replaceAll(/\d{8}T\d{6}Z/g, '
 beforeAll(async () => {
   directory = realpathSync(mkdtempSync(path.join(tmpdir(), 'gong-manual-')));
   // Some commands must run in a clone of the repository.
-  for (const name of ['node_modules', 'package.json', 'src']) {
+  for (const name of ['docs', 'node_modules', 'package.json', 'src']) {
     symlinkSync(path.join(ROOT, name), path.join(directory, name));
   }
+  // A dry run performs the handshake of a driver or of a Maelstrom node.
+  for (const [name, file] of Object.entries({ driver: 'driver.mjs', node: 'flood.mjs' }))
+    writeFileSync(path.join(directory, name), `#!/bin/sh\nexec ${commandOf(file)}\n`, {
+      mode: 0o755,
+    });
   const brought = Object.entries(INPUT_FILES).map(([file, text]) => ({ file, text }));
   for (const { file: name, text } of [...brought, ...shown]) {
     writeFileSync(path.join(directory, name), text);

@@ -58,22 +58,24 @@ describe('gong nemeses', () => {
       Object.fromEntries(json.nemeses.map(({ kind, clusters }) => [kind, clusters])),
     ).toMatchObject({
       // The list has one fault kind per capability.
-      partition: ['local', 'docker', 'netns', 'sim'],
-      kill: ['local', 'docker', 'netns', 'sim'],
+      partition: ['local', 'docker', 'netns', 'bin', 'sim'],
+      kill: ['local', 'docker', 'netns', 'bin', 'sim'],
       damage: ['local', 'docker', 'netns'],
       disk: ['docker', 'netns'],
       power: ['docker'],
       clock: ['docker'],
       cpu: ['docker'],
-      loss: ['docker', 'netns'],
+      loss: ['docker', 'netns', 'bin'],
+      duplicate: ['bin'],
+      reset: ['local', 'docker', 'netns', 'sim'],
       bandwidth: ['local', 'docker', 'netns'],
-      rolling: ['local', 'docker', 'netns'],
-      exec: ['local', 'docker', 'netns', 'endpoints'],
+      rolling: ['local', 'docker', 'netns', 'bin'],
+      exec: ['local', 'docker', 'netns', 'endpoints', 'bin'],
       membership: ['local', 'docker', 'netns', 'sim'],
       transfer: ['local', 'docker', 'netns', 'sim'],
     });
     const header = describeNemeses(all, CLUSTER_KINDS).split('\n')[0];
-    expect(header).toMatch(/LOCAL +DOCKER +NETNS +ENDPOINTS +SIM/);
+    expect(header).toMatch(/LOCAL +DOCKER +NETNS +ENDPOINTS +BIN +SIM/);
     const fewer = describeNemeses(all, new Map([...CLUSTER_KINDS].slice(0, 1)));
     expect(fewer).not.toContain('ENDPOINTS');
   });

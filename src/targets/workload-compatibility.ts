@@ -2,10 +2,15 @@ import type { ConsistencyPromise, Target } from '../contracts/target.ts';
 import type { Workload } from '../contracts/workload.ts';
 import { defined } from '../lib/assert.ts';
 import type { UserError } from '../lib/user-error.ts';
-import { workloads } from '../../workloads/index.ts';
+import { namedWorkloads, workloads } from '../../workloads/index.ts';
 import { usageError } from '../lib/failure-message.ts';
 
 const WORKLOAD_DEFAULT = defined(workloads.get('register'), 'the default workload is missing');
+
+/** A target's functions decide whether it supports these models. Only `txn` has several forms. */
+export const MODELS_WITHOUT_TXN: readonly string[] = [...namedWorkloads.values()].flatMap(
+  ({ functions, model }) => (functions.includes('txn') ? [] : [model]),
+);
 
 export interface WorkloadChoice {
   readonly workload: Workload;

@@ -189,8 +189,14 @@ const MISSING_EVIDENCE_CASES: Readonly<Record<string, readonly [string, Nemesis]
 };
 
 test('every kind of fault evidence has a test case in which it is missing', () => {
-  // The evidence that a partition implies, and that of a wipe, is tested separately.
-  const tested = [...Object.keys(MISSING_EVIDENCE_CASES), 'data-deleted', 'data-restored'];
+  // The evidence that a partition implies, and that of a wipe or a message fault, is tested separately.
+  const tested = [
+    ...Object.keys(MISSING_EVIDENCE_CASES),
+    'data-deleted',
+    'data-restored',
+    'messages-duplicated',
+    'messages-reordered',
+  ];
   expect(new Set(tested)).toEqual(new Set(evidence.keys()));
 });
 

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { z } from 'zod';
 import { ISOLATION_LEVELS } from '../../../checker/index.ts';
-import { namedWorkloads } from '../../../workloads/index.ts';
 import { ANOMALY_KINDS } from '../../contracts/anomaly.ts';
 import type { ConsistencyPromise, LaunchSpec } from '../../contracts/target.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
@@ -16,6 +15,7 @@ import {
   invalidResponseError,
 } from '../../lib/message.ts';
 import { ProcessWatchdog } from '../../lib/processes/watchdog.ts';
+import { MODELS_WITHOUT_TXN } from '../workload-compatibility.ts';
 import { HANDSHAKE_TIMEOUT_NS } from './driver-pool.ts';
 import { DriverProcess } from './driver-process.ts';
 
@@ -62,11 +62,6 @@ const DESCRIPTION_SCHEMA = z.strictObject({
 });
 /** Libraries often reuse the body of a request for its response. */
 const IGNORED_FIELDS = new Set(['type', 'msg_id', 'in_reply_to', 'read_mode', 'settings']);
-
-/** The functions decide about these models. `txn` has several forms, so a driver must name its models. */
-const PLAIN_MODELS = [...namedWorkloads.values()].flatMap(({ functions, model }) =>
-  functions.includes('txn') ? [] : [model],
-);
 
 /** A hunt resolves dozens of configurations, and a driver may take seconds to start. */
 const descriptions = new Map<string, Promise<DriverDescription>>();
@@ -120,7 +115,7 @@ async function requestDescription(request: DescribeRequest): Promise<DriverDescr
     promises.set(mode, {
       ...strength,
       isolation: level,
-      models: models && [...models, ...PLAIN_MODELS],
+      models: models && [...models, ...MODELS_WITHOUT_TXN],
     });
   }
   return {
