@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { isDependencyPresent } from '../../testing/needs.ts';
@@ -25,13 +26,10 @@ export const drivers: Scenario = {
     const lines = readFileSync(PYTHON_DRIVER, 'utf8').trimEnd().split('\n').length;
     must(lines <= PYTHON_LINES_MAX, `the Python driver has ${lines} lines`);
     const build = ['build', '-o', 'raft_driver', path.join(EXAMPLES_DIR, 'raft_driver.go')];
-    await startProcess(build, {
-      id,
-      cwd,
-      command: 'go',
-      env: { CGO_ENABLED: '0', GOCACHE: path.join(cwd, 'cache') },
-      exit: 0,
-    }).ended;
+    // Without cgo, Go compiles its standard library first, but needs no C compiler.
+    const hasCompiler = spawnSync('gcc', ['--version']).status === 0;
+    const env = { CGO_ENABLED: hasCompiler ? '1' : '0', GOCACHE: path.join(cwd, 'cache') };
+    await startProcess(build, { id, cwd, command: 'go', env, exit: 0 }).ended;
     const examples = [
       ['Python', commandOf(PYTHON_DRIVER), 'etcd', 'serializable'],
       ['Go', './raft_driver', 'raft', 'stale'],

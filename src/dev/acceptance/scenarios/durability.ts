@@ -25,6 +25,7 @@ export const durability: Scenario = {
   promise:
     'kill -9 of every node loses no acknowledged write; on a volatile disk, writes are lost ' +
     'only without fsync',
+  nightlyOnly: 'power-failure checks acknowledged writes with and without fsync',
   async run({ isShort, log }) {
     const rounds = isShort ? 3 : 200;
     const volatileRounds = isShort ? 2 : 20;

@@ -30,6 +30,7 @@ export const openLoop: Scenario = {
     'when a server stalls, the p99 latency of an open loop is the one that its schedule ' +
     'implies, while a closed loop hides the stall',
   isQuiet: true,
+  nightlyOnly: 'it measures time; the tests of the open loop check the same with a simulated clock',
   async run(context) {
     const { isShort, log } = context;
     const closed = await measureLatencyWithStalls(context, ['--concurrency', `${CLIENT_COUNT}`]);

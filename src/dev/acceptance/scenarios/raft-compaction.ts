@@ -44,6 +44,7 @@ export const raftCompaction: Scenario = {
     'a follower that is far behind catches up by snapshot under load within 300 MB; logs stay ' +
     'bounded; a snapshot of a million keys does not delay heartbeats',
   isQuiet: true,
+  nightlyOnly: 'it measures memory and time; the tests of the Raft driver cover snapshots',
   async run(context) {
     await checkCatchUp(context);
     await checkBoundedLog(context);
