@@ -5,6 +5,9 @@ import type { ExitCode } from '../lib/exit-codes.ts';
 
 export const JSON_HELP = 'print the result as JSON on standard output';
 export const VERBOSE_HELP = 'print stack traces of errors on standard error';
+export const SEQUENTIAL_HELP = 'run the variants one after the other (default: with faults)';
+export const SIMULTANEOUS_HELP =
+  'run two clusters of your own store at once; its nodes must not use fixed ports or paths';
 export const CLIENT_HELP = 'client driver: a program in any language that performs the operations';
 export const START_HELP =
   'shell command that starts a node, with placeholders such as {port}, {data} and {peers}';

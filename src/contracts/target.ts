@@ -385,6 +385,8 @@ export interface Target {
   launch?(request: LaunchRequest): LaunchSpec;
   /** True if `launch` works only with link proxies, which `--cluster netns` does not have. */
   readonly needsLinkProxies?: boolean;
+  /** For a target file: see `TargetDefinition.simultaneous`. */
+  readonly simultaneous?: boolean | undefined;
   /** Absent if only one version of the target can be started. */
   readonly versions?: TargetVersions;
   /** Returns notes on anything unusual about the launches. Shown if the cluster fails to start. */
@@ -486,6 +488,11 @@ export interface TargetDefinition {
   readonly roles?: readonly NodeRole[];
   /** See `Target.answersAlone`. By default false. */
   readonly answersAlone?: boolean;
+  /**
+   * True if two clusters can run at once, because the nodes use only the ports and directories of
+   * their launch requests. `gong compare` and `gong sweep` then measure both variants together.
+   */
+  readonly simultaneous?: boolean;
   /** Returns the consistency that the store promises under the given settings. */
   promises(context: PromiseContext): ConsistencyPromise;
   /** Returns a node's command for `--cluster local` and `netns`. If absent, a run needs `--endpoints`. */

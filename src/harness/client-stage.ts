@@ -1,3 +1,4 @@
+import type { ReseedableRandomGenerator } from '../lib/prng.ts';
 import type { Cluster } from '../contracts/cluster.ts';
 import type { Generator } from '../contracts/workload.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
@@ -17,6 +18,7 @@ import {
 } from '../analysis/statistics/run-statistics.ts';
 import { StalenessTracker } from '../analysis/statistics/staleness.ts';
 import { KeyContentionCounter } from './contention.ts';
+import { ControlledLoad } from './controlled-load.ts';
 import { VictimOperationCounter } from './faults/victim-operations.ts';
 import type { SanityCheckInput } from './gates/gates.ts';
 import { runGeneratorOnClients } from './interpreter/interpreter.ts';
@@ -54,6 +56,8 @@ export interface WorkloadStageOptions {
   readonly cluster: Cluster;
   readonly observer: ClusterStatusPoller;
   readonly keys: FinishedKeyTracker;
+  /** The generator from which the workload draws its operations. */
+  readonly random: ReseedableRandomGenerator;
   readonly recorder: HistoryRecorder;
   readonly ports: ClientDependencies;
   readonly log: (event: ClusterEvent) => void;
@@ -84,6 +88,8 @@ export class WorkloadStage {
   readonly #liveness: LivenessChecker | undefined;
   readonly #setup: FirstOperationsCheck | undefined;
   readonly #meter: ProgressMeter;
+  /** Undefined unless the run has a `loadController`. */
+  readonly #controlled: ControlledLoad | undefined;
   readonly #pace: OperationPacer;
   readonly #load: LoadMeter;
   readonly #tally: OperationCounter;
@@ -99,17 +105,29 @@ export class WorkloadStage {
     const { ratePerSecond } = load;
     const { nodes, processes } = context.cluster;
     // Creating the CPU meter takes milliseconds, so it comes before the clients' start time.
-    const nodesCpu = new ProcessGroupCpuMeter(nodes.flatMap((node) => processes?.pid(node) ?? []));
+    const nodePids = nodes.flatMap((node) => processes?.pid(node) ?? []);
+    const nodesCpu = new ProcessGroupCpuMeter(nodePids);
     this.#beganNs = clock.now();
     const isPaired = (): boolean =>
       context.options.seeksOverlap === true &&
       !(this.#transactions?.hasOverlap ?? this.#contention.overlappingOperationCount > 0);
     const burstSize = (): number =>
       Math.min(workload.burstSize ?? 0, load.concurrency) || (isPaired() ? 2 : 1);
+    this.#controlled =
+      context.options.loadController &&
+      new ControlledLoad({
+        clock,
+        load,
+        nodePids,
+        operationTimeoutNs: context.limits.operationNs,
+        random: context.random,
+        signal: context.stop,
+      });
     this.#pace =
-      ratePerSecond === undefined
+      this.#controlled?.pace ??
+      (ratePerSecond === undefined
         ? createClosedLoopPacer()
-        : createOpenLoopPacer(clock, ratePerSecond, burstSize);
+        : createOpenLoopPacer(clock, ratePerSecond, burstSize));
     this.#load = new LoadMeter({
       ...load,
       pace: this.#pace,
@@ -140,7 +158,7 @@ export class WorkloadStage {
     const { clock, load } = options;
     const issuing = new AbortController();
     const end = AbortSignal.any([issuing.signal, stop]);
-    end.addEventListener('abort', () => this.#load.markEnd(clock.now()), { once: true });
+    end.addEventListener('abort', () => this.#loadMeter.markEnd(clock.now()), { once: true });
     const faults = this.#nemesis.run(stop);
     let firstUnusedProcess = 0;
     const clients = runGeneratorOnClients({
@@ -153,7 +171,7 @@ export class WorkloadStage {
       chooseNode: this.#createClientPlacement(),
       signal: end,
     }).then((process) => {
-      this.#load.markEnd(clock.now());
+      this.#loadMeter.markEnd(clock.now());
       firstUnusedProcess = process;
     });
     const tasks = [
@@ -170,12 +188,17 @@ export class WorkloadStage {
     return firstUnusedProcess;
   }
 
+  get #loadMeter(): LoadMeter {
+    return this.#controlled?.measured?.meter ?? this.#load;
+  }
+
   #isUnderFault(nowNs: number): boolean {
     return this.#phases.classifyOperationPhase(nowNs) !== 'steady';
   }
 
   #createFaultAwareGenerator(): Generator {
     const { generator } = this.#context.keys;
+    if (this.#controlled !== undefined) return this.#controlled.synchronizeDraws(generator);
     return {
       ...generator,
       next: (request) =>
@@ -207,7 +230,11 @@ export class WorkloadStage {
   #createClientPlacement(): ClientNodeChooser {
     const { options, cluster, observer } = this.#context;
     const { roles } = observer.view();
-    const nodes = selectServingNodes(cluster.nodes, roles);
+    // The first nodes get more clients, so compared runs need their leaders in the same position.
+    const first = this.#controlled && observer.leader();
+    const nodes = selectServingNodes(cluster.nodes, roles).toSorted(
+      (a, b) => Number(b === first) - Number(a === first),
+    );
     return createClientNodeChooser({
       nodes,
       members: () => selectServingNodes(observer.voters, roles),
@@ -233,13 +260,15 @@ export class WorkloadStage {
     }
     this.#liveness?.record(operation, isMutation);
     this.#setup?.record(operation, this.#isUnderFault(completedNs));
-    this.#statistics.record({
+    const measurement = {
       f: invocation.f,
       outcome: completion.type,
       isMutation,
       intendedNs,
       completedNs,
-    });
+    };
+    this.#statistics.record(measurement);
+    this.#controlled?.recordFinishedOperation(operation, measurement);
     if (completion.type === 'ok') this.#tally.recordSuccess();
     else {
       this.#tally.recordError(completion.error, completedNs - operation.invokedNs);
@@ -276,6 +305,7 @@ export class WorkloadStage {
       invoke: (operation) => {
         const started = recorder.invoke(operation);
         this.#victimOperations.markOperationInFlight(started);
+        this.#controlled?.recordInvocation();
         return started;
       },
       complete: (started, completion) => {
@@ -341,8 +371,9 @@ export class WorkloadStage {
   }
 
   snapshot(): RunStatisticsSnapshot {
+    const endNs = this.#stageEndNs();
     const snapshot = {
-      ...this.#statistics.snapshot(this.#stageEndNs()),
+      ...(this.#controlled?.snapshot(endNs) ?? this.#statistics.snapshot(endNs)),
       counts: this.#operationCounts(),
     };
     const staleness = this.#staleness?.rows(this.#context.options.readMode);
@@ -351,7 +382,7 @@ export class WorkloadStage {
 
   #operationCounts(): OperationCounts {
     const all = new OperationCounter(Infinity);
-    all.add(this.#tally.counts());
+    all.add((this.#controlled?.measured?.tally ?? this.#tally).counts());
     const count = countUnsentOperations(this.getLoadGenerationStats());
     if (count > 0)
       all.addErrorKind({ outcome: 'unanswered', kind: NEVER_SENT_ERROR_KIND, count, maxNs: 0 });
@@ -363,7 +394,7 @@ export class WorkloadStage {
   }
 
   getLoadGenerationStats(): LoadGenerationStats {
-    return this.#load.computeLoadStats(this.#stageEndNs());
+    return this.#loadMeter.computeLoadStats(this.#stageEndNs());
   }
 
   #createNemesisRunner(): NemesisRunner {
@@ -395,8 +426,12 @@ export class WorkloadStage {
    */
   async #stopClientsWhenDone(faults: Promise<number>, issuing: AbortController): Promise<void> {
     const { options, stop, cluster } = this.#context;
-    const { clock, durationNs, plan, concurrentTask } = options;
+    const { clock, durationNs, plan, concurrentTask, loadController } = options;
     const healedNs = await faults;
+    if (this.#controlled !== undefined) {
+      await loadController?.(this.#controlled);
+      return issuing.abort();
+    }
     if (concurrentTask !== undefined) {
       await concurrentTask(cluster, stop);
       return issuing.abort();

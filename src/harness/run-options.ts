@@ -1,3 +1,4 @@
+import type { LoadController } from './controlled-load.ts';
 import type { Clock } from '../contracts/clock.ts';
 import type { Cluster } from '../contracts/cluster.ts';
 import type { Nemesis, PlannedFault } from '../contracts/nemesis.ts';
@@ -101,6 +102,8 @@ export interface RunOptions {
    * resolves, instead of after `durationNs`. The task should end when the signal aborts.
    */
   readonly concurrentTask?: ((cluster: Cluster, signal: AbortSignal) => Promise<void>) | undefined;
+  /** Starts the operations in place of the run's own schedule. The run must have no faults. */
+  readonly loadController?: LoadController | undefined;
   /**
    * If true, an open loop starts operations in pairs until two have overlapped on a key. Otherwise
    * a store that responds before the next operation starts passes the overlap gate only by chance.

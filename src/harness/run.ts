@@ -4,7 +4,7 @@ import type { Nemesis } from '../contracts/nemesis.ts';
 import type { AttachedClients, ConnectOptions } from '../contracts/target.ts';
 import { awaitAllSettled } from '../lib/await-all-settled.ts';
 import { unwrapSuppressedError } from '../lib/first-error.ts';
-import { makeRandom } from '../lib/prng.ts';
+import { makeRandom, makeReseedableRandom, type ReseedableRandomGenerator } from '../lib/prng.ts';
 import { assignRoles, selectServingNodes } from '../lib/roles.ts';
 import { unlessAborted } from '../lib/unless-aborted.ts';
 import { UserError } from '../lib/user-error.ts';
@@ -80,6 +80,7 @@ class RunSession {
   /** Ends every wait after an error or Ctrl-C. */
   readonly #stop: AbortSignal;
   readonly #early: EarlyStopMonitor;
+  readonly #random: ReseedableRandomGenerator;
   readonly #keys: FinishedKeyTracker;
   readonly #losses: LostWriteProber;
   readonly #exits: NodeExitTracker;
@@ -113,9 +114,9 @@ class RunSession {
       faults: () => this.#clients?.faultIntervals ?? [],
       release: (key) => judge?.keyFinished?.(key, this.#recorder.eventCount),
     });
-    this.#keys = new FinishedKeyTracker(
-      workload.generator(load, makeRandom(seed).fork('workload')),
-      (key) => this.#losses.finishKey(key),
+    this.#random = makeReseedableRandom(makeRandom(seed).fork('workload'));
+    this.#keys = new FinishedKeyTracker(workload.generator(load, this.#random), (key) =>
+      this.#losses.finishKey(key),
     );
     const onEnd = (end: EarlyStopReason): void => files.log.appendEntry(`ends early: ${end.type}`);
     this.#early = new EarlyStopMonitor({ clock, judge, disk, onEnd });
@@ -289,6 +290,7 @@ class RunSession {
       cluster,
       observer,
       keys: this.#keys,
+      random: this.#random,
       recorder: this.#recorder,
       ports: this.#clientDependencies(cluster),
       log: (event) => this.#logEvent(event),

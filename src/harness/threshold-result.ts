@@ -134,8 +134,9 @@ export function measureMetric(
     }
     case 'rate': {
       const { ok, all } = countOkAndTotal(metric, statistics);
-      const { startNs, endNs, phaseNs } = statistics;
-      const ns = metric.phase === undefined ? endNs - startNs : phaseNs[metric.phase];
+      const { steady, fault, recovery } = statistics.phaseNs;
+      const { phase } = metric;
+      const ns = phase === undefined ? steady + fault + recovery : statistics.phaseNs[phase];
       return all === 0 || ns <= 0
         ? explainNoMeasurement('completed', metric, statistics)
         : ok / (ns / 1e9);

@@ -70,3 +70,21 @@ export function makeRandom(seed: string | number): SeededRandomGenerator {
     fork: (label) => makeRandom(`${text}/${label}`),
   };
 }
+
+/** A generator whose sequence can be replaced after consumers have received the generator. */
+export interface ReseedableRandomGenerator extends SeededRandomGenerator {
+  /** Continues with the sequence of `fork(label)`. */
+  reseed(label: string): void;
+}
+
+export function makeReseedableRandom(origin: SeededRandomGenerator): ReseedableRandomGenerator {
+  let current = origin;
+  return {
+    float: () => current.float(),
+    integer: (min, max) => current.integer(min, max),
+    pick: (items) => current.pick(items),
+    shuffle: (items) => current.shuffle(items),
+    fork: (label) => origin.fork(label),
+    reseed: (label) => void (current = origin.fork(label)),
+  };
+}

@@ -32,6 +32,8 @@ export interface Manifest {
   /** The start time in ISO 8601 format. */
   readonly startedAt: string;
   readonly suite: string;
+  /** True if the run shared the machine with the other run of a comparison. */
+  readonly isSimultaneous?: boolean;
   readonly seed: string;
   readonly target: string;
   /** The tested program. Its version is added once the cluster is up. Absent in older runs. */

@@ -4,7 +4,8 @@ import {
   comparePairs,
   type PairedComparisonResult,
   type MeasurementPair,
-  computePairedPValue,
+  compareSamples,
+  findOutlierPairs,
 } from './comparison.ts';
 
 /** Returns an approximately standard normal variate. */
@@ -107,20 +108,54 @@ test('a significant difference smaller than the precision is reported as `same`'
   expect(comparePairs(pairs, { precision: 0.005 })).toMatchObject({ answer: 'greater' });
 });
 
-test('fewer than eight pairs yield no confidence interval and no result', () => {
-  const pairs = Array.from({ length: 8 }, (_, i) => ({ base: 1, other: 5 + i / 10 }));
-  expect(comparePairs(pairs.slice(1), { precision: 0.05 })).toEqual({
-    pairs: 7,
-    ratio: null,
-    low: null,
-    high: null,
-    answer: 'unknown',
-    isDone: false,
-    pairsLeft: null,
-  });
-  expect(comparePairs([], { precision: 0.05 }).pairs).toBe(0);
+test('the first pair gives an estimate, and the third an interval', () => {
+  const pairs = [5, 5.1, 5.05].map((other) => ({ base: 1, other }));
+  const after = (count: number) => comparePairs(pairs.slice(0, count), { precision: 0.05 });
+  expect(after(0)).toMatchObject({ pairs: 0, ratio: null, answer: 'unknown' });
+  expect(after(1).ratio).toBeCloseTo(5, 10);
+  expect(after(2)).toMatchObject({ low: null, high: null, answer: 'unknown', isDone: false });
+  expect(after(3)).toMatchObject({ answer: 'greater', isDone: true });
+});
+
+test('equal ratios of a discrete metric get no interval before the eighth pair', () => {
+  const pairs = Array.from({ length: 8 }, () => ({ base: 1, other: 2 }));
+  expect(comparePairs(pairs.slice(1), { precision: 0.05 }).answer).toBe('unknown');
   expect(comparePairs(pairs, { precision: 0.05 }).answer).toBe('greater');
-  expect(comparePairs(pairs, { precision: 0.05, alpha: 0.01 }).answer).toBe('unknown');
+});
+
+test.for([8, 12, 15, 16])(
+  'one disturbed run of %i does not set the interval, and is named',
+  (n) => {
+    const pairs = Array.from({ length: n }, (_, i) => ({
+      base: i === 0 ? 25 : 1,
+      other: 1.2 + 0.012 * Math.sin(7 * i),
+    }));
+    const found = comparePairs(pairs, { precision: 0.05 });
+    expect(found).toMatchObject({ answer: 'greater', isDone: true });
+    expect(found.low).toBeGreaterThan(1.15);
+    expect(found.high).toBeLessThan(1.25);
+    expect(findOutlierPairs(pairs, 0)).toEqual([pairs[0]]);
+    expect(findOutlierPairs(pairs.slice(1), 0)).toEqual([]);
+  },
+);
+
+test('a fixed sample gets the textbook t interval', () => {
+  // The logarithms are 1, 2 and 3: mean 2, standard error 1 / sqrt(3), t(2) = 4.3027.
+  const pairs = [1, 2, 3].map((log) => ({ base: 1, other: Math.exp(log) }));
+  const { high } = comparePairs(pairs, { precision: 0.05, isFixedSample: true });
+  expect(Math.log(high ?? NaN)).toBeCloseTo(2 + 4.3027 / Math.sqrt(3), 3);
+});
+
+test.for([3, 5, 10])('intervals of two independent samples of %i cover the true ratio', (n) => {
+  const random = makeRandom(n);
+  const draw = (center: number, spread: number): number[] =>
+    Array.from({ length: n }, () => center * Math.exp(spread * drawNormal(random)));
+  const found = Array.from({ length: 1000 }, () =>
+    compareSamples(draw(10, 0.05), draw(13, 0.15), { precision: 0.05 }),
+  );
+  const missed = share(found, ({ low, high }) => !(low! <= 1.3 && 1.3 <= high!));
+  expect(missed).toBeLessThan(0.07);
+  expect(missed).toBeGreaterThan(0.01);
 });
 
 test('a measurement of 0 is raised to the resolution, and rejected if no resolution is given', () => {
@@ -129,16 +164,4 @@ test('a measurement of 0 is raised to the resolution, and rejected if no resolut
   expect(comparePairs(pairs, { precision: 0.05, floor: 0.01 }).ratio).toBeCloseTo(40, 8);
   expect(() => comparePairs(pairs, { precision: 0.05 })).toThrow(/0\.4 to 0:/);
   expect(() => comparePairs([{ base: 1, other: NaN }], { precision: 0.05 })).toThrow(RangeError);
-});
-
-test('the sequential p-value is below alpha exactly when the comparison reports a difference', () => {
-  const random = makeRandom(7);
-  for (let round = 0; round < 60; round++) {
-    const pairs = drawPairs(random, 8 + round, 1.1, 0.1);
-    const { answer } = comparePairs(pairs, { precision: 0 });
-    expect(computePairedPValue(pairs) <= 0.05, `round ${round}`).toBe(answer !== 'unknown');
-  }
-  expect(computePairedPValue(drawPairs(random, 60, 3, 0.1))).toBe(0.001);
-  expect(computePairedPValue([{ base: 1, other: 2 }])).toBe(1);
-  expect(computePairedPValue([])).toBe(1);
 });

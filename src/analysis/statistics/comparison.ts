@@ -1,12 +1,16 @@
 import {
-  sequentialPValue,
-  significanceLevelAt,
-  INTERIM_ANALYSES_MAX,
-  firstAnalysisAlpha,
-} from './sequential-testing.ts';
-import { type CenterEstimate, estimateCenter, signedRankPValue } from './signed-ranks.ts';
+  type CenterEstimate,
+  estimateCenter,
+  intervalHalfWidth,
+  median,
+  subtractCenters,
+} from './center.ts';
+import { significanceLevelAt, INTERIM_ANALYSES_MAX } from './sequential-testing.ts';
 
-/** The value of a metric in two consecutive runs, one of each variant. */
+/** The overall type I error rate of a comparison. */
+export const SIGNIFICANCE_LEVEL = 0.05;
+
+/** The value of a metric in a pair of runs, one of each variant. */
 export interface MeasurementPair {
   readonly base: number;
   readonly other: number;
@@ -15,16 +19,19 @@ export interface MeasurementPair {
 export interface ComparisonOptions {
   /** The target half-width of the confidence interval as a fraction, such as 0.05. */
   readonly precision: number;
-  /** The overall type I error rate across all interim analyses. Default 0.05. */
+  /** The overall type I error rate. The default is `SIGNIFICANCE_LEVEL`. */
   readonly alpha?: number;
+  /** True if the number of pairs was chosen in advance, so that there is only one analysis. */
+  readonly isFixedSample?: boolean;
   /** The measurement resolution. Smaller values are raised to it, so that 0 has a logarithm. */
   readonly floor?: number;
 }
 
 export interface PairedComparisonResult {
   readonly pairs: number;
-  /** The estimate of other / base and its repeated confidence interval; null with too few pairs. */
+  /** The estimate of other / base; null without pairs. */
   readonly ratio: number | null;
+  /** The confidence bounds of the ratio; null with too few pairs. */
   readonly low: number | null;
   readonly high: number | null;
   /**
@@ -47,9 +54,9 @@ export interface PairedComparisonResult {
  * Tests whether `other` differs from `base`, and by how much. The caller may test after every pair
  * and stop early; the overall error rate stays `alpha` (see `significanceLevelAt`).
  *
- * The sampling unit is the run, because requests within a run are correlated. The Wilcoxon
- * signed-rank test on log(other / base) needs no normal distribution and is robust to a disturbed
- * run. It requires a random order of the variants within each pair, so that drift favors neither.
+ * The sampling unit is the run, because requests within a run are correlated. The estimate is the
+ * center of log(other / base). Drift of the machine must favor neither variant, so the runs of a
+ * pair must be simultaneous or in random order.
  *
  * @param pairs - in measurement order
  * @throws RangeError if a value is not positive
@@ -58,45 +65,76 @@ export function comparePairs(
   pairs: readonly MeasurementPair[],
   options: ComparisonOptions,
 ): PairedComparisonResult {
-  const { precision, alpha = 0.05, floor = 0 } = options;
+  const { alpha = SIGNIFICANCE_LEVEL, floor = 0, isFixedSample = false } = options;
   const ratios = pairs.slice(0, INTERIM_ANALYSES_MAX).map((pair) => logRatio(pair, floor));
-  const level = significanceLevelAt(ratios.length, firstAnalysisAlpha(alpha));
-  const found = estimateCenter(ratios, level);
-  if (found === undefined) {
-    const nothing = { ratio: null, low: null, high: null, pairsLeft: null };
-    return { pairs: pairs.length, ...nothing, answer: 'unknown', isDone: false };
-  }
+  const level = isFixedSample ? alpha : significanceLevelAt(ratios.length, alpha);
+  return classifyLogRatio(estimateCenter(ratios), pairs.length, level, options.precision);
+}
+
+/** Compares two independent samples of fixed size. `pairs` is the size of the smaller sample. */
+export function compareSamples(
+  base: readonly number[],
+  other: readonly number[],
+  { precision, alpha = SIGNIFICANCE_LEVEL, floor = 0 }: Omit<ComparisonOptions, 'isFixedSample'>,
+): PairedComparisonResult {
+  const center = (values: readonly number[]): CenterEstimate =>
+    estimateCenter(values.map((value) => logRatio({ base: 1, other: Math.max(value, floor) }, 0)));
+  const count = Math.min(base.length, other.length);
+  return classifyLogRatio(subtractCenters(center(other), center(base)), count, alpha, precision);
+}
+
+function classifyLogRatio(
+  center: CenterEstimate,
+  pairs: number,
+  level: number,
+  precision: number,
+): PairedComparisonResult {
+  const { value } = center;
+  const ratio = pairs === 0 ? null : Math.exp(value);
+  const width = intervalHalfWidth(center, level);
+  if (width === undefined)
+    return {
+      pairs,
+      ratio,
+      low: null,
+      high: null,
+      answer: 'unknown',
+      isDone: false,
+      pairsLeft: null,
+    };
   const tolerance = Math.log1p(precision);
-  const answer = classifyRatioInterval(found, tolerance);
-  const width = (found.high - found.low) / 2;
-  const wanted = targetHalfWidth(found, answer, tolerance);
-  const isDone = (answer !== 'unknown' && width <= wanted) || pairs.length >= INTERIM_ANALYSES_MAX;
+  const answer = classifyRatioInterval(value - width, value + width, tolerance);
+  const wanted = targetHalfWidth(value, answer, tolerance);
+  const isDone = (answer !== 'unknown' && width <= wanted) || pairs >= INTERIM_ANALYSES_MAX;
   return {
-    pairs: pairs.length,
-    ratio: Math.exp(found.estimate),
-    low: Math.exp(found.low),
-    high: Math.exp(found.high),
+    pairs,
+    ratio,
+    low: Math.exp(value - width),
+    high: Math.exp(value + width),
     answer,
     isDone,
-    pairsLeft: isDone ? 0 : estimatePairsLeft(wanted, width, pairs.length),
+    pairsLeft: isDone ? 0 : estimatePairsLeft(wanted, center, pairs),
   };
 }
 
-/**
- * Returns the sequential p-value (at least 0.001) of a secondary metric. `adjustHolm` then corrects
- * for multiple metrics. Throws RangeError if a value is not positive.
- */
-export function computePairedPValue(
-  pairs: readonly MeasurementPair[],
-  { floor = 0 }: Pick<ComparisonOptions, 'floor'> = {},
-): number {
-  const ratios = pairs.slice(0, INTERIM_ANALYSES_MAX).map((pair) => logRatio(pair, floor));
-  return ratios.length === 0 ? 1 : sequentialPValue(ratios.length, signedRankPValue(ratios));
-}
+/** An outlier is this many robust standard deviations, and this factor, away from the median. */
+const OUTLIER_DEVIATIONS_MIN = 5;
+const OUTLIER_FACTOR_MIN = 1.25;
+const OUTLIER_SAMPLES_MIN = 5;
+/** Converts the median absolute deviation of a normal sample to its standard deviation. */
+const NORMAL_MAD_SCALE = 1.4826;
 
-/** Returns the smallest p-value attainable with this many pairs. */
-export function smallestPValue(pairs: number): number {
-  return computePairedPValue(Array.from({ length: pairs }, () => ({ base: 1, other: 2 })));
+/** Returns the pairs whose ratio lies far from the ratios of the other pairs. */
+export function findOutlierPairs<Pair extends MeasurementPair>(
+  pairs: readonly Pair[],
+  floor: number,
+): readonly Pair[] {
+  if (pairs.length < OUTLIER_SAMPLES_MIN) return [];
+  const middle = median(pairs.map((pair) => logRatio(pair, floor))) ?? 0;
+  const distance = (pair: Pair): number => Math.abs(logRatio(pair, floor) - middle);
+  const deviation = NORMAL_MAD_SCALE * (median(pairs.map(distance)) ?? 0);
+  const limit = Math.max(OUTLIER_DEVIATIONS_MIN * deviation, Math.log(OUTLIER_FACTOR_MIN));
+  return pairs.filter((pair) => distance(pair) > limit);
 }
 
 function logRatio({ base, other }: MeasurementPair, floor: number): number {
@@ -110,7 +148,8 @@ function logRatio({ base, other }: MeasurementPair, floor: number): number {
 }
 
 function classifyRatioInterval(
-  { low, high }: CenterEstimate,
+  low: number,
+  high: number,
   tolerance: number,
 ): PairedComparisonResult['answer'] {
   if (low >= -tolerance && high <= tolerance) return 'same';
@@ -120,7 +159,7 @@ function classifyRatioInterval(
 
 /** Returns the half-width at which the result is conclusive, if the estimate does not move. */
 function targetHalfWidth(
-  { estimate }: CenterEstimate,
+  estimate: number,
   answer: PairedComparisonResult['answer'],
   tolerance: number,
 ): number {
@@ -132,8 +171,11 @@ function targetHalfWidth(
   return Math.min(undecided, ofDifference);
 }
 
+/** The approximate critical value of a sequential analysis with 10 to 50 pairs. */
+const TYPICAL_CRITICAL_VALUE = 3.6;
+
 /** An interval narrows with the square root of the number of pairs. */
-function estimatePairsLeft(wanted: number, width: number, pairs: number): number {
-  const total = Math.ceil(pairs * (width / wanted) ** 2);
+function estimatePairsLeft(wanted: number, center: CenterEstimate, pairs: number): number {
+  const total = Math.ceil(pairs * ((TYPICAL_CRITICAL_VALUE * center.standardError) / wanted) ** 2);
   return Math.max(1, Math.min(total, INTERIM_ANALYSES_MAX) - pairs);
 }

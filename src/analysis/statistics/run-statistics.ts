@@ -100,15 +100,18 @@ export class RunStatistics {
     return phaseLengths(intervals, { startNs: this.#startNs, endNs, recoveryNs });
   }
 
-  /** @param endNs - the time at which the clients stopped, which ends all rates and intervals */
-  snapshot(endNs: number): RunStatisticsSnapshot {
+  /**
+   * @param endNs - the time at which the clients stopped, which ends all rates and intervals
+   * @param idleNs - how long the clients were paused in the steady phase; rates exclude this time
+   */
+  snapshot(endNs: number, idleNs = 0): RunStatisticsSnapshot {
     const { intervals, recoveryNs } = this.#phases;
     const startNs = this.#startNs;
-    const span = { startNs, endNs, phaseNs: this.computePhaseDurations(endNs) };
+    const phaseNs = this.computePhaseDurations(endNs);
+    const span = { startNs, endNs, phaseNs: { ...phaseNs, steady: phaseNs.steady - idleNs } };
+    const activeNs = endNs - startNs - idleNs;
     const functions = [...this.#functions.entries()].toSorted(([a], [b]) => (a < b ? -1 : 1));
-    const rows = functions.map(([f, one]) =>
-      one.buildLatencyRows(f, endNs - startNs, span.phaseNs),
-    );
+    const rows = functions.map(([f, one]) => one.buildLatencyRows(f, activeNs, span.phaseNs));
     const intervalNs = chooseIntervalNs(span, this.#seriesBounds);
     const cells = functions.map(([f, one]) => [f, one.series.resampleBuckets(intervalNs)] as const);
     const all = this.#all.snapshot(endNs, intervals);
@@ -117,7 +120,7 @@ export class RunStatistics {
       : null;
     const summarize = (operations: OutcomeCounts) => {
       const total = sumOutcomeCounts(operations);
-      const okPerSecond = ratePerSecond(operations.ok, endNs - startNs);
+      const okPerSecond = ratePerSecond(operations.ok, activeNs);
       return { operations, okPerSecond, okRatio: total === 0 ? null : operations.ok / total };
     };
     return {

@@ -72,7 +72,7 @@ export interface RunStatisticsSnapshot {
   readonly rows: readonly LatencyRow[];
   /** The latency rows, broken down by phase. */
   readonly phases: readonly PhaseLatencyRow[];
-  /** The time spent in each phase. */
+  /** The time spent in each phase, without the pauses of a run in a simultaneous comparison. */
   readonly phaseNs: DurationNsByPhase;
   readonly faultStretches: readonly FaultInterval[];
   /** The length of the recovery phase after a heal. */
@@ -91,6 +91,13 @@ export interface RunStatisticsSnapshot {
   readonly staleness?: readonly StalenessRow[];
   /** Absent unless the run used a client driver or Maelstrom nodes. */
   readonly messages?: MessageCounts;
+  /**
+   * Present for a run of a simultaneous comparison. All other fields then describe only the
+   * measured interval.
+   */
+  readonly warmUp?: { readonly durationNs: number; readonly hasSettled: boolean };
+  /** The closed-loop slices that such a run adds to an interval at a fixed rate. */
+  readonly closedLoop?: { readonly okPerSecond: number; readonly counts: OperationCounts };
   /** Empty if no thresholds were requested, or if the run was interrupted or failed. */
   readonly thresholds: readonly ThresholdResult[];
 }

@@ -5,6 +5,8 @@ import {
   JSON_HELP,
   buildMultiRunRequest,
   repeatableOption,
+  SEQUENTIAL_HELP,
+  SIMULTANEOUS_HELP,
   VERBOSE_HELP,
 } from '../run-args.ts';
 
@@ -15,7 +17,7 @@ export function addCompareCommand(context: CommandContext): void {
     .description('compare the performance of two configurations with paired runs')
     .argument(
       '[dirs...]',
-      'compare stored runs instead: two run directories, or two directories of runs',
+      'compare stored results instead: two directories, each with runs or benchmarks',
     )
     .addOption(
       repeatableOption(
@@ -30,10 +32,12 @@ export function addCompareCommand(context: CommandContext): void {
         'leaderless (default: p50; unavailable with faults)',
     )
     .option('--precision <share>', 'smallest relative difference to detect, from 0.5% to 50%', '5%')
+    .option('--sequential', SEQUENTIAL_HELP)
+    .option('--simultaneous', SIMULTANEOUS_HELP)
     .option('--max-time <time>', 'start no new pair of runs after this time', '10m')
     .option(
       '--duration <time>',
-      'how long the workload runs in each run (default: 5s; at least 12s with faults)',
+      'measured time of each run (default: 2s; 5s if sequential; at least 12s with faults)',
     )
     .option(
       '--rate <n/s>',
@@ -52,8 +56,15 @@ export function addCompareCommand(context: CommandContext): void {
     .option('--json', JSON_HELP)
     .option('--verbose', VERBOSE_HELP);
   inheritRunOptions(compare, run);
+  const endpointLists: string[] = [];
+  compare.on('option:endpoints', (list: string) => endpointLists.push(list));
   compare.action(async (directories: readonly string[], flags: CompareFlags) => {
     const { runCompareCommand } = await import('../../experiments/compare/compare.ts');
-    setExit(await runCompareCommand(directories, buildMultiRunRequest(context, compare, flags)));
+    setExit(
+      await runCompareCommand(
+        directories,
+        buildMultiRunRequest(context, compare, { ...flags, endpointLists }),
+      ),
+    );
   });
 }

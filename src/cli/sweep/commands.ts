@@ -7,6 +7,8 @@ import {
   JSON_HELP,
   buildMultiRunRequest,
   repeatableOption,
+  SEQUENTIAL_HELP,
+  SIMULTANEOUS_HELP,
   VERBOSE_HELP,
 } from '../run-args.ts';
 
@@ -14,7 +16,7 @@ export function addSweepCommand(context: CommandContext): void {
   const { program, run, argv, setExit } = context;
   const sweep = program
     .command('sweep')
-    .description('run every combination of several settings and find the Pareto-optimal ones')
+    .description('compare every combination of several settings with the first one')
     .addOption(
       repeatableOption(
         '--set <name=values>',
@@ -28,10 +30,16 @@ export function addSweepCommand(context: CommandContext): void {
       ),
     )
     .option('--repeat <n>', 'number of runs per combination', '3')
+    .option(
+      '--metric <name>',
+      'metric that decides the winner, as in gong compare (default: p50; unavailable with faults)',
+    )
+    .option('--sequential', SEQUENTIAL_HELP)
+    .option('--simultaneous', SIMULTANEOUS_HELP)
     .option('--shard <i/n>', 'run only shard i of n; combine the shards with gong merge')
     .option(
       '--duration <time>',
-      'how long the workload runs in each run (default: 5s; at least 12s with faults)',
+      'measured time of each run (default: 5s; at least 12s with faults)',
     )
     .option('--rate <n/s>', 'start operations at a fixed rate (default: 200/s)')
     .option('--fresh', 'move the stored runs of this sweep to sweep-earlier/ and start again')

@@ -1,4 +1,4 @@
-import { normalUpperTail } from '../../analysis/statistics/normal-tail.ts';
+import { normalUpperTail } from './normal-tail.ts';
 
 export interface MannWhitneyResult {
   /** The share of all pairs (a, b) with a > b, where ties count half. */

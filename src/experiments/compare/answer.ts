@@ -1,10 +1,12 @@
 import { formatDuration } from '../../lib/duration.ts';
 import type { MetricDefinition } from './metrics.ts';
-import type { MetricComparison, SecondaryMetricComparison } from './comparison-report.ts';
+import type { MetricComparison } from './comparison-report.ts';
 import { formatPercent, plural } from '../../lib/text.ts';
 
 /** Longer estimates of the remaining time are not shown. */
 const SHOWN_TIME_ESTIMATE_MINUTES_MAX = 120;
+/** The bounds of a wider interval that includes 1 are not shown. */
+const SHOWN_INTERVAL_FACTOR_MAX = 1000;
 
 /** How the second variant compares with the first. These strings appear in the JSON output. */
 export type ComparisonVerdict = 'better' | 'worse' | 'no difference' | 'cannot tell';
@@ -28,26 +30,24 @@ export function describeMetricComparison(one: MetricComparison, pairNs?: number)
   if (answer === 'no difference')
     return `no difference above ${largestPlausibleDifferencePercent(comparison)} % in ${title}`;
   if (answer !== 'cannot tell') return `${answer}: ${title} ${describeRatio(comparison)}`;
+  const isRunning = pairNs !== undefined;
+  if (comparison.ratio === null) return `cannot tell from ${title}: no pair was measured`;
+  const caveat = comparison.low === null ? 'too few pairs; ' : '';
+  const estimate = `cannot tell${isRunning ? ' yet' : ''} from ${title}: ${caveat}estimate ${describeRatio(comparison, '')}`;
   const { pairsLeft } = comparison;
-  if (comparison.ratio === null) {
-    return `cannot tell${pairNs === undefined ? '' : ' yet'} from ${title}: too few pairs`;
-  }
-  if (pairNs === undefined || pairsLeft === null) return `cannot tell from ${title}`;
+  if (!isRunning || pairsLeft === null) return estimate;
   const minutes = Math.ceil((pairsLeft * pairNs) / 60e9);
-  if (minutes > SHOWN_TIME_ESTIMATE_MINUTES_MAX)
-    return `cannot tell from ${title}: the runs vary too much`;
-  return `cannot tell yet from ${title}: about ${plural(minutes, 'more minute')} needed`;
+  return minutes > SHOWN_TIME_ESTIMATE_MINUTES_MAX
+    ? `${estimate}; the runs vary too much`
+    : `${estimate}; about ${plural(minutes, 'more minute')} needed`;
 }
 
-/** Formats a table cell. "Not significant" requires enough pairs to detect a difference. */
-export function describeDifference(one: MetricComparison | SecondaryMetricComparison): string {
-  const { comparison } = one;
-  if (comparison.pairs === 0) return 'not measured';
-  const { low, high } = comparison;
-  if (low === null || high === null) return 'too few pairs';
-  if (!('isSignificant' in one) || one.isSignificant) return describeRatio(comparison);
-  if (!one.hasEnoughPairs) return 'too few pairs';
-  return `not significant (${formatSignedPercent(100 * (low - 1))} to ${formatSignedPercent(100 * (high - 1))} %)`;
+/** Formats a table cell: the estimate, and its interval if there is one. */
+export function describeDifference(comparison: MetricComparison['comparison']): string {
+  const { ratio, low, high } = comparison;
+  if (ratio === null) return 'not measured';
+  const isOpen = low !== null && high !== null && low < 1 && high > 1;
+  return `${describeRatio(comparison)}${isOpen ? ', not significant' : ''}`;
 }
 
 /** Returns the largest distance of the confidence interval from 1, in whole percent. */
@@ -57,8 +57,20 @@ function largestPlausibleDifferencePercent({ low, high }: MetricComparison['comp
 }
 
 /** Returns `28 % lower (21 to 35 %)`, or `-` if the ratio is unknown. */
-function describeRatio({ ratio, low, high }: MetricComparison['comparison']): string {
-  if (ratio === null || low === null || high === null) return '-';
+export function describeRatio(
+  { ratio, low, high }: Pick<MetricComparison['comparison'], 'ratio' | 'low' | 'high'>,
+  withoutInterval = ' (too few pairs for an interval)',
+): string {
+  if (ratio === null) return '-';
+  const change = 100 * (ratio - 1);
+  const estimate =
+    change === 0
+      ? 'equal'
+      : `${formatRoundedPercent(Math.abs(change))} % ${change < 0 ? 'lower' : 'higher'}`;
+  if (low === null || high === null) return `${estimate}${withoutInterval}`;
+  if (low === high) return `${estimate} (without variation)`;
+  if (high / low > SHOWN_INTERVAL_FACTOR_MAX && low < 1 && high > 1)
+    return `${estimate} (very uncertain)`;
   const percents = [low, high].map((one) => 100 * (one - 1));
   const isOneSided = low >= 1 || high <= 1;
   const [from = 0, to = 0] = isOneSided
@@ -67,8 +79,7 @@ function describeRatio({ ratio, low, high }: MetricComparison['comparison']): st
   const interval = isOneSided
     ? `${formatRoundedPercent(from)} to ${formatRoundedPercent(to)} %`
     : `${formatSignedPercent(from)} to ${formatSignedPercent(to)} %`;
-  const change = 100 * (ratio - 1);
-  return `${formatRoundedPercent(Math.abs(change))} % ${change < 0 ? 'lower' : 'higher'} (${interval})`;
+  return `${estimate} (${interval})`;
 }
 
 function formatRoundedPercent(percent: number): string {

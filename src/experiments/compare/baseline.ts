@@ -13,7 +13,8 @@ import { describeHardware } from '../../results/machine.ts';
 import { runPaths } from '../../results/paths.ts';
 import { COMPARE_SUITE_NAME, createComparisonDir } from '../../results/run-dir.ts';
 import { writeJson } from '../../results/atomic-file.ts';
-import { SAMPLE_PAIRS_MIN } from '../../analysis/statistics/sequential-testing.ts';
+import { ROBUST_SAMPLES_MIN } from '../../analysis/statistics/center.ts';
+import { simultaneousRunsError } from './method.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import {
@@ -64,6 +65,7 @@ export async function planWithBaseline(
       fix: 'remove one of the two options; use --set to change settings',
     });
   }
+  if (flags.simultaneous === true) throw simultaneousRunsError('the runs of a baseline are stored');
   const template = await createRunTemplate(request, buildSharedArgs(request, flags.set));
   const { config } = template;
   const metrics = selectMetrics(flags.metric, config.plan.length > 0, config.workload.functions);
@@ -71,6 +73,7 @@ export async function planWithBaseline(
   const planFor = (name: string): ComparisonPlan => ({
     variants: [{ ...now, name }, now],
     metrics,
+    method: 'sequential',
   });
   const baseline = readBaseline(file);
   if (baseline === undefined || flags.updateBaseline === true) {
@@ -88,11 +91,11 @@ export async function planWithBaseline(
   const [{ name, title }] = metrics;
   const runs = await backfillMetricValues(stored.runs, metrics);
   const usable = runs.filter(({ values }) => typeof values[name] === 'number');
-  const text = `${file} has ${usable.length} runs with ${title}, and a comparison needs ${SAMPLE_PAIRS_MIN}; --update-baseline records new ones`;
+  const text = `${file} has ${usable.length} runs with ${title}, and a comparison needs ${ROBUST_SAMPLES_MIN}; --update-baseline records new ones`;
   return {
     plan: planFor(`the baseline of ${stored.manifest.startedAt.slice(0, 10)}`),
     baselineRuns: { ...stored, runs: usable },
-    problems: usable.length < SAMPLE_PAIRS_MIN ? [provedNothingReason(text)] : [],
+    problems: usable.length < ROBUST_SAMPLES_MIN ? [provedNothingReason(text)] : [],
   };
 }
 
@@ -132,13 +135,10 @@ export async function recordBaseline(
   const endMs = performance.now() + maxTime.ns / 1e6;
   while (runs.length < BASELINE_RUN_COUNT && (runs.length === 0 || performance.now() < endMs)) {
     const pair = runs.length + 1;
-    const run = await series.measureRun(template, {
-      variant: 0,
-      pair,
-      seed: planRunPair(seed, pair)[0]?.seed ?? seed,
-      resultsDir: folders[0],
-      title: `run ${pair} of ${BASELINE_RUN_COUNT}`,
-    });
+    const run = await series.measureRun(
+      { template, variant: 0, pair, seed: planRunPair(seed, pair)[0].seed, resultsDir: folders[0] },
+      { title: `run ${pair} of ${BASELINE_RUN_COUNT}` },
+    );
     if (series.shouldKeepRun(run)) runs.push(run);
     if (signals.exit !== undefined || !hasMetricValues(run)) break;
   }
@@ -167,8 +167,8 @@ function buildBaselineManifest(template: VariantRunOptions, startedAt: Date): Pr
 
 function describeSavedBaseline(file: string, count: number): string {
   const next =
-    count < SAMPLE_PAIRS_MIN
-      ? `warning: a comparison needs ${SAMPLE_PAIRS_MIN} runs and would end with exit code 5; repeat with --update-baseline and a longer --max-time`
+    count < ROBUST_SAMPLES_MIN
+      ? `warning: a comparison needs ${ROBUST_SAMPLES_MIN} runs and would end with exit code 5; repeat with --update-baseline and a longer --max-time`
       : 'run the same command again to compare with this baseline';
   return `recorded ${plural(count, 'run')} as the baseline for this machine type: ${file}\n${next}\n`;
 }

@@ -32,6 +32,7 @@ const MUST_MATCH_PROPERTIES: readonly (readonly [string, (run: Manifest) => Json
   ['version of Gong', ({ gong }) => gong],
   ['revision of Gong', ({ revision }) => revision],
   ['cluster', ({ cluster }) => cluster],
+  ['method', ({ isSimultaneous }) => (isSimultaneous === true ? 'simultaneous' : 'sequential')],
   ['workload', ({ workload }) => workload],
   ...LOAD_SETTING_KEYS.map(
     (name) => [flagOfOption(name), (run: Manifest) => run.config[name]] as const,

@@ -56,7 +56,7 @@ test('gong compare reads stored runs, and one run per variant is inconclusive', 
   const file = path.join(results, 'new-folder/answer.md');
   const same = await gong(monday ?? '', tuesday ?? '', '--markdown', file);
   expect(same.stdout).toMatch(
-    /^tuesday against monday: cannot tell from median latency: too few pairs$/m,
+    /^tuesday against monday: cannot tell from median latency: too few pairs; estimate equal$/m,
   );
   expect(same.stdout).toContain('tuesday: 0 of 1 run violated (at most 95 %');
   expect(same.exit).toBe(2);

@@ -1,3 +1,4 @@
+import type { MethodFlags } from './method.ts';
 import { access, constants, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import {
@@ -36,7 +37,9 @@ import { errorMessage, shellQuote } from '../../lib/text.ts';
 import { classifyComparison, describeMetricComparison } from './answer.ts';
 
 /** The parsed options of `gong compare`, including those inherited from `gong run`. */
-export interface CompareFlags extends Omit<RunFlags, 'duration' | 'rate'> {
+export interface CompareFlags extends Omit<RunFlags, 'duration' | 'rate'>, MethodFlags {
+  /** The value of each `--endpoints`, in order. */
+  readonly endpointLists?: readonly string[];
   readonly variant: readonly string[];
   readonly metric?: string;
   readonly precision: string;
@@ -48,7 +51,7 @@ export interface CompareFlags extends Omit<RunFlags, 'duration' | 'rate'> {
 }
 
 /**
- * Implements `gong compare`: alternates runs of two variants until the result is conclusive, or
+ * Implements `gong compare`: measures pairs of runs of two variants until the result is conclusive, or
  * compares stored runs.
  *
  * @returns 4 if the second variant is worse, 2 if inconclusive, or a more severe code of a run

@@ -1,12 +1,12 @@
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
+import { median } from '../../analysis/statistics/center.ts';
 import {
   type PairedComparisonResult,
   comparePairs,
+  findOutlierPairs,
   type MeasurementPair,
-  computePairedPValue,
-  smallestPValue,
+  SIGNIFICANCE_LEVEL,
 } from '../../analysis/statistics/comparison.ts';
-import { adjustHolm } from '../../analysis/statistics/holm.ts';
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
 import { type MetricDefinition, metricFloor } from './metrics.ts';
 
@@ -30,9 +30,14 @@ export interface MeasuredRun {
   readonly excused?: readonly { readonly kind: AnomalyKind; readonly count: number }[];
   readonly operations?: OperationCounts | null;
   readonly program?: string | null;
+  /** Present for a simultaneous run: whether its throughput had settled when the warm-up ended. */
+  readonly hasSettled?: boolean;
 }
 
-export function runsOfVariant(runs: readonly MeasuredRun[], variant: number): MeasuredRun[] {
+export function runsOfVariant<Run extends MeasuredRun>(
+  runs: readonly Run[],
+  variant: number,
+): Run[] {
   return runs.filter((run) => run.variant === variant);
 }
 
@@ -54,7 +59,7 @@ export interface MetricComparison {
 
 /** The comparison of a secondary metric, which does not decide the result. */
 export interface SecondaryMetricComparison extends MetricComparison {
-  /** Whether the difference is significant after the Holm correction for multiple metrics. */
+  /** Whether the difference is significant after the correction for multiple metrics. */
   readonly isSignificant: boolean;
   /** False if no difference, however large, could have been significant with so few pairs. */
   readonly hasEnoughPairs: boolean;
@@ -63,67 +68,94 @@ export interface SecondaryMetricComparison extends MetricComparison {
 export interface MetricComparisonSet {
   readonly primary: MetricComparison;
   readonly others: readonly SecondaryMetricComparison[];
+  readonly disturbed: readonly DisturbedRun[];
 }
 
-const SIGNIFICANCE_LEVEL = 0.05;
+/** A run whose value of the primary metric makes its pair an outlier. */
+export interface DisturbedRun {
+  readonly run: MeasuredRun;
+  readonly value: number;
+}
 
 /**
- * Compares all metrics. The first one decides the result. The others get a Holm correction, because
- * one of many metrics would otherwise differ by chance.
+ * Compares all metrics. The first one decides the result. The others share their error rate
+ * (Bonferroni), because one of many metrics would otherwise differ by chance.
  */
 export function compareRuns(
   runs: readonly MeasuredRun[],
-  metrics: readonly [MetricDefinition, ...MetricDefinition[]],
+  [metric, ...others]: readonly [MetricDefinition, ...MetricDefinition[]],
   precision: number,
 ): MetricComparisonSet {
-  const [primary, ...others] = metrics;
-  const pairs = others.map((metric) => collectMetricPairs(runs, metric));
-  const pValues = others.map((metric, i) =>
-    computePairedPValue(pairs[i] ?? [], { floor: metricFloor(metric) }),
-  );
-  const isSignificant = (all: readonly number[], i: number): boolean =>
-    (adjustHolm(all)[i] ?? 1) < SIGNIFICANCE_LEVEL;
+  const primary = compareMetric(runs, metric, { precision, alpha: SIGNIFICANCE_LEVEL });
+  const alpha = SIGNIFICANCE_LEVEL / others.length;
   return {
-    primary: compareMetric(runs, primary, precision),
-    others: others.map((metric, i) => ({
-      ...compareMetric(runs, metric, precision),
-      isSignificant: isSignificant(pValues, i),
-      hasEnoughPairs: isSignificant(pValues.with(i, smallestPValue(pairs[i]?.length ?? 0)), i),
-    })),
+    primary,
+    others: others.map((one) => asSecondary(compareMetric(runs, one, { precision, alpha }))),
+    disturbed: findDisturbedRuns(runs, primary),
   };
+}
+
+export function asSecondary(one: MetricComparison): SecondaryMetricComparison {
+  const { low, high } = one.comparison;
+  const hasEnoughPairs = low !== null && high !== null;
+  return { ...one, hasEnoughPairs, isSignificant: hasEnoughPairs && (low > 1 || high < 1) };
+}
+
+/** Returns the values of a metric in the runs that have one. */
+export function metricValues(
+  runs: readonly MeasuredRun[],
+  { name }: MetricDefinition,
+): readonly number[] {
+  return runs.flatMap(({ values }) => values[name] ?? []);
+}
+
+/** Returns false for a count that is 0 or unknown in every run. Tables omit such a metric. */
+export function isInformative(metric: MetricDefinition, runs: readonly MeasuredRun[]): boolean {
+  return metric.unit !== 'count' || metricValues(runs, metric).some((value) => value > 0);
 }
 
 function compareMetric(
   runs: readonly MeasuredRun[],
   metric: MetricDefinition,
-  precision: number,
+  options: { readonly precision: number; readonly alpha: number },
 ): MetricComparison {
-  const valuesOf = (variant: number): readonly number[] =>
-    runsOfVariant(runs, variant).flatMap((run) => run.values[metric.name] ?? []);
-  const options = { precision, alpha: SIGNIFICANCE_LEVEL, floor: metricFloor(metric) };
+  const medianOf = (variant: number): number | null =>
+    median(metricValues(runsOfVariant(runs, variant), metric));
+  const pairs = collectMetricPairs(runs, metric);
   return {
     metric,
-    medians: [median(valuesOf(0)), median(valuesOf(1))],
-    comparison: comparePairs(collectMetricPairs(runs, metric), options),
+    medians: [medianOf(0), medianOf(1)],
+    comparison: comparePairs(pairs, { ...options, floor: metricFloor(metric) }),
   };
+}
+
+/** In each outlier pair, blames the run that is further from the median of its variant. */
+function findDisturbedRuns(
+  runs: readonly MeasuredRun[],
+  { metric, medians }: MetricComparison,
+): readonly DisturbedRun[] {
+  // Counts are small integers, whose ratios jump.
+  if (metric.unit === 'count') return [];
+  const floor = metricFloor(metric);
+  const distance = (value: number, typical: number | null): number =>
+    Math.abs(Math.log(Math.max(value, floor) / Math.max(typical ?? 0, floor)));
+  return findOutlierPairs(collectMetricPairs(runs, metric), floor).map((pair) =>
+    distance(pair.base, medians[0]) > distance(pair.other, medians[1])
+      ? { run: pair.runs[0], value: pair.base }
+      : { run: pair.runs[1], value: pair.other },
+  );
 }
 
 function collectMetricPairs(
   runs: readonly MeasuredRun[],
   { name }: MetricDefinition,
-): readonly MeasurementPair[] {
-  const numbers = [...new Set(runs.map(({ pair }) => pair))];
-  return numbers.flatMap((number) => {
-    const [base, other] = [0, 1].map(
-      (variant) =>
-        runs.find((run) => run.pair === number && run.variant === variant)?.values[name] ?? null,
-    );
-    return typeof base === 'number' && typeof other === 'number' ? [{ base, other }] : [];
+): readonly (MeasurementPair & { readonly runs: readonly [MeasuredRun, MeasuredRun] })[] {
+  return [...Map.groupBy(runs, ({ pair }) => pair).values()].flatMap((both) => {
+    const [first, second] = [runsOfVariant(both, 0)[0], runsOfVariant(both, 1)[0]];
+    if (first === undefined || second === undefined) return [];
+    const [base, other] = [first.values[name], second.values[name]];
+    return typeof base === 'number' && typeof other === 'number'
+      ? [{ base, other, runs: [first, second] as const }]
+      : [];
   });
-}
-
-export function median(values: readonly number[]): number | null {
-  const sorted = values.toSorted((a, b) => a - b);
-  const [low, high] = [sorted[(sorted.length - 1) >> 1], sorted[sorted.length >> 1]];
-  return low === undefined || high === undefined ? null : (low + high) / 2;
 }

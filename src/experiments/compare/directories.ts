@@ -13,6 +13,8 @@ import type { CompareFlags } from './compare.ts';
 import { readMeasuredRun } from './measured-run.ts';
 import { selectMetrics } from './plan.ts';
 
+const PAIR_START_DISTANCE_MS_MAX = 2000;
+
 interface NamedRunDirectories {
   readonly name: string;
   readonly runs: readonly { readonly directory: string; readonly manifest: Manifest }[];
@@ -59,7 +61,32 @@ export async function compareDirectories(
   }
   const report = compareRuns(runs, metrics, precision);
   const names = nameRunGroups(groups, [first, second]);
-  return { names, runs, report, precision, ending: { type: 'all-read' }, pairNs: undefined };
+  return {
+    names,
+    runs,
+    report,
+    precision,
+    ending: { type: 'all-read' },
+    pairNs: undefined,
+    method: wereSimultaneous(groups) ? 'simultaneous' : 'sequential',
+    unit: manifests.some(({ cluster }) => cluster === 'endpoints') ? 'time-block' : 'cluster',
+  };
+}
+
+/** Runs from two different simultaneous comparisons did not share the machine with each other. */
+function wereSimultaneous([base, other]: readonly [
+  NamedRunDirectories,
+  NamedRunDirectories,
+]): boolean {
+  return base.runs.every(({ manifest }, i) => {
+    const partner = other.runs[i]?.manifest ?? manifest;
+    const distanceMs = Math.abs(Date.parse(manifest.startedAt) - Date.parse(partner.startedAt));
+    return (
+      manifest.isSimultaneous === true &&
+      manifest.seed === partner.seed &&
+      distanceMs < PAIR_START_DISTANCE_MS_MAX
+    );
+  });
 }
 
 /** Names groups by directory, or by settings if a directory name is only a timestamp. */

@@ -45,6 +45,14 @@ export interface ComparisonDocument extends OverallOutcome {
   readonly sentence: string;
   readonly ended: StopReason['type'];
   readonly precision: number;
+  readonly method: ComparisonResult['method'];
+  readonly unit: ComparisonResult['unit'];
+  /** The runs whose value of the primary metric makes their pair an outlier. */
+  readonly disturbed: readonly {
+    readonly variant: string;
+    readonly pair: number;
+    readonly directory: string | null;
+  }[];
   readonly variants: readonly VariantSummaryJson[];
   readonly primary: MetricComparisonJson;
   /** The secondary metrics. Their significance is corrected for multiple comparisons. */
@@ -65,6 +73,13 @@ export function buildComparisonDocument(
     sentence: describeResult(result).headline,
     ended: ending.type,
     precision,
+    method: result.method,
+    unit: result.unit,
+    disturbed: report.disturbed.map(({ run: { variant, pair, directory } }) => ({
+      variant: names[variant] ?? '',
+      pair,
+      directory,
+    })),
     variants: names.map((name, variant) => ({
       name,
       ...countViolations(runs, variant),

@@ -1,5 +1,6 @@
+import { median } from '../../analysis/statistics/center.ts';
 import { formatMetricValue } from './answer.ts';
-import { type MeasuredRun, median, runsOfVariant } from './comparison-report.ts';
+import { type MeasuredRun, runsOfVariant } from './comparison-report.ts';
 import type { MetricDefinition } from './metrics.ts';
 import type { PairedComparisonResult } from '../../analysis/statistics/comparison.ts';
 import { type SafeHtml, escapedHtml } from '../../report/html/html.ts';

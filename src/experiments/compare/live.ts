@@ -14,6 +14,12 @@ const PROGRESS_BAR_COLUMNS = 24;
 /** A longer table would scroll out of a small terminal window. */
 const TABLE_LINES_MAX = 16;
 
+export interface PairProgressView extends Disposable {
+  showPhase(phase: string): void;
+  /** The view of either run. */
+  readonly ofRun: RunProgressDisplay;
+}
+
 /** Shows the progress of a series of runs. On a terminal, the progress line is redrawn in place. */
 export class SeriesProgressView {
   readonly #block: RedrawableTerminalLines | undefined;
@@ -31,16 +37,30 @@ export class SeriesProgressView {
 
   /** Returns the view of one run. `table` is drawn above its progress line. */
   createRunView(title: string, table: readonly string[] = []): RunProgressDisplay {
-    const block = this.#block;
-    const shown = table.slice(0, TABLE_LINES_MAX);
-    const draw = (progress: string): void => block?.draw([...shown, `  ${title}  ${progress}`]);
+    const draw = (progress: string): void => this.#draw(table, `${title}  ${progress}`);
     return {
       progressIntervalNs: 1_000_000_000,
       print: (text) => this.print(text),
       progress: (progress) => draw(formatProgress(progress)),
       stage: () => draw(progressBar(0, PROGRESS_BAR_COLUMNS)),
-      close: () => block?.erase(),
+      close: () => this.#block?.erase(),
     };
+  }
+
+  /** Returns the view of two simultaneous runs, which shows the phase of the pair. */
+  createPairView(title: string, table: readonly string[] = []): PairProgressView {
+    const showPhase = (phase: string): void => this.#draw(table, `${title}  ${phase}`);
+    const ignore = (): void => {};
+    showPhase('starting the clusters');
+    return {
+      showPhase,
+      ofRun: { print: (text) => this.print(text), progress: ignore, stage: ignore, close: ignore },
+      [Symbol.dispose]: () => this.#block?.erase(),
+    };
+  }
+
+  #draw(table: readonly string[], line: string): void {
+    this.#block?.draw([...table.slice(0, TABLE_LINES_MAX), `  ${line}`]);
   }
 }
 

@@ -9,6 +9,7 @@ import {
   NEVER_SENT_ERROR_KIND,
   type OperationCounts,
   OperationCounter,
+  sumCounts,
 } from '../../analysis/statistics/operation-counts.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
@@ -30,7 +31,7 @@ export async function readMeasuredRun(
   exitOfRun?: ExitCode,
 ): Promise<MeasuredRun> {
   const record = await readRunRecord(directory);
-  const { manifest, outcome, verdict } = record;
+  const { manifest, outcome, verdict, statistics } = record;
   const summary = await summarizeRun(record, { honorsPromise: true, exit: exitOfRun });
   const { exit, why = null, excused = [], anomalies } = summary;
   const isComplete = MEASURABLE_EXIT_CODES.has(exit) && outcome?.interrupted === false;
@@ -50,12 +51,14 @@ export async function readMeasuredRun(
     excused,
     operations: isComplete ? countOperations(record) : null,
     program: manifest === undefined ? null : formatProgram(manifest),
+    ...(statistics?.warmUp && { hasSettled: statistics.warmUp.hasSettled }),
   };
 }
 
 function countOperations({ statistics, load }: LoadedRunDirectory): OperationCounts | null {
   if (statistics === undefined) return null;
-  if (statistics.counts !== undefined) return statistics.counts;
+  const { counts, closedLoop } = statistics;
+  if (counts !== undefined) return closedLoop ? sumCounts([counts, closedLoop.counts]) : counts;
   // Older runs record only the types of the completions.
   const { ok, fail, info } = statistics.operations;
   const errors = [

@@ -57,7 +57,7 @@ const METRIC_TITLES: Readonly<Record<string, string>> = {
   p99: 'p99 latency',
   unavailable: 'longest outage',
   ok: 'success rate',
-  rate: 'operations per second',
+  rate: 'throughput',
 };
 
 /**
@@ -85,10 +85,27 @@ function toComparedMetric(metric: ClientMetric): MetricDefinition {
     unit: metricUnit(metric),
     isLowerBetter: metric.type === 'latency' || metric.type === 'unavailable',
     of: ({ statistics }) => {
+      // The operations per second of a fixed rate say nothing about the store.
+      if (name === 'rate' && statistics.closedLoop) return statistics.closedLoop.okPerSecond;
+      if (name === 'p50' && statistics.warmUp) return combineMedians(statistics);
       const measured = measureMetric(metric, statistics);
       return typeof measured === 'number' ? measured : null;
     },
   };
+}
+
+/**
+ * Returns the geometric mean of the median latencies of the operation types, weighted by their
+ * counts. With half reads and half writes, the median of all operations lies in the gap between
+ * the two distributions. It jumps from run to run, and barely responds to a change of either type.
+ */
+function combineMedians({ rows }: RunStatisticsSnapshot): number | null {
+  let [count, logSum] = [0, 0];
+  for (const { latency } of rows.filter(({ outcome }) => outcome === 'ok')) {
+    count += latency.count;
+    logSum += latency.count * Math.log(Math.max(1, latency.p50Ns));
+  }
+  return count === 0 ? null : Math.round(Math.exp(logSum / count));
 }
 
 /** Smaller values are raised to this floor, so that a ratio with 0 is defined. */

@@ -54,7 +54,7 @@ test('similar error rates or one disturbed run do not disqualify a variant', () 
   expect(disturbed).toMatchObject({ exit: 0, answer: 'better' });
 });
 
-test('a sevenfold p99 latency is reported as "too few pairs" at 8 pairs and as significant at 12', () => {
+test('a secondary metric shows its estimate from the first pair on, and says whether it is significant', () => {
   const rowAt = (pairs: number, times: number): string | undefined => {
     const result = sampleComparison({
       times: 1,
@@ -67,9 +67,9 @@ test('a sevenfold p99 latency is reported as "too few pairs" at 8 pairs and as s
     const text = formatComparisonText(result, decideComparisonOutcome(result, []));
     return text.split('\n').find((line) => line.includes('p99 latency'));
   };
-  expect(rowAt(8, 7)).toMatch(/too few pairs$/);
+  expect(rowAt(1, 7)).toMatch(/% higher \(too few pairs for an interval\)$/);
   expect(rowAt(12, 7)).toMatch(/600 % higher/);
-  expect(rowAt(12, 1)).toMatch(/not significant \(.* to .* %\)$/);
+  expect(rowAt(12, 1)).toMatch(/\(.* to .* %\), not significant$/);
 });
 
 test('a higher error rate decides a comparison that has too few pairs for its metric', () => {

@@ -45,7 +45,7 @@ export function renderComparisonHtml(result: ComparisonResult, outcome: OverallO
     const difference = escapedHtml`<tr>
       <th scope="row">difference</th>
       <td>${renderConfidenceInterval(one.comparison)}</td>
-      <td>${describeDifference(one)}</td>
+      <td>${describeDifference(one.comparison)}</td>
     </tr>`;
     return renderDotPlot(one.metric, result, 'pair', difference);
   });

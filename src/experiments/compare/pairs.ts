@@ -4,7 +4,7 @@ import {
   type MeasuredRun,
   runsOfVariant,
 } from './comparison-report.ts';
-import { planRunPair, type SeriesRunner } from './series.ts';
+import { planRunPair, type SeriesRunner, type SeriesRunSpec } from './series.ts';
 import { type ComparisonResult, describeVerdict, type StopReason } from './result.ts';
 import type { ComparisonPlan } from './plan.ts';
 import type { BaselineRuns } from './baseline-file.ts';
@@ -20,48 +20,78 @@ export interface ComparisonOptions {
   readonly baseline?: BaselineRuns | undefined;
 }
 
+interface PairLocation {
+  readonly seed: string;
+  /** The results directory of each variant. */
+  readonly folders: readonly [string, string];
+}
+
 /** Runs pairs until the result is conclusive, the time is up, or a variant keeps failing. */
 export async function runPairsUntilConclusive(
   series: SeriesRunner,
-  { plan, precision, maxTime, baseline }: ComparisonOptions,
-  { seed, folders }: { readonly seed: string; readonly folders: readonly [string, string] },
+  options: ComparisonOptions,
+  location: PairLocation,
 ): Promise<ComparisonResult> {
+  const { plan, precision, maxTime, baseline } = options;
   const { signals, view } = series;
   const [base, other] = plan.variants;
   const runs: MeasuredRun[] = [];
   const beganMs = performance.now();
   const elapsedNs = (): number => (performance.now() - beganMs) * 1e6;
-  let report = compareRuns(runs, plan.metrics, precision);
   let pairNs: number | undefined;
-  const ended = (ending: StopReason): ComparisonResult => {
-    const names = [base.name, other.name] as const;
-    return { names, runs, report, precision, ending, pairNs };
-  };
+  const ended = (ending: StopReason): ComparisonResult => ({
+    names: [base.name, other.name],
+    runs,
+    report: compareRuns(runs, plan.metrics, precision),
+    precision,
+    ending,
+    pairNs,
+    method: plan.method,
+    unit: plan.variants.some(({ config }) => config.endpoints !== undefined)
+      ? 'time-block'
+      : 'cluster',
+  });
   for (let pair = 1; ; pair++) {
     if (pair > (baseline?.runs.length ?? Infinity)) return ended({ type: 'all-read' });
-    const known = baseline?.runs[pair - 1];
-    // A baseline omits runs that did not pass, so its pair numbers may have gaps.
-    for (const planned of planRunPair(seed, known?.pair ?? pair)) {
+    if (signals.exit !== undefined) return ended({ type: 'interrupted' });
+    for await (const finished of performPair(series, options, location, pair)) {
+      runs.push(...finished.filter((run) => series.shouldKeepRun(run)));
       if (signals.exit !== undefined) return ended({ type: 'interrupted' });
-      if (known !== undefined && planned.variant === 0) {
-        runs.push({ ...known, pair });
-        continue;
-      }
-      const { variant } = planned;
-      const template = plan.variants[variant];
-      const title = `pair ${pair}  ${template.name}`;
-      const resultsDir = folders[variant];
-      const run = await series.measureRun(template, { ...planned, pair, resultsDir, title });
-      if (series.shouldKeepRun(run)) runs.push(run);
-      if (signals.exit !== undefined) return ended({ type: 'interrupted' });
-      if (variantKeepsFailing(runs, variant)) return ended({ type: 'failed', variant });
+      const failing = finished.find(({ variant }) => variantKeepsFailing(runs, variant));
+      if (failing !== undefined) return ended({ type: 'failed', variant: failing.variant });
     }
-    report = compareRuns(runs, plan.metrics, precision);
     pairNs = elapsedNs() / pair;
-    view.print(`pair ${pair}  ${describeVerdict(ended({ type: 'known' }))}\n`);
-    const { isDone, answer } = report.primary.comparison;
-    if (isDone) return ended({ type: answer === 'unknown' ? 'too-many' : 'known' });
+    const result = ended({ type: 'known' });
+    view.print(`pair ${pair}  ${describeVerdict(result)}\n`);
+    const { isDone, answer } = result.report.primary.comparison;
+    if (isDone) return answer === 'unknown' ? ended({ type: 'too-many' }) : result;
     if (elapsedNs() >= maxTime.ns) return ended({ type: 'time', maxTime: maxTime.text });
+  }
+}
+
+/** Yields the runs of a pair as they finish. */
+async function* performPair(
+  series: SeriesRunner,
+  { plan, baseline }: ComparisonOptions,
+  { seed, folders }: PairLocation,
+  pair: number,
+): AsyncGenerator<readonly MeasuredRun[]> {
+  const known = baseline?.runs[pair - 1];
+  // A baseline omits runs that did not pass, so its pair numbers may have gaps.
+  const order = planRunPair(seed, known?.pair ?? pair);
+  const specify = (planned: (typeof order)[number]): SeriesRunSpec => {
+    const { variant } = planned;
+    return { ...planned, pair, template: plan.variants[variant], resultsDir: folders[variant] };
+  };
+  if (plan.method === 'simultaneous') {
+    const label = { title: `pair ${pair}` };
+    yield await series.measureSimultaneously([specify(order[0]), specify(order[1])], label);
+    return;
+  }
+  for (const planned of order) {
+    const title = `pair ${pair}  ${plan.variants[planned.variant].name}`;
+    const isKnown = known !== undefined && planned.variant === 0;
+    yield [isKnown ? { ...known, pair } : await series.measureRun(specify(planned), { title })];
   }
 }
 

@@ -1,8 +1,10 @@
+import { chooseMethod, type MethodChoice } from './method.ts';
 import { type MetricDefinition, parseMetricName, defaultMetrics } from './metrics.ts';
 import {
   parseVariant,
   splitCommonAndVariedSettings,
   type NamedRunArgs,
+  variantOfEndpoints,
   variantOfSetting,
 } from './variants.ts';
 import { usageError } from '../../lib/failure-message.ts';
@@ -16,11 +18,14 @@ import {
 
 export type PlannedVariant = VariantRunOptions & { readonly name: string };
 
-export interface ComparisonPlan {
+export interface ComparisonPlan extends MethodChoice {
   readonly variants: readonly [PlannedVariant, PlannedVariant];
   /** The first metric decides the comparison. */
   readonly metrics: readonly [MetricDefinition, ...MetricDefinition[]];
 }
+
+/** Simultaneous runs differ mainly between clusters, so more pairs are better than longer ones. */
+const SIMULTANEOUS_RUN_SECONDS = 2;
 
 /** @throws UserError (`usage`) unless there are exactly two variants with valid run options */
 export async function planComparison(
@@ -28,15 +33,27 @@ export async function planComparison(
 ): Promise<ComparisonPlan> {
   const { flags } = request;
   const { common, variants } = readVariants(flags);
-  const shared = buildSharedArgs(request, common);
-  const plan = async (variant: NamedRunArgs): Promise<PlannedVariant> => ({
-    name: variant.name,
-    ...(await createRunTemplate(request, [...shared, ...variant.words])),
-  });
-  const planned = [await plan(variants[0]), await plan(variants[1])] as const;
+  const planBoth = async (seconds?: number): Promise<ComparisonPlan['variants']> => {
+    const shared = buildSharedArgs(request, common, seconds);
+    const plan = async ({ name, words }: NamedRunArgs): Promise<PlannedVariant> => ({
+      name,
+      ...(await createRunTemplate(request, [...shared, ...words])),
+    });
+    return [await plan(variants[0]), await plan(variants[1])];
+  };
+  const sequential = await planBoth();
+  const short = sequential.some(({ config }) => config.plan.length > 0)
+    ? sequential
+    : await planBoth(SIMULTANEOUS_RUN_SECONDS);
+  const choice = chooseMethod([short], flags);
+  const planned = choice.method === 'simultaneous' ? short : sequential;
   const hasFaults = planned.some(({ config }) => config.plan.length > 0);
   const { functions } = planned[0].config.workload;
-  return { variants: planned, metrics: selectMetrics(flags.metric, hasFaults, functions) };
+  return {
+    ...choice,
+    variants: planned,
+    metrics: selectMetrics(flags.metric, hasFaults, functions),
+  };
 }
 
 export function parseVariantOrThrow(text: string): NamedRunArgs {
@@ -50,7 +67,7 @@ export function parseVariantOrThrow(text: string): NamedRunArgs {
   });
 }
 
-function readVariants({ set, variant: texts }: CompareFlags): {
+function readVariants({ set, variant: texts, endpointLists = [] }: CompareFlags): {
   readonly common: readonly string[];
   readonly variants: readonly [NamedRunArgs, NamedRunArgs];
 } {
@@ -59,7 +76,9 @@ function readVariants({ set, variant: texts }: CompareFlags): {
   const ofSettings = [...varied].flatMap(([name, values]) =>
     values.map((value) => variantOfSetting(name, value)),
   );
-  const variants = [...named, ...ofSettings];
+  const given = [...named, ...ofSettings];
+  const variants =
+    given.length === 0 && endpointLists.length > 1 ? endpointLists.map(variantOfEndpoints) : given;
   const [base, other] = variants;
   if (base === undefined || other === undefined) {
     throw usageError({
@@ -68,7 +87,7 @@ function readVariants({ set, variant: texts }: CompareFlags): {
         variants.length === 0
           ? 'gong compare has nothing to compare'
           : 'gong compare needs two variants, but got one',
-      why: 'a comparison needs two values of one setting, two variants, or two directories of runs',
+      why: 'a comparison needs two values of one setting, two variants, two --endpoints or two directories',
       fix: 'for example gong compare --set raft.fsync=always --set raft.fsync=interval',
     });
   }

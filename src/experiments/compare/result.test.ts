@@ -19,7 +19,7 @@ test('a result of "no difference" states the largest difference that is still po
 
 test('a comparison with too few pairs is inconclusive', () => {
   expect(describeResult(sampleComparison({ times: 0.8, pairs: 2 })).headline).toMatch(
-    /: cannot tell yet from median latency: too few pairs$/,
+    /: cannot tell yet from median latency: too few pairs; estimate 20 % lower$/,
   );
 });
 

@@ -1,6 +1,7 @@
+import type { ComparisonMethod } from './method.ts';
 import { formatErrorSummary } from '../../analysis/statistics/operation-counts.ts';
 import { assertNever } from '../../lib/assert.ts';
-import { classifyComparison, describeMetricComparison } from './answer.ts';
+import { classifyComparison, describeMetricComparison, formatMetricValue } from './answer.ts';
 import {
   type MetricComparisonSet,
   type MeasuredRun,
@@ -29,7 +30,12 @@ export type StopReason =
   /** The runs of this variant keep failing. */
   | { readonly type: 'failed'; readonly variant: number };
 
+/** The source of independent samples: a fresh cluster, or an interval on a cluster that keeps running. */
+export type SamplingUnit = 'cluster' | 'time-block';
+
 export interface ComparisonResult {
+  readonly method: ComparisonMethod;
+  readonly unit: SamplingUnit;
   readonly names: readonly [string, string];
   readonly runs: readonly MeasuredRun[];
   readonly report: MetricComparisonSet;
@@ -45,6 +51,8 @@ export function describeResult(result: ComparisonResult): {
   readonly correctness: readonly string[];
   readonly errors: readonly string[];
   readonly programs: readonly string[];
+  readonly disturbances: readonly string[];
+  readonly method: readonly string[];
 } {
   const { names, runs } = result;
   const [base, other] = names;
@@ -57,6 +65,8 @@ export function describeResult(result: ComparisonResult): {
   return {
     headline: `${other} against ${base}: ${describeVerdict(result)}`,
     ending: describeStopReason(result),
+    disturbances: describeDisturbances(result),
+    method: describeMethod(result),
     correctness: perVariant((variant) => describeViolationCounts(countViolations(runs, variant))),
     errors: perVariant((variant) =>
       formatErrorSummary(sumOperations(runsOfVariant(runs, variant))),
@@ -66,6 +76,43 @@ export function describeResult(result: ComparisonResult): {
       : programs
     ).map((program) => `tested ${program}`),
   };
+}
+
+const METHOD_DESCRIPTIONS: Readonly<Record<ComparisonMethod, string>> = {
+  simultaneous:
+    'both variants ran at once; median latency is the geometric mean over the operation types',
+  sequential: 'the variants ran one after the other',
+};
+
+export function describeMethod({
+  method,
+  unit,
+}: Pick<ComparisonResult, 'method' | 'unit'>): readonly string[] {
+  return [
+    `method: ${method}; ${METHOD_DESCRIPTIONS[method]}`,
+    ...(unit === 'cluster'
+      ? []
+      : [
+          'the samples are blocks of time, so the result describes only these deployments, not their settings',
+        ]),
+  ];
+}
+
+function describeDisturbances({ names, runs, report }: ComparisonResult): readonly string[] {
+  const { metric, medians } = report.primary;
+  const unsettled = new Set(runs.filter((run) => run.hasSettled === false).map(({ pair }) => pair));
+  return [
+    ...report.disturbed.map(({ run: { variant, pair, directory }, value }) => {
+      const [found, typical] = [value, medians[variant]].map((one) => formatMetricValue(metric, one));
+      const where = directory === null ? '' : `: ${directory}`;
+      return `disturbed run: ${names[variant] ?? ''}, pair ${pair}, ${metric.title} ${found} instead of about ${typical}${where}`;
+    }),
+    ...(unsettled.size === 0
+      ? []
+      : [
+          `the throughput was still growing at the end of the warm-up in ${plural(unsettled.size, 'pair')}`,
+        ]),
+  ];
 }
 
 /** Formats the answer, taking disqualifications and error rates into account. */
@@ -105,9 +152,9 @@ export function findDisqualifiedWinner(
   return why === undefined ? undefined : { variant, why };
 }
 
-function describeStopReason({ ending, report, precision, names }: ComparisonResult): string {
+function describeStopReason({ ending, report, precision, names, unit }: ComparisonResult): string {
   const { pairs } = report.primary.comparison;
-  const counted = `${plural(pairs, 'pair')} of runs`;
+  const counted = `${plural(pairs, 'pair')} of ${unit === 'cluster' ? 'runs' : 'time blocks'}`;
   switch (ending.type) {
     case 'known':
       return `conclusive after ${counted} (--precision ${100 * precision}%)`;

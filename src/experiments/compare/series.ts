@@ -1,9 +1,12 @@
+import { countRequiredPorts } from '../../clusters/local/ports.ts';
+import { systemClock } from '../../harness/system-clock.ts';
+import { createPairMembers } from './pair-controller.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { exitCodeOf, formatErrorForTerminal } from '../../lib/failure-message.ts';
 import { installShutdownHandlers, type ShutdownSignalHandle } from '../../lib/processes/signals.ts';
 import { toRunError } from '../../report/text/print-failure.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts';
-import { type PerformRunFunction, performRun } from '../run/run.ts';
+import { type PerformRunFunction, performRun, type RunHooks } from '../run/run.ts';
 import type { MeasuredRun } from './comparison-report.ts';
 import { type SeriesProgressView, INTERRUPT_MESSAGE } from './live.ts';
 import { readMeasuredRun } from './measured-run.ts';
@@ -47,11 +50,19 @@ export async function createRunTemplate(
   return { args, flags, config: await readRunConfig({ ...flags, seed: '0' }) };
 }
 
-/** Returns the arguments common to all variants. They are part of the sweep id, in this order. */
-export function buildSharedArgs(request: SeriesCommandLine, settings: readonly string[]): string[] {
+/**
+ * Returns the arguments common to all variants. They are part of the sweep id, in this order.
+ *
+ * @param seconds - the default duration of a run without faults
+ */
+export function buildSharedArgs(
+  request: SeriesCommandLine,
+  settings: readonly string[],
+  seconds = 5,
+): string[] {
   const { nemesis, schedule, metric = '' } = request.flags;
   // Use the shortest duration that fits the faults: many short runs beat a few long ones.
-  const planned = nemesis === 'none' ? 5 : Math.max(12, 6 * nemesis.split(',').length);
+  const planned = nemesis === 'none' ? seconds : Math.max(12, 6 * nemesis.split(',').length);
   const duration = `${schedule === undefined ? planned : 30}s`;
   // Throughput can be compared only in a closed loop.
   const rate = /^rate\b/.test(metric) ? [] : ['--rate', '200/s'];
@@ -59,9 +70,13 @@ export function buildSharedArgs(request: SeriesCommandLine, settings: readonly s
   return ['--no-html', '--duration', duration, ...rate, ...request.runArgs, ...sets];
 }
 
-interface SeriesRunSpec extends Pick<MeasuredRun, 'variant' | 'pair' | 'seed'> {
+export interface SeriesRunSpec extends Pick<MeasuredRun, 'variant' | 'pair' | 'seed'> {
+  readonly template: VariantRunOptions;
   readonly resultsDir: string;
-  /** The label of the progress line. `table` holds the results so far, drawn above it. */
+}
+
+/** The label of the progress line. `table` holds the results so far, drawn above it. */
+export interface ProgressLabel {
   readonly title: string;
   readonly table?: readonly string[];
 }
@@ -85,9 +100,40 @@ export class SeriesRunner implements Disposable {
   }
 
   /** Performs one run on a fresh cluster. If it throws, the error is printed and has no metrics. */
-  async measureRun({ args, flags }: VariantRunOptions, run: SeriesRunSpec): Promise<MeasuredRun> {
+  measureRun(run: SeriesRunSpec, { title, table }: ProgressLabel): Promise<MeasuredRun> {
+    return this.#performAndMeasure(run, {
+      view: this.view.createRunView(title, table),
+      seeksOverlap: true,
+    });
+  }
+
+  /** Performs two runs at once, each on a fresh cluster. Returns them in the given order. */
+  async measureSimultaneously(
+    [first, second]: readonly [SeriesRunSpec, SeriesRunSpec],
+    { title, table }: ProgressLabel,
+  ): Promise<readonly [MeasuredRun, MeasuredRun]> {
+    const { durationNs, load } = first.template.config;
+    using view = this.view.createPairView(title, table);
+    const members = createPairMembers({
+      clock: systemClock(),
+      random: makeRandom(first.seed).fork('turns'),
+      durationNs,
+      ratePerSecond: load.ratePerSecond,
+      // With --rate, --metric rate means the achieved share of that rate.
+      measuresThroughput: !/^rate\b/.test(this.#metrics[0]?.name ?? ''),
+      onPhase: (phase) => view.showPhase(phase),
+    });
+    const perform = (run: SeriesRunSpec, i: 0 | 1): Promise<MeasuredRun> => {
+      const { loadController, leave } = members[i];
+      return this.#performAndMeasure(run, { view: view.ofRun, loadController }).finally(leave);
+    };
+    const template = withSeparatePorts(second.template, first.template.config);
+    return await Promise.all([perform(first, 0), perform({ ...second, template }, 1)]);
+  }
+
+  async #performAndMeasure(run: SeriesRunSpec, hooks: RunHooks): Promise<MeasuredRun> {
     const { variant, pair, seed, resultsDir } = run;
-    const view = this.view.createRunView(run.title, run.table);
+    const { args, flags } = run.template;
     const unmeasured = (exit: ExitCode, why: string | null): MeasuredRun => {
       const unknown = { directory: null, startedAt: null };
       return { variant, pair, seed, ...unknown, exit, kept: null, values: {}, why };
@@ -96,12 +142,12 @@ export class SeriesRunner implements Disposable {
       const { exit, directory } = await this.#perform({
         flags: { ...flags, seed, resultsDir },
         argv: ['run', ...args, '--seed', seed],
-        hooks: { isQuiet: true, view, signals: this.signals, seeksOverlap: true },
+        hooks: { ...hooks, isQuiet: true, signals: this.signals },
       });
       if (directory === undefined) return unmeasured(exit, null);
       return await readMeasuredRun(directory, { variant, pair }, this.#metrics, exit);
     } catch (error) {
-      view.print(formatErrorForTerminal(error));
+      this.view.print(formatErrorForTerminal(error));
       const { code, what } = toRunError(error);
       return unmeasured(exitCodeOf(error), `${code} ${what}`);
     }
@@ -117,12 +163,28 @@ export class SeriesRunner implements Disposable {
   }
 }
 
+/** If both clusters have the same `--base-port`, the second one takes the ports after the first. */
+function withSeparatePorts(template: VariantRunOptions, first: RunConfig): VariantRunOptions {
+  const { basePort, nodes, spares } = first;
+  if (basePort === undefined || basePort !== template.config.basePort) return template;
+  const next = String(basePort + countRequiredPorts(nodes + spares));
+  return { ...template, flags: { ...template.flags, basePort: next } };
+}
+
 /**
  * Returns the two runs of a pair in random order. With a fixed order, a machine that slows down
  * over time would always penalize the second variant. Pair numbers start at 1.
  */
-export function planRunPair(seed: string, number: number): readonly PlannedPairRun[] {
+export function planRunPair(
+  seed: string,
+  number: number,
+): readonly [PlannedPairRun, PlannedPairRun] {
   const pairSeed = `${seed}-${number}`;
-  const runs = ([0, 1] as const).map((variant) => ({ variant, seed: pairSeed }));
-  return makeRandom(pairSeed).fork('order').shuffle(runs);
+  const [first = 0, second = 1] = makeRandom(pairSeed)
+    .fork('order')
+    .shuffle([0, 1] as const);
+  return [
+    { variant: first, seed: pairSeed },
+    { variant: second, seed: pairSeed },
+  ];
 }

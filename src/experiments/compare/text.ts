@@ -1,5 +1,6 @@
+import { describeMethodChoice } from './method.ts';
 import { describeDifference, formatMetricValue } from './answer.ts';
-import { runsOfVariant } from './comparison-report.ts';
+import { isInformative, runsOfVariant } from './comparison-report.ts';
 import { sumOperations, failsMoreOften, formatErrorRate } from './error-rate.ts';
 import { type ComparisonResult, describeResult } from './result.ts';
 import { codeBlock, escapeMarkdown, markdownTable } from '../../report/markdown.ts';
@@ -10,7 +11,7 @@ import { outcomeMarkdown, outcomeText } from '../outcome/render.ts';
 import type { ComparisonPlan } from './plan.ts';
 
 export function describeComparisonPlan(
-  { variants, metrics }: ComparisonPlan,
+  { variants, metrics, ...choice }: ComparisonPlan,
   { precision, maxTime }: { readonly precision: string; readonly maxTime: string },
 ): string {
   const [base, other] = variants;
@@ -20,6 +21,7 @@ export function describeComparisonPlan(
   return [
     `gong compare  ${other.name} against ${base.name}`,
     `  runs     ${workload.name}, ${pace}, ${formatDuration(durationNs)} each, ${faults}`,
+    `  method   ${describeMethodChoice(choice)}`,
     `  metric   ${metrics[0].title}, precision ${precision}, time limit ${maxTime}`,
     '',
   ].join('\n');
@@ -55,20 +57,21 @@ export function formatComparisonMarkdown(
 
 /** Returns the lines that every report format prints below the metrics. */
 export function listDetailLines(result: ComparisonResult): readonly string[] {
-  const { errors, correctness, programs, ending } = describeResult(result);
-  return [...errors, ...correctness, ...programs, ending];
+  const { errors, correctness, disturbances, programs, method, ending } = describeResult(result);
+  return [...errors, ...correctness, ...disturbances, ...programs, ...method, ending];
 }
 
 /** Returns the header and one row per metric. */
 function buildMetricTable({ names, report, runs }: ComparisonResult): string[][] {
   const [base, other] = [runsOfVariant(runs, 0), runsOfVariant(runs, 1)];
   const lower = failsMoreOften(base, other) ? 'clearly lower' : '';
+  const others = report.others.filter(({ metric }) => isInformative(metric, runs));
   return [
     ['median of runs', ...names, 'difference'],
-    ...[report.primary, ...report.others].map((one) => [
+    ...[report.primary, ...others].map((one) => [
       one.metric.title,
       ...one.medians.map((median) => formatMetricValue(one.metric, median)),
-      describeDifference(one),
+      describeDifference(one.comparison),
     ]),
     [
       'error rate of all runs',

@@ -29,6 +29,17 @@ export function variantOfSetting(name: string, value: string): NamedRunArgs {
   return { name: `${name}=${value}`, words: ['--set', `${name}=${value}`] };
 }
 
+/** Names a running cluster by its first address, without the credentials that a URL may contain. */
+export function variantOfEndpoints(list: string): NamedRunArgs {
+  const [first = ''] = list.split(',');
+  const name = first
+    .trim()
+    .replace(/^[^/]*\/\//, '')
+    .replace(/^.*@/, '')
+    .replace(/\/?(\?.*)?$/, '');
+  return { name, words: ['--endpoints', list] };
+}
+
 /**
  * Parses `quick: raft.fsync=never --nodes 3`: a name, a colon, and arguments of `gong run`.
  * Settings need no `--set`. Returns undefined if the name or the arguments are missing.

@@ -16,6 +16,7 @@ export interface ManifestInputs {
   readonly suite: string;
   /** Additional settings to record that are not options of `gong run`. */
   readonly settings?: Manifest['config'];
+  readonly isSimultaneous?: boolean;
 }
 
 /** `gong nightly` sets this variable to the source of the command lines that it generates. */
@@ -37,6 +38,7 @@ export async function buildManifest(config: RunConfig, run: ManifestInputs): Pro
     ...(argvFrom === undefined ? undefined : { argvFrom }),
     startedAt: startedAt.toISOString(),
     suite,
+    ...(run.isSimultaneous === true && { isSimultaneous: true }),
     seed,
     target: config.target.name,
     program: locateProgram(config),

@@ -183,6 +183,14 @@ export async function readRunConfig(
   };
 }
 
+const MEASURING_LINES_WAIT_MS = 5000;
+
+/** Removes Gong's own influence from a run without faults: link proxies and frequent file writes. */
+export function tuneForMeasurement(config: RunConfig): RunConfig {
+  const hasDirectLinks = config.target.needsLinkProxies !== true;
+  return { ...config, hasDirectLinks, linesWaitMs: MEASURING_LINES_WAIT_MS };
+}
+
 /** Returns undefined if the target's default workload applies. */
 function findRequestedWorkload({ workload, isolation, bin }: RunFlags): Workload | undefined {
   const [plain, transactional] =

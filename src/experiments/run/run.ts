@@ -1,3 +1,4 @@
+import type { LoadController } from '../../harness/controlled-load.ts';
 import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -42,7 +43,7 @@ import { printAndForwardError } from '../../report/text/print-failure.ts';
 import { type ViolationAssessment, assessViolations } from './assess-violations.ts';
 import { documentedAnomalies } from './documented-anomalies.ts';
 import { formatUtcDate, type KnownViolationsFile, loadExpectFlagFile } from './expectations.ts';
-import { readRunConfig, type RunConfig, type RunFlags } from './options.ts';
+import { readRunConfig, type RunConfig, type RunFlags, tuneForMeasurement } from './options.ts';
 import { describeRunProblems, describeMeasurements } from '../../report/text/result.ts';
 import { buildManifest, type ManifestInputs } from './manifest.ts';
 import { collectRunFacts, saveReports } from './save.ts';
@@ -84,6 +85,8 @@ export interface RunHooks {
   /** A task that runs alongside the clients. The clients stop when it finishes. */
   readonly beside?: (cluster: Cluster, signal: AbortSignal) => Promise<void>;
   readonly seeksOverlap?: boolean;
+  /** Makes the run one half of a simultaneous pair. See `RunOptions.loadController`. */
+  readonly loadController?: LoadController;
   /** If true, the summary is not printed, because the caller reports several runs together. */
   readonly isQuiet?: boolean;
   /** Replaces the terminal output of the run, except for error messages. */
@@ -115,7 +118,9 @@ export async function performRun({
 }: RunRequest): Promise<RunExitAndDirectory> {
   const planned = await readRunConfig(flags);
   const expected = await loadExpectFlagFile(flags);
-  const config = await adoptServerReportedSettings(planned, flags, hooks.signals?.signal);
+  const adopted = await adoptServerReportedSettings(planned, flags, hooks.signals?.signal);
+  const isSimultaneous = hooks.loadController !== undefined;
+  const config = isSimultaneous ? tuneForMeasurement(adopted) : adopted;
   const view = hooks.view ?? makeRunView(process.stderr, flags);
   const print = (text: string): void => view.print(text);
   // The defect banner is not wrapped, so that its command can be copied.
@@ -136,6 +141,7 @@ export async function performRun({
     argv,
     startedAt,
     suite: flags.suite,
+    isSimultaneous,
   });
   if (hooks.view === undefined) print(plan);
   const clock = systemClock();
@@ -313,6 +319,7 @@ async function executeOnCluster(
       nemeses: hooks.nemeses ?? allowPartitionsOfTwoNodes(target, nemeses),
       concurrentTask: hooks.beside,
       seeksOverlap: hooks.seeksOverlap,
+      loadController: hooks.loadController,
       paths,
       clock,
       signal: signals.signal,

@@ -121,7 +121,7 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
     settings,
     versions: config.versions,
     hasDirectLinks: config.hasDirectLinks,
-    clusterId: `gong-${seed}-${process.pid}`,
+    clusterId: `gong-${seed}-${path.basename(directory).slice(-6).toLowerCase()}`,
     basePort,
     removeOnExit: [directory],
     signal,

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import type { IsolationLevel } from '../../../checker/index.ts';
 import { adminCapabilities } from '../../clusters/admin-operations.ts';
@@ -139,7 +140,9 @@ export async function loadSystemUnderTest(
   requireKnownFaults(promise, target);
   // A store that Gong did not start empty may still hold the keys of an earlier run.
   const mayHaveKeys = isUserTarget ? maelstrom === undefined : (endpoints ?? compose) !== undefined;
-  const keyPrefix = mayHaveKeys ? `gong-${Date.now().toString(36)}-` : undefined;
+  // Simultaneous runs and the shards of a benchmark may start in the same millisecond.
+  const unique = `${Date.now().toString(36)}${randomBytes(3).toString('hex')}`;
+  const keyPrefix = mayHaveKeys ? `gong-${unique}-` : undefined;
   const ready = configureTarget(target, { settings, endpoints, nodes });
   const isInNamespaces = endpoints === undefined && flags.cluster === 'netns';
   const prefixed = keyPrefix === undefined ? ready : withKeyPrefix(ready, keyPrefix);

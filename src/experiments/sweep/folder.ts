@@ -4,6 +4,10 @@ import { readdir, readFile, rename } from 'node:fs/promises';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { z } from 'zod';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
+import type { ComparisonMethod } from '../compare/method.ts';
+import type { MetricDefinition } from '../compare/metrics.ts';
+import { selectMetrics } from '../compare/plan.ts';
+import type { SweepRun } from './sweep-run.ts';
 import type { SweepDimension, Shard } from './matrix.ts';
 import { describeHardware } from '../../results/machine.ts';
 import { makeDirectories } from '../../results/make-directories.ts';
@@ -16,24 +20,29 @@ import { errorMessage } from '../../lib/text.ts';
 
 const SWEEP_SCHEMA_VERSION = 1;
 const SWEEP_DEFINITION_SCHEMA = z.object({ schema: z.literal(SWEEP_SCHEMA_VERSION) });
-const STORED_RUN_SCHEMA = z.object({
+const MEASURED_RUN_SCHEMA = z.object({
   variant: z.int(),
   pair: z.int(),
   exit: z.int(),
   directory: z.string().nullable(),
   values: z.instanceof(Object),
 });
+const STORED_RUN_SCHEMA = MEASURED_RUN_SCHEMA.extend({ reference: MEASURED_RUN_SCHEMA.optional() });
 
 /** The format of `sweep.json`. Shards of one sweep differ only in `shard` and `machine`. */
 export interface SweepDefinition {
   readonly schema: typeof SWEEP_SCHEMA_VERSION;
-  /** A hash of the arguments, dimensions, repetitions and seed. */
+  /** A hash of the arguments, dimensions, repetitions, seed and metric. */
   readonly id: string;
   readonly words: readonly string[];
   readonly dimensions: readonly SweepDimension[];
   readonly repeat: number;
   readonly seed: string;
   readonly hasFaults: boolean;
+  /** The value of `--metric`, and the operations of the workload that it may name. */
+  readonly metric?: { readonly name: string; readonly functions: readonly string[] } | undefined;
+  /** Absent in older sweeps, which are sequential. */
+  readonly method?: ComparisonMethod | undefined;
   readonly shard: Shard | null;
   readonly machine: string;
   /** Absent if any stored run comes from a version of Gong that did not record its inputs. */
@@ -41,12 +50,37 @@ export interface SweepDefinition {
 }
 
 export function buildSweepDefinition(plan: SweepPlan): SweepDefinition {
-  const { sharedArgs, dimensions, repeat, seed, shard = null, metrics, inputs } = plan;
-  const identity = { words: sharedArgs, dimensions, repeat, seed };
+  const {
+    sharedArgs,
+    dimensions,
+    repeat,
+    seed,
+    shard = null,
+    metric,
+    method,
+    hasFaults,
+    inputs,
+  } = plan;
+  const identity = { words: sharedArgs, dimensions, repeat, seed, metric };
   const id = createHash('sha256').update(JSON.stringify(identity)).digest('hex').slice(0, 10);
-  const hasFaults = metrics.some(({ name }) => name === 'leaderless');
   const machine = describeHardware();
-  return { schema: SWEEP_SCHEMA_VERSION, id, ...identity, hasFaults, shard, machine, inputs };
+  return {
+    schema: SWEEP_SCHEMA_VERSION,
+    id,
+    ...identity,
+    hasFaults,
+    method,
+    shard,
+    machine,
+    inputs,
+  };
+}
+
+export function listSweepMetrics({
+  metric,
+  hasFaults,
+}: SweepDefinition): readonly MetricDefinition[] {
+  return selectMetrics(metric?.name, hasFaults, metric?.functions ?? []);
 }
 
 /** Returns `results/sweep/<id>` plus the shard. The same command line gets the same path. */
@@ -78,6 +112,11 @@ export class SweepStore {
     return join(this.root, 'runs', String(number));
   }
 
+  /** Returns the results directory of the reference run beside a sweep run. */
+  referenceFolder(number: number): string {
+    return join(this.root, 'references', String(number));
+  }
+
   /** Moves the directory away, so that new results do not overwrite it. Returns the new path. */
   async moveToArchive(): Promise<string> {
     // A sibling would match `results/sweep/*`, and be merged by mistake.
@@ -91,24 +130,26 @@ export class SweepStore {
     return aside;
   }
 
-  async saveRun(number: number, run: MeasuredRun): Promise<void> {
-    // The path is relative, so that the sweep directory can be moved.
-    const directory = run.directory === null ? null : relative(this.root, run.directory);
-    await writeJson(this.#runResultPath(number), { ...run, directory });
+  async saveRun(number: number, run: SweepRun): Promise<void> {
+    // The paths are relative, so that the sweep directory can be moved.
+    const stored = mapDirectories(run, (directory) => relative(this.root, directory));
+    await writeJson(this.#runResultPath(number), stored);
   }
 
   /** Returns the finished runs by number. A damaged file counts as missing. */
-  async readRuns(): Promise<ReadonlyMap<number, MeasuredRun>> {
+  async readRuns(): Promise<ReadonlyMap<number, SweepRun>> {
     const names = await readdir(join(this.root, 'cells')).catch(() => []);
     const numbers = names.flatMap((name) => /^(\d+)\.json$/.exec(name)?.[1] ?? []).map(Number);
-    const cells = new Map<number, MeasuredRun>();
+    const cells = new Map<number, SweepRun>();
     for (const number of numbers.toSorted((a, b) => a - b)) {
       const run = await readFile(this.#runResultPath(number), 'utf8')
-        .then((text) => JSON.parse(text) as MeasuredRun)
+        .then((text) => JSON.parse(text) as SweepRun)
         .catch(() => undefined);
       if (run === undefined || !STORED_RUN_SCHEMA.safeParse(run).success) continue;
-      const directory = run.directory === null ? null : join(this.root, run.directory);
-      cells.set(number, { ...run, directory });
+      cells.set(
+        number,
+        mapDirectories(run, (directory) => join(this.root, directory)),
+      );
     }
     return cells;
   }
@@ -116,6 +157,14 @@ export class SweepStore {
   #runResultPath(number: number): string {
     return join(this.root, 'cells', `${number}.json`);
   }
+}
+
+function mapDirectories(run: SweepRun, map: (directory: string) => string): SweepRun {
+  const move = (one: MeasuredRun): MeasuredRun => ({
+    ...one,
+    directory: one.directory === null ? null : map(one.directory),
+  });
+  return { ...move(run), ...(run.reference && { reference: move(run.reference) }) };
 }
 
 /** @throws UserError (`usage`, GONG-E363) if the directory was not written by a sweep */

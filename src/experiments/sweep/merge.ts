@@ -1,8 +1,8 @@
 import { existsSync, globSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { countSweepRuns } from './matrix.ts';
-import type { MeasuredRun } from '../compare/comparison-report.ts';
-import { type ExitCode, toKnownExitCode, worstExit } from '../../lib/exit-codes.ts';
+import { exitOfSweepRun, type SweepRun } from './sweep-run.ts';
+import { type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { makeInfraFailureReason, isRetryableExit } from '../outcome/outcome.ts';
 import {
@@ -16,7 +16,7 @@ import { writeAndPrintSweepReports } from './results.ts';
 import { recoverFinishedRuns } from './resume.ts';
 import { defined } from '../../lib/assert.ts';
 
-type RunsByNumber = Map<number, MeasuredRun>;
+type RunsByNumber = Map<number, SweepRun>;
 type ShardPathAndDefinition = { readonly root: string; readonly definition: SweepDefinition };
 
 export interface MergeFlags {
@@ -77,14 +77,12 @@ function findSweeps(directory: string): readonly string[] {
 }
 
 /** If a run has two results, the worse one counts, but a retry replaces an infrastructure error. */
-function mergeRuns(done: RunsByNumber, cells: ReadonlyMap<number, MeasuredRun>): void {
+function mergeRuns(done: RunsByNumber, cells: ReadonlyMap<number, SweepRun>): void {
   for (const [number, run] of cells) {
     const known = done.get(number);
-    if (known === undefined || isRetryableExit(known.exit)) done.set(number, run);
-    else if (!isRetryableExit(run.exit)) {
-      const worst = worstExit([known.exit, run.exit].map(toKnownExitCode));
-      if (worst !== known.exit) done.set(number, run);
-    }
+    const [before, exit] = [known && exitOfSweepRun(known), exitOfSweepRun(run)];
+    if (before === undefined || isRetryableExit(before)) done.set(number, run);
+    else if (!isRetryableExit(exit) && worstExit([before, exit]) !== before) done.set(number, run);
   }
 }
 
@@ -132,6 +130,8 @@ function explainIncomparableShards(definitions: readonly SweepDefinition[]): str
   const machines = [...new Set(definitions.map(({ machine }) => machine))];
   if (machines.length > 1)
     return `the shards ran on different machine types: ${machines.join(' / ')}`;
+  if (new Set(definitions.map(({ method = 'sequential' }) => method)).size > 1)
+    return 'some shards are sequential and others are simultaneous';
   const [first = {}, ...others] = definitions.flatMap(({ inputs }) => (inputs ? [inputs] : []));
   const [changed] = others.flatMap((inputs) => changedInputs(first, inputs));
   return changed === undefined
@@ -150,6 +150,6 @@ function requireComparableShards(definitions: readonly SweepDefinition[], isForc
     code: 'GONG-E366',
     what: 'these shards are not comparable',
     why,
-    fix: 'run all shards with the same build of the store on the same machine type, or pass --force',
+    fix: 'run all shards with the same options and build of the store on the same machine type, or pass --force',
   });
 }

@@ -1,4 +1,7 @@
-import { defaultMetrics, type MetricDefinition } from '../compare/metrics.ts';
+import { chooseMethod, type MethodChoice } from '../compare/method.ts';
+import type { MetricDefinition } from '../compare/metrics.ts';
+import type { SweepDefinition } from './folder.ts';
+import { buildCombinationLabels, findReferences } from './sweep-report.ts';
 import {
   type PlannedSweepRun,
   selectShardRuns,
@@ -13,7 +16,7 @@ import {
 } from './matrix.ts';
 import { splitCommonAndVariedSettings } from '../compare/variants.ts';
 import { formatDuration, SECOND } from '../../lib/duration.ts';
-import { parseVariantOrThrow } from '../compare/plan.ts';
+import { parseVariantOrThrow, selectMetrics } from '../compare/plan.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { parseIntegerFlag, splitSetting } from '../run/flag-values.ts';
 import { digestInputs, type InputDigests } from './inputs.ts';
@@ -29,12 +32,17 @@ import {
 const SWEEP_RUNS_MAX = 1000;
 /** The estimated time per run for starting the nodes and checking the history. */
 const RUN_OVERHEAD_NS = 6 * SECOND;
+/** A simultaneous run also includes a warm-up and closed-loop slices. */
+const SIMULTANEOUS_TIME_FACTOR = 1.3;
 
 /** The plan of a sweep. The same command line always yields the same plan. */
-export interface SweepPlan extends SweepMatrix {
+export interface SweepPlan
+  extends SweepMatrix, MethodChoice, Pick<SweepDefinition, 'metric' | 'hasFaults'> {
   readonly sharedArgs: readonly string[];
   /** The run options of each combination, by its index. */
   readonly templates: readonly VariantRunOptions[];
+  /** The index of the combination that each combination is compared with. */
+  readonly references: readonly number[];
   readonly seed: string;
   readonly shard: Shard | undefined;
   /** The runs of this shard, in execution order. */
@@ -63,8 +71,15 @@ export async function planSweep(request: SeriesCommandLine<SweepFlags>): Promise
     templates.push(await createRunTemplate(request, args));
   }
   const configs = templates.map(({ config }) => config);
+  const references = findReferences(listCombinations(dimensions).map(buildCombinationLabels));
+  const choice = chooseMethod(
+    references.map((reference, i) => templates.filter((_, j) => j === reference || j === i)),
+    flags,
+  );
+  const longestNs = configs.reduce((max, { durationNs }) => Math.max(max, durationNs), 0);
   const runNs =
-    configs.reduce((max, { durationNs }) => Math.max(max, durationNs), 0) + RUN_OVERHEAD_NS;
+    (choice.method === 'simultaneous' ? SIMULTANEOUS_TIME_FACTOR : 1) *
+    (longestNs + RUN_OVERHEAD_NS);
   // A dry run needs no installed program.
   const inputs = await digestInputs(templates).catch((error: unknown) => {
     if (flags.dryRun === true) return {};
@@ -73,8 +88,25 @@ export async function planSweep(request: SeriesCommandLine<SweepFlags>): Promise
   const seed = flags.seed ?? '1';
   const all = planSweepRuns(matrix, seed);
   const runs = shard === undefined ? all : selectShardRuns(all, shard);
-  const metrics = defaultMetrics(configs.some(({ plan }) => plan.length > 0));
-  return { ...matrix, sharedArgs, templates, seed, shard, runs, metrics, runNs, inputs };
+  const hasFaults = configs.some(({ plan }) => plan.length > 0);
+  const functions = configs[0]?.workload.functions ?? [];
+  const metrics = selectMetrics(flags.metric, hasFaults, functions);
+  const metric = flags.metric === undefined ? undefined : { name: metrics[0].name, functions };
+  return {
+    ...matrix,
+    ...choice,
+    sharedArgs,
+    templates,
+    references,
+    seed,
+    shard,
+    runs,
+    hasFaults,
+    metric,
+    metrics,
+    runNs,
+    inputs,
+  };
 }
 
 function parseSweepDimensions({ set, variant }: SweepFlags): {

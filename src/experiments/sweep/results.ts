@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { shellQuote } from '../../lib/text.ts';
 import { listTestedPrograms, type MeasuredRun } from '../compare/comparison-report.ts';
 import { listCombinations, type SweepDimension } from './matrix.ts';
-import { defaultMetrics, type MetricDefinition } from '../compare/metrics.ts';
+import type { MetricDefinition } from '../compare/metrics.ts';
 import { buildCombinationLabels, buildCombinationReports } from './sweep-report.ts';
 import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
@@ -10,7 +10,8 @@ import type { ExitCode } from '../../lib/exit-codes.ts';
 import { outcomeJunit, publishReports } from '../outcome/publish.ts';
 import { decideOutcome, type FailureReason, type OverallOutcome } from '../outcome/outcome.ts';
 import { appendToJobSummary } from '../run/save.ts';
-import type { SweepDefinition } from './folder.ts';
+import { listSweepMetrics, type SweepDefinition } from './folder.ts';
+import { includeFailedReferences, type SweepRun } from './sweep-run.ts';
 import {
   describeSweepDetails,
   formatSweepMarkdown,
@@ -23,7 +24,7 @@ import { runCsvFields, runCsvHeader } from '../compare/runs-csv.ts';
 import { renderDotPlot } from '../compare/dots.ts';
 import { renderPlotPage } from '../compare/page.ts';
 
-type RunsByNumber = ReadonlyMap<number, MeasuredRun>;
+type RunsByNumber = ReadonlyMap<number, SweepRun>;
 
 /** @param cells - the number of planned runs in this sweep or shard */
 export function summarizeSweep(
@@ -31,16 +32,23 @@ export function summarizeSweep(
   done: RunsByNumber,
   cells: number,
 ): SweepResult {
-  const { dimensions, repeat, hasFaults } = definition;
+  const { dimensions, repeat, method = 'sequential', words } = definition;
   const runs = [...done.values()];
-  const metrics = defaultMetrics(hasFaults).filter(({ name }) =>
-    // Omit metrics without values, such as leaderless time when no fault hits the leader.
-    runs.some(({ values }) => typeof values[name] === 'number'),
+  const metrics = listSweepMetrics(definition).filter(
+    ({ name }, i) =>
+      // Omit metrics without values, such as leaderless time when no fault hits the leader.
+      (i === 0 && definition.metric !== undefined) ||
+      runs.some(({ values }) => typeof values[name] === 'number'),
   );
   const planned = listCombinations(dimensions).map(buildCombinationLabels);
   const combinations = buildCombinationReports(planned, runs, metrics);
   const programs = listTestedPrograms(runs);
-  return { metrics, combinations, cells, done: done.size, repeat, programs };
+  const args = [
+    ...words,
+    ...dimensions.flatMap(({ choices }) => choices.flatMap((one) => one.words)),
+  ];
+  const unit = args.some((arg) => /^--endpoints(=|$)/.test(arg)) ? 'time-block' : 'cluster';
+  return { metrics, combinations, cells, done: done.size, repeat, programs, method, unit };
 }
 
 /**
@@ -75,7 +83,10 @@ export async function writeAndPrintSweepReports(
     ...run,
   }));
   const outcome = decideOutcome(
-    runs.map((run) => ({ ...run, subject: run.combination })),
+    includeFailedReferences([...done.values()]).map((run) => ({
+      ...run,
+      subject: combinations[run.variant]?.name ?? '',
+    })),
     problems,
   );
   const named = metrics.map(({ name, title, unit }) => ({ metric: name, title, unit }));
@@ -84,6 +95,7 @@ export async function writeAndPrintSweepReports(
     directory: root,
     ...outcome,
     cells,
+    method: result.method,
     programs,
     notes,
     metrics: named,
@@ -163,7 +175,7 @@ function renderSweepHtml(
   runs: MeasuredRun[],
 ): string {
   const { metrics, combinations } = result;
-  const names = combinations.map(({ name, isBest }) => (isBest ? `* ${name}` : name));
+  const names = combinations.map(({ name, isWinner }) => (isWinner ? `* ${name}` : name));
   const parts = metrics.map((metric) => renderDotPlot(metric, { names, runs }, 'repetition'));
   const title = `${combinations.length} combinations of settings`;
   return renderPlotPage(title, outcome, describeSweepDetails(result), parts);

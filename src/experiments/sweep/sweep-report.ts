@@ -1,10 +1,7 @@
+import { median } from '../../analysis/statistics/center.ts';
+import type { PairedComparisonResult } from '../../analysis/statistics/comparison.ts';
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
-import {
-  hasMetricValues,
-  type MeasuredRun,
-  median,
-  runsOfVariant,
-} from '../compare/comparison-report.ts';
+import { hasMetricValues, type MeasuredRun, runsOfVariant } from '../compare/comparison-report.ts';
 import {
   type ViolationCounts,
   countViolations,
@@ -13,6 +10,8 @@ import {
 import { sumOperations } from '../compare/error-rate.ts';
 import type { MetricDefinition } from '../compare/metrics.ts';
 import type { NamedRunArgs } from '../compare/variants.ts';
+import { CombinationComparer } from './differences.ts';
+import { includeFailedReferences, type SweepRun } from './sweep-run.ts';
 
 export interface MedianAndRange {
   /** The median, or the mean for counts, because most counts are 0. */
@@ -38,8 +37,14 @@ export interface CombinationReport extends CombinationLabels {
   readonly operations: OperationCounts | null;
   /** Why the combination cannot be Pareto-optimal; null if it can. */
   readonly disqualified: string | null;
-  /** Whether the combination is Pareto-optimal among those with the same load. */
+  /** Whether the medians are Pareto-optimal among the combinations with the same load. */
   readonly isBest: boolean;
+  /** Whether the deciding metric is significantly better than that of each such combination. */
+  readonly isWinner: boolean;
+  /** The name of the first combination with the same load; null for that combination. */
+  readonly reference: string | null;
+  /** One entry per metric: the ratio to the reference, with its bounds. Empty for a reference. */
+  readonly ratios: readonly Pick<PairedComparisonResult, 'pairs' | 'ratio' | 'low' | 'high'>[];
 }
 
 /** Matches the options of `gong run` that change the load rather than the store's configuration. */
@@ -53,24 +58,55 @@ export function buildCombinationLabels(choices: readonly NamedRunArgs[]): Combin
   return { name: named(choices), settings: named(settings), load: named(loads) };
 }
 
-/** @param runs - the `variant` of each run is the index of its combination */
+/** Returns, for each combination, the index of the first combination with the same load. */
+export function findReferences(combinations: readonly CombinationLabels[]): readonly number[] {
+  return combinations.map((one) => combinations.findIndex(({ load }) => load === one.load));
+}
+
+/**
+ * @param runs - the `variant` of each run is the index of its combination
+ * @param metrics - the first one decides the winner
+ */
 export function buildCombinationReports(
   combinations: readonly CombinationLabels[],
-  runs: readonly MeasuredRun[],
+  runs: readonly SweepRun[],
   metrics: readonly MetricDefinition[],
 ): readonly CombinationReport[] {
-  const runsOf = combinations.map((_, variant) => runsOfVariant(runs, variant));
-  const all = combinations.map((one, variant) => {
+  const counted = includeFailedReferences(runs);
+  const runsOf = combinations.map((_, variant) => runsOfVariant(counted, variant));
+  const references = findReferences(combinations);
+  const comparisons = references.filter((reference, i) => reference !== i).length;
+  const listRivals = (variant: number): readonly number[] =>
+    references.flatMap((reference, i) =>
+      i !== variant && reference === references[variant] ? [i] : [],
+    );
+  const disqualifications = runsOf.map((own, variant) => {
+    const rivals = listRivals(variant).map((i) => runsOf[i] ?? []);
+    return findDisqualifyingReason(own, rivals.filter(hasNoViolation)) ?? null;
+  });
+  const isQualified = (variant: number): boolean => disqualifications[variant] === null;
+  const all = combinations.map((one, variant): CombinationReport => {
     const combinationRuns = runsOf[variant] ?? [];
-    const rivals = runsOf.filter((_, i) => i !== variant && combinations[i]?.load === one.load);
+    const reference = references[variant] ?? variant;
+    const comparer = new CombinationComparer(runs, reference, comparisons);
+    const rivals = listRivals(variant).filter(isQualified);
     return {
       ...one,
       correctness: countViolations(combinationRuns, variant),
       failed: combinationRuns.filter((run) => !hasMetricValues(run)).length,
       spreads: metrics.map((metric) => computeMedianAndRange(combinationRuns, metric)),
       operations: sumOperations(combinationRuns),
-      disqualified: findDisqualifyingReason(combinationRuns, rivals.filter(hasNoViolation)) ?? null,
+      disqualified: disqualifications[variant] ?? null,
       isBest: false,
+      isWinner:
+        metrics[0] !== undefined &&
+        isQualified(variant) &&
+        comparer.beatsAll(variant, rivals, metrics[0]),
+      reference: reference === variant ? null : (combinations[reference]?.name ?? null),
+      ratios: (reference === variant ? [] : metrics).map((metric) => {
+        const { pairs, ratio, low, high } = comparer.compare(reference, variant, metric);
+        return { pairs, ratio, low, high };
+      }),
     };
   });
   const byLoad = Map.groupBy(all, ({ load }) => load);

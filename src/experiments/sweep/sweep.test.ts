@@ -46,7 +46,7 @@ test.each([
 
 test('gong sweep --dry-run prints the number of runs and the estimated time', async () => {
   const { exit, stderr } = await gong('sweep', ...MATRIX, '--shard', '1/2', '--dry-run');
-  expect(stderr).toMatch(/^gong sweep {2}6 runs: about 66.0 s\n {2}.*-1-of-2$/m);
+  expect(stderr).toMatch(/^gong sweep {2}6 runs: about 85.8 s\n {2}.*-1-of-2$/m);
   expect(exit).toBe(0);
 });
 

@@ -1,5 +1,8 @@
 import { existsSync } from 'node:fs';
-import { hasMetricValues, type MeasuredRun } from '../compare/comparison-report.ts';
+import { hasMetricValues } from '../compare/comparison-report.ts';
+import { describeMethodChoice, type MethodFlags } from '../compare/method.ts';
+import type { PlannedSweepRun } from './matrix.ts';
+import { exitOfSweepRun, type SweepRun } from './sweep-run.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { exitCodeName } from '../../report/index.ts';
 import { sanitizeLine } from '../../report/markdown.ts';
@@ -18,11 +21,18 @@ import { planSweep, type SweepPlan } from './plan.ts';
 import { writeAndPrintSweepReports, summarizeSweep } from './results.ts';
 import { findResumableRuns } from './resume.ts';
 import { formatSweepTable } from './text.ts';
-import { SeriesRunner, type SeriesCommandLine } from '../compare/series.ts';
+import {
+  planRunPair,
+  type ProgressLabel,
+  SeriesRunner,
+  type SeriesCommandLine,
+  type SeriesRunSpec,
+} from '../compare/series.ts';
 import { defined } from '../../lib/assert.ts';
 
 /** The parsed options of `gong sweep`, including those inherited from `gong run`. */
-export interface SweepFlags extends Omit<RunFlags, 'duration' | 'rate'> {
+export interface SweepFlags extends Omit<RunFlags, 'duration' | 'rate'>, MethodFlags {
+  readonly metric?: string;
   readonly variant: readonly string[];
   readonly repeat: string;
   readonly shard?: string;
@@ -31,24 +41,26 @@ export interface SweepFlags extends Omit<RunFlags, 'duration' | 'rate'> {
 }
 
 /**
- * Implements `gong sweep`: runs every combination and reports the Pareto-optimal ones. A failed run
+ * Implements `gong sweep`: compares every combination with the first one. A failed run
  * does not stop the sweep. The same command line resumes an earlier sweep, unless the store or its
  * settings have changed. Returns the worst exit code of the runs.
  */
 export async function runSweepCommand(request: SeriesCommandLine<SweepFlags>): Promise<ExitCode> {
   const { flags, argv } = request;
   const plan = await planSweep(request);
-  const definition = buildSweepDefinition(plan);
-  const root = sweepDirectoryPath(flags.resultsDir, definition);
+  const planned = buildSweepDefinition(plan);
+  const root = sweepDirectoryPath(flags.resultsDir, planned);
   const folder = new SweepStore(root);
-  const resumption = await findResumableRuns(folder, { plan, definition }, flags.fresh === true);
-  const { done, outdated, warning } = resumption;
+  const resumption = await findResumableRuns(folder, { plan, definition: planned }, flags);
+  const { done, method, outdated, warning } = resumption;
+  const definition = { ...planned, method };
   const view = new SeriesProgressView(flags);
   const { runs, runNs } = plan;
   const missing = runs.length - done.size;
   const left = missing === 0 ? 'nothing left to run' : `about ${formatDuration(missing * runNs)}`;
   const known = done.size === 0 ? '' : `, ${done.size} already done`;
   view.print(`gong sweep  ${runs.length} runs${known}: ${left}\n  ${root}\n`);
+  view.print(`  method: ${describeMethodChoice(method === plan.method ? plan : { method })}\n`);
   if (outdated !== undefined)
     view.print(`  the stored runs are not reused: ${sanitizeLine(outdated)}\n`);
   if (warning !== undefined) view.print(`  warning: ${warning}\n`);
@@ -78,7 +90,7 @@ interface SweepState {
   readonly definition: SweepDefinition;
   readonly folder: SweepStore;
   /** The finished runs by number. Each new run is added. */
-  readonly done: Map<number, MeasuredRun>;
+  readonly done: Map<number, SweepRun>;
 }
 
 async function performRemainingRuns(series: SeriesRunner, state: SweepState): Promise<void> {
@@ -87,27 +99,52 @@ async function performRemainingRuns(series: SeriesRunner, state: SweepState): Pr
   const missing = plan.runs.filter(({ number }) => !done.has(number));
   const beganMs = performance.now();
   let left = formatDuration(missing.length * plan.runNs);
-  for (const [i, { number, combination, choices, repetition }] of missing.entries()) {
+  for (const [i, planned] of missing.entries()) {
+    const { number, choices } = planned;
     if (series.signals.exit !== undefined) return;
     const name = choices.map((choice) => choice.name).join(' ');
-    const template = defined(plan.templates[combination], 'a combination has no run template');
-    const run = await series.measureRun(template, {
-      variant: combination,
-      pair: repetition,
-      // All combinations of a repetition get the same operations and faults.
-      seed: `${plan.seed}-${repetition}`,
-      resultsDir: folder.runFolder(number),
+    const run = await performSweepRun(series, state, planned, {
       title: `${done.size + 1}/${total}, ${left} left  ${name}`,
       table: formatSweepTable(summarizeSweep(definition, done, total)),
     });
     // An interrupted run is repeated when the sweep is resumed.
-    if (!series.shouldKeepRun(run)) return;
+    const exit = exitOfSweepRun(run);
+    if (!series.shouldKeepRun({ ...run, exit })) return;
     await folder.saveRun(number, run);
     done.set(number, run);
     const eachNs = ((performance.now() - beganMs) * 1e6) / (i + 1);
     left = formatDuration(eachNs * (missing.length - i - 1));
     const rest = i + 1 < missing.length ? `; ${left} left` : '';
-    const status = `${hasMetricValues(run) ? '' : 'FAILED: '}${exitCodeName(run.exit)}`;
+    const status = `${hasMetricValues(run) ? '' : 'FAILED: '}${exitCodeName(exit)}`;
     series.view.print(`${done.size}/${total}  ${name}  ${status}${rest}\n`);
   }
+}
+
+/**
+ * In a simultaneous sweep, every run shares the machine with a run of its reference. The reference
+ * itself runs beside a second copy, so that the medians of all combinations are comparable.
+ */
+async function performSweepRun(
+  series: SeriesRunner,
+  { plan, definition, folder }: SweepState,
+  { number, combination, repetition }: PlannedSweepRun,
+  label: ProgressLabel,
+): Promise<SweepRun> {
+  const specify = (variant: number, resultsDir: string): SeriesRunSpec => ({
+    template: defined(plan.templates[variant], 'a combination has no run template'),
+    variant,
+    pair: repetition,
+    // All combinations of a repetition get the same operations and faults.
+    seed: `${plan.seed}-${repetition}`,
+    resultsDir,
+  });
+  const own = specify(combination, folder.runFolder(number));
+  if (definition.method !== 'simultaneous') return series.measureRun(own, label);
+  const other = specify(plan.references[combination] ?? 0, folder.referenceFolder(number));
+  const startsFirst = planRunPair(plan.seed, number)[0].variant === 0;
+  const [first, second] = await series.measureSimultaneously(
+    startsFirst ? [own, other] : [other, own],
+    label,
+  );
+  return startsFirst ? { ...first, reference: second } : { ...second, reference: first };
 }

@@ -1,18 +1,17 @@
+import { INTERVAL_SAMPLES_MIN } from '../../analysis/statistics/center.ts';
 import { formatErrorSummary } from '../../analysis/statistics/operation-counts.ts';
-import { formatMetricValue } from '../compare/answer.ts';
+import { describeRatio, formatMetricValue } from '../compare/answer.ts';
+import { type ComparisonResult, describeMethod } from '../compare/result.ts';
 import { formatErrorRate } from '../compare/error-rate.ts';
 import type { MetricDefinition } from '../compare/metrics.ts';
-import {
-  type CombinationReport,
-  type MedianAndRange,
-  selectParetoMetrics,
-} from './sweep-report.ts';
+import { type CombinationReport, selectParetoMetrics } from './sweep-report.ts';
 import { codeBlock, escapeMarkdown, markdownTable } from '../../report/markdown.ts';
 import { formatTable } from '../../report/text/table.ts';
 import type { OverallOutcome } from '../outcome/outcome.ts';
 import { outcomeMarkdown, outcomeText } from '../outcome/render.ts';
 
-export interface SweepResult {
+export interface SweepResult extends Pick<ComparisonResult, 'method' | 'unit'> {
+  /** The first metric decides the winner. */
   readonly metrics: readonly MetricDefinition[];
   readonly combinations: readonly CombinationReport[];
   readonly cells: number;
@@ -24,12 +23,13 @@ export interface SweepResult {
 }
 
 export function formatSweepText(result: SweepResult, outcome: OverallOutcome): string {
-  const lines = [...formatSweepTable(result), ...describeSweepDetails(result)];
+  const tables = buildTables(result).flatMap((table) => [...formatTable(table), '']);
+  const lines = [...tables, ...describeSweepDetails(result)];
   return `${lines.join('\n')}\n${outcomeText(outcome)}`;
 }
 
 export function formatSweepTable(result: SweepResult): readonly string[] {
-  return formatTable(buildTable(result));
+  return formatTable(buildMedianTable(result));
 }
 
 export function formatSweepMarkdown(
@@ -37,11 +37,12 @@ export function formatSweepMarkdown(
   outcome: OverallOutcome,
   command: string,
 ): string {
-  const [header = [], ...rows] = buildTable(result);
   return [
     ...outcomeMarkdown(outcome),
-    ...markdownTable(header, rows),
-    '',
+    ...buildTables(result).flatMap(([header = [], ...rows]) => [
+      ...markdownTable(header, rows),
+      '',
+    ]),
     ...describeSweepDetails(result).map((line) => `- ${escapeMarkdown(line)}`),
     '',
     ...codeBlock([command], 'sh'),
@@ -49,48 +50,99 @@ export function formatSweepMarkdown(
   ].join('\n');
 }
 
-/** Returns the header and one row per combination. */
-function buildTable({ metrics, combinations }: SweepResult): readonly (readonly string[])[] {
-  const rows = combinations.map(({ name, correctness, failed, spreads, operations, isBest }) => {
+type Table = readonly (readonly string[])[];
+
+/** Returns the medians, and then the differences from each reference. */
+function buildTables(result: SweepResult): readonly Table[] {
+  const shown = listShownMetrics(result);
+  const compared = result.combinations.filter(({ reference }) => reference !== null);
+  const differences = Array.from(
+    Map.groupBy(compared, ({ reference }) => reference),
+    ([reference, alike]) => [
+      [`against ${reference}`, ...shown.map(({ metric }) => metric.title)],
+      ...alike.map((one) => [
+        markWinner(one),
+        ...shown.map(({ index }) => {
+          const ratio = one.ratios[index];
+          return ratio === undefined ? '-' : describeRatio(ratio, '');
+        }),
+      ]),
+    ],
+  );
+  return [buildMedianTable(result), ...differences];
+}
+
+/** Omits the counts that are 0 everywhere. */
+function listShownMetrics({
+  metrics,
+  combinations,
+}: SweepResult): readonly { readonly metric: MetricDefinition; readonly index: number }[] {
+  return metrics
+    .map((metric, index) => ({ metric, index }))
+    .filter(
+      ({ metric, index }) =>
+        metric.unit !== 'count' ||
+        combinations.some(({ spreads }) => (spreads[index]?.max ?? 0) > 0),
+    );
+}
+
+function markWinner({ name, isWinner }: CombinationReport): string {
+  return `${isWinner ? '* ' : '  '}${name}`;
+}
+
+function buildMedianTable(result: SweepResult): Table {
+  const shown = listShownMetrics(result);
+  const rows = result.combinations.map((one) => {
+    const { correctness, failed, spreads, operations } = one;
     const { runs, violated } = correctness;
     const marks = [
       ...(violated === 0 ? [] : [`${violated} VIOLATED`]),
       ...(failed === 0 ? [] : [`${failed} FAILED`]),
     ];
-    const cells = metrics.map((metric, i) => formatMedianAndRange(metric, spreads[i] ?? null));
     return [
-      `${isBest ? '* ' : '  '}${name}`,
+      markWinner(one),
       [String(runs), ...marks].join(', '),
       formatErrorRate(operations),
-      ...cells,
+      ...shown.map(({ metric, index }) => formatMetricValue(metric, spreads[index]?.middle)),
     ];
   });
-  return [['', 'runs', 'errors', ...metrics.map(({ title }) => title)], ...rows];
-}
-
-/** Returns `1.42 s (1.10 s to 1.90 s)`. */
-function formatMedianAndRange(metric: MetricDefinition, spread: MedianAndRange | null): string {
-  if (spread === null) return '-';
-  const { middle, min, max } = spread;
-  const shown = formatMetricValue(metric, middle);
-  return min === max
-    ? shown
-    : `${shown} (${formatMetricValue(metric, min)} to ${formatMetricValue(metric, max)})`;
-}
-
-/** Returns the lines below the table: the Pareto front, disqualifications, errors and notes. */
-export function describeSweepDetails(result: SweepResult): readonly string[] {
-  const { metrics, combinations, cells, done, repeat, programs, notes = [] } = result;
-  const loads = [...new Set(combinations.map(({ load }) => load))];
-  const weighed = selectParetoMetrics(metrics).map(({ title }) => title);
   return [
-    ...loads.flatMap((load) => {
-      const best = combinations.filter((one) => one.isBest && one.load === load);
-      if (best.length === 0) return [];
-      const settings = best.map((one) => one.settings || one.name).join('; ');
-      return [`* Pareto-optimal${load === '' ? '' : ` with ${load}`}: ${settings}`];
-    }),
-    ...(combinations.some(({ isBest }) => isBest) ? [`  compared by: ${weighed.join(', ')}`] : []),
+    ['median of runs', 'runs', 'errors', ...shown.map(({ metric }) => metric.title)],
+    ...rows,
+  ];
+}
+
+/** Names the winner of each load and, if metrics trade off against each other, the Pareto front. */
+function describeWinners({ metrics, combinations }: SweepResult): readonly string[] {
+  const [deciding] = metrics;
+  if (deciding === undefined) return [];
+  const weighed = selectParetoMetrics(metrics).map(({ title }) => title);
+  const hasTradeOff = metrics.some(({ name }) => name === 'leaderless');
+  const list = (some: readonly CombinationReport[]): string =>
+    some.map((one) => one.settings || one.name).join('; ');
+  return [...Map.groupBy(combinations, ({ load }) => load)].flatMap(([load, alike]) => {
+    if (alike.length < 2) return [];
+    const scope = load === '' ? '' : ` with ${load}`;
+    const winners = alike.filter(({ isWinner }) => isWinner);
+    const front = hasTradeOff ? alike.filter(({ isBest }) => isBest) : [];
+    return [
+      winners.length === 0
+        ? `no winner${scope}: no combination is significantly better than all others in ${deciding.title}`
+        : `* winner${scope} in ${deciding.title}: ${list(winners)}`,
+      ...(front.length === 0
+        ? []
+        : [
+            `Pareto front${scope} of the medians, not tested for significance (${weighed.join(', ')}): ${list(front)}`,
+          ]),
+    ];
+  });
+}
+
+/** Returns the lines below the tables: the winners, disqualifications, errors and notes. */
+export function describeSweepDetails(result: SweepResult): readonly string[] {
+  const { combinations, cells, done, repeat, programs, notes = [] } = result;
+  return [
+    ...describeWinners(result),
     ...combinations.flatMap(({ name, disqualified }) =>
       disqualified === null ? [] : [`disqualified: ${name}, because ${disqualified}`],
     ),
@@ -99,15 +151,15 @@ export function describeSweepDetails(result: SweepResult): readonly string[] {
       return errors === undefined ? [] : [`errors of ${name}: ${errors}`];
     }),
     ...programs.map((program) => `tested ${program}`),
+    ...describeMethod(result),
     ...notes,
     ...(done === cells
       ? []
       : [`${done} of ${cells} runs are done; repeat gong sweep with the same options to resume`]),
-    ...(repeat === 1
-      ? [
-          'one run per combination cannot separate differences from noise; use --repeat 5, or ' +
-            'gong compare for two variants',
-        ]
-      : []),
+    ...(repeat < INTERVAL_SAMPLES_MIN
+      ? [`confidence intervals need at least --repeat ${INTERVAL_SAMPLES_MIN}`]
+      : [
+          'the intervals of a metric hold jointly with 95 % confidence; a larger --repeat narrows them',
+        ]),
   ];
 }

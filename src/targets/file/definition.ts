@@ -85,6 +85,7 @@ const DEFINITION_PROPERTIES: readonly (readonly [
   ['nodes', 'positive integer', true],
   ['roles', 'list', true],
   ['answersAlone', 'boolean', true],
+  ['simultaneous', 'boolean', true],
   ['promises', 'function', false],
   ['launch', 'function', true],
   ['container', 'object', true],

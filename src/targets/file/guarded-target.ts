@@ -57,6 +57,7 @@ export function wrapWithContractChecks(
     hasLeader,
     roles,
     answersAlone,
+    simultaneous: definition.simultaneous,
     protocol,
     survives,
     huntSettings,

@@ -8,7 +8,10 @@ import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 /** The batch delay of the second variant adds 50 ms to every write. */
 const SLOWER_VARIANT_FLAGS = ['--set', 'raft.batchDelay=0ms', '--set', 'raft.batchDelay=50ms'];
 
-const SLOWED_RAFT_TARGET_PATH = path.join(import.meta.dirname, '../testdata/slowed-raft.ts');
+const SLOWED_RAFT_TARGET_PATH = path.join(
+  import.meta.dirname,
+  '../../benchmarks/calibration/slowed-raft.ts',
+);
 /** The extra CPU share of the second variant, and the expected result. Each case runs twice. */
 const CPU_OVERHEAD_CASES = [
   { share: '0', answer: 'no difference', exit: 0 },

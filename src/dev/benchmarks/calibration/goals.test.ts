@@ -1,50 +1,48 @@
+import { defined } from '../../../lib/assert.ts';
 import { expect, test } from 'vitest';
 import { makeRandom } from '../../../lib/prng.ts';
+import { CALIBRATION_CASES, type CalibrationCase } from './cases.ts';
 import { evaluateGoals, simulateComparisons } from './goals.ts';
-import type { SlowdownLoadCombination, RecordedRun } from './recorded-run.ts';
 
-const random = makeRandom(1);
+const identical = defined(CALIBRATION_CASES[0], 'no case');
+const delay = defined(CALIBRATION_CASES[1], 'no case');
 
-/** Generates runs with 5 % of noise, plus the planted slowdown. */
-function record(condition: SlowdownLoadCombination, pairs: number): RecordedRun[] {
-  return Array.from({ length: 2 * pairs }, (_, i) => {
-    const variant = i % 2 === 0 ? 'base' : 'other';
-    const isSlower = variant === 'other' && condition.planted === 'slower';
-    const value = (isSlower ? 1.1 : 1) * (100 + 5 * random.float());
-    const figures = { cpuMicroseconds: value, p50Ms: value, p10Ms: value };
-    return { ...condition, pair: i >> 1, variant, seconds: 5, ...figures };
-  });
-}
-
-function goals(
-  condition: SlowdownLoadCombination,
-  runs: readonly RecordedRun[],
-): readonly boolean[] {
-  const judged = simulateComparisons(runs, {
-    condition,
-    metric: 'cpuMicroseconds',
+/** Replays a recording with 5 % of noise in which the second variant has `ratio` times the latency. */
+function replay(planted: CalibrationCase, ratio: number, pairs = 30) {
+  const random = makeRandom(1);
+  const run = (times: number) => ({ p50: times * (100 + 5 * random.float()) });
+  const recording = Array.from({ length: pairs }, () => ({
+    case: planted.name,
+    machine: 'quiet' as const,
+    seconds: 10,
+    base: run(1),
+    other: run(ratio),
+  }));
+  return simulateComparisons(recording, {
+    planted,
+    machine: 'quiet',
+    metric: 'p50',
     series: 40,
     random,
   });
-  return judged === undefined ? [] : evaluateGoals([judged]).map(({ isMet }) => isMet);
 }
 
-const identical = { planted: 'identical', machine: 'calm' } as const;
-const slower = { planted: 'slower', machine: 'calm' } as const;
+const metGoals = (result: ReturnType<typeof replay>) =>
+  result && evaluateGoals(result).map(({ isMet }) => isMet);
 
-test('the calibration goals require that a slowdown is detected and that identical variants are not', () => {
-  expect(goals(identical, record(identical, 25))).toEqual([true]);
-  expect(goals(slower, record(slower, 25))).toEqual([true]);
-  // These runs are labelled as slower but are identical, so the goal must be missed.
-  expect(
-    goals(
-      slower,
-      record(identical, 25).map((run) => ({ ...run, ...slower })),
-    ),
-  ).toEqual([false]);
+test('the calibration goals require that a delay is detected and that identical variants are not', () => {
+  expect(metGoals(replay(identical, 1))).toEqual([true, true]);
+  expect(metGoals(replay(delay, 1.1))).toEqual([true]);
+  expect(metGoals(replay(delay, 1))).toEqual([false]);
 });
 
-test('a recording with too few pairs misses its goal, and a condition without pairs has no goal', () => {
-  expect(goals(identical, record(identical, 19))).toEqual([false]);
-  expect(goals(identical, record(slower, 25))).toEqual([]);
+test('a delay that is larger than planned is replayed at its planned size', () => {
+  const [planned, larger] = [replay(delay, 1.1), replay(delay, 3)];
+  expect(larger?.ratio).toBeCloseTo(3, 1);
+  expect(larger?.inTime).toEqual(planned?.inTime);
+});
+
+test('a recording with too few pairs misses its goal, and a case without pairs has no result', () => {
+  expect(metGoals(replay(identical, 1, 29))).toEqual([false]);
+  expect(replay(identical, 1, 0)).toBeUndefined();
 });

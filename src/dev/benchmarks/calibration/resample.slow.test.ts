@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import { makeRandom, type SeededRandomGenerator } from '../../../lib/prng.ts';
-import { fromCsv, type RecordedRun, toCsv } from './recorded-run.ts';
 import { bootstrapComparisons, type RunPairWithDuration } from './resample.ts';
 
 /**
@@ -27,7 +26,7 @@ test('resampled comparisons rarely call identical variants different, and nearly
 
 test('a resampled series ends before it exceeds its time budget', () => {
   const options = { series: 20, precision: 0.05, isIdentical: false, random: makeRandom(2) };
-  const recorded = [{ base: 1, other: 3, seconds: 10 }];
+  const recorded = [{ base: 1, other: 3, seconds: 10 }]; // Equal ratios need eight pairs.
   expect(bootstrapComparisons(recorded, { ...options, budgetSeconds: 79 })).toMatchObject({
     unknown: 1,
   });
@@ -35,23 +34,4 @@ test('a resampled series ends before it exceeds its time budget', () => {
     greater: 1,
     medianSeconds: 80,
   });
-});
-
-test('a recording survives a CSV round trip, and other CSV files are rejected', () => {
-  const run: RecordedRun = {
-    pair: 3,
-    planted: 'slower',
-    machine: 'calm',
-    variant: 'other',
-    seconds: 4.5,
-    cpuMicroseconds: 812.25,
-    p50Ms: 2.5,
-    p10Ms: 1.25,
-  };
-  expect(fromCsv(toCsv([run, { ...run, variant: 'base' }]))).toEqual([
-    run,
-    { ...run, variant: 'base' },
-  ]);
-  expect(() => fromCsv('a,b\n1,2\n')).toThrow(/header a,b/);
-  expect(() => fromCsv(toCsv([run]).replace('calm', 'loud'))).toThrow(/^machine /);
 });

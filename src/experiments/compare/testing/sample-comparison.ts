@@ -32,6 +32,8 @@ export function sampleComparison(options: {
     precision: 0.05,
     ending: { type: 'time', maxTime: '10m' },
     pairNs: 20e9,
+    method: 'simultaneous',
+    unit: 'cluster',
   };
 }
 

@@ -1,0 +1,15 @@
+import { expect, test } from 'vitest';
+import { studentCriticalValue } from './student-t.ts';
+
+// Source: NIST/SEMATECH e-Handbook of Statistical Methods, section 1.3.6.7.2.
+test.for([
+  [1, 0.05, 12.706],
+  [2, 0.05, 4.303],
+  [3, 0.01, 5.841],
+  [4, 0.002, 7.173],
+  [9, 0.05, 2.262],
+  [30, 0.01, 2.75],
+  [100, 0.05, 1.984],
+] as const)('%i degrees of freedom at level %f have the critical value %f', ([df, level, t]) => {
+  expect(studentCriticalValue(df, level)).toBeCloseTo(t, 2);
+});

@@ -1,0 +1,192 @@
+import { OperationCounter } from '../analysis/statistics/operation-counts.ts';
+import {
+  type OperationMeasurement,
+  RunStatistics,
+  type RunStatisticsSnapshot,
+} from '../analysis/statistics/run-statistics.ts';
+import type { Clock } from '../contracts/clock.ts';
+import type { Generator } from '../contracts/workload.ts';
+import { SECOND } from '../lib/duration.ts';
+import type { ReseedableRandomGenerator } from '../lib/prng.ts';
+import { ProcessGroupCpuMeter } from '../lib/processes/group-cpu.ts';
+import { unlessAborted } from '../lib/unless-aborted.ts';
+import { ExternalPacer } from './interpreter/external-pace.ts';
+import { LoadMeter } from './load-meter.ts';
+import type { FinishedOperation } from './recorder.ts';
+import type { ClientLoadSettings } from './run-options.ts';
+
+/** The successful operations of a closed loop, and the time that the clients needed for them. */
+export interface ClosedLoopSample {
+  readonly ok: number;
+  readonly busyNs: number;
+}
+
+/** The clients of a run, as the controller of a simultaneous comparison sees them. */
+export interface LoadControls {
+  /** Aborts if the run ends early. The methods then have no effect. */
+  readonly signal: AbortSignal;
+  /** Runs a closed loop for this time, and then waits for the operations in flight. */
+  runSlice(durationNs: number): Promise<ClosedLoopSample>;
+  /** Makes one operation of an open loop due now. */
+  scheduleOperation(): void;
+  /** Cancels the operations that no client has started, and waits for those in flight. */
+  drain(): Promise<void>;
+  /** From now on, errors count. */
+  endWarmUp(hasSettled: boolean): void;
+  /** Starts the interval that the statistics and thresholds of the run describe. */
+  beginMeasurement(): void;
+}
+
+/** Generates the load of a run. The clients stop, and the measured interval ends, when it resolves. */
+export type LoadController = (controls: LoadControls) => Promise<void>;
+
+export interface ControlledLoadOptions {
+  readonly clock: Clock;
+  readonly load: ClientLoadSettings;
+  readonly operationTimeoutNs: number;
+  /** The process groups of the local nodes. */
+  readonly nodePids: readonly number[];
+  /** The generator from which the workload draws its operations. */
+  readonly random: ReseedableRandomGenerator;
+  readonly signal: AbortSignal;
+}
+
+/** The counters of the interval that `beginMeasurement` starts. */
+export interface MeasuredInterval {
+  readonly beganNs: number;
+  readonly statistics: RunStatistics;
+  readonly meter: LoadMeter;
+  readonly tally: OperationCounter;
+}
+
+/**
+ * Lets a `LoadController` start the operations of a run. The history contains every operation, but
+ * only those of the measured interval enter the statistics.
+ */
+export class ControlledLoad implements LoadControls {
+  readonly pace: ExternalPacer;
+  readonly signal: AbortSignal;
+  readonly #options: ControlledLoadOptions;
+  readonly #beganNs: number;
+  #inFlight = 0;
+  #onIdle: (() => void) | undefined;
+  #ok = 0;
+  #drawn = 0;
+  #warmUp: RunStatisticsSnapshot['warmUp'];
+  /** The closed-loop slices since the warm-up, and the operations before the measured interval. */
+  #slices: ClosedLoopSample = { ok: 0, busyNs: 0 };
+  readonly #unmeasured: OperationCounter;
+  #measured: MeasuredInterval | undefined;
+
+  constructor(options: ControlledLoadOptions) {
+    const { clock, load, operationTimeoutNs, signal } = options;
+    this.#options = options;
+    this.signal = signal;
+    this.#beganNs = clock.now();
+    this.pace = new ExternalPacer(clock, load.concurrency);
+    this.#unmeasured = new OperationCounter(operationTimeoutNs);
+  }
+
+  /** Undefined before `beginMeasurement`. */
+  get measured(): MeasuredInterval | undefined {
+    return this.#measured;
+  }
+
+  /**
+   * Draws the nth operation of an open loop from a sequence of its own. Two runs with one seed then
+   * get the same mix of operations, although their warm-ups drew different numbers of operations.
+   */
+  synchronizeDraws(generator: Generator): Generator {
+    const { random, load } = this.#options;
+    return {
+      ...generator,
+      next: (request) => {
+        if (this.#measured !== undefined && load.ratePerSecond !== undefined)
+          random.reseed(String(this.#drawn++));
+        return generator.next(request);
+      },
+    };
+  }
+
+  async runSlice(durationNs: number): Promise<ClosedLoopSample> {
+    const before = { ok: this.#ok, busyNs: this.pace.sampleBusyNs() };
+    this.pace.setClosedLoop(true);
+    await this.#options.clock.sleep(durationNs, this.signal);
+    this.pace.setClosedLoop(false);
+    await this.drain();
+    const slice = { ok: this.#ok - before.ok, busyNs: this.pace.sampleBusyNs() - before.busyNs };
+    if (this.#warmUp !== undefined) this.#slices = addSamples(this.#slices, slice);
+    return slice;
+  }
+
+  scheduleOperation(): void {
+    if (!this.signal.aborted) this.pace.scheduleOperation();
+  }
+
+  async drain(): Promise<void> {
+    this.pace.dropBacklog();
+    if (this.#inFlight > 0)
+      await unlessAborted(new Promise<void>((resolve) => (this.#onIdle = resolve)), this.signal);
+  }
+
+  endWarmUp(hasSettled: boolean): void {
+    this.#warmUp = { durationNs: this.#options.clock.now() - this.#beganNs, hasSettled };
+  }
+
+  beginMeasurement(): void {
+    if (this.signal.aborted) return;
+    const { clock, load, nodePids, operationTimeoutNs } = this.#options;
+    const { pace } = this;
+    const cpu = new ProcessGroupCpuMeter(nodePids);
+    const beganNs = clock.now();
+    pace.resetSchedule();
+    this.#measured = {
+      beganNs,
+      statistics: new RunStatistics({ startNs: beganNs }),
+      meter: new LoadMeter({ ...load, pace, beganNs, nodesCpuNs: () => cpu.readCpuTimeNs() }),
+      tally: new OperationCounter(operationTimeoutNs),
+    };
+  }
+
+  recordInvocation(): void {
+    this.#inFlight += 1;
+  }
+
+  recordFinishedOperation(operation: FinishedOperation, measurement: OperationMeasurement): void {
+    const { completion, completedNs, invokedNs } = operation;
+    const measured = this.#measured;
+    measured?.statistics.record(measurement);
+    measured?.meter.recordOperationTiming(operation);
+    const tally = measured?.tally ?? (this.#warmUp && this.#unmeasured);
+    if (completion.type === 'ok') {
+      this.#ok += 1;
+      tally?.recordSuccess();
+    } else tally?.recordError(completion.error, completedNs - invokedNs);
+    if (--this.#inFlight === 0) this.#onIdle?.();
+  }
+
+  /** Returns the statistics of the measured interval; undefined if it has not begun. */
+  snapshot(endNs: number): RunStatisticsSnapshot | undefined {
+    const [measured, warmUp, slices] = [this.#measured, this.#warmUp, this.#slices];
+    if (measured === undefined || warmUp === undefined) return undefined;
+    if (this.#options.load.ratePerSecond === undefined) {
+      const idleNs = Math.max(0, Math.round(endNs - measured.beganNs - slices.busyNs));
+      return { ...measured.statistics.snapshot(endNs, idleNs), warmUp };
+    }
+    const closedLoop = { okPerSecond: throughputOf(slices), counts: this.#unmeasured.counts() };
+    return {
+      ...measured.statistics.snapshot(endNs),
+      warmUp,
+      ...(slices.busyNs > 0 && { closedLoop }),
+    };
+  }
+}
+
+export function addSamples(a: ClosedLoopSample, b: ClosedLoopSample): ClosedLoopSample {
+  return { ok: a.ok + b.ok, busyNs: a.busyNs + b.busyNs };
+}
+
+/** Returns the successful operations per second. */
+export function throughputOf({ ok, busyNs }: ClosedLoopSample): number {
+  return busyNs > 0 ? (ok * SECOND) / busyNs : 0;
+}
