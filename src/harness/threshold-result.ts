@@ -62,7 +62,7 @@ function measureStaleness(
   );
 }
 
-function buildThresholdResult(
+export function buildThresholdResult(
   threshold: Threshold,
   name: string,
   measured: MetricValueOrReason,
@@ -128,9 +128,11 @@ export function measureMetric(
       return measureLatency(metric.statistic, metric, statistics);
     case 'unavailable':
       return measureLongestOutage(metric.f, statistics);
-    case 'ok': {
+    case 'ok':
+    case 'errors': {
       const { ok, all } = countOkAndTotal(metric, statistics);
-      return all === 0 ? explainNoMeasurement('completed', metric, statistics) : ok / all;
+      if (all === 0) return explainNoMeasurement('completed', metric, statistics);
+      return (metric.type === 'ok' ? ok : all - ok) / all;
     }
     case 'rate': {
       const { ok, all } = countOkAndTotal(metric, statistics);

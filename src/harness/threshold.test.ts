@@ -38,7 +38,7 @@ test.each<[string, unknown]>([
 });
 
 test.each<[string, string, number, string, RegExp]>([
-  ['', 'grammar', 1, '', /a metric: p50, .*unavailable, ok, rate/],
+  ['', 'grammar', 1, '', /a metric: p50, .*unavailable, ok, errors, rate/],
   ['p98(read) < 5ms', 'grammar', 1, 'p98', /a metric/],
   ['< 5ms', 'grammar', 1, '< 5ms', /a metric/],
   ['p99() < 5ms', 'grammar', 5, ') < 5ms', /operation of this workload/],

@@ -25,8 +25,8 @@ export type Metric =
     }
   /** The longest time with pending operations but no success. `f` may also be `mutations`. */
   | { readonly type: 'unavailable'; readonly f: string }
-  /** The share of ok operations among all completed ones. */
-  | { readonly type: 'ok'; readonly f: string; readonly phase?: Phase }
+  /** The share of ok operations among all completed ones, or the share of the others. */
+  | { readonly type: 'ok' | 'errors'; readonly f: string; readonly phase?: Phase }
   /** The number of ok operations per second. */
   | { readonly type: 'rate'; readonly f: string; readonly phase?: Phase }
   /** The provable staleness of reads, in time or in versions. A fresh read counts as 0. */
@@ -67,6 +67,7 @@ const METRIC_NAMES: readonly string[] = [
   ...LATENCY_STATISTICS,
   'unavailable',
   'ok',
+  'errors',
   'rate',
   'staleness',
   'versions',
@@ -77,7 +78,7 @@ const NAME_TOKEN_PATTERN = /[^\s(),<>=]+/y;
  * Parses a threshold of the form `metric comparator value`. Spaces are ignored. Examples:
  * - `p99(read) < 50ms`, `max(*) <= 2s`, `p50(write, steady) < 5ms`; also p90, p95, p999, mean
  * - `unavailable < 3s`, `unavailable(mutations) < 3s`, `unavailable(write) < 3s`
- * - `ok(write) > 99%`, `ok > 99%`, `ok(read, fault) > 50%`
+ * - `ok(write) > 99%`, `ok > 99%`, `ok(read, fault) > 50%`, `errors < 1%`
  * - `rate(read) > 100/s`, `rate > 500/s`
  * - `staleness(max) < 200ms`, `versions(max) < 2`; also p50, p99
  *
@@ -112,7 +113,7 @@ export function parseMetric(text: string, functions: readonly string[]): Metric 
 export function metricUnit(metric: Metric): Threshold['unit'] {
   const { type } = metric;
   if (type === 'staleness' && metric.name === 'versions') return 'count';
-  if (type === 'ok') return 'ratio';
+  if (type === 'ok' || type === 'errors') return 'ratio';
   return type === 'rate' ? 'perSecond' : 'ns';
 }
 
@@ -136,7 +137,7 @@ function readMetric(reader: Tokenizer, functions: readonly string[]): Metric {
   if (isUnavailable) return { type: 'unavailable', f };
   const of = phase === undefined ? { f } : { f, phase };
   if (statistic !== undefined) return { type: 'latency', statistic, ...of };
-  return { type: name.text === 'ok' ? 'ok' : 'rate', ...of };
+  return { type: name.text === 'ok' || name.text === 'errors' ? name.text : 'rate', ...of };
 }
 
 function readStalenessMetric(reader: Tokenizer, metric: 'staleness' | 'versions'): Metric {

@@ -58,7 +58,7 @@ function violationAnnotations({ verdict, outcome }: RunResults): readonly Annota
 }
 
 function runProblemAnnotations(facts: RunResults): Annotation[] {
-  const { gateFailures, statistics, verdict, exits, outcome } = facts;
+  const { gateFailures, verdict, exits, outcome } = facts;
   const annotations: Annotation[] = [];
   const add = (level: AnnotationLevel, title: string, message: string): void => {
     annotations.push({ level, title, message });
@@ -76,7 +76,7 @@ function runProblemAnnotations(facts: RunResults): Annotation[] {
     add(level, 'A node exited unexpectedly', describeNodeExit(exit));
   }
   for (const { gate, sentence } of gateFailures) add('error', `Proved nothing: ${gate}`, sentence);
-  for (const threshold of listThresholdResults(statistics)) {
+  for (const threshold of listThresholdResults(facts)) {
     if (!threshold.kept) add('error', 'Threshold broken', describeThreshold(threshold));
   }
   const unknown = verdict?.keys.unknown ?? 0;

@@ -6,6 +6,8 @@ import { UserError } from '../lib/user-error.ts';
 import type { RunPaths } from '../results/paths.ts';
 import type { LoadGenerationStats } from '../analysis/statistics/load.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
+import { summarizeMeasurements } from '../analysis/statistics/bench-summary.ts';
+import type { StoredBenchmark } from './bench.ts';
 import type { JudgeVerdict } from '../results/verdict.ts';
 
 /** A parsed JSON file of a run directory, or the reason why it is unavailable. */
@@ -44,6 +46,22 @@ export function readStatistics({ stats }: RunPaths): Promise<DocumentReadResult<
     REQUIRED_STATISTICS_FIELDS,
     'the clients never started, or the run was killed',
   );
+}
+
+export async function readBenchmark({
+  benchJson,
+}: RunPaths): Promise<DocumentReadResult<StoredBenchmark>> {
+  const read = await tryReadRunJsonFile<StoredBenchmark>(
+    benchJson,
+    ['figures', 'knees'],
+    'the benchmark did not finish',
+  );
+  try {
+    if (read.document !== undefined) summarizeMeasurements(read.document);
+    return read;
+  } catch (error) {
+    return { missing: `bench.json is corrupt: ${errorMessage(error)}` };
+  }
 }
 
 async function tryReadRunJsonFile<T>(

@@ -123,7 +123,7 @@ export function buildRunJson(facts: RunResults, identity: RunIdentifyingFields):
     verdict: verdict === undefined ? null : markVacuousVerdictUnknown(verdict),
     statistics: statistics ?? null,
     load: load ?? null,
-    thresholds: listThresholdResults(statistics),
+    thresholds: listThresholdResults(facts),
     faults,
     gatesKept: outcome?.gatesKept ?? [],
     gateFailures,

@@ -166,8 +166,8 @@ function sanityCheckSuite({ gateFailures, outcome }: LoadedRunDirectory): JunitT
   return { name: 'gates', seconds: 0, cases: [...failed, ...passed] };
 }
 
-function thresholdSuite({ statistics }: LoadedRunDirectory): JunitTestSuite {
-  const cases = listThresholdResults(statistics).map(({ text, shown, kept }) =>
+function thresholdSuite(record: LoadedRunDirectory): JunitTestSuite {
+  const cases = listThresholdResults(record).map(({ text, shown, kept }) =>
     kept ? passedCase(text) : failedCase(text, 'threshold', `${text}: ${shown}`),
   );
   return { name: 'thresholds', seconds: 0, cases };

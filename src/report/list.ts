@@ -3,13 +3,14 @@ import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ClusterEvent, RunOutcome } from '../results/cluster-log.ts';
 import { type Manifest, readManifest } from '../results/manifest.ts';
-import { runPaths } from '../results/paths.ts';
+import { type RunPaths, runPaths } from '../results/paths.ts';
 import { SIM_SUITE_NAME } from '../results/run-dir.ts';
 import { LatencyHistogram } from '../analysis/statistics/latency.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
 import { exitCodeName } from './text/exit.ts';
 import { parseSetFlags } from './command-line.ts';
-import { readStatistics, readVerdict } from './documents.ts';
+import { BENCH_WORKLOAD_NAME, findFastestMeasurement } from './bench.ts';
+import { readBenchmark, readStatistics, readVerdict } from './documents.ts';
 import { JSON_SCHEMA_VERSION, type ListedRun, type RunListJson } from './json.ts';
 
 /** The outcome is the last line of the cluster log, so only its tail is read. */
@@ -87,11 +88,25 @@ export async function readListedRun(directory: string): Promise<ListedRun> {
     nodes: manifest?.nodes ?? null,
     nemesis: typeof nemesis === 'string' ? nemesis : null,
     set: parseSetFlags(manifest?.argv ?? []),
-    okPerSecond: statistics?.okPerSecond ?? null,
-    p99Ns: statistics === undefined ? null : okLatencyP99Ns(statistics),
+    ...(await readPerformance(paths, manifest, statistics)),
     durationNs: statistics === undefined ? null : statistics.endNs - statistics.startNs,
     seed: manifest?.seed ?? null,
   };
+}
+
+/** The statistics of a benchmark describe its canary clients, so its fastest measurement is listed. */
+async function readPerformance(
+  paths: RunPaths,
+  manifest: Manifest | undefined,
+  statistics: RunStatisticsSnapshot | undefined,
+): Promise<Pick<ListedRun, 'okPerSecond' | 'p99Ns'>> {
+  if (manifest?.workload !== BENCH_WORKLOAD_NAME) {
+    const p99Ns = statistics === undefined ? null : okLatencyP99Ns(statistics);
+    return { okPerSecond: statistics?.okPerSecond ?? null, p99Ns };
+  }
+  const { document } = await readBenchmark(paths);
+  const fastest = document && findFastestMeasurement(document);
+  return { okPerSecond: fastest?.perSecond?.value ?? null, p99Ns: fastest?.p99Ns?.value ?? null };
 }
 
 function formatRunOutcomeLabel(outcome: RunOutcome | undefined): string {

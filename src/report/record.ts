@@ -15,11 +15,13 @@ import { type RunPaths, runPaths } from '../results/paths.ts';
 import type { LoadGenerationStats } from '../analysis/statistics/load.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
 import {
+  readBenchmark,
   readStatistics,
   readVerdict,
   describeReadError,
   type StoredStatistics,
 } from './documents.ts';
+import type { StoredBenchmark } from './bench.ts';
 import { repairLegacyVerdictOutcomes } from './recorded-outcomes.ts';
 import type { JudgeVerdict } from '../results/verdict.ts';
 import { formatDuration } from '../lib/duration.ts';
@@ -38,6 +40,8 @@ export interface RunResults {
   readonly findings: readonly ClusterFinding[];
   /** Undefined if the run did not finish. */
   readonly outcome: RunOutcome | undefined;
+  /** The measurements of `gong bench`. `statistics` then describes only its canary clients. */
+  readonly bench?: StoredBenchmark | undefined;
 }
 
 /** All inputs of the reports except the history itself. */
@@ -93,8 +97,9 @@ export async function readRunRecord(directory: string): Promise<LoadedRunDirecto
   }
   const verdict = await readVerdict(paths);
   const statistics = await readStatistics(paths);
-  for (const each of [verdict, statistics])
-    if (each.missing !== undefined) missing.push(each.missing);
+  const bench = existsSync(paths.benchJson) ? await readBenchmark(paths) : undefined;
+  for (const each of [verdict, statistics, bench])
+    if (each?.missing !== undefined) missing.push(each.missing);
   const log = await readClusterRecords(cluster, missing);
   return {
     paths,
@@ -103,6 +108,7 @@ export async function readRunRecord(directory: string): Promise<LoadedRunDirecto
     verdict: verdict.document && (await repairLegacyVerdictOutcomes(verdict.document, history)),
     ...splitStatisticsAndLoad(statistics.document),
     ...log,
+    ...(bench?.document && { bench: bench.document }),
     missing,
   };
 }

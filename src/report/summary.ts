@@ -3,6 +3,8 @@ import { formatDuration, formatTimeSinceStart } from '../lib/duration.ts';
 import type { StalenessReport } from '../analysis/staleness/report.ts';
 import { formatErrorSummary } from '../analysis/statistics/operation-counts.ts';
 import type { LatencyRow } from '../analysis/statistics/snapshot.ts';
+import { summarizeMeasurements } from '../analysis/statistics/bench-summary.ts';
+import { buildBenchSummaryTable, describeRepetitions, type StoredBenchmark } from './bench.ts';
 import { summarizeCrashes } from './node-exit.ts';
 import { describeFault, describeActiveFaults } from './text/faults.ts';
 import { describeMessageCounts } from './text/messages.ts';
@@ -47,7 +49,7 @@ export function summaryMarkdown(
   record: LoadedRunDirectory,
   measuredReads?: StalenessReport,
 ): string {
-  const thresholds = listThresholdResults(record.statistics).map(describeThreshold);
+  const thresholds = listThresholdResults(record).map(describeThreshold);
   const sections = [
     headlineSection(record),
     bulletSection('Violations by kind', (record.outcome?.anomalies ?? []).map(describeAnomaly)),
@@ -57,7 +59,7 @@ export function summaryMarkdown(
     bulletSection('Known failures', formatKnownFailureLines(record), SECTION_ITEMS_MAX),
     sanityChecksSection(record),
     formatErrorsAndWarnings(record),
-    measurementsSection(record),
+    record.bench === undefined ? measurementsSection(record) : benchmarkSection(record.bench),
     measuredReads === undefined
       ? workloadStalenessSection(record)
       : staleReadsSection(measuredReads),
@@ -163,6 +165,20 @@ function formatErrorsAndWarnings(record: LoadedRunDirectory): readonly string[] 
   const more = (verdict?.unknown.length ?? 0) - SECTION_ITEMS_MAX;
   if (more > 0) lines.push(`… and ${more} more keys that were not decided`);
   return bulletSection('Other problems', lines, SECTION_ITEMS_MAX * 2);
+}
+
+function benchmarkSection(bench: StoredBenchmark): readonly string[] {
+  const summaries = summarizeMeasurements(bench);
+  if (summaries.length === 0) return ['## Benchmark', '', 'Nothing was measured.'];
+  const [header = [], ...rows] = buildBenchSummaryTable(summaries);
+  return [
+    '## Benchmark',
+    '',
+    ...markdownTable(header, rows.slice(0, TABLE_ROWS_MAX)),
+    '',
+    `Measured: ${describeRepetitions(summaries)}.`,
+    ...(bench.commit ? [`Commit: ${escapeMarkdown(bench.commit)}.`] : []),
+  ];
 }
 
 function measurementsSection({ statistics, load }: LoadedRunDirectory): readonly string[] {

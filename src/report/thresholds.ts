@@ -1,10 +1,12 @@
-import type { RunStatisticsSnapshot, ThresholdResult } from '../analysis/statistics/snapshot.ts';
+import type { ThresholdResult } from '../analysis/statistics/snapshot.ts';
+import type { RunResults } from './record.ts';
 
 /** Returns the threshold results in command-line order. */
-export function listThresholdResults(
-  statistics: RunStatisticsSnapshot | undefined,
-): readonly ThresholdResult[] {
-  return statistics?.thresholds ?? [];
+export function listThresholdResults({
+  statistics,
+  bench,
+}: Pick<RunResults, 'statistics' | 'bench'>): readonly ThresholdResult[] {
+  return bench?.thresholds ?? statistics?.thresholds ?? [];
 }
 
 /** Formats a result such as `passed  p99(read) < 50ms: p99(read) 41 ms`. */

@@ -17,6 +17,11 @@ export interface RunPaths {
   /** The measurements of `gong bench`. */
   readonly benchJson: string;
   readonly benchCsv: string;
+  readonly benchSeriesCsv: string;
+  /** One `.hgrm` file for each measurement. */
+  readonly histogramsDir: string;
+  /** With `gong bench --repeat`: the run directories of the earlier repetitions. */
+  readonly repetitionsDir: string;
   readonly junit: string;
   readonly summaryMarkdown: string;
   readonly report: string;
@@ -42,6 +47,9 @@ export function runPaths(root: string): RunPaths {
     staleCsv: join(root, 'stale.csv'),
     benchJson: join(root, 'bench.json'),
     benchCsv: join(root, 'bench.csv'),
+    benchSeriesCsv: join(root, 'bench-series.csv'),
+    histogramsDir: join(root, 'histograms'),
+    repetitionsDir: join(root, 'repetitions'),
     junit: join(root, 'junit.xml'),
     summaryMarkdown: join(root, 'summary.md'),
     report: join(root, 'report.html'),

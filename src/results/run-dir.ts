@@ -19,6 +19,8 @@ export interface RunDirectoryOptions {
   readonly startedAt: Date;
 }
 
+export const BENCH_SUITE_NAME = 'bench';
+
 /** The suite name for the output of simulations, whose directories are not run directories. */
 export const SIM_SUITE_NAME = 'sim';
 

@@ -19,7 +19,7 @@ function bucketOf(latencyNs: number): number {
 }
 
 /** Returns the largest latency in a bucket, which is the value that HDR histograms report. */
-function bucketUpperBoundNs(bucket: number): number {
+export function bucketUpperBoundNs(bucket: number): number {
   if (bucket < LINEAR_BUCKET_COUNT) return bucket * HISTOGRAM_RESOLUTION_NS;
   const shift = (bucket >>> SUB_BUCKET_BITS) - 1;
   return ((bucket - (shift << SUB_BUCKET_BITS) + 1) * 2 ** shift - 1) * HISTOGRAM_RESOLUTION_NS;

@@ -22,6 +22,15 @@ export interface LatencySummary {
   readonly maxNs: number;
 }
 
+/** A quantile of a distribution. `fraction` is 0.99 for p99. */
+export interface SpectrumPoint {
+  readonly fraction: number;
+  readonly latencyNs: number;
+}
+
+/** A spectrum has this many points for each halving of the distance to 100 %. */
+const SPECTRUM_POINTS_PER_HALVING = 5;
+
 /**
  * An HDR histogram of latencies: constant memory, three significant digits, microsecond resolution.
  * Histograms of several runs can be merged exactly, whereas quantiles cannot be averaged.
@@ -42,6 +51,10 @@ export class LatencyHistogram {
   /** @param latencyNs - must not be negative; may be 0 in an open loop */
   record(latencyNs: number): void {
     this.#histogram.recordValue(Math.round(latencyNs / HISTOGRAM_RESOLUTION_NS));
+  }
+
+  recordMany(latencyNs: number, count: number): void {
+    this.#histogram.recordValueWithCount(Math.round(latencyNs / HISTOGRAM_RESOLUTION_NS), count);
   }
 
   merge(other: LatencyHistogram): void {
@@ -71,6 +84,26 @@ export class LatencyHistogram {
       p999Ns: this.quantileNs(0.999),
       maxNs: totalCount === 0 ? 0 : maxValue * HISTOGRAM_RESOLUTION_NS,
     };
+  }
+
+  /** Returns the quantiles from the minimum to the maximum, with finer steps in the tail. */
+  spectrum(): readonly SpectrumPoint[] {
+    if (this.count === 0) return [];
+    const length = Math.floor(SPECTRUM_POINTS_PER_HALVING * Math.log2(this.count)) + 1;
+    const fractions = Array.from({ length }, (_, i) => 1 - 2 ** (-i / SPECTRUM_POINTS_PER_HALVING));
+    return [...fractions, 1].map((fraction) => ({
+      fraction,
+      latencyNs: this.quantileNs(fraction),
+    }));
+  }
+
+  /** Formats the spectrum in milliseconds as an `.hgrm` file, which HdrHistogram's plotter reads. */
+  formatHgrm(): string {
+    const unitsPerMillisecond = 1e6 / HISTOGRAM_RESOLUTION_NS;
+    return this.#histogram.outputPercentileDistribution(
+      SPECTRUM_POINTS_PER_HALVING,
+      unitsPerMillisecond,
+    );
   }
 
   /** Encodes the histogram, in microseconds, as compressed base64 that HDR tools can read. */

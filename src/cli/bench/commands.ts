@@ -24,7 +24,7 @@ export function addBenchCommand({ program, argv, setExit }: CommandContext): voi
     .addOption(repeatableOption('--set <name=value>', 'change a target setting; repeatable'))
     .option(
       '--operations <list>',
-      'write, read, read:MODE, reads (in every mode), mixed:90/10 (reads/writes), cas, txn',
+      'write, read, read:MODE, reads (in every mode), mixed:90/10 (reads/writes), cas, txn, ycsb-a to ycsb-f',
       'write,read',
     )
     .option(
@@ -32,9 +32,18 @@ export function addBenchCommand({ program, argv, setExit }: CommandContext): voi
       'comma-separated connection counts, measured in turn (default: 1,16,64)',
     )
     .option('--duration <time>', 'duration of each measurement', '2s')
-    .option('--keys <n>', 'number of keys', '1000')
-    .option('--distribution <name>', 'key distribution: uniform or zipfian', 'uniform')
-    .option('--value-size <size>', 'size of each written value', '100B')
+    .option('--warmup <time>', 'duration of the unmeasured load of each operation (default: 1.5s)')
+    .option(
+      '--repeat <n>',
+      'repeat the benchmark on fresh clusters; 3 or more give confidence intervals',
+    )
+    .option('--keys <n>', 'number of keys that the load phase writes, up to 10000000', '1000')
+    .option(
+      '--distribution <name>',
+      'key distribution: uniform or zipfian (default: uniform; zipfian with YCSB)',
+    )
+    .option('--value-size <size>', 'size of each written value (default: 100B; 1000B with YCSB)')
+    .option('--all-nodes', 'spread the connections over all nodes instead of using the leader')
     .option(
       '--rate <n/s>',
       'run an open loop at this rate; latency is measured from the scheduled start',
@@ -46,6 +55,24 @@ export function addBenchCommand({ program, argv, setExit }: CommandContext): voi
     .option(
       '--max-error-rate <percent>',
       'exit 5 if more operations fail or time out (default: 5%; 0% with --knee)',
+    )
+    .addOption(
+      repeatableOption(
+        '--threshold <condition>',
+        "exit 3 unless every measurement meets a condition, such as 'p99(read) < 20ms', 'rate > 1000/s' or 'errors < 1%'; repeatable",
+      ),
+    )
+    .option(
+      '--shard <i/n>',
+      'be one of n machines that load --endpoints at once; add the shards with gong merge',
+    )
+    .option(
+      '--start-at <time>',
+      'start the load at this Unix time or ISO 8601 time; required with --shard',
+    )
+    .option(
+      '--commit <id>',
+      'commit to record with the results (default: the commit of the working directory)',
     )
     .option('--no-ceiling', 'skip the baseline measurement against a bare HTTP server')
     .option('--read-mode <mode>', 'read mode for the load and for the checked clients')

@@ -2,6 +2,7 @@ import { ENGINES, FORMATS, ISOLATION_LEVELS, MODELS, WRITERS } from '../../../ch
 import { nemeses } from '../../../nemesis/index.ts';
 import { namedWorkloads } from '../../../workloads/index.ts';
 import { KEY_DISTRIBUTIONS } from '../../experiments/bench/load/keys.ts';
+import { YCSB_WORKLOADS } from '../../experiments/bench/load/ycsb.ts';
 import { RECIPES } from '../../clusters/docker/images/recipes.ts';
 import { READ_ROUTING_MODES } from '../../harness/interpreter/placement.ts';
 import { SIMULATED_WORKLOADS } from '../../sim/search/workloads.ts';
@@ -58,6 +59,7 @@ export function listCompletions(): ReadonlyMap<string, readonly string[]> {
       'mixed:90/10',
       'cas',
       'txn',
+      ...YCSB_WORKLOADS.keys(),
       ...readModes.map((mode) => `read:${mode}`),
     ],
     'bench --distribution': KEY_DISTRIBUTIONS,

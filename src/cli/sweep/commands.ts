@@ -53,8 +53,11 @@ export function addSweepCommand(context: CommandContext): void {
   });
   program
     .command('merge')
-    .description('merge the shards of a sweep or a nightly run')
-    .argument('<dirs...>', 'directories written by gong sweep --shard or gong nightly --shard')
+    .description('merge the shards of a sweep, a nightly run or a benchmark')
+    .argument(
+      '<dirs...>',
+      'directories written by gong sweep, gong nightly or gong bench with --shard',
+    )
     .option(
       '--force',
       'merge even if the shards come from different machine types, store builds or nightly runs',
@@ -74,7 +77,15 @@ export function addSweepCommand(context: CommandContext): void {
         setExit(await mergeNightlyRuns(directories, flags));
         return;
       }
-      const { runMergeCommand } = await import('../../experiments/sweep/merge.ts');
+      const { hasSweep, runMergeCommand } = await import('../../experiments/sweep/merge.ts');
+      const { findBenchmarks, mergeBenchShards } = await import('../../experiments/bench/merge.ts');
+      if (
+        !directories.some(hasSweep) &&
+        directories.some((one) => findBenchmarks(one).length > 0)
+      ) {
+        setExit(await mergeBenchShards(directories, flags));
+        return;
+      }
       setExit(await runMergeCommand(directories, flags, argv));
     });
 }

@@ -51,9 +51,41 @@ test('gong bench measures a custom target, and ls, report and check accept its r
   expect(written('bench.csv').split('\n')).toHaveLength(4);
 
   const listed = await gong('ls', '--results-dir', results, '--json');
-  expect(JSON.parse(listed.stdout).runs).toMatchObject([{ workload: 'bench-canaries', exit: 0 }]);
+  const { figures } = JSON.parse(written('bench.json'));
+  const okPerSecond = Math.max(figures[0].perSecond, figures[1].perSecond);
+  expect(JSON.parse(listed.stdout).runs).toMatchObject([
+    { workload: 'bench-canaries', exit: 0, okPerSecond },
+  ]);
+  expect(written('summary.md')).toContain(` ${okPerSecond.toFixed(0)} `);
+  expect(written('histograms/cas-connections-2.hgrm')).toMatch(
+    new RegExp(`Total count += +${figures[1].succeeded}]`),
+  );
   expect(await gong('report', latest)).toMatchObject({ exit: 0 });
   expect(await gong('check', latest)).toMatchObject({ exit: 0 });
+});
+
+test('a broken threshold exits 3 after all repetitions, and gong compare reads the result', async () => {
+  const gate = ['--threshold', 'p99(ycsb-f) < 1ns', '--threshold', 'errors < 50%'];
+  const load = ['--operations', 'ycsb-f', '--repeat', '2', '--commit', 'abc123'];
+  const { exit, stdout, results } = await bench({}, ...load, ...gate);
+  expect(stdout).toMatch(/^threshold +p99\(ycsb-f\) < 1ns: .*BROKEN\nthreshold .* passed$/m);
+  expect(exit).toBe(3);
+  const latest = path.join(results, 'latest');
+  const written = (name: string): string => readFileSync(path.join(latest, name), 'utf8');
+  expect(JSON.parse(written('bench.json'))).toMatchObject({
+    commit: 'abc123',
+    figures: [{ repetition: 1, latencyByType: { 'read-modify-write': {} } }, { repetition: 2 }],
+    summary: [{ name: 'ycsb-f, connections 2', repetitions: 2 }],
+  });
+  expect(written('junit.xml')).toMatch(/<failure [^>]*threshold/);
+  expect(JSON.parse(written('repetitions/1/verdict.json')).valid).toBe(true);
+  expect(JSON.parse((await gong('ls', '--results-dir', results, '--json')).stdout).total).toBe(1);
+  const compared = await gong('compare', path.join(latest, 'repetitions/1'), latest, '--json');
+  expect(JSON.parse(compared.stdout)).toMatchObject({
+    exit: 2,
+    primary: { metric: 'rate: ycsb-f, connections 2', answer: 'cannot tell' },
+    variants: [{ runs: 1 }, { runs: 2 }],
+  });
 });
 
 test('a high error rate fails the bench-error-rate gate in every report', async () => {

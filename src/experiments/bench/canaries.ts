@@ -1,6 +1,7 @@
 import type { OperationCounter } from '../../analysis/statistics/operation-counts.ts';
 import type { Generator, Workload } from '../../contracts/workload.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
+import { BENCH_WORKLOAD_NAME } from '../../report/bench.ts';
 
 /** The number of canary clients, whose operations are checked for linearizability. */
 export const CANARY_CLIENT_COUNT = 5;
@@ -22,8 +23,7 @@ export function createCanaryWorkload(
 ): Workload {
   return {
     ...workload,
-    // A separate name keeps reports from presenting this as a run of the original workload.
-    name: 'bench-canaries',
+    name: BENCH_WORKLOAD_NAME,
     generator: (options, random) =>
       throttleToBursts(
         withOperationCounter(workload.generator(options, random), tally),

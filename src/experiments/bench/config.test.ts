@@ -10,12 +10,12 @@ const FLAGS: BenchFlags = {
   set: [],
   operations: 'write,read',
   keys: '1000',
-  distribution: 'uniform',
-  valueSize: '100B',
   duration: '2s',
   ceiling: true,
   resultsDir: 'results',
 };
+
+const NOW = new Date().toISOString();
 
 async function operations(text: string, target = 'raft'): Promise<readonly unknown[]> {
   const config = await readBenchConfig({ ...FLAGS, target, operations: text });
@@ -44,6 +44,23 @@ test('--operations is parsed, expanded and deduplicated', async () => {
   ]);
 });
 
+test('a YCSB workload changes the default data, and uses the clients of the target', async () => {
+  const flags = { ...FLAGS, target: 'etcd', operations: 'ycsb-a,YCSB-E' };
+  expect(await readBenchConfig(flags)).toMatchObject({
+    operations: [{ name: 'ycsb-a' }, { name: 'ycsb-e' }],
+    data: { distribution: 'zipfian', valueBytes: 1000 },
+    hasCeiling: false,
+  });
+  expect((await readBenchConfig({ ...flags, valueSize: '8B' })).data.valueBytes).toBe(8);
+});
+
+test('--start-at takes a Unix time or a time with a zone', async () => {
+  const seconds = Math.floor(Date.now() / 1000);
+  const inBerlin = new Date(1000 * (seconds + 3600)).toISOString().replace('.000Z', '+01:00');
+  for (const startAt of [String(seconds), inBerlin])
+    expect((await readBenchConfig({ ...FLAGS, startAt })).startAtMs).toBe(1000 * seconds);
+});
+
 test('an open loop uses one connection count and no bare-server baseline', async () => {
   for (const change of [{ rate: '500/s' }, { knee: 'p99 < 20ms' }]) {
     const config = await readBenchConfig({ ...FLAGS, ...change });
@@ -64,6 +81,18 @@ test.each<[Partial<BenchFlags>, string]>([
   [{ valueSize: '1MiB', connections: '500' }, 'GONG-E315'],
   [{ connections: '1,,2' }, 'GONG-E062'],
   [{ distribution: 'normal' }, 'GONG-E063'],
+  [{ operations: 'ycsb-e' }, 'GONG-E311'],
+  [{ keys: '10000001' }, 'GONG-E062'],
+  [{ warmup: '5' }, 'GONG-E062'],
+  [{ repeat: '0' }, 'GONG-E062'],
+  [{ threshold: ['p99(cas) < 5ms'] }, 'GONG-E172'],
+  [{ threshold: ['unavailable < 3s'] }, 'GONG-E318'],
+  [{ threshold: ['p99(read, fault) < 3s'] }, 'GONG-E318'],
+  [{ shard: '5/4' }, 'GONG-E361'],
+  [{ shard: '1/4', startAt: NOW }, 'GONG-E316'],
+  [{ startAt: NOW, repeat: '3' }, 'GONG-E316'],
+  [{ startAt: NOW.slice(0, -1) }, 'GONG-E317'],
+  [{ startAt: '2020-01-01T00:00:00Z' }, 'GONG-E317'],
 ])('the bench flags %j are rejected with %s', async (change, code) => {
   await expect(readBenchConfig({ ...FLAGS, ...change })).rejects.toMatchObject({
     kind: 'usage',

@@ -4,7 +4,9 @@ import {
 } from '../../analysis/statistics/operation-counts.ts';
 import { KEY_DISTRIBUTIONS } from './load/keys.ts';
 import { type LatencyBound, LATENCY_QUANTILES } from './load/knee.ts';
-import type { KeySpaceSettings, BenchOperation } from './load/operations.ts';
+import { PREPARED_KEYS_MAX } from './load/measure.ts';
+import { KEY_COUNT_MAX, type KeySpaceSettings, type BenchOperation } from './load/operations.ts';
+import type { Threshold } from '../../harness/threshold.ts';
 import { DEFAULT_RUN_TIMEOUTS } from '../../harness/run-options.ts';
 import { parseDuration } from '../../lib/duration.ts';
 import { formatSize, parseSize } from '../../lib/size.ts';
@@ -15,13 +17,20 @@ import {
   requireOneOf,
   parseRateFlag,
 } from '../run/flag-values.ts';
-import { readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts';
+import {
+  readRunConfig,
+  type RunConfig,
+  type RunFlags,
+  tuneForMeasurement,
+} from '../run/options.ts';
 import { adoptServerReportedSettings } from '../run/server-settings.ts';
 import { DEFAULT_RUN_FLAGS } from '../run/defaults.ts';
 import { TARGETS } from '../../targets/index.ts';
 import { CANARY_CLIENT_COUNT, createCanaryWorkload } from './canaries.ts';
 import { parseMaxErrorRate } from './error-rate.ts';
 import { parseOperations } from './operations-flag.ts';
+import { parseShardFlags, type ShardFlags, type ShardSettings } from './shard-flags.ts';
+import { parseBenchThresholds } from './thresholds.ts';
 
 type ClusterFlagName =
   | 'target'
@@ -34,20 +43,25 @@ type ClusterFlagName =
   | 'basePort';
 type OtherRunFlagName = 'readMode' | 'seed' | 'dryRun' | 'resultsDir' | 'json' | 'verbose';
 
-export interface BenchFlags extends Pick<RunFlags, ClusterFlagName | OtherRunFlagName> {
+export interface BenchFlags extends Pick<RunFlags, ClusterFlagName | OtherRunFlagName>, ShardFlags {
   readonly operations: string;
   readonly keys: string;
-  readonly distribution: string;
-  readonly valueSize: string;
+  readonly distribution?: string;
+  readonly valueSize?: string;
   readonly connections?: string;
   readonly duration: string;
   readonly rate?: string;
   readonly knee?: string;
   readonly maxErrorRate?: string;
   readonly ceiling: boolean;
+  readonly threshold?: readonly string[];
+  readonly warmup?: string;
+  readonly repeat?: string;
+  readonly allNodes?: boolean;
+  readonly commit?: string;
 }
 
-export interface BenchConfig {
+export interface BenchConfig extends ShardSettings {
   readonly run: RunConfig;
   /** The `gong run` flags that would start the same cluster. */
   readonly runFlags: RunFlags;
@@ -59,6 +73,10 @@ export interface BenchConfig {
   readonly connections: readonly number[];
   readonly data: KeySpaceSettings;
   readonly measuredMs: number;
+  readonly warmUpMs: number;
+  readonly repetitions: number;
+  readonly usesAllNodes: boolean;
+  readonly thresholds: readonly Threshold[];
   readonly ratePerSecond: number | undefined;
   readonly knee: LatencyBound | undefined;
   /** A fraction from 0 to 1; see `checkErrorRate`. */
@@ -68,14 +86,17 @@ export interface BenchConfig {
 }
 
 const DEFAULT_NODE_COUNT = '3';
-const LOG_FLUSH_DELAY_MS = 5000;
+const DEFAULT_WARM_UP = '1.5s';
+const REPETITIONS_MAX = 100;
+const DEFAULT_DATA = { distribution: 'uniform', valueSize: '100B' };
+/** YCSB's records have ten fields of 100 bytes. */
+const YCSB_DEFAULT_DATA = { distribution: 'zipfian', valueSize: '1000B' };
 const DEFAULT_CONNECTIONS = '1,16,64';
 /** An open loop varies the rate, so it needs only one sufficiently large connection count. */
 const OPEN_LOOP_CONNECTIONS = '64';
 const DEFAULT_MAX_ERROR_RATE = '5%';
 /** The knee is the highest rate that the store serves without errors. */
 const KNEE_SEARCH_MAX_ERROR_RATE = '0%';
-const KEY_COUNT_MAX = 50_000;
 const CONNECTIONS_MAX = 2000;
 const VALUE_BYTES_MAX = 2 ** 20;
 const IN_FLIGHT_BYTES_MAX = 128 * 2 ** 20;
@@ -84,7 +105,8 @@ const IN_FLIGHT_BYTES_MAX = 128 * 2 ** 20;
  * Validates all flags before anything starts.
  *
  * @throws UserError (`usage`): the errors of `gong run`, GONG-E310 and GONG-E311 (operations),
- *   GONG-E312 (value size), GONG-E313 (knee), GONG-E315 (memory), GONG-E540 (error rate)
+ *   GONG-E312 (value size), GONG-E313 (knee), GONG-E315 (memory), GONG-E540 (error rate), and those of
+ *   `parseBenchThresholds` and `parseShardFlags`
  */
 export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
   const runFlags = toRunFlags(flags);
@@ -97,7 +119,21 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
     .map((text) =>
       parseIntegerFlag('--connections', text.trim(), { min: 1, max: CONNECTIONS_MAX }),
     );
-  const valueBytes = parseValueSize(flags.valueSize);
+  const operations = parseOperations(flags.operations, config);
+  const defaults = operations.some(({ type }) => type === 'ycsb')
+    ? YCSB_DEFAULT_DATA
+    : DEFAULT_DATA;
+  const { distribution = defaults.distribution, valueSize = defaults.valueSize } = flags;
+  const valueBytes = parseValueSize(valueSize);
+  const keys = parseIntegerFlag('--keys', flags.keys, { min: 1, max: KEY_COUNT_MAX });
+  const repetitions = parseIntegerFlag('--repeat', flags.repeat ?? '1', {
+    min: 1,
+    max: REPETITIONS_MAX,
+  });
+  const hasPreparedRequests =
+    config.target.requests !== undefined &&
+    keys <= PREPARED_KEYS_MAX &&
+    operations.some(({ type }) => type !== 'ycsb');
   const maxErrorRate = parseMaxErrorRate(
     flags.maxErrorRate ??
       (flags.knee === undefined ? DEFAULT_MAX_ERROR_RATE : KNEE_SEARCH_MAX_ERROR_RATE),
@@ -109,28 +145,34 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
   checkInFlightBytes(valueBytes, Math.max(...connections));
   return {
     run: {
-      ...config,
+      ...tuneForMeasurement(config),
       workload: createCanaryWorkload(config.workload, () => isCounting, canaries),
-      hasDirectLinks: true,
-      linesWaitMs: LOG_FLUSH_DELAY_MS,
       isMeasuring: () => isCounting,
     },
     onCounting: (is) => (isCounting = is),
     canaryCounts: () => canaries.counts(),
     runFlags,
-    operations: parseOperations(flags.operations, config),
+    operations,
     connections: [...new Set(connections)],
     data: {
-      keys: parseIntegerFlag('--keys', flags.keys, { min: 1, max: KEY_COUNT_MAX }),
-      distribution: requireOneOf('--distribution', flags.distribution, KEY_DISTRIBUTIONS),
+      keys,
+      distribution: requireOneOf('--distribution', distribution, KEY_DISTRIBUTIONS),
       valueBytes,
     },
     measuredMs: parseDurationFlag('--duration', flags.duration) / 1e6,
+    warmUpMs: parseWarmUpMs(flags.warmup ?? DEFAULT_WARM_UP),
+    repetitions,
+    usesAllNodes: flags.allNodes === true,
+    thresholds: parseBenchThresholds(
+      flags.threshold ?? [],
+      operations.map(({ name }) => name),
+    ),
+    ...parseShardFlags(flags, { repetitions, isKneeSearch: flags.knee !== undefined }),
     ratePerSecond: flags.rate === undefined ? undefined : parseRateFlag('--rate', flags.rate),
     knee:
       flags.knee === undefined ? undefined : { ...parseKneeLatencyBound(flags.knee), maxErrorRate },
     maxErrorRate,
-    hasCeiling: flags.ceiling && !isOpen && config.target.requests !== undefined,
+    hasCeiling: flags.ceiling && !isOpen && hasPreparedRequests && flags.startAt === undefined,
   };
 }
 
@@ -160,6 +202,10 @@ function toRunFlags(flags: BenchFlags): RunFlags {
     ...Object.fromEntries(present),
     concurrency: String(CANARY_CLIENT_COUNT),
   };
+}
+
+function parseWarmUpMs(text: string): number {
+  return text === '0' || parseDuration(text) === 0 ? 0 : parseDurationFlag('--warmup', text) / 1e6;
 }
 
 function parseValueSize(text: string): number {

@@ -1,19 +1,24 @@
 import { stringify } from 'csv-stringify/sync';
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
-import type { LoadMeasurement } from './load/measurement.ts';
-import type { ThroughputKnee } from './load/knee.ts';
-import { exitCodeName } from '../../report/index.ts';
+import type {
+  LoadMeasurement,
+  ThroughputKnee,
+} from '../../analysis/statistics/load-measurement.ts';
+import type { MeasurementSummary } from '../../analysis/statistics/bench-summary.ts';
+import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
+import type { LoadPhase } from './load/prepare.ts';
+import type { Shard } from '../sweep/matrix.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import { readBenchmark } from '../../report/documents.ts';
 import { escapeSpreadsheetFormula } from '../../report/csv-cells.ts';
 import type { SanityCheckFailure } from '../../results/cluster-log.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import type { TestedProgram } from '../../results/program.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
-import type { BenchConfig } from './config.ts';
 import { OPERATION_COUNT_COLUMNS } from '../compare/runs-csv.ts';
 
-const BENCH_SCHEMA_VERSION = 1;
+export const BENCH_SCHEMA_VERSION = 1;
 
 export interface BenchResults {
   readonly figures: readonly LoadMeasurement[];
@@ -22,6 +27,16 @@ export interface BenchResults {
   readonly unmeasured: OperationCounts;
   /** The operations of the canary clients, excluding their final reads. */
   readonly canaries: OperationCounts;
+  /** Null without initial writes. Absent in older results. */
+  readonly loadPhase?: LoadPhase | null;
+}
+
+/** The place of a benchmark among the shards that load one cluster. */
+export interface BenchShard extends Shard {
+  /** `--start-at` in ISO 8601 format. */
+  readonly startAt: string;
+  /** The `--threshold` options, which apply to the merged result. */
+  readonly thresholds: readonly string[];
 }
 
 /** The content of `bench.json` and `--json`. Durations are nanoseconds; missing is null. */
@@ -46,48 +61,38 @@ export interface BenchJson extends BenchResults {
   readonly gateFailures: readonly SanityCheckFailure[];
   /** The verdict on the canary clients' history; null if it was not checked. */
   readonly verdict: Pick<JudgeVerdict, 'valid' | 'completed'> | null;
+  /** The commit of the tested project. This and the following fields are absent in older results. */
+  readonly commit?: string | null;
+  /** The estimate for each load over all repetitions. */
+  readonly summary?: readonly MeasurementSummary[];
+  readonly thresholds?: readonly ThresholdResult[];
+  readonly shard?: BenchShard | null;
+  /** For the result of `gong merge`: the directories of the shards. */
+  readonly mergedFrom?: readonly string[];
 }
 
-export function buildBenchJson(
-  { run, data, maxErrorRate }: BenchConfig,
-  measured: BenchResults,
-  ended: Pick<BenchJson, 'exit' | 'interrupted' | 'directory' | 'program' | 'gateFailures'> & {
-    readonly verdict: JudgeVerdict | undefined;
-  },
-): BenchJson {
-  const { exit, interrupted, directory, verdict, gateFailures } = ended;
-  return {
-    schema: BENCH_SCHEMA_VERSION,
-    exit,
-    meaning: exitCodeName(exit),
-    interrupted,
-    directory,
-    seed: run.seed,
-    target: run.target.name,
-    program: ended.program ?? null,
-    nodes: run.nodes,
-    plantedBug: run.defect?.name ?? null,
-    ...data,
-    maxErrorRate,
-    gateFailures,
-    verdict: verdict === undefined ? null : { valid: verdict.valid, completed: verdict.completed },
-    ...measured,
-  };
+/** @throws UserError (`usage`, GONG-E319) if the file is missing, corrupt or of a later version */
+export async function readBenchJson(paths: RunPaths): Promise<BenchJson> {
+  const { document, missing } = await readBenchmark(paths);
+  const schema: unknown = document && Reflect.get(document, 'schema');
+  if (schema === BENCH_SCHEMA_VERSION) return document as BenchJson;
+  throw usageError({
+    code: 'GONG-E319',
+    what: `cannot read the benchmark in ${paths.root}`,
+    why:
+      missing ??
+      `bench.json has the schema version ${JSON.stringify(schema)}, but this version of Gong reads ${BENCH_SCHEMA_VERSION}`,
+    fix: 'pass the directory of a finished gong bench, or repeat the benchmark',
+  });
 }
 
 const LATENCY_COLUMNS = ['mean', 'p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
-
-/** Writes `bench.json` and `bench.csv`. @throws UserError (`infrastructure`, GONG-E041) */
-export async function saveBenchResults(paths: RunPaths, json: BenchJson): Promise<void> {
-  await writeJson(paths.benchJson, json);
-  await writeAtomically(paths.benchCsv, formatBenchCsv(json));
-}
 
 /**
  * One row for each measurement; latencies in milliseconds, memory in bytes. New columns go last, because
  * programs may read columns by position.
  */
-export function formatBenchCsv({ figures, plantedBug, verdict }: BenchJson): string {
+export function formatBenchCsv({ figures, plantedBug, verdict, commit }: BenchJson): string {
   const nodes = Object.keys(figures[0]?.nodes ?? {});
   const mark = plantedBug === null ? [] : ['planted_bug'];
   const header = [
@@ -106,6 +111,8 @@ export function formatBenchCsv({ figures, plantedBug, verdict }: BenchJson): str
     ...OPERATION_COUNT_COLUMNS,
     'error_rate',
     'error_kinds',
+    'repetition',
+    'commit',
   ];
   const rows = figures.map((one) => {
     const used = [...nodes.map((node) => one.nodes[node]), one.generator];
@@ -129,8 +136,41 @@ export function formatBenchCsv({ figures, plantedBug, verdict }: BenchJson): str
       escapeSpreadsheetFormula(
         one.errorKinds.map(({ count, outcome, kind }) => `${count} ${outcome}: ${kind}`).join('; '),
       ),
+      String(one.repetition ?? 1),
+      escapeSpreadsheetFormula(commit ?? ''),
     ];
   });
+  return stringify([header, ...rows]);
+}
+
+/** One row for each step of each measurement's time series; latencies in milliseconds. */
+export function formatSeriesCsv({ figures }: BenchJson): string {
+  const load = ['operation', 'connections', 'asked_per_second', 'repetition'];
+  const times = ['time', 'at_ms', 'duration_ms'];
+  const latencies = ['p50', 'p99', 'max'] as const;
+  const header = [
+    ...load,
+    ...times,
+    'per_second',
+    ...OPERATION_COUNT_COLUMNS,
+    ...latencies.map((name) => `${name}_ms`),
+  ];
+  const rows = figures.flatMap(({ series, ...one }) =>
+    (series?.steps ?? []).map((step) => [
+      escapeSpreadsheetFormula(one.operation),
+      one.connections,
+      formatDecimal(one.askedPerSecond),
+      one.repetition ?? 1,
+      new Date((series?.startMs ?? 0) + step.atMs).toISOString(),
+      Math.round(step.atMs),
+      Math.round(step.durationMs),
+      step.durationMs === 0 ? '' : formatDecimal((1000 * step.succeeded) / step.durationMs),
+      ...OPERATION_COUNT_COLUMNS.map((name) => step[name]),
+      ...latencies.map((name) =>
+        step.succeeded === 0 ? '' : (step[`${name}Ns`] / 1e6).toFixed(3),
+      ),
+    ]),
+  );
   return stringify([header, ...rows]);
 }
 

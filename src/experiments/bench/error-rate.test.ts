@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { LoadMeasurement } from './load/measurement.ts';
+import type { LoadMeasurement } from '../../analysis/statistics/load-measurement.ts';
 import { makeMeasurement, EMPTY_COUNTS, makeCountsWithErrors } from './load/testing/figures.ts';
-import { checkErrorRate, parseMaxErrorRate } from './error-rate.ts';
+import { checkErrorRate, checkLoadPhase, parseMaxErrorRate } from './error-rate.ts';
 
 const NOTHING = { figures: [], knees: [], unmeasured: EMPTY_COUNTS, canaries: EMPTY_COUNTS };
 
@@ -48,4 +48,15 @@ test('--max-error-rate takes a percentage', () => {
   for (const text of ['5', '-1%', '101%', '']) {
     expect(() => parseMaxErrorRate(text)).toThrow(expect.objectContaining({ code: 'GONG-E540' }));
   }
+});
+
+test('the bench-load-phase gate fails if many keys were never written', () => {
+  const check = (errors: number, limit: number) =>
+    checkLoadPhase(
+      { loadPhase: { ...makeMeasurement(makeCountsWithErrors(errors)), seconds: 1 } },
+      limit,
+    );
+  expect(check(10, 0)).toBeUndefined();
+  expect(check(300, 0.05)?.gate).toBe('bench-load-phase');
+  expect(check(300, 1)).toBeUndefined();
 });

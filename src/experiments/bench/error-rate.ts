@@ -1,10 +1,13 @@
-import { type LoadMeasurement, hasTooManyErrors } from './load/measurement.ts';
+import {
+  describeMeasurement,
+  type LoadMeasurement,
+  hasTooManyErrors,
+} from '../../analysis/statistics/load-measurement.ts';
 import type { SanityCheckFailure } from '../../results/cluster-log.ts';
-import { describeCounts } from '../../analysis/statistics/operation-counts.ts';
+import { describeCounts, errorRateOf } from '../../analysis/statistics/operation-counts.ts';
 import { formatPercent } from '../../lib/text.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { BenchResults } from './document.ts';
-import { describeMeasurement } from './text.ts';
 import { parsePercentage } from '../run/flag-values.ts';
 
 /** Parses a percentage such as `5%` into a fraction. @throws UserError (`usage`, GONG-E540) */
@@ -27,14 +30,15 @@ export function parseMaxErrorRate(text: string): number {
  * @param maxErrorRate - a fraction from 0 to 1
  */
 export function checkErrorRate(
-  { figures, knees }: BenchResults,
+  { figures, knees }: Pick<BenchResults, 'figures' | 'knees'>,
   { maxErrorRate, isKneeSearch }: { readonly maxErrorRate: number; readonly isKneeSearch: boolean },
 ): SanityCheckFailure | undefined {
-  const hasNoKnee = ({ operation, connections }: LoadMeasurement): boolean =>
+  const hasNoKnee = ({ operation, connections, repetition }: LoadMeasurement): boolean =>
     knees.some(
       (knee) =>
         knee.operation === operation &&
         knee.connections === connections &&
+        knee.repetition === repetition &&
         knee.keptPerSecond === null,
     );
   const invalid = figures.filter(
@@ -53,5 +57,23 @@ export function checkErrorRate(
       `${describeMeasurement(worst)}: ${describeCounts(worst)}${stall}. ` +
       'Throughput and latency cover only the successful operations. ' +
       'Fix the errors, lower the load, or raise --max-error-rate',
+  };
+}
+
+/** A load phase may lose this share of its keys, even if the measurements may have no errors. */
+const LOAD_PHASE_ERROR_RATE_TOLERANCE = 0.05;
+
+/** Evaluates the `bench-load-phase` gate: reads of absent keys say nothing about reads of values. */
+export function checkLoadPhase(
+  { loadPhase }: Pick<BenchResults, 'loadPhase'>,
+  maxErrorRate: number,
+): SanityCheckFailure | undefined {
+  const limit = Math.max(maxErrorRate, LOAD_PHASE_ERROR_RATE_TOLERANCE);
+  if (!loadPhase || errorRateOf(loadPhase) <= limit) return undefined;
+  return {
+    gate: 'bench-load-phase',
+    sentence:
+      `More than ${formatPercent(limit)} of the initial writes failed: ${describeCounts(loadPhase)}. ` +
+      'The measurements therefore used keys without a value. Fix the errors, or raise --max-error-rate',
   };
 }

@@ -2,11 +2,14 @@ import { startBareServer } from './load/ceiling.ts';
 import { type BenchResultsAccumulator, measureMatrix } from './load/matrix.ts';
 import { LoadGeneratorProcess } from './load/load-process.ts';
 import { captureCannedResponses, populateKeys, type PrepareOptions } from './load/prepare.ts';
+import { sleepUnlessAborted } from './load/load-timing.ts';
+import { LoadSchedule } from './load/schedule.ts';
 import { BenchCluster } from './load/store.ts';
+import { YcsbKeySpace } from './load/ycsb.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { Cluster } from '../../contracts/cluster.ts';
 import { defined } from '../../lib/assert.ts';
-import { SECOND } from '../../lib/duration.ts';
+import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import type { BenchConfig } from './config.ts';
 import { describePortOwner } from '../../clusters/local/port-owner.ts';
@@ -22,10 +25,17 @@ import { formatProgressLine } from './text.ts';
 /** The time to open connections and fill buffers before each measurement. */
 export const MEASUREMENT_LEAD_IN_MS = 300;
 
+/** The time to find the leader and prepare the requests before a scheduled start. */
+const PREPARATION_MS = 2000;
+
 /** The minimum run time of the canary clients, so that their verdict is meaningful. */
 const CANARY_DURATION_NS_MIN = 6 * SECOND;
 
-export interface BenchLoadOptions extends BenchResultsAccumulator {
+/** The canary clients run at their full rate for at least this long, which a warm-up provides. */
+const CANARY_FULL_RATE_NS_MIN = 1.5 * SECOND;
+
+export interface BenchLoadOptions {
+  readonly measured: BenchResultsAccumulator;
   readonly config: BenchConfig;
   readonly paths: RunPaths;
   readonly clock: Clock;
@@ -34,16 +44,16 @@ export interface BenchLoadOptions extends BenchResultsAccumulator {
 
 /** Runs all measurements on a running cluster. It ends early if the signal aborts. */
 export async function runAllMeasurements(
-  { config, paths, clock, log, figures, knees, unmeasured }: BenchLoadOptions,
+  { config, paths, clock, log, measured }: BenchLoadOptions,
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
-  const { run, operations, data } = config;
+  const { run, operations, data, startAtMs, warmUpMs } = config;
+  const { figures, knees, unmeasured } = measured;
   const beganNs = clock.now();
   const store = new BenchCluster(run.target, cluster);
   const prepared: PrepareOptions = { store, operations, data, clock, signal, unmeasured };
-  log(`writing ${data.keys} keys\n`);
-  await populateKeys(prepared);
+  measured.loadPhase = await populateKeys(prepared, log);
   if (signal.aborted) return;
   await using owned = new AsyncDisposableStack();
   const answers = config.hasCeiling ? await captureCannedResponses(prepared) : undefined;
@@ -55,11 +65,14 @@ export async function runAllMeasurements(
   }
   const sender = owned.use(new LoadGeneratorProcess());
   await sender.ready;
-  log('warming up\n');
+  if (startAtMs !== undefined) await waitForStart(startAtMs, { config, log }, signal);
+  if (warmUpMs > 0) log('warming up\n');
   await measureMatrix({
     ...config,
     ...prepared,
     sender,
+    ycsb: new YcsbKeySpace(data),
+    schedule: startAtMs === undefined ? undefined : new LoadSchedule(startAtMs),
     seed: run.seed,
     ceilingUrl,
     leadInMs: MEASUREMENT_LEAD_IN_MS,
@@ -69,7 +82,26 @@ export async function runAllMeasurements(
       log(formatProgressLine(one));
     },
   });
-  await clock.sleep(Math.max(0, beganNs + CANARY_DURATION_NS_MIN - clock.now()), signal);
+  const missingNs = CANARY_FULL_RATE_NS_MIN - operations.length * warmUpMs * MILLISECOND;
+  await clock.sleep(Math.max(0, missingNs, beganNs + CANARY_DURATION_NS_MIN - clock.now()), signal);
+}
+
+async function waitForStart(
+  startAtMs: number,
+  { config, log }: Pick<BenchLoadOptions, 'config' | 'log'>,
+  signal: AbortSignal,
+): Promise<void> {
+  const leftMs = startAtMs - Date.now();
+  const distance = formatDuration(Math.abs(leftMs) * MILLISECOND);
+  log(
+    leftMs >= 0
+      ? `waiting ${distance} for --start-at\n`
+      : `warning: ${distance} late for --start-at\n`,
+  );
+  // The canary clients back off, so that a long wait does not fill the history.
+  config.onCounting(true);
+  await sleepUnlessAborted(leftMs - PREPARATION_MS, signal);
+  config.onCounting(false);
 }
 
 /**

@@ -1,3 +1,4 @@
+import { YCSB_WORKLOADS } from './load/ycsb.ts';
 import type { BenchOperation } from './load/operations.ts';
 import type { Target } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
@@ -16,6 +17,10 @@ const OPERATION_KINDS: ReadonlyMap<string, OperationKind> = new Map<string, Oper
   ['write', { type: 'write', readShare: 0, functions: ['write'], models: REGISTER_MODELS }],
   ['read', { type: 'read', readShare: 1, functions: ['read', 'write'], models: REGISTER_MODELS }],
   ['cas', { type: 'cas', readShare: 0, functions: ['cas', 'write'], models: ['cas-register'] }],
+  ...Array.from(YCSB_WORKLOADS, ([name, { read, readShare }]): [string, OperationKind] => [
+    name,
+    { type: 'ycsb', readShare, functions: [read, 'write'], models: REGISTER_MODELS },
+  ]),
   ['txn', { type: 'txn', readShare: 0, functions: ['txn'], models: TRANSACTION_MODELS }],
 ]);
 
@@ -31,7 +36,11 @@ export function parseOperations(
 ): readonly BenchOperation[] {
   const names = text
     .split(',')
-    .map((word) => word.trim())
+    .map((word) =>
+      word
+        .trim()
+        .replace(/^ycsb-?([a-f])$/i, (_, letter: string) => `ycsb-${letter.toLowerCase()}`),
+    )
     .flatMap((word) =>
       word === 'reads' ? target.readModes.map((mode) => `read:${mode}`) : [word],
     );
@@ -78,7 +87,7 @@ function parseOperationName(
     what: `unknown operation ${JSON.stringify(name)} in --operations`,
     why:
       `the operations are write, read, ${modes}, reads (all read modes), mixed:90/10 ` +
-      '(reads/writes, adding up to 100), cas and txn',
+      '(reads/writes, adding up to 100), cas, txn and ycsb-a to ycsb-f',
     fix: 'for example --operations write,read,mixed:90/10',
   });
 }

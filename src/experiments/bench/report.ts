@@ -1,107 +1,123 @@
-import { explainVerdict, exitCodeName } from '../../report/index.ts';
+import { summarizeMeasurements } from '../../analysis/statistics/bench-summary.ts';
+import type { Threshold } from '../../harness/threshold.ts';
+import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
+import { exitCodeOf } from '../../lib/failure-message.ts';
+import { escapeToOneLine } from '../../lib/one-line.ts';
+import { explainVerdict, exitCodeName, type RunResults } from '../../report/index.ts';
 import { describeRunProblems } from '../../report/text/result.ts';
-import { ClusterEventLogWriter } from '../../results/cluster-log.ts';
+import { formatForTerminal } from '../../report/text/terminal.ts';
+import { ClusterEventLogWriter, type SanityCheckFailure } from '../../results/cluster-log.ts';
+import type { RunPaths } from '../../results/paths.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { formatProgram } from '../../results/program.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import { formatForTerminal } from '../../report/text/terminal.ts';
-import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
-import { exitCodeOf } from '../../lib/failure-message.ts';
-import { collectRunFacts, saveReports } from '../run/save.ts';
-import {
-  decideRunExit,
-  type RunResultAndVerdict,
-  type RunContext,
-  printErrors,
-} from '../run/run.ts';
-import { describeDocumentedAnomalies } from '../run/system.ts';
-import type { BenchConfig, BenchFlags } from './config.ts';
-import { buildBenchJson, type BenchResults, saveBenchResults } from './document.ts';
-import { checkErrorRate } from './error-rate.ts';
+import { printErrors } from '../run/run.ts';
+import { saveReports } from '../run/save.ts';
+import type { BenchJson } from './document.ts';
+import { saveBenchResults } from './files.ts';
 import { describeBenchResults } from './text.ts';
+import { evaluateBenchThresholds } from './thresholds.ts';
 
-export interface BenchReportOptions extends RunContext {
-  readonly flags: BenchFlags;
-  readonly bench: BenchConfig;
-  readonly outcome: RunResultAndVerdict;
-  readonly measured: BenchResults;
+export interface BenchReport {
+  readonly paths: RunPaths;
+  readonly flags: { readonly json?: boolean; readonly verbose?: boolean };
+  /** The results and the exit code, before the sanity checks and thresholds of the benchmark. */
+  readonly json: Omit<BenchJson, 'meaning' | 'gateFailures'>;
+  /** The run of the canary clients. */
+  readonly facts: RunResults;
+  /** The failed sanity checks of the benchmark. */
+  readonly gateFailures: readonly SanityCheckFailure[];
+  readonly thresholds: readonly Threshold[];
+  /** The lines below the verdict. */
+  readonly notes: readonly string[];
+  /** Nanoseconds since the run began. */
+  readonly time: number;
+  /** If true, a benchmark that passed is only saved, because a later repetition reports its results. */
+  readonly hasSuccessor?: boolean;
 }
 
-/** Prints and saves the results, even if they are incomplete. */
-export async function reportBench(end: BenchReportOptions): Promise<ExitCode> {
-  const { flags, bench, measured, paths, signals, clock } = end;
-  const outcome = recordErrorRateFailure(end);
-  const { verdict, program, errors } = outcome;
-  const isEmpty = measured.figures.every(({ perSecond }) => perSecond === 0);
-  const known = worstExit([
-    decideRunExit(outcome, signals),
-    isEmpty ? EXIT.provedNothing : EXIT.pass,
-  ]);
-  const interrupted = signals.exit !== undefined;
-  const facts = collectRunFacts({ ...outcome, exit: known, isInterrupted: interrupted });
-  const parts = { paths, flags: bench.runFlags };
-  printErrors(errors, parts);
+/** Decides the exit code, and prints and saves the results, even if they are incomplete. */
+export async function reportBench(report: BenchReport): Promise<ExitCode> {
+  const { paths, flags, time } = report;
+  const json = decideBenchResult(report);
+  const { exit, gateFailures, seed } = json;
+  const { outcome } = report.facts;
+  const facts = {
+    ...report.facts,
+    gateFailures,
+    bench: json,
+    outcome: outcome && { ...outcome, exit },
+  };
+  const isQuiet = report.hasSuccessor === true && exit === EXIT.pass;
   const isJson = flags.json === true;
-  if (isJson) {
-    process.stderr.write(formatForTerminal(describeRunProblems(facts), process.stderr));
-  } else {
-    const { defect } = bench.run;
-    const promise = describeDocumentedAnomalies(bench.run);
-    const text = [
-      defect === undefined ? '' : `${describePlantedBug(defect.name)}\n`,
-      verdict?.valid === false ? VIOLATION_HEADLINE : '',
-      describeBenchResults(measured),
-      `tested  ${formatProgram({ target: bench.run.target.name, program })}\n`,
-      describeVerdict(verdict),
-      promise === undefined ? '' : `  ${promise}\n`,
-      describeRunProblems(facts),
-    ].join('');
-    process.stdout.write(formatForTerminal(text, process.stdout));
-  }
-  const late = await saveReports({
+  if (isJson) process.stderr.write(formatForTerminal(describeRunProblems(facts), process.stderr));
+  else if (!isQuiet)
+    process.stdout.write(formatForTerminal(describeBench(json, facts, report), process.stdout));
+  const late: unknown[] = [];
+  // The reports are derived from the files, so the files are written first.
+  await saveBenchResults(paths, json)
+    .then(() => appendGateFailures(report))
+    .catch((error: unknown) => late.push(error));
+  // The HTML report on the canary clients is only worth its cost if they found a violation.
+  const html = facts.verdict?.valid === false;
+  const options = {
     paths,
     facts,
-    time: clock.now(),
+    time,
     isJson,
+    html,
     isDiskBounded: false,
-    // The HTML report on the canary clients is only worth its cost if they found a violation.
-    html: verdict?.valid === false,
-  });
-  const exit = worstExit([known, ...late.map(exitCodeOf)]);
-  const json = buildBenchJson(bench, measured, {
-    exit,
-    interrupted,
-    directory: paths.root,
-    verdict,
-    program,
-    gateFailures: facts.gateFailures,
-  });
-  await saveBenchResults(paths, json).catch((error: unknown) => late.push(error));
-  printErrors(late, parts);
-  if (isJson) process.stdout.write(`${JSON.stringify(json)}\n`);
+    isOneOfSeveral: isQuiet,
+  };
+  late.push(...(await saveReports(options)));
+  printErrors(late, report);
   const last = worstExit([exit, ...late.map(exitCodeOf)]);
-  process.stderr.write(
-    `\nexit ${last} (${exitCodeName(last)})   seed ${bench.run.seed}   ${paths.root}\n`,
-  );
+  if (isQuiet && last === EXIT.pass) return last;
+  const final = { ...json, exit: last, meaning: exitCodeName(last) };
+  // The errors above already say why this may fail.
+  if (last !== exit) await saveBenchResults(paths, final).catch(() => undefined);
+  if (isJson) process.stdout.write(`${JSON.stringify(final)}\n`);
+  process.stderr.write(`\nexit ${last} (${final.meaning})   seed ${seed}   ${paths.root}\n`);
   return last;
 }
 
-/** Records too many errors as a failed gate of the run, so that the exit code and every report show it. */
-function recordErrorRateFailure(options: BenchReportOptions): RunResultAndVerdict {
-  const { bench, outcome, measured, paths, clock } = options;
-  const { result, errors } = outcome;
-  const { maxErrorRate, knee } = bench;
-  const failure = checkErrorRate(measured, { maxErrorRate, isKneeSearch: knee !== undefined });
-  // A run without a result has an error of its own.
-  if (failure === undefined || result === undefined) return outcome;
-  const gated = { ...result, gateFailures: [...result.gateFailures, failure] };
-  try {
-    using log = new ClusterEventLogWriter(paths.cluster);
-    log.append({ time: clock.now(), type: 'gate', ...failure });
-  } catch (error) {
-    return { ...outcome, result: gated, errors: [...errors, error] };
-  }
-  return { ...outcome, result: gated };
+function decideBenchResult({ json, facts, ...report }: BenchReport): BenchJson {
+  const gateFailures = [...facts.gateFailures, ...report.gateFailures];
+  const isEmpty = json.figures.every(({ perSecond }) => perSecond === 0);
+  const isComplete =
+    !json.interrupted && facts.outcome?.errors.length === 0 && report.hasSuccessor !== true;
+  const thresholds = isComplete ? evaluateBenchThresholds(report.thresholds, json) : [];
+  const exit = worstExit([
+    json.exit,
+    isEmpty || gateFailures.length > 0 ? EXIT.provedNothing : EXIT.pass,
+    thresholds.every(({ kept }) => kept) ? EXIT.pass : EXIT.thresholdBroken,
+  ]);
+  const summary = summarizeMeasurements(json);
+  return { ...json, exit, meaning: exitCodeName(exit), gateFailures, summary, thresholds };
+}
+
+function appendGateFailures({ paths, gateFailures, time }: BenchReport): void {
+  using log = new ClusterEventLogWriter(paths.cluster);
+  for (const failure of gateFailures) log.append({ time, type: 'gate', ...failure });
+}
+
+function describeBench(json: BenchJson, facts: RunResults, report: BenchReport): string {
+  const { plantedBug, target, program = null, commit, thresholds = [] } = json;
+  const isSkipped = thresholds.length < report.thresholds.length;
+  return [
+    plantedBug === null ? '' : `${describePlantedBug(plantedBug)}\n`,
+    facts.verdict?.valid === false ? VIOLATION_HEADLINE : '',
+    describeBenchResults(json),
+    `tested  ${formatProgram({ target, program })}\n`,
+    commit ? `commit   ${escapeToOneLine(commit)}\n` : '',
+    isSkipped ? 'thresholds  not evaluated: the benchmark is incomplete\n' : '',
+    ...thresholds.map(
+      ({ text, shown, kept }) => `threshold  ${text}: ${shown}, ${kept ? 'passed' : 'BROKEN'}\n`,
+    ),
+    describeVerdict(facts.verdict),
+    ...report.notes.map((note) => `  ${note}\n`),
+    describeRunProblems(facts),
+  ].join('');
 }
 
 const VIOLATION_HEADLINE =

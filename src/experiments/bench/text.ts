@@ -6,11 +6,18 @@ import {
 import { formatPercent, plural } from '../../lib/text.ts';
 import { formatTable } from '../../report/text/table.ts';
 import {
+  describeMeasurement,
   fellBehindTargetRate,
   type LoadMeasurement,
+  type OverloadReason,
+  type ThroughputKnee,
   type ResourceUse,
-} from './load/measurement.ts';
-import type { ThroughputKnee, OverloadReason } from './load/knee.ts';
+} from '../../analysis/statistics/load-measurement.ts';
+import {
+  findKneeMeasurement,
+  summarizeMeasurements,
+} from '../../analysis/statistics/bench-summary.ts';
+import { buildBenchSummaryTable, describeRepetitions } from '../../report/bench.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatSize } from '../../lib/size.ts';
 import type { BenchConfig } from './config.ts';
@@ -24,6 +31,7 @@ const LATENCY_COLUMNS = ['p50', 'p90', 'p99', 'p999', 'max'] as const;
 
 export function describeBenchPlan(config: BenchConfig): string {
   const { run, operations, connections, data, measuredMs, ratePerSecond, knee } = config;
+  const { warmUpMs, repetitions, shard, startAtMs } = config;
   const { nodes, target, endpoints, seed } = run;
   const where = endpoints === undefined ? 'on this machine' : `at ${endpoints.join(', ')}`;
   const pace =
@@ -35,9 +43,15 @@ export function describeBenchPlan(config: BenchConfig): string {
   return [
     `gong bench  seed ${seed}`,
     `  cluster   ${plural(nodes, `${target.name} node`)} ${where}, no faults`,
-    `  load      ${operations.map(({ name }) => name).join(', ')}; ${pace}; ${connections.join(', ')} connections`,
+    `  load      ${operations.map(({ name }) => name).join(', ')}; ${pace}; ${connections.join(', ')} connections to ${config.usesAllNodes ? 'all nodes' : 'one node'}`,
     `  data      ${data.keys} keys, ${data.distribution}; values of ${formatSize(data.valueBytes)}`,
     `  each      ${formatDuration(measuredMs * 1e6)}${config.hasCeiling ? ', and half as long on a bare HTTP server' : ''}`,
+    `  warm-up   ${warmUpMs === 0 ? 'none' : `${formatDuration(warmUpMs * 1e6)} for each operation`}`,
+    ...(repetitions === 1 ? [] : [`  repeat    ${repetitions} times`]),
+    ...(shard === undefined
+      ? []
+      : [`  shard     ${shard.index} of ${shard.count}; each shard generates this load`]),
+    ...(startAtMs === undefined ? [] : [`  start     ${new Date(startAtMs).toISOString()}`]),
     '',
   ].join('\n');
 }
@@ -57,11 +71,24 @@ export function formatProgressLine({
 export function describeBenchResults(results: BenchResults): string {
   const { figures, knees, unmeasured, canaries } = results;
   if (figures.length === 0) return 'nothing was measured\n';
+  const isRepeated = figures.some(({ repetition = 1 }) => repetition > 1);
+  const summaries = summarizeMeasurements(results);
+  const tables = isRepeated
+    ? [
+        ...formatTable(buildBenchSummaryTable(summaries), { alignRight: (column) => column > 0 }),
+        '',
+        `repeat   ${describeRepetitions(summaries)}`,
+      ]
+    : [
+        ...formatResultTable(
+          figures.flatMap((one) => [buildPerformanceRow(one), ...buildTypeRows(one)]),
+        ),
+        '',
+        ...formatResultTable(figures.map(buildResourceRow)),
+        '',
+      ];
   const lines = [
-    ...formatResultTable(figures.map(buildPerformanceRow)),
-    '',
-    ...formatResultTable(figures.map(buildResourceRow)),
-    '',
+    ...tables,
     ...describeBottlenecks(figures),
     ...knees.map((knee) => describeKnee(knee, figures)),
     ...figures.flatMap((one) => [
@@ -94,18 +121,31 @@ function buildPerformanceRow(figures: LoadMeasurement): TableRow {
       'ceiling/s': formatInteger(ceilingPerSecond),
       '% of ceiling': `${Math.round((100 * perSecond) / ceilingPerSecond)} %`,
     }),
-    ...Object.fromEntries(
-      LATENCY_COLUMNS.map((name) => [
-        `${name} ms`,
-        latency.count === 0 ? '-' : (latency[`${name}Ns`] / 1e6).toFixed(2),
-      ]),
-    ),
+    ...buildLatencyCells(latency),
     ...(stallNs === undefined ? {} : { 'max ms': `>${Math.floor(stallNs / 1e6)}` }),
     started: String(figures.started),
     errors: String(errors),
     'error rate': formatPercent(figures.errorRate),
     'writes/fsync': writesPerSync === null ? '' : writesPerSync.toFixed(1),
   };
+}
+
+/** Returns a row for each operation type of a YCSB workload that has several. */
+function buildTypeRows({ latencyByType = {} }: LoadMeasurement): readonly TableRow[] {
+  const rows = Object.entries(latencyByType).map(([type, latency]) => ({
+    operation: `  ${type}`,
+    ...buildLatencyCells(latency),
+  }));
+  return rows.length > 1 ? rows : [];
+}
+
+function buildLatencyCells(latency: LoadMeasurement['latency']): TableRow {
+  return Object.fromEntries(
+    LATENCY_COLUMNS.map((name) => [
+      `${name} ms`,
+      latency.count === 0 ? '-' : (latency[`${name}Ns`] / 1e6).toFixed(2),
+    ]),
+  );
 }
 
 function buildResourceRow(figures: LoadMeasurement): TableRow {
@@ -129,15 +169,10 @@ function formatResultTable(rows: readonly TableRow[]): readonly string[] {
 }
 
 function describeKnee(knee: ThroughputKnee, figures: readonly LoadMeasurement[]): string {
-  const { operation, connections, bound, keptPerSecond, brokenPerSecond, brokenBy } = knee;
-  const subject = `knee     ${operation}, connections ${connections}:`;
+  const { bound, keptPerSecond, brokenPerSecond, brokenBy } = knee;
+  const subject = `knee     ${describeMeasurement({ ...knee, askedPerSecond: null })}:`;
   const kept = keptPerSecond === null ? 'not found' : `${keptPerSecond}/s meets ${bound}`;
-  const broken = figures.findLast(
-    (one) =>
-      one.operation === operation &&
-      one.connections === connections &&
-      one.askedPerSecond === brokenPerSecond,
-  );
+  const broken = findKneeMeasurement(figures, knee, brokenPerSecond);
   if (broken === undefined) return `${subject} ${kept}, and no rate violated the bound`;
   const reasons: Record<OverloadReason, string> = {
     errors: `has errors (${broken.errors} of ${broken.started} operations)`,
@@ -164,13 +199,6 @@ function formatInteger(value: number): string {
   return String(Math.round(value));
 }
 
-/** Formats a measurement's label, as in `write, connections 64, 200/s`. */
-export function describeMeasurement(figures: LoadMeasurement): string {
-  const { operation, connections, askedPerSecond } = figures;
-  const rate = askedPerSecond === null ? '' : `, ${askedPerSecond}/s`;
-  return `${operation}, connections ${connections}${rate}`;
-}
-
 /** One line for each kind of error, below a heading. No lines if all operations succeeded. */
 function describeErrors(subject: string, counts: OperationCounts): readonly string[] {
   if (counts.errorKinds.length === 0) return [];
@@ -184,7 +212,10 @@ function describeErrors(subject: string, counts: OperationCounts): readonly stri
 }
 
 /** The longest wait for an error, if it shows a stall that no successful operation shows. */
-function findLongestErrorStallNs({ errorKinds, latency }: LoadMeasurement): number | undefined {
+export function findLongestErrorStallNs({
+  errorKinds,
+  latency,
+}: LoadMeasurement): number | undefined {
   const longestNs = Math.max(0, ...errorKinds.map(({ maxNs }) => maxNs));
   return longestNs >= SLOW_ERROR_THRESHOLD_NS && longestNs > latency.maxNs ? longestNs : undefined;
 }

@@ -22,6 +22,14 @@ const LOAD_SETTING_KEYS = [
   'nemesis',
   'nemesisInterval',
   'schedule',
+  'operations',
+  'connections',
+  'keys',
+  'distribution',
+  'valueBytes',
+  'knee',
+  'warmup',
+  'allNodes',
 ] as const;
 
 /** Compared runs may differ in settings, but not in machine, versions or load. */
@@ -34,8 +42,13 @@ const MUST_MATCH_PROPERTIES: readonly (readonly [string, (run: Manifest) => Json
   ['cluster', ({ cluster }) => cluster],
   ['method', ({ isSimultaneous }) => (isSimultaneous === true ? 'simultaneous' : 'sequential')],
   ['workload', ({ workload }) => workload],
+  ['number of merged shards', ({ config }) => config['shards'] ?? 1],
   ...LOAD_SETTING_KEYS.map(
-    (name) => [flagOfOption(name), (run: Manifest) => run.config[name]] as const,
+    (name) =>
+      [
+        flagOfOption(name === 'valueBytes' ? 'valueSize' : name),
+        (run: Manifest) => run.config[name],
+      ] as const,
   ),
 ];
 
@@ -61,7 +74,8 @@ export function nameGroupsBySettings(
 ): readonly [string, string] | undefined {
   const all = [...base, ...other];
   const names = new Set(all.flatMap(({ config }) => Object.keys(config)));
-  const load = new Set<string>(LOAD_SETTING_KEYS);
+  // The key prefix is random, so it differs between any two runs.
+  const load = new Set<string>([...LOAD_SETTING_KEYS, 'keyPrefix']);
   const differing = [...names].filter(
     (name) => !load.has(name) && listDistinctSettingValues(all, name).length > 1,
   );

@@ -1,5 +1,7 @@
 import { readdir, stat } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
+import { BENCH_WORKLOAD_NAME } from '../../report/bench.ts';
+import { type BenchmarkComparison, compareBenchmarks } from './benchmarks.ts';
 import { nameGroupsBySettings, rejectIncomparableRuns } from './comparable.ts';
 import { compareRuns, type MeasuredRun } from './comparison-report.ts';
 import type { ComparisonResult } from './result.ts';
@@ -50,6 +52,24 @@ export async function compareDirectories(
   const groups = [await readRunGroup(first), await readRunGroup(second)] as const;
   const manifests = groups.flatMap(({ runs }) => runs.map(({ manifest }) => manifest));
   rejectIncomparableRuns(manifests, flags.force === true);
+  const unit = manifests.some(({ cluster }) => cluster === 'endpoints') ? 'time-block' : 'cluster';
+  const shared = { precision, pairNs: undefined, unit } as const;
+  if (manifests.every(({ workload }) => workload === BENCH_WORKLOAD_NAME)) {
+    const pathsOf = ({ runs }: NamedRunDirectories) => runs.map(({ directory }) => directory);
+    const options = { metric: flags.metric, precision, isForced: flags.force === true };
+    const { commits, loads, ...compared } = await compareBenchmarks(
+      [pathsOf(groups[0]), pathsOf(groups[1])],
+      options,
+    );
+    const names = nameRunGroups(groups, nameByCommits(commits) ?? [first, second]);
+    return {
+      ...shared,
+      ...compared,
+      names,
+      ending: { type: 'benchmarks', loads },
+      method: 'sequential',
+    };
+  }
   const hasFaults = manifests.some(({ plan }) => plan.length > 0);
   const functions = namedWorkloads.get(manifests[0]?.workload ?? '')?.functions ?? [];
   const metrics = selectMetrics(flags.metric, hasFaults, functions);
@@ -61,16 +81,20 @@ export async function compareDirectories(
   }
   const report = compareRuns(runs, metrics, precision);
   const names = nameRunGroups(groups, [first, second]);
-  return {
-    names,
-    runs,
-    report,
-    precision,
-    ending: { type: 'all-read' },
-    pairNs: undefined,
-    method: wereSimultaneous(groups) ? 'simultaneous' : 'sequential',
-    unit: manifests.some(({ cluster }) => cluster === 'endpoints') ? 'time-block' : 'cluster',
-  };
+  const method = wereSimultaneous(groups) ? 'simultaneous' : 'sequential';
+  return { ...shared, names, runs, report, ending: { type: 'all-read' }, method };
+}
+
+/** Returns abbreviated commits, if each side has one commit and they differ. */
+function nameByCommits(
+  commits: BenchmarkComparison['commits'],
+): readonly [string, string] | undefined {
+  const [base, other] = commits.map((side) =>
+    side.length === 1
+      ? escapeToOneLine(side.join('').replace(/^([\da-f]{8})[\da-f]{32}/, '$1'))
+      : undefined,
+  );
+  return base !== undefined && other !== undefined && base !== other ? [base, other] : undefined;
 }
 
 /** Runs from two different simultaneous comparisons did not share the machine with each other. */
@@ -92,12 +116,12 @@ function wereSimultaneous([base, other]: readonly [
 /** Names groups by directory, or by settings if a directory name is only a timestamp. */
 function nameRunGroups(
   [base, other]: readonly [NamedRunDirectories, NamedRunDirectories],
-  paths: readonly [string, string],
+  fallback: readonly [string, string],
 ): readonly [string, string] {
   const isNamed = ![base, other].some(({ name }) => /^\d{8}T\d{6}Z/.test(name));
   if (isNamed && base.name !== other.name) return [base.name, other.name];
   const [first, second] = [base, other].map(({ runs }) => runs.map(({ manifest }) => manifest));
-  return nameGroupsBySettings(first ?? [], second ?? []) ?? paths;
+  return nameGroupsBySettings(first ?? [], second ?? []) ?? fallback;
 }
 
 async function readRunGroup(directory: string): Promise<NamedRunDirectories> {

@@ -57,6 +57,7 @@ const METRIC_TITLES: Readonly<Record<string, string>> = {
   p99: 'p99 latency',
   unavailable: 'longest outage',
   ok: 'success rate',
+  errors: 'error rate',
   rate: 'throughput',
 };
 
@@ -77,13 +78,13 @@ export function parseMetricName(
   return metric === undefined || metric.type === 'staleness' ? undefined : toComparedMetric(metric);
 }
 
-function toComparedMetric(metric: ClientMetric): MetricDefinition {
+export function toComparedMetric(metric: ClientMetric): MetricDefinition {
   const name = formatMetricName(metric);
   return {
     name,
     title: METRIC_TITLES[name] ?? name,
     unit: metricUnit(metric),
-    isLowerBetter: metric.type === 'latency' || metric.type === 'unavailable',
+    isLowerBetter: metric.type !== 'ok' && metric.type !== 'rate',
     of: ({ statistics }) => {
       // The operations per second of a fixed rate say nothing about the store.
       if (name === 'rate' && statistics.closedLoop) return statistics.closedLoop.okPerSecond;

@@ -1,5 +1,6 @@
 import type { ComparisonMethod } from './method.ts';
 import { formatErrorSummary } from '../../analysis/statistics/operation-counts.ts';
+import { INTERVAL_SAMPLES_MIN } from '../../analysis/statistics/center.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { classifyComparison, describeMetricComparison, formatMetricValue } from './answer.ts';
 import {
@@ -27,6 +28,8 @@ export type StopReason =
   | { readonly type: 'interrupted' }
   /** All stored runs were used. */
   | { readonly type: 'all-read' }
+  /** Stored benchmarks were compared, and the worst of this many measurements decided. */
+  | { readonly type: 'benchmarks'; readonly loads: number }
   /** The runs of this variant keep failing. */
   | { readonly type: 'failed'; readonly variant: number };
 
@@ -103,7 +106,9 @@ function describeDisturbances({ names, runs, report }: ComparisonResult): readon
   const unsettled = new Set(runs.filter((run) => run.hasSettled === false).map(({ pair }) => pair));
   return [
     ...report.disturbed.map(({ run: { variant, pair, directory }, value }) => {
-      const [found, typical] = [value, medians[variant]].map((one) => formatMetricValue(metric, one));
+      const [found, typical] = [value, medians[variant]].map((one) =>
+        formatMetricValue(metric, one),
+      );
       const where = directory === null ? '' : `: ${directory}`;
       return `disturbed run: ${names[variant] ?? ''}, pair ${pair}, ${metric.title} ${found} instead of about ${typical}${where}`;
     }),
@@ -168,6 +173,10 @@ function describeStopReason({ ending, report, precision, names, unit }: Comparis
       return pairs === 1
         ? 'only one run of each variant: more runs are needed'
         : `compared all ${counted}`;
+    case 'benchmarks':
+      return pairs < INTERVAL_SAMPLES_MIN
+        ? `an interval needs ${INTERVAL_SAMPLES_MIN} repetitions on each side: run gong bench with --repeat`
+        : `${ending.loads === 1 ? '' : `the worst of ${ending.loads} measurements decides; `}a change of the machine between the benchmarks is part of the difference`;
     case 'failed':
       return `stopped after ${counted}: the runs of ${names[ending.variant] ?? ''} keep failing`;
     default:

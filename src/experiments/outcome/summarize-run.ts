@@ -69,7 +69,7 @@ function explainUnusedExpectations({ outcome, manifest }: LoadedRunDirectory): s
 function listNonViolationFailures(
   record: LoadedRunDirectory,
 ): readonly { exit: ExitCode; why: string }[] {
-  const { exits, gateFailures, statistics, verdict, outcome } = record;
+  const { exits, gateFailures, verdict, outcome } = record;
   const failures: { exit: ExitCode; why: string }[] = [];
   const add = (exit: ExitCode, why: string): void => void failures.push({ exit, why });
   for (const finding of record.findings) {
@@ -92,7 +92,7 @@ function listNonViolationFailures(
   if ((verdict?.keys.unknown ?? 0) > 0 || verdict?.valid === 'unknown') {
     add(EXIT.unknown, 'the checker reached no verdict within its budget');
   }
-  for (const { kept, text, shown } of listThresholdResults(statistics)) {
+  for (const { kept, text, shown } of listThresholdResults(record)) {
     if (!kept) add(EXIT.thresholdBroken, `threshold ${text} failed: ${shown}`);
   }
   return failures;

@@ -482,7 +482,7 @@ function exitCodesForNodeExit(exit: TimestampedNodeExit): readonly ExitCode[] {
 
 export function printErrors(
   errors: readonly unknown[],
-  { paths, flags }: { readonly paths: RunPaths; readonly flags: RunFlags },
+  { paths, flags }: { readonly paths: RunPaths; readonly flags: Pick<RunFlags, 'verbose'> },
 ): void {
   for (const error of errors) {
     printAndForwardError(error, paths.runLog);

@@ -23,7 +23,8 @@ export function parseThresholdFlags(
 ): readonly Threshold[] {
   return texts.map((text) => {
     const parsed = parseThreshold(text, run.functions);
-    if (!parsed.ok) throw invalidThresholdError(text, parsed.problem, run.workload);
+    const fix = `use one of these operations, or a workload other than ${run.workload}`;
+    if (!parsed.ok) throw invalidThresholdError(text, parsed.problem, fix);
     const { threshold } = parsed;
     const { metric } = threshold;
     if (metric.type === 'staleness' && run.whyNotMeasured !== undefined) {
@@ -47,10 +48,10 @@ export function parseThresholdFlags(
   });
 }
 
-function invalidThresholdError(
+export function invalidThresholdError(
   text: string,
   problem: ThresholdParseProblem,
-  workload: string,
+  unknownOperationFix: string,
 ): Error {
   const { type, position, found, expected } = problem;
   const at =
@@ -59,7 +60,7 @@ function invalidThresholdError(
   const fixes = {
     grammar:
       "for example --threshold 'p99(read) < 50ms', 'unavailable < 3s', 'ok > 99%' or 'staleness(max) < 200ms'",
-    function: `use one of these operations, or a workload other than ${workload}`,
+    function: unknownOperationFix,
     value:
       "for example --threshold 'p99(*) < 50ms', 'ok(*) >= 99.9%', 'rate(*) > 500/s' or 'versions(max) < 2'",
   };

@@ -76,6 +76,10 @@ function findSweeps(directory: string): readonly string[] {
   return below?.map((file) => join(directory, dirname(file))) ?? [directory];
 }
 
+export function hasSweep(directory: string): boolean {
+  return findSweeps(directory).some((root) => existsSync(join(root, 'sweep.json')));
+}
+
 /** If a run has two results, the worse one counts, but a retry replaces an infrastructure error. */
 function mergeRuns(done: RunsByNumber, cells: ReadonlyMap<number, SweepRun>): void {
   for (const [number, run] of cells) {

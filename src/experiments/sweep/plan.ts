@@ -140,7 +140,7 @@ function parseSweepDimensions({ set, variant }: SweepFlags): {
   });
 }
 
-function parseShardFlag(text: string): Shard {
+export function parseShardFlag(text: string): Shard {
   const shard = parseShard(text);
   if (shard !== undefined) return shard;
   throw usageError({

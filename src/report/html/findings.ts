@@ -61,8 +61,8 @@ function summarizeSanityChecks({ gateFailures, outcome }: LoadedRunDirectory): F
   return { title: 'Sanity checks failed: this run proved nothing', tone: 'bad', lines };
 }
 
-function summarizeThresholds({ statistics }: LoadedRunDirectory): FindingBox {
-  const results = listThresholdResults(statistics);
+function summarizeThresholds(record: LoadedRunDirectory): FindingBox {
+  const results = listThresholdResults(record);
   const tone = results.every(({ kept }) => kept) ? 'good' : 'bad';
   return { title: 'Thresholds', tone, lines: results.map(describeThreshold) };
 }

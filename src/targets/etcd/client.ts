@@ -5,7 +5,7 @@ import { type AttemptOutcome, outcomeToCompletion } from '../../raft/client/sess
 import { unsupportedOperationError } from '../unsupported-operation.ts';
 import type { JsonObject } from '../responses.ts';
 import type { EtcdCredentials } from './access.ts';
-import { JsonGatewayClient, asNumber, asObjects } from './gateway.ts';
+import { JsonGatewayClient, asNumber, asObjects, fromBase64 } from './gateway.ts';
 import { KubernetesClient } from './kubernetes/client.ts';
 import { headerOf, type MemberIdNameMap } from './members.ts';
 import {
@@ -13,6 +13,7 @@ import {
   SUPPORTED_MODELS,
   toGatewayRequest,
   prefixRange,
+  scanRequestBody,
 } from './requests.ts';
 import { WatchEventRecorder } from './watcher.ts';
 
@@ -71,10 +72,21 @@ export function connectTo(
     return { type: 'ok', value: JSON.parse(`[${text.slice(0, -1)}]`), ...served(found.response) };
   }
 
+  async function scan(key: string, limit: number, deadlineNs: number): Promise<Completion> {
+    const body = scanRequestBody(key, limit, isSerializable);
+    const found = await gateway.send('/v3/kv/range', body, deadlineNs);
+    if (found.type !== 'answer') return { type: 'fail', error: found.error };
+    const values = asObjects(found.response['kvs']).map(({ value }) =>
+      JSON.parse(fromBase64(value)),
+    );
+    return { type: 'ok', value: values, ...served(found.response) };
+  }
+
   return {
     async invoke(invocation, deadlineNs) {
       const { f, key = '' } = invocation;
       if (f === 'watch') return readWatchedList(key, deadlineNs);
+      if (f === 'scan') return scan(key, Number(invocation.value), deadlineNs);
       const call = toStoreCall(model, invocation);
       const request = call && toGatewayRequest(model, call, { isSerializable });
       if (!request)

@@ -54,6 +54,7 @@ export const SUPPORTED_FUNCTIONS: readonly string[] = [
   'delete',
   'grant',
   'revoke',
+  'scan',
 ];
 
 /**
@@ -97,6 +98,14 @@ export function prefixRange(name: string): object {
   // '0' is the character after '/'.
   return { key: toBase64(`${name}/`), range_end: toBase64(`${name}0`) };
 }
+
+/** Reads up to `limit` keys from `key` on. The range ends with the keys that differ only in their number. */
+export function scanRequestBody(key: string, limit: number, isSerializable: boolean): object {
+  // ':' is the character after '9'.
+  const end = key.replace(/\d*$/, ':');
+  return { key: toBase64(key), range_end: toBase64(end), limit, serializable: isSerializable };
+}
+
 const SORT_BY_CREATION = { sort_order: 'ASCEND', sort_target: 'CREATE' };
 
 function commandToGatewayRequest(

@@ -16,12 +16,14 @@ import { parseRespondingNode } from '../responses.ts';
 
 /** The field with the result of each function that has one. */
 const RESULT_FIELDS: ReadonlyMap<string, string> = new Map([
-  ...['read', 'get', 'watch', 'incr', 'dequeue', 'acquire'].map((f) => [f, 'value'] as const),
+  ...['read', 'get', 'watch', 'scan', 'incr', 'dequeue', 'acquire'].map(
+    (f) => [f, 'value'] as const,
+  ),
   ['txn', 'txn'],
   ['echo', 'echo'],
   ['generate', 'id'],
 ]);
-const READ_FUNCTIONS = ['read', 'get', 'watch'];
+const READ_FUNCTIONS = ['read', 'get', 'watch', 'scan'];
 /** The functions with a condition. A store may decline them, and the checker verifies that. */
 const CONDITIONAL_FUNCTIONS = ['cas', 'txn', 'acquire', 'renew', 'release'];
 /** Every result of this model has a value, and the checker validates its form. */

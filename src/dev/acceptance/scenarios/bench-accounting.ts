@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
 import { type OperationCounts, sumCounts } from '../../../analysis/statistics/operation-counts.ts';
-import type { LoadMeasurement } from '../../../experiments/bench/load/measurement.ts';
+import type { LoadMeasurement } from '../../../analysis/statistics/load-measurement.ts';
 import type { BenchJson } from '../../../experiments/bench/document.ts';
 import { MEASUREMENT_LEAD_IN_MS } from '../../../experiments/bench/measure-all.ts';
 import { awaitAllSettled } from '../../../lib/await-all-settled.ts';

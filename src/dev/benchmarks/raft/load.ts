@@ -46,7 +46,7 @@ export async function measureLoad(
   let after = before;
   let syncedMs = 0;
   const { latency, seconds, completed, counts, leadIn } = await generateHttpLoad({
-    url: await system.leaderUrl(),
+    urls: [await system.leaderUrl()],
     connections,
     requestsOf: (connection) =>
       isDivided ? requests.filter((_, i) => i % connections === connection) : requests,

@@ -1,3 +1,4 @@
+import { nodeId } from '../../../contracts/names.ts';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Client, Completion } from '../../../contracts/client.ts';
 import type { Clock } from '../../../contracts/clock.ts';
@@ -8,6 +9,7 @@ import { OperationCounter } from '../../../analysis/statistics/operation-counts.
 import { OPERATION_TIMEOUT_NS } from './ledger.ts';
 
 const READ = { f: 'read', key: 'k', value: null };
+const NODES = [nodeId('n1')];
 const OK: Completion = { type: 'ok', value: null };
 
 function clientThat(invoke: () => Promise<Completion>): () => Client {
@@ -38,6 +40,7 @@ async function simulate(options: {
   const load = generateClientLoad({
     clock,
     connect: () => ({ invoke, [Symbol.asyncDispose]: async () => {} }),
+    nodes: NODES,
     connections: 2,
     ratePerSecond,
     draw: () => READ,
@@ -106,6 +109,7 @@ test.each([undefined, 0.01])(
     const load = generateClientLoad({
       clock: systemClock(),
       connect: clientThat(() => Promise.reject(new Error('a bug'))),
+      nodes: NODES,
       connections: 2,
       ratePerSecond,
       draw: () => READ,
@@ -124,10 +128,14 @@ test('performInvocations runs and counts each invocation once', async () => {
       clock: systemClock(),
       connect: clientThat(async () => (++count === 7 ? { type: 'fail', error: 'the 7th' } : OK)),
       connections: 3,
-      tally,
+      nodes: NODES,
+      onCompleted: (completion, waitedNs) =>
+        completion.type === 'ok'
+          ? tally.recordSuccess()
+          : tally.recordError(completion.error, waitedNs),
       signal: new AbortController().signal,
     },
-    Array.from({ length: 20 }, () => READ),
+    Array.from({ length: 20 }, () => READ).values(),
   );
   expect(count).toBe(20);
   expect(tally.counts()).toMatchObject({ succeeded: 19, errorKinds: [{ kind: 'the 7th' }] });

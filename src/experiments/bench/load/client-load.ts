@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import type { Client, Completion, Invocation } from '../../../contracts/client.ts';
 import type { Clock } from '../../../contracts/clock.ts';
-import { nodeId } from '../../../contracts/names.ts';
+import type { NodeId } from '../../../contracts/names.ts';
 import type { OperationSource } from '../../../contracts/workload.ts';
 import { runGeneratorOnClients } from '../../../harness/interpreter/interpreter.ts';
 import {
@@ -11,24 +11,25 @@ import {
 } from '../../../harness/interpreter/pace.ts';
 import type { OperationRecorder, StartedOperation } from '../../../harness/interpreter/ports.ts';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
-import { type LoadTiming, runMeasuredInterval } from './load-timing.ts';
-import type { OperationCounter } from '../../../analysis/statistics/operation-counts.ts';
+import { type LoadTiming, type MeasuredInterval, runMeasuredInterval } from './load-timing.ts';
 import { LoadOutcomeRecorder, type LoadResult, OPERATION_TIMEOUT_NS } from './ledger.ts';
 
 /** Keeps a closed loop from flooding a store that rejects requests. An open loop has its rate. */
 const PAUSE_AFTER_FAIL_NS = 20 * MILLISECOND;
-/** A placeholder node id. The clients connect to one fixed URL. */
-const PLACEHOLDER_NODE_ID = nodeId('n1');
 
 interface ClientPoolOptions {
   readonly clock: Clock;
-  readonly connect: () => Client;
+  /** The clients are assigned to these nodes in turn. */
+  readonly nodes: readonly NodeId[];
+  readonly connect: (node: NodeId) => Client;
   /** The number of clients, each with at most one operation in flight. */
   readonly connections: number;
 }
 
 export interface ClientLoadOptions extends ClientPoolOptions, LoadTiming {
   readonly draw: () => Invocation;
+  /** Called for each successful operation after the lead-in. */
+  readonly onSuccess?: ((f: string, latencyNs: number) => void) | undefined;
   /** The rate of an open loop (latency counts from the due time); undefined for a closed one. */
   readonly ratePerSecond: number | undefined;
 }
@@ -39,7 +40,7 @@ export interface ClientLoadOptions extends ClientPoolOptions, LoadTiming {
  */
 export async function generateClientLoad(options: ClientLoadOptions): Promise<LoadResult> {
   const { clock, draw, ratePerSecond, timeoutNs = OPERATION_TIMEOUT_NS } = options;
-  const ledger = new LoadOutcomeRecorder(timeoutNs);
+  const ledger = new LoadOutcomeRecorder(options);
   const schedule =
     ratePerSecond === undefined ? undefined : new OpenLoopSchedule(options, ratePerSecond);
   const stop = new AbortController();
@@ -50,9 +51,11 @@ export async function generateClientLoad(options: ClientLoadOptions): Promise<Lo
     timeoutNs,
     signal: stop.signal,
     onSent: () => ledger.recordSent(),
-    onCompleted({ intendedNs, invokedNs }, completion) {
-      if (completion.type === 'ok') ledger.recordSuccess(clock.now() - intendedNs);
-      else ledger.recordError(completion.error, clock.now() - invokedNs);
+    onCompleted({ invocation, intendedNs, invokedNs }, completion) {
+      const nowNs = clock.now();
+      if (completion.type !== 'ok') return ledger.recordError(completion.error, nowNs - invokedNs);
+      ledger.recordSuccess(nowNs - intendedNs);
+      if (ledger.hasStarted) options.onSuccess?.(invocation.f, nowNs - intendedNs);
     },
   });
   // A client exception ends the load immediately and is rethrown below.
@@ -61,17 +64,16 @@ export async function generateClientLoad(options: ClientLoadOptions): Promise<Lo
   const signal = AbortSignal.any(
     [failed.signal, options.signal].filter((one) => one !== undefined),
   );
-  const interval = {
-    beginInterval: () => ledger.beginInterval(),
-    endInterval() {
-      ledger.endInterval();
+  const interval: MeasuredInterval = {
+    planInterval: (...plan) => ledger.planInterval(...plan),
+    endInterval(isEarly) {
+      ledger.endInterval(isEarly);
       if (schedule === undefined) stop.abort();
       else schedule.stopScheduling();
     },
   };
-  let seconds: number;
   try {
-    seconds = await runMeasuredInterval({ ...options, signal }, interval);
+    await runMeasuredInterval({ ...options, signal }, interval);
     if (schedule !== undefined) {
       await clock.sleep(timeoutNs, AbortSignal.any([signal, schedule.drainedSignal]));
     }
@@ -82,36 +84,35 @@ export async function generateClientLoad(options: ClientLoadOptions): Promise<Lo
   await clients;
   const backlog = schedule?.findUnsentBacklog(ledger.sentCount);
   if (backlog !== undefined) ledger.recordUnsent(backlog.count, stoppedNs - backlog.firstDueNs);
-  return ledger.buildResult(seconds);
+  return ledger.buildResult();
 }
 
-/** Performs each invocation once, and counts its outcome in `tally`. */
+/** Performs each invocation once, and reports its outcome. */
 export async function performInvocations(
-  options: ClientPoolOptions & { readonly signal: AbortSignal; readonly tally: OperationCounter },
-  invocations: readonly Invocation[],
+  options: ClientPoolOptions & {
+    readonly signal: AbortSignal;
+    readonly onCompleted: (completion: Completion, waitedNs: number) => void;
+  },
+  invocations: Iterator<Invocation, void>,
 ): Promise<void> {
-  const { clock, signal, tally } = options;
-  let position = 0;
+  const { clock, signal, onCompleted } = options;
   await runClientPool(options, {
     source: {
       next() {
-        const invocation = invocations[position++];
-        return invocation === undefined ? { type: 'done' } : { type: 'invoke', invocation };
+        const next = invocations.next();
+        return next.done === true ? { type: 'done' } : { type: 'invoke', invocation: next.value };
       },
     },
     pace: createClosedLoopPacer(),
     pauseAfterFailNs: PAUSE_AFTER_FAIL_NS,
     timeoutNs: OPERATION_TIMEOUT_NS,
     signal,
-    onCompleted({ invokedNs }, completion) {
-      if (completion.type === 'ok') tally.recordSuccess();
-      else tally.recordError(completion.error, clock.now() - invokedNs);
-    },
+    onCompleted: ({ invokedNs }, completion) => onCompleted(completion, clock.now() - invokedNs),
   });
 }
 
 async function runClientPool(
-  { clock, connect, connections }: ClientPoolOptions,
+  { clock, nodes, connect, connections }: ClientPoolOptions,
   what: {
     readonly source: OperationSource;
     readonly pace: OperationPacer;
@@ -138,7 +139,7 @@ async function runClientPool(
     generator,
     connect,
     pace: what.pace,
-    nodes: [PLACEHOLDER_NODE_ID],
+    nodes,
     concurrency: connections,
     deadlineNs: what.timeoutNs,
     pauseAfterFailNs: what.pauseAfterFailNs,

@@ -23,7 +23,7 @@ test('each HTTP connection cycles through its own requests', async () => {
   });
   const seen = await generateHttpLoad({
     ...TIME,
-    url,
+    urls: [url],
     connections: 2,
     requestsOf: (connection) => [
       { method: 'GET', path: `/${connection}` },
@@ -33,6 +33,18 @@ test('each HTTP connection cycles through its own requests', async () => {
   expect([...received].toSorted()).toEqual(['GET /0', 'GET /1', 'PUT /0', 'PUT /1']);
   expect(seen.counts.errorKinds).toEqual([]);
   expect(seen.latency.count).toBeGreaterThan(0);
+});
+
+test('the connections are assigned to several nodes in turn', async () => {
+  const received = [new Set<string>(), new Set<string>()];
+  const urls = await Promise.all(
+    received.map((paths) =>
+      serve(({ url = '' }, response) => response.end(paths.add(url) && '{}')),
+    ),
+  );
+  const requestsOf = (connection: number) => [{ method: 'GET', path: `/${connection}` }] as const;
+  await generateHttpLoad({ ...TIME, urls, connections: 3, requestsOf });
+  expect(received.map((paths) => [...paths].toSorted())).toEqual([['/0', '/2'], ['/1']]);
 });
 
 const requestsOf = () => [{ method: 'GET', path: '/' }] as const;
@@ -52,7 +64,7 @@ async function loadFor(
     leadInMs: 0,
     measuredMs: 3_600_000,
     signal: stop.signal,
-    url,
+    urls: [url],
     connections: 1,
     requestsOf,
   });
@@ -113,7 +125,7 @@ test('requests in flight at the end of a load are awaited and counted', async ()
   const ended = Promise.withResolvers<void>();
   const url = await serve((_, response) => void ended.promise.then(() => response.end()));
   const end = (): void => ended.resolve();
-  const seen = await generateHttpLoad({ ...TIME, end, url, connections: 3, requestsOf });
+  const seen = await generateHttpLoad({ ...TIME, end, urls: [url], connections: 3, requestsOf });
   expect(seen).toMatchObject({ completed: 0, counts: { started: 3, succeeded: 3 } });
   expect(seen.latency.summary().minNs).toBeGreaterThan(0.9 * TIME.measuredMs * 1e6);
 });
@@ -123,7 +135,7 @@ test('requests that time out after the measured interval count as unanswered', a
   const time = { leadInMs: 0, measuredMs: 1, timeoutNs: 1.2e9 };
   const { counts, slowErrorTimeShare } = await generateHttpLoad({
     ...time,
-    url,
+    urls: [url],
     connections: 3,
     requestsOf,
   });
@@ -140,7 +152,7 @@ test('aborting an HTTP load ends it immediately and keeps its results', async ()
     measuredMs: 3_600_000,
     begin: () => void setTimeout(() => interrupted.abort(), 100),
     signal: interrupted.signal,
-    url,
+    urls: [url],
     connections: 1,
     requestsOf,
   });

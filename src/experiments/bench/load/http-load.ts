@@ -18,7 +18,8 @@ interface AutocannonInternals extends EventEmitter {
 }
 
 export interface HttpLoadOptions extends LoadTiming {
-  readonly url: string;
+  /** The connections are assigned to these nodes in turn. */
+  readonly urls: readonly string[];
   readonly connections: number;
   /** Returns the requests that a connection, numbered from 0, sends in a loop. */
   readonly requestsOf: (connection: number) => readonly HttpRequest[];
@@ -31,19 +32,38 @@ const AUTOCANNON_DURATION_MARGIN_S = 24 * 3600;
  * previous response. Requests in flight at the end are awaited, up to their timeout.
  */
 export async function generateHttpLoad(options: HttpLoadOptions): Promise<LoadResult> {
-  const { url, connections, requestsOf, leadInMs, measuredMs } = options;
-  const { timeoutNs = OPERATION_TIMEOUT_NS } = options;
-  const ledger = new LoadOutcomeRecorder(timeoutNs);
+  const { urls, connections } = options;
+  const ledger = new LoadOutcomeRecorder(options);
+  const numbers = Array.from({ length: connections }, (_, connection) => connection);
+  const runs = Array.from(
+    Map.groupBy(numbers, (connection) => urls[connection % urls.length] ?? ''),
+    ([url, assigned]) => startAutocannon(url, assigned, ledger, options),
+  );
+  try {
+    await runMeasuredInterval(options, ledger);
+    await Promise.all(runs.map(({ done }) => done));
+    return ledger.buildResult();
+  } finally {
+    for (const { instance } of runs) instance.stop();
+  }
+}
+
+function startAutocannon(
+  url: string,
+  connections: readonly number[],
+  ledger: LoadOutcomeRecorder,
+  { requestsOf, leadInMs, measuredMs, timeoutNs = OPERATION_TIMEOUT_NS }: HttpLoadOptions,
+): { readonly instance: autocannon.Instance; readonly done: Promise<unknown> } {
   let opened = 0;
   const done = Promise.withResolvers<autocannon.Result>();
-  // A rejection is handled below, where the promise is awaited.
+  // A rejection is handled where the promise is awaited.
   done.promise.catch(() => {});
-  const run = autocannon(
+  const instance = autocannon(
     {
       url,
-      connections,
+      connections: connections.length,
       setupClient(client) {
-        client.setRequests(requestsOf(opened++).map(toAutocannonRequest));
+        client.setRequests(requestsOf(connections[opened++] ?? 0).map(toAutocannonRequest));
         trackClientRequests(client, ledger);
       },
       timeout: timeoutNs / SECOND,
@@ -54,13 +74,7 @@ export async function generateHttpLoad(options: HttpLoadOptions): Promise<LoadRe
     },
     (error: unknown, result) => (error === null ? done.resolve(result) : done.reject(error)),
   );
-  try {
-    const seconds = await runMeasuredInterval(options, ledger);
-    await done.promise;
-    return ledger.buildResult(seconds);
-  } finally {
-    run.stop();
-  }
+  return { instance, done: done.promise };
 }
 
 /** Returns a copy, because autocannon mutates the requests that it is given. */

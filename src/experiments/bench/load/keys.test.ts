@@ -36,3 +36,13 @@ test('the zipfian distribution draws key i in proportion to 1 / (i + 1)^0.99', (
   expect(first / tenth).toBeGreaterThan(7);
   expect(first / tenth).toBeLessThan(14);
 });
+
+test('the zipfian distribution of ten million keys gives the first key its theoretical share', () => {
+  const draw = createKeySampler(10_000_000, 'zipfian');
+  const random = makeRandom(2);
+  const keys = Array.from({ length: DRAWS }, () => draw(random));
+  // The sum of 1 / i^0.99 for i up to 10^7 is 18.07.
+  expect(keys.filter((key) => key === 0).length / DRAWS).toBeCloseTo(1 / 18.07, 2);
+  expect(Math.max(...keys)).toBeGreaterThan(9_000_000);
+  expect(Math.max(...keys)).toBeLessThan(10_000_000);
+});

@@ -11,23 +11,23 @@ export function createKeySampler(
   keys: number,
   distribution: KeyDistribution,
 ): (random: SeededRandomGenerator) => number {
-  if (distribution === 'zipfian') return createZipfianSampler(keys);
+  if (distribution === 'zipfian') return (random) => drawZipfian(random, keys);
   return (random) => random.integer(0, keys - 1);
 }
 
-function createZipfianSampler(keys: number): (random: SeededRandomGenerator) => number {
-  const upTo = new Float64Array(keys);
-  let total = 0;
-  for (let i = 0; i < keys; i++) upTo[i] = total += 1 / (i + 1) ** ZIPFIAN_EXPONENT;
-  return (random) => {
-    const point = random.float() * total;
-    let low = 0;
-    let high = keys - 1;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((upTo[middle] ?? total) <= point) low = middle + 1;
-      else high = middle;
-    }
-    return low;
-  };
+/**
+ * Draws a rank from 0 to `count - 1`, in constant time and memory.
+ *
+ * @see Hörmann & Derflinger 1996, Rejection-inversion to generate variates from monotone discrete
+ *   distributions
+ */
+export function drawZipfian(random: SeededRandomGenerator, count: number): number {
+  const power = 1 - ZIPFIAN_EXPONENT;
+  const integral = (x: number): number => x ** power / power;
+  const [low, high] = [integral(1.5) - 1, integral(count + 0.5)];
+  for (;;) {
+    const area = low + random.float() * (high - low);
+    const rank = Math.max(1, Math.min(count, Math.round((area * power) ** (1 / power))));
+    if (area >= integral(rank + 0.5) - rank ** -ZIPFIAN_EXPONENT) return rank - 1;
+  }
 }

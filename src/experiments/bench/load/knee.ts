@@ -1,4 +1,10 @@
-import { fellBehindTargetRate, type LoadMeasurement, hasTooManyErrors } from './measurement.ts';
+import {
+  fellBehindTargetRate,
+  type LoadMeasurement,
+  hasTooManyErrors,
+  type OverloadReason,
+  type ThroughputKnee,
+} from '../../../analysis/statistics/load-measurement.ts';
 
 export const LATENCY_QUANTILES = ['p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
 export type Quantile = (typeof LATENCY_QUANTILES)[number];
@@ -12,26 +18,10 @@ export interface LatencyBound {
   readonly maxErrorRate: number;
 }
 
-/** Why a rate did not satisfy a bound. `backlog`: operations completed more slowly than they were due. */
-export type OverloadReason = 'errors' | 'latency' | 'backlog';
-
 /** The number of bisections between the last good and first bad rate, which leave a 9% gap. */
 const BISECTION_STEP_COUNT = 3;
 /** An upper limit for the search, above what Gong's clients can generate. */
 const REQUEST_RATE_MAX = 1_000_000;
-
-/** The highest rate that met a latency bound, and the lowest higher rate that violated it. */
-export interface ThroughputKnee {
-  readonly operation: string;
-  readonly connections: number;
-  readonly bound: string;
-  /** Null if the first rate already violated the bound. */
-  readonly keptPerSecond: number | null;
-  /** Null if no rate violated the bound. */
-  readonly brokenPerSecond: number | null;
-  /** Every reason that applies at `brokenPerSecond`. */
-  readonly brokenBy: readonly OverloadReason[];
-}
 
 /** Searches for the knee: doubles the rate until the bound is violated, then bisects. */
 export class KneeSearch {

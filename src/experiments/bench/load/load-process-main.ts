@@ -14,14 +14,13 @@ async function notifyParentAndWait(type: 'begin' | 'end'): Promise<void> {
   await go.promise;
 }
 
-async function runRequestedLoad({ url, requests, ...time }: HttpLoadJob): Promise<void> {
+async function runRequestedLoad({ requests, ...job }: HttpLoadJob): Promise<void> {
   stopped = new AbortController();
   const { latency, ...seen } = await generateHttpLoad({
-    url,
     connections: requests.length,
     requestsOf: (connection) =>
       defined(requests[connection], 'a connection has no prepared requests'),
-    ...time,
+    ...job,
     signal: stopped.signal,
     begin: () => notifyParentAndWait('begin'),
     end: () => notifyParentAndWait('end'),

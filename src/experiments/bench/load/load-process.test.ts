@@ -21,7 +21,7 @@ test('a load process runs several loads and reports the start and end of each me
   for (const name of ['first', 'second']) {
     const seen = await sender.runLoad({
       ...load,
-      url,
+      urls: [url],
       begin: () => void moments.push(`${name} begins`),
       end: () => void moments.push(`${name} ends`),
     });
@@ -36,7 +36,7 @@ test('aborting a load in the load process ends it immediately and keeps its resu
   const interrupted = new AbortController();
   const seen = await sender.runLoad({
     ...load,
-    url: await serve(),
+    urls: [await serve()],
     measuredMs: 3_600_000,
     begin: () => void setTimeout(() => interrupted.abort(), 100),
     signal: interrupted.signal,
@@ -47,6 +47,6 @@ test('aborting a load in the load process ends it immediately and keeps its resu
 test('a load is rejected if its process is killed', async () => {
   await using sender = new LoadGeneratorProcess();
   const begin = () => void process.kill(sender.pid ?? 0, 'SIGKILL');
-  const lost = sender.runLoad({ ...load, url: await serve(), begin });
+  const lost = sender.runLoad({ ...load, urls: [await serve()], begin });
   await expect(lost).rejects.toThrow('the load generator exited');
 });

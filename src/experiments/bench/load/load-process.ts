@@ -16,11 +16,11 @@ const NO_MEMORY_REDUCER_FLAG = '--no-memory-reducer';
 /** autocannon's timer causes this harmless warning when a request times out. */
 const NO_TIMEOUT_WARNING_FLAG = '--disable-warning=TimeoutNegativeWarning';
 
-export interface HttpLoadJob {
-  readonly url: string;
+export interface HttpLoadJob extends Pick<
+  HttpLoadOptions,
+  'urls' | 'leadInMs' | 'measuredMs' | 'startAtMs'
+> {
   readonly requests: readonly (readonly HttpRequest[])[];
-  readonly leadInMs: number;
-  readonly measuredMs: number;
   readonly timeoutNs: number;
 }
 
@@ -67,7 +67,7 @@ export class LoadGeneratorProcess implements AsyncDisposable {
 
   /** Runs one load; calls must not overlap. Rejects if the process exits or the load fails. */
   async runLoad(options: HttpLoadOptions): Promise<LoadResult> {
-    const { url, connections, requestsOf, leadInMs, measuredMs, signal } = options;
+    const { urls, connections, requestsOf, leadInMs, measuredMs, startAtMs, signal } = options;
     const { timeoutNs = OPERATION_TIMEOUT_NS } = options;
     const requests = Array.from({ length: connections }, (_, i) => requestsOf(i));
     const seen = Promise.withResolvers<LoadResult>();
@@ -99,7 +99,7 @@ export class LoadGeneratorProcess implements AsyncDisposable {
     try {
       this.#sendToChild({
         type: 'load',
-        request: { url, requests, leadInMs, measuredMs, timeoutNs },
+        request: { urls, requests, leadInMs, measuredMs, startAtMs, timeoutNs },
       });
       if (signal?.aborted === true) stop();
       return await seen.promise;

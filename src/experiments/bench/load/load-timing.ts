@@ -1,8 +1,12 @@
+import { chooseSeriesStepMs } from '../../../analysis/statistics/load-series.ts';
+
 /** The timing of a load: a lead-in for connections and JIT, then the measured interval. */
 export interface LoadTiming {
   /** The duration of the unmeasured lead-in. */
   readonly leadInMs: number;
   readonly measuredMs: number;
+  /** The Unix time at which the measured interval starts, if a schedule has fixed it. */
+  readonly startAtMs?: number | undefined;
   /** Called just before and after the measured interval, to read clocks and counters. */
   readonly begin?: () => void | Promise<void>;
   readonly end?: () => void | Promise<void>;
@@ -12,23 +16,38 @@ export interface LoadTiming {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Waits through the lead-in and the measured interval, and returns the seconds measured. */
-export async function runMeasuredInterval(
-  { leadInMs, measuredMs, begin, end, signal }: LoadTiming,
-  interval: { beginInterval(): void; endInterval(): void },
-): Promise<number> {
-  await sleepUnlessAborted(leadInMs, signal);
-  await begin?.();
-  const beganMs = performance.now();
-  interval.beginInterval();
-  await sleepUnlessAborted(measuredMs, signal);
-  interval.endInterval();
-  const seconds = (performance.now() - beganMs) / 1000;
-  await end?.();
-  return seconds;
+/** The clock decides which interval an operation belongs to, because timers may fire late. */
+export interface MeasuredInterval {
+  /** @param delayMs - the time until `startMs`, which is a Unix time */
+  planInterval(startMs: number, lengthMs: number, delayMs: number): void;
+  endInterval(isEarly: boolean): void;
 }
 
-function sleepUnlessAborted(ms: number, signal: AbortSignal | undefined): Promise<void> {
+/** Waits through the lead-in and the measured interval. */
+export async function runMeasuredInterval(
+  { leadInMs, measuredMs, startAtMs, begin, end, signal }: LoadTiming,
+  interval: MeasuredInterval,
+): Promise<void> {
+  if (startAtMs === undefined) {
+    await sleepUnlessAborted(leadInMs, signal);
+    await begin?.();
+    interval.planInterval(Date.now(), measuredMs, 0);
+    await sleepUnlessAborted(measuredMs, signal);
+  } else {
+    // A late load skips whole steps, so that its time series stays aligned with the schedule.
+    const [nowMs, stepMs] = [Date.now(), chooseSeriesStepMs(measuredMs)];
+    const skippedMs = Math.max(0, Math.ceil((nowMs - startAtMs) / stepMs) * stepMs);
+    const startMs = startAtMs + skippedMs;
+    interval.planInterval(startMs, Math.max(0, measuredMs - skippedMs), startMs - nowMs);
+    await sleepUnlessAborted(startMs - nowMs, signal);
+    await begin?.();
+    await sleepUnlessAborted(startAtMs + measuredMs - Date.now(), signal);
+  }
+  interval.endInterval(signal?.aborted === true);
+  await end?.();
+}
+
+export function sleepUnlessAborted(ms: number, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve) => {
     if (signal?.aborted === true) return resolve();
     const done = (): void => {
@@ -36,7 +55,7 @@ function sleepUnlessAborted(ms: number, signal: AbortSignal | undefined): Promis
       signal?.removeEventListener('abort', done);
       resolve();
     };
-    const timer = setTimeout(done, ms);
+    const timer = setTimeout(done, Math.max(0, ms));
     signal?.addEventListener('abort', done, { once: true });
   });
 }

@@ -1,8 +1,12 @@
 import type { OperationCounter } from '../../../analysis/statistics/operation-counts.ts';
-import type { LoadMeasurement } from './measurement.ts';
-import { type LatencyBound, type ThroughputKnee, KneeSearch } from './knee.ts';
+import type {
+  LoadMeasurement,
+  ThroughputKnee,
+} from '../../../analysis/statistics/load-measurement.ts';
+import { type LatencyBound, KneeSearch } from './knee.ts';
 import { type BenchCombination, measureCombination, type MeasureOptions } from './measure.ts';
 import type { BenchOperation } from './operations.ts';
+import type { LoadPhase } from './prepare.ts';
 
 /** Collects the results while the load runs, so that they survive an error. */
 export interface BenchResultsAccumulator {
@@ -10,35 +14,40 @@ export interface BenchResultsAccumulator {
   readonly knees: ThroughputKnee[];
   /** Counts the operations that belong to no reported measurement, such as those of the warm-up. */
   readonly unmeasured: OperationCounter;
+  loadPhase: LoadPhase | null;
 }
 
-export interface MatrixOptions extends MeasureOptions, Omit<BenchResultsAccumulator, 'figures'> {
+export interface MatrixOptions
+  extends MeasureOptions, Pick<BenchResultsAccumulator, 'knees' | 'unmeasured'> {
   readonly operations: readonly BenchOperation[];
   readonly connections: readonly number[];
   readonly ratePerSecond: number | undefined;
   /** If set, searches for the highest rate that meets this bound. */
   readonly knee: LatencyBound | undefined;
+  /** The duration of the warm-up of each operation. */
+  readonly warmUpMs: number;
   readonly signal: AbortSignal;
   readonly onFigures: (figures: LoadMeasurement) => void;
 }
 
 const KNEE_SEARCH_START_RATE = 100;
-/** An interrupted measurement is reported only if it ran at least this long. */
+/** An interrupted measurement is reported only if it ran longer than this. */
 const INTERRUPTED_MEASUREMENT_S_MIN = 1;
 const WARM_UP_CONNECTIONS = 64;
-const WARM_UP_MS = 1500;
 
 /** Measures every operation with every number of connections, until `signal` aborts. */
 export async function measureMatrix(options: MatrixOptions): Promise<void> {
   const { operations, connections, ratePerSecond, knee, signal, onFigures } = options;
-  await warmUp(options);
+  if (options.warmUpMs > 0) await warmUp(options);
   for (const operation of operations) {
     for (const count of connections) {
       const combination = { operation, connections: count, ratePerSecond };
       if (knee !== undefined) await findThroughputKnee(combination, knee, options);
       else if (!signal.aborted) {
         const figures = await measureCombination(combination, options);
-        if (!signal.aborted || figures.seconds >= INTERRUPTED_MEASUREMENT_S_MIN) onFigures(figures);
+        // A process that is late for its schedule may have missed the whole interval.
+        if (figures.seconds > (signal.aborted ? INTERRUPTED_MEASUREMENT_S_MIN : 0))
+          onFigures(figures);
         else countAsUnmeasured(figures, options);
       }
     }
@@ -64,8 +73,8 @@ async function findThroughputKnee(
 
 /** Runs each operation unmeasured, so that JIT compilation is done before the measurements. */
 async function warmUp(options: MatrixOptions): Promise<void> {
-  const { operations, ratePerSecond, signal } = options;
-  const uncounted = { ...options, leadInMs: 0, measuredMs: WARM_UP_MS, onCounting: () => {} };
+  const { operations, ratePerSecond, warmUpMs, signal } = options;
+  const uncounted = { ...options, leadInMs: 0, measuredMs: warmUpMs, onCounting: () => {} };
   // Driver processes that no measurement uses would be warmed up for nothing.
   const connections =
     options.store.target.hasCostlyClients === true

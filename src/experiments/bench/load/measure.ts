@@ -1,11 +1,15 @@
+import type { Client } from '../../../contracts/client.ts';
 import type { Clock } from '../../../contracts/clock.ts';
 import type { NodeId } from '../../../contracts/names.ts';
 import type { HttpRequest } from '../../../contracts/target.ts';
 import { makeRandom, type SeededRandomGenerator } from '../../../lib/prng.ts';
 import { generateClientLoad } from './client-load.ts';
-import type { LoadTiming } from './load-timing.ts';
-import { errorRateOf } from '../../../analysis/statistics/operation-counts.ts';
-import type { LoadMeasurement } from './measurement.ts';
+import { type LoadTiming, sleepUnlessAborted } from './load-timing.ts';
+import { LatencyHistogram } from '../../../analysis/statistics/latency.ts';
+import {
+  deriveFigures,
+  type LoadMeasurement,
+} from '../../../analysis/statistics/load-measurement.ts';
 import type { LoadResult } from './ledger.ts';
 import type { LoadGeneratorProcess } from './load-process.ts';
 import { ResourceMeter } from './meter.ts';
@@ -15,7 +19,9 @@ import {
   createOperationSampler,
 } from './operations.ts';
 import { prepareBenchClients } from './prepare.ts';
+import type { LoadSchedule } from './schedule.ts';
 import type { BenchCluster } from './store.ts';
+import { YCSB_WORKLOADS, type YcsbKeySpace } from './ycsb.ts';
 
 export interface BenchCombination {
   readonly operation: BenchOperation;
@@ -29,6 +35,10 @@ export interface MeasureOptions extends Pick<LoadTiming, 'leadInMs' | 'measuredM
   /** The process that generates load for HTTP targets. */
   readonly sender: LoadGeneratorProcess;
   readonly data: KeySpaceSettings;
+  readonly ycsb: YcsbKeySpace;
+  /** Whether the connections go to all nodes in turn, instead of the leader. */
+  readonly usesAllNodes: boolean;
+  readonly schedule: LoadSchedule | undefined;
   readonly clock: Clock;
   readonly seed: string;
   readonly ceilingUrl: string | undefined;
@@ -41,6 +51,8 @@ const BARE_SERVER_DURATION_RATIO = 0.5;
 /** The number of requests to precompute across all connections, and their memory limit. */
 const PREPARED_REQUEST_COUNT = 4096;
 const PREPARED_BYTES_MAX = 128 * 2 ** 20;
+/** Precomputed requests would touch only a part of a larger key space. */
+export const PREPARED_KEYS_MAX = 50_000;
 /** The approximate size of a request without its value. */
 const REQUEST_OVERHEAD_BYTES = 512;
 
@@ -52,16 +64,27 @@ export async function measureCombination(
   const { store, leadInMs, measuredMs, signal } = options;
   const { operation, connections, ratePerSecond } = combination;
   const leader = await store.findLeader();
-  await prepareBenchClients(store, store.url(leader), operation, connections);
+  const followers = options.usesAllNodes ? store.listServingNodes() : [];
+  const nodes = [...new Set([leader, ...followers])].slice(0, connections);
+  for (const node of nodes)
+    await prepareBenchClients(
+      store,
+      store.url(node),
+      operation,
+      Math.ceil(connections / nodes.length),
+    );
   const meter = new ResourceMeter(store.getProcessGroups(), options.sender.pid);
   // The load does not wait for these requests: a stalled store would postpone its own measurement.
   const syncs: Promise<number | undefined>[] = [];
   const readSyncs = (): void =>
     void syncs.push(store.readFsyncCount(leader).catch(() => undefined));
-  const time = { leadInMs, measuredMs, signal };
+  const reserved = options.schedule?.reserve(measuredMs, leadInMs > 0);
+  const time = { leadInMs, measuredMs, signal, ...reserved };
   const requestsOf =
     ratePerSecond === undefined ? prepareRequests(combination, options) : undefined;
-  const seen = await generateLoad(combination, options, leader, requestsOf, {
+  if (reserved !== undefined)
+    await sleepUnlessAborted(reserved.startAtMs - reserved.leadInMs - Date.now(), signal);
+  const seen = await generateLoad(combination, options, nodes, requestsOf, {
     ...time,
     begin() {
       options.onCounting(true);
@@ -74,7 +97,7 @@ export async function measureCombination(
     },
   });
   options.onCounting(false);
-  const { latency, seconds, completed, counts } = seen;
+  const { latency, seconds, completed, counts, series, latencyByType } = seen;
   const leaderChanged = (await store.findLeader()) !== leader;
   const ceilingUrl = signal?.aborted === true ? undefined : options.ceilingUrl;
   const ceiling =
@@ -83,7 +106,7 @@ export async function measureCombination(
       : await options.sender.runLoad({
           ...time,
           measuredMs: measuredMs * BARE_SERVER_DURATION_RATIO,
-          url: ceilingUrl,
+          urls: [ceilingUrl],
           connections,
           requestsOf,
           begin: () => options.onCounting(true),
@@ -94,12 +117,10 @@ export async function measureCombination(
     connections,
     askedPerSecond: ratePerSecond ?? null,
     seconds,
-    perSecond: completed / seconds,
-    latency: latency.summary(),
-    histogram: latency.encode(),
-    ...counts,
-    errors: counts.failed + counts.unanswered,
-    errorRate: errorRateOf(counts),
+    perSecond: completed === 0 ? 0 : completed / seconds,
+    ...deriveFigures(latency, counts),
+    series,
+    ...(latencyByType && { latencyByType }),
     slowErrorTimeShare: ratePerSecond === undefined ? seen.slowErrorTimeShare : null,
     leadIn: seen.leadIn,
     writesPerSync: writesPerFsync(completed * (1 - operation.readShare), await Promise.all(syncs)),
@@ -112,37 +133,50 @@ export async function measureCombination(
 
 type ConnectionRequestsProvider = (connection: number) => readonly HttpRequest[];
 
-function generateLoad(
+async function generateLoad(
   { operation, connections, ratePerSecond }: BenchCombination,
-  { store, sender, data, clock, seed }: MeasureOptions,
-  leader: NodeId,
+  { store, sender, data, ycsb, clock, seed }: MeasureOptions,
+  nodes: readonly NodeId[],
   requestsOf: ConnectionRequestsProvider | undefined,
   time: LoadTiming,
-): Promise<LoadResult> {
-  const url = store.url(leader);
+): Promise<LoadResult & Pick<LoadMeasurement, 'latencyByType'>> {
+  const urls = nodes.map((node) => store.url(node));
   // An open loop uses the harness's clients, which know each operation's scheduled time. autocannon
   // would send each second's requests in a burst and estimate the latencies afterwards.
-  if (requestsOf !== undefined) return sender.runLoad({ ...time, url, connections, requestsOf });
+  if (requestsOf !== undefined) return sender.runLoad({ ...time, urls, connections, requestsOf });
   const random = makeRandom(seed).fork(operation.name);
-  const draw = createOperationSampler(operation, data);
   const { model, readMode } = operation;
-  return generateClientLoad({
-    ...time,
-    clock,
-    connections,
-    ratePerSecond,
-    connect: () => store.target.connect(url, { model, readMode, inSessions: false }),
+  const load = { ...time, clock, nodes, connections, ratePerSecond };
+  const connect = (node: NodeId): Client =>
+    store.target.connect(store.url(node), { model, readMode, inSessions: false });
+  const workload = YCSB_WORKLOADS.get(operation.name);
+  if (workload === undefined) {
+    const draw = createOperationSampler(operation, data);
+    return generateClientLoad({ ...load, connect, draw: () => draw(random) });
+  }
+  const draw = ycsb.createSampler(workload);
+  const types = [workload.read, workload.change];
+  const histograms = new Map<string, LatencyHistogram>(
+    types.map((f) => [f, new LatencyHistogram()]),
+  );
+  const seen = await generateClientLoad({
+    ...load,
+    connect: (node) => ycsb.wrapClient(connect(node)),
     draw: () => draw(random),
+    onSuccess: (f, latencyNs) => histograms.get(f)?.record(latencyNs),
   });
+  const used = [...histograms].filter(([, { count }]) => count > 0);
+  return { ...seen, latencyByType: Object.fromEntries(used.map(([f, one]) => [f, one.summary()])) };
 }
 
-/** Precomputes the HTTP requests. Returns undefined if the target does not define them. */
+/** Precomputes the HTTP requests. Returns undefined if the target's clients must generate the load. */
 function prepareRequests(
   { operation, connections }: BenchCombination,
   { store, data, seed }: MeasureOptions,
 ): ConnectionRequestsProvider | undefined {
   const { requests } = store.target;
-  if (requests === undefined) return undefined;
+  if (requests === undefined || operation.type === 'ycsb' || data.keys > PREPARED_KEYS_MAX)
+    return undefined;
   const draw = createOperationSampler(operation, data);
   const count = Math.min(
     Math.max(PREPARED_REQUEST_COUNT, data.keys),

@@ -1,5 +1,9 @@
 import { availableParallelism } from 'node:os';
-import { type LoadMeasurement, findBottleneck, type ResourceUse } from './measurement.ts';
+import {
+  type LoadMeasurement,
+  findBottleneck,
+  type ResourceUse,
+} from '../../../analysis/statistics/load-measurement.ts';
 import { ProcessTree } from '../../../lib/processes/tree.ts';
 import { cpuSecondsOfMachine, type ProcessUsage, readUsage } from '../../../lib/processes/usage.ts';
 

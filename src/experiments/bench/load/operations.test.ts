@@ -18,7 +18,7 @@ test('a mixed load has the requested share of reads', () => {
 });
 
 test('written values have the requested size, and the initial writes cover all keys', () => {
-  const first = initialKeyWrites(DATA);
+  const first = [...initialKeyWrites(DATA)];
   const keys = new Set(first.map(({ key }) => key));
   expect(keys.size).toBe(DATA.keys);
   for (const { f, key, value } of [...first, ...draws('write', 0)]) {

@@ -5,7 +5,7 @@ import { type KeyDistribution, createKeySampler } from './keys.ts';
 export interface BenchOperation {
   /** The name on the command line and in tables, such as `read:stale`. */
   readonly name: string;
-  readonly type: 'write' | 'read' | 'mixed' | 'cas' | 'txn';
+  readonly type: 'write' | 'read' | 'mixed' | 'cas' | 'txn' | 'ycsb';
   /** The checker's model, as in `ConnectOptions`. */
   readonly model: string;
   readonly readMode: string;
@@ -19,8 +19,10 @@ export interface KeySpaceSettings {
   readonly valueBytes: number;
 }
 
+export const KEY_COUNT_MAX = 10_000_000;
+
 /** The prefix separates these keys from those of the canary clients. */
-const keyName = (key: number): string => `bench-${key}`;
+export const keyName = (key: number): string => `bench-${key}`;
 /** Transactions use separate keys, which all belong to this group. */
 const TRANSACTION_KEY_GROUP_NAME = 'bench-txn';
 
@@ -48,11 +50,14 @@ export function createOperationSampler(
 }
 
 /** Writes each key once, so that every read finds a value. */
-export function initialKeyWrites({ keys, valueBytes }: KeySpaceSettings): Invocation[] {
+export function* initialKeyWrites({
+  keys,
+  valueBytes,
+}: KeySpaceSettings): Generator<Invocation, void> {
   const [value = ''] = twoValuesOfSize(valueBytes);
-  return Array.from({ length: keys }, (_, key) => ({ f: 'write', key: keyName(key), value }));
+  for (let key = 0; key < keys; key++) yield { f: 'write', key: keyName(key), value };
 }
 
-function twoValuesOfSize(bytes: number): readonly string[] {
+export function twoValuesOfSize(bytes: number): readonly string[] {
   return ['a'.repeat(bytes), 'b'.repeat(bytes)];
 }

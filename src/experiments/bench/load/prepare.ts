@@ -1,11 +1,15 @@
+import type { Completion } from '../../../contracts/client.ts';
 import type { Clock } from '../../../contracts/clock.ts';
 import type { HttpRequest } from '../../../contracts/target.ts';
-import { MILLISECOND } from '../../../lib/duration.ts';
+import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { makeRandom } from '../../../lib/prng.ts';
 import { UserError } from '../../../lib/user-error.ts';
 import type { CannedResponses } from './ceiling.ts';
 import { performInvocations } from './client-load.ts';
-import { OperationCounter } from '../../../analysis/statistics/operation-counts.ts';
+import {
+  type OperationCounts,
+  OperationCounter,
+} from '../../../analysis/statistics/operation-counts.ts';
 import { OPERATION_TIMEOUT_NS } from './ledger.ts';
 import {
   type KeySpaceSettings,
@@ -24,40 +28,75 @@ export interface PrepareOptions {
   readonly unmeasured: OperationCounter;
 }
 
+/** The initial write of every key. */
+export interface LoadPhase extends OperationCounts {
+  readonly seconds: number;
+}
+
 const SETUP_CONNECTION_COUNT = 32;
 const COSTLY_CONNECTION_COUNT = 4;
+/** The load phase gives up after this many errors in a row, since it may have millions of keys. */
+const CONSECUTIVE_ERRORS_MAX = 1000;
+const PROGRESS_INTERVAL_NS = 10 * SECOND;
 /** Enough samples for a mixed load to draw both reads and writes. */
 const RESPONSE_SAMPLE_COUNT = 64;
 
 /**
  * Writes every key once, so that reads find a value.
  *
- * @throws UserError (`infrastructure`, GONG-E314) if no write succeeds
+ * @returns null for transactions, which write their own keys
+ * @throws UserError (`infrastructure`, GONG-E314) if the store accepts no writes, or stops doing so
  */
-export async function populateKeys(prepared: PrepareOptions): Promise<void> {
+export async function populateKeys(
+  prepared: PrepareOptions,
+  log: (text: string) => void,
+): Promise<LoadPhase | null> {
   const { store, operations, data, clock, signal, unmeasured } = prepared;
   const writer = operations.find(({ type }) => type !== 'txn');
-  // Transactions write their own keys.
-  if (writer === undefined) return;
-  const url = store.url(await store.findLeader());
+  if (writer === undefined) return null;
+  log(`writing ${data.keys} keys\n`);
+  const leader = await store.findLeader();
   const { model, readMode } = writer;
-  const connect = () => store.target.connect(url, { model, readMode, inSessions: false });
-  const writes = initialKeyWrites(data);
   const most =
     store.target.hasCostlyClients === true ? COSTLY_CONNECTION_COUNT : SETUP_CONNECTION_COUNT;
-  const connections = Math.min(most, writes.length);
-  await prepareBenchClients(store, url, writer, connections);
+  const connections = Math.min(most, data.keys);
+  await prepareBenchClients(store, store.url(leader), writer, connections);
   const tally = new OperationCounter(OPERATION_TIMEOUT_NS);
-  await performInvocations({ clock, connect, connections, signal, tally }, writes);
+  const refused = new AbortController();
+  const beganNs = clock.now();
+  let [consecutiveErrors, loggedNs] = [0, beganNs];
+  const onCompleted = (completion: Completion, waitedNs: number): void => {
+    if (completion.type === 'ok') tally.recordSuccess();
+    else tally.recordError(completion.error, waitedNs);
+    consecutiveErrors = completion.type === 'ok' ? 0 : consecutiveErrors + 1;
+    if (consecutiveErrors >= CONSECUTIVE_ERRORS_MAX) refused.abort();
+    if (clock.now() - loggedNs < PROGRESS_INTERVAL_NS) return;
+    loggedNs = clock.now();
+    log(`  ${tally.counts().succeeded} of ${data.keys} keys are written\n`);
+  };
+  await performInvocations(
+    {
+      clock,
+      nodes: [leader],
+      connect: (node) =>
+        store.target.connect(store.url(node), { model, readMode, inSessions: false }),
+      connections,
+      signal: AbortSignal.any([signal, refused.signal]),
+      onCompleted,
+    },
+    initialKeyWrites(data),
+  );
   const counts = tally.counts();
   unmeasured.add(counts);
-  if (counts.succeeded > 0 || signal.aborted) return;
+  if (signal.aborted || (counts.succeeded > 0 && !refused.signal.aborted))
+    return { seconds: (clock.now() - beganNs) / SECOND, ...counts };
+  const accepted = counts.succeeded === 0 ? 'none' : `only ${counts.succeeded}`;
   throw new UserError({
     kind: 'infrastructure',
     code: 'GONG-E314',
-    what: `${store.target.name} accepted none of the ${writes.length} initial writes`,
+    what: `${store.target.name} accepted ${accepted} of the ${data.keys} initial writes`,
     why: `the most frequent error was: ${counts.errorKinds[0]?.kind}`,
-    fix: 'check the node logs; a smaller --value-size may help',
+    fix: 'check the node logs; fewer --keys or a smaller --value-size may help',
   });
 }
 
@@ -80,7 +119,7 @@ export async function captureCannedResponses(
   if (requests === undefined) return undefined;
   const url = store.url(await store.findLeader());
   const answers: Record<string, string> = {};
-  for (const operation of operations) {
+  for (const operation of operations.filter(({ type }) => type !== 'ycsb')) {
     const draw = createOperationSampler(operation, data);
     const random = makeRandom('answers');
     for (let i = 0; i < RESPONSE_SAMPLE_COUNT && !signal.aborted; i++) {

@@ -20,12 +20,13 @@ export class BenchCluster {
     return this.#cluster.url(node);
   }
 
-  /** Returns the leader with the highest term, which gets all load, or else the first node. */
+  listServingNodes(): readonly NodeId[] {
+    return selectServingNodes(this.#cluster.nodes, assignRoles(this.target.roles, this.#cluster));
+  }
+
+  /** Returns the leader with the highest term, or else the first node. */
   async findLeader(): Promise<NodeId> {
-    const nodes = selectServingNodes(
-      this.#cluster.nodes,
-      assignRoles(this.target.roles, this.#cluster),
-    );
+    const nodes = this.listServingNodes();
     const first = defined(nodes[0], 'the cluster has no node that serves clients');
     if (this.target.hasLeader !== true || nodes.length === 1) return first;
     const probes = nodes.map(async (node) => {

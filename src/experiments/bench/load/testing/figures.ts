@@ -5,7 +5,7 @@ import {
   type OperationCounts,
   OperationCounter,
 } from '../../../../analysis/statistics/operation-counts.ts';
-import type { LoadMeasurement } from '../measurement.ts';
+import type { LoadMeasurement } from '../../../../analysis/statistics/load-measurement.ts';
 import { OPERATION_TIMEOUT_NS } from '../ledger.ts';
 
 export const EMPTY_COUNTS: OperationCounts = new OperationCounter(OPERATION_TIMEOUT_NS).counts();

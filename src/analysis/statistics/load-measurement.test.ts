@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { findBottleneck, type ResourceUse } from './measurement.ts';
+import { findBottleneck, type ResourceUse } from './load-measurement.ts';
 
 const used = (busiestThread: number): ResourceUse => ({
   cores: busiestThread,

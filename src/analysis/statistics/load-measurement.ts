@@ -1,5 +1,6 @@
-import type { LatencySummary } from '../../../analysis/statistics/latency.ts';
-import type { OperationCounts } from '../../../analysis/statistics/operation-counts.ts';
+import type { LatencyHistogram, LatencySummary, SpectrumPoint } from './latency.ts';
+import type { LoadTimeSeries } from './load-series.ts';
+import { errorRateOf, type OperationCounts } from './operation-counts.ts';
 
 export interface ResourceUse {
   /** CPU seconds per second, so 1 is one full core. */
@@ -29,6 +30,8 @@ export interface LoadMeasurement extends OperationCounts {
   readonly connections: number;
   /** The requested rate of an open loop; null for a closed loop. */
   readonly askedPerSecond: number | null;
+  /** With `--repeat`: the number of the repetition, from 1. */
+  readonly repetition?: number;
   readonly seconds: number;
   /** Successful operations per second, without those that ended after the measured interval. */
   readonly perSecond: number;
@@ -36,6 +39,11 @@ export interface LoadMeasurement extends OperationCounts {
   readonly latency: LatencySummary;
   /** The full latency histogram, from `LatencyHistogram.encode`. */
   readonly histogram: string;
+  /** This field and the time series are absent in older results. */
+  readonly spectrum?: readonly SpectrumPoint[];
+  readonly series?: LoadTimeSeries;
+  /** For a YCSB workload: the latency of each operation type, such as `insert`. */
+  readonly latencyByType?: Readonly<Record<string, LatencySummary>>;
   /** `failed + unanswered`. */
   readonly errors: number;
   /** `errors / started`, from 0 to 1. */
@@ -60,6 +68,50 @@ export interface LoadMeasurement extends OperationCounts {
   readonly limit: Bottleneck;
   /** Whether the leader changed during the measurement, which implies a period without one. */
   readonly leaderChanged: boolean;
+}
+
+/** Why a rate did not satisfy a bound. `backlog`: operations completed more slowly than they were due. */
+export type OverloadReason = 'errors' | 'latency' | 'backlog';
+
+/** The highest rate that met a latency bound, and the lowest higher rate that violated it. */
+export interface ThroughputKnee extends Pick<
+  LoadMeasurement,
+  'operation' | 'connections' | 'repetition'
+> {
+  readonly bound: string;
+  /** Null if the first rate already violated the bound. */
+  readonly keptPerSecond: number | null;
+  /** Null if no rate violated the bound. */
+  readonly brokenPerSecond: number | null;
+  /** Every reason that applies at `brokenPerSecond`. */
+  readonly brokenBy: readonly OverloadReason[];
+}
+
+type DerivedField = 'latency' | 'histogram' | 'spectrum' | 'errors' | 'errorRate';
+
+/** Returns the fields of a measurement that follow from its histogram and its counts. */
+export function deriveFigures(
+  latency: LatencyHistogram,
+  counts: OperationCounts,
+): OperationCounts & Required<Pick<LoadMeasurement, DerivedField>> {
+  return {
+    latency: latency.summary(),
+    histogram: latency.encode(),
+    spectrum: latency.spectrum(),
+    ...counts,
+    errors: counts.failed + counts.unanswered,
+    errorRate: errorRateOf(counts),
+  };
+}
+
+/** Formats a measurement's label, as in `write, connections 64, 200/s`. */
+export function describeMeasurement(
+  figures: Pick<LoadMeasurement, 'operation' | 'connections' | 'askedPerSecond' | 'repetition'>,
+): string {
+  const { operation, connections, askedPerSecond, repetition } = figures;
+  const rate = askedPerSecond === null ? '' : `, ${askedPerSecond}/s`;
+  const number = repetition === undefined ? '' : `, repetition ${repetition}`;
+  return `${operation}, connections ${connections}${rate}${number}`;
 }
 
 /** @param maxErrorRate - a fraction from 0 to 1 */

@@ -1,0 +1,123 @@
+import { estimateCenter, intervalHalfWidth } from './center.ts';
+import { SIGNIFICANCE_LEVEL } from './comparison.ts';
+import {
+  describeMeasurement,
+  type LoadMeasurement,
+  type ThroughputKnee,
+} from './load-measurement.ts';
+import { errorRateOf, sumCounts } from './operation-counts.ts';
+
+export interface BenchMeasurements {
+  readonly figures: readonly LoadMeasurement[];
+  readonly knees: readonly ThroughputKnee[];
+}
+
+/** The repetitions of one operation at one connection count. */
+export interface MeasurementGroup extends Pick<LoadMeasurement, 'operation' | 'connections'> {
+  /** The label in reports and exports, such as `write, connections 16`. */
+  readonly name: string;
+  /** Whether the load was an open loop at a rate that the user chose. */
+  readonly hasFixedRate: boolean;
+  /** One entry for each repetition; undefined if its search found no knee. */
+  readonly repetitions: readonly (LoadMeasurement | undefined)[];
+}
+
+/** Groups the results by load. The result of a knee search is the highest rate that met the bound. */
+export function groupMeasurements({
+  figures,
+  knees,
+}: BenchMeasurements): readonly MeasurementGroup[] {
+  const measured = figures.map(
+    ({ operation, connections, askedPerSecond }, i): MeasurementGroup => ({
+      operation,
+      connections,
+      name: describeMeasurement({ operation, connections, askedPerSecond }),
+      hasFixedRate: askedPerSecond !== null,
+      repetitions: [figures[i]],
+    }),
+  );
+  const searched = knees.map((knee): MeasurementGroup => {
+    const { operation, connections, keptPerSecond } = knee;
+    const found = findKneeMeasurement(figures, knee, keptPerSecond);
+    return {
+      operation,
+      connections,
+      name: `${operation}, connections ${connections}, knee`,
+      hasFixedRate: false,
+      repetitions: [found && { ...found, perSecond: keptPerSecond ?? 0 }],
+    };
+  });
+  const byName = Map.groupBy(knees.length === 0 ? measured : searched, ({ name }) => name);
+  return Array.from(byName.values(), (parts) =>
+    parts.reduce((a, b) => ({ ...a, repetitions: [...a.repetitions, ...b.repetitions] })),
+  );
+}
+
+/** Returns the measurement of a knee search at one rate. */
+export function findKneeMeasurement(
+  figures: readonly LoadMeasurement[],
+  { operation, connections, repetition }: ThroughputKnee,
+  ratePerSecond: number | null,
+): LoadMeasurement | undefined {
+  return figures.findLast(
+    (one) =>
+      one.operation === operation &&
+      one.connections === connections &&
+      one.repetition === repetition &&
+      one.askedPerSecond === ratePerSecond,
+  );
+}
+
+/** An estimate over repetitions. The bounds are its 95 % confidence interval; null below three. */
+export interface Estimate {
+  readonly value: number;
+  readonly low: number | null;
+  readonly high: number | null;
+}
+
+/** Estimates a positive quantity on a logarithmic scale. Returns null if a repetition lacks it. */
+export function estimateOverRepetitions(
+  { repetitions }: MeasurementGroup,
+  valueOf: (one: LoadMeasurement) => number,
+): Estimate | null {
+  const values = repetitions.map((one) => (one === undefined ? 0 : valueOf(one)));
+  const [first = 0] = values;
+  if (!values.every((value) => value > 0)) return null;
+  // The logarithm and its inverse would change the last digits, which matters at a threshold.
+  if (values.every((value) => value === first)) return { value: first, low: null, high: null };
+  const center = estimateCenter(values.map((value) => Math.log(value)));
+  const width = intervalHalfWidth(center, SIGNIFICANCE_LEVEL);
+  const bound = (sign: number): number | null =>
+    width === undefined ? null : Math.exp(center.value + sign * width);
+  return { value: Math.exp(center.value), low: bound(-1), high: bound(1) };
+}
+
+/** Returns the error rate of all repetitions together; null if no operation started. */
+export function pooledErrorRate({ repetitions }: MeasurementGroup): number | null {
+  const counts = sumCounts(repetitions.filter((one) => one !== undefined));
+  return counts.started === 0 ? null : errorRateOf(counts);
+}
+
+export interface MeasurementSummary extends Pick<
+  MeasurementGroup,
+  'name' | 'operation' | 'connections'
+> {
+  readonly repetitions: number;
+  readonly perSecond: Estimate | null;
+  readonly p50Ns: Estimate | null;
+  readonly p99Ns: Estimate | null;
+  readonly errorRate: number | null;
+}
+
+export function summarizeMeasurements(results: BenchMeasurements): readonly MeasurementSummary[] {
+  return groupMeasurements(results).map((group) => ({
+    name: group.name,
+    operation: group.operation,
+    connections: group.connections,
+    repetitions: group.repetitions.length,
+    perSecond: estimateOverRepetitions(group, ({ perSecond }) => perSecond),
+    p50Ns: estimateOverRepetitions(group, ({ latency }) => latency.p50Ns),
+    p99Ns: estimateOverRepetitions(group, ({ latency }) => latency.p99Ns),
+    errorRate: pooledErrorRate(group),
+  }));
+}

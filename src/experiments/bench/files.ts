@@ -1,0 +1,83 @@
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Estimate, MeasurementSummary } from '../../analysis/statistics/bench-summary.ts';
+import { LatencyHistogram } from '../../analysis/statistics/latency.ts';
+import { describeMeasurement } from '../../analysis/statistics/load-measurement.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
+import { writeAtomically, writeJson } from '../../results/atomic-file.ts';
+import { makeDirectories } from '../../results/make-directories.ts';
+import type { RunPaths } from '../../results/paths.ts';
+import { makeFileWriteError } from '../../results/write-error.ts';
+import { type BenchJson, formatBenchCsv, formatSeriesCsv } from './document.ts';
+
+/** Writes `bench.json` and the files derived from it. @throws UserError (`infrastructure`, GONG-E041) */
+export async function saveBenchResults(paths: RunPaths, json: BenchJson): Promise<void> {
+  await writeJson(paths.benchJson, json);
+  await writeAtomically(paths.benchCsv, formatBenchCsv(json));
+  await writeAtomically(paths.benchSeriesCsv, formatSeriesCsv(json));
+  await saveHistograms(paths.histogramsDir, json);
+  // A trend must not record the figures of a store that was wrong, or of a part of the load.
+  const isValid = (json.exit === EXIT.pass || json.exit === EXIT.thresholdBroken) && !json.shard;
+  for (const [name, content] of Object.entries(buildExports(json))) {
+    const path = join(paths.root, name);
+    await (isValid ? writeJson(path, content) : rm(path, { force: true }));
+  }
+}
+
+/** Writes one `.hgrm` file for each load, with the latencies of all its repetitions. */
+async function saveHistograms(directory: string, { figures }: BenchJson): Promise<void> {
+  try {
+    await makeDirectories(directory);
+  } catch (cause) {
+    throw makeFileWriteError(directory, cause);
+  }
+  const loads = Map.groupBy(figures, ({ repetition: _, ...load }) => describeMeasurement(load));
+  for (const [name, repetitions] of loads) {
+    const latency = new LatencyHistogram();
+    for (const { histogram } of repetitions) latency.merge(LatencyHistogram.decode(histogram));
+    const file = `${name.replace(/\/s$/, '-per-second').replaceAll(/[^\w.]+/g, '-')}.hgrm`;
+    if (latency.count > 0) await writeAtomically(join(directory, file), latency.formatHgrm());
+  }
+}
+
+/** Returns the content of each export file by its name. */
+export function buildExports({
+  summary = [],
+}: Pick<BenchJson, 'summary'>): Readonly<Record<string, unknown>> {
+  return {
+    'bencher.json': Object.fromEntries(summary.map((one) => [one.name, toBencherMeasures(one)])),
+    'github-throughput.json': summary.flatMap(({ name, perSecond }) =>
+      toGithubEntry(name, 'ops/s', perSecond, 1),
+    ),
+    'github-latency.json': summary.flatMap(({ name, p50Ns, p99Ns }) => [
+      ...toGithubEntry(`${name}, p50`, 'ms', p50Ns, 1e6),
+      ...toGithubEntry(`${name}, p99`, 'ms', p99Ns, 1e6),
+    ]),
+  };
+}
+
+/** Bencher's built-in measures `throughput` and `latency` are in operations per second and nanoseconds. */
+function toBencherMeasures({ perSecond, p50Ns, p99Ns }: MeasurementSummary): object {
+  const measures = { throughput: perSecond, latency: p50Ns, 'latency-p99': p99Ns };
+  return Object.fromEntries(
+    Object.entries(measures).flatMap(([measure, estimate]) => {
+      if (estimate === null) return [];
+      const { value, low, high } = estimate;
+      return [[measure, { value, ...(low !== null && { lower_value: low, upper_value: high }) }]];
+    }),
+  );
+}
+
+/** Returns an entry for the custom tools of github-action-benchmark, unless there is no value. */
+function toGithubEntry(
+  name: string,
+  unit: string,
+  estimate: Estimate | null,
+  divisor: number,
+): readonly object[] {
+  if (estimate === null) return [];
+  const scale = (value: number): number => Number((value / divisor).toFixed(3));
+  const { value, low, high } = estimate;
+  const range = low === null || high === null ? {} : { range: `± ${scale((high - low) / 2)}` };
+  return [{ name, unit, value: scale(value), ...range }];
+}

@@ -1,0 +1,208 @@
+import { existsSync, globSync, realpathSync } from 'node:fs';
+import { cp } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { sumCounts } from '../../analysis/statistics/operation-counts.ts';
+import { defined } from '../../lib/assert.ts';
+import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
+import { exitCodeOf, usageError } from '../../lib/failure-message.ts';
+import { escapeToOneLine } from '../../lib/one-line.ts';
+import { UserError } from '../../lib/user-error.ts';
+import { exitCodeName, readRunRecord } from '../../report/index.ts';
+import { toRunError } from '../../report/text/print-failure.ts';
+import { type Manifest, readManifest, updateManifest } from '../../results/manifest.ts';
+import { runPaths } from '../../results/paths.ts';
+import { BENCH_SUITE_NAME, createRunDir } from '../../results/run-dir.ts';
+import { makeFileWriteError } from '../../results/write-error.ts';
+import { isRetryableExit } from '../outcome/outcome.ts';
+import { printErrors } from '../run/run.ts';
+import type { MergeFlags } from '../sweep/merge.ts';
+import { addShardMeasurements } from './add-shards.ts';
+import { type BenchJson, type BenchShard, readBenchJson } from './document.ts';
+import { checkErrorRate } from './error-rate.ts';
+import { reportBench } from './report.ts';
+import { parseBenchThresholds } from './thresholds.ts';
+
+interface StoredShard extends BenchShard {
+  readonly directory: string;
+  readonly json: BenchJson;
+  readonly manifest: Manifest;
+}
+
+/** The settings of the manifest that define the load and its schedule. */
+const SHARED_SETTINGS = [
+  'operations',
+  'connections',
+  'duration',
+  'warmup',
+  'rate',
+  'keys',
+  'distribution',
+  'valueBytes',
+  'allNodes',
+  'readMode',
+];
+/** `gong merge` writes these files anew. */
+const DERIVED_FILE_PATTERN = /\/(?:histograms|bench\.json)$/;
+
+/** Returns the directory if it has a benchmark, or else the benchmarks up to three levels below it. */
+export function findBenchmarks(directory: string): readonly string[] {
+  if (existsSync(runPaths(directory).benchJson)) return [directory];
+  const found = globSync('{*,*/*,*/*/*}/bench.json', { cwd: directory });
+  // `latest` links to one of the others.
+  const roots = found.map((file) => join(directory, dirname(file))).toSorted();
+  return [...new Map(roots.toReversed().map((root) => [realpathSync(root), root])).values()];
+}
+
+/**
+ * Implements `gong merge` for benchmarks. The files of a run in the result are those of the shard
+ * with the worst exit code, since the histories of different machines cannot be combined.
+ *
+ * @returns the worst exit code of the shards and of their sum; at least 75 if a shard is missing
+ * @throws UserError (`usage`) unless the directories have the shards of one benchmark
+ */
+export async function mergeBenchShards(
+  directories: readonly string[],
+  flags: MergeFlags,
+): Promise<ExitCode> {
+  const shards = await readShards(directories);
+  const first = defined(shards[0], 'a directory without shards was accepted');
+  requireOneBenchmark(first, shards);
+  const finished = shards.filter(({ json }) => !json.interrupted);
+  const exits = shards.map(({ json }) =>
+    isRetryableExit(json.exit) ? EXIT.infrastructure : json.exit,
+  );
+  const worst = shards[exits.indexOf(worstExit(exits))] ?? first;
+  const record = await readRunRecord(worst.directory);
+  const paths = await createRunDir({
+    resultsDir: flags.resultsDir,
+    suite: BENCH_SUITE_NAME,
+    seed: 'merged',
+    startedAt: new Date(),
+  });
+  try {
+    const filter = (source: string): boolean => !DERIVED_FILE_PATTERN.test(source);
+    await cp(realpathSync(worst.directory), paths.root, { recursive: true, filter });
+  } catch (cause) {
+    throw makeFileWriteError(paths.root, cause);
+  }
+  await updateManifest(paths.manifest, {
+    config: { ...worst.manifest.config, shards: first.count },
+  });
+  const errors = finished.length < first.count ? [missingShardsError(first.count, finished)] : [];
+  printErrors(errors, { paths, flags });
+  const all = shards.map(({ json }) => json);
+  const { figures, excluded, gateFailures } = addShardMeasurements(all.map((one) => one.figures));
+  const { maxErrorRate } = first.json;
+  const tooManyErrors = checkErrorRate(
+    { figures, knees: [] },
+    { maxErrorRate, isKneeSearch: false },
+  );
+  const completed = all.reduce((sum, { verdict }) => sum + (verdict?.completed ?? 0), 0);
+  const { outcome } = record;
+  const texts = new Set(shards.flatMap(({ thresholds }) => thresholds));
+  return reportBench({
+    paths,
+    flags,
+    time: record.statistics?.endNs ?? 0,
+    facts: {
+      ...record,
+      outcome: outcome && {
+        ...outcome,
+        interrupted: false,
+        errors: [...outcome.errors, ...errors.map(toRunError)],
+      },
+    },
+    gateFailures: [...gateFailures, ...(tooManyErrors === undefined ? [] : [tooManyErrors])].filter(
+      ({ gate }) => record.gateFailures.every((known) => known.gate !== gate),
+    ),
+    thresholds: parseBenchThresholds([...texts], first.manifest.config['operations'] as string[]),
+    notes: [
+      `This verdict is that of shard ${worst.index}.`,
+      ...shards.map(
+        ({ index, json, directory }) =>
+          `shard ${index}: exit ${json.exit} (${exitCodeName(json.exit)}), ${escapeToOneLine(directory)}`,
+      ),
+    ],
+    json: {
+      ...worst.json,
+      exit: worstExit([...exits, ...errors.map(exitCodeOf)]),
+      interrupted: false,
+      directory: paths.root,
+      keys: first.json.keys * shards.length,
+      verdict: worst.json.verdict && { ...worst.json.verdict, completed },
+      figures,
+      unmeasured: sumCounts([...all.map(({ unmeasured }) => unmeasured), excluded]),
+      canaries: sumCounts(all.map(({ canaries }) => canaries)),
+      loadPhase: null,
+      shard: null,
+      mergedFrom: shards.map(({ directory }) => directory),
+    },
+  });
+}
+
+/** Reads the shards in order. A parent directory may also have other benchmarks, which are skipped. */
+async function readShards(directories: readonly string[]): Promise<readonly StoredShard[]> {
+  const shards = new Map<string, StoredShard>();
+  for (const parent of directories) {
+    let count = 0;
+    for (const directory of findBenchmarks(parent)) {
+      const paths = runPaths(directory);
+      const json = await readBenchJson(paths);
+      if (!json.shard) continue;
+      count += 1;
+      const manifest = await readManifest(paths.manifest);
+      shards.set(realpathSync(directory), { ...json.shard, directory, json, manifest });
+    }
+    if (count > 0) continue;
+    throw usageError({
+      code: 'GONG-E320',
+      what: `${parent} contains no shard of a benchmark`,
+      why: 'the directory has no bench.json that gong bench --shard wrote',
+      fix: 'pass the result directory of each shard, or a directory that contains all of them',
+    });
+  }
+  return [...shards.values()].toSorted((a, b) => a.index - b.index);
+}
+
+function requireOneBenchmark(first: StoredShard, shards: readonly StoredShard[]): void {
+  const describe = ({
+    startAt,
+    count,
+    manifest,
+  }: StoredShard): Readonly<Record<string, unknown>> => ({
+    '--start-at': startAt,
+    'number of shards': count,
+    target: manifest.target,
+    ...Object.fromEntries(SHARED_SETTINGS.map((name) => [name, manifest.config[name]])),
+  });
+  for (const [i, shard] of shards.entries()) {
+    const [expected, actual] = [describe(first), describe(shard)];
+    const name = Object.keys(expected).find(
+      (key) => !isDeepStrictEqual(expected[key], actual[key]),
+    );
+    const twin = shards.slice(0, i).find(({ index }) => index === shard.index);
+    if (name === undefined && twin === undefined) continue;
+    const other = name === undefined ? twin : first;
+    throw usageError({
+      code: 'GONG-E321',
+      what: `${other?.directory} and ${shard.directory} are not shards of one benchmark`,
+      why:
+        name === undefined
+          ? `both are shard ${shard.index}`
+          : `they differ in ${name}: ${JSON.stringify(expected[name])} and ${JSON.stringify(actual[name])}`,
+      fix: 'pass each shard of one benchmark once; all shards need the same options except --shard',
+    });
+  }
+}
+
+function missingShardsError(count: number, finished: readonly StoredShard[]): UserError {
+  const missing = count - finished.length;
+  return new UserError({
+    kind: 'infrastructure',
+    code: 'GONG-E322',
+    what: `${missing} of the ${count} shards ${missing === 1 ? 'is' : 'are'} missing or interrupted`,
+    why: `the figures lack a part of the load; the finished shards are: ${finished.map(({ index }) => index).join(', ') || 'none'}`,
+    fix: 'pass the directories of all shards, or repeat the benchmark',
+  });
+}

@@ -1,0 +1,68 @@
+import { usageError } from '../../lib/failure-message.ts';
+import type { Shard } from '../sweep/matrix.ts';
+import { parseShardFlag } from '../sweep/plan.ts';
+
+export interface ShardFlags {
+  readonly shard?: string;
+  readonly startAt?: string;
+  readonly endpoints?: string;
+}
+
+export interface ShardSettings {
+  readonly shard: Shard | undefined;
+  /** The Unix time at which the warm-up starts. */
+  readonly startAtMs: number | undefined;
+}
+
+/** A start time that is further away is probably a mistake, such as a time of an earlier benchmark. */
+const START_DISTANCE_MS_MAX = { past: 10 * 60_000, future: 24 * 3_600_000 };
+const START_AT_EXAMPLE =
+  'for example --start-at "$(($(date +%s) + 60))", with the same value for every shard';
+
+/** @throws UserError (`usage`): GONG-E361 (shard), GONG-E316 (combination), GONG-E317 (time) */
+export function parseShardFlags(
+  flags: ShardFlags,
+  load: { readonly repetitions: number; readonly isKneeSearch: boolean },
+): ShardSettings {
+  const shard = flags.shard === undefined ? undefined : parseShardFlag(flags.shard);
+  if (shard !== undefined && (flags.endpoints === undefined || flags.startAt === undefined)) {
+    throw usageError({
+      code: 'GONG-E316',
+      what: `--shard requires ${flags.endpoints === undefined ? '--endpoints' : '--start-at'}`,
+      why: 'all shards of a benchmark must load the same cluster at the same time',
+      fix: 'pass the same --endpoints and --start-at to every shard',
+    });
+  }
+  if (flags.startAt !== undefined && (load.isKneeSearch || load.repetitions > 1)) {
+    const flag = load.isKneeSearch ? '--knee' : '--repeat';
+    throw usageError({
+      code: 'GONG-E316',
+      what: `--start-at cannot be combined with ${flag}`,
+      why: 'the times of the measurements would not be known in advance',
+      fix: `remove ${flag}, and run one benchmark for each ${load.isKneeSearch ? '--rate' : 'repetition'}`,
+    });
+  }
+  return {
+    shard,
+    startAtMs: flags.startAt === undefined ? undefined : parseStartTime(flags.startAt),
+  };
+}
+
+function parseStartTime(text: string): number {
+  const hasTimeZone =
+    /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:?\d\d)$/i.test(text);
+  const seconds = /^\d{10}(?:\.\d+)?$/.test(text) ? Number(text) : NaN;
+  const ms = hasTimeZone ? Date.parse(text) : Math.round(1000 * seconds);
+  const nowMs = Date.now();
+  if (ms >= nowMs - START_DISTANCE_MS_MAX.past && ms <= nowMs + START_DISTANCE_MS_MAX.future)
+    return ms;
+  const distance = ms < nowMs ? 'more than 10 minutes ago' : 'more than a day from now';
+  throw usageError({
+    code: 'GONG-E317',
+    what: Number.isNaN(ms)
+      ? `--start-at ${text} is not a time`
+      : `--start-at ${text} is ${distance}`,
+    why: `the flag takes a Unix time in seconds, or an ISO 8601 time with a time zone; the time now is ${new Date(nowMs).toISOString()}`,
+    fix: START_AT_EXAMPLE,
+  });
+}

@@ -1,0 +1,198 @@
+import {
+  groupMeasurements,
+  type MeasurementGroup,
+} from '../../analysis/statistics/bench-summary.ts';
+import { median } from '../../analysis/statistics/center.ts';
+import { compareSamples, SIGNIFICANCE_LEVEL } from '../../analysis/statistics/comparison.ts';
+import { sumCounts } from '../../analysis/statistics/operation-counts.ts';
+import { ANY_OPERATION_WILDCARD, parseMetric } from '../../harness/threshold.ts';
+import { defined } from '../../lib/assert.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import { readRunRecord } from '../../report/index.ts';
+import { runPaths } from '../../results/paths.ts';
+import { formatProgram } from '../../results/program.ts';
+import { type BenchJson, readBenchJson } from '../bench/document.ts';
+import { type BenchMetric, isBenchMetric, measureOnce, selectGroups } from '../bench/thresholds.ts';
+import { summarizeRun } from '../outcome/summarize-run.ts';
+import { classifyComparison, type ComparisonVerdict } from './answer.ts';
+import {
+  asSecondary,
+  type MeasuredRun,
+  type MetricComparison,
+  type MetricComparisonSet,
+  metricValues,
+  runsOfVariant,
+} from './comparison-report.ts';
+import { type MetricDefinition, metricFloor, toComparedMetric } from './metrics.ts';
+
+const f = ANY_OPERATION_WILDCARD;
+const THROUGHPUT: BenchMetric = { type: 'rate', f };
+const MEDIAN: BenchMetric = { type: 'latency', statistic: 'p50', f };
+const P99: BenchMetric = { type: 'latency', statistic: 'p99', f };
+/** Of several measurements, the one whose answer comes first decides. */
+const ANSWERS_BY_PRECEDENCE: readonly ComparisonVerdict[] = [
+  'worse',
+  'cannot tell',
+  'better',
+  'no difference',
+];
+
+interface StoredBench {
+  readonly directory: string;
+  readonly json: BenchJson;
+  readonly groups: readonly MeasurementGroup[];
+}
+
+/** One metric of one load. */
+interface LoadMetric {
+  readonly load: string;
+  readonly metric: BenchMetric;
+  readonly definition: MetricDefinition;
+  readonly isDeciding: boolean;
+}
+
+export interface BenchmarkComparison {
+  readonly runs: readonly MeasuredRun[];
+  readonly report: MetricComparisonSet;
+  /** The number of loads that take part in the decision. */
+  readonly loads: number;
+  /** The commits of each side. */
+  readonly commits: readonly (readonly string[])[];
+}
+
+/**
+ * Compares two sets of benchmarks. Their repetitions are independent samples, not pairs. The loads
+ * share the error rate (Bonferroni), and the worst of them decides.
+ *
+ * @param options.isForced - whether to skip the loads that only one side has
+ */
+export async function compareBenchmarks(
+  directories: readonly [readonly string[], readonly string[]],
+  options: {
+    readonly metric: string | undefined;
+    readonly precision: number;
+    readonly isForced: boolean;
+  },
+): Promise<BenchmarkComparison> {
+  const sides = await Promise.all(
+    directories.map((side) => Promise.all(side.map(readStoredBench))),
+  );
+  const [base = [], other = []] = sides.map((side) => side.flatMap(({ groups }) => groups));
+  const isIn = (groups: readonly MeasurementGroup[]) => (one: MeasurementGroup) =>
+    groups.some(({ name }) => name === one.name);
+  const all = options.isForced ? base.filter(isIn(other)) : [...base, ...other];
+  const metrics = selectLoadMetrics(
+    [...new Map(all.map((one) => [one.name, one])).values()],
+    options.metric,
+  );
+  const runs: MeasuredRun[] = [];
+  for (const [variant, side] of sides.entries()) {
+    const rows = (await Promise.all(side.map((bench) => listRepetitions(bench, metrics)))).flat();
+    runs.push(...rows.map((row, i) => ({ ...row, variant, pair: i + 1 })));
+  }
+  const loads = metrics.filter(({ isDeciding }) => isDeciding).length;
+  const compared = metrics.map(({ definition: metric, isDeciding }) => {
+    const [first = [], second = []] = [0, 1].map((i) =>
+      metricValues(runsOfVariant(runs, i), metric),
+    );
+    const alpha = SIGNIFICANCE_LEVEL / (isDeciding ? loads : metrics.length - loads);
+    const settings = { precision: options.precision, alpha, floor: metricFloor(metric) };
+    const medians = [median(first), median(second)] as const;
+    return { metric, medians, comparison: compareSamples(first, second, settings) };
+  });
+  const deciding = compared.filter((_, i) => metrics[i]?.isDeciding);
+  const primary = defined(deciding.toSorted(compareSeverity)[0], 'no metric decides');
+  const others = compared.filter((one) => one !== primary).map(asSecondary);
+  const commits = sides.map((side) => [...new Set(side.flatMap(({ json }) => json.commit ?? []))]);
+  return { runs, report: { primary, others, disturbed: [] }, loads, commits };
+}
+
+function compareSeverity(a: MetricComparison, b: MetricComparison): number {
+  const rank = (one: MetricComparison): number =>
+    ANSWERS_BY_PRECEDENCE.indexOf(classifyComparison(one));
+  const size = ({ comparison }: MetricComparison): number =>
+    Math.abs(Math.log(comparison.ratio ?? 1));
+  return rank(a) - rank(b) || size(b) - size(a);
+}
+
+async function readStoredBench(directory: string): Promise<StoredBench> {
+  const json = await readBenchJson(runPaths(directory));
+  return { directory, json, groups: groupMeasurements(json) };
+}
+
+/** By default, the median latency decides at a fixed rate, and the throughput otherwise. */
+function selectLoadMetrics(
+  groups: readonly MeasurementGroup[],
+  named: string | undefined,
+): readonly LoadMetric[] {
+  if (groups.length === 0) {
+    throw usageError({
+      code: 'GONG-E350',
+      what: 'these benchmarks are not comparable',
+      why: 'they have no measurement in common',
+      fix: 'repeat both with the same --operations, --connections and --rate',
+    });
+  }
+  const operations = [...new Set(groups.map(({ operation }) => operation))];
+  const chosen = named === undefined ? undefined : parseBenchMetric(named, operations);
+  return groups.flatMap((group) => {
+    const standard = group.hasFixedRate ? MEDIAN : THROUGHPUT;
+    const isSelected = chosen === undefined || selectGroups([group], chosen).length > 0;
+    const deciding = isSelected ? [{ ...(chosen ?? standard), f }] : [];
+    const byName = Map.groupBy(
+      [...deciding, THROUGHPUT, MEDIAN, P99],
+      (one) => toComparedMetric(one).name,
+    );
+    return Array.from(byName.values(), ([metric = standard]) => {
+      const { name, title, ...rest } = toComparedMetric(metric);
+      const definition = {
+        ...rest,
+        name: `${name}: ${group.name}`,
+        title: `${title} (${group.name})`,
+      };
+      return { load: group.name, metric, definition, isDeciding: deciding.includes(metric) };
+    });
+  });
+}
+
+function parseBenchMetric(text: string, operations: readonly string[]): BenchMetric {
+  const metric = parseMetric(text, operations);
+  if (metric !== undefined && isBenchMetric(metric)) return metric;
+  throw usageError({
+    code: 'GONG-E344',
+    what: `unknown --metric ${text}`,
+    why: `benchmarks have the latency metrics, rate, ok and errors; the operations are ${operations.join(', ')}`,
+    fix: "for example --metric p99, --metric 'p50(read)' or --metric rate",
+  });
+}
+
+/** Returns one run for each repetition. The earlier ones have passed, or there would be no later one. */
+async function listRepetitions(
+  { directory, json, groups }: StoredBench,
+  metrics: readonly LoadMetric[],
+): Promise<readonly Omit<MeasuredRun, 'variant' | 'pair'>[]> {
+  const record = await readRunRecord(directory);
+  const { why = null } = await summarizeRun(record, { honorsPromise: false, exit: json.exit });
+  const count = Math.max(1, ...groups.map(({ repetitions }) => repetitions.length));
+  return Array.from({ length: count }, (_, i) => {
+    const isLast = i === count - 1;
+    const values = metrics.flatMap(({ load, metric, definition }) => {
+      const one = groups.find(({ name }) => name === load)?.repetitions[i];
+      const hasValue = one !== undefined && (metric.type !== 'latency' || one.latency.count > 0);
+      return hasValue ? [[definition.name, measureOnce(metric, one)] as const] : [];
+    });
+    const valid = isLast ? json.verdict?.valid : true;
+    return {
+      seed: json.seed,
+      directory,
+      startedAt: record.manifest?.startedAt ?? null,
+      exit: isLast ? json.exit : EXIT.pass,
+      kept: typeof valid === 'boolean' ? valid : null,
+      values: Object.fromEntries(values),
+      why: isLast ? why : null,
+      operations: sumCounts(groups.flatMap(({ repetitions }) => repetitions[i] ?? [])),
+      program: formatProgram({ target: json.target, program: json.program ?? null }),
+    };
+  });
+}

@@ -1,0 +1,53 @@
+import {
+  type BenchMeasurements,
+  type Estimate,
+  type MeasurementSummary,
+  summarizeMeasurements,
+} from '../analysis/statistics/bench-summary.ts';
+import { INTERVAL_SAMPLES_MIN } from '../analysis/statistics/center.ts';
+import type { ThresholdResult } from '../analysis/statistics/snapshot.ts';
+import { formatPercent } from '../lib/text.ts';
+
+/** The workload of the canary clients. A separate name keeps reports from presenting it as the load. */
+export const BENCH_WORKLOAD_NAME = 'bench-canaries';
+
+/** The part of `bench.json` that the reports of a run directory show. */
+export interface StoredBenchmark extends BenchMeasurements {
+  /** These fields are absent in older results. */
+  readonly thresholds?: readonly ThresholdResult[];
+  readonly commit?: string | null;
+}
+
+/** Returns the header and one row for each load, with the intervals of repeated measurements. */
+export function buildBenchSummaryTable(summaries: readonly MeasurementSummary[]): string[][] {
+  return [
+    ['measurement', 'done/s', 'p50 ms', 'p99 ms', 'error rate'],
+    ...summaries.map(({ name, perSecond, p50Ns, p99Ns, errorRate }) => [
+      name,
+      formatEstimate(perSecond, (value) => value.toFixed(0)),
+      ...[p50Ns, p99Ns].map((one) => formatEstimate(one, (ns) => (ns / 1e6).toFixed(2))),
+      errorRate === null ? '-' : formatPercent(errorRate),
+    ]),
+  ];
+}
+
+function formatEstimate(estimate: Estimate | null, format: (value: number) => string): string {
+  if (estimate === null) return '-';
+  const { value, low, high } = estimate;
+  const interval = low === null || high === null ? '' : ` (${format(low)} to ${format(high)})`;
+  return format(value) + interval;
+}
+
+export function describeRepetitions(summaries: readonly MeasurementSummary[]): string {
+  const count = Math.max(0, ...summaries.map(({ repetitions }) => repetitions));
+  if (count < INTERVAL_SAMPLES_MIN)
+    return `${count} of the ${INTERVAL_SAMPLES_MIN} repetitions that a confidence interval needs (--repeat)`;
+  return `${count} repetitions; the 95 % confidence intervals are in parentheses`;
+}
+
+/** Returns the load with the highest throughput, which represents a benchmark in lists. */
+export function findFastestMeasurement(bench: BenchMeasurements): MeasurementSummary | undefined {
+  return summarizeMeasurements(bench).toSorted(
+    (a, b) => (b.perSecond?.value ?? 0) - (a.perSecond?.value ?? 0),
+  )[0];
+}
