@@ -7,6 +7,7 @@ import { assertion } from './scenarios/assertion.ts';
 import { badInputs } from './scenarios/bad-inputs.ts';
 import { bench } from './scenarios/bench.ts';
 import { benchAccounting } from './scenarios/bench-accounting.ts';
+import { benchShards } from './scenarios/bench-shards.ts';
 import { brokenTargets } from './scenarios/broken-targets.ts';
 import { broughtHistories } from './scenarios/brought-histories.ts';
 import { budgets } from './scenarios/budgets.ts';
@@ -14,6 +15,12 @@ import { readers } from './scenarios/readers.ts';
 import { checkerAlone } from './scenarios/checker-alone.ts';
 import { checkerMatrix } from './scenarios/checker-matrix.ts';
 import { compare } from './scenarios/compare.ts';
+import {
+  compareEtcd,
+  compareInterference,
+  compareMethods,
+  compareSpeed,
+} from './scenarios/compare-measurements.ts';
 import { corpus } from './scenarios/corpus.ts';
 import { counterexamples } from './scenarios/counterexamples.ts';
 import { defaultRuns } from './scenarios/default-runs.ts';
@@ -150,6 +157,11 @@ const SCENARIOS: readonly Scenario[] = [
   assertion,
   raftCompaction,
   benchAccounting,
+  benchShards,
+  compareSpeed,
+  compareMethods,
+  compareInterference,
+  compareEtcd,
   raftSpeed,
   raftFailover,
   etcdRate,

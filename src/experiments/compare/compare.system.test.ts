@@ -45,6 +45,30 @@ test('gong compare --dry-run prints the variants and the deciding metric', async
   expect(exit).toBe(0);
 });
 
+test.for([
+  ['a built-in target', FSYNC, /method +simultaneous$/m],
+  ['--sequential', [...FSYNC, '--sequential'], /method +sequential$/m],
+  ['faults', [...FSYNC, '--nemesis', 'kill'], /method +sequential, because the runs have faults/],
+  [
+    'different rates',
+    ['--variant', 'a: --rate 5/s', '--variant', 'b: --rate 9/s'],
+    /method +sequential, because/,
+  ],
+  [
+    'a target file',
+    [...FLAWED_RUN_ARGS, '--set', 'x=1', '--set', 'x=2'],
+    /method +sequential, because .* fixed ports/,
+  ],
+  [
+    'two lists of endpoints',
+    ['--endpoints', 'http://127.0.0.1:1', '--endpoints', 'http://127.0.0.1:2'],
+    /method +simultaneous$/m,
+  ],
+  ['--simultaneous and faults', [...FSYNC, '--nemesis', 'kill', '--simultaneous'], /GONG-E353/],
+] as const)('gong compare chooses the method for %s', async ([, args, expected]) => {
+  expect((await gong(...args, '--dry-run')).stderr).toMatch(expected);
+});
+
 test('gong compare reads stored runs, and one run per variant is inconclusive', async () => {
   using run = await createSampleRunDirectory();
   using broken = await createSampleRunDirectory({ isStale: true });

@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -11,6 +12,10 @@ import { readSuite } from './suite.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../../..');
 const MANIFEST = readFileSync(path.join(ROOT, 'docs/guides/kubernetes-job.yaml'), 'utf8');
+const BENCH_MANIFEST = readFileSync(
+  path.join(ROOT, 'docs/guides/kubernetes-bench-job.yaml'),
+  'utf8',
+);
 
 /** Returns the schema violations and unknown fields that Kubernetes would reject. */
 function validateJob(manifest: string): readonly string[] {
@@ -45,8 +50,28 @@ function watch<T extends object>(value: T, fieldPath: string, unread: Set<string
   });
 }
 
-test('the Kubernetes Job in the manual matches the Job schema', () => {
-  expect(validateJob(MANIFEST)).toEqual([]);
+test('the Kubernetes Jobs in the manual match the Job schema', () => {
+  expect([MANIFEST, BENCH_MANIFEST].flatMap(validateJob)).toEqual([]);
+});
+
+test('the last pod of the benchmark Job plans the last shard', () => {
+  const start = Math.floor(Date.now() / 1000) + 180;
+  const { spec } = parse(BENCH_MANIFEST.replaceAll('UNIX_TIME', String(start))) as IJob;
+  const { command = [], env = [] } = spec?.template.spec?.containers[0] ?? {};
+  const program = `"${process.execPath}" src/cli/gong.mjs`;
+  const script = `${command[2]?.replace('node_modules/.bin/gong', program)} --dry-run`;
+  const variables = Object.fromEntries(env.map(({ name, value }) => [name, value]));
+  const { stderr } = spawnSync('sh', ['-c', script], {
+    cwd: ROOT,
+    encoding: 'utf8',
+    env: {
+      ...process.env,
+      ...variables,
+      JOB_COMPLETION_INDEX: String((spec?.completions ?? 0) - 1),
+    },
+  });
+  expect(stderr).toMatch(/shard +4 of 4/);
+  expect(stderr).toContain(new Date(1000 * start).toISOString());
 });
 
 test.each([

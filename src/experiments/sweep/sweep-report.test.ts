@@ -65,3 +65,20 @@ test('a combination with a high error rate, an inconclusive run or a failed thre
     'a run failed a threshold',
   ]);
 });
+
+test.for([
+  ['a clear lead', [10, 9.9, 5], 5, ['c']],
+  ['a lead of the reference', [5, 9.9, 10], 5, ['a']],
+  ['two equally good combinations', [10, 5, 5], 5, []],
+  ['a clear lead in only two repetitions', [10, 9.9, 5], 2, []],
+] as const)('the winner of a sweep with %s', ([, latencies, repetitions, winners]) => {
+  const runs = latencies.flatMap((ms, variant) =>
+    Array.from({ length: repetitions }, (_, i) => {
+      const p50 = 1e6 * ms * (1 + 0.05 * Math.sin(7 * i + 2 * variant));
+      return { ...run(variant, [0, 0, p50]), pair: i + 1, values: { p50, p99: p50 } };
+    }),
+  );
+  const names = ['a', 'b', 'c'].map((name) => ({ name, settings: name, load: '' }));
+  const report = buildCombinationReports(names, runs, defaultMetrics(false));
+  expect(report.filter(({ isWinner }) => isWinner).map(({ name }) => name)).toEqual(winners);
+});

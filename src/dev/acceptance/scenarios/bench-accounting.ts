@@ -219,9 +219,25 @@ function findTimingMismatches(
     .filter(({ outcome }) => outcome === 'succeeded')
     .toSorted((a, b) => a.endedMs - b.endedMs)
     .slice(figures.leadIn.succeeded)
-    .map(({ startedMs, endedMs }) => endedMs - startedMs)
-    .toSorted((a, b) => a - b);
-  const rows = (Object.keys(QUANTILES) as (keyof typeof QUANTILES)[]).map((name) => {
+    .map(({ startedMs, endedMs }) => endedMs - startedMs);
+  const all = [
+    {
+      text: `${figures.started} in the measurement (${inInterval})`,
+      isClose: Math.abs(figures.started / inInterval - 1) <= INTERVAL_COUNT_TOLERANCE,
+    },
+    ...comparePercentiles(figures, latenciesMs),
+  ];
+  print(`  Gong (log): ${all.map(({ text }) => text).join(', ')}`);
+  return all.filter(({ isClose }) => !isClose).map(({ text }) => `${text} is out of tolerance`);
+}
+
+/** Compares each percentile of a measurement with that of the logged latencies. */
+export function comparePercentiles(
+  figures: LoadMeasurement,
+  loggedMs: readonly number[],
+): readonly { readonly text: string; readonly isClose: boolean }[] {
+  const latenciesMs = loggedMs.toSorted((a, b) => a - b);
+  return (Object.keys(QUANTILES) as (keyof typeof QUANTILES)[]).map((name) => {
     const expected = latenciesMs[Math.ceil(QUANTILES[name] * latenciesMs.length) - 1] ?? NaN;
     const actual = figures.latency[`${name}Ns`] / 1e6;
     return {
@@ -231,15 +247,6 @@ function findTimingMismatches(
         Math.max(TIMING_TOLERANCE.ms, TIMING_TOLERANCE.share * expected),
     };
   });
-  const all = [
-    {
-      text: `${figures.started} in the measurement (${inInterval})`,
-      isClose: Math.abs(figures.started / inInterval - 1) <= INTERVAL_COUNT_TOLERANCE,
-    },
-    ...rows,
-  ];
-  print(`  Gong (log): ${all.map(({ text }) => text).join(', ')}`);
-  return all.filter(({ isClose }) => !isClose).map(({ text }) => `${text} is out of tolerance`);
 }
 
 /** In an open loop a request starts at its due time. No request arrives before that time. */
