@@ -1,10 +1,6 @@
 import { estimateCenter, intervalHalfWidth } from './center.ts';
 import { SIGNIFICANCE_LEVEL } from './comparison.ts';
-import {
-  describeMeasurement,
-  type LoadMeasurement,
-  type ThroughputKnee,
-} from './load-measurement.ts';
+import { describeLoad, type LoadMeasurement, type ThroughputKnee } from './load-measurement.ts';
 import { errorRateOf, sumCounts } from './operation-counts.ts';
 
 export interface BenchMeasurements {
@@ -31,7 +27,7 @@ export function groupMeasurements({
     ({ operation, connections, askedPerSecond }, i): MeasurementGroup => ({
       operation,
       connections,
-      name: describeMeasurement({ operation, connections, askedPerSecond }),
+      name: describeLoad({ operation, connections, askedPerSecond }),
       hasFixedRate: askedPerSecond !== null,
       repetitions: [figures[i]],
     }),

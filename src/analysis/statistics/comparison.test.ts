@@ -153,7 +153,7 @@ test.for([3, 5, 10])('intervals of two independent samples of %i cover the true 
   const found = Array.from({ length: 1000 }, () =>
     compareSamples(draw(10, 0.05), draw(13, 0.15), { precision: 0.05 }),
   );
-  const missed = share(found, ({ low, high }) => !(low! <= 1.3 && 1.3 <= high!));
+  const missed = share(found, ({ low, high }) => !((low ?? NaN) <= 1.3 && 1.3 <= (high ?? NaN)));
   expect(missed).toBeLessThan(0.07);
   expect(missed).toBeGreaterThan(0.01);
 });

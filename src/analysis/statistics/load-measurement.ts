@@ -104,14 +104,19 @@ export function deriveFigures(
   };
 }
 
-/** Formats a measurement's label, as in `write, connections 64, 200/s`. */
-export function describeMeasurement(
-  figures: Pick<LoadMeasurement, 'operation' | 'connections' | 'askedPerSecond' | 'repetition'>,
-): string {
-  const { operation, connections, askedPerSecond, repetition } = figures;
+type LoadFields = Pick<LoadMeasurement, 'operation' | 'connections' | 'askedPerSecond'>;
+
+/** Formats the label that all repetitions share, as in `write, connections 64, 200/s`. */
+export function describeLoad({ operation, connections, askedPerSecond }: LoadFields): string {
   const rate = askedPerSecond === null ? '' : `, ${askedPerSecond}/s`;
-  const number = repetition === undefined ? '' : `, repetition ${repetition}`;
-  return `${operation}, connections ${connections}${rate}${number}`;
+  return `${operation}, connections ${connections}${rate}`;
+}
+
+export function describeMeasurement(
+  figures: LoadFields & Pick<LoadMeasurement, 'repetition'>,
+): string {
+  const { repetition } = figures;
+  return `${describeLoad(figures)}${repetition === undefined ? '' : `, repetition ${repetition}`}`;
 }
 
 /** @param maxErrorRate - a fraction from 0 to 1 */

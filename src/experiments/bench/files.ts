@@ -2,7 +2,7 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Estimate, MeasurementSummary } from '../../analysis/statistics/bench-summary.ts';
 import { LatencyHistogram } from '../../analysis/statistics/latency.ts';
-import { describeMeasurement } from '../../analysis/statistics/load-measurement.ts';
+import { describeLoad } from '../../analysis/statistics/load-measurement.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { writeAtomically, writeJson } from '../../results/atomic-file.ts';
 import { makeDirectories } from '../../results/make-directories.ts';
@@ -31,7 +31,7 @@ async function saveHistograms(directory: string, { figures }: BenchJson): Promis
   } catch (cause) {
     throw makeFileWriteError(directory, cause);
   }
-  const loads = Map.groupBy(figures, ({ repetition: _, ...load }) => describeMeasurement(load));
+  const loads = Map.groupBy(figures, describeLoad);
   for (const [name, repetitions] of loads) {
     const latency = new LatencyHistogram();
     for (const { histogram } of repetitions) latency.merge(LatencyHistogram.decode(histogram));

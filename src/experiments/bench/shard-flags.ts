@@ -16,8 +16,6 @@ export interface ShardSettings {
 
 /** A start time that is further away is probably a mistake, such as a time of an earlier benchmark. */
 const START_DISTANCE_MS_MAX = { past: 10 * 60_000, future: 24 * 3_600_000 };
-const START_AT_EXAMPLE =
-  'for example --start-at "$(($(date +%s) + 60))", with the same value for every shard';
 
 /** @throws UserError (`usage`): GONG-E361 (shard), GONG-E316 (combination), GONG-E317 (time) */
 export function parseShardFlags(
@@ -59,10 +57,8 @@ function parseStartTime(text: string): number {
   const distance = ms < nowMs ? 'more than 10 minutes ago' : 'more than a day from now';
   throw usageError({
     code: 'GONG-E317',
-    what: Number.isNaN(ms)
-      ? `--start-at ${text} is not a time`
-      : `--start-at ${text} is ${distance}`,
+    what: `--start-at ${text} is ${Number.isNaN(ms) ? 'not a time' : distance}`,
     why: `the flag takes a Unix time in seconds, or an ISO 8601 time with a time zone; the time now is ${new Date(nowMs).toISOString()}`,
-    fix: START_AT_EXAMPLE,
+    fix: 'for example --start-at "$(($(date +%s) + 60))", with the same value for every shard',
   });
 }

@@ -41,9 +41,9 @@ test.for([
 
 test('a threshold fails if a measurement has no value for it', () => {
   const empty = {
-    ...FIGURES[0]!,
+    ...makeMeasurement(),
     perSecond: 0,
-    latency: { ...FIGURES[0]!.latency, count: 0, p99Ns: 0 },
+    latency: { ...makeMeasurement().latency, count: 0, p99Ns: 0 },
   };
   expect(evaluate('p99 < 1s', [empty, ...FIGURES.slice(1)])).toMatchObject({
     kept: false,

@@ -63,7 +63,7 @@ test.for([
   expect(measured.filter((_, i) => i % 2 === 1).map(({ side }) => 1 - side)).toEqual(firsts);
   expect(new Set(firsts).size).toBe(2);
   for (const [i, { atMs }] of measured.entries())
-    expect(atMs - measured[0]!.atMs).toBeCloseTo(i * spacingMs, -0.5);
+    expect(atMs - (measured[0]?.atMs ?? NaN)).toBeCloseTo(i * spacingMs, -0.5);
 });
 
 test('the warm-up lasts until the throughput stops growing, and reports if it never does', async () => {

@@ -29,8 +29,10 @@ export async function recordPair(
   const args = [
     GONG,
     ...'compare --nodes 3 --max-time 1ms --json'.split(' '),
-    ...['--target', TARGET, '--metric', metric, '--results-dir', results],
-    ...['--variant', `base: ${base}`, '--variant', `other: ${other}`],
+    `--target=${TARGET}`,
+    `--metric=${metric}`,
+    `--results-dir=${results}`,
+    ...[`base: ${base}`, `other: ${other}`].flatMap((variant) => ['--variant', variant]),
   ];
   const beganMs = performance.now();
   // One pair is never conclusive, so the command exits with 2.

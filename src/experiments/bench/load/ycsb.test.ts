@@ -1,3 +1,4 @@
+import { defined } from '../../../lib/assert.ts';
 import { expect, test } from 'vitest';
 import type { Client, Invocation } from '../../../contracts/client.ts';
 import { makeRandom } from '../../../lib/prng.ts';
@@ -5,6 +6,7 @@ import { YCSB_WORKLOADS, YcsbKeySpace } from './ycsb.ts';
 
 const DATA = { keys: 1000, distribution: 'zipfian', valueBytes: 8 } as const;
 const OPERATIONS = 4000;
+const workloadOf = (name: string) => defined(YCSB_WORKLOADS.get(name), name);
 const numberOf = ({ key = '' }: Invocation): number => Number(key.slice('bench-'.length));
 
 /** Performs a workload, and returns the requests that the store received. */
@@ -14,7 +16,7 @@ async function perform(name: string, space = new YcsbKeySpace(DATA)) {
     invoke: async (invocation) => (requests.push(invocation), { type: 'ok', value: null }),
     [Symbol.asyncDispose]: async () => {},
   };
-  const [client, draw] = [space.wrapClient(store), space.createSampler(YCSB_WORKLOADS.get(name)!)];
+  const [client, draw] = [space.wrapClient(store), space.createSampler(workloadOf(name))];
   const random = makeRandom(name);
   for (let i = 0; i < OPERATIONS; i++) await client.invoke(draw(random), 1e9);
   return requests;
@@ -40,15 +42,16 @@ test('ycsb-d inserts new keys across measurements, and prefers to read the newes
   const requests = [...(await perform('ycsb-d', space)), ...(await perform('ycsb-d', space))];
   let [newest, readsOfNewest] = [DATA.keys - 1, 0];
   for (const request of requests) {
-    if (request.f === 'write') expect(numberOf(request)).toBe(++newest);
-    else expect(numberOf(request)).toBeLessThanOrEqual(newest);
+    if (request.f === 'write') newest += 1;
+    const key = numberOf(request);
+    expect(request.f === 'write' ? key === newest : key <= newest).toBe(true);
     if (request.f === 'read' && numberOf(request) === newest) readsOfNewest += 1;
   }
   expect(readsOfNewest / requests.length).toBeGreaterThan(0.1);
 });
 
 test('ycsb-d reads no key whose insert is still in flight', () => {
-  const draw = new YcsbKeySpace(DATA).createSampler(YCSB_WORKLOADS.get('ycsb-d')!);
+  const draw = new YcsbKeySpace(DATA).createSampler(workloadOf('ycsb-d'));
   const random = makeRandom(1);
   const reads = Array.from({ length: OPERATIONS }, () => draw(random)).filter(
     ({ f }) => f === 'read',
@@ -62,6 +65,7 @@ test('ycsb-e scans 1 to 100 keys, and ycsb-f writes the key that it has read', a
     .map(({ value }) => Number(value));
   expect([Math.min(...lengths), Math.max(...lengths)]).toEqual([1, 100]);
   const requests = await perform('ycsb-f');
-  for (const [i, { f, key }] of requests.entries())
-    if (f === 'write') expect(requests[i - 1]).toMatchObject({ f: 'read', key });
+  const preceding = requests.filter((_, i) => requests[i + 1]?.f === 'write');
+  const writes = requests.filter(({ f }) => f === 'write');
+  expect(preceding).toMatchObject(writes.map(({ key }) => ({ f: 'read', key })));
 });
