@@ -16,6 +16,7 @@ export interface StoredBenchmark extends BenchMeasurements {
   /** These fields are absent in older results. */
   readonly thresholds?: readonly ThresholdResult[];
   readonly commit?: string | null;
+  readonly mergedFrom?: readonly string[];
 }
 
 /** Returns the header and one row for each load, with the intervals of repeated measurements. */

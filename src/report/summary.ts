@@ -176,7 +176,15 @@ function benchmarkSection(bench: StoredBenchmark): readonly string[] {
     '',
     ...markdownTable(header, rows.slice(0, TABLE_ROWS_MAX)),
     '',
-    `Measured: ${describeRepetitions(summaries)}.`,
+    'The rest of this summary describes the canary clients, whose history was checked.',
+    ...(bench.mergedFrom
+      ? [
+          `The table is the sum of ${plural(bench.mergedFrom.length, 'shard')}; the canary clients are those of one shard.`,
+        ]
+      : []),
+    ...(summaries.some(({ repetitions }) => repetitions > 1)
+      ? [`Measured: ${describeRepetitions(summaries)}.`]
+      : []),
     ...(bench.commit ? [`Commit: ${escapeMarkdown(bench.commit)}.`] : []),
   ];
 }

@@ -60,7 +60,7 @@ export function addSweepCommand(context: CommandContext): void {
     )
     .option(
       '--force',
-      'merge even if the shards come from different machine types, store builds or nightly runs',
+      'merge even if the shards come from different machine types, store builds, nightly runs or endpoints',
     )
     .option('--suite <name>', 'nightly suite to merge, if the directories contain several')
     .option(

@@ -12,6 +12,8 @@ export interface AddedShards {
   /** The measured operations that ended outside the time that all shards have in common. */
   readonly excluded: OperationCounts;
   readonly gateFailures: readonly SanityCheckFailure[];
+  /** One sentence for each measurement that a shard has shortened. */
+  readonly notes: readonly string[];
 }
 
 /** Adds the measurements of several shards. The connections and the requested rates add up too. */
@@ -19,6 +21,7 @@ export function addShardMeasurements(shards: readonly (readonly LoadMeasurement[
   const figures: LoadMeasurement[] = [];
   const excluded: OperationCounts[] = [];
   const disjoint: string[] = [];
+  const notes: string[] = [];
   for (const [name, parts] of Map.groupBy(shards.flat(), describeMeasurement)) {
     const series = parts.flatMap((part) => part.series ?? []);
     const common = series.length === shards.length ? addCommonTime(series) : undefined;
@@ -41,6 +44,12 @@ export function addShardMeasurements(shards: readonly (readonly LoadMeasurement[
     // The latencies by type have no time series.
     const { latencyByType: _, ...shared } = busiest;
     excluded.push(common.excluded);
+    if (common.excluded.started > 0) {
+      const longest = Math.max(...parts.map((part) => part.seconds));
+      notes.push(
+        `${name} on each shard: only ${seconds.toFixed(1)} s of ${longest.toFixed(1)} s are common to all shards, so the figures omit ${common.excluded.started} operations.`,
+      );
+    }
     figures.push({
       ...shared,
       connections: busiest.connections * parts.length,
@@ -65,6 +74,7 @@ export function addShardMeasurements(shards: readonly (readonly LoadMeasurement[
   };
   return {
     figures,
+    notes,
     excluded: sumCounts(excluded),
     gateFailures: disjoint.length > 0 ? [failure] : [],
   };

@@ -85,6 +85,7 @@ test('a broken threshold exits 3 after all repetitions, and gong compare reads t
     exit: 2,
     primary: { metric: 'rate: ycsb-f, connections 2', answer: 'cannot tell' },
     variants: [{ runs: 1 }, { runs: 2 }],
+    reasons: [{ exit: 2 }],
   });
 });
 

@@ -27,6 +27,7 @@ import { BENCH_SCHEMA_VERSION, type BenchResults } from './document.ts';
 import { checkErrorRate, checkLoadPhase } from './error-rate.ts';
 import { OPERATION_TIMEOUT_NS } from './load/ledger.ts';
 import type { BenchResultsAccumulator } from './load/matrix.ts';
+import { checkSchedule } from './load/schedule.ts';
 import { runAllMeasurements } from './measure-all.ts';
 import { reportBench } from './report.ts';
 import { describeBenchPlan } from './text.ts';
@@ -114,7 +115,13 @@ async function runRepetition(
   if (repetitions > 1) log(`repetition ${number} of ${repetitions}\n`);
   const clock = systemClock();
   const unmeasured = new OperationCounter(OPERATION_TIMEOUT_NS);
-  const measured: BenchResultsAccumulator = { figures: [], knees: [], unmeasured, loadPhase: null };
+  const measured: BenchResultsAccumulator = {
+    figures: [],
+    knees: [],
+    unmeasured,
+    loadPhase: null,
+    readyMs: 0,
+  };
   const load = { config, paths, clock, log, measured };
   const hooks: RunHooks = {
     nemeses: new Map(),
@@ -128,8 +135,9 @@ async function runRepetition(
     hooks,
     view: QUIET_PROGRESS_VIEW,
   });
+  const { readyMs, ...collected } = measured;
   const results = addRepetition(previous?.results, repetitions > 1 ? number : undefined, {
-    ...measured,
+    ...collected,
     unmeasured: unmeasured.counts(),
     canaries: config.canaryCounts(),
   });
@@ -146,7 +154,11 @@ async function runRepetition(
     flags,
     time: clock.now(),
     facts: collectRunFacts({ ...outcome, errors, exit: known, isInterrupted: interrupted }),
-    gateFailures: listFailedGates(config, results, !interrupted && errors.length === 0),
+    gateFailures: listFailedGates(
+      config,
+      results,
+      interrupted || errors.length > 0 ? undefined : readyMs,
+    ),
     thresholds: shard === undefined ? config.thresholds : [],
     hasSuccessor: number < repetitions,
     notes: [
@@ -212,25 +224,20 @@ async function adoptEarlierRepetitions(
   }
 }
 
-/** @param isFinished - false if an interruption or an error explains missing measurements */
+/** @param readyMs - undefined if an interruption or an error explains missing measurements */
 function listFailedGates(
   config: BenchConfig,
   results: BenchResults,
-  isFinished: boolean,
+  readyMs: number | undefined,
 ): readonly SanityCheckFailure[] {
-  const { maxErrorRate, knee, startAtMs, operations, connections } = config;
-  const planned = operations.length * connections.length;
-  const missed = startAtMs === undefined || !isFinished ? 0 : planned - results.figures.length;
-  const late = {
-    gate: 'bench-schedule',
-    sentence:
-      `This process was too late for ${missed} of its ${planned} scheduled measurements. ` +
-      'Choose a later --start-at, so that the initial writes are done by then, and check for stalls',
-  };
+  const { maxErrorRate, knee, startAtMs, operations, connections, measuredMs } = config;
+  const count = operations.length * connections.length;
   return [
     checkErrorRate(results, { maxErrorRate, isKneeSearch: knee !== undefined }),
     checkLoadPhase(results, maxErrorRate),
-    missed > 0 ? late : undefined,
+    startAtMs === undefined || readyMs === undefined
+      ? undefined
+      : checkSchedule(results.figures, { count, measuredMs, readyMs }),
   ].filter((failure) => failure !== undefined);
 }
 

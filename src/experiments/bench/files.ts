@@ -78,6 +78,6 @@ function toGithubEntry(
   if (estimate === null) return [];
   const scale = (value: number): number => Number((value / divisor).toFixed(3));
   const { value, low, high } = estimate;
-  const range = low === null || high === null ? {} : { range: `± ${scale((high - low) / 2)}` };
+  const range = low === null || high === null ? {} : { range: `${scale(low)} to ${scale(high)}` };
   return [{ name, unit, value: scale(value), ...range }];
 }

@@ -3,7 +3,7 @@ import { type BenchResultsAccumulator, measureMatrix } from './load/matrix.ts';
 import { LoadGeneratorProcess } from './load/load-process.ts';
 import { captureCannedResponses, populateKeys, type PrepareOptions } from './load/prepare.ts';
 import { sleepUnlessAborted } from './load/load-timing.ts';
-import { LoadSchedule } from './load/schedule.ts';
+import { LoadSchedule, PREPARATION_MS } from './load/schedule.ts';
 import { BenchCluster } from './load/store.ts';
 import { YcsbKeySpace } from './load/ycsb.ts';
 import type { Clock } from '../../contracts/clock.ts';
@@ -24,9 +24,6 @@ import { formatProgressLine } from './text.ts';
 
 /** The time to open connections and fill buffers before each measurement. */
 export const MEASUREMENT_LEAD_IN_MS = 300;
-
-/** The time to find the leader and prepare the requests before a scheduled start. */
-const PREPARATION_MS = 2000;
 
 /** The minimum run time of the canary clients, so that their verdict is meaningful. */
 const CANARY_DURATION_NS_MIN = 6 * SECOND;
@@ -65,6 +62,7 @@ export async function runAllMeasurements(
   }
   const sender = owned.use(new LoadGeneratorProcess());
   await sender.ready;
+  measured.readyMs = Date.now();
   if (startAtMs !== undefined) await waitForStart(startAtMs, { config, log }, signal);
   if (warmUpMs > 0) log('warming up\n');
   await measureMatrix({

@@ -68,6 +68,7 @@ export async function mergeBenchShards(
   const shards = await readShards(directories);
   const first = defined(shards[0], 'a directory without shards was accepted');
   requireOneBenchmark(first, shards);
+  if (flags.force !== true) requireOneCluster(first, shards);
   const finished = shards.filter(({ json }) => !json.interrupted);
   const exits = shards.map(({ json }) =>
     isRetryableExit(json.exit) ? EXIT.infrastructure : json.exit,
@@ -92,7 +93,9 @@ export async function mergeBenchShards(
   const errors = finished.length < first.count ? [missingShardsError(first.count, finished)] : [];
   printErrors(errors, { paths, flags });
   const all = shards.map(({ json }) => json);
-  const { figures, excluded, gateFailures } = addShardMeasurements(all.map((one) => one.figures));
+  const { figures, excluded, gateFailures, notes } = addShardMeasurements(
+    all.map((one) => one.figures),
+  );
   const { maxErrorRate } = first.json;
   const tooManyErrors = checkErrorRate(
     { figures, knees: [] },
@@ -119,6 +122,7 @@ export async function mergeBenchShards(
     thresholds: parseBenchThresholds([...texts], first.manifest.config['operations'] as string[]),
     notes: [
       `This verdict is that of shard ${worst.index}.`,
+      ...notes,
       ...shards.map(
         ({ index, json, directory }) =>
           `shard ${index}: exit ${json.exit} (${exitCodeName(json.exit)}), ${escapeToOneLine(directory)}`,
@@ -194,6 +198,23 @@ function requireOneBenchmark(first: StoredShard, shards: readonly StoredShard[])
       fix: 'pass each shard of one benchmark once; all shards need the same options except --shard',
     });
   }
+}
+
+function requireOneCluster(first: StoredShard, shards: readonly StoredShard[]): void {
+  const endpointsOf = ({ manifest }: StoredShard): readonly string[] =>
+    String(manifest.config['endpoints'])
+      .split(',')
+      .map((url) => url.trim());
+  const other = shards.find(
+    (shard) => !endpointsOf(shard).some((url) => endpointsOf(first).includes(url)),
+  );
+  if (other === undefined) return;
+  throw usageError({
+    code: 'GONG-E321',
+    what: `${first.directory} and ${other.directory} may have loaded different clusters`,
+    why: `their endpoints have no URL in common: ${endpointsOf(first).join(', ')} and ${endpointsOf(other).join(', ')}`,
+    fix: 'pass --force if these URLs belong to one cluster',
+  });
 }
 
 function missingShardsError(count: number, finished: readonly StoredShard[]): UserError {

@@ -241,7 +241,7 @@ function explainBottleneck(figures: LoadMeasurement): string {
     case 'server':
       return `the server is saturated: a thread of ${limit.node} is always busy`;
     case 'machine':
-      return 'the machine is saturated: all cores are in use';
+      return 'the machine is saturated: this or other programs use all cores';
     case 'waiting':
       if (fellBehindTargetRate(figures)) {
         return (

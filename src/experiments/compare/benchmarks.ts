@@ -4,7 +4,7 @@ import {
 } from '../../analysis/statistics/bench-summary.ts';
 import { median } from '../../analysis/statistics/center.ts';
 import { compareSamples, SIGNIFICANCE_LEVEL } from '../../analysis/statistics/comparison.ts';
-import { sumCounts } from '../../analysis/statistics/operation-counts.ts';
+import { type OperationCounts, sumCounts } from '../../analysis/statistics/operation-counts.ts';
 import { ANY_OPERATION_WILDCARD, parseMetric } from '../../harness/threshold.ts';
 import { defined } from '../../lib/assert.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
@@ -24,6 +24,8 @@ import {
   metricValues,
   runsOfVariant,
 } from './comparison-report.ts';
+import { failsMoreOften } from './error-rate.ts';
+import type { StopReason } from './result.ts';
 import { type MetricDefinition, metricFloor, toComparedMetric } from './metrics.ts';
 
 const f = ANY_OPERATION_WILDCARD;
@@ -37,6 +39,12 @@ const ANSWERS_BY_PRECEDENCE: readonly ComparisonVerdict[] = [
   'better',
   'no difference',
 ];
+
+const NO_INTERVAL = { low: null, high: null, answer: 'unknown', isDone: false } as const;
+
+interface Repetition extends MeasuredRun {
+  readonly countsByLoad: ReadonlyMap<string, OperationCounts | undefined>;
+}
 
 interface StoredBench {
   readonly directory: string;
@@ -55,8 +63,7 @@ interface LoadMetric {
 export interface BenchmarkComparison {
   readonly runs: readonly MeasuredRun[];
   readonly report: MetricComparisonSet;
-  /** The number of loads that take part in the decision. */
-  readonly loads: number;
+  readonly ending: StopReason;
   /** The commits of each side. */
   readonly commits: readonly (readonly string[])[];
 }
@@ -75,9 +82,7 @@ export async function compareBenchmarks(
     readonly isForced: boolean;
   },
 ): Promise<BenchmarkComparison> {
-  const sides = await Promise.all(
-    directories.map((side) => Promise.all(side.map(readStoredBench))),
-  );
+  const sides = await Promise.all(directories.map(readSide));
   const [base = [], other = []] = sides.map((side) => side.flatMap(({ groups }) => groups));
   const isIn = (groups: readonly MeasurementGroup[]) => (one: MeasurementGroup) =>
     groups.some(({ name }) => name === one.name);
@@ -86,11 +91,19 @@ export async function compareBenchmarks(
     [...new Map(all.map((one) => [one.name, one])).values()],
     options.metric,
   );
-  const runs: MeasuredRun[] = [];
+  const repetitions: Repetition[] = [];
   for (const [variant, side] of sides.entries()) {
     const rows = (await Promise.all(side.map((bench) => listRepetitions(bench, metrics)))).flat();
-    runs.push(...rows.map((row, i) => ({ ...row, variant, pair: i + 1 })));
+    repetitions.push(...rows.map((row, i) => ({ ...row, variant, pair: i + 1 })));
   }
+  // The many operations of a fast load must not dilute the errors of a slow one.
+  const errorsOf = metrics
+    .map(({ load }) => load)
+    .find((load) => {
+      const counted = withCountsOf(repetitions, load);
+      return failsMoreOften(runsOfVariant(counted, 1), runsOfVariant(counted, 0));
+    });
+  const runs = withCountsOf(repetitions, errorsOf);
   const loads = metrics.filter(({ isDeciding }) => isDeciding).length;
   const compared = metrics.map(({ definition: metric, isDeciding }) => {
     const [first = [], second = []] = [0, 1].map((i) =>
@@ -99,13 +112,25 @@ export async function compareBenchmarks(
     const alpha = SIGNIFICANCE_LEVEL / (isDeciding ? loads : metrics.length - loads);
     const settings = { precision: options.precision, alpha, floor: metricFloor(metric) };
     const medians = [median(first), median(second)] as const;
-    return { metric, medians, comparison: compareSamples(first, second, settings) };
+    const comparison = compareSamples(first, second, settings);
+    // A repetition lacks a value because it failed, so the others are not a random sample.
+    const isComplete = first.length + second.length === runs.length;
+    return {
+      metric,
+      medians,
+      comparison: isComplete ? comparison : { ...comparison, ...NO_INTERVAL },
+    };
   });
   const deciding = compared.filter((_, i) => metrics[i]?.isDeciding);
   const primary = defined(deciding.toSorted(compareSeverity)[0], 'no metric decides');
   const others = compared.filter((one) => one !== primary).map(asSecondary);
   const commits = sides.map((side) => [...new Set(side.flatMap(({ json }) => json.commit ?? []))]);
-  return { runs, report: { primary, others, disturbed: [] }, loads, commits };
+  return {
+    runs,
+    report: { primary, others, disturbed: [] },
+    ending: { type: 'benchmarks', loads, errorsOf },
+    commits,
+  };
 }
 
 function compareSeverity(a: MetricComparison, b: MetricComparison): number {
@@ -116,9 +141,36 @@ function compareSeverity(a: MetricComparison, b: MetricComparison): number {
   return rank(a) - rank(b) || size(b) - size(a);
 }
 
-async function readStoredBench(directory: string): Promise<StoredBench> {
-  const json = await readBenchJson(runPaths(directory));
-  return { directory, json, groups: groupMeasurements(json) };
+/** Counts the operations of one load, or by default those of all loads. */
+function withCountsOf(
+  repetitions: readonly Repetition[],
+  load: string | undefined,
+): readonly MeasuredRun[] {
+  return repetitions.map(({ countsByLoad, ...run }) => ({
+    ...run,
+    operations: sumCounts(
+      [...countsByLoad].flatMap(([name, counts]) => (name === (load ?? name) && counts) || []),
+    ),
+  }));
+}
+
+/** Reads each benchmark once. Two merges of the same shards, or two copies, are one sample. */
+async function readSide(directories: readonly string[]): Promise<readonly StoredBench[]> {
+  const byStart = new Map<number | string, StoredBench>();
+  for (const directory of directories) {
+    const json = await readBenchJson(runPaths(directory));
+    if (json.shard && json.shard.count > 1) {
+      throw usageError({
+        code: 'GONG-E350',
+        what: `${directory} is only one shard of a benchmark`,
+        why: 'the shards of a benchmark are parts of one load, not repetitions',
+        fix: 'add the shards with gong merge, and compare the merged results',
+      });
+    }
+    const start = json.figures[0]?.series?.startMs ?? directory;
+    byStart.set(start, { directory, json, groups: groupMeasurements(json) });
+  }
+  return [...byStart.values()];
 }
 
 /** By default, the median latency decides at a fixed rate, and the throughput otherwise. */
@@ -171,9 +223,11 @@ function parseBenchMetric(text: string, operations: readonly string[]): BenchMet
 async function listRepetitions(
   { directory, json, groups }: StoredBench,
   metrics: readonly LoadMetric[],
-): Promise<readonly Omit<MeasuredRun, 'variant' | 'pair'>[]> {
+): Promise<readonly Omit<Repetition, 'variant' | 'pair'>[]> {
   const record = await readRunRecord(directory);
-  const { why = null } = await summarizeRun(record, { honorsPromise: false, exit: json.exit });
+  // A broken threshold judges the figures of a benchmark, but does not make them invalid.
+  const exit = json.exit === EXIT.thresholdBroken ? EXIT.pass : json.exit;
+  const { why = null } = await summarizeRun(record, { honorsPromise: false, exit });
   const count = Math.max(1, ...groups.map(({ repetitions }) => repetitions.length));
   return Array.from({ length: count }, (_, i) => {
     const isLast = i === count - 1;
@@ -187,11 +241,11 @@ async function listRepetitions(
       seed: json.seed,
       directory,
       startedAt: record.manifest?.startedAt ?? null,
-      exit: isLast ? json.exit : EXIT.pass,
+      exit: isLast ? exit : EXIT.pass,
       kept: typeof valid === 'boolean' ? valid : null,
       values: Object.fromEntries(values),
-      why: isLast ? why : null,
-      operations: sumCounts(groups.flatMap(({ repetitions }) => repetitions[i] ?? [])),
+      why: isLast && exit !== EXIT.pass ? why : null,
+      countsByLoad: new Map(groups.map(({ name, repetitions }) => [name, repetitions[i]])),
       program: formatProgram({ target: json.target, program: json.program ?? null }),
     };
   });

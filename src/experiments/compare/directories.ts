@@ -57,7 +57,7 @@ export async function compareDirectories(
   if (manifests.every(({ workload }) => workload === BENCH_WORKLOAD_NAME)) {
     const pathsOf = ({ runs }: NamedRunDirectories) => runs.map(({ directory }) => directory);
     const options = { metric: flags.metric, precision, isForced: flags.force === true };
-    const { commits, loads, ...compared } = await compareBenchmarks(
+    const { commits, ...compared } = await compareBenchmarks(
       [pathsOf(groups[0]), pathsOf(groups[1])],
       options,
     );
@@ -66,7 +66,6 @@ export async function compareDirectories(
       ...shared,
       ...compared,
       names,
-      ending: { type: 'benchmarks', loads },
       method: 'sequential',
     };
   }

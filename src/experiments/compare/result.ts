@@ -28,8 +28,8 @@ export type StopReason =
   | { readonly type: 'interrupted' }
   /** All stored runs were used. */
   | { readonly type: 'all-read' }
-  /** Stored benchmarks were compared, and the worst of this many measurements decided. */
-  | { readonly type: 'benchmarks'; readonly loads: number }
+  /** Stored benchmarks were compared. `errorsOf` names the load to which the error rates are limited. */
+  | { readonly type: 'benchmarks'; readonly loads: number; readonly errorsOf: string | undefined }
   /** The runs of this variant keep failing. */
   | { readonly type: 'failed'; readonly variant: number };
 
@@ -174,9 +174,15 @@ function describeStopReason({ ending, report, precision, names, unit }: Comparis
         ? 'only one run of each variant: more runs are needed'
         : `compared all ${counted}`;
     case 'benchmarks':
-      return pairs < INTERVAL_SAMPLES_MIN
-        ? `an interval needs ${INTERVAL_SAMPLES_MIN} repetitions on each side: run gong bench with --repeat`
-        : `${ending.loads === 1 ? '' : `the worst of ${ending.loads} measurements decides; `}a change of the machine between the benchmarks is part of the difference`;
+      return [
+        report.primary.comparison.low === null &&
+          `an interval needs a value from every repetition, and ${INTERVAL_SAMPLES_MIN} repetitions on each side (gong bench --repeat)`,
+        ending.loads > 1 && `the worst of ${ending.loads} measurements decides`,
+        ending.errorsOf !== undefined && `the error rates are those of ${ending.errorsOf}`,
+        'a change of the machine between the benchmarks is part of the difference',
+      ]
+        .filter((part) => part !== false)
+        .join('; ');
     case 'failed':
       return `stopped after ${counted}: the runs of ${names[ending.variant] ?? ''} keep failing`;
     default:

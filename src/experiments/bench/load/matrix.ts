@@ -15,6 +15,8 @@ export interface BenchResultsAccumulator {
   /** Counts the operations that belong to no reported measurement, such as those of the warm-up. */
   readonly unmeasured: OperationCounter;
   loadPhase: LoadPhase | null;
+  /** The Unix time at which the process was ready to start its first load. */
+  readyMs: number;
 }
 
 export interface MatrixOptions

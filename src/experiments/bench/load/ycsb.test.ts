@@ -69,3 +69,15 @@ test('ycsb-e scans 1 to 100 keys, and ycsb-f writes the key that it has read', a
   const writes = requests.filter(({ f }) => f === 'write');
   expect(preceding).toMatchObject(writes.map(({ key }) => ({ f: 'read', key })));
 });
+
+test.for([
+  [['a'], 'ok'],
+  [[], 'fail'],
+  [null, 'fail'],
+] as const)('a scan that returns %j counts as %s', async ([value, type]) => {
+  const client = new YcsbKeySpace(DATA).wrapClient({
+    invoke: async () => ({ type: 'ok', value }),
+    [Symbol.asyncDispose]: async () => {},
+  });
+  expect(await client.invoke({ f: 'scan', key: 'bench-1', value: 5 }, 1e9)).toMatchObject({ type });
+});

@@ -66,7 +66,8 @@ export class YcsbKeySpace {
   wrapClient(client: Client): Client {
     const invoke = async (invocation: Invocation, deadlineNs: number): Promise<Completion> => {
       const { f, key = '' } = invocation;
-      if (f === 'read' || f === 'scan') return client.invoke(invocation, deadlineNs);
+      if (f === 'read') return client.invoke(invocation, deadlineNs);
+      if (f === 'scan') return requireScannedValues(await client.invoke(invocation, deadlineNs));
       let leftNs = deadlineNs;
       if (f === 'read-modify-write') {
         const beganMs = performance.now();
@@ -87,4 +88,13 @@ export class YcsbKeySpace {
     this.#inserting.set(key, this.#allocated++);
     return key;
   }
+}
+
+/** A scan starts at a key that exists, so a result without values is an error. */
+function requireScannedValues(completion: Completion): Completion {
+  if (completion.type !== 'ok') return completion;
+  const hasValues = Array.isArray(completion.value) && completion.value.length > 0;
+  return hasValues
+    ? completion
+    : { type: 'fail', error: 'the scan did not return a list of values' };
 }
