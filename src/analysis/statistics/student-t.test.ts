@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { studentCriticalValue } from './student-t.ts';
 
-// Source: NIST/SEMATECH e-Handbook of Statistical Methods, section 1.3.6.7.2.
+// These are the two-sided values of the standard tables.
 test.for([
   [1, 0.05, 12.706],
   [2, 0.05, 4.303],

@@ -70,7 +70,8 @@ export async function runAllMeasurements(
     ...prepared,
     sender,
     ycsb: new YcsbKeySpace(data),
-    schedule: startAtMs === undefined ? undefined : new LoadSchedule(startAtMs),
+    schedule:
+      startAtMs === undefined ? undefined : new LoadSchedule(startAtMs, staggerMsOf(config)),
     seed: run.seed,
     ceilingUrl,
     leadInMs: MEASUREMENT_LEAD_IN_MS,
@@ -82,6 +83,11 @@ export async function runAllMeasurements(
   });
   const missingNs = CANARY_FULL_RATE_NS_MIN - operations.length * warmUpMs * MILLISECOND;
   await clock.sleep(Math.max(0, missingNs, beganNs + CANARY_DURATION_NS_MIN - clock.now()), signal);
+}
+
+/** Spreads the shards of an open loop evenly over the period between two requests. */
+function staggerMsOf({ shard, ratePerSecond = Infinity }: BenchConfig): number {
+  return shard === undefined ? 0 : (1000 / ratePerSecond) * ((shard.index - 1) / shard.count);
 }
 
 async function waitForStart(

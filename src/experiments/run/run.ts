@@ -348,6 +348,7 @@ async function executeOnCluster(
           signal,
           print,
           hasViolation,
+          isSimultaneous: hooks.loadController !== undefined,
         });
         return cluster;
       },

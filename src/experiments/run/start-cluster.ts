@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { createRunId } from '../../clusters/docker/labels.ts';
@@ -34,6 +35,7 @@ export interface StartClusterOptions {
   readonly print: (text: string) => void;
   /** Returns whether the background checker has found a violation. */
   readonly hasViolation?: () => boolean;
+  readonly isSimultaneous?: boolean;
 }
 
 /** Starts or connects to the cluster, and attaches the fault scripts of the plan. */
@@ -88,7 +90,10 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
       logDir: paths.logsDir,
       archiveDir: shouldArchiveData(config) ? paths.archiveDir : undefined,
       settings,
-      clusterId: createRunId(seed),
+      // The runs of a simultaneous pair have the same seed and the same process.
+      clusterId: createRunId(
+        parts.isSimultaneous ? `${randomBytes(3).toString('hex')}-${seed}` : seed,
+      ),
       uses,
       // A user's store may use any port and protocol, but only proxies can delay traffic.
       filtersPackets: config.checksSetup && !config.plan.some(({ kind }) => kind === 'slow'),

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import { existsSync, globSync } from 'node:fs';
 import {
   appendFile,
@@ -91,7 +91,7 @@ async function buildCachedPackagesLayer(
   await linkBusyboxApplets(to);
   await mkdir(path.dirname(cachedFile), { recursive: true });
   // Concurrent builds write identical bytes, so it does not matter which rename wins.
-  const unfinished = `${cachedFile}.${process.pid}`;
+  const unfinished = `${cachedFile}.${randomUUID()}`;
   try {
     await packLayer(to, unfinished);
     await rename(unfinished, cachedFile);

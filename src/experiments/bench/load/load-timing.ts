@@ -34,9 +34,10 @@ export async function runMeasuredInterval(
     interval.planInterval(Date.now(), measuredMs, 0);
     await sleepUnlessAborted(measuredMs, signal);
   } else {
-    // A late load skips whole steps, so that its time series stays aligned with the schedule.
+    // A late load still needs its lead-in. It skips whole steps, so that its series stays aligned.
     const [nowMs, stepMs] = [Date.now(), chooseSeriesStepMs(measuredMs)];
-    const skippedMs = Math.max(0, Math.ceil((nowMs - startAtMs) / stepMs) * stepMs);
+    const skippedMs =
+      nowMs <= startAtMs ? 0 : Math.ceil((nowMs + leadInMs - startAtMs) / stepMs) * stepMs;
     const startMs = startAtMs + skippedMs;
     interval.planInterval(startMs, Math.max(0, measuredMs - skippedMs), startMs - nowMs);
     await sleepUnlessAborted(startMs - nowMs, signal);

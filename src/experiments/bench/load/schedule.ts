@@ -12,11 +12,16 @@ const PAUSE_MS = 500;
 
 /** Assigns wall-clock times to consecutive loads, so that several machines agree without communication. */
 export class LoadSchedule {
+  readonly #staggerMs: number;
   #nextMs: number;
 
-  /** @param startAtMs - the Unix time at which the first load starts */
-  constructor(startAtMs: number) {
+  /**
+   * @param startAtMs - the Unix time at which the first load starts
+   * @param staggerMs - delays each lead-in, so that the requests of open loops do not coincide
+   */
+  constructor(startAtMs: number, staggerMs = 0) {
     this.#nextMs = startAtMs;
+    this.#staggerMs = Math.min(staggerMs, SCHEDULED_LEAD_IN_MS / 2);
   }
 
   /** Reserves the time of the next load. `startAtMs` is the start of its measured interval. */
@@ -27,7 +32,7 @@ export class LoadSchedule {
     const leadInMs = hasLeadIn ? SCHEDULED_LEAD_IN_MS : 0;
     const startAtMs = this.#nextMs + leadInMs;
     this.#nextMs = Math.ceil(startAtMs + measuredMs + PAUSE_MS);
-    return { startAtMs, leadInMs };
+    return { startAtMs, leadInMs: hasLeadIn ? leadInMs - this.#staggerMs : 0 };
   }
 }
 
@@ -43,7 +48,7 @@ export function checkSchedule(
 ): SanityCheckFailure | undefined {
   const { count, measuredMs, readyMs } = plan;
   const valid = figures.filter(({ seconds, series }) => {
-    const isLateStart = (series?.startMs ?? 0) <= readyMs + PREPARATION_MS;
+    const isLateStart = (series?.startMs ?? 0) <= readyMs + PREPARATION_MS + SCHEDULED_LEAD_IN_MS;
     return seconds >= ((isLateStart ? MEASURED_SHARE_MIN : 1) * measuredMs) / 1000;
   });
   if (valid.length === count) return undefined;
