@@ -40,7 +40,7 @@ const share = <T>(all: readonly T[], is: (one: T) => boolean): number =>
 
 test('testing after every pair reports identical variants as different in under 6 % of trials', () => {
   const random = makeRandom(1);
-  const found = Array.from({ length: 300 }, () => measure(drawPairs(random, 60, 1, 0.1), 0.05));
+  const found = Array.from({ length: 300 }, () => measure(drawPairs(random, 60, 1, 0.08), 0.05));
   expect(share(found, ({ answer }) => answer === 'greater' || answer === 'less')).toBeLessThan(
     0.06,
   );

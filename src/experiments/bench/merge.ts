@@ -202,9 +202,9 @@ function requireOneBenchmark(first: StoredShard, shards: readonly StoredShard[])
 
 function requireOneCluster(first: StoredShard, shards: readonly StoredShard[]): void {
   const endpointsOf = ({ manifest }: StoredShard): readonly string[] =>
-    String(manifest.config['endpoints'])
-      .split(',')
-      .map((url) => url.trim());
+    [manifest.config['endpoints']]
+      .flat()
+      .flatMap((urls) => (typeof urls === 'string' ? urls.split(/\s*,\s*/) : []));
   const other = shards.find(
     (shard) => !endpointsOf(shard).some((url) => endpointsOf(first).includes(url)),
   );
