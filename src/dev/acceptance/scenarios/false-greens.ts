@@ -27,7 +27,7 @@ const EXPECTED_SCRIPT_RESULTS: Readonly<Record<string, ExpectedScriptResult>> = 
   'compare-errors': {
     exits: [4],
     shows: [/fail more often/],
-    lacks: /against sound: better|not significant/,
+    lacks: /against sound: better|median latency.*not significant/,
   },
   'compare-tail': {
     exits: [0],
