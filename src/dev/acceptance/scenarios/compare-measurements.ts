@@ -26,7 +26,7 @@ const FSYNC = {
   metric: 'p50',
 };
 const MORE_NODES = '--nodes 7';
-const FREQUENT_SNAPSHOTS = 'raft.snapshotThreshold=20';
+const FREQUENT_SNAPSHOTS = 'raft.snapshotThreshold=100';
 
 /** Runs `gong compare`. Every history must pass its check. */
 async function compare(
