@@ -30,9 +30,12 @@ export async function openPage(browser: Browser, url: string): Promise<BrowserPa
     if (!request.url().startsWith(url)) problems.push(`requested ${request.url()}`);
   });
   await page.goto(url);
-  // The charts draw in the first frame.
-  await page.evaluate(
-    'new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))',
-  );
+  await waitForCharts(page);
   return { page, problems, [Symbol.asyncDispose]: () => page.close() };
+}
+
+/** Waits for three frames: a chart notices a new size in one frame, and is drawn in the next. */
+export async function waitForCharts(page: Page): Promise<void> {
+  for (let frame = 0; frame < 3; frame++)
+    await page.evaluate('new Promise((done) => requestAnimationFrame(done))');
 }

@@ -1,6 +1,6 @@
 import type uPlot from 'uplot';
 import { readCssColourVariable } from './theme.ts';
-import { formatDuration } from '../../lib/duration.ts';
+import { formatDurationTick, logarithmicTicks } from './scale.ts';
 
 const AXIS_FONT = '12px system-ui, sans-serif';
 /** All charts use the same left margin, so that their time axes line up. */
@@ -44,19 +44,4 @@ export function logarithmicAxes(): uPlot.Axis[] {
     grid: { stroke: () => readCssColourVariable('rule'), width: 1, filter: (_, splits) => splits },
     values: (_, splits) => splits.map((ns) => (ns === null ? '' : formatDurationTick(ns))),
   });
-}
-
-/** Returns ticks at powers of ten, plus intermediate ticks if the range is small. */
-function logarithmicTicks(min: number, max: number): number[] {
-  const first = Math.floor(Math.log10(min));
-  const length = Math.floor(Math.log10(max)) - first + 1;
-  const steps = max / min > 100 ? [1] : [1, 2, 5];
-  return Array.from({ length }, (_, i) => steps.map((step) => step * 10 ** (first + i)))
-    .flat()
-    .filter((ns) => ns >= min && ns <= max);
-}
-
-/** Formats a duration without trailing zeros: `10 ms` instead of `10.0 ms`. */
-function formatDurationTick(ns: number): string {
-  return formatDuration(ns).replace(/\.?0+(?= )/, (zeros) => (zeros.startsWith('.') ? '' : zeros));
 }

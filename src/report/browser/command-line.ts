@@ -1,8 +1,12 @@
 import { createButton, createHtmlElement } from './dom.ts';
 
-/** Renders a command with a copy button, which only selects it without clipboard access. */
 export function renderCopyableCommand(command: string): HTMLElement {
-  const code = createHtmlElement('code', {}, command);
+  return createHtmlElement('div', { class: 'command' }, createHtmlElement('code', {}, command));
+}
+
+/** Adds a button that copies a command. Without clipboard access, the button only selects it. */
+export function addCopyButton(code: HTMLElement): void {
+  const command = code.textContent;
   const copy = createButton('Copy', `Copy the command: ${command.slice(0, 80)}`, () => {
     getSelection()?.selectAllChildren(code);
     navigator.clipboard?.writeText(command).then(
@@ -10,5 +14,5 @@ export function renderCopyableCommand(command: string): HTMLElement {
       () => (copy.textContent = 'Selected'),
     );
   });
-  return createHtmlElement('div', { class: 'command' }, code, copy);
+  code.after(copy);
 }

@@ -49,6 +49,13 @@ export interface SideBySideRun extends Pick<PageData, 'headline' | 'tone' | 'fac
 
 export type VerdictSeverity = 'good' | 'bad' | 'doubt';
 
+/** Each tone also has a symbol, for readers who cannot distinguish the colours. */
+export const SEVERITY_SYMBOLS: Readonly<Record<VerdictSeverity, string>> = {
+  good: '✓',
+  bad: '✕',
+  doubt: '?',
+};
+
 export interface ViolationFaqEntry {
   readonly question: string;
   readonly answer: readonly string[];

@@ -1,3 +1,6 @@
+import { addCopyButton } from './command-line.ts';
+import { makeTableSortable } from './sortable-table.ts';
+import { drawEmbeddedChart } from './svg-chart.ts';
 import type { ChartData, PageData, SideBySideData } from './data.ts';
 import { createHtmlElement, renderList, createTitledSection } from './dom.ts';
 import {
@@ -17,10 +20,15 @@ import {
 import { renderViolations } from './violations.ts';
 import { SyncedTimeCharts } from './time-axis.ts';
 
-const text = document.getElementById('data')?.textContent ?? '{}';
-const data = JSON.parse(text) as PageData | SideBySideData;
-document.title = data.title;
-document.body.append(...('runs' in data ? renderSideBySide(data) : renderRunPage(data)));
+const text = document.getElementById('data')?.textContent;
+if (text !== undefined) {
+  const data = JSON.parse(text) as PageData | SideBySideData;
+  document.title = data.title;
+  document.body.append(...('runs' in data ? renderSideBySide(data) : renderRunPage(data)));
+}
+document.querySelectorAll<HTMLElement>('[data-chart]').forEach(drawEmbeddedChart);
+document.querySelectorAll<HTMLTableElement>('table.sortable').forEach(makeTableSortable);
+document.querySelectorAll<HTMLElement>('.command > code').forEach(addCopyButton);
 // The anchor did not exist yet when the browser tried to scroll to it.
 const { hash } = location;
 if (/^#[a-z]+(-\d+)?$/.test(hash) && !hash.startsWith('#line-')) {

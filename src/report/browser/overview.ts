@@ -1,13 +1,11 @@
-import type { ViolationFaqEntry, PageData, VerdictSeverity } from './data.ts';
+import {
+  type ViolationFaqEntry,
+  type PageData,
+  SEVERITY_SYMBOLS,
+  type VerdictSeverity,
+} from './data.ts';
 import { type DomChild, createHtmlElement, renderList, createTitledSection } from './dom.ts';
 import { renderCopyableCommand } from './command-line.ts';
-
-/** Each tone also has a symbol, for readers who cannot distinguish the colours. */
-const SEVERITY_SYMBOLS: Readonly<Record<VerdictSeverity, string>> = {
-  good: '✓',
-  bad: '✕',
-  doubt: '?',
-};
 
 function renderSeveritySymbol(tone: VerdictSeverity): HTMLElement {
   return createHtmlElement(
