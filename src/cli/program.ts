@@ -29,6 +29,7 @@ import { addSweepCommand } from './sweep/commands.ts';
 import {
   CLIENT_HELP,
   type CommandContext,
+  createOpenOption,
   START_HELP,
   JSON_HELP,
   type JsonFlag,
@@ -127,6 +128,11 @@ function makeProgram(
   program.commandsGroup('Set up:');
   addInitCommand(context);
   addSetupCommands(context);
+  program.hook('postAction', async (_, command) => {
+    const { open, dryRun } = command.opts<{ open?: boolean; dryRun?: boolean }>();
+    if (open !== true || dryRun === true || command.name() === 'serve') return;
+    await (await import('../report/open-page.ts')).openInBrowser();
+  });
   program.hook('preAction', async (_, command) => {
     const flags = command.opts<RunFlags>();
     const startsNodes = flags.dryRun !== true && flags.endpoints === undefined;
@@ -296,6 +302,7 @@ function addRunCommand(program: Command): Command {
     )
     .option('--max-disk <size>', 'stop the run before it writes more than this, such as 2GiB')
     .option('--no-html', 'do not write report.html')
+    .addOption(createOpenOption())
     .option('--dry-run', 'print the plan and exit without starting anything')
     .option('--results-dir <dir>', 'directory to write results to', DEFAULT_RUN_FLAGS.resultsDir)
     .option(
@@ -304,7 +311,7 @@ function addRunCommand(program: Command): Command {
       DEFAULT_RUN_FLAGS.suite,
     )
     .option('--json', JSON_HELP)
-    .option('--verbose', VERBOSE_HELP);
+    .option('--verbose', 'print all measurements and evidence, and the stack traces of errors');
 }
 
 function addSimCommand({ program, setExit }: CommandContext): void {

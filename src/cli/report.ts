@@ -1,17 +1,15 @@
 import {
-  explainVerdict,
   exitCodeName,
   readRunRecord,
   buildReportJson,
   addAnomaliesToOutcome,
 } from '../report/index.ts';
-import { describeAnomalies } from '../report/text/anomalies.ts';
-import { describePlantedBug } from '../results/planted-bug.ts';
+import { existsSync } from 'node:fs';
+import { rememberPage } from '../report/open-page.ts';
 import { formatForTerminal } from '../report/text/terminal.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
-import { describeRunProblems, describeMeasurements } from '../report/text/result.ts';
 import { readDefaultSettings } from '../experiments/run/recorded-settings.ts';
-import { describeThresholds } from '../experiments/run/threshold-text.ts';
+import { describeRunInFull, formatRunSummary, printRunEnding } from '../experiments/run/summary.ts';
 import { regenerateReports } from '../report/write.ts';
 
 export interface ReportFlags {
@@ -28,29 +26,11 @@ export interface ReportFlags {
  */
 export async function runReportCommand(directory: string, flags: ReportFlags): Promise<ExitCode> {
   const record = await addAnomaliesToOutcome(await readRunRecord(directory));
-  const { outcome, verdict } = record;
+  const { outcome, manifest, paths } = record;
   const { files, problems, keepsReports } = await regenerateReports(record, {
     html: flags.html !== false,
     defaultSettings: await readDefaultSettings(record.manifest),
   });
-  if (flags.json === true) {
-    process.stdout.write(`${JSON.stringify(buildReportJson(record, files))}\n`);
-  } else {
-    const configured = record.manifest?.config['thresholds'];
-    const { interrupted = false, endedEarly = null } = outcome ?? {};
-    const ended = { statistics: record.statistics, interrupted, endedEarly };
-    const thresholds = describeThresholds(Array.isArray(configured) ? configured : [], ended);
-    const { plantedBug } = record.manifest ?? {};
-    const text = [
-      plantedBug === undefined ? '' : `${describePlantedBug(plantedBug)}\n`,
-      describeMeasurements(record),
-      thresholds,
-      verdict === undefined ? '' : explainVerdict(verdict) + describeAnomalies(outcome?.anomalies),
-      describeRunProblems(record),
-    ].join('');
-    process.stdout.write(formatForTerminal(text, process.stdout));
-  }
-  for (const line of [...record.missing, ...problems]) process.stderr.write(`missing  ${line}\n`);
   const exit =
     outcome === undefined
       ? 'the run did not finish'
@@ -58,6 +38,28 @@ export async function runReportCommand(directory: string, flags: ReportFlags): P
   const saved = keepsReports
     ? 'the existing reports were left unchanged'
     : `wrote ${files.join(', ')}`;
-  process.stderr.write(`\n${exit}; ${saved} in ${directory}\n`);
+  const page = existsSync(paths.report) ? paths.report : undefined;
+  if (page !== undefined) rememberPage(page);
+  const ending = { page, exit: outcome?.exit, status: `${exit}; ${saved} in ${directory}` };
+  for (const line of [...record.missing, ...problems]) process.stderr.write(`missing  ${line}\n`);
+  const { stdout } = process;
+  if (flags.json === true) {
+    stdout.write(`${JSON.stringify(buildReportJson(record, files))}\n`);
+    process.stderr.write(`\n${ending.status}\n`);
+    return EXIT.pass;
+  }
+  const thresholds = manifest?.config['thresholds'];
+  const run = {
+    results: record,
+    identity: manifest,
+    thresholds: Array.isArray(thresholds) ? thresholds : [],
+  };
+  const isVerbose = flags.verbose === true;
+  stdout.write(
+    isVerbose
+      ? formatForTerminal(describeRunInFull(run), stdout)
+      : formatRunSummary(run, ending, stdout),
+  );
+  printRunEnding(run, ending);
   return EXIT.pass;
 }

@@ -13,7 +13,14 @@ export const START_HELP =
   'shell command that starts a node, with placeholders such as {port}, {data} and {peers}';
 
 /** A comparison or sweep applies these options itself instead of passing them on to its runs. */
-const UNFORWARDED_FLAGS = new Set(['--set', '--seed', '--results-dir', '--dry-run', '--json']);
+const UNFORWARDED_FLAGS = new Set([
+  '--set',
+  '--seed',
+  '--results-dir',
+  '--dry-run',
+  '--json',
+  '--open',
+]);
 
 /** The options of a command that has only `--json`. */
 export interface JsonFlag {
@@ -24,6 +31,11 @@ export interface CommandContext extends Pick<SeriesCommandLine, 'argv' | 'perfor
   readonly program: Command;
   readonly run: Command;
   readonly setExit: (code: ExitCode) => void;
+}
+
+/** `makeProgram` applies this option after the command has finished. */
+export function createOpenOption(): Option {
+  return new Option('--open', 'open the page of the result in the browser').conflicts('html');
 }
 
 export function repeatableOption(flags: string, help: string, defaultHelp = 'none'): Option {

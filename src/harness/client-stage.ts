@@ -452,6 +452,7 @@ export class WorkloadStage {
       if (end.aborted) return;
       const nowNs = clock.now();
       onProgress({
+        beganNs: this.#beganNs,
         elapsedNs: nowNs - this.#beganNs,
         totalNs: options.durationNs,
         ...this.#meter.finishInterval(nowNs),

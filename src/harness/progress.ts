@@ -5,6 +5,8 @@ import type { FinishedOperation } from './recorder.ts';
 
 /** The data for the progress line on the terminal. Times are in nanoseconds. */
 export interface RunProgress {
+  /** The start of the workload on the clock of the run. */
+  readonly beganNs?: number;
   /** The time since the workload started. */
   readonly elapsedNs: number;
   /** The planned duration. The run takes longer if a fault is extended. */

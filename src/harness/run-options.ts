@@ -102,7 +102,7 @@ export interface RunOptions {
    * resolves, instead of after `durationNs`. The task should end when the signal aborts.
    */
   readonly concurrentTask?: ((cluster: Cluster, signal: AbortSignal) => Promise<void>) | undefined;
-  /** Starts the operations in place of the run's own schedule. The run must have no faults. */
+  /** Replaces the pacer of the run. The run must have no faults. */
   readonly loadController?: LoadController | undefined;
   /**
    * If true, an open loop starts operations in pairs until two have overlapped on a key. Otherwise

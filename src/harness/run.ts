@@ -32,6 +32,7 @@ import { NodeExitTracker } from './node-exits.ts';
 import { ClusterStatusPoller } from './observer.ts';
 import { healEverything } from './faults/final-heal.ts';
 import { ProtocolChecker } from './protocol-checks.ts';
+import { makeLogSizeAnnotator } from './log-sizes.ts';
 import { HistoryRecorder } from './recorder.ts';
 import { openRunFiles, type RunFileWriters } from './run-files.ts';
 import {
@@ -233,6 +234,7 @@ class RunSession {
   #startClusterObserver(cluster: Cluster): ClusterStatusPoller {
     const { clock, target, isMeasuring } = this.#options;
     const { membership, spares = [] } = cluster;
+    const addLogSize = makeLogSizeAnnotator(this.#options.paths);
     const observer = new ClusterStatusPoller({
       clock,
       nodes: cluster.nodes,
@@ -243,7 +245,7 @@ class RunSession {
       onlyFollowersDial: target.onlyFollowersDial,
       isMeasuring,
       probe: (node, timeoutNs) => target.probe(cluster.url(node), timeoutNs),
-      record: (event) => this.#logEvent(event),
+      record: (event) => this.#logEvent(addLogSize(event)),
       pidOf: (node) => cluster.processes?.pid(node),
       onProbe: (sample) => this.#protocol?.observe(sample),
     });

@@ -1,5 +1,5 @@
 /** Counts the elements of an ascending array that are less than `bound`. */
-export function countValuesBelow(ascending: readonly number[], bound: number): number {
+export function countValuesBelow(ascending: ArrayLike<number>, bound: number): number {
   let [low, high] = [0, ascending.length];
   while (low < high) {
     const middle = (low + high) >>> 1;

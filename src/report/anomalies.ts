@@ -1,27 +1,29 @@
 import { classifyRunViolations } from '../analysis/anomalies/classify.ts';
-import { summarizeViolations } from '../analysis/anomalies/excuses.ts';
+import { summarizeByKindAndDiagnosis } from '../analysis/anomalies/excuses.ts';
 import { readDocumentedAnomalies, type AnomalyKindTally } from '../results/anomalies.ts';
 import type { LoadedRunDirectory } from './record.ts';
 
 export type { AnomalyKindTally };
 
+async function classifyStoredRun({ verdict, outcome, manifest, paths }: LoadedRunDirectory) {
+  const { hasWeakReads, weaknesses } = readDocumentedAnomalies(manifest);
+  const { violations, faults } = await classifyRunViolations(paths, verdict, { hasWeakReads });
+  const expectations = outcome?.expectations;
+  return summarizeByKindAndDiagnosis(violations, { verdict, faults, weaknesses, expectations });
+}
+
 /** Returns a run's violations by kind, most serious first, from its outcome or its history. */
 export async function tallyAnomaliesByKind(
   record: LoadedRunDirectory,
 ): Promise<readonly AnomalyKindTally[]> {
-  const { verdict, outcome, manifest, paths } = record;
-  if (outcome?.anomalies !== undefined) return outcome.anomalies;
-  const { hasWeakReads, weaknesses } = readDocumentedAnomalies(manifest);
-  const { violations, faults } = await classifyRunViolations(paths, verdict, { hasWeakReads });
-  const expectations = outcome?.expectations;
-  return summarizeViolations(violations, { verdict, faults, weaknesses, expectations });
+  return record.outcome?.anomalies ?? (await classifyStoredRun(record)).anomalies;
 }
 
-/** Returns the record with the anomalies in its outcome, where the report formats read them. */
+/** Returns the record with anomalies and diagnoses in its outcome, where the reports read them. */
 export async function addAnomaliesToOutcome(
   record: LoadedRunDirectory,
 ): Promise<LoadedRunDirectory> {
   const { outcome } = record;
-  if (outcome === undefined || outcome.anomalies !== undefined) return record;
-  return { ...record, outcome: { ...outcome, anomalies: await tallyAnomaliesByKind(record) } };
+  if (outcome === undefined || outcome.diagnoses !== undefined) return record;
+  return { ...record, outcome: { ...(await classifyStoredRun(record)), ...outcome } };
 }

@@ -23,7 +23,8 @@ import { CounterexampleHistory } from './failure/minimal-history.ts';
 import { buildTimeline } from './failure/timeline.ts';
 import { junitXml } from './junit.ts';
 import { truncate } from './markdown.ts';
-import { readHistoryForPage } from './html/history-pass.ts';
+import { makeClientNamer, readHistoryForPage } from './html/history-pass.ts';
+import { listTimelineSubjects } from './html/timeline-subjects.ts';
 import type { LoadedRunDirectory } from './record.ts';
 import { summaryMarkdown } from './summary.ts';
 import {
@@ -287,7 +288,12 @@ function checkRow(row: string, facts: ExplanationOracle): void {
 }
 
 async function checkPage(verdict: JudgeVerdict, facts: ExplanationOracle): Promise<void> {
-  const { violations, fateOfMissedWrite } = await readHistoryForPage(paths.history, verdict);
+  const subjects = listTimelineSubjects({ verdict, outcome: undefined });
+  const { violations } = await readHistoryForPage(
+    paths.history,
+    subjects,
+    makeClientNamer(undefined, Infinity),
+  );
   for (const violation of violations) {
     const lastShown = Math.max(...violation.operations.map(({ begin, end }) => end ?? begin));
     for (const { operation, caption } of layoutTimeline(violation, 1).bars) {
@@ -313,18 +319,6 @@ async function checkPage(verdict: JudgeVerdict, facts: ExplanationOracle): Promi
       );
     }
   }
-  const { worst } = verdict.stale;
-  if (worst === null || worst.overwrittenBy.id < 0) return;
-  const write = facts.operationAtLine(worst.overwrittenBy.line);
-  const finder = facts.recording.operations.some((each) => {
-    const ok = facts.okCompletionOf(each);
-    if (ok === undefined || !precedes(write, each) || ok.key !== write.begin.key) return false;
-    const [expected] = [each.begin.value].flat();
-    if (ok.f === 'cas') return ok.applied !== false && expected === worst.newerValue;
-    return ['read', 'get'].includes(ok.f) && ok.value === worst.newerValue;
-  });
-  expect(fateOfMissedWrite).toContain(`found ${JSON.stringify(worst.newerValue)}`);
-  expect(fateOfMissedWrite?.startsWith('No operation')).toBe(!finder);
 }
 
 function checkSummaries(verdict: JudgeVerdict, facts: ExplanationOracle): void {

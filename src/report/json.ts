@@ -1,5 +1,6 @@
 import type { FaultRecord } from '../contracts/fault-record.ts';
 import type { AnomalyKindTally } from '../results/anomalies.ts';
+import type { Diagnosis } from '../results/diagnosis.ts';
 import type {
   ClusterFinding,
   EarlyStopReason,
@@ -61,6 +62,8 @@ export interface RunJson {
   readonly expectations: KnownViolationsReport | null;
   /** The violations by kind, most serious first. Null if the run did not finish. */
   readonly anomalies: readonly AnomalyKindTally[] | null;
+  /** The same violations by diagnosis. Null if the run did not finish. */
+  readonly diagnoses: readonly Diagnosis[] | null;
 }
 
 /** The output of `gong report --json`. */
@@ -132,6 +135,7 @@ export function buildRunJson(facts: RunResults, identity: RunIdentifyingFields):
     errors: outcome?.errors ?? [],
     expectations: outcome?.expectations ?? null,
     anomalies: outcome?.anomalies ?? null,
+    diagnoses: outcome?.diagnoses ?? null,
   };
 }
 

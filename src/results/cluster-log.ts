@@ -3,6 +3,7 @@ import type { Json } from '../../checker/index.ts';
 import type { FaultIdentity, FaultRecord } from '../contracts/fault-record.ts';
 import { usageError } from '../lib/failure-message.ts';
 import type { AnomalyKindTally } from './anomalies.ts';
+import type { Diagnosis } from './diagnosis.ts';
 import type { KnownViolationsReport } from './expectations.ts';
 import { LineWriter } from './line-writer.ts';
 import type { PLANTED_BUG_EVENT_NAME } from './planted-bug.ts';
@@ -113,14 +114,21 @@ export interface RunOutcome {
   readonly endedEarly: EarlyStopReason | null;
   /** The outcome of the `--expect` entries; null without that flag. */
   readonly expectations: KnownViolationsReport | null;
-  /** The violations by kind. Absent in older runs: `findAnomalies` computes them. */
+  /** The violations by kind and by diagnosis. `addAnomaliesToOutcome` adds them to older runs. */
   readonly anomalies?: readonly AnomalyKindTally[];
+  readonly diagnoses?: readonly Diagnosis[];
+}
+
+interface ProbedNode {
+  readonly node: string;
+  /** The size of the node's log, if the log has grown since the previous probe. */
+  readonly logBytes?: number;
 }
 
 /** One line of `cluster.jsonl`; `time` is nanoseconds since the run began. */
 export type ClusterEvent = { readonly time: number } & (
-  | ({ readonly type: 'status'; readonly node: string } & ObservedStatus)
-  | { readonly type: 'unreachable'; readonly node: string; readonly error?: string }
+  | ({ readonly type: 'status' } & ProbedNode & ObservedStatus)
+  | ({ readonly type: 'unreachable'; readonly error?: string } & ProbedNode)
   /** The leader reported a change of membership. */
   | {
       readonly type: 'members';

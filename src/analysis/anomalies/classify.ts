@@ -17,6 +17,9 @@ import { type ClusterEvent, parseClusterLog } from '../../results/cluster-log.ts
 import type { RunPaths } from '../../results/paths.ts';
 import { findViolatingOperations, type JudgeVerdict } from '../../results/verdict.ts';
 import { classifyKeyViolations, toUnrelaxedModel } from './classify-key.ts';
+import { ClusterTimeline } from './diagnosis/cluster-timeline.ts';
+import { tallyFromCounterexample } from './diagnosis/from-verdict.ts';
+import { PatternMatcher } from './diagnosis/patterns.ts';
 import type { FaultKindAndShape } from './excuses.ts';
 import { makeLeaderKillPredicate } from './leader-kills.ts';
 import { isLinearizable, type SearchLimits } from './relaxation.ts';
@@ -52,6 +55,7 @@ export async function classifyRunViolations(
     ...options,
     finalReadsNs: finalReads?.time ?? Infinity,
     followsLeaderKill: makeLeaderKillPredicate(events),
+    cluster: new ClusterTimeline(events),
   };
   return {
     violations: await classifyHistory(paths.history, verdict, run),
@@ -62,32 +66,50 @@ export async function classifyRunViolations(
 async function classifyHistory(
   path: string,
   verdict: JudgeVerdict,
-  run: ClassifyOptions & { readonly finalReadsNs: number },
+  run: ClassifyOptions & { readonly finalReadsNs: number; readonly cluster: ClusterTimeline },
 ): Promise<readonly ViolationGroup[]> {
   const { transactions } = verdict;
-  if (transactions?.by === 'balances') return listIsolationViolations(transactions);
   const allowance = new AnalysisBudget(run);
+  let matcher = new PatternMatcher(run.cluster, run.hasWeakReads, undefined);
+  if (transactions?.by === 'balances') return listIsolationViolations(transactions, matcher);
+  let violations: readonly ViolationGroup[];
   try {
     const { columns } = await readHistory(path, { onRead: () => allowance.throwIfExhausted() });
     allowance.recordReadTime();
-    return transactions === undefined
-      ? await classifyInvalidKeys(columns, verdict, run, allowance)
-      : classifyWithLostWrites(transactions, columns, run, allowance);
+    matcher = new PatternMatcher(run.cluster, run.hasWeakReads, columns);
+    violations =
+      transactions === undefined
+        ? await classifyInvalidKeys(columns, verdict, { ...run, matcher }, allowance)
+        : classifyWithLostWrites(transactions, columns, { ...run, matcher }, allowance);
   } catch (error) {
     if (!(error instanceof ReadAbortedError || error instanceof UserError)) throw error;
-    if (transactions === undefined) return makeUnclassifiedViolations(verdict, new Set());
-    // Without the history, a stale read cannot be distinguished from a lost write.
-    return listIsolationViolations(transactions).map((each) =>
-      each.kind === 'stale-or-lost' ? { ...each, kind: 'other' } : each,
-    );
+    violations =
+      transactions === undefined
+        ? makeUnclassifiedViolations(verdict, new Set())
+        : // Without the history, a stale read cannot be distinguished from a lost write.
+          listIsolationViolations(transactions, matcher).map((each) =>
+            each.kind === 'stale-or-lost' ? { ...each, kind: 'other' } : each,
+          );
   }
+  return violations.map((group) => {
+    const count = group.tallies.reduce((left, tally) => left - tally.count, group.count);
+    if (count === 0) return group;
+    return {
+      ...group,
+      tallies: [...group.tallies, tallyFromCounterexample(group, count, verdict, matcher)],
+    };
+  });
 }
 
 /** Classifies all invalid keys. The verdict counts them all but lists only the first few. */
 export async function classifyInvalidKeys(
   columns: Columns,
   verdict: JudgeVerdict,
-  run: { readonly hasWeakReads: boolean; readonly finalReadsNs: number },
+  run: {
+    readonly hasWeakReads: boolean;
+    readonly finalReadsNs: number;
+    readonly matcher?: PatternMatcher;
+  },
   limits: SearchLimits,
 ): Promise<readonly ViolationGroup[]> {
   const model = MODELS.get(verdict.model);
@@ -164,11 +186,13 @@ function makeUnclassifiedViolations(
   const named = findViolatingOperations(verdict)
     .filter(({ key }) => !classified.has(key))
     .map(({ key, operation: { f }, sentence }): ViolationGroup => {
-      return { kind: 'other', key, f, count: 1, explanation: sentence };
+      return { kind: 'other', key, f, count: 1, explanation: sentence, tallies: [] };
     });
   const count = verdict.keys.invalid - classified.size - named.length;
   const explanation = `${count} more keys are not linearizable`;
-  return count > 0 ? [...named, { kind: 'other', key: null, f: null, count, explanation }] : named;
+  return count > 0
+    ? [...named, { kind: 'other', key: null, f: null, count, explanation, tallies: [] }]
+    : named;
 }
 
 /** Returns no events for a missing or damaged cluster log; the run's reports show that error. */

@@ -1,3 +1,4 @@
+import { PrefixMaximumIndex } from './running-maximum.ts';
 import type { Operation } from '../../../checker/index.ts';
 import { canonicalJson, asArrayOrEmpty } from '../../../checker/internal.ts';
 import { selectConclusiveFinalReads } from './convergence.ts';
@@ -15,13 +16,19 @@ export function findCollectionViolations(
   const reads = operations.filter((each) => isRead(each) && each.outcome === 'ok');
   const elementsOf = ({ output }: Operation): Set<string> =>
     new Set(asArrayOrEmpty(output).map(canonicalJson));
-  const lastSeen = new Map<string, number>();
+  const lastSeenBy = new Map<string, Operation>();
+  const lastSeen = (element: string): number => lastSeenBy.get(element)?.return ?? 0;
   for (const read of reads) {
     const elements = elementsOf(read);
     if (elements.size < asArrayOrEmpty(read.output).length) {
-      evidence.addViolation('duplicate', read, () => 'returned an element twice');
+      const all = asArrayOrEmpty(read.output).map(canonicalJson).toSorted();
+      const others = [adds.get(all.find((element, i) => element === all[i + 1]) ?? '')];
+      evidence.addViolation('duplicate', read, () => 'returned an element twice', {
+        name: 'applied-twice',
+        others,
+      });
     }
-    for (const each of elements) lastSeen.set(each, Math.max(lastSeen.get(each) ?? 0, read.return));
+    for (const each of elements) if (read.return > lastSeen(each)) lastSeenBy.set(each, read);
   }
 
   const finalReads = selectConclusiveFinalReads(operations, evidence);
@@ -29,16 +36,25 @@ export function findCollectionViolations(
   // The elements that no later read returns. The search for further violations ignores them.
   const gone = new Set<string>();
   const [finalRead] = finalReads;
+  const nextRead = new PrefixMaximumIndex(
+    reads,
+    ({ invoke }) => -invoke,
+    ({ invoke }) => -invoke,
+  );
   for (const [element, add] of adds) {
     if (finalRead === undefined || survivors.has(element)) continue;
     gone.add(element);
     const predicate = (): string => `is a final read and misses ${evidence.describeOperation(add)}`;
-    if (add.outcome === 'ok') evidence.addViolation('lost-write', finalRead, predicate);
-    else if (lastSeen.has(element)) {
+    const seenBy = lastSeenBy.get(element);
+    if (add.outcome === 'ok') {
+      const firstMiss = nextRead.highestBefore(-Math.max(add.return, lastSeen(element)));
+      evidence.addViolation('lost-write', finalRead, predicate, { lost: [add], seenBy, firstMiss });
+    } else if (seenBy !== undefined) {
       evidence.addViolation(
         'dirty-read',
         finalRead,
         () => `${predicate()}, which an earlier read returned`,
+        { others: [add, seenBy] },
       );
     }
   }
@@ -49,12 +65,19 @@ export function findCollectionViolations(
   for (const read of reads) {
     const elements = elementsOf(read);
     const missed = acknowledged.filter(([e, add]) => add.return < read.invoke && !elements.has(e));
-    const unseen = missed.filter(([element]) => (lastSeen.get(element) ?? 0) < read.return);
-    const add = (unseen[0] ?? missed[0])?.[1];
-    if (add === undefined) continue;
+    const unseen = missed.filter(([element]) => lastSeen(element) < read.return);
+    const [element, add] = unseen[0] ?? missed[0] ?? [];
+    if (element === undefined || add === undefined) continue;
     const kind = unseen.length > 0 ? 'stale-or-lost' : 'stale-read';
-    evidence.addViolation(kind, read, () => `missed ${evidence.describeOperation(add)}`);
-    for (const [element] of unseen) gone.add(element);
+    evidence.addViolation(kind, read, () => `missed ${evidence.describeOperation(add)}`, {
+      missed: add,
+      seenBy: lastSeenBy.get(element),
+      isSurvivalUnknown: unseen.length > 0,
+      overtakenBy: acknowledged.find(
+        ([e, later]) => later.invoke > add.return && elements.has(e),
+      )?.[1],
+    });
+    for (const [each] of unseen) gone.add(each);
   }
 
   return operations.flatMap((operation) => {

@@ -32,12 +32,16 @@ export function findCounterViolations(
     const count = countOf(operation);
     const isCount = Number.isInteger(count) && count >= (isRead(operation) ? 0 : 1);
     if (isCount && count <= started(operation.return)) return true;
-    if (isCount && !isTooHigh(operation)) reportFailedWriteSeen(operation, evidence);
+    // A sum does not show whether a failed increment counts, or a successful one counts twice.
+    if (isCount && !isTooHigh(operation))
+      reportFailedWriteSeen(operation, evidence, { name: 'undiagnosed' });
     else if (isCount && isRaised && count <= 2 * attempted(operation.return)) {
       evidence.addViolation(
         'duplicate',
         operation,
-        () => 'returned a counter value above the number of increments sent',
+        () =>
+          `returned a counter value above the ${attempted(operation.return)} increments that had been sent`,
+        { name: 'applied-twice' },
       );
     } else reportUnwrittenValue(operation, evidence);
     return false;
@@ -48,7 +52,7 @@ export function findCounterViolations(
   const lost = increments.filter(({ outcome }) => outcome === 'ok').length - finalCount;
   if (finalReads[0] !== undefined && lost > 0) {
     const predicate = `is a final read and misses ${lost} of the acknowledged increments`;
-    evidence.addViolation('lost-write', finalReads[0], () => predicate, lost);
+    evidence.addViolation('lost-write', finalReads[0], () => predicate, { count: lost });
   }
 
   const highest = new PrefixMaximumIndex(possible, (each) => each.return, countOf);
@@ -67,11 +71,15 @@ export function findCounterViolations(
           'lost-update',
           operation,
           () => `missed ${evidence.describeOperation(other)}`,
+          missed === undefined ? { others: [other] } : { missed },
         );
     } else if (missed !== undefined && !(lost > 0 && finalReads.includes(operation))) {
       const later = highestLater.highestBefore(-operation.return);
       const kind = later && countOf(later) >= countOf(missed) ? 'stale-read' : 'stale-or-lost';
-      evidence.addViolation(kind, operation, () => `missed ${evidence.describeOperation(missed)}`);
+      evidence.addViolation(kind, operation, () => `missed ${evidence.describeOperation(missed)}`, {
+        missed,
+        isSurvivalUnknown: kind === 'stale-or-lost',
+      });
     }
   }
   // A lost or extra increment shifts every later sum, so a search would find nothing new.

@@ -1,8 +1,10 @@
 import { ANOMALY_KINDS, type AnomalyKind, type Weakness } from '../../contracts/anomaly.ts';
 import type { FaultIdentity } from '../../contracts/fault-record.ts';
 import type { AnomalyKindTally } from '../../results/anomalies.ts';
+import type { Diagnosis } from '../../results/diagnosis.ts';
 import type { KnownViolationsReport, KnownViolationEntry } from '../../results/expectations.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
+import { summarizeDiagnoses } from './diagnosis/summarize.ts';
 import type { ViolationGroup } from './violation.ts';
 
 export type FaultKindAndShape = Pick<FaultIdentity, 'kind' | 'shape'>;
@@ -59,42 +61,59 @@ export function matchesKnownViolation(
   return verdict?.failures.find((each) => each.key === violation.key)?.couldNotPlace.f === f;
 }
 
+interface ExcuseContext extends ExpectedViolationContext {
+  readonly expectations: KnownViolationsReport | null | undefined;
+  readonly weaknesses: readonly Weakness[];
+}
+
+function findExcuse(
+  violation: ViolationGroup,
+  context: ExcuseContext,
+): Pick<AnomalyKindTally, 'excusedBy' | 'excuse'> {
+  const entry = context.expectations?.entries.find(
+    ({ isExpired, expectation }) =>
+      !isExpired && matchesKnownViolation(expectation, violation, context),
+  );
+  if (entry !== undefined) return { excusedBy: 'expectation', excuse: entry.expectation.reason };
+  const weakness = context.weaknesses.find(
+    ({ allows, needsOldLeader, faults }) =>
+      wasFaultInjected(faults, context.faults) &&
+      allowsAnomalyKind(allows, violation.kind) &&
+      !(needsOldLeader === true && violation.followsLeaderKill === true),
+  );
+  return weakness === undefined
+    ? { excusedBy: null }
+    : { excusedBy: 'promise', excuse: weakness.note };
+}
+
 /** Sums the violations by kind and excuse, the most serious kind first. */
 export function summarizeViolations(
   violations: readonly ViolationGroup[],
-  context: ExpectedViolationContext & {
-    readonly expectations: KnownViolationsReport | null | undefined;
-    readonly weaknesses: readonly Weakness[];
-  },
+  context: ExcuseContext,
 ): readonly AnomalyKindTally[] {
-  const entries = (context.expectations?.entries ?? [])
-    .filter(({ isExpired }) => !isExpired)
-    .map(({ expectation }) => expectation);
-  const weaknesses = context.weaknesses.filter(({ faults }) =>
-    wasFaultInjected(faults, context.faults),
-  );
   const sums = new Map<string, AnomalyKindTally>();
   for (const violation of violations) {
     const { kind, count, explanation } = violation;
-    const entry = entries.find((each) => matchesKnownViolation(each, violation, context));
-    const weakness = weaknesses.find(
-      ({ allows, needsOldLeader }) =>
-        allowsAnomalyKind(allows, kind) &&
-        !(needsOldLeader === true && violation.followsLeaderKill === true),
-    );
-    const excusedBy = entry ? 'expectation' : weakness ? 'promise' : null;
-    const excuse = entry?.reason ?? weakness?.note;
-    const id = `${kind} ${excusedBy}`;
-    const sum = sums.get(id) ?? {
-      kind,
-      count: 0,
-      explanation,
-      excusedBy,
-      ...(excuse === undefined ? {} : { excuse }),
-    };
+    const excuse = findExcuse(violation, context);
+    const id = `${kind} ${excuse.excusedBy}`;
+    const sum = sums.get(id) ?? { kind, count: 0, explanation, ...excuse };
     sums.set(id, { ...sum, count: sum.count + count });
   }
   const rank = ({ kind, excusedBy }: AnomalyKindTally): number =>
     2 * ANOMALY_KINDS.indexOf(kind) + Number(excusedBy !== null);
   return [...sums.values()].toSorted((a, b) => rank(a) - rank(b));
+}
+
+/** Groups the violations both by kind and by diagnosis. */
+export function summarizeByKindAndDiagnosis(
+  violations: readonly ViolationGroup[],
+  context: ExcuseContext,
+): { readonly anomalies: readonly AnomalyKindTally[]; readonly diagnoses: readonly Diagnosis[] } {
+  return {
+    anomalies: summarizeViolations(violations, context),
+    diagnoses: summarizeDiagnoses(
+      violations,
+      (each) => findExcuse(each, context).excusedBy !== null,
+    ),
+  };
 }

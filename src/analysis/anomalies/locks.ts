@@ -34,12 +34,14 @@ export function findLockViolations(
         'two-holders',
         grant,
         () => `overlaps ${evidence.describeOperation(holder)}`,
+        { name: 'two-lock-holders', others: [holder] },
       );
     } else if (same !== undefined) {
       evidence.addViolation(
         'duplicate',
         grant,
         () => `returned the same fencing token as ${evidence.describeOperation(same)}`,
+        { name: 'repeated-token', others: [same] },
       );
     }
   }

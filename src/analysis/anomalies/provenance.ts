@@ -1,7 +1,7 @@
 import type { Json, Operation } from '../../../checker/index.ts';
 import { canonicalJson, asArrayOrEmpty } from '../../../checker/internal.ts';
 import { isRead, makeIndeterminate } from './relaxation.ts';
-import type { KeyViolationCollector, ClassificationRule } from './violation.ts';
+import type { KeyViolationCollector, ClassificationRule, ViolationDetails } from './violation.ts';
 
 /** Extracts the values that a model's operations write and observe, in a comparable form. */
 export interface ReadWriteValueExtractor {
@@ -75,7 +75,9 @@ export function makeUnwrittenValueRule(flow: ReadWriteValueExtractor): Classific
   return (operations, evidence) => {
     const applied = operations.filter((each) => each.applied);
     const written = indexFirstWrites(applied, flow);
-    const attempted = indexFirstWrites([...operations, ...evidence.failed], flow);
+    const attempts = [...operations, ...evidence.failed];
+    const attempted = indexFirstWrites(attempts, flow);
+    const byInvocation = new Map(attempts.map((each) => [each.invoke, each]));
     return operations.flatMap((operation) => {
       if (operation.outcome !== 'ok') return [operation];
       const isMissing = (value: Json, writers: FirstWriteByValue): boolean =>
@@ -83,7 +85,11 @@ export function makeUnwrittenValueRule(flow: ReadWriteValueExtractor): Classific
       const foreign = flow.observes(operation, attempted).filter((v) => isMissing(v, written));
       if (foreign.length === 0) return [operation];
       const invented = foreign.filter((value) => isMissing(value, attempted));
-      if (invented.length < foreign.length) reportFailedWriteSeen(operation, evidence);
+      if (invented.length < foreign.length) {
+        const value = canonicalJson(foreign.find((each) => !invented.includes(each)) ?? null);
+        const others = [byInvocation.get(attempted.get(value) ?? -1)];
+        reportFailedWriteSeen(operation, evidence, { name: 'failed-write-applied', others });
+      }
       if (invented.length > 0) reportUnwrittenValue(operation, evidence);
       return isRead(operation) ? [] : [makeIndeterminate(operation)];
     });
@@ -99,7 +105,9 @@ export const findDuplicateAppends: ClassificationRule = (operations, evidence) =
     const chunks =
       operation.outcome === 'ok' ? REGISTER_EXTRACTOR.observes(operation, writers) : [];
     if (new Set(chunks).size === chunks.length) return [operation];
-    evidence.addViolation('duplicate', operation, () => 'observed a write that was applied twice');
+    evidence.addViolation('duplicate', operation, () => 'observed a write that was applied twice', {
+      name: 'applied-twice',
+    });
     return isRead(operation) ? [] : [makeIndeterminate(operation)];
   });
 };
@@ -109,14 +117,20 @@ export function reportUnwrittenValue(observer: Operation, evidence: KeyViolation
     'value-never-written',
     observer,
     () => 'observed a value that was never written',
+    { name: 'value-never-written' },
   );
 }
 
-export function reportFailedWriteSeen(observer: Operation, evidence: KeyViolationCollector): void {
+export function reportFailedWriteSeen(
+  observer: Operation,
+  evidence: KeyViolationCollector,
+  details: ViolationDetails,
+): void {
   evidence.addViolation(
     'failed-write-visible',
     observer,
     () => 'observed the effect of a failed write',
+    details,
   );
 }
 

@@ -21,7 +21,11 @@ export function findQueueViolations(
     explained.add(element);
     const predicate = (): string =>
       `returned the same element as ${evidence.describeOperation(first)}`;
-    evidence.addViolation('duplicate', second, predicate, 1 + more.length);
+    evidence.addViolation('duplicate', second, predicate, {
+      name: 'delivered-twice',
+      count: 1 + more.length,
+      others: [first],
+    });
   }
 
   const drained = dequeues.findLast(
@@ -33,7 +37,7 @@ export function findQueueViolations(
   const lost = countLostElements(missing, enqueues, dequeues);
   if (drained !== undefined && lost > 0) {
     const predicate = `found the queue empty at the end, but ${lost} of its elements were never delivered`;
-    evidence.addViolation('lost-write', drained, () => predicate, lost);
+    evidence.addViolation('lost-write', drained, () => predicate, { count: lost, lost: missing });
     for (const enqueue of missing) explained.add(getQueueElementJson(enqueue));
   }
   const rest = operations.filter((each) => !explained.has(getQueueElementJson(each)));
@@ -59,6 +63,7 @@ function findStaleEmptyDequeues(
       'stale-read',
       dequeue,
       () => `missed ${evidence.describeOperation(missed)}`,
+      { missed },
     );
   }
   if (!evidence.hasViolation('stale-read')) return operations;

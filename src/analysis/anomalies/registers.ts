@@ -12,8 +12,9 @@ interface WriteWithObservers {
   readonly observers: readonly Operation[];
   /** The position by which the write had certainly taken effect; Infinity if it may never have. */
   readonly appliedBy: number;
-  /** The position at which the last of the observers completed. */
-  readonly lastSeen: number;
+  /** The observers that completed first and last. */
+  readonly firstObserver: Operation | undefined;
+  readonly lastObserver: Operation | undefined;
 }
 
 /** An operation that observed a value. Any write invoked after `appliedBy` replaced the value. */
@@ -22,6 +23,8 @@ interface ValueObservation {
   readonly appliedBy: number;
   /** Like `appliedBy`, but for an acknowledged write, its completion, regardless of other reads. */
   readonly completedBy: number;
+  /** The write of the value; undefined for the initial value. */
+  readonly source: WriteWithObservers | undefined;
 }
 
 /** Whether every operation replaces or observes the complete value. An append does not. */
@@ -52,8 +55,13 @@ export function findRegisterViolations(
   const acknowledged = new PrefixMaximumIndex(writes, (w) => w.operation.return, byInvocation);
   const visible = new PrefixMaximumIndex(writes, (w) => w.appliedBy, byInvocation);
   const lost = findLostWrites(writes, observations, evidence);
+  const firstOverwrite = new PrefixMaximumIndex(
+    writes,
+    (w) => -byInvocation(w),
+    (w) => -w.operation.return,
+  );
   const dirtyReads = new Set<Operation>();
-  for (const { operation, appliedBy } of observations) {
+  for (const { operation, appliedBy, source } of observations) {
     const missed = [acknowledged, visible]
       .map((candidates) => candidates.highestBefore(operation.invoke))
       .find((write) => write !== undefined && write.operation.invoke > appliedBy);
@@ -63,15 +71,38 @@ export function findRegisterViolations(
       for (const read of missed.observers.filter((each) => !dirtyReads.has(each))) {
         dirtyReads.add(read);
         const what = `observed an unacknowledged write that ${evidence.describeOperation(operation)} missed`;
-        evidence.addViolation('dirty-read', read, () => what);
+        evidence.addViolation('dirty-read', read, () => what, {
+          others: [missed.operation, operation],
+        });
       }
-    } else if (!isRead(operation)) evidence.addViolation('lost-update', operation, predicate);
-    else {
-      const kind = missed.lastSeen > operation.return ? 'stale-read' : 'stale-or-lost';
-      evidence.addViolation(kind, operation, predicate);
+      continue;
     }
+    // The first write that replaced the value shows for how long the value had been stale.
+    const first = firstOverwrite.highestBefore(-appliedBy);
+    const shown = first !== undefined && first.operation.return < operation.invoke ? first : missed;
+    const isSeenLater = lastSeenOf(missed) > operation.return;
+    const kind = !isRead(operation) ? 'lost-update' : isSeenLater ? 'stale-read' : 'stale-or-lost';
+    evidence.addViolation(kind, operation, predicate, {
+      missed: shown.operation,
+      seenBy: shown.lastObserver,
+      isSurvivalUnknown: kind === 'stale-or-lost' && lastSeenOf(shown) < operation.return,
+      others: [...proveApplied(source, shown.operation), ...proveApplied(shown, operation)],
+    });
   }
   return operations.filter((each) => !(dirtyReads.has(each) && isRead(each)));
+}
+
+function lastSeenOf({ lastObserver }: WriteWithObservers): number {
+  return lastObserver?.return ?? -1;
+}
+
+/** Returns the operations that prove that a write had taken effect before `later` began. */
+function proveApplied(
+  write: WriteWithObservers | undefined,
+  later: Operation,
+): readonly (Operation | undefined)[] {
+  if (write === undefined) return [];
+  return [write.operation, write.operation.return < later.invoke ? undefined : write.firstObserver];
 }
 
 /** Whether a write without an acknowledgment was read and then undone before `observer`. */
@@ -80,7 +111,7 @@ function isWriteRolledBack(
   observer: Operation,
   evidence: KeyViolationCollector,
 ): boolean {
-  if (write.operation.outcome === 'ok' || write.lastSeen > observer.return) return false;
+  if (write.operation.outcome === 'ok' || lastSeenOf(write) > observer.return) return false;
   if (!isRead(observer)) return true;
   // The write may have been committed, and only the node that missed it may lag.
   const serverOf = ({ servedBy, node }: Operation): string | undefined => servedBy ?? node;
@@ -113,9 +144,26 @@ function findLostWrites(
   if (first !== undefined) {
     const predicate = (): string =>
       `is a final read and misses ${evidence.describeOperation(first.operation)}`;
-    evidence.addViolation('lost-write', newest.operation, predicate, lost.length);
+    const seenBy = findLastCompleted(lost.flatMap(({ lastObserver }) => lastObserver ?? []));
+    const presentUntil = lost.reduce(
+      (max, w) => Math.max(max, w.operation.return),
+      seenBy?.return ?? -1,
+    );
+    evidence.addViolation('lost-write', newest.operation, predicate, {
+      lost: lost.map(({ operation }) => operation),
+      seenBy,
+      firstMiss: observers.find(({ invoke }) => invoke > presentUntil),
+      others: [newest.source?.operation],
+    });
   }
   return new Set(lost);
+}
+
+function findLastCompleted(operations: readonly Operation[]): Operation | undefined {
+  return operations.reduce(
+    (last, each) => (last && last.return > each.return ? last : each),
+    operations[0],
+  );
 }
 
 function matchWritesToReads(
@@ -138,11 +186,14 @@ function matchWritesToReads(
   const writes = [...writersOf].flatMap(([value, writers]) => {
     const isUnique = writers.length === 1 && value !== initial;
     const observers = isUnique ? (observersOf.get(value) ?? []) : [];
-    const firstSeen = observers.reduce((min, each) => Math.min(min, each.return), Infinity);
-    const lastSeen = observers.reduce((max, each) => Math.max(max, each.return), -1);
+    const firstObserver = observers.reduce(
+      (first, each) => (first && first.return < each.return ? first : each),
+      observers[0],
+    );
+    const lastObserver = findLastCompleted(observers);
     return writers.map((operation): WriteWithObservers => {
-      const appliedBy = Math.min(operation.return, firstSeen);
-      return { operation, value, observers, appliedBy, lastSeen };
+      const appliedBy = Math.min(operation.return, firstObserver?.return ?? Infinity);
+      return { operation, value, observers, appliedBy, firstObserver, lastObserver };
     });
   });
   const writesOf = Map.groupBy(writes, ({ value }) => value);
@@ -157,7 +208,7 @@ function matchWritesToReads(
       const source = sources.highestBefore(operation.return);
       const appliedBy = source?.appliedBy ?? -1;
       const completedBy = source?.operation.outcome === 'ok' ? source.operation.return : appliedBy;
-      return { operation, appliedBy, completedBy };
+      return { operation, appliedBy, completedBy, source };
     });
   });
   return { writes, observations: observations.toSorted((a, b) => a.operation.id - b.operation.id) };

@@ -12,6 +12,9 @@ import {
 import { canonicalJson, asArrayOrEmpty } from '../../../checker/internal.ts';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import { formatAnomaly, forbiddenAnomalies } from '../../results/run-isolation.ts';
+import { tallyIsolationAnomaly } from './diagnosis/from-verdict.ts';
+import type { PatternMatcher } from './diagnosis/patterns.ts';
+import { addTallies, type DiagnosisTally, tallyViolations } from './diagnosis/tally.ts';
 import type { SearchLimits } from './relaxation.ts';
 import type { ViolationGroup } from './violation.ts';
 
@@ -48,19 +51,24 @@ export function kindOfIsolationAnomaly({ name }: Pick<ReportedAnomaly, 'name'>):
 }
 
 /** Returns the anomalies that violate the run's level. All cycles of one name count once. */
-export function listIsolationViolations(result: IsolationResult): readonly ViolationGroup[] {
+export function listIsolationViolations(
+  result: IsolationResult,
+  matcher?: PatternMatcher,
+): readonly ViolationGroup[] {
   return forbiddenAnomalies(result).map((anomaly) => ({
     kind: kindOfIsolationAnomaly(anomaly),
     key: null,
     f: 'txn',
     count: anomaly.count ?? 1,
     explanation: formatAnomaly(anomaly),
+    tallies: matcher === undefined ? [] : [tallyIsolationAnomaly(anomaly, matcher)],
   }));
 }
 
 interface FinalReadOptions {
   readonly finalReadsNs: number;
   readonly hasWeakReads: boolean;
+  readonly matcher?: PatternMatcher;
 }
 
 /**
@@ -73,7 +81,8 @@ export function classifyWithLostWrites(
   options: FinalReadOptions,
   limits: SearchLimits,
 ): readonly ViolationGroup[] {
-  const reported = listIsolationViolations(result);
+  const { matcher } = options;
+  const reported = listIsolationViolations(result, matcher);
   const { lost, gone } = findLostWrites(columns, options);
   const [first] = lost;
   if (first === undefined) return reported;
@@ -86,12 +95,42 @@ export function classifyWithLostWrites(
     f: 'txn',
     count: lost.length,
     explanation,
+    tallies: matcher === undefined ? [] : tallyLostWrites(lost, explanation, matcher),
   };
-  const rest = recheckWithoutLostWrites(gone, columns, result, limits);
-  if (rest === undefined) return [loss, ...reported];
+  const rechecked = recheckWithoutLostWrites(gone, columns, result, limits);
+  if (rechecked === undefined) return [loss, ...reported];
+  const rest = listIsolationViolations(rechecked, matcher);
   const isIndependent = ({ kind }: ViolationGroup): boolean =>
     KINDS_UNRELATED_TO_LOST_WRITES.has(kind);
   return [loss, ...reported.filter(isIndependent), ...rest.filter((each) => !isIndependent(each))];
+}
+
+function tallyLostWrites(
+  lost: readonly LostWrite[],
+  explanation: string,
+  matcher: PatternMatcher,
+): readonly DiagnosisTally[] {
+  const tallies = lost.flatMap(({ id, key, value, finalRead, seenBy }) => {
+    const [write, observer, seen] = [id, finalRead, seenBy].map((one) =>
+      matcher.findOperation(one),
+    );
+    if (write === undefined || observer === undefined) return [];
+    const describe = (one: Operation): string =>
+      one === write ? `write of ${value} to ${key}` : `read of ${key}`;
+    const context = { matcher, key: null, describe, explain: () => explanation };
+    return tallyViolations(
+      { kind: 'lost-write', observer, lost: [write], seenBy: seen },
+      1,
+      context,
+    );
+  });
+  return addTallies([], tallies);
+}
+
+/** The ids of a final read that misses the write, and of the last read that returned it. */
+interface LostWrite extends TransactionWrite {
+  readonly finalRead: number;
+  readonly seenBy: number | undefined;
 }
 
 /** Key and value are canonical JSON. */
@@ -113,9 +152,13 @@ function toCanonicalValues(value: Json | undefined = null): readonly string[] {
 function findLostWrites(
   columns: Columns,
   { finalReadsNs, hasWeakReads }: FinalReadOptions,
-): { readonly lost: readonly TransactionWrite[]; readonly gone: ReadonlySet<string> } {
+): { readonly lost: readonly LostWrite[]; readonly gone: ReadonlySet<string> } {
   const writes: TransactionWrite[] = [];
-  const finals = new Map<string, { nodes: Set<string | undefined>; values: Set<string> }>();
+  const finals = new Map<
+    string,
+    { id: number; nodes: Set<string | undefined>; values: Set<string> }
+  >();
+  const lastReads = new Map<string, number>();
   let hasLists = false;
   const cursor = new Cursor(columns);
   for (let row = 0; row < columns.size; row++) {
@@ -126,10 +169,16 @@ function findLostWrites(
       if (stepType !== 'r')
         writes.push({ id, invoke, return: end, key, value: canonicalJson(value) });
       else if (outcome === 'ok' && invokeTime >= finalReadsNs) {
-        const final = finals.get(key) ?? { nodes: new Set(), values: new Set() };
+        const final = finals.get(key) ?? { id, nodes: new Set(), values: new Set() };
         final.nodes.add(node);
         for (const each of toCanonicalValues(value)) final.values.add(each);
         finals.set(key, final);
+      } else if (outcome === 'ok') {
+        // Only the newest element of a list is recorded, so that the pass stays linear.
+        lastReads.set(
+          `${key} ${canonicalJson(Array.isArray(value) ? (value.at(-1) ?? null) : value)}`,
+          id,
+        );
       }
     }
   }
@@ -150,7 +199,13 @@ function findLostWrites(
     return isKnown ? others.filter(({ invoke }) => invoke > appliedBy) : [];
   });
   return {
-    lost: missing.filter((write) => write.return < Infinity),
+    lost: missing
+      .filter((write) => write.return < Infinity)
+      .map((write) => ({
+        ...write,
+        finalRead: finals.get(write.key)?.id ?? -1,
+        seenBy: lastReads.get(`${write.key} ${write.value}`),
+      })),
     gone: new Set(missing.map(({ key, value }) => `${key} ${value}`)),
   };
 }
@@ -164,7 +219,7 @@ function recheckWithoutLostWrites(
   columns: Columns,
   { isolation }: IsolationResult,
   { now, leftNs, memoryBytesMax }: SearchLimits,
-): readonly ViolationGroup[] | undefined {
+): IsolationResult | undefined {
   const deadlineNs = now() + leftNs;
   const cursor = new Cursor(columns);
   const isAffected = (row: number): boolean =>
@@ -177,5 +232,5 @@ function recheckWithoutLostWrites(
   if ('message' in read) return undefined;
   const isOver = (): boolean => now() > deadlineNs;
   const rest = judgeIsolation(read, isolation, { isOver, memoryBytesMax });
-  return 'message' in rest || rest.valid === 'unknown' ? undefined : listIsolationViolations(rest);
+  return 'message' in rest || rest.valid === 'unknown' ? undefined : rest;
 }

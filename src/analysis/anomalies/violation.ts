@@ -1,5 +1,7 @@
 import type { Model, Operation } from '../../../checker/index.ts';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
+import type { ObservedViolation, PatternMatcher } from './diagnosis/patterns.ts';
+import { addTallies, type DiagnosisTally, tallyViolations } from './diagnosis/tally.ts';
 import type { AfterLeaderKillPredicate } from './leader-kills.ts';
 
 /** The violations of one kind that one operation type (`f`) observed on one key. */
@@ -14,6 +16,14 @@ export interface ViolationGroup {
   readonly explanation: string;
   /** Present if the violations were observed after a fault had killed the leader. */
   readonly followsLeaderKill?: true;
+  /** The same violations by diagnosis. */
+  readonly tallies: readonly DiagnosisTally[];
+}
+
+/** The operations that a rule found to be involved in a violation, besides its observer. */
+export interface ViolationDetails extends Omit<ObservedViolation, 'kind' | 'observer'> {
+  /** The number of violations; by default the number of lost writes, or 1. */
+  readonly count?: number;
 }
 
 type KeyViolationCollectorOptions = Pick<
@@ -23,6 +33,8 @@ type KeyViolationCollectorOptions = Pick<
   /** The start of the final reads; Infinity if the run had none. */
   readonly finalReadsNs: number;
   readonly followsLeaderKill?: AfterLeaderKillPredicate;
+  /** Without a matcher, the violations get no diagnosis. */
+  readonly matcher?: PatternMatcher | undefined;
 };
 
 /** The history of a key that is not linearizable, and the violations that were found in it so far. */
@@ -50,7 +62,7 @@ export class KeyViolationCollector {
 
   /** Returns empty evidence for the same key, in which no final read is assumed to be stale. */
   emptyCopyWithStrongReads(): KeyViolationCollector {
-    return new KeyViolationCollector({ ...this.#options, hasWeakReads: false });
+    return new KeyViolationCollector({ ...this.#options, hasWeakReads: false, matcher: undefined });
   }
 
   hasViolation(kind: AnomalyKind): boolean {
@@ -70,11 +82,23 @@ export class KeyViolationCollector {
     kind: AnomalyKind,
     observer: Operation,
     predicate: () => string,
-    count: number = 1,
+    details: ViolationDetails = {},
   ): void {
+    const { count = details.lost?.length ?? 1 } = details;
     const explain = (): string => `${this.describeOperation(observer)} ${predicate()}`;
     const followsLeaderKill = this.#options.followsLeaderKill?.(observer);
-    this.#countViolation(kind, observer.f, explain, count, followsLeaderKill);
+    const { matcher, key, model } = this.#options;
+    const describe = (operation: Operation): string => model.describe(operation);
+    const tallies =
+      matcher === undefined
+        ? []
+        : tallyViolations({ ...details, kind, observer }, count, {
+            matcher,
+            key,
+            describe,
+            explain,
+          });
+    this.#countViolation(kind, observer.f, explain, count, followsLeaderKill, tallies);
   }
 
   /** Counts one violation that the search proved without naming an operation. */
@@ -89,6 +113,7 @@ export class KeyViolationCollector {
     explain: () => string,
     count: number,
     followsLeaderKill: boolean = false,
+    tallies: readonly DiagnosisTally[] = [],
   ): void {
     const id = `${kind} ${f} ${followsLeaderKill}`;
     const known = this.#violations.get(id) ?? {
@@ -97,9 +122,14 @@ export class KeyViolationCollector {
       f,
       count: 0,
       explanation: explain(),
+      tallies: [],
       ...(followsLeaderKill && { followsLeaderKill }),
     };
-    this.#violations.set(id, { ...known, count: known.count + count });
+    this.#violations.set(id, {
+      ...known,
+      count: known.count + count,
+      tallies: addTallies(known.tallies, tallies),
+    });
   }
 }
 

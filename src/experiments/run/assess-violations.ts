@@ -1,7 +1,8 @@
 import { classifyRunViolations } from '../../analysis/anomalies/classify.ts';
-import { summarizeViolations } from '../../analysis/anomalies/excuses.ts';
+import { summarizeByKindAndDiagnosis } from '../../analysis/anomalies/excuses.ts';
 import type { AnalysisLimits } from '../../analysis/judge/analysis-budget.ts';
 import type { DocumentedAnomalies, AnomalyKindTally } from '../../results/anomalies.ts';
+import type { Diagnosis } from '../../results/diagnosis.ts';
 import type { KnownViolationsReport } from '../../results/expectations.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
@@ -9,6 +10,7 @@ import { excuseKnownViolations, type KnownViolationsFile } from './expectations.
 
 export interface ViolationAssessment {
   readonly anomalies: readonly AnomalyKindTally[];
+  readonly diagnoses: readonly Diagnosis[];
   /** Absent without `--expect`. */
   readonly expectations?: KnownViolationsReport;
 }
@@ -29,6 +31,11 @@ export async function assessViolations(
   const classification = await classifyRunViolations(paths, verdict, { ...limits, hasWeakReads });
   const { violations, faults } = classification;
   const expectations = expected && excuseKnownViolations(expected, run, verdict, classification);
-  const anomalies = summarizeViolations(violations, { verdict, faults, weaknesses, expectations });
-  return { anomalies, ...(expectations && { expectations }) };
+  const summaries = summarizeByKindAndDiagnosis(violations, {
+    verdict,
+    faults,
+    weaknesses,
+    expectations,
+  });
+  return { ...summaries, ...(expectations && { expectations }) };
 }

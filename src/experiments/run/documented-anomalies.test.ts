@@ -15,7 +15,7 @@ function documentedKinds(
   fault?: string,
 ): string[] {
   const violations = ANOMALY_KINDS.map((kind) => {
-    return { kind, key: null, f: null, count: 1, explanation: '' };
+    return { kind, key: null, f: null, count: 1, explanation: '', tallies: [] };
   });
   const anomalies = summarizeViolations(violations, {
     ...documentedAnomalies(promise, workload),

@@ -56,7 +56,7 @@ const apply = (
   const named = verdict?.failures.map(({ key, couldNotPlace: { f } }) => ({ key, f })) ?? [];
   const unnamed = (verdict?.keys.invalid ?? 0) > named.length ? [{ key: 'k99', f: 'read' }] : [];
   const violations = [...named, ...unnamed].map((each): ViolationGroup => {
-    return { ...each, kind: 'other', count: 1, explanation: '' };
+    return { ...each, kind: 'other', count: 1, explanation: '', tallies: [] };
   });
   return excuseKnownViolations({ file: 'known.json', entries }, run, verdict, {
     violations,
@@ -113,6 +113,7 @@ function excuses(
     f: 'read',
     count: 1,
     explanation: '',
+    tallies: [],
   }));
   const expected = { file: 'known.json', entries: [{ ...ENTRY, ...entry }] };
   const verdict = makeVerdict([{ key: 'k1', f: 'read' }]);

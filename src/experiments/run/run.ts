@@ -12,9 +12,8 @@ import type { HarnessStage, RunOptions, UncheckedRunResult } from '../../harness
 import { systemClock } from '../../harness/system-clock.ts';
 import { type LiveHistoryChecker, startRunJudge } from '../../analysis/judge/index.ts';
 import type { IsolationBudget } from '../../analysis/judge/isolation/judge.ts';
-import { describeAnomalies } from '../../report/text/anomalies.ts';
+import { rememberPage } from '../../report/open-page.ts';
 import {
-  explainVerdict,
   describeNodeExit,
   hasCrashed,
   exitCodeName,
@@ -30,7 +29,7 @@ import { createDiscardableRunDir, type DiscardableRunDir } from '../../results/r
 import { readManifest, writeManifest } from '../../results/manifest.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
-import { formatProgram, type TestedProgram } from '../../results/program.ts';
+import type { TestedProgram } from '../../results/program.ts';
 import { RunLog } from '../../results/run-log.ts';
 import { annotateNodeVersions } from '../../results/served-versions.ts';
 import { writeJson } from '../../results/atomic-file.ts';
@@ -44,12 +43,11 @@ import { type ViolationAssessment, assessViolations } from './assess-violations.
 import { documentedAnomalies } from './documented-anomalies.ts';
 import { formatUtcDate, type KnownViolationsFile, loadExpectFlagFile } from './expectations.ts';
 import { readRunConfig, type RunConfig, type RunFlags, tuneForMeasurement } from './options.ts';
-import { describeRunProblems, describeMeasurements } from '../../report/text/result.ts';
 import { buildManifest, type ManifestInputs } from './manifest.ts';
 import { collectRunFacts, saveReports } from './save.ts';
 import { isMissingProgramError, recordVersions } from './tested-program.ts';
 import { adoptServerReportedSettings } from './server-settings.ts';
-import { formatPlantedBugWarning, describePlan } from './text.ts';
+import { formatPlantedBugWarning, describeFaults, describePlan } from './text.ts';
 import { allowPartitionsOfTwoNodes } from './usable-faults.ts';
 import { makeRunView, type RunProgressDisplay } from './view.ts';
 import { describeDocumentedAnomalies } from './system.ts';
@@ -58,7 +56,7 @@ import {
   installShutdownHandlers,
   type ShutdownSignalHandle,
 } from '../../lib/processes/signals.ts';
-import { describeThresholds } from './threshold-text.ts';
+import { describeRunInFull, formatRunSummary, printRunEnding, type RunEnding } from './summary.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { errorMessage } from '../../lib/text.ts';
 
@@ -124,9 +122,11 @@ export async function performRun({
   const view = hooks.view ?? makeRunView(process.stderr, flags);
   const print = (text: string): void => view.print(text);
   // The defect banner is not wrapped, so that its command can be copied.
+  const isDryRun = flags.dryRun === true;
   const plan =
-    formatPlantedBugWarning(config, argv) + formatForTerminal(describePlan(config), process.stderr);
-  if (flags.dryRun === true) {
+    formatPlantedBugWarning(config, argv) +
+    formatForTerminal(describePlan(config, isDryRun), process.stderr);
+  if (isDryRun) {
     print(plan);
     if (flags.json === true) process.stdout.write(`${JSON.stringify({ plan: config.plan })}\n`);
     return { exit: EXIT.pass };
@@ -135,7 +135,8 @@ export async function performRun({
   using signals = hooks.signals
     ? nonDisposingSignals(hooks.signals)
     : installShutdownHandlers(INTERRUPT_MESSAGE, print);
-  const startedAt = new Date();
+  // The reports place the log lines of the nodes on the clock of the run by `startedAt`.
+  const [startedAt, clock] = [new Date(), systemClock()];
   const paths = await createRunDirWithManifest(config, {
     flags,
     argv,
@@ -144,11 +145,10 @@ export async function performRun({
     isSimultaneous,
   });
   if (hooks.view === undefined) print(plan);
-  const clock = systemClock();
   const context = { config, paths, signals, hooks, view, clock };
   const outcome = await executeAndCheckRun(context).finally(() => view.close());
   const assessed = await classifyRunAnomalies(context, outcome, expected, startedAt);
-  return { exit: await reportRun({ ...context, flags, ...assessed }), directory: paths.root };
+  return { exit: await reportRun({ ...context, flags, argv, ...assessed }), directory: paths.root };
 }
 
 interface RunWithAnomalies extends Partial<ViolationAssessment> {
@@ -334,6 +334,9 @@ async function executeOnCluster(
         if (cluster !== undefined && !signals.signal.aborted) {
           await recordVersions(stage, { manifest: paths.manifest, target, cluster, versions });
         }
+        // The times of the faults are printed on the clock of the history, which is known only now.
+        if (stage === 'run' && hooks.view === undefined && config.plan.length > 0)
+          view.print(`${describeFaults(config.plan, clock.now()).join('\n')}\n`);
         view.stage(stage);
         hooks.onStage?.(stage);
       },
@@ -390,13 +393,13 @@ function checkerBudget({ budget }: RunConfig, signals: ShutdownSignalHandle): Is
   };
 }
 
-/** Prints the verdict before it writes the reports, which can be slow and can fail. */
+/** Prints the summary before it writes the reports, which can be slow and can fail. */
 async function reportRun(
-  context: RunContext & RunWithAnomalies & { readonly flags: RunFlags },
+  context: RunContext & RunWithAnomalies & Pick<RunRequest, 'flags' | 'argv'>,
 ): Promise<ExitCode> {
   const { flags, config, paths, signals, outcome, expectations, anomalies, clock, hooks } = context;
-  const { result, verdict, program, errors, notes } = outcome;
-  const promise = describeDocumentedAnomalies(config);
+  const { program, errors, notes } = outcome;
+  const { seed, nodes, target, workload } = config;
   const isDocumented =
     flags.allowDocumented === true &&
     anomalies !== undefined &&
@@ -410,22 +413,41 @@ async function reportRun(
     isInterrupted,
     expectations,
     anomalies,
+    diagnoses: context.diagnoses,
   });
   const plantedBug = config.defect?.name;
-  const text = [
-    plantedBug === undefined ? '' : `${describePlantedBug(plantedBug)}\n`,
-    describeMeasurements(facts),
-    `tested  ${formatProgram({ target: config.target.name, program })}\n`,
-    describeThresholds(config.thresholds, result),
-    verdict === undefined ? '' : explainVerdict(verdict),
-    verdict === undefined || promise === undefined ? '' : `  ${promise}\n`,
-    describeAnomalies(anomalies),
-    describeRunProblems(facts),
-  ].join('');
+  const argv = ['gong', ...context.argv];
+  const run = {
+    results: facts,
+    identity: {
+      argv,
+      seed,
+      target: target.name,
+      ...(program && { program }),
+      ...(plantedBug && { plantedBug }),
+    },
+    thresholds: config.thresholds,
+    promise: describeDocumentedAnomalies(config),
+  };
+  const hasPage = flags.html !== false && config.maxDiskBytes === undefined;
+  const endWith = (exit: ExitCode, isPageWritten: boolean): RunEnding => {
+    const meaning = expectations?.excuses === true && exit === 0 ? 'known' : exitCodeName(exit);
+    const status = `exit ${exit} (${meaning})   seed ${seed}   ${paths.root}`;
+    return { exit, status, page: isPageWritten ? paths.report : undefined };
+  };
+  const text = describeRunInFull(run);
   printErrors(errors, context);
   const isJson = flags.json === true;
-  if (!isJson && hooks.isQuiet !== true)
-    process.stdout.write(formatForTerminal(text, process.stdout));
+  const isPrinted = !isJson && hooks.isQuiet !== true;
+  if (isPrinted) {
+    const { stdout } = process;
+    const isVerbose = flags.verbose === true;
+    stdout.write(
+      isVerbose
+        ? formatForTerminal(text, stdout)
+        : formatRunSummary(run, endWith(known, hasPage), stdout),
+    );
+  }
   const late = await saveReports({
     paths,
     facts,
@@ -440,17 +462,16 @@ async function reportRun(
   if (EXITS_THAT_DELETE_NODE_DATA.has(exit))
     await rm(paths.archiveDir, { recursive: true, force: true });
   if (isJson) {
-    const { seed, nodes, target, workload } = config;
     const names = { target: target.name, program, workload: workload.name };
     const identity = { seed, nodes, plantedBug: plantedBug ?? null, ...names };
     const reportedFacts = { ...facts, outcome: facts.outcome && { ...facts.outcome, exit } };
     const json = buildRunJson(reportedFacts, { directory: paths.root, ...identity });
     process.stdout.write(`${JSON.stringify(json)}\n`);
   }
-  const meaning = expectations?.excuses === true && exit === 0 ? 'known' : exitCodeName(exit);
-  if (hooks.view === undefined) {
-    process.stderr.write(`\nexit ${exit} (${meaning})   seed ${config.seed}   ${paths.root}\n`);
-  }
+  const ending = endWith(exit, existsSync(paths.report));
+  if (ending.page !== undefined) rememberPage(ending.page);
+  if (isPrinted) printRunEnding(run, ending);
+  else if (hooks.view === undefined) process.stderr.write(`\n${ending.status}\n`);
   const stacks = [...errors, ...late].map(formatStack);
   appendSummaryToLog(paths, [...notes, text, ...stacks, `exit ${exit}`]);
   return exit;

@@ -15,6 +15,7 @@ import {
   type ClusterFinding,
   type TimestampedNodeExit,
 } from '../../results/cluster-log.ts';
+import type { Diagnosis } from '../../results/diagnosis.ts';
 import type { KnownViolationsReport } from '../../results/expectations.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
@@ -38,6 +39,7 @@ export function collectRunFacts(ended: {
   readonly errors: readonly unknown[];
   readonly expectations?: KnownViolationsReport | undefined;
   readonly anomalies?: readonly AnomalyKindTally[] | undefined;
+  readonly diagnoses?: readonly Diagnosis[] | undefined;
 }): RunResults {
   const { exit, isInterrupted, result, verdict, exits, errors, expectations, anomalies } = ended;
   return {
@@ -58,6 +60,7 @@ export function collectRunFacts(ended: {
       silentNodes: isInterrupted ? [] : (result?.silentNodes ?? []),
       expectations: expectations ?? null,
       ...(anomalies && { anomalies }),
+      ...(ended.diagnoses && { diagnoses: ended.diagnoses }),
     },
   };
 }

@@ -15,7 +15,8 @@ const LISTED_FAULTS_MAX = 20;
 /** The background checker normally lags by up to this much, because of buffering and polling. */
 const NORMAL_CHECKER_LAG_NS = 3_000_000_000;
 
-export function describePlan(config: RunConfig): string {
+/** A real run lists its faults later, when the start of the workload is known. */
+export function describePlan(config: RunConfig, isDryRun: boolean): string {
   const { load, plan, thresholds } = config;
   const promise = describeDocumentedAnomalies(config);
   const pace =
@@ -30,7 +31,7 @@ export function describePlan(config: RunConfig): string {
     ...(config.isolation === undefined ? [] : [`  isolation checked at ${config.isolation}`]),
     ...listRunWarnings(config).map((warning) => `  note      ${warning}`),
     ...(promise === undefined ? [] : [`  guarantee ${promise}`]),
-    ...describeFaults(plan),
+    ...(isDryRun || plan.length === 0 ? describeFaults(plan) : []),
     ...thresholds.map(({ text }) => `  threshold ${text}`),
     '',
   ].join('\n');
@@ -88,18 +89,19 @@ function describeCluster(config: RunConfig): string {
     : `${count} on this machine, with proxied links`;
 }
 
+/** Formats a line of the log. Its times are on the clock of the run, like those of the faults. */
 export function describeProgress(progress: RunProgress): string {
-  const { counts, activeFaults } = progress;
+  const { counts, activeFaults, beganNs = 0 } = progress;
   const fault = activeFaults.length === 0 ? '' : `  ${describeFaultsInProgress(progress)}`;
   // Term 0 means that the store reports no terms, so no leader is shown.
   const leader =
     progress.term === 0 ? '' : `  leader ${progress.leader ?? '?'}  term ${progress.term}`;
   return (
-    `${formatSeconds(progress.elapsedNs)}/${formatSeconds(progress.totalNs)}` +
+    `${formatSeconds(beganNs + progress.elapsedNs)}/${formatSeconds(beganNs + progress.totalNs)}` +
     `  ${Math.round(progress.okPerSecond)} ok/s` +
     `  p50 ${formatDuration(progress.p50Ns)}  p99 ${formatDuration(progress.p99Ns)}` +
     `  ok ${counts.ok}  fail ${counts.fail}  info ${counts.info}` +
-    `${leader}${fault}${describeCheckerLag(progress)}\n`
+    `${leader}${fault}${describeCheckerLag(progress, beganNs)}\n`
   );
 }
 
@@ -109,9 +111,12 @@ export function describeFaultsInProgress({ activeFaults }: RunProgress): string 
 }
 
 /** Returns a note if the background checker has fallen behind, or else ''. */
-export function describeCheckerLag({ elapsedNs, judgedNs = elapsedNs }: RunProgress): string {
+export function describeCheckerLag(
+  { elapsedNs, judgedNs = elapsedNs }: RunProgress,
+  beganNs = 0,
+): string {
   return elapsedNs - judgedNs > NORMAL_CHECKER_LAG_NS
-    ? `  checked up to ${formatSeconds(judgedNs)}`
+    ? `  checked up to ${formatSeconds(beganNs + judgedNs)}`
     : '';
 }
 
@@ -119,13 +124,19 @@ export function formatSeconds(ns: number): string {
   return `${Math.round(ns / 1e9)} s`;
 }
 
-export function describeFaults(plan: readonly PlannedFault[]): readonly string[] {
-  if (plan.length === 0) return ['  faults    none'];
+/** @param startNs - the start of the workload on the clock of the run; undefined in a dry run */
+export function describeFaults(
+  planned: readonly PlannedFault[],
+  startNs?: number,
+): readonly string[] {
+  if (planned.length === 0) return ['  faults    none'];
+  const plan = planned.map((fault) => ({ ...fault, atNs: fault.atNs + (startNs ?? 0) }));
   if (plan.length > LISTED_FAULTS_MAX) return summarizeFaults(plan);
-  return [
-    '  faults    times are relative to the start of the workload',
-    ...plan.map(describePlannedFault),
-  ];
+  const origin =
+    startNs === undefined
+      ? 'times are relative to the start of the workload'
+      : `the workload starts at ${formatTimeSinceStart(startNs)}`;
+  return [`  faults    ${origin}`, ...plan.map(describePlannedFault)];
 }
 
 function describePlannedFault(fault: PlannedFault, position: number): string {

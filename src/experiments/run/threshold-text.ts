@@ -1,27 +1,23 @@
 import { formatMeasuredValue } from '../../harness/threshold-result.ts';
-import type { RunStatisticsSnapshot, ThresholdResult } from '../../analysis/statistics/snapshot.ts';
-
-interface RunStatisticsAndEnding {
-  readonly statistics: RunStatisticsSnapshot | undefined;
-  readonly interrupted: boolean;
-  readonly endedEarly?: unknown;
-}
+import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
+import type { RunResults } from '../../report/index.ts';
 
 /** Formats each threshold with its measured value, or the reason why none was evaluated. */
 export function describeThresholds(
   thresholds: readonly unknown[],
-  run: RunStatisticsAndEnding | undefined,
+  { statistics, outcome }: Pick<RunResults, 'statistics' | 'outcome'>,
 ): string {
   if (thresholds.length === 0) return '';
-  const { statistics, interrupted = false, endedEarly = null } = run ?? {};
+  const { interrupted = false, endedEarly = null } = outcome ?? {};
   const results = statistics?.thresholds ?? [];
-  if (results.length > 0) return results.map(describeThreshold).join('');
+  if (results.length > 0)
+    return results.map((one) => `threshold  ${formatThresholdResult(one)}\n`).join('');
   const ending = interrupted ? 'was interrupted' : endedEarly === null ? 'failed' : 'was stopped';
   return `thresholds  not evaluated: the run ${ending}\n`;
 }
 
-function describeThreshold(result: ThresholdResult): string {
+export function formatThresholdResult(result: ThresholdResult): string {
   const { text, value, shown, kept } = result;
   const measured = value === null ? shown : formatMeasuredValue({ ...result, value });
-  return `threshold  ${text}: ${measured}, ${kept ? 'passed' : 'BROKEN'}\n`;
+  return `${text}: ${measured}, ${kept ? 'passed' : 'BROKEN'}`;
 }

@@ -5,6 +5,7 @@ import { formatDurationTick, logarithmicTicks } from './scale.ts';
 const AXIS_FONT = '12px system-ui, sans-serif';
 /** All charts use the same left margin, so that their time axes line up. */
 const LEFT_MARGIN_PX = 62;
+const LABEL_SIZE_PX = 16;
 
 const TIME_TICK_STEPS_SECONDS = [
   ...[-5, -4, -3, -2, -1].flatMap((power) => [1, 2, 5].map((step) => step * 10 ** power)),
@@ -19,15 +20,18 @@ function formatTimeTick(seconds: number, step: number): string {
   return `${Math.floor(minutes / 60)}:${String(minutes % 60).padStart(2, '0')} h`;
 }
 
-export function createChartAxes(vertical: uPlot.Axis): uPlot.Axis[] {
+export function createChartAxes(vertical: uPlot.Axis & { readonly label: string }): uPlot.Axis[] {
   const style = {
     font: AXIS_FONT,
+    labelFont: `600 ${AXIS_FONT}`,
+    labelSize: LABEL_SIZE_PX,
     stroke: () => readCssColourVariable('faint'),
     grid: { stroke: () => readCssColourVariable('rule'), width: 1 },
     ticks: { stroke: () => readCssColourVariable('rule'), width: 1 },
   };
   const time: uPlot.Axis = {
     ...style,
+    label: 'time',
     size: 30,
     space: 60,
     incrs: TIME_TICK_STEPS_SECONDS,
@@ -37,8 +41,9 @@ export function createChartAxes(vertical: uPlot.Axis): uPlot.Axis[] {
 }
 
 /** Returns the axes of a chart with a logarithmic duration scale. */
-export function logarithmicAxes(): uPlot.Axis[] {
+export function logarithmicAxes(label: string): uPlot.Axis[] {
   return createChartAxes({
+    label,
     splits: (_, __, min, max) => logarithmicTicks(min, max),
     filter: (_, splits) => splits,
     grid: { stroke: () => readCssColourVariable('rule'), width: 1, filter: (_, splits) => splits },

@@ -12,8 +12,8 @@ export interface PageData {
   readonly following?: { readonly text: string; readonly href: string };
   /** Lines that describe the run's setup and totals. */
   readonly facts: readonly string[];
-  /** The standard questions about a violation, with answers; empty if the run has no violation. */
-  readonly answers: readonly ViolationFaqEntry[];
+  /** The first diagnosis is the subject of the headline and of the first timeline. */
+  readonly diagnoses: readonly DiagnosisBox[];
   /** The isolation report. It is the only markup in the data and is already escaped. */
   readonly isolationHtml?: string;
   /** The escaped markup of the sequence diagram around a violation of Maelstrom nodes. */
@@ -56,12 +56,17 @@ export const SEVERITY_SYMBOLS: Readonly<Record<VerdictSeverity, string>> = {
   doubt: '?',
 };
 
-export interface ViolationFaqEntry {
-  readonly question: string;
-  readonly answer: readonly string[];
-  /** A link to a section with details, such as `#violations`. */
-  readonly more?: { readonly text: string; readonly href: string };
-  readonly command?: string;
+export interface DiagnosisBox {
+  readonly title: string;
+  readonly summary: string;
+  readonly tone: VerdictSeverity;
+  readonly counts: string;
+  readonly explanation: string;
+  /** The cells of each operation, and its line in `history.jsonl`. */
+  readonly operations: readonly { readonly cells: readonly string[]; readonly line: number }[];
+  readonly facts: readonly string[];
+  readonly faults: readonly { readonly number: number; readonly text: string }[];
+  readonly usualCause: string | null;
 }
 
 export interface FindingBox {
@@ -131,6 +136,20 @@ export interface ChartData {
   readonly staleReads: StaleReadPoints | null;
   readonly lanes: readonly NodeRoleTimeline[];
   readonly unavailable: readonly OutageInterval[];
+  /** A selection of the lines in the logs of the nodes, in the order of their times. */
+  readonly logLines?: readonly NodeLogLine[];
+  /** The number of log lines that `logLines` omits. */
+  readonly logLinesLeftOut?: number;
+  /** The time of the violation that the first diagnosis shows. */
+  readonly violationNs?: number | undefined;
+}
+
+export interface NodeLogLine {
+  readonly node: string;
+  readonly timeNs: number;
+  /** True if the line has no timestamp, and `timeNs` is the time at which Gong noticed the line. */
+  readonly isEstimated?: true;
+  readonly text: string;
 }
 
 /** Parallel arrays with one entry per operation. `kind` is `3 * function + outcome`. */
@@ -205,9 +224,10 @@ export interface OutageInterval {
   readonly explanation: string;
 }
 
-/** A failed key and the operations around its violation. */
+/** The operations around the example of a diagnosis, or around the first violation of a key. */
 export interface ViolationTimelineData {
-  readonly key: string;
+  /** The title of the diagnosis, or the key. */
+  readonly label: string;
   readonly explanation: string;
   /** Further details from the checker, one per line. */
   readonly notes: readonly string[];
@@ -230,8 +250,9 @@ export interface ViolationTimelineData {
 export interface TimelineOperation {
   /** The line of the invocation in `history.jsonl`, from 1; negative for a synthetic operation. */
   readonly line: number;
-  /** A label such as `process 4`. */
+  /** The lane, such as `client 4`. A client changes its process id after an unknown outcome. */
   readonly client: string;
+  readonly process: number | null;
   readonly text: string;
   /** The node that received the request, and the node that served it if different. */
   readonly node: string;

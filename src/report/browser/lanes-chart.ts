@@ -2,17 +2,22 @@ import type uPlot from 'uplot';
 import { formatTimeSinceStart } from '../../lib/duration.ts';
 import { createChartAxes } from './axes.ts';
 import type { TimeChart } from './time-axis.ts';
-import type { ChartData, NodeRoleTimeline, RoleInterval } from './data.ts';
+import type { ChartData, NodeLogLine, NodeRoleTimeline, RoleInterval } from './data.ts';
 import { createHtmlElement } from './dom.ts';
 import { readCssColourVariable } from './theme.ts';
 import { drawClipped, timeRangeToCanvasX } from './points.ts';
 
 const LANE_HEIGHT = 26;
-const AXIS_HEIGHT = 48;
+const AXIS_HEIGHT = 64;
 const FONT_SIZE_PX = 11;
 
 /** Draws one lane per node with its role, term and restarts over time. */
-export function createNodeRoleChart({ lanes, startNs, endNs }: ChartData): TimeChart | undefined {
+export function createNodeRoleChart({
+  lanes,
+  logLines = [],
+  startNs,
+  endNs,
+}: ChartData): TimeChart | undefined {
   if (lanes.length === 0) return undefined;
   const centres = lanes.map((_, i) => lanes.length - i - 0.5);
   return {
@@ -24,6 +29,7 @@ export function createNodeRoleChart({ lanes, startNs, endNs }: ChartData): TimeC
       createHtmlElement('span', { class: 'key candidate' }, 'candidate'),
       createHtmlElement('span', {}, 'empty: no response'),
       createHtmlElement('span', {}, '↻ restarted'),
+      ...(logLines.length === 0 ? [] : [createHtmlElement('span', {}, '╹ log line')]),
     ],
     data: [
       [startNs / 1e9, endNs / 1e9],
@@ -32,13 +38,19 @@ export function createNodeRoleChart({ lanes, startNs, endNs }: ChartData): TimeC
     options: {
       scales: { y: { range: [0, lanes.length] } },
       axes: createChartAxes({
+        label: 'node',
         splits: () => centres,
         values: () => lanes.map(({ node }) => node.slice(0, 8)),
         grid: { show: false },
         ticks: { show: false },
       }),
       series: [{}, { points: { show: false } }],
-      hooks: { draw: [(plot) => drawClipped(plot, () => drawNodeRoleLanes(plot, lanes))] },
+      hooks: {
+        draw: [
+          (plot) => drawClipped(plot, () => drawNodeRoleLanes(plot, lanes)),
+          (plot) => drawClipped(plot, () => drawLogMarks(plot, lanes, logLines)),
+        ],
+      },
     },
     onCursor: (plot) => describeRolesAtCursor(plot, lanes),
   };
@@ -58,6 +70,25 @@ function drawNodeRoleLanes(plot: uPlot, lanes: readonly NodeRoleTimeline[]): voi
   }
 }
 
+function drawLogMarks(
+  plot: uPlot,
+  lanes: readonly NodeRoleTimeline[],
+  lines: readonly NodeLogLine[],
+): void {
+  const { ctx, bbox } = plot;
+  const laneHeight = bbox.height / lanes.length;
+  ctx.fillStyle = readCssColourVariable('text');
+  for (const { node, timeNs } of lines) {
+    const top = bbox.top + lanes.findIndex((lane) => lane.node === node) * laneHeight;
+    ctx.fillRect(
+      plot.valToPos(timeNs / 1e9, 'x', true),
+      top,
+      1.5 * devicePixelRatio,
+      0.25 * laneHeight,
+    );
+  }
+}
+
 function drawRoleInterval(plot: uPlot, interval: RoleInterval, middle: number, lane: number): void {
   const { ctx } = plot;
   const { role, term, startNs, endNs } = interval;
@@ -71,8 +102,8 @@ function drawRoleInterval(plot: uPlot, interval: RoleInterval, middle: number, l
     isLeader ? 'leader' : isFollower ? 'follower' : 'candidate',
   );
   ctx.fillRect(from, middle - height / 2, width, height);
-  const text = `term ${term ?? '?'}`;
-  const brief = String(term ?? '?');
+  const text = term === null ? role : `term ${term}`;
+  const brief = String(term ?? '');
   const availableWidth = width - 8 * devicePixelRatio;
   if (!isLeader) return;
   ctx.fillStyle = readCssColourVariable('on-leader');

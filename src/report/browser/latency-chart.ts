@@ -49,7 +49,7 @@ export function latencyChart(charts: ChartData, all: readonly ChartData[]): Time
     ],
     options: {
       scales: { y: { distr: 3, range: latencyAxisRange(all) } },
-      axes: logarithmicAxes(),
+      axes: logarithmicAxes('latency'),
       series: [
         {},
         { stroke: () => readCssColourVariable('text'), width: 2, points: { show: false } },

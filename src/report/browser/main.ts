@@ -4,12 +4,12 @@ import { drawEmbeddedChart } from './svg-chart.ts';
 import type { ChartData, PageData, SideBySideData } from './data.ts';
 import { createHtmlElement, renderList, createTitledSection } from './dom.ts';
 import {
-  renderViolationFaq,
   renderFindingsSection,
   renderVerdictHeader,
   renderIsolationSection,
   renderMessagesSection,
 } from './overview.ts';
+import { renderDiagnoses, renderLeadingDiagnosis } from './diagnoses.ts';
 import { renderSideBySide } from './side-by-side.ts';
 import {
   renderCommandsAndFileLinks,
@@ -37,7 +37,7 @@ if (/^#[a-z]+(-\d+)?$/.test(hash) && !hash.startsWith('#line-')) {
 
 function renderRunPage(run: PageData): readonly HTMLElement[] {
   const parts = [
-    renderViolationFaq(run),
+    renderDiagnoses(run),
     renderIsolationSection(run),
     renderViolations(run),
     renderMessagesSection(run),
@@ -56,7 +56,12 @@ function renderRunPage(run: PageData): readonly HTMLElement[] {
     following &&
     createHtmlElement('p', {}, createHtmlElement('a', { href: following.href }, following.text));
   return [
-    renderVerdictHeader(run, createHtmlElement('p', { class: 'verdict' }, explanation), reloadLink),
+    renderVerdictHeader(
+      run,
+      renderLeadingDiagnosis(run),
+      createHtmlElement('p', { class: run.diagnoses.length > 0 ? '' : 'verdict' }, explanation),
+      reloadLink,
+    ),
     createHtmlElement('nav', { 'aria-label': 'Sections of this page' }, ...links),
     createHtmlElement('main', {}, ...parts),
   ];
@@ -73,13 +78,7 @@ function renderTimeCharts(charts: ChartData | null): readonly HTMLElement[] {
     const list = charts.faults.map(({ number, evidence }) =>
       createHtmlElement('li', { id: `fault-${number}`, tabindex: -1 }, evidence),
     );
-    parts.push(
-      createTitledSection(
-        'faults',
-        'Faults and their observed effects',
-        createHtmlElement('ul', {}, ...list),
-      ),
-    );
+    parts.push(createTitledSection('faults', 'Faults', createHtmlElement('ul', {}, ...list)));
   }
   return parts;
 }

@@ -1,13 +1,7 @@
-import {
-  type ViolationFaqEntry,
-  type PageData,
-  SEVERITY_SYMBOLS,
-  type VerdictSeverity,
-} from './data.ts';
+import { type PageData, SEVERITY_SYMBOLS, type VerdictSeverity } from './data.ts';
 import { type DomChild, createHtmlElement, renderList, createTitledSection } from './dom.ts';
-import { renderCopyableCommand } from './command-line.ts';
 
-function renderSeveritySymbol(tone: VerdictSeverity): HTMLElement {
+export function renderSeveritySymbol(tone: VerdictSeverity): HTMLElement {
   return createHtmlElement(
     'span',
     { class: 'sign', 'aria-hidden': 'true' },
@@ -23,28 +17,6 @@ export function renderVerdictHeader(
   const title = createHtmlElement('h1', {}, renderSeveritySymbol(tone), headline);
   const lines = facts.map((fact) => createHtmlElement('p', { class: 'fact' }, fact));
   return createHtmlElement('header', { class: tone }, title, ...details, ...lines);
-}
-
-/** Returns undefined if the run has no violation. */
-export function renderViolationFaq({ answers: all }: PageData): HTMLElement | undefined {
-  if (all.length === 0) return undefined;
-  const list = createHtmlElement('dl', { class: 'answers' }, ...all.flatMap(renderAnswerRow));
-  return createTitledSection('answers', 'What went wrong', list);
-}
-
-function renderAnswerRow({ question, answer, more, command }: ViolationFaqEntry): HTMLElement[] {
-  const lines = answer.map((line) => createHtmlElement('p', {}, line));
-  if (more !== undefined)
-    lines.at(-1)?.append(' ', createHtmlElement('a', { href: more.href }, more.text));
-  return [
-    createHtmlElement('dt', {}, question),
-    createHtmlElement(
-      'dd',
-      {},
-      ...lines,
-      command === undefined ? undefined : renderCopyableCommand(command),
-    ),
-  ];
 }
 
 /** Returns undefined unless the run was checked against an isolation level. */
@@ -65,8 +37,19 @@ export function renderMessagesSection({ messagesSvg }: PageData): HTMLElement | 
 export function renderFindingsSection({ findings }: PageData): HTMLElement | undefined {
   if (findings.length === 0) return undefined;
   const boxes = findings.map(({ title, tone, lines }) => {
-    const heading = createHtmlElement('h3', {}, renderSeveritySymbol(tone), title);
-    return createHtmlElement('div', { class: `finding ${tone}` }, heading, renderList(lines));
+    const isFolded = tone === 'good';
+    const heading = createHtmlElement(
+      isFolded ? 'summary' : 'h3',
+      {},
+      renderSeveritySymbol(tone),
+      title,
+    );
+    return createHtmlElement(
+      isFolded ? 'details' : 'div',
+      { class: `finding ${tone}` },
+      heading,
+      renderList(lines),
+    );
   });
-  return createTitledSection('findings', 'Sanity checks, thresholds and findings', ...boxes);
+  return createTitledSection('findings', 'Checks', ...boxes);
 }

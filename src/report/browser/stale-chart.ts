@@ -39,7 +39,7 @@ export function createStaleReadsChart({
     ],
     options: {
       scales: { y: { distr: 3, range: [(Math.max(1, low) * 1e3) / 1.5, high * 1.5e3] } },
-      axes: logarithmicAxes(),
+      axes: logarithmicAxes('staleness'),
       series: [{}, { points: { show: false } }],
       hooks: { drawAxes: [(plot) => drawStaleReads(plot, staleReads)] },
     },

@@ -35,7 +35,10 @@ export function throughputChart(
     data: [counts.ok.map((_, i) => ((first + i + 0.5) * widthNs) / 1e9), ...data],
     options: {
       scales: { y: { range: [0, Math.max(1, most * 1.1)] } },
-      axes: createChartAxes({ values: (_, splits) => splits.map((each) => `${each}/s`) }),
+      axes: createChartAxes({
+        label: 'operations',
+        values: (_, splits) => splits.map((each) => `${each}/s`),
+      }),
       series: [
         {},
         { stroke: () => readCssColourVariable('ok'), width: 2, points: { show: false } },

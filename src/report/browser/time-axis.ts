@@ -3,9 +3,10 @@ import type { ChartData, ChartFaultBand } from './data.ts';
 import { createButton, createHtmlElement } from './dom.ts';
 import { createNodeRoleChart } from './lanes-chart.ts';
 import { latencyChart } from './latency-chart.ts';
+import { NodeLogList } from './log-list.ts';
 import { timeRangeToCanvasX } from './points.ts';
 import { createStaleReadsChart } from './stale-chart.ts';
-import { isDarkTheme, onThemeChange } from './theme.ts';
+import { isDarkTheme, onThemeChange, readCssColourVariable } from './theme.ts';
 import { throughputChart } from './throughput-chart.ts';
 
 const LABEL_ROW_HEIGHT_PX = 24;
@@ -40,6 +41,9 @@ export class SyncedTimeCharts {
   readonly element: HTMLElement;
   readonly #plots: uPlot[] = [];
   readonly #whole: readonly [number, number];
+  /** Only the page of a single run lists log lines. */
+  readonly #logs: NodeLogList | undefined;
+  readonly #lastLogNs: number;
   #isSetting = false;
 
   constructor(runs: readonly ChartedRun[]) {
@@ -48,8 +52,13 @@ export class SyncedTimeCharts {
       Math.min(...all.map(({ startNs }) => startNs)) / 1e9,
       Math.max(...all.map(({ endNs }) => endNs)) / 1e9,
     ];
+    this.#lastLogNs = all[0]?.logLines?.at(-1)?.timeNs ?? 0;
     const strips = new Map(runs.map((run) => [run, new FaultLabelRow(run.charts.faults)]));
-    this.element = createHtmlElement('div', {}, this.#renderControls());
+    this.element = createHtmlElement(
+      'div',
+      {},
+      this.#renderControls(all.some(({ violationNs }) => violationNs !== undefined)),
+    );
     const labelledRuns = new Set<ChartedRun>();
     for (const kind of CHART_BUILDERS) {
       for (const run of runs) {
@@ -60,13 +69,17 @@ export class SyncedTimeCharts {
         this.#addChart(run, chart, strip);
       }
     }
+    if (all.length === 1 && all[0] !== undefined) {
+      this.#logs = new NodeLogList(all[0], 'Log lines of the charts');
+      this.element.append(this.#logs.element);
+    }
     onThemeChange(() => {
       for (const plot of this.#plots) plot.redraw(true, true);
       for (const strip of strips.values()) strip.applyThemeColours();
     });
   }
 
-  #renderControls(): HTMLElement {
+  #renderControls(hasViolation: boolean): HTMLElement {
     return createHtmlElement(
       'div',
       { class: 'controls' },
@@ -78,7 +91,7 @@ export class SyncedTimeCharts {
       createHtmlElement(
         'span',
         { class: 'legend' },
-        'Drag in a chart to zoom; double-click to reset',
+        `Drag in a chart to zoom; double-click to reset${hasViolation ? '. The red line marks the example of the diagnosis' : ''}`,
       ),
     );
   }
@@ -99,6 +112,7 @@ export class SyncedTimeCharts {
     this.element.append(slot.box, slot.reading);
     const drawBackground = (plot: uPlot): void => {
       drawFaultBands(plot, charts.faults);
+      if (charts.violationNs !== undefined) drawViolationMark(plot, charts.violationNs);
       strip?.positionLabels(plot);
     };
     // The width is known only after the element is attached to the page.
@@ -130,7 +144,13 @@ export class SyncedTimeCharts {
       box,
     );
     plot.root.setAttribute('role', 'img');
-    plot.root.setAttribute('aria-label', `${title}, a chart over time`);
+    plot.root.setAttribute(
+      'aria-label',
+      `${title}: ${plot.axes
+        .map(({ label }) => String(label ?? ''))
+        .toReversed()
+        .join(' against ')}`,
+    );
     this.#plots.push(plot);
     plot.setScale('x', { min: this.#whole[0], max: this.#whole[1] });
     plot.over.addEventListener('dblclick', () => this.#setTimeRange(...this.#whole));
@@ -146,6 +166,12 @@ export class SyncedTimeCharts {
     if (key !== 'x' || this.#isSetting) return;
     const { min, max } = plot.scales['x'] ?? {};
     if (min === undefined || max === undefined) return;
+    // The logs begin before the charts do, and end after them.
+    const [first, last] = this.#whole;
+    this.#logs?.showRange(
+      min > first ? min * 1e9 : 0,
+      Math.max(max * 1e9, max < last ? 0 : this.#lastLogNs),
+    );
     this.#isSetting = true;
     for (const other of this.#plots) if (other !== plot) other.setScale('x', { min, max });
     this.#isSetting = false;
@@ -168,6 +194,16 @@ export class SyncedTimeCharts {
 
 function faultColour({ light, dark }: ChartFaultBand): string {
   return isDarkTheme() ? dark : light;
+}
+
+function drawViolationMark(plot: uPlot, timeNs: number): void {
+  const { ctx, bbox } = plot;
+  const [x, end] = timeRangeToCanvasX(plot, timeNs, timeNs);
+  if (x > end) return;
+  ctx.save();
+  ctx.fillStyle = readCssColourVariable('bad');
+  ctx.fillRect(x - devicePixelRatio, bbox.top, 2 * devicePixelRatio, bbox.height);
+  ctx.restore();
 }
 
 function drawFaultBands(plot: uPlot, faults: readonly ChartFaultBand[]): void {

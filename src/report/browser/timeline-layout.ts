@@ -7,6 +7,8 @@ const SHORT_LANE_HEIGHT_PX = 20;
 const TOP_MARGIN_PX = 26;
 const LEFT_MARGIN_PX = 10;
 const RIGHT_MARGIN_PX = 60;
+/** This width is divided among the gaps between events by their duration, to make room for the nodes. */
+const TIME_SHARE_PX = 320;
 const EVENT_SPACING_PX_MIN = 1.5;
 const EVENT_SPACING_PX_MAX = 24;
 
@@ -31,6 +33,8 @@ export interface TimelineLayout {
   readonly width: number;
   readonly height: number;
   readonly bars: readonly TimelineBar[];
+  /** The x coordinate of each event that has a time, from left to right. */
+  readonly instants: readonly { readonly timeNs: number; readonly x: number }[];
   readonly lanes: readonly { readonly name: string; readonly y: number; readonly height: number }[];
   readonly faults: readonly {
     readonly name: string;
@@ -86,7 +90,7 @@ export function fitEventSpacing(violation: ViolationTimelineData, width: number)
 }
 
 /**
- * Lays out the operations around a violation. Events are evenly spaced in their order, because real
+ * Lays out the operations around a violation. Events are mainly spaced by their order, because real
  * gaps range from microseconds to seconds. Operations of the proof get extra space for their
  * labels.
  *
@@ -130,6 +134,9 @@ export function layoutTimeline(violation: ViolationTimelineData, step: number): 
     width,
     height: bottom + 6,
     bars,
+    instants: [...listEventTimes(violation)]
+      .map(([position, timeNs]) => ({ timeNs, x: xOf(position) }))
+      .toSorted((a, b) => a.x - b.x),
     lanes: [...lanes].map(([name, lane]) => ({ name, ...lane })),
     faults: faults.map(({ name, victims, begin, end }) => {
       const x = begin <= (xs[0]?.[0] ?? 0) ? 0 : xOf(begin);
@@ -149,7 +156,10 @@ function layoutLanes(
   }));
   let y = TOP_MARGIN_PX;
   const lanes = new Map<string, { y: number; height: number }>();
-  for (const { name, isHigh } of clients.toSorted((a, b) => Number(b.isHigh) - Number(a.isHigh))) {
+  for (const { name, isHigh } of clients.toSorted(
+    (a, b) =>
+      Number(b.isHigh) - Number(a.isHigh) || a.name.localeCompare(b.name, 'en', { numeric: true }),
+  )) {
     const height = isHigh ? TALL_LANE_HEIGHT_PX : SHORT_LANE_HEIGHT_PX;
     lanes.set(name, { y, height });
     y += height;
@@ -171,6 +181,21 @@ function findBarEndPositions(
   return closings;
 }
 
+/** Returns the time of each event, by its position in the history. */
+function listEventTimes({ operations }: ViolationTimelineData): ReadonlyMap<number, number> {
+  const times = new Map<number, number>();
+  for (const { begin, end, beginNs, endNs } of operations) {
+    if (beginNs !== null) times.set(begin, beginNs);
+    if (end !== null && endNs !== null) times.set(end, endNs);
+  }
+  return times;
+}
+
+export function timeRangeOf(violation: ViolationTimelineData): readonly [number, number] {
+  const times = [...listEventTimes(violation).values()];
+  return [Math.min(...times), Math.max(...times)];
+}
+
 /** Returns the x coordinate of each event, by its position in the history. */
 function computeEventXPositions(
   violation: ViolationTimelineData,
@@ -181,9 +206,13 @@ function computeEventXPositions(
   const ends = new Map([...closings].map(([operation, closing]) => [closing, operation]));
   const positions = [...new Set(operations.flatMap(({ begin, end }) => [begin, end ?? begin]))];
   const places = new Map<number, number>();
-  let x = LEFT_MARGIN_PX;
+  const times = listEventTimes(violation);
+  const [firstNs, lastNs] = timeRangeOf(violation);
+  let [x, previousNs] = [LEFT_MARGIN_PX, firstNs];
   for (const [i, position] of positions.toSorted((a, b) => a - b).entries()) {
-    if (i > 0) x += step;
+    const timeNs = Math.max(previousNs, times.get(position) ?? previousNs);
+    if (i > 0) x += step + (TIME_SHARE_PX * (timeNs - previousNs)) / Math.max(1, lastNs - firstNs);
+    previousNs = timeNs;
     const ended = ends.get(position);
     if (ended !== undefined) {
       x = Math.max(x, (places.get(ended.begin) ?? x) + widthForBarText(ended, violation));

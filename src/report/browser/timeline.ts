@@ -1,5 +1,6 @@
-import type { TimelineOperation, ViolationTimelineData } from './data.ts';
+import type { ChartData, TimelineOperation, ViolationTimelineData } from './data.ts';
 import { createHtmlElement, createSvgElement } from './dom.ts';
+import { drawNodeLanes } from './timeline-nodes.ts';
 import { layoutTimeline, type TimelineBar, type TimelineLayout } from './timeline-layout.ts';
 
 export function laneLabelsWidth({ operations }: ViolationTimelineData): number {
@@ -8,6 +9,8 @@ export function laneLabelsWidth({ operations }: ViolationTimelineData): number {
 
 export interface TimelineOptions {
   readonly violation: ViolationTimelineData;
+  /** The roles and log lines of the nodes. */
+  readonly charts: ChartData | null;
   /** The pixels between two events. */
   readonly step: number;
   /** The minimum width, in pixels. */
@@ -16,12 +19,15 @@ export interface TimelineOptions {
   readonly onSelect: (operation: TimelineOperation) => void;
 }
 
-/** Draws the operations around a violation, with one lane per client and fixed lane labels. */
+/** Draws the operations around a violation, with one lane per client and node, and fixed lane labels. */
 export function drawTimeline(parts: TimelineOptions): HTMLElement {
   const { violation, step, availableWidth, selected, onSelect } = parts;
   const layout = layoutTimeline(violation, step);
-  const { height, lanes, bars } = layout;
+  const { bars } = layout;
   const width = Math.max(layout.width, availableWidth);
+  const nodes = drawNodeLanes(layout, parts.charts, width);
+  const { height } = nodes;
+  const lanes = [...layout.lanes, ...nodes.lanes];
   const inTime = bars.toSorted((a, b) => a.operation.begin - b.operation.begin);
   const chosen = inTime.find(({ operation }) => operation.line === selected) ?? inTime[0];
   const groups = new Map(inTime.map((bar) => [bar, drawOperationBar(bar, bar === chosen)]));
@@ -31,10 +37,11 @@ export function drawTimeline(parts: TimelineOptions): HTMLElement {
     'svg',
     { ...sizeOf(width), role: 'group', 'aria-label': hint },
     hatchPattern(),
-    ...layout.faults.flatMap((fault) => drawFaultBand(fault, height)),
+    ...layout.faults.flatMap((fault) => drawFaultBand(fault, layout.height)),
     ...lanes.map(({ y }) =>
       createSvgElement('line', { x1: 0, x2: width, y1: y, y2: y, class: 'rule' }),
     ),
+    ...nodes.shapes,
     ...groups.values(),
   );
   for (const [i, bar] of inTime.entries()) {
@@ -73,7 +80,7 @@ function drawOperationBar(bar: TimelineBar, isChosen: boolean): SVGGElement {
   const { outcome, text, client, line, isWeak } = operation;
   const kind = isCulprit ? 'culprit' : isWeak ? 'unneeded' : isKeyOperation ? 'proof' : 'other';
   const others = `${place === undefined ? '' : ' placed'}${isChosen ? ' chosen' : ''}`;
-  const about = `${text}, ${client} on ${caption}, ${isCulprit ? 'cannot be linearized' : outcome}`;
+  const about = `${text}, ${client} on ${caption}, ${isCulprit ? 'observes the violation' : outcome}`;
   const number =
     place === undefined ? undefined : createSvgElement('tspan', { class: 'place' }, `${place} `);
   const [left, bottom] = isKeyOperation ? [6, 7] : [4, 4];

@@ -1,17 +1,18 @@
-import type { PageData, TimelineOperation, ViolationTimelineData } from './data.ts';
+import type { ChartData, PageData, TimelineOperation, ViolationTimelineData } from './data.ts';
 import { createButton, createHtmlElement, createTitledSection } from './dom.ts';
 import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
 import { drawTimeline, laneLabelsWidth } from './timeline.ts';
-import { fitEventSpacing } from './timeline-layout.ts';
+import { NodeLogList } from './log-list.ts';
+import { fitEventSpacing, timeRangeOf } from './timeline-layout.ts';
 
 /** Each zoom level doubles the event spacing. */
 const ZOOM_LEVEL_MAX = 5;
 
-/** Renders the history around each failed key; undefined if no key failed. */
+/** Renders the history around each diagnosis and each failed key; undefined if there is none. */
 export function renderViolations(page: PageData): HTMLElement | undefined {
   const { violations, violationsLeftOut } = page;
   if (violations.length === 0) return undefined;
-  const view = new ViolationView(violations);
+  const view = new ViolationView(violations, page.charts);
   const more =
     violationsLeftOut === 0
       ? undefined
@@ -20,30 +21,33 @@ export function renderViolations(page: PageData): HTMLElement | undefined {
           { class: 'fact' },
           `${violationsLeftOut} more keys failed: see verdict.json`,
         );
-  return createTitledSection(
-    'violations',
-    'History around the violation',
-    ...view.createElements(),
-    more,
-  );
+  return createTitledSection('violations', 'Timeline', ...view.createElements(), more);
 }
 
 class ViolationView {
   readonly #all: readonly ViolationTimelineData[];
-  readonly #choice = createHtmlElement('select', { 'aria-label': 'Failed key' });
+  readonly #choice = createHtmlElement('select', { 'aria-label': 'Diagnosis or failed key' });
   readonly #explanation = createHtmlElement('p', { class: 'sentence' });
   readonly #drawing = createHtmlElement('div');
   readonly #details = createHtmlElement('p', { class: 'details', 'aria-live': 'polite' });
   readonly #notes = createHtmlElement('div');
+  readonly #charts: ChartData | null;
+  readonly #logs: NodeLogList | undefined;
   #index = 0;
   #zoom = 0;
   #line: number | undefined;
 
-  constructor(all: readonly ViolationTimelineData[]) {
+  constructor(all: readonly ViolationTimelineData[], charts: ChartData | null) {
     this.#all = all;
-    for (const [i, { key }] of all.entries()) {
+    this.#charts = charts;
+    this.#logs = charts === null ? undefined : new NodeLogList(charts, 'Log lines of the timeline');
+    for (const [i, { label }] of all.entries()) {
       this.#choice.append(
-        createHtmlElement('option', { value: i }, `${i + 1} of ${all.length}: ${key.slice(0, 60)}`),
+        createHtmlElement(
+          'option',
+          { value: i },
+          `${i + 1} of ${all.length}: ${label.slice(0, 60)}`,
+        ),
       );
     }
     this.#choice.addEventListener('change', () => this.#showViolation(Number(this.#choice.value)));
@@ -61,7 +65,7 @@ class ViolationView {
     }).observe(this.#drawing);
   }
 
-  createElements(): readonly HTMLElement[] {
+  createElements(): readonly (HTMLElement | undefined)[] {
     const step = (by: number) => (): void =>
       this.#showViolation((this.#index + by + this.#all.length) % this.#all.length);
     const zoom = (by: number) => (): void => {
@@ -82,14 +86,23 @@ class ViolationView {
     const legend = createHtmlElement(
       'p',
       { class: 'legend' },
-      createHtmlElement('span', { class: 'key culprit' }, '✕ cannot be linearized'),
+      createHtmlElement('span', { class: 'key culprit' }, '✕ observes the violation'),
       createHtmlElement('span', { class: 'key proof' }, 'part of the counterexample'),
       createHtmlElement('span', { class: 'key unneeded' }, 'result not needed for the proof'),
       createHtmlElement('span', { class: 'key placed' }, '1 2 3 longest valid linearization'),
       createHtmlElement('span', { class: 'key weak' }, 'outcome unknown'),
-      createHtmlElement('span', {}, 'Events are in order but not to scale.'),
+      createHtmlElement('span', {}, '▾ log line'),
+      createHtmlElement('span', {}, 'Grey: nearby operations. Roles are those of the last probe.'),
     );
-    return [controls, this.#explanation, this.#drawing, legend, this.#details, this.#notes];
+    return [
+      controls,
+      this.#explanation,
+      this.#drawing,
+      legend,
+      this.#details,
+      this.#notes,
+      this.#logs?.element,
+    ];
   }
 
   #showViolation(index: number, line?: number): void {
@@ -98,7 +111,9 @@ class ViolationView {
     this.#index = index;
     this.#choice.value = String(index);
     this.#explanation.textContent = violation.explanation;
-    this.#line = line ?? violation.culprit;
+    const proof = violation.operations.findLast(({ isProof }) => isProof);
+    this.#line = line ?? (violation.culprit || proof?.line);
+    this.#logs?.showRange(...timeRangeOf(violation));
     const order = violation.order.map((each) => {
       const operation = violation.operations.find((one) => one.line === each);
       return createHtmlElement('li', {}, operation === undefined ? '' : linkToOperation(operation));
@@ -110,7 +125,7 @@ class ViolationView {
         ...violation.notes.map((note) => createHtmlElement('li', {}, note)),
       ),
       order.length === 0
-        ? createHtmlElement('p', {}, 'No earlier operation could be linearized.')
+        ? ''
         : createHtmlElement(
             'details',
             {},
@@ -132,6 +147,7 @@ class ViolationView {
     const availableWidth = this.#drawing.clientWidth - laneLabelsWidth(violation) - 4;
     const drawing = drawTimeline({
       violation,
+      charts: this.#charts,
       step: fitEventSpacing(violation, availableWidth) * 2 ** this.#zoom,
       availableWidth,
       selected: this.#line,
@@ -169,10 +185,13 @@ class ViolationView {
   #followUrlFragment(): void {
     const line = Number(/^#line-(\d+)$/.exec(location.hash)?.[1]);
     if (!Number.isInteger(line)) return;
-    const has = ({ operations }: ViolationTimelineData): boolean =>
-      operations.some((one) => one.line === line);
-    const here = this.#all[this.#index];
-    const index = here !== undefined && has(here) ? this.#index : this.#all.findIndex(has);
+    // A timeline in which the operation is part of the proof is preferred, and then the current one.
+    const indexes = [true, false].flatMap((needsProof) =>
+      [this.#index, ...this.#all.keys()].filter((i) =>
+        this.#all[i]?.operations.some((one) => one.line === line && (one.isProof || !needsProof)),
+      ),
+    );
+    const [index = -1] = indexes;
     if (index >= 0) this.#showViolation(index, line);
     else this.#details.textContent = `Line ${line} of history.jsonl is not in this page.`;
     this.#drawing.scrollIntoView({ block: 'center' });
@@ -187,13 +206,13 @@ function linkToOperation({ line, text, client, node }: TimelineOperation): HTMLE
 }
 
 function renderOperationDetails(operation: TimelineOperation): readonly Node[] {
-  const { line, text, client, node, outcome, beginNs, endNs, isWeak } = operation;
+  const { line, text, client, process, node, outcome, beginNs, endNs, isWeak } = operation;
   const from = beginNs === null ? '' : `, ${formatTimeSinceStart(beginNs)}`;
   const to = endNs === null ? '' : ` to ${formatTimeSinceStart(endNs)}`;
   const took = beginNs === null || endNs === null ? '' : ` (${formatDuration(endNs - beginNs)})`;
   const ended = { ok: '', fail: '; it failed', info: '; its outcome is unknown' }[outcome];
   const unneeded = isWeak ? '; the counterexample does not depend on its result' : '';
-  const details = `${client} on ${node}${from}${to}${took}${ended}${unneeded}`;
+  const details = `${client}${process === null ? '' : ` (process ${process})`} on ${node}${from}${to}${took}${ended}${unneeded}`;
   const where =
     line > 0
       ? createHtmlElement('a', { href: `#line-${line}` }, `line ${line} of history.jsonl`)

@@ -1,7 +1,6 @@
 import { nemeses } from '../../../nemesis/index.ts';
 import type {
   ChartData,
-  NodeRoleTimeline,
   ChartFaultBand,
   LatencyQuantileSeries,
   OutageInterval,
@@ -21,20 +20,18 @@ import type { FaultSpan } from './fault-spans.ts';
 import type { HistoryScanResult } from './history-pass.ts';
 import { buildStalePoints } from './stale-reads.ts';
 import { truncateAndSanitize } from './texts.ts';
-import { type ClusterEvent, readClusterLog } from '../../results/cluster-log.ts';
+import type { ClusterScanResult } from './cluster-pass.ts';
 
-/** The maximum number of role changes per node. An election loop would otherwise fill the page. */
-const ROLE_CHANGES_MAX = 1_000;
 const CHARTED_FAULTS_MAX = 500;
 
 /** Builds the data of all charts; null if there is nothing to draw. */
-export async function buildChartData(
+export function buildChartData(
   record: LoadedRunDirectory,
   { cells, faults }: Pick<HistoryScanResult, 'cells' | 'faults'>,
+  { lanes }: Pick<ClusterScanResult, 'lanes'>,
   staleness: StalenessReport | undefined,
-): Promise<ChartData | null> {
-  const { statistics, paths } = record;
-  const lanes = await readRoleTimelines(paths.cluster);
+): ChartData | null {
+  const { statistics } = record;
   if (cells.isEmpty && lanes.length === 0) return null;
   const drawn = cells.toChartData();
   const { throughput } = drawn;
@@ -123,54 +120,4 @@ function listOutages(statistics: RunStatisticsSnapshot): readonly OutageInterval
         ? ''
         : `, ${fault.when} fault ${fault.fault + 1}, ${truncateAndSanitize(fault.name, 80)}`),
   }));
-}
-
-class RoleTimelineBuilder {
-  readonly #intervals: { startNs: number; endNs: number; role: string; term: number | null }[] = [];
-  readonly #restartsNs: number[] = [];
-  #pid: number | null = null;
-  #isFull = false;
-
-  recordStatus(event: Extract<ClusterEvent, { readonly type: 'status' | 'unreachable' }>): void {
-    const { time } = event;
-    const isSilent = event.type === 'unreachable';
-    const role = isSilent ? 'silent' : (event.role ?? 'running');
-    const term = isSilent ? null : event.term;
-    if (!isSilent && event.pid !== null) {
-      if (this.#pid !== null && this.#pid !== event.pid) this.#restartsNs.push(time);
-      this.#pid = event.pid;
-    }
-    if (this.#isFull) return;
-    const last = this.#intervals.at(-1);
-    if (last !== undefined) last.endNs = time;
-    if (last?.role === role && last.term === term) return;
-    if (this.#intervals.length < ROLE_CHANGES_MAX) {
-      this.#intervals.push({ startNs: time, endNs: time, role, term });
-    } else {
-      this.#isFull = true;
-    }
-  }
-
-  toTimeline(node: string): NodeRoleTimeline {
-    const restartsNs = this.#restartsNs.slice(0, ROLE_CHANGES_MAX);
-    return { node, intervals: this.#intervals, restartsNs };
-  }
-}
-
-/** Reads the role and term of each node over time. A corrupt log is read as far as possible. */
-async function readRoleTimelines(path: string): Promise<readonly NodeRoleTimeline[]> {
-  const lanes = new Map<string, RoleTimelineBuilder>();
-  try {
-    for await (const event of readClusterLog(path)) {
-      if (event.type !== 'status' && event.type !== 'unreachable') continue;
-      const lane = lanes.get(event.node) ?? new RoleTimelineBuilder();
-      lanes.set(event.node, lane);
-      lane.recordStatus(event);
-    }
-  } catch {
-    // `readRunRecord` already reports a missing or corrupt log.
-  }
-  return [...lanes]
-    .map(([node, lane]) => lane.toTimeline(node))
-    .toSorted((a, b) => a.node.localeCompare(b.node, 'en', { numeric: true }));
 }

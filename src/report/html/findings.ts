@@ -14,11 +14,11 @@ const FINDING_LINES_MAX = 60;
 /** Lists the results of a run other than the verdict, with problems first. */
 export function buildNonVerdictFindings(record: LoadedRunDirectory): readonly FindingBox[] {
   const findings = [
-    summarizeAnomalyKinds(record),
+    summarizeExcuses(record),
     summarizeClusterFindings(record),
     summarizeNodeCrashes(record),
     summarizeSanityChecks(record),
-    summarizeThresholds(record),
+    ...summarizeThresholds(record),
     summarizeOtherProblems(record),
     { title: 'Known failures', tone: 'doubt', lines: formatKnownFailureLines(record) } as const,
     { title: 'Missing data', tone: 'doubt', lines: record.missing } as const,
@@ -29,10 +29,9 @@ export function buildNonVerdictFindings(record: LoadedRunDirectory): readonly Fi
     .toSorted((a, b) => Number(a.tone === 'good') - Number(b.tone === 'good'));
 }
 
-function summarizeAnomalyKinds({ outcome }: LoadedRunDirectory): FindingBox {
-  const found = outcome?.anomalies ?? [];
-  const tone = found.every(({ excusedBy }) => excusedBy === 'expectation') ? 'doubt' : 'bad';
-  return { title: 'Violations by kind', tone, lines: found.map(describeAnomaly) };
+function summarizeExcuses({ outcome }: LoadedRunDirectory): FindingBox {
+  const excused = (outcome?.anomalies ?? []).filter(({ excusedBy }) => excusedBy !== null);
+  return { title: 'Excused violations', tone: 'doubt', lines: excused.map(describeAnomaly) };
 }
 
 function summarizeClusterFindings({ findings }: LoadedRunDirectory): FindingBox {
@@ -53,18 +52,21 @@ function summarizeNodeCrashes({ exits }: LoadedRunDirectory): FindingBox {
 function summarizeSanityChecks({ gateFailures, outcome }: LoadedRunDirectory): FindingBox {
   const kept = outcome?.gatesKept ?? [];
   if (gateFailures.length === 0) {
-    const lines = kept.length === 0 ? [] : [`${kept.length} passed: ${kept.join(', ')}`];
-    return { title: 'Sanity checks', tone: 'good', lines };
+    return { title: `${plural(kept.length, 'sanity check')} passed`, tone: 'good', lines: kept };
   }
   const lines = gateFailures.map(({ gate, sentence }) => `${gate}: ${sentence}`);
   if (kept.length > 0) lines.push(`${plural(kept.length, 'other check')} passed`);
   return { title: 'Sanity checks failed: this run proved nothing', tone: 'bad', lines };
 }
 
-function summarizeThresholds(record: LoadedRunDirectory): FindingBox {
-  const results = listThresholdResults(record);
-  const tone = results.every(({ kept }) => kept) ? 'good' : 'bad';
-  return { title: 'Thresholds', tone, lines: results.map(describeThreshold) };
+function summarizeThresholds(record: LoadedRunDirectory): readonly FindingBox[] {
+  return [...Map.groupBy(listThresholdResults(record), ({ kept }) => kept)].map(
+    ([isKept, results]) => ({
+      title: `${plural(results.length, 'threshold')} ${isKept ? 'passed' : 'broken'}`,
+      tone: isKept ? 'good' : 'bad',
+      lines: results.map(describeThreshold),
+    }),
+  );
 }
 
 function summarizeOtherProblems(record: LoadedRunDirectory): FindingBox {

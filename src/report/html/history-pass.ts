@@ -1,50 +1,44 @@
 import type { HistoryEvent } from '../../../checker/index.ts';
 import type { ViolationTimelineData } from '../browser/data.ts';
-import { failuresInOrder, type JudgeVerdict, worstStaleRead } from '../../results/verdict.ts';
-import { isReservedReader } from '../../results/reserved-readers.ts';
+import { FIRST_RESERVED_PROCESS, isReservedReader } from '../../results/reserved-readers.ts';
 import { readHistoryChunks } from '../history-chunks.ts';
 import { type FaultSpan, recordFaultEvent, toTimelineFault } from './fault-spans.ts';
 import { TimeLatencyHistogram } from './operation-buckets.ts';
-import { NearbyOperationCollector } from './violation-context.ts';
+import {
+  type ClientNamer,
+  NearbyOperationCollector,
+  type TimelineSubject,
+} from './violation-context.ts';
 
-/** The maximum number of failed keys on the page. `verdict.json` may list more. */
-const SHOWN_VIOLATIONS_MAX = 50;
-/** The maximum number of surrounding operations, in total and per key. */
+/** The maximum number of surrounding operations, in total and per timeline. */
 const CONTEXT_OPERATIONS_MAX = 6_000;
-const CONTEXT_OPS_PER_KEY_MAX = 200;
+const CONTEXT_OPS_PER_TIMELINE_MAX = 200;
 
 export interface HistoryScanResult {
   readonly cells: TimeLatencyHistogram;
   readonly violations: readonly ViolationTimelineData[];
   readonly faults: readonly FaultSpan[];
-  /** Whether other operations saw the write that the stalest read missed. */
-  readonly fateOfMissedWrite: string | undefined;
   readonly problem: string | undefined;
 }
 
 /** Collects everything that the page needs in one pass over the history, with bounded memory. */
 export async function readHistoryForPage(
   history: string | undefined,
-  verdict: JudgeVerdict | undefined,
+  subjects: readonly TimelineSubject[],
+  nameClient: ClientNamer,
 ): Promise<HistoryScanResult> {
-  const failures =
-    verdict === undefined ? [] : failuresInOrder(verdict).slice(0, SHOWN_VIOLATIONS_MAX);
-  const each = Math.min(
-    CONTEXT_OPS_PER_KEY_MAX,
-    Math.ceil(CONTEXT_OPERATIONS_MAX / Math.max(1, failures.length)),
+  const othersMax = Math.min(
+    CONTEXT_OPS_PER_TIMELINE_MAX,
+    Math.ceil(CONTEXT_OPERATIONS_MAX / Math.max(1, subjects.length)),
   );
-  const contexts = new Map(
-    failures.map((failure) => [
-      failure.key,
-      new NearbyOperationCollector(failure, verdict && worstStaleRead(verdict, failure.key), each),
-    ]),
-  );
+  const collectors = subjects.map((subject) => new NearbyOperationCollector(subject, othersMax));
+  const collectorsByKey = Map.groupBy(collectors, (_, i) => subjects[i]?.key);
   const cells = new TimeLatencyHistogram();
   const faults: FaultSpan[] = [];
   const pending = new Map<number, HistoryEvent>();
   const recordEvent = (event: HistoryEvent): void => {
     if (event.process === 'nemesis') return recordFaultEvent(faults, event);
-    if (contexts.size > 0) contexts.get(event.key ?? null)?.recordEvent(event);
+    for (const each of collectorsByKey.get(event.key ?? null) ?? []) each.recordEvent(event);
     if (isReservedReader(event.process)) return;
     if (event.type === 'invoke') {
       pending.set(event.process, event);
@@ -60,15 +54,21 @@ export async function readHistoryForPage(
     problem = chunk.problem;
   }
   const timelineFaults = faults.map(toTimelineFault);
-  const violations = [...contexts.values()].map((each) =>
-    each.buildViolationTimeline(timelineFaults),
+  const violations = collectors.flatMap(
+    (each) => each.buildTimeline(timelineFaults, nameClient) ?? [],
   );
-  const [first] = contexts.values();
-  return {
-    cells,
-    violations,
-    faults,
-    fateOfMissedWrite: first?.missedWriteVisibilityText,
-    problem,
+  return { cells, violations, faults, problem };
+}
+
+/**
+ * Names the client behind a process id. After an operation with unknown outcome, a client adds the
+ * number of clients to its id.
+ */
+export function makeClientNamer(concurrency: unknown, finalReadsNs: number): ClientNamer {
+  return ({ process, time, node }) => {
+    if (time >= finalReadsNs) return `final reads ${node ?? ''}`.trim();
+    if (typeof process !== 'number' || typeof concurrency !== 'number') return `process ${process}`;
+    if (isReservedReader(process)) return `reader ${process - FIRST_RESERVED_PROCESS}`;
+    return `client ${process % concurrency}`;
   };
 }

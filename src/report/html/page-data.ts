@@ -1,3 +1,5 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { plural } from '../../lib/text.ts';
 import type {
   SuggestedCommand,
@@ -20,10 +22,14 @@ import {
 import type { LoadedRunDirectory } from '../record.ts';
 import { cachedRunStaleness } from '../run-staleness.ts';
 import { describeWorkloadStaleness } from '../text/staleness.ts';
-import { buildViolationFaq } from './answers.ts';
+import { readClusterLogForPage } from './cluster-pass.ts';
+import { buildDiagnosisBoxes } from './diagnoses.ts';
+import { readNodeLogsForPage } from './node-logs.ts';
+import { listTimelineSubjects, SHOWN_KEYS_MAX } from './timeline-subjects.ts';
+import { addAnomaliesToOutcome } from '../anomalies.ts';
 import { buildChartData } from './charts.ts';
 import { buildNonVerdictFindings } from './findings.ts';
-import { readHistoryForPage } from './history-pass.ts';
+import { makeClientNamer, readHistoryForPage } from './history-pass.ts';
 import { buildStaleReadsSection } from './stale-reads.ts';
 import { truncateAndSanitize } from './texts.ts';
 import { isolationHtml } from '../isolation/documents.ts';
@@ -40,29 +46,43 @@ const TABLE_ROWS_MAX = 100;
 
 /** Builds the data of the report page. `problem` is set if the history is partly unreadable. */
 export async function buildPageData(
-  record: LoadedRunDirectory,
+  stored: LoadedRunDirectory,
   defaults: DefaultSettings,
 ): Promise<{ readonly data: PageData; readonly problem: string | undefined }> {
-  const { verdict, paths, historyBytes } = record;
+  const record = await addAnomaliesToOutcome(stored);
+  const { verdict, paths, historyBytes, manifest } = record;
   const history = historyBytes === undefined ? undefined : paths.history;
-  const pass = await readHistoryForPage(history, verdict);
+  const cluster = await readClusterLogForPage(paths.cluster);
+  const nameClient = makeClientNamer(manifest?.config['concurrency'], cluster.finalReadsNs);
+  const pass = await readHistoryForPage(history, listTimelineSubjects(record), nameClient);
   const { violations, problem } = pass;
   const { staleness } = await cachedRunStaleness(record);
   const diagram = await renderMessageDiagram(paths, verdict);
   const verdictText = runHeadline(record);
+  const [diagnosis] = record.outcome?.diagnoses ?? [];
+  const observer =
+    diagnosis?.operations.find(({ line }) => line === diagnosis.line) ??
+    diagnosis?.operations.at(-1);
+  const charts = buildChartData(record, pass, cluster, staleness);
   const data: PageData = {
     title: `${truncateAndSanitize(verdictText)}: Gong`,
     headline: truncateAndSanitize(verdictText),
     tone: verdictSeverityOf(record),
     explanation: describeVerdict(record),
     facts: formatRunHeaderFacts(record),
-    answers: buildViolationFaq(record, pass.fateOfMissedWrite),
-    ...(verdict?.transactions && { isolationHtml: isolationHtml(verdict.transactions) }),
+    diagnoses: buildDiagnosisBoxes(record),
+    ...(verdict?.transactions && {
+      isolationHtml: isolationHtml(verdict.transactions, diagnosis?.anomaly),
+    }),
     ...(diagram && { messagesSvg: serializeElement(diagram) }),
     violations,
-    violationsLeftOut: (verdict?.keys.invalid ?? 0) - violations.length,
+    violationsLeftOut: countKeysWithoutTimeline(record),
     findings: buildNonVerdictFindings(record),
-    charts: await buildChartData(record, pass, staleness),
+    charts: charts && {
+      ...charts,
+      ...(await readNodeLogsForPage(record, cluster)),
+      violationNs: observer?.invokeTime,
+    },
     staleReads: staleness === undefined ? null : buildStaleReadsSection(staleness),
     // If the history was not measured, the staleness that the workload recorded is shown.
     tables: buildStatisticsTables(record, staleness === undefined),
@@ -71,6 +91,11 @@ export async function buildPageData(
     files: listLinkedFiles(record),
   };
   return { data, problem };
+}
+
+function countKeysWithoutTimeline({ verdict }: LoadedRunDirectory): number {
+  if (verdict === undefined || verdict.transactions !== undefined) return 0;
+  return verdict.keys.invalid - Math.min(SHOWN_KEYS_MAX, verdict.failures.length);
 }
 
 function verdictSeverityOf({ findings, verdict, outcome }: LoadedRunDirectory): VerdictSeverity {
@@ -98,11 +123,7 @@ function describeVerdict(record: LoadedRunDirectory): string {
   return `All ${completed} operations are linearizable (${exit}).`;
 }
 
-function formatRunHeaderFacts({
-  manifest,
-  verdict,
-  statistics,
-}: LoadedRunDirectory): readonly string[] {
+function formatRunHeaderFacts({ manifest, statistics }: LoadedRunDirectory): readonly string[] {
   const facts: string[] = [];
   if (manifest?.plantedBug !== undefined) facts.push(describePlantedBug(manifest.plantedBug));
   if (manifest !== undefined) {
@@ -111,8 +132,7 @@ function formatRunHeaderFacts({
     facts.push(
       `${workload} on ${nodes} ${target} nodes${where} for ${formatManifestOptionValue(config, 'duration')}, ` +
         `reads ${formatManifestOptionValue(config, 'readMode')}, ${formatFaultSource(config)}`,
-      `tested ${formatProgram(manifest)}`,
-      `seed ${seed}, started ${startedAt}, Gong ${gong}`,
+      `tested ${formatProgram(manifest)}, seed ${seed}, started ${startedAt}, Gong ${gong}`,
     );
   }
   if (statistics !== undefined) {
@@ -124,9 +144,6 @@ function formatRunHeaderFacts({
         formatTimeSinceStart(unavailability.startNs),
       ...describeMessageCounts(statistics.messages).map(({ label, text }) => `${label}: ${text}`),
     );
-  }
-  if (verdict !== undefined && verdict.stale.total > 0) {
-    facts.push(plural(verdict.stale.total, 'proven stale read'));
   }
   return facts.map((fact) => truncateAndSanitize(fact, 1_000));
 }
@@ -192,20 +209,20 @@ function listReproduceCommands({
   return [...commands, { about: 'check the history again', command: 'npx gong check DIR' }];
 }
 
-function listLinkedFiles({
-  verdict,
-  historyBytes,
-  statistics,
-}: LoadedRunDirectory): readonly string[] {
-  return [
-    ...(verdict?.valid === false ? ['failure/explain.md'] : []),
-    ...(historyBytes === undefined ? [] : ['history.jsonl']),
-    ...(verdict === undefined ? [] : ['verdict.json']),
-    ...(statistics?.messages?.routed === undefined ? [] : ['messages.jsonl']),
+/** `failure/` is written after the page. */
+function listLinkedFiles({ verdict, historyBytes, paths }: LoadedRunDirectory): readonly string[] {
+  const names = [
+    'history.jsonl',
+    'verdict.json',
+    'messages.jsonl',
     'cluster.jsonl',
     'summary.md',
     'run.log',
     'logs/',
+  ];
+  return [
+    ...(verdict?.valid === false && historyBytes !== undefined ? ['failure/explain.md'] : []),
+    ...names.filter((name) => existsSync(join(paths.root, name))),
   ];
 }
 

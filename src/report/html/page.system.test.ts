@@ -247,7 +247,7 @@ test('a run directory of the first release produces a complete page', async () =
   await reportPage.write(scratch.paths.report, record, { opsCsvHistoryBytesMax: 0 });
   const text = readFileSync(scratch.paths.report, 'utf8');
   const data = JSON.parse(/id="data">(.*)<\/script>/.exec(text)?.[1] ?? '') as PageData;
-  expect(data.answers).toHaveLength(5);
+  expect(data.diagnoses[0]?.title).toBe('Stale read from a follower');
   expect(data.violations).toHaveLength(6);
   expect(data.violations[0]?.operations.filter(({ isProof }) => isProof)).toHaveLength(2);
   // The stored verdict gives this write an unknown outcome, but the history records ok.

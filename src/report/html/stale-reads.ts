@@ -7,7 +7,10 @@ import { truncateAndSanitize } from './texts.ts';
 const PLOTTED_READS_MAX = 5_000;
 
 export function buildStaleReadsSection(report: StalenessReport): StaleReadsSectionData {
-  const { headline, header, rows, properties, worst } = formatStalenessReport(report);
+  // The diagnoses count the violations. A second count by another method would contradict theirs.
+  const { headline, header, rows, properties, worst } = formatStalenessReport(report, {
+    isCounted: false,
+  });
   const isAny = deviatesFromSingleCopy(report);
   const table = { title: 'Stale reads by node', header, rows };
   return {

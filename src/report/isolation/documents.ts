@@ -40,13 +40,18 @@ function markdownList(lines: readonly string[]): readonly string[] {
 /**
  * Renders the result as one `<div class="isolation">` with all history text escaped. It uses no
  * script or inline style, because the page's policy forbids them.
+ *
+ * @param first - the name of the anomaly to show first
  */
-export function isolationHtml(result: IsolationResult): string {
+export function isolationHtml(result: IsolationResult, first?: string): string {
+  const anomalies = result.anomalies.toSorted(
+    (a, b) => Number(b.name === first) - Number(a.name === first),
+  );
   const hasCycle = result.anomalies.some(({ edges }) => edges.length > 0);
   const children = [
     htmlList([formatTransactionCounts(result), ...summarizeIsolation(result)]),
     ...(hasCycle ? [textElement('p', CYCLE_LEGEND_TEXT, 'legend')] : []),
-    ...result.anomalies.map((anomaly) => renderAnomalyExample(anomaly, result)),
+    ...anomalies.map((anomaly) => renderAnomalyExample(anomaly, result)),
   ];
   return serializeElement({ name: 'div', attributes: { class: 'isolation' }, children });
 }

@@ -2,7 +2,10 @@ import { escapeToOneLine } from '../../lib/one-line.ts';
 import type { AnomalyKindTally } from '../../results/anomalies.ts';
 
 /** Formats a count such as `412 × stale-read`. */
-export function formatAnomalyCount({ count, kind }: AnomalyKindTally): string {
+export function formatAnomalyCount({
+  count,
+  kind,
+}: Pick<AnomalyKindTally, 'count' | 'kind'>): string {
   return `${count} × ${kind}`;
 }
 

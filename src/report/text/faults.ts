@@ -1,3 +1,4 @@
+import { listRestartedProcesses } from '../../results/restarts.ts';
 import type { InstantForm } from '../../../checker/index.ts';
 import { evidence } from '../../../nemesis/index.ts';
 import { formatTimeSinceStart } from '../../lib/duration.ts';
@@ -15,7 +16,6 @@ export function describeFault(fault: FaultRecord): string {
   }
   const { election, victimOperations } = fault;
   const { fail, info, delayed = 0 } = victimOperations;
-  const isRestarting = fault.links === undefined && fault.kind !== 'pause';
   const seen = [
     `${fail + info} operations on the affected nodes did not succeed`,
     delayed > 0 ? `${delayed} were delayed` : undefined,
@@ -23,11 +23,9 @@ export function describeFault(fault: FaultRecord): string {
     election === null
       ? undefined
       : `${election.node} became leader in term ${election.term} (was ${election.termBefore})`,
-    ...fault.processes
-      .filter(({ pidBefore, pidAfter }) => pidBefore !== pidAfter)
-      // Another fault may have restarted the node.
-      .filter(({ pidBefore }) => fault.overlapped !== true || (isRestarting && pidBefore !== null))
-      .map(({ node, pidBefore, pidAfter }) => `${node} restarted (pid ${pidBefore} → ${pidAfter})`),
+    ...listRestartedProcesses(fault).map(
+      ({ node, pidBefore, pidAfter }) => `${node} restarted (pid ${pidBefore} → ${pidAfter})`,
+    ),
   ].filter((part) => part !== undefined);
   return (
     `${name} ${formatVictims(fault.victims)}  ${formatTimeSinceStart(fault.startedNs)} to ` +

@@ -65,7 +65,7 @@ function describeCrashes(exits: RunResults['exits']): string {
 }
 
 /** Formats the last faults before the first crash, if any, and how to replay them. */
-function describeFaultsBeforeCrash(
+export function describeFaultsBeforeCrash(
   exits: RunResults['exits'],
   faults: RunResults['faults'],
 ): string {

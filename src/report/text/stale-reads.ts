@@ -51,14 +51,18 @@ const CORRUPT_READ_REASONS = {
   'write-failed': 'was written only by a failed operation',
 } as const;
 
-export function formatStalenessReport(report: StalenessReport): StaleReadsText {
+/** @param isCounted - if false, the headline states only the share of the stale reads */
+export function formatStalenessReport(
+  report: StalenessReport,
+  { isCounted = true }: { readonly isCounted?: boolean } = {},
+): StaleReadsText {
   const { rows, stale, corrupt, unmeasured } = report;
   const isMeasured = (rows[0]?.reads ?? 0) > 0 || corrupt.length > 0;
   const worst = stale.toSorted(
     (a, b) => (b.lateNs ?? b.versionsBehind) - (a.lateNs ?? a.versionsBehind),
   );
   return {
-    headline: formatStaleReadSummary(report),
+    headline: formatStaleReadSummary(report, isCounted),
     header: ['node', 'reads', 'stale', 'late p50', 'p99', 'max', 'versions', 'worst at'],
     rows: isMeasured ? rows.map(formatNodeRow) : [],
     properties: [
@@ -97,17 +101,18 @@ function describeWeakGuarantees(report: StalenessReport): readonly string[] {
   ];
 }
 
-function formatStaleReadSummary({ rows, readMode }: StalenessReport): string {
+function formatStaleReadSummary({ rows, readMode }: StalenessReport, isCounted: boolean): string {
   const [all] = rows;
   const mode = readMode === null ? '' : ` (--read-mode ${readMode})`;
   if (all === undefined || all.reads === 0) return `no read could be measured${mode}`;
   const of = `of ${plural(all.reads, 'read')}${mode}`;
   if (all.stale === 0) return `none ${of} was stale`;
   const late = all.maxNs === null ? '' : `${formatStaleness(all.maxNs)} and `;
-  return (
-    `${all.stale} ${of} ${all.stale === 1 ? 'was' : 'were'} stale, ${formatStaleShare(all)}: ` +
-    `by up to ${late}${plural(all.versionsMax, 'version')}`
-  );
+  const share = formatStaleShare(all);
+  const amount = isCounted
+    ? `${all.stale} ${of} ${all.stale === 1 ? 'was' : 'were'} stale, ${share}`
+    : `${share} ${of} were stale`;
+  return `${amount}: by up to ${late}${plural(all.versionsMax, 'version')}`;
 }
 
 function formatNodeRow(row: NodeStalenessRow): readonly string[] {

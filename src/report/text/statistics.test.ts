@@ -1,3 +1,4 @@
+import { SAMPLE_OUTCOME } from '../testing/sample-run.ts';
 import { expect, test } from 'vitest';
 import { evaluateThreshold } from '../../harness/threshold-result.ts';
 import { parseThreshold, type Threshold } from '../../harness/threshold.ts';
@@ -89,16 +90,20 @@ test('each threshold is shown with its measured value and its result', () => {
   const statistics = sampleStatistics(true);
   const results = thresholds.map((one) => evaluateThreshold(one, statistics));
   const measuredSo = { ...statistics, thresholds: results };
-  expect(describeThresholds(thresholds, { interrupted: false, statistics: measuredSo })).toMatch(
+  expect(describeThresholds(thresholds, { outcome: undefined, statistics: measuredSo })).toMatch(
     /^threshold .*< 50ms: 10\.0 ms, [a-z]+\n.*< 1s: 1\.65 s, BROKEN\n.*< 1s: no .*recovery.*, BROKEN\n$/,
   );
 });
 
 test('thresholds that were not evaluated are reported as such', () => {
   const thresholds = parseThresholds('max(read) < 50ms');
+  const empty = { outcome: undefined, statistics: undefined };
   expect(
-    describeThresholds(thresholds, { interrupted: true, statistics: sampleStatistics(true) }),
+    describeThresholds(thresholds, {
+      outcome: { ...SAMPLE_OUTCOME, interrupted: true },
+      statistics: sampleStatistics(true),
+    }),
   ).toBe('thresholds  not evaluated: the run was interrupted\n');
-  expect(describeThresholds(thresholds, undefined)).toContain('not evaluated: the run failed');
-  expect(describeThresholds([], undefined)).toBe('');
+  expect(describeThresholds(thresholds, empty)).toContain('not evaluated: the run failed');
+  expect(describeThresholds([], empty)).toBe('');
 });

@@ -10,10 +10,13 @@ const COLOURS_BY_LINE_PATTERN: readonly (readonly [RegExp, Parameters<typeof sty
   [/^LINEARIZABLE( BUT FOR .*)?$/, ['bold', 'green']],
   [/^NOT LINEARIZABLE$/, ['bold', 'red']],
   [/^ISOLATION KEPT\b/, ['bold', 'green']],
-  [/^(ISOLATION BROKEN|NODE CRASHED)\b/, ['bold', 'red']],
+  [
+    /^(ISOLATION BROKEN|NODE CRASHED|THRESHOLD BROKEN|PROTOCOL VIOLATION|NO PROGRESS)\b/,
+    ['bold', 'red'],
+  ],
   [/^(UNKNOWN|NOTHING PROVED|PROVED NOTHING)\b/, ['bold', 'yellow']],
   [/^KNOWN FAILURES\b/, 'yellow'],
-  [/^threshold {2}.*, BROKEN$/, 'red'],
+  [/^threshold +.*, BROKEN$/, 'red'],
 ];
 
 /** Wraps and colours text for a terminal. Other streams get the text unchanged. */
@@ -47,6 +50,14 @@ function isUnicodeLocale(): boolean {
   const { LC_ALL, LC_CTYPE, LANG } = process.env;
   const locale = [LC_ALL, LC_CTYPE, LANG].find((name) => name !== undefined && name !== '');
   return locale === undefined || /utf-?8/i.test(locale);
+}
+
+/** Returns the number of rows that `formatForTerminal` gives a line. */
+export function countTerminalRows(line: string, stream: OutputStream): number {
+  if (stream.isTTY !== true) return 1;
+  const columns = stream.columns || 80;
+  const rowsOf = (part: string): number => Math.max(1, Math.ceil(part.length / columns));
+  return wrapLine(line, columns).reduce((rows, part) => rows + rowsOf(part), 0);
 }
 
 /** Wraps a line at word boundaries. Continuation lines are indented by two more spaces. */

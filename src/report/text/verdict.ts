@@ -216,7 +216,7 @@ const UNDECIDED_REASON_LABELS: Readonly<Record<UndecidedReason, string>> = {
 
 const UNDECIDED_KEYS_SHOWN_MAX = 5;
 
-function explainUndecidedKeys(verdict: JudgeVerdict): readonly string[] {
+export function explainUndecidedKeys(verdict: JudgeVerdict): readonly string[] {
   const reasons = Map.groupBy(verdict.unknown, ({ reason }) => reason);
   return [...reasons].flatMap(([reason, keys]) => {
     const shownKeys = keys.slice(0, UNDECIDED_KEYS_SHOWN_MAX);

@@ -1,0 +1,114 @@
+import type { AnomalyKind } from '../../../contracts/anomaly.ts';
+import type { DiagnosisName } from '../../../results/diagnosis.ts';
+
+const FAILOVER_CAUSE =
+  'the leader acknowledged before a majority had the write, or a node without the write won the election (Raft §5.3, §5.4)';
+const RESTART_CAUSE =
+  'the nodes acknowledged before the write was durable (Raft Figure 2, persistent state)';
+const CATCH_UP_CAUSE =
+  'the node serves reads before it has applied the committed log (Raft §8, thesis §6.4)';
+
+export const DIAGNOSIS_TEXTS: Readonly<
+  Record<
+    Exclude<DiagnosisName, 'isolation-anomaly' | 'undiagnosed'>,
+    { readonly title: string; readonly usualCause: string }
+  >
+> = {
+  'deposed-leader-read': {
+    title: 'Stale read from a deposed leader',
+    usualCause:
+      'the leader serves reads without confirming its leadership with a majority, or its lease lasts too long (Raft §8)',
+  },
+  'new-leader-read': {
+    title: 'Stale read from a new leader',
+    usualCause:
+      'the leader serves reads before it has committed an entry of its own term (Raft §8)',
+  },
+  'leader-read': {
+    title: 'Stale read from the leader',
+    usualCause:
+      'a cache serves the read, or the leader responds before it has applied the write (Raft §8)',
+  },
+  'follower-read': {
+    title: 'Stale read from a follower',
+    usualCause:
+      "the follower serves reads without waiting for the leader's commit index (Raft §8, thesis §6.4)",
+  },
+  'candidate-read': {
+    title: 'Stale read from a node without a leader',
+    usualCause: 'the node serves reads from its own copy during an election (Raft §8, thesis §6.4)',
+  },
+  'restarted-node-read': {
+    title: 'Stale read from a restarted node that had not caught up',
+    usualCause: CATCH_UP_CAUSE,
+  },
+  'new-node-read': {
+    title: 'Stale read from a new node that had not caught up',
+    usualCause: CATCH_UP_CAUSE,
+  },
+  'skipped-write': {
+    title: 'Read that skips an acknowledged write',
+    usualCause:
+      "the replicas applied different logs, for example after a follower kept entries that conflict with the leader's (Raft §5.3)",
+  },
+  'lost-in-failover': {
+    title: 'Acknowledged writes lost in a failover',
+    usualCause: FAILOVER_CAUSE,
+  },
+  'lost-in-restart': { title: 'Acknowledged writes lost in a restart', usualCause: RESTART_CAUSE },
+  'missing-after-failover': {
+    title: 'Acknowledged write missing after a failover',
+    usualCause: FAILOVER_CAUSE,
+  },
+  'missing-after-restart': {
+    title: 'Acknowledged write missing after a restart',
+    usualCause: RESTART_CAUSE,
+  },
+  'two-leaders': {
+    title: 'Two leaders accepted writes',
+    usualCause: 'a leader acknowledges writes without a majority (Raft §5.2, §5.3)',
+  },
+  'applied-twice': {
+    title: 'Write applied twice',
+    usualCause:
+      'a client or a forwarding node repeats a request, and no session detects it (Raft §8)',
+  },
+  'delivered-twice': {
+    title: 'Element delivered twice',
+    usualCause: 'an enqueue was applied twice, or a dequeue was lost (Raft §8)',
+  },
+  'failed-write-applied': {
+    title: 'Failed write took effect',
+    usualCause:
+      'the store or the client reports an unknown outcome as a failure, or reports the result of a retry (Raft §8)',
+  },
+  'value-never-written': {
+    title: 'Value that no client wrote',
+    usualCause: 'data is corrupt, the client decodes it wrongly, or another writer uses the key',
+  },
+  'two-lock-holders': {
+    title: 'Two lock holders',
+    usualCause: 'the store loses a grant, or does not check the holder when it grants or releases',
+  },
+  'repeated-token': {
+    title: 'Fencing token issued twice',
+    usualCause: 'the token counter is not part of the durable, replicated state',
+  },
+};
+
+/** The titles of violations that fit no pattern. Each states no more than its kind does. */
+export const UNDIAGNOSED_TITLES: Readonly<Record<AnomalyKind, string>> = {
+  'value-never-written': 'Value that no client wrote',
+  'lost-write': 'Acknowledged writes lost',
+  'failed-write-visible': 'Value that the successful writes do not explain',
+  duplicate: 'Duplicate',
+  'two-holders': 'Two lock holders',
+  'lost-update': 'Update of an overwritten value',
+  'dirty-read': 'Read of a write that later disappeared',
+  other: 'Operations without a legal order',
+  'read-skew': 'Read skew',
+  'long-fork': 'Long fork',
+  'write-skew': 'Write skew',
+  'stale-or-lost': 'Read that misses a write',
+  'stale-read': 'Stale read',
+};

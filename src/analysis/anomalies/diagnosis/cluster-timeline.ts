@@ -1,0 +1,164 @@
+import type { InjectedFault } from '../../../contracts/evidence.ts';
+import { countValuesBelow } from '../../../lib/binary-search.ts';
+import { MILLISECOND } from '../../../lib/duration.ts';
+import { getOrCreate } from '../../../lib/get-or-create.ts';
+import type { ClusterEvent } from '../../../results/cluster-log.ts';
+import { listRestartedProcesses } from '../../../results/restarts.ts';
+
+/** The probes reveal a new role within this time, unless the node does not respond to them. */
+const PROBE_DELAY_NS = 500 * MILLISECOND;
+
+/** The response of a node to a status probe. */
+export interface Probe {
+  readonly node: string;
+  readonly time: number;
+  readonly role: string | null;
+  /** Null if the store has no terms. */
+  readonly term: number | null;
+  readonly leadership: Leadership | undefined;
+}
+
+/** The consecutive probes in which one node reported the role of leader with one term. */
+export interface Leadership {
+  readonly node: string;
+  readonly term: number | null;
+  readonly firstNs: number;
+  lastNs: number;
+  /** The time of the node's probe before `firstNs`; -Infinity if there is none. */
+  readonly previousProbeNs: number;
+}
+
+export interface ServedOperation {
+  readonly node: string | null | undefined;
+  readonly servedBy?: string | null | undefined;
+  readonly invokeTime: number;
+  /** Infinity if the outcome is unknown. */
+  readonly returnTime: number;
+}
+
+export function serverOf({ node, servedBy }: ServedOperation): string | undefined {
+  return servedBy ?? node ?? undefined;
+}
+
+/** Whether `later` replaced `earlier`. Nodes that all lead from the start replace no one. */
+export function isSuccessor(earlier: Leadership, later: Leadership): boolean {
+  if (earlier.node === later.node) return false;
+  if (earlier.term !== null && later.term !== null && earlier.term !== later.term)
+    return later.term > earlier.term;
+  return later.previousProbeNs >= earlier.firstNs;
+}
+
+/** Answers what the probes and the faults of a run show about a node at the time of an operation. */
+export class ClusterTimeline {
+  readonly #probesByNode = new Map<string, { times: number[]; probes: Probe[] }>();
+  readonly #leaderships: Leadership[] = [];
+  readonly #leadershipTimes: readonly number[];
+  readonly #successors = new Map<Leadership, readonly Leadership[]>();
+  readonly #faults: readonly InjectedFault[];
+  readonly #faultTimes: readonly number[];
+  readonly #faultNsMax: number;
+
+  constructor(events: readonly ClusterEvent[]) {
+    // A run that fails while saving writes its faults twice.
+    const faults = new Map<number, InjectedFault>();
+    for (const event of events) {
+      if (event.type === 'fault' && event.outcome === 'injected') faults.set(event.fault, event);
+      if (event.type === 'status') this.#recordProbe(event);
+    }
+    this.#leadershipTimes = this.#leaderships.map(({ firstNs }) => firstNs);
+    this.#faults = [...faults.values()].toSorted((a, b) => a.startedNs - b.startedNs);
+    this.#faultTimes = this.#faults.map(({ startedNs }) => startedNs);
+    this.#faultNsMax = this.#faults.reduce((max, f) => Math.max(max, f.healedNs - f.startedNs), 0);
+  }
+
+  #recordProbe(event: Extract<ClusterEvent, { readonly type: 'status' }>): void {
+    const { node, time, role } = event;
+    // A store without terms reports term 0.
+    const term = event.term === 0 ? null : event.term;
+    const own = getOrCreate(this.#probesByNode, node, () => ({ times: [], probes: [] }));
+    const previous = own.probes.at(-1);
+    let leadership = role === 'leader' && previous?.term === term ? previous.leadership : undefined;
+    if (role === 'leader' && leadership === undefined) {
+      const previousProbeNs = previous?.time ?? -Infinity;
+      leadership = { node, term, firstNs: time, lastNs: time, previousProbeNs };
+      this.#leaderships.push(leadership);
+    }
+    if (leadership !== undefined) leadership.lastNs = time;
+    own.times.push(time);
+    own.probes.push({ node, time, role, term, leadership });
+  }
+
+  /** Returns the node's last probe before `timeNs`, and the next one. */
+  probesAround(
+    node: string | undefined,
+    timeNs: number,
+  ): Record<'before' | 'after', Probe | undefined> {
+    const own = node === undefined ? undefined : this.#probesByNode.get(node);
+    const count = countValuesBelow(own?.times ?? [], timeNs);
+    return { before: own?.probes[count - 1], after: own?.probes[count] };
+  }
+
+  /**
+   * Returns the probe that best describes the server of a completed operation. The probes on both
+   * sides of the completion count, unless a restart lies between, and a leader's probe wins.
+   */
+  probeOfServer(operation: ServedOperation): Probe | undefined {
+    const { returnTime } = operation;
+    if (returnTime === Infinity) return undefined;
+    const { before, after } = this.probesAround(serverOf(operation), returnTime);
+    const isRestarted = (node: string, fromNs: number): boolean =>
+      this.faultsBetween(fromNs, returnTime).some(
+        (fault) => fault.healedNs <= returnTime && didRestart(fault, node),
+      );
+    const earlier = before && !isRestarted(before.node, before.time) ? before : undefined;
+    const later = after && after.time - returnTime <= PROBE_DELAY_NS ? after : undefined;
+    if (later?.leadership !== undefined) return later;
+    return earlier?.leadership === undefined ? (later ?? earlier) : earlier;
+  }
+
+  /**
+   * Returns the newest leadership under which an operation may have completed. A follower's
+   * operation belongs to the leader of the follower's term.
+   */
+  leadershipOf(operation: ServedOperation): Leadership | undefined {
+    const probe = this.probeOfServer(operation);
+    if (probe === undefined || probe.leadership !== undefined) return probe?.leadership;
+    const count = countValuesBelow(this.#leadershipTimes, operation.returnTime + PROBE_DELAY_NS);
+    for (let i = count - 1; i >= 0; i--) {
+      const leadership = this.#leaderships[i];
+      if ((leadership?.term ?? 0) <= (probe.term ?? Infinity)) return leadership;
+    }
+    return undefined;
+  }
+
+  /** Returns the first leadership that replaced `leadership`, if a probe showed it by `timeNs`. */
+  successorOf(leadership: Leadership, timeNs: number): Leadership | undefined {
+    const [successor] = getOrCreate(this.#successors, leadership, () =>
+      this.#leaderships.filter(
+        (each) => each.firstNs > leadership.firstNs && isSuccessor(leadership, each),
+      ),
+    );
+    return successor && successor.firstNs <= timeNs + PROBE_DELAY_NS ? successor : undefined;
+  }
+
+  /** Returns the faults that were active at some time in the interval, in order. */
+  faultsBetween(fromNs: number, toNs: number): readonly InjectedFault[] {
+    const first = countValuesBelow(this.#faultTimes, fromNs - this.#faultNsMax);
+    return this.#faults
+      .slice(first, countValuesBelow(this.#faultTimes, toNs))
+      .filter(({ healedNs }) => healedNs >= fromNs);
+  }
+
+  /** Whether the fault restarted most of the nodes that respond to probes. */
+  didRestartMajority(fault: InjectedFault): boolean {
+    return 2 * listRestartedNodes(fault).length > (fault.voters?.length ?? this.#probesByNode.size);
+  }
+}
+
+export function listRestartedNodes(fault: InjectedFault): readonly string[] {
+  return listRestartedProcesses(fault).map(({ node }) => node);
+}
+
+export function didRestart(fault: InjectedFault, node: string | undefined): boolean {
+  return listRestartedNodes(fault).some((each) => each === node);
+}

@@ -1,0 +1,118 @@
+import type { ReportedAnomaly } from '../../../../checker/index.ts';
+import type { JudgeVerdict, NonLinearizableKeyReport } from '../../../results/verdict.ts';
+import { isRead } from '../relaxation.ts';
+import type { ViolationGroup } from '../violation.ts';
+import type { PatternMatch, PatternMatcher } from './patterns.ts';
+import {
+  type DiagnosisExample,
+  type DiagnosisTally,
+  listFaultIndexes,
+  describeMatch,
+  toDiagnosedOperation,
+} from './tally.ts';
+
+const EXAMPLE_OPERATIONS_MAX = 12;
+
+/** The common names of the anomalies for which the checker reports none. */
+const ISOLATION_ANOMALY_TITLES: Readonly<Record<string, string>> = {
+  G0: 'Dirty write',
+  G1a: 'Aborted read',
+  G1b: 'Intermediate read',
+  G1c: 'Circular information flow',
+  internal: 'Transaction that contradicts itself',
+};
+
+/** Diagnoses violations that only the search proved, from the counterexample of their key. */
+export function tallyFromCounterexample(
+  { kind, key, explanation }: ViolationGroup,
+  count: number,
+  verdict: JudgeVerdict,
+  matcher: PatternMatcher,
+): DiagnosisTally {
+  const failure = verdict.failures.find((each) => each.key === key);
+  if (failure === undefined) {
+    const example = {
+      key,
+      summary: explanation,
+      explanation,
+      operations: [],
+      line: null,
+      facts: [],
+      faults: [],
+    };
+    return { name: 'undiagnosed', count, rank: -Infinity, example: () => example };
+  }
+  const proof = listProofOperations(failure);
+  const byRole = kind === 'stale-or-lost' ? matchAllReads(proof, matcher) : undefined;
+  const match = byRole ?? matcher.withoutPattern(proof);
+  const completions = proof.map(({ returnTime }) => returnTime).filter(Number.isFinite);
+  const example = (): DiagnosisExample => ({
+    key,
+    ...describeMatch(match, failure.sentence),
+    operations: proof.map((one) => toDiagnosedOperation(one, one.description)),
+    line: failure.couldNotPlace.line,
+    faults: listFaultIndexes(matcher, Math.min(...completions), Math.max(...completions)),
+  });
+  // An example from a classification rule names the missed write, and is therefore preferred.
+  const rank = -Number.MAX_SAFE_INTEGER / 2 - failure.couldNotPlace.id;
+  return { name: match.name, count, rank, example };
+}
+
+function listProofOperations({ counterexample, couldNotPlace }: NonLinearizableKeyReport) {
+  const others = (counterexample?.operations ?? [])
+    .filter(({ isWeak, isOwn, id }) => !isWeak && !isOwn && id !== couldNotPlace.id)
+    .slice(1 - EXAMPLE_OPERATIONS_MAX);
+  return [...others, couldNotPlace]
+    .toSorted((a, b) => a.id - b.id)
+    .map((one) => ({
+      ...one,
+      invokeTime: one.invokeTime ?? 0,
+      returnTime: one.returnTime ?? Infinity,
+    }));
+}
+
+/** The counterexample does not show which of its reads is stale, so all must fit the pattern. */
+function matchAllReads(
+  proof: ReturnType<typeof listProofOperations>,
+  matcher: PatternMatcher,
+): PatternMatch | undefined {
+  const matches = proof.filter(isRead).map((read) => matcher.matchStaleReader(read));
+  const name = matches[0]?.name;
+  if (name === undefined || matches.some((match) => match?.name !== name)) return undefined;
+  return { name, facts: () => [...new Set(matches.flatMap((match) => match?.facts() ?? []))] };
+}
+
+export function tallyIsolationAnomaly(
+  anomaly: ReportedAnomaly,
+  matcher: PatternMatcher,
+): DiagnosisTally {
+  const { name, knownAs, sentences, transactions, count } = anomaly;
+  const common = knownAs ?? ISOLATION_ANOMALY_TITLES[name];
+  const words = common ?? (name.startsWith('G') ? 'dependency cycle' : name.replaceAll('-', ' '));
+  const isRepeated = words === name.replaceAll('-', ' ');
+  const title = `${words.charAt(0).toUpperCase()}${words.slice(1)}${isRepeated ? '' : ` (${name})`}`;
+  const example = (): DiagnosisExample => {
+    // Stored verdicts of earlier versions have no lines, and aborted transactions no operation.
+    const involved = transactions.slice(0, EXAMPLE_OPERATIONS_MAX).flatMap((text, i) => {
+      const operation = matcher.findOperation((anomaly.lines?.[i] ?? 0) - 1);
+      const steps = text.slice(text.indexOf(': ') + 2);
+      return operation === undefined ? [] : { operation, description: `T${i + 1}: ${steps}` };
+    });
+    const operations = involved.map(({ operation }) => operation);
+    const fromNs = Math.min(...operations.map(({ invokeTime }) => invokeTime));
+    const toNs = Math.max(
+      ...operations.map(({ returnTime }) => returnTime).filter(Number.isFinite),
+    );
+    return {
+      anomaly: name,
+      key: null,
+      ...describeMatch(matcher.withoutPattern(operations), sentences.join('; ')),
+      operations: involved
+        .map(({ operation, description }) => toDiagnosedOperation(operation, description))
+        .toSorted((a, b) => a.line - b.line),
+      line: null,
+      faults: listFaultIndexes(matcher, fromNs, toNs),
+    };
+  };
+  return { name: 'isolation-anomaly', title, count: count ?? 1, rank: 0, example };
+}

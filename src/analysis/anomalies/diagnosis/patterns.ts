@@ -1,0 +1,254 @@
+import { type Columns, Cursor, type Operation } from '../../../../checker/index.ts';
+import type { AnomalyKind } from '../../../contracts/anomaly.ts';
+import { countValuesBelow } from '../../../lib/binary-search.ts';
+import { SECOND } from '../../../lib/duration.ts';
+import type { DiagnosisName } from '../../../results/diagnosis.ts';
+import { isRead } from '../relaxation.ts';
+import {
+  type ClusterTimeline,
+  didRestart,
+  isSuccessor,
+  type Leadership,
+  listRestartedNodes,
+  type ServedOperation,
+  serverOf,
+} from './cluster-timeline.ts';
+import {
+  stateAcknowledgement,
+  stateJoin,
+  stateRestart,
+  stateRole,
+  stateSuccession,
+} from './facts.ts';
+
+/** A write that was acknowledged this shortly before a fault may not have been replicated yet. */
+const UNREPLICATED_NS = 2 * SECOND;
+const STATED_RESTARTS_MAX = 2;
+
+const READ_PATTERN_BY_ROLE = new Map<unknown, DiagnosisName>([
+  ['follower', 'follower-read'],
+  ['candidate', 'candidate-read'],
+  ['pre-candidate', 'candidate-read'],
+]);
+
+/** One violation, with the operations that a classification rule found to be involved. */
+export interface ObservedViolation {
+  readonly kind: AnomalyKind;
+  readonly observer: Operation;
+  /** The operation whose effect the observer missed. */
+  readonly missed?: Operation | undefined;
+  /** Replaces `missed`: the lost writes, or a superset if it is unknown which of them are lost. */
+  readonly lost?: readonly Operation[];
+  /** The last operation that observed `missed`, or another write that was lost with it. */
+  readonly seenBy?: Operation | undefined;
+  /** True if no operation after the observer shows whether `missed` survived. */
+  readonly isSurvivalUnknown?: boolean;
+  /** For a lost write, the first operation after `seenBy` that missed the write. */
+  readonly firstMiss?: Operation | undefined;
+  /** A write that began after `missed` had completed, and that the observer did see. */
+  readonly overtakenBy?: Operation | undefined;
+  /** Further operations of the proof. */
+  readonly others?: readonly (Operation | undefined)[];
+  /** The pattern, if the history alone proves it. */
+  readonly name?: DiagnosisName | undefined;
+}
+
+export interface PatternMatch {
+  readonly name: DiagnosisName;
+  /** Only one violation of each pattern is reported, so the facts are formatted on demand. */
+  readonly facts: () => readonly string[];
+  /** True if the facts only describe the circumstances, and do not support the name. */
+  readonly isContext?: boolean;
+}
+
+type MissedWrite = ObservedViolation & { readonly missed: Operation };
+
+/** Matches violations with the roles and restarts of the nodes. */
+export class PatternMatcher {
+  readonly cluster: ClusterTimeline;
+  readonly #hasWeakReads: boolean;
+  readonly #columns: Columns | undefined;
+  #firstWrites: ReadonlyMap<Leadership, Operation> | undefined;
+
+  /** @param columns - the history; undefined if it cannot be read */
+  constructor(cluster: ClusterTimeline, hasWeakReads: boolean, columns: Columns | undefined) {
+    this.cluster = cluster;
+    this.#hasWeakReads = hasWeakReads;
+    this.#columns = columns;
+  }
+
+  /** Returns the operation of the history with this id, unless the operation failed. */
+  findOperation(id: number | undefined): Operation | undefined {
+    if (this.#columns === undefined || id === undefined) return undefined;
+    const row = countValuesBelow(this.#columns.invoke.subarray(0, this.#columns.size), id);
+    const cursor = new Cursor(this.#columns).at(row);
+    return row < this.#columns.size && cursor.id === id ? cursor.copy() : undefined;
+  }
+
+  match(violation: ObservedViolation): PatternMatch {
+    const { name, observer, missed, others = [] } = violation;
+    const match = name === undefined && missed && this.#matchMissedWrite({ ...violation, missed });
+    return match || this.withoutPattern([observer, missed, ...others], name);
+  }
+
+  /** States the restarts between the operations, and the roles of their servers. */
+  withoutPattern(
+    operations: readonly (ServedOperation | undefined)[],
+    name: DiagnosisName = 'undiagnosed',
+  ): PatternMatch {
+    const facts = (): readonly string[] => {
+      const completed = operations.flatMap((one) => (one && one.returnTime < Infinity ? one : []));
+      const times = completed.map(({ returnTime }) => returnTime);
+      const restarts = this.cluster
+        .faultsBetween(Math.min(...times), Math.max(...times))
+        .filter((fault) => listRestartedNodes(fault).length > 0);
+      const probes = completed.map((one) => this.cluster.probeOfServer(one));
+      const distinct = new Map(
+        probes.map((one) => [`${one?.node} ${one?.role} ${one?.term}`, one]),
+      );
+      return [
+        ...restarts.slice(-STATED_RESTARTS_MAX).map(stateRestart),
+        ...[...distinct.values()].flatMap(stateRole),
+      ];
+    };
+    return { name, facts, isContext: true };
+  }
+
+  /** Matches a read that is known to be stale by the role of its server alone. */
+  matchStaleReader(read: ServedOperation): PatternMatch | undefined {
+    const probe = this.cluster.probeOfServer(read);
+    const name = READ_PATTERN_BY_ROLE.get(probe?.role);
+    if (name !== undefined) return { name, facts: () => stateRole(probe) };
+    const successor =
+      probe?.leadership && this.cluster.successorOf(probe.leadership, read.returnTime);
+    if (probe === undefined || successor === undefined) return undefined;
+    // The successor may not have responded to a probe yet, but it must not be known to have followed.
+    if (successor.previousProbeNs > read.returnTime) return undefined;
+    return { name: 'deposed-leader-read', facts: () => [stateSuccession(probe, successor)] };
+  }
+
+  #matchMissedWrite(violation: MissedWrite): PatternMatch | undefined {
+    const { kind, observer, missed, overtakenBy, seenBy } = violation;
+    const isUpdate = kind === 'lost-update';
+    const split =
+      this.#matchSecondLeader(missed) ?? (isUpdate ? this.#matchSecondLeader(observer) : undefined);
+    if (split !== undefined) return split;
+    if (kind === 'lost-write') return this.#matchLoss(violation);
+    const byRole = isUpdate ? undefined : this.matchStaleReader(observer);
+    if (byRole?.name === 'deposed-leader-read') return byRole;
+    // A lagging follower explains a weak read, whatever happened to the other nodes.
+    const isLag = kind === 'stale-read' || (this.#hasWeakReads && byRole !== undefined);
+    const isAcknowledged = missed.returnTime < observer.invokeTime && !isRead(missed);
+    const restart = this.#findRestartOfState(missed, observer);
+    const failover = this.#findFailover(missed, observer);
+    if (!isLag && isAcknowledged && restart)
+      return { name: 'missing-after-restart', facts: restart };
+    if (!isLag && isAcknowledged && failover)
+      return { name: 'missing-after-failover', facts: failover };
+    if (isUpdate) return undefined;
+    if (overtakenBy !== undefined) return this.withoutPattern([observer, missed], 'skipped-write');
+    // A write that no operation observed may be lost, and the role of the reader is then irrelevant.
+    if (!isLag && seenBy === undefined) return undefined;
+    const behind = this.#matchNodeBehind(missed, observer);
+    if (behind !== undefined || byRole !== undefined) return behind ?? byRole;
+    const probe = this.cluster.probeOfServer(observer);
+    if (kind !== 'stale-read' || probe?.leadership === undefined) return undefined;
+    // A node may have served a weak read shortly before it became leader.
+    if (this.#hasWeakReads && probe.leadership.firstNs > observer.returnTime) return undefined;
+    if (failover !== undefined) return { name: 'new-leader-read', facts: failover };
+    const isSameLeader = this.cluster.leadershipOf(missed) === probe.leadership;
+    return isSameLeader ? { name: 'leader-read', facts: () => stateRole(probe) } : undefined;
+  }
+
+  /** Matches a write that a leader accepted after its successor had acknowledged another write. */
+  #matchSecondLeader(write: Operation): PatternMatch | undefined {
+    const own = this.#findConfirmedLeadership(write);
+    const successor = own && this.cluster.successorOf(own, write.invokeTime);
+    const rival = successor && this.#findFirstWrites().get(successor);
+    if (!successor || !rival || rival.returnTime > write.invokeTime) return undefined;
+    const { after } = this.cluster.probesAround(serverOf(write), write.returnTime);
+    const facts = (): readonly string[] => [
+      ...(after === undefined ? [] : [stateSuccession(after, successor)]),
+      `${stateAcknowledgement(rival)}, and ${stateAcknowledgement(write)}`,
+    ];
+    return { name: 'two-leaders', facts };
+  }
+
+  /** Returns the leadership that the server of an acknowledged write reported before and after it. */
+  #findConfirmedLeadership(write: Operation): Leadership | undefined {
+    if (write.outcome !== 'ok' || !write.applied || isRead(write)) return undefined;
+    const { leadership } = this.cluster.probesAround(serverOf(write), write.returnTime).after ?? {};
+    return leadership && leadership.firstNs <= write.invokeTime ? leadership : undefined;
+  }
+
+  #findFirstWrites(): ReadonlyMap<Leadership, Operation> {
+    if (this.#firstWrites !== undefined) return this.#firstWrites;
+    const writes = new Map<Leadership, Operation>();
+    const cursor = this.#columns && new Cursor(this.#columns);
+    for (let row = 0; cursor !== undefined && row < (this.#columns?.size ?? 0); row++) {
+      const leadership = this.#findConfirmedLeadership(cursor.at(row));
+      if (leadership !== undefined && !writes.has(leadership))
+        writes.set(leadership, cursor.copy());
+    }
+    return (this.#firstWrites = writes);
+  }
+
+  /**
+   * Attributes a lost write to a restart or a failover only if the write disappeared at that time:
+   * an operation had observed the write, or the write was acknowledged just before the fault.
+   */
+  #matchLoss({ missed, seenBy, firstMiss, observer }: MissedWrite): PatternMatch | undefined {
+    const isRecent = this.cluster
+      .faultsBetween(missed.returnTime, missed.returnTime + UNREPLICATED_NS)
+      .some(({ victims }) =>
+        victims.some(
+          (node) => node === this.cluster.leadershipOf(missed)?.node || node === serverOf(missed),
+        ),
+      );
+    if (seenBy === undefined && !isRecent) return undefined;
+    // A lagging replica misses a write before the failover that loses the write.
+    const end = isRecent && this.#hasWeakReads ? observer : (firstMiss ?? observer);
+    const start = seenBy !== undefined && !isRecent ? seenBy : missed;
+    const restart = this.#findRestartOfState(start, end);
+    if (restart !== undefined) return { name: 'lost-in-restart', facts: restart };
+    const failover = this.#findFailover(start, end);
+    return failover && { name: 'lost-in-failover', facts: failover };
+  }
+
+  /** Finds a restart of most nodes, or of the node that leads afterwards, between two operations. */
+  #findRestartOfState(earlier: Operation, later: Operation): PatternMatch['facts'] | undefined {
+    const leader = this.cluster.leadershipOf(later)?.node;
+    const fault = this.cluster
+      .faultsBetween(earlier.returnTime, later.returnTime)
+      .filter(({ healedNs }) => healedNs <= later.returnTime)
+      .find((each) => this.cluster.didRestartMajority(each) || didRestart(each, leader));
+    return fault && (() => [stateRestart(fault)]);
+  }
+
+  #findFailover(earlier: Operation, later: Operation): PatternMatch['facts'] | undefined {
+    const [before, after] = [earlier, later].map((one) => this.cluster.leadershipOf(one));
+    const successor = before && this.cluster.successorOf(before, later.returnTime);
+    if (!before || !after || !successor || (after !== successor && !isSuccessor(before, after)))
+      return undefined;
+    const { before: last } = this.cluster.probesAround(before.node, before.lastNs + 1);
+    const probe = this.cluster.probeOfServer(later);
+    const role = probe?.leadership === successor ? undefined : probe;
+    return last && (() => [stateSuccession(last, successor), ...stateRole(role)]);
+  }
+
+  /** Matches a read from a node that restarted or joined after the missed write had begun. */
+  #matchNodeBehind(missed: Operation, read: Operation): PatternMatch | undefined {
+    const node = serverOf(read);
+    const role = (): readonly string[] => stateRole(this.cluster.probeOfServer(read));
+    for (const fault of this.cluster
+      .faultsBetween(missed.invokeTime, read.returnTime)
+      .toReversed()) {
+      const joined = fault.members?.joined.find((each) => each.node === node);
+      if (joined !== undefined)
+        return { name: 'new-node-read', facts: () => [stateJoin(joined.node, fault), ...role()] };
+      if (fault.healedNs <= read.returnTime && didRestart(fault, node))
+        return { name: 'restarted-node-read', facts: () => [stateRestart(fault), ...role()] };
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,84 @@
+import { ANOMALY_KINDS, type AnomalyKind } from '../../../contracts/anomaly.ts';
+import type { Diagnosis } from '../../../results/diagnosis.ts';
+import type { ViolationGroup } from '../violation.ts';
+import { DIAGNOSIS_TEXTS, UNDIAGNOSED_TITLES } from './catalog.ts';
+import { stateLossInterval } from './facts.ts';
+import { type DiagnosisTally, mergeTallies } from './tally.ts';
+
+interface ClassifiedTally {
+  readonly kind: AnomalyKind;
+  readonly isExcused: boolean;
+  readonly tally: DiagnosisTally;
+}
+
+/**
+ * Groups the violations of a run by diagnosis. Violations that fail the run come first, then the
+ * most serious kind, and then the most frequent pattern.
+ */
+export function summarizeDiagnoses(
+  violations: readonly ViolationGroup[],
+  isExcused: (violation: ViolationGroup) => boolean,
+): readonly Diagnosis[] {
+  const all = violations.flatMap((violation) =>
+    violation.tallies.map((tally) => ({
+      kind: violation.kind,
+      isExcused: isExcused(violation),
+      tally,
+    })),
+  );
+  return [...Map.groupBy(all, titleOf)]
+    .flatMap(([title, members]) => buildDiagnosis(title, members) ?? [])
+    .toSorted((a, b) => rankOf(a) - rankOf(b) || totalOf(b) - totalOf(a));
+}
+
+function titleOf({ kind, tally: { name, title } }: ClassifiedTally): string {
+  if (name === 'undiagnosed' || name === 'isolation-anomaly')
+    return title ?? UNDIAGNOSED_TITLES[kind];
+  return DIAGNOSIS_TEXTS[name].title;
+}
+
+function buildDiagnosis(title: string, members: readonly ClassifiedTally[]): Diagnosis | undefined {
+  const merge = (some: readonly ClassifiedTally[]): DiagnosisTally | undefined =>
+    some.map(({ tally }) => tally).reduce<DiagnosisTally | undefined>(mergeTallies, undefined);
+  const byKind = ANOMALY_KINDS.flatMap((kind) => {
+    const tally = merge(members.filter((member) => member.kind === kind));
+    return tally === undefined ? [] : { kind, tally };
+  });
+  const lost = byKind.find(({ kind }) => kind === 'lost-write')?.tally;
+  // The example is a violation that fails the run, if there is one, and a lost write if possible.
+  const failing = members.filter(({ isExcused }) => !isExcused);
+  const candidates = failing.length > 0 ? failing : members;
+  const chosen = merge(candidates.filter(({ kind }) => kind === 'lost-write')) ?? merge(candidates);
+  if (chosen === undefined) return undefined;
+  const { name } = chosen;
+  const example = chosen.example();
+  const interval = lost?.acknowledgedNs
+    ? [stateLossInterval(lost.count, ...lost.acknowledgedNs)]
+    : [];
+  const isPattern = name !== 'undiagnosed' && name !== 'isolation-anomaly';
+  return {
+    name,
+    title,
+    counts: byKind.map(({ kind, tally }) => ({ kind, count: tally.count })),
+    isExcused: failing.length === 0,
+    ...example,
+    summary: [example.summary, ...interval].join('; '),
+    facts: [...example.facts, ...interval],
+    usualCause: isPattern ? DIAGNOSIS_TEXTS[name].usualCause : null,
+  };
+}
+
+function rankOf({ isExcused, counts, name }: Diagnosis): number {
+  const kind = counts[0]?.kind ?? 'other';
+  const { length } = ANOMALY_KINDS;
+  // Both kinds describe the same reads, so the number of reads orders their diagnoses.
+  const severity = ANOMALY_KINDS.indexOf(kind === 'stale-or-lost' ? 'stale-read' : kind);
+  const isVague = name === 'undiagnosed';
+  // The kind `other` says the least, and often results from a violation of another kind.
+  const order = isVague && kind === 'other' ? length : severity;
+  return 2 * (Number(isExcused) * (length + 1) + order) + Number(isVague);
+}
+
+function totalOf({ counts }: Diagnosis): number {
+  return counts.reduce((sum, { count }) => sum + count, 0);
+}

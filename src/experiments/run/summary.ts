@@ -1,0 +1,156 @@
+import { EXIT } from '../../lib/exit-codes.ts';
+import { escapeToOneLine } from '../../lib/one-line.ts';
+import { explainVerdict, formatRunCommand, type RunResults } from '../../report/index.ts';
+import { describeAnomalies } from '../../report/text/anomalies.ts';
+import { explainDiagnosis } from '../../report/text/diagnosis.ts';
+import {
+  fitLines,
+  labelLines,
+  limitLines,
+  type SummaryLine,
+  withPriority,
+} from '../../report/text/fit-lines.ts';
+import { describeMeasurements, describeRunProblems } from '../../report/text/result.ts';
+import {
+  formatVerdictLines,
+  summarizeMeasurements,
+  summarizeProblems,
+  summarizeViolations,
+} from '../../report/text/run-summary.ts';
+import {
+  countTerminalRows,
+  formatForTerminal,
+  type OutputStream,
+} from '../../report/text/terminal.ts';
+import type { Manifest } from '../../results/manifest.ts';
+import { describePlantedBug } from '../../results/planted-bug.ts';
+import { formatProgram } from '../../results/program.ts';
+import { describeThresholds, formatThresholdResult } from './threshold-text.ts';
+
+const FAILED_RUN_ROWS_MAX = 25;
+const PASSED_RUN_ROWS_MAX = 12;
+const LISTED_THRESHOLDS_MAX = 3;
+
+export interface FinishedRun {
+  readonly results: RunResults;
+  /** Undefined if the manifest of a stored run cannot be read. */
+  readonly identity:
+    | Pick<Manifest, 'argv' | 'seed' | 'target' | 'program' | 'plantedBug'>
+    | undefined;
+  readonly thresholds: readonly unknown[];
+  /** The guarantee that the target documents, if it is weaker than linearizability. */
+  readonly promise?: string | undefined;
+}
+
+/** The output of a run after its summary. The caller prints `status` on standard error. */
+export interface RunEnding {
+  /** The path of the page; undefined if none was written. */
+  readonly page: string | undefined;
+  readonly exit: number | undefined;
+  readonly status: string;
+}
+
+/** Formats everything about a run, for `--verbose` and `run.log`. */
+export function describeRunInFull({ results, identity, thresholds, promise }: FinishedRun): string {
+  const { verdict, outcome } = results;
+  const diagnoses = (outcome?.diagnoses ?? []).flatMap((diagnosis) => [
+    '',
+    ...explainDiagnosis(diagnosis, results).map(({ text }) => escapeToOneLine(text)),
+  ]);
+  return [
+    identity?.plantedBug === undefined ? '' : `${describePlantedBug(identity.plantedBug)}\n`,
+    describeMeasurements(results),
+    identity === undefined ? '' : `tested  ${formatProgram(identity)}\n`,
+    describeThresholds(thresholds, results),
+    verdict === undefined ? '' : explainVerdict(verdict),
+    verdict === undefined || promise === undefined ? '' : `  ${promise}\n`,
+    describeAnomalies(outcome?.anomalies),
+    ...diagnoses.map((line) => `${line}\n`),
+    describeRunProblems(results),
+  ].join('');
+}
+
+/**
+ * Formats the summary of a run so that it fits on one screen together with the ending: 25 rows for
+ * a run that failed or has violations, and 12 rows for any other run.
+ */
+export function formatRunSummary(
+  run: FinishedRun,
+  ending: RunEnding,
+  stream: OutputStream,
+): string {
+  const { results, identity } = run;
+  const { plantedBug } = identity ?? {};
+  const violations = summarizeViolations(results);
+  // Violations have no diagnosis if their classification failed, or if the run did not finish.
+  if (results.verdict?.valid === false && violations.length === 0)
+    return formatForTerminal(describeRunInFull(run), stream);
+  const lines = [
+    { text: '', priority: 1 },
+    ...withPriority(0, plantedBug === undefined ? [] : [describePlantedBug(plantedBug)]),
+    ...withPriority(5, identity === undefined ? [] : labelLines('tested', formatProgram(identity))),
+    ...summarizeMeasurements(results),
+    ...summarizeThresholds(run),
+    ...violations,
+    ...summarizeProblems(results),
+  ].map((line) => ({ ...line, text: escapeToOneLine(line.text) }));
+  const rowsOf = (text: string): number => countTerminalRows(text, stream);
+  const last = [
+    ...listLinks(run, ending),
+    ending.status,
+    ...formatVerdictLines(results, ending.exit),
+  ];
+  const rowsMax = needsReplay(results, ending) ? FAILED_RUN_ROWS_MAX : PASSED_RUN_ROWS_MAX;
+  const rowsLeft = last.reduce((rows, text) => rows - rowsOf(text), rowsMax);
+  return formatForTerminal(joinLines(fitLines(lines, rowsLeft, rowsOf)), stream);
+}
+
+/** Prints the replay command, the path of the page, the status line and the verdict. */
+export function printRunEnding(
+  run: FinishedRun,
+  ending: RunEnding,
+  { stdout, stderr }: Record<'stdout' | 'stderr', OutputStream> = process,
+): void {
+  // The command and the path are not wrapped, so that they can be copied.
+  stdout.write(joinLines(listLinks(run, ending)));
+  stderr.write(`${ending.status}\n`);
+  stdout.write(formatForTerminal(joinLines(formatVerdictLines(run.results, ending.exit)), stdout));
+}
+
+function needsReplay({ verdict }: RunResults, { exit }: RunEnding): boolean {
+  return exit !== EXIT.pass || verdict?.valid === false;
+}
+
+function listLinks({ results, identity }: FinishedRun, ending: RunEnding): readonly string[] {
+  return [
+    ...(identity && needsReplay(results, ending)
+      ? labelLines('replay', formatRunCommand(identity))
+      : []),
+    ...(ending.page === undefined ? [] : labelLines('report', ending.page)),
+  ].map(escapeToOneLine);
+}
+
+function summarizeThresholds({ results, thresholds }: FinishedRun): readonly SummaryLine[] {
+  const all = results.statistics?.thresholds ?? [];
+  if (all.length === 0)
+    return withPriority(2, describeThresholds(thresholds, results).split('\n').slice(0, -1));
+  const format = (isKept: boolean): readonly string[] =>
+    all
+      .filter(({ kept }) => kept === isKept)
+      .flatMap((one) => labelLines('threshold', formatThresholdResult(one)));
+  const [broken, passed] = [format(false), format(true)];
+  return [
+    ...withPriority(
+      4,
+      passed.length > 2 ? labelLines('thresholds', `${passed.length} passed`) : passed,
+    ),
+    ...limitLines(broken, LISTED_THRESHOLDS_MAX).map((text, i) => ({
+      text,
+      priority: Math.min(i, 1),
+    })),
+  ];
+}
+
+function joinLines(lines: readonly string[]): string {
+  return lines.map((line) => `${line}\n`).join('');
+}

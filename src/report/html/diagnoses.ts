@@ -1,0 +1,26 @@
+import type { DiagnosisBox } from '../browser/data.ts';
+import type { LoadedRunDirectory } from '../record.ts';
+import {
+  describeDiagnosisFaults,
+  formatDiagnosisCounts,
+  formatOperationCells,
+} from '../text/diagnosis.ts';
+import { truncateAndSanitize } from './texts.ts';
+
+export function buildDiagnosisBoxes(record: LoadedRunDirectory): readonly DiagnosisBox[] {
+  const clean = (text: string): string => truncateAndSanitize(text, 1_000);
+  return (record.outcome?.diagnoses ?? []).map((diagnosis) => ({
+    title: diagnosis.title,
+    summary: clean(diagnosis.summary),
+    tone: diagnosis.isExcused ? 'doubt' : 'bad',
+    counts: formatDiagnosisCounts(diagnosis),
+    explanation: clean(diagnosis.explanation),
+    operations: diagnosis.operations.map((operation) => ({
+      cells: formatOperationCells(operation).map(clean),
+      line: operation.line,
+    })),
+    facts: diagnosis.facts.map(clean),
+    faults: describeDiagnosisFaults(diagnosis, record),
+    usualCause: diagnosis.usualCause,
+  }));
+}

@@ -1,0 +1,105 @@
+import type { InjectedFault } from '../../contracts/evidence.ts';
+import { formatTimeSinceStart } from '../../lib/duration.ts';
+import type { DiagnosedOperation, Diagnosis } from '../../results/diagnosis.ts';
+import { forbiddenAnomalies } from '../../results/run-isolation.ts';
+import { drawCycleAsText } from '../isolation/picture.ts';
+import { formatTransactions } from '../isolation/wording.ts';
+import type { RunResults } from '../record.ts';
+import { formatAnomalyCount } from './anomalies.ts';
+import { formatVictims } from './faults.ts';
+import { labelLines, limitLines, type SummaryLine, withPriority } from './fit-lines.ts';
+import { formatTable } from './table.ts';
+
+const SHOWN_OPERATIONS_MAX = 5;
+const SHOWN_FAULTS_MAX = 2;
+const DIAGRAM_WIDTH_COLUMNS = 76;
+
+/** Formats a diagnosis as one sentence, such as `Write applied twice: read of k1 …`. */
+export function describeDiagnosis({ title, summary }: Diagnosis): string {
+  return `${title}: ${summary}`;
+}
+
+/** Formats the counts as `14 × stale-read, 6 × stale-or-lost`. */
+export function formatDiagnosisCounts({ counts, isExcused }: Diagnosis): string {
+  return `${counts.map(formatAnomalyCount).join(', ')}${isExcused ? ', excused' : ''}`;
+}
+
+/** Returns the facts that the summary of the diagnosis does not contain. */
+export function listFurtherFacts({ facts, summary }: Diagnosis): readonly string[] {
+  return facts.filter((fact) => !summary.includes(fact));
+}
+
+/** Describes the faults that were active between the operations of a diagnosis. */
+export function describeDiagnosisFaults(
+  diagnosis: Diagnosis,
+  { faults }: Pick<RunResults, 'faults'>,
+): readonly { readonly number: number; readonly text: string }[] {
+  return faults
+    .filter(
+      (one): one is InjectedFault =>
+        one.outcome === 'injected' && diagnosis.faults.includes(one.fault),
+    )
+    .map(({ fault, kind, shape, victims, startedNs, healedNs }) => ({
+      number: fault + 1,
+      text: `${kind}:${shape}${formatVictims(victims)}, ${formatTimeSinceStart(startedNs)} to ${formatTimeSinceStart(healedNs)} (fault ${fault + 1})`,
+    }));
+}
+
+export function formatOperationCells(operation: DiagnosedOperation): readonly string[] {
+  const { description, node, invokeTime, returnTime, line } = operation;
+  const end = returnTime === null ? ', outcome unknown' : ` to ${formatTimeSinceStart(returnTime)}`;
+  return [`${formatTimeSinceStart(invokeTime)}${end}`, node ?? '', `line ${line}`, description];
+}
+
+/** Explains one diagnosis: the summary, the counterexample, the other facts and the active faults. */
+export function explainDiagnosis(diagnosis: Diagnosis, run: RunResults): readonly SummaryLine[] {
+  const { usualCause } = diagnosis;
+  const faults = describeDiagnosisFaults(diagnosis, run).map(({ text }) => text);
+  const hadFaults = run.faults.some(({ outcome }) => outcome === 'injected');
+  const [fault = hadFaults ? 'none was active' : 'none', ...others] = limitLines(
+    faults,
+    SHOWN_FAULTS_MAX,
+    '',
+  );
+  const isTimed = diagnosis.operations.length > 0 || !hadFaults;
+  return [
+    { text: describeDiagnosis(diagnosis), priority: 0 },
+    ...explainCounterexample(diagnosis, run),
+    ...withPriority(
+      4,
+      listFurtherFacts(diagnosis).map((fact) => `  ${fact}`),
+    ),
+    ...withPriority(3, usualCause === null ? [] : [`  usual cause: ${usualCause}`]),
+    ...withPriority(1, labelLines('violations', formatDiagnosisCounts(diagnosis))),
+    ...(isTimed ? labelLines('fault', fault, ...others) : []).map((text, i) => ({
+      text,
+      priority: 4 * i,
+    })),
+  ];
+}
+
+function explainCounterexample(
+  diagnosis: Diagnosis,
+  { verdict }: RunResults,
+): readonly SummaryLine[] {
+  const { summary, explanation, operations } = diagnosis;
+  const indent = (lines: readonly string[]): readonly string[] =>
+    lines.map((line) => `    ${line}`);
+  const anomaly = forbiddenAnomalies(verdict?.transactions).find(
+    ({ name, sentences }) =>
+      name === diagnosis.anomaly && explanation.startsWith(sentences[0] ?? ''),
+  );
+  if (anomaly !== undefined) {
+    const cycle = drawCycleAsText(anomaly.edges, DIAGRAM_WIDTH_COLUMNS);
+    return [
+      // The horizontal drawing has three rows.
+      ...withPriority(0, indent(cycle.length === 3 ? cycle : [])),
+      ...withPriority(0, indent(limitLines(formatTransactions(anomaly), SHOWN_OPERATIONS_MAX, ''))),
+    ];
+  }
+  const rows = formatTable(operations.slice(-SHOWN_OPERATIONS_MAX).map(formatOperationCells));
+  return [
+    ...withPriority(0, summary.startsWith(explanation) ? [] : [`  ${explanation}`]),
+    ...withPriority(0, indent(rows)),
+  ];
+}

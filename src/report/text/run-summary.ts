@@ -1,0 +1,177 @@
+import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
+import { plural } from '../../lib/text.ts';
+import { verdictHeadline } from '../../results/verdict-headline.ts';
+import { findingHeadline, runHeadline } from '../cluster-findings.ts';
+import { summarizeIsolation } from '../isolation/wording.ts';
+import { describeNodeExit, hasCrashed, summarizeCrashes } from '../node-exit.ts';
+import type { RunResults } from '../record.ts';
+import { explainDiagnosis, formatDiagnosisCounts } from './diagnosis.ts';
+import { exitCodeName } from './exit.ts';
+import { labelLines, limitLines, type SummaryLine, withPriority } from './fit-lines.ts';
+import { describeMessageCounts } from './messages.ts';
+import { describeFaultsBeforeCrash, describeKnownFailures, describeLoad } from './result.ts';
+import { describeEarlyStop } from './run-details.ts';
+import { describeWorkloadStaleness } from './staleness.ts';
+import { explainUndecidedKeys } from './verdict.ts';
+
+const LISTED_ITEMS_MAX = 3;
+const CRASH_LOG_LINES_MAX = 8;
+
+/** Summarizes the load, the faults and the check. A violation may displace all of these lines. */
+export function summarizeMeasurements(run: RunResults): readonly SummaryLine[] {
+  const { load, outcome, exits } = run;
+  const warnings = [
+    ...(load === undefined ? [] : describeLoad(load).slice(1)).map((line) => line.trim()),
+    ...(outcome?.endedEarly?.type === 'disk' ? [describeEarlyStop(outcome.endedEarly)] : []),
+    ...exits.filter((exit) => !hasCrashed(exit)).map(describeNodeExit),
+    ...(outcome?.silentNodes.length
+      ? [`final reads got no response from ${outcome.silentNodes.join(', ')}`]
+      : []),
+  ];
+  return [
+    ...summarizeOperations(run),
+    ...withPriority(7, summarizeFaults(run)),
+    ...withPriority(
+      2,
+      limitLines(warnings, 2, '').flatMap((line) => labelLines('warning', line)),
+    ),
+    ...summarizeCheck(run),
+  ];
+}
+
+function summarizeOperations({ statistics, outcome }: RunResults): readonly SummaryLine[] {
+  if (statistics === undefined) return [];
+  const { operations, okPerSecond, rows, counts, messages, staleness = [] } = statistics;
+  const totals = `${operations.ok} ok, ${operations.fail} fail, ${operations.info} info; ${Math.round(okPerSecond)} ok/s`;
+  const stop =
+    outcome?.endedEarly?.type === 'violation' ? `; ${describeEarlyStop(outcome.endedEarly)}` : '';
+  const latencies = rows
+    .filter((row) => row.outcome === 'ok')
+    .map(
+      ({ f, latency }) => `${f} ${formatDuration(latency.p50Ns)}, ${formatDuration(latency.p99Ns)}`,
+    );
+  const errors = (counts?.errorKinds ?? []).map(({ count, kind }) => `${count} × ${kind}`);
+  const errorLines = labelLines('errors', ...errors.slice(0, LISTED_ITEMS_MAX));
+  return [
+    ...withPriority(5, labelLines('operations', totals + stop)),
+    ...withPriority(8, latencies.length === 0 ? [] : labelLines('p50, p99', latencies.join(' · '))),
+    ...errorLines.map((text, i) => ({ text, priority: i === 0 ? 6 : 9 })),
+    ...describeMessageCounts(messages).flatMap(({ label, text }) =>
+      withPriority(7, labelLines(label, text)),
+    ),
+    ...describeWorkloadStaleness(staleness).flatMap(({ headline }) =>
+      withPriority(6, labelLines('staleness', headline)),
+    ),
+  ];
+}
+
+function summarizeFaults({ faults, statistics }: RunResults): readonly string[] {
+  const injected = faults.filter(({ outcome }) => outcome === 'injected');
+  if (injected.length === 0) return [];
+  const kinds = [...Map.groupBy(injected, ({ kind }) => kind)].map(
+    ([kind, { length }]) => `${length} × ${kind}`,
+  );
+  const outage = statistics?.unavailability;
+  const longest =
+    outage &&
+    `; longest unavailability ${formatDuration(outage.durationNs)}, from ${formatTimeSinceStart(outage.startNs)}`;
+  return labelLines('faults', `${kinds.join(', ')}${longest ?? ''}`);
+}
+
+function summarizeCheck({ verdict, outcome }: RunResults): readonly SummaryLine[] {
+  if (verdict === undefined) return [];
+  const { transactions, completed, keys, model } = verdict;
+  const subject =
+    transactions === undefined
+      ? `${plural(completed, 'operation')} on ${plural(keys.total, 'key')}, model ${model}`
+      : `${plural(transactions.completed, 'committed transaction')}`;
+  const failed =
+    transactions === undefined && keys.invalid > 0 ? `; ${plural(keys.invalid, 'key')} failed` : '';
+  const kept = outcome?.gatesKept.length ?? 0;
+  const gates = kept === 0 ? '' : `; ${plural(kept, 'sanity check')} passed`;
+  const undecided = limitLines(explainUndecidedKeys(verdict), 2);
+  return [
+    ...withPriority(5, labelLines('checked', `${subject}${failed}${gates}`)),
+    ...withPriority(verdict.valid === false ? 6 : 1, [
+      ...labelLines('isolation', ...(transactions ? summarizeIsolation(transactions) : [])),
+      ...(transactions ? [] : undecided),
+    ]),
+  ];
+}
+
+/** Explains the first diagnosis, and names the others. */
+export function summarizeViolations(run: RunResults): readonly SummaryLine[] {
+  const { diagnoses = [], anomalies = [] } = run.outcome ?? {};
+  const [first, ...others] = diagnoses;
+  if (first === undefined) return [];
+  const titles = others.map((one) => `${one.title} (${formatDiagnosisCounts(one)})`);
+  const documented = anomalies.flatMap(({ excusedBy, excuse }) =>
+    excusedBy === 'promise' ? (excuse ?? []) : [],
+  );
+  return [
+    { text: '', priority: 1 },
+    ...explainDiagnosis(first, run),
+    ...labelLines('also', ...limitLines(titles, 2, '')).map((text, i) => ({
+      text,
+      priority: 1 + i,
+    })),
+    ...withPriority(2, labelLines('documented', ...[...new Set(documented)].slice(0, 2))),
+  ];
+}
+
+/** Lists protocol findings, crashes, failed sanity checks and known failures, the first of each in full. */
+export function summarizeProblems(run: RunResults): readonly SummaryLine[] {
+  const { findings, exits, faults, gateFailures, outcome } = run;
+  const { listed, more } = summarizeCrashes(exits);
+  const crashes = listed.map(({ node, description, lastLines = [] }, i) => [
+    `NODE CRASHED  ${description}`,
+    ...(i === 0 && lastLines.length > 0
+      ? [
+          `  last lines of logs/${node}.log:`,
+          ...lastLines.slice(-CRASH_LOG_LINES_MAX).map((line) => `    ${line}`),
+        ]
+      : []),
+  ]);
+  const linesOf = (text: string): readonly string[] => text.split('\n').slice(0, -1);
+  const known = linesOf(describeKnownFailures(outcome?.expectations ?? undefined));
+  return [
+    ...summarizeList(findings.map((one) => [findingHeadline(one), `  ${one.sentence}`])),
+    ...summarizeList(crashes, more),
+    ...withPriority(3, linesOf(describeFaultsBeforeCrash(exits, faults))),
+    ...summarizeList(
+      gateFailures.map(({ gate, sentence }) => [`PROVED NOTHING  ${gate}`, `  ${sentence}`]),
+    ),
+    ...withPriority(1, limitLines(known, LISTED_ITEMS_MAX)),
+  ];
+}
+
+/** @param entries - each a headline with its details */
+function summarizeList(
+  entries: readonly (readonly string[])[],
+  unlisted = 0,
+): readonly SummaryLine[] {
+  const more = Math.max(0, entries.length - LISTED_ITEMS_MAX) + unlisted;
+  return [
+    ...entries
+      .slice(0, LISTED_ITEMS_MAX)
+      .flatMap((lines, i) =>
+        lines.map((text, row) => ({ text, priority: i > 0 ? 3 : Math.min(row, 2) })),
+      ),
+    ...withPriority(3, more === 0 ? [] : [`  … and ${more} more (--verbose)`]),
+  ];
+}
+
+/**
+ * Returns the last lines of a run's output: the verdict on the history, and then the reason why the
+ * run failed, if the history is not that reason.
+ */
+export function formatVerdictLines(run: RunResults, exit: number | undefined): readonly string[] {
+  const { verdict } = run;
+  const ofHistory = verdict === undefined ? 'NO VERDICT' : verdictHeadline(verdict);
+  const ofRun = runHeadline(run);
+  if (ofRun !== ofHistory) return [ofHistory, ofRun];
+  const isOfHistory =
+    exit === undefined || exit <= EXIT.unknown || verdict === undefined || verdict.completed === 0;
+  return isOfHistory ? [ofHistory] : [ofHistory, exitCodeName(exit).toUpperCase()];
+}
