@@ -223,6 +223,7 @@ describe('a staleness threshold', () => {
     model: 'register',
     readMode: 'stale',
     rows,
+    timeSinceWrite: [],
     unmeasured: [],
     stale: [],
     corrupt: [],

@@ -97,7 +97,8 @@ export async function createComparisonDir(
   return { root, folders };
 }
 
-async function createUniqueDirectory({
+/** Creates `results/<suite>/<utc>-<seed>/` without changing `results/latest`. Throws GONG-E041. */
+export async function createUniqueDirectory({
   resultsDir,
   suite,
   seed,

@@ -12,6 +12,7 @@ import { decideConsistency, type ConsistencyMeasures } from './consistency.ts';
 import type { LinearizabilityCheck } from './decider.ts';
 import { encodeRegisterOperations, MISSING_INDEX, READ_KIND } from './effects.ts';
 import { analyzeRegister, type RegisterAnalysis } from './register.ts';
+import { forEachReadAfterWrite, TimeSinceWriteHistogram } from './time-since-write.ts';
 import type { CorruptReadReason } from './versions.ts';
 
 /** A provably stale read. */
@@ -49,6 +50,8 @@ export interface StalenessMeasurements extends ConsistencyMeasures {
   readonly hasTimes: boolean;
   /** The number of measured reads per serving node, or under null if the node is unknown. */
   readonly readsByNode: ReadonlyMap<string | null, number>;
+  /** The reads of each serving node by the time since the write; those of all nodes under null. */
+  readonly timeSinceWrite: ReadonlyMap<string | null, TimeSinceWriteHistogram>;
   readonly unmeasured: readonly UnmeasuredReadCount[];
   /** The stale reads in invocation order. */
   readonly stale: readonly StaleRead[];
@@ -106,12 +109,14 @@ function collectFailedValues(
 
 class ReadStalenessTotals {
   readonly #readsByNode = new Map<string | null, number>();
+  readonly #timeSinceWrite = new Map<string | null, TimeSinceWriteHistogram>();
   readonly #unmeasured = new Map<UnmeasuredReadCount['why'], number>();
   readonly #stale: StaleRead[] = [];
   readonly #corrupt: CorruptRead[] = [];
 
   addRegisterReads({
     effects: { table, kind },
+    times,
     versions,
     late,
     violations,
@@ -128,10 +133,20 @@ class ReadStalenessTotals {
     for (const { row, why } of corrupt) this.#corrupt.push({ read: table.operation(row), why });
     const { nodes, node, servedBy, values } = table.columns;
     const nameOf = (number: number): string | undefined => (number < 0 ? undefined : nodes[number]);
+    const serverOf = (row: number): string | null =>
+      nameOf(servedBy[row] as number) ?? nameOf(node[row] as number) ?? null;
     for (let row = 0; row < table.size; row++) {
       if (kind[row] !== READ_KIND || of[row] === MISSING_INDEX) continue;
-      const name = nameOf(servedBy[row] as number) ?? nameOf(node[row] as number) ?? null;
+      const name = serverOf(row);
       this.#readsByNode.set(name, (this.#readsByNode.get(name) ?? 0) + 1);
+    }
+    if (times !== undefined) {
+      const staleRows = new Set(late.map(({ row }) => row));
+      forEachReadAfterWrite(versions, times, (row, sinceWriteNs) => {
+        const [name, isStale] = [serverOf(row), staleRows.has(row)];
+        this.#histogramOf(null).record(sinceWriteNs, isStale);
+        if (name !== null) this.#histogramOf(name).record(sinceWriteNs, isStale);
+      });
     }
     for (const { row, newer, proof, lateNs, versionsBehind } of late) {
       this.#stale.push({
@@ -149,13 +164,25 @@ class ReadStalenessTotals {
     }
   }
 
-  result(): Pick<StalenessMeasurements, 'readsByNode' | 'unmeasured' | 'stale' | 'corrupt'> {
+  result(): Pick<
+    StalenessMeasurements,
+    'readsByNode' | 'timeSinceWrite' | 'unmeasured' | 'stale' | 'corrupt'
+  > {
     return {
       readsByNode: this.#readsByNode,
+      timeSinceWrite: this.#timeSinceWrite,
       unmeasured: [...this.#unmeasured].map(([why, reads]) => ({ why, reads })),
       stale: this.#stale.sort((a, b) => a.read.id - b.read.id),
       corrupt: this.#corrupt.sort((a, b) => a.read.id - b.read.id),
     };
+  }
+
+  #histogramOf(node: string | null): TimeSinceWriteHistogram {
+    const known = this.#timeSinceWrite.get(node);
+    if (known !== undefined) return known;
+    const histogram = new TimeSinceWriteHistogram();
+    this.#timeSinceWrite.set(node, histogram);
+    return histogram;
   }
 
   #countUnmeasuredReads(why: UnmeasuredReadCount['why'], reads: number): void {

@@ -3,6 +3,7 @@ import type { ExactValueOrLowerBound } from './delta.ts';
 import type { Guarantee, GuaranteeResult } from './guarantees.ts';
 import type { UnmeasuredReadCount } from './measure.ts';
 import type { NodeStalenessRow } from './rows.ts';
+import type { StaleShareCurve } from './time-since-write.ts';
 import type { CorruptReadReason } from './versions.ts';
 
 /** The schema version of the output of `gong stale --json`. */
@@ -51,6 +52,8 @@ export interface StalenessReport {
   readonly readMode: string | null;
   /** One row for all nodes together, followed by one row per node. */
   readonly rows: readonly NodeStalenessRow[];
+  /** The reads by the time since the write: one curve for all nodes, followed by one per node. */
+  readonly timeSinceWrite: readonly StaleShareCurve[];
   readonly unmeasured: readonly UnmeasuredReadCount[];
   /** The stale reads in invocation order. */
   readonly stale: readonly ReportedStaleRead[];

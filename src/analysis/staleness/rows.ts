@@ -1,4 +1,5 @@
 import type { StaleRead, StalenessMeasurements } from './measure.ts';
+import type { StaleShareCurve } from './time-since-write.ts';
 
 export interface NodeStalenessRow {
   /** Null in the row for all nodes. */
@@ -30,6 +31,16 @@ export function buildStaleRows(staleness: StalenessMeasurements): readonly NodeS
       makeStalenessRow(node, readsByNode.get(node) ?? 0, byNode.get(node) ?? [], hasTimes),
     ),
   ];
+}
+
+/** Returns the curve of all nodes, then one per node. A history without timestamps has none. */
+export function buildStaleCurves({
+  timeSinceWrite,
+}: StalenessMeasurements): readonly StaleShareCurve[] {
+  return Array.from(timeSinceWrite, ([node, histogram]) => ({
+    node,
+    bins: histogram.bins(),
+  })).toSorted((a, b) => compareNodeNames(a.node ?? '', b.node ?? ''));
 }
 
 /** Returns the node that served a read if known, otherwise the node that received the request. */

@@ -38,6 +38,22 @@ export function clopperPearsonInterval(
   return { low: lowerConfidenceBound(observed, each), high: upperConfidenceBound(observed, each) };
 }
 
+/**
+ * Returns the two-sided 95 % Wilson score interval. It takes constant time, whereas the exact
+ * interval takes seconds for a million observations.
+ *
+ * @see Wilson 1927, Probable inference, the law of succession, and statistical inference
+ */
+export function wilsonInterval({ count, of }: BinomialSample): {
+  readonly low: number;
+  readonly high: number;
+} {
+  const z = 1.959_964;
+  const center = (count + z ** 2 / 2) / (of + z ** 2);
+  const width = (z * Math.sqrt((count * (of - count)) / of + z ** 2 / 4)) / (of + z ** 2);
+  return { low: count === 0 ? 0 : center - width, high: count === of ? 1 : center + width };
+}
+
 /** The binomial distribution function. Terms are computed as logarithms to avoid underflow. */
 function binomialCdf({ count, of }: BinomialSample, share: number): number {
   let term = of * Math.log1p(-share);

@@ -1,5 +1,5 @@
-import { existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, realpathSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { evaluateStaleness } from '../../harness/threshold-result.ts';
 import { parseThreshold, STALENESS_STATISTICS } from '../../harness/threshold.ts';
 import { writeStaleCsv } from '../../report/stale-csv.ts';
@@ -15,6 +15,7 @@ import { formatTable } from '../../report/text/table.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { RunFlags } from '../../experiments/run/options.ts';
+import { toMeasuredHistory } from '../../experiments/stale/stored.ts';
 import type { PerformRunFunction } from '../../experiments/run/run.ts';
 import { loadOperations } from '../../analysis/judge/analyze.ts';
 import type { UserError } from '../../lib/user-error.ts';
@@ -105,7 +106,29 @@ async function reportFileStaleness(file: string, flags: StaleFlags): Promise<Exi
     process.stderr.write(formatNoMeasuredReadsError(file));
     return EXIT.provedNothing;
   }
-  return thresholds.some(({ kept }) => !kept) ? EXIT.thresholdBroken : EXIT.pass;
+  const exit = thresholds.some(({ kept }) => !kept) ? EXIT.thresholdBroken : EXIT.pass;
+  if (flags.html === false) return exit;
+  // The link `results/latest` will point at another run later.
+  const run = directory === undefined ? undefined : realpathSync(directory);
+  const history = toMeasuredHistory(staleness, run ?? null);
+  const subject = basename(run ?? file);
+  const { saveStaleReport } = await import('../../experiments/stale/save.ts');
+  await saveStaleReport(
+    {
+      schema: 1,
+      startedAt: new Date().toISOString(),
+      exit,
+      subject,
+      summary: history.headline,
+      notes: [
+        ...(plantedBug === undefined ? [] : [describePlantedBug(plantedBug)]),
+        ...thresholds.map((result) => `Threshold ${describeThreshold(result)}`),
+      ],
+      histories: [history],
+    },
+    run ?? { resultsDir: flags.resultsDir, seed: subject },
+  );
+  return exit;
 }
 
 /** @throws UserError (`usage`, GONG-E171) for a threshold that is not about staleness */

@@ -13,12 +13,14 @@ import { exitCodeOf, usageError } from '../../lib/failure-message.ts';
 import { requireOneOf } from '../run/flag-values.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
 import { type RunOutcome, decideOutcome, listInterruptFailures } from '../outcome/outcome.ts';
-import { outcomeText } from '../outcome/render.ts';
+import { outcomeLines, outcomeText } from '../outcome/render.ts';
 import { printAndForwardError, toRunError } from '../../report/text/print-failure.ts';
 import { randomSeed, readRunConfig, type RunFlags } from '../run/options.ts';
 import { type PerformRunFunction, performRun } from '../run/run.ts';
 import { installShutdownHandlers } from '../../lib/processes/signals.ts';
-import { formatPercent } from '../../lib/text.ts';
+import { formatPercent, plural } from '../../lib/text.ts';
+import { saveStaleReport } from './save.ts';
+import { type MeasuredHistory, toMeasuredHistory } from './stored.ts';
 
 interface ReadModesFlags extends Omit<RunFlags, 'values' | 'readMode'> {
   readonly readModes: string;
@@ -58,6 +60,8 @@ export async function compareReadModes(
   const seed = flags.seed ?? randomSeed();
   const modes = await selectReadModes(flags);
   const results: ReadModeResult[] = [];
+  const startedAt = new Date().toISOString();
+  const histories: MeasuredHistory[] = [];
   const runs: RunOutcome[] = [];
   const programs = new Set<string>();
   using signals = installShutdownHandlers(INTERRUPT_MESSAGE);
@@ -80,21 +84,38 @@ export async function compareReadModes(
     if (flags.dryRun === true) continue;
     const record = directory === undefined ? undefined : await readRunRecord(directory);
     results.push(await summarizeReadMode(readMode, exit, record));
+    const staleness = record && (await cachedRunStaleness(record)).staleness;
+    if (staleness !== undefined) histories.push(toMeasuredHistory(staleness, directory ?? null));
     const summary = record && (await summarizeRun(record, { honorsPromise: true, exit }));
     runs.push({ subject, directory, exit, why, ...summary });
     if (record?.manifest !== undefined) programs.add(formatProgram(record.manifest));
   }
   if (flags.dryRun === true) return EXIT.pass;
   const outcome = decideOutcome(runs, listInterruptFailures(signals.exit));
-  const lines = [
-    ...formatReadModeTable(results),
-    ...Array.from(programs, (program) => `tested ${program}`),
-  ];
+  const comparison = buildReadModeTable(results);
+  const tested = Array.from(programs, (program) => `tested ${program}`);
+  const lines = [...formatTable(comparison), ...tested];
   process.stdout.write(
     flags.json === true
       ? `${JSON.stringify({ schema: 1, seed, ...outcome, programs: [...programs], readModes: results })}\n`
       : formatForTerminal(`${lines.join('\n')}\n${outcomeText(outcome)}`, process.stdout),
   );
+  if (flags.html !== false) {
+    const shares = comparison.slice(1).map(([mode, share]) => `${mode} ${share}`);
+    await saveStaleReport(
+      {
+        schema: 1,
+        startedAt,
+        exit: outcome.exit,
+        subject: plural(results.length, 'read mode'),
+        summary: `Share of stale reads: ${shares.join(', ')}`,
+        notes: [...tested, ...outcomeLines(outcome)],
+        comparison,
+        histories,
+      },
+      { resultsDir: flags.resultsDir, seed },
+    );
+  }
   process.stderr.write(`\nexit ${outcome.exit} (${exitCodeName(outcome.exit)})   all read modes\n`);
   return outcome.exit;
 }
@@ -190,7 +211,7 @@ const TABLE_HEADER = [
   'longest outage',
 ] as const;
 
-function formatReadModeTable(results: readonly ReadModeResult[]): readonly string[] {
+function buildReadModeTable(results: readonly ReadModeResult[]): readonly (readonly string[])[] {
   const rows = results.map((result) => {
     const { readMode, reads, corrupt, readOkRatio, okPerSecond, unavailableNs } = result;
     const time = (ns: number | null): string => (ns === null ? '-' : formatStaleness(ns));
@@ -208,5 +229,5 @@ function formatReadModeTable(results: readonly ReadModeResult[]): readonly strin
       unavailableNs === null ? '-' : formatDuration(unavailableNs),
     ];
   });
-  return formatTable([TABLE_HEADER, ...rows]);
+  return [TABLE_HEADER, ...rows];
 }

@@ -17,7 +17,7 @@ import {
   type ReportedStaleRead,
   type StalenessReport,
 } from '../report.ts';
-import { servingNodeOf, buildStaleRows } from '../rows.ts';
+import { servingNodeOf, buildStaleCurves, buildStaleRows } from '../rows.ts';
 import type { NodeStateTimeline } from './node-states.ts';
 
 export interface StalenessReportOptions {
@@ -96,6 +96,7 @@ export function reportStaleness(
     model: model.name,
     readMode,
     rows: buildStaleRows(found),
+    timeSinceWrite: buildStaleCurves(found),
     unmeasured: found.unmeasured,
     stale: found.stale.map(reportStaleRead),
     corrupt: found.corrupt.map(({ read, why }) => ({ ...reportRead(read), why })),

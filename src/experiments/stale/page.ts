@@ -1,0 +1,96 @@
+import { EXIT } from '../../lib/exit-codes.ts';
+import { escapedHtml } from '../../report/html/html.ts';
+import { formatUtcMinute, linkToRun, toneOfExit } from '../../report/html/result-grid.ts';
+import {
+  type Markup,
+  renderCharts,
+  renderFolded,
+  renderLink,
+  renderList,
+  renderResultPage,
+  renderTable,
+} from '../../report/html/result-page.ts';
+import {
+  buildStaleProbabilityChart,
+  chartStaleCurves,
+  formatBinRange,
+} from '../../report/html/stale-probability.ts';
+import { exitCodeName } from '../../report/index.ts';
+import { type MeasuredHistory, readStaleReport } from './stored.ts';
+
+/** @throws UserError (`usage`, GONG-E294) if `stale.json` cannot be read */
+export async function renderStoredStalePage(directory: string): Promise<string> {
+  const { subject, summary, startedAt, exit, notes, comparison, histories } =
+    readStaleReport(directory);
+  const byMode = chartStaleCurves(
+    'Probability of a stale read, by read mode',
+    histories.map(({ readMode, timeSinceWrite: [all] }) => ({
+      name: readMode ?? 'unknown',
+      bins: all?.bins ?? [],
+    })),
+  );
+  return renderResultPage({
+    headline: `Stale reads: ${subject}`,
+    // A measurement that succeeded is no verdict on the store.
+    ...(exit !== EXIT.pass && { tone: toneOfExit(exit) }),
+    summary,
+    facts: [
+      `Measured ${formatUtcMinute(startedAt)} UTC; exit ${exit}, ${exitCodeName(exit)}.`,
+      ...notes,
+    ],
+    sections: [
+      {
+        id: 'modes',
+        title: 'Read modes',
+        content: comparison
+          ? [renderCharts([byMode]), renderFigures('Comparison of the read modes', comparison)]
+          : [],
+      },
+      ...histories.map((history, i) => ({
+        id: `history-${i + 1}`,
+        title: history.readMode === null ? 'Reads' : `Read mode ${history.readMode}`,
+        content: [comparison && history.headline, ...renderHistory(history, directory)],
+      })),
+    ],
+  });
+}
+
+function renderHistory(history: MeasuredHistory, folder: string): readonly Markup[] {
+  const { readMode, directory, header, rows, properties, worst, timeSinceWrite } = history;
+  const mode = readMode === null ? '' : `, read mode ${readMode}`;
+  const href = linkToRun(folder, directory);
+  const counts = renderFigures(`Stale reads by time since the write${mode}`, listBins(history));
+  return [
+    renderCharts([buildStaleProbabilityChart({ timeSinceWrite })]) ??
+      'There is no chart, because the history has no timestamps or too few reads after a write.',
+    counts && renderFolded('Counts by time since the write', [counts]),
+    renderFigures(`Stale reads by node${mode}`, [header, ...rows]),
+    renderTitledList('Guarantees', properties),
+    renderTitledList('Stalest reads', worst),
+    href && escapedHtml`<p>${renderLink('Report of the run', href)}</p>`,
+  ];
+}
+
+/** Returns a header, and a row with the counts of all nodes for each bin. */
+function listBins({ timeSinceWrite: curves }: MeasuredHistory): readonly (readonly string[])[] {
+  const rows = (curves[0]?.bins ?? []).map((bin) => [
+    formatBinRange(bin),
+    ...curves.map(({ bins }) => {
+      const own = bins.find(({ toNs }) => toNs === bin.toNs);
+      return own === undefined ? '-' : `${own.stale} of ${own.reads}`;
+    }),
+  ]);
+  return [['time since the write', ...curves.map(({ node }) => node ?? 'all')], ...rows];
+}
+
+function renderFigures(
+  label: string,
+  [header = [], ...rows]: readonly (readonly string[])[],
+): Markup {
+  const columns = header.map((title, i) => ({ title, isNumeric: i > 0 }));
+  return renderTable({ label, columns, rows });
+}
+
+function renderTitledList(title: string, lines: readonly string[]): Markup {
+  return lines.length === 0 ? undefined : escapedHtml`<h3>${title}</h3>${renderList(lines)}`;
+}
