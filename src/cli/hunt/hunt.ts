@@ -1,6 +1,7 @@
 import { requireNamespaceSupport } from '../../clusters/netns/tools.ts';
 import { assertEngineAvailable } from '../../clusters/docker/engine.ts';
 import { performHunt } from '../../experiments/hunt/hunt.ts';
+import { saveHunt } from '../../experiments/hunt/save.ts';
 import {
   activateDefect,
   findDefaultJobLimits,
@@ -12,6 +13,7 @@ import { REPLAY_VALUE_OPTIONS, type ReplayOptions } from '../../experiments/run/
 import { INTERRUPT_MESSAGE } from '../../experiments/run/run.ts';
 import { locateProgram } from '../../experiments/run/tested-program.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { formatErrorForTerminal } from '../../lib/failure-message.ts';
 import { installShutdownHandlers } from '../../lib/processes/signals.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import { describeHuntPlan, describeHuntResult, HuntProgressView } from './text.ts';
@@ -80,6 +82,11 @@ export async function runHuntCommand(
       ? `${JSON.stringify(result)}\n`
       : describeHuntResult(result, process.stdout),
   );
-  process.stderr.write(`\nexit ${result.exit} (${result.meaning})   seed ${seed}\n`);
+  // The result is already printed, so a page that cannot be written does not change the exit code.
+  const saved = await saveHunt(result, resultsDir).then(
+    (page) => `page: ${page}\n`,
+    (error: unknown) => `warning: the page was not written\n${formatErrorForTerminal(error)}`,
+  );
+  process.stderr.write(`\n${saved}exit ${result.exit} (${result.meaning})   seed ${seed}\n`);
   return result.exit;
 }

@@ -1,6 +1,10 @@
 import type { EndedTrial, HuntObserver, HuntRequest } from '../../experiments/hunt/hunt.ts';
-import { MEASUREMENT_RUNS, type Reproduction } from '../../experiments/hunt/reproduce.ts';
 import type { HuntFinding, HuntResult, TrialCounts } from '../../experiments/hunt/result.ts';
+import {
+  describeReproduction,
+  describeTrialCounts,
+  describeTrialLoad,
+} from '../../experiments/hunt/text.ts';
 import { formatSeconds } from '../../experiments/run/text.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
@@ -72,8 +76,6 @@ export class HuntProgressView implements HuntObserver, Disposable {
 
   trialEnded(ended: EndedTrial, totals: TrialCounts & { readonly states: number }): void {
     const { number, trial, result, newStates, elapsedNs } = ended;
-    const { workload, readMode, sessions } = trial.options;
-    const load = `${workload}/${readMode}${sessions === true ? '/sessions' : ''}`;
     const kinds = listDistinct(
       trial.faults.map(({ kind }) => kind),
       '+',
@@ -85,7 +87,7 @@ export class HuntProgressView implements HuntObserver, Disposable {
         : (result.finding ?? `${exitCodeName(result.exit)}: ${result.why ?? ''}`);
     this.#totals = `${describeTrialCounts(totals)}, ${plural(totals.states, 'state')}`;
     const time = formatSeconds(elapsedNs).padStart(6);
-    this.print(`${time}  trial ${number}  ${load}, ${faults}: ${outcome}`);
+    this.print(`${time}  trial ${number}  ${describeTrialLoad(trial)}, ${faults}: ${outcome}`);
   }
 
   print(line: string): void {
@@ -111,11 +113,6 @@ export class HuntProgressView implements HuntObserver, Disposable {
     const time = `${Math.round(elapsedNs / 1e9)} of ${formatSeconds(this.#budgetNs)}`;
     this.#block?.draw([`  ${bar}  ${time}`, `  ${this.#totals}`]);
   }
-}
-
-function describeTrialCounts({ passed, failed, inconclusive }: TrialCounts): string {
-  const total = plural(passed + failed + inconclusive, 'trial');
-  return `${total} (${passed} passed, ${failed} failed, ${inconclusive} inconclusive)`;
 }
 
 export function describeHuntResult(result: HuntResult, stream: NodeJS.WriteStream): string {
@@ -170,13 +167,4 @@ function describeFinding(finding: HuntFinding): readonly string[] {
     `  faults  ${faults}${size}`,
     ...(reproduction === null ? [] : [`  rate    ${describeReproduction(reproduction)}`]),
   ];
-}
-
-function describeReproduction({ runs, failed, passesToConfirm }: Reproduction): string {
-  const hint =
-    runs < MEASUREMENT_RUNS ? ' (a longer --shrink-budget would measure the rate better)' : '';
-  if (runs === 0) return `not measured${hint}`;
-  return passesToConfirm === null
-    ? `failed 0 of ${runs}, so passing replays would not confirm a fix${hint}`
-    : `failed ${failed} of ${runs}; ${passesToConfirm} passes in a row would confirm a fix with 95 % confidence${hint}`;
 }

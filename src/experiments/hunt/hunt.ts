@@ -8,6 +8,7 @@ import { KeyedSerialQueue } from '../../lib/serial-queue.ts';
 import type { ShutdownSignalHandle } from '../../lib/processes/signals.ts';
 import { describeClusterFinding, exitCodeName } from '../../report/index.ts';
 import { classifyRunExit } from '../outcome/run-class.ts';
+import { countInjectedFaults } from './coverage.ts';
 import { waitForIdleCores } from './idle-cores.ts';
 import { dropUnusedFaults, shrinkAndMeasure } from './reproduce.ts';
 import {
@@ -15,10 +16,12 @@ import {
   HUNT_SCHEMA_VERSION,
   type HuntFinding,
   type HuntResult,
+  type LoggedTrial,
   type TrialCounts,
 } from './result.ts';
 import { saveTrial, writeReplayFile } from './save.ts';
 import type { JobLimits } from './space.ts';
+import { describeTrialLoad } from './text.ts';
 import { runTrial, type Trial, type TrialResult } from './trial.ts';
 import { TrialSource, type TrialSourceOptions } from './trial-source.ts';
 
@@ -80,6 +83,8 @@ class Hunt {
   readonly #request: HuntRequest;
   readonly #scratch: string;
   readonly #source: TrialSource;
+  readonly #startedAt = new Date().toISOString();
+  readonly #trialLog: LoggedTrial[] = [];
   readonly #startMs = performance.now();
   readonly #searchEnded = new AbortController();
   readonly #budgetSpent = new AbortController();
@@ -125,11 +130,13 @@ class Hunt {
       schema: HUNT_SCHEMA_VERSION,
       exit,
       meaning: exitCodeName(exit),
+      startedAt: this.#startedAt,
       seed,
       target: space.base.target.name,
       plantedBug: defect ?? null,
       searchNs,
       trials: this.#counts,
+      trialLog: this.#trialLog,
       failoverNs: this.#source.failoverNs ?? null,
       states: this.#source.stateCount,
       workloads: this.#workloads,
@@ -189,6 +196,14 @@ class Hunt {
     const warning = result.record?.findings.find(({ severity }) => severity === 'warning');
     this.#warning ??= warning === undefined ? null : describeClusterFinding(warning);
     this.#counts[type === 'aborted' ? 'inconclusive' : type]++;
+    this.#trialLog.push({
+      number,
+      load: describeTrialLoad(trial),
+      exit: result.exit,
+      endedNs: ended.elapsedNs,
+      faults: countInjectedFaults(result.record?.faults ?? []),
+      newStates,
+    });
     observer.trialEnded(ended, { ...this.#counts, states: this.#source.stateCount });
     if (type === 'passed') {
       this.#recordPass(ended);

@@ -30,17 +30,34 @@ export interface HuntFinding {
   readonly reproduction: Reproduction | null;
 }
 
-/** The output of `gong hunt --json`. */
+/** A trial of the search. The runs that shrink a finding are not logged. */
+export interface LoggedTrial {
+  readonly number: number;
+  /** The workload and read mode, such as `register/lease`. */
+  readonly load: string;
+  readonly exit: ExitCode;
+  /** The end of the trial since the start of the hunt. */
+  readonly endedNs: number;
+  /** The number of injected faults of each kind. */
+  readonly faults: Readonly<Record<string, number>>;
+  readonly newStates: number;
+}
+
+/** The output of `gong hunt --json` and the contents of `hunt.json`. */
 export interface HuntResult {
   readonly schema: typeof HUNT_SCHEMA_VERSION;
   readonly exit: ExitCode;
   readonly meaning: string;
+  /** The start time in ISO 8601 format. */
+  readonly startedAt: string;
   readonly seed: string;
   readonly target: string;
   readonly plantedBug: string | null;
   /** The duration of the search, without shrinking. */
   readonly searchNs: number;
   readonly trials: TrialCounts;
+  /** The trials in the order in which they ended. */
+  readonly trialLog: readonly LoggedTrial[];
   /** Null if no election was observed. */
   readonly failoverNs: number | null;
   /** The number of distinct cluster states. */

@@ -3,13 +3,16 @@ import path from 'node:path';
 import { shellQuote } from '../../lib/text.ts';
 import { type LoadedRunDirectory, readRunRecord } from '../../report/index.ts';
 import { regenerateReports } from '../../report/write.ts';
-import { writeJson } from '../../results/atomic-file.ts';
+import { writeAtomically, writeJson } from '../../results/atomic-file.ts';
 import { writeManifest } from '../../results/manifest.ts';
-import { createRunDir } from '../../results/run-dir.ts';
+import { createRunDir, createUniqueDirectory } from '../../results/run-dir.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import { readDefaultSettings } from '../run/recorded-settings.ts';
 import { TRIAL_FILE_NAME } from '../run/replay-file.ts';
+import { renderStoredHuntPage } from './page.ts';
 import { MEASUREMENT_RUNS, type Reproduction } from './reproduce.ts';
+import type { HuntResult } from './result.ts';
+import { HUNT_FILE, HUNT_PAGE_FILE, HUNTS_DIRECTORY } from './stored.ts';
 import { toReplayFile, type Trial } from './trial.ts';
 
 /** Returns the arguments of `gong` that replay a file. A planted bug is never part of the file. */
@@ -58,4 +61,22 @@ export async function writeReplayFile(
   const repeats = ['--until-failure', String(reproduction?.passesToConfirm ?? MEASUREMENT_RUNS)];
   const args = ['npx', 'gong', ...replayArgs(replayFile, defect), ...repeats];
   return { replayFile, command: args.map(shellQuote).join(' ') };
+}
+
+/**
+ * Writes `hunt.json` and the page into a new directory, and returns the path of the page.
+ *
+ * @throws UserError (`infrastructure`, GONG-E041)
+ */
+export async function saveHunt(result: HuntResult, resultsDir: string): Promise<string> {
+  const directory = await createUniqueDirectory({
+    resultsDir,
+    suite: HUNTS_DIRECTORY,
+    seed: result.seed,
+    startedAt: new Date(result.startedAt),
+  });
+  await writeJson(path.join(directory, HUNT_FILE), result);
+  const page = path.join(directory, HUNT_PAGE_FILE);
+  await writeAtomically(page, await renderStoredHuntPage(directory));
+  return page;
 }

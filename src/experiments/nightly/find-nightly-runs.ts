@@ -3,6 +3,7 @@ import path from 'node:path';
 import { readLogLines } from './log.ts';
 
 export const RESULT_FILE = 'night.json';
+export const PAGE_FILE = 'index.html';
 export const LOG_FILE = 'log.jsonl';
 export const NIGHTLY_RUNS_DIRECTORY = 'nights';
 const DIRECTORY_DEPTH_MAX = 6;

@@ -56,6 +56,10 @@ export interface LoggedRun {
   readonly schedule?: readonly TrialFault[];
   /** The hashes of the cluster states that no earlier run of the target reached. */
   readonly newStates?: readonly string[];
+  /** The number of injected faults of each kind. Absent in simulated runs and in older logs. */
+  readonly faults?: Readonly<Record<string, number>>;
+  /** The hashes of all cluster states that the run reached. */
+  readonly states?: readonly string[];
   /** The time from a fault on the leader to the next election. */
   readonly failoverNs?: number;
   /** For a simulated run: the range of seeds to search, such as `1..10`. */

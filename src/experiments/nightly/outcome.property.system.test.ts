@@ -186,7 +186,8 @@ function checkReports(
   expect(find(page, /<li>((?:exit|excused:) .*?)<\/li>/g)).toEqual(lines);
   expect(find(outcomeSuite, /(?:message="|<skipped>)([^"<]*)/g)).toEqual(lines);
   expect(/<(failure|error) /.test(junit)).toBe(exit !== 0);
-  expect(exit !== 0 && (markdown + page).includes('Passed')).toBe(false);
+  const [visible] = page.split('<script>');
+  expect(exit !== 0 && (markdown + visible).includes('Passed')).toBe(false);
   for (const { cell } of requiredExits(ran)) {
     if (cell === undefined) continue;
     expect(junit).toMatch(new RegExp(`<testcase name="${cell}"[^>]*[^/]>\\s*<(failure|error) `));

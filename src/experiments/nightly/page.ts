@@ -1,120 +1,166 @@
 import path from 'node:path';
 import { plural } from '../../lib/text.ts';
-import type { NightlyLog, LoggedRun } from './log.ts';
-import { exitCodeName } from '../../report/index.ts';
 import { escapedHtml, type SafeHtml } from '../../report/html/html.ts';
-import { renderHtmlPage } from '../../report/html/shell.ts';
-import { STYLE_SHEET } from '../../report/html/style.ts';
-import { outcomeHtml } from '../outcome/render.ts';
-import { evaluateSelfTests } from './self-test-results.ts';
+import {
+  formatUtcMinute,
+  linkToRun,
+  renderExitCell,
+  renderResultGrid,
+  toneOfExit,
+} from '../../report/html/result-grid.ts';
+import {
+  type Markup,
+  renderCommand,
+  renderFindingBox,
+  renderLink,
+  renderList,
+  renderResultPage,
+  renderTable,
+} from '../../report/html/result-page.ts';
+import { renderCoverage, type RunCoverage } from '../hunt/coverage.ts';
+import { outcomeLines } from '../outcome/render.ts';
+import { LOG_FILE } from './find-nightly-runs.ts';
+import { buildNightlyGrid, linkToNight, listNightsUpTo, type LoggedNight } from './grid.ts';
+import { type LoggedRun, NightlyLog } from './log.ts';
+import { readNightlyResult } from './read-shard.ts';
 import type { NightlyFinding, NightlyResult } from './result.ts';
-import { describeSelfTestCrashes, describeSelfTests, describePrograms } from './text.ts';
+import { evaluateSelfTests } from './self-test-results.ts';
+import {
+  describeFindingCount,
+  describeNightlyTotals,
+  describePrograms,
+  describeReproduction,
+  describeSelfTestCrashes,
+  describeSelfTests,
+} from './text.ts';
 
 const LISTED_PAST_RUNS_MAX = 60;
 const SHOWN_RUNS_MAX = 20;
 
-/** Renders the findings and the trend of a nightly run. Links are relative to `folder`. */
-export function nightlyPage(result: NightlyResult, log: NightlyLog, folder: string): string {
-  const { suite, startedAt, exit, findings, cells, problems } = result;
-  const title = `${suite}, ${startedAt.slice(0, 10)}`;
-  const body = escapedHtml`
-    <h1>
-      ${title}: ${findings.length === 0 ? 'nothing found' : plural(findings.length, 'finding')}
-    </h1>
-    <p>Exit ${exit}, ${exitCodeName(exit)}. ${describeSelfTests(result)}</p>
-    ${outcomeHtml(result)} ${findings.map((finding) => renderFinding(finding, folder))}
-    ${renderList('Crashes in self-test runs', describeSelfTestCrashes(result))}
-    ${renderList('Not run', problems)} ${renderList('Systems tested', describePrograms(result))}
-    <h2>Earlier nightly runs</h2>
-    ${renderPastRuns(log, result)}
-    <h2>Combinations</h2>
-    <table>
-      <tr>
-        <th>combination</th>
-        <th class="number">runs</th>
-        <th>worst exit</th>
-        <th>last run</th>
-      </tr>
-      ${cells.map(
-        ({ cell, runs, exit: last, why, lastAt }) =>
-          escapedHtml`<tr>
-            <td>${cell}</td>
-            <td class="number">${runs}</td>
-            <td>${last === null ? '' : `${last} ${exitCodeName(last)}`} ${why}</td>
-            <td>${lastAt?.slice(0, 16) ?? 'never'}</td>
-          </tr>`,
-      )}
-    </table>
-  `;
-  return renderHtmlPage({ title: `${title}: ${exitCodeName(exit)}`, style: STYLE_SHEET, body });
+/** @throws UserError (`usage`, GONG-E294) if `night.json` cannot be read */
+export async function renderStoredNightlyPage(
+  folder: string,
+  log: NightlyLog = new NightlyLog(path.join(folder, '..', LOG_FILE)),
+): Promise<string> {
+  return renderNightlyPage(readNightlyResult(folder, log.runs), log, folder);
+}
+
+/** Renders the findings, history and coverage of a nightly run. Links are relative to `folder`. */
+export function renderNightlyPage(
+  result: NightlyResult,
+  log: Pick<NightlyLog, 'runs' | 'marks'>,
+  folder: string,
+): Promise<string> {
+  const { suite, startedAt, exit, findings, problems } = result;
+  const nights = listNightsUpTo(result, log);
+  const [current, ...earlier] = nights;
+  const searches = current.runs.filter(({ purpose }) => purpose === 'search');
+  const grid = buildNightlyGrid(result, nights, folder);
+  return renderResultPage({
+    headline: `${suite}, ${startedAt.slice(0, 10)}: ${describeFindingCount(result)}`,
+    tone: toneOfExit(exit),
+    summary: describeNightlyTotals(result),
+    facts: [describeSelfTests(result), ...describePrograms(result)],
+    sections: [
+      {
+        id: 'findings',
+        title: 'Findings',
+        content: findings.map((finding) => renderFinding(finding, folder)),
+      },
+      {
+        id: 'outcome',
+        title: 'Outcome',
+        content: [renderList([...outcomeLines(result), ...describeSelfTestCrashes(result)])],
+      },
+      { id: 'not-run', title: 'Not run', content: [renderList(problems)] },
+      { id: 'grid', title: 'Combinations by date', content: [renderResultGrid(grid, 'run')] },
+      {
+        id: 'coverage',
+        title: 'Faults and states covered',
+        content: renderCoverage(listCoverage(searches), { subject: 'combination', unit: 'run' }),
+      },
+      { id: 'runs', title: 'Runs', content: [renderCombinations(result, searches, folder)] },
+      { id: 'earlier', title: 'Earlier nightly runs', content: [renderNights(earlier, folder)] },
+    ],
+  });
 }
 
 function renderFinding({ name, sentence, again, runs }: NightlyFinding, folder: string): SafeHtml {
-  return escapedHtml`<h2 class="invalid">${name}</h2>
-    <p>${sentence}</p>
-    ${
-      again === null
-        ? ''
-        : escapedHtml`<p>
-            Reproduced in ${again.failed} of ${again.runs} runs ${again.how}:
-            <code>${again.command}</code>
-          </p>`
-    }
-    <ul>
-      ${runs.slice(0, SHOWN_RUNS_MAX).map((run) => escapedHtml`<li>${renderRunLink(run, folder)}</li>`)}
-    </ul>`;
+  const links = runs
+    .slice(0, SHOWN_RUNS_MAX)
+    .map(({ cell, seed, directory }) =>
+      renderLink(`${cell}, seed ${seed}`, linkToRun(folder, directory)),
+    );
+  const more = runs.length - links.length;
+  return renderFindingBox('bad', name, [
+    sentence ?? undefined,
+    describeReproduction(again),
+    again === null ? undefined : renderCommand(again.command),
+    `Seen in ${plural(runs.length, 'run')}:`,
+    renderList([...links, ...(more > 0 ? [`and ${more} more`] : [])]),
+  ]);
 }
 
-function renderRunLink({ cell, seed, seeds, directory }: LoggedRun, folder: string): SafeHtml {
-  const label = `${cell}, seed ${seed}`;
-  if (directory === undefined) return escapedHtml`${label}`;
-  const address = path
-    .relative(folder, path.join(directory, seeds === undefined ? 'report.html' : 'trace.txt'))
-    .split(path.sep)
-    .map(encodeURIComponent)
-    .join('/');
-  return escapedHtml`<a href="${address}">${label}</a>`;
+/** Simulated runs and the runs of earlier versions record no coverage. */
+function listCoverage(searches: readonly LoggedRun[]): readonly RunCoverage[] {
+  const seen = new Set<string>();
+  return searches.flatMap(({ cell, faults, states = [], program }) => {
+    if (faults === undefined) return [];
+    const before = seen.size;
+    for (const state of states) seen.add(`${program?.target} ${state}`);
+    return [{ subject: cell, faults, newStates: seen.size - before }];
+  });
 }
 
-function renderList(title: string, lines: readonly string[]): SafeHtml {
-  if (lines.length === 0) return escapedHtml``;
-  return escapedHtml`<h2>${title}</h2>
-    <ul>
-      ${lines.map((line) => escapedHtml`<li>${line}</li>`)}
-    </ul>`;
+function renderCombinations(
+  { cells }: NightlyResult,
+  searches: readonly LoggedRun[],
+  folder: string,
+): Markup {
+  const byCell = Map.groupBy(searches, ({ cell }) => cell);
+  return renderTable({
+    label: 'Runs of each combination',
+    columns: [
+      { title: 'combination' },
+      { title: 'runs', isNumeric: true },
+      ...['worst result', 'last run (UTC)', 'latest seeds', 'note'].map((title) => ({ title })),
+    ],
+    rows: cells.map(({ cell, runs, exit, why, lastAt }, i) => [
+      escapedHtml`<span id="combination-${i + 1}">${cell}</span>`,
+      String(runs),
+      exit === null ? 'not run' : renderExitCell(exit),
+      escapedHtml`<span class="unbroken">${lastAt === null ? 'never' : formatUtcMinute(lastAt)}</span>`,
+      escapedHtml`${(byCell.get(cell) ?? [])
+        .slice(-SHOWN_RUNS_MAX)
+        .map(
+          ({ seed, directory }) =>
+            escapedHtml`<span class="unbroken">${renderLink(seed, linkToRun(folder, directory))}</span> `,
+        )}`,
+      why ?? '',
+    ]),
+    isSortable: true,
+  });
 }
 
-function renderPastRuns(
-  { runs, marks }: NightlyLog,
-  { suite, night: current }: NightlyResult,
-): SafeHtml {
-  const others = marks.filter((mark) => mark.suite === suite && mark.night !== current);
-  const nights = [...new Set(others.map(({ night }) => night))];
-  const byNight = Map.groupBy(runs, ({ night }) => night);
-  const rows = nights
-    .slice(-LISTED_PAST_RUNS_MAX)
-    .toReversed()
-    .map((night) => {
-      const own = byNight.get(night) ?? [];
-      const searches = own.filter(({ purpose }) => purpose === 'search');
-      const { controls } = evaluateSelfTests(own, []);
-      const found = new Set(searches.flatMap(({ finding }) => finding ?? []));
-      return escapedHtml`<tr>
-        <td>${night}</td>
-        <td class="number">${searches.length}</td>
-        <td class="${found.size > 0 ? 'invalid' : ''}">
-          ${found.size === 0 ? 'nothing found' : [...found].join(', ')}
-        </td>
-        <td class="number">${controls.found} of ${controls.planted}</td>
-      </tr>`;
-    });
-  return escapedHtml`<table>
-    <tr>
-      <th>nightly run</th>
-      <th class="number">runs</th>
-      <th>findings</th>
-      <th class="number">planted bugs detected</th>
-    </tr>
-    ${rows}
-  </table>`;
+function renderNights(nights: readonly LoggedNight[], folder: string): Markup {
+  return renderTable({
+    label: 'Results of earlier nightly runs',
+    columns: [
+      { title: 'nightly run' },
+      { title: 'runs', isNumeric: true },
+      { title: 'findings' },
+      { title: 'planted bugs detected', isNumeric: true },
+    ],
+    rows: nights.slice(0, LISTED_PAST_RUNS_MAX).map(({ night, runs }) => {
+      const searches = runs.filter(({ purpose }) => purpose === 'search');
+      const { controls } = evaluateSelfTests(runs, []);
+      const found = [...new Set(searches.flatMap(({ finding }) => finding ?? []))];
+      return [
+        renderLink(night, linkToNight(folder, night)),
+        String(searches.length),
+        found.length === 0 ? 'nothing found' : { content: found.join(', '), tone: 'bad' },
+        `${controls.found} of ${controls.planted}`,
+      ];
+    }),
+  });
 }

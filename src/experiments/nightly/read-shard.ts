@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { z } from 'zod';
+import { unreadableResultError } from '../../results/stored-result.ts';
 import { errorMessage } from '../../lib/text.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import {
@@ -104,6 +105,25 @@ export function readShard(
   );
   const endedAt = times.at(-1) ?? '';
   return { folder, result, endedAt, earlierStarts, builds, isNamed: source.isNamed };
+}
+
+/**
+ * Reads the `night.json` of any released version.
+ *
+ * @param logged - the runs of the log, from which the outcome of an older result is derived
+ * @throws UserError (`usage`, GONG-E294)
+ */
+export function readNightlyResult(
+  folder: string,
+  logged: readonly LoggedRun[],
+): MergeableNightlyResult {
+  const file = path.join(folder, RESULT_FILE);
+  const stored = readStoredResult(file);
+  if (typeof stored === 'string') throw unreadableResultError(file, stored);
+  return upgradeStoredResult(
+    stored,
+    logged.filter(({ night }) => night === stored.night),
+  );
 }
 
 export function noNightlyRunError(directory: string, why: string): UserError {

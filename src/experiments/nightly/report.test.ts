@@ -1,10 +1,9 @@
 import { expect, test } from 'vitest';
-import { NightlyLog, type LoggedRun } from './log.ts';
+import type { LoggedRun } from './log.ts';
 import { validateJunit } from '../../report/testing/junit-schemas.ts';
 import { STRING_NEEDING_ESCAPES } from '../../report/testing/sample-run.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { nightlyJunit } from './junit.ts';
-import { nightlyPage } from './page.ts';
 import type { NightlyResult } from './result.ts';
 import { nightlyMarkdown } from './text.ts';
 
@@ -121,11 +120,3 @@ test.each([
     expect(xml.match(/<failure/g) ?? []).toHaveLength(3 * night.findings.length);
   },
 );
-
-test("the nightly page escapes text from runs and links to each run's report", () => {
-  const page = nightlyPage(FAILED, new NightlyLog('/nowhere'), 'results/nights/n1');
-  expect(page).toContain('href="../../nightly/a%20b/report.html"');
-  expect(page).not.toContain('<b>');
-  expect(page).not.toContain('<script');
-  expect(page).toContain(`content="default-src 'none'; style-src 'sha256-`);
-});

@@ -74,7 +74,7 @@ test('a shard that was merged is outdated once another shard runs again', async 
   const { at, run, merge } = machines(project);
   for (const index of [1, 2]) await run(index);
   const { night } = await merge();
-  expect(readFileSync(at('all/nights', night, 'index.html'), 'utf8')).not.toContain(`<td>${night}`);
+  expect(readFileSync(at('all/nights', night, 'index.html'), 'utf8')).not.toContain('id="earlier"');
   expect((await merge()).exit).toBe(0);
   copyFileSync(at('all/nights/log.jsonl'), at('parts/m1/nights/log.jsonl'));
   await run(1);

@@ -1,6 +1,9 @@
 import type { Combination } from './combinations.ts';
 import type { LoggedRun } from './log.ts';
-import { hasCrashed } from '../../report/index.ts';
+import { hasCrashed, type LoadedRunDirectory } from '../../report/index.ts';
+import { type ClusterEvent, readClusterLog } from '../../results/cluster-log.ts';
+import { countInjectedFaults } from '../hunt/coverage.ts';
+import { listClusterStates } from '../hunt/states.ts';
 import { EXIT, toKnownExitCode, worstExit } from '../../lib/exit-codes.ts';
 import {
   buildCrashSignature,
@@ -29,7 +32,7 @@ export async function readRunLogFields(
   const facts = {
     exit,
     ...(program && { program: { target: cell.target, ...program } }),
-    ...(record && { directory: record.paths.root }),
+    ...(record && { directory: record.paths.root, ...(await readCoverage(record)) }),
     ...(excused.length > 0 && { excused }),
   };
   const failure = await nameFailure(
@@ -43,6 +46,20 @@ export async function readRunLogFields(
   }
   if (exit === EXIT.pass) return facts;
   return { ...facts, ...toOptionalExplanationField(describeFirstError(run) ?? why ?? undefined) };
+}
+
+/** The log records the coverage, because the cluster log of a passed run is deleted. */
+async function readCoverage({
+  faults,
+  paths,
+}: LoadedRunDirectory): Promise<Pick<LoggedRun, 'faults' | 'states'>> {
+  const events: ClusterEvent[] = [];
+  try {
+    for await (const event of readClusterLog(paths.cluster)) events.push(event);
+  } catch {
+    // The log of a killed run may be incomplete. The states before the damage still count.
+  }
+  return { faults: countInjectedFaults(faults), states: listClusterStates(events) };
 }
 
 /** @returns the name of the crash; undefined if no node crashed */

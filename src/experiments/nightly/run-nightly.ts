@@ -14,7 +14,12 @@ import { addFailureReasons } from './outcome.ts';
 import { type NightlyResult, summarizeNightlyRun } from './result.ts';
 import { removeOldResults } from './remove-old.ts';
 import { createChildJobRunner, type JobRunner } from './run-job.ts';
-import { printProgress, type SavedNightlyRun, saveNightlyReports } from './save.ts';
+import {
+  printProgress,
+  refreshNightlyPages,
+  type SavedNightlyRun,
+  saveNightlyReports,
+} from './save.ts';
 import { type ResolvedSuite, toRunFlags } from './suite.ts';
 import { ARGV_SOURCE_ENV_VAR } from '../run/manifest.ts';
 import { gongRevision } from '../run/revision.ts';
@@ -140,6 +145,7 @@ async function pruneAndSaveReports(
     if (retentionMs < Infinity) {
       const before = new Date(Date.now() - retentionMs);
       await removeOldResults(log, { resultsDir, suite, before });
+      await refreshNightlyPages(path.dirname(folder), suite, log);
     }
     await saveNightlyReports(folder, result, log);
     await appendToJobSummary(path.join(folder, 'summary.md'));

@@ -1,10 +1,12 @@
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { NightlyLog } from './log.ts';
 import { writeAtomically, writeJson } from '../../results/atomic-file.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import { outcomeText } from '../outcome/render.ts';
 import { nightlyJunit } from './junit.ts';
-import { nightlyPage } from './page.ts';
+import { PAGE_FILE, RESULT_FILE } from './find-nightly-runs.ts';
+import { renderNightlyPage, renderStoredNightlyPage } from './page.ts';
 import type { NightlyResult } from './result.ts';
 import { nightlyMarkdown } from './text.ts';
 
@@ -20,12 +22,28 @@ export async function saveNightlyReports(
   log: NightlyLog,
 ): Promise<void> {
   const at = (name: string): string => path.join(folder, name);
-  await writeJson(at('night.json'), result);
+  await writeJson(at(RESULT_FILE), result);
   // The simulated runs get a separate file, so that they can be compared byte for byte.
   await writeJson(at('simulated.json'), result.simulated ?? []);
   await writeAtomically(at('summary.md'), nightlyMarkdown(result));
   await writeAtomically(at('junit.xml'), nightlyJunit(result));
-  await writeAtomically(at('index.html'), nightlyPage(result, log, folder));
+  await writeAtomically(at(PAGE_FILE), await renderNightlyPage(result, log, folder));
+}
+
+/** Rewrites the remaining pages of a suite, which may link to results that were just deleted. */
+export async function refreshNightlyPages(
+  nights: string,
+  suite: string,
+  log: NightlyLog,
+): Promise<void> {
+  const names = new Set(log.marks.flatMap((mark) => (mark.suite === suite ? [mark.night] : [])));
+  for (const name of names) {
+    const page = path.join(nights, name, PAGE_FILE);
+    if (!existsSync(page)) continue;
+    // A corrupt earlier result keeps its page, and must not fail this nightly run.
+    const text = await renderStoredNightlyPage(path.dirname(page), log).catch(() => undefined);
+    if (text !== undefined) await writeAtomically(page, text);
+  }
 }
 
 /** Writes to stderr, and defuses `##[command]`, which GitHub's runner obeys anywhere. */

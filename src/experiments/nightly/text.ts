@@ -23,16 +23,25 @@ export function nightlyMarkdown(result: NightlyResult): string {
   return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
 }
 
-function formatHeadline(result: NightlyResult): readonly string[] {
-  const { findings, suite, startedAt, exit, seconds, cells: all } = result;
+export function describeFindingCount({ findings }: NightlyResult): string {
+  return findings.length === 0 ? 'nothing found' : plural(findings.length, 'finding');
+}
+
+export function describeNightlyTotals({ exit, seconds, cells: all }: NightlyResult): string {
   const runs = all.reduce((sum, cell) => sum + cell.runs, 0);
   const ran = all.filter((cell) => cell.runs > 0).length;
-  const found = findings.length === 0 ? 'nothing found' : plural(findings.length, 'finding');
-  return [
-    `# ${escapeMarkdown(`${suite}, ${startedAt.slice(0, 10)}`)}: ${found}`,
-    '',
+  return (
     `${plural(runs, 'run')} covering ${ran} of ${plural(all.length, 'combination')} in ` +
-      `${formatElapsedSeconds(seconds)}; exit ${exit}, ${exitCodeName(exit)}.`,
+    `${formatElapsedSeconds(seconds)}; exit ${exit}, ${exitCodeName(exit)}.`
+  );
+}
+
+function formatHeadline(result: NightlyResult): readonly string[] {
+  const { suite, startedAt } = result;
+  return [
+    `# ${escapeMarkdown(`${suite}, ${startedAt.slice(0, 10)}`)}: ${describeFindingCount(result)}`,
+    '',
+    describeNightlyTotals(result),
     '',
     ...outcomeMarkdown(result),
     describeSelfTests(result),
@@ -114,21 +123,22 @@ function formatFindingSection({ name, sentence, runs, again }: NightlyFinding): 
     '',
     // At the start of a line, the store's text could be a workflow command or a heading.
     ...(sentence === null ? [] : [`First occurrence: ${escapeMarkdown(sentence)}.`, '']),
-    ...(again === null
-      ? ['No command to reproduce this finding is available.']
-      : [
-          again.runs === 0
-            ? 'The time budget ended before a reproduction was attempted. To attempt one, run:'
-            : again.failed > 0
-              ? `Reproduced in ${again.failed} of ${again.runs} runs ${again.how}:`
-              : `Not reproduced in ${plural(again.runs, 'run')} ${again.how}:`,
-          '',
-          ...codeBlock([again.command], 'sh'),
-        ]),
+    describeReproduction(again),
+    ...(again === null ? [] : ['', ...codeBlock([again.command], 'sh')]),
     '',
     ...seen.map((line) => `- ${line}`),
     ...more,
   ];
+}
+
+/** Returns the sentence that introduces the reproduction command of a finding. */
+export function describeReproduction(again: NightlyFinding['again']): string {
+  if (again === null) return 'No command to reproduce this finding is available.';
+  if (again.runs === 0)
+    return 'The time budget ended before a reproduction was attempted. To attempt one, run:';
+  return again.failed > 0
+    ? `Reproduced in ${again.failed} of ${again.runs} runs ${again.how}:`
+    : `Not reproduced in ${plural(again.runs, 'run')} ${again.how}:`;
 }
 
 function formatNotRunSection({ problems: notRun }: NightlyResult): readonly string[] {

@@ -1,0 +1,81 @@
+import type { FaultRecord } from '../../contracts/fault-record.ts';
+import type { Chart } from '../../report/browser/chart-data.ts';
+import { type Markup, renderCharts, renderTable } from '../../report/html/result-page.ts';
+
+/** The contribution of one run to the coverage of a search. */
+export interface RunCoverage {
+  /** The row of the fault table, such as the workload. */
+  readonly subject: string;
+  /** The number of injected faults of each kind. */
+  readonly faults: Readonly<Record<string, number>>;
+  /** The number of cluster states that no earlier run reached. */
+  readonly newStates: number;
+}
+
+export function countInjectedFaults(faults: readonly FaultRecord[]): RunCoverage['faults'] {
+  const injected = faults.filter(({ outcome }) => outcome === 'injected');
+  const byKind = Map.groupBy(injected, ({ kind }) => kind);
+  return Object.fromEntries(Array.from(byKind, ([kind, own]) => [kind, own.length]));
+}
+
+/**
+ * Renders the injected faults and the growth of the cluster states. Parts without data are omitted.
+ *
+ * @param names.unit - `run` or `trial`
+ */
+export function renderCoverage(
+  runs: readonly RunCoverage[],
+  names: { readonly subject: string; readonly unit: string },
+): readonly Markup[] {
+  const kinds = [...new Set(runs.flatMap(({ faults }) => Object.keys(faults)))].toSorted();
+  const countsOf = (some: readonly RunCoverage[]): readonly number[] =>
+    kinds.map((kind) => some.reduce((sum, { faults }) => sum + (faults[kind] ?? 0), 0));
+  const table = renderTable({
+    label: 'Injected faults',
+    columns: [
+      { title: names.subject },
+      ...[`${names.unit}s`, ...kinds].map((title) => ({ title, isNumeric: true })),
+    ],
+    rows: Array.from(
+      Map.groupBy(runs, ({ subject }) => subject),
+      ([subject, own]) => [subject, ...[own.length, ...countsOf(own)].map((n) => String(n || '–'))],
+    ),
+    isSortable: true,
+  });
+  const faults: Chart = {
+    title: 'Faults injected',
+    note: 'The table below shows which faults each load was exposed to.',
+    x: { label: 'faults', includes: [0, 5] },
+    y: { label: 'kind', categories: kinds },
+    series: [
+      {
+        name: 'faults',
+        marks: 'dots',
+        points: countsOf(runs).map((x, y) => ({ x, y, xInterval: [0, x], label: String(x) })),
+      },
+    ],
+  };
+  return [
+    renderCharts([buildStateChart(runs, names.unit), faults]),
+    kinds.length > 0 ? table : undefined,
+  ];
+}
+
+function buildStateChart(runs: readonly RunCoverage[], unit: string): Chart {
+  let total = 0;
+  // The curve changes only at a run with new states, which bounds the number of points.
+  const points = runs.flatMap(({ newStates }, i) => {
+    total += newStates;
+    const isCorner = newStates > 0 || runs[i + 1]?.newStates !== 0;
+    return isCorner ? [{ x: i + 1, y: total }] : [];
+  });
+  return {
+    title: `Cluster states reached: ${total}`,
+    note: 'A state combines the role, term, lag and faults of each node. While the curve rises, a longer search still reaches new states.',
+    x: { label: `${unit}s`, includes: [0, 5] },
+    y: { label: 'distinct states', includes: [0, 5] },
+    series: [
+      { name: 'states', marks: 'line', points: total === 0 ? [] : [{ x: 0, y: 0 }, ...points] },
+    ],
+  };
+}

@@ -1,0 +1,158 @@
+import path from 'node:path';
+import { formatDuration } from '../../lib/duration.ts';
+import { EXIT, worstExit } from '../../lib/exit-codes.ts';
+import { plural } from '../../lib/text.ts';
+import { escapedHtml, type SafeHtml } from '../../report/html/html.ts';
+import {
+  formatUtcMinute,
+  GRID_COLUMNS_MAX,
+  type GridCell,
+  linkToExistingFile,
+  linkToRun,
+  renderExitCell,
+  renderResultGrid,
+  type ResultGrid,
+  toneOfExit,
+} from '../../report/html/result-grid.ts';
+import {
+  type Markup,
+  renderCommand,
+  renderFindingBox,
+  renderLink,
+  renderResultPage,
+  renderTable,
+} from '../../report/html/result-page.ts';
+import { describePlantedBug } from '../../results/planted-bug.ts';
+import { formatSeconds } from '../run/text.ts';
+import { renderCoverage } from './coverage.ts';
+import type { HuntFinding, HuntResult, LoggedTrial } from './result.ts';
+import {
+  HUNT_FILE,
+  HUNT_PAGE_FILE,
+  readEarlierHunts,
+  readHunt,
+  type StoredHunt,
+} from './stored.ts';
+import { describeHuntOutcome, describeReproduction, describeTrialCounts } from './text.ts';
+
+/** @throws UserError (`usage`, GONG-E294) if `hunt.json` cannot be read */
+export async function renderStoredHuntPage(directory: string): Promise<string> {
+  const hunt = readHunt(directory);
+  const { result } = hunt;
+  const { target, exit, seed, startedAt, plantedBug, failoverNs, findings, trialLog } = result;
+  const grid = buildHuntGrid(hunt, readEarlierHunts(hunt, GRID_COLUMNS_MAX - 1));
+  const coverage = trialLog.map((trial) => ({ ...trial, subject: trial.load }));
+  const failover = failoverNs === null ? '' : `; failover in ${formatDuration(failoverNs)}`;
+  return renderResultPage({
+    headline: `Hunt in ${target}: ${describeHuntOutcome(result)}`,
+    tone: toneOfExit(exit),
+    summary: `${describeTrialCounts(result.trials)} in ${formatSeconds(result.searchNs)}; exit ${exit}, ${result.meaning}.`,
+    facts: [
+      plantedBug === null ? undefined : describePlantedBug(plantedBug),
+      `Started ${formatUtcMinute(startedAt)} UTC with seed ${seed}${failover}.`,
+    ],
+    sections: [
+      {
+        id: 'findings',
+        title: 'Findings',
+        content: findings.map((finding) => renderFinding(finding, directory)),
+      },
+      { id: 'problems', title: 'Problems', content: renderProblems(hunt) },
+      { id: 'grid', title: 'Combinations by date', content: [renderResultGrid(grid, 'trial')] },
+      {
+        id: 'coverage',
+        title: 'Faults and states covered',
+        content: renderCoverage(coverage, { subject: 'load', unit: 'trial' }),
+      },
+      { id: 'trials', title: 'Trials', content: [renderTrials(hunt)] },
+    ],
+  });
+}
+
+function renderFinding(finding: HuntFinding, folder: string): SafeHtml {
+  const { name, sentence, trial, foundNs, directory, faults, trialFaults, reproduction } = finding;
+  const link = renderLink(`trial ${trial}`, linkToRun(folder, directory));
+  const shrunk = faults === trialFaults ? '' : `, shrunk from ${trialFaults}`;
+  return renderFindingBox('bad', name, [
+    sentence,
+    escapedHtml`<p>Found by ${link} after ${formatSeconds(foundNs)}. This command replays the trial with ${plural(faults, 'fault')}${shrunk}:</p>`,
+    renderCommand(finding.command),
+    reproduction === null ? undefined : `Reproduction rate: ${describeReproduction(reproduction)}.`,
+  ]);
+}
+
+function renderProblems({ directory, result }: StoredHunt): readonly Markup[] {
+  const { warning, lastProblem } = result;
+  const href = linkToRun(directory, lastProblem?.directory);
+  return [
+    warning === null
+      ? undefined
+      : renderFindingBox('doubt', 'Protocol warning', [
+          warning,
+          'The warning is not a finding, because the target does not declare the Raft protocol.',
+        ]),
+    lastProblem === null
+      ? undefined
+      : renderFindingBox('doubt', 'Last inconclusive trial', [
+          lastProblem.why,
+          href && renderLink('Report of the trial', href),
+        ]),
+  ];
+}
+
+/** A hunt keeps only the first run of each finding, so most trials have no page. */
+function linkToTrial(folder: string, result: HuntResult, trial: LoggedTrial): string | undefined {
+  return linkToRun(folder, result.findings.find((one) => one.trial === trial.number)?.directory);
+}
+
+/** Builds the grid of a hunt. A cell links to its failed run, or else to the trials of its hunt. */
+export function buildHuntGrid(current: StoredHunt, earlier: readonly StoredHunt[]): ResultGrid {
+  const hunts = [current, ...earlier];
+  const folder = current.directory;
+  const cellOf = (hunt: StoredHunt, load: string): GridCell | undefined => {
+    const own = hunt.result.trialLog.filter((trial) => trial.load === load);
+    const exit = worstExit(own.map((trial) => trial.exit));
+    const worst = own.find((trial) => trial.exit === exit);
+    if (worst === undefined) return undefined;
+    const files = [HUNT_PAGE_FILE, HUNT_FILE].map((name) => path.join(hunt.directory, name));
+    const page = hunt === current ? undefined : linkToExistingFile(folder, files);
+    const href = linkToTrial(folder, hunt.result, worst) ?? page ?? `#trial-${worst.number}`;
+    return { exit, runs: own.length, href };
+  };
+  const loads = new Set(hunts.flatMap(({ result }) => result.trialLog.map(({ load }) => load)));
+  return {
+    dates: hunts.map(({ result }) => result.startedAt),
+    rows: [...loads]
+      .toSorted()
+      .map((name) => ({ name, cells: hunts.map((hunt) => cellOf(hunt, name)) })),
+  };
+}
+
+function renderTrials({ directory, result }: StoredHunt): Markup {
+  return renderTable({
+    label: 'All trials',
+    columns: [
+      { title: 'trial' },
+      { title: 'ended after', isNumeric: true },
+      ...['result', 'load', 'injected faults'].map((title) => ({ title })),
+      { title: 'new states', isNumeric: true },
+    ],
+    rows: result.trialLog.map((trial) => {
+      const { number, endedNs, exit, load, faults, newStates } = trial;
+      const href = exit === EXIT.pass ? undefined : linkToTrial(directory, result, trial);
+      const injected = Object.entries(faults).map(([kind, count]) => `${count} × ${kind}`);
+      return [
+        {
+          content: escapedHtml`<span id="trial-${number}">${renderLink(String(number), href)}</span>`,
+          sortValue: number,
+        },
+        { content: formatSeconds(endedNs), sortValue: endedNs },
+        renderExitCell(exit),
+        load,
+        injected.join(', ') || 'none',
+        { content: String(newStates), sortValue: newStates },
+      ];
+    }),
+    isSortable: true,
+  });
+}

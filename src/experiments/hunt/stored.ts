@@ -1,0 +1,58 @@
+import { readdirSync } from 'node:fs';
+import path from 'node:path';
+import { z } from 'zod';
+import { readStoredResult } from '../../results/stored-result.ts';
+import { HUNT_SCHEMA_VERSION, type HuntResult } from './result.ts';
+
+/** Each hunt has a directory in `results/hunts`. The runs of its findings are in `results/hunt`. */
+export const HUNTS_DIRECTORY = 'hunts';
+export const HUNT_FILE = 'hunt.json';
+export const HUNT_PAGE_FILE = 'hunt.html';
+
+/** Checks the fields that the pages of other hunts and the listings rely on. */
+const STORED_HUNT_SCHEMA = z.looseObject({
+  schema: z.literal(HUNT_SCHEMA_VERSION),
+  exit: z.int(),
+  startedAt: z.string(),
+  target: z.string(),
+  trials: z.looseObject({ passed: z.int(), failed: z.int(), inconclusive: z.int() }),
+  findings: z.array(z.looseObject({ name: z.string(), directory: z.string() })),
+  trialLog: z.array(z.looseObject({ load: z.string(), exit: z.int() })),
+});
+
+export interface StoredHunt {
+  readonly directory: string;
+  readonly result: HuntResult;
+}
+
+/** @throws UserError (`usage`, GONG-E294) */
+export function readHunt(directory: string): StoredHunt {
+  const result: unknown = readStoredResult(path.join(directory, HUNT_FILE), STORED_HUNT_SCHEMA);
+  return { directory, result: result as HuntResult };
+}
+
+/** Returns the latest earlier hunts of the same target and planted bug, newest first. */
+export function readEarlierHunts(
+  { directory, result }: StoredHunt,
+  countMax: number,
+): readonly StoredHunt[] {
+  const parent = path.join(directory, '..');
+  // The names start with a timestamp, so they sort chronologically.
+  const newestFirst = readdirSync(parent).toSorted().toReversed();
+  const isEarlier = ({ result: other }: StoredHunt): boolean =>
+    other.startedAt < result.startedAt &&
+    other.target === result.target &&
+    other.plantedBug === result.plantedBug;
+  return newestFirst
+    .values()
+    .flatMap((name) => {
+      try {
+        return [readHunt(path.join(parent, name))].filter(isEarlier);
+      } catch {
+        // A corrupt hunt must not break the pages of the others.
+        return [];
+      }
+    })
+    .take(countMax)
+    .toArray();
+}
