@@ -1,5 +1,6 @@
 import path from 'node:path';
 import { styleText } from 'node:util';
+import { type ListedResult, listResults } from '../experiments/browse/catalog.ts';
 import { formatDuration } from '../lib/duration.ts';
 import { type ListedRun, listRuns } from '../report/index.ts';
 import { markVacuousVerdictUnknown } from '../results/nothing-proved.ts';
@@ -11,6 +12,7 @@ import { formatTable } from '../report/text/table.ts';
 export interface ListFlags {
   readonly resultsDir: string;
   readonly limit: string;
+  readonly all?: boolean;
   readonly json?: boolean;
   readonly verbose?: boolean;
 }
@@ -18,28 +20,43 @@ export interface ListFlags {
 export async function runListCommand(flags: ListFlags): Promise<ExitCode> {
   const limit = parseIntegerFlag('--limit', flags.limit, { min: 1, max: 1_000_000 });
   const list = await listRuns(flags.resultsDir, limit);
+  const isRunsOnly = flags.json === true && flags.all !== true;
+  // A benchmark is a run, and is listed as one.
+  const all = isRunsOnly ? [] : await listResults(flags.resultsDir);
+  const others = all.filter(({ kind }) => kind !== 'benchmark');
+  const shown = others.slice(0, limit);
+  const { runs, total } = list;
   if (flags.json === true) {
-    process.stdout.write(
-      `${JSON.stringify({ ...list, runs: list.runs.map(markVacuousVerdictUnknown) })}\n`,
-    );
+    const added = isRunsOnly ? {} : { others: shown, othersTotal: others.length };
+    const document = { ...list, runs: runs.map(markVacuousVerdictUnknown), ...added };
+    process.stdout.write(`${JSON.stringify(document)}\n`);
     return EXIT.pass;
   }
-  process.stdout.write(formatRunTable(list.runs, process.stdout, flags.resultsDir));
-  const { runs, total } = list;
-  if (total === 0) process.stderr.write(`no runs in ${flags.resultsDir}\n`);
+  const tables = [
+    formatRunTable(runs, process.stdout, flags.resultsDir),
+    formatResultTable(shown, process.stdout, flags.resultsDir),
+  ];
+  process.stdout.write(tables.filter((table) => table !== '').join('\n'));
+  if (total + others.length === 0) process.stderr.write(`no runs in ${flags.resultsDir}\n`);
   if (total > runs.length) {
     process.stderr.write(`${runs.length} of ${total} runs; --limit ${total} shows all\n`);
+  }
+  if (others.length > limit) {
+    const count = others.length;
+    process.stderr.write(`${limit} of ${count} other results; --limit ${count} shows all\n`);
   }
   return EXIT.pass;
 }
 
-interface RunListColumn {
+interface ListColumn<Row> {
   readonly title: string;
-  readonly cell: (run: ListedRun) => string;
+  readonly cell: (row: Row) => string;
   readonly isNumber?: boolean;
   /** A narrow terminal drops the columns with the highest value first, but never 0. */
   readonly dropPriority: number;
 }
+
+type RunListColumn = ListColumn<ListedRun>;
 
 const RUN_LIST_COLUMNS: readonly RunListColumn[] = [
   { title: 'started (UTC)', cell: formatStartTime, dropPriority: 4 },
@@ -90,16 +107,11 @@ export function formatRunTable(
 ): string {
   if (runs.length === 0) return '';
   const isTerminal = stream.isTTY === true;
-  const directoryColumn: RunListColumn = {
-    title: isTerminal ? `in ${resultsDir}` : 'directory',
-    cell: ({ directory }) => (isTerminal ? path.relative(resultsDir, directory) : directory),
-    dropPriority: 0,
-  };
   const columns = [
     ...(runs.some(({ plantedBug }) => plantedBug !== null) ? [PLANTED_BUG_COLUMN] : []),
     ...RUN_LIST_COLUMNS,
     ...(!isTerminal && runs.some(({ set }) => set.length > 0) ? [SETTING_OVERRIDES_COLUMN] : []),
-    directoryColumn,
+    makeDirectoryColumn(stream, resultsDir),
   ];
   const columnsMax = isTerminal ? (stream.columns ?? 80) : Infinity;
   const [head = '', ...rows] = fitTableToWidth(runs, columns, columnsMax);
@@ -110,9 +122,55 @@ export function formatRunTable(
   return `${[styleText('dim', head, { stream }), ...body].join('\n')}\n`;
 }
 
-function fitTableToWidth(
-  runs: readonly ListedRun[],
-  columns: readonly RunListColumn[],
+const RESULT_LIST_COLUMNS: readonly ListColumn<ListedResult>[] = [
+  { title: 'started (UTC)', cell: formatStartTime, dropPriority: 2 },
+  { title: 'kind', cell: ({ kind }) => kind, dropPriority: 0 },
+  { title: 'exit', cell: formatExitCell, dropPriority: 1 },
+];
+
+/** Formats the results that are not runs. On a terminal, each summary gets a separate line. */
+function formatResultTable(
+  results: readonly ListedResult[],
+  stream: OutputStream,
+  resultsDir: string,
+): string {
+  if (results.length === 0) return '';
+  const isTerminal = stream.isTTY === true;
+  const summaryColumn = {
+    title: 'summary',
+    cell: ({ summary }: ListedResult) => summary,
+    dropPriority: 0,
+  };
+  const columns = [
+    ...RESULT_LIST_COLUMNS,
+    makeDirectoryColumn(stream, resultsDir),
+    ...(isTerminal ? [] : [summaryColumn]),
+  ];
+  const columnsMax = isTerminal ? (stream.columns ?? 80) : Infinity;
+  const [head = '', ...rows] = fitTableToWidth(results, columns, columnsMax);
+  const body = results.flatMap(({ exit, summary }, i) => [
+    exit === 0
+      ? rows[i]
+      : styleText(exit === EXIT.violation ? 'red' : 'yellow', rows[i] ?? '', { stream }),
+    ...(isTerminal ? [truncateMiddle(`  ${sanitizeCell(summary)}`, columnsMax)] : []),
+  ]);
+  return `${[styleText('dim', head, { stream }), ...body].join('\n')}\n`;
+}
+
+function makeDirectoryColumn(
+  { isTTY = false }: OutputStream,
+  resultsDir: string,
+): ListColumn<{ readonly directory: string }> {
+  return {
+    title: isTTY ? `in ${resultsDir}` : 'directory',
+    cell: ({ directory }) => (isTTY ? path.relative(resultsDir, directory) : directory),
+    dropPriority: 0,
+  };
+}
+
+function fitTableToWidth<Row>(
+  runs: readonly Row[],
+  columns: readonly ListColumn<Row>[],
   width: number,
 ): string[] {
   const rows = runs.map((run) => columns.map(({ cell }) => sanitizeCell(cell(run))));
@@ -154,11 +212,11 @@ function formatVerdictCell({ valid, completed, isolation }: ListedRun): string {
   return valid ? 'valid' : 'INVALID';
 }
 
-function formatExitCell({ exit, meaning }: ListedRun): string {
+function formatExitCell({ exit, meaning }: ListedRun | ListedResult): string {
   return exit === null ? meaning : `${exit} ${meaning}`;
 }
 
-function formatStartTime({ startedAt }: ListedRun): string {
+function formatStartTime({ startedAt }: ListedRun | ListedResult): string {
   return startedAt === null ? '?' : startedAt.slice(0, 19).replace('T', ' ');
 }
 

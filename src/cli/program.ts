@@ -350,9 +350,10 @@ function addSimCommand({ program, setExit }: CommandContext): void {
 function addStoredRunCommands({ program, setExit }: CommandContext): void {
   program
     .command('ls')
-    .description('list stored runs, newest first')
-    .option('--results-dir <dir>', 'directory to read runs from', 'results')
-    .option('--limit <n>', 'maximum number of runs to list', '20')
+    .description('list stored runs and other results, newest first')
+    .option('--results-dir <dir>', 'directory to read results from', 'results')
+    .option('--limit <n>', 'maximum number of runs, and of other results, to list', '20')
+    .option('--all', 'with --json: also list the results that are not runs')
     .option('--json', JSON_HELP)
     .option('--verbose', VERBOSE_HELP)
     .action(async (flags: ListFlags) => {
@@ -361,9 +362,10 @@ function addStoredRunCommands({ program, setExit }: CommandContext): void {
     });
   program
     .command('report')
-    .description('regenerate the reports of a run directory, including ops.csv')
-    .argument('<dir>', 'run directory, such as results/latest')
-    .option('--no-html', 'do not write report.html')
+    .description('regenerate the reports of a result, or write all results as a static site')
+    .argument('<dir>', 'directory of a result, such as results/latest; with --site, of all results')
+    .option('--site <dir>', 'write the pages of gong serve to this directory as static files')
+    .option('--no-html', 'do not write HTML pages')
     .option('--json', JSON_HELP)
     .option('--verbose', VERBOSE_HELP)
     .action(async (directory: string, flags: ReportFlags) => {
@@ -372,8 +374,8 @@ function addStoredRunCommands({ program, setExit }: CommandContext): void {
     });
   program
     .command('serve')
-    .description('serve stored runs and their reports to a local browser')
-    .option('--results-dir <dir>', 'directory to read runs from', 'results')
+    .description('serve stored results and their pages to a local browser')
+    .option('--results-dir <dir>', 'directory to read results from', 'results')
     .option('--port <n>', 'port to listen on at 127.0.0.1; 0 selects a free port', '4664')
     .option('--verbose', VERBOSE_HELP)
     .action(async (flags: ServeFlags) => {

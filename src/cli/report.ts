@@ -13,26 +13,40 @@ import { describeRunProblems, describeMeasurements } from '../report/text/result
 import { readDefaultSettings } from '../experiments/run/recorded-settings.ts';
 import { describeThresholds } from '../experiments/run/threshold-text.ts';
 import { regenerateReports } from '../report/write.ts';
+import {
+  exportSite,
+  holdsOtherResult,
+  reportOtherResult,
+  rewritePagesOfRun,
+} from './report-pages.ts';
 
 export interface ReportFlags {
+  readonly site?: string;
   readonly html?: boolean;
   readonly json?: boolean;
   readonly verbose?: boolean;
 }
 
 /**
- * `gong report`: regenerates the reports of a run directory from its recorded files.
+ * `gong report`: regenerates the reports of a result from its recorded files, or writes a site.
  *
  * @returns 0 if the files were written, regardless of the run's outcome
  * @throws UserError (`usage`, GONG-E181; `infrastructure`, GONG-E041)
  */
 export async function runReportCommand(directory: string, flags: ReportFlags): Promise<ExitCode> {
+  if (flags.site !== undefined) return exportSite(directory, flags.site, flags);
+  if (holdsOtherResult(directory)) return reportOtherResult(directory, flags);
   const record = await addAnomaliesToOutcome(await readRunRecord(directory));
   const { outcome, verdict } = record;
-  const { files, problems, keepsReports } = await regenerateReports(record, {
+  const {
+    files: reports,
+    problems,
+    keepsReports,
+  } = await regenerateReports(record, {
     html: flags.html !== false,
     defaultSettings: await readDefaultSettings(record.manifest),
   });
+  const files = [...reports, ...(await rewritePagesOfRun(directory, flags))];
   if (flags.json === true) {
     process.stdout.write(`${JSON.stringify(buildReportJson(record, files))}\n`);
   } else {

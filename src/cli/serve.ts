@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { once } from 'node:events';
-import { serveRuns } from '../report/serve/server.ts';
+import { serveRuns } from '../experiments/browse/server.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { usageError } from '../lib/failure-message.ts';
 import { parseIntegerFlag } from '../experiments/run/flag-values.ts';
@@ -18,7 +18,7 @@ export async function runServeCommand({ resultsDir, port }: ServeFlags): Promise
     throw usageError({
       code: 'GONG-E181',
       what: `directory ${resultsDir} does not exist`,
-      why: 'gong serve lists the runs in this directory',
+      why: 'gong serve lists the results in this directory',
       fix: 'pass the same --results-dir as to gong run, or run gong run first',
     });
   }

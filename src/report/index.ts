@@ -7,7 +7,13 @@ export { describeNodeExit, hasCrashed } from './node-exit.ts';
 export { formatVictims } from './text/faults.ts';
 export { type ListedRun, buildReportJson, buildRunJson } from './json.ts';
 export { describeExpectations } from './known-failures.ts';
-export { listRuns, readListedRun, listRunDirectories } from './list.ts';
+export {
+  isRunDirectory,
+  listResultDirectories,
+  listRuns,
+  readListedRun,
+  listRunDirectories,
+} from './list.ts';
 export { OPS_CSV_HISTORY_BYTES_MAX, opsCsvSkippedNote } from './ops-csv-limit.ts';
 export { readRunRecord, type RunResults, type LoadedRunDirectory } from './record.ts';
 export { explainVerdict } from './text/verdict.ts';

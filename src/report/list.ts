@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { open, readdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import type { ClusterEvent, RunOutcome } from '../results/cluster-log.ts';
 import { type Manifest, readManifest } from '../results/manifest.ts';
 import { type RunPaths, runPaths } from '../results/paths.ts';
@@ -29,14 +29,18 @@ export async function listRuns(resultsDir: string, limit: number): Promise<RunLi
   return { schema: JSON_SCHEMA_VERSION, runs, total: directories.length };
 }
 
-/** Returns the `<suite>/<utc>-<seed>` directories, newest first. */
+/** Returns the `<suite>/<utc>-<seed>` directories of runs, newest first. */
 export async function listRunDirectories(resultsDir: string): Promise<readonly string[]> {
+  const all = await listResultDirectories(resultsDir);
+  return all.filter((path) => basename(dirname(path)) !== SIM_SUITE_NAME && isRunDirectory(path));
+}
+
+/** Returns the directories that may hold a result of any kind, in descending order of their names. */
+export async function listResultDirectories(resultsDir: string): Promise<readonly string[]> {
   const found: { readonly name: string; readonly path: string }[] = [];
   for (const suite of await listSubdirectories(resultsDir)) {
-    if (suite === SIM_SUITE_NAME) continue;
     for (const name of await listSubdirectories(join(resultsDir, suite))) {
-      const path = join(resultsDir, suite, name);
-      if (isRunDirectory(path)) found.push({ name, path });
+      found.push({ name, path: join(resultsDir, suite, name) });
     }
   }
   const newest = found.toSorted((a, b) => (a.name < b.name ? 1 : a.name > b.name ? -1 : 0));
@@ -56,7 +60,7 @@ const RUN_MARKER_FILES = ((): readonly string[] => {
 })();
 
 /** The check is synchronous, because tens of thousands of promises would take seconds. */
-function isRunDirectory(directory: string): boolean {
+export function isRunDirectory(directory: string): boolean {
   try {
     return RUN_MARKER_FILES.some(
       (name) => statSync(join(directory, name), { throwIfNoEntry: false })?.isFile() === true,

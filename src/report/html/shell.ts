@@ -5,23 +5,22 @@ import type { BundledScriptAndStyle } from './bundle.ts';
 
 export interface HtmlPage {
   readonly title: string;
-  /** Trusted CSS to embed, or the URL of a style sheet whose server sends the policy as a header. */
-  readonly style: string | { readonly href: string };
+  /** Trusted CSS to embed. */
+  readonly style: string;
   /** Trusted JavaScript, which runs after the body is parsed. */
   readonly script?: string;
   readonly body: SafeHtml;
 }
 
 /**
- * Renders a complete HTML document. A page with an embedded style loads nothing else, and its
- * content security policy allows only that style and the script, by their hashes.
+ * Renders a complete HTML document. The page loads nothing else, and its content security policy
+ * allows only its style and its script, by their hashes.
  */
 export function renderHtmlPage({ title, style, script, body }: HtmlPage): string {
   const code = script === undefined ? undefined : escapeScriptOrStyle(script);
-  const styleTags =
-    typeof style === 'string'
-      ? renderCspAndStyle(escapeScriptOrStyle(style), code)
-      : escapedHtml`<link rel="stylesheet" href="${style.href}" />`.text;
+  // Only the pages of `gong serve` have forms. Recorded text cannot open one, because it is escaped.
+  const formAction = body.text.includes('<form') ? 'self' : 'none';
+  const styleTags = renderCspAndStyle(escapeScriptOrStyle(style), code, formAction);
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -44,9 +43,13 @@ export function cspHashSource(text: string): string {
 }
 
 /** The policy is not escaped, because `gong serve` copies it from the page into a header. */
-function renderCspAndStyle(css: string, code: string | undefined): string {
+function renderCspAndStyle(
+  css: string,
+  code: string | undefined,
+  formAction: 'self' | 'none',
+): string {
   const scripts = code === undefined ? '' : `script-src ${cspHashSource(code)}; `;
-  const policy = `default-src 'none'; ${scripts}style-src ${cspHashSource(css)}; base-uri 'none'; form-action 'none'`;
+  const policy = `default-src 'none'; ${scripts}style-src ${cspHashSource(css)}; base-uri 'none'; form-action '${formAction}'`;
   return `<meta http-equiv="Content-Security-Policy" content="${policy}">\n<style>${css}</style>`;
 }
 

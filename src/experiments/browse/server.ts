@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createReadStream, existsSync } from 'node:fs';
+import { createReadStream } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -8,19 +8,25 @@ import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { renderFileListPage, renderRunListPage } from './pages.ts';
+import {
+  createOverviewReader,
+  renderFileListPage,
+  renderIndexPage,
+  type ResultsOverview,
+} from './pages.ts';
 import { renderReportOnDemand, renderRunComparison } from './reports.ts';
 import { resolveServedFile, type ServedFile, contentType } from './run-files.ts';
 import { type RunFilter, RunListingCache } from './run-index.ts';
-import { STYLE_SHEET } from '../html/style.ts';
-import { cspHashSource } from '../html/shell.ts';
+import { renderServedRuns } from './run-table.ts';
+import { renderStoredPage } from './rewrite.ts';
+import { cachedPageBundle } from '../../report/html/bundle.ts';
+import { cspHashSource } from '../../report/html/shell.ts';
 
 const LISTEN_HOST = '127.0.0.1';
 const RUNS_PER_PAGE = 100;
 /** The policy of a page and the style of an image are searched for in this many leading bytes. */
 const CSP_SEARCH_BYTES_MAX = 1 << 16;
-const DEFAULT_CSP =
-  "default-src 'none'; style-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
+const DEFAULT_CSP = "default-src 'none'; base-uri 'none'; frame-ancestors 'none'";
 const SANDBOX_CSP = "default-src 'none'; sandbox";
 const HTML_CONTENT_TYPE = 'text/html; charset=utf-8';
 
@@ -29,7 +35,7 @@ export interface ResultsHttpServer extends AsyncDisposable {
 }
 
 /**
- * Serves the runs of a results directory, read-only, to browsers on this machine.
+ * Serves a results directory, read-only, to browsers on this machine.
  *
  * SAFETY: the server listens only on loopback and checks the Host header, which defeats DNS
  * rebinding.
@@ -38,7 +44,11 @@ export interface ResultsHttpServer extends AsyncDisposable {
  * @throws UserError (`infrastructure`, GONG-E298) if it cannot listen on the port
  */
 export async function serveRuns(resultsDir: string, port: number): Promise<ResultsHttpServer> {
-  const site = { resultsDir, runs: new RunListingCache(resultsDir) };
+  const site = {
+    resultsDir,
+    runs: new RunListingCache(resultsDir),
+    readOverview: createOverviewReader(resultsDir),
+  };
   const server = http.createServer((request, response) => {
     handleRequest(site, request, response).catch((error: unknown) => {
       // A browser that disconnects during a download is not an error.
@@ -72,7 +82,7 @@ export async function serveRuns(resultsDir: string, port: number): Promise<Resul
   };
 }
 
-/** A usage error means that the requested directory contains no run. */
+/** A usage error means that the requested directory contains no readable result. */
 function httpStatusOf(error: unknown): number {
   return error instanceof UserError && error.kind === 'usage' ? 404 : 500;
 }
@@ -80,6 +90,7 @@ function httpStatusOf(error: unknown): number {
 interface RunServerContext {
   readonly resultsDir: string;
   readonly runs: RunListingCache;
+  readonly readOverview: () => Promise<ResultsOverview>;
 }
 
 async function handleRequest(
@@ -98,22 +109,16 @@ async function handleRequest(
   }
   // The path is split by hand, because `URL` would resolve `..` before it could be rejected.
   const [target = '/', query = ''] = (request.url ?? '/').split('?', 2);
-  if (target === '/') return sendRunList(site, new URLSearchParams(query), response);
-  if (target === '/style.css') return sendText(response, 'text/css; charset=utf-8', STYLE_SHEET);
+  if (target === '/') return sendIndex(site, new URLSearchParams(query), response);
+  if (target === '/style.css') {
+    return sendText(response, 'text/css; charset=utf-8', (await cachedPageBundle()).style);
+  }
   if (target === '/side-by-side') {
     return sendSideBySide(site, new URLSearchParams(query).getAll('run'), response);
   }
   const inRuns = /^\/runs\/(.+)$/.exec(target)?.[1];
   const found = inRuns === undefined ? undefined : await resolveServedFile(site.resultsDir, inRuns);
-  if (found === undefined && inRuns?.endsWith('/report.html') === true) {
-    const run = await resolveServedFile(site.resultsDir, inRuns.slice(0, -'/report.html'.length));
-    if (run?.isDirectory === true) {
-      const { text, refreshS } = await renderReportOnDemand(run.file, query !== 'still');
-      if (refreshS !== undefined) response.setHeader('refresh', String(refreshS));
-      return sendReport(text, response);
-    }
-  }
-  if (found === undefined) return sendError(response, 404, 'page not found');
+  if (found === undefined) return sendMissingPage(site, inRuns ?? '', query, response);
   if (!found.isDirectory) return sendFile(found, query === 'download', request, response);
   if (target.endsWith('/')) return sendDirectoryListing(found, target, response);
   response.writeHead(308, { location: `${target}/` }).end();
@@ -124,8 +129,8 @@ function hasLocalHostHeader({ headers, socket }: http.IncomingMessage): boolean 
   return names.includes(headers.host ?? '');
 }
 
-async function sendRunList(
-  { resultsDir, runs }: RunServerContext,
+async function sendIndex(
+  { runs, readOverview }: RunServerContext,
   query: URLSearchParams,
   response: http.ServerResponse,
 ): Promise<void> {
@@ -136,14 +141,35 @@ async function sendRunList(
     from: Number.isSafeInteger(from) && from > 0 ? from : 0,
   };
   const found = await runs.listFilteredRunPage(filter, RUNS_PER_PAGE);
-  const hasNightlyReports = existsSync(path.join(resultsDir, 'nights'));
-  const page = renderRunListPage(found, filter, { size: RUNS_PER_PAGE, hasNightlyReports });
-  sendText(response, HTML_CONTENT_TYPE, page);
+  const content = renderServedRuns(found, filter, RUNS_PER_PAGE);
+  sendReport(
+    await renderIndexPage(await readOverview(), { total: found.total, content }),
+    response,
+  );
+}
+
+/** Renders the page of a result that has none, without writing it. */
+async function sendMissingPage(
+  { resultsDir }: RunServerContext,
+  requested: string,
+  query: string,
+  response: http.ServerResponse,
+): Promise<void> {
+  const [, parent = '', name = ''] = /^(.+)\/([^/]+\.html)$/.exec(requested) ?? [];
+  const found = await resolveServedFile(resultsDir, parent);
+  if (found?.isDirectory !== true) return sendError(response, 404, 'page not found');
+  const { text, refreshS } =
+    name === 'report.html'
+      ? await renderReportOnDemand(found.file, query !== 'still')
+      : { text: await renderStoredPage(found.file, name), refreshS: undefined };
+  if (text === undefined) return sendError(response, 404, 'page not found');
+  if (refreshS !== undefined) response.setHeader('refresh', String(refreshS));
+  sendReport(text, response);
 }
 
 /** Sends a report with the content security policy that it declares. */
 function sendReport(text: string, response: http.ServerResponse): void {
-  response.setHeader('content-security-policy', readDeclaredCsp(text));
+  response.setHeader('content-security-policy', `${readDeclaredCsp(text)}; frame-ancestors 'none'`);
   sendText(response, HTML_CONTENT_TYPE, text);
 }
 
@@ -172,7 +198,7 @@ async function sendDirectoryListing(
     if (found === undefined) continue;
     files.push({ name, bytes: found.isDirectory ? undefined : found.bytes });
   }
-  sendText(response, HTML_CONTENT_TYPE, renderFileListPage(decodeURI(address), files));
+  sendReport(await renderFileListPage(decodeURI(address), files), response);
 }
 
 async function sendFile(

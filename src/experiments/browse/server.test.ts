@@ -3,7 +3,7 @@ import http from 'node:http';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { SAMPLE_MANIFEST } from '../testing/sample-run.ts';
+import { SAMPLE_MANIFEST } from '../../report/testing/sample-run.ts';
 import { type ResultsHttpServer, serveRuns } from './server.ts';
 
 const scratch = mkdtempSync(path.join(tmpdir(), 'gong-serve-'));
@@ -73,7 +73,7 @@ describe('the run list of gong serve', () => {
     expect(status).toBe(200);
     expect(body.indexOf('20261221T030000Z-2')).toBeLessThan(body.indexOf('20261220T030000Z-1'));
     expect(body).toContain('&lt;script&gt;alert(1)&lt;/script&gt;');
-    expect(body).not.toContain('<script>');
+    expect(body).not.toContain('<script>alert');
   });
 
   test.for([

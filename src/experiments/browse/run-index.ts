@@ -1,7 +1,7 @@
-import { stat } from 'node:fs/promises';
 import path from 'node:path';
-import type { ListedRun } from '../json.ts';
-import { readListedRun, listRunDirectories } from '../list.ts';
+import type { ListedRun } from '../../report/json.ts';
+import { readListedRun, listRunDirectories } from '../../report/list.ts';
+import { DirectoryCache } from './catalog.ts';
 
 export interface RunFilter {
   /** `valid`, `invalid`, `unknown` or `none`; any other value matches all runs. */
@@ -26,7 +26,7 @@ const READ_CONCURRENCY = 16;
  */
 export class RunListingCache {
   readonly #resultsDir: string;
-  readonly #known = new Map<string, { readonly changedMs: number; readonly run: ListedRun }>();
+  readonly #known = new DirectoryCache(readListedRun);
 
   constructor(resultsDir: string) {
     this.#resultsDir = resultsDir;
@@ -62,14 +62,9 @@ export class RunListingCache {
 
   /** Returns undefined if the run was deleted in the meantime. */
   async #readCachedRun(directory: string): Promise<ListedRun | undefined> {
-    // Reports are written as new files, so they change the directory's modification time.
-    const changedMs = (await stat(directory).catch(() => undefined))?.mtimeMs;
-    if (changedMs === undefined) return undefined;
-    const known = this.#known.get(directory);
-    if (known?.changedMs === changedMs) return known.run;
-    const run = await readListedRun(directory);
+    const run = await this.#known.get(directory).catch(() => undefined);
     // An unfinished run is not cached, because it can change without changing its directory.
-    if (run.exit !== null) this.#known.set(directory, { changedMs, run });
+    if (run?.exit === null) this.#known.forget(directory);
     return run;
   }
 }

@@ -1,6 +1,6 @@
-import { renderReportPage } from '../html/index.ts';
-import { type NamedRun, sideBySidePage } from '../html/side-by-side.ts';
-import { readRunRecord, formatLiveRunIdleTime } from '../record.ts';
+import { renderReportPage } from '../../report/html/index.ts';
+import { type NamedRun, sideBySidePage } from '../../report/html/side-by-side.ts';
+import { readRunRecord, formatLiveRunIdleTime } from '../../report/record.ts';
 import { resolveServedFile } from './run-files.ts';
 
 /** A live page reloads at most this often, and rarely enough to use at most a fifth of one core. */

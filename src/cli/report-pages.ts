@@ -1,0 +1,68 @@
+import path from 'node:path';
+import { describeCause } from '../experiments/browse/catalog.ts';
+import { findKindsWithPage, rewriteResultPages } from '../experiments/browse/rewrite.ts';
+import { writeSite } from '../experiments/browse/site.ts';
+import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
+import { usageError } from '../lib/failure-message.ts';
+import { escapeToOneLine } from '../lib/one-line.ts';
+import { plural } from '../lib/text.ts';
+import { isRunDirectory } from '../report/index.ts';
+import { JSON_SCHEMA_VERSION } from '../report/json.ts';
+
+export interface PageFlags {
+  readonly html?: boolean;
+  readonly json?: boolean;
+}
+
+/** `gong report --site`. @throws the errors of `writeSite` */
+export async function exportSite(
+  resultsDir: string,
+  output: string,
+  flags: PageFlags,
+): Promise<ExitCode> {
+  if (flags.html === false) {
+    throw usageError({
+      code: 'GONG-E296',
+      what: '--site cannot be used with --no-html',
+      why: 'a site consists of HTML pages',
+      fix: 'omit one of the two options',
+    });
+  }
+  const { files, problems } = await writeSite(resultsDir, output);
+  for (const line of problems) process.stderr.write(`unreadable  ${escapeToOneLine(line)}\n`);
+  const document = { schema: JSON_SCHEMA_VERSION, directory: output, files, missing: problems };
+  const index = path.join(output, 'index.html');
+  process.stdout.write(`${flags.json === true ? JSON.stringify(document) : index}\n`);
+  process.stderr.write(`wrote ${plural(files.length, 'file')} in ${output}\n`);
+  return EXIT.pass;
+}
+
+export function holdsOtherResult(directory: string): boolean {
+  return !isRunDirectory(directory) && findKindsWithPage(directory).length > 0;
+}
+
+/** `gong report` for a result that is not a run. @throws UserError if the result is corrupt */
+export async function reportOtherResult(directory: string, flags: PageFlags): Promise<ExitCode> {
+  const rethrow = (error: unknown): never => {
+    throw error;
+  };
+  const files = flags.html === false ? [] : await rewriteResultPages(directory, rethrow);
+  if (flags.json === true) {
+    const kind = findKindsWithPage(directory)[0]?.name;
+    const document = { schema: JSON_SCHEMA_VERSION, kind, directory, files, missing: [] };
+    process.stdout.write(`${JSON.stringify(document)}\n`);
+  }
+  process.stderr.write(`wrote ${files.join(', ') || 'nothing'} in ${directory}\n`);
+  return EXIT.pass;
+}
+
+/** Rewrites the pages of a run's benchmark and stale reads. Damage to them is only reported. */
+export async function rewritePagesOfRun(
+  directory: string,
+  flags: PageFlags,
+): Promise<readonly string[]> {
+  if (flags.html === false) return [];
+  return rewriteResultPages(directory, (error) => {
+    process.stderr.write(`missing  ${escapeToOneLine(describeCause(error))}\n`);
+  });
+}
