@@ -6,6 +6,7 @@ import {
 } from '../analysis/statistics/bench-summary.ts';
 import { INTERVAL_SAMPLES_MIN } from '../analysis/statistics/center.ts';
 import type { ThresholdResult } from '../analysis/statistics/snapshot.ts';
+import { formatDuration } from '../lib/duration.ts';
 import { formatPercent } from '../lib/text.ts';
 
 /** The workload of the canary clients. A separate name keeps reports from presenting it as the load. */
@@ -51,4 +52,15 @@ export function findFastestMeasurement(bench: BenchMeasurements): MeasurementSum
   return summarizeMeasurements(bench).toSorted(
     (a, b) => (b.perSecond?.value ?? 0) - (a.perSecond?.value ?? 0),
   )[0];
+}
+
+/** Returns `1121 operations/s at p99 20.9 ms (write, connections 8)` for the fastest load. */
+export function describeBenchHeadline(bench: BenchMeasurements): string {
+  const fastest = findFastestMeasurement(bench);
+  if (fastest === undefined) return 'Nothing was measured';
+  const { name, perSecond, p99Ns } = fastest;
+  if (perSecond === null)
+    return bench.knees.length > 0 ? 'No knee was found' : 'No throughput was measured';
+  const latency = p99Ns === null ? '' : ` at p99 ${formatDuration(p99Ns.value)}`;
+  return `${perSecond.value.toFixed(0)} operations/s${latency} (${name})`;
 }

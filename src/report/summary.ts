@@ -4,7 +4,12 @@ import type { StalenessReport } from '../analysis/staleness/report.ts';
 import { formatErrorSummary } from '../analysis/statistics/operation-counts.ts';
 import type { LatencyRow } from '../analysis/statistics/snapshot.ts';
 import { summarizeMeasurements } from '../analysis/statistics/bench-summary.ts';
-import { buildBenchSummaryTable, describeRepetitions, type StoredBenchmark } from './bench.ts';
+import {
+  buildBenchSummaryTable,
+  describeBenchHeadline,
+  describeRepetitions,
+  type StoredBenchmark,
+} from './bench.ts';
 import { summarizeCrashes } from './node-exit.ts';
 import { describeFault, describeActiveFaults } from './text/faults.ts';
 import { describeMessageCounts } from './text/messages.ts';
@@ -73,7 +78,11 @@ export function summaryMarkdown(
 
 function headlineSection(record: LoadedRunDirectory): readonly string[] {
   const { verdict, outcome, manifest } = record;
-  const items = runHeadline(record);
+  // The performance of a store that violated its guarantee is meaningless.
+  const items =
+    record.bench === undefined || verdict?.valid === false
+      ? runHeadline(record)
+      : `${describeBenchHeadline(record.bench)}; canary clients: ${runHeadline(record)}`;
   const known = outcome?.expectations?.excuses === true ? ', known failure' : '';
 
   const lines = [`# Gong: ${escapeMarkdown(items)}${known} (${describeRunExit(record)})`];

@@ -16,6 +16,7 @@ export interface RunPaths {
   readonly staleCsv: string;
   /** The measurements of `gong bench`. */
   readonly benchJson: string;
+  readonly benchPage: string;
   readonly benchCsv: string;
   readonly benchSeriesCsv: string;
   /** One `.hgrm` file for each measurement. */
@@ -46,6 +47,7 @@ export function runPaths(root: string): RunPaths {
     opsCsv: join(root, 'ops.csv'),
     staleCsv: join(root, 'stale.csv'),
     benchJson: join(root, 'bench.json'),
+    benchPage: join(root, 'bench.html'),
     benchCsv: join(root, 'bench.csv'),
     benchSeriesCsv: join(root, 'bench-series.csv'),
     histogramsDir: join(root, 'histograms'),

@@ -97,6 +97,16 @@ export async function createComparisonDir(
   return { root, folders };
 }
 
+/** Like `createComparisonDir`, for a comparison of stored runs, which has no runs of its own. */
+export function createStoredComparisonDir(resultsDir: string, startedAt: Date): Promise<string> {
+  return createUniqueDirectory({
+    resultsDir,
+    startedAt,
+    seed: 'stored',
+    suite: COMPARE_SUITE_NAME,
+  });
+}
+
 async function createUniqueDirectory({
   resultsDir,
   suite,

@@ -1,6 +1,11 @@
 import { estimateCenter, intervalHalfWidth } from './center.ts';
 import { SIGNIFICANCE_LEVEL } from './comparison.ts';
-import { describeLoad, type LoadMeasurement, type ThroughputKnee } from './load-measurement.ts';
+import {
+  describeLoad,
+  type LoadMeasurement,
+  type ThroughputKnee,
+  withOperationCounts,
+} from './load-measurement.ts';
 import { errorRateOf, sumCounts } from './operation-counts.ts';
 
 export interface BenchMeasurements {
@@ -19,10 +24,9 @@ export interface MeasurementGroup extends Pick<LoadMeasurement, 'operation' | 'c
 }
 
 /** Groups the results by load. The result of a knee search is the highest rate that met the bound. */
-export function groupMeasurements({
-  figures,
-  knees,
-}: BenchMeasurements): readonly MeasurementGroup[] {
+export function groupMeasurements(results: BenchMeasurements): readonly MeasurementGroup[] {
+  const { knees } = results;
+  const figures = results.figures.map(withOperationCounts);
   const measured = figures.map(
     ({ operation, connections, askedPerSecond }, i): MeasurementGroup => ({
       operation,

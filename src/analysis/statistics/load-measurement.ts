@@ -1,6 +1,6 @@
 import type { LatencyHistogram, LatencySummary, SpectrumPoint } from './latency.ts';
 import type { LoadTimeSeries } from './load-series.ts';
-import { errorRateOf, type OperationCounts } from './operation-counts.ts';
+import { errorRateOf, type OperationCounts, sumCounts } from './operation-counts.ts';
 
 export interface ResourceUse {
   /** CPU seconds per second, so 1 is one full core. */
@@ -102,6 +102,19 @@ export function deriveFigures(
     errors: counts.failed + counts.unanswered,
     errorRate: errorRateOf(counts),
   };
+}
+
+/** Completes a measurement of an older result, which counts its errors but not their kinds. */
+export function withOperationCounts(one: LoadMeasurement): LoadMeasurement {
+  if (Object.hasOwn(one, 'errorKinds')) return one;
+  const { errors, latency } = one;
+  const error = { outcome: 'failed', kind: 'not recorded', count: errors, maxNs: 0 } as const;
+  const none = sumCounts([]);
+  const counts = sumCounts([
+    { ...none, succeeded: latency.count, errorKinds: errors === 0 ? [] : [error] },
+  ]);
+  const unrecorded = { slowErrorTimeShare: null, leadIn: none, ceiling: null };
+  return { ...one, ...counts, ...unrecorded, errorRate: errorRateOf(counts) };
 }
 
 type LoadFields = Pick<LoadMeasurement, 'operation' | 'connections' | 'askedPerSecond'>;

@@ -1,14 +1,16 @@
 import { stringify } from 'csv-stringify/sync';
-import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
-import type {
-  LoadMeasurement,
-  ThroughputKnee,
+import { type OperationCounts, sumCounts } from '../../analysis/statistics/operation-counts.ts';
+import {
+  type LoadMeasurement,
+  type ThroughputKnee,
+  withOperationCounts,
 } from '../../analysis/statistics/load-measurement.ts';
 import type { MeasurementSummary } from '../../analysis/statistics/bench-summary.ts';
 import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
 import type { LoadPhase } from './load/prepare.ts';
 import type { Shard } from '../sweep/matrix.ts';
 import { usageError } from '../../lib/failure-message.ts';
+import type { UserError } from '../../lib/user-error.ts';
 import { readBenchmark } from '../../report/documents.ts';
 import { escapeSpreadsheetFormula } from '../../report/csv-cells.ts';
 import type { SanityCheckFailure } from '../../results/cluster-log.ts';
@@ -71,17 +73,41 @@ export interface BenchJson extends BenchResults {
   readonly mergedFrom?: readonly string[];
 }
 
-/** @throws UserError (`usage`, GONG-E319) if the file is missing, corrupt or of a later version */
+/**
+ * Reads `bench.json`, and fills in the counts that older results lack.
+ *
+ * @throws UserError (`usage`, GONG-E319) if the file is missing, corrupt or of a later version
+ */
 export async function readBenchJson(paths: RunPaths): Promise<BenchJson> {
   const { document, missing } = await readBenchmark(paths);
   const schema: unknown = document && Reflect.get(document, 'schema');
-  if (schema === BENCH_SCHEMA_VERSION) return document as BenchJson;
-  throw usageError({
-    code: 'GONG-E319',
-    what: `cannot read the benchmark in ${paths.root}`,
-    why:
+  if (document === undefined || schema !== BENCH_SCHEMA_VERSION) {
+    throw unreadableBenchError(
+      paths,
       missing ??
-      `bench.json has the schema version ${JSON.stringify(schema)}, but this version of Gong reads ${BENCH_SCHEMA_VERSION}`,
+        `bench.json has the schema version ${JSON.stringify(schema)}, but this version of Gong reads ${BENCH_SCHEMA_VERSION}`,
+    );
+  }
+  const defaults: Partial<BenchJson> = {
+    unmeasured: sumCounts([]),
+    canaries: sumCounts([]),
+    gateFailures: [],
+  };
+  return {
+    ...defaults,
+    ...(document as BenchJson),
+    figures: document.figures.map(withOperationCounts),
+    knees: document.knees.map((knee) =>
+      Object.hasOwn(knee, 'brokenBy') ? knee : { ...knee, brokenBy: [] },
+    ),
+  };
+}
+
+export function unreadableBenchError({ root }: RunPaths, why: string): UserError {
+  return usageError({
+    code: 'GONG-E319',
+    what: `cannot read the benchmark in ${root}`,
+    why,
     fix: 'pass the directory of a finished gong bench, or repeat the benchmark',
   });
 }

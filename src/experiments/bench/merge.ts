@@ -43,7 +43,7 @@ const SHARED_SETTINGS = [
   'readMode',
 ];
 /** `gong merge` writes these files anew. */
-const DERIVED_FILE_PATTERN = /\/(?:histograms|bench\.json)$/;
+const DERIVED_FILE_PATTERN = /\/(?:histograms|bench\.(?:json|html))$/;
 
 /** Returns the directory if it has a benchmark, or else the benchmarks up to three levels below it. */
 export function findBenchmarks(directory: string): readonly string[] {

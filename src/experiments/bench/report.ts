@@ -6,6 +6,7 @@ import { escapeToOneLine } from '../../lib/one-line.ts';
 import { explainVerdict, exitCodeName, type RunResults } from '../../report/index.ts';
 import { describeRunProblems } from '../../report/text/result.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
+import { writeAtomically } from '../../results/atomic-file.ts';
 import { ClusterEventLogWriter, type SanityCheckFailure } from '../../results/cluster-log.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
@@ -15,6 +16,7 @@ import { printErrors } from '../run/run.ts';
 import { saveReports } from '../run/save.ts';
 import type { BenchJson } from './document.ts';
 import { saveBenchResults } from './files.ts';
+import { renderBenchPage } from './page.ts';
 import { describeBenchResults } from './text.ts';
 import { evaluateBenchThresholds } from './thresholds.ts';
 
@@ -70,15 +72,32 @@ export async function reportBench(report: BenchReport): Promise<ExitCode> {
     isOneOfSeveral: isQuiet,
   };
   late.push(...(await saveReports(options)));
+  // The page links to the other reports, so it is written last.
+  const hasPage =
+    (!isQuiet || late.length > 0) &&
+    (await saveBenchPage(paths, withExit(json, late)).then(
+      () => true,
+      (error: unknown) => void late.push(error),
+    ));
   printErrors(late, report);
-  const last = worstExit([exit, ...late.map(exitCodeOf)]);
+  const final = withExit(json, late);
+  const last = final.exit;
   if (isQuiet && last === EXIT.pass) return last;
-  const final = { ...json, exit: last, meaning: exitCodeName(last) };
   // The errors above already say why this may fail.
   if (last !== exit) await saveBenchResults(paths, final).catch(() => undefined);
   if (isJson) process.stdout.write(`${JSON.stringify(final)}\n`);
-  process.stderr.write(`\nexit ${last} (${final.meaning})   seed ${seed}   ${paths.root}\n`);
+  const page = hasPage === true ? `page     ${paths.benchPage}\n` : '';
+  process.stderr.write(`\n${page}exit ${last} (${final.meaning})   seed ${seed}   ${paths.root}\n`);
   return last;
+}
+
+function withExit(json: BenchJson, errors: readonly unknown[]): BenchJson {
+  const exit = worstExit([json.exit, ...errors.map(exitCodeOf)]);
+  return { ...json, exit, meaning: exitCodeName(exit) };
+}
+
+async function saveBenchPage(paths: RunPaths, json: BenchJson): Promise<void> {
+  await writeAtomically(paths.benchPage, await renderBenchPage(json, paths));
 }
 
 function decideBenchResult({ json, facts, ...report }: BenchReport): BenchJson {

@@ -69,7 +69,7 @@ export function formatProgressLine({
 
 /** Formats the performance table, the resource table and the notes below them. */
 export function describeBenchResults(results: BenchResults): string {
-  const { figures, knees, unmeasured, canaries } = results;
+  const { figures } = results;
   if (figures.length === 0) return 'nothing was measured\n';
   const isRepeated = figures.some(({ repetition = 1 }) => repetition > 1);
   const summaries = summarizeMeasurements(results);
@@ -79,16 +79,21 @@ export function describeBenchResults(results: BenchResults): string {
         '',
         `repeat   ${describeRepetitions(summaries)}`,
       ]
-    : [
-        ...formatResultTable(
-          figures.flatMap((one) => [buildPerformanceRow(one), ...buildTypeRows(one)]),
-        ),
+    : buildMeasurementTables(figures).flatMap((cells) => [
+        ...formatTable(cells, { alignRight: (column) => column > 0 }),
         '',
-        ...formatResultTable(figures.map(buildResourceRow)),
-        '',
-      ];
-  const lines = [
-    ...tables,
+      ]);
+  return `${[...tables, ...listBenchNotes(results)].join('\n')}\n`;
+}
+
+/** Returns the bottlenecks, knees, errors and caveats. A line without a label continues the previous one. */
+export function listBenchNotes({
+  figures,
+  knees,
+  unmeasured,
+  canaries,
+}: BenchResults): readonly string[] {
+  return [
     ...describeBottlenecks(figures),
     ...knees.map((knee) => describeKnee(knee, figures)),
     ...figures.flatMap((one) => [
@@ -104,7 +109,18 @@ export function describeBenchResults(results: BenchResults): string {
     ...describeErrors('checked clients', canaries),
     ...describeCaveats(figures),
   ];
-  return `${lines.join('\n')}\n`;
+}
+
+type Table = readonly (readonly string[])[];
+
+/** Returns the performance table and the resource table, each with its header row. */
+export function buildMeasurementTables(
+  figures: readonly LoadMeasurement[],
+): readonly [Table, Table] {
+  return [
+    omitEmptyColumns(figures.flatMap((one) => [buildPerformanceRow(one), ...buildTypeRows(one)])),
+    omitEmptyColumns(figures.map(buildResourceRow)),
+  ];
 }
 
 type TableRow = Readonly<Record<string, string>>;
@@ -114,6 +130,7 @@ function buildPerformanceRow(figures: LoadMeasurement): TableRow {
   const stallNs = findLongestErrorStallNs(figures);
   return {
     operation: figures.operation,
+    repetition: String(figures.repetition ?? ''),
     connections: String(figures.connections),
     ...(askedPerSecond === null ? {} : { 'requested/s': String(askedPerSecond) }),
     'done/s': formatInteger(perSecond),
@@ -154,18 +171,17 @@ function buildResourceRow(figures: LoadMeasurement): TableRow {
   const used = { ...figures.nodes, 'load generator': figures.generator };
   return {
     'CPU cores, memory': figures.operation,
+    repetition: String(figures.repetition ?? ''),
     connections: String(figures.connections),
     ...Object.fromEntries(Object.entries(used).map(([name, use]) => [name, shown(use)])),
     others: figures.othersCores?.toFixed(2) ?? '',
   };
 }
 
-/** Formats rows with right-aligned numbers, omitting the columns that are empty in every row. */
-function formatResultTable(rows: readonly TableRow[]): readonly string[] {
+function omitEmptyColumns(rows: readonly TableRow[]): Table {
   const names = [...new Set(rows.flatMap((row) => Object.keys(row)))];
   const filled = names.filter((name) => rows.some((row) => (row[name] ?? '') !== ''));
-  const cells = [filled, ...rows.map((row) => filled.map((name) => row[name] ?? ''))];
-  return formatTable(cells, { alignRight: (column) => column > 0 });
+  return [filled, ...rows.map((row) => filled.map((name) => row[name] ?? ''))];
 }
 
 function describeKnee(knee: ThroughputKnee, figures: readonly LoadMeasurement[]): string {
@@ -179,7 +195,7 @@ function describeKnee(knee: ThroughputKnee, figures: readonly LoadMeasurement[])
     latency: `violates ${bound}`,
     backlog: `is not reached (${formatInteger(broken.perSecond)}/s completed)`,
   };
-  const why = brokenBy.map((reason) => reasons[reason]).join(' and ');
+  const why = brokenBy.map((reason) => reasons[reason]).join(' and ') || 'is too high';
   return `${subject} ${kept}; ${brokenPerSecond}/s ${why}`;
 }
 

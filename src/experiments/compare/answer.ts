@@ -11,6 +11,8 @@ const SHOWN_INTERVAL_FACTOR_MAX = 1000;
 /** How the second variant compares with the first. These strings appear in the JSON output. */
 export type ComparisonVerdict = 'better' | 'worse' | 'no difference' | 'cannot tell';
 
+type RatioEstimate = Pick<MetricComparison['comparison'], 'ratio' | 'low' | 'high'>;
+
 export function classifyComparison({ metric, comparison }: MetricComparison): ComparisonVerdict {
   const { answer } = comparison;
   if (answer === 'same') return 'no difference';
@@ -43,7 +45,7 @@ export function describeMetricComparison(one: MetricComparison, pairNs?: number)
 }
 
 /** Formats a table cell: the estimate, and its interval if there is one. */
-export function describeDifference(comparison: MetricComparison['comparison']): string {
+export function describeDifference(comparison: RatioEstimate): string {
   const { ratio, low, high } = comparison;
   if (ratio === null) return 'not measured';
   const isOpen = low !== null && high !== null && low < 1 && high > 1;
@@ -58,7 +60,7 @@ function largestPlausibleDifferencePercent({ low, high }: MetricComparison['comp
 
 /** Returns `28 % lower (21 to 35 %)`, or `-` if the ratio is unknown. */
 export function describeRatio(
-  { ratio, low, high }: Pick<MetricComparison['comparison'], 'ratio' | 'low' | 'high'>,
+  { ratio, low, high }: RatioEstimate,
   withoutInterval = ' (too few pairs for an interval)',
 ): string {
   if (ratio === null) return '-';
@@ -93,7 +95,7 @@ function formatSignedPercent(percent: number): string {
 }
 
 export function formatMetricValue(
-  { unit }: MetricDefinition,
+  { unit }: Pick<MetricDefinition, 'unit'>,
   value: number | null | undefined,
 ): string {
   if (value === null || value === undefined) return '-';

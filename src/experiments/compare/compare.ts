@@ -7,11 +7,12 @@ import {
   findDisqualifiedWinner,
 } from './result.ts';
 import { makeDirectories } from '../../results/make-directories.ts';
-import { createComparisonDir } from '../../results/run-dir.ts';
+import { createComparisonDir, createStoredComparisonDir } from '../../results/run-dir.ts';
 import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
+import { UserError } from '../../lib/user-error.ts';
 import { parseDurationFlag, parsePercentage } from '../run/flag-values.ts';
 import {
   decideOutcome,
@@ -29,7 +30,7 @@ import { formatComparisonMarkdown, formatComparisonText, describeComparisonPlan 
 import { runPairsUntilConclusive, type ComparisonOptions } from './pairs.ts';
 import { planComparison } from './plan.ts';
 import { SeriesRunner, type SeriesCommandLine } from './series.ts';
-import { renderComparisonHtml } from './page.ts';
+import { renderComparisonPage } from './page.ts';
 import { formatRunsCsv } from './runs-csv.ts';
 import { planWithBaseline, recordBaseline } from './baseline.ts';
 import { compareDirectories } from './directories.ts';
@@ -73,11 +74,8 @@ export async function runCompareCommand(
   }
   if (markdown !== undefined && flags.dryRun !== true)
     await createOutputDirectory('--markdown', markdown);
-  if (directories.length > 0) {
-    const result = await compareDirectories(directories, flags, precision);
-    const outcome = decideComparisonOutcome(result, []);
-    return publishReports(outcome, [() => printComparison(result, outcome, flags, null)]);
-  }
+  if (directories.length > 0)
+    return reportStoredRuns(await compareDirectories(directories, flags, precision), flags);
   const maxTime = { text: flags.maxTime, ns: parseDurationFlag('--max-time', flags.maxTime) };
   const view = new SeriesProgressView(flags);
   const { plan, baselineRuns, problems } =
@@ -85,6 +83,7 @@ export async function runCompareCommand(
       ? { plan: await planComparison(request), baselineRuns: undefined, problems: [] }
       : await planWithBaseline(baseline, request);
   view.print(describeComparisonPlan(plan, flags));
+  for (const warning of plan.warnings ?? []) view.print(`warning: ${warning}\n`);
   if (flags.dryRun === true) {
     for (const { text } of problems) view.print(`warning: ${text}\n`);
     return EXIT.pass;
@@ -124,13 +123,37 @@ async function runComparison(
     async () => {
       await writeJson(join(root, 'comparison.json'), document);
       await save('comparison.md', formatComparisonMarkdown(result, outcome, command));
-      await save('comparison.html', renderComparisonHtml(result, outcome));
+      await save('comparison.html', await renderComparisonPage(document, root));
       await save('junit.xml', outcomeJunit(outcome, { command: 'compare', startedAt }));
       await save('runs.csv', formatRunsCsv(result.names, plan.metrics, result.runs));
     },
     () => printComparison(result, outcome, flags, root),
     () => appendToJobSummary(join(root, 'comparison.md')),
     () => series.view.print(`runs and reports (${files}): ${root}\n`),
+  ]);
+}
+
+/** The comparison only reads its inputs, so a read-only results directory costs only the page. */
+async function reportStoredRuns(result: ComparisonResult, flags: CompareFlags): Promise<ExitCode> {
+  const outcome = decideComparisonOutcome(result, []);
+  let directory: string | null = null;
+  let note = '';
+  try {
+    if (flags.dryRun !== true) {
+      const root = await createStoredComparisonDir(flags.resultsDir, new Date());
+      const document = buildComparisonDocument(result, { directory: root, outcome });
+      await writeJson(join(root, 'comparison.json'), document);
+      const page = join(root, 'comparison.html');
+      await writeAtomically(page, await renderComparisonPage(document, root));
+      [directory, note] = [root, `page: ${page}\n`];
+    }
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error;
+    note = `warning: comparison.html was not written: ${error.message}: ${error.why}\n`;
+  }
+  return publishReports(outcome, [
+    () => printComparison(result, outcome, flags, directory),
+    () => void process.stderr.write(note),
   ]);
 }
 

@@ -15,14 +15,16 @@ import {
   type StopReason,
   findDisqualifiedWinner,
 } from './result.ts';
+import type { MetricDefinition } from './metrics.ts';
+import { listDetailLines } from './text.ts';
 import type { OverallOutcome } from '../outcome/outcome.ts';
 
-const COMPARISON_SCHEMA_VERSION = 1;
+export const COMPARISON_SCHEMA_VERSION = 1;
 
 interface MetricComparisonJson {
   readonly metric: string;
   readonly title: string;
-  readonly unit: string;
+  readonly unit: MetricDefinition['unit'];
   readonly answer: ComparisonVerdict;
   readonly medians: readonly [number | null, number | null];
   readonly pairs: number;
@@ -43,6 +45,8 @@ export interface ComparisonDocument extends OverallOutcome {
   readonly schema: typeof COMPARISON_SCHEMA_VERSION;
   readonly directory: string | null;
   readonly sentence: string;
+  /** The lines that the reports print below the metrics. */
+  readonly details: readonly string[];
   readonly ended: StopReason['type'];
   readonly precision: number;
   readonly method: ComparisonResult['method'];
@@ -71,6 +75,7 @@ export function buildComparisonDocument(
     directory: options.directory,
     ...options.outcome,
     sentence: describeResult(result).headline,
+    details: listDetailLines(result),
     ended: ending.type,
     precision,
     method: result.method,

@@ -78,6 +78,11 @@ export function parseMetricName(
   return metric === undefined || metric.type === 'staleness' ? undefined : toComparedMetric(metric);
 }
 
+/** Returns whether a metric name such as `rate(read)` denotes a throughput. */
+export function isThroughputMetric(name: string): boolean {
+  return /^rate\b/.test(name);
+}
+
 export function toComparedMetric(metric: ClientMetric): MetricDefinition {
   const name = formatMetricName(metric);
   return {

@@ -1,53 +1,112 @@
+import {
+  type Markup,
+  renderChartsFolded,
+  renderList,
+  renderResultPage,
+  renderTable,
+} from '../../report/html/result-page.ts';
+import { exitCodeName } from '../../report/index.ts';
+import { renderOutcomeBox, toneOfExit } from '../outcome/render.ts';
 import { describeDifference } from './answer.ts';
-import { type ComparisonResult, describeResult } from './result.ts';
-import { type SafeHtml, escapedHtml } from '../../report/html/html.ts';
-import { renderHtmlPage } from '../../report/html/shell.ts';
-import type { OverallOutcome } from '../outcome/outcome.ts';
-import { outcomeHtml } from '../outcome/render.ts';
-import { renderDotPlot, renderConfidenceInterval } from './dots.ts';
-import { listDetailLines } from './text.ts';
+import { describeViolationCounts } from './correctness.ts';
+import { buildDifferenceCharts, toneOfDifference } from './difference-chart.ts';
+import { formatErrorRate } from './error-rate.ts';
+import { isThroughputMetric } from './metrics.ts';
+import { createRunLinker } from './run-links.ts';
+import {
+  buildDistributionChart,
+  metricCell,
+  renderRunTable,
+  type RunSet,
+  type ShownMetric,
+} from './run-views.ts';
+import {
+  readStoredComparison,
+  type StoredComparison,
+  type StoredMetricComparison,
+} from './stored-comparison.ts';
 
-const PAGE_CSS = `
-:root { color-scheme: light dark; font: 16px/1.5 system-ui, sans-serif; }
-body { max-width: 70rem; margin: 2rem auto; padding: 0 1rem; }
-h1 { font-size: 1.4rem; }
-table { border-spacing: 0.5rem 0; margin: 1.5rem 0 0; }
-caption { text-align: start; font-weight: 600; }
-th { text-align: start; font-weight: 400; }
-td:last-child { white-space: nowrap; }
-#outcome { font-weight: 600; }
-svg { max-width: 100%; height: auto; vertical-align: middle; }
-circle { fill: #2563eb; fill-opacity: 0.45; }
-.axis { stroke: currentColor; stroke-opacity: 0.25; }
-.median { stroke: currentColor; stroke-width: 2; }
-`;
+const OPEN_CHART_COUNT = 6;
 
-/** Renders a page of dot plots, with the outcome and the details above them. */
-export function renderPlotPage(
-  title: string,
-  outcome: OverallOutcome,
-  details: readonly string[],
-  plots: readonly SafeHtml[],
-): string {
-  const body = escapedHtml`<h1>${title}</h1>
-    ${outcomeHtml(outcome)}
-    <ul>
-      ${details.map((line) => escapedHtml`<li>${line}</li>`)}
-    </ul>
-    ${plots}`;
-  return renderHtmlPage({ title, style: PAGE_CSS, body });
+/** @throws UserError (`usage`, GONG-E354) if `comparison.json` is missing or corrupt */
+export async function renderStoredComparisonPage(directory: string): Promise<string> {
+  return renderComparisonPage(await readStoredComparison(directory), directory);
 }
 
-/** Renders `comparison.html`: all runs as dots, and the interval of each difference. */
-export function renderComparisonHtml(result: ComparisonResult, outcome: OverallOutcome): string {
-  const { primary, others } = result.report;
-  const parts = [primary, ...others].map((one) => {
-    const difference = escapedHtml`<tr>
-      <th scope="row">difference</th>
-      <td>${renderConfidenceInterval(one.comparison)}</td>
-      <td>${describeDifference(one.comparison)}</td>
-    </tr>`;
-    return renderDotPlot(one.metric, result, 'pair', difference);
+/** Renders `comparison.html`, with links that are relative to `directory`. */
+export function renderComparisonPage(
+  comparison: StoredComparison,
+  directory: string,
+): Promise<string> {
+  const { sentence, exit, primary, variants, details, method } = comparison;
+  const names = variants.map(({ name }) => name);
+  const set: RunSet = {
+    names,
+    runs: comparison.runs.map((run) => ({ ...run, variant: names.indexOf(run.variant) })),
+    noun: comparison.ended === 'benchmarks' ? 'repetition' : 'pair',
+    linkTo: createRunLinker({ writtenAt: comparison.directory, directory }),
+  };
+  const others = comparison.others.filter(({ metric }) =>
+    set.runs.some(({ values }) => (values[metric] ?? 0) > 0),
+  );
+  const compared = [primary, ...others];
+  const metrics = compared.map(toShownMetric);
+  const distributions = metrics.map((metric) => buildDistributionChart(metric, set, 'variant'));
+  const violations = variants.map((one) => `${one.name}: ${describeViolationCounts(one)}`);
+  return renderResultPage({
+    headline: sentence,
+    tone: toneOfExit(exit),
+    facts: [
+      `Comparison by ${primary.title}: ${variants.map(({ name, runs }) => `${runs} × ${name}`).join(', ')}${method === undefined ? '' : `; ${method}`}`,
+      `Exit ${exit} (${exitCodeName(exit)})`,
+    ],
+    sections: [
+      {
+        id: 'differences',
+        title: 'Differences',
+        content: [
+          renderOutcomeBox(comparison),
+          ...renderChartsFolded(buildDifferenceCharts(comparison, compared), OPEN_CHART_COUNT),
+          renderMedians(comparison, compared),
+        ],
+      },
+      {
+        id: 'distributions',
+        title: 'Distributions',
+        content: renderChartsFolded(distributions, OPEN_CHART_COUNT),
+      },
+      { id: 'details', title: 'Details', content: [renderList(details ?? violations)] },
+      { id: 'runs', title: 'Runs', content: [renderRunTable(metrics, set)] },
+    ],
   });
-  return renderPlotPage(describeResult(result).headline, outcome, listDetailLines(result), parts);
+}
+
+function toShownMetric({ metric: name, title, unit }: StoredMetricComparison): ShownMetric {
+  // The document does not store the direction.
+  return { name, title, unit, isLowerBetter: !isThroughputMetric(name) && !/^ok\b/.test(name) };
+}
+
+function renderMedians(
+  { variants }: StoredComparison,
+  compared: readonly StoredMetricComparison[],
+): Markup {
+  const errorRates = variants.map(({ operations = null }) => formatErrorRate(operations));
+  return renderTable({
+    label: 'Medians and differences',
+    columns: [
+      { title: 'median of runs' },
+      ...variants.map(({ name }) => ({ title: name, isNumeric: true })),
+      { title: 'difference' },
+    ],
+    rows: [
+      ...compared.map((one) => [
+        one.title,
+        ...one.medians.map((median) => metricCell(toShownMetric(one), median)),
+        { content: describeDifference(one), tone: toneOfDifference(one) },
+      ]),
+      ...(variants.some(({ operations }) => operations)
+        ? [['error rate of all runs', ...errorRates, '']]
+        : []),
+    ],
+  });
 }

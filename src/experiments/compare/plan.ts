@@ -22,6 +22,7 @@ export interface ComparisonPlan extends MethodChoice {
   readonly variants: readonly [PlannedVariant, PlannedVariant];
   /** The first metric decides the comparison. */
   readonly metrics: readonly [MetricDefinition, ...MetricDefinition[]];
+  readonly warnings?: readonly string[];
 }
 
 /** Simultaneous runs differ mainly between clusters, so more pairs are better than longer ones. */
@@ -32,7 +33,7 @@ export async function planComparison(
   request: SeriesCommandLine<CompareFlags>,
 ): Promise<ComparisonPlan> {
   const { flags } = request;
-  const { common, variants } = readVariants(flags);
+  const { common, variants, warnings } = readVariants(flags);
   const planBoth = async (seconds?: number): Promise<ComparisonPlan['variants']> => {
     const shared = buildSharedArgs(request, common, seconds);
     const plan = async ({ name, words }: NamedRunArgs): Promise<PlannedVariant> => ({
@@ -52,6 +53,7 @@ export async function planComparison(
   return {
     ...choice,
     variants: planned,
+    warnings,
     metrics: selectMetrics(flags.metric, hasFaults, functions),
   };
 }
@@ -70,6 +72,7 @@ export function parseVariantOrThrow(text: string): NamedRunArgs {
 function readVariants({ set, variant: texts, endpointLists = [] }: CompareFlags): {
   readonly common: readonly string[];
   readonly variants: readonly [NamedRunArgs, NamedRunArgs];
+  readonly warnings: readonly string[];
 } {
   const { common, varied } = splitCommonAndVariedSettings(set);
   const named = texts.map(parseVariantOrThrow);
@@ -107,7 +110,15 @@ function readVariants({ set, variant: texts, endpointLists = [] }: CompareFlags)
       fix: 'give the variants different names, or pass two different values to --set',
     });
   }
-  return { common, variants: [base, other] };
+  // Released versions accept this combination, so it is not a usage error.
+  const warnings =
+    given.length > 0 && endpointLists.length > 1
+      ? [
+          `--endpoints was given ${endpointLists.length} times, but only the last one applies, because the variants are ${base.name} and ${other.name}. ` +
+            "To use two clusters, put --endpoints inside each variant: --variant 'NAME: --endpoints URLS'",
+        ]
+      : [];
+  return { common, variants: [base, other], warnings };
 }
 
 /** Returns the `--metric` metric followed by the defaults. Throws GONG-E344 if it is unknown. */

@@ -10,7 +10,7 @@ import { type PerformRunFunction, performRun, type RunHooks } from '../run/run.t
 import type { MeasuredRun } from './comparison-report.ts';
 import { type SeriesProgressView, INTERRUPT_MESSAGE } from './live.ts';
 import { readMeasuredRun } from './measured-run.ts';
-import type { MetricDefinition } from './metrics.ts';
+import { isThroughputMetric, type MetricDefinition } from './metrics.ts';
 import { makeRandom } from '../../lib/prng.ts';
 
 interface PlannedPairRun {
@@ -65,7 +65,7 @@ export function buildSharedArgs(
   const planned = nemesis === 'none' ? seconds : Math.max(12, 6 * nemesis.split(',').length);
   const duration = `${schedule === undefined ? planned : 30}s`;
   // Throughput can be compared only in a closed loop.
-  const rate = /^rate\b/.test(metric) ? [] : ['--rate', '200/s'];
+  const rate = isThroughputMetric(metric) ? [] : ['--rate', '200/s'];
   const sets = settings.flatMap((setting) => ['--set', setting]);
   return ['--no-html', '--duration', duration, ...rate, ...request.runArgs, ...sets];
 }
@@ -120,7 +120,7 @@ export class SeriesRunner implements Disposable {
       durationNs,
       ratePerSecond: load.ratePerSecond,
       // With --rate, --metric rate means the achieved share of that rate.
-      measuresThroughput: !/^rate\b/.test(this.#metrics[0]?.name ?? ''),
+      measuresThroughput: !isThroughputMetric(this.#metrics[0]?.name ?? ''),
       onPhase: (phase) => view.showPhase(phase),
     });
     const perform = (run: SeriesRunSpec, i: 0 | 1): Promise<MeasuredRun> => {

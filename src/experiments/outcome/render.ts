@@ -2,6 +2,8 @@ import { exitCodeName } from '../../report/index.ts';
 import type { JunitTestSuite, TestCase } from '../../report/junit-elements.ts';
 import { escapeMarkdown, sanitizeLine, truncate } from '../../report/markdown.ts';
 import { type SafeHtml, escapedHtml } from '../../report/html/html.ts';
+import { renderFindingBox } from '../../report/html/result-page.ts';
+import type { VerdictSeverity } from '../../report/browser/data.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import type { ExcusedRunsSummary, FailureReason, OverallOutcome } from './outcome.ts';
 import { plural } from '../../lib/text.ts';
@@ -54,6 +56,22 @@ export function outcomeHtml(outcome: OverallOutcome): SafeHtml {
     : escapedHtml`<ul id="outcome">
         ${items}
       </ul>`;
+}
+
+/** Renders the reasons and the excused violations in a box; undefined if there are none. */
+export function renderOutcomeBox(outcome: OverallOutcome): SafeHtml | undefined {
+  if (outcomeLines(outcome).length === 0) return undefined;
+  const isPassed = outcome.exit === EXIT.pass;
+  const title = isPassed ? 'Excused violations' : `Reasons for exit code ${outcome.exit}`;
+  return renderFindingBox(isPassed ? 'doubt' : toneOfExit(outcome.exit), title, [
+    outcomeHtml(outcome),
+  ]);
+}
+
+/** Returns the colour of a page's headline: red for a failure of the store, amber for no result. */
+export function toneOfExit(exit: ExitCode): VerdictSeverity {
+  if (exit === EXIT.pass) return 'good';
+  return STORE_FAILURE_EXIT_CODES.has(exit) ? 'bad' : 'doubt';
 }
 
 /** Returns a failed test per reason (or one passed test) and a skipped test per excused subject. */

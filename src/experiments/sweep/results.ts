@@ -1,55 +1,22 @@
 import { join } from 'node:path';
 import { shellQuote } from '../../lib/text.ts';
-import { listTestedPrograms, type MeasuredRun } from '../compare/comparison-report.ts';
+import type { MeasuredRun } from '../compare/comparison-report.ts';
 import { listCombinations, type SweepDimension } from './matrix.ts';
 import type { MetricDefinition } from '../compare/metrics.ts';
-import { buildCombinationLabels, buildCombinationReports } from './sweep-report.ts';
 import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import { outcomeJunit, publishReports } from '../outcome/publish.ts';
-import { decideOutcome, type FailureReason, type OverallOutcome } from '../outcome/outcome.ts';
+import { decideOutcome, type FailureReason } from '../outcome/outcome.ts';
 import { appendToJobSummary } from '../run/save.ts';
-import { listSweepMetrics, type SweepDefinition } from './folder.ts';
-import { includeFailedReferences, type SweepRun } from './sweep-run.ts';
-import {
-  describeSweepDetails,
-  formatSweepMarkdown,
-  formatSweepText,
-  type SweepResult,
-} from './text.ts';
+import type { SweepDefinition } from './folder.ts';
+import { includeFailedReferences } from './sweep-run.ts';
+import { formatSweepMarkdown, formatSweepText } from './text.ts';
 import { stringify } from 'csv-stringify/sync';
 import { escapeSpreadsheetFormula } from '../../report/csv-cells.ts';
 import { runCsvFields, runCsvHeader } from '../compare/runs-csv.ts';
-import { renderDotPlot } from '../compare/dots.ts';
-import { renderPlotPage } from '../compare/page.ts';
-
-type RunsByNumber = ReadonlyMap<number, SweepRun>;
-
-/** @param cells - the number of planned runs in this sweep or shard */
-export function summarizeSweep(
-  definition: SweepDefinition,
-  done: RunsByNumber,
-  cells: number,
-): SweepResult {
-  const { dimensions, repeat, method = 'sequential', words } = definition;
-  const runs = [...done.values()];
-  const metrics = listSweepMetrics(definition).filter(
-    ({ name }, i) =>
-      // Omit metrics without values, such as leaderless time when no fault hits the leader.
-      (i === 0 && definition.metric !== undefined) ||
-      runs.some(({ values }) => typeof values[name] === 'number'),
-  );
-  const planned = listCombinations(dimensions).map(buildCombinationLabels);
-  const combinations = buildCombinationReports(planned, runs, metrics);
-  const programs = listTestedPrograms(runs);
-  const args = [
-    ...words,
-    ...dimensions.flatMap(({ choices }) => choices.flatMap((one) => one.words)),
-  ];
-  const unit = args.some((arg) => /^--endpoints(=|$)/.test(arg)) ? 'time-block' : 'cluster';
-  return { metrics, combinations, cells, done: done.size, repeat, programs, method, unit };
-}
+import { renderSweepPage } from './page.ts';
+import { type RunsByNumber, summarizeSweep } from './summary.ts';
 
 /**
  * Writes `sweep.md`, `sweep.html`, `junit.xml`, `runs.csv` and `result.json`, and prints the result.
@@ -113,7 +80,13 @@ export async function writeAndPrintSweepReports(
       await writeJson(join(root, 'result.json'), document);
       await save('runs.csv', formatSweepCsv(definition.dimensions, metrics, done));
       await save('sweep.md', formatSweepMarkdown(result, outcome, command));
-      await save('sweep.html', renderSweepHtml(result, outcome, [...done.values()]));
+      await save(
+        'sweep.html',
+        await renderSweepPage(
+          { definition, result, outcome, runs: [...done.values()], writtenAt: root },
+          root,
+        ),
+      );
       await save('junit.xml', outcomeJunit(outcome, { command: 'sweep', startedAt }));
       await appendToJobSummary(join(root, 'sweep.md'));
     },
@@ -166,17 +139,4 @@ function formatSweepCsv(
     ...runCsvFields(run, metrics),
   ]);
   return stringify([header, ...rows]);
-}
-
-/** Renders `sweep.html`: a dot plot of all runs with one row per combination. */
-function renderSweepHtml(
-  result: SweepResult,
-  outcome: OverallOutcome,
-  runs: MeasuredRun[],
-): string {
-  const { metrics, combinations } = result;
-  const names = combinations.map(({ name, isWinner }) => (isWinner ? `* ${name}` : name));
-  const parts = metrics.map((metric) => renderDotPlot(metric, { names, runs }, 'repetition'));
-  const title = `${combinations.length} combinations of settings`;
-  return renderPlotPage(title, outcome, describeSweepDetails(result), parts);
 }

@@ -18,7 +18,8 @@ import {
 } from './folder.ts';
 import { lockFolder } from '../run/lock.ts';
 import { planSweep, type SweepPlan } from './plan.ts';
-import { writeAndPrintSweepReports, summarizeSweep } from './results.ts';
+import { writeAndPrintSweepReports } from './results.ts';
+import { summarizeSweep } from './summary.ts';
 import { findResumableRuns } from './resume.ts';
 import { formatSweepTable } from './text.ts';
 import {

@@ -54,9 +54,14 @@ type Table = readonly (readonly string[])[];
 
 /** Returns the medians, and then the differences from each reference. */
 function buildTables(result: SweepResult): readonly Table[] {
+  return [buildMedianTable(result), ...buildDifferenceTables(result)];
+}
+
+/** Returns one table for each reference, with its header row. */
+export function buildDifferenceTables(result: SweepResult): readonly Table[] {
   const shown = listShownMetrics(result);
   const compared = result.combinations.filter(({ reference }) => reference !== null);
-  const differences = Array.from(
+  return Array.from(
     Map.groupBy(compared, ({ reference }) => reference),
     ([reference, alike]) => [
       [`against ${reference}`, ...shown.map(({ metric }) => metric.title)],
@@ -69,11 +74,10 @@ function buildTables(result: SweepResult): readonly Table[] {
       ]),
     ],
   );
-  return [buildMedianTable(result), ...differences];
 }
 
 /** Omits the counts that are 0 everywhere. */
-function listShownMetrics({
+export function listShownMetrics({
   metrics,
   combinations,
 }: SweepResult): readonly { readonly metric: MetricDefinition; readonly index: number }[] {

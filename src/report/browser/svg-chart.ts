@@ -6,6 +6,7 @@ import { createScale, formatAxisValue } from './scale.ts';
 const PLOT_HEIGHT_PX = 230;
 const CATEGORY_HEIGHT_PX = 34;
 const MARGINS_PX = { top: 26, right: 28, bottom: 44 } as const;
+const LINE_HEIGHT_PX = 13;
 const CHARACTER_WIDTH_PX = 6.8;
 /** The style sheet defines this many series colours. */
 const SERIES_COLOUR_COUNT = 8;
@@ -62,8 +63,8 @@ function drawChart(chart: Chart, width: number): SVGElement {
   const bottom = top + (rows === undefined ? PLOT_HEIGHT_PX : rows * CATEGORY_HEIGHT_PX);
   const yScale = createScale(chart.y, listAxisValues(chart, 'y'), rows ?? 6);
   const lengthMax = Math.floor((0.4 * width) / CHARACTER_WIDTH_PX);
-  const yTexts = yScale.ticks.map((tick) => shorten(formatAxisValue(chart.y, tick), lengthMax));
-  const left = Math.max(4, ...yTexts.map(({ length }) => length)) * CHARACTER_WIDTH_PX + 10;
+  const yTexts = yScale.ticks.map((tick) => wrap(formatAxisValue(chart.y, tick), lengthMax));
+  const left = Math.max(4, ...yTexts.flat().map(({ length }) => length)) * CHARACTER_WIDTH_PX + 10;
   const right = width - MARGINS_PX.right;
   const tickCountMax = Math.max(2, Math.floor((right - left) / 80));
   const xScale = createScale(chart.x, listAxisValues(chart, 'x'), tickCountMax);
@@ -83,7 +84,13 @@ function drawChart(chart: Chart, width: number): SVGElement {
     { width, height: bottom + MARGINS_PX.bottom, role: 'group', 'aria-label': label },
     ...yScale.ticks.flatMap((tick, i) => [
       drawLine([left, frame.y(tick)], [right, frame.y(tick)], 'rule'),
-      drawText([left - 6, frame.y(tick) + 4], 'tick y end', yTexts[i] ?? ''),
+      ...(yTexts[i] ?? []).map((text, line, { length }) =>
+        drawText(
+          [left - 6, frame.y(tick) + 4 + LINE_HEIGHT_PX * (line - (length - 1) / 2)],
+          'tick y end',
+          text,
+        ),
+      ),
     ]),
     ...xScale.ticks.flatMap((tick) => [
       drawLine([frame.x(tick), top], [frame.x(tick), bottom + 4], 'rule'),
@@ -98,6 +105,14 @@ function drawChart(chart: Chart, width: number): SVGElement {
 
 function shorten(text: string, lengthMax: number): string {
   return text.length > lengthMax ? `${text.slice(0, lengthMax - 1)}…` : text;
+}
+
+/** Breaks a long label into two lines, because the names of categories often differ only at the end. */
+function wrap(text: string, lengthMax: number): string[] {
+  if (text.length <= lengthMax) return [text];
+  const space = text.lastIndexOf(' ', lengthMax);
+  const end = space > lengthMax / 3 ? space : lengthMax;
+  return [text.slice(0, end), shorten(text.slice(end).trim(), lengthMax)];
 }
 
 type Pixel = readonly [number, number];

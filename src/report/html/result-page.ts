@@ -103,6 +103,17 @@ export function renderCharts(charts: readonly Chart[]): SafeHtml | undefined {
   return figures.length === 0 ? undefined : escapedHtml`<div class="charts">${figures}</div>`;
 }
 
+/** Like `renderCharts`, but folds the charts after the first `openCount`. */
+export function renderChartsFolded(charts: readonly Chart[], openCount = 4): readonly Markup[] {
+  const drawn = charts.filter(({ series }) => series.some(({ points }) => points.length > 0));
+  const rest = drawn.slice(openCount);
+  if (rest.length < 2) return [renderCharts(drawn)];
+  return [
+    renderCharts(drawn.slice(0, openCount)),
+    renderFolded(`${rest.length} more charts`, [renderCharts(rest)]),
+  ];
+}
+
 export interface TableColumn {
   readonly title: string;
   /** Numbers are aligned to the right and never wrap. */

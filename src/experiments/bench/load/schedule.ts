@@ -4,7 +4,7 @@ import type { SanityCheckFailure } from '../../../results/cluster-log.ts';
 /** The time to find the leader and prepare the requests before a scheduled start. */
 export const PREPARATION_MS = 2000;
 /** A shorter part of a scheduled measurement does not represent it. */
-export const MEASURED_SHARE_MIN = 0.25;
+const MEASURED_SHARE_MIN = 0.25;
 /** Shards need more time than one process to open their connections, because none waits for another. */
 const SCHEDULED_LEAD_IN_MS = 1000;
 /** The pause after each load, in which its last operations complete. */

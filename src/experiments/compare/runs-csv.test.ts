@@ -1,20 +1,9 @@
 import { expect, test } from 'vitest';
 import { sampleComparison } from './testing/sample-comparison.ts';
 import { STRING_NEEDING_ESCAPES } from '../../report/testing/sample-run.ts';
-import { decideComparisonOutcome } from './compare.ts';
-import { renderComparisonHtml } from './page.ts';
 import { formatRunsCsv } from './runs-csv.ts';
 
 const result = sampleComparison({ times: 0.8, pairs: 20, names: ['old', STRING_NEEDING_ESCAPES] });
-
-test('the comparison page shows every run as a dot and escapes variant names', () => {
-  const page = renderComparisonHtml(result, decideComparisonOutcome(result, []));
-  // There are 20 runs of each variant and one dot for the difference.
-  expect(page.match(/<circle/g)).toHaveLength(41);
-  expect(page).toContain('pair 20: ');
-  expect(page).not.toContain('<b>');
-  expect(page).not.toContain('<script');
-});
 
 test('the runs CSV escapes a variant name that a spreadsheet would treat as a formula', () => {
   const metrics = [result.report.primary.metric];

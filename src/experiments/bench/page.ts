@@ -1,0 +1,218 @@
+import { existsSync } from 'node:fs';
+import { basename } from 'node:path';
+import { summarizeMeasurements } from '../../analysis/statistics/bench-summary.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
+import { formatSize } from '../../lib/size.ts';
+import { errorMessage, plural } from '../../lib/text.ts';
+import {
+  buildBenchSummaryTable,
+  describeBenchHeadline,
+  describeRepetitions,
+} from '../../report/bench.ts';
+import { escapedHtml } from '../../report/html/html.ts';
+import {
+  type Markup,
+  renderCharts,
+  renderChartsFolded,
+  renderFindingBox,
+  renderFolded,
+  renderLink,
+  renderList,
+  renderResultPage,
+  renderTable,
+  type ResultPage,
+} from '../../report/html/result-page.ts';
+import { exitCodeName } from '../../report/index.ts';
+import { type RunPaths, runPaths } from '../../results/paths.ts';
+import { describePlantedBug } from '../../results/planted-bug.ts';
+import { formatProgram } from '../../results/program.ts';
+import { toneOfExit } from '../outcome/render.ts';
+import {
+  buildCpuCharts,
+  buildLatencyCharts,
+  buildSpectrumCharts,
+  buildThroughputChart,
+  buildTimeSeriesCharts,
+} from './charts.ts';
+import { type BenchJson, readBenchJson, unreadableBenchError } from './document.ts';
+import { buildMeasurementTables, listBenchNotes } from './text.ts';
+
+/** More notes than this are folded. */
+const OPEN_NOTE_COUNT_MAX = 8;
+
+/** @throws UserError (`usage`, GONG-E319) if `bench.json` is missing or corrupt */
+export async function renderStoredBenchPage(directory: string): Promise<string> {
+  const paths = runPaths(directory);
+  const json = await readBenchJson(paths);
+  let page: ResultPage;
+  try {
+    page = buildBenchPage(json, paths);
+  } catch (error) {
+    // Reading checks only the fields of the summary. A damaged histogram, for example, fails here.
+    throw unreadableBenchError(paths, `bench.json is corrupt: ${errorMessage(error)}`);
+  }
+  return renderResultPage(page);
+}
+
+/** Renders `bench.html`. It links only to the files that exist in `paths`. */
+export function renderBenchPage(json: BenchJson, paths: RunPaths): Promise<string> {
+  return renderResultPage(buildBenchPage(json, paths));
+}
+
+function buildBenchPage(json: BenchJson, paths: RunPaths): ResultPage {
+  const isViolated = json.verdict?.valid === false;
+  const [tail, median] = buildLatencyCharts(json);
+  return {
+    headline: isViolated
+      ? 'No result: the store violated linearizability under this load'
+      : describeBenchHeadline(json),
+    tone: toneOfExit(json.exit),
+    summary: renderVerdict(json, paths),
+    facts: describeSetup(json),
+    sections: [
+      {
+        id: 'result',
+        title: 'Result',
+        content: [renderProblems(json), renderThresholds(json), ...renderSummary(json)],
+      },
+      {
+        id: 'throughput',
+        title: 'Throughput and latency',
+        content: [
+          renderCharts(
+            [buildThroughputChart(json), tail, median].filter((one) => one !== undefined),
+          ),
+        ],
+      },
+      {
+        id: 'percentiles',
+        title: 'Percentiles',
+        content: renderChartsFolded(buildSpectrumCharts(json)),
+      },
+      {
+        id: 'time',
+        title: 'Time series',
+        content: renderChartsFolded(buildTimeSeriesCharts(json)),
+      },
+      { id: 'cpu', title: 'CPU', content: renderChartsFolded(buildCpuCharts(json)) },
+      { id: 'data', title: 'Data', content: [...renderMeasurements(json), renderFiles(paths)] },
+    ],
+  };
+}
+
+function renderVerdict(
+  { exit, verdict, thresholds = [], interrupted }: BenchJson,
+  paths: RunPaths,
+): Markup {
+  const broken = thresholds.filter(({ kept }) => !kept).length;
+  const count = plural(thresholds.length, 'threshold');
+  const sentences = [
+    exit !== EXIT.pass && `Exit ${exit} (${exitCodeName(exit)}).`,
+    interrupted && 'The benchmark is incomplete.',
+    thresholds.length > 0 && (broken === 0 ? `${count} passed.` : `${broken} of ${count} broken.`),
+    describeCanaries(verdict),
+  ];
+  const report = existsSync(paths.report)
+    ? renderLink('Report on the canary clients', basename(paths.report))
+    : '';
+  return escapedHtml`${sentences.filter((one) => one !== false).join(' ')} ${report}`;
+}
+
+function describeCanaries(verdict: BenchJson['verdict']): string {
+  if (verdict === null) return 'The history of the canary clients was not checked.';
+  if (verdict.valid === false)
+    return 'The history of the canary clients is not linearizable, so the figures below are meaningless.';
+  if (verdict.valid !== true)
+    return 'The checker could not decide the history of the canary clients.';
+  if (verdict.completed === 0) return 'The canary clients completed no operation.';
+  return `The ${verdict.completed} operations of the canary clients are linearizable.`;
+}
+
+function describeSetup(json: BenchJson): readonly Markup[] {
+  const { nodes, keys, distribution, valueBytes, seed, commit, plantedBug, shard, mergedFrom } =
+    json;
+  return [
+    plantedBug === null
+      ? undefined
+      : escapedHtml`<strong>${describePlantedBug(plantedBug)}</strong>`,
+    `Benchmark of ${formatProgram(json)} on ${plural(nodes, 'node')}${commit ? `, commit ${commit}` : ''}`,
+    `${plural(keys, 'key')}, ${distribution}; values of ${formatSize(valueBytes)}; seed ${seed}`,
+    shard
+      ? `This is shard ${shard.index} of ${shard.count}: a part of the load. gong merge adds the shards.`
+      : undefined,
+    mergedFrom &&
+      `The figures are the sum of ${plural(mergedFrom.length, 'shard')}. The CPU use is that seen by the busiest shard.`,
+  ];
+}
+
+function renderProblems({ gateFailures }: BenchJson): Markup {
+  const list = renderList(gateFailures.map(({ gate, sentence }) => `${gate}: ${sentence}`));
+  return list && renderFindingBox('doubt', 'Sanity checks failed', [list]);
+}
+
+function renderThresholds({ thresholds = [] }: BenchJson): Markup {
+  return renderTable({
+    label: 'Thresholds',
+    columns: [{ title: 'threshold' }, { title: 'worst measurement' }, { title: 'result' }],
+    rows: thresholds.map(({ text, shown, kept }) => [
+      text,
+      shown,
+      kept ? { content: 'passed', tone: 'good' } : { content: 'BROKEN', tone: 'bad' },
+    ]),
+  });
+}
+
+function renderSummary(json: BenchJson): readonly Markup[] {
+  const summaries = summarizeMeasurements(json);
+  if (summaries.length === 0) return [];
+  const isRepeated = summaries.some(({ repetitions }) => repetitions > 1);
+  // In the terminal, a label and the indentation align the notes.
+  const notes = listBenchNotes(json).join('\n').replaceAll(/\n +/g, '; ').split('\n');
+  const list = renderList(notes.map((note) => note.replace(/^(\w+) +/, '$1: ')));
+  return [
+    renderFigures('Summary', buildBenchSummaryTable(summaries), true),
+    isRepeated
+      ? escapedHtml`<p class="fact">${describeRepetitions(summaries)}. The charts show intervals as bars.</p>`
+      : undefined,
+    notes.length > OPEN_NOTE_COUNT_MAX
+      ? renderFolded(`${notes.length} notes on limits and errors`, [list])
+      : list,
+  ];
+}
+
+function renderMeasurements({ figures }: BenchJson): readonly Markup[] {
+  if (figures.length === 0) return [];
+  const [performance, resources] = buildMeasurementTables(figures);
+  return [
+    renderFolded(`All percentiles of ${plural(figures.length, 'measurement')}`, [
+      renderFigures('Measurements', performance, false),
+    ]),
+    renderFolded('CPU and memory of each process', [renderFigures('Resources', resources, false)]),
+  ];
+}
+
+/** Renders a table of the terminal, whose cells after the first begin with a number. */
+function renderFigures(
+  label: string,
+  [header = [], ...rows]: readonly (readonly string[])[],
+  isSortable: boolean,
+): Markup {
+  return renderTable({
+    label,
+    isSortable,
+    columns: header.map((title, i) => ({ title, isNumeric: i > 0 })),
+    rows: rows.map((row) =>
+      row.map((content, i) => {
+        const value = Number.parseFloat(content);
+        return { content, sortValue: i > 0 && Number.isFinite(value) ? value : undefined };
+      }),
+    ),
+  });
+}
+
+function renderFiles({ benchJson, benchCsv, benchSeriesCsv, summaryMarkdown }: RunPaths): Markup {
+  const names = [benchJson, benchCsv, benchSeriesCsv, summaryMarkdown]
+    .filter((path) => existsSync(path))
+    .map((path) => basename(path));
+  return renderList(names.map((name) => renderLink(name, name)));
+}

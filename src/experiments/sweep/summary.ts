@@ -1,0 +1,33 @@
+import { listTestedPrograms } from '../compare/comparison-report.ts';
+import { listSweepMetrics, type SweepDefinition } from './folder.ts';
+import { listCombinations } from './matrix.ts';
+import { buildCombinationLabels, buildCombinationReports } from './sweep-report.ts';
+import type { SweepRun } from './sweep-run.ts';
+import type { SweepResult } from './text.ts';
+
+export type RunsByNumber = ReadonlyMap<number, SweepRun>;
+
+/** @param cells - the number of planned runs in this sweep or shard */
+export function summarizeSweep(
+  definition: SweepDefinition,
+  done: RunsByNumber,
+  cells: number,
+): SweepResult {
+  const { dimensions, repeat, method = 'sequential', words } = definition;
+  const runs = [...done.values()];
+  const metrics = listSweepMetrics(definition).filter(
+    ({ name }, i) =>
+      // Omit metrics without values, such as leaderless time when no fault hits the leader.
+      (i === 0 && definition.metric !== undefined) ||
+      runs.some(({ values }) => typeof values[name] === 'number'),
+  );
+  const planned = listCombinations(dimensions).map(buildCombinationLabels);
+  const combinations = buildCombinationReports(planned, runs, metrics);
+  const programs = listTestedPrograms(runs);
+  const args = [
+    ...words,
+    ...dimensions.flatMap(({ choices }) => choices.flatMap((one) => one.words)),
+  ];
+  const unit = args.some((arg) => /^--endpoints(=|$)/.test(arg)) ? 'time-block' : 'cluster';
+  return { metrics, combinations, cells, done: done.size, repeat, programs, method, unit };
+}
