@@ -95,7 +95,7 @@ function buildBenchPage(json: BenchJson, paths: RunPaths): ResultPage {
         content: renderChartsFolded(buildTimeSeriesCharts(json)),
       },
       { id: 'cpu', title: 'CPU', content: renderChartsFolded(buildCpuCharts(json)) },
-      { id: 'data', title: 'Data', content: [...renderMeasurements(json), renderFiles(paths)] },
+      { id: 'measurements', title: 'Measurements', content: [...renderMeasurements(json), renderFiles(paths)] },
     ],
   };
 }

@@ -31,7 +31,7 @@ export interface RunSet {
 const OPEN_RUN_COUNT_MAX = 12;
 
 export function metricAxis({ title, unit, isLowerBetter }: ShownMetric): ChartAxis {
-  const label = `${title}${unit === 'perSecond' ? ', operations/s' : ''} (${isLowerBetter ? 'lower' : 'higher'} is better)`;
+  const label = `${title}${unit === 'perSecond' && !title.endsWith('per second') ? ' per second' : ''} (${isLowerBetter ? 'lower' : 'higher'} is better)`;
   if (unit === 'ns') return { label, unit: 'nanoseconds' };
   return unit === 'ratio' ? { label, unit: 'fraction' } : { label };
 }

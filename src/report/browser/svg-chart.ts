@@ -8,6 +8,7 @@ const CATEGORY_HEIGHT_PX = 34;
 const MARGINS_PX = { top: 26, right: 28, bottom: 44 } as const;
 const LINE_HEIGHT_PX = 13;
 const CHARACTER_WIDTH_PX = 6.8;
+const BOLD_CHARACTER_WIDTH_PX = 7.2;
 /** The style sheet defines this many series colours. */
 const SERIES_COLOUR_COUNT = 8;
 
@@ -78,6 +79,9 @@ function drawChart(chart: Chart, width: number): SVGElement {
     x: (value) => left + xScale.position(value) * (right - left),
     y: (value) => top + fromTop(yScale.position(value)) * (bottom - top),
   };
+  // Long categories leave a narrow plot, so its label may extend to the left of it.
+  const xLabel = shorten(chart.x.label, Math.floor(width / BOLD_CHARACTER_WIDTH_PX));
+  const xLabelCenter = Math.min((left + right) / 2, width - (xLabel.length * BOLD_CHARACTER_WIDTH_PX) / 2);
   const label = `${chart.title}: ${chart.y.label} against ${chart.x.label}`;
   return createSvgElement(
     'svg',
@@ -97,7 +101,7 @@ function drawChart(chart: Chart, width: number): SVGElement {
       drawText([frame.x(tick), bottom + 18], 'tick x', shorten(formatAxisValue(chart.x, tick), 11)),
     ]),
     drawText([0, 13], 'axis-label y', chart.y.label),
-    drawText([(left + right) / 2, bottom + 38], 'axis-label x', chart.x.label),
+    drawText([xLabelCenter, bottom + 38], 'axis-label x', xLabel),
     ...(chart.guides ?? []).flatMap((guide) => drawGuide(guide, frame)),
     ...chart.series.map((series, i) => drawSeries(series, i, frame)),
   );

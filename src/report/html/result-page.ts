@@ -20,6 +20,7 @@ export interface ResultPage {
 }
 
 export interface PageSection {
+  /** Not `data`, which the script of the page takes for the data of a run. */
   readonly id: string;
   readonly title: string;
   readonly content: readonly Markup[];
