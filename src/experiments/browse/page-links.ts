@@ -1,4 +1,3 @@
-import type { Chart } from '../../report/browser/chart-data.ts';
 import { escapedHtml } from '../../report/html/html.ts';
 
 /**
@@ -19,26 +18,33 @@ function unescapeAttribute(text: string): string {
   return text.replaceAll(/&[#\w]+;/g, (entity) => CHARACTERS_BY_ENTITY[entity] ?? entity);
 }
 
-/** Removes the links of a result page that `isKept` rejects. Their text and their dots remain. */
-export function filterPageLinks(page: string, isKept: (href: string) => boolean): string {
+/**
+ * Replaces the links of a result page.
+ *
+ * @param replace - returns the new link, or undefined to leave only the text or the dot
+ */
+export function replacePageLinks(
+  page: string,
+  replace: (href: string) => string | undefined,
+): string {
   // The policy of the page contains the hash of the script, which must therefore not change.
   const end = page.lastIndexOf('<script>');
-  const markup = page
-    .slice(0, end)
-    .replaceAll(LINK_PATTERN, (match, href?: string, data?: string) => {
-      if (href !== undefined) return isKept(unescapeAttribute(href)) ? match : '';
-      const chart = JSON.parse(unescapeAttribute(data ?? '')) as Chart;
-      const kept = JSON.stringify(chart, (key, value: unknown) =>
-        key === 'href' && !isKept(String(value)) ? undefined : value,
-      );
-      return escapedHtml` data-chart="${kept}"`.text;
-    });
+  const markup = page.slice(0, end).replaceAll(LINK_PATTERN, (_, href?: string, data?: string) => {
+    if (href !== undefined) {
+      const link = replace(unescapeAttribute(href));
+      return link === undefined ? '' : escapedHtml` href="${link}"`.text;
+    }
+    const chart = JSON.stringify(JSON.parse(unescapeAttribute(data ?? '')), (key, value: unknown) =>
+      key === 'href' ? replace(String(value)) : value,
+    );
+    return escapedHtml` data-chart="${chart}"`.text;
+  });
   return markup + page.slice(end);
 }
 
 /** Returns the distinct links of a result page, including those of its charts. */
 export function listPageLinks(page: string): readonly string[] {
   const links = new Set<string>();
-  filterPageLinks(page, (href) => links.add(href).size > 0);
+  replacePageLinks(page, (href) => void links.add(href));
   return [...links];
 }

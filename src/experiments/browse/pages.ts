@@ -1,7 +1,7 @@
 import { formatSize } from '../../lib/size.ts';
 import { plural } from '../../lib/text.ts';
 import { escapedHtml } from '../../report/html/html.ts';
-import { formatUtcMinute, renderExitCell } from '../../report/html/result-grid.ts';
+import { formatUtcMinute, renderExitCell } from './result-grid.ts';
 import {
   type Markup,
   renderFolded,

@@ -15,7 +15,7 @@ import { wasHistoryRemoved } from '../../report/record.ts';
 import { runPaths } from '../../results/paths.ts';
 import { readDefaultSettings } from '../run/recorded-settings.ts';
 import { describeCause } from './catalog.ts';
-import { filterPageLinks, listPageLinks } from './page-links.ts';
+import { listPageLinks, replacePageLinks } from './page-links.ts';
 import { createOverviewReader, renderIndexPage } from './pages.ts';
 import { findKindsWithPage, renderStoredPage } from './rewrite.ts';
 import { resolveServedFile } from './run-files.ts';
@@ -82,7 +82,7 @@ function openSiteDirectory(resultsDir: string, output: string): SiteDirectory {
     what: `cannot write the site to "${output}"`,
     why: overlaps
       ? `the site would modify the results in ${resultsDir}`
-      : `${output && nearest ? nearest : 'the empty path'} is not a directory`,
+      : `${output === '' ? 'the empty path' : nearest} is not a directory`,
     fix: 'pass a directory beside the results, for example --site site',
   });
 }
@@ -109,15 +109,17 @@ class SitePublisher {
   }
 
   async publishPage(name: string, page: string): Promise<void> {
-    const kept = new Set<string>();
+    const kept = new Map<string, string>();
     for (const href of listPageLinks(page)) {
-      const [file = ''] = href.split('#');
+      // A site has no file lists, so a link to a run directory leads to the page of the run.
+      const link = href.endsWith('/') ? href + RUN_PAGE_FILE : href;
+      const [file = ''] = link.split('#');
       const target = path.posix.join(path.posix.dirname(name), decodeURIComponent(file));
-      if (file === '' || (await this.#publish(target))) kept.add(href);
+      if (file === '' || (await this.#publish(target))) kept.set(href, link);
     }
     this.#site.write(
       name,
-      filterPageLinks(page, (href) => kept.has(href)),
+      replacePageLinks(page, (href) => kept.get(href)),
     );
   }
 

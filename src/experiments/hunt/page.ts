@@ -12,8 +12,7 @@ import {
   renderExitCell,
   renderResultGrid,
   type ResultGrid,
-  toneOfExit,
-} from '../../report/html/result-grid.ts';
+} from '../browse/result-grid.ts';
 import {
   type Markup,
   renderCommand,
@@ -23,6 +22,7 @@ import {
   renderTable,
 } from '../../report/html/result-page.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
+import { toneOfExit } from '../outcome/render.ts';
 import { formatSeconds } from '../run/text.ts';
 import { renderCoverage } from './coverage.ts';
 import type { HuntFinding, HuntResult, LoggedTrial } from './result.ts';

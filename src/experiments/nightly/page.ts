@@ -6,8 +6,7 @@ import {
   linkToRun,
   renderExitCell,
   renderResultGrid,
-  toneOfExit,
-} from '../../report/html/result-grid.ts';
+} from '../browse/result-grid.ts';
 import {
   type Markup,
   renderCommand,
@@ -18,7 +17,7 @@ import {
   renderTable,
 } from '../../report/html/result-page.ts';
 import { renderCoverage, type RunCoverage } from '../hunt/coverage.ts';
-import { outcomeLines } from '../outcome/render.ts';
+import { renderOutcomeBox, toneOfExit } from '../outcome/render.ts';
 import { LOG_FILE } from './find-nightly-runs.ts';
 import { buildNightlyGrid, linkToNight, listNightsUpTo, type LoggedNight } from './grid.ts';
 import { type LoggedRun, NightlyLog } from './log.ts';
@@ -70,7 +69,7 @@ export function renderNightlyPage(
       {
         id: 'outcome',
         title: 'Outcome',
-        content: [renderList([...outcomeLines(result), ...describeSelfTestCrashes(result)])],
+        content: [renderOutcomeBox(result), renderList(describeSelfTestCrashes(result))],
       },
       { id: 'not-run', title: 'Not run', content: [renderList(problems)] },
       { id: 'grid', title: 'Combinations by date', content: [renderResultGrid(grid, 'run')] },

@@ -1,6 +1,6 @@
-import { EXIT } from '../../lib/exit-codes.ts';
+import { EXIT, toKnownExitCode } from '../../lib/exit-codes.ts';
 import { escapedHtml } from '../../report/html/html.ts';
-import { formatUtcMinute, linkToRun, toneOfExit } from '../../report/html/result-grid.ts';
+import { formatUtcMinute, linkToRun } from '../browse/result-grid.ts';
 import {
   type Markup,
   renderCharts,
@@ -16,6 +16,7 @@ import {
   formatBinRange,
 } from '../../report/html/stale-probability.ts';
 import { exitCodeName } from '../../report/index.ts';
+import { toneOfExit } from '../outcome/render.ts';
 import { type MeasuredHistory, readStaleReport } from './stored.ts';
 
 /** @throws UserError (`usage`, GONG-E294) if `stale.json` cannot be read */
@@ -32,7 +33,7 @@ export async function renderStoredStalePage(directory: string): Promise<string> 
   return renderResultPage({
     headline: `Stale reads: ${subject}`,
     // A measurement that succeeded is no verdict on the store.
-    ...(exit !== EXIT.pass && { tone: toneOfExit(exit) }),
+    ...(exit !== EXIT.pass && { tone: toneOfExit(toKnownExitCode(exit)) }),
     summary,
     facts: [
       `Measured ${formatUtcMinute(startedAt)} UTC; exit ${exit}, ${exitCodeName(exit)}.`,

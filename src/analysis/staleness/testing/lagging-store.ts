@@ -7,6 +7,8 @@ export interface LaggingStoreOptions {
   readonly requestNs: number;
   /** The lag of the slowest replica; with 0, all reads are fresh. */
   readonly lagNs: number;
+  /** The time that a writer waits between two writes. */
+  readonly writePauseNs?: number;
   readonly writers: number;
   readonly readers: number;
   readonly durationNs: number;
@@ -35,7 +37,7 @@ interface SimulatedRequest {
  * instant during its request, and each read is served by a lagging replica.
  */
 export function runLaggingStore(options: LaggingStoreOptions): LaggingStoreRun {
-  const { seed, requestNs, lagNs, writers, readers, durationNs } = options;
+  const { seed, requestNs, lagNs, writePauseNs = 0, writers, readers, durationNs } = options;
   const random = mulberry32(seed);
   const requests: SimulatedRequest[] = [];
   for (let process = 0; process < writers + readers; process++) {
@@ -44,7 +46,7 @@ export function runLaggingStore(options: LaggingStoreOptions): LaggingStoreRun {
       const effectNs = beginNs + (endNs - beginNs) * random();
       const f = process < writers ? 'write' : 'read';
       requests.push({ process, f, beginNs, effectNs, endNs, value: null });
-      beginNs = endNs + random() / 1e3;
+      beginNs = endNs + random() / 1e3 + (f === 'write' ? writePauseNs : 0);
     }
   }
   const writes = requests

@@ -1,11 +1,12 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { EXIT } from '../../lib/exit-codes.ts';
+import { toKnownExitCode } from '../../lib/exit-codes.ts';
 import { plural } from '../../lib/text.ts';
-import { SEVERITY_SYMBOLS, type VerdictSeverity } from '../browser/data.ts';
-import { exitCodeName } from '../text/exit.ts';
-import { escapedHtml, type SafeHtml } from './html.ts';
-import { renderTable, type TableCell } from './result-page.ts';
+import { SEVERITY_SYMBOLS } from '../../report/browser/data.ts';
+import { exitCodeName } from '../../report/text/exit.ts';
+import { escapedHtml, type SafeHtml } from '../../report/html/html.ts';
+import { renderTable, type TableCell } from '../../report/html/result-page.ts';
+import { toneOfExit } from '../outcome/render.ts';
 
 /** The number of dates that a grid shows. */
 export const GRID_COLUMNS_MAX = 14;
@@ -35,7 +36,7 @@ export function renderResultGrid({ dates, rows }: ResultGrid, unit: string): Saf
   const titles = hasTimes ? dates.map((date) => formatUtcMinute(date).slice(5)) : days;
   const renderCell = (cell: GridCell | undefined, where: string): TableCell => {
     if (cell === undefined) return { content: '–' };
-    const tone = toneOfExit(cell.exit);
+    const tone = toneOfExit(toKnownExitCode(cell.exit));
     const label = `${where}: ${exitCodeName(cell.exit)}, ${plural(cell.runs, unit)}`;
     const content = escapedHtml`<a href="${cell.href}" title="${label}" aria-label="${label}">${SEVERITY_SYMBOLS[tone]} ${cell.runs}</a>`;
     return { content, tone };
@@ -56,21 +57,9 @@ export function renderResultGrid({ dates, rows }: ResultGrid, unit: string): Saf
   );
 }
 
-const FAILURE_EXIT_CODES: ReadonlySet<number | null> = new Set([
-  EXIT.violation,
-  EXIT.nodeCrashed,
-  EXIT.thresholdBroken,
-  EXIT.regression,
-]);
-
-export function toneOfExit(exit: number | null): VerdictSeverity {
-  if (exit === EXIT.pass) return 'good';
-  return FAILURE_EXIT_CODES.has(exit) ? 'bad' : 'doubt';
-}
-
 /** Returns a table cell such as `✗ violation`. */
 export function renderExitCell(exit: number | null, text?: string): TableCell {
-  const tone = toneOfExit(exit);
+  const tone = toneOfExit(toKnownExitCode(exit));
   const name = text ?? (exit === null ? 'no end' : exitCodeName(exit));
   return {
     content: escapedHtml`<span class="unbroken">${SEVERITY_SYMBOLS[tone]} ${name}</span>`,
@@ -83,7 +72,7 @@ export function formatUtcMinute(time: string): string {
   return time.slice(0, 16).replace('T', ' ');
 }
 
-export function encodePath(file: string): string {
+function encodePath(file: string): string {
   return file.split(path.sep).map(encodeURIComponent).join('/');
 }
 
