@@ -1,3 +1,4 @@
+import { EXIT } from '../../lib/exit-codes.ts';
 import { formatSize } from '../../lib/size.ts';
 import { plural } from '../../lib/text.ts';
 import { escapedHtml } from '../../report/html/html.ts';
@@ -91,7 +92,8 @@ function renderResults(kind: ResultKind, results: readonly ListedResult[]): read
         const href = meaning === 'unreadable' ? undefined : urlOfResultFile(directory, page);
         return [
           escapedHtml`<span class="unbroken">${renderLink(startedAt === null ? 'unknown' : formatUtcMinute(startedAt), href)}</span>`,
-          renderExitCell(exit, meaning),
+          // A measurement of stale reads that succeeded is no verdict on the store.
+          kind.name === 'stale-reads' && exit === EXIT.pass ? 'measured' : renderExitCell(exit, meaning),
           escapedHtml`<span class="summary">${summary}</span>`,
           escapedHtml`<span class="unbroken fact">${nameOfResult(directory)}</span>`,
         ];

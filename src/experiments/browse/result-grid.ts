@@ -38,7 +38,7 @@ export function renderResultGrid({ dates, rows }: ResultGrid, unit: string): Saf
     if (cell === undefined) return { content: '–' };
     const tone = toneOfExit(toKnownExitCode(cell.exit));
     const label = `${where}: ${exitCodeName(cell.exit)}, ${plural(cell.runs, unit)}`;
-    const content = escapedHtml`<a href="${cell.href}" title="${label}" aria-label="${label}">${SEVERITY_SYMBOLS[tone]} ${cell.runs}</a>`;
+    const content = escapedHtml`<a href="${cell.href}" title="${label}">${SEVERITY_SYMBOLS[tone]} ${cell.runs}</a>`;
     return { content, tone };
   };
   const table = renderTable({

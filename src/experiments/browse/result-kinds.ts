@@ -58,7 +58,6 @@ const NIGHTLY_SCHEMA = z.object({
 const COMPARISON_SCHEMA = z.object({
   exit: z.int(),
   sentence: z.string(),
-  variants: z.array(z.object({ name: z.string() })),
 });
 const SWEEP_SCHEMA = z.object({
   exit: z.int(),
@@ -133,9 +132,8 @@ export const RESULT_KINDS: readonly ResultKind[] = [
     render: async (at) => (await import('../compare/page.ts')).renderStoredComparisonPage(at),
     summarize(directory) {
       const file = path.join(directory, 'comparison.json');
-      const { exit, sentence, variants } = readStoredResult(file, COMPARISON_SCHEMA);
-      const names = variants.map(({ name }) => name).toReversed();
-      return { exit, summary: `${names.join(' against ')}: ${sentence}` };
+      const { exit, sentence } = readStoredResult(file, COMPARISON_SCHEMA);
+      return { exit, summary: sentence };
     },
   },
   {

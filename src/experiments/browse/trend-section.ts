@@ -97,13 +97,14 @@ function chartSeries(
     const commit = commits[at];
     const hasInterval = low !== null && high !== null;
     const interval = hasInterval ? `${format(low)} to ${format(high)}` : 'no interval';
+    const label = regression && `regression ${formatChange(regression.ratio)}`;
     return {
       x: at - first,
       y: value,
-      description: `${nameCommit(commit)}: ${format(value)} (${interval}; ${plural(samples.length, 'repetition')})`,
+      description: `${nameCommit(commit)}: ${format(value)} (${interval}; ${plural(samples.length, 'repetition')})${label ? `, ${label}` : ''}`,
       ...(commit && { href: linkTo(commit.directory) }),
       ...(hasInterval && { yInterval: [low, high] }),
-      ...(regression && { tone: 'bad', label: `regression ${formatChange(regression.ratio)}` }),
+      ...(label && { tone: 'bad', label }),
     };
   };
   return {

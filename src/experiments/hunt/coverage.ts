@@ -1,5 +1,6 @@
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import type { Chart } from '../../report/browser/chart-data.ts';
+import { escapedHtml } from '../../report/html/html.ts';
 import { type Markup, renderCharts, renderTable } from '../../report/html/result-page.ts';
 
 /** The contribution of one run to the coverage of a search. */
@@ -19,7 +20,7 @@ export function countInjectedFaults(faults: readonly FaultRecord[]): RunCoverage
 }
 
 /**
- * Renders the injected faults and the growth of the cluster states. Parts without data are omitted.
+ * Renders the injected faults and the growth of the cluster states.
  *
  * @param names.unit - `run` or `trial`
  */
@@ -27,6 +28,7 @@ export function renderCoverage(
   runs: readonly RunCoverage[],
   names: { readonly subject: string; readonly unit: string },
 ): readonly Markup[] {
+  if (runs.length === 0) return [];
   const kinds = [...new Set(runs.flatMap(({ faults }) => Object.keys(faults)))].toSorted();
   const countsOf = (some: readonly RunCoverage[]): readonly number[] =>
     kinds.map((kind) => some.reduce((sum, { faults }) => sum + (faults[kind] ?? 0), 0));
@@ -42,22 +44,11 @@ export function renderCoverage(
     ),
     isSortable: true,
   });
-  const faults: Chart = {
-    title: 'Faults injected',
-    note: 'The table below shows which faults each load was exposed to.',
-    x: { label: 'faults', includes: [0, 5] },
-    y: { label: 'kind', categories: kinds },
-    series: [
-      {
-        name: 'faults',
-        marks: 'dots',
-        points: countsOf(runs).map((x, y) => ({ x, y, xInterval: [0, x], label: String(x) })),
-      },
-    ],
-  };
+  const total = countsOf(runs).reduce((sum, count) => sum + count, 0);
   return [
-    renderCharts([buildStateChart(runs, names.unit), faults]),
-    kinds.length > 0 ? table : undefined,
+    escapedHtml`<h3>Faults injected: ${total}</h3>`,
+    total === 0 ? undefined : table,
+    renderCharts([buildStateChart(runs, names.unit)]),
   ];
 }
 

@@ -122,9 +122,9 @@ function renderCombinations(
     columns: [
       { title: 'combination' },
       { title: 'runs', isNumeric: true },
-      ...['worst result', 'last run (UTC)', 'latest seeds', 'note'].map((title) => ({ title })),
+      ...['worst result', 'last run (UTC)', 'latest seeds'].map((title) => ({ title })),
     ],
-    rows: cells.map(({ cell, runs, exit, why, lastAt }, i) => [
+    rows: cells.map(({ cell, runs, exit, lastAt }, i) => [
       escapedHtml`<span id="combination-${i + 1}">${cell}</span>`,
       String(runs),
       exit === null ? 'not run' : renderExitCell(exit),
@@ -135,7 +135,6 @@ function renderCombinations(
           ({ seed, directory }) =>
             escapedHtml`<span class="unbroken">${renderLink(seed, linkToRun(folder, directory))}</span> `,
         )}`,
-      why ?? '',
     ]),
     isSortable: true,
   });

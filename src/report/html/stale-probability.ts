@@ -38,22 +38,24 @@ export function chartStaleCurves(
       // The series are spread over the middle of each bin, so that their bars do not coincide.
       const position = 0.3 + (0.4 * (i + 0.5)) / curves.length;
       const drawn = curve.bins.filter(({ reads }) => reads >= PLOTTED_READS_MIN);
-      const points = drawn.map((bin) => toChartPoint(name, bin, position));
+      // Bars on a curve without any stale read would look like a measured probability.
+      const hasBars = curve.bins.some(({ stale }) => stale > 0);
+      const points = drawn.map((bin) => toChartPoint(name, bin, { position, hasBars }));
       return { name, marks: 'line-and-dots', points };
     }),
     isWide: true,
   };
 }
 
-/** @param position - the place of the dot in its bin on the logarithmic axis, from 0 to 1 */
-function toChartPoint(name: string, bin: TimeSinceWriteBin, position: number): ChartPoint {
+/** @param options.position - the place of the dot in its bin on the logarithmic axis, from 0 to 1 */
+function toChartPoint(name: string, bin: TimeSinceWriteBin, { position, hasBars }: { readonly position: number; readonly hasBars: boolean }): ChartPoint {
   const { fromNs, toNs, reads, stale } = bin;
   const { low, high } = wilsonInterval({ count: stale, of: reads });
   const interval = `${formatPercent(low, 1)} to ${formatPercent(high, 1)}`;
   return {
     x: Math.round((fromNs || toNs / 2) ** (1 - position) * toNs ** position),
     y: stale / reads,
-    yInterval: [low, high],
+    ...(hasBars && { yInterval: [low, high] }),
     description: `${name}, ${formatBinRange(bin)}: ${stale} of ${plural(reads, 'read')} stale (${interval})`,
   };
 }
