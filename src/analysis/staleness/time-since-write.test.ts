@@ -35,8 +35,8 @@ test('with a lag that is uniform up to L, a read at time t after a write is stal
   for (const bin of dense) {
     const expected = Math.max(0, 1 - (bin.fromNs + bin.toNs) / 2 / lagNs);
     expect(Math.abs(bin.stale / bin.reads - expected), `${bin.fromNs} ns`).toBeLessThan(0.03);
-    if (bin.fromNs >= lagNs) expect(bin.stale).toBe(0);
   }
+  expect(bins.filter((bin) => bin.fromNs >= lagNs && bin.stale > 0)).toEqual([]);
 });
 
 test('each node has its own curve, and a node without lag has no stale read', () => {

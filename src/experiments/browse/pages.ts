@@ -93,7 +93,9 @@ function renderResults(kind: ResultKind, results: readonly ListedResult[]): read
         return [
           escapedHtml`<span class="unbroken">${renderLink(startedAt === null ? 'unknown' : formatUtcMinute(startedAt), href)}</span>`,
           // A measurement of stale reads that succeeded is no verdict on the store.
-          kind.name === 'stale-reads' && exit === EXIT.pass ? 'measured' : renderExitCell(exit, meaning),
+          kind.name === 'stale-reads' && exit === EXIT.pass
+            ? 'measured'
+            : renderExitCell(exit, meaning),
           escapedHtml`<span class="summary">${summary}</span>`,
           escapedHtml`<span class="unbroken fact">${nameOfResult(directory)}</span>`,
         ];

@@ -90,7 +90,7 @@ function numberColumn(
 const RUN_COLUMNS: readonly RunColumn[] = [
   { title: 'verdict', cell: renderVerdictCell },
   { title: 'exit', cell: ({ exit, meaning }) => unbroken(`${exit ?? ''} ${meaning}`.trim()) },
-  { title: 'workload', cell: ({ workload }) => unbroken(`${workload ?? '?'}`) },
+  { title: 'workload', cell: ({ workload }) => unbroken(workload ?? '?') },
   {
     title: 'target',
     cell: ({ target, nodes, plantedBug }) =>

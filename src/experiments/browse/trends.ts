@@ -85,7 +85,7 @@ export async function readTrendBenchmark(directory: string): Promise<TrendBenchm
     return {
       directory,
       startedAt: new Date(startMs ?? manifest.startedAt).toISOString(),
-      commit: json.commit ? String(json.commit) : null,
+      commit: typeof json.commit === 'string' && json.commit !== '' ? json.commit : null,
       setup: describeSetup(manifest),
       groups: groupMeasurements(json),
     };

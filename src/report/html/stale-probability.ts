@@ -48,7 +48,11 @@ export function chartStaleCurves(
 }
 
 /** @param options.position - the place of the dot in its bin on the logarithmic axis, from 0 to 1 */
-function toChartPoint(name: string, bin: TimeSinceWriteBin, { position, hasBars }: { readonly position: number; readonly hasBars: boolean }): ChartPoint {
+function toChartPoint(
+  name: string,
+  bin: TimeSinceWriteBin,
+  { position, hasBars }: { readonly position: number; readonly hasBars: boolean },
+): ChartPoint {
   const { fromNs, toNs, reads, stale } = bin;
   const { low, high } = wilsonInterval({ count: stale, of: reads });
   const interval = `${formatPercent(low, 1)} to ${formatPercent(high, 1)}`;
