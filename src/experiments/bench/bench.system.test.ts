@@ -56,7 +56,9 @@ test('gong bench measures a custom target, and ls, report and check accept its r
   expect(JSON.parse(listed.stdout).runs).toMatchObject([
     { workload: 'bench-canaries', exit: 0, okPerSecond },
   ]);
-  expect(written('summary.md')).toContain(` ${okPerSecond.toFixed(0)} `);
+  const headline = `${okPerSecond.toFixed(0)} operations/s at p99 `;
+  expect(written('summary.md')).toContain(`# Gong: ${headline}`);
+  expect(written('bench.html')).toContain(headline);
   expect(written('histograms/cas-connections-2.hgrm')).toMatch(
     new RegExp(`Total count += +${figures[1].succeeded}]`),
   );
@@ -80,7 +82,10 @@ test('a broken threshold exits 3 after all repetitions, and gong compare reads t
   expect(written('junit.xml')).toMatch(/<failure [^>]*threshold/);
   expect(JSON.parse(written('repetitions/1/verdict.json')).valid).toBe(true);
   expect(JSON.parse((await gong('ls', '--results-dir', results, '--json')).stdout).total).toBe(1);
-  const compared = await gong('compare', path.join(latest, 'repetitions/1'), latest, '--json');
+  const directories = [path.join(latest, 'repetitions/1'), latest];
+  const compared = await gong('compare', ...directories, '--json', '--results-dir', results);
+  const page = path.join(JSON.parse(compared.stdout).directory, 'comparison.html');
+  expect(readFileSync(page, 'utf8')).toContain('throughput (ycsb-f, connections 2)');
   expect(JSON.parse(compared.stdout)).toMatchObject({
     exit: 2,
     primary: { metric: 'rate: ycsb-f, connections 2', answer: 'cannot tell' },

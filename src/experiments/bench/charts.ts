@@ -19,22 +19,26 @@ const SERIES_COUNT_MAX = 8;
 const THROUGHPUT_AXIS: ChartAxis = { label: 'operations/s', includes: [0] };
 const LATENCY_AXIS = { unit: 'nanoseconds', isLogarithmic: true } as const;
 
-export function buildThroughputChart(bench: BenchMeasurements): Chart {
+/** Returns no chart for a single load, which the headline already states. */
+export function buildThroughputCharts(bench: BenchMeasurements): readonly Chart[] {
   const groups = groupMeasurements(bench);
-  return {
-    title: 'Throughput against connections',
-    note:
-      bench.knees.length > 0
-        ? 'The highest rate that met the latency bound.'
-        : 'Successful operations only.',
-    x: connectionsAxis(groups),
-    y: THROUGHPUT_AXIS,
-    series: groupByOperation(groups).map(([name, loads]) => ({
-      name,
-      marks: 'line-and-dots',
-      points: plotAgainstConnections(loads, ({ perSecond }) => perSecond, formatRate),
-    })),
-  };
+  if (groups.length < 2) return [];
+  const series = groupByOperation(groups).map(([name, loads]): ChartSeries => ({
+    name,
+    marks: 'line-and-dots',
+    points: plotAgainstConnections(loads, ({ perSecond }) => perSecond, formatRate),
+  }));
+  const points = series.flatMap((one) => one.points);
+  const highest = Math.max(...points.map(({ y }) => y));
+  // On a linear axis, one wide interval would flatten all lines.
+  const isLogarithmic = points.some(({ yInterval }) => (yInterval?.[1] ?? 0) > 2 * highest);
+  const meaning =
+    bench.knees.length > 0
+      ? 'The highest rate that met the latency bound'
+      : 'Successful operations';
+  const note = `${meaning}${isLogarithmic ? ', on a logarithmic scale' : ''}.`;
+  const axes = { x: connectionsAxis(groups), y: { ...THROUGHPUT_AXIS, isLogarithmic } };
+  return [{ title: 'Throughput against connections', note, isWide: true, ...axes, series }];
 }
 
 /** Returns a chart for the median and one for the tail: p99, or the quantile of the knee's bound. */
@@ -42,7 +46,7 @@ export function buildLatencyCharts({ figures, knees }: BenchMeasurements): reado
   const isSearch = knees.length > 0;
   // Without the knees, each rate of a search is a load of its own.
   const loads = groupMeasurements({ figures, knees: [] }).toSorted(
-    (a, b) => a.connections - b.connections || askedRateOf(a) - askedRateOf(b),
+    (a, b) => a.connections - b.connections || requestedRateOf(a) - requestedRateOf(b),
   );
   const lines = Map.groupBy(loads, (one) => (isSearch ? nameSearch(one) : one.operation));
   const bound = knees[0] && parseBound(knees[0].bound);
@@ -81,14 +85,17 @@ function plotLatency(
   const x = estimateOverRepetitions(load, ({ perSecond }) => perSecond);
   const y = estimateOverRepetitions(load, ({ latency }) => latency[`${quantile}Ns`]);
   if (x === null || y === null) return [];
-  const [xInterval, yInterval] = [intervalOf(x), intervalOf(y)];
+  const yInterval = intervalOf(y);
   return [
     {
       x: x.value,
       y: y.value,
-      ...(xInterval && { xInterval }),
+
       ...(yInterval && { yInterval }),
-      ...(askedRateOf(load) === kneePerSecond && { label: `knee: ${kneePerSecond}/s` }),
+      ...(requestedRateOf(load) === kneePerSecond && {
+        label: `knee: ${kneePerSecond}/s`,
+        tone: 'good',
+      }),
       description: `${load.name}: ${formatRate(x.value)}, ${quantile} ${formatDuration(y.value)}`,
     },
   ];
@@ -179,11 +186,12 @@ export function buildCpuCharts(bench: BenchMeasurements): readonly Chart[] {
       .map(([name, valueOf]): ChartSeries => ({
         name,
         marks: 'line-and-dots',
+        // The intervals of four lines would overlap, and may exceed the cores of the machine.
         points: plotAgainstConnections(
           loads,
           valueOf,
           (cores) => `${name} ${cores.toFixed(2)} cores`,
-        ),
+        ).map(omitInterval),
       }))
       .filter(({ points }) => points.length > 0);
     // A single series has no legend.
@@ -267,7 +275,7 @@ function nameSearch({
   return `${operation}, connections ${connections}`;
 }
 
-function askedRateOf({ repetitions }: MeasurementGroup): number {
+function requestedRateOf({ repetitions }: MeasurementGroup): number {
   return repetitions[0]?.askedPerSecond ?? 0;
 }
 
@@ -277,4 +285,9 @@ function intervalOf({ low, high }: Estimate): readonly [number, number] | undefi
 
 function formatRate(perSecond: number): string {
   return `${perSecond.toFixed(0)}/s`;
+}
+
+function omitInterval(point: ChartPoint): ChartPoint {
+  const { yInterval: _, ...rest } = point;
+  return rest;
 }

@@ -31,7 +31,7 @@ import {
   buildCpuCharts,
   buildLatencyCharts,
   buildSpectrumCharts,
-  buildThroughputChart,
+  buildThroughputCharts,
   buildTimeSeriesCharts,
 } from './charts.ts';
 import { type BenchJson, readBenchJson, unreadableBenchError } from './document.ts';
@@ -61,7 +61,7 @@ export function renderBenchPage(json: BenchJson, paths: RunPaths): Promise<strin
 
 function buildBenchPage(json: BenchJson, paths: RunPaths): ResultPage {
   const isViolated = json.verdict?.valid === false;
-  const [tail, median] = buildLatencyCharts(json);
+
   return {
     headline: isViolated
       ? 'No result: the store violated linearizability under this load'
@@ -78,11 +78,7 @@ function buildBenchPage(json: BenchJson, paths: RunPaths): ResultPage {
       {
         id: 'throughput',
         title: 'Throughput and latency',
-        content: [
-          renderCharts(
-            [buildThroughputChart(json), tail, median].filter((one) => one !== undefined),
-          ),
-        ],
+        content: [renderCharts([...buildThroughputCharts(json), ...buildLatencyCharts(json)])],
       },
       {
         id: 'percentiles',
@@ -95,7 +91,11 @@ function buildBenchPage(json: BenchJson, paths: RunPaths): ResultPage {
         content: renderChartsFolded(buildTimeSeriesCharts(json)),
       },
       { id: 'cpu', title: 'CPU', content: renderChartsFolded(buildCpuCharts(json)) },
-      { id: 'measurements', title: 'Measurements', content: [...renderMeasurements(json), renderFiles(paths)] },
+      {
+        id: 'measurements',
+        title: 'Measurements',
+        content: [...renderMeasurements(json), renderFiles(paths)],
+      },
     ],
   };
 }
@@ -172,7 +172,7 @@ function renderSummary(json: BenchJson): readonly Markup[] {
   return [
     renderFigures('Summary', buildBenchSummaryTable(summaries), true),
     isRepeated
-      ? escapedHtml`<p class="fact">${describeRepetitions(summaries)}. The charts show intervals as bars.</p>`
+      ? escapedHtml`<p class="fact">${describeRepetitions(summaries)}. Bars in the charts are the same intervals.</p>`
       : undefined,
     notes.length > OPEN_NOTE_COUNT_MAX
       ? renderFolded(`${notes.length} notes on limits and errors`, [list])

@@ -78,7 +78,16 @@ test('gong compare reads stored runs, and one run per variant is inconclusive', 
   cpSync(run.paths.root, `${monday}/1`, { recursive: true });
   cpSync(run.paths.root, `${tuesday}/1`, { recursive: true });
   const file = path.join(results, 'new-folder/answer.md');
-  const same = await gong(monday ?? '', tuesday ?? '', '--markdown', file);
+  const same = await gong(
+    monday ?? '',
+    tuesday ?? '',
+    '--markdown',
+    file,
+    '--results-dir',
+    results,
+  );
+  const page = /^page: (.+)$/m.exec(same.stderr)?.[1] ?? '';
+  expect(readFileSync(page, 'utf8')).toContain('tuesday against monday');
   expect(same.stdout).toMatch(
     /^tuesday against monday: cannot tell from median latency: too few pairs; estimate equal$/m,
   );
@@ -87,7 +96,10 @@ test('gong compare reads stored runs, and one run per variant is inconclusive', 
   expect(readFileSync(file, 'utf8')).toContain('| median latency');
   // This run uses stale reads, so its stale read is not a violation.
   cpSync(broken.paths.root, `${tuesday}/2`, { recursive: true });
-  const { exit, stdout } = await gong(monday ?? '', tuesday ?? '', '--json');
+  // A results directory that cannot be written does not fail the comparison.
+  const unwritable = ['--results-dir', file];
+  const { exit, stdout, stderr } = await gong(monday ?? '', tuesday ?? '', '--json', ...unwritable);
+  expect(stderr).toContain('warning: comparison.html was not written');
   expect(exit).toBe(2);
   expect(JSON.parse(stdout)).toMatchObject({
     schema: 1,

@@ -53,8 +53,14 @@ export function renderComparisonPage(
   const metrics = compared.map(toShownMetric);
   const distributions = metrics.map((metric) => buildDistributionChart(metric, set, 'variant'));
   const violations = variants.map((one) => `${one.name}: ${describeViolationCounts(one)}`);
+  const subject = `${names[1]} against ${names[0]}`;
+  const answer = sentence.replace(`${subject}: `, '');
   return renderResultPage({
-    headline: sentence,
+    headline: answer.replace(
+      /^(?:better|worse|no difference|cannot tell)/,
+      (verdict) => verdict.charAt(0).toUpperCase() + verdict.slice(1),
+    ),
+    summary: subject,
     tone: toneOfExit(exit),
     facts: [
       `Comparison by ${primary.title}: ${variants.map(({ name, runs }) => `${runs} × ${name}`).join(', ')}${method === undefined ? '' : `; ${method}`}`,
@@ -96,7 +102,7 @@ function renderMedians(
     columns: [
       { title: 'median of runs' },
       ...variants.map(({ name }) => ({ title: name, isNumeric: true })),
-      { title: 'difference' },
+      { title: 'difference', isNumeric: true },
     ],
     rows: [
       ...compared.map((one) => [

@@ -57,11 +57,12 @@ export function renderSweepPage(sweep: FinishedSweep, directory: string): Promis
     linkTo: createRunLinker({ writtenAt, directory }),
   };
   return renderResultPage({
-    headline: describeHeadline(sweep),
+    headline: `Sweep of ${plural(combinations.length, 'combination')}${outcome.exit === EXIT.pass ? '' : `: ${exitCodeName(outcome.exit)}`}`,
+    summary: describeWinner(result),
     tone: toneOfExit(outcome.exit),
     facts: [
       `${done} of ${plural(cells, 'run')}${shard ? ` of shard ${shard.index}/${shard.count}` : ''} on ${machine}; exit ${outcome.exit} (${exitCodeName(outcome.exit)})`,
-      `Options of every run: ${words.map(shellQuote).join(' ')}`,
+      `Options of every run: ${omitOverriddenDefaults(words).map(shellQuote).join(' ')}`,
     ],
     sections: [
       {
@@ -88,17 +89,21 @@ export function renderSweepPage(sweep: FinishedSweep, directory: string): Promis
   });
 }
 
-function describeHeadline({ result, outcome }: FinishedSweep): string {
-  const { combinations, metrics } = result;
-  const subject = `Sweep of ${plural(combinations.length, 'combination')}`;
-  if (outcome.exit !== EXIT.pass) return `${subject}: ${exitCodeName(outcome.exit)}`;
-  const winners = combinations.filter(({ isWinner }) => isWinner);
-  const [winner] = winners;
-  const metric = metrics[0] === undefined ? '' : ` in ${metrics[0].title}`;
-  if (winner === undefined) return `${subject}: no significant winner${metric}`;
-  return winners.length === 1
-    ? `${subject}: ${winner.name} wins${metric}`
-    : `${subject}: ${winners.length} loads have a winner${metric}`;
+function describeWinner({ combinations, metrics: [deciding] }: SweepResult): Markup {
+  if (deciding === undefined) return undefined;
+  const winners = combinations.filter(({ isWinner }) => isWinner).map(({ name }) => name);
+  return winners.length === 0
+    ? `No combination is significantly better than its rivals in ${deciding.title}.`
+    : `Significantly better than all rivals in ${deciding.title}: ${winners.join('; ')}`;
+}
+
+/** The arguments begin with the defaults of a sweep, which the user's options may repeat. */
+function omitOverriddenDefaults(words: readonly string[]): readonly string[] {
+  const isOverridden = (i: number): boolean =>
+    ['--duration', '--rate'].some((flag) => words[i] === flag && words.includes(flag, i + 1));
+  return words.filter(
+    (word, i) => word !== '--no-html' && !isOverridden(i) && !isOverridden(i - 1),
+  );
 }
 
 function renderCombinations(result: SweepResult, { front }: TradeOff): Markup {

@@ -121,7 +121,7 @@ function plotCombination(
       x,
       y,
       description: `${number} ${one.name}: ${figures.join(', ')}`,
-      ...(isLabelled && { label: number }),
+      ...(isLabelled && { label: one.disqualified === null ? number : `${number} disqualified` }),
     },
   ];
 }

@@ -46,7 +46,8 @@ export const compare: Scenario = {
     const folders = ['0ms', '50ms'].map((value) =>
       path.join(directory, `raft.batchDelay_${value}`),
     );
-    const again = await gong(['compare', ...folders, '--metric', 'p50(write)', '--json'], { id });
+    const options = ['--metric', 'p50(write)', '--json', '--results-dir', results.path];
+    const again = await gong(['compare', ...folders, ...options], { id });
     must(again.stdout !== '', again.stderr);
     const { primary } = JSON.parse(again.stdout) as ComparisonDocument;
     must(

@@ -1,0 +1,67 @@
+import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { readCharts, readTable } from '../../dev/testing/page-content.ts';
+import { decideComparisonOutcome } from './compare.ts';
+import { buildComparisonDocument } from './document.ts';
+import { renderComparisonPage, renderStoredComparisonPage } from './page.ts';
+import { sampleComparison } from './testing/sample-comparison.ts';
+import { formatComparisonText } from './text.ts';
+
+const MARKUP = '"><img src=x>';
+const WRITTEN_AT = 'results/compare/sample';
+const result = sampleComparison({
+  times: 0.8,
+  pairs: 20,
+  names: ['old', MARKUP],
+  change: ({ values, variant, pair }) => ({
+    values: { ...values, elections: 0 },
+    directory: `${WRITTEN_AT}/${variant}/#${pair}`,
+  }),
+});
+const outcome = decideComparisonOutcome(result, []);
+const document = buildComparisonDocument(result, { directory: WRITTEN_AT, outcome });
+
+test('the comparison page has the numbers of the JSON and the terminal, and no metric that is always 0', async () => {
+  const page = await renderComparisonPage(document, 'absent');
+  const terminal = formatComparisonText(result, outcome).split('\n').slice(1, 3);
+  expect(readTable(page, 'Medians and differences')).toEqual(
+    terminal.map((line) => line.trim().split(/ {2,}/)),
+  );
+  const [difference, distribution, ...rest] = readCharts(page).values();
+  const { ratio, low, high, medians } = document.primary;
+  const [x, ...xInterval] = [ratio, low, high].map((one) => Number(one) - 1);
+  expect(difference?.series[0]?.points).toMatchObject([{ x, xInterval, tone: 'good' }]);
+  expect(difference?.guides).toContainEqual({ axis: 'x', from: -0.05, to: 0.05 });
+  expect(distribution?.series.map(({ points }) => points.map((point) => point.x))).toEqual([
+    document.runs.map(({ values }) => values['p50']),
+    medians,
+  ]);
+  expect(rest).toEqual([]);
+  expect(page).not.toContain('<img src=x');
+});
+
+test('a comparison that has moved links to the pages or directories of the runs that still exist', async () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'gong-page-'));
+  for (const file of ['0/#1/manifest.json', '0/#2/manifest.json', '0/#2/report.html']) {
+    mkdirSync(join(directory.path, file, '..'), { recursive: true });
+    writeFileSync(join(directory.path, file), '');
+  }
+  writeFileSync(join(directory.path, 'comparison.json'), JSON.stringify(document));
+  const page = await renderStoredComparisonPage(directory.path);
+  expect(page.match(/(?<=<a href=")[^#"]+/g)).toEqual(['0/%231/', '0/%232/report.html']);
+  expect(page).toBe(await renderComparisonPage(document, directory.path));
+});
+
+test.for([
+  ['missing', undefined],
+  ['truncated', '{"schema":'],
+  ['damaged', JSON.stringify({ ...document, runs: [null] })],
+])('a %s comparison.json is a usage error', async ([, text]) => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'gong-page-'));
+  if (text !== undefined) writeFileSync(join(directory.path, 'comparison.json'), text);
+  await expect(renderStoredComparisonPage(directory.path)).rejects.toMatchObject({
+    code: 'GONG-E354',
+  });
+});
