@@ -97,7 +97,18 @@ export async function createComparisonDir(
   return { root, folders };
 }
 
-async function createUniqueDirectory({
+/** Like `createComparisonDir`, for a comparison of stored runs, which has no runs of its own. */
+export function createStoredComparisonDir(resultsDir: string, startedAt: Date): Promise<string> {
+  return createUniqueDirectory({
+    resultsDir,
+    startedAt,
+    seed: 'stored',
+    suite: COMPARE_SUITE_NAME,
+  });
+}
+
+/** Creates `results/<suite>/<utc>-<seed>/` without changing `results/latest`. Throws GONG-E041. */
+export async function createUniqueDirectory({
   resultsDir,
   suite,
   seed,

@@ -20,6 +20,7 @@ export interface ResultPage {
 }
 
 export interface PageSection {
+  /** Not `data`, which the script of the page takes for the data of a run. */
   readonly id: string;
   readonly title: string;
   readonly content: readonly Markup[];
@@ -101,6 +102,17 @@ export function renderCharts(charts: readonly Chart[]): SafeHtml | undefined {
 </figure>`,
     );
   return figures.length === 0 ? undefined : escapedHtml`<div class="charts">${figures}</div>`;
+}
+
+/** Like `renderCharts`, but folds the charts after the first `openCount`. */
+export function renderChartsFolded(charts: readonly Chart[], openCount = 4): readonly Markup[] {
+  const drawn = charts.filter(({ series }) => series.some(({ points }) => points.length > 0));
+  const rest = drawn.slice(openCount);
+  if (rest.length < 2) return [renderCharts(drawn)];
+  return [
+    renderCharts(drawn.slice(0, openCount)),
+    renderFolded(`${rest.length} more charts`, [renderCharts(rest)]),
+  ];
 }
 
 export interface TableColumn {
