@@ -15,6 +15,7 @@ function stale(name: string, lines: readonly string[], ...args: readonly string[
   const file = path.join(directory, name);
   writeFileSync(file, `${lines.join('\n')}\n`);
   const { status, stdout } = spawnSync(process.execPath, [GONG, 'stale', file, ...args], {
+    cwd: directory,
     encoding: 'utf8',
     // Only a hang reaches this limit.
     timeout: 240_000,

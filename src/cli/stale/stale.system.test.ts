@@ -2,15 +2,19 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { expect, test } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
 import { createSampleRunDirectory } from '../../report/testing/sample-run.ts';
 import type { ReadModeResult } from '../../experiments/stale/read-modes.ts';
 import { runWithCapturedOutput } from '../../dev/testing/captured.ts';
 
 const GONG_BIN = path.join(import.meta.dirname, '../gong.mjs');
+/** `gong stale` writes its pages below the working directory. */
+const cwd = mkdtempSync(path.join(tmpdir(), 'gong-stale-'));
+afterAll(() => rmSync(cwd, { recursive: true }));
 
 function gong(...args: readonly string[]) {
   const { status, stdout, stderr } = spawnSync(process.execPath, [GONG_BIN, ...args], {
+    cwd,
     encoding: 'utf8',
   });
   return { status, stdout, stderr };
