@@ -84,6 +84,8 @@ interface CliRunHooks extends RunHooks {
   readonly perform?: PerformRunFunction;
 }
 
+const FULL_RESULT_HELP = 'print all measurements and evidence, and the stack traces of errors';
+
 /** The commands that run their clients in this process. The others start `gong run`. */
 const IN_PROCESS_COMMANDS = new Set(['run', 'bench', 'compare', 'sweep', 'stale']);
 
@@ -311,7 +313,7 @@ function addRunCommand(program: Command): Command {
       DEFAULT_RUN_FLAGS.suite,
     )
     .option('--json', JSON_HELP)
-    .option('--verbose', 'print all measurements and evidence, and the stack traces of errors');
+    .option('--verbose', FULL_RESULT_HELP);
 }
 
 function addSimCommand({ program, setExit }: CommandContext): void {
@@ -373,8 +375,9 @@ function addStoredRunCommands({ program, setExit }: CommandContext): void {
     .argument('<dir>', 'directory of a result, such as results/latest; with --site, of all results')
     .option('--site <dir>', 'write the pages of gong serve to this directory as static files')
     .option('--no-html', 'do not write HTML pages')
+    .addOption(createOpenOption())
     .option('--json', JSON_HELP)
-    .option('--verbose', VERBOSE_HELP)
+    .option('--verbose', FULL_RESULT_HELP)
     .action(async (directory: string, flags: ReportFlags) => {
       const { runReportCommand } = await import('./report.ts');
       setExit(await runReportCommand(directory, flags));
@@ -384,6 +387,7 @@ function addStoredRunCommands({ program, setExit }: CommandContext): void {
     .description('serve stored results and their pages to a local browser')
     .option('--results-dir <dir>', 'directory to read results from', 'results')
     .option('--port <n>', 'port to listen on at 127.0.0.1; 0 selects a free port', '4664')
+    .addOption(createOpenOption())
     .option('--verbose', VERBOSE_HELP)
     .action(async (flags: ServeFlags) => {
       const { runServeCommand } = await import('./serve.ts');

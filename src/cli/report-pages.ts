@@ -7,6 +7,7 @@ import { usageError } from '../lib/failure-message.ts';
 import { escapeToOneLine } from '../lib/one-line.ts';
 import { plural } from '../lib/text.ts';
 import { isRunDirectory } from '../report/index.ts';
+import { rememberPage } from '../report/open-page.ts';
 import { JSON_SCHEMA_VERSION } from '../report/json.ts';
 
 export interface PageFlags {
@@ -32,6 +33,7 @@ export async function exportSite(
   for (const line of problems) process.stderr.write(`unreadable  ${escapeToOneLine(line)}\n`);
   const document = { schema: JSON_SCHEMA_VERSION, directory: output, files, missing: problems };
   const index = path.join(output, 'index.html');
+  rememberPage(index);
   process.stdout.write(`${flags.json === true ? JSON.stringify(document) : index}\n`);
   process.stderr.write(`wrote ${plural(files.length, 'file')} in ${output}\n`);
   return EXIT.pass;
@@ -47,6 +49,7 @@ export async function reportOtherResult(directory: string, flags: PageFlags): Pr
     throw error;
   };
   const files = flags.html === false ? [] : await rewriteResultPages(directory, rethrow);
+  if (files[0] !== undefined) rememberPage(path.join(directory, files[0]));
   if (flags.json === true) {
     const kind = findKindsWithPage(directory)[0]?.name;
     const document = { schema: JSON_SCHEMA_VERSION, kind, directory, files, missing: [] };

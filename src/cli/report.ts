@@ -48,7 +48,7 @@ export async function runReportCommand(directory: string, flags: ReportFlags): P
   const saved = keepsReports
     ? 'the existing reports were left unchanged'
     : `wrote ${files.join(', ')}`;
-  const page = existsSync(paths.report) ? paths.report : undefined;
+  const page = [paths.benchPage, paths.report].find((file) => existsSync(file));
   if (page !== undefined) rememberPage(page);
   const ending = { page, exit: outcome?.exit, status: `${exit}; ${saved} in ${directory}` };
   for (const line of [...record.missing, ...problems]) process.stderr.write(`missing  ${line}\n`);

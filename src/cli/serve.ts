@@ -1,3 +1,4 @@
+import { openInBrowser } from '../report/open-page.ts';
 import { existsSync } from 'node:fs';
 import { once } from 'node:events';
 import { serveRuns } from '../experiments/browse/server.ts';
@@ -9,10 +10,11 @@ import { installShutdownHandlers } from '../lib/processes/signals.ts';
 export interface ServeFlags {
   readonly resultsDir: string;
   readonly port: string;
+  readonly open?: boolean;
   readonly verbose?: boolean;
 }
 
-export async function runServeCommand({ resultsDir, port }: ServeFlags): Promise<ExitCode> {
+export async function runServeCommand({ resultsDir, port, open }: ServeFlags): Promise<ExitCode> {
   const actualPort = parseIntegerFlag('--port', port, { min: 0, max: 65_535 });
   if (!existsSync(resultsDir)) {
     throw usageError({
@@ -24,7 +26,10 @@ export async function runServeCommand({ resultsDir, port }: ServeFlags): Promise
   }
   await using server = await serveRuns(resultsDir, actualPort);
   using signals = installShutdownHandlers('stopping the server');
-  process.stdout.write(`${server.url}  serving the runs in ${resultsDir}; press Ctrl-C to stop\n`);
+  process.stdout.write(
+    `${server.url}  serving the results in ${resultsDir}; press Ctrl-C to stop\n`,
+  );
+  if (open === true) await openInBrowser(server.url);
   if (!signals.signal.aborted) await once(signals.signal, 'abort');
   return EXIT.pass;
 }

@@ -13,6 +13,7 @@ import {
 import { summarizeCrashes } from './node-exit.ts';
 import { describeFault, describeActiveFaults } from './text/faults.ts';
 import { describeMessageCounts } from './text/messages.ts';
+import { describeDiagnosis, formatDiagnosisCounts } from './text/diagnosis.ts';
 import { describeAnomaly } from './text/anomalies.ts';
 import { formatKnownFailureLines } from './known-failures.ts';
 import { codeBlock, escapeMarkdown, markdownTable } from './markdown.ts';
@@ -57,8 +58,14 @@ export function summaryMarkdown(
   const thresholds = listThresholdResults(record).map(describeThreshold);
   const sections = [
     headlineSection(record),
+    bulletSection(
+      'Diagnosis',
+      (record.outcome?.diagnoses ?? []).map(
+        (one) => `${describeDiagnosis(one)} (${formatDiagnosisCounts(one)})`,
+      ),
+    ),
     bulletSection('Violations by kind', (record.outcome?.anomalies ?? []).map(describeAnomaly)),
-    formatViolationsSection(record),
+    formatViolationsSection(record, measuredReads === undefined),
     bulletSection('Protocol and progress', record.findings.map(describeClusterFinding)),
     crashesSection(record),
     bulletSection('Known failures', formatKnownFailureLines(record), SECTION_ITEMS_MAX),
@@ -113,7 +120,11 @@ function headlineSection(record: LoadedRunDirectory): readonly string[] {
   return lines;
 }
 
-function formatViolationsSection({ verdict }: LoadedRunDirectory): readonly string[] {
+/** @param countsStaleReads - false if another section has that count */
+function formatViolationsSection(
+  { verdict }: LoadedRunDirectory,
+  countsStaleReads: boolean,
+): readonly string[] {
   if (verdict?.transactions !== undefined) {
     const text = formatIsolationResult(verdict.transactions).trimEnd();
     return ['## Isolation', '', ...codeBlock(text.split('\n'))];
@@ -133,7 +144,7 @@ function formatViolationsSection({ verdict }: LoadedRunDirectory): readonly stri
   const more = verdict.keys.invalid - Math.min(LISTED_FAILURES_MAX, verdict.failures.length);
   if (more > 0) lines.push('', `… and ${plural(more, 'more failed key')}.`);
   const { total } = verdict.stale;
-  if (total > 0) lines.push('', `Proven stale reads: ${total}.`);
+  if (countsStaleReads && total > 0) lines.push('', `Proven stale reads: ${total}.`);
   return lines;
 }
 

@@ -62,5 +62,5 @@ export interface Diagnosis {
   /** The `fault` indexes of the faults that were active between the operations. */
   readonly faults: readonly number[];
   /** A frequent cause of the pattern. Unlike the facts, it is not an observation. */
-  readonly usualCause: string | null;
+  readonly typicalCause: string | null;
 }

@@ -1,5 +1,6 @@
 import type { BenchFlags } from '../../experiments/bench/config.ts';
 import {
+  createOpenOption,
   CLIENT_HELP,
   type CommandContext,
   JSON_HELP,
@@ -81,6 +82,7 @@ export function addBenchCommand({ program, argv, setExit }: CommandContext): voi
     .option('--dry-run', 'print the plan without starting anything')
     .option('--results-dir <dir>', 'parent directory of the run directories', 'results')
     .option('--json', JSON_HELP)
+    .addOption(createOpenOption())
     .option('--verbose', 'print more details on standard error')
     .action(async (flags: BenchFlags) => {
       const { runBench } = await import('../../experiments/bench/bench.ts');

@@ -1,4 +1,4 @@
-import type { CommandContext } from '../run-args.ts';
+import { createOpenOption, type CommandContext } from '../run-args.ts';
 import type { NightlyFlags } from './nightly.ts';
 
 export function addNightlyCommand({ program, setExit }: CommandContext): void {
@@ -15,6 +15,7 @@ export function addNightlyCommand({ program, setExit }: CommandContext): void {
     .option('--dry-run', 'list the combinations without running them')
     .option('--results-dir <dir>', 'directory for the results', 'results')
     .option('--json', 'print the result as JSON')
+    .addOption(createOpenOption())
     .option('--verbose', 'print details to standard error')
     .action(async (suite: string | undefined, flags: NightlyFlags) => {
       const { runNightlyCommand } = await import('./nightly.ts');

@@ -48,6 +48,8 @@ import { membership } from './scenarios/membership.ts';
 import { mutants } from './scenarios/mutants.ts';
 import { outside } from './scenarios/outside.ts';
 import { patroni } from './scenarios/patroni.ts';
+import { diagnoses } from './scenarios/diagnoses.ts';
+import { largePage } from './scenarios/large-page.ts';
 import { plantedBugs } from './scenarios/planted-bugs.ts';
 import { plantedIsolation } from './scenarios/planted-isolation.ts';
 import { powerFailure } from './scenarios/power-failure.ts';
@@ -148,6 +150,8 @@ const SCENARIOS: readonly Scenario[] = [
   simulatorReplay,
   simulatorDefects,
   plantedBugs,
+  diagnoses,
+  largePage,
   plantedIsolation,
   simulatorSpeed,
   mutants,

@@ -1,3 +1,4 @@
+import { rememberPage } from '../../report/open-page.ts';
 import { summarizeMeasurements } from '../../analysis/statistics/bench-summary.ts';
 import type { Threshold } from '../../harness/threshold.ts';
 import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
@@ -86,6 +87,7 @@ export async function reportBench(report: BenchReport): Promise<ExitCode> {
   // The errors above already say why this may fail.
   if (last !== exit) await saveBenchResults(paths, final).catch(() => undefined);
   if (isJson) process.stdout.write(`${JSON.stringify(final)}\n`);
+  if (hasPage === true) rememberPage(paths.benchPage);
   const page = hasPage === true ? `page     ${paths.benchPage}\n` : '';
   process.stderr.write(`\n${page}exit ${last} (${final.meaning})   seed ${seed}   ${paths.root}\n`);
   return last;

@@ -1,3 +1,4 @@
+import { rememberPage } from '../../report/open-page.ts';
 import type { MethodFlags } from './method.ts';
 import { access, constants, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -124,6 +125,7 @@ async function runComparison(
       await writeJson(join(root, 'comparison.json'), document);
       await save('comparison.md', formatComparisonMarkdown(result, outcome, command));
       await save('comparison.html', await renderComparisonPage(document, root));
+      rememberPage(join(root, 'comparison.html'));
       await save('junit.xml', outcomeJunit(outcome, { command: 'compare', startedAt }));
       await save('runs.csv', formatRunsCsv(result.names, plan.metrics, result.runs));
     },
@@ -145,6 +147,7 @@ async function reportStoredRuns(result: ComparisonResult, flags: CompareFlags): 
       await writeJson(join(root, 'comparison.json'), document);
       const page = join(root, 'comparison.html');
       await writeAtomically(page, await renderComparisonPage(document, root));
+      rememberPage(page);
       [directory, note] = [root, `page: ${page}\n`];
     }
   } catch (error) {

@@ -1,3 +1,4 @@
+import { rememberPage } from '../../report/open-page.ts';
 import { cp } from 'node:fs/promises';
 import path from 'node:path';
 import { shellQuote } from '../../lib/text.ts';
@@ -77,6 +78,7 @@ export async function saveHunt(result: HuntResult, resultsDir: string): Promise<
   });
   await writeJson(path.join(directory, HUNT_FILE), result);
   const page = path.join(directory, HUNT_PAGE_FILE);
+  rememberPage(page);
   await writeAtomically(page, await renderStoredHuntPage(directory));
   return page;
 }

@@ -1,3 +1,4 @@
+import { rememberPage } from '../../report/open-page.ts';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { NightlyLog } from './log.ts';
@@ -28,6 +29,7 @@ export async function saveNightlyReports(
   await writeAtomically(at('summary.md'), nightlyMarkdown(result));
   await writeAtomically(at('junit.xml'), nightlyJunit(result));
   await writeAtomically(at(PAGE_FILE), await renderNightlyPage(result, log, folder));
+  rememberPage(at(PAGE_FILE));
 }
 
 /** Rewrites the remaining pages of a suite, which may link to results that were just deleted. */

@@ -1,3 +1,4 @@
+import { rememberPage } from '../../report/open-page.ts';
 import path from 'node:path';
 import { formatErrorForTerminal } from '../../lib/failure-message.ts';
 import { UserError } from '../../lib/user-error.ts';
@@ -29,6 +30,7 @@ export async function saveStaleReport(
         : await createUniqueDirectory({ ...location, suite: STALE_REPORTS_DIRECTORY, startedAt });
     await writeJson(path.join(directory, STALE_FILE), report);
     const page = path.join(directory, STALE_PAGE_FILE);
+    rememberPage(page);
     await writeAtomically(page, await renderStoredStalePage(directory));
     process.stderr.write(`page: ${page}\n`);
   } catch (error) {

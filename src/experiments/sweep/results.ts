@@ -1,3 +1,4 @@
+import { rememberPage } from '../../report/open-page.ts';
 import { join } from 'node:path';
 import { shellQuote } from '../../lib/text.ts';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
@@ -87,6 +88,7 @@ export async function writeAndPrintSweepReports(
           root,
         ),
       );
+      rememberPage(join(root, 'sweep.html'));
       await save('junit.xml', outcomeJunit(outcome, { command: 'sweep', startedAt }));
       await appendToJobSummary(join(root, 'sweep.md'));
     },

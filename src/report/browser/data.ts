@@ -1,3 +1,5 @@
+import type { Chart } from './chart-data.ts';
+
 /**
  * The JSON data that `report.html` embeds. Strings are already formatted, and the page inserts them
  * only as text. Times are nanoseconds since the start of the run.
@@ -66,7 +68,7 @@ export interface DiagnosisBox {
   readonly operations: readonly { readonly cells: readonly string[]; readonly line: number }[];
   readonly facts: readonly string[];
   readonly faults: readonly { readonly number: number; readonly text: string }[];
-  readonly usualCause: string | null;
+  readonly typicalCause: string | null;
 }
 
 export interface FindingBox {
@@ -91,6 +93,8 @@ export interface StaleReadsSectionData {
   /** The consistency properties of the whole history, one per line. */
   readonly properties: readonly string[];
   readonly worst: readonly string[];
+  /** The probability of a stale read against the time since the write; null without points. */
+  readonly chart: Chart | null;
 }
 
 export interface SettingsTableRow {

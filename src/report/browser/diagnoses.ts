@@ -37,7 +37,7 @@ function renderEvidence(
   drawn: ReadonlySet<number>,
   command: string | undefined,
 ): HTMLElement {
-  const { explanation, operations, facts, faults, usualCause } = diagnosis;
+  const { explanation, operations, facts, faults, typicalCause } = diagnosis;
   const items = operations.map(({ cells: [time, node, place = '', description], line }) =>
     createHtmlElement(
       'li',
@@ -62,7 +62,9 @@ function renderEvidence(
     ],
     [
       'Usual cause',
-      usualCause === null ? undefined : `Not observed, but typical of this pattern: ${usualCause}.`,
+      typicalCause === null
+        ? undefined
+        : `Not observed, but typical of this pattern: ${typicalCause}.`,
     ],
     ['Replay', command === undefined ? undefined : renderCopyableCommand(command)],
   ];

@@ -16,12 +16,25 @@ export function renderTables({ tables: all }: PageData): readonly HTMLElement[] 
 /** Returns undefined if staleness was not measured. */
 export function renderStaleReads({ staleReads: staleness }: PageData): HTMLElement | undefined {
   if (staleness === null) return undefined;
-  const { headline, table, properties, worst } = staleness;
+  const { headline, table, properties, worst, chart } = staleness;
+  const figure =
+    chart &&
+    createHtmlElement(
+      'figure',
+      { class: 'chart', 'data-chart': JSON.stringify(chart) },
+      createHtmlElement(
+        'figcaption',
+        {},
+        createHtmlElement('h3', {}, chart.title),
+        createHtmlElement('p', { class: 'fact' }, chart.note),
+      ),
+    );
   return createTitledSection(
     'stale',
     'Stale reads',
     createHtmlElement('p', { class: 'sentence' }, headline),
     table === null ? undefined : renderTable(table, table.title),
+    figure ?? undefined,
     renderList(properties),
     worst.length === 0 ? undefined : createHtmlElement('h3', {}, 'Stalest reads'),
     renderList(worst),

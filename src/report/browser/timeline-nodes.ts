@@ -47,6 +47,8 @@ export function drawNodeLanes(
     );
     return [
       ...intervals
+        // The last probe describes the node until the end of the run.
+        .map((one, index) => (index === intervals.length - 1 ? { ...one, endNs: Infinity } : one))
         .filter(({ startNs, endNs }) => startNs <= lastNs && endNs >= firstNs)
         .map((interval) =>
           drawRole(node, interval, [xOf(interval.startNs), xOf(interval.endNs), y]),

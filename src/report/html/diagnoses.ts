@@ -21,6 +21,6 @@ export function buildDiagnosisBoxes(record: LoadedRunDirectory): readonly Diagno
     })),
     facts: diagnosis.facts.map(clean),
     faults: describeDiagnosisFaults(diagnosis, record),
-    usualCause: diagnosis.usualCause,
+    typicalCause: diagnosis.typicalCause,
   }));
 }

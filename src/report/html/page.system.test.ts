@@ -1,4 +1,4 @@
-import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -8,8 +8,12 @@ import type { PageData } from '../browser/data.ts';
 import { isTestDependencyAvailable } from '../../dev/testing/present.ts';
 import { readRunRecord } from '../record.ts';
 import { openBrowser, openPage, type BrowserPageHandle } from '../../dev/testing/browser.ts';
-import { createLargeRun } from '../testing/large-run.ts';
+import { addNodeLogs, createLargeRun } from '../testing/large-run.ts';
 import { type TemporaryRunDirectory, createSampleRunDirectory } from '../testing/sample-run.ts';
+import { auditPage } from '../../dev/testing/page-audit.ts';
+import { openRecordedRun } from '../../dev/testing/recorded-runs.ts';
+import { nodeLogPath } from '../../results/paths.ts';
+import { regenerateReports } from '../write.ts';
 import { reportPage } from './index.ts';
 import { sideBySidePage } from './side-by-side.ts';
 import { propertyTestRuns } from '../../../checker/testing/runs.ts';
@@ -52,7 +56,7 @@ describe.runIf(await isTestDependencyAvailable('chromium'))('report.html in a br
     expect(await page.title()).toBe('LINEARIZABLE: Gong');
     expect(await page.locator('h1').innerText()).toContain('LINEARIZABLE');
     expect(await page.locator('canvas').count()).toBeGreaterThanOrEqual(2);
-    expect(await page.locator('#answers, #violations').count()).toBe(0);
+    expect(await page.locator('#diagnosis, #violations').count()).toBe(0);
     expect(await page.locator('.faults a').innerText()).toContain(
       'partition:leader-minority on n1',
     );
@@ -82,26 +86,59 @@ describe.runIf(await isTestDependencyAvailable('chromium'))('report.html in a br
     expect(problems).toEqual([]);
   });
 
-  test('the page of a failed run names the lost write, the node, the fault and the reproduction command', async () => {
-    using run = await createSampleRunDirectory({ isStale: true });
+  test('the headline, the diagnosis and the timeline show the same operations, with roles and log lines', async () => {
+    using run = await openRecordedRun('stale-leader-read');
+    const time = new Date(Date.parse(run.manifest?.startedAt ?? '') + 4_500).toISOString();
+    mkdirSync(run.paths.logsDir);
+    writeFileSync(nodeLogPath(run.paths, 'n1'), `${time} became leader ${MARKUP}\n`);
     await using opened = await shown(run);
     const { page, problems } = opened;
-    const answers = await page.locator('.answers dd').allInnerTexts();
-    expect(answers).toEqual([
-      expect.stringMatching(/^write of k1 2, by process 0 on n2, line 4, acknowledged at 3\.100 s/),
-      expect.stringMatching(/^n1 served it/),
+    const texts = (selector: string): Promise<string[]> => page.locator(selector).allTextContents();
+    expect(await texts('header .lead')).toEqual([
       expect.stringMatching(
-        /^partition:leader-minority of n1, 2\.000 s to 8\.000 s; n1 was affected/,
+        /^Stale read from a deposed leader: n3 still reported leader of term 1/,
       ),
-      expect.stringMatching(/^Not in this run(.|\n)*--nemesis none/),
-      expect.stringMatching(/--nemesis partition:leader-minority --seed 7/),
     ]);
-    expect(await page.locator('g.culprit').getAttribute('aria-label')).toBe(
-      'read → 1, process 1 on n1 · fault 1 (affected), cannot be linearized',
+    const example =
+      'read of k11 → 9 misses write of k11 17, which had been acknowledged 897 ms earlier';
+    expect(await page.locator('#diagnosis').innerText()).toContain(example);
+    expect(await texts('#violations .sentence')).toEqual([example]);
+    expect(await texts('g.proof > text:first-of-type, g.culprit > text:first-of-type')).toEqual([
+      'cas 8 → 9',
+      'write 17',
+      '✕ read → 9',
+    ]);
+    expect(await texts('.role title')).toEqual(
+      expect.arrayContaining([
+        'n1: leader, term 2, from the probe at 4.449 s',
+        expect.stringMatching(/^n3: leader, term 1/),
+      ]),
     );
-    expect(await page.locator('g.proof').count()).toBeGreaterThan(0);
+    // The processes 10 to 19 continue the ten clients after their timeouts.
+    expect(
+      (await texts('.lanes text')).filter((lane) => !/^(client \d|reader \d|n\d)$/.test(lane)),
+    ).toEqual([]);
+    expect(await texts('.log-mark')).toEqual([`${time} became leader ${MARKUP}`]);
+    await page.locator('#violations summary', { hasText: '1 log line' }).click();
+    await expect
+      .poll(() => texts('#violations .log p'), LONG_TIMEOUT)
+      .toEqual([`4.500 s n1 ${time} became leader ${MARKUP}`]);
+    expect(await page.locator('body').innerText()).not.toMatch(
+      /\d+ (proven )?stale reads|\d+ of \d+ reads/,
+    );
     expect(problems).toEqual([]);
   });
+
+  test.each(['pass', 'redis-split-brain', 'txn-g2-item'])(
+    'the page of the run %s passes the audit',
+    async (name) => {
+      using run = await openRecordedRun(name);
+      await regenerateReports(run, {});
+      expect(await auditPage(browser, pathToFileURL(run.paths.report).href, `run-${name}`)).toEqual(
+        [],
+      );
+    },
+  );
 
   test('the page charts stale reads over time and lists the stalest ones', async () => {
     using run = await createSampleRunDirectory({ isStale: true });
@@ -109,7 +146,7 @@ describe.runIf(await isTestDependencyAvailable('chromium'))('report.html in a br
     const { page, problems } = opened;
     expect(await page.locator('#time').innerText()).toContain('Staleness of reads');
     const staleText = await page.locator('#stale').innerText();
-    expect(staleText).toContain('1 of 1 read (--read-mode stale) was stale, 100.0 %');
+    expect(staleText).toContain('100.0 % of 1 read (--read-mode stale) were stale');
     expect(staleText).toMatch(
       /line 6: read of k1 by process 1 on n1 .* returned 1, overwritten by 2/,
     );
@@ -172,9 +209,10 @@ describe.runIf(await isTestDependencyAvailable('chromium'))('report.html in a br
     expect(statSync(run.paths.report).size).toBeLessThan(2 ** 20);
   });
 
-  test('the operations of a large run are drawn as a density in a file under 10 MB', async () => {
+  test('the operations of a large run are drawn as a density, and its logs sampled, in a file under 5 MB', async () => {
     const operations = propertyTestRuns(1_000_000, 4);
     using run = await createLargeRun(operations);
+    addNodeLogs(run.paths, 100 * operations);
     await using opened = await shown(run);
     const { page, problems } = opened;
     expect(await page.locator('header').innerText()).toContain(
@@ -184,7 +222,7 @@ describe.runIf(await isTestDependencyAvailable('chromium'))('report.html in a br
       'darker cells contain more operations',
     );
     expect(problems).toEqual([]);
-    expect(statSync(run.paths.report).size).toBeLessThan(10e6);
+    expect(statSync(run.paths.report).size).toBeLessThan(5e6);
   });
 
   test('two runs side by side share one time axis', async () => {
@@ -197,6 +235,7 @@ describe.runIf(await isTestDependencyAvailable('chromium'))('report.html in a br
     writeFileSync(first.paths.report, await sideBySidePage(runs));
     await using opened = await openPage(browser, pathToFileURL(first.paths.report).href);
     const { page, problems } = opened;
+    expect(await auditPage(browser, page.url(), 'side-by-side')).toEqual([]);
     expect(await page.locator('h1').allInnerTexts()).toEqual([
       expect.stringContaining('LINEARIZABLE'),
       expect.stringContaining('NOT LINEARIZABLE'),
@@ -248,12 +287,15 @@ test('a run directory of the first release produces a complete page', async () =
   const text = readFileSync(scratch.paths.report, 'utf8');
   const data = JSON.parse(/id="data">(.*)<\/script>/.exec(text)?.[1] ?? '') as PageData;
   expect(data.diagnoses[0]?.title).toBe('Stale read from a follower');
-  expect(data.violations).toHaveLength(6);
-  expect(data.violations[0]?.operations.filter(({ isProof }) => isProof)).toHaveLength(2);
+  expect(data.violations).toHaveLength(data.diagnoses.length + 6);
+  const keys = data.violations.slice(data.diagnoses.length);
+  expect(
+    keys.map(({ operations }) => operations.filter(({ isProof }) => isProof).length),
+  ).toContain(2);
   // The stored verdict gives this write an unknown outcome, but the history records ok.
-  expect(data.violations[0]?.operations.filter(({ isWeak }) => isWeak)).toMatchObject([
-    { text: 'write 6', outcome: 'ok' },
-  ]);
+  expect(
+    keys.flatMap(({ operations }) => operations.filter(({ isWeak }) => isWeak)),
+  ).toContainEqual(expect.objectContaining({ text: 'write 6', outcome: 'ok' }));
   expect(data.charts?.lanes.map(({ node }) => node)).toEqual(['n1', 'n2', 'n3', 'n4', 'n5']);
   expect(data.charts?.faults.length).toBeGreaterThan(0);
   expect(data.charts?.quantiles?.p99Ns.some((ns) => ns !== null)).toBe(true);

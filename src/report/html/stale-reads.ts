@@ -1,6 +1,7 @@
 import type { StaleReadPoints, StaleReadsSectionData } from '../browser/data.ts';
 import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import { formatStalenessReport, deviatesFromSingleCopy } from '../text/stale-reads.ts';
+import { buildStaleProbabilityChart } from './stale-probability.ts';
 import { truncateAndSanitize } from './texts.ts';
 
 /** The maximum number of drawn points. More would only hide each other. */
@@ -12,11 +13,14 @@ export function buildStaleReadsSection(report: StalenessReport): StaleReadsSecti
     isCounted: false,
   });
   const isAny = deviatesFromSingleCopy(report);
+  const chart = buildStaleProbabilityChart(report);
+  const series = chart.series.filter(({ points }) => points.length > 0);
   const table = { title: 'Stale reads by node', header, rows };
   return {
     headline: truncateAndSanitize(headline, 1_000),
     table: isAny && rows.length > 0 ? table : null,
     properties: isAny ? properties.map((line) => truncateAndSanitize(line, 1_000)) : [],
+    chart: isAny && series.length > 0 ? { ...chart, series } : null,
     worst: worst.map((line) => truncateAndSanitize(line, 1_000)),
   };
 }

@@ -1,7 +1,12 @@
-import { appendFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { RunStatistics } from '../../analysis/statistics/run-statistics.ts';
 import { writeJson } from '../../results/atomic-file.ts';
-import { type TemporaryRunDirectory, createSampleRunDirectory } from './sample-run.ts';
+import { nodeLogPath, type RunPaths } from '../../results/paths.ts';
+import {
+  type TemporaryRunDirectory,
+  createSampleRunDirectory,
+  SAMPLE_MANIFEST,
+} from './sample-run.ts';
 
 const LINES_PER_WRITE = 20_000;
 const CLIENT_COUNT = 50;
@@ -36,4 +41,24 @@ export async function createLargeRun(
   }
   await writeJson(run.paths.stats, statistics.snapshot(durationNs + 1e9));
   return run;
+}
+
+/** Adds three probed nodes to a large run, with logs of `bytes` in total that cover its duration. */
+export function addNodeLogs(paths: RunPaths, bytes: number, durationNs = 600e9): void {
+  const nodes = ['n1', 'n2', 'n3'];
+  const probes = Array.from({ length: durationNs / 200e6 }, (_, i) =>
+    nodes.map((node) => {
+      const status = { role: node === 'n1' ? 'leader' : 'follower', term: 1, pid: null };
+      return `${JSON.stringify({ time: i * 200e6, type: 'status', node, ...status })}\n`;
+    }),
+  );
+  writeFileSync(paths.cluster, probes.flat().join('') + readFileSync(paths.cluster, 'utf8'));
+  mkdirSync(paths.logsDir, { recursive: true });
+  const message = `<b>request</b> ${'handled '.repeat(45)}\n`;
+  const count = Math.ceil(bytes / nodes.length / (message.length + 25));
+  const startMs = Date.parse(SAMPLE_MANIFEST.startedAt);
+  const timeOf = (i: number): string =>
+    new Date(startMs + (i * durationNs) / 1e6 / count).toISOString();
+  const log = Array.from({ length: count }, (_, i) => `${timeOf(i)} ${message}`).join('');
+  for (const node of nodes) writeFileSync(nodeLogPath(paths, node), log);
 }

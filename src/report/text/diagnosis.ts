@@ -53,7 +53,7 @@ export function formatOperationCells(operation: DiagnosedOperation): readonly st
 
 /** Explains one diagnosis: the summary, the counterexample, the other facts and the active faults. */
 export function explainDiagnosis(diagnosis: Diagnosis, run: RunResults): readonly SummaryLine[] {
-  const { usualCause } = diagnosis;
+  const { typicalCause } = diagnosis;
   const faults = describeDiagnosisFaults(diagnosis, run).map(({ text }) => text);
   const hadFaults = run.faults.some(({ outcome }) => outcome === 'injected');
   const [fault = hadFaults ? 'none was active' : 'none', ...others] = limitLines(
@@ -69,7 +69,7 @@ export function explainDiagnosis(diagnosis: Diagnosis, run: RunResults): readonl
       4,
       listFurtherFacts(diagnosis).map((fact) => `  ${fact}`),
     ),
-    ...withPriority(3, usualCause === null ? [] : [`  usual cause: ${usualCause}`]),
+    ...withPriority(3, typicalCause === null ? [] : [`  usual cause: ${typicalCause}`]),
     ...withPriority(1, labelLines('violations', formatDiagnosisCounts(diagnosis))),
     ...(isTimed ? labelLines('fault', fault, ...others) : []).map((text, i) => ({
       text,

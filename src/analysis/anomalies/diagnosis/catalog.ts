@@ -11,88 +11,93 @@ const CATCH_UP_CAUSE =
 export const DIAGNOSIS_TEXTS: Readonly<
   Record<
     Exclude<DiagnosisName, 'isolation-anomaly' | 'undiagnosed'>,
-    { readonly title: string; readonly usualCause: string }
+    { readonly title: string; readonly typicalCause: string }
   >
 > = {
   'deposed-leader-read': {
     title: 'Stale read from a deposed leader',
-    usualCause:
+    typicalCause:
       'the leader serves reads without confirming its leadership with a majority, or its lease lasts too long (Raft §8)',
   },
   'new-leader-read': {
     title: 'Stale read from a new leader',
-    usualCause:
+    typicalCause:
       'the leader serves reads before it has committed an entry of its own term (Raft §8)',
   },
   'leader-read': {
     title: 'Stale read from the leader',
-    usualCause:
+    typicalCause:
       'a cache serves the read, or the leader responds before it has applied the write (Raft §8)',
   },
   'follower-read': {
     title: 'Stale read from a follower',
-    usualCause:
+    typicalCause:
       "the follower serves reads without waiting for the leader's commit index (Raft §8, thesis §6.4)",
   },
   'candidate-read': {
     title: 'Stale read from a node without a leader',
-    usualCause: 'the node serves reads from its own copy during an election (Raft §8, thesis §6.4)',
+    typicalCause:
+      'the node serves reads from its own copy during an election (Raft §8, thesis §6.4)',
   },
   'restarted-node-read': {
     title: 'Stale read from a restarted node that had not caught up',
-    usualCause: CATCH_UP_CAUSE,
+    typicalCause: CATCH_UP_CAUSE,
   },
   'new-node-read': {
     title: 'Stale read from a new node that had not caught up',
-    usualCause: CATCH_UP_CAUSE,
+    typicalCause: CATCH_UP_CAUSE,
   },
   'skipped-write': {
     title: 'Read that skips an acknowledged write',
-    usualCause:
+    typicalCause:
       "the replicas applied different logs, for example after a follower kept entries that conflict with the leader's (Raft §5.3)",
   },
   'lost-in-failover': {
     title: 'Acknowledged writes lost in a failover',
-    usualCause: FAILOVER_CAUSE,
+    typicalCause: FAILOVER_CAUSE,
   },
-  'lost-in-restart': { title: 'Acknowledged writes lost in a restart', usualCause: RESTART_CAUSE },
+  'lost-in-restart': {
+    title: 'Acknowledged writes lost in a restart',
+    typicalCause: RESTART_CAUSE,
+  },
   'missing-after-failover': {
     title: 'Acknowledged write missing after a failover',
-    usualCause: FAILOVER_CAUSE,
+    typicalCause: FAILOVER_CAUSE,
   },
   'missing-after-restart': {
     title: 'Acknowledged write missing after a restart',
-    usualCause: RESTART_CAUSE,
+    typicalCause: RESTART_CAUSE,
   },
   'two-leaders': {
     title: 'Two leaders accepted writes',
-    usualCause: 'a leader acknowledges writes without a majority (Raft §5.2, §5.3)',
+    typicalCause: 'a leader acknowledges writes without a majority (Raft §5.2, §5.3)',
   },
   'applied-twice': {
     title: 'Write applied twice',
-    usualCause:
+    typicalCause:
       'a client or a forwarding node repeats a request, and no session detects it (Raft §8)',
   },
   'delivered-twice': {
     title: 'Element delivered twice',
-    usualCause: 'an enqueue was applied twice, or a dequeue was lost (Raft §8)',
+    typicalCause: 'an enqueue was applied twice, or a dequeue was lost (Raft §8)',
   },
   'failed-write-applied': {
     title: 'Failed write took effect',
-    usualCause:
+    typicalCause:
       'the store or the client reports an unknown outcome as a failure, or reports the result of a retry (Raft §8)',
   },
   'value-never-written': {
     title: 'Value that no client wrote',
-    usualCause: 'data is corrupt, the client decodes it wrongly, or another writer uses the key',
+    typicalCause: 'data is corrupt, the client decodes it wrongly, or another writer uses the key',
   },
   'two-lock-holders': {
     title: 'Two lock holders',
-    usualCause: 'the store loses a grant, or does not check the holder when it grants or releases',
+    typicalCause:
+      'the store loses a grant, or does not check the holder when it grants or releases',
   },
   'repeated-token': {
     title: 'Fencing token issued twice',
-    usualCause: 'the token counter is not part of the durable, replicated state',
+    typicalCause: 'the token counter is not part of the durable, replicated state',
   },
 };
 

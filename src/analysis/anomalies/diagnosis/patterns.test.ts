@@ -1,0 +1,146 @@
+import { expect, test } from 'vitest';
+import type { Operation } from '../../../../checker/index.ts';
+import type { ClusterEvent } from '../../../results/cluster-log.ts';
+import { ClusterTimeline } from './cluster-timeline.ts';
+import { type ObservedViolation, PatternMatcher } from './patterns.ts';
+
+/** Builds the probes of a node, five per second, from the times at which its status changes. */
+function probes(
+  node: string,
+  ...changes: [seconds: number, role: string | null, term?: number][]
+): ClusterEvent[] {
+  return Array.from({ length: 100 }, (_, i) => i / 5).flatMap((seconds) => {
+    const [, role = null, term = 0] = changes.findLast(([from]) => from <= seconds) ?? [];
+    const unknown = { leader: null, commitIndex: null, lastApplied: null, pid: null };
+    return role === null
+      ? []
+      : { time: Math.round(seconds * 1e9), type: 'status', node, role, term, ...unknown };
+  });
+}
+
+function fault(
+  kind: string,
+  victims: string[],
+  from: number,
+  to: number,
+  more: object = {},
+): ClusterEvent {
+  const processes = victims.map((node) => ({
+    node,
+    pidBefore: 1,
+    pidAfter: kind === 'kill' ? 2 : 1,
+  }));
+  const times = { time: 20e9, startedNs: from * 1e9, healedNs: to * 1e9 };
+  return {
+    type: 'fault',
+    outcome: 'injected',
+    fault: 0,
+    kind,
+    shape: 'one',
+    victims,
+    processes,
+    ...times,
+    ...more,
+  } as unknown as ClusterEvent;
+}
+
+function operation(f: string, node: string, seconds: number): Operation {
+  const id = Math.round(seconds * 1000);
+  const times = { invoke: id, return: id + 1, invokeTime: id * 1e6, returnTime: (id + 10) * 1e6 };
+  return {
+    id,
+    process: 0,
+    f,
+    key: 'k',
+    input: 1,
+    output: 1,
+    outcome: 'ok',
+    applied: true,
+    node,
+    servedBy: undefined,
+    ...times,
+  };
+}
+
+function diagnose(
+  events: ClusterEvent[][],
+  violation: Partial<ObservedViolation>,
+  hasWeakReads = false,
+): string {
+  const cluster = new ClusterTimeline(events.flat().toSorted((a, b) => a.time - b.time));
+  const defaults = {
+    kind: 'stale-read',
+    missed: operation('write', 'n1', 4.05),
+    observer: operation('read', 'n2', 9.05),
+  } as const;
+  return new PatternMatcher(cluster, hasWeakReads, undefined).match({ ...defaults, ...violation })
+    .name;
+}
+
+const LEADER = probes('n1', [0, 'leader', 1]);
+const THIRD = probes('n3', [0, 'follower', 1]);
+const STEADY = [LEADER, probes('n2', [0, 'follower', 1]), THIRD];
+const FAILOVER = [
+  probes('n1', [0, 'leader', 1], [5, null]),
+  probes('n2', [0, 'follower', 1], [6, 'leader', 2]),
+  THIRD,
+];
+
+test('the role of the server names a stale read', () => {
+  expect(diagnose(STEADY, {})).toBe('follower-read');
+  expect(diagnose(STEADY, { observer: operation('read', 'n1', 9.05) })).toBe('leader-read');
+  expect(diagnose([LEADER, probes('n2', [0, 'follower', 1], [8, 'pre-candidate', 1])], {})).toBe(
+    'candidate-read',
+  );
+  expect(diagnose(FAILOVER, {})).toBe('new-leader-read');
+});
+
+test('a node has not caught up only if it restarted or joined after the missed write began', () => {
+  expect(diagnose([...STEADY, [fault('kill', ['n2'], 3, 8)]], {})).toBe('restarted-node-read');
+  expect(diagnose([...STEADY, [fault('kill', ['n2'], 1, 2)]], {})).toBe('follower-read');
+  expect(diagnose([...STEADY, [fault('kill', ['n3'], 3, 8)]], {})).toBe('follower-read');
+  const members = { joined: [{ node: 'n2' }] };
+  expect(diagnose([...STEADY, [fault('member', [], 7, 12, { members })]], {})).toBe(
+    'new-node-read',
+  );
+});
+
+test('a leader is deposed only by a node that was elected before the read', () => {
+  const cluster = (electedAt: number) => [
+    LEADER,
+    probes('n2', [0, 'follower', 1], [electedAt, 'leader', 2]),
+  ];
+  const violation = {
+    missed: operation('write', 'n2', 8.05),
+    observer: operation('read', 'n1', 9.05),
+  };
+  expect(diagnose(cluster(8), violation)).toBe('deposed-leader-read');
+  expect(diagnose(cluster(9.4), violation)).toBe('leader-read');
+});
+
+test('nodes that all lead from the start, or report no roles, fit no pattern', () => {
+  expect(
+    diagnose([probes('n1', [0, 'leader']), probes('n2', [0.2, 'leader'])], {
+      observer: operation('read', 'n1', 9.05),
+      missed: operation('write', 'n2', 4.05),
+    }),
+  ).toBe('undiagnosed');
+  expect(diagnose([], {})).toBe('undiagnosed');
+});
+
+test('a write that no operation observed is not blamed on a follower that should be current', () => {
+  expect(diagnose(STEADY, { kind: 'stale-or-lost' })).toBe('undiagnosed');
+  expect(diagnose(STEADY, { kind: 'stale-or-lost' }, true)).toBe('follower-read');
+});
+
+test('a lost write is attributed to a failover only if it disappeared at that time', () => {
+  const cluster = [...FAILOVER, [fault('partition', ['n1'], 5, 15)]];
+  const old = { kind: 'lost-write', missed: operation('write', 'n1', 1.05) } as const;
+  expect(diagnose(cluster, { kind: 'lost-write' })).toBe('lost-in-failover');
+  expect(diagnose(cluster, old)).toBe('undiagnosed');
+  const seenBy = operation('read', 'n1', 2.05);
+  expect(diagnose(cluster, { ...old, seenBy })).toBe('lost-in-failover');
+  expect(diagnose(cluster, { ...old, seenBy, firstMiss: operation('read', 'n1', 3.05) })).toBe(
+    'undiagnosed',
+  );
+});
