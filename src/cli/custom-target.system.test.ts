@@ -203,7 +203,7 @@ test('a lost write is a violation even if the target declares weaker consistency
   const run = await gong(directory, [...until, '--endpoints', url]);
   expect(run).toMatchObject({
     status: 1,
-    stdout: expect.stringMatching(/reads come from a cache.*stale-read/),
+    stdout: expect.stringMatching(/^documented +reads come from a cache$/m),
     stderr: expect.stringContaining('reads come from a cache'),
   });
 });

@@ -31,7 +31,7 @@ const ROOT = path.resolve(import.meta.dirname, '../..');
  * - `gong run`, `hunt`, `nightly`, `compare`, `sweep`, `bench`, `target fetch` and `stale --read-modes` get
  *   `--dry-run`, so they are parsed and planned but start nothing. `gong init` skips its first run.
  * - Commands with `--compose` do not run. The scenario `compose` covers them.
- * - `gong sim --seeds` skips the corpus.
+ * - `gong sim --seeds` skips the corpus, and `gong serve` only prints its help.
  * - `gong image` finds no Docker engine and must exit with 75 after parsing its flags.
  * - `npm` and other `npx` tools do not run, but the script or tool must exist.
  * - Node ports are replaced by free ports, and `/tmp` by the test's directory.
@@ -46,6 +46,7 @@ gong() {
     run | hunt | nightly | compare | sweep | bench) "$NODE" "$GONG" "$@" --dry-run ;;
     init) "$NODE" "$GONG" "$@" --no-check ;;
     stale) "$NODE" "$GONG" "$@" $(case "$*" in *--read-modes*) echo --dry-run ;; esac) ;;
+    serve) "$NODE" "$GONG" "$@" --help ;;
     target) "$NODE" "$GONG" "$@" $([ "$2" = fetch ] && echo --dry-run) ;;
     sim) "$NODE" "$GONG" "$@" $(case "$*" in *--seeds*) echo --no-corpus ;; esac) ;;
     image) "$NODE" "$GONG" "$@"; [ $? = 75 ] ;;

@@ -3,7 +3,7 @@ import type { Manifest } from '../results/manifest.ts';
 
 /** Returns the shell command that repeats a run with the same seed. */
 export function formatRunCommand({ argv, seed }: Pick<Manifest, 'argv' | 'seed'>): string {
-  const args = [...argv];
+  const args = argv.filter((word) => word !== '--open');
   const isSeeded = args.some((word) => word === '--seed' || word.startsWith('--seed='));
   if (!isSeeded) args.push('--seed', seed);
   return ['npx', ...args.map(shellQuote)].join(' ');

@@ -33,8 +33,9 @@ export interface DiagnosedOperation {
   readonly description: string;
   /** The node that served the operation, or else received the request. */
   readonly node: string | null;
+  readonly outcome: 'ok' | 'fail' | 'info';
   readonly invokeTime: number;
-  /** Null if the outcome is unknown. */
+  /** Null unless the outcome is `ok`. */
   readonly returnTime: number | null;
 }
 

@@ -91,12 +91,16 @@ async function classifyHistory(
             each.kind === 'stale-or-lost' ? { ...each, kind: 'other' } : each,
           );
   }
+  const byKey = Map.groupBy(violations, ({ key }) => key);
   return violations.map((group) => {
     const count = group.tallies.reduce((left, tally) => left - tally.count, group.count);
     if (count === 0) return group;
+    // On a key with several kinds of violation, the counterexample may show another kind.
+    const isShown = group.kind === 'other' || byKey.get(group.key)?.length === 1;
+    const failure = isShown ? verdict.failures.find(({ key }) => key === group.key) : undefined;
     return {
       ...group,
-      tallies: [...group.tallies, tallyFromCounterexample(group, count, verdict, matcher)],
+      tallies: [...group.tallies, tallyFromCounterexample(group, count, failure, matcher)],
     };
   });
 }

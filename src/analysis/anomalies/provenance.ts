@@ -87,8 +87,14 @@ export function makeUnwrittenValueRule(flow: ReadWriteValueExtractor): Classific
       const invented = foreign.filter((value) => isMissing(value, attempted));
       if (invented.length < foreign.length) {
         const value = canonicalJson(foreign.find((each) => !invented.includes(each)) ?? null);
-        const others = [byInvocation.get(attempted.get(value) ?? -1)];
-        reportFailedWriteSeen(operation, evidence, { name: 'failed-write-applied', others });
+        const write = byInvocation.get(attempted.get(value) ?? -1);
+        // The other possibility is a compare-and-set that completed without being applied.
+        const failedWrite = write?.outcome === 'ok' ? undefined : write;
+        reportFailedWriteSeen(operation, evidence, {
+          name: 'failed-write-applied',
+          others: [write],
+          failedWrite,
+        });
       }
       if (invented.length > 0) reportUnwrittenValue(operation, evidence);
       return isRead(operation) ? [] : [makeIndeterminate(operation)];

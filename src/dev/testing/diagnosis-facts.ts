@@ -96,10 +96,18 @@ class RunFiles {
     this.#cluster = read(runPaths(directory).cluster);
   }
 
-  confirmsOperation({ line, process, node, invokeTime, returnTime }: DiagnosedOperation): boolean {
+  confirmsOperation({
+    line,
+    process,
+    node,
+    outcome,
+    invokeTime,
+    returnTime,
+  }: DiagnosedOperation): boolean {
     const [invocation, completion] = [this.#history[line - 1], this.#findCompletion(line)];
     const isEnded =
-      returnTime === null ? completion?.type !== 'ok' : completion?.time === returnTime;
+      (completion?.type ?? 'info') === outcome &&
+      (outcome !== 'ok' || completion?.time === returnTime);
     const server =
       (returnTime === null ? undefined : completion?.servedBy) ?? invocation?.node ?? null;
     return (
@@ -198,7 +206,14 @@ class RunFiles {
       return false;
     const probes = this.#probesOf(elected.node);
     const previous = probes[probes.indexOf(elected) - 1];
-    const isFirst = previous?.role !== 'leader' || previous.term !== elected.term;
+    const isRestarted = this.#cluster.some(
+      (one) =>
+        one.type === 'inject' &&
+        one.victims.includes(elected.node) &&
+        one.time < elected.time &&
+        one.time > (previous?.time ?? 0) - 1e9,
+    );
+    const isFirst = previous?.role !== 'leader' || previous.term !== elected.term || isRestarted;
     const overlap = old.time > elected.time ? formatDuration(old.time - elected.time) : undefined;
     return isFirst && (elected.term ?? 0) >= (old.term ?? 0) && overlap === parts[4];
   }

@@ -79,8 +79,12 @@ function matchesFilter(run: ListedRun, verdict: string, terms: readonly string[]
   return terms.every((word) => all.includes(word));
 }
 
-export function classifyRunVerdict({ valid }: ListedRun): 'valid' | 'invalid' | 'unknown' | 'none' {
-  if (valid === null) return 'none';
+export function classifyRunVerdict({
+  valid,
+  completed,
+}: ListedRun): 'valid' | 'invalid' | 'unknown' | 'none' {
+  // An empty history is valid, but proves nothing.
+  if (valid === null || (valid === true && completed === 0)) return 'none';
   if (valid === 'unknown') return 'unknown';
   return valid ? 'valid' : 'invalid';
 }

@@ -31,6 +31,8 @@ export interface TrendBenchmark {
   readonly directory: string;
   readonly startedAt: string;
   readonly commit: string | null;
+  /** The version that the servers reported. One commit may be measured with several versions. */
+  readonly version?: string | null | undefined;
   /** Everything that must be equal in the benchmarks of one trend, by name. */
   readonly setup: Readonly<Record<string, string>>;
   readonly groups: readonly MeasurementGroup[];
@@ -86,6 +88,7 @@ export async function readTrendBenchmark(directory: string): Promise<TrendBenchm
       directory,
       startedAt: new Date(startMs ?? manifest.startedAt).toISOString(),
       commit: typeof json.commit === 'string' && json.commit !== '' ? json.commit : null,
+      version: manifest.program?.version,
       setup: describeSetup(manifest),
       groups: groupMeasurements(json),
     };
@@ -97,7 +100,17 @@ export async function readTrendBenchmark(directory: string): Promise<TrendBenchm
 /** The versions of the program and of Gong are left out, because a trend follows their changes. */
 function describeSetup(manifest: Manifest): TrendBenchmark['setup'] {
   const { target, nodes, cluster, machine = null, platform, plantedBug = null, config } = manifest;
-  const all = Object.entries({ ...config, target, nodes, cluster, machine, platform, plantedBug });
+  const program = manifest.program?.name === target ? null : (manifest.program?.name ?? null);
+  const all = Object.entries({
+    ...config,
+    target,
+    program,
+    nodes,
+    cluster,
+    machine,
+    platform,
+    plantedBug,
+  });
   return Object.fromEntries(
     all
       .filter(([name, value]) => !IGNORED_SETTINGS.has(name) && value !== null)
@@ -122,7 +135,7 @@ function buildTrend(benchmarks: readonly TrendBenchmark[]): Trend {
   const distinct = new Map(benchmarks.map((one) => [one.startedAt, one])).values();
   // Without a clean commit, two benchmarks may have measured different code.
   const byCommit = Map.groupBy(distinct, (one) =>
-    one.commit === null || one.commit.endsWith('-dirty') ? one : one.commit,
+    one.commit === null || one.commit.endsWith('-dirty') ? one : `${one.commit} ${one.version}`,
   );
   const pooled = [...byCommit.values()];
   const loads = new Map(benchmarks.flatMap(({ groups }) => groups).map((one) => [one.name, one]));

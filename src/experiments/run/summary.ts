@@ -86,7 +86,6 @@ export function formatRunSummary(
   if (results.verdict?.valid === false && violations.length === 0)
     return formatForTerminal(describeRunInFull(run), stream);
   const lines = [
-    { text: '', priority: 1 },
     ...withPriority(0, plantedBug === undefined ? [] : [describePlantedBug(plantedBug)]),
     ...withPriority(5, identity === undefined ? [] : labelLines('tested', formatProgram(identity))),
     ...summarizeMeasurements(results),

@@ -30,7 +30,7 @@ describe('the version of the tested program', () => {
       version: '1.2 ::error',
       path: process.execPath,
     });
-    expect(stdout).toContain(`tested  store 1.2 ::error (${process.execPath})\n`);
+    expect(stdout).toContain(`tested      store 1.2 ::error (${process.execPath})\n`);
     for (const file of ['summary.md', 'junit.xml', 'report.html']) {
       expect(project.read(`results/latest/${file}`), file).toContain('store 1.2 ');
     }

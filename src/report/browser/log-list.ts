@@ -22,8 +22,9 @@ export class NodeLogList {
       role: 'region',
       'aria-label': label,
     });
-    this.element = createHtmlElement('details', {}, this.#summary, this.#list);
-    this.element.hidden = (charts.logLines ?? []).length === 0;
+    this.element = createHtmlElement('details');
+    if ((charts.logLines ?? []).length === 0) this.element.hidden = true;
+    else this.element.append(this.#summary, this.#list);
     this.element.addEventListener('toggle', () => this.showRange(...this.#rangeNs));
   }
 

@@ -53,7 +53,9 @@ export class SyncedTimeCharts {
       Math.max(...all.map(({ endNs }) => endNs)) / 1e9,
     ];
     this.#lastLogNs = all[0]?.logLines?.at(-1)?.timeNs ?? 0;
-    const strips = new Map(runs.map((run) => [run, new FaultLabelRow(run.charts.faults)]));
+    const strips = new Map(
+      runs.map((run) => [run, new FaultLabelRow(run.charts.faults, run.name === undefined)]),
+    );
     this.element = createHtmlElement(
       'div',
       {},
@@ -224,7 +226,8 @@ class FaultLabelRow {
   readonly element: HTMLElement;
   readonly #links: ReadonlyMap<ChartFaultBand, HTMLElement>;
 
-  constructor(faults: readonly ChartFaultBand[]) {
+  /** @param hasDetails - whether the page lists the faults */
+  constructor(faults: readonly ChartFaultBand[], hasDetails: boolean) {
     this.#links = new Map(
       faults.map((fault) => {
         const { number, name, victims } = fault;
@@ -232,7 +235,11 @@ class FaultLabelRow {
         const text = `${number} ${name}${on}`;
         return [
           fault,
-          createHtmlElement('a', { href: `#fault-${number}`, title: `fault ${text}` }, text),
+          createHtmlElement(
+            'a',
+            { href: hasDetails ? `#fault-${number}` : undefined, title: `fault ${text}` },
+            text,
+          ),
         ];
       }),
     );

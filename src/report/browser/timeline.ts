@@ -90,7 +90,6 @@ function drawOperationBar(bar: TimelineBar, isChosen: boolean): SVGGElement {
       class: `${kind} ${outcome}${others}`,
       tabindex: isChosen ? 0 : -1,
       role: 'button',
-      'aria-label': about,
       'data-line': line,
     },
     createSvgElement('title', {}, about),

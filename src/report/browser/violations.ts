@@ -21,7 +21,21 @@ export function renderViolations(page: PageData): HTMLElement | undefined {
           { class: 'fact' },
           `${violationsLeftOut} more keys failed: see verdict.json`,
         );
-  return createTitledSection('violations', 'Timeline', ...view.createElements(), more);
+  // Only one timeline is drawn at a time, so the links to operations need their own targets.
+  const linked = violations.flatMap(({ operations, order }) => [
+    ...order,
+    ...operations.filter(({ isProof }) => isProof).map(({ line }) => line),
+  ]);
+  const anchors = [...new Set(linked)].map((line) =>
+    createHtmlElement('span', { id: `line-${line}` }),
+  );
+  return createTitledSection(
+    'violations',
+    'Timeline',
+    createHtmlElement('div', {}, ...anchors),
+    ...view.createElements(),
+    more,
+  );
 }
 
 class ViolationView {

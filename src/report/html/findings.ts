@@ -49,13 +49,14 @@ function summarizeNodeCrashes({ exits }: LoadedRunDirectory): FindingBox {
   return { title: 'Node crashes', tone: 'bad', lines };
 }
 
-function summarizeSanityChecks({ gateFailures, outcome }: LoadedRunDirectory): FindingBox {
+function summarizeSanityChecks({ gateFailures, outcome, verdict }: LoadedRunDirectory): FindingBox {
   const kept = outcome?.gatesKept ?? [];
   if (gateFailures.length === 0) {
     return { title: `${plural(kept.length, 'sanity check')} passed`, tone: 'good', lines: kept };
   }
   const lines = gateFailures.map(({ gate, sentence }) => `${gate}: ${sentence}`);
   if (kept.length > 0) lines.push(`${plural(kept.length, 'other check')} passed`);
+  if (verdict?.valid === false) return { title: 'Sanity checks failed', tone: 'doubt', lines };
   return { title: 'Sanity checks failed: this run proved nothing', tone: 'bad', lines };
 }
 

@@ -204,7 +204,7 @@ describe.runIf(await isTestDependencyAvailable('chromium'))('report.html in a br
     const { page, problems } = opened;
     expect(await page.evaluate('globalThis.isHit')).toBeUndefined();
     expect(await page.locator('img').count()).toBe(0);
-    expect(await page.locator('#violations .sentence').innerText()).toContain(MARKUP);
+    expect(await page.locator('#violations .sentence').innerText()).toContain(MARKUP.slice(0, 50));
     expect(problems).toEqual([]);
     expect(statSync(run.paths.report).size).toBeLessThan(2 ** 20);
   });

@@ -46,8 +46,9 @@ export function describeDiagnosisFaults(
 }
 
 export function formatOperationCells(operation: DiagnosedOperation): readonly string[] {
-  const { description, node, invokeTime, returnTime, line } = operation;
-  const end = returnTime === null ? ', outcome unknown' : ` to ${formatTimeSinceStart(returnTime)}`;
+  const { description, node, outcome, invokeTime, returnTime, line } = operation;
+  const unfinished = outcome === 'fail' ? ', failed' : ', outcome unknown';
+  const end = returnTime === null ? unfinished : ` to ${formatTimeSinceStart(returnTime)}`;
   return [`${formatTimeSinceStart(invokeTime)}${end}`, node ?? '', `line ${line}`, description];
 }
 

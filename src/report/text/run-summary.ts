@@ -134,14 +134,19 @@ export function summarizeProblems(run: RunResults): readonly SummaryLine[] {
       : []),
   ]);
   const linesOf = (text: string): readonly string[] => text.split('\n').slice(0, -1);
+  // A violation is a result, whatever else the run failed to test.
+  const isProven = run.verdict?.valid === false;
+  const gates = gateFailures.map(({ gate }) => gate).join(', ');
   const known = linesOf(describeKnownFailures(outcome?.expectations ?? undefined));
   return [
     ...summarizeList(findings.map((one) => [findingHeadline(one), `  ${one.sentence}`])),
     ...summarizeList(crashes, more),
     ...withPriority(3, linesOf(describeFaultsBeforeCrash(exits, faults))),
-    ...summarizeList(
-      gateFailures.map(({ gate, sentence }) => [`PROVED NOTHING  ${gate}`, `  ${sentence}`]),
-    ),
+    ...(isProven && gates !== ''
+      ? withPriority(4, labelLines('warning', `failed sanity checks: ${gates} (--verbose)`))
+      : summarizeList(
+          gateFailures.map(({ gate, sentence }) => [`PROVED NOTHING  ${gate}`, `  ${sentence}`]),
+        )),
     ...withPriority(1, limitLines(known, LISTED_ITEMS_MAX)),
   ];
 }
@@ -171,7 +176,7 @@ export function formatVerdictLines(run: RunResults, exit: number | undefined): r
   const ofHistory = verdict === undefined ? 'NO VERDICT' : verdictHeadline(verdict);
   const ofRun = runHeadline(run);
   if (ofRun !== ofHistory) return [ofHistory, ofRun];
-  const isOfHistory =
-    exit === undefined || exit <= EXIT.unknown || verdict === undefined || verdict.completed === 0;
+  if (exit === undefined) return [ofHistory, 'RUN DID NOT FINISH'];
+  const isOfHistory = exit <= EXIT.unknown || verdict === undefined || verdict.completed === 0;
   return isOfHistory ? [ofHistory] : [ofHistory, exitCodeName(exit).toUpperCase()];
 }

@@ -18,7 +18,7 @@ export interface Probe {
   readonly leadership: Leadership | undefined;
 }
 
-/** The consecutive probes in which one node reported the role of leader with one term. */
+/** The consecutive probes in which one process reported the role of leader with one term. */
 export interface Leadership {
   readonly node: string;
   readonly term: number | null;
@@ -63,12 +63,12 @@ export class ClusterTimeline {
     const faults = new Map<number, InjectedFault>();
     for (const event of events) {
       if (event.type === 'fault' && event.outcome === 'injected') faults.set(event.fault, event);
-      if (event.type === 'status') this.#recordProbe(event);
     }
-    this.#leadershipTimes = this.#leaderships.map(({ firstNs }) => firstNs);
     this.#faults = [...faults.values()].toSorted((a, b) => a.startedNs - b.startedNs);
     this.#faultTimes = this.#faults.map(({ startedNs }) => startedNs);
     this.#faultNsMax = this.#faults.reduce((max, f) => Math.max(max, f.healedNs - f.startedNs), 0);
+    for (const event of events) if (event.type === 'status') this.#recordProbe(event);
+    this.#leadershipTimes = this.#leaderships.map(({ firstNs }) => firstNs);
   }
 
   #recordProbe(event: Extract<ClusterEvent, { readonly type: 'status' }>): void {
@@ -77,7 +77,11 @@ export class ClusterTimeline {
     const term = event.term === 0 ? null : event.term;
     const own = getOrCreate(this.#probesByNode, node, () => ({ times: [], probes: [] }));
     const previous = own.probes.at(-1);
-    let leadership = role === 'leader' && previous?.term === term ? previous.leadership : undefined;
+    const isContinued =
+      role === 'leader' &&
+      previous?.term === term &&
+      !this.#wasRestarted(node, previous.time, time);
+    let leadership = isContinued ? previous.leadership : undefined;
     if (role === 'leader' && leadership === undefined) {
       const previousProbeNs = previous?.time ?? -Infinity;
       leadership = { node, term, firstNs: time, lastNs: time, previousProbeNs };
@@ -86,6 +90,12 @@ export class ClusterTimeline {
     if (leadership !== undefined) leadership.lastNs = time;
     own.times.push(time);
     own.probes.push({ node, time, role, term, leadership });
+  }
+
+  #wasRestarted(node: string, fromNs: number, toNs: number): boolean {
+    return this.faultsBetween(fromNs, toNs).some(
+      (fault) => fault.healedNs <= toNs && didRestart(fault, node),
+    );
   }
 
   /** Returns the node's last probe before `timeNs`, and the next one. */
@@ -106,14 +116,12 @@ export class ClusterTimeline {
     const { returnTime } = operation;
     if (returnTime === Infinity) return undefined;
     const { before, after } = this.probesAround(serverOf(operation), returnTime);
-    const isRestarted = (node: string, fromNs: number): boolean =>
-      this.faultsBetween(fromNs, returnTime).some(
-        (fault) => fault.healedNs <= returnTime && didRestart(fault, node),
-      );
-    const earlier = before && !isRestarted(before.node, before.time) ? before : undefined;
+    const earlier =
+      before && !this.#wasRestarted(before.node, before.time, returnTime) ? before : undefined;
     const later = after && after.time - returnTime <= PROBE_DELAY_NS ? after : undefined;
     if (later?.leadership !== undefined) return later;
-    return earlier?.leadership === undefined ? (later ?? earlier) : earlier;
+    const isUnchanged = earlier?.role === later?.role && earlier?.term === later?.term;
+    return earlier?.leadership !== undefined || isUnchanged ? earlier : (later ?? earlier);
   }
 
   /**

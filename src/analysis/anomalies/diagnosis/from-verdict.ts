@@ -1,5 +1,5 @@
 import type { ReportedAnomaly } from '../../../../checker/index.ts';
-import type { JudgeVerdict, NonLinearizableKeyReport } from '../../../results/verdict.ts';
+import type { NonLinearizableKeyReport } from '../../../results/verdict.ts';
 import { isRead } from '../relaxation.ts';
 import type { ViolationGroup } from '../violation.ts';
 import type { PatternMatch, PatternMatcher } from './patterns.ts';
@@ -26,10 +26,9 @@ const ISOLATION_ANOMALY_TITLES: Readonly<Record<string, string>> = {
 export function tallyFromCounterexample(
   { kind, key, explanation }: ViolationGroup,
   count: number,
-  verdict: JudgeVerdict,
+  failure: NonLinearizableKeyReport | undefined,
   matcher: PatternMatcher,
 ): DiagnosisTally {
-  const failure = verdict.failures.find((each) => each.key === key);
   if (failure === undefined) {
     const example = {
       key,

@@ -144,3 +144,30 @@ test('a lost write is attributed to a failover only if it disappeared at that ti
     'undiagnosed',
   );
 });
+
+test('a leader that is elected again after a restart is not a deposed leader', () => {
+  const first = probes('n1', [0, 'leader'], [2, null], [8, 'leader']);
+  const second = probes('n2', [0, 'follower'], [3, 'leader'], [7, null]);
+  const violation = {
+    missed: operation('write', 'n1', 8.5),
+    observer: operation('read', 'n1', 9.05),
+  };
+  expect(diagnose([first, second, [fault('kill', ['n1'], 2, 7.5)]], violation)).toBe('leader-read');
+});
+
+test('a leader that serves a stale read just before its failure is not yet deposed', () => {
+  expect(
+    diagnose(FAILOVER.with(1, probes('n2', [0, 'follower', 1], [4.5, null], [5.2, 'leader', 2])), {
+      observer: operation('read', 'n1', 4.85),
+    }),
+  ).toBe('leader-read');
+});
+
+test('a failover or a restart explains nothing after the node has returned the write, or much later', () => {
+  const late = { observer: operation('read', 'n2', 19.05) };
+  const seenBy = operation('read', 'n2', 8.05);
+  const cluster = [...FAILOVER, [fault('partition', ['n1'], 5, 7)]];
+  for (const kind of ['stale-read', 'stale-or-lost', 'lost-write'] as const)
+    expect(diagnose(cluster, { ...late, kind, seenBy })).toBe('undiagnosed');
+  expect(diagnose([...STEADY, [fault('kill', ['n2'], 3, 5)]], late)).toBe('follower-read');
+});

@@ -23,6 +23,8 @@ import {
 
 /** A write that was acknowledged this shortly before a fault may not have been replicated yet. */
 const UNREPLICATED_NS = 2 * SECOND;
+/** After this long, an election or a restart no longer explains a stale read. */
+const CATCH_UP_NS = 10 * SECOND;
 const STATED_RESTARTS_MAX = 2;
 
 const READ_PATTERN_BY_ROLE = new Map<unknown, DiagnosisName>([
@@ -47,6 +49,8 @@ export interface ObservedViolation {
   readonly firstMiss?: Operation | undefined;
   /** A write that began after `missed` had completed, and that the observer did see. */
   readonly overtakenBy?: Operation | undefined;
+  /** One of `others` that the store reported as failed. */
+  readonly failedWrite?: Operation | undefined;
   /** Further operations of the proof. */
   readonly others?: readonly (Operation | undefined)[];
   /** The pattern, if the history alone proves it. */
@@ -114,17 +118,27 @@ export class PatternMatcher {
     return { name, facts, isContext: true };
   }
 
-  /** Matches a read that is known to be stale by the role of its server alone. */
-  matchStaleReader(read: ServedOperation): PatternMatch | undefined {
+  /** Matches a read that is known to be stale by the role of its server. */
+  matchStaleReader(read: ServedOperation, missed?: Operation): PatternMatch | undefined {
     const probe = this.cluster.probeOfServer(read);
     const name = READ_PATTERN_BY_ROLE.get(probe?.role);
     if (name !== undefined) return { name, facts: () => stateRole(probe) };
     const successor =
       probe?.leadership && this.cluster.successorOf(probe.leadership, read.returnTime);
     if (probe === undefined || successor === undefined) return undefined;
-    // The successor may not have responded to a probe yet, but it must not be known to have followed.
-    if (successor.previousProbeNs > read.returnTime) return undefined;
-    return { name: 'deposed-leader-read', facts: () => [stateSuccession(probe, successor)] };
+    // A successor that no probe has shown yet counts only if it may have acknowledged the write.
+    const isElected =
+      successor.firstNs <= read.returnTime ||
+      (successor.previousProbeNs <= read.returnTime &&
+        missed !== undefined &&
+        this.cluster.leadershipOf(missed) === successor);
+    if (!isElected) return undefined;
+    const { after } = this.cluster.probesAround(probe.node, read.returnTime);
+    const next = after?.leadership === probe.leadership ? undefined : after;
+    return {
+      name: 'deposed-leader-read',
+      facts: () => [stateSuccession(probe, successor), ...stateRole(next)],
+    };
   }
 
   #matchMissedWrite(violation: MissedWrite): PatternMatch | undefined {
@@ -134,13 +148,18 @@ export class PatternMatcher {
       this.#matchSecondLeader(missed) ?? (isUpdate ? this.#matchSecondLeader(observer) : undefined);
     if (split !== undefined) return split;
     if (kind === 'lost-write') return this.#matchLoss(violation);
-    const byRole = isUpdate ? undefined : this.matchStaleReader(observer);
+    const byRole = isUpdate ? undefined : this.matchStaleReader(observer, missed);
     if (byRole?.name === 'deposed-leader-read') return byRole;
     // A lagging follower explains a weak read, whatever happened to the other nodes.
     const isLag = kind === 'stale-read' || (this.#hasWeakReads && byRole !== undefined);
     const isAcknowledged = missed.returnTime < observer.invokeTime && !isRead(missed);
-    const restart = this.#findRestartOfState(missed, observer);
-    const failover = this.#findFailover(missed, observer);
+    // An event does not explain a write that an operation observed after the event.
+    const start =
+      seenBy !== undefined && seenBy.return < observer.invoke && this.#isFromLeader(seenBy)
+        ? seenBy
+        : missed;
+    const restart = this.#findRestartOfState(start, observer);
+    const failover = this.#findFailover(start, observer);
     if (!isLag && isAcknowledged && restart)
       return { name: 'missing-after-restart', facts: restart };
     if (!isLag && isAcknowledged && failover)
@@ -155,7 +174,8 @@ export class PatternMatcher {
     if (kind !== 'stale-read' || probe?.leadership === undefined) return undefined;
     // A node may have served a weak read shortly before it became leader.
     if (this.#hasWeakReads && probe.leadership.firstNs > observer.returnTime) return undefined;
-    if (failover !== undefined) return { name: 'new-leader-read', facts: failover };
+    const isNew = observer.invokeTime - probe.leadership.firstNs < CATCH_UP_NS;
+    if (failover !== undefined && isNew) return { name: 'new-leader-read', facts: failover };
     const isSameLeader = this.cluster.leadershipOf(missed) === probe.leadership;
     return isSameLeader ? { name: 'leader-read', facts: () => stateRole(probe) } : undefined;
   }
@@ -208,11 +228,17 @@ export class PatternMatcher {
     if (seenBy === undefined && !isRecent) return undefined;
     // A lagging replica misses a write before the failover that loses the write.
     const end = isRecent && this.#hasWeakReads ? observer : (firstMiss ?? observer);
-    const start = seenBy !== undefined && !isRecent ? seenBy : missed;
+    const start =
+      seenBy !== undefined && (!isRecent || this.#isFromLeader(seenBy)) ? seenBy : missed;
     const restart = this.#findRestartOfState(start, end);
     if (restart !== undefined) return { name: 'lost-in-restart', facts: restart };
     const failover = this.#findFailover(start, end);
     return failover && { name: 'lost-in-failover', facts: failover };
+  }
+
+  /** Whether a leader served the operation. A follower may still follow a deposed leader. */
+  #isFromLeader(operation: Operation): boolean {
+    return this.cluster.probeOfServer(operation)?.leadership !== undefined;
   }
 
   /** Finds a restart of most nodes, or of the node that leads afterwards, between two operations. */
@@ -241,7 +267,7 @@ export class PatternMatcher {
     const node = serverOf(read);
     const role = (): readonly string[] => stateRole(this.cluster.probeOfServer(read));
     for (const fault of this.cluster
-      .faultsBetween(missed.invokeTime, read.returnTime)
+      .faultsBetween(Math.max(missed.invokeTime, read.invokeTime - CATCH_UP_NS), read.returnTime)
       .toReversed()) {
       const joined = fault.members?.joined.find((each) => each.node === node);
       if (joined !== undefined)

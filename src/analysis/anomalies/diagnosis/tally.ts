@@ -74,13 +74,19 @@ function tallyViolation(
       : isOpen
         ? [UNKNOWN_SURVIVAL_FACT]
         : [];
-    const fromNs = (missed ?? operations[0] ?? observer).invokeTime;
+    // If it is unknown which writes are lost, any earlier fault may have lost them.
+    const fromNs = missed?.invokeTime ?? (isLost ? 0 : (operations[0] ?? observer).invokeTime);
+    const end = name === 'undiagnosed' ? observer : (firstMiss ?? observer);
     return {
       key,
       ...describeMatch(match, explainMissedWrite(violation, describe) ?? explain(), fate),
-      operations: operations.map((one) => toDiagnosedOperation(one, describe(one))),
+      operations: operations.map((one) =>
+        one === violation.failedWrite
+          ? { ...toDiagnosedOperation(one, describe({ ...one, outcome: 'ok' })), outcome: 'fail' }
+          : toDiagnosedOperation(one, describe(one)),
+      ),
       line: observer.id + 1,
-      faults: listFaultIndexes(matcher, fromNs, (firstMiss ?? observer).returnTime),
+      faults: listFaultIndexes(matcher, fromNs, end.returnTime),
     };
   };
   // The stalest read has the clearest probes. Later violations of other kinds may be consequences.
@@ -127,6 +133,7 @@ export function toDiagnosedOperation(
     process,
     description: shorten(description),
     node: serverOf(operation) ?? null,
+    outcome: returnTime === Infinity ? 'info' : 'ok',
     invokeTime,
     returnTime: returnTime === Infinity ? null : returnTime,
   };
