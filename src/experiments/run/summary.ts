@@ -29,7 +29,7 @@ import { describeThresholds, formatThresholdResult } from './threshold-text.ts';
 
 const FAILED_RUN_ROWS_MAX = 25;
 const PASSED_RUN_ROWS_MAX = 12;
-const LISTED_THRESHOLDS_MAX = 3;
+const LISTED_THRESHOLDS_MAX = 5;
 
 export interface FinishedRun {
   readonly results: RunResults;
@@ -141,7 +141,9 @@ function summarizeThresholds({ results, thresholds }: FinishedRun): readonly Sum
   return [
     ...withPriority(
       4,
-      passed.length > 2 ? labelLines('thresholds', `${passed.length} passed`) : passed,
+      passed.length > LISTED_THRESHOLDS_MAX
+        ? labelLines('thresholds', `${passed.length} passed`)
+        : passed,
     ),
     ...limitLines(broken, LISTED_THRESHOLDS_MAX).map((text, i) => ({
       text,

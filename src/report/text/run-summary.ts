@@ -85,7 +85,7 @@ function summarizeCheck({ verdict, outcome }: RunResults): readonly SummaryLine[
   const subject =
     transactions === undefined
       ? `${plural(completed, 'operation')} on ${plural(keys.total, 'key')}, model ${model}`
-      : `${plural(transactions.completed, 'committed transaction')}`;
+      : plural(transactions.completed, 'committed transaction');
   const failed =
     transactions === undefined && keys.invalid > 0 ? `; ${plural(keys.invalid, 'key')} failed` : '';
   const kept = outcome?.gatesKept.length ?? 0;

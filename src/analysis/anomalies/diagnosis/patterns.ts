@@ -204,8 +204,9 @@ export class PatternMatcher {
   #findFirstWrites(): ReadonlyMap<Leadership, Operation> {
     if (this.#firstWrites !== undefined) return this.#firstWrites;
     const writes = new Map<Leadership, Operation>();
-    const cursor = this.#columns && new Cursor(this.#columns);
-    for (let row = 0; cursor !== undefined && row < (this.#columns?.size ?? 0); row++) {
+    if (this.#columns === undefined) return writes;
+    const cursor = new Cursor(this.#columns);
+    for (let row = 0; row < this.#columns.size; row++) {
       const leadership = this.#findConfirmedLeadership(cursor.at(row));
       if (leadership !== undefined && !writes.has(leadership))
         writes.set(leadership, cursor.copy());

@@ -123,6 +123,7 @@ export const brokenTargets: Scenario = {
   promise:
     'a target that fails to start, returns garbage, hangs or dies gives a clear error or ' +
     'verdict, in bounded time and with no process left',
+  nightlyOnly: 'setup-mistakes and the tests of target files cover failed starts and bad responses',
   async run(context) {
     for (const one of BROKEN_TARGET_CASES) {
       if (!context.isShort || one.isLong !== true) await runCase(one, context);

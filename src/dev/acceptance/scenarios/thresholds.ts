@@ -25,7 +25,7 @@ export const thresholds: Scenario = {
     await using results = await createTempDirectory();
     const runWithThresholds = (exit: number, ...expressions: readonly string[]) => {
       const args = ['run', '--nodes', '3', '--duration', '6s', '--results-dir', results.path];
-      args.push(...LOW_RATE_FLAGS);
+      args.push(...LOW_RATE_FLAGS, '--verbose');
       return gong([...args, ...expressions.flatMap((text) => ['--threshold', text])], { id, exit });
     };
     const written = async (name: string) =>
