@@ -21,6 +21,7 @@ export type DiagnosisName =
   | 'value-never-written'
   | 'two-lock-holders'
   | 'repeated-token'
+  | 'foreign-release'
   | 'isolation-anomaly'
   /** The evidence fits no pattern, and the diagnosis states only the observation. */
   | 'undiagnosed';

@@ -85,6 +85,7 @@ export function findRegisterViolations(
     evidence.addViolation(kind, operation, predicate, {
       missed: shown.operation,
       seenBy: shown.lastObserver,
+      source: source?.operation,
       isSurvivalUnknown: kind === 'stale-or-lost' && lastSeenOf(shown) < operation.return,
       others: [...proveApplied(source, shown.operation), ...proveApplied(shown, operation)],
     });

@@ -17,14 +17,14 @@ const ACKNOWLEDGED = String.raw`(\S+) acknowledged the write in line (\d+) at ${
 /** The fact that must support each pattern. `{}` stands for the node that served the observer. */
 const REQUIRED_FACTS: Partial<Record<DiagnosisName, string>> = {
   'deposed-leader-read': '^{} (still )?reported leader.* first reported leader',
-  'new-leader-read': '(^| ){} (first )?reported leader',
+  'new-leader-read': '(^| ){} ((first )?reported|as the) leader',
   'leader-read': '^{} reported leader',
   'follower-read': '^{} reported follower',
   'candidate-read': '^{} reported (pre-)?candidate',
   'restarted-node-read': String.raw`\b{}\b.* restarted in`,
   'new-node-read': '^{} joined',
   'lost-in-failover': 'first reported leader',
-  'missing-after-failover': 'first reported leader',
+  'missing-after-failover': 'first reported leader|named {} as the leader',
   'lost-in-restart': 'restarted in',
   'missing-after-restart': 'restarted in',
   'two-leaders': 'acknowledged the write .*, and .* acknowledged the write',
@@ -161,6 +161,14 @@ class RunFiles {
       [
         String.raw`the (\d+ )?lost writes? (?:was|were) acknowledged (?:at|between) ${TIME}(?: and ${TIME})?`,
         (parts) => this.#confirmsLossInterval(parts),
+      ],
+      [
+        String.raw`(\S+) reported ${ROLE} at ${TIME}, and (\S+) named (\S+) as the leader at ${TIME}`,
+        (parts) =>
+          this.#findProbe(parts) !== undefined &&
+          this.#probesOf(parts[4]).some(
+            ({ leader, time }) => leader === parts[5] && at(time) === parts[6],
+          ),
       ],
       ['the history does not show whether the missed write survived', () => true],
     ];

@@ -19,7 +19,7 @@ export const PLANTED_BUG_DIAGNOSES: Readonly<Record<string, readonly string[]>> 
   // The client receives the result of the second application, which may be a refusal.
   'retry-applied-twice': ['applied-twice', 'failed-write-applied'],
   'lock-granted-while-held': ['two-lock-holders'],
-  'lock-released-by-others': ['two-lock-holders'],
+  'lock-released-by-others': ['foreign-release', 'two-lock-holders'],
   'token-starts-again': ['repeated-token'],
   'forwarded-twice': ['applied-twice'],
   'sync-that-lies': RESTART,
@@ -52,8 +52,9 @@ export const REAL_SYSTEM_DIAGNOSES: Readonly<Record<string, readonly string[]>> 
   zookeeper: ['follower-read'],
   nats: ['follower-read'],
   postgres: ['follower-read'],
-  redis: FAILOVER,
-  valkey: FAILOVER,
+  // The old primary may return the missed write later, which makes the read a stale read.
+  redis: [...FAILOVER, 'new-leader-read'],
+  valkey: [...FAILOVER, 'new-leader-read'],
   redlock: ['two-lock-holders'],
   // The run allows the lost updates of Galera, and therefore has no violation.
   mariadb: [],

@@ -35,7 +35,7 @@ export const DIAGNOSIS_TEXTS: Readonly<
       "the follower serves reads without waiting for the leader's commit index (Raft §8, thesis §6.4)",
   },
   'candidate-read': {
-    title: 'Stale read from a node without a leader',
+    title: 'Stale read from a candidate',
     typicalCause:
       'the node serves reads from its own copy during an election (Raft §8, thesis §6.4)',
   },
@@ -94,6 +94,10 @@ export const DIAGNOSIS_TEXTS: Readonly<
     title: 'Two lock holders',
     typicalCause:
       'the store loses a grant, or does not check the holder when it grants or releases',
+  },
+  'foreign-release': {
+    title: 'Lock released with the token of another grant',
+    typicalCause: 'the store does not compare the token of a release with that of the holder',
   },
   'repeated-token': {
     title: 'Fencing token issued twice',

@@ -15,6 +15,8 @@ export interface Probe {
   readonly role: string | null;
   /** Null if the store has no terms. */
   readonly term: number | null;
+  /** The leader that the node follows, by the name that the store uses. */
+  readonly leader: string | null;
   readonly leadership: Leadership | undefined;
 }
 
@@ -89,7 +91,7 @@ export class ClusterTimeline {
     }
     if (leadership !== undefined) leadership.lastNs = time;
     own.times.push(time);
-    own.probes.push({ node, time, role, term, leadership });
+    own.probes.push({ node, time, role, term, leader: event.leader, leadership });
   }
 
   #wasRestarted(node: string, fromNs: number, toNs: number): boolean {
@@ -147,6 +149,19 @@ export class ClusterTimeline {
       ),
     );
     return successor && successor.firstNs <= timeNs + PROBE_DELAY_NS ? successor : undefined;
+  }
+
+  /** Finds a node that followed `from` at the earlier time, and `to` around the later time. */
+  findChangeOfLeader(
+    from: string,
+    earlierNs: number,
+    to: string,
+    laterNs: number,
+  ): Probe | undefined {
+    return [...this.#probesByNode.keys()]
+      .filter((node) => this.probesAround(node, earlierNs).before?.leader === from)
+      .flatMap((node) => Object.values(this.probesAround(node, laterNs)))
+      .find((probe) => probe?.leader === to && probe.time <= laterNs + PROBE_DELAY_NS);
   }
 
   /** Returns the faults that were active at some time in the interval, in order. */

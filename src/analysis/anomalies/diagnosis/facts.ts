@@ -29,6 +29,10 @@ export function stateSuccession(probe: Probe, successor: Leadership): string {
     : `${probe.node} ${role}, and ${stateElection(successor)}`;
 }
 
+export function stateFollowedLeader({ node, leader, time }: Probe): string {
+  return `${node} named ${leader} as the leader at ${at(time)}`;
+}
+
 function formatFault({ fault, kind, shape, startedNs, healedNs }: InjectedFault): string {
   return `fault ${fault + 1} (${kind}:${shape}, ${at(startedNs)} to ${at(healedNs)})`;
 }

@@ -43,7 +43,9 @@ export function tallyFromCounterexample(
   }
   const proof = listProofOperations(failure);
   const byRole = kind === 'stale-or-lost' ? matchAllReads(proof, matcher) : undefined;
-  const match = byRole ?? matcher.withoutPattern(proof);
+  const match =
+    byRole ??
+    matcher.withoutPattern(proof, isForeignRelease(failure) ? 'foreign-release' : undefined);
   const completions = proof.map(({ returnTime }) => returnTime).filter(Number.isFinite);
   const example = (): DiagnosisExample => ({
     key,
@@ -55,6 +57,25 @@ export function tallyFromCounterexample(
   // An example from a classification rule names the missed write, and is therefore preferred.
   const rank = -Number.MAX_SAFE_INTEGER / 2 - failure.couldNotPlace.id;
   return { name: match.name, count, rank, example };
+}
+
+/** Whether the whole proof is a grant, and a later release that succeeded with another token. */
+function isForeignRelease({
+  counterexample,
+  couldNotPlace: release,
+}: NonLinearizableKeyReport): boolean {
+  const [grant, ...others] = (counterexample?.operations ?? []).filter(
+    ({ isWeak, id }) => !isWeak && id !== release.id,
+  );
+  const isGranted =
+    grant?.f === 'acquire' && grant.applied && (grant.returnIndex ?? Infinity) < release.id;
+  return (
+    isGranted &&
+    others.length === 0 &&
+    release.f === 'release' &&
+    release.applied &&
+    release.input !== grant.output
+  );
 }
 
 function listProofOperations({ counterexample, couldNotPlace }: NonLinearizableKeyReport) {

@@ -171,3 +171,9 @@ test('a failover or a restart explains nothing after the node has returned the w
     expect(diagnose(cluster, { ...late, kind, seenBy })).toBe('undiagnosed');
   expect(diagnose([...STEADY, [fault('kill', ['n2'], 3, 5)]], late)).toBe('follower-read');
 });
+
+test('the value of a write that may have been repeated is not blamed on the reader', () => {
+  const source = { ...operation('write', 'n1', 3), return: 5000 };
+  expect(diagnose(STEADY, { source })).toBe('undiagnosed');
+  expect(diagnose(STEADY, { source: operation('write', 'n1', 3) })).toBe('follower-read');
+});

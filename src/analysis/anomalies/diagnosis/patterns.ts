@@ -15,6 +15,7 @@ import {
 } from './cluster-timeline.ts';
 import {
   stateAcknowledgement,
+  stateFollowedLeader,
   stateJoin,
   stateRestart,
   stateRole,
@@ -41,6 +42,8 @@ export interface ObservedViolation {
   readonly missed?: Operation | undefined;
   /** Replaces `missed`: the lost writes, or a superset if it is unknown which of them are lost. */
   readonly lost?: readonly Operation[];
+  /** The write of the value that the observer saw instead. */
+  readonly source?: Operation | undefined;
   /** The last operation that observed `missed`, or another write that was lost with it. */
   readonly seenBy?: Operation | undefined;
   /** True if no operation after the observer shows whether `missed` survived. */
@@ -150,6 +153,12 @@ export class PatternMatcher {
     if (kind === 'lost-write') return this.#matchLoss(violation);
     const byRole = isUpdate ? undefined : this.matchStaleReader(observer, missed);
     if (byRole?.name === 'deposed-leader-read') return byRole;
+    const promotion = byRole?.name === 'candidate-read' && this.#findPromotion(missed, observer);
+    if (promotion)
+      return {
+        name: kind === 'stale-read' ? 'new-leader-read' : 'missing-after-failover',
+        facts: promotion,
+      };
     // A lagging follower explains a weak read, whatever happened to the other nodes.
     const isLag = kind === 'stale-read' || (this.#hasWeakReads && byRole !== undefined);
     const isAcknowledged = missed.returnTime < observer.invokeTime && !isRead(missed);
@@ -164,7 +173,9 @@ export class PatternMatcher {
       return { name: 'missing-after-restart', facts: restart };
     if (!isLag && isAcknowledged && failover)
       return { name: 'missing-after-failover', facts: failover };
-    if (isUpdate) return undefined;
+    // If a write that is still in flight is applied again, its old value returns on every node.
+    const mayBeRepeated = !this.#hasWeakReads && (violation.source?.return ?? 0) > missed.invoke;
+    if (isUpdate || mayBeRepeated) return undefined;
     if (overtakenBy !== undefined) return this.withoutPattern([observer, missed], 'skipped-write');
     // A write that no operation observed may be lost, and the role of the reader is then irrelevant.
     if (!isLag && seenBy === undefined) return undefined;
@@ -261,6 +272,15 @@ export class PatternMatcher {
     const probe = this.cluster.probeOfServer(later);
     const role = probe?.leadership === successor ? undefined : probe;
     return last && (() => [stateSuccession(last, successor), ...stateRole(role)]);
+  }
+
+  /** A promoted node may still report the role of candidate when other nodes already follow it. */
+  #findPromotion(earlier: Operation, later: Operation): PatternMatch['facts'] | undefined {
+    const [from, to] = [this.cluster.leadershipOf(earlier)?.node, serverOf(later)];
+    if (from === undefined || to === undefined || from === to || isRead(earlier)) return undefined;
+    const probe = this.cluster.findChangeOfLeader(from, earlier.returnTime, to, later.returnTime);
+    const { before } = this.cluster.probesAround(from, earlier.returnTime);
+    return probe && (() => [[...stateRole(before), stateFollowedLeader(probe)].join(', and ')]);
   }
 
   /** Matches a read from a node that restarted or joined after the missed write had begun. */

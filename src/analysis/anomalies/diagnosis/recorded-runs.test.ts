@@ -17,8 +17,6 @@ const EXPECTED: Record<string, readonly string[]> = {
   'redis-split-brain': ['two-leaders', 'lost-in-failover'],
   pass: [],
 };
-/** In its recorded run, this bug shows only as a release with a foreign token. */
-const UNSPECIFIC = ['lock-released-by-others'];
 
 const names = readdirSync(RECORDED_RUNS_DIR).map((file) => file.replace('.json.br', ''));
 
@@ -34,8 +32,9 @@ test.each(names)(
     using run = await openRecordedRun(name);
     const { diagnoses = [], anomalies = [] } = run.outcome ?? {};
     const expected = EXPECTED[name] ?? [];
-    const isSpecific = expected.length > 0 && !UNSPECIFIC.includes(name);
-    expect(rateDiagnoses(diagnoses, expected)).toBe(isSpecific ? 'specific' : 'unspecific');
+    expect(rateDiagnoses(diagnoses, expected)).toBe(
+      expected.length > 0 ? 'specific' : 'unspecific',
+    );
     expect(findFalseStatements(run.paths.root, diagnoses)).toEqual([]);
     const total = (counts: readonly { count: number }[]): number =>
       counts.reduce((sum, { count }) => sum + count, 0);
