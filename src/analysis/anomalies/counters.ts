@@ -32,9 +32,8 @@ export function findCounterViolations(
     const count = countOf(operation);
     const isCount = Number.isInteger(count) && count >= (isRead(operation) ? 0 : 1);
     if (isCount && count <= started(operation.return)) return true;
-    // A sum does not show whether a failed increment counts, or a successful one counts twice.
-    if (isCount && !isTooHigh(operation))
-      reportFailedWriteSeen(operation, evidence, { name: 'undiagnosed' });
+    // A single sum that is too high may be corrupt, count a failed increment, or count one twice.
+    if (isCount && !isTooHigh(operation)) reportFailedWriteSeen(operation, evidence, {});
     else if (isCount && isRaised && count <= 2 * attempted(operation.return)) {
       evidence.addViolation(
         'duplicate',
@@ -43,7 +42,8 @@ export function findCounterViolations(
           `returned a counter value above the ${attempted(operation.return)} increments that had been sent`,
         { name: 'applied-twice' },
       );
-    } else reportUnwrittenValue(operation, evidence);
+    } else
+      reportUnwrittenValue(operation, evidence, isCount ? {} : { name: 'value-never-written' });
     return false;
   });
 

@@ -96,7 +96,8 @@ export function makeUnwrittenValueRule(flow: ReadWriteValueExtractor): Classific
           failedWrite,
         });
       }
-      if (invented.length > 0) reportUnwrittenValue(operation, evidence);
+      if (invented.length > 0)
+        reportUnwrittenValue(operation, evidence, { name: 'value-never-written' });
       return isRead(operation) ? [] : [makeIndeterminate(operation)];
     });
   };
@@ -118,12 +119,16 @@ export const findDuplicateAppends: ClassificationRule = (operations, evidence) =
   });
 };
 
-export function reportUnwrittenValue(observer: Operation, evidence: KeyViolationCollector): void {
+export function reportUnwrittenValue(
+  observer: Operation,
+  evidence: KeyViolationCollector,
+  details: ViolationDetails,
+): void {
   evidence.addViolation(
     'value-never-written',
     observer,
     () => 'observed a value that was never written',
-    { name: 'value-never-written' },
+    details,
   );
 }
 

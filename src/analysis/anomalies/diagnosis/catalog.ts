@@ -107,7 +107,7 @@ export const DIAGNOSIS_TEXTS: Readonly<
 
 /** The titles of violations that fit no pattern. Each states no more than its kind does. */
 export const UNDIAGNOSED_TITLES: Readonly<Record<AnomalyKind, string>> = {
-  'value-never-written': 'Value that no client wrote',
+  'value-never-written': 'Value that the writes do not explain',
   'lost-write': 'Acknowledged writes lost',
   'failed-write-visible': 'Value that the successful writes do not explain',
   duplicate: 'Duplicate',

@@ -153,7 +153,9 @@ export class PatternMatcher {
     if (kind === 'lost-write') return this.#matchLoss(violation);
     const byRole = isUpdate ? undefined : this.matchStaleReader(observer, missed);
     if (byRole?.name === 'deposed-leader-read') return byRole;
-    const promotion = byRole?.name === 'candidate-read' && this.#findPromotion(missed, observer);
+    const isAcknowledged = missed.returnTime < observer.invokeTime && !isRead(missed);
+    const promotion =
+      isAcknowledged && byRole?.name === 'candidate-read' && this.#findPromotion(missed, observer);
     if (promotion)
       return {
         name: kind === 'stale-read' ? 'new-leader-read' : 'missing-after-failover',
@@ -161,7 +163,6 @@ export class PatternMatcher {
       };
     // A lagging follower explains a weak read, whatever happened to the other nodes.
     const isLag = kind === 'stale-read' || (this.#hasWeakReads && byRole !== undefined);
-    const isAcknowledged = missed.returnTime < observer.invokeTime && !isRead(missed);
     // An event does not explain a write that an operation observed after the event.
     const start =
       seenBy !== undefined && seenBy.return < observer.invoke && this.#isFromLeader(seenBy)
@@ -174,7 +175,9 @@ export class PatternMatcher {
     if (!isLag && isAcknowledged && failover)
       return { name: 'missing-after-failover', facts: failover };
     // If a write that is still in flight is applied again, its old value returns on every node.
-    const mayBeRepeated = !this.#hasWeakReads && (violation.source?.return ?? 0) > missed.invoke;
+    const mayBeRepeated =
+      !this.#hasWeakReads &&
+      (violation.source?.return ?? 0) > Math.min(missed.return, observer.invoke);
     if (isUpdate || mayBeRepeated) return undefined;
     if (overtakenBy !== undefined) return this.withoutPattern([observer, missed], 'skipped-write');
     // A write that no operation observed may be lost, and the role of the reader is then irrelevant.
@@ -277,7 +280,7 @@ export class PatternMatcher {
   /** A promoted node may still report the role of candidate when other nodes already follow it. */
   #findPromotion(earlier: Operation, later: Operation): PatternMatch['facts'] | undefined {
     const [from, to] = [this.cluster.leadershipOf(earlier)?.node, serverOf(later)];
-    if (from === undefined || to === undefined || from === to || isRead(earlier)) return undefined;
+    if (from === undefined || to === undefined || from === to) return undefined;
     const probe = this.cluster.findChangeOfLeader(from, earlier.returnTime, to, later.returnTime);
     const { before } = this.cluster.probesAround(from, earlier.returnTime);
     return probe && (() => [[...stateRole(before), stateFollowedLeader(probe)].join(', and ')]);

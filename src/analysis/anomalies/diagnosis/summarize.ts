@@ -71,11 +71,18 @@ function buildDiagnosis(title: string, members: readonly ClassifiedTally[]): Dia
 function rankOf({ isExcused, counts, name }: Diagnosis): number {
   const kind = counts[0]?.kind ?? 'other';
   const { length } = ANOMALY_KINDS;
+  const isVague = name === 'undiagnosed';
   // Both kinds describe the same reads, so the number of reads orders their diagnoses.
   const severity = ANOMALY_KINDS.indexOf(kind === 'stale-or-lost' ? 'stale-read' : kind);
-  const isVague = name === 'undiagnosed';
-  // The kind `other` says the least, and often results from a violation of another kind.
-  const order = isVague && kind === 'other' ? length : severity;
+  // Without a pattern, a sum that is too high is usually a result of a duplicate, and the kind
+  // `other` of any other violation.
+  const isHighSum = kind === 'value-never-written' || kind === 'failed-write-visible';
+  const vagueOrder = isHighSum
+    ? ANOMALY_KINDS.indexOf('duplicate')
+    : kind === 'other'
+      ? length
+      : severity;
+  const order = isVague ? vagueOrder : severity;
   return 2 * (Number(isExcused) * (length + 1) + order) + Number(isVague);
 }
 

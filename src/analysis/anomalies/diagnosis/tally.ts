@@ -48,10 +48,9 @@ export function tallyViolations(
   const tallies = addTallies([], each);
   if (each.length === count) return tallies;
   // Some of the writes survived, so only a pattern that fits all of them is certain.
-  const [only] = tallies;
-  const { lost: _, ...unknown } = violation;
-  const { name, acknowledgedNs } = (tallies.length === 1 ? only : undefined) ?? {};
-  return [{ ...tallyViolation({ ...unknown, name }, count, context), acknowledgedNs }];
+  const [only, ...others] = tallies;
+  if (only !== undefined && others.length === 0) return [{ ...only, count }];
+  return [tallyViolation(violation, count, context)];
 }
 
 function tallyViolation(
