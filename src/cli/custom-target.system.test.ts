@@ -199,11 +199,11 @@ test('a lost write is a violation even if the target declares weaker consistency
   const directory = createProject({ 'my-target.ts': weaker });
   const { url } = await store({ loseEvery: 5 });
   // The run stops at the first violation, so the test does not depend on the machine's speed.
-  const until = [...RUN.with(3, '100s'), '--stop-on-violation'];
+  const until = [...RUN.with(3, '100s'), '--stop-on-violation', '--verbose'];
   const run = await gong(directory, [...until, '--endpoints', url]);
   expect(run).toMatchObject({
     status: 1,
-    stdout: expect.stringMatching(/^documented +reads come from a cache$/m),
+    stdout: expect.stringMatching(/reads come from a cache.*stale-read/),
     stderr: expect.stringContaining('reads come from a cache'),
   });
 });
