@@ -239,18 +239,6 @@ function isStaleReadOnFailedKey(
   return stale !== null && failure.key === stale.read.key;
 }
 
-/**
- * Returns the stale read to show for a key: the history's worst if on this key, else the key's
- * stalest.
- */
-export function worstStaleRead(
-  { failures, stale: { worst } }: JudgeVerdict,
-  key: string | null,
-): ReportedStaleRead | undefined {
-  if (worst !== null && worst.read.key === key) return worst;
-  return failures.find((failure) => failure.key === key)?.staleReads[0];
-}
-
 /** The operation that best illustrates an invalid key, with its node and the active faults. */
 export interface ViolatingOperation {
   readonly key: string | null;

@@ -86,9 +86,10 @@ function explainCounterexample(
   const { summary, explanation, operations } = diagnosis;
   const indent = (lines: readonly string[]): readonly string[] =>
     lines.map((line) => `    ${line}`);
+  // After lost writes, the diagnosis may show another cycle than the verdict does under the same name.
   const anomaly = forbiddenAnomalies(verdict?.transactions).find(
-    ({ name, sentences }) =>
-      name === diagnosis.anomaly && explanation.startsWith(sentences[0] ?? ''),
+    ({ name, lines }) =>
+      name === diagnosis.anomaly && operations.every(({ line }) => lines?.includes(line)),
   );
   if (anomaly !== undefined) {
     const cycle = drawCycleAsText(anomaly.edges, DIAGRAM_WIDTH_COLUMNS);
