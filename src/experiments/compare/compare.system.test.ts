@@ -123,6 +123,7 @@ test('a target that documents stale reads still fails a comparison when it loses
     '1ms',
   );
   expect(stdout).toMatch(/^exit 1 \(violation\): cached, 1 of 1 run: /m);
-  expect(stdout).toMatch(/^cached: \d+ started, .*: \d+ × overloaded/m);
+  // Errors are listed by frequency, and a busy machine adds operations that were never sent.
+  expect(stdout).toMatch(/^cached: \d+ started, .*[:;] \d+ × overloaded/m);
   expect(status).toBe(1);
 });
