@@ -1,5 +1,6 @@
 import {
   type ServerPackageSpec,
+  describeSource,
   findInCatalog,
   DEFAULT_SPEC_BY_TARGET,
   listVersions,
@@ -72,10 +73,10 @@ export async function runTargetFetchCommand(
 }
 
 function describeFetchPlan(program: ServerPackageSpec): string {
-  const { target, packages, suite } = program;
+  const { target } = program;
   const found = findProgram(program);
   if (found !== undefined) return `${target}: already installed at ${found.file}`;
-  return `${target}: would fetch ${packages.join(', ')} from Debian ${suite}`;
+  return `${target}: would fetch ${describeSource(program)}`;
 }
 
 function targetsAsJson(): TargetsJson {

@@ -32,6 +32,12 @@ export function resolveExecutablePath(
   });
 }
 
+/** Returns the first executable of that name in this process's PATH. */
+export function findInPath(command: string): string | undefined {
+  const folders = (process.env['PATH'] ?? '').split(path.delimiter).filter((one) => one !== '');
+  return folders.map((folder) => path.join(folder, command)).find(isExecutable);
+}
+
 export function isExecutable(file: string): boolean {
   try {
     accessSync(file, constants.X_OK);

@@ -12,8 +12,8 @@ const STORE: ServerPackageSpec = {
   target: 'store',
   version: '1.0',
   command: 'gong-test-store',
-  packages: ['store', 'libstore1'],
-  suite: 'bullseye',
+  leastVersion: '1.0',
+  source: { type: 'debian', suite: 'bullseye', packages: ['store', 'libstore1'] },
 };
 
 let directory: string;

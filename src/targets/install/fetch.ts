@@ -16,7 +16,8 @@ import { aptOptions, debianMirror } from '../../clusters/docker/images/debian-pa
 import { defined } from '../../lib/assert.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
-import type { ServerPackageSpec } from './catalog.ts';
+import { type DebianSource, describeSource, type ServerPackageSpec } from './catalog.ts';
+import { installCondaPackage } from './conda.ts';
 import {
   unpackedPackagesDirectory,
   findExecutableIn,
@@ -50,14 +51,16 @@ export async function fetchProgram(
   await mkdir(path.dirname(to), { recursive: true });
   const scratch = await mkdtemp(`${to}-`);
   try {
-    await downloadPackages(program, scratch, options);
+    const { source, version, command } = program;
     const root = path.join(scratch, 'root');
+    if (source.type === 'debian') await downloadPackages(source, scratch, options);
+    else await installCondaPackage({ source, version, command }, { scratch, root, to }, options);
     for await (const file of glob(path.join(scratch, 'packages/*.deb'))) {
       await runCommand('dpkg-deb', ['--extract', file, root], options.signal);
     }
     const file = findExecutableIn(root, program);
     if (file === undefined) throw new Error(`the packages do not contain ${program.command}`);
-    await makePackagesRelocatable(root, file);
+    if (source.type === 'debian') await makePackagesRelocatable(root, file);
     // Another process may have fetched the program meanwhile, and may be running it.
     if (findProgram(program) === undefined) {
       await rm(to, { recursive: true, force: true });
@@ -74,7 +77,7 @@ export async function fetchProgram(
 
 /** Tries the machine's own mirror, then Debian's archive. */
 async function downloadPackages(
-  program: ServerPackageSpec,
+  program: DebianSource,
   scratch: string,
   { signal, onProgress }: FetchOptions,
 ): Promise<void> {
@@ -115,7 +118,7 @@ async function downloadPackages(
 
 /** Lists the dependencies to fetch. This includes the C library if the machine's is older. */
 async function listDependencies(
-  { packages, dependencies }: ServerPackageSpec,
+  { packages, dependencies }: DebianSource,
   flags: readonly string[],
   signal: AbortSignal | undefined,
 ): Promise<readonly string[]> {
@@ -129,7 +132,8 @@ async function listDependencies(
     .filter((name) => dependencies.test(name));
 }
 
-function fetchError({ target, packages, suite }: ServerPackageSpec, cause: unknown): UserError {
+function fetchError(program: ServerPackageSpec, cause: unknown): UserError {
+  const { target } = program;
   const hasApt = existsSync('/usr/bin/apt-get');
   const message = errorMessage(cause);
   const line =
@@ -137,7 +141,7 @@ function fetchError({ target, packages, suite }: ServerPackageSpec, cause: unkno
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E400',
-    what: `could not fetch ${target} (Debian ${suite} packages: ${packages.join(', ')})`,
+    what: `could not fetch ${target} (${describeSource(program)})`,
     why: hasApt ? line.replace(/^E: /, '') : 'this machine has no apt-get',
     fix: hasApt
       ? `check that \`apt-get update\` works and try again, or install ${target} in PATH`

@@ -3,7 +3,8 @@ import { homedir } from 'node:os';
 import path from 'node:path';
 import { UserError } from '../../lib/user-error.ts';
 import { type ServerPackageSpec, findInCatalog } from './catalog.ts';
-import { isExecutable } from './command.ts';
+import { findInPath, isExecutable } from './command.ts';
+import { isOlder, readProgramVersion } from './program-version.ts';
 
 export interface FoundProgram {
   readonly file: string;
@@ -13,7 +14,7 @@ export interface FoundProgram {
   readonly isFetched: boolean;
   /** The directory of the unpacked packages. A program from PATH has none. */
   readonly root?: string;
-  /** The runtime that executes the program, such as Java. */
+  /** The other program that this one needs, such as Java. */
   readonly runtime?: FoundProgram;
 }
 
@@ -27,8 +28,9 @@ export function programsCacheDirectory(): string {
 }
 
 /** Returns the root directory into which a program's packages are unpacked. */
-export function unpackedPackagesDirectory({ target, suite }: ServerPackageSpec): string {
-  return path.join(programsCacheDirectory(), `${target}-${suite}`);
+export function unpackedPackagesDirectory({ target, version, source }: ServerPackageSpec): string {
+  const release = source.type === 'debian' ? source.suite : `${version}-conda-forge`;
+  return path.join(programsCacheDirectory(), `${target}-${release}`);
 }
 
 /** Searches PATH and then the cache. Returns undefined if the program or its runtime is missing. */
@@ -39,14 +41,11 @@ export function findProgram(program: ServerPackageSpec): FoundProgram | undefine
   return runtime === undefined ? undefined : { ...found, runtime };
 }
 
-function findProgramInPath({
-  command,
-  isOnlyFetched,
-}: ServerPackageSpec): FoundProgram | undefined {
-  if (isOnlyFetched === true) return undefined;
-  const folders = (process.env['PATH'] ?? '').split(path.delimiter).filter((one) => one !== '');
-  const file = folders.map((folder) => path.join(folder, command)).find(isExecutable);
-  return file === undefined ? undefined : { file, env: {}, isFetched: false };
+function findProgramInPath({ command, leastVersion }: ServerPackageSpec): FoundProgram | undefined {
+  if (leastVersion === undefined) return undefined;
+  const file = findInPath(command);
+  if (file === undefined || isOlder(readProgramVersion(file), leastVersion)) return undefined;
+  return { file, env: {}, isFetched: false };
 }
 
 function findCachedProgram(program: ServerPackageSpec): FoundProgram | undefined {
@@ -63,8 +62,9 @@ function findCachedProgram(program: ServerPackageSpec): FoundProgram | undefined
 /** Returns the executable's path relative to the unpacked packages, if they contain it. */
 export function findExecutableIn(
   root: string,
-  { folder = 'usr/bin', command }: ServerPackageSpec,
+  { source, command }: ServerPackageSpec,
 ): string | undefined {
+  const folder = source.type === 'debian' ? (source.folder ?? 'usr/bin') : 'bin';
   const files = globSync(`${folder}/${command}`, { cwd: root });
   return files.find((file) => isExecutable(path.join(root, file)));
 }
@@ -85,9 +85,9 @@ export function requireProgram(target: string, version?: string): FoundProgram {
     code: 'GONG-E402',
     what: `${name} is not installed`,
     why:
-      program?.isOnlyFetched === true
+      program?.leastVersion === undefined
         ? 'the program has not been fetched'
-        : `${program?.command ?? target} is not in PATH and has not been fetched`,
+        : `${program.command} is not in PATH and has not been fetched`,
     fix: `run npx gong target fetch ${name}, or pass an existing cluster with --endpoints URL,…`,
   });
 }

@@ -8,13 +8,20 @@ const run = promisify(execFile);
  * Runs a local program in the C locale and returns its stdout.
  *
  * @param signal - kills the program; the promise rejects once the program has exited
+ * @param variables - additions to the program's environment
  */
 export async function runCommand(
   program: string,
   args: readonly string[],
   signal?: AbortSignal,
+  variables: Readonly<Record<string, string>> = {},
 ): Promise<string> {
-  const env = { ...process.env, LC_ALL: 'C.UTF-8', DEBIAN_FRONTEND: 'noninteractive' };
+  const env = {
+    ...process.env,
+    LC_ALL: 'C.UTF-8',
+    DEBIAN_FRONTEND: 'noninteractive',
+    ...variables,
+  };
   const running = run(program, [...args], {
     env,
     maxBuffer: 64 * 2 ** 20,

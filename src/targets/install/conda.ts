@@ -1,0 +1,56 @@
+import { existsSync } from 'node:fs';
+import { mkdir, rename } from 'node:fs/promises';
+import { homedir } from 'node:os';
+import path from 'node:path';
+import { runCommand } from '../../clusters/docker/images/command.ts';
+import type { CondaSource } from './catalog.ts';
+import type { FetchOptions } from './fetch.ts';
+
+interface CondaProgram {
+  readonly source: CondaSource;
+  readonly version: string;
+  readonly command: string;
+}
+
+interface CondaDirectories {
+  /** An empty directory for downloads. */
+  readonly scratch: string;
+  /** The directory to create. */
+  readonly root: string;
+  /** The later name of `root`. Some packages compile this path into their files. */
+  readonly to: string;
+}
+
+/** Installs a package of conda-forge and its dependencies with micromamba. */
+export async function installCondaPackage(
+  { source, version, command }: CondaProgram,
+  { scratch, root, to }: CondaDirectories,
+  { signal, onProgress }: FetchOptions,
+): Promise<void> {
+  onProgress?.(`fetching ${source.package} ${version} from conda-forge`);
+  const isSelfContained = source.isSelfContained === true;
+  const prefix = isSelfContained ? path.join(scratch, 'prefix') : root;
+  const args = [
+    ['create', '--yes', '--no-pin', '--override-channels', '--channel', 'conda-forge'],
+    ['--root-prefix', path.join(scratch, 'mamba'), '--prefix', prefix, '--relocate-prefix', to],
+    isSelfContained ? ['--no-deps'] : [],
+    `${source.package}=${version}`,
+  ].flat();
+  const settings = { CONDARC: '.condarc', MAMBARC: '.mambarc' };
+  const userSettings = Object.entries(settings)
+    .map(
+      ([variable, name]) =>
+        [variable, process.env[variable] ?? path.join(homedir(), name)] as const,
+    )
+    .filter(([, file]) => existsSync(file));
+  await runCommand('micromamba', args, signal, {
+    // micromamba lists every prefix in the home directory. The user's proxy and mirror still apply.
+    HOME: scratch,
+    ...Object.fromEntries(userSettings),
+    XDG_CACHE_HOME: scratch,
+    CONDA_PKGS_DIRS: path.join(scratch, 'packages'),
+  });
+  if (!isSelfContained) return;
+  await mkdir(path.join(root, 'bin'), { recursive: true });
+  await rename(path.join(prefix, 'bin', command), path.join(root, 'bin', command));
+}
