@@ -4,6 +4,7 @@ import type {
   InjectedFault,
 } from '../src/contracts/evidence.ts';
 import { formatDuration } from '../src/lib/duration.ts';
+import { excludeFrontends } from '../src/lib/roles.ts';
 import {
   areAllNonServingNodes,
   mayGoUnnoticedByClients,
@@ -73,7 +74,7 @@ export const linksCut: EvidenceRequirement = {
  * @param isBothWays - whether nodes on both sides are expected to send
  */
 function checkCutBlockedTraffic(
-  { links, startedNs, healedNs }: InjectedFault,
+  { links, startedNs, healedNs, victims, voters = [], roles }: InjectedFault,
   { isScheduled, electionTimeoutNsMax }: EvidenceCheckContext,
   isBothWays: boolean,
 ): string | undefined {
@@ -92,7 +93,11 @@ function checkCutBlockedTraffic(
   }
   if (healedNs - startedNs < TRAFFIC_WAIT_ELECTION_TIMEOUTS * electionTimeoutNsMax)
     return undefined;
-  if (!isBothWays || (from > 0 && to > 0)) return undefined;
+  const sides = [victims, voters.filter((node) => !victims.includes(node))];
+  const isDialedOneWay = sides.some(
+    (side) => side.length > 0 && excludeFrontends(side, roles).length === 0,
+  );
+  if (!isBothWays || isDialedOneWay || (from > 0 && to > 0)) return undefined;
   return (
     `expected traffic from both sides of the cut, but the links held ${from} bytes from the ` +
     `victims and ${to} to them: ${hint}`

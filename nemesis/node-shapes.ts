@@ -2,6 +2,7 @@ import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { ClusterView, NemesisShape } from '../src/contracts/nemesis.ts';
 import type { NodeId } from '../src/contracts/names.ts';
 import type { SeededRandomGenerator } from '../src/lib/prng.ts';
+import { excludeFrontends } from '../src/lib/roles.ts';
 import { election } from './evidence.ts';
 
 export function quorumSize(nodes: number): number {
@@ -70,10 +71,10 @@ const VICTIM_SELECTIONS: readonly VictimSelection[] = [
 
 /** Picks a random follower. Returns undefined while no leader is known. */
 export function pickFollower(
-  { leader, voters }: ClusterView,
+  { leader, voters, roles }: ClusterView,
   random: SeededRandomGenerator,
 ): NodeId[] | undefined {
-  const followers = voters.filter((node) => node !== leader);
+  const followers = excludeFrontends(voters, roles).filter((node) => node !== leader);
   return leader === undefined || followers.length === 0 ? undefined : [random.pick(followers)];
 }
 

@@ -3,9 +3,11 @@ import { append, set } from './elements.ts';
 import { bank } from './bank.ts';
 import { churn } from './churn.ts';
 import { counter } from './counter.ts';
+import { informer } from './informer.ts';
 import { kubernetes } from './kubernetes.ts';
 import { kv } from './kv.ts';
 import { listAppend, rwTransactions, longFork, writeSkew } from './isolation.ts';
+import { leaderElection } from './leader-election.ts';
 import { lock } from './lock.ts';
 import { maelstromWorkloads } from './maelstrom.ts';
 import { queue } from './queue.ts';
@@ -35,6 +37,8 @@ export const workloads: ReadonlyMap<string, Workload> = new Map(
     churn,
     watch,
     kubernetes,
+    informer,
+    leaderElection,
     listAppend,
     rwTransactions,
     longFork,

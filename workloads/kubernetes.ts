@@ -12,13 +12,13 @@ import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { KEY_COUNT_SETTING, makeIndependentKeyGenerator } from './keys.ts';
 import { settingValue } from './settings.ts';
 
-const NAMESPACE_COUNT_SETTING: WorkloadSetting = {
+export const NAMESPACE_COUNT_SETTING: WorkloadSetting = {
   ...KEY_COUNT_SETTING,
   what: 'the number of namespaces that are active at a time',
   fallback: 4,
 };
 
-const OBJECT_COUNT_SETTING: WorkloadSetting = {
+export const OBJECT_COUNT_SETTING: WorkloadSetting = {
   name: 'objects',
   what: 'the maximum number of objects per namespace',
   fallback: 4,
@@ -28,7 +28,7 @@ const OBJECT_COUNT_SETTING: WorkloadSetting = {
 };
 
 /** The limit per namespace, since the checker compares its operations pairwise. */
-const OPS_PER_NAMESPACE_MAX = 200;
+export const OPS_PER_NAMESPACE_MAX = 200;
 /** The time to live of leases that expire. etcd grants no less with its default election timeout. */
 const LEASE_TTL_SECONDS = 2;
 
@@ -83,11 +83,15 @@ export const kubernetes: Workload = {
 
 type OkCompletion = Extract<Completion, { type: 'ok' }>;
 /** An object as of revision `mod`. Its value is null when it is absent. */
-type ObjectAtRevision = { readonly name: string; readonly mod: number; readonly value: Json };
+export type ObjectAtRevision = {
+  readonly name: string;
+  readonly mod: number;
+  readonly value: Json;
+};
 type ListResponse = { readonly revision?: number; readonly objects?: readonly ObjectAtRevision[] };
-type ObjectCache = Map<string, ObjectAtRevision>;
+export type ObjectCache = Map<string, ObjectAtRevision>;
 
-function isAppliedWrite({ f }: Invocation, { applied }: OkCompletion): boolean {
+export function isAppliedWrite({ f }: Invocation, { applied }: OkCompletion): boolean {
   return ['create', 'update', 'delete'].includes(f) && applied !== false;
 }
 
@@ -102,7 +106,10 @@ function extractVersions(invocation: Invocation, ok: OkCompletion): readonly Obj
   return Array.isArray(versions) ? (versions.filter(Boolean) as readonly ObjectAtRevision[]) : [];
 }
 
-function updateCache(cache: ObjectCache, versions: readonly ObjectAtRevision[]): ObjectCache {
+export function updateCache(
+  cache: ObjectCache,
+  versions: readonly ObjectAtRevision[],
+): ObjectCache {
   for (const version of versions) {
     if (version.mod > (cache.get(version.name)?.mod ?? 0)) cache.set(version.name, version);
   }

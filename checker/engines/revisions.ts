@@ -74,14 +74,14 @@ function sortByRevision(
   let newest = 0;
   for (const [rank, event] of table.events.entries()) {
     const sortKey = defined(sortKeys[event >>> 1], 'an event refers to a missing operation');
-    const { call, write, watch } = sortKey.one;
+    const { call, write, mayLag } = sortKey.one;
     if ((event & 1) === 0) {
       sortKey.rank = write !== undefined && sortKey.revision > newest ? -1 : rank;
       sortKey.revision = Math.max(sortKey.revision, newest);
       continue;
     }
     newest = Math.max(newest, sortKey.revision);
-    if (watch !== undefined) sortKey.revision = newest;
+    if (mayLag) sortKey.revision = newest;
     if (write === undefined && call.f !== 'revoke') sortKey.rank = rank;
   }
   return sortKeys

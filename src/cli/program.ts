@@ -32,6 +32,7 @@ import {
   createOpenOption,
   START_HELP,
   JSON_HELP,
+  KUBECONFIG_HELP,
   type JsonFlag,
   repeatableOption,
   VERBOSE_HELP,
@@ -137,7 +138,8 @@ function makeProgram(
   });
   program.hook('preAction', async (_, command) => {
     const flags = command.opts<RunFlags>();
-    const startsNodes = flags.dryRun !== true && flags.endpoints === undefined;
+    const startsNodes =
+      flags.dryRun !== true && (flags.endpoints ?? flags.kubeconfig) === undefined;
     if (flags.cluster !== 'netns' || !startsNodes || !IN_PROCESS_COMMANDS.has(command.name()))
       return;
     const { enterNamespaces } = await import('../experiments/run/namespaces.ts');
@@ -181,6 +183,7 @@ function addRunCommand(program: Command): Command {
       '--endpoints <urls>',
       'test a running cluster instead of starting one: comma-separated node URLs',
     )
+    .option('--kubeconfig <file>', KUBECONFIG_HELP)
     .option('--compose <file>', 'start a private copy of the stack in this Compose file')
     .option(
       '--services <names>',

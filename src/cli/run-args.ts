@@ -9,6 +9,8 @@ export const SEQUENTIAL_HELP = 'run the variants one after the other (default: w
 export const SIMULTANEOUS_HELP =
   'run two clusters of your own store at once; its nodes must not use fixed ports or paths';
 export const CLIENT_HELP = 'client driver: a program in any language that performs the operations';
+export const KUBECONFIG_HELP =
+  'with --target kubernetes: test the running cluster of this kubeconfig file';
 export const START_HELP =
   'shell command that starts a node, with placeholders such as {port}, {data} and {peers}';
 

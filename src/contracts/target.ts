@@ -153,6 +153,8 @@ export interface ConnectOptions {
   readonly model: string;
   /** Whether the client must hold a session and retry unanswered requests in it; see `Workload`. */
   readonly inSessions: boolean;
+  /** See `Workload.resource`. */
+  readonly resource?: string;
 }
 
 /** The run in which a target's clients work. */
@@ -166,7 +168,7 @@ export interface ClientContext {
 
 /** The resources that the clients of one run share. */
 export interface AttachedClients extends AsyncDisposable {
-  countMessages(): MessageCounts;
+  countMessages?(): MessageCounts;
 }
 
 export interface PromiseContext {
@@ -182,6 +184,13 @@ export interface PromiseContext {
    * `--dry-run`. Absent when Gong starts the nodes.
    */
   readonly serverSettings?: Readonly<Record<string, string>> | undefined;
+}
+
+/** The arguments of `Target.loadClusterAccess`. */
+export interface ClusterAccessArgs {
+  readonly settings: Readonly<Record<string, string>>;
+  readonly endpoints: readonly string[] | undefined;
+  readonly kubeconfig: string | undefined;
 }
 
 /** The arguments of `Target.readServerSettings`. */
@@ -311,6 +320,8 @@ export interface Target {
    * The operation functions that its clients implement. A workload that needs others is rejected.
    */
   readonly functions: readonly string[];
+  /** The types of Kubernetes object that its clients support. A workload that needs another is rejected. */
+  readonly resources?: readonly string[];
   /**
    * True if the nodes elect a leader and `probe` reports role and term. Otherwise the cluster is
    * ready when every node responds, and faults that target the leader are rejected.
@@ -357,6 +368,13 @@ export interface Target {
    * Specializes the target for a run, if its properties depend on the settings or on `--endpoints`.
    */
   withSettings?(settings: Readonly<Record<string, string>>, endpoints?: readonly string[]): Target;
+  /**
+   * Loads the credentials for a running cluster, and returns its URLs. Returns undefined if Gong
+   * starts the nodes. Only a target with this method accepts `--kubeconfig`.
+   *
+   * @throws UserError (`usage`)
+   */
+  loadClusterAccess?(request: ClusterAccessArgs): Promise<readonly string[] | undefined>;
   /**
    * With `--endpoints`: reads the configuration of the running servers before the run starts. The result goes
    * to `promises` and into the manifest. An entry with the name of a resolved setting replaces that setting.

@@ -68,6 +68,18 @@ export interface Generator extends OperationSource {
    * Once their pending operations complete, their histories can be checked.
    */
   takeFinishedKeys(): readonly string[];
+  /** Returns the numbers of notable events, by names such as `resumedWatches`, for the results. */
+  countEvents?(): WorkloadEventCounts;
+}
+
+export type WorkloadEventCounts = Readonly<Record<string, number>>;
+
+/** An event of `Generator.countEvents` without which a run proves nothing. */
+export interface RequiredWorkloadEvent {
+  readonly name: string;
+  readonly gate: string;
+  /** The explanation of the failed gate, with its remedy. */
+  readonly sentence: string;
 }
 
 /** A value that a successful operation wrote to its key or read there, possibly among others. */
@@ -104,6 +116,9 @@ export interface Workload {
   readonly functions: readonly string[];
   /** The functions that may change the object. Their unavailability is measured separately. */
   readonly mutations: readonly string[];
+  readonly requiredEvent?: RequiredWorkloadEvent;
+  /** The type of Kubernetes object on which the workload operates. See `Target.resources`. */
+  readonly resource?: string;
   /** The workload's settings in addition to `WorkloadOptions`. */
   readonly settings?: readonly WorkloadSetting[];
   /**

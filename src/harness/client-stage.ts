@@ -329,6 +329,8 @@ export class WorkloadStage {
       hasNodeLogs: cluster.processes !== undefined,
       unappliedCount: (f) => this.#contention.countNoEffectOperations(f),
       okMin,
+      requiredEvent: workload.requiredEvent,
+      events: this.#context.keys.generator.countEvents?.(),
       transactions: this.#transactions,
       contention:
         load.concurrency > 1 && this.#transactions === undefined
@@ -372,9 +374,11 @@ export class WorkloadStage {
 
   snapshot(): RunStatisticsSnapshot {
     const endNs = this.#stageEndNs();
+    const events = this.#context.keys.generator.countEvents?.();
     const snapshot = {
       ...(this.#controlled?.snapshot(endNs) ?? this.#statistics.snapshot(endNs)),
       counts: this.#operationCounts(),
+      ...(events && { events }),
     };
     const staleness = this.#staleness?.rows(this.#context.options.readMode);
     return staleness === undefined ? snapshot : { ...snapshot, staleness };

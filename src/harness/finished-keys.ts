@@ -38,6 +38,7 @@ export class FinishedKeyTracker {
       },
       finalReads: () => generator.finalReads(),
       takeFinishedKeys: () => [],
+      ...(generator.countEvents && { countEvents: generator.countEvents.bind(generator) }),
     };
   }
 

@@ -327,11 +327,12 @@ class RunSession {
 
   get #connectOptions(): ConnectOptions {
     const { readMode, workload } = this.#options;
-    return { readMode, model: workload.model, inSessions: workload.inSessions ?? false };
+    const { model, inSessions = false, resource } = workload;
+    return { readMode, model, inSessions, ...(resource !== undefined && { resource }) };
   }
 
   #snapshot(): RunStatisticsSnapshot | undefined {
-    const [snapshot, messages] = [this.#clients?.snapshot(), this.#attached?.countMessages()];
+    const [snapshot, messages] = [this.#clients?.snapshot(), this.#attached?.countMessages?.()];
     return snapshot && { ...snapshot, ...(messages && { messages }) };
   }
 

@@ -7,6 +7,11 @@ export interface NodeRole {
   readonly nodes?: number;
   /** Whether clients connect to nodes of this role. Default true. */
   readonly servesClients?: boolean;
+  /**
+   * True if the nodes only forward requests to another role, as an API server does. No other node
+   * connects to them, and they are not followers.
+   */
+  readonly isFrontend?: boolean;
 }
 
 /** The role of each node by node name. Undefined if the target has no roles. */
@@ -61,4 +66,11 @@ export function leavesMajorityOfEachRole(victims: readonly string[], roles: Role
   return groups
     .values()
     .every((all) => all.filter(([node]) => victims.includes(node)).length < all.length / 2);
+}
+
+export function excludeFrontends<Node extends string>(
+  nodes: readonly Node[],
+  roles: RolesByNode,
+): readonly Node[] {
+  return nodes.filter((node) => roles?.[node]?.isFrontend !== true);
 }

@@ -79,3 +79,8 @@ function boundedNumberParser(
     },
   };
 }
+
+export const STRING_PARSER: SettingValueParser<string> = {
+  form: 'a string',
+  parse: (text) => text,
+};

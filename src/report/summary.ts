@@ -12,7 +12,7 @@ import {
 } from './bench.ts';
 import { summarizeCrashes } from './node-exit.ts';
 import { describeFault, describeActiveFaults } from './text/faults.ts';
-import { describeMessageCounts } from './text/messages.ts';
+import { describeOptionalCounts } from './text/messages.ts';
 import { describeDiagnosis, formatDiagnosisCounts } from './text/diagnosis.ts';
 import { describeAnomaly } from './text/anomalies.ts';
 import { formatKnownFailureLines } from './known-failures.ts';
@@ -226,9 +226,7 @@ function measurementsSection({ statistics, load }: LoadedRunDirectory): readonly
       `${formatDuration(unavailability.durationNs)}, from ` +
       `${formatTimeSinceStart(unavailability.startNs)}.`,
     ...(errors === undefined ? [] : [`Errors: ${escapeMarkdown(errors)}.`]),
-    ...describeMessageCounts(statistics.messages).map(
-      ({ label, text }) => `Counts of ${label}: ${text}.`,
-    ),
+    ...describeOptionalCounts(statistics).map(({ label, text }) => `Counts of ${label}: ${text}.`),
     ...describeRequestedRate(load),
   ];
 }

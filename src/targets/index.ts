@@ -2,6 +2,7 @@ import type { Target } from '../contracts/target.ts';
 import type { Workload } from '../contracts/workload.ts';
 import { makeConsulTarget } from './consul/index.ts';
 import { makeEtcdTarget } from './etcd/index.ts';
+import { makeKubernetesTarget } from './kubernetes/index.ts';
 import { makeMariadbTarget, makeTidbTarget } from './mariadb/index.ts';
 import { makeNatsTarget } from './nats/index.ts';
 import { makeCockroachTarget, makePostgresTarget, makeYugabyteTarget } from './postgres/index.ts';
@@ -16,6 +17,7 @@ import { findWorkloadMismatch } from './workload-compatibility.ts';
 export const TARGETS: ReadonlyMap<string, () => Target> = new Map<string, () => Target>([
   ['raft', () => makeRaftTarget()],
   ['etcd', makeEtcdTarget],
+  ['kubernetes', makeKubernetesTarget],
   ['consul', makeConsulTarget],
   ['zookeeper', makeZooKeeperTarget],
   ['nats', makeNatsTarget],

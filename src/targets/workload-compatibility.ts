@@ -78,6 +78,10 @@ export function findWorkloadMismatch(
     const why = 'the workload needs client sessions, which the target does not support';
     return unsupported(why, 'choose a workload without sessions');
   }
+  if (workload.resource !== undefined && target.resources?.includes(workload.resource) !== true) {
+    const why = `the workload operates on the ${workload.resource} of a Kubernetes API server`;
+    return unsupported(why, 'pass --target kubernetes, or choose another workload');
+  }
   // Other workloads also use `txn`, for conditional transactions in a different format.
   if (models === undefined && workload.isolationBy === 'dependencies') {
     return unsupported(

@@ -28,6 +28,21 @@ export type StoredObject = {
 /** A watch event. A deletion has the value null, and a creation has `previous` 0. */
 export type WatchEvent = StoredObject & { readonly previous: number };
 
+/** A server's statement that a watch has delivered all events up to a revision. */
+export type Bookmark = { readonly bookmark: number };
+
+/** The input of `watch`. */
+export type WatchRequest = {
+  readonly after: number;
+  /** The objects that exist at revision `after`, according to the watcher's earlier responses. */
+  readonly objects?: readonly Pick<StoredObject, 'name' | 'mod'>[];
+};
+
+/** Returns the messages of a watch, whose result is an array or an object with `events`. */
+export function watchMessagesOf(output: Json | undefined): Json | undefined {
+  return output !== undefined && isArray(output) ? output : asObjectOrEmpty(output)['events'];
+}
+
 const EXAMPLE_OBJECT = { name: 'a', mod: 7, value: 1 };
 const EXAMPLE_UPDATE = { ...EXAMPLE_OBJECT, value: 2 };
 const EXAMPLE_LISTING = { revision: 8, objects: [EXAMPLE_OBJECT] };
@@ -76,7 +91,11 @@ const notNull: Validator = (value) => given(value) && value !== null;
 const text: Validator = (value) => typeof value === 'string';
 const whole: Validator = (value) => Number.isSafeInteger(value) && Number(value) >= 0;
 const revision: Validator = (value) => whole(value) && value !== 0;
-const lease: Validator = (value) => value === undefined || text(value);
+const lease = optional(text);
+
+function optional(test: Validator): Validator {
+  return (value) => value === undefined || test(value);
+}
 
 function objectValidator(tests: Readonly<Record<string, Validator>>): Validator {
   return (value) =>
@@ -99,6 +118,15 @@ const WATCH_EVENT_VALIDATOR = objectValidator({
   value: given,
   previous: whole,
 });
+const BOOKMARK_VALIDATOR = objectValidator({ bookmark: whole });
+const WATCH_MESSAGES_VALIDATOR = arrayValidator(
+  (message) => WATCH_EVENT_VALIDATOR(message) || BOOKMARK_VALIDATOR(message),
+);
+const VERSION_VALIDATOR = objectValidator({ name: text, mod: revision });
+const WATCH_INPUT_VALIDATOR = objectValidator({
+  after: whole,
+  objects: optional(arrayValidator(VERSION_VALIDATOR)),
+});
 const CREATE_INPUT_VALIDATOR = objectValidator({
   ...OBJECT_FIELD_VALIDATORS,
   mod: (mod) => !given(mod),
@@ -106,10 +134,10 @@ const CREATE_INPUT_VALIDATOR = objectValidator({
 
 const VALIDATORS_BY_FUNCTION = new Map<string, readonly [input: Validator, output: Validator]>([
   ['list', [anything, LIST_RESPONSE_VALIDATOR]],
-  ['watch', [objectValidator({ after: whole }), arrayValidator(WATCH_EVENT_VALIDATOR)]],
+  ['watch', [WATCH_INPUT_VALIDATOR, (output) => WATCH_MESSAGES_VALIDATOR(watchMessagesOf(output))]],
   ['create', [CREATE_INPUT_VALIDATOR, WRITE_RESULT_VALIDATOR]],
   ['update', [objectValidator(OBJECT_FIELD_VALIDATORS), WRITE_RESULT_VALIDATOR]],
-  ['delete', [objectValidator({ name: text, mod: revision }), WRITE_RESULT_VALIDATOR]],
+  ['delete', [VERSION_VALIDATOR, WRITE_RESULT_VALIDATOR]],
   ['grant', [anything, text]],
   ['revoke', [text, WRITE_RESULT_VALIDATOR]],
 ]);
@@ -120,8 +148,14 @@ export function isWrite(f: string): boolean {
   return f === 'create' || f === 'update' || f === 'delete';
 }
 
+/** The API server of Kubernetes reports no revision for a deletion or a conflict. */
+export function isWithoutRevision({ f, output, applied }: Call): boolean {
+  return output === null && (f === 'delete' || (isWrite(f) && !applied));
+}
+
 /** Implements `Model.malformed`. A call that passes has values of the types above. */
-export function validateCall({ f, input, output, outcome, applied }: Call): string | undefined {
+export function validateCall(call: Call): string | undefined {
+  const { f, input, output, outcome, applied } = call;
   const shape = VALIDATORS_BY_FUNCTION.get(f);
   const example = EXAMPLE_OPERATIONS.find((one) => one.f === f);
   if (shape === undefined || example === undefined) {
@@ -131,7 +165,7 @@ export function validateCall({ f, input, output, outcome, applied }: Call): stri
   if (!isInput(input)) {
     return `${f} has value ${formatTruncatedValue(input)}, expected a value like ${JSON.stringify(example.input)}`;
   }
-  if (outcome === 'info') return undefined;
+  if (outcome === 'info' || isWithoutRevision(call)) return undefined;
   if (!applied && !isWrite(f))
     return `${f} has "applied": false, but only writes have a precondition`;
   if ((applied ? isOutput : LIST_RESPONSE_VALIDATOR)(output)) return undefined;

@@ -1,10 +1,14 @@
 import type { Json } from '../../history/history.ts';
 import { asObjectOrEmpty, asArrayOrEmpty } from '../../history/json.ts';
 import {
+  type Bookmark,
   type Call,
+  isWithoutRevision,
   isWrite,
   type StoredObject,
   type WatchEvent,
+  watchMessagesOf,
+  type WatchRequest,
   type WriteRequest,
 } from './calls.ts';
 
@@ -27,14 +31,23 @@ export interface UnchangedRevisionRange {
 /** The observations that one operation makes about its namespace. */
 export interface OperationObservations<C extends Call = Call> {
   readonly call: C;
-  /** The revision of the response, or of a watch's last event, if there is one. */
+  /** The revision of the response, or of a watch's last event or bookmark, if there is one. */
   readonly revision?: number | undefined;
   /** The oldest revision that the operation observes. */
   readonly oldest: number;
   readonly spans: readonly UnchangedRevisionRange[];
   /** A write that took effect, or may have. */
   readonly write?: WriteRequest | undefined;
-  readonly watch?: { readonly after: number; readonly events: readonly WatchEvent[] } | undefined;
+  readonly watch?: WatchObservations | undefined;
+  /** True for a watch and for a list from a cache, which may be older than earlier responses. */
+  readonly mayLag: boolean;
+}
+
+interface WatchObservations {
+  readonly after: number;
+  readonly events: readonly WatchEvent[];
+  /** The events and bookmarks, in the order of delivery. */
+  readonly messages: readonly (WatchEvent | Bookmark)[];
 }
 
 /** Extracts the observations of a well-formed call. */
@@ -44,7 +57,9 @@ export function extractObservations<C extends Call>(call: C): OperationObservati
     (least, { from }) => Math.min(least, from),
     watch?.after ?? revision ?? Infinity,
   );
-  return { call, revision, oldest, spans: spans.map(normalizeFieldOrder), write, watch };
+  const mayLag =
+    watch !== undefined || (call.f === 'list' && asObjectOrEmpty(call.output)['cached'] === true);
+  return { call, revision, oldest, spans: spans.map(normalizeFieldOrder), write, watch, mayLag };
 }
 
 /** Gives all spans the same fields in the same order, which makes comparing them faster. */
@@ -53,7 +68,7 @@ function normalizeFieldOrder(span: UnchangedRevisionRange): UnchangedRevisionRan
   return { name, from, to, mod, value, lease, previous, isReplaced };
 }
 
-type ResponseObservations = Omit<OperationObservations, 'call' | 'oldest'>;
+type ResponseObservations = Omit<OperationObservations, 'call' | 'oldest' | 'mayLag'>;
 
 function extractResponseFacts(call: Call): ResponseObservations {
   const { f, input, output, outcome, applied } = call;
@@ -61,6 +76,7 @@ function extractResponseFacts(call: Call): ResponseObservations {
   if (outcome === 'info' || f === 'grant') {
     return isWrite(f) ? { spans: [], write } : { spans: [] };
   }
+  if (isWithoutRevision(call)) return applied ? { spans: [], write } : { spans: [] };
   if (f === 'watch') return extractWatchFacts(call);
   const revision = Number(asObjectOrEmpty(output)['revision']);
   if (f === 'revoke') return { revision, spans: [] };
@@ -83,9 +99,24 @@ export function absentObjectSpan(name: string, revision: number): UnchangedRevis
 
 /** A watch proves that nothing changed between its events, but nothing about later revisions. */
 function extractWatchFacts(call: Call): ResponseObservations {
-  const after = Number(asObjectOrEmpty(call.input)['after']);
-  const events = call.output as readonly WatchEvent[];
-  const revision = events.at(-1)?.mod;
+  const { after, objects = [] } = call.input as WatchRequest;
+  const messages = watchMessagesOf(call.output) as WatchObservations['messages'];
+  const events = messages.filter((message) => 'mod' in message);
+  const revision = messages.reduce<number | undefined>(
+    (newest, message) => Math.max(newest ?? 0, 'mod' in message ? message.mod : message.bookmark),
+    undefined,
+  );
+  const unchanged = objects.flatMap(({ name, mod }) => {
+    const next = events.find((event) => event.name === name);
+    // The span before such an event says the same.
+    if (revision === undefined || next?.previous === mod) return [];
+    return {
+      name,
+      mod,
+      from: mod,
+      to: next === undefined ? Math.max(after, revision) : next.mod - 1,
+    };
+  });
   const spans = [...Map.groupBy(events, ({ name }) => name).values()].flatMap((its) =>
     its.flatMap((event, i) => {
       const next = its[i + 1];
@@ -93,7 +124,7 @@ function extractWatchFacts(call: Call): ResponseObservations {
       return spansAroundEvent(event, { from: its[i - 1]?.mod ?? after, to });
     }),
   );
-  return { revision, spans, watch: { after, events } };
+  return { revision, spans: [...spans, ...unchanged], watch: { after, events, messages } };
 }
 
 /** Returns the spans before and after an event, which is the object's only change in the range. */

@@ -21,9 +21,10 @@ import { LinearizedOperationLog } from './ledger.ts';
  * Clients cannot know the store's state: other namespaces consume revisions, leases expire, and an
  * indeterminate write has an unknown revision. The model's state is therefore the sorted list of
  * calls so far. An operation is rejected if it contradicts an earlier one or shows an unexplained
- * change. Every rejection is a real violation, but two kinds may be missed: one that takes three
- * responses to show, unless a watch covers their revisions, and an indeterminate create that took
- * effect twice.
+ * change. Every rejection is a real violation, but three kinds may be missed: one that takes three
+ * responses to show, unless a watch covers their revisions, an indeterminate create that took
+ * effect twice, and a wrong conflict or a lost deletion whose response has no revision, unless
+ * another write succeeds with the same precondition.
  */
 export const kubernetes: Model = {
   name: 'kubernetes',

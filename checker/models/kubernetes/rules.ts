@@ -1,6 +1,11 @@
 import { sameJson } from '../../history/json.ts';
 import { formatTruncatedValue } from '../register.ts';
-import { type RuleViolation, type ExplanationClause, describeSpan } from './violation.ts';
+import {
+  type RuleViolation,
+  type ExplanationClause,
+  describeSpan,
+  isWithoutEvent,
+} from './violation.ts';
 import type { WriteRequest } from './calls.ts';
 import type { ChangeCauseIndex } from './causes.ts';
 import {
@@ -23,7 +28,7 @@ export function findRuleViolation(
   { others, earlier, causes }: RuleCheckContext,
 ): RuleViolation | undefined {
   const { revision, oldest } = one;
-  if (revision === undefined) return undefined;
+  if (revision === undefined) return checkPairwiseRule(one, others, checkSharedPrecondition);
   const all = [one, ...others];
   // Only operations whose revision ranges overlap can contradict each other.
   const near = all.filter((other) => other.oldest <= revision && (other.revision ?? 0) >= oldest);
@@ -36,6 +41,7 @@ export function findRuleViolation(
     checkPairwiseRule(one, near, checkUniqueRevision) ??
     checkPairwiseRule(one, all, checkRevokedLease) ??
     checkPairwiseRule(one, near, checkSnapshotAgreement) ??
+    checkPairwiseRule(one, others, checkSharedPrecondition) ??
     checkVersionCause(one, causes) ??
     checkPairwiseRule(one, all, (a, b) => checkRemovalCause(a, b, causes))
   );
@@ -62,16 +68,23 @@ function ruleViolation(
 
 function checkWatchOrder(one: OperationObservations): RuleViolation | undefined {
   if (one.watch === undefined) return undefined;
-  const { after, events } = one.watch;
+  const { after, messages } = one.watch;
   const lastOf = new Map<string, number>();
   let last = after;
-  for (const { name, mod } of events) {
+  let bookmark = 0;
+  for (const message of messages) {
+    if (!('mod' in message)) {
+      bookmark = Math.max(bookmark, message.bookmark);
+      continue;
+    }
+    const { name, mod } = message;
     const wrong = (how: string): RuleViolation =>
       ruleViolation('ordered', [
         one,
         `delivered the change of ${formatTruncatedValue(name)} in revision ${mod} ${how}`,
       ]);
     if (mod <= after) return wrong(`although the watch began after revision ${after}`);
+    if (mod <= bookmark) return wrong(`after a bookmark for revision ${bookmark}`);
     if (lastOf.get(name) === mod) return wrong('twice');
     // Events may share a revision, because a lease deletes all of its objects at once.
     if (mod < last) return wrong(`after a change in revision ${last}`);
@@ -106,13 +119,13 @@ function checkRejectedWrite(one: OperationObservations): RuleViolation | undefin
   );
 }
 
-/** Revisions must follow real time. Only a watch may lag. */
+/** Revisions must follow real time. Only a watch or a cached list may lag. */
 function checkFreshness(
   one: OperationObservations,
   earlier: readonly OperationObservations[],
 ): RuleViolation | undefined {
-  const { revision = 0, watch, write } = one;
-  if (watch !== undefined) return undefined;
+  const { revision = 0, mayLag, write } = one;
+  if (mayLag) return undefined;
   const found = write === undefined ? revision : revision - 1;
   const newer = earlier.filter((other) => (other.revision ?? 0) > found);
   // A write is the clearest evidence of what the response missed.
@@ -159,6 +172,23 @@ function checkUniqueRevision(
   );
 }
 
+/** A deletion without a revision has no spans, so `checkSnapshotAgreement` cannot cover it. */
+function checkSharedPrecondition(
+  deletion: OperationObservations,
+  other: OperationObservations,
+): RuleViolation | undefined {
+  const { write, revision, call } = deletion;
+  if (write === undefined || revision !== undefined || call.outcome !== 'ok') return undefined;
+  const { name, mod } = write;
+  if (other.call.outcome !== 'ok' || other.write?.name !== name || other.write.mod !== mod)
+    return undefined;
+  return ruleViolation(
+    'guarded',
+    [deletion, `deleted ${formatTruncatedValue(name)} of revision ${mod}`],
+    [other, 'succeeded with the same precondition'],
+  );
+}
+
 function checkRevokedLease(
   one: OperationObservations,
   revoke: OperationObservations,
@@ -192,7 +222,8 @@ function checkSnapshotAgreement(
     for (const a of one.spans) {
       if (a.mod === 0 || a.from > b.to || b.from > a.to) continue;
       if (a.name !== b.name || isSameVersion(a, b)) continue;
-      const rule = one.write !== undefined && other.write !== undefined ? 'guarded' : 'snapshot';
+      const isOfWrites = one.write !== undefined && other.write !== undefined;
+      const rule = isOfWrites ? 'guarded' : isWithoutEvent(one, a) ? 'complete' : 'snapshot';
       return ruleViolation(rule, describeSpan(one, a), describeSpan(other, b));
     }
   }

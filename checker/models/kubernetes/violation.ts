@@ -40,6 +40,14 @@ export function explainRuleViolation(
   return `${what}: ${GUARANTEE_DESCRIPTIONS[rule]}`;
 }
 
+/** Whether a watch implies the span by delivering no event for an object that it knew. */
+export function isWithoutEvent(
+  { watch }: OperationObservations,
+  { previous, isReplaced }: UnchangedRevisionRange,
+): boolean {
+  return watch !== undefined && previous === undefined && isReplaced !== true;
+}
+
 /** Describes the observation that one span of an operation represents. */
 export function describeSpan(
   subject: OperationObservations,
@@ -53,6 +61,8 @@ export function describeSpan(
     subject,
     subject.watch === undefined ? what : `reported that a client ${what}`,
   ];
+  if (isWithoutEvent(subject, span))
+    return [subject, `still had ${object} of revision ${mod} when it reached revision ${to}`];
   if (isReplaced) {
     const what = mod === 0 ? `created ${object}` : `replaced ${object} of revision ${mod}`;
     const first = mod === 0 && from < to ? `, as its first change after revision ${from}` : '';

@@ -91,6 +91,8 @@ export interface RunStatisticsSnapshot {
   readonly staleness?: readonly StalenessRow[];
   /** Absent unless the run used a client driver or Maelstrom nodes. */
   readonly messages?: MessageCounts;
+  /** Absent unless the workload counts events of its own, such as resumed watches. */
+  readonly events?: Readonly<Record<string, number>>;
   /**
    * Present for a run of a simultaneous comparison. All other fields then describe only the
    * measured interval.

@@ -4,6 +4,7 @@ import {
   CLIENT_HELP,
   type CommandContext,
   JSON_HELP,
+  KUBECONFIG_HELP,
   repeatableOption,
   START_HELP,
 } from '../run-args.ts';
@@ -21,7 +22,8 @@ export function addBenchCommand({ program, argv, setExit }: CommandContext): voi
     .option('--start <command>', START_HELP)
     .option('--defect <name>', 'enable a planted bug in every node')
     .option('--endpoints <urls>', 'comma-separated URLs of a cluster that is already running')
-    .option('--nodes <n>', 'number of nodes (default: 3)')
+    .option('--kubeconfig <file>', KUBECONFIG_HELP)
+    .option('--nodes <n>', 'number of nodes (default: 3 unless the target needs another number)')
     .addOption(repeatableOption('--set <name=value>', 'change a target setting; repeatable'))
     .option(
       '--operations <list>',

@@ -38,6 +38,7 @@ type ClusterFlagName =
   | 'start'
   | 'defect'
   | 'endpoints'
+  | 'kubeconfig'
   | 'nodes'
   | 'set'
   | 'basePort';
@@ -177,11 +178,13 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
 }
 
 function toRunFlags(flags: BenchFlags): RunFlags {
-  const { target, client, start, endpoints, defect, readMode, basePort, seed, set, resultsDir } =
-    flags;
+  const { target, client, start, endpoints, kubeconfig, defect, readMode, basePort } = flags;
+  const { seed, set, resultsDir } = flags;
+  const builtIn = TARGETS.get(target)?.();
   // A store that defaults to one node is measured with one, because its standbys serve stale reads.
-  const isAlone = TARGETS.get(target)?.().nodesDefault?.({}) === 1;
-  const needsDefault = (endpoints ?? start) === undefined && TARGETS.has(target) && !isAlone;
+  const keepsOwnDefault = builtIn?.nodesDefault?.({}) === 1 || builtIn?.roles !== undefined;
+  const needsDefault =
+    (endpoints ?? kubeconfig ?? start) === undefined && builtIn !== undefined && !keepsOwnDefault;
   const nodes = flags.nodes ?? (needsDefault ? DEFAULT_NODE_COUNT : undefined);
   const given = {
     target,
@@ -191,6 +194,7 @@ function toRunFlags(flags: BenchFlags): RunFlags {
     resultsDir,
     defect,
     endpoints,
+    kubeconfig,
     nodes,
     readMode,
     basePort,

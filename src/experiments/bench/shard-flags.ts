@@ -6,6 +6,7 @@ export interface ShardFlags {
   readonly shard?: string;
   readonly startAt?: string;
   readonly endpoints?: string;
+  readonly kubeconfig?: string;
 }
 
 export interface ShardSettings {
@@ -23,10 +24,11 @@ export function parseShardFlags(
   load: { readonly repetitions: number; readonly isKneeSearch: boolean },
 ): ShardSettings {
   const shard = flags.shard === undefined ? undefined : parseShardFlag(flags.shard);
-  if (shard !== undefined && (flags.endpoints === undefined || flags.startAt === undefined)) {
+  const isLocal = (flags.endpoints ?? flags.kubeconfig) === undefined;
+  if (shard !== undefined && (isLocal || flags.startAt === undefined)) {
     throw usageError({
       code: 'GONG-E316',
-      what: `--shard requires ${flags.endpoints === undefined ? '--endpoints' : '--start-at'}`,
+      what: `--shard requires ${isLocal ? '--endpoints' : '--start-at'}`,
       why: 'all shards of a benchmark must load the same cluster at the same time',
       fix: 'pass the same --endpoints and --start-at to every shard',
     });

@@ -2,7 +2,11 @@ import { nemeses } from '../../../nemesis/index.ts';
 import { selectNemeses } from '../../harness/faults/selection.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { SystemUnderTest } from '../run/system.ts';
-import { dropUnsupportedShapes, adaptShapesToTarget } from '../run/usable-faults.ts';
+import {
+  dropUnsupportedShapes,
+  adaptShapesToTarget,
+  requireKnownRoles,
+} from '../run/usable-faults.ts';
 import type { DrawableFault } from './schedules.ts';
 
 export const DEFAULT_SURVIVED_FAULTS: readonly string[] = ['partition', 'kill', 'pause'];
@@ -38,7 +42,11 @@ export function listDrawableFaults(
         }),
     );
   };
-  if (named !== undefined) return select(named);
+  if (named !== undefined) {
+    const faults = select(named);
+    requireKnownRoles(target, faults);
+    return faults;
+  }
   return (target.survives ?? DEFAULT_SURVIVED_FAULTS).flatMap((spec) => {
     try {
       return select(spec);

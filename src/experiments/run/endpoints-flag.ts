@@ -1,13 +1,44 @@
+import type { ClusterAccessArgs, Target } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
 export const NODE_COUNT_MAX = 15;
 
-/** Parses the comma-separated URLs of `--endpoints`. Returns undefined if the option is absent. */
-export function readEndpoints(flags: {
+interface EndpointFlags {
   readonly endpoints?: string;
+  readonly kubeconfig?: string;
   readonly nodes?: string;
   readonly basePort?: string;
-}): readonly string[] | undefined {
+}
+
+/**
+ * Returns the URLs of the running cluster that `--endpoints` or `--kubeconfig` names, and lets the
+ * target load its credentials.
+ *
+ * @throws UserError (`usage`)
+ */
+export async function resolveEndpoints(
+  flags: EndpointFlags & { readonly cluster: string },
+  target: Target,
+  request: Omit<ClusterAccessArgs, 'kubeconfig'>,
+): Promise<readonly string[] | undefined> {
+  const { kubeconfig, nodes, basePort, cluster } = flags;
+  const refuse = (other: string, why: string, fix: string): Error =>
+    usageError({ code: 'GONG-E149', what: `--kubeconfig cannot be used with ${other}`, why, fix });
+  if (kubeconfig !== undefined && target.loadClusterAccess === undefined)
+    throw refuse(
+      target.name,
+      'the file describes a Kubernetes cluster',
+      'pass --target kubernetes',
+    );
+  const options = { '--nodes': nodes, '--base-port': basePort, '--cluster': cluster };
+  const [other] = Object.entries(options).find(([, one]) => (one ?? 'local') !== 'local') ?? [];
+  if (kubeconfig !== undefined && request.endpoints === undefined && other !== undefined)
+    throw refuse(other, 'Gong starts no nodes when it tests a running cluster', `remove ${other}`);
+  return (await target.loadClusterAccess?.({ ...request, kubeconfig })) ?? request.endpoints;
+}
+
+/** Parses the comma-separated URLs of `--endpoints`. Returns undefined if the option is absent. */
+export function readEndpoints(flags: EndpointFlags): readonly string[] | undefined {
   if (flags.endpoints === undefined) return undefined;
   const urls = flags.endpoints.split(',').map((url) => url.trim());
   const bad = urls.find((url) => !/^[a-z][a-z0-9+.-]*:\/\/[^/\s]/i.test(url) || !URL.canParse(url));

@@ -46,6 +46,7 @@ import { parseThresholdFlags } from './threshold-flags.ts';
 import {
   dropUnsupportedShapes,
   adaptShapesToTarget,
+  requireKnownRoles,
   requireSupportedFault,
 } from './usable-faults.ts';
 import { type UpgradeVersionFlags, parseVersionFlags } from './version-flags.ts';
@@ -136,6 +137,7 @@ export async function readRunConfig(
   const seed = flags.seed ?? randomSeed();
   const spares = countSpareNodes(flags, system);
   const plan = buildFaultPlan(flags, { ...system, spares, seed, durationNs });
+  requireKnownRoles(system.target, plan);
   requireCompatibleDefect(system, plan.length > 0);
   const scripts = listFaultScripts(plan, nemeses);
   return {

@@ -4,7 +4,7 @@ import { TARGETS } from '../../targets/index.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from './options.ts';
 import { DEFAULT_RUN_FLAGS } from './defaults.ts';
 
-const PROGRAM_OPTIONS = ['client', 'start', 'bin', 'latency', 'latencyDist'] as const;
+const PROGRAM_OPTIONS = ['client', 'start', 'kubeconfig', 'bin', 'latency', 'latencyDist'] as const;
 
 /** Returns the effective value of every option, for `manifest.json`. */
 export function collectEffectiveSettings(flags: RunFlags, config: RunConfig): Manifest['config'] {

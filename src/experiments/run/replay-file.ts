@@ -15,6 +15,7 @@ export const REPLAY_VALUE_OPTIONS = [
   'latencyDist',
   'cluster',
   'endpoints',
+  'kubeconfig',
   'compose',
   'services',
   'ports',
@@ -110,7 +111,7 @@ export function replayOptionsToArgs(
   const { set = [], sessions = false, protocolChecks = true, allowDocumented = false } = options;
   const isReplaced = (name: string): boolean =>
     given(flagOfOption(name)) !== undefined ||
-    (given('--endpoints') !== undefined &&
+    ((given('--endpoints') ?? given('--kubeconfig')) !== undefined &&
       ['nodes', 'spares', 'cluster', 'start', 'compose', 'services', 'ports'].includes(name));
   // Another workload may lack the settings of the recorded one.
   const isOtherWorkload = ![undefined, options.workload].includes(given('--workload'));

@@ -28,7 +28,7 @@ import {
   listFaultsWithoutStackSupport,
   readComposeFlags,
 } from './compose-flags.ts';
-import { NODE_COUNT_MAX, readEndpoints } from './endpoints-flag.ts';
+import { NODE_COUNT_MAX, readEndpoints, resolveEndpoints } from './endpoints-flag.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { parseDurationFlag, parseIntegerFlag, requireOneOf, splitSetting } from './flag-values.ts';
 import { findTarget, type FoundTarget } from './find-target.ts';
@@ -51,6 +51,7 @@ export interface SystemUnderTestFlags extends ComposeFlags, MaelstromFlags {
   readonly target: string;
   readonly client?: string;
   readonly start?: string;
+  readonly kubeconfig?: string;
   readonly defect?: string;
   readonly readMode?: string;
   readonly isolation?: string;
@@ -112,17 +113,18 @@ export async function loadSystemUnderTest(
   const cluster = maelstrom
     ? MESSAGE_CLUSTER_KIND
     : (STARTABLE_CLUSTERS.get(kind) ?? LOCAL_CLUSTER_KIND);
-  const endpoints = readEndpoints(flags);
+  const listed = readEndpoints(flags);
   const hookTimeoutNs = parseDurationFlag('--hook-timeout', flags.hookTimeout);
   const defect = parseDefectFlag({ ...flags, cluster: kind });
   const { target, uncaughtError, isUserTarget } = await (maelstrom === undefined
     ? findTarget(flags, createPlantedBugTarget(defect))
     : findMaelstromTarget(flags, maelstrom));
+  const given = Object.fromEntries(flags.set.map(splitSetting));
+  const endpoints = await resolveEndpoints(flags, target, { endpoints: listed, settings: given });
   if (endpoints === undefined && compose === undefined)
     requireLaunchableTarget(flags, target, isUserTarget);
   const readMode = flags.readMode ?? target.readModes[0] ?? '';
   requireOneOf('--read-mode', readMode, target.readModes);
-  const given = Object.fromEntries(flags.set.map(splitSetting));
   const explicitSettings = applyIsolationFlag(target, given, flags.isolation);
   const resolved = Object.entries(target.resolveSettings(explicitSettings));
   const settings = Object.fromEntries(

@@ -1,5 +1,6 @@
-import type { Nemesis, NemesisShape } from '../../contracts/nemesis.ts';
+import type { Nemesis, NemesisShape, PlannedFault } from '../../contracts/nemesis.ts';
 import type { Target } from '../../contracts/target.ts';
+import { roleOfShape } from '../../harness/faults/selection.ts';
 import { defined } from '../../lib/assert.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { SystemUnderTest } from './system.ts';
@@ -68,6 +69,24 @@ export function adaptShapesToTarget(
     });
   }
   return filterShapes(nemeses, isPossible);
+}
+
+/** @throws UserError (`usage`, GONG-E023) if a shape names a role that the target does not have */
+export function requireKnownRoles(
+  { name, roles = [] }: Target,
+  faults: readonly Pick<PlannedFault, 'kind' | 'shape'>[],
+): void {
+  const names = roles.map((role) => role.name);
+  for (const { kind, shape } of faults) {
+    const role = roleOfShape(shape);
+    if (role === undefined || names.includes(role)) continue;
+    throw usageError({
+      code: 'GONG-E023',
+      what: `${kind}:${shape} names an unknown role`,
+      why: `the nodes of ${name} have ${names.length === 0 ? 'no roles' : `the roles ${names.join(', ')}`}`,
+      fix: `pass ${kind}:${names.length === 0 ? 'one' : `role=${names[0]}`}`,
+    });
+  }
 }
 
 /** Nodes that serve clients alone need no side with a quorum. */

@@ -28,6 +28,8 @@ export function summarizeSweep(
     ...words,
     ...dimensions.flatMap(({ choices }) => choices.flatMap((one) => one.words)),
   ];
-  const unit = args.some((arg) => /^--endpoints(=|$)/.test(arg)) ? 'time-block' : 'cluster';
+  const unit = args.some((arg) => /^--(endpoints|kubeconfig)(=|$)/.test(arg))
+    ? 'time-block'
+    : 'cluster';
   return { metrics, combinations, cells, done: done.size, repeat, programs, method, unit };
 }

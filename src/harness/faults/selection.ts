@@ -55,7 +55,31 @@ export function suggestSupportedCluster({ requires }: Nemesis, kind: string): st
 }
 
 export function findShape(nemesis: Nemesis, shape: string): NemesisShape | undefined {
-  return nemesis.shapes.find((one) => one.shape === shape) ?? nemesis.buildShapeFromName?.(shape);
+  return (
+    nemesis.shapes.find((one) => one.shape === shape) ??
+    nemesis.buildShapeFromName?.(shape) ??
+    buildRoleShape(nemesis, shape)
+  );
+}
+
+/** Returns the role that a shape such as `role=apiserver` names. */
+export function roleOfShape(shape: string): string | undefined {
+  return /^role=(.+)$/s.exec(shape)?.[1];
+}
+
+/** The shape `role=NAME` is the shape `one`, with a victim of that role. */
+function buildRoleShape({ shapes }: Nemesis, shape: string): NemesisShape | undefined {
+  const role = roleOfShape(shape);
+  const one = shapes.find((each) => each.shape === 'one');
+  if (role === undefined || one === undefined) return undefined;
+  return {
+    ...one,
+    shape,
+    resolve(view, random) {
+      const voters = view.voters.filter((node) => view.roles?.[node]?.name === role);
+      return voters.length === 0 ? undefined : one.resolve({ ...view, voters }, random);
+    },
+  };
 }
 
 function parseNemesisEntry(

@@ -38,7 +38,7 @@ import type { Json } from '../../../checker/index.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { renderMessageDiagram } from '../failure/message-diagram.ts';
 import { serializeElement } from '../xml.ts';
-import { describeMessageCounts } from '../text/messages.ts';
+import { describeOptionalCounts } from '../text/messages.ts';
 import { describeRunExit } from '../text/run-details.ts';
 import { RUN_PHASES } from '../../analysis/statistics/phase.ts';
 
@@ -142,7 +142,7 @@ function formatRunHeaderFacts({ manifest, statistics }: LoadedRunDirectory): rea
         `outcome; ${Math.round(okPerSecond)} ok/s; longest unavailability ` +
         `${formatDuration(unavailability.durationNs)}, from ` +
         formatTimeSinceStart(unavailability.startNs),
-      ...describeMessageCounts(statistics.messages).map(({ label, text }) => `${label}: ${text}`),
+      ...describeOptionalCounts(statistics).map(({ label, text }) => `${label}: ${text}`),
     );
   }
   return facts.map((fact) => truncateAndSanitize(fact, 1_000));

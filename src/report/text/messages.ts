@@ -1,10 +1,9 @@
+import type { RunStatisticsSnapshot } from '../../analysis/statistics/run-statistics.ts';
 import type { MessageCounts } from '../../lib/message.ts';
 import { plural } from '../../lib/text.ts';
 
 /** Describes the traffic of Maelstrom nodes or of a client driver. Returns no line for other runs. */
-export function describeMessageCounts(
-  counts: MessageCounts | undefined,
-): readonly { readonly label: string; readonly text: string }[] {
+function describeMessageCounts(counts: MessageCounts | undefined): readonly LabeledText[] {
   if (counts === undefined) return [];
   const { routed, drivers, late, repeated } = counts;
   const perOperation = (count: number): string =>
@@ -23,4 +22,22 @@ export function describeMessageCounts(
   ];
   const text = parts.filter((part) => typeof part === 'string').join(', ');
   return [{ label: drivers === undefined ? 'messages' : 'drivers', text }];
+}
+
+/** Returns the rows for the counts that only some runs have. */
+export function describeOptionalCounts({
+  messages,
+  events,
+}: Pick<RunStatisticsSnapshot, 'messages' | 'events'>): readonly LabeledText[] {
+  const counts = Object.entries(events ?? {}).map(
+    ([name, count]) =>
+      `${name.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)} ${count}`,
+  );
+  const observed = counts.length === 0 ? [] : [{ label: 'observed', text: counts.join(', ') }];
+  return [...describeMessageCounts(messages), ...observed];
+}
+
+interface LabeledText {
+  readonly label: string;
+  readonly text: string;
 }

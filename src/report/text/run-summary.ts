@@ -9,7 +9,7 @@ import type { RunResults } from '../record.ts';
 import { explainDiagnosis, formatDiagnosisCounts } from './diagnosis.ts';
 import { exitCodeName } from './exit.ts';
 import { labelLines, limitLines, type SummaryLine, withPriority } from './fit-lines.ts';
-import { describeMessageCounts } from './messages.ts';
+import { describeOptionalCounts } from './messages.ts';
 import { describeFaultsBeforeCrash, describeKnownFailures, describeLoad } from './result.ts';
 import { describeEarlyStop } from './run-details.ts';
 import { describeWorkloadStaleness } from './staleness.ts';
@@ -42,7 +42,7 @@ export function summarizeMeasurements(run: RunResults): readonly SummaryLine[] {
 
 function summarizeOperations({ statistics, outcome }: RunResults): readonly SummaryLine[] {
   if (statistics === undefined) return [];
-  const { operations, okPerSecond, rows, counts, messages, staleness = [] } = statistics;
+  const { operations, okPerSecond, rows, counts, staleness = [] } = statistics;
   const totals = `${operations.ok} ok, ${operations.fail} fail, ${operations.info} info; ${Math.round(okPerSecond)} ok/s`;
   const stop =
     outcome?.endedEarly?.type === 'violation' ? `; ${describeEarlyStop(outcome.endedEarly)}` : '';
@@ -57,7 +57,7 @@ function summarizeOperations({ statistics, outcome }: RunResults): readonly Summ
     ...withPriority(5, labelLines('operations', totals + stop)),
     ...withPriority(8, latencies.length === 0 ? [] : labelLines('p50, p99', latencies.join(' · '))),
     ...errorLines.map((text, i) => ({ text, priority: i === 0 ? 6 : 9 })),
-    ...describeMessageCounts(messages).flatMap(({ label, text }) =>
+    ...describeOptionalCounts(statistics).flatMap(({ label, text }) =>
       withPriority(7, labelLines(label, text)),
     ),
     ...describeWorkloadStaleness(staleness).flatMap(({ headline }) =>

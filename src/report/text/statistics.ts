@@ -8,7 +8,7 @@ import type {
   UnavailabilitySnapshot,
   UnavailabilityWindow,
 } from '../../analysis/statistics/unavailability.ts';
-import { describeMessageCounts } from './messages.ts';
+import { describeOptionalCounts } from './messages.ts';
 import { formatTable } from './table.ts';
 
 const OUTAGES_SHOWN_MAX = 3;
@@ -25,7 +25,7 @@ export function describeStatistics(statistics: RunStatisticsSnapshot): string[] 
       `${Math.round(okPerSecond)} ok/s`,
     ...formatLatencyTables(statistics),
     ...(errors === undefined ? [] : [`errors  ${errors}`]),
-    ...describeMessageCounts(statistics.messages).map(({ label, text }) => `${label}  ${text}`),
+    ...describeOptionalCounts(statistics).map(({ label, text }) => `${label}  ${text}`),
     ...describeUnavailability('unavailable', all),
     // The overall figures hide a period in which only writes failed.
     ...(mutations === null ||

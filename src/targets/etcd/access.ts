@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import tls from 'node:tls';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
+import type { TlsOptions } from '../http/connection.ts';
 import type { EtcdSettings } from './settings.ts';
 
 /** etcdctl's variable for the password. Settings cannot hold it, as they are saved with the run. */
@@ -16,7 +17,7 @@ export interface User {
 /** The credentials for an existing etcd cluster. */
 export interface EtcdCredentials {
   /** The trusted CA and the client certificate. */
-  readonly tls: tls.SecureContext | undefined;
+  readonly tls: TlsOptions | undefined;
   readonly user: User | undefined;
   /** The auth token from each node, by URL. It is empty if the node has authentication disabled. */
   readonly tokens: Map<string, string>;
@@ -28,7 +29,12 @@ export function anonymousCredentials(): EtcdCredentials {
 
 /** @throws UserError (`usage`, GONG-E229) for a missing or invalid file or password */
 export function readCredentials(settings: EtcdSettings): EtcdCredentials {
-  return { tls: loadTlsContext(settings), user: readUserAndPassword(settings), tokens: new Map() };
+  const secureContext = loadTlsContext(settings);
+  return {
+    tls: secureContext && { secureContext },
+    user: readUserAndPassword(settings),
+    tokens: new Map(),
+  };
 }
 
 /** Returns the `Authorization` header with the node's most recent token, if there is one. */

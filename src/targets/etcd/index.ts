@@ -52,9 +52,8 @@ const FATAL_LOG_PATTERNS: readonly RegExp[] = [
 export type EtcdTarget = Target & LaunchableTarget;
 
 /** Creates the target for etcd 3.4 and later, which uses the JSON gateway of the v3 API. */
-export function makeEtcdTarget(): EtcdTarget {
+export function makeEtcdTarget(nodes: LaunchedNodeUrls = new LaunchedNodeUrls()): EtcdTarget {
   const names = new MemberIdNameMap();
-  const nodes = new LaunchedNodeUrls();
   const admitted = new Set<string>();
   let access = anonymousCredentials();
   return {

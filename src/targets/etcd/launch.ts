@@ -1,5 +1,6 @@
 import path from 'node:path';
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
+import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { UserError } from '../../lib/user-error.ts';
@@ -12,8 +13,8 @@ import type { EtcdWrapperConfig } from './standby.ts';
 export interface EtcdNodeOptions {
   /** The registry in which the node's peer URL is recorded. */
   readonly nodes: LaunchedNodeUrls;
-  /** The command that runs `wrapper.ts`. */
-  readonly wrapper: readonly [command: string, program: string];
+  /** The command that runs `wrapper.ts`. Required if the cluster has spare nodes. */
+  readonly wrapper?: readonly [command: string, program: string];
 }
 
 /**
@@ -68,7 +69,7 @@ export function etcdLaunchSpec(
     founders: initial.includes(node) ? founders : null,
     peers: Object.fromEntries(peers.map((peer) => [peer.id, `http://${peer.host}:${peer.port}`])),
   };
-  const [command, program] = wrapper;
+  const [command, program] = defined(wrapper, 'spare nodes need the wrapper');
   return { command, args: [program, JSON.stringify(launch)], env };
 }
 
@@ -84,7 +85,9 @@ function rejectCredentialSettings(settings: LaunchRequest['settings']): void {
   });
 }
 
-function toFlags(flags: Readonly<Record<string, string | number | boolean>>): readonly string[] {
+export function toFlags(
+  flags: Readonly<Record<string, string | number | boolean>>,
+): readonly string[] {
   return Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
 }
 

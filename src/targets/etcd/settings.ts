@@ -1,7 +1,7 @@
 import { formatDuration, MILLISECOND } from '../../lib/duration.ts';
 import {
   durationParser,
-  type SettingValueParser,
+  STRING_PARSER,
   integerParser,
   choiceParser,
   byteSizeParser,
@@ -26,8 +26,6 @@ export interface EtcdSettings {
   readonly key: string;
   readonly cacert: string;
 }
-
-const STRING_PARSER: SettingValueParser<string> = { form: 'a string', parse: (text) => text };
 
 const AUTH_SETTING_DEFINITIONS = {
   user: { type: STRING_PARSER, default: '', help: 'the user name for authentication' },

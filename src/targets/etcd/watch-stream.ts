@@ -1,4 +1,5 @@
 import type { Connection } from '../http/connection.ts';
+import { splitIntoLines } from '../http/lines.ts';
 import { type JsonObject, tryParseJson } from '../responses.ts';
 import { asObject } from './gateway.ts';
 
@@ -17,13 +18,8 @@ export function streamWatch(
   connection: Connection,
   { request, headers, onResult, onEnd }: WatchStreamOptions,
 ): void {
-  // Each message is one line, which may arrive in several chunks.
-  const decoder = new TextDecoder();
-  let rest = '';
-  const parseChunk = (chunk: Uint8Array): void => {
-    const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n');
-    rest = lines.pop() ?? '';
-    for (const line of lines.filter((each) => each !== '')) {
+  const parseChunk = splitIntoLines((lines) => {
+    for (const line of lines) {
       const result = asObject(asObject(tryParseJson(line))?.['result']);
       if (result === undefined) return onEnd(`the watch failed: ${line.slice(0, 200)}`);
       onResult(result);
@@ -32,7 +28,7 @@ export function streamWatch(
         return onEnd(`the watch was cancelled${typeof reason === 'string' ? `: ${reason}` : ''}`);
       }
     }
-  };
+  });
   const body = JSON.stringify({ create_request: request });
   void connection
     .sendAndReadResponse({ method: 'POST', path: '/v3/watch', headers, body }, Infinity, parseChunk)

@@ -200,7 +200,7 @@ function validateContainer(file: string, container: ContainerDefinition): void {
     throw invalidPropertyError(file, 'container', 'must have either image or dockerfile');
 }
 
-const ROLE_PROPERTY_NAMES: (keyof NodeRole)[] = ['name', 'nodes', 'servesClients'];
+const ROLE_PROPERTY_NAMES: (keyof NodeRole)[] = ['name', 'nodes', 'servesClients', 'isFrontend'];
 
 function validateRoles(file: string, list: readonly unknown[]): void {
   const roles = list.map((role, i) => validateRole(file, `roles[${i}]`, role));
@@ -221,12 +221,15 @@ function validateRole(file: string, member: string, role: unknown): Record<strin
     throw invalidPropertyError(file, member, 'must be an object with a name');
   }
   rejectUnknownProperty(file, `${member}.`, role, ROLE_PROPERTY_NAMES);
-  const { nodes = 1, servesClients = true } = role;
+  const { nodes = 1 } = role;
   if (!Number.isInteger(nodes) || Number(nodes) < 1) {
     throw invalidPropertyError(file, `${member}.nodes`, 'must be a positive integer');
   }
-  if (typeof servesClients === 'boolean') return role;
-  throw invalidPropertyError(file, `${member}.servesClients`, 'must be a boolean');
+  const invalid = ['servesClients', 'isFrontend'].find(
+    (name) => role[name] !== undefined && typeof role[name] !== 'boolean',
+  );
+  if (invalid === undefined) return role;
+  throw invalidPropertyError(file, `${member}.${invalid}`, 'must be a boolean');
 }
 
 /** Returns undefined unless the value is a valid consistency guarantee. */

@@ -28,6 +28,11 @@ const BODY_BYTES_MAX = 16 * 2 ** 20;
 /** Matches characters that would end the path or the request line. */
 const INVALID_PATH_CHARS = /[^\x21-\x7e]/;
 
+export type TlsOptions = Pick<
+  tls.ConnectionOptions,
+  'secureContext' | 'servername' | 'rejectUnauthorized'
+>;
+
 type Parser = InstanceType<typeof HTTPParser>;
 
 /** Receives a response body chunk by chunk. */
@@ -57,7 +62,7 @@ export class Connection implements AsyncDisposable {
   readonly #url: URL;
   /** The request text after the path. Some servers must normalize unconventional header case. */
   readonly #versionAndHost: string;
-  readonly #secureContext: tls.SecureContext | undefined;
+  readonly #tls: TlsOptions;
   #socket: net.Socket | undefined;
   /** The response parser of the current socket. */
   #parser: Parser | undefined;
@@ -65,12 +70,12 @@ export class Connection implements AsyncDisposable {
 
   /**
    * @param url - an `http:` or `https:` URL, whose path is ignored
-   * @param secureContext - TLS certificates; by default Node's CAs and no client certificate
+   * @param tlsOptions - by default Node's CAs and no client certificate
    * @throws TypeError for an invalid URL
    */
-  constructor(url: string, secureContext?: tls.SecureContext) {
+  constructor(url: string, tlsOptions: TlsOptions = {}) {
     this.#url = new URL(url);
-    this.#secureContext = secureContext;
+    this.#tls = tlsOptions;
     this.#versionAndHost = ` HTTP/1.1\r\nHost: ${this.#url.host}\r\n`;
   }
 
@@ -136,9 +141,7 @@ export class Connection implements AsyncDisposable {
     const isSecure = protocol === 'https:';
     const at = { host, port: Number(port || (isSecure ? 443 : 80)), noDelay: true };
     const name = net.isIP(host) === 0 ? { servername: host } : {};
-    const secureContext = this.#secureContext;
-    const identity = secureContext === undefined ? {} : { secureContext };
-    const socket = isSecure ? tls.connect({ ...at, ...name, ...identity }) : net.connect(at);
+    const socket = isSecure ? tls.connect({ ...at, ...name, ...this.#tls }) : net.connect(at);
     const parser = this.#createResponseParser(socket);
     this.#parser = parser;
     const isCurrent = (): boolean => this.#socket === socket;

@@ -50,7 +50,7 @@ async function start() {
     await using client = target.connect(NODE_URL, OPTIONS);
     return await client.invoke({ f: 'read', key, value: null }, timeoutNs);
   };
-  return Object.assign(stack, { read, protocolError, counts: () => attached?.countMessages() });
+  return Object.assign(stack, { read, protocolError, counts: () => attached?.countMessages?.() });
 }
 
 test('late and repeated responses are counted and ignored, and a timeout keeps the process', async () => {

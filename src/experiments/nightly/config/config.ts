@@ -45,6 +45,7 @@ export interface RunOptions {
   readonly latencyDist?: string | undefined;
   readonly cluster?: string | undefined;
   readonly endpoints?: string | undefined;
+  readonly kubeconfig?: string | undefined;
   readonly compose?: string | undefined;
   readonly services?: string | undefined;
   readonly ports?: string | number | undefined;

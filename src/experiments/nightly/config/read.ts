@@ -18,6 +18,7 @@ const options = z.strictObject({
   latencyDist: nonEmptyString.optional(),
   cluster: nonEmptyString.optional(),
   endpoints: nonEmptyString.optional(),
+  kubeconfig: nonEmptyString.optional(),
   compose: nonEmptyString.optional(),
   services: nonEmptyString.optional(),
   ports: number.optional(),

@@ -1,0 +1,78 @@
+import type { ClusterAccessArgs } from '../../contracts/target.ts';
+import { accessError, buildCredentials, type Credentials, readAccessFile } from './credentials.ts';
+import { ACCESS_SETTING_NAMES, parseSettings } from './settings.ts';
+
+export interface RunningCluster {
+  readonly urls: readonly string[];
+  readonly credentials: Credentials;
+}
+
+const LOOPBACK_HOST_PATTERN = /^(localhost|127(\.\d+){3}|\[::1\])$/;
+
+/**
+ * Reads the files that the command line names, and no others. `--endpoints` and the settings take
+ * precedence over the kubeconfig file.
+ *
+ * @returns undefined if Gong starts the cluster
+ * @throws UserError (`usage`, GONG-E621)
+ */
+export async function loadRunningCluster({
+  settings,
+  endpoints,
+  kubeconfig,
+}: ClusterAccessArgs): Promise<RunningCluster | undefined> {
+  const { context, tokenFile, cacert } = parseSettings(settings);
+  // Only this option needs the YAML parser.
+  const file =
+    kubeconfig === undefined
+      ? undefined
+      : (await import('./kubeconfig.ts')).readKubeconfig(kubeconfig, {
+          context,
+          ignoresUser: tokenFile !== '',
+        });
+  const urls = endpoints ?? (file && [file.server]);
+  requireApplicableSettings(settings, urls !== undefined);
+  if (urls === undefined) return undefined;
+  if (context !== '' && file === undefined) {
+    const why = 'Gong never reads the default kubeconfig file';
+    throw accessError('kubernetes.context requires --kubeconfig', why, 'pass --kubeconfig FILE');
+  }
+  const credentials = buildCredentials({
+    ...file,
+    ...(tokenFile !== '' && { token: readAccessFile('kubernetes.tokenFile', tokenFile) }),
+    ...(cacert !== '' && {
+      ca: readAccessFile('kubernetes.cacert', cacert),
+      skipsVerification: false,
+    }),
+  });
+  for (const url of urls) {
+    const { protocol, hostname } = new URL(url);
+    const isSafe = credentials.token === undefined || LOOPBACK_HOST_PATTERN.test(hostname);
+    if (protocol === 'https:' || (protocol === 'http:' && isSafe)) continue;
+    const why = 'an API server requires TLS, and a token must not cross a network without it';
+    throw accessError(`${url} is not an HTTPS URL`, why, 'use a URL that starts with https://');
+  }
+  return { urls, credentials };
+}
+
+/** A setting without effect would make a comparison or a report misleading. */
+function requireApplicableSettings(
+  settings: ClusterAccessArgs['settings'],
+  isRunning: boolean,
+): void {
+  const name = Object.keys(settings).find(
+    (one) => ACCESS_SETTING_NAMES.includes(one) !== isRunning,
+  );
+  if (name === undefined) return;
+  throw isRunning
+    ? accessError(
+        `${name} applies only to a cluster that Gong starts`,
+        'Gong does not change the configuration of a running cluster',
+        'remove the setting',
+      )
+    : accessError(
+        `${name} applies only to a running cluster`,
+        'Gong generates the credentials of a cluster that it starts',
+        'remove the setting, or pass --endpoints URL,… or --kubeconfig FILE',
+      );
+}

@@ -1,0 +1,114 @@
+import type { ConsistencyPromise, LaunchableTarget, Target } from '../../contracts/target.ts';
+import { defined } from '../../lib/assert.ts';
+import { SECOND } from '../../lib/duration.ts';
+import { makeEtcdTarget } from '../etcd/index.ts';
+import { loadRunningCluster, type RunningCluster } from './access.ts';
+import type { ApiServer } from './api.ts';
+import { connectTo, SUPPORTED_MODELS } from './client.ts';
+import { KubernetesLauncher, nodeRolesFor } from './launch.ts';
+import { RunNamespace } from './namespace.ts';
+import { CONFIG_MAPS, RESOURCES_BY_NAME } from './objects.ts';
+import { ApiServerProber } from './probe.ts';
+import {
+  ACCESS_SETTING_NAMES,
+  parseSettings,
+  resolveOwnSettings,
+  splitSettings,
+} from './settings.ts';
+
+const DEFAULT_API_SERVER_COUNT = 3;
+
+/** Go crashes, and panics in request handlers, which an API server survives. */
+const FATAL_LOG_PATTERNS = [/^panic: /, /apiserver panic'd on /];
+
+/** Creates the target for the Kubernetes API. Its nodes are API servers and etcd members. */
+export function makeKubernetesTarget(): Target & LaunchableTarget {
+  const launcher = new KubernetesLauncher();
+  const etcd = makeEtcdTarget(launcher.etcdNodes);
+  let running: RunningCluster | undefined;
+  /** The state of the current run. */
+  let attached: { readonly namespace: RunNamespace; readonly prober: ApiServerProber } | undefined;
+  const state = () => defined(attached, 'the Kubernetes target is not attached to a cluster');
+  const isEtcdMember = (url: string): boolean =>
+    running === undefined && !launcher.isApiServer(url);
+  const findServer = (url: string): ApiServer | undefined =>
+    running === undefined ? launcher.findApiServer(url) : { url, credentials: running.credentials };
+  const serverAt = (url: string): ApiServer => defined(findServer(url), `${url} has not started`);
+
+  const target: Target & LaunchableTarget = {
+    name: 'kubernetes',
+    readModes: ['consistent', 'cached'],
+    functions: ['read', 'write', 'cas', 'list', 'watch', 'create', 'update', 'delete'],
+    resources: [...RESOURCES_BY_NAME.keys()],
+    // The leader is that of etcd.
+    hasLeader: true,
+    roles: nodeRolesFor(parseSettings({})),
+    survives: ['partition', 'kill', 'pause', 'slow', 'reset'],
+    huntSettings: {
+      sometimes: [{ 'kubernetes.watchCache': 'false' }, { 'kubernetes.compactionInterval': '1s' }],
+    },
+    fatalPatterns: [...FATAL_LOG_PATTERNS, ...(etcd.fatalPatterns ?? [])],
+    startNsMax: 90 * SECOND,
+    nodesDefault: (settings) => parseSettings(settings).etcdMembers + DEFAULT_API_SERVER_COUNT,
+    promises: ({ readMode, model }) => promisedConsistency(readMode, model),
+    electionTimeoutNsMax: (settings) =>
+      defined(etcd.electionTimeoutNsMax?.(splitSettings(settings).etcd), 'etcd has no timeout'),
+    async loadClusterAccess(request) {
+      running = await loadRunningCluster(request);
+      return running?.urls;
+    },
+    resolveSettings(settings) {
+      const all = {
+        ...resolveOwnSettings(settings),
+        ...etcd.resolveSettings(splitSettings(settings).etcd),
+      };
+      const applies = (name: string): boolean =>
+        ACCESS_SETTING_NAMES.includes(name) === (running !== undefined);
+      return Object.fromEntries(Object.entries(all).filter(([name]) => applies(name)));
+    },
+    withSettings: (settings, endpoints) => ({
+      ...target,
+      roles: nodeRolesFor(parseSettings(settings)),
+      hasLeader: endpoints === undefined,
+    }),
+    launch: (request) => launcher.launch(request),
+    attach({ cluster, options }) {
+      const namespace = new RunNamespace(
+        RESOURCES_BY_NAME.get(options.resource ?? '') ?? CONFIG_MAPS,
+      );
+      const prober = new ApiServerProber();
+      attached = { namespace, prober };
+      return {
+        async [Symbol.asyncDispose]() {
+          await prober[Symbol.asyncDispose]();
+          // A cluster that Gong started is discarded.
+          if (running === undefined) return namespace.abandon();
+          await namespace.remove(cluster.nodes.map((node) => serverAt(cluster.url(node))));
+        },
+      };
+    },
+    async probe(url, timeoutNs) {
+      if (isEtcdMember(url)) return etcd.probe(url, timeoutNs);
+      const server = findServer(url);
+      return server && state().prober.probe(server, timeoutNs);
+    },
+    async serverVersion(url, timeoutNs) {
+      if (!isEtcdMember(url)) return state().prober.readVersion(serverAt(url), timeoutNs);
+      const status = await etcd.probe(url, timeoutNs);
+      return status && 'version' in status ? `etcd ${status.version}` : undefined;
+    },
+    prepareClients: (url) => state().namespace.prepare(serverAt(url)),
+    connect: (url, options) => connectTo(serverAt(url), state().namespace.name, options),
+  };
+  return target;
+}
+
+/** The guarantees are from "Kubernetes API Concepts", section "Resource versions". */
+function promisedConsistency(readMode: string, model: string | undefined): ConsistencyPromise {
+  const models = SUPPORTED_MODELS;
+  // The model `kubernetes` allows a cached list to be stale, and checks everything else.
+  if (readMode === 'consistent' || model === 'kubernetes')
+    return { consistency: 'linearizable', models };
+  const note = 'an API server serves reads from its watch cache, which may be arbitrarily old';
+  return { consistency: 'weaker', models, allows: ['stale-read'], note };
+}

@@ -1,0 +1,54 @@
+import type { NodeStatus, ProbeFailure } from '../../contracts/target.ts';
+import { MILLISECOND } from '../../lib/duration.ts';
+import { ApiConnection, type ApiResult, type ApiServer } from './api.ts';
+import { accessError } from './credentials.ts';
+
+/** A server that is cut off from etcd still serves its cache, so the probe excludes these checks. */
+const READINESS_PATH = '/readyz?exclude=etcd&exclude=etcd-readiness';
+
+/** Probes API servers. It keeps its connections, because a TLS handshake costs more than a probe. */
+export class ApiServerProber implements AsyncDisposable {
+  readonly #idle = new Map<string, ApiConnection>();
+  /** The URLs of the servers that have accepted the credentials. */
+  readonly #admitted = new Set<string>();
+  #isClosed = false;
+
+  /** @throws UserError (`usage`, GONG-E621) if the server has never accepted the credentials */
+  async probe(server: ApiServer, timeoutNs: number): Promise<NodeStatus | ProbeFailure> {
+    const result = await this.#get(server, READINESS_PATH, timeoutNs);
+    if (result.type === 'answer') {
+      this.#admitted.add(server.url);
+      return {};
+    }
+    if (result.status !== 401 || this.#admitted.has(server.url)) return { failure: result.error };
+    throw accessError(
+      `${server.url} rejected the credentials`,
+      result.error,
+      'pass a valid token with --set kubernetes.tokenFile=FILE, or a current --kubeconfig FILE',
+    );
+  }
+
+  async readVersion(server: ApiServer, timeoutNs: number): Promise<string | undefined> {
+    const result = await this.#get(server, '/version', timeoutNs);
+    const version = result.type === 'answer' ? result.body['gitVersion'] : undefined;
+    return typeof version === 'string' ? version.replace(/^v/, '') : undefined;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all(Array.from(this.#idle.values(), (api) => api[Symbol.asyncDispose]()));
+  }
+
+  async #get(server: ApiServer, path: string, timeoutNs: number): Promise<ApiResult> {
+    const api = this.#idle.get(server.url) ?? new ApiConnection(server);
+    this.#idle.delete(server.url);
+    const result = await api.send(
+      { method: 'GET', path },
+      performance.now() + timeoutNs / MILLISECOND,
+    );
+    const isKept = result.type === 'answer' && !this.#isClosed && !this.#idle.has(server.url);
+    if (isKept) this.#idle.set(server.url, api);
+    else await api[Symbol.asyncDispose]();
+    return result;
+  }
+}
