@@ -7,8 +7,10 @@ import { workloads } from './index.ts';
 import { recordInMemoryHistory } from '../src/dev/testing/in-process.ts';
 import { STORE_BUGS_BY_WORKLOAD } from './testing/objects.ts';
 
-/** The workloads that are checked per key. The others are tested against the planted stores. */
-const BY_KEY = [...workloads.values()].filter(({ isolationBy }) => isolationBy !== 'dependencies');
+/** The workloads that are checked per key. The others are tested against the planted stores or a mock API server. */
+const BY_KEY = [...workloads.values()].filter(
+  ({ isolationBy, name }) => isolationBy !== 'dependencies' && name !== 'informer',
+);
 const NAMES = BY_KEY.map(({ name }) => name);
 
 test('every workload that is checked per key has a list of flaws to find', () => {

@@ -53,7 +53,10 @@ function byKey(drawn: readonly Drawn[]): readonly (readonly Drawn[])[] {
   return [...Map.groupBy(drawn, ({ invocation }) => invocation.key ?? '').values()];
 }
 
-const BY_KEY = [...workloads.values()].filter(({ isolationBy }) => isolationBy !== 'dependencies');
+/** The informer workload needs an API server, and is tested with its target. */
+const BY_KEY = [...workloads.values()].filter(
+  ({ isolationBy, name }) => isolationBy !== 'dependencies' && name !== 'informer',
+);
 
 describe.each(BY_KEY)('the $name workload', (workload) => {
   test('is deterministic for a seed and uses only the functions that it declares', () => {

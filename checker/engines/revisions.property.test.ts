@@ -3,6 +3,7 @@ import { defined } from '../assert.ts';
 import { checkKey } from '../check.ts';
 import { verifyWitness } from '../evidence/verify-witness.ts';
 import type { Operation } from '../history/history.ts';
+import { asObjectOrEmpty } from '../history/json.ts';
 import { kubernetes } from '../models/kubernetes/index.ts';
 import { mulberry32 } from '../testing/generate.ts';
 import { INJECTABLE_BUG_NAMES, namespaceSimulation } from '../testing/namespace.ts';
@@ -17,6 +18,17 @@ function isLegalBySearch(operations: readonly Operation[]): boolean {
   return checkKey(operations, kubernetes, UNLIMITED, { engine: 'wgl' }).valid === true;
 }
 
+/** Removes the revisions that an API server does not report, and marks some lists as cached. */
+function asFromApiServer(operation: Operation): Operation {
+  const { f, id, outcome, applied, output } = operation;
+  if (outcome !== 'ok') return operation;
+  if (f === 'delete' || !applied) return { ...operation, output: null };
+  const isCached = f === 'list' && id % 2 === 0;
+  return isCached
+    ? { ...operation, output: { ...asObjectOrEmpty(output), cached: true } }
+    : operation;
+}
+
 test('histories of a correct Kubernetes store are accepted despite lost responses, and the witness replays', () => {
   for (let seed = 1; seed <= propertyTestRuns(1_200); seed++) {
     const random = mulberry32(seed);
@@ -26,7 +38,9 @@ test('histories of a correct Kubernetes store are accepted despite lost response
       ...values,
       seed,
       operations: 50,
-    }).flatMap((one) => (random() < (seed % 4) / 5 ? weakenOperation(one, kubernetes) : [one]));
+    })
+      .map((one) => (seed % 5 < 2 ? asFromApiServer(one) : one))
+      .flatMap((one) => (random() < (seed % 4) / 5 ? weakenOperation(one, kubernetes) : [one]));
     const verdict = checkKey(operations, kubernetes, UNLIMITED);
     const wrong =
       verdict.valid === true ? verifyWitness(operations, kubernetes, verdict.witness) : verdict;
@@ -40,7 +54,9 @@ test('on a buggy Kubernetes store, the revisions engine agrees with the general 
     const random = mulberry32(seed);
     const flaw = INJECTABLE_BUG_NAMES[seed % INJECTABLE_BUG_NAMES.length];
     const kind = namespaceSimulation((name) => name === flaw && random() < 0.5);
-    const operations = simulateCorruptedHistory({ ...OPTIONS, seed, kind, operations: 10 });
+    const operations = simulateCorruptedHistory({ ...OPTIONS, seed, kind, operations: 10 }).map(
+      (one) => (seed % 5 < 2 ? asFromApiServer(one) : one),
+    );
     const verdict = checkKey(operations, kubernetes, UNLIMITED);
     expect(verdict.valid, `seed ${seed}`).toBe(isLegalBySearch(operations));
     if (verdict.valid !== false) continue;

@@ -72,6 +72,8 @@ export interface LaunchSpec {
    * (Linux).
    */
   readonly hasDetachedChildren?: boolean;
+  /** True if the node is a client of its peers. Its link proxies then lead to their client ports. */
+  readonly dialsClientPorts?: boolean;
   /** The command for every start after the first, if it differs. */
   readonly restart?: LaunchSpec;
 }

@@ -15,6 +15,7 @@ export const STORE_BUGS_BY_WORKLOAD: Readonly<Record<string, readonly string[]>>
   append: ['lost-write', 'appended-twice', 'out-of-order', 'stale-read'],
   watch: ['lost-write', 'appended-twice', 'out-of-order', 'stale-read'],
   kubernetes: INJECTABLE_BUG_NAMES,
+  'leader-election': ['stale-read', 'cas-of-another-value'],
   set: ['lost-write', 'from-nowhere', 'stale-read'],
   queue: ['given-twice', 'lost', 'out-of-order', 'lost-write'],
   staleness: ['stale-read', 'lost-write'],

@@ -28,6 +28,16 @@ export class ChangeCauseIndex {
     );
   }
 
+  /** Returns the precondition of the write behind an event, if it is newer than the event's predecessor. */
+  findSkippedVersion(span: UnchangedRevisionRange): number | undefined {
+    const { previous = Infinity } = span;
+    const writer = this.#writes
+      .get(span.name)
+      ?.find((one) => mayHaveWrittenVersion(one, { ...span, previous: undefined }));
+    const { mod = 0 } = writer?.write ?? {};
+    return mod > previous ? mod : undefined;
+  }
+
   /** Whether a delete or a lease expiry may have removed an object by revision `goneAt`. */
   hasCauseForRemoval(present: UnchangedRevisionRange, goneAt: number): boolean {
     if ((this.#removedBy.get(present) ?? Infinity) <= goneAt) return true;

@@ -163,3 +163,41 @@ test.each([ok('list', null, []), watch(1, a(2)), update(0, 2), create(2, { value
     );
   },
 );
+
+const bookmark = (revision: number) => ({ bookmark: revision });
+const informerWatch = (after: number, objects: Json[], ...events: Json[]) =>
+  ok('watch', { after, objects }, { events });
+const removeWithoutRevision = (mod: number) => ok('delete', { name: 'a', mod }, null);
+
+test('a bookmark must not precede an event up to its revision', () => {
+  expect(judge(...TWO, watch(2, bookmark(3), put(2, 4), bookmark(9)))).toBe('accepted');
+  expect(judge(...TWO, watch(2, bookmark(4), put(2, 4)))).toContain(
+    'after a bookmark for revision 4',
+  );
+  expect(judge(...TWO, watch(2, bookmark(5)))).toContain(GUARANTEE_DESCRIPTIONS.complete);
+});
+
+test('a cached list may be stale, but must return the state at its revision', () => {
+  const cached = (revision: number) =>
+    ok('list', null, { revision, objects: [a(2)], cached: true });
+  expect(judge(...TWO, cached(3))).toBe('accepted');
+  expect(judge(...TWO, cached(4))).toContain(GUARANTEE_DESCRIPTIONS.snapshot);
+});
+
+test('a watch must deliver a deletion whose response had no revision', () => {
+  const deleted = [create(2), removeWithoutRevision(2), list(5)];
+  expect(judge(...deleted, informerWatch(2, [a(2)], gone(2, 3), bookmark(6)))).toBe('accepted');
+  expect(judge(...deleted, informerWatch(2, [a(2)], bookmark(6)))).toBe(
+    `watch still had "a" of revision 2 when it reached revision 6, but list found no "a" at revision 5: ${GUARANTEE_DESCRIPTIONS.complete}`,
+  );
+});
+
+test('a deletion without a revision uses up its precondition, unless it was rejected or lost', () => {
+  const deletion = removeWithoutRevision(2);
+  expect(judge(create(2), deletion, update(2, 4))).toContain(
+    'succeeded with the same precondition',
+  );
+  expect(judge(...TWO, deletion)).toContain(GUARANTEE_DESCRIPTIONS.guarded);
+  expect(judge(...TWO, { ...deletion, applied: false })).toBe('accepted');
+  expect(judge(...TWO, lost(deletion))).toBe('accepted');
+});

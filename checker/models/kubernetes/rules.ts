@@ -223,7 +223,8 @@ function checkSnapshotAgreement(
       if (a.mod === 0 || a.from > b.to || b.from > a.to) continue;
       if (a.name !== b.name || isSameVersion(a, b)) continue;
       const isOfWrites = one.write !== undefined && other.write !== undefined;
-      const rule = isOfWrites ? 'guarded' : isWithoutEvent(one, a) ? 'complete' : 'snapshot';
+      const isGap = isWithoutEvent(one, a) || (one === other && one.watch !== undefined);
+      const rule = isOfWrites ? 'guarded' : isGap ? 'complete' : 'snapshot';
       return ruleViolation(rule, describeSpan(one, a), describeSpan(other, b));
     }
   }
@@ -252,9 +253,14 @@ function checkVersionCause(
     (each) => each.mod > 0 && !isResultOfOwnWrite(one, each) && !causes.hasCauseForVersion(each),
   );
   if (span === undefined) return undefined;
-  const because = 'no write invoked by then could have created that version';
+  const skipped = causes.findSkippedVersion(span);
+  const because =
+    skipped === undefined
+      ? 'no write invoked by then could have created that version'
+      : `that write required revision ${skipped} of the object, which the watch did not deliver`;
+  const rule = skipped === undefined ? 'written' : 'complete';
   const unexplained = { name: span.name, because };
-  return { ...ruleViolation('written', describeSpan(one, span)), unexplained };
+  return { ...ruleViolation(rule, describeSpan(one, span)), unexplained };
 }
 
 function checkRemovalCause(

@@ -109,11 +109,11 @@ export class LocalCluster implements Cluster {
       onNodeEvent,
     });
     const cluster = new LocalCluster(options, supervisor, exits);
-    const peerPorts = new Map(options.layout.nodes.map(({ node, peerPort }) => [node, peerPort]));
-    const links = options.layout.links.map((link) => ({
-      ...link,
-      targetPort: defined(peerPorts.get(link.to), `unknown node ${link.to}`),
-    }));
+    const links = options.layout.links.map((link) => {
+      const { clientPort, peerPort } = cluster.#portsOf(link.to);
+      const isOfClient = options.specs.get(link.from)?.dialsClientPorts === true;
+      return { ...link, targetPort: isOfClient ? clientPort : peerPort };
+    });
     try {
       await supervisor.request({ type: 'open', links, dialer: buildDialerSpec(options.layout) });
       return cluster;

@@ -50,6 +50,14 @@ export async function findTarget(
   const named = isDriverAlone
     ? undefined
     : (file?.target ?? builtIn ?? makeBuiltInTarget(flags.target));
+  if (client !== undefined && named?.loadClusterAccess !== undefined) {
+    throw usageError({
+      code: 'GONG-E614',
+      what: `--client cannot be used with ${named.name}`,
+      why: "only the target's own clients have the credentials and the namespace of the run",
+      fix: 'remove --client, or remove --target and pass --endpoints URL,…',
+    });
+  }
   const spec = client === undefined ? file?.driver?.spec : parseProgramFlag('--client', client);
   const settings = Object.fromEntries(flags.set.map(splitSetting));
   const base = file?.driver?.declared ?? omitClientMembers(named ?? {});

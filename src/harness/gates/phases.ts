@@ -1,5 +1,5 @@
 import { formatDuration, SECOND } from '../../lib/duration.ts';
-import { leavesMajorityOfEachRole } from '../../lib/roles.ts';
+import { excludeFrontends, leavesMajorityOfEachRole } from '../../lib/roles.ts';
 import type { InjectedFault } from '../../contracts/evidence.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import type { SanityCheckFailure } from '../../results/cluster-log.ts';
@@ -101,10 +101,17 @@ function expectedAvailableNs(
       // Skip a fault during which no request went to a healthy node. Another gate reports that.
       if (record.otherOperations === 0) return 0;
       const fromNs = availableAgainAtNs(record, electionNsMax);
+      if (phase === 'fault' && stallsFrontends(record)) return 0;
       if (phase === 'fault') return Math.max(0, record.healedNs - fromNs);
       return Math.max(0, Math.min(recoveryNs, record.healedNs + recoveryNs - fromNs));
     })
     .reduce((sum, ns) => sum + ns, 0);
+}
+
+/** Frontends spread their requests over all nodes behind them, and wait for one that is silent. */
+function stallsFrontends({ victims, roles }: InjectedFault): boolean {
+  const hasFrontends = Object.values(roles ?? {}).some(({ isFrontend }) => isFrontend === true);
+  return hasFrontends && excludeFrontends(victims, roles).length > 0;
 }
 
 /**

@@ -18,8 +18,13 @@ import {
 
 const DEFAULT_API_SERVER_COUNT = 3;
 
-/** Go crashes, and panics in request handlers, which an API server survives. */
-const FATAL_LOG_PATTERNS = [/^panic: /, /apiserver panic'd on /];
+const FATAL_LOG_PATTERNS = [
+  /^panic: /,
+  // An API server survives a panic in a request handler.
+  /apiserver panic'd on /,
+  // `wrapper.ts` hides the exit after a fatal error. Only a start without etcd may end that way.
+  /^F\d{4} (?!.*(PostStartHook .* failed|context deadline exceeded))/,
+];
 
 /** Creates the target for the Kubernetes API. Its nodes are API servers and etcd members. */
 export function makeKubernetesTarget(): Target & LaunchableTarget {

@@ -2,6 +2,7 @@ import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import tls from 'node:tls';
+import { fileURLToPath } from 'node:url';
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
@@ -9,9 +10,12 @@ import type { NodeRole } from '../../lib/roles.ts';
 import { etcdLaunchSpec, toFlags } from '../etcd/launch.ts';
 import { LaunchedNodeUrls } from '../etcd/members.ts';
 import { requireProgram } from '../install/find.ts';
+import type { WrappedProgram } from '../relay/run-and-exit.ts';
 import { mapNodesToRoleNames } from '../roles.ts';
 import type { ApiServer } from './api.ts';
 import { type LaunchSettings, parseSettings, splitSettings } from './settings.ts';
+
+const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
 export function nodeRolesFor({ etcdMembers }: LaunchSettings): readonly NodeRole[] {
   return [
@@ -37,7 +41,9 @@ export class KubernetesLauncher {
     const isMember = (id: string): boolean => roles[id] === 'etcd';
     if (!isMember(node)) {
       const args = this.#apiServerFlags(request, config, isMember);
-      return { command: program.file, args, env: program.env };
+      const wrapped: WrappedProgram = { command: program.file, args, env: program.env };
+      const wrapper = { command: process.execPath, args: [WRAPPER_PATH, JSON.stringify(wrapped)] };
+      return { ...wrapper, env: {}, dialsClientPorts: true };
     }
     this.#servers.delete(`${host}:${clientPort}`);
     const etcd = defined(program.runtime, 'the Kubernetes program has no etcd');
@@ -87,7 +93,7 @@ export class KubernetesLauncher {
     this.#servers.set(`${host}:${clientPort}`, {
       certificate: path.join(secrets, 'apiserver.crt'),
     });
-    // A link proxy leads to a member's peer port, on which etcd 3.5 also serves its gRPC API.
+    // With link proxies, the peer port is the port of the proxy.
     const members = nodes
       .filter(({ id }) => isMember(id))
       .map((one) => `http://${one.host}:${common === undefined ? one.clientPort : one.peerPort}`);

@@ -3,8 +3,16 @@ import { MILLISECOND } from '../../lib/duration.ts';
 import { ApiConnection, type ApiResult, type ApiServer } from './api.ts';
 import { accessError } from './credentials.ts';
 
-/** A server that is cut off from etcd still serves its cache, so the probe excludes these checks. */
-const READINESS_PATH = '/readyz?exclude=etcd&exclude=etcd-readiness';
+/**
+ * A server that is cut off from etcd still serves its cache. The repair of Services does not affect
+ * Gong's objects, and does not succeed for a minute if a fault hits its first attempt.
+ */
+const EXCLUDED_CHECKS = [
+  'etcd',
+  'etcd-readiness',
+  'poststarthook/start-service-ip-repair-controllers',
+];
+const READINESS_PATH = `/readyz?${EXCLUDED_CHECKS.map((name) => `exclude=${name}`).join('&')}`;
 
 /** Probes API servers. It keeps its connections, because a TLS handshake costs more than a probe. */
 export class ApiServerProber implements AsyncDisposable {

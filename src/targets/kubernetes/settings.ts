@@ -41,7 +41,7 @@ const parser = defineSettings<LaunchSettings & AccessSettings>(
     compactionIntervalNs: {
       name: 'compactionInterval',
       type: durationParser('500ms', '60m'),
-      default: '5s',
+      default: '10s',
       help: "the time between compactions of etcd; the API server's own default is 5m",
     },
     context: { type: STRING_PARSER, default: '', help: 'a context of the kubeconfig file' },

@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
 
@@ -10,20 +10,35 @@ export interface WrappedProgram {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** Runs a store's program, then exits this process with the same status. */
-export async function runAndExit({ command, args, env }: WrappedProgram): Promise<never> {
-  const child = spawn(command, args, {
-    stdio: ['ignore', 'inherit', 'inherit'],
-    env: { ...process.env, ...env },
-  });
+/**
+ * Runs a store's program, then exits this process with the same status.
+ *
+ * @param restartCode - the exit code after which the program is started again
+ */
+export async function runAndExit(
+  { command, args, env }: WrappedProgram,
+  restartCode?: number,
+): Promise<never> {
+  const start = (): ChildProcess =>
+    spawn(command, args, {
+      stdio: ['ignore', 'inherit', 'inherit'],
+      env: { ...process.env, ...env },
+    });
+  let child = start();
+  let isEnding = false;
   // Signals reach the whole process group, so ignore SIGTERM and wait for the program's exit.
   process.on('SIGTERM', () => {
+    isEnding = true;
     // In a container, only PID 1 gets the signal.
     if (process.pid === 1) child.kill('SIGTERM');
   });
   process.stdin.on('close', () => child.kill('SIGKILL'));
   process.stdin.resume();
-  await once(child, 'close');
+  for (;;) {
+    await once(child, 'close');
+    if (isEnding || child.exitCode !== restartCode) break;
+    child = start();
+  }
   const { signalCode, exitCode } = child;
   if (signalCode === null || signalCode === 'SIGTERM') process.exit(exitCode ?? 0);
   process.kill(process.pid, signalCode);
