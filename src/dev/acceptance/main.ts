@@ -39,6 +39,8 @@ import { histories } from './scenarios/histories.ts';
 import { harnessKilled } from './scenarios/harness-killed.ts';
 import { huntKilled, huntSound, huntStores } from './scenarios/hunt.ts';
 import { isolation } from './scenarios/isolation.ts';
+import { kubernetes, kubernetesReadModes, kubernetesWatch } from './scenarios/kubernetes.ts';
+import { kubernetesRunning } from './scenarios/kubernetes-running.ts';
 import { longRun } from './scenarios/long-run.ts';
 import { blindNightly } from './scenarios/blind-nightly.ts';
 import { nightlyShards } from './scenarios/nightly-shards.ts';
@@ -129,6 +131,10 @@ const SCENARIOS: readonly Scenario[] = [
   compose,
   netnsStores,
   netnsHunts,
+  kubernetes,
+  kubernetesWatch,
+  kubernetesReadModes,
+  kubernetesRunning,
   etcd,
   bench,
   openLoop,

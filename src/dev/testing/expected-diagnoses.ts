@@ -48,6 +48,8 @@ export const PLANTED_BUG_DIAGNOSES: Readonly<Record<string, readonly string[]>> 
 /** The same for the rows of the track record that have a finding, by target. */
 export const REAL_SYSTEM_DIAGNOSES: Readonly<Record<string, readonly string[]>> = {
   etcd: ['follower-read', 'candidate-read', 'deposed-leader-read'],
+  // An API server reports no role, so most of its stale reads fit no pattern.
+  kubernetes: ['restarted-node-read'],
   consul: ['follower-read', 'candidate-read', 'deposed-leader-read'],
   zookeeper: ['follower-read'],
   nats: ['follower-read'],

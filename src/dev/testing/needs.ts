@@ -15,6 +15,7 @@ export type TestDependency =
   | 'corpus'
   | 'cases'
   | 'etcd'
+  | 'kubernetes'
   | 'consul'
   | 'zookeeper'
   | 'nats'
@@ -60,6 +61,7 @@ const DEPENDENCY_PROBES: Readonly<
     spawnSync('etcd', ['--version']).status === 0
       ? undefined
       : 'etcd is not installed (Debian: etcd-server)',
+  kubernetes: () => whyProgramMissing('kubernetes'),
   consul: () => whyProgramMissing('consul'),
   zookeeper: () => whyProgramMissing('zookeeper'),
   nats: () => whyProgramMissing('nats'),

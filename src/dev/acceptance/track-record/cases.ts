@@ -10,6 +10,8 @@ export interface TrackRecordCase {
   readonly flags: string;
   /** Operations per second; by default 300. */
   readonly rate?: number;
+  /** The duration of a run that must pass; by default 20 s. */
+  readonly seconds?: number;
   /** The anomaly that every run must find. Without it, every run must pass. */
   readonly finding?: ExpectedAnomaly;
 }
@@ -54,6 +56,10 @@ const LOST_UPDATES_FINDING: ExpectedAnomaly = {
 };
 
 const FOLLOWER_FAULT_FLAGS = '--nemesis partition:follower,kill:follower,pause:follower';
+/** Each kind of fault hits an API server, and the leader of etcd. */
+export const KUBERNETES_FAULTS: string = ['partition', 'kill', 'pause']
+  .map((kind) => `${kind}:role=apiserver,${kind}:leader`)
+  .join(',');
 const STALE_READS_PROMISE_TEXT = 'reads may be stale';
 
 function makeFailoverCase(name: string, target: string): TrackRecordCase {
@@ -81,6 +87,23 @@ export const TRACK_RECORD_CASES: readonly TrackRecordCase[] = [
     target: 'etcd',
     promise: STALE_READS_PROMISE_TEXT,
     flags: '--nodes 3 --read-mode serializable --nemesis partition:leader',
+    finding: STALE_READS_FINDING,
+  },
+  {
+    name: 'Kubernetes, `consistent`',
+    target: 'kubernetes',
+    promise: 'linearizable',
+    // A third of the requests wait for a silent etcd member, so the rate needs many clients.
+    flags: `--nemesis ${KUBERNETES_FAULTS} --concurrency 30`,
+    rate: 30,
+    seconds: 35,
+  },
+  {
+    name: 'Kubernetes, `cached`',
+    target: 'kubernetes',
+    promise: STALE_READS_PROMISE_TEXT,
+    flags: '--read-mode cached --nemesis partition:role=apiserver',
+    rate: 30,
     finding: STALE_READS_FINDING,
   },
   {
@@ -188,8 +211,9 @@ export function buildRunArgs({
   target,
   flags,
   rate = 300,
+  seconds = 20,
   finding,
 }: TrackRecordCase): readonly string[] {
-  const end = finding === undefined ? '--duration 20s' : '--stop-on-violation';
+  const end = finding === undefined ? `--duration ${seconds}s` : '--stop-on-violation';
   return `run --target ${target} ${flags} --rate ${rate}/s ${end}`.split(' ');
 }
