@@ -1,4 +1,6 @@
 import { spawnSync } from 'node:child_process';
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { TARGETS } from '../targets/index.ts';
@@ -6,9 +8,19 @@ import type { TargetsJson } from './target.ts';
 
 const ENTRY_POINT = path.join(import.meta.dirname, 'gong.mjs');
 
-/** Runs `gong target` with an empty PATH and an empty cache. */
-function gong(...args: readonly string[]) {
-  const env = { ...process.env, PATH: '', XDG_CACHE_HOME: '/nowhere' };
+const gong = (...args: readonly string[]) => gongWithPath('', ...args);
+
+/** Creates a directory of shell scripts. */
+function createTools(scripts: Readonly<Record<string, string>>) {
+  const directory = mkdtempDisposableSync(path.join(tmpdir(), 'gong-tools-'));
+  for (const [name, script] of Object.entries(scripts))
+    writeFileSync(path.join(directory.path, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  return directory;
+}
+
+/** Runs `gong target` with an empty cache. */
+function gongWithPath(folder: string, ...args: readonly string[]) {
+  const env = { ...process.env, PATH: folder, XDG_CACHE_HOME: '/nowhere' };
   const { status, stdout, stderr } = spawnSync(process.execPath, [ENTRY_POINT, 'target', ...args], {
     encoding: 'utf8',
     timeout: 60_000,
@@ -28,10 +40,20 @@ test('gong target lists every system and the command that installs a missing exe
   expect(json.targets.map(({ name }) => name)).toEqual([...TARGETS.keys()]);
 });
 
+test('gong target names a program in PATH that is too old', () => {
+  using tools = createTools({ 'redis-server': 'echo Redis server v=6.0.16' });
+  const { stdout } = gongWithPath(tools.path);
+  expect(stdout).toMatch(/^redis .* npx gong target fetch redis$/m);
+  expect(stdout).toMatch(/^note: for redis, .* its version 6\.0\.16 is older than 7\.0$/m);
+});
+
 test('gong target fetch --dry-run lists the packages without downloading them', () => {
-  expect(gong('fetch', 'consul', '--dry-run')).toEqual({
+  using tools = createTools({ 'apt-get': 'exit 1', 'dpkg-deb': 'exit 1' });
+  expect(gongWithPath(tools.path, 'fetch', 'consul', 'redis@8', '--dry-run')).toEqual({
     status: 0,
-    stdout: 'consul: would fetch consul from Debian bullseye\n',
+    stdout:
+      'consul: would fetch consul from Debian bullseye\n' +
+      "redis: cannot be fetched: conda-forge's package needs micromamba, which is not in PATH\n",
     stderr: '',
   });
 });

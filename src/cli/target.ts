@@ -1,12 +1,18 @@
 import {
   type ServerPackageSpec,
-  describeSource,
   findInCatalog,
   DEFAULT_SPEC_BY_TARGET,
   listVersions,
+  splitVersion,
 } from '../targets/install/catalog.ts';
 import { fetchProgram } from '../targets/install/fetch.ts';
-import { findProgram } from '../targets/install/find.ts';
+import {
+  describeOutdatedProgram,
+  findOutdatedProgram,
+  findProgram,
+  type OutdatedProgram,
+} from '../targets/install/find.ts';
+import { chooseSource, describeSource, noSourceError } from '../targets/install/sources.ts';
 import { formatTable } from '../report/text/table.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { usageError } from '../lib/failure-message.ts';
@@ -21,7 +27,11 @@ export interface TargetsJson {
     readonly readModes: readonly string[];
     /** The path of the server executable. Null if it is not installed or is built into Gong. */
     readonly program: string | null;
+    /** The programs in PATH that are too old for this target. */
+    readonly outdated: readonly OutdatedProgram[];
     readonly canBeFetched: boolean;
+    /** The versions that may follow the name, as in `postgres@18`. */
+    readonly namedVersions: readonly string[];
     /** The versions that `--from` and `--to` accept, or 'commits' for any commit of Gong. */
     readonly versions: readonly string[] | 'commits';
   }[];
@@ -43,20 +53,22 @@ export async function runTargetFetchCommand(
   flags: { readonly dryRun?: boolean } = {},
 ): Promise<ExitCode> {
   const programs = names.map((name) => {
-    const [target = '', version] = name.split('@');
+    const { target, version } = splitVersion(name);
     const program = findInCatalog(target, version);
     if (program !== undefined) return program;
     throw usageError({
       code: 'GONG-E401',
       what: `no package is available for ${name}`,
-      why: DEFAULT_SPEC_BY_TARGET.has(target)
-        ? `available versions of ${target}: ${listVersions(target).join(', ')}`
-        : `packages are available for ${[...DEFAULT_SPEC_BY_TARGET.keys()].join(', ')}`,
+      why:
+        listVersions(target).length > 0
+          ? `available versions of ${target}: ${listVersions(target).join(', ')}`
+          : `packages are available for ${[...DEFAULT_SPEC_BY_TARGET.keys()].join(', ')}`,
       fix: 'run gong target to list all systems and the executables that they need',
     });
   });
   if (flags.dryRun === true) {
-    for (const program of programs) process.stdout.write(`${describeFetchPlan(program)}\n`);
+    for (const program of programs.flatMap(withRuntime))
+      process.stdout.write(`${describeFetchPlan(program)}\n`);
     return EXIT.pass;
   }
   using signals = installShutdownHandlers('stopping the downloads');
@@ -72,11 +84,18 @@ export async function runTargetFetchCommand(
   return signals.exit ?? EXIT.pass;
 }
 
+function withRuntime(program: ServerPackageSpec): readonly ServerPackageSpec[] {
+  const { runtime } = program;
+  return runtime === undefined ? [program] : [{ ...program, runtime: undefined }, runtime];
+}
+
 function describeFetchPlan(program: ServerPackageSpec): string {
   const { target } = program;
   const found = findProgram(program);
   if (found !== undefined) return `${target}: already installed at ${found.file}`;
-  return `${target}: would fetch ${describeSource(program)}`;
+  const source = chooseSource(program);
+  if (source === undefined) return `${target}: cannot be fetched: ${noSourceError(program).why}`;
+  return `${target}: would fetch ${describeSource(program, source)}`;
 }
 
 function targetsAsJson(): TargetsJson {
@@ -89,7 +108,11 @@ function targetsAsJson(): TargetsJson {
       readModes,
       versions: versions === undefined ? [] : (versions.known ?? ('commits' as const)),
       program: found?.file ?? null,
+      outdated: (program === undefined ? [] : withRuntime(program)).flatMap(
+        (one) => findOutdatedProgram(one) ?? [],
+      ),
       canBeFetched: program !== undefined,
+      namedVersions: listVersions(name),
     };
   });
   return { schema: 1, targets };
@@ -101,11 +124,18 @@ function describeMissingProgram(name: string, canBeFetched: boolean): string {
 }
 
 function formatTargets({ targets }: TargetsJson): string {
-  const rows = targets.map(({ name, readModes, versions, program, canBeFetched }) => [
-    name,
-    readModes.join(', '),
-    [versions].flat().join(', '),
-    program ?? describeMissingProgram(name, canBeFetched),
-  ]);
-  return `${formatTable([['TARGET', 'READ MODES', 'UPGRADES', 'PROGRAM'], ...rows]).join('\n')}\n`;
+  const rows = targets.map(
+    ({ name, readModes, namedVersions, versions, program, canBeFetched }) => [
+      name,
+      readModes.join(', '),
+      namedVersions.join(', '),
+      [versions].flat().join(', '),
+      program ?? describeMissingProgram(name, canBeFetched),
+    ],
+  );
+  const notes = targets.flatMap(({ name, outdated }) =>
+    outdated.map((one) => `note: for ${name}, ${describeOutdatedProgram(one)}`),
+  );
+  const table = formatTable([['TARGET', 'READ MODES', 'VERSIONS', 'UPGRADES', 'PROGRAM'], ...rows]);
+  return `${[...table, ...notes].join('\n')}\n`;
 }

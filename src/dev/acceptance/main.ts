@@ -34,6 +34,7 @@ import { etcd } from './scenarios/etcd.ts';
 import { etcdRate } from './scenarios/etcd-rate.ts';
 import { falseGreens } from './scenarios/false-greens.ts';
 import { faults } from './scenarios/faults.ts';
+import { fetchLayouts } from './scenarios/fetch-layouts.ts';
 import { gates } from './scenarios/gates.ts';
 import { histories } from './scenarios/histories.ts';
 import { harnessKilled } from './scenarios/harness-killed.ts';
@@ -178,6 +179,7 @@ const SCENARIOS: readonly Scenario[] = [
   isolation,
   upgrade,
   patroni,
+  fetchLayouts,
   defaultRuns,
   systems,
   systemsDocker,

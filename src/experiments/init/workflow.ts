@@ -18,6 +18,10 @@ const JOB_OVERHEAD_MINUTES = 15;
 const ALLOW_NAMESPACES_STEP = `
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0`;
 
+const FETCH_STEP_HINT = `
+      # If a suite starts a built-in system, download it first:
+      # - run: npx gong target fetch etcd`;
+
 export const CI_WORKFLOW_TEMPLATES: Readonly<Record<CiService, WorkflowTemplate>> = {
   github: {
     path: '.github/workflows/gong.yml',
@@ -38,7 +42,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with: { node-version: 24, cache: npm }
-      - run: npm ci${usesNamespaces ? ALLOW_NAMESPACES_STEP : ''}
+      - run: npm ci${usesNamespaces ? ALLOW_NAMESPACES_STEP : ''}${FETCH_STEP_HINT}
       - run: npx gong nightly --budget 3m
       - uses: actions/upload-artifact@v6
         if: failure()
@@ -55,7 +59,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with: { node-version: 24, cache: npm }
-      - run: npm ci${usesNamespaces ? ALLOW_NAMESPACES_STEP : ''}
+      - run: npm ci${usesNamespaces ? ALLOW_NAMESPACES_STEP : ''}${FETCH_STEP_HINT}
       # The log of earlier nightly runs determines which tests run first.
       - uses: actions/cache/restore@v5
         with:

@@ -8,7 +8,7 @@ import type {
   ProbeFailure,
   Target,
 } from '../../contracts/target.ts';
-import { makeDebianVersionProvider } from '../install/versions.ts';
+import { makeVersionProvider } from '../install/versions.ts';
 import { toStoreCall } from '../../raft/client/calls.ts';
 import { readMetric } from '../http/metrics.ts';
 import {
@@ -77,7 +77,7 @@ export function makeEtcdTarget(nodes: LaunchedNodeUrls = new LaunchedNodeUrls())
       return { ...spec, env: { ...spec.env, ...found } };
     },
     versions: {
-      ...makeDebianVersionProvider('etcd'),
+      ...makeVersionProvider('etcd'),
       whyNoDowngrade: 'an etcd 3.4.23 member refuses to start in a cluster whose version is 3.5',
     },
     container: {

@@ -5,7 +5,7 @@ import { MILLISECOND } from '../../lib/duration.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { findInCatalog } from '../install/catalog.ts';
-import { findProgram } from '../install/find.ts';
+import { explainMissingProgram, findProgram } from '../install/find.ts';
 import type { LaunchedNodeUrls } from './members.ts';
 import { AUTH_SETTING_NAMES, parseSettings } from './settings.ts';
 import type { EtcdWrapperConfig } from './standby.ts';
@@ -105,8 +105,8 @@ function proxyEnvironment(proxy: string): Readonly<Record<string, string>> {
  * @throws UserError GONG-E225 when etcd is not installed
  */
 export function resolveEtcdEnvironment(version?: string): Readonly<Record<string, string>> {
-  const program = findInCatalog('etcd', version);
-  const found = program === undefined ? undefined : findProgram(program);
+  const program = defined(findInCatalog('etcd', version), 'the version is not in the catalog');
+  const found = findProgram(program);
   if (found?.isFetched === true) {
     const folders = [path.dirname(found.file), process.env['PATH'] ?? ''];
     return { PATH: folders.join(path.delimiter) };
@@ -116,10 +116,10 @@ export function resolveEtcdEnvironment(version?: string): Readonly<Record<string
     kind: 'infrastructure',
     code: 'GONG-E225',
     what: 'etcd is not installed',
-    why: 'there is no etcd in PATH',
+    why: explainMissingProgram(program),
     fix:
-      'run npx gong target fetch etcd, apt-get install etcd-server (Debian, Ubuntu) or brew ' +
-      'install etcd (macOS), or download a release from github.com/etcd-io/etcd; for an ' +
+      'run npx gong target fetch etcd, apt-get install etcd-server (Debian, Ubuntu 24.04) or ' +
+      'brew install etcd (macOS), or download a release from github.com/etcd-io/etcd; for an ' +
       'existing cluster, pass --endpoints URL,…',
   });
 }

@@ -1,3 +1,5 @@
+import { compareVersions, isReleaseOf } from './program-version.ts';
+
 /** Packages of one Debian release. */
 export interface DebianSource {
   readonly type: 'debian';
@@ -7,6 +9,8 @@ export interface DebianSource {
   readonly folder?: string;
   /** Dependencies whose names match are fetched too. By default, none are. */
   readonly dependencies?: RegExp;
+  /** The glibc that the machine needs, if the server starts other programs of the packages. */
+  readonly leastLibc?: string;
 }
 
 /** A package of conda-forge, in the newest release of the program's version. */
@@ -23,15 +27,18 @@ export type PackageSource = DebianSource | CondaSource;
 export interface ServerPackageSpec {
   /** The target that uses the program. */
   readonly target: string;
-  /** The version as passed to `--from` and `--to`, such as `3.5`. */
+  /** The version as in `etcd@3.5` and `--from 3.5`. */
   readonly version: string;
   /** The executable's file name. */
   readonly command: string;
   /** A copy in PATH is used only in this version or a later one. Without it, PATH is not searched. */
-  readonly leastVersion?: string | undefined;
-  readonly source: PackageSource;
+  readonly leastVersion?: string;
+  /** True when the user named this version, so that PATH is not searched. */
+  readonly isNamed?: boolean;
+  /** Gong fetches from the first source that the machine has the tools for. */
+  readonly sources: readonly PackageSource[];
   /** Another program that this one needs, such as Java. It is fetched too. */
-  readonly runtime?: ServerPackageSpec;
+  readonly runtime?: ServerPackageSpec | undefined;
 }
 
 /** Matches library packages, except large ones that none of these servers loads. */
@@ -41,21 +48,29 @@ function debian(suite: string, contents: Omit<DebianSource, 'type' | 'suite'>): 
   return { type: 'debian', suite, ...contents };
 }
 
+function conda(name: string): CondaSource {
+  return { type: 'conda', package: name };
+}
+
+const BOOKWORM_LIBC = '2.36';
+
 const JAVA_PROGRAM: ServerPackageSpec = {
   target: 'java',
   version: '17',
   command: 'java',
   // Nodes resolve each other's names through `jdk.net.hosts.file`.
   leastVersion: '9',
-  source: debian('bookworm', {
-    folder: 'usr/lib/jvm/java-17-openjdk-*/bin',
-    packages: ['openjdk-17-jre-headless'],
-  }),
+  sources: [
+    debian('bookworm', {
+      folder: 'usr/lib/jvm/java-17-openjdk-*/bin',
+      packages: ['openjdk-17-jre-headless'],
+    }),
+  ],
 };
 
 const ETCD_PROGRAM = { target: 'etcd', command: 'etcd', leastVersion: '3.4' };
 const ETCD_PACKAGES = { packages: ['etcd-server'] };
-const ETCD_3_5 = { ...ETCD_PROGRAM, version: '3.5', source: debian('trixie', ETCD_PACKAGES) };
+const ETCD_3_5 = { ...ETCD_PROGRAM, version: '3.5', sources: [debian('trixie', ETCD_PACKAGES)] };
 
 const NATS_PROGRAM = { target: 'nats', command: 'nats-server', leastVersion: '2.9' };
 const NATS_PACKAGES = { folder: 'usr/*bin', packages: ['nats-server'] };
@@ -65,6 +80,18 @@ const REDIS_PROGRAM = { target: 'redis', command: 'redis-server', leastVersion: 
 const REDIS_PACKAGES = {
   packages: ['redis-server', 'redis-tools'],
   dependencies: LIBRARY_PACKAGE_PATTERN,
+};
+
+const VALKEY_PROGRAM = { target: 'valkey', command: 'valkey-server', leastVersion: '7.2' };
+const VALKEY_PACKAGES = { ...REDIS_PACKAGES, packages: ['valkey-server', 'valkey-tools'] };
+
+// The setting `wal_keep_size` exists from 13.
+const POSTGRES_PROGRAM = { target: 'postgres', command: 'postgres', leastVersion: '13' };
+const POSTGRES_15_PACKAGES = {
+  folder: 'usr/lib/postgresql/15/bin',
+  packages: ['postgresql-15', 'postgresql-client-15'],
+  dependencies: LIBRARY_PACKAGE_PATTERN,
+  leastLibc: BOOKWORM_LIBC,
 };
 
 const ZOOKEEPER_PROGRAM = { target: 'zookeeper', command: 'zkServer.sh', runtime: JAVA_PROGRAM };
@@ -77,13 +104,13 @@ const ZOOKEEPER_PACKAGES = {
 /** The first entry of each target is its default version. */
 const PROGRAM_CATALOG: readonly ServerPackageSpec[] = [
   ETCD_3_5,
-  { ...ETCD_PROGRAM, version: '3.4', source: debian('bookworm', ETCD_PACKAGES) },
+  { ...ETCD_PROGRAM, version: '3.4', sources: [debian('bookworm', ETCD_PACKAGES), conda('etcd')] },
   {
     target: 'kubernetes',
     version: '1.34',
     command: 'kube-apiserver',
     leastVersion: '1.28',
-    source: { type: 'conda', package: 'kubernetes-server', isSelfContained: true },
+    sources: [{ ...conda('kubernetes-server'), isSelfContained: true }],
     // The watch cache serves consistent lists only if etcd's progress notifications are correct.
     runtime: { ...ETCD_3_5, leastVersion: '3.5.13' },
   },
@@ -93,68 +120,67 @@ const PROGRAM_CATALOG: readonly ServerPackageSpec[] = [
     command: 'consul',
     leastVersion: '1.8',
     // Later Debian releases do not package Consul.
-    source: debian('bullseye', { packages: ['consul'] }),
+    sources: [debian('bullseye', { packages: ['consul'] })],
   },
-  { ...ZOOKEEPER_PROGRAM, version: '3.8', source: debian('bookworm', ZOOKEEPER_PACKAGES) },
-  { ...ZOOKEEPER_PROGRAM, version: '3.9', source: debian('trixie', ZOOKEEPER_PACKAGES) },
-  { ...NATS_PROGRAM, version: '2.10', source: debian('trixie', NATS_PACKAGES) },
-  { ...NATS_PROGRAM, version: '2.9', source: debian('bookworm', NATS_PACKAGES) },
-  { ...REDIS_PROGRAM, version: '7.0', source: debian('bookworm', REDIS_PACKAGES) },
-  { ...REDIS_PROGRAM, version: '8.0', source: debian('trixie', REDIS_PACKAGES) },
+  { ...ZOOKEEPER_PROGRAM, version: '3.8', sources: [debian('bookworm', ZOOKEEPER_PACKAGES)] },
+  { ...ZOOKEEPER_PROGRAM, version: '3.9', sources: [debian('trixie', ZOOKEEPER_PACKAGES)] },
+  { ...NATS_PROGRAM, version: '2.10', sources: [debian('trixie', NATS_PACKAGES)] },
+  { ...NATS_PROGRAM, version: '2.9', sources: [debian('bookworm', NATS_PACKAGES)] },
+  { ...NATS_PROGRAM, version: '2.15', sources: [debian('sid', NATS_PACKAGES)] },
   {
-    target: 'valkey',
-    version: '8.1',
-    command: 'valkey-server',
-    leastVersion: '7.2',
-    source: debian('trixie', {
-      packages: ['valkey-server', 'valkey-tools'],
-      dependencies: LIBRARY_PACKAGE_PATTERN,
-    }),
+    ...REDIS_PROGRAM,
+    version: '7.0',
+    sources: [debian('bookworm', REDIS_PACKAGES), conda('redis-server')],
   },
+  { ...REDIS_PROGRAM, version: '8.0', sources: [debian('trixie', REDIS_PACKAGES)] },
+  { ...REDIS_PROGRAM, version: '8.8', sources: [conda('redis-server')] },
+  { ...VALKEY_PROGRAM, version: '8.1', sources: [debian('trixie', VALKEY_PACKAGES)] },
+  { ...VALKEY_PROGRAM, version: '9.1', sources: [conda('valkey-server')] },
   {
-    target: 'postgres',
+    ...POSTGRES_PROGRAM,
     version: '15',
-    command: 'postgres',
-    leastVersion: '13',
-    source: debian('bookworm', {
-      folder: 'usr/lib/postgresql/15/bin',
-      packages: ['postgresql-15', 'postgresql-client-15'],
-      dependencies: LIBRARY_PACKAGE_PATTERN,
-    }),
+    sources: [debian('bookworm', POSTGRES_15_PACKAGES), conda('postgresql')],
   },
+  { ...POSTGRES_PROGRAM, version: '18', sources: [conda('postgresql')] },
   {
     target: 'patroni',
     version: '3.0',
     command: 'patroni',
-    source: debian('bookworm', {
-      packages: [
-        'patroni',
-        'python3-etcd',
-        'openssl',
-        'etcd-server',
-        'postgresql-15',
-        'postgresql-client-15',
-      ],
-      dependencies: new RegExp(`^python3|${LIBRARY_PACKAGE_PATTERN.source}`),
-    }),
+    sources: [
+      debian('bookworm', {
+        packages: [
+          'patroni',
+          'python3-etcd',
+          'openssl',
+          'etcd-server',
+          'postgresql-15',
+          'postgresql-client-15',
+        ],
+        dependencies: new RegExp(`^python3|${LIBRARY_PACKAGE_PATTERN.source}`),
+        leastLibc: BOOKWORM_LIBC,
+      }),
+    ],
   },
   {
     target: 'mariadb',
     version: '10.11',
     command: 'mariadbd',
-    source: debian('bookworm', {
-      folder: 'usr/sbin',
-      packages: [
-        'mariadb-server',
-        'mariadb-server-core',
-        'mariadb-client-core',
-        'galera-4',
-        // Galera's state transfer scripts need these tools.
-        'rsync',
-        'lsof',
-      ],
-      dependencies: LIBRARY_PACKAGE_PATTERN,
-    }),
+    sources: [
+      debian('bookworm', {
+        folder: 'usr/sbin',
+        packages: [
+          'mariadb-server',
+          'mariadb-server-core',
+          'mariadb-client-core',
+          'galera-4',
+          // Galera's state transfer scripts need these tools.
+          'rsync',
+          'lsof',
+        ],
+        dependencies: LIBRARY_PACKAGE_PATTERN,
+        leastLibc: BOOKWORM_LIBC,
+      }),
+    ],
   },
 ];
 
@@ -166,26 +192,38 @@ export const DEFAULT_SPEC_BY_TARGET: ReadonlyMap<string, ServerPackageSpec> = ne
   ]),
 );
 
-/** Returns the versions of a target's program that can be fetched, oldest first. */
-export function listVersions(target: string): readonly string[] {
-  return PROGRAM_CATALOG.filter((one) => one.target === target)
-    .map(({ version }) => version)
-    .toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }));
-}
-
-/** Looks up a target's program. An explicit version never comes from PATH, which may hold any. */
-export function findInCatalog(target: string, version?: string): ServerPackageSpec | undefined {
+function listSpecs(target: string): readonly ServerPackageSpec[] {
   // Redlock is a client library whose nodes are Redis servers.
   const name = target === 'redlock' ? 'redis' : target;
-  const all = PROGRAM_CATALOG.filter((one) => one.target === name);
-  if (version === undefined) return all[0];
-  const found = all.find((one) => one.version === version);
-  return found === undefined ? undefined : { ...found, leastVersion: undefined };
+  return PROGRAM_CATALOG.filter((one) => one.target === name);
 }
 
-/** Names the packages of a program, such as `consul from Debian bullseye`. */
-export function describeSource({ source, version }: ServerPackageSpec): string {
-  return source.type === 'debian'
-    ? `${source.packages.join(', ')} from Debian ${source.suite}`
-    : `${source.package} ${version} from conda-forge`;
+/** Returns the versions of a target's program that can be fetched, oldest first. */
+export function listVersions(target: string): readonly string[] {
+  return listSpecs(target)
+    .map(({ version }) => version)
+    .toSorted(compareVersions);
+}
+
+/**
+ * Looks up a target's program.
+ *
+ * @param version - a listed version, or its first component for the newest such version
+ */
+export function findInCatalog(target: string, version?: string): ServerPackageSpec | undefined {
+  const all = listSpecs(target);
+  if (version === undefined) return all[0];
+  const newest = listVersions(target).findLast((one) => isReleaseOf(one, version));
+  const found = all.find((one) => one.version === newest);
+  return found === undefined ? undefined : { ...found, isNamed: true };
+}
+
+/** Splits a name such as `postgres@18`. The version is undefined without `@`. */
+export function splitVersion(name: string): {
+  readonly target: string;
+  readonly version: string | undefined;
+} {
+  const at = name.indexOf('@');
+  if (at === -1) return { target: name, version: undefined };
+  return { target: name.slice(0, at), version: name.slice(at + 1) };
 }

@@ -3,14 +3,9 @@ import { mkdir, rename } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import path from 'node:path';
 import { runCommand } from '../../clusters/docker/images/command.ts';
-import type { CondaSource } from './catalog.ts';
+import { errorMessage } from '../../lib/text.ts';
+import type { CondaSource, ServerPackageSpec } from './catalog.ts';
 import type { FetchOptions } from './fetch.ts';
-
-interface CondaProgram {
-  readonly source: CondaSource;
-  readonly version: string;
-  readonly command: string;
-}
 
 interface CondaDirectories {
   /** An empty directory for downloads. */
@@ -23,7 +18,8 @@ interface CondaDirectories {
 
 /** Installs a package of conda-forge and its dependencies with micromamba. */
 export async function installCondaPackage(
-  { source, version, command }: CondaProgram,
+  { version, command }: ServerPackageSpec,
+  source: CondaSource,
   { scratch, root, to }: CondaDirectories,
   { signal, onProgress }: FetchOptions,
 ): Promise<void> {
@@ -53,4 +49,10 @@ export async function installCondaPackage(
   if (!isSelfContained) return;
   await mkdir(path.join(root, 'bin'), { recursive: true });
   await rename(path.join(prefix, 'bin', command), path.join(root, 'bin', command));
+}
+
+/** Returns micromamba's own error message from a failed command, or else the first line of the error. */
+export function describeCondaFailure(cause: unknown): string {
+  const message = errorMessage(cause);
+  return /^critical +libmamba +(.+)/m.exec(message)?.[1] ?? message.split('\n')[0] ?? '';
 }

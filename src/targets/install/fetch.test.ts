@@ -1,118 +1,291 @@
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { readdir } from 'node:fs/promises';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { debianMirror } from '../../clusters/docker/images/debian-packages.ts';
-import type { ServerPackageSpec } from './catalog.ts';
+import { defined } from '../../lib/assert.ts';
+import { findInCatalog, type ServerPackageSpec } from './catalog.ts';
+import { findInPath } from './command.ts';
 import { fetchProgram } from './fetch.ts';
-import { unpackedPackagesDirectory, findProgram, requireProgram } from './find.ts';
+import { findProgram, programsCacheDirectory, requireProgram } from './find.ts';
 
 const STORE: ServerPackageSpec = {
   target: 'store',
-  version: '1.0',
-  command: 'gong-test-store',
-  leastVersion: '1.0',
-  source: { type: 'debian', suite: 'bullseye', packages: ['store', 'libstore1'] },
+  version: '1.10',
+  command: 'store',
+  leastVersion: '1.9',
+  sources: [
+    { type: 'debian', suite: 'bullseye', packages: ['store', 'libstore1'] },
+    { type: 'conda', package: 'store-server' },
+  ],
 };
+
+/** PATH contains only these tools of the machine, so no test reaches a real package manager. */
+const TOOLS = ['env', 'mkdir', 'touch', 'chmod', 'sleep'].map((name) =>
+  defined(findInPath(name), name),
+);
 
 let directory: string;
 beforeEach(() => {
   directory = mkdtempSync(path.join(tmpdir(), 'gong-programs-'));
   vi.stubEnv('XDG_CACHE_HOME', path.join(directory, 'cache'));
-  vi.stubEnv('PATH', `${directory}/bin:${process.env['PATH']}`);
+  vi.stubEnv('PATH', `${directory}/bin`);
   mkdirSync(path.join(directory, 'bin'));
+  for (const tool of TOOLS) symlinkSync(tool, path.join(directory, 'bin', path.basename(tool)));
 });
 afterEach(() => {
   vi.unstubAllEnvs();
   rmSync(directory, { recursive: true, force: true });
 });
 
-function writeProgram(name: string, script: string): void {
+function writeProgram(name: string, script: string): string {
   const file = path.join(directory, 'bin', name);
-  writeFileSync(file, `#!/bin/sh\n${script}\n`);
-  chmodSync(file, 0o755);
+  writeFileSync(file, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  return file;
 }
 
-/** Installs fake Debian tools that never use the network. */
-function fakeDebian(update: string = ''): void {
+/** Returns shell commands that create the store's executable in a directory. */
+const createStore = (folder: string, script: string): string =>
+  `mkdir -p "${folder}"; printf '#!/bin/sh\\n${script}\\n' > "${folder}/store"; chmod +x "${folder}/store"`;
+
+function fakeDebian({ update = ':', store = 'echo store v1.10.2' } = {}): void {
+  writeProgram('apt-config', '');
   writeProgram(
     'apt-get',
-    `echo "$*" >> ${directory}/asked
+    `[ "$1" = indextargets ] && { echo http://me:secret@mirror.invalid/debian/ trixie-updates; exit; }
+     echo "$*" >> ${directory}/asked
      case $1 in
-       update) ${update === '' ? ':' : update} ;;
-       download) for last; do :; done; touch "$last.deb" ;;
+       update) ${update} ;;
+       download) touch store.deb ;;
      esac`,
   );
   writeProgram(
     'dpkg-deb',
-    `mkdir -p "$3/usr/bin" "$3/usr/lib/x86_64-linux-gnu"
-     printf '#!/bin/sh\\n' > "$3/usr/bin/gong-test-store"; chmod +x "$3/usr/bin/gong-test-store"`,
+    `mkdir -p "$3/usr/lib/x86_64-linux-gnu"; ${createStore('$3/usr/bin', store)}`,
   );
 }
 
-const aptCalls = (): readonly string[] =>
-  readFileSync(`${directory}/asked`, 'utf8').trim().split('\n');
-
-test('a program in PATH is used without fetching anything', async () => {
-  writeProgram(STORE.command, '');
-  const file = path.join(directory, 'bin', STORE.command);
-  expect(await fetchProgram(STORE)).toBe(file);
-  expect(findProgram(STORE)).toEqual({ file, env: {}, isFetched: false });
-});
-
-test('a missing program causes an error that explains how to fetch it', () => {
-  vi.stubEnv('PATH', '');
-  expect(() => requireProgram('consul')).toThrow(
-    expect.objectContaining({
-      code: 'GONG-E402',
-      fix: expect.stringContaining('gong target fetch consul') as unknown,
-    }) as Error,
+function fakeMicromamba(last: string = ''): void {
+  writeProgram(
+    'micromamba',
+    `echo "$*" >> ${directory}/asked
+     while [ "$1" != --prefix ]; do shift; done
+     ${createStore('$2/bin', 'echo 1.10.7')}; touch "$2/bin/other"
+     ${last}`,
   );
-});
+}
 
-describe.runIf((await debianMirror()) !== undefined)('on a machine with a Debian mirror', () => {
-  test('packages are unpacked into the cache once, without leaving temporary files', async () => {
+const calls = (): readonly string[] =>
+  readFileSync(`${directory}/asked`, 'utf8').trim().split('\n');
+const listCache = (): readonly string[] => readdirSync(programsCacheDirectory());
+const inCatalog = (target: string, version?: string): ServerPackageSpec =>
+  defined(findInCatalog(target, version), target);
+
+describe('a program in PATH', () => {
+  test.for(['echo 1.9.0', 'echo v1.11', 'echo development build'])(
+    'is used without fetching anything: %s',
+    async (script) => {
+      const file = writeProgram('store', script);
+      expect(await fetchProgram(STORE)).toBe(file);
+      expect(findProgram(STORE)).toEqual({ file, env: {}, isFetched: false });
+    },
+  );
+
+  test('is passed over if it is too old, and the fetch says so', async () => {
+    const file = writeProgram('store', 'echo 1.8.30');
     fakeDebian();
-    const file = await fetchProgram(STORE);
-    expect(file).toBe(
-      path.join(directory, 'cache/gong/programs/store-bullseye/usr/bin', STORE.command),
-    );
-    expect(aptCalls()).toHaveLength(2);
-    expect(aptCalls()[1]).toMatch(/^download .* store libstore1$/);
-    const libraries = path.join(unpackedPackagesDirectory(STORE), 'usr/lib/x86_64-linux-gnu');
-    expect(findProgram(STORE)).toEqual({
-      file,
-      env: { LD_LIBRARY_PATH: libraries },
-      isFetched: true,
-      root: unpackedPackagesDirectory(STORE),
-    });
-    expect(await fetchProgram(STORE)).toBe(file);
-    expect(aptCalls(), 'the second call does not run apt-get').toHaveLength(2);
-    expect(await readdir(path.dirname(unpackedPackagesDirectory(STORE)))).toEqual([
-      'store-bullseye',
-    ]);
-  });
-
-  test("a release that the mirror no longer has is fetched from Debian's archive", async () => {
-    fakeDebian(`[ -e ${directory}/once ] || {
-      touch ${directory}/once
-      echo "E: The repository 'x bullseye Release' does not have a Release file." >&2; exit 100
-    }`);
     const progress: string[] = [];
     await fetchProgram(STORE, { onProgress: (line) => progress.push(line) });
-    expect(progress).toHaveLength(2);
-    expect(progress[1]).toContain('from http://archive.debian.org/debian');
+    expect(progress[0]).toBe(`${file} is not used, because its version 1.8.30 is older than 1.9`);
+    expect(findProgram(STORE)?.isFetched).toBe(true);
   });
 
-  test("a failed download reports apt's error and leaves no files", async () => {
-    fakeDebian('echo "E: Failed to fetch http://mirror/x  Could not resolve" >&2; exit 100');
+  test('is named in the error if it is too old', () => {
+    writeProgram('redis-server', 'echo Redis server v=6.0.16 sha=00000000:0 malloc=jemalloc-5.2.1');
+    expect(() => requireProgram('redis')).toThrow(
+      expect.objectContaining({
+        code: 'GONG-E402',
+        why: expect.stringContaining('version 6.0.16 is older than 7.0') as unknown,
+        fix: expect.stringContaining('gong target fetch redis') as unknown,
+      }) as Error,
+    );
+  });
+
+  test('is named in the error if it is an outdated runtime', () => {
+    writeProgram('kube-apiserver', 'echo Kubernetes v1.30.1');
+    writeProgram('etcd', 'echo etcd Version: 3.5.9');
+    expect(() => requireProgram('kubernetes')).toThrow(
+      expect.objectContaining({
+        why: expect.stringContaining('version 3.5.9 is older than 3.5.13') as unknown,
+      }) as Error,
+    );
+  });
+
+  test.for([
+    ['1.8.0_402', false],
+    ['21', true],
+  ] as const)('Java %s is used: %s', ([version, isUsed]) => {
+    writeProgram(
+      'java',
+      `[ "$1" = -version ] && echo 'Picked up -Dx=0.5\nopenjdk version "${version}"' >&2`,
+    );
+    const java = defined(inCatalog('zookeeper').runtime, 'the runtime');
+    expect(findProgram(java) !== undefined).toBe(isUsed);
+  });
+
+  test('is not even started for a named version', () => {
+    writeProgram('postgres', `touch ${directory}/started; echo 18.1`);
+    expect(findProgram(inCatalog('postgres', '18'))).toBeUndefined();
+    expect(existsSync(`${directory}/started`)).toBe(false);
+  });
+});
+
+test.for([
+  ['redis', '8', '8.8'],
+  ['redis', '8.0', '8.0'],
+  ['valkey', '9', '9.1'],
+  ['nats', '2.1', undefined],
+  ['postgres', '', undefined],
+] as const)('%s@%s names the version %s', ([target, name, version]) => {
+  expect(findInCatalog(target, name)?.version).toBe(version);
+});
+
+describe("Debian's packages", () => {
+  test('are preferred, and are unpacked into the cache once', async () => {
+    fakeDebian();
+    fakeMicromamba();
+    const file = await fetchProgram(STORE);
+    const root = path.join(directory, 'cache/gong/programs/store-bullseye');
+    expect(file).toBe(`${root}/usr/bin/store`);
+    expect(calls()[1]).toMatch(/^download store libstore1 /);
+    const env = { LD_LIBRARY_PATH: `${root}/usr/lib/x86_64-linux-gnu` };
+    expect(findProgram(STORE)).toEqual({ file, env, isFetched: true, root });
+    expect(await fetchProgram(STORE)).toBe(file);
+    expect(calls(), 'the second call does not run apt-get').toHaveLength(2);
+    expect(listCache()).toEqual(['store-bullseye']);
+  });
+
+  test("come from Debian's archive if no mirror has the release", async () => {
+    fakeDebian({
+      update: `read -r line < "\${APT_CONFIG%/*}/sources.list"; case $line in *//archive.*) ;;
+        *) echo "E: The repository 'x' does not have a Release file." >&2; exit 100 ;; esac`,
+    });
+    const progress: string[] = [];
+    await fetchProgram(STORE, { onProgress: (line) => progress.push(line) });
+    expect(progress).toHaveLength(3);
+    expect(progress[0], 'the password is not printed').toContain(
+      'from http://mirror.invalid/debian',
+    );
+    expect(progress[2]).toContain('from http://archive.debian.org/debian');
+  });
+
+  test.for([
+    [{ update: 'echo "E: Failed to fetch x" >&2; exit 100' }, 'Failed to fetch x'],
+    [{ store: 'echo 1.100.0' }, 'the package now contains version 1.100.0, not 1.10'],
+    [
+      { store: 'echo no GLIBC_2.99 >&2; exit 1' },
+      'store does not start on this machine: no GLIBC_2.99',
+    ],
+  ] as const)('leave no files after a failure: %j', async ([fake, why]) => {
+    fakeDebian(fake);
     await expect(fetchProgram(STORE)).rejects.toMatchObject({
       code: 'GONG-E400',
       kind: 'infrastructure',
-      why: 'Failed to fetch http://mirror/x  Could not resolve',
+      why,
     });
-    expect(aptCalls(), 'the archive is not tried').toHaveLength(1);
-    expect(await readdir(path.dirname(unpackedPackagesDirectory(STORE)))).toEqual([]);
+    expect(calls().filter((call) => call.startsWith('update'))).toHaveLength(1);
+    expect(listCache()).toEqual([]);
+  });
+});
+
+describe('conda-forge', () => {
+  test('is the only channel on a machine without apt, and the prefix has its final path', async () => {
+    fakeMicromamba();
+    const root = path.join(programsCacheDirectory(), 'store-1.10-conda-forge');
+    expect(await fetchProgram(STORE)).toBe(`${root}/bin/store`);
+    expect(calls()[0]).toContain('--override-channels --channel conda-forge ');
+    expect(calls()[0]).toContain(`--relocate-prefix ${root} store-server=1.10`);
+  });
+
+  test("replaces Debian's packages if the C library is too old for them", async () => {
+    fakeDebian();
+    fakeMicromamba();
+    writeProgram('getconf', 'echo glibc 2.35');
+    const sources = STORE.sources.map((source) => ({ ...source, leastLibc: '2.36' }));
+    expect(await fetchProgram({ ...STORE, sources })).toContain('conda-forge');
+  });
+
+  test('keeps only the executable of a self-contained program', async () => {
+    fakeMicromamba();
+    const sources = [{ type: 'conda', package: 'store', isSelfContained: true }] as const;
+    expect(readdirSync(path.dirname(await fetchProgram({ ...STORE, sources })))).toEqual(['store']);
+  });
+
+  test('concurrent fetches end with one complete copy', async () => {
+    fakeMicromamba();
+    const files = await Promise.all([
+      fetchProgram(STORE),
+      fetchProgram(STORE),
+      fetchProgram(STORE),
+    ]);
+    expect(new Set(files)).toEqual(new Set([findProgram(STORE)?.file]));
+    expect(listCache()).toHaveLength(1);
+  });
+
+  test('a damaged copy is replaced', async () => {
+    fakeMicromamba();
+    rmSync(await fetchProgram(STORE));
+    expect(existsSync(await fetchProgram(STORE))).toBe(true);
+  });
+
+  test('an unfinished fetch is never used, and an interruption removes it', async () => {
+    fakeMicromamba(`: > ${directory}/linked; exec sleep 60`);
+    const controller = new AbortController();
+    const fetching = fetchProgram(STORE, { signal: controller.signal });
+    await vi.waitUntil(() => existsSync(`${directory}/linked`), { timeout: 30_000 });
+    expect(findProgram(STORE)).toBeUndefined();
+    controller.abort();
+    await expect(fetching).rejects.toMatchObject({ name: 'AbortError' });
+    expect(listCache()).toEqual([]);
+  });
+});
+
+test.for([
+  ['redis', undefined, /apt-get and dpkg-deb.*micromamba/, /redis-server 7\.0 or later in PATH$/],
+  [
+    'postgres',
+    '18',
+    /^conda-forge's package needs micromamba/,
+    /^install micromamba.*--endpoints URL,…$/,
+  ],
+  [
+    'zookeeper',
+    undefined,
+    /^Debian's packages need apt-get/,
+    /^run Gong on Debian.*--endpoints URL,…$/,
+  ],
+] as const)(
+  'without tools, the remedy for %s@%s is one that works',
+  async ([target, version, why, fix]) => {
+    await expect(fetchProgram(inCatalog(target, version))).rejects.toMatchObject({
+      code: 'GONG-E400',
+      why: expect.stringMatching(why) as unknown,
+      fix: expect.stringMatching(fix) as unknown,
+    });
+  },
+);
+
+test('a version that only Debian has leads to one that conda-forge has', async () => {
+  fakeMicromamba();
+  await expect(fetchProgram(inCatalog('valkey'))).rejects.toMatchObject({
+    fix: expect.stringContaining('valkey@9.1') as unknown,
   });
 });

@@ -1,186 +1,133 @@
-import { existsSync, globSync } from 'node:fs';
-import {
-  glob,
-  mkdir,
-  mkdtemp,
-  rename,
-  rm,
-  writeFile,
-  readdir,
-  readlink,
-  symlink,
-} from 'node:fs/promises';
+import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
-import { runCommand } from '../../clusters/docker/images/command.ts';
-import { aptOptions, debianMirror } from '../../clusters/docker/images/debian-packages.ts';
+import { describeAptFailure } from '../../clusters/docker/images/apt.ts';
 import { defined } from '../../lib/assert.ts';
-import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { type DebianSource, describeSource, type ServerPackageSpec } from './catalog.ts';
-import { installCondaPackage } from './conda.ts';
+import type { PackageSource, ServerPackageSpec } from './catalog.ts';
+import { describeCondaFailure, installCondaPackage } from './conda.ts';
+import { installDebianPackages, makePackagesRelocatable } from './debian.ts';
 import {
-  unpackedPackagesDirectory,
+  describeOutdatedProgram,
   findExecutableIn,
+  findOutdatedProgram,
   findProgram,
-  LAUNCH_SCRIPTS_SUBDIR,
-  listLibraryDirectories,
+  findProgramIn,
+  unpackedPackagesDirectory,
 } from './find.ts';
+import { askVersion, isReleaseOf } from './program-version.ts';
+import { chooseSource, describeSource, formatRemedies, noSourceError } from './sources.ts';
 
 export interface FetchOptions {
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((line: string) => void) | undefined;
 }
 
-/** Debian's archive of releases that the mirrors no longer carry. */
-const DEBIAN_ARCHIVE_URL = 'http://archive.debian.org/debian';
+/** A program, and the source that was chosen for it. */
+interface Download {
+  readonly program: ServerPackageSpec;
+  readonly source: PackageSource;
+}
 
 /**
  * Unpacks a program's packages into the user's cache, unless it is already available, and returns
- * the executable's path. This installs nothing and does not need root.
+ * the executable's path. This installs nothing and does not need root. The program appears in the
+ * cache through one rename, so an interrupted fetch leaves nothing that a run would use.
  *
- * @throws UserError (`infrastructure`, GONG-E400) when a package cannot be downloaded
+ * @throws UserError (`infrastructure`, GONG-E400) when the program cannot be fetched
  */
 export async function fetchProgram(
   program: ServerPackageSpec,
   options: FetchOptions = {},
 ): Promise<string> {
+  const outdated = findOutdatedProgram(program);
+  if (outdated !== undefined) options.onProgress?.(describeOutdatedProgram(outdated));
+  const own = { ...program, runtime: undefined };
+  const file = findProgram(own)?.file ?? (await fetchIntoCache(own, options));
   if (program.runtime !== undefined) await fetchProgram(program.runtime, options);
-  const found = findProgram(program);
-  if (found !== undefined) return found.file;
-  const to = unpackedPackagesDirectory(program);
-  await mkdir(path.dirname(to), { recursive: true });
-  const scratch = await mkdtemp(`${to}-`);
+  return file;
+}
+
+async function fetchIntoCache(program: ServerPackageSpec, options: FetchOptions): Promise<string> {
+  const source = chooseSource(program);
+  if (source === undefined) throw noSourceError(program);
+  const download = { program, source };
+  const to = unpackedPackagesDirectory(program, source);
+  const scratch = await createScratchDirectory(download, to);
   try {
-    const { source, version, command } = program;
     const root = path.join(scratch, 'root');
-    if (source.type === 'debian') await downloadPackages(source, scratch, options);
-    else await installCondaPackage({ source, version, command }, { scratch, root, to }, options);
-    for await (const file of glob(path.join(scratch, 'packages/*.deb'))) {
-      await runCommand('dpkg-deb', ['--extract', file, root], options.signal);
-    }
-    const file = findExecutableIn(root, program);
+    if (source.type === 'debian') await installDebianPackages(source, { scratch, root }, options);
+    else await installCondaPackage(program, source, { scratch, root, to }, options);
+    const file = findExecutableIn(root, program, source);
     if (file === undefined) throw new Error(`the packages do not contain ${program.command}`);
     if (source.type === 'debian') await makePackagesRelocatable(root, file);
-    // Another process may have fetched the program meanwhile, and may be running it.
-    if (findProgram(program) === undefined) {
+    requireVersion(download, root);
+    await rename(root, to).catch(async () => {
+      // Another process may have fetched the program meanwhile, and may be running it.
+      if (findProgramIn(to, program, source) !== undefined) return;
       await rm(to, { recursive: true, force: true });
       await rename(root, to);
-    }
-    return defined(findProgram(program), 'the program is missing after it was unpacked').file;
+    });
+    return defined(findProgramIn(to, program, source), 'the unpacked program is missing').file;
   } catch (cause) {
     options.signal?.throwIfAborted();
-    throw fetchError(program, cause);
+    throw cause instanceof UserError ? cause : downloadError(download, cause);
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
 }
 
-/** Tries the machine's own mirror, then Debian's archive. */
-async function downloadPackages(
-  program: DebianSource,
-  scratch: string,
-  { signal, onProgress }: FetchOptions,
-): Promise<void> {
-  const mirror = await debianMirror();
-  if (mirror === undefined) throw new Error('no Debian mirror is configured in /etc/apt');
-  const packages = path.join(scratch, 'packages');
-  await mkdir(path.join(scratch, 'lists/partial'), { recursive: true });
-  await mkdir(packages);
-  const list = path.join(scratch, 'debian.list');
-  const flags = [
-    `Dir::Etc::sourcelist=${list}`,
-    'Dir::Etc::sourceparts=-',
-    `Dir::State::Lists=${scratch}/lists`,
-    ...aptOptions(scratch),
-  ].flatMap((option) => ['-o', option]);
-  const from = async (uri: string, more: string): Promise<void> => {
-    onProgress?.(`fetching ${program.packages.join(', ')} (Debian ${program.suite}) from ${uri}`);
-    const options = `[signed-by=/usr/share/keyrings/debian-archive-keyring.gpg${more}]`;
-    await writeFile(list, `deb ${options} ${uri} ${program.suite} main\n`);
-    await runCommand('apt-get', ['update', '--error-on=any', ...flags], signal);
-    const dependencies = await listDependencies(program, flags, signal);
-    const names = new Set([...program.packages, ...dependencies]);
-    // `apt-get download` writes to its working directory.
-    const get = ['apt-get', 'download', ...flags, ...names];
-    await runCommand('env', [`--chdir=${packages}`, ...get], signal);
-  };
+async function createScratchDirectory(download: Download, to: string): Promise<string> {
   try {
-    await from(mirror, '');
-  } catch (error) {
-    signal?.throwIfAborted();
-    // The archive helps only if the mirror reported that it lacks the release.
-    if (!/does not have a Release file|no longer has a Release file/.test(String(error)))
-      throw error;
-    // Archived releases are not signed again, so their signatures have expired.
-    await from(DEBIAN_ARCHIVE_URL, ' check-valid-until=no');
+    await mkdir(path.dirname(to), { recursive: true });
+    return await mkdtemp(`${to}-`);
+  } catch (cause) {
+    const why = `the cache ${path.dirname(to)} is not writable`;
+    throw fetchError(download, { why, fix: 'set XDG_CACHE_HOME to a writable directory', cause });
   }
 }
 
-/** Lists the dependencies to fetch. This includes the C library if the machine's is older. */
-async function listDependencies(
-  { packages, dependencies }: DebianSource,
-  flags: readonly string[],
-  signal: AbortSignal | undefined,
-): Promise<readonly string[]> {
-  if (dependencies === undefined) return [];
-  const simulate = ['install', '--simulate', '--no-install-recommends', ...flags, ...packages];
-  const plan = await runCommand('apt-get', simulate, signal);
-  const [, ownLibc] = (await runCommand('getconf', ['GNU_LIBC_VERSION'], signal)).split('.');
-  return Array.from(plan.matchAll(/^Inst (\S+) \((?:2\.(\d+))?/gm))
-    .filter(([, name, minor]) => name !== 'libc6' || Number(minor) > Number(ownLibc))
-    .map(([, name = '']) => name)
-    .filter((name) => dependencies.test(name));
-}
-
-function fetchError(program: ServerPackageSpec, cause: unknown): UserError {
-  const { target } = program;
-  const hasApt = existsSync('/usr/bin/apt-get');
-  const message = errorMessage(cause);
-  const line =
-    message.split('\n').find((one) => one.startsWith('E: ')) ?? message.split('\n')[0] ?? '';
-  return new UserError({
-    kind: 'infrastructure',
-    code: 'GONG-E400',
-    what: `could not fetch ${target} (${describeSource(program)})`,
-    why: hasApt ? line.replace(/^E: /, '') : 'this machine has no apt-get',
-    fix: hasApt
-      ? `check that \`apt-get update\` works and try again, or install ${target} in PATH`
-      : `install ${target} in PATH`,
-    cause,
+/** Starts the unpacked program, because it may lack a library, and Debian sid changes versions. */
+function requireVersion(download: Download, root: string): void {
+  const { program, source } = download;
+  if (program.leastVersion === undefined) return;
+  const { file, env } = defined(findProgramIn(root, program, source), 'the program is missing');
+  const { version, output } = askVersion(file, env);
+  if (version === undefined) {
+    throw fetchError(download, {
+      why: `${program.command} does not start on this machine: ${output.trim().split('\n')[0]}`,
+      fix: 'run Gong on a later release of the operating system',
+    });
+  }
+  if (isReleaseOf(version, program.version)) return;
+  throw fetchError(download, {
+    why: `the package now contains version ${version}, not ${program.version}`,
+    fix: 'update Gong, or choose another version that gong target lists',
   });
 }
 
-/**
- * Makes unpacked packages work from any directory.
- *
- * @param file - the executable's path, relative to `root`
- */
-export async function makePackagesRelocatable(root: string, file: string): Promise<void> {
-  await makeLinksRelative(root);
-  const [loader] = globSync('{usr/,}lib/*/ld-linux*.so.*', { cwd: root });
-  if (loader === undefined) return;
-  // A C library works only with its own loader, so a script starts the program through it.
-  const libraries = listLibraryDirectories(root).map((dir) => `$root/${path.relative(root, dir)}`);
-  const lines = [
-    '#!/bin/sh',
-    'root=${0%/*}/..',
-    `exec "$root/${loader}" --library-path "${libraries.join(':')}" "$root/${file}" "$@"`,
-  ];
-  await mkdir(path.join(root, LAUNCH_SCRIPTS_SUBDIR));
-  const launcher = path.join(root, LAUNCH_SCRIPTS_SUBDIR, path.basename(file));
-  await writeFile(launcher, `${lines.join('\n')}\n`, { mode: 0o755 });
+function downloadError(download: Download, cause: unknown): UserError {
+  if (download.source.type === 'conda') {
+    const fix = 'check that `micromamba search -c conda-forge` finds the package, and try again';
+    return fetchError(download, { why: describeCondaFailure(cause), fix, cause });
+  }
+  const fix = /NO_PUBKEY|Missing key/.test(String(cause))
+    ? "update Gong, which contains Debian's keys, and check that the mirror is an unchanged copy of Debian"
+    : "check that this machine reaches the mirror (apt's proxy settings apply), and try again";
+  return fetchError(download, { why: describeAptFailure(cause), fix, cause });
 }
 
-/** Packages assume that they are installed at `/`, so absolute links would point to host files. */
-async function makeLinksRelative(root: string, folder: string = root): Promise<void> {
-  // SAFETY: a recursive readdir would follow such links into the host's directories.
-  for (const entry of await readdir(folder, { withFileTypes: true })) {
-    if (entry.isDirectory()) await makeLinksRelative(root, path.join(folder, entry.name));
-    if (!entry.isSymbolicLink()) continue;
-    const link = path.join(entry.parentPath, entry.name);
-    const target = await readlink(link);
-    if (!path.isAbsolute(target)) continue;
-    await rm(link);
-    await symlink(path.relative(entry.parentPath, path.join(root, target)), link);
-  }
+function fetchError(
+  { program, source }: Download,
+  { why, fix, cause }: { readonly why: string; readonly fix: string; readonly cause?: unknown },
+): UserError {
+  const { target } = program;
+  const packages = describeSource(program, source);
+  return new UserError({
+    kind: 'infrastructure',
+    code: 'GONG-E400',
+    what: `could not fetch ${target} (${packages})`,
+    why,
+    fix: formatRemedies(program, [fix]),
+    cause,
+  });
 }

@@ -2,9 +2,9 @@ import { existsSync, globSync, readdirSync } from 'node:fs';
 import { homedir } from 'node:os';
 import path from 'node:path';
 import { UserError } from '../../lib/user-error.ts';
-import { type ServerPackageSpec, findInCatalog } from './catalog.ts';
+import { type PackageSource, type ServerPackageSpec, findInCatalog } from './catalog.ts';
 import { findInPath, isExecutable } from './command.ts';
-import { isOlder, readProgramVersion } from './program-version.ts';
+import { askVersion, isOlder } from './program-version.ts';
 
 export interface FoundProgram {
   readonly file: string;
@@ -18,17 +18,27 @@ export interface FoundProgram {
   readonly runtime?: FoundProgram;
 }
 
+/** A program in PATH that Gong passes over. */
+export interface OutdatedProgram {
+  readonly file: string;
+  readonly version: string;
+  readonly leastVersion: string;
+}
+
 /** The subdirectory for scripts that start a program with a newer C library than the machine's. */
 export const LAUNCH_SCRIPTS_SUBDIR = 'launchers';
 
 /** Returns the directory of all programs that Gong has fetched or built. */
 export function programsCacheDirectory(): string {
   const cache = process.env['XDG_CACHE_HOME'] ?? '';
-  return path.join(cache === '' ? path.join(homedir(), '.cache') : cache, 'gong', 'programs');
+  return path.resolve(cache === '' ? path.join(homedir(), '.cache') : cache, 'gong', 'programs');
 }
 
 /** Returns the root directory into which a program's packages are unpacked. */
-export function unpackedPackagesDirectory({ target, version, source }: ServerPackageSpec): string {
+export function unpackedPackagesDirectory(
+  { target, version }: ServerPackageSpec,
+  source: PackageSource,
+): string {
   const release = source.type === 'debian' ? source.suite : `${version}-conda-forge`;
   return path.join(programsCacheDirectory(), `${target}-${release}`);
 }
@@ -41,16 +51,47 @@ export function findProgram(program: ServerPackageSpec): FoundProgram | undefine
   return runtime === undefined ? undefined : { ...found, runtime };
 }
 
-function findProgramInPath({ command, leastVersion }: ServerPackageSpec): FoundProgram | undefined {
-  if (leastVersion === undefined) return undefined;
-  const file = findInPath(command);
-  if (file === undefined || isOlder(readProgramVersion(file), leastVersion)) return undefined;
+function findProgramInPath(program: ServerPackageSpec): FoundProgram | undefined {
+  const file = findCandidateInPath(program);
+  if (file === undefined || findOutdatedProgram(program) !== undefined) return undefined;
   return { file, env: {}, isFetched: false };
 }
 
+function findCandidateInPath({
+  command,
+  leastVersion,
+  isNamed,
+}: ServerPackageSpec): string | undefined {
+  return leastVersion === undefined || isNamed === true ? undefined : findInPath(command);
+}
+
+/** Returns the program's copy in PATH if that copy is too old. */
+export function findOutdatedProgram(program: ServerPackageSpec): OutdatedProgram | undefined {
+  const { leastVersion } = program;
+  const file = findCandidateInPath(program);
+  if (file === undefined || leastVersion === undefined) return undefined;
+  const { version } = askVersion(file);
+  if (version === undefined || !isOlder(version, leastVersion)) return undefined;
+  return { file, version, leastVersion };
+}
+
+export function describeOutdatedProgram({ file, version, leastVersion }: OutdatedProgram): string {
+  return `${file} is not used, because its version ${version} is older than ${leastVersion}`;
+}
+
 function findCachedProgram(program: ServerPackageSpec): FoundProgram | undefined {
-  const root = unpackedPackagesDirectory(program);
-  const file = findExecutableIn(root, program);
+  return program.sources
+    .map((source) => findProgramIn(unpackedPackagesDirectory(program, source), program, source))
+    .find((found) => found !== undefined);
+}
+
+/** Finds a program, without its runtime, in the unpacked packages of one source. */
+export function findProgramIn(
+  root: string,
+  program: ServerPackageSpec,
+  source: PackageSource,
+): FoundProgram | undefined {
+  const file = findExecutableIn(root, program, source);
   if (file === undefined) return undefined;
   const launcher = path.join(root, LAUNCH_SCRIPTS_SUBDIR, program.command);
   if (isExecutable(launcher)) return { file: launcher, env: {}, isFetched: true, root };
@@ -62,11 +103,24 @@ function findCachedProgram(program: ServerPackageSpec): FoundProgram | undefined
 /** Returns the executable's path relative to the unpacked packages, if they contain it. */
 export function findExecutableIn(
   root: string,
-  { source, command }: ServerPackageSpec,
+  { command }: ServerPackageSpec,
+  source: PackageSource,
 ): string | undefined {
   const folder = source.type === 'debian' ? (source.folder ?? 'usr/bin') : 'bin';
   const files = globSync(`${folder}/${command}`, { cwd: root });
   return files.find((file) => isExecutable(path.join(root, file)));
+}
+
+/** Explains why `findProgram` finds nothing. */
+export function explainMissingProgram(program: ServerPackageSpec): string {
+  const { command, runtime, leastVersion, isNamed } = program;
+  if (runtime !== undefined && findProgram({ ...program, runtime: undefined }) !== undefined)
+    return explainMissingProgram(runtime);
+  if (leastVersion === undefined || isNamed === true) return 'the program has not been fetched';
+  const outdated = findOutdatedProgram(program);
+  return outdated === undefined
+    ? `${command} is not in PATH and has not been fetched`
+    : `${describeOutdatedProgram(outdated)}, and ${command} has not been fetched`;
 }
 
 /**
@@ -84,10 +138,7 @@ export function requireProgram(target: string, version?: string): FoundProgram {
     kind: 'infrastructure',
     code: 'GONG-E402',
     what: `${name} is not installed`,
-    why:
-      program?.leastVersion === undefined
-        ? 'the program has not been fetched'
-        : `${program.command} is not in PATH and has not been fetched`,
+    why: program === undefined ? 'no package is known for it' : explainMissingProgram(program),
     fix: `run npx gong target fetch ${name}, or pass an existing cluster with --endpoints URL,…`,
   });
 }

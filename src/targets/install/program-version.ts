@@ -2,30 +2,48 @@ import { spawnSync } from 'node:child_process';
 import { statSync } from 'node:fs';
 import path from 'node:path';
 
-const VERSION_TIMEOUT_MS = 10_000;
+const VERSION_TIMEOUT_MS = 30_000;
+
+export interface VersionAnswer {
+  /** A version such as `7.0.15`. Undefined if the program failed or printed none. */
+  readonly version: string | undefined;
+  readonly output: string;
+}
 
 /** A run looks its program up for each launch of a node, so each file is asked only once. */
-const versionByFile = new Map<string, string | undefined>();
+const answerByFile = new Map<string, VersionAnswer>();
 
-/** Returns the version that an executable prints, such as `7.0.15`, or undefined if it prints none. */
-export function readProgramVersion(file: string): string | undefined {
+/** Runs an executable with its version flag. */
+export function askVersion(
+  file: string,
+  env: Readonly<Record<string, string>> = {},
+): VersionAnswer {
   const key = `${file} ${statSync(file).mtimeMs}`;
-  if (!versionByFile.has(key)) {
-    // Java 8 knows only this form, and answers on stderr.
-    const flag = path.basename(file) === 'java' ? '-version' : '--version';
-    const { status, stdout, stderr } = spawnSync(file, [flag], {
-      encoding: 'utf8',
-      timeout: VERSION_TIMEOUT_MS,
-      killSignal: 'SIGKILL',
-    });
-    versionByFile.set(key, status === 0 ? parseVersion(`${stdout}\n${stderr}`) : undefined);
-  }
-  return versionByFile.get(key);
+  const known = answerByFile.get(key);
+  if (known !== undefined) return known;
+  // Java 8 knows only this form, and answers on stderr.
+  const flag = path.basename(file) === 'java' ? '-version' : '--version';
+  const { status, stdout, stderr, error } = spawnSync(file, [flag], {
+    env: { ...process.env, ...env },
+    encoding: 'utf8',
+    timeout: VERSION_TIMEOUT_MS,
+    killSignal: 'SIGKILL',
+  });
+  const output = error?.message ?? `${stdout}\n${stderr}`;
+  const answer = { version: status === 0 ? parseVersion(output) : undefined, output };
+  answerByFile.set(key, answer);
+  return answer;
 }
 
 /** Java quotes its version, and may print other numbers before it. */
 function parseVersion(output: string): string | undefined {
   return (/version "(\d+(?:\.\d+)*)/.exec(output) ?? /(\d+(?:\.\d+)+)/.exec(output))?.[1];
+}
+
+/** Returns the version of this machine's GNU C library, or undefined if it has another one. */
+export function readLibcVersion(): string | undefined {
+  const { status, stdout } = spawnSync('getconf', ['GNU_LIBC_VERSION'], { encoding: 'utf8' });
+  return status === 0 ? parseVersion(stdout) : undefined;
 }
 
 /** Orders versions by their numeric components, oldest first. */
@@ -36,4 +54,9 @@ export function compareVersions(a: string, b: string): number {
 /** An unknown version is not older, because a development build may print none. */
 export function isOlder(version: string | undefined, leastVersion: string): boolean {
   return version !== undefined && compareVersions(version, leastVersion) < 0;
+}
+
+/** True when `version` is `series` or begins with its components, as 2.15.1 begins with 2.15. */
+export function isReleaseOf(version: string, series: string): boolean {
+  return `${version}.`.startsWith(`${series}.`);
 }

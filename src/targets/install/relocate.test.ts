@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { makePackagesRelocatable } from './fetch.ts';
+import { makePackagesRelocatable } from './debian.ts';
 
 test('relocated packages use their own files and loader, even in a path with a space', async () => {
   const directory = fs.mkdtempSync(path.join(tmpdir(), 'gong-relocate-'));

@@ -2,8 +2,8 @@ import type { TargetVersions } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { findInCatalog, listVersions } from './catalog.ts';
 
-/** Lists a target's versions in Debian's releases. A run fetches those that it needs. */
-export function makeDebianVersionProvider(target: string): TargetVersions {
+/** Lists a target's versions in the catalog. A run fetches those that it needs. */
+export function makeVersionProvider(target: string): TargetVersions {
   return {
     known: listVersions(target),
     async prepare(version, options) {

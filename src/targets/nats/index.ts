@@ -9,7 +9,7 @@ import type {
 import { SECOND } from '../../lib/duration.ts';
 import { defineSettings } from '../define-settings.ts';
 import { type FoundProgram, requireProgram } from '../install/find.ts';
-import { makeDebianVersionProvider } from '../install/versions.ts';
+import { makeVersionProvider } from '../install/versions.ts';
 import { connectTo, SUPPORTED_MODELS } from './client.ts';
 import { StreamSetupAndLeaderProber } from './probe.ts';
 import { KV_BUCKET_STREAM, QUEUE_STREAM } from './streams.ts';
@@ -25,7 +25,7 @@ export function makeNatsTarget(): Target & LaunchableTarget {
     functions: ['read', 'write', 'cas', 'enqueue', 'dequeue'],
     hasLeader: true,
     nodesDefault: () => 3,
-    versions: makeDebianVersionProvider('nats'),
+    versions: makeVersionProvider('nats'),
     fatalPatterns: [/^panic: /, /^fatal error: /, /\[FTL\]/],
     promises: promisedConsistency,
     launch(request) {

@@ -8,6 +8,7 @@ import {
   openSync,
   readFileSync,
   rmSync,
+  writeFileSync,
 } from 'node:fs';
 import path from 'node:path';
 import type { ProgramRunnerOptions } from '../sql/steps.ts';
@@ -15,6 +16,8 @@ import type { PostgresBinaryLocation } from './launch.ts';
 
 /** The id of the user nobody on Linux. */
 const NOBODY_USER_ID = 65_534;
+
+const STARTED_PROGRAMS = ['postgres', 'initdb', 'pg_basebackup'];
 
 /** The process options for PostgreSQL's programs, and the paths that their user can access. */
 export interface NonRootUserSetup {
@@ -55,9 +58,15 @@ async function copyToAccessiblePath(
   // TMPDIR may be private too, so use /tmp.
   const copy = mkdtempSync('/tmp/gong-postgres-');
   await removeOnExit(copy);
-  const directories = ['lib', 'usr/lib', 'usr/share/postgresql', ...moreFolders].filter(
-    (directory) => existsSync(path.join(root, directory)),
-  );
+  // The packages of conda-forge have no `usr`.
+  const directories = [
+    'bin',
+    'lib',
+    'share',
+    'usr/lib',
+    'usr/share/postgresql',
+    ...moreFolders,
+  ].filter((directory) => existsSync(path.join(root, directory)));
   const args = ['--archive', '--parents', ...directories, copy];
   // Hard links cost nothing, but work only within one file system.
   if (spawnSync('cp', ['--link', ...args], { cwd: root }).status !== 0) {
@@ -65,10 +74,30 @@ async function copyToAccessiblePath(
   }
   chmodSync(copy, 0o755);
   const moved = (text: string): string => text.replaceAll(root, copy);
+  for (const name of STARTED_PROGRAMS)
+    replaceCompiledPath(path.join(moved(folder), name), { root, copy });
   return {
     folder: moved(folder),
     env: Object.fromEntries(Object.entries(env).map(([name, value]) => [name, moved(value)])),
   };
+}
+
+/** The programs of conda-forge contain the absolute paths of their data files and modules. */
+function replaceCompiledPath(
+  file: string,
+  { root, copy }: { readonly root: string; readonly copy: string },
+): void {
+  if (!existsSync(file)) return;
+  const bytes = readFileSync(file);
+  let at = bytes.indexOf(root);
+  if (at === -1) return;
+  // Slashes keep the length. Every directory in the cache has a longer path than the copy.
+  const padded = copy.padEnd(Buffer.byteLength(root), '/');
+  for (; at !== -1; at = bytes.indexOf(root, at + 1)) bytes.write(padded, at);
+  // The file may be a hard link into the cache.
+  rmSync(file);
+  writeFileSync(file, bytes);
+  chmodSync(file, 0o755);
 }
 
 /** Removes a directory when this process exits. After SIGKILL, a detached shell does it. */

@@ -4,7 +4,7 @@ import type {
   LaunchSpec,
   Target,
 } from '../../contracts/target.ts';
-import { makeDebianVersionProvider } from '../install/versions.ts';
+import { makeVersionProvider } from '../install/versions.ts';
 import { connectTo } from './client.ts';
 import { SUPPORTED_FUNCTIONS } from './commands.ts';
 import {
@@ -54,9 +54,9 @@ export function makeRedisTarget(
     launch: (request) => launch(request, localNodeOptions(flavor, request)),
     ...(flavor === 'redis' && {
       versions: {
-        ...makeDebianVersionProvider('redis'),
+        ...makeVersionProvider('redis'),
         whyNoDowngrade:
-          'Redis 7.0 cannot read the snapshots of 8.0, either from disk or from a primary',
+          'an older Redis cannot read the snapshots of a newer one, either from disk or from a primary',
       },
       container: { image: 'redis', launch: (request) => launch(request, CONTAINER_OPTIONS) },
     }),

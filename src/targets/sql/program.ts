@@ -17,6 +17,6 @@ export function requireServerProgram(target: string, version: string | undefined
     code: 'GONG-E468',
     what: `the fetched ${target} cannot run on this machine`,
     why: "the server's tools require a newer C library than this machine has",
-    fix: 'start a server yourself and pass --endpoints URL, or run Gong on Debian 12 or newer',
+    fix: 'start a server yourself and pass --endpoints URL, or run Gong on Debian 12, Ubuntu 24.04 or a later release',
   });
 }

@@ -9,7 +9,7 @@ import type {
 } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { requireProgram } from '../install/find.ts';
-import { makeDebianVersionProvider } from '../install/versions.ts';
+import { makeVersionProvider } from '../install/versions.ts';
 import { errorMessageOrName } from '../stepwise/client.ts';
 import { BARRIER_BY_READ_MODE, connectTo, SUPPORTED_MODELS } from './client.ts';
 import { buildWrapperConfig } from './launch.ts';
@@ -28,7 +28,7 @@ export function makeZooKeeperTarget(): Target & LaunchableTarget {
     functions: ['read', 'write', 'cas', 'enqueue', 'dequeue', 'acquire', 'renew', 'release'],
     hasLeader: true,
     nodesDefault: () => 3,
-    versions: makeDebianVersionProvider('zookeeper'),
+    versions: makeVersionProvider('zookeeper'),
     // "Severe unrecoverable error" is excluded: a follower may log it on leader loss and recover.
     fatalPatterns: [
       /Unable to load database on disk/,
