@@ -155,7 +155,8 @@ function addRunCommand(program: Command): Command {
     .description('run a workload against a cluster, inject faults, and check the history')
     .option(
       '--target <name>',
-      'system under test: a name from gong target ls, or a target file such as ./my-target.ts',
+      'system under test: a name from gong target ls, one version such as postgres@18, or a ' +
+        'target file such as ./my-target.ts',
       DEFAULT_RUN_FLAGS.target,
     )
     .option('--client <command>', CLIENT_HELP)
@@ -431,8 +432,8 @@ function addCatalogCommands({ program, setExit }: CommandContext): void {
   target
     .command('fetch')
     .description(
-      'download the Debian packages of a target and unpack them into your cache; needs no root ' +
-        'and installs nothing',
+      'download the program of a target from Debian or conda-forge into your cache; needs no ' +
+        'root and installs nothing',
     )
     .argument('<names...>', 'targets to fetch, such as consul, or etcd@3.4 for a specific version')
     .option('--dry-run', 'print what would be downloaded and exit')

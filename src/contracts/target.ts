@@ -50,7 +50,7 @@ export interface LaunchRequest {
   readonly roles?: Readonly<Record<string, string>>;
   /** The `--set` values, validated by the target. */
   readonly settings: Readonly<Record<string, string>>;
-  /** The version to start, in a run with `--from` and `--to`. The data directory stays the same. */
+  /** The version to start, from `--target NAME@VERSION`, or from `--from` and `--to` with one data directory. */
   readonly version?: string;
 }
 

@@ -15,7 +15,7 @@ export function addBenchCommand({ program, argv, setExit }: CommandContext): voi
     .description('measure throughput and latency without faults, while checking linearizability')
     .option(
       '--target <name>',
-      'system under test: a built-in name or a file such as ./my-target.ts',
+      'system under test: a built-in name, one version such as postgres@18, or a file such as ./my-target.ts',
       'raft',
     )
     .option('--client <command>', CLIENT_HELP)

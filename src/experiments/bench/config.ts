@@ -26,6 +26,7 @@ import {
 import { adoptServerReportedSettings } from '../run/server-settings.ts';
 import { DEFAULT_RUN_FLAGS } from '../run/defaults.ts';
 import { TARGETS } from '../../targets/index.ts';
+import { splitVersion } from '../../targets/install/catalog.ts';
 import { CANARY_CLIENT_COUNT, createCanaryWorkload } from './canaries.ts';
 import { parseMaxErrorRate } from './error-rate.ts';
 import { parseOperations } from './operations-flag.ts';
@@ -180,7 +181,7 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
 function toRunFlags(flags: BenchFlags): RunFlags {
   const { target, client, start, endpoints, kubeconfig, defect, readMode, basePort } = flags;
   const { seed, set, resultsDir } = flags;
-  const builtIn = TARGETS.get(target)?.();
+  const builtIn = TARGETS.get(splitVersion(target).target)?.();
   // A store that defaults to one node is measured with one, because its standbys serve stale reads.
   const keepsOwnDefault = builtIn?.nodesDefault?.({}) === 1 || builtIn?.roles !== undefined;
   const needsDefault =

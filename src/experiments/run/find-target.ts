@@ -6,6 +6,7 @@ import { usageError } from '../../lib/failure-message.ts';
 import { shellQuote } from '../../lib/text.ts';
 import { isTargetFileSpecifier, loadTargetFile } from '../../targets/file/load.ts';
 import { TARGETS } from '../../targets/index.ts';
+import { findInCatalog, listVersions, splitVersion } from '../../targets/install/catalog.ts';
 import { isExecutable } from '../../targets/install/command.ts';
 import { loadDriverTarget, omitClientMembers } from '../../targets/messages/driver-target.ts';
 import { buildStartMembers, prefixLastCommandWithExec } from '../../targets/start-command.ts';
@@ -18,6 +19,8 @@ export interface FoundTarget {
   readonly target: Target;
   /** True if the user's file, command or driver describes the nodes. */
   readonly isUserTarget: boolean;
+  /** The version of the program that `--target NAME@VERSION` selects. */
+  readonly namedVersion?: string | undefined;
   /** Returns an uncaught error of a target file, or a violation of the message protocol. */
   readonly uncaughtError: () => Error | undefined;
 }
@@ -72,11 +75,45 @@ export async function findTarget(
   return {
     target,
     isUserTarget: file !== undefined || isDriverAlone || start !== undefined,
+    namedVersion: file === undefined ? parseNamedVersion(flags) : undefined,
     uncaughtError: () => file?.code.uncaughtError ?? driver?.protocolError(),
   };
 }
 
-function makeBuiltInTarget(name: string): Target {
+/** @throws UserError (`usage`, GONG-E760) for an unknown version, or nodes that Gong does not choose */
+function parseNamedVersion(flags: SystemUnderTestFlags): string | undefined {
+  const { target, version } = splitVersion(flags.target);
+  if (version === undefined) return undefined;
+  const refuse = (why: string, fix: string): Error =>
+    usageError({
+      code: 'GONG-E760',
+      what: `cannot run the version in --target ${flags.target}`,
+      why,
+      fix,
+    });
+  const program = findInCatalog(target, version);
+  if (program === undefined) {
+    const known = listVersions(target);
+    throw known.length === 0
+      ? refuse(`${target} has no named versions`, `pass --target ${target}`)
+      : refuse(
+          `the versions of ${target} are ${known.join(', ')}`,
+          `pass a version such as --target ${target}@${known.at(-1)}`,
+        );
+  }
+  const option = (['endpoints', 'start', 'compose'] as const).find(
+    (one) => flags[one] !== undefined,
+  );
+  const conflict = option ? flagOfOption(option) : flags.cluster === 'docker' && '--cluster docker';
+  if (conflict === false) return program.version;
+  throw refuse(
+    `with ${conflict}, the nodes do not run a fetched program`,
+    `pass --target ${target}, or remove ${conflict}`,
+  );
+}
+
+function makeBuiltInTarget(specifier: string): Target {
+  const name = splitVersion(specifier).target;
   const make = TARGETS.get(name);
   if (make !== undefined) return make();
   throw usageError({

@@ -25,6 +25,7 @@ export function collectEffectiveSettings(flags: RunFlags, config: RunConfig): Ma
     ...(!config.checksProtocol && { protocolChecks: false }),
     schedule: flags.schedule ?? null,
     ...(flags.from === undefined ? {} : { from: flags.from, to: flags.to ?? null }),
+    ...(config.namedVersion !== undefined && { version: config.namedVersion }),
     thresholds: flags.threshold,
     readMode: config.readMode,
     readFrom: config.readFrom,

@@ -112,7 +112,9 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
   const options: LocalClusterOptions = {
     target: {
       launch(request) {
-        const spec = defined(target.launch?.(request), 'the target has no launch function');
+        const { namedVersion: version } = config;
+        const versioned = version === undefined ? request : { ...request, version };
+        const spec = defined(target.launch?.(versioned), 'the target has no launch function');
         const kind = config.isUserTarget ? 'usage' : 'infrastructure';
         executables.add(resolveExecutablePath(spec, kind));
         if (spec.restart !== undefined) resolveExecutablePath(spec.restart, kind);

@@ -116,7 +116,7 @@ export async function loadSystemUnderTest(
   const listed = readEndpoints(flags);
   const hookTimeoutNs = parseDurationFlag('--hook-timeout', flags.hookTimeout);
   const defect = parseDefectFlag({ ...flags, cluster: kind });
-  const { target, uncaughtError, isUserTarget } = await (maelstrom === undefined
+  const { target, uncaughtError, isUserTarget, namedVersion } = await (maelstrom === undefined
     ? findTarget(flags, createPlantedBugTarget(defect))
     : findMaelstromTarget(flags, maelstrom));
   const given = Object.fromEntries(flags.set.map(splitSetting));
@@ -152,6 +152,7 @@ export async function loadSystemUnderTest(
     ...compatible,
     target: defect && 'fakeCompletion' in defect ? withClientBug(prefixed, defect) : prefixed,
     isUserTarget,
+    namedVersion,
     maelstrom,
     defect,
     nodes,

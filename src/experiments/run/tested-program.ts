@@ -19,14 +19,17 @@ const VERSION_CHARS_MAX = 100;
  * @throws UserError (`infrastructure`) if the program of a built-in target is not installed
  */
 export function locateProgram(config: RunConfig): TestedProgram {
-  const { name } = config.target;
+  const {
+    target: { name },
+    namedVersion,
+  } = config;
   const isLocal = config.endpoints === undefined && !config.isInContainers;
   // An upgrade fetches its two programs itself.
   const isInstalled = isLocal && config.versions === undefined && !config.isUserTarget;
   if (!isInstalled || findInCatalog(name) === undefined) return { name, version: null, path: null };
   // etcd has its own error, which names more ways to install it.
-  if (name === 'etcd') resolveEtcdEnvironment();
-  return { name, version: null, path: requireProgram(name).file };
+  if (name === 'etcd' && namedVersion === undefined) resolveEtcdEnvironment();
+  return { name, version: null, path: requireProgram(name, namedVersion).file };
 }
 
 /** The codes for a missing launch command, or a program that cannot be fetched, run or built. */

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { readRunConfig, type RunFlags } from './options.ts';
 import { DEFAULT_RUN_FLAGS } from './defaults.ts';
+import { collectEffectiveSettings } from './recorded-settings.ts';
 
 const UPGRADE = {
   ...DEFAULT_RUN_FLAGS,
@@ -32,9 +33,29 @@ test.each<[Partial<RunFlags>, string]>([
   [{ nemesis: 'rolling:upgrade,membership' }, 'spare nodes'],
   [{ cluster: 'docker' }, '--cluster docker'],
   [{ target: 'consul' }, 'consul does not support'],
+  [{ target: 'etcd@3.4' }, 'cannot be used with --target etcd@3.4'],
 ])('an upgrade with %j is rejected as a usage error', async (flags, message) => {
   await expect(readRunConfig({ ...UPGRADE, ...flags })).rejects.toMatchObject({
     kind: 'usage',
     message: expect.stringContaining(message),
+  });
+});
+
+test('--target NAME@VERSION selects one version, which the manifest records', async () => {
+  const flags = { ...DEFAULT_RUN_FLAGS, target: 'redis@8' };
+  const config = await readRunConfig(flags);
+  expect(config).toMatchObject({ target: { name: 'redis' }, namedVersion: '8.8' });
+  expect(collectEffectiveSettings(flags, config)).toMatchObject({ version: '8.8' });
+});
+
+test.each<[Partial<RunFlags>, string]>([
+  [{ target: 'postgres@9' }, 'the versions of postgres are 15, 18'],
+  [{ target: 'raft@1' }, 'raft has no named versions'],
+  [{ target: 'postgres@18', cluster: 'docker' }, 'with --cluster docker'],
+  [{ target: 'etcd@3.5', endpoints: 'http://127.0.0.1:1' }, 'with --endpoints'],
+])('a named version with %j is rejected as a usage error', async (flags, why) => {
+  await expect(readRunConfig({ ...DEFAULT_RUN_FLAGS, ...flags })).rejects.toMatchObject({
+    code: 'GONG-E760',
+    why: expect.stringContaining(why),
   });
 });

@@ -11,7 +11,10 @@ export interface UpgradeVersionFlags {
   readonly to?: string;
 }
 
-type VersionChangeRunContext = Pick<SystemUnderTest, 'target' | 'endpoints' | 'isInContainers'> & {
+type VersionChangeRunContext = Pick<
+  SystemUnderTest,
+  'target' | 'namedVersion' | 'endpoints' | 'isInContainers'
+> & {
   readonly spares: number;
   readonly plan: readonly PlannedFault[];
 };
@@ -46,12 +49,19 @@ export function parseVersionFlags(
       'choose a target for which gong target lists versions, or restart nodes with rolling:stop',
     );
   }
+  if (run.namedVersion !== undefined) {
+    throw versionUsageError(
+      `${faultName} cannot be used with --target ${name}@${run.namedVersion}`,
+      '--from and --to select the versions of this run',
+      `pass --target ${name}`,
+    );
+  }
   const { known, whyNoDowngrade } = versions;
   if (!from || !to || from === to) {
     throw versionUsageError(
       `${faultName} needs two different versions`,
       '--from is the version that nodes start with, and --to is the version that they move to',
-      `pass both --from and --to${known === undefined ? '' : `; ${name} has ${known.join(' and ')}`}`,
+      `pass both --from and --to${known === undefined ? '' : `; ${name} has ${new Intl.ListFormat('en-GB').format(known)}`}`,
     );
   }
   const [older, newer] = shape === 'upgrade' ? [from, to] : [to, from];
