@@ -456,6 +456,11 @@ export interface Target {
   attach?(context: ClientContext): AttachedClients;
   /** Waits until this many further clients of a node can work without a delay. */
   prepareClients?(url: string, options: ConnectOptions, clients: number): Promise<void>;
+  /**
+   * True if a cluster needs several cores for a few hundred operations per second, and a node needs
+   * seconds to restart. Hunts and comparisons then use less load, and hunts space their faults.
+   */
+  readonly isHeavy?: boolean;
   /** True if each client needs a process. */
   readonly hasCostlyClients?: boolean;
   /** Absent if only the target's own clients can talk to it. */

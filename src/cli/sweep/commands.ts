@@ -41,7 +41,10 @@ export function addSweepCommand(context: CommandContext): void {
       '--duration <time>',
       'measured time of each run (default: 5s; at least 12s with faults)',
     )
-    .option('--rate <n/s>', 'start operations at a fixed rate (default: 200/s)')
+    .option(
+      '--rate <n/s>',
+      'start operations at a fixed rate (default: 200/s, or 30/s for kubernetes)',
+    )
     .option('--fresh', 'move the stored runs of this sweep to sweep-earlier/ and start again')
     .option('--force', 'allow more than 1000 runs')
     .option('--json', JSON_HELP)

@@ -1,3 +1,5 @@
+import { TARGETS } from '../../targets/index.ts';
+import { splitVersion } from '../../targets/install/catalog.ts';
 import { countRequiredPorts } from '../../clusters/local/ports.ts';
 import { systemClock } from '../../harness/system-clock.ts';
 import { createPairMembers } from './pair-controller.ts';
@@ -60,12 +62,13 @@ export function buildSharedArgs(
   settings: readonly string[],
   seconds = 5,
 ): string[] {
-  const { nemesis, schedule, metric = '' } = request.flags;
+  const { target, nemesis, schedule, metric = '' } = request.flags;
   // Use the shortest duration that fits the faults: many short runs beat a few long ones.
   const planned = nemesis === 'none' ? seconds : Math.max(12, 6 * nemesis.split(',').length);
   const duration = `${schedule === undefined ? planned : 30}s`;
   // Throughput can be compared only in a closed loop.
-  const rate = isThroughputMetric(metric) ? [] : ['--rate', '200/s'];
+  const isHeavy = TARGETS.get(splitVersion(target).target)?.().isHeavy === true;
+  const rate = isThroughputMetric(metric) ? [] : ['--rate', isHeavy ? '30/s' : '200/s'];
   const sets = settings.flatMap((setting) => ['--set', setting]);
   return ['--no-html', '--duration', duration, ...rate, ...request.runArgs, ...sets];
 }

@@ -18,8 +18,8 @@ import type { DrawableFault } from './schedules.ts';
 /** Small clusters start sooner, and fewer faults take their quorum. Some bugs need five nodes. */
 const NODE_COUNTS = [3, 3, 3, 5];
 const JOBS_MAX = 8;
-/** Containers need about this many cores per cluster. */
-const CORES_PER_DOCKER_JOB = 4;
+/** Containers and heavy targets need about this many cores per cluster. */
+const CORES_PER_HEAVY_JOB = 4;
 
 /** The user's choices. A hunt draws everything that they leave open. */
 export interface HuntChoices {
@@ -159,9 +159,10 @@ export function findDefaultJobLimits(config: RunConfig): JobLimits {
     config.isUserTarget && !config.isInContainers && config.maelstrom === undefined;
   if (config.endpoints !== undefined || (sharesMachine && !usesAssignedResources(config)))
     return { min: 1, max: 1 };
-  const cores = availableParallelism() / (config.isInContainers ? CORES_PER_DOCKER_JOB : 1);
+  const isHeavy = config.isInContainers || config.target.isHeavy === true;
+  const cores = availableParallelism() / (isHeavy ? CORES_PER_HEAVY_JOB : 1);
   const min = Math.max(1, Math.min(JOBS_MAX, Math.floor(cores)));
-  return { min, max: config.isInContainers ? min : Math.min(JOBS_MAX, 2 * min) };
+  return { min, max: isHeavy ? min : Math.min(JOBS_MAX, 2 * min) };
 }
 
 /**

@@ -24,6 +24,8 @@ const TRIAL_WITHOUT_FAULTS_DURATION = '5s';
 const FAILOVER_FAULT = { atNs: SECOND, durationNs: 3 * SECOND };
 /** A store may stall for this many failover times, and long enough for reconnection backoffs. */
 const PROGRESS_TIMEOUT = { failovers: 15, leastNs: 10 * SECOND };
+/** A restart of a heavy target takes longer than its failover. */
+const HEAVY_TARGET_UNIT_NS = 3 * SECOND;
 /** The assumed failover time of a store for which Gong has no measurement. */
 const UNKNOWN_FAILOVER_NS = 2 * SECOND;
 /**
@@ -145,7 +147,9 @@ export class TrialSource {
     random: SeededRandomGenerator,
   ): readonly TrialFault[] {
     const { faultsAtOnce = DEFAULT_FAULTS_AT_ONCE, faultDuration } = this.#options;
-    const unitNs = faultTimeUnitNs(this.#failoverNs ?? this.#declaredFailoverNs());
+    const { isHeavy = false } = this.#options.space.base.target;
+    const failoverNs = this.#failoverNs ?? this.#declaredFailoverNs();
+    const unitNs = Math.max(faultTimeUnitNs(failoverNs), isHeavy ? HEAVY_TARGET_UNIT_NS : 0);
     const lengthNs = Math.min(lengthNsMax, random.pick(TRIAL_LENGTH_UNITS) * unitNs);
     const endNs = Math.max(lengthNs, SECOND + (faultDuration?.maxNs ?? unitNs));
     const limits = {
@@ -177,10 +181,10 @@ export class TrialSource {
 
   #drawLoad(nodes: number, isFirst: boolean, random: SeededRandomGenerator): ReplayOptions {
     const { probability, rates, costlyClients } = OPEN_LOOP;
-    const isCostly = this.#options.space.base.target.hasCostlyClients === true;
-    const clients = isCostly ? costlyClients : OPEN_LOOP.clients;
+    const { hasCostlyClients = false, isHeavy = false } = this.#options.space.base.target;
+    const clients = hasCostlyClients ? costlyClients : OPEN_LOOP.clients;
     // The first trial measures the throughput, which limits later rates.
-    if (isFirst || random.float() >= probability)
+    if (isFirst || isHeavy || random.float() >= probability)
       return {
         concurrency: String(Math.max(4, nodes * random.pick(CLOSED_LOOP_CLIENTS_PER_NODE))),
       };

@@ -101,7 +101,7 @@ function parseNamedVersion(flags: SystemUnderTestFlags): string | undefined {
           `pass a version such as --target ${target}@${known.at(-1)}`,
         );
   }
-  const option = (['endpoints', 'start', 'compose'] as const).find(
+  const option = (['endpoints', 'kubeconfig', 'start', 'compose'] as const).find(
     (one) => flags[one] !== undefined,
   );
   const conflict = option ? flagOfOption(option) : flags.cluster === 'docker' && '--cluster docker';

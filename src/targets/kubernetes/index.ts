@@ -53,6 +53,7 @@ export function makeKubernetesTarget(): Target & LaunchableTarget {
       sometimes: [{ 'kubernetes.watchCache': 'false' }, { 'kubernetes.compactionInterval': '1s' }],
     },
     fatalPatterns: [...FATAL_LOG_PATTERNS, ...(etcd.fatalPatterns ?? [])],
+    isHeavy: true,
     startNsMax: 90 * SECOND,
     nodesDefault: (settings) => parseSettings(settings).etcdMembers + DEFAULT_API_SERVER_COUNT,
     promises: ({ readMode, model }) => promisedConsistency(readMode, model),
