@@ -22,7 +22,9 @@ interface PlannedPairRun {
   readonly seed: string;
 }
 
-type FaultAndMetricFlags = Pick<RunFlags, 'nemesis' | 'schedule'> & { readonly metric?: string };
+type FaultAndMetricFlags = Pick<RunFlags, 'target' | 'nemesis' | 'schedule'> & {
+  readonly metric?: string;
+};
 
 /** The command line of `gong compare` or `gong sweep`, which both perform a series of runs. */
 export interface SeriesCommandLine<Flags extends FaultAndMetricFlags = FaultAndMetricFlags> {
