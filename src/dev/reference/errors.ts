@@ -53,6 +53,9 @@ const ERROR_TEXT_OVERRIDES: Readonly<Record<string, string>> = {
   'GONG-E465': 'a SQL target does not support an operation of the workload',
   'GONG-E610': 'a driver or a Maelstrom node printed a line that violates the message protocol',
   'GONG-E614': '--client, --start, --bin or an option of --bin conflicts with another option',
+  'GONG-E620': 'a setting of the target kubernetes is unknown or invalid',
+  'GONG-E621': 'the kubeconfig file or the credentials of a Kubernetes cluster are unusable',
+  'GONG-E624': 'the target kubernetes does not support an operation of the workload',
   'GONG-E520': '--from and --to do not match the faults or the target',
 };
 
