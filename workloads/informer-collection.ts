@@ -5,6 +5,10 @@ import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { type ObjectAtRevision, type ObjectCache, updateCache } from './kubernetes.ts';
 
 export type InformerEventCounts = {
+  /** Watch operations that delivered all changes known at their invocation. */
+  currentWatches: number;
+  /** Watch operations that did not, although there was neither an error nor a fault. */
+  stalledWatches: number;
   /** Watches that continued an earlier one on a new connection, and delivered an event. */
   resumedWatches: number;
   bookmarks: number;
@@ -39,8 +43,10 @@ interface Informer {
   revision: number;
   /** The client that has the informer's connection, or that lost it. */
   client: number;
-  /** The number of failed watches in a row. After a failure, any client may resume the watch. */
+  /** The number of watch operations in a row that made no progress. */
   failures: number;
+  /** True if any client may resume the watch. */
+  isAbandoned: boolean;
   hasWatched: boolean;
   isWatching: boolean;
 }
@@ -50,6 +56,7 @@ interface PendingOperation {
   readonly informer?: Informer;
   /** The newest revision that any client had seen at the invocation. */
   readonly newest: number;
+  readonly isUnderFault?: boolean;
 }
 
 type ListResult = { readonly revision: number; readonly objects: readonly ObjectAtRevision[] };
@@ -106,15 +113,19 @@ export class WatchedCollection {
   }
 
   /** Returns a watch if this client can advance an informer. A watch waits for a known change. */
-  drawWatch({ client, process }: NextOperationRequest): Invocation | undefined {
+  drawWatch({
+    client,
+    process,
+    isUnderFault = false,
+  }: NextOperationRequest): Invocation | undefined {
     const [informer] = [...this.#informers]
       .filter(({ isWatching, revision }) => !isWatching && revision < this.#last)
-      .filter((one) => one.client === client || one.failures > 0)
+      .filter((one) => one.client === client || one.isAbandoned)
       .toSorted((a, b) => a.revision - b.revision);
     if (informer === undefined) return undefined;
     informer.client = client;
     informer.isWatching = true;
-    this.#pending.set(process, { client, informer, newest: this.#last });
+    this.#pending.set(process, { client, informer, newest: this.#last, isUnderFault });
     const objects = [...informer.cache.values()].flatMap(({ name, mod, value }) =>
       value === null ? [] : { name, mod },
     );
@@ -136,7 +147,8 @@ export class WatchedCollection {
     const pending = this.#pending.get(process);
     if (pending === undefined) return;
     this.#pending.delete(process);
-    if (pending.informer !== undefined) return this.#advanceInformer(pending.informer, completion);
+    if (pending.informer !== undefined)
+      return this.#advanceInformer(pending.informer, pending, completion);
     if (completion.type !== 'ok' || completion.applied === false) return;
     if (f === 'list') return this.#recordList(pending, completion.value as ListResult);
     const {
@@ -163,36 +175,41 @@ export class WatchedCollection {
       absent.map((name) => ({ name, mod: revision, value: null })),
     );
     this.#recordVersions(objects);
-    // The list corrects the caches after a deletion that the server acknowledged but lost.
-    if (revision >= this.#last) for (const one of objects) this.#newest.set(one.name, one);
     if (this.isFull || !this.#canStartInformer(client)) return;
     const cache = updateCache(new Map(), objects);
-    const state = { failures: 0, hasWatched: false, isWatching: false };
+    const state = { failures: 0, isAbandoned: false, hasWatched: false, isWatching: false };
     this.#informers.add({ id: ++this.#started, cache, revision, client, ...state });
   }
 
-  #advanceInformer(informer: Informer, completion: Completion): void {
+  #advanceInformer(informer: Informer, pending: PendingOperation, completion: Completion): void {
     const { counts } = this.#options;
+    const before = informer.revision;
+    const result = completion.type === 'ok' ? (completion.value as WatchResult) : undefined;
+    if (result !== undefined) this.#applyWatchResult(informer, result);
+    const isExpired = result?.expired === true;
+    const isSilent =
+      completion.type === 'fail' ? completion.isStalled === true : result !== undefined;
+    if (informer.revision >= pending.newest) counts.currentWatches++;
+    else if (isSilent && !isExpired && pending.isUnderFault !== true) counts.stalledWatches++;
     informer.isWatching = false;
-    if (completion.type !== 'ok') {
-      if (++informer.failures >= FAILURES_MAX && this.isFull) this.#informers.delete(informer);
-      return;
-    }
-    const { events: messages, opened = false, expired = false } = completion.value as WatchResult;
+    informer.failures = informer.revision > before ? 0 : informer.failures + 1;
+    // A silent watch gets a second operation, in which a bookmark may reveal a lost event.
+    informer.isAbandoned = informer.failures > (isSilent ? 1 : 0);
+    if (isExpired) counts.expiredWatches++;
+    if (isExpired || (informer.failures >= FAILURES_MAX && this.isFull))
+      this.#informers.delete(informer);
+  }
+
+  #applyWatchResult(informer: Informer, { events: messages, opened = false }: WatchResult): void {
+    const { counts } = this.#options;
     const events = messages.filter((message) => 'mod' in message);
     const revisions = messages.map((one) => ('mod' in one ? one.mod : one.bookmark));
     if (opened && informer.hasWatched && events.length > 0) counts.resumedWatches++;
     counts.bookmarks += messages.length - events.length;
     this.#recordVersions(events);
     updateCache(informer.cache, events);
-    const revision = Math.max(informer.revision, ...revisions);
-    // A server that only repeats itself must not keep a full collection busy.
-    informer.failures = revision > informer.revision ? 0 : informer.failures + 1;
-    informer.revision = revision;
+    informer.revision = Math.max(informer.revision, ...revisions);
     informer.hasWatched = true;
-    if (expired) counts.expiredWatches++;
-    if (expired || (informer.failures >= FAILURES_MAX && this.isFull))
-      this.#informers.delete(informer);
   }
 
   #recordVersions(versions: readonly ObjectAtRevision[]): void {

@@ -4,6 +4,7 @@ import type {
   GeneratorDecision,
   NextOperationRequest,
   Workload,
+  WorkloadGate,
   WorkloadOptions,
 } from '../src/contracts/workload.ts';
 import type { SeededRandomGenerator } from '../src/lib/prng.ts';
@@ -27,6 +28,33 @@ const COLLECTION_SIZE_SETTING = {
   what: 'the maximum number of objects per collection',
 };
 
+const RESUMED_WATCH_GATE: WorkloadGate = {
+  gate: 'resumed-watch',
+  describeFailure: ({ resumedWatches }) =>
+    resumedWatches === 0
+      ? 'expected a watch to deliver events after it was resumed on a new connection, saw none: ' +
+        'add faults with --nemesis, increase --duration, or reduce --rate'
+      : undefined,
+};
+
+/** Some watches stall or expire for seconds after a fault, while the watch caches are rebuilt. */
+const TOLERATED_WATCHES = { count: 5, stalledShare: 0.1 };
+
+/** A watch may lag, so a server whose watches deliver nothing violates no guarantee. */
+const WATCH_PROGRESS_GATE: WorkloadGate = {
+  gate: 'watch-progress',
+  describeFailure({ currentWatches = 0, stalledWatches = 0, expiredWatches = 0 }) {
+    const { count, stalledShare } = TOLERATED_WATCHES;
+    const isStalled = stalledWatches > count + stalledShare * currentWatches;
+    if (!isStalled && expiredWatches <= count + currentWatches) return undefined;
+    return (
+      `expected most watches to deliver the acknowledged changes, but only ${currentWatches} did, while ` +
+      `${stalledWatches} stalled without a fault and ${expiredWatches} expired: check the logs of the API ` +
+      'servers, or increase --operation-timeout'
+    );
+  },
+};
+
 /**
  * Uses the Kubernetes API as controllers do. Each history key is a collection of ConfigMaps, which
  * clients change with preconditions, list, and follow with informers.
@@ -40,13 +68,7 @@ export const informer: Workload = {
   functions: ['list', 'watch', 'create', 'update', 'delete'],
   mutations: ['create', 'update', 'delete'],
   settings: [COLLECTION_COUNT_SETTING, COLLECTION_SIZE_SETTING],
-  requiredEvent: {
-    name: 'resumedWatches',
-    gate: 'resumed-watch',
-    sentence:
-      'expected a watch to deliver events after it was resumed on a new connection, saw none: ' +
-      'increase --duration, or add faults with --nemesis',
-  },
+  gates: [RESUMED_WATCH_GATE, WATCH_PROGRESS_GATE],
   effects(invocation, ok) {
     const { value = null } = (invocation.value ?? {}) as { value?: number };
     if (isAppliedWrite(invocation, ok)) return value === null ? [] : [{ type: 'wrote', value }];
@@ -63,9 +85,11 @@ class InformerGenerator implements Generator {
   /** The collections that may still get operations, oldest first. */
   readonly #collections = new Map<string, WatchedCollection>();
   readonly #counts: InformerEventCounts = {
+    currentWatches: 0,
     resumedWatches: 0,
-    bookmarks: 0,
+    stalledWatches: 0,
     expiredWatches: 0,
+    bookmarks: 0,
     staleLists: 0,
   };
 
@@ -93,7 +117,7 @@ class InformerGenerator implements Generator {
     });
   }
 
-  /** The informers of a full collection come first, so that every delivered event is checked. */
+  /** The informers of a full collection come first, so that they all process its last events. */
   next(request: NextOperationRequest): GeneratorDecision {
     for (const collection of this.#collections.values()) {
       const watch = collection.isFull ? collection.drawWatch(request) : undefined;

@@ -1,7 +1,7 @@
 import { defined } from '../assert.ts';
 import { asObjectOrEmpty } from '../history/json.ts';
 import type { RuleViolation } from '../models/kubernetes/violation.ts';
-import { extractObservations } from '../models/kubernetes/facts.ts';
+import { extractObservations, findDeletedVersion } from '../models/kubernetes/facts.ts';
 import { kubernetes } from '../models/kubernetes/index.ts';
 import {
   findRuleViolations,
@@ -70,7 +70,11 @@ function sortByRevision(
   table: Table,
   all: readonly TimedOperationFacts[],
 ): readonly TimedOperationFacts[] {
-  const sortKeys = all.map((one) => ({ one, revision: one.revision ?? 0, rank: 0 }));
+  const sortKeys = all.map((one) => ({
+    one,
+    revision: one.revision ?? placeDeletion(one, all),
+    rank: 0,
+  }));
   let newest = 0;
   for (const [rank, event] of table.events.entries()) {
     const sortKey = defined(sortKeys[event >>> 1], 'an event refers to a missing operation');
@@ -87,6 +91,14 @@ function sortByRevision(
   return sortKeys
     .toSorted((a, b) => a.revision - b.revision || a.rank - b.rank)
     .map(({ one }) => one);
+}
+
+/** Places a deletion without a revision just after the last list that shows the deleted version. */
+function placeDeletion(one: TimedOperationFacts, all: readonly TimedOperationFacts[]): number {
+  const lists = all.filter(
+    (list) => list.call.invoke < one.call.return && findDeletedVersion(list, one),
+  );
+  return lists.reduce((latest, { revision = 0 }) => Math.max(latest, revision + 0.5), 0);
 }
 
 /**

@@ -18,7 +18,12 @@ export interface ServedByMetadata {
 export type Completion =
   | ({ readonly type: 'ok'; readonly value: Json; readonly applied?: boolean } & ServedByMetadata)
   /** The operation certainly did not happen: it was never sent, or the response says so. */
-  | ({ readonly type: 'fail'; readonly error: string } & ServedByMetadata)
+  | ({
+      readonly type: 'fail';
+      readonly error: string;
+      /** True for a watch that reported no error, but delivered nothing. */
+      readonly isStalled?: boolean;
+    } & ServedByMetadata)
   /**
    * The operation may have happened or may happen later: a timeout, reset, empty response or bare
    * 5xx.

@@ -74,12 +74,11 @@ export interface Generator extends OperationSource {
 
 export type WorkloadEventCounts = Readonly<Record<string, number>>;
 
-/** An event of `Generator.countEvents` without which a run proves nothing. */
-export interface RequiredWorkloadEvent {
-  readonly name: string;
+/** A sanity gate on the result of `Generator.countEvents`. */
+export interface WorkloadGate {
   readonly gate: string;
-  /** The explanation of the failed gate, with its remedy. */
-  readonly sentence: string;
+  /** Returns the explanation and the remedy if the run proves nothing. */
+  describeFailure(counts: WorkloadEventCounts): string | undefined;
 }
 
 /** A value that a successful operation wrote to its key or read there, possibly among others. */
@@ -116,7 +115,7 @@ export interface Workload {
   readonly functions: readonly string[];
   /** The functions that may change the object. Their unavailability is measured separately. */
   readonly mutations: readonly string[];
-  readonly requiredEvent?: RequiredWorkloadEvent;
+  readonly gates?: readonly WorkloadGate[];
   /** The type of Kubernetes object on which the workload operates. See `Target.resources`. */
   readonly resource?: string;
   /** The workload's settings in addition to `WorkloadOptions`. */

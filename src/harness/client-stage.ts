@@ -329,7 +329,7 @@ export class WorkloadStage {
       hasNodeLogs: cluster.processes !== undefined,
       unappliedCount: (f) => this.#contention.countNoEffectOperations(f),
       okMin,
-      requiredEvent: workload.requiredEvent,
+      workloadGates: workload.gates,
       events: this.#context.keys.generator.countEvents?.(),
       transactions: this.#transactions,
       contention:

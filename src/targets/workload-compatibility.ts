@@ -71,7 +71,9 @@ export function findWorkloadMismatch(
   if (missing.length > 0) {
     return unsupported(
       `the workload needs ${missing.join(', ')}, but the target's clients support ${target.functions.join(', ')}`,
-      `add ${missing.join(', ')} to the target, or choose another workload`,
+      workload.model === 'kubernetes' && target.resources !== undefined
+        ? 'pass --workload informer, or run this workload with --target etcd'
+        : `add ${missing.join(', ')} to the target, or choose another workload`,
     );
   }
   if (workload.inSessions === true && target.hasSessions !== true) {

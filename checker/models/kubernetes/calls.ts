@@ -26,7 +26,11 @@ export type StoredObject = {
 };
 
 /** A watch event. A deletion has the value null, and a creation has `previous` 0. */
-export type WatchEvent = StoredObject & { readonly previous: number };
+export type WatchEvent = StoredObject & {
+  readonly previous: number;
+  /** The type that an API server reported, such as `ADDED`. */
+  readonly type?: Json;
+};
 
 /** A server's statement that a watch has delivered all events up to a revision. */
 export type Bookmark = { readonly bookmark: number };

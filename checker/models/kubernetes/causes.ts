@@ -31,11 +31,15 @@ export class ChangeCauseIndex {
   /** Returns the precondition of the write behind an event, if it is newer than the event's predecessor. */
   findSkippedVersion(span: UnchangedRevisionRange): number | undefined {
     const { previous = Infinity } = span;
-    const writer = this.#writes
+    const isBehindEvent = (one: OperationObservations): boolean =>
+      span.mod === 0
+        ? one.call.f === 'delete'
+        : mayHaveWrittenVersion(one, { ...span, previous: undefined });
+    return this.#writes
       .get(span.name)
-      ?.find((one) => mayHaveWrittenVersion(one, { ...span, previous: undefined }));
-    const { mod = 0 } = writer?.write ?? {};
-    return mod > previous ? mod : undefined;
+      ?.filter(isBehindEvent)
+      .map(({ write }) => write?.mod ?? 0)
+      .find((mod) => mod > previous && mod < span.from);
   }
 
   /** Whether a delete or a lease expiry may have removed an object by revision `goneAt`. */

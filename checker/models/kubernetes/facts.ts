@@ -93,6 +93,24 @@ function extractResponseFacts(call: Call): ResponseObservations {
   return { revision, write, spans: spansAroundEvent(event, { from: revision - 1, to: revision }) };
 }
 
+export function isDeletionWithoutRevision(
+  one: OperationObservations,
+): one is OperationObservations & { readonly write: WriteRequest } {
+  return one.write !== undefined && one.revision === undefined && one.call.outcome === 'ok';
+}
+
+/** Returns the span in which a consistent list shows the version that such a deletion removed. */
+export function findDeletedVersion(
+  list: OperationObservations,
+  deletion: OperationObservations,
+): UnchangedRevisionRange | undefined {
+  if (list.call.f !== 'list' || list.mayLag || !isDeletionWithoutRevision(deletion))
+    return undefined;
+  return list.spans.find(
+    ({ name, mod }) => name === deletion.write.name && mod === deletion.write.mod,
+  );
+}
+
 export function absentObjectSpan(name: string, revision: number): UnchangedRevisionRange {
   return normalizeFieldOrder({ name, mod: 0, from: revision, to: revision });
 }

@@ -23,8 +23,7 @@ import { LinearizedOperationLog } from './ledger.ts';
  * calls so far. An operation is rejected if it contradicts an earlier one or shows an unexplained
  * change. Every rejection is a real violation, but three kinds may be missed: one that takes three
  * responses to show, unless a watch covers their revisions, an indeterminate create that took
- * effect twice, and a wrong conflict or a lost deletion whose response has no revision, unless
- * another write succeeds with the same precondition.
+ * effect twice, and a conflict without a cause whose response does not show the object.
  */
 export const kubernetes: Model = {
   name: 'kubernetes',

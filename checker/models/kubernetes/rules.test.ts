@@ -192,6 +192,11 @@ test('a watch must deliver a deletion whose response had no revision', () => {
   );
 });
 
+test('an event after a skipped version is explained by that version', () => {
+  const sentence = judge(...TWO, removeWithoutRevision(4), informerWatch(2, [a(2)], gone(2, 5)));
+  expect(sentence).toContain(GUARANTEE_DESCRIPTIONS.complete);
+});
+
 test('a deletion without a revision uses up its precondition, unless it was rejected or lost', () => {
   const deletion = removeWithoutRevision(2);
   expect(judge(create(2), deletion, update(2, 4))).toContain(
@@ -200,4 +205,34 @@ test('a deletion without a revision uses up its precondition, unless it was reje
   expect(judge(...TWO, deletion)).toContain(GUARANTEE_DESCRIPTIONS.guarded);
   expect(judge(...TWO, { ...deletion, applied: false })).toBe('accepted');
   expect(judge(...TWO, lost(deletion))).toBe('accepted');
+});
+
+test('only a cached or a concurrent list may show a version after its deletion', () => {
+  const deleted = [create(2), removeWithoutRevision(2)];
+  expect(judge(...deleted, list(9, a(2)))).toBe(
+    `list found "a" = 20 (written in revision 2) at revision 9, but delete had already deleted that version: ${GUARANTEE_DESCRIPTIONS.fresh}`,
+  );
+  expect(judge(...deleted, ok('list', null, { revision: 9, objects: [a(2)], cached: true }))).toBe(
+    'accepted',
+  );
+  const concurrent = historyOf([...deleted, list(9, a(2))]).map((one) =>
+    one.f === 'delete' ? { ...one, return: 7, returnTime: 7e9 } : one,
+  );
+  expect(checkKey(concurrent, kubernetes, UNLIMITED)).toMatchObject({
+    valid: true,
+    engine: 'revisions',
+  });
+});
+
+test('an event must have the type of its change', () => {
+  const typed = (first: string, second: string) =>
+    judge(
+      ...TWO,
+      watch(1, a(2, { previous: 0, type: first }), a(4, { previous: 2, type: second })),
+    );
+  expect(typed('ADDED', 'MODIFIED')).toBe('accepted');
+  expect(typed('MODIFIED', 'MODIFIED')).toContain(
+    '"MODIFIED" in revision 2 for "a", which was absent',
+  );
+  expect(typed('ADDED', 'CHANGED')).toContain(GUARANTEE_DESCRIPTIONS.typed);
 });

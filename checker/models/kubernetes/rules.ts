@@ -10,6 +10,8 @@ import type { WriteRequest } from './calls.ts';
 import type { ChangeCauseIndex } from './causes.ts';
 import {
   absentObjectSpan,
+  findDeletedVersion,
+  isDeletionWithoutRevision,
   type OperationObservations,
   type UnchangedRevisionRange,
 } from './facts.ts';
@@ -37,13 +39,15 @@ export function findRuleViolation(
     checkSelfConsistency(one) ??
     checkRejectedWrite(one) ??
     checkFreshness(one, earlier) ??
+    checkDeletedVersion(one, earlier) ??
     checkPairwiseRule(one, near, checkWatchComplete) ??
     checkPairwiseRule(one, near, checkUniqueRevision) ??
     checkPairwiseRule(one, all, checkRevokedLease) ??
     checkPairwiseRule(one, near, checkSnapshotAgreement) ??
     checkPairwiseRule(one, others, checkSharedPrecondition) ??
     checkVersionCause(one, causes) ??
-    checkPairwiseRule(one, all, (a, b) => checkRemovalCause(a, b, causes))
+    checkPairwiseRule(one, all, (a, b) => checkRemovalCause(a, b, causes)) ??
+    checkEventTypes(one)
   );
 }
 
@@ -140,6 +144,33 @@ function checkFreshness(
   );
 }
 
+/** A deletion without a revision is newer than any response that still has the deleted version. */
+function checkDeletedVersion(
+  one: OperationObservations,
+  earlier: readonly OperationObservations[],
+): RuleViolation | undefined {
+  for (const deletion of earlier) {
+    const span = findDeletedVersion(one, deletion);
+    if (span !== undefined)
+      return ruleViolation('fresh', describeSpan(one, span), [
+        deletion,
+        'had already deleted that version',
+      ]);
+  }
+  return undefined;
+}
+
+function checkEventTypes(one: OperationObservations): RuleViolation | undefined {
+  for (const { name, mod, value, previous, type } of one.watch?.events ?? []) {
+    const expected = previous === 0 ? 'ADDED' : value === null ? 'DELETED' : 'MODIFIED';
+    if (type === undefined || type === expected) continue;
+    const object = `${formatTruncatedValue(name)}, which ${previous === 0 ? 'was absent' : 'existed'}`;
+    const text = `delivered the type ${formatTruncatedValue(type)} in revision ${mod} for ${object}`;
+    return ruleViolation('typed', [one, text]);
+  }
+  return undefined;
+}
+
 function checkWatchComplete(
   one: OperationObservations,
   other: OperationObservations,
@@ -177,9 +208,8 @@ function checkSharedPrecondition(
   deletion: OperationObservations,
   other: OperationObservations,
 ): RuleViolation | undefined {
-  const { write, revision, call } = deletion;
-  if (write === undefined || revision !== undefined || call.outcome !== 'ok') return undefined;
-  const { name, mod } = write;
+  if (!isDeletionWithoutRevision(deletion)) return undefined;
+  const { name, mod } = deletion.write;
   if (other.call.outcome !== 'ok' || other.write?.name !== name || other.write.mod !== mod)
     return undefined;
   return ruleViolation(
@@ -253,14 +283,27 @@ function checkVersionCause(
     (each) => each.mod > 0 && !isResultOfOwnWrite(one, each) && !causes.hasCauseForVersion(each),
   );
   if (span === undefined) return undefined;
-  const skipped = causes.findSkippedVersion(span);
-  const because =
-    skipped === undefined
-      ? 'no write invoked by then could have created that version'
-      : `that write required revision ${skipped} of the object, which the watch did not deliver`;
-  const rule = skipped === undefined ? 'written' : 'complete';
+  const because = 'no write invoked by then could have created that version';
   const unexplained = { name: span.name, because };
-  return { ...ruleViolation(rule, describeSpan(one, span)), unexplained };
+  return (
+    checkSkippedVersion(one, span, causes) ?? {
+      ...ruleViolation('written', describeSpan(one, span)),
+      unexplained,
+    }
+  );
+}
+
+/** Explains an event that has no cause only because the watch skipped the version before it. */
+function checkSkippedVersion(
+  one: OperationObservations,
+  span: UnchangedRevisionRange,
+  causes: ChangeCauseIndex,
+): RuleViolation | undefined {
+  const skipped = causes.findSkippedVersion(span);
+  if (skipped === undefined) return undefined;
+  const because = `the request for that change names revision ${skipped} of the object, which the watch did not deliver`;
+  const unexplained = { name: span.name, because };
+  return { ...ruleViolation('complete', describeSpan(one, span)), unexplained };
 }
 
 function checkRemovalCause(
@@ -277,7 +320,8 @@ function checkRemovalCause(
       const isOneEvent = one === other && gone.previous !== undefined;
       const before = isOneEvent ? [] : [describeSpan(one, present)];
       const breach = ruleViolation('kept', ...before, describeSpan(other, gone));
-      return { ...breach, unexplained: { name: gone.name, because } };
+      const skipped = isOneEvent ? checkSkippedVersion(one, gone, causes) : undefined;
+      return skipped ?? { ...breach, unexplained: { name: gone.name, because } };
     }
   }
   return undefined;

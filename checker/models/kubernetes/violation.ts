@@ -7,6 +7,7 @@ export const GUARANTEE_DESCRIPTIONS = {
   snapshot: 'all responses must agree on the state at a revision',
   ordered: 'a watch must deliver events in order and exactly once',
   complete: 'a watch must not skip an event',
+  typed: 'an event must have the type of its change',
   written: 'every version must come from a write',
   guarded: 'a write must succeed if and only if its precondition holds',
   unique: 'every write must get a unique revision',

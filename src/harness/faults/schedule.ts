@@ -112,7 +112,7 @@ function requireNemesis({ kind, location }: ScheduledFault, request: ScheduleLoa
     throw faultUsageError('GONG-E124', {
       what: `${location}: this cluster does not support ${kind} faults`,
       why: `the cluster lacks the capability ${nemesis.requires}`,
-      fix: suggestSupportedCluster(nemesis, `the fault`),
+      fix: suggestSupportedCluster(nemesis, 'the fault', request.capabilities),
     });
   }
   return nemesis;

@@ -34,7 +34,13 @@ export function selectNemeses(request: NemesisSelectionOptions): readonly Nemesi
 }
 
 /** Returns the fix to suggest if the cluster does not support this kind of fault. */
-export function suggestSupportedCluster({ requires }: Nemesis, kind: string): string {
+export function suggestSupportedCluster(
+  { requires }: Nemesis,
+  kind: string,
+  capabilities: ReadonlySet<Capability>,
+): string {
+  if (capabilities.size === 1 && capabilities.has('hooks'))
+    return `remove ${kind}, or let Gong start the nodes; a running cluster supports only --nemesis exec:FILE`;
   if (requires === 'loss' || kind === 'disk')
     return `remove ${kind}, or pass --cluster docker or --cluster netns`;
   if (requires === 'disks' || requires === 'resources')
@@ -102,7 +108,7 @@ function parseNemesisEntry(
     throw faultUsageError('GONG-E024', {
       what: `this cluster does not support ${kind} faults`,
       why: `the cluster lacks the capability ${nemesis.requires}`,
-      fix: suggestSupportedCluster(nemesis, kind),
+      fix: suggestSupportedCluster(nemesis, kind, capabilities),
     });
   }
   const shapes =
@@ -149,7 +155,9 @@ function unknownShapeError(
   return faultUsageError('GONG-E023', {
     what: `${kind} has no shape ${JSON.stringify(shape ?? '')}`,
     why: `the shapes of ${kind} are ${known.join(', ')}`,
-    fix: `use one of these shapes, for example --nemesis ${kind}:${known[0]}`,
+    fix:
+      `use one of these shapes, for example --nemesis ${kind}:${known[0]}` +
+      (known.includes('one') ? `; ${kind}:role=NAME selects a node by its role` : ''),
   });
 }
 

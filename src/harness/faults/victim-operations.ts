@@ -168,7 +168,8 @@ function countSentOperation(
   counts[completion.type]++;
   if (completion.type !== 'ok') return;
   const isInside = completedNs < healedNs;
-  if (isInside) counts.answered++;
+  // A watch may return events that it had received before the fault.
+  if (isInside && sent.invocation.f !== 'watch') counts.answered++;
   const { servedBy } = completion;
   if (servedBy === undefined) return;
   if (!victims.has(servedBy)) counts.servedElsewhere++;

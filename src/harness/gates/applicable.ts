@@ -41,7 +41,7 @@ export function listApplicableGates(input: SanityCheckInput): readonly GateWithF
     add('transactions-overlap');
     add('transactions-see-others');
   }
-  if (input.requiredEvent !== undefined) add(input.requiredEvent.gate);
+  for (const { gate } of input.workloadGates ?? []) add(gate);
   for (const record of faults) {
     const name = `fault-${record.fault + 1}`;
     // A skipped fault passes no gate. It fails one if no other fault of its kind was injected.

@@ -1,4 +1,4 @@
-import type { RequiredWorkloadEvent, WorkloadEventCounts } from '../../contracts/workload.ts';
+import type { WorkloadEventCounts, WorkloadGate } from '../../contracts/workload.ts';
 import type { SanityCheckFailure } from '../../results/cluster-log.ts';
 import type { NodeFinalReadSummary } from '../interpreter/final-reads.ts';
 import { type FaultGateInput, checkFaultGates } from './faults.ts';
@@ -34,7 +34,7 @@ export interface SanityCheckInput extends FaultGateInput {
   readonly okMin?: number | undefined;
   /** The ok operations in each phase of the run. If absent, phases are not checked. */
   readonly phases?: PhaseCounts | undefined;
-  readonly requiredEvent?: RequiredWorkloadEvent | undefined;
+  readonly workloadGates?: readonly WorkloadGate[] | undefined;
   readonly events?: WorkloadEventCounts | undefined;
   /** The results of the final reads on each node. */
   readonly finalAnswers?: readonly NodeFinalReadSummary[];
@@ -52,7 +52,7 @@ export function runSanityChecks(input: SanityCheckInput): readonly SanityCheckFa
     ...tooFew,
     ...checkPhaseGates({ ...input, functions: others }),
     ...checkContentionGates(input),
-    ...checkRequiredEvent(input),
+    ...checkWorkloadGates(input),
     ...checkFaultGates(input),
     ...checkFinalReadGate(input),
   ];
@@ -127,10 +127,14 @@ function checkContentionGates({
   return failures;
 }
 
-function checkRequiredEvent({ requiredEvent, events }: SanityCheckInput): SanityCheckFailure[] {
-  if (requiredEvent === undefined) return [];
-  const { name, gate, sentence } = requiredEvent;
-  return (events?.[name] ?? 0) > 0 ? [] : [{ gate, sentence }];
+function checkWorkloadGates({
+  workloadGates = [],
+  events = {},
+}: SanityCheckInput): SanityCheckFailure[] {
+  return workloadGates.flatMap((one) => {
+    const sentence = one.describeFailure(events);
+    return sentence === undefined ? [] : { gate: one.gate, sentence };
+  });
 }
 
 /** Checks that every node served at least one final read after the last heal. */

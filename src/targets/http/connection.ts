@@ -18,8 +18,8 @@ export type HttpExchangeResult =
       /** The `Location` header of a redirect. */
       readonly location?: string;
     }
-  /** No byte of the request was sent, and none will be. */
-  | { readonly type: 'never-sent'; readonly error: string }
+  /** No byte of the request was sent, and none will be. `isUntrusted`: the certificate was rejected. */
+  | { readonly type: 'never-sent'; readonly error: string; readonly isUntrusted?: true }
   /** The request was written to the socket, and its outcome is unknown. */
   | { readonly type: 'maybe-sent'; readonly error: string; readonly isClosedByServer?: true };
 
@@ -163,7 +163,9 @@ export class Connection implements AsyncDisposable {
         this.#failPendingRequest('the server closed the connection', { isClosedByServer: true });
     });
     socket.on('error', (error) => {
-      if (isCurrent()) this.#failPendingRequest(describeSocketError(error));
+      if (!isCurrent()) return;
+      const isUntrusted = socket instanceof tls.TLSSocket && Boolean(socket.authorizationError);
+      this.#failPendingRequest(describeSocketError(error), isUntrusted ? { isUntrusted } : {});
     });
     socket.on('close', () => {
       if (isCurrent()) this.#failPendingRequest('the connection was closed');
@@ -221,13 +223,16 @@ export class Connection implements AsyncDisposable {
     else this.#failPendingRequest(`response larger than ${BODY_BYTES_MAX / 2 ** 20} MiB`);
   }
 
-  #failPendingRequest(error: string, cause?: { readonly isClosedByServer: true }): void {
+  #failPendingRequest(
+    error: string,
+    { isClosedByServer, isUntrusted }: { isClosedByServer?: true; isUntrusted?: true } = {},
+  ): void {
     this.#closeSocket();
     if (this.#pending === undefined) return;
     this.#settlePendingRequest(
       this.#pending.isSent
-        ? { type: 'maybe-sent', error, ...cause }
-        : { type: 'never-sent', error },
+        ? { type: 'maybe-sent', error, ...(isClosedByServer && { isClosedByServer }) }
+        : { type: 'never-sent', error, ...(isUntrusted && { isUntrusted }) },
     );
   }
 

@@ -47,8 +47,10 @@ export async function loadRunningCluster({
   });
   for (const url of urls) {
     const { protocol, hostname } = new URL(url);
+    // A proxy such as `kubectl proxy` has no TLS, and therefore no CA.
     const isSafe = credentials.token === undefined || LOOPBACK_HOST_PATTERN.test(hostname);
-    if (protocol === 'https:' || (protocol === 'http:' && isSafe)) continue;
+    const mayBeProxy = isSafe && cacert === '' && file?.ca === undefined;
+    if (protocol === 'https:' || (protocol === 'http:' && mayBeProxy)) continue;
     const why = 'an API server requires TLS, and a token must not cross a network without it';
     throw accessError(`${url} is not an HTTPS URL`, why, 'use a URL that starts with https://');
   }

@@ -26,6 +26,8 @@ export interface ApiFailure {
   readonly reason?: string;
   /** The name of the object that a `Status` response refers to. */
   readonly name?: string;
+  /** True if Gong rejected the server's certificate. */
+  readonly isUntrusted?: true;
 }
 
 export type ApiResult = { readonly type: 'answer'; readonly body: JsonObject } | ApiFailure;
@@ -80,11 +82,8 @@ export class ApiConnection implements AsyncDisposable {
 
   /** Classifies an exchange that did not succeed. */
   toFailure(exchange: HttpExchangeResult): ApiFailure {
-    if (exchange.type !== 'answer')
-      return {
-        type: exchange.type === 'never-sent' ? 'refused' : 'unknown',
-        error: exchange.error,
-      };
+    if (exchange.type === 'never-sent') return { ...exchange, type: 'refused' };
+    if (exchange.type === 'maybe-sent') return { type: 'unknown', error: exchange.error };
     const { status, body } = exchange;
     const parsed = tryParseJson(body);
     const { reason, message, details } =

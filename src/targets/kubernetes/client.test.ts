@@ -126,7 +126,11 @@ test('a watch is expired after the HTTP status 410, and fails after another erro
   );
   expect(await gone.invoke('watch', watch)).toMatchObject({ value: { events: [], expired: true } });
   await using busy = await openClient({ intercept: () => [429, 'busy'] }, { model: 'kubernetes' });
-  expect(await busy.invoke('watch', watch)).toEqual({ type: 'fail', error: 'HTTP 429: busy' });
+  expect(await busy.invoke('watch', watch)).toEqual({
+    type: 'fail',
+    error: 'HTTP 429: busy',
+    isStalled: false,
+  });
 });
 
 test('different keys get different valid names', () => {

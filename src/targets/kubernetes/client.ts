@@ -6,7 +6,7 @@ import { outcomeToCompletion } from '../../raft/client/session-client.ts';
 import { unsupportedOperationError } from '../unsupported-operation.ts';
 import { ApiConnection, type ApiServer } from './api.ts';
 import { InformerClient } from './informer-client.ts';
-import { CONFIG_MAPS, RESOURCES_BY_NAME } from './objects.ts';
+import { findResource } from './objects.ts';
 import { ObjectRegisters } from './registers.ts';
 
 export const SUPPORTED_MODELS: readonly string[] = ['register', 'cas-register', 'kubernetes'];
@@ -19,7 +19,7 @@ const UNSUPPORTED_OP_ERROR_CONTEXT = {
 export function connectTo(
   server: ApiServer,
   namespace: string,
-  { readMode, model, resource = '' }: ConnectOptions,
+  { readMode, model, resource }: ConnectOptions,
 ): Client {
   const isCached = readMode === 'cached';
   if (model === 'kubernetes') return new InformerClient(server, namespace, isCached);
@@ -27,7 +27,7 @@ export function connectTo(
   const registers = new ObjectRegisters({
     api,
     namespace,
-    resource: RESOURCES_BY_NAME.get(resource) ?? CONFIG_MAPS,
+    resource: findResource(resource),
     readQuery: isCached ? { resourceVersion: '0' } : {},
   });
   return {

@@ -1,3 +1,5 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
 import type { ConsistencyPromise, LaunchableTarget, Target } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
@@ -7,7 +9,7 @@ import type { ApiServer } from './api.ts';
 import { connectTo, SUPPORTED_MODELS } from './client.ts';
 import { KubernetesLauncher, nodeRolesFor } from './launch.ts';
 import { RunNamespace } from './namespace.ts';
-import { CONFIG_MAPS, RESOURCES_BY_NAME } from './objects.ts';
+import { RESOURCES_BY_NAME } from './objects.ts';
 import { ApiServerProber } from './probe.ts';
 import {
   ACCESS_SETTING_NAMES,
@@ -78,10 +80,10 @@ export function makeKubernetesTarget(): Target & LaunchableTarget {
       hasLeader: endpoints === undefined,
     }),
     launch: (request) => launcher.launch(request),
-    attach({ cluster, options }) {
-      const namespace = new RunNamespace(
-        RESOURCES_BY_NAME.get(options.resource ?? '') ?? CONFIG_MAPS,
-      );
+    attach({ cluster, options, logDir }) {
+      const namespace = new RunNamespace(options);
+      mkdirSync(logDir, { recursive: true });
+      writeFileSync(path.join(logDir, 'namespace.txt'), `${namespace.name}\n`);
       const prober = new ApiServerProber();
       attached = { namespace, prober };
       return {

@@ -34,6 +34,7 @@ async function runInformers(options: MockOptions, readMode = 'consistent', opera
     const { f, key, value: input } = next.invocation;
     const done = await defined(clients[process], 'no client').invoke(next.invocation, 60 * SECOND);
     generator.onCompletion?.(process, next.invocation, done);
+    if (done.type === 'fail' && done.isStalled === true) continue;
     if (done.type !== 'ok') throw new Error(done.error);
     const times = { id: 2 * i, invoke: 2 * i, return: 2 * i + 1, invokeTime: i, returnTime: i };
     const result = { outcome: 'ok', output: done.value, applied: done.applied ?? true } as const;
@@ -126,7 +127,7 @@ test.each<[MockFlaw, string]>([
   ['stale-list', 'must not be older than an earlier response'],
   ['torn-list', 'must agree on the state at a revision'],
   ['ignored-precondition', ''],
-  ['lost-delete', 'if and only if its precondition holds'],
+  ['lost-delete', ''],
 ])('the flaw %s is caught', async (flaw, guarantee) => {
   let chances = 0;
   const { violations } = await runInformers({
@@ -139,4 +140,26 @@ test('a cached list may be stale, and is counted', async () => {
   const { violations, counts } = await runInformers({}, 'cached');
   expect(violations).toEqual([]);
   expect(counts?.['staleLists']).toBeGreaterThan(5);
+});
+
+test('the gates fail without a resumed watch, and if watches stall or expire', () => {
+  const failed = (counts: Readonly<Record<string, number>>) =>
+    informer.gates?.flatMap((one) =>
+      one.describeFailure({ resumedWatches: 1, ...counts }) ? one.gate : [],
+    );
+  expect(failed({ currentWatches: 100, stalledWatches: 15, expiredWatches: 50 })).toEqual([]);
+  expect(failed({ currentWatches: 100, resumedWatches: 0 })).toEqual(['resumed-watch']);
+  expect(failed({ currentWatches: 100, stalledWatches: 16 })).toEqual(['watch-progress']);
+  expect(failed({ currentWatches: 10, expiredWatches: 50 })).toEqual(['watch-progress']);
+});
+
+test('watches that end without their events count as stalled', async () => {
+  const { violations, counts } = await runInformers({
+    deliver: () => [],
+    eventsPerWatch: 1,
+    hasBookmarks: false,
+  });
+  expect(violations).toEqual([]);
+  expect(counts?.['currentWatches']).toBe(0);
+  expect(counts?.['stalledWatches']).toBeGreaterThan(20);
 });

@@ -19,7 +19,7 @@ export const CONFIG_MAPS: Resource = {
   decode: ({ data }) => (isRecord(data) ? data['value'] : undefined),
 };
 
-export const LEASES: Resource = {
+const LEASES: Resource = {
   path: (namespace) => `/apis/coordination.k8s.io/v1/namespaces/${namespace}/leases`,
   encode: (holderIdentity) => ({
     apiVersion: 'coordination.k8s.io/v1',
@@ -33,6 +33,11 @@ export const RESOURCES_BY_NAME: ReadonlyMap<string, Resource> = new Map([
   ['configmaps', CONFIG_MAPS],
   ['leases', LEASES],
 ]);
+
+/** A workload that names no resource uses ConfigMaps. */
+export function findResource(name: string | undefined): Resource {
+  return RESOURCES_BY_NAME.get(name ?? '') ?? CONFIG_MAPS;
+}
 
 export interface ObjectMetadata {
   readonly name: string;

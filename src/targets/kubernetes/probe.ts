@@ -1,6 +1,7 @@
 import type { NodeStatus, ProbeFailure } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import { ApiConnection, type ApiResult, type ApiServer } from './api.ts';
+import type { UserError } from '../../lib/user-error.ts';
+import { ApiConnection, type ApiFailure, type ApiResult, type ApiServer } from './api.ts';
 import { accessError } from './credentials.ts';
 
 /**
@@ -21,19 +22,18 @@ export class ApiServerProber implements AsyncDisposable {
   readonly #admitted = new Set<string>();
   #isClosed = false;
 
-  /** @throws UserError (`usage`, GONG-E621) if the server has never accepted the credentials */
+  /** @throws UserError (`usage`, GONG-E621) for a problem with the credentials of a server that has never responded */
   async probe(server: ApiServer, timeoutNs: number): Promise<NodeStatus | ProbeFailure> {
     const result = await this.#get(server, READINESS_PATH, timeoutNs);
     if (result.type === 'answer') {
       this.#admitted.add(server.url);
       return {};
     }
-    if (result.status !== 401 || this.#admitted.has(server.url)) return { failure: result.error };
-    throw accessError(
-      `${server.url} rejected the credentials`,
-      result.error,
-      'pass a valid token with --set kubernetes.tokenFile=FILE, or a current --kubeconfig FILE',
-    );
+    const isNew = !this.#admitted.has(server.url);
+    const refusal = isNew ? explainRefusal(server, result) : undefined;
+    if (refusal !== undefined) throw refusal;
+    const mayNeedTls = isNew && server.url.startsWith('http:');
+    return { failure: result.error + (mayNeedTls ? '; an API server requires https://' : '') };
   }
 
   async readVersion(server: ApiServer, timeoutNs: number): Promise<string | undefined> {
@@ -59,4 +59,21 @@ export class ApiServerProber implements AsyncDisposable {
     else await api[Symbol.asyncDispose]();
     return result;
   }
+}
+
+function explainRefusal({ url }: ApiServer, failure: ApiFailure): UserError | undefined {
+  const { error, status, isUntrusted } = failure;
+  if (isUntrusted === true) {
+    return accessError(
+      `the certificate of ${url} is not trusted`,
+      error.split(';', 1)[0] ?? '',
+      "pass the cluster's CA with --set kubernetes.cacert=FILE, and use a host name of the certificate",
+    );
+  }
+  if (status !== 401) return undefined;
+  return accessError(
+    `${url} got no valid credentials`,
+    error,
+    'pass a valid token with --set kubernetes.tokenFile=FILE, or a current --kubeconfig FILE',
+  );
 }

@@ -18,7 +18,7 @@ async function runAgainstMock(options: MockOptions, flags: string, exit: number)
   };
   writeFileSync(kubeconfig, JSON.stringify(config));
   const results = path.join(scratch.path, 'results');
-  const args = `run --target kubernetes --duration 4s --concurrency 4 --rate 300/s ${flags}`;
+  const args = `run --target kubernetes --duration 4s --concurrency 4 --rate 300/s --operation-timeout 30s ${flags}`;
   const { stdout, stderr } = await gong(
     [...args.trim().split(' '), '--kubeconfig', kubeconfig, '--results-dir', results],
     { id: `kubernetes-mock-${process.pid}`, exit },
@@ -41,18 +41,18 @@ test('a run touches only its own namespace, and deletes it; without a resumed wa
   ]);
 });
 
-test('a server that drops one event is caught, also if its namespace cannot be deleted', async () => {
+test('a server that drops events is caught, also if its namespace cannot be deleted', async () => {
   let events = 0;
   const { output } = await runAgainstMock(
     {
-      eventsPerWatch: 40,
-      deliver: (event) => (++events === 3 ? [] : [event]),
+      eventsPerWatch: 5,
+      deliver: (event) => (++events % 20 === 3 ? [] : [event]),
       intercept: (line) => (/^DELETE \S+\/namespaces\/[^/]+$/.test(line) ? [500, 'no'] : undefined),
     },
     '--workload informer',
     1,
   );
-  expect(output.replaceAll(/\s+/g, ' ')).toContain('a watch must not skip an event');
+  expect(output).toContain('watch of');
   expect(output).toMatch(/kubectl delete namespace gong-/);
 });
 
@@ -62,4 +62,12 @@ test('a user without permission gets a usage error, and nothing is deleted', asy
   const { output, requests } = await runAgainstMock({ intercept }, '', 64);
   expect(output).toContain('GONG-E622');
   expect(requests.filter((line) => line.startsWith('DELETE'))).toEqual([]);
+});
+
+test('a missing permission to watch ends the run before the workload starts', async () => {
+  const intercept = (line: string) =>
+    line.includes('watch=') ? ([403, 'denied'] as const) : undefined;
+  const { output, requests } = await runAgainstMock({ intercept }, '--workload informer', 64);
+  expect(output).toContain('grant the permissions');
+  expect(requests.at(-2)).toMatch(/^DELETE \S+\/gong-\w+$/);
 });

@@ -15,13 +15,13 @@ export interface WatchInput {
 }
 
 /**
- * Informers use 5 to 10 minutes. The server sends a bookmark 2 s before it ends a watch, so a short
- * timeout gives every run bookmarks and resumed watches.
+ * Informers use 5 to 10 minutes. The short timeout gives even a short run resumed watches. The long
+ * one gives it bookmarks, which the server sends 2 s before it ends a watch.
  */
-const WATCH_TIMEOUT_SECONDS = 4;
+const WATCH_TIMEOUTS_SECONDS = [1, 4];
 const HTTP_GONE = 410;
 
-type WatchEvent = CollectionObject & { readonly isAdded: boolean };
+type WatchEvent = CollectionObject & { readonly type: string };
 type Bookmark = { readonly bookmark: number };
 
 /** A watch that stays open between operations. It passes on its events exactly as received. */
@@ -34,7 +34,8 @@ export class WatchStream implements AsyncDisposable {
   #isNew = true;
   /** The highest revision that has been received. */
   #reached = 0;
-  #end: { readonly error: string; readonly isExpired: boolean } | undefined;
+  /** `status` is that of the response, or of an error event. */
+  #end: { readonly error: string; readonly status?: number | undefined } | undefined;
   /** The first line that is not a watch event, such as the body of an error response. */
   #errorBody: string | undefined;
   #onChange: (() => void) | undefined;
@@ -48,7 +49,7 @@ export class WatchStream implements AsyncDisposable {
       resourceVersion: String(after),
       labelSelector: collection.labelSelector,
       allowWatchBookmarks: 'true',
-      timeoutSeconds: String(WATCH_TIMEOUT_SECONDS),
+      timeoutSeconds: String(WATCH_TIMEOUTS_SECONDS[after % WATCH_TIMEOUTS_SECONDS.length]),
     };
     const onData = splitIntoLines((lines) => {
       for (const line of lines) this.#receive(line);
@@ -56,14 +57,14 @@ export class WatchStream implements AsyncDisposable {
     });
     void this.#api.stream({ method: 'GET', path: collection.path, query }, onData).then((ended) => {
       if (ended.type !== 'answer') this.#close(ended.error);
-      else if (ended.status === 200) this.#close('the server ended the watch');
+      else if (ended.status === 200) this.#close('the server ended the watch', 200);
       else this.#closeAfterStatus(ended.status, this.#errorBody ?? '');
     });
   }
 
   /** Returns whether this stream can deliver the messages after a revision. */
   continuesAfter(revision: number): boolean {
-    const hasResult = this.#messages.length > 0 || this.#end?.isExpired === true;
+    const hasResult = this.#messages.length > 0 || this.#end?.status === HTTP_GONE;
     return revision === this.#position && (this.#end === undefined || hasResult);
   }
 
@@ -78,12 +79,11 @@ export class WatchStream implements AsyncDisposable {
     await promise;
     clearTimeout(timer);
     const events = addPreviousVersions(this.#messages.splice(0), objects);
-    const { error = 'timed out waiting for an event', isExpired = false } = this.#end ?? {};
+    const { error, status } = this.#end ?? { error: 'timed out waiting for an event', status: 200 };
+    const isExpired = status === HTTP_GONE;
     // A watch has no side effects, and without a message it proves nothing.
-    if (events.length === 0 && !isExpired) {
-      this.#close(error);
-      return { type: 'fail', error };
-    }
+    if (events.length === 0 && !isExpired)
+      return { type: 'fail', error, isStalled: status === 200 };
     const value = {
       events,
       ...(this.#isNew && { opened: true }),
@@ -117,15 +117,15 @@ export class WatchStream implements AsyncDisposable {
     if (type === 'BOOKMARK') return revision === undefined ? undefined : { bookmark: revision };
     const decoded = this.#collection.decode(object);
     const isDeleted = type === 'DELETED';
-    return decoded && { ...decoded, ...(isDeleted && { value: null }), isAdded: type === 'ADDED' };
+    return decoded && { ...decoded, ...(isDeleted && { value: null }), type: String(type) };
   }
 
   #closeAfterStatus(status: number, body: string): void {
-    this.#close(this.#api.toFailure({ type: 'answer', status, body }).error, status === HTTP_GONE);
+    this.#close(this.#api.toFailure({ type: 'answer', status, body }).error, status);
   }
 
-  #close(error: string, isExpired = false): void {
-    this.#end ??= { error, isExpired };
+  #close(error: string, status?: number): void {
+    this.#end ??= { error, status };
     void this[Symbol.asyncDispose]();
     this.#onChange?.();
   }
@@ -142,9 +142,9 @@ function addPreviousVersions(
   const cache = new Map(objects.map(({ name, mod }) => [name, mod]));
   return messages.map((message) => {
     if ('bookmark' in message) return message;
-    const { name, mod, value, isAdded } = message;
-    const previous = isAdded ? 0 : (cache.get(name) ?? 0);
+    const { name, mod, value, type } = message;
+    const previous = type === 'ADDED' ? 0 : (cache.get(name) ?? 0);
     cache.set(name, value === null ? 0 : mod);
-    return { name, mod, value, previous };
+    return { ...message, previous };
   });
 }

@@ -58,8 +58,9 @@ export const kubernetesRunning: Scenario = {
       [0, '--kubeconfig', at('config')],
       [0, '--kubeconfig', at('config'), '--workload', 'leader-election'],
       [0, ...byEndpoints, '--set', `kubernetes.tokenFile=${at('token')}`],
-      // Gong must not fall back on the kubeconfig of the environment.
+      // Gong must not fall back on the credentials or the CA of the environment.
       [64, ...byEndpoints],
+      [64, '--endpoints', url, '--set', `kubernetes.tokenFile=${at('token')}`],
     ] as const;
     for (const [exit, ...flags] of runs) {
       const args = ['run', '--target', 'kubernetes', '--duration', '4s', ...flags];

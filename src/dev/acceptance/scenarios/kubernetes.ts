@@ -132,14 +132,16 @@ async function checkMockServers({ id, log }: ScenarioContext, resultsDir: string
   await using correct = await startMockApiServer();
   await using dropping = await startMockApiServer({
     eventsPerWatch: 40,
-    deliver: (event) => (++events === 100 ? [] : [event]),
+    // The first key gets the most operations, so its informers finish within the run.
+    deliver: (event) =>
+      event.object.metadata.name.includes('-k0.') && ++events === 10 ? [] : [event],
   });
   const args = 'run --target kubernetes --workload informer --duration 5s --rate 300/s --endpoints';
   const { gateFailures } = await run([...args.split(' '), correct.url], resultsDir, id, 5);
   must(gateFailures.map(({ gate }) => gate).join() === 'resumed-watch', 'another gate failed');
   log(`no watch was resumed: ${gateFailures[0]?.sentence}`);
   const { verdict } = await run([...args.split(' '), dropping.url], resultsDir, id, 1);
-  log(`one of ${events} events was dropped: ${verdict?.failures[0]?.sentence}`);
+  log(`one event was dropped: ${verdict?.failures[0]?.sentence}`);
 }
 
 /** Counts the informers that received events both before a fault and after its start or its election. */

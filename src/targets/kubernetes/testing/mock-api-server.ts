@@ -23,6 +23,8 @@ export interface MockOptions {
   readonly deliver?: (event: MockWatchEvent, watch: object) => readonly MockWatchEvent[];
   /** A watch ends after this many events. By default it never ends. */
   readonly eventsPerWatch?: number;
+  /** Whether a bookmark precedes the end of a watch. Default true. */
+  readonly hasBookmarks?: boolean;
   /** The number of revisions after which a change is compacted. By default it never is. */
   readonly retainedRevisions?: number;
   /** Returns true if the named flaw must show in the current request. */
@@ -103,6 +105,7 @@ class MockStore {
     const [, collection, name] = OBJECT_PATH_PATTERN.exec(url.pathname) ?? [];
     if (url.pathname === '/version') return [200, { gitVersion: 'v1.34.0' }];
     if (collection === undefined || url.searchParams.has('dryRun')) return [200, 'ok'];
+    if (url.searchParams.has('watch') && !url.searchParams.has('resourceVersion')) return [200, ''];
     if (method === 'GET' && url.searchParams.has('watch'))
       return void this.#watch(collection, url.searchParams, response);
     if (method === 'GET' && name === undefined) return this.#list(collection, url.searchParams);
@@ -178,7 +181,8 @@ class MockStore {
         if (path !== collection || !isSelected(object, query)) continue;
         deliver({ type, object }, response).forEach(send);
         if (--left > 0) continue;
-        send({ type: 'BOOKMARK', object: { metadata: { resourceVersion: String(position) } } });
+        if (this.#options.hasBookmarks !== false)
+          send({ type: 'BOOKMARK', object: { metadata: { resourceVersion: String(position) } } });
         this.#watches.delete(flush);
         return void response.end();
       }
