@@ -154,7 +154,7 @@ function countInformersAcrossFaults({ directory, faults }: RunJson) {
     if (event.type !== 'ok' || !events.some((one) => 'mod' in one)) return [];
     const { value, time: fromNs = 0 } = invoked.get(event.process) ?? {};
     const { informer } = value as { informer?: number };
-    const { key, node, time: toNs = 0 } = event;
+    const { key, node, time: toNs } = event;
     return informer === undefined ? [] : { id: `${key} ${informer}`, node, fromNs, toNs };
   });
   const informers = [...Map.groupBy(watches, ({ id }) => id).values()];

@@ -106,8 +106,10 @@ class MockStore {
     if (url.pathname === '/version') return [200, { gitVersion: 'v1.34.0' }];
     if (collection === undefined || url.searchParams.has('dryRun')) return [200, 'ok'];
     if (url.searchParams.has('watch') && !url.searchParams.has('resourceVersion')) return [200, ''];
-    if (method === 'GET' && url.searchParams.has('watch'))
-      return void this.#watch(collection, url.searchParams, response);
+    if (method === 'GET' && url.searchParams.has('watch')) {
+      this.#watch(collection, url.searchParams, response);
+      return undefined;
+    }
     if (method === 'GET' && name === undefined) return this.#list(collection, url.searchParams);
     if (method === 'DELETE' && name === undefined) return [200, {}];
     const sent = body as Partial<StoredObject> & { preconditions?: { resourceVersion: string } };
