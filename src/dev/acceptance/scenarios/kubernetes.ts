@@ -43,11 +43,17 @@ export const kubernetes: Scenario = {
   },
 };
 
-/** The second cluster has no watch cache, so that compaction ends its watches with 410 Gone. */
-const WATCH_CLUSTER_FLAGS = [
-  '--set kubernetes.watchCache=true',
-  '--set kubernetes.watchCache=false --set kubernetes.compactionInterval=1s',
-];
+/**
+ * The clusters, with the counts that must not be zero. Only the watch cache sends bookmarks. Without
+ * it, compaction ends watches with 410 Gone, and few outlive the restart of their API server.
+ */
+const WATCH_CLUSTERS = [
+  ['--set kubernetes.watchCache=true', ['restart', 'failover', 'bookmarks']],
+  [
+    '--set kubernetes.watchCache=false --set kubernetes.compactionInterval=1s',
+    ['failover', 'expired'],
+  ],
+] as const;
 
 export const kubernetesWatch: Scenario = {
   name: 'kubernetes-watch',
@@ -61,7 +67,7 @@ export const kubernetesWatch: Scenario = {
     await checkMockServers(context, results.path);
     if (!(await isDependencyPresent('kubernetes', log))) return;
     const common = `run --target kubernetes --nemesis ${KUBERNETES_FAULTS} --duration 35s`;
-    for (const flags of WATCH_CLUSTER_FLAGS) {
+    for (const [flags, required] of WATCH_CLUSTERS) {
       const totals = { restart: 0, failover: 0, expired: 0, bookmarks: 0 };
       for (let seed = 1; seed <= (isShort ? 1 : 3); seed++) {
         const args = `${common} --workload informer ${flags} --seed ${seed}`.split(' ');
@@ -78,7 +84,7 @@ export const kubernetesWatch: Scenario = {
         );
       }
       must(
-        Object.values(totals).every((count) => count > 0),
+        required.every((name) => totals[name] > 0),
         `too few of ${JSON.stringify(totals)}`,
       );
     }
