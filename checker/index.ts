@@ -12,7 +12,12 @@ export type { EventType, HistoryEvent, Json, Operation } from './linearizability
 export type { HistoryError, HistoryErrorCode, ModelError } from './linearizability.ts';
 export type { Budget, CheckOptions, DecideOptions, EngineName } from './linearizability.ts';
 export type { KeyVerdict, PairedHistory, PairResult, Verdict } from './linearizability.ts';
-export type { Candidate, Counterexample, CounterexampleOperation } from './linearizability.ts';
+export type {
+  Candidate,
+  Counterexample,
+  CounterexampleOperation,
+  WriteShortage,
+} from './linearizability.ts';
 export type { Progress, StaleRead, Step, Stuck, UnknownReason } from './linearizability.ts';
 
 // Models: take one from `MODELS`, or write an `OwnModel` and convert it with `modelOf`.

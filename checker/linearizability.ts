@@ -143,6 +143,7 @@ export {
   type Budget,
   type Candidate,
   type Counterexample,
+  type WriteShortage,
   type CounterexampleOperation,
   type EngineName,
   type KeyVerdict,

@@ -108,6 +108,25 @@ export interface Counterexample {
   readonly isMinimal: boolean;
 }
 
+/**
+ * A proof by counting that a register is not linearizable. Each observation needs a write of `value`
+ * between the invocation of its separator and the completion of its observer. These intervals are
+ * disjoint, and fewer writes overlap them than there are intervals.
+ */
+export interface WriteShortage {
+  readonly value: Json;
+  readonly observations: readonly {
+    /**
+     * An operation that wrote or observed another value, and that completed before the observer was
+     * invoked. Undefined if the interval begins with the initial state, which is another value.
+     */
+    readonly separator: Operation | undefined;
+    readonly observer: Operation;
+  }[];
+  /** All operations that may have written `value` in one of the intervals, ordered by invocation. */
+  readonly writes: readonly Operation[];
+}
+
 /** How far a check got before it gave up. */
 export interface Progress {
   /** The number of completions in the longest prefix that was proven linearizable. */
@@ -134,6 +153,8 @@ export type KeyVerdict =
       readonly stuck: Stuck;
       /** Undefined if the budget ran out, or if the counterexample would be too long to read. */
       readonly counterexample: Counterexample | undefined;
+      /** Present only instead of a counterexample, which is rarely found with many clients. */
+      readonly writeShortage?: WriteShortage;
       /** The provably stale reads, ordered by completion. */
       readonly staleReads: readonly StaleRead[];
       /** A human-readable explanation of the violation, derived from the evidence. */

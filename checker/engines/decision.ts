@@ -40,6 +40,15 @@ export interface NotLinearizable {
   readonly orderBefore?: () => Int32Array;
   /** The prefix up to this rank is proven linearizable, so the first violation comes later. */
   readonly provenRank?: number;
+  /** Present if too few mutations explain the observations of a value, the last one at `byRank`. */
+  readonly shortage?: readonly SeparatedObservation[] | undefined;
+}
+
+/** An operation that observed a value, after its separator had written or observed another value. */
+export interface SeparatedObservation {
+  readonly row: number;
+  /** NONE if the value differs only from the initial one. */
+  readonly separator: number;
 }
 
 /** A decision, with the name of the engine that made it. */

@@ -41,8 +41,8 @@ export const zonesEngine: Engine = {
       (clusters && refuteRelaxedHistory(table, clusters)) ??
       findWriteShortage(table, overwrites, initial);
     if (found === undefined) return undefined;
-    const { rank, conflict } = found;
-    return () => decisionAsGenerator({ type: 'not-linearizable', byRank: rank, conflict });
+    const { rank, ...evidence } = found;
+    return () => decisionAsGenerator({ type: 'not-linearizable', byRank: rank, ...evidence });
   },
 };
 

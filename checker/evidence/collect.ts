@@ -2,17 +2,20 @@ import type { NotLinearizable } from '../engines/decision.ts';
 import type { Slice } from '../engines/run.ts';
 import type { Model } from '../models/model.ts';
 import type { Table } from '../history/table.ts';
-import type { Budget, Counterexample, Stuck } from '../verdict.ts';
+import type { Budget, Counterexample, Stuck, WriteShortage } from '../verdict.ts';
 import { findCounterexample } from './counterexample.ts';
 import { WorkBudget } from './work-budget.ts';
 import { sentenceOf } from './explanation.ts';
 import { findStaleReads, type StaleRead } from './stale-read.ts';
 import { locateFirstViolation } from './stuck.ts';
+import { buildWriteShortage, explainWriteShortage } from './write-shortage.ts';
+import { Phrases } from './phrases.ts';
 
 /** The evidence that the history of an object is not linearizable. */
 export interface ViolationEvidence {
   readonly stuck: Stuck;
   readonly counterexample: Counterexample | undefined;
+  readonly writeShortage?: WriteShortage;
   readonly staleReads: readonly StaleRead[];
   readonly sentence: string;
 }
@@ -38,6 +41,11 @@ export function* collectEvidence(
   const known = { ...refuted, byRank, stale, wanted };
   const found = yield* findCounterexample(table, model, known, effort);
   yield 'running';
+  if (found === undefined && refuted.shortage !== undefined && byRank === refuted.byRank) {
+    const writeShortage = buildWriteShortage(table, model, refuted.shortage);
+    const sentence = explainWriteShortage(writeShortage, model, new Phrases(table.columns));
+    return { stuck, counterexample: undefined, writeShortage, staleReads, sentence };
+  }
   const explanation = sentenceOf(found?.extended, stuck, model, table);
   return { stuck, counterexample: found?.counterexample, staleReads, sentence: explanation };
 }

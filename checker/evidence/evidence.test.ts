@@ -283,3 +283,49 @@ function inputOf({ f, output }: Operation): Json {
         ? [output, null]
         : output;
 }
+
+describe('a proof by counting', () => {
+  /** The deadline has passed, so the checker searches for no counterexample. */
+  const EXPIRED = { ...UNLIMITED, now: () => 1e12, deadlineNs: 0 };
+  const [one, two] = [
+    ['write', 1],
+    ['write', 2],
+  ] as const;
+  const [readOne, readTwo] = [
+    ['read', 1],
+    ['read', 2],
+  ] as const;
+
+  test.each([
+    [
+      'AaBbCDcdEeFf',
+      { a: one, b: one, c: two, d: two, e: readTwo, f: readOne },
+      'read of key k by process 5 at 0.010 s on n1 returned 1, but 2 had been observed by process 4 at ' +
+        '0.008 s on n1, and no write of 1 can have taken effect since',
+    ],
+    [
+      'ABCDEeFfGgHhIiJj',
+      {
+        a: one,
+        b: one,
+        c: two,
+        d: two,
+        e: readOne,
+        f: readTwo,
+        g: readOne,
+        h: readTwo,
+        i: readOne,
+        j: one,
+      },
+      'read of key k by process 8 at 0.012 s on n1 returned 1; 3 operations from 0.005 s to 0.013 s observed 1, ' +
+        'each after a different value, so each needs its own write of 1, but only 2 can have taken effect at the required times',
+    ],
+  ])('explains %s without a counterexample', (order, operations, sentence) => {
+    const history = parseTimeline(order, operations);
+    expect(checkKey(history, register, EXPIRED)).toMatchObject({
+      sentence,
+      writeShortage: { value: 1 },
+    });
+    expect(checkKey(history, register, UNLIMITED)).not.toHaveProperty('writeShortage');
+  });
+});

@@ -107,6 +107,16 @@ export interface ReportedCounterexample {
   readonly operations: readonly CounterexampleOperation[];
 }
 
+/** The checker's `WriteShortage`, with each operation as the line of its invocation. */
+export interface ReportedWriteShortage {
+  readonly value: Json;
+  readonly observations: readonly {
+    readonly separatorLine: number | null;
+    readonly observerLine: number;
+  }[];
+  readonly writeLines: readonly number[];
+}
+
 export interface NonLinearizableKeyReport {
   readonly key: string | null;
   /** The engine that found the violation. */
@@ -116,6 +126,8 @@ export interface NonLinearizableKeyReport {
   readonly couldNotPlace: ReportedOperation;
   /** Null if the budget left no time to compute a counterexample. */
   readonly counterexample: ReportedCounterexample | null;
+  /** A proof by counting. Present only instead of a counterexample. */
+  readonly writeShortage?: ReportedWriteShortage;
   /** The stalest reads in descending order, at most `LISTED_STALE_READS_MAX`. */
   readonly staleReads: readonly ReportedStaleRead[];
   readonly staleReadsTotal: number;

@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { defined } from '../../assert.ts';
+import { buildWriteShortage } from '../../evidence/write-shortage.ts';
 import { pair, type Json, type Operation } from '../../history/history.ts';
 import { MODELS } from '../../models/index.ts';
 import { Table } from '../../history/table.ts';
@@ -109,10 +110,10 @@ describe.each(['register', 'cas-register', 'kv'] as const)(
       expect(seen.missed).toBeLessThan(seen.refuted);
     });
 
-    test('the write-counting check fails at the same operation as a quadratic reference implementation', () => {
+    test('the write-counting check fails at the same operation as an exhaustive choice of points', () => {
       let found = 0;
       fc.assert(
-        fc.property(shapes(model, 5, 60), (shape) => {
+        fc.property(shapes(model, 5, 24), (shape) => {
           const operations = generateCorruptedHistory(shape);
           const table = Table.of(operations);
           const rank = find(table, model)?.rank;
@@ -122,7 +123,44 @@ describe.each(['register', 'cas-register', 'kv'] as const)(
         }),
         { numRuns: 1_000 },
       );
-      expect(found).toBeGreaterThan(120);
+      expect(found).toBeGreaterThan(80);
+    });
+
+    test('a shortage has disjoint intervals, and lists all writes that overlap them, which are too few', () => {
+      const known = defined(MODELS.get(model), 'a model');
+      const sizes = new Set<number>();
+      fc.assert(
+        fc.property(shapes(model, 10, 80), (shape) => {
+          const operations = generateCorruptedHistory({ ...shape, damages: 8 * shape.damages });
+          const table = Table.of(operations);
+          const rows = find(table, model)?.shortage;
+          if (rows === undefined) return;
+          const { value, observations, writes } = buildWriteShortage(table, known, rows);
+          let end = -Infinity;
+          for (const { separator, observer } of observations) {
+            expect([observer.outcome, requires(observer)]).toEqual(['ok', value]);
+            const made = separator && makes(separator);
+            const before = made === undefined ? ((separator && requires(separator)) ?? null) : made;
+            expect(before).not.toBe(value);
+            expect(separator?.return ?? -1).toBeLessThan(observer.invoke);
+            expect(separator?.invoke ?? -1).toBeGreaterThan(end);
+            end = observer.return;
+          }
+          const overlapping = operations.filter(
+            (one) =>
+              makes(one) === value &&
+              observations.some(
+                ({ separator, observer }) =>
+                  one.invoke < observer.return && one.return > (separator?.invoke ?? -1),
+              ),
+          );
+          expect(writes).toEqual(overlapping);
+          expect(writes).toHaveLength(observations.length - 1);
+          sizes.add(observations.length);
+        }),
+        { numRuns: 2_000 },
+      );
+      expect(sizes.size).toBeGreaterThan(1);
     });
 
     test('the write-counting check refutes only longer histories that the general search also rejects', () => {
@@ -157,44 +195,62 @@ function weakenOthers(table: Table, strong: readonly number[]): readonly Operati
   });
 }
 
-/** Returns the index of the first operation that needs one write too many, from the definition. */
+const makes = ({ f, input, applied }: Operation): Json | undefined => {
+  if (f === 'cas') return applied ? ((input as readonly Json[])[1] ?? null) : undefined;
+  if (f === 'write' || f === 'put') return input;
+  return f === 'delete' && applied ? null : undefined;
+};
+
+const requires = ({ f, input, output, applied, outcome }: Operation): Json | undefined => {
+  if (f === 'cas') return applied ? ((input as readonly Json[])[0] ?? null) : undefined;
+  if (f === 'read' || f === 'get') return outcome === 'ok' ? output : undefined;
+  return f === 'delete' && !applied ? null : undefined;
+};
+
+/** Returns the index of the first operation for which no choice of points suffices. */
 function findShortageByDefinition(operations: readonly Operation[]): number | undefined {
-  const makes = ({ f, input, applied }: Operation): Json | undefined => {
-    if (f === 'cas') return applied ? ((input as readonly Json[])[1] ?? null) : undefined;
-    if (f === 'write' || f === 'put') return input;
-    return f === 'delete' && applied ? null : undefined;
-  };
-  const requires = ({ f, input, output, applied, outcome }: Operation): Json | undefined => {
-    if (f === 'cas') return applied ? ((input as readonly Json[])[0] ?? null) : undefined;
-    if (f === 'read' || f === 'get') return outcome === 'ok' ? output : undefined;
-    return f === 'delete' && !applied ? null : undefined;
-  };
-  const later = (position: number, value: Json): number =>
-    Math.min(
-      ...operations
-        .filter(({ invoke }) => invoke > position)
-        .filter((x) => makes(x) !== undefined || ![undefined, value].includes(requires(x)))
-        .map((each) => each.return),
-    );
-  const lastApart = new Map<Json, { readonly count: number; readonly end: number }>();
   const byReturn = operations
-    .filter(({ outcome }) => outcome === 'ok')
+    .filter((each) => each.outcome === 'ok' && requires(each) !== undefined)
     .toSorted((a, b) => a.return - b.return);
-  for (const operation of byReturn) {
-    const value = requires(operation);
-    if (value === undefined) continue;
-    const makers = operations.filter(
-      (each) => makes(each) === value && each.invoke < operation.return,
+  const separatorInvocation = (operation: Operation): number =>
+    Math.max(
+      -2,
+      ...operations
+        .filter((x) => x.return < operation.invoke)
+        .filter(
+          (x) => makes(x) !== undefined || ![undefined, requires(operation)].includes(requires(x)),
+        )
+        .map(({ invoke }) => invoke),
     );
-    const ends = makers.map((each) => each.return).filter((end) => end < Infinity);
-    if (value === null) ends.push(-1);
-    if (ends.some((end) => later(end, value) > operation.invoke)) continue;
-    const last = lastApart.get(value);
-    if (last !== undefined && later(last.end, value) > operation.invoke) continue;
-    const count = (last?.count ?? 0) + 1;
-    const crashed = makers.filter(({ outcome }) => outcome === 'info').length;
-    if (count > crashed) return operations.indexOf(operation);
-    lastApart.set(value, { count, end: operation.return });
-  }
-  return undefined;
+  /** Tries every unused mutation for the first operation without a point, as late as possible. */
+  const hasPoints = (
+    left: readonly Operation[],
+    point: number,
+    unused: readonly Operation[],
+  ): boolean => {
+    const [next, ...rest] = left;
+    if (next === undefined) return true;
+    const since = separatorInvocation(next);
+    if (point > since) return hasPoints(rest, point, unused);
+    return unused.some(
+      (one) =>
+        one.invoke < next.return &&
+        one.return > since &&
+        hasPoints(
+          rest,
+          Math.min(one.return, next.return),
+          unused.filter((other) => other !== one),
+        ),
+    );
+  };
+  const failed = byReturn.find((operation) => {
+    const value = requires(operation);
+    const needing = byReturn.filter((x) => requires(x) === value && x.return <= operation.return);
+    return !hasPoints(
+      needing,
+      value === null ? -1 : -2,
+      operations.filter((x) => makes(x) === value),
+    );
+  });
+  return failed && operations.indexOf(failed);
 }

@@ -1,4 +1,5 @@
-import { NEVER, type Table } from '../../history/table.ts';
+import type { Table } from '../../history/table.ts';
+import type { NotLinearizable, SeparatedObservation } from '../decision.ts';
 import { NONE, DenseIdMap } from '../numbering.ts';
 import { NO_VALUE_ID, type RegisterEffectsByRow } from './problem.ts';
 import { sortUniqueRows } from './slots.ts';
@@ -7,131 +8,120 @@ import { sortUniqueRows } from './slots.ts';
 const CONFLICT_OPERATIONS_MAX = 100;
 
 /** A prefix of the history that has no legal order. */
-export interface RefutedPrefix {
+export interface RefutedPrefix extends Pick<NotLinearizable, 'conflict' | 'shortage'> {
   /** The rank of the completion that ends the non-linearizable prefix. */
   readonly rank: number;
-  /** Completed operations that refute the history on their own, or undefined if too many. */
-  readonly conflict: readonly number[] | undefined;
 }
 
 /**
- * Checks a necessary condition for the linearizability of a register, in linear time, by counting
- * visits. Values may be written any number of times.
+ * Checks a necessary condition for the linearizability of a register in O(n log n) time: every
+ * *visit* to a value, an interval in which the state is that value, begins with a mutation of its
+ * own or with the initial state. Values may be written any number of times.
  *
- * A *visit* to `v` is an interval in which the state is `v`. It begins with a mutation that
- * produces `v`, or with the initial state. An operation that requires `v` takes effect during a
- * visit to `v`. Let `later(p, v)` be the first completion of an operation that is invoked after `p`
- * and that mutates or requires a value other than `v`. A visit that had begun by `p` has ended by
- * then, because the state was different in between, or another mutation produced it again.
+ * An operation `r` that requires `v` takes effect during a visit to `v`. Its *separator* is the
+ * last-invoked operation that completed before `r` was invoked, and that mutates or requires a value
+ * other than `v`. The visit began after the separator's invocation, so some mutation must produce `v`
+ * between that invocation and the completion of `r`. Each mutation takes effect at most once, within
+ * its own interval.
  *
- * - A completed mutation explains an operation `r` only if it was invoked before `r` completed and
- *   its visit had not ended when `r` was invoked, that is, not later(its completion, v) <
- *   invocation of `r`. Since `later` is monotone in `p`, only the mutation that completed last
- *   needs to be checked.
- * - If no completed mutation explains `r`, then `r` is in a visit begun by a crashed mutation that
- *   was invoked before `r` completed. Two such operations `r` and `s` are in different visits if
- *   later(completion of `r`, v) < invocation of `s`. In a sequence of operations that are each in a
- *   different visit than their predecessor, the k-th needs k crashed mutations that produce `v` and
- *   were invoked before its completion. Since `later` is monotone, choosing greedily by completion
- *   gives the longest sequence.
+ * A greedy choice of these points succeeds if any choice does. It takes the operations in completion
+ * order, and keeps each mutation for as long as possible:
  *
- * All of this is known when `r` completes. Mutations that are pending then count as explanations,
- * as if they had crashed. So the prefix that ends with that completion is refuted.
+ * - A mutation that is still unused at its completion takes effect there.
+ * - If `r` has no point since its separator, the pending mutation that completes first takes effect
+ *   at the completion of `r`. Crashed mutations come last. No earlier point would serve more of the
+ *   remaining operations, and each mutation that stays unused can take the place of the chosen one.
+ *
+ * If no mutation is left, the prefix that ends with the completion of `r` is refuted: the choices up
+ * to there are the same if all mutations that are pending then count as crashed.
  */
 export function findWriteShortage(
   table: Table,
   overwrites: RegisterEffectsByRow,
   initial: number,
 ): RefutedPrefix | undefined {
-  const { events, invoke, return: returns } = table;
+  const { events, invoke, size } = table;
   const { count, produced, required } = numberValues(table, overwrites, initial);
-  const later = new OverwriteEvidenceIndex(table, overwrites, required);
-  // The number of pending mutations and of crashed mutations that produce each value.
-  const open = new Int32Array(count);
-  const crashed = new Int32Array(count);
-  // An operation is a *new visit* if it proves one more write of its value than earlier operations
-  // did. For each value: the first row invoked after the last completed write; the first row
-  // invoked after the last new visit; and the number of new visits.
-  const sinceMade = new Int32Array(count).fill(NONE);
-  const sinceApart = new Int32Array(count).fill(NONE);
-  const visits = new Int32Array(count);
-  // The new visits in completion order. They never outnumber the crashed mutations.
-  const newVisits: ReadOfCrashedWrite[] = [];
-  sinceMade[0] = 0;
-  let invoked = 0;
+  const separators = new SeparatorTracker();
+  const unused = new MutationsByCompletion(table, count);
+  /** For each value: the rank of the last point at which a mutation produced it. */
+  const lastPoint = new Int32Array(count).fill(NO_POINT);
+  lastPoint[0] = INITIAL_POINT;
+  const separatorOf = new Int32Array(size).fill(NONE);
+  /** The operations that used up a pending mutation. */
+  const consumers: Consumer[] = [];
   for (let rank = 0; rank < events.length; rank++) {
     const event = events[rank] as number;
     const row = event >>> 1;
     const makes = produced[row] as number;
+    const value = required[row] as number;
     if ((event & 1) === 0) {
-      invoked++;
-      if (makes === NONE) continue;
-      const counts = returns[row] === NEVER ? crashed : open;
-      counts[makes] = (counts[makes] as number) + 1;
+      if (value !== NONE) separatorOf[row] = separators.findSeparator(value);
+      if (makes !== NONE) unused.add(makes, row);
       continue;
     }
-    const value = required[row] as number;
-    if (value !== NONE) {
-      if (value === count) return { rank, conflict: [row] };
-      const from = invoke[row] as number;
-      const since = sinceMade[value] as number;
-      const overBy = since === NONE ? NONE : later.findOverwriteRank(since, value);
-      const apart = sinceApart[value] as number;
-      const apartBy = apart === NONE ? NONE : later.findOverwriteRank(apart, value);
-      if (open[value] === 0 && overBy < from && apartBy < from) {
-        newVisits.push({ row, value, overBy, apartBy });
-        sinceApart[value] = invoked;
-        const needed = (visits[value] as number) + 1;
-        if (needed > (crashed[value] as number)) {
-          const those = newVisits.filter((each) => each.value === value);
-          return { rank, conflict: collectConflictingOps(table, produced, those) };
-        }
-        visits[value] = needed;
+    if (value === count) return { rank, conflict: [row] };
+    const separator = separatorOf[row] as number;
+    const since = separator === NONE ? NO_POINT : (invoke[separator] as number);
+    if (value !== NONE && (lastPoint[value] as number) <= since) {
+      const mutation = unused.first(value);
+      consumers.push({ row, separator, mutation });
+      if (mutation === NONE) {
+        const needing = consumers.filter((each) => required[each.row] === value);
+        const conflict = buildConflict(table, needing, (each) => produced[each] === value, rank);
+        return { rank, conflict, shortage: selectCompetitors(table, needing) };
       }
+      unused.removeFirst(value);
+      lastPoint[value] = rank;
     }
-    if (makes !== NONE) {
-      open[makes] = (open[makes] as number) - 1;
-      sinceMade[makes] = invoked;
+    if (makes !== NONE && unused.first(makes) === row) {
+      unused.removeFirst(makes);
+      lastPoint[makes] = rank;
     }
+    separators.recordCompletion(row, makes !== NONE, value);
   }
   return undefined;
 }
 
-/** An operation whose observed value can only be explained by one more crashed mutation. */
-interface ReadOfCrashedWrite {
-  readonly row: number;
-  readonly value: number;
-  /** The ranks of two completions that prove that earlier writes of the value were overwritten. */
-  readonly overBy: number;
-  readonly apartBy: number;
+/** Both ranks precede all events. */
+const NO_POINT = -2;
+const INITIAL_POINT = -1;
+
+interface Consumer extends SeparatedObservation {
+  /** The mutation that took effect for this operation, or NONE if none was left. */
+  readonly mutation: number;
 }
 
 /**
- * Collects the operations that refute the history.
- *
- * @param visits - the new visits to one value, which outnumber its crashed mutations by one
+ * Selects the consumers that the last one competes with. A consumer belongs to them if its mutation
+ * could have served a later one of them instead. Their intervals, from the separator's invocation to
+ * their completion, are disjoint, and overlap one mutation fewer than there are intervals.
  */
-function collectConflictingOps(
+function selectCompetitors(table: Table, consumers: readonly Consumer[]): SeparatedObservation[] {
+  const selected: SeparatedObservation[] = [];
+  let since = NO_POINT;
+  for (const { row, separator, mutation } of consumers.toReversed()) {
+    if (mutation !== NONE && (table.return[mutation] as number) < since) continue;
+    selected.push({ row, separator });
+    since = separator === NONE ? NO_POINT : (table.invoke[separator] as number);
+  }
+  return selected.reverse();
+}
+
+/** Returns the consumers, their separators and the value's completed mutations, unless too many. */
+function buildConflict(
   table: Table,
-  produced: Int32Array,
-  visits: ReadOfCrashedWrite[],
+  consumers: readonly Consumer[],
+  producesValue: (row: number) => boolean,
+  endRank: number,
 ): number[] | undefined {
-  const { events, invoke, return: returns, size } = table;
-  const rows = new Set<number>();
-  for (const { row, overBy, apartBy } of visits) {
-    rows.add(row);
-    for (const rank of [overBy, apartBy]) {
-      if (rank !== NONE) rows.add((events[rank] as number) >>> 1);
-    }
+  const conflict = new Set(consumers.flatMap(({ row, separator }) => [row, separator]));
+  conflict.delete(NONE);
+  for (let row = 0; row < table.size && (table.invoke[row] as number) < endRank; row++) {
+    if (producesValue(row) && table.isCompleted(row)) conflict.add(row);
+    if (conflict.size > CONFLICT_OPERATIONS_MAX) return undefined;
   }
-  const last = visits.at(-1);
-  const end = last === undefined ? 0 : (returns[last.row] as number);
-  for (let row = 0; row < size && (invoke[row] as number) < end; row++) {
-    if (produced[row] !== last?.value || returns[row] === NEVER) continue;
-    rows.add(row);
-    if (rows.size > CONFLICT_OPERATIONS_MAX) return undefined;
-  }
-  return sortUniqueRows(rows);
+  return sortUniqueRows(conflict);
 }
 
 interface NumberedValues {
@@ -166,58 +156,72 @@ function numberValues(
   return { count, produced, required };
 }
 
-/** Finds the first completion, from a given row on, that proves that a value was overwritten. */
-class OverwriteEvidenceIndex {
-  /** The first completion of a mutation from each row on. The last entry is a sentinel. */
-  readonly #mutation: Int32Array;
-  /**
-   * From each row on: the first completion of a read, the value of that read, and the first
-   * completion of a read of any other value.
-   */
-  readonly #read: Int32Array;
-  readonly #value: Int32Array;
-  readonly #other: Int32Array;
+/** Tracks the last-invoked completed operations. Rows are in the order of invocation. */
+class SeparatorTracker {
+  #mutation = NONE;
+  /** The last read, its value, and the last read of any other value. */
+  #read = NONE;
+  #value = NONE;
+  #otherRead = NONE;
 
-  constructor(
-    { size, return: returns }: Table,
-    { isReadOnly }: RegisterEffectsByRow,
-    required: Int32Array,
-  ) {
-    this.#mutation = new Int32Array(size + 1);
-    this.#read = new Int32Array(size + 1);
-    this.#value = new Int32Array(size + 1);
-    this.#other = new Int32Array(size + 1);
-    let mutation = NEVER;
-    let read = NEVER;
-    let value = NONE;
-    let other = NEVER;
-    for (let row = size; row >= 0; row--) {
-      const end = row === size ? NEVER : (returns[row] as number);
-      if (end !== NEVER && isReadOnly[row] === 0) {
-        if (end < mutation) mutation = end;
-      } else if (end !== NEVER && required[row] !== NONE) {
-        const readValue = required[row] as number;
-        if (readValue === value) {
-          if (end < read) read = end;
-        } else if (end < read) {
-          other = read;
-          read = end;
-          value = readValue;
-        } else if (end < other) {
-          other = end;
-        }
-      }
-      this.#mutation[row] = mutation;
-      this.#read[row] = read;
-      this.#value[row] = value;
-      this.#other[row] = other;
-    }
+  recordCompletion(row: number, isMutation: boolean, required: number): void {
+    if (isMutation) this.#mutation = Math.max(this.#mutation, row);
+    else if (required === NONE) return;
+    else if (required === this.#value) this.#read = Math.max(this.#read, row);
+    else if (row < this.#read) this.#otherRead = Math.max(this.#otherRead, row);
+    else [this.#otherRead, this.#read, this.#value] = [this.#read, row, required];
   }
 
-  /** Returns the rank by which a value held at the invocation of `row` is gone, or NEVER. */
-  findOverwriteRank(row: number, value: number): number {
-    const mutation = this.#mutation[row] as number;
-    const read = (this.#value[row] === value ? this.#other[row] : this.#read[row]) as number;
-    return mutation < read ? mutation : read;
+  /** Returns the separator of an operation that is invoked now and requires the value, or NONE. */
+  findSeparator(value: number): number {
+    return Math.max(this.#mutation, value === this.#value ? this.#otherRead : this.#read);
+  }
+}
+
+/** For each value, a skew heap of mutations by completion. A history may have a million values. */
+class MutationsByCompletion {
+  readonly #returns: Table['return'];
+  readonly #roots: Int32Array;
+  readonly #left: Int32Array;
+  readonly #right: Int32Array;
+
+  constructor(table: Table, values: number) {
+    this.#returns = table.return;
+    this.#roots = new Int32Array(values).fill(NONE);
+    this.#left = new Int32Array(table.size).fill(NONE);
+    this.#right = new Int32Array(table.size).fill(NONE);
+  }
+
+  first(value: number): number {
+    return this.#roots[value] as number;
+  }
+
+  add(value: number, row: number): void {
+    this.#roots[value] = this.#merge(this.first(value), row);
+  }
+
+  removeFirst(value: number): void {
+    const root = this.first(value);
+    this.#roots[value] = this.#merge(this.#left[root] as number, this.#right[root] as number);
+  }
+
+  #merge(first: number, second: number): number {
+    let [one, other, root, parent] = [first, second, NONE, NONE];
+    while (one !== NONE || other !== NONE) {
+      const isOtherFirst =
+        one === NONE ||
+        (other !== NONE && (this.#returns[other] as number) < (this.#returns[one] as number));
+      const top = isOtherFirst ? other : one;
+      const rest = isOtherFirst ? one : other;
+      if (parent === NONE) root = top;
+      else this.#left[parent] = top;
+      if (rest === NONE) break;
+      // The merge of the right child and the rest becomes the left child.
+      one = this.#right[top] as number;
+      other = rest;
+      this.#right[top] = this.#left[top] as number;
+      parent = top;
+    }
+    return root;
   }
 }

@@ -12,6 +12,7 @@ import {
   type Operation,
   type StaleRead,
   type Table,
+  type WriteShortage,
 } from '../../../checker/linearizability.ts';
 import { defined } from '../../lib/assert.ts';
 import { selectStaleReads } from './failure-selection.ts';
@@ -23,6 +24,7 @@ import type {
   ReportedOperation,
   CounterexampleOperation,
   ReportedStaleRead,
+  ReportedWriteShortage,
 } from '../../results/verdict.ts';
 
 /** Maps an event's index to its 1-based line number in the file. */
@@ -43,7 +45,7 @@ export function buildInvalidKeyReport(
   windows: readonly FaultWindow[],
 ): NonLinearizableKeyReport {
   const { columns } = table;
-  const { stuck, staleReads, counterexample } = verdict;
+  const { stuck, staleReads, counterexample, writeShortage } = verdict;
   const { model, lineOf } = context;
   // The evidence may contain an operation without its completion, so look up the recorded one.
   const recorded = (id: number): Operation =>
@@ -91,6 +93,9 @@ export function buildInvalidKeyReport(
       counterexample === undefined
         ? null
         : toReportedCounterexample(counterexample, context, columns),
+    ...(writeShortage && {
+      writeShortage: toReportedWriteShortage(writeShortage, (each) => report(each).line),
+    }),
     staleReads: selectStaleReads(staleReads, windows).map(reportStaleRead),
     staleReadsTotal: staleReads.length,
     stuck: {
@@ -109,6 +114,20 @@ export function buildInvalidKeyReport(
     },
     duringFaults: faultsDuring(stuck.operation),
     ...(form === 3 ? {} : { instantForm: form }),
+  };
+}
+
+function toReportedWriteShortage(
+  { value, observations, writes }: WriteShortage,
+  lineOf: (operation: Operation) => number,
+): ReportedWriteShortage {
+  return {
+    value,
+    observations: observations.map(({ separator, observer }) => ({
+      separatorLine: separator === undefined ? null : lineOf(separator),
+      observerLine: lineOf(observer),
+    })),
+    writeLines: writes.map(lineOf),
   };
 }
 

@@ -12,10 +12,11 @@ import {
   type Operation,
 } from '../../../../checker/index.ts';
 import { defined } from '../../../lib/assert.ts';
-import { generateHistory, type HistoryOptions } from './history.ts';
-import { buildBenchmarkRows, buildJsonFieldOrderRows } from './rows.ts';
+import { generateHistory, REGISTER_VIOLATIONS, type HistoryOptions } from './history.ts';
+import { buildBenchmarkRows, buildHardRows, buildJsonFieldOrderRows } from './rows.ts';
 
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
+const CAS_REGISTER = defined(MODELS.get('cas-register'), 'a model');
 const SEEDS = Array.from({ length: 10 }, (_, seed) => seed);
 
 function operationsOf(options: HistoryOptions): readonly Operation[] {
@@ -65,6 +66,37 @@ describe.each([
     expect(text(7)).toBe(text(7));
     expect(text(7)).not.toBe(text(8));
   });
+});
+
+test.each(REGISTER_VIOLATIONS)(
+  'the general search rejects a history with planted %s, and only then',
+  (violation) => {
+    const shape = {
+      object: 'register',
+      casShare: 0.3,
+      values: 5,
+      crashRate: 0.02,
+      clients: 4,
+    } as const;
+    const search = (options: HistoryOptions): boolean | 'unknown' =>
+      checkKey(operationsOf(options), CAS_REGISTER, UNLIMITED, { engine: 'wgl' }).valid;
+    for (const seed of SEEDS) {
+      const options = { ...shape, seed, violation, operations: 400 };
+      expect([seed, search(options), search({ ...options, violationAt: 0.3 })]).toEqual([
+        seed,
+        true,
+        false,
+      ]);
+    }
+  },
+);
+
+test.each(buildHardRows(1))('$name is refuted by counting', ({ samples }) => {
+  const { options } = defined(samples[0], 'a sample');
+  // The deadline has passed, so neither a search nor a counterexample is possible.
+  const budget = { ...UNLIMITED, now: () => 1e12, deadlineNs: 0 };
+  const verdict = checkKey(operationsOf({ ...options, operations: 10_000 }), CAS_REGISTER, budget);
+  expect(verdict).toMatchObject({ valid: false, engine: 'zones', writeShortage: {} });
 });
 
 test.each(['table', 'table of events'] as const)(

@@ -1,7 +1,7 @@
 import { assertNever } from '../../../lib/assert.ts';
 import { makeRandom, type SeededRandomGenerator } from '../../../lib/prng.ts';
 import { SimulatedLock, SimulatedQueue, SimulatedSet } from './collections.ts';
-import { SimulatedRegister } from './register.ts';
+import { createRegister } from './register-violations.ts';
 import { generateTransactions } from './transactions.ts';
 
 /** The options of a generated history. Equal options give equal histories. */
@@ -29,12 +29,16 @@ export interface HistoryOptions {
    * or two lock holders.
    */
   readonly violationAt?: number;
+  /** The kind of violation in a register with few values (default `stale read`). */
+  readonly violation?: (typeof REGISTER_VIOLATIONS)[number];
   /**
    * The file format: foreign JSON Lines, a CSV row for each event, or a CSV row for each operation.
    * CSV cannot express `applied: false`. The default is Gong's own format.
    */
   readonly layout?: JsonFieldLayout | 'table of events' | 'table';
 }
+
+export const REGISTER_VIOLATIONS = ['alternating reads', 'stale read', 'lost write'] as const;
 
 /** JSON Lines as other tools write them: with spaces, and with two unknown fields. */
 export interface JsonFieldLayout {
@@ -84,6 +88,8 @@ export interface SimulatedObject {
   tryTakeEffect(call: SimulatedOperation): boolean;
   /** Records that the operation has completed or timed out. */
   onCallEnded(call: SimulatedOperation, position: number): void;
+  /** Returns the results of planted reads that follow each other with no other event in between. */
+  takeReadBurst?(): readonly string[];
 }
 
 export interface InvocationContext {
@@ -120,6 +126,7 @@ interface SimulatedClientState {
 }
 
 const OUTPUT_CHUNK_CHARS = 1 << 16;
+const BURST_READER_PROCESS = 1_000_000_000;
 
 class HistoryGenerator {
   readonly #options: SingleObjectHistoryOptions;
@@ -214,6 +221,11 @@ class HistoryGenerator {
     this.#invoked++;
     client.call = call;
     this.#appendEventLine('invoke', client, key, call.f, call.input, false);
+    for (const output of simulated.takeReadBurst?.() ?? []) {
+      const reader = { process: BURST_READER_PROCESS, call: undefined, startedAt: 0 };
+      this.#appendEventLine('invoke', reader, key, 'read', 'null', false);
+      this.#appendEventLine('ok', reader, key, 'read', output, false);
+    }
     // Half of the crashed operations take effect normally, a quarter later, and a quarter never.
     if (!call.isCrashed) return true;
     const fate = this.#random.float();
@@ -308,7 +320,7 @@ function createSimulatedObject(
 ): SimulatedObject {
   switch (options.object) {
     case 'register':
-      return new SimulatedRegister(options, random);
+      return createRegister(options, random);
     case 'queue':
       return new SimulatedQueue(random);
     case 'set':

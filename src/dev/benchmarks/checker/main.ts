@@ -1,17 +1,26 @@
 // Benchmarks the checker: npm run bench:checker [-- --rows TEXT] [--rounds N] …
+import { randomInt } from 'node:crypto';
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { type RowMeasurement, measureRow } from './measure-row.ts';
-import { buildBenchmarkRows, buildJsonFieldOrderRows, type CheckerBenchmarkCase } from './rows.ts';
+import { median } from './measure.ts';
+import { type MeasureOptions, type RowMeasurement, measureRow } from './measure-row.ts';
+import {
+  buildBenchmarkRows,
+  buildHardRows,
+  buildJsonFieldOrderRows,
+  type CheckerBenchmarkCase,
+  type SampledBenchmarkRow,
+} from './rows.ts';
 
 const HELP = `npm run bench:checker -- [options]
 
   --rows TEXT           run only the rows whose name contains TEXT; "layouts" compares foreign JSON
-                        layouts with Gong's own, and exits 1 if one is too slow
+                        layouts with Gong's own, and exits 1 if one is too slow; "hard" checks ten histories
+                        per row, once each, and exits 1 if fewer than eight are decided within 30 s
   --rounds N            fresh processes per row; the median is reported (default 5)
-  --seed N              the seed of the histories (default 1)
+  --seed N              the seed of the histories (default: a new one, which is printed)
   --budget TIME,SIZE    the budget of each check (default 60s,2GiB)
   --against 'CMD {file}'  alternate with another checker; {file} stands for the history.
                         For another version of Gong: 'node DIR/src/cli/gong.mjs check {file} {flags}'
@@ -96,11 +105,34 @@ function meetsLimits(
   return isWithin && ratio <= ratioMax;
 }
 
+const HARD_SECONDS_MAX = 30;
+const HARD_DECIDED_SHARE_MIN = 0.8;
+
+/** Checks each sample once, and prints the results. Returns whether the row meets its limit. */
+async function measureHardRow(row: SampledBenchmarkRow, options: MeasureOptions): Promise<boolean> {
+  const once = { ...options, rounds: 1, budget: `${HARD_SECONDS_MAX}s,2GiB`, against: undefined };
+  const results: RowMeasurement[] = [];
+  for (const sample of row.samples) results.push(await measureRow(sample, once));
+  const decided = results.filter(
+    (one) => one.verdict === 'false' && one.seconds <= HARD_SECONDS_MAX,
+  );
+  const wrong = results.filter(({ verdict }) => verdict === 'true' || verdict === 'died').length;
+  const formatSeconds = (seconds: readonly number[]): string =>
+    `median ${median(seconds).toFixed(2)} s, maximum ${Math.max(...seconds).toFixed(2)} s`;
+  print(
+    `${row.name}: ${decided.length} of ${results.length} decided${wrong > 0 ? `, ${wrong} wrong or died!` : ''}`,
+  );
+  print(`  whole process: ${formatSeconds(results.map((one) => one.seconds))}`);
+  print(`  decision: ${formatSeconds(results.map((one) => one.decideSeconds))}`);
+  print(`  seeds: ${row.samples.map((sample) => sample.options.seed).join(' ')}`);
+  return wrong === 0 && decided.length >= HARD_DECIDED_SHARE_MIN * results.length;
+}
+
 const { values } = parseArgs({
   options: {
     rows: { type: 'string', default: '' },
     rounds: { type: 'string', default: '5' },
-    seed: { type: 'string', default: '1' },
+    seed: { type: 'string', default: String(randomInt(1, 1e9)) },
     budget: { type: 'string', default: '60s,2GiB' },
     against: { type: 'string' },
     save: { type: 'boolean', default: false },
@@ -119,12 +151,13 @@ const all =
     ? buildBenchmarkRows(seed)
     : [...buildBenchmarkRows(seed), ...buildJsonFieldOrderRows(seed)];
 const rows = all.filter(({ name }) => name.includes(values.rows));
-if (rows.length === 0) {
+const hardRows = buildHardRows(seed).filter(({ name }) => name.includes(values.rows));
+if (rows.length + hardRows.length === 0) {
   print(`no row has "${values.rows}" in its name; --list prints them`);
   process.exit(64);
 }
 if (values.list) {
-  for (const { name } of rows) print(name);
+  for (const { name } of [...rows, ...hardRows]) print(name);
   process.exit(0);
 }
 const before = await readBaseline();
@@ -132,26 +165,31 @@ const directory = await mkdtemp(path.join(tmpdir(), 'gong-bench-'));
 const remove = (): Promise<void> => rm(directory, { recursive: true, force: true });
 process.once('SIGINT', () => void remove().then(() => process.exit(130)));
 const measured: RowMeasurement[] = [];
+const options: MeasureOptions = {
+  command: [process.execPath, path.join(ROOT, 'src/cli/gong.mjs')],
+  directory,
+  rounds,
+  budget: values.budget,
+  against: values.against,
+};
 try {
-  print(
-    `Medians of ${rounds} fresh processes. "vs Porcupine" and "vs other" are their time over Gong's;`,
-  );
-  print(
-    '"vs base" is this run over the baseline, and "vs own" this layout over Gong\'s own (shortest runs).',
-  );
-  print(formatLine(columns.map(([name]) => name)));
+  print(`--seed ${seed} generates the same histories again.`);
+  if (rows.length > 0) {
+    print(
+      `Medians of ${rounds} fresh processes. "vs Porcupine" and "vs other" are their time over Gong's;`,
+    );
+    print(
+      '"vs base" is this run over the baseline, and "vs own" this layout over Gong\'s own (shortest runs).',
+    );
+    print(formatLine(columns.map(([name]) => name)));
+  }
   for (const row of rows) {
-    const one = await measureRow(row, {
-      command: [process.execPath, path.join(ROOT, 'src/cli/gong.mjs')],
-      directory,
-      rounds,
-      budget: values.budget,
-      against: values.against,
-    });
+    const one = await measureRow(row, options);
     measured.push(one);
     if (row.ratioMax !== undefined && !meetsLimits(row, one)) process.exitCode = 1;
     print(formatLine(formatRowCells(row, one, before.get(row.name))));
   }
+  for (const row of hardRows) if (!(await measureHardRow(row, options))) process.exitCode = 1;
 } finally {
   await remove();
 }

@@ -6,7 +6,7 @@ import type {
   SimulatedObject,
 } from './history.ts';
 
-interface RegisterCall extends SimulatedOperation {
+export interface RegisterCall extends SimulatedOperation {
   /** The value that the operation writes; 0 for a read. */
   readonly produces: number;
   /** The value that a CAS expects. */

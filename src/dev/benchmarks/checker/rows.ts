@@ -1,5 +1,5 @@
 import { makeRandom } from '../../../lib/prng.ts';
-import { FOREIGN_JSON_FIELD_ORDER, type HistoryOptions } from './history.ts';
+import { FOREIGN_JSON_FIELD_ORDER, REGISTER_VIOLATIONS, type HistoryOptions } from './history.ts';
 
 /** One history of the checker benchmark. */
 export interface CheckerBenchmarkCase {
@@ -154,6 +154,33 @@ export function buildBenchmarkRows(seed: number): readonly CheckerBenchmarkCase[
           isOpen,
         };
       }),
+  );
+}
+
+/** Histories of one shape with one kind of violation, of which the checker may decide only some. */
+export interface SampledBenchmarkRow {
+  readonly name: string;
+  readonly samples: readonly CheckerBenchmarkCase[];
+}
+
+const SAMPLES_PER_ROW = 10;
+const HARD_REGISTER_SHAPES = {
+  '100 clients 10k': { ...cas5, clients: 100, operations: 10 * K },
+  '30 clients 1% crashed 100k': { ...cas5, clients: 30, operations: 100 * K, crashRate: 0.01 },
+} as const;
+
+/** Builds the rows that a search alone cannot decide. Each sample has its violation at a random place. */
+export function buildHardRows(seed: number): readonly SampledBenchmarkRow[] {
+  return Object.entries(HARD_REGISTER_SHAPES).flatMap(([label, shape]) =>
+    REGISTER_VIOLATIONS.map((violation) => {
+      const name = `hard: cas ${label}, ${violation}`;
+      const random = makeRandom(seed).fork(name);
+      const samples = Array.from({ length: SAMPLES_PER_ROW }, () => {
+        const place = { seed: random.integer(1, 1e9), violationAt: random.integer(5, 85) / 100 };
+        return { name, options: { ...shape, ...place, violation }, valid: false, isOpen: true };
+      });
+      return { name, samples };
+    }),
   );
 }
 
