@@ -17,10 +17,11 @@ import { parseJson } from './json/json-value.ts';
 import { LineReader } from './line-reader.ts';
 import type { Mapping } from './mapping.ts';
 import { OperationInterpreter, type OperationParseOptions } from './operations.ts';
+import { parsePlumeLine, PlumeInterpreter } from './plume.ts';
 import { detectTableShape, detectTableByStructure } from './csv/table-shape.ts';
 
 /** The name of a supported history file format. */
-export type FormatName = 'jsonl' | 'etcd' | 'json' | 'edn' | 'txt' | 'log' | 'csv';
+export type FormatName = 'jsonl' | 'etcd' | 'json' | 'edn' | 'txt' | 'log' | 'plume' | 'csv';
 
 export interface Format {
   /** A one-line description for help output. */
@@ -95,6 +96,16 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
       nil: 'absent',
       fits: (head) => head.split('\n').some(isJepsenLogLine),
       entries: () => new LineReader(createJepsenLogParser()),
+    },
+  ],
+  [
+    'plume',
+    {
+      about: 'the text of Plume and PolySI: r(KEY,VALUE,SESSION,TRANSACTION) or w(…) on each line',
+      nil: 'absent',
+      fits: (head) => /^\s*[rw]\(\s*-?\d/.test(head),
+      entries: () => new LineReader(parsePlumeLine),
+      interpreter: () => new PlumeInterpreter(),
     },
   ],
   [

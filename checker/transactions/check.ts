@@ -32,7 +32,7 @@ export interface TransactionVerdict {
  * Decides which isolation levels a transaction history satisfies. A level is reported as violated
  * iff its definition is (Adya 1999; Cerone and Gotsman 2018; see `ISOLATION_LEVEL_RULES`).
  *
- * @returns an error if a value was written to a key twice, because reads are then ambiguous
+ * @returns an error if two writes of one value to a key may have committed, because reads are then ambiguous
  */
 export function checkTransactions(
   history: TransactionHistory,
@@ -52,6 +52,7 @@ export function* checkTransactionsInSlices(
     runIsolationCheck({ history, meter: new WorkMeter(), budget, findings }, wanted),
   );
   if (error !== undefined) return error;
+  if (findings.hasRetries) findings.excuseReadsOfAbortedAttempts();
   const levels = Object.fromEntries(LEVELS.map((level) => [level, findings.verdict(level)]));
   const satisfied = LEVELS.filter((level) => levels[level] === true);
   const reasons = LEVELS.filter((level) => levels[level] === undefined).map(
@@ -83,6 +84,7 @@ function* runIsolationCheck(
   }
   const writes = yield* WriteIndex.build(history, meter);
   if (!(writes instanceof WriteIndex)) return writes;
+  findings.hasRetries = writes.firstRetry !== undefined;
   const infer = history.hasRegisters === true ? inferRegisterDependencies : inferListDependencies;
   yield* decideLevels(context, yield* infer(context, writes), wanted);
   return undefined;

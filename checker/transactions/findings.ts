@@ -15,8 +15,9 @@ import { anomalySortRank } from './names.ts';
  * - `steps`: the search for a write order reached its step limit.
  * - `memory`: that search needed more than `memoryBytesMax`.
  * - `no-real-time`: the level needs real-time order, which the history does not record.
+ * - `retries`: the level allows reads of aborted writes, and such a write was retried with its value.
  */
-export type UnknownReason = 'stopped' | 'steps' | 'memory' | 'no-real-time';
+export type UnknownReason = 'stopped' | 'steps' | 'memory' | 'no-real-time' | 'retries';
 
 /** The results that an isolation check has proven so far. They stay valid if it is cancelled. */
 export class IsolationFindings {
@@ -24,6 +25,8 @@ export class IsolationFindings {
   readonly #added = new Set<Anomaly>();
   readonly #satisfied = new Set<Level>();
   readonly #unknownReasons = new Map<Level, UnknownReason>();
+  /** Whether an aborted write shares its key and value with another write. */
+  hasRetries = false;
 
   /**
    * Counts an anomaly that is not a cycle.
@@ -62,6 +65,21 @@ export class IsolationFindings {
     if (level === 'serializable') this.#unknownReasons.set('repeatable-read', reason);
   }
 
+  /**
+   * Withdraws the refutation of read uncommitted. The check attributes each value to its retry, but at
+   * that level a read may have seen the aborted attempt. Either way, read committed is violated.
+   */
+  excuseReadsOfAbortedAttempts(): void {
+    const all = this.anomalies;
+    if (!all.some(isRefutingEveryLevel)) return;
+    this.#counted.clear();
+    this.#added.clear();
+    for (const one of all)
+      this.add(isRefutingEveryLevel(one) ? { ...one, refutes: ['read-committed'] } : one);
+    this.#satisfied.clear();
+    this.leaveUndecided('read-uncommitted', 'retries');
+  }
+
   /** A level without a recorded reason was not reached before the check was cancelled. */
   unknownReason(level: Level): UnknownReason {
     return this.#unknownReasons.get(level) ?? 'stopped';
@@ -91,4 +109,8 @@ export class IsolationFindings {
           severityRank(a) - severityRank(b) || anomalySortRank(a.name) - anomalySortRank(b.name),
       );
   }
+}
+
+function isRefutingEveryLevel(anomaly: Anomaly): boolean {
+  return violatesLevel(anomaly, 'read-uncommitted');
 }

@@ -79,7 +79,7 @@ export interface IsolationOptions extends TransactionOptions {
  * Checks transactions on lists or on registers against one isolation level, and explains the
  * anomalies.
  *
- * @returns an error if a value was written to a key twice
+ * @returns an error if two writes of one value to a key may have committed
  * @throws CheckerBug if a cycle fails verification
  */
 export function judgeIsolation(

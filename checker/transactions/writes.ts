@@ -1,5 +1,6 @@
 import { describeKey, formatLocation } from './describe.ts';
 import {
+  ABORTED,
   WRITE_VERSION_MARKER,
   type TransactionHistory,
   writtenOrLastReadValue,
@@ -9,7 +10,7 @@ import type { TransactionError } from './reader.ts';
 import { HEAVY_STEP_COST, WorkMeter, runTask, type Task } from './task.ts';
 
 /**
- * A value was written to a key twice, or a key's initial value was written and also read. A read then
+ * Two writes of one value to a key may have committed, or a key's initial value was written and also read. A read then
  * does not identify the write that it saw.
  */
 export interface RepeatedValueError extends TransactionError {
@@ -28,6 +29,8 @@ export class WriteIndex {
   readonly #slots: Int32Array;
   readonly #history: TransactionHistory;
   readonly #meter: WorkMeter;
+  /** Describes the first value that was written twice, if all but one of its writes aborted. */
+  firstRetry: RepeatedValueError | undefined;
 
   private constructor(
     history: TransactionHistory,
@@ -59,17 +62,22 @@ export class WriteIndex {
     for (let i = 1; i <= keys; i++) begin[i] = (begin[i] as number) + (begin[i - 1] as number);
     const index = new WriteIndex(history, meter, owner, begin);
     const next = begin.slice();
+    const isAborted = (row: number): boolean => history.outcome[owner[row] as number] === ABORTED;
     let error: RepeatedValueError | undefined;
     yield* forEachOperation(history, meter, 2, (_, row) => {
       if (version[row] !== WRITE_VERSION_MARKER || error !== undefined) return;
       const written = key[row] as number;
       const slot = index.#findHashSlot(written, writtenOrLastReadValue(history, row) as number);
       const other = (index.#slots[slot] as number) - 1;
-      if (other >= 0) {
+      const isOtherPossible = other >= 0 && !isAborted(other);
+      const isAmbiguous = isOtherPossible && !isAborted(row);
+      if (isAmbiguous || (other >= 0 && index.firstRetry === undefined)) {
         const location = formatLocation(history, owner[other] as number);
-        error = index.#repeatedValueError(row, `again, as in ${location}`);
+        const repetition = index.#repeatedValueError(row, `again, as in ${location}`);
+        if (isAmbiguous) error = repetition;
+        else index.firstRetry = repetition;
       }
-      index.#slots[slot] = row + 1;
+      if (!isOtherPossible) index.#slots[slot] = row + 1;
       const at = next[written] as number;
       index.rows[at] = row;
       next[written] = at + 1;
@@ -77,7 +85,7 @@ export class WriteIndex {
     return error ?? (yield* index.#findWriteOfInitialValue()) ?? index;
   }
 
-  /** Returns the row that wrote a value to a key, or -1. */
+  /** Returns the row that wrote a value to a key, or -1. A retry hides the aborted attempts. */
   findWriteRow(key: number, value: number): number {
     if (this.begin[key] === this.begin[key + 1]) return -1;
     return (this.#slots[this.#findHashSlot(key, value)] as number) - 1;
@@ -134,8 +142,8 @@ export class WriteIndex {
   }
 }
 
-/** Returns the error with which the isolation checker would reject a history, in linear time. */
+/** Describes a value that was written to a key twice, even if one write aborted. Takes linear time. */
 export function findRepeatedWrite(history: TransactionHistory): RepeatedValueError | undefined {
   const index = runTask(WriteIndex.build(history, new WorkMeter()));
-  return index instanceof WriteIndex ? undefined : index;
+  return index instanceof WriteIndex ? index.firstRetry : index;
 }

@@ -11,6 +11,8 @@ import {
 } from '../../../checker/index.ts';
 import { canUseStrictReader } from '../../../checker/internal.ts';
 import { usesElleWriteNotation } from '../../../checker/startup.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import type { UserError } from '../../lib/user-error.ts';
 import {
   decodeLeadingBytes,
   FORMAT_SNIFF_BYTES,
@@ -61,6 +63,7 @@ export async function* streamHistoryEvents(
       usesElleWriteNotation(text) && resolveNilMeaning(path, text, reading) === 'unknown';
     const chosen: HistoryReadSettings = isElle ? { nil: 'absent', ...reading } : reading;
     const { format, options } = resolveReadOptions(path, text, chosen);
+    if (format === 'plume') throw unorderedEventsError(path);
     const isNative = format === 'jsonl' && canUseStrictReader(options);
     const decoder = isNative
       ? makeGongJsonlDecoder(path)
@@ -75,6 +78,15 @@ export async function* streamHistoryEvents(
   } catch (cause) {
     throw toReadError(path, cause) ?? cause;
   }
+}
+
+function unorderedEventsError(path: string): UserError {
+  return usageError({
+    code: 'GONG-E391',
+    what: `${path} does not record when its transactions started`,
+    why: 'a sequence of events would state a real-time order that the file does not have',
+    fix: 'check the file itself, with a level such as --isolation serializable',
+  });
 }
 
 export async function collectEvents(

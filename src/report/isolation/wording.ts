@@ -32,6 +32,7 @@ const UNKNOWN_REASON_TEXTS: Readonly<Record<UnknownReason, string>> = {
   steps: `The search for a write order reached each step limit. ${RAISE_BUDGET_HINT}`,
   stopped: `The budget ran out, or the check was interrupted. ${RAISE_BUDGET_HINT}`,
   'no-real-time': 'The history has no invocations, so each real-time order is unknown',
+  retries: 'An aborted write was retried with its value, and a read may have seen either attempt',
   memory: `The search for a write order ran out of memory. ${RAISE_BUDGET_HINT}`,
 };
 
