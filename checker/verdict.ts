@@ -153,7 +153,7 @@ export type KeyVerdict =
       readonly stuck: Stuck;
       /** Undefined if the budget ran out, or if the counterexample would be too long to read. */
       readonly counterexample: Counterexample | undefined;
-      /** Present only instead of a counterexample, which is rarely found with many clients. */
+      /** Present only if there is no small counterexample, as is usual with many clients. */
       readonly writeShortage?: WriteShortage;
       /** The provably stale reads, ordered by completion. */
       readonly staleReads: readonly StaleRead[];

@@ -4,6 +4,7 @@ import type { Model } from '../models/model.ts';
 import type { Table } from '../history/table.ts';
 import type { Budget, Counterexample, Stuck, WriteShortage } from '../verdict.ts';
 import { findCounterexample } from './counterexample.ts';
+import { SMALL_COUNTEREXAMPLE_OPS_MAX } from './minimization.ts';
 import { WorkBudget } from './work-budget.ts';
 import { sentenceOf } from './explanation.ts';
 import { findStaleReads, type StaleRead } from './stale-read.ts';
@@ -41,13 +42,15 @@ export function* collectEvidence(
   const known = { ...refuted, byRank, stale, wanted };
   const found = yield* findCounterexample(table, model, known, effort);
   yield 'running';
-  if (found === undefined && refuted.shortage !== undefined && byRank === refuted.byRank) {
+  const evidence = { stuck, counterexample: found?.counterexample, staleReads };
+  const size = evidence.counterexample?.operations.filter(({ isWeak }) => !isWeak).length;
+  const isSmall = size !== undefined && size <= SMALL_COUNTEREXAMPLE_OPS_MAX;
+  if (!isSmall && refuted.shortage !== undefined && byRank === refuted.byRank) {
     const writeShortage = buildWriteShortage(table, model, refuted.shortage);
     const sentence = explainWriteShortage(writeShortage, model, new Phrases(table.columns));
-    return { stuck, counterexample: undefined, writeShortage, staleReads, sentence };
+    return { ...evidence, writeShortage, sentence };
   }
-  const explanation = sentenceOf(found?.extended, stuck, model, table);
-  return { stuck, counterexample: found?.counterexample, staleReads, sentence: explanation };
+  return { ...evidence, sentence: sentenceOf(found?.extended, stuck, model, table) };
 }
 
 function completionRank(table: Table, id: number): number | undefined {

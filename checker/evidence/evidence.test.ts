@@ -318,7 +318,7 @@ describe('a proof by counting', () => {
         j: one,
       },
       'read of key k by process 8 at 0.012 s on n1 returned 1; 3 operations from 0.005 s to 0.013 s observed 1, ' +
-        'each after a different value, so each needs its own write of 1, but only 2 can have taken effect at the required times',
+        'each after another value, so each needs its own write of 1, but only 2 can have taken effect at the required times',
     ],
   ])('explains %s without a counterexample', (order, operations, sentence) => {
     const history = parseTimeline(order, operations);

@@ -55,7 +55,7 @@ export function explainWriteShortage(
     const span = `from ${phrases.completion(first.observer)} to ${phrases.completion(observer)}`;
     return (
       `${observation}; ${observations.length} operations ${span} observed ${formatTruncatedValue(value)}, ` +
-      `each after a different value, so each needs its own ${write}, ` +
+      `each after another value, so each needs its own ${write}, ` +
       `but only ${writes.length} can have taken effect at the required times`
     );
   }

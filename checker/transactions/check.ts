@@ -2,6 +2,7 @@ import type { Anomaly } from './anomaly.ts';
 import { IsolationBudget, type TransactionOptions } from './budget.ts';
 import type { CheckContext } from './context.ts';
 import { decideLevels } from './decide-levels.ts';
+import { reportReadsBeforeRetries } from './early-reads.ts';
 import { IsolationFindings, type UnknownReason } from './findings.ts';
 import type { TransactionHistory } from './history.ts';
 import { impliesLevel, type Level, LEVELS, needsRealTime } from './levels.ts';
@@ -52,7 +53,11 @@ export function* checkTransactionsInSlices(
     runIsolationCheck({ history, meter: new WorkMeter(), budget, findings }, wanted),
   );
   if (error !== undefined) return error;
-  if (findings.hasRetries) findings.excuseReadsOfAbortedAttempts();
+  if (findings.firstRetry !== undefined) {
+    findings.excuseReadsOfAbortedAttempts();
+    if (wanted === 'read-uncommitted' && findings.unknownReason(wanted) === 'retries')
+      return findings.firstRetry;
+  }
   const levels = Object.fromEntries(LEVELS.map((level) => [level, findings.verdict(level)]));
   const satisfied = LEVELS.filter((level) => levels[level] === true);
   const reasons = LEVELS.filter((level) => levels[level] === undefined).map(
@@ -84,7 +89,8 @@ function* runIsolationCheck(
   }
   const writes = yield* WriteIndex.build(history, meter);
   if (!(writes instanceof WriteIndex)) return writes;
-  findings.hasRetries = writes.firstRetry !== undefined;
+  findings.firstRetry = writes.firstRetry;
+  yield* reportReadsBeforeRetries(context, writes);
   const infer = history.hasRegisters === true ? inferRegisterDependencies : inferListDependencies;
   yield* decideLevels(context, yield* infer(context, writes), wanted);
   return undefined;

@@ -7,6 +7,7 @@ import {
 } from './anomaly.ts';
 import { impliesLevel, type Level } from './levels.ts';
 import { anomalySortRank } from './names.ts';
+import type { RepeatedValueError } from './writes.ts';
 
 /**
  * The reason why a level is undecided.
@@ -19,14 +20,17 @@ import { anomalySortRank } from './names.ts';
  */
 export type UnknownReason = 'stopped' | 'steps' | 'memory' | 'no-real-time' | 'retries';
 
+/** The anomalies that no attempt of any write can explain. */
+const UNWRITTEN_READS = ['unwritten-element', 'wrong-initial-state'];
+
 /** The results that an isolation check has proven so far. They stay valid if it is cancelled. */
 export class IsolationFindings {
   readonly #counted = new Map<string, { example: Anomaly; count: number }>();
   readonly #added = new Set<Anomaly>();
   readonly #satisfied = new Set<Level>();
   readonly #unknownReasons = new Map<Level, UnknownReason>();
-  /** Whether an aborted write shares its key and value with another write. */
-  hasRetries = false;
+  /** Present if an aborted write shares its key and value with another write. */
+  firstRetry: RepeatedValueError | undefined;
 
   /**
    * Counts an anomaly that is not a cycle.
@@ -66,16 +70,19 @@ export class IsolationFindings {
   }
 
   /**
-   * Withdraws the refutation of read uncommitted. The check attributes each value to its retry, but at
-   * that level a read may have seen the aborted attempt. Either way, read committed is violated.
+   * Withdraws a refutation of read uncommitted that may depend on a retry. The check attributes each
+   * value to its retry, but at that level a read may have seen the aborted attempt. Either way, read
+   * committed is violated.
    */
   excuseReadsOfAbortedAttempts(): void {
     const all = this.anomalies;
-    if (!all.some(isRefutingEveryLevel)) return;
+    const refuting = all.filter((one) => violatesLevel(one, 'read-uncommitted'));
+    if (refuting.length === 0 || refuting.some(({ name }) => UNWRITTEN_READS.includes(name)))
+      return;
     this.#counted.clear();
     this.#added.clear();
     for (const one of all)
-      this.add(isRefutingEveryLevel(one) ? { ...one, refutes: ['read-committed'] } : one);
+      this.add(refuting.includes(one) ? { ...one, refutes: ['read-committed'] } : one);
     this.#satisfied.clear();
     this.leaveUndecided('read-uncommitted', 'retries');
   }
@@ -109,8 +116,4 @@ export class IsolationFindings {
           severityRank(a) - severityRank(b) || anomalySortRank(a.name) - anomalySortRank(b.name),
       );
   }
-}
-
-function isRefutingEveryLevel(anomaly: Anomaly): boolean {
-  return violatesLevel(anomaly, 'read-uncommitted');
 }

@@ -31,6 +31,8 @@ export class WriteIndex {
   readonly #meter: WorkMeter;
   /** Describes the first value that was written twice, if all but one of its writes aborted. */
   firstRetry: RepeatedValueError | undefined;
+  /** For the row of each retry that may have committed: the row of its first aborted attempt. */
+  readonly attempts: Map<number, number> = new Map();
 
   private constructor(
     history: TransactionHistory,
@@ -77,7 +79,8 @@ export class WriteIndex {
         if (isAmbiguous) error = repetition;
         else index.firstRetry = repetition;
       }
-      if (!isOtherPossible) index.#slots[slot] = row + 1;
+      if (other >= 0 && !isOtherPossible && !isAborted(row)) index.attempts.set(row, other);
+      if (other < 0 || !isAborted(row)) index.#slots[slot] = row + 1;
       const at = next[written] as number;
       index.rows[at] = row;
       next[written] = at + 1;

@@ -126,7 +126,7 @@ export interface NonLinearizableKeyReport {
   readonly couldNotPlace: ReportedOperation;
   /** Null if the budget left no time to compute a counterexample. */
   readonly counterexample: ReportedCounterexample | null;
-  /** A proof by counting. Present only instead of a counterexample. */
+  /** A proof by counting. Present only if there is no small counterexample. */
   readonly writeShortage?: ReportedWriteShortage;
   /** The stalest reads in descending order, at most `LISTED_STALE_READS_MAX`. */
   readonly staleReads: readonly ReportedStaleRead[];

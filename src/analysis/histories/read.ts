@@ -158,9 +158,18 @@ export function resolveReadOptions(
   reading: HistoryReadSettings,
 ): { readonly format: FormatName; readonly options: ReadOptions } {
   // Initial states and `values` apply only after reading.
-  const { format: givenFormat, nil, firstStates: _states, values: _values, ...more } = reading;
+  const { format: givenFormat, nil, firstStates, values: _values, ...more } = reading;
   const format = givenFormat ?? resolveFormat(path, head, reading);
   if (format === 'etcd') rejectSingleEtcdClientFile(path);
+  if (format === 'plume' && firstStates !== undefined) {
+    throw new UserError({
+      kind: 'usage',
+      code: 'GONG-E392',
+      what: `--initial does not apply to ${path}`,
+      why: 'in the text of Plume and PolySI, every key starts with 0',
+      fix: 'omit --initial',
+    });
+  }
   const declaredNil = toldNil(head);
   const nilMeaning = nil ?? declaredNil;
   const options = {

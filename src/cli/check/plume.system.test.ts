@@ -64,6 +64,14 @@ test.each(['check', 'convert', 'stale'])(
   },
 );
 
+test('a Plume text defines its initial state', () => {
+  const { stderr } = gong(
+    ['check', '-', '--isolation', SESSIONS, '--initial', '0'],
+    'r(1,0,0,0)\n',
+  );
+  expect(stderr).toMatch(/^GONG-E392 +--initial does not apply/);
+});
+
 const hasCorpus = await isTestDependencyAvailable('corpus');
 
 test.skipIf(!hasCorpus).each([

@@ -1,3 +1,4 @@
+import { describeShortageLines } from '../text/write-shortage.ts';
 import { plural } from '../../lib/text.ts';
 import {
   invokeTimestampOf,
@@ -111,6 +112,8 @@ function renderFailureSection(
     '',
     `${escapeMarkdown(failure.sentence)}.`,
   ];
+  const shortage = describeShortageLines(failure).map((each) => `- ${each}`);
+  if (shortage.length > 0) lines.push('', ...shortage);
   const { counterexample } = failure;
   if (!counterexample) {
     lines.push('', 'No counterexample small enough to show was found within the budget.');

@@ -22,10 +22,10 @@ import {
 } from '../../results/verdict.ts';
 import { formatIsolationResult } from '../isolation/text.ts';
 import { formatTable } from './table.ts';
+import { describeShortageLines } from './write-shortage.ts';
 
 const EXAMPLE_ELEMENTS_MAX = 4;
 const ELEMENT_LENGTH_MAX = 30;
-const SHORTAGE_LINES_SHOWN_MAX = 8;
 /** The output fits one screen: the evidence for one key, and one line each for this many others. */
 const LISTED_KEYS_MAX = 8;
 const EXPLANATION_LENGTH_MAX = 100;
@@ -111,7 +111,7 @@ export function explainFailure(
     failure.sentence,
     ...(drawing.length === 0 ? [] : ['', ...drawing.map((each) => `  ${each}`), '']),
     ...explainCounterexample(failure),
-    ...listShortageLines(failure),
+    ...describeShortageLines(failure).map((each) => `  ${each}`),
     `  cannot be linearized: ${describeOperation(couldNotPlace, form)}`,
   ];
   if (!stuck.isExact) {
@@ -169,20 +169,6 @@ function explainCounterexample(failure: NonLinearizableKeyReport): readonly stri
     `  ${isMinimal ? 'Minimal counterexample' : 'Counterexample'} (${plural(count, 'operation')}):`,
     ...lines,
     ...(hidden > 0 ? [`    … and ${hidden} more`] : []),
-  ];
-}
-
-function listShortageLines({ writeShortage }: NonLinearizableKeyReport): readonly string[] {
-  if (writeShortage === undefined || writeShortage.writeLines.length === 0) return [];
-  const list = (lines: readonly number[]): string => {
-    const hidden = lines.length - SHORTAGE_LINES_SHOWN_MAX;
-    const shown = lines.slice(0, SHORTAGE_LINES_SHOWN_MAX).join(', ');
-    return hidden > 0 ? `${shown} and ${hidden} more` : shown;
-  };
-  const observers = writeShortage.observations.map(({ observerLine }) => observerLine);
-  return [
-    `  lines of the observations: ${list(observers)}`,
-    `  lines of the possible writes: ${list(writeShortage.writeLines)}`,
   ];
 }
 
