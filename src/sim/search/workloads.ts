@@ -4,11 +4,12 @@ import { workloads } from '../../../workloads/index.ts';
 
 /**
  * The workloads that the simulator supports: the reference store implements their operations, and
- * they are checked for linearizability.
+ * they are checked for linearizability. A change of this set changes the scenarios of seeds.
  */
 export const SIMULATED_WORKLOADS: ReadonlyMap<string, Workload> = new Map(
   [...workloads].filter(
-    ([, { functions, isolationBy }]) =>
+    ([, { functions, isolationBy, resource }]) =>
+      resource === undefined &&
       isolationBy !== 'dependencies' &&
       functions.every((f) => SUPPORTED_OPERATION_NAMES.includes(f)),
   ),
