@@ -19,6 +19,7 @@ export const dockerKilled: Scenario = {
   promise:
     'kill -9 of gong leaves no container, network or volume after 30 s and disturbs no other ' +
     'run; Ctrl-C leaves none on exit',
+  nightlyOnly: 'it waits for the reaper; harness-killed covers a killed run with local nodes',
   async run({ isShort, id, log }) {
     if (!(await isDependencyPresent('docker', log))) return;
     const engine = await connectEngine();

@@ -18,6 +18,8 @@ export const docker: Scenario = {
     'every kind of fault takes effect on five nodes in containers, for five seeds, and no ' +
     'Docker resource is left; at best the nodes start in 10 s and a partition in 100 ms',
   isQuiet: true,
+  nightlyOnly:
+    'the tests of the Docker cluster inject its faults, and etcd performs runs in containers',
   async run({ isShort, id, log }) {
     if (!(await isDependencyPresent('docker', log))) return;
     const engine = await connectEngine();

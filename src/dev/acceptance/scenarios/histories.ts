@@ -38,6 +38,7 @@ export const histories: Scenario = {
     'recorded histories keep their verdicts when converted to every format and back; damaged ' +
     'ones are rejected with a reason; EDN is read at a third of the speed of JSON Lines, and ' +
     '1 GB of JSON Lines needs under 4 GiB',
+  nightlyOnly: 'it measures speed and memory; the tests of gong convert cover the conversions',
   async run(context) {
     // The corpus test checks the same verdicts.
     if (!context.isShort) await checkOriginalHistories(context);
