@@ -49,7 +49,8 @@ test('a server that drops events is caught, also if its namespace cannot be dele
       deliver: (event) => (++events % 20 === 3 ? [] : [event]),
       intercept: (line) => (/^DELETE \S+\/namespaces\/[^/]+$/.test(line) ? [500, 'no'] : undefined),
     },
-    '--workload informer',
+    // A watch whose last event is dropped waits for this timeout.
+    '--workload informer --operation-timeout 3s',
     1,
   );
   expect(output).toContain('watch of');

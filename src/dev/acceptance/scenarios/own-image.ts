@@ -29,6 +29,7 @@ export const ownImage: Scenario = {
   promise:
     'partition, kill, loss, disk and power faults take effect on the Dockerfile of a store, and ' +
     'on a static program in an image without any other file; kill -9 leaves nothing',
+  nightlyOnly: 'compose and the tests of the Docker cluster run nodes in containers',
   async run(context) {
     const { isShort, id, log } = context;
     if (!(await isDependencyPresent('docker', log))) return;
