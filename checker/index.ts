@@ -43,7 +43,11 @@ export {
 } from './transactions/check.ts';
 export type { TransactionHistory } from './transactions/history.ts';
 export { impliesLevel as includesIsolation } from './transactions/levels.ts';
-export { LEVELS as ISOLATION_LEVELS, type Level as IsolationLevel } from './transactions/levels.ts';
+export {
+  DEFAULT_LEVELS as ISOLATION_LEVELS,
+  LEVELS as ALL_ISOLATION_LEVELS,
+  type Level as IsolationLevel,
+} from './transactions/levels.ts';
 export { TransactionReader, type TransactionError } from './transactions/reader.ts';
 export {
   judgeIsolation,

@@ -4,6 +4,9 @@ export { PlainText } from './format/text-encoding.ts';
 export { parseLevel } from './transactions/level-names.ts';
 export {
   impliesLevel as includesIsolation,
-  LEVELS as ISOLATION_LEVELS,
+  LEVELS as ALL_ISOLATION_LEVELS,
+  reportedLevels,
 } from './transactions/levels.ts';
 export { usesElleWriteNotation, mayHaveTransactions } from './transactions/recognize.ts';
+export { assessAnomalies, type UnassessedAnomaly } from './transactions/assess.ts';
+export { ANOMALY_NAMES } from './transactions/tolerance/kinds.ts';

@@ -18,13 +18,24 @@ export interface Anomaly {
   readonly cycle?: readonly Step[];
   /** The number of anomalies of this name, of which one is reported. Absent for cycles. */
   readonly count?: number;
+  /** Present if a read of the cycle missed a visible write. A check of all levels reports this. */
+  readonly missedWrite?: MissedWriteClass | undefined;
+}
+
+/** The class of a cycle that a level with a `Visibility` forbids. */
+export interface MissedWriteClass {
+  readonly name: string;
+  /** The weakest such level. */
+  readonly level: Level;
+  /** The rule that the read violates. */
+  readonly reason: string;
 }
 
 /** The evidence for an anomaly that is not a cycle. */
 export type NonCycleAnomalyEvidence = Pick<Anomaly, 'transactions' | 'sentences' | 'reasons'>;
 
 /** Returns true if the level forbids the anomaly. */
-export function violatesLevel(anomaly: Anomaly, level: Level): boolean {
+export function violatesLevel(anomaly: Pick<Anomaly, 'refutes'>, level: Level): boolean {
   return anomaly.refutes.some((weakest) => impliesLevel(level, weakest));
 }
 
@@ -67,6 +78,8 @@ export type Step =
         readonly before?: number | undefined;
         /** The value that `to` wrote and `from` did not see. */
         readonly after: number;
+        /** True if this read comes after the read of the preceding edge, a write-read edge. */
+        readonly followsRead?: boolean;
       })
   | (TransactionPair & { readonly type: 'session' })
   | (TransactionPair & { readonly type: 'real-time' });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { TransactionHistory } from './history.ts';
-import { type Level, LEVELS } from './levels.ts';
+import { type Level, DEFAULT_LEVELS } from './levels.ts';
 import { judgeIsolationInSlices, type IsolationOptions, type IsolationResult } from './result.ts';
 import { WorkMeter, runTask } from './task.ts';
 import { simulateDatabase } from './testing/database.ts';
@@ -82,7 +82,7 @@ test.each(STORED_OBJECT_TYPES)(
       const { levels, slices, unknownReasons } = decide(history, 'serializable', { slicesMax });
       // The search and the replay of cycles each get a fixed number of further slices.
       expect(slices - slicesMax).toBeLessThanOrEqual(50);
-      for (const level of LEVELS) {
+      for (const level of DEFAULT_LEVELS) {
         expect([full.levels[level], 'unknown']).toContain(levels[level]);
         expect(unknownReasons?.[level]).toBe(levels[level] === 'unknown' ? 'stopped' : undefined);
       }

@@ -4,6 +4,8 @@ import type { Task } from './task.ts';
 export interface TransactionOptions {
   /** The requested level. It is checked first, and its search may use the whole budget. */
   readonly wanted?: Level;
+  /** The names of anomalies that `wanted` forbids, but that the caller tolerates. */
+  readonly allow?: readonly string[] | undefined;
   /**
    * Polled regularly in every phase. Once it returns true, the check does a small, fixed amount of
    * further work and leaves the remaining levels undecided. Without this function, the search for

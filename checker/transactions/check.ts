@@ -5,24 +5,34 @@ import { decideLevels } from './decide-levels.ts';
 import { reportReadsBeforeRetries } from './early-reads.ts';
 import { IsolationFindings, type UnknownReason } from './findings.ts';
 import type { TransactionHistory } from './history.ts';
-import { impliesLevel, type Level, LEVELS, needsRealTime } from './levels.ts';
+import { type ByLevel, impliesLevel, type Level, needsRealTime, reportedLevels } from './levels.ts';
 import { inferListDependencies } from './lists/check.ts';
 import { inferRegisterDependencies } from './registers/check.ts';
 import { WorkMeter, runTask, type Task } from './task.ts';
+import { ToleranceProof } from './tolerance/prove.ts';
+import { VisibilityChecker } from './visibility/check.ts';
 import { type RepeatedValueError, WriteIndex } from './writes.ts';
 
 export type { TransactionOptions };
 
 /** The isolation levels that a transaction history satisfies, and its anomalies. */
 export interface TransactionVerdict {
-  /** Whether the history satisfies each level, or undefined if the level is undecided. */
-  readonly levels: Readonly<Record<Level, boolean | undefined>>;
+  /**
+   * Whether the history satisfies each level, or undefined if the level is undecided. The optional
+   * levels are present only if one of them is `wanted`.
+   */
+  readonly levels: ByLevel<boolean | undefined>;
   /** The reason for each undecided level. Absent if all levels are decided. */
   readonly unknownReasons?: Readonly<Partial<Record<Level, UnknownReason>>>;
   /** The satisfied levels that no other satisfied level implies. */
   readonly strongest: readonly Level[];
   /** One example of each kind of anomaly found, the most severe first. */
   readonly anomalies: readonly Anomaly[];
+  /**
+   * Present with `allow`, unless another forbidden anomaly was found: the names of the other
+   * forbidden anomalies that are not proved absent.
+   */
+  readonly unproven?: readonly string[];
   /** The numbers of transactions that committed, have an unknown outcome, and aborted. */
   readonly committed: number;
   readonly crashed: number;
@@ -39,30 +49,40 @@ export function checkTransactions(
   history: TransactionHistory,
   options: TransactionOptions = {},
 ): TransactionVerdict | RepeatedValueError {
-  return runTask(checkTransactionsInSlices(history, new IsolationBudget(options), options.wanted));
+  return runTask(checkTransactionsInSlices(history, new IsolationBudget(options), options));
 }
 
 /** Like `checkTransactions`, but yields regularly. */
 export function* checkTransactionsInSlices(
   history: TransactionHistory,
   budget: IsolationBudget,
-  wanted: Level | undefined,
+  { wanted, allow = [] }: Pick<TransactionOptions, 'wanted' | 'allow'>,
 ): Task<TransactionVerdict | RepeatedValueError> {
-  const findings = new IsolationFindings();
-  const error = yield* budget.runWithinBudget(
-    runIsolationCheck({ history, meter: new WorkMeter(), budget, findings }, wanted),
-  );
-  if (error !== undefined) return error;
-  if (findings.firstRetry !== undefined) {
-    findings.excuseReadsOfAbortedAttempts();
-    if (wanted === 'read-uncommitted' && findings.unknownReason(wanted) === 'retries')
-      return findings.firstRetry;
+  const reported = reportedLevels(wanted);
+  const findings = new IsolationFindings(reported);
+  const context = { history, meter: new WorkMeter(), budget, findings };
+  const tolerance =
+    wanted === undefined || allow.length === 0
+      ? undefined
+      : new ToleranceProof(findings, wanted, allow);
+  for (const level of history.lacksRealTime === true ? reported.filter(needsRealTime) : []) {
+    findings.leaveUndecided(level, 'no-real-time');
   }
-  const levels = Object.fromEntries(LEVELS.map((level) => [level, findings.verdict(level)]));
-  const satisfied = LEVELS.filter((level) => levels[level] === true);
-  const reasons = LEVELS.filter((level) => levels[level] === undefined).map(
-    (level) => [level, findings.unknownReason(level)] as const,
-  );
+  const writes = yield* budget.runWithinBudget(WriteIndex.build(history, context.meter));
+  if (writes !== undefined) {
+    if (!(writes instanceof WriteIndex)) return writes;
+    yield* budget.runWithinBudget(runIsolationCheck(context, writes, wanted, tolerance));
+    if (writes.firstRetry !== undefined) {
+      findings.excuseReadsOfAbortedAttempts();
+      if (wanted === 'read-uncommitted' && findings.unknownReason(wanted) === 'retries')
+        return writes.firstRetry;
+    }
+  }
+  const levels = Object.fromEntries(reported.map((level) => [level, findings.verdict(level)]));
+  const satisfied = reported.filter((level) => levels[level] === true);
+  const reasons = reported
+    .filter((level) => levels[level] === undefined)
+    .map((level) => [level, findings.unknownReason(level)] as const);
   const counts = [0, 0, 0];
   for (const outcome of history.outcome) counts[outcome] = (counts[outcome] ?? 0) + 1;
   const [committed = 0, crashed = 0, aborted = 0] = counts;
@@ -73,6 +93,7 @@ export function* checkTransactionsInSlices(
       (level) => !satisfied.some((other) => other !== level && impliesLevel(other, level)),
     ),
     anomalies: findings.bestAnomalyExamples,
+    ...(tolerance?.isRefuted === false && { unproven: tolerance.unproven }),
     committed,
     crashed,
     aborted,
@@ -81,17 +102,15 @@ export function* checkTransactionsInSlices(
 
 function* runIsolationCheck(
   context: CheckContext,
+  writes: WriteIndex,
   wanted: Level | undefined,
-): Task<RepeatedValueError | undefined> {
-  const { findings, history, meter } = context;
-  for (const level of history.lacksRealTime === true ? LEVELS.filter(needsRealTime) : []) {
-    findings.leaveUndecided(level, 'no-real-time');
-  }
-  const writes = yield* WriteIndex.build(history, meter);
-  if (!(writes instanceof WriteIndex)) return writes;
-  findings.firstRetry = writes.firstRetry;
+  tolerance: ToleranceProof | undefined,
+): Task {
   yield* reportReadsBeforeRetries(context, writes);
-  const infer = history.hasRegisters === true ? inferRegisterDependencies : inferListDependencies;
-  yield* decideLevels(context, yield* infer(context, writes), wanted);
-  return undefined;
+  const { hasRegisters = false } = context.history;
+  const infer = hasRegisters ? inferRegisterDependencies : inferListDependencies;
+  const inference = yield* infer(context, writes);
+  const visibility = new VisibilityChecker(context, writes, inference);
+  yield* decideLevels(context, inference, visibility, wanted);
+  yield* tolerance?.prove(context, inference, visibility) ?? [];
 }

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { propertyTestRuns } from '../testing/runs.ts';
-import { impliesLevel, LEVELS } from './levels.ts';
+import { impliesLevel, DEFAULT_LEVELS } from './levels.ts';
 import { checkSimulatedDatabase } from './testing/cross-check.ts';
 import { STORED_OBJECT_TYPES } from './testing/small-history.ts';
 
 const CASES = STORED_OBJECT_TYPES.flatMap((objects) =>
-  LEVELS.map((level) => [objects, level] as const),
+  DEFAULT_LEVELS.map((level) => [objects, level] as const),
 );
 
 test.each(CASES)(
@@ -13,7 +13,9 @@ test.each(CASES)(
   (objects, level) => {
     const broken = checkSimulatedDatabase(level, objects, propertyTestRuns(80));
     // The simulation is not much stronger than required: every stronger level is sometimes violated.
-    const stronger = LEVELS.filter((other) => other !== level && impliesLevel(other, level));
+    const stronger = DEFAULT_LEVELS.filter(
+      (other) => other !== level && impliesLevel(other, level),
+    );
     // Without predicate reads, repeatable read implies serializability.
     const breakable = stronger.filter(
       (other) => level !== 'repeatable-read' || other !== 'serializable',

@@ -1,17 +1,24 @@
 import type { CheckContext } from './context.ts';
 import type { CyclicSubgraph } from './cyclic-subgraph.ts';
+import type { DependencyEdges } from './edges.ts';
 import { CycleFinder, type EdgeCauseResolver } from './find-cycles.ts';
-import { impliesLevel, type Level, LEVELS, needsRealTime } from './levels.ts';
-import type { SearchStepBudget } from './search/order-writes.ts';
+import { impliesLevel, ISOLATION_LEVEL_RULES, type Level, needsRealTime } from './levels.ts';
+import { type SearchStepBudget, shortSearchStepsMax } from './search/order-writes.ts';
+import type { WriteOrderProblem } from './search/problem.ts';
 import { WorkMeter, type Task } from './task.ts';
+import type { VisibilityChecker } from './visibility/check.ts';
+import type { ReadSources } from './visibility/sources.ts';
 
 /** The result of dependency inference, on lists or on registers. */
 export interface InferredDependencies {
+  /** The dependencies that hold in every write order. */
+  readonly edges: DependencyEdges;
   /** The cyclic subgraph of the known dependencies. */
   readonly core: CyclicSubgraph | undefined;
   readonly stepOf: EdgeCauseResolver;
-  /** The number of transactions that take part in a search. */
-  readonly searched: number;
+  readonly findReadSources: () => Task<ReadSources>;
+  /** The writes whose unknown order may create further cycles. */
+  readonly problem: WriteOrderProblem | undefined;
   /** Returns true if cycle detection on the known dependencies may leave a level undecided. */
   readonly needsSearch: (level: Level) => boolean;
   /** Decides such a level by searching for a write order, or records why it could not. */
@@ -20,8 +27,6 @@ export interface InferredDependencies {
   readonly addExamples?: () => Task;
 }
 
-/** The step limit of a short search: a base amount plus an amount per transaction. */
-const [STEPS_MIN, STEPS_PER_TRANSACTION] = [20_000_000, 2000];
 /** Without a caller's budget, the requested level gets this multiple of the short step limit. */
 const REQUESTED_LEVEL_STEPS_MULTIPLIER = 10;
 
@@ -36,13 +41,20 @@ const REQUESTED_LEVEL_STEPS_MULTIPLIER = 10;
 export function* decideLevels(
   context: CheckContext,
   inference: InferredDependencies,
+  visibility: VisibilityChecker,
   wanted?: Level,
 ): Task {
   const { budget, findings, history } = context;
-  const { core, needsSearch, stepOf } = inference;
+  const { core, stepOf } = inference;
+  const hasVisibility = (level: Level): boolean =>
+    ISOLATION_LEVEL_RULES[level].visibility !== undefined;
+  const needsSearch = (level: Level): boolean =>
+    hasVisibility(level) || inference.needsSearch(level);
   const cycles = core && new CycleFinder(context, core, stepOf);
-  const stepsMax = STEPS_MIN + STEPS_PER_TRANSACTION * inference.searched;
-  const levels = LEVELS.filter((level) => history.lacksRealTime !== true || !needsRealTime(level));
+  const stepsMax = shortSearchStepsMax(inference.problem ?? core);
+  const levels = findings.levels.filter(
+    (level) => history.lacksRealTime !== true || !needsRealTime(level),
+  );
   // There are no predicate reads, so the search for serializable also decides repeatable read.
   const searched = levels.filter((level) => level !== 'repeatable-read').reverse();
   const goal = wanted === 'repeatable-read' ? 'serializable' : wanted;
@@ -53,7 +65,7 @@ export function* decideLevels(
   const isStronger = (level: Level): boolean => first === undefined || impliesLevel(level, first);
 
   const onAcyclic = (level: Level): void => {
-    for (const weaker of LEVELS) {
+    for (const weaker of levels) {
       if (!impliesLevel(level, weaker) || needsSearch(weaker)) continue;
       if (findings.isUndecided(weaker)) findings.markSatisfied(weaker);
     }
@@ -61,7 +73,9 @@ export function* decideLevels(
   /** Abandons the search as soon as the result for another level decides this one. */
   function* searchUntilDecided(level: Level, limit: SearchStepBudget): Task {
     if (!needsSearch(level)) return;
-    const task = inference.search(level, limit);
+    const task = hasVisibility(level)
+      ? visibility.decide(level, limit)
+      : inference.search(level, limit);
     while (findings.isUndecided(level) && task.next().done !== true) yield;
   }
   function* searchWithStepLimit(some: readonly Level[]): Task {

@@ -4,6 +4,7 @@ import { describeCrashedWriterCaveat, describeKey } from './describe.ts';
 import { CRASHED, type TransactionHistory } from './history.ts';
 import { leastSevereCycleClass, textbookAnomalyName, rotateToAntiDependency } from './names.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from './task.ts';
+import { classifyMissedWrite, markOrderOfReads } from './visibility/classify.ts';
 
 /** The maximum number of write orders to justify in a report. The verifier replays all of them. */
 const EXPLAINED_WRITE_ORDERS_MAX = 8;
@@ -26,7 +27,7 @@ export function* describeCycle(
   steps: readonly Step[],
   meter: WorkMeter,
 ): Task<Anomaly> {
-  const cycle = rotateToAntiDependency(steps);
+  const cycle = markOrderOfReads(history, rotateToAntiDependency(steps));
   const numbers = new Map<number, number>();
   const nameOf: TransactionNamer = (row) => {
     if (!numbers.has(row)) numbers.set(row, numbers.size + 1);
@@ -75,6 +76,7 @@ export function* describeCycle(
     sentences: statements,
     reasons,
     cycle,
+    missedWrite: yield* classifyMissedWrite([...cycles], meter),
   };
 }
 

@@ -79,6 +79,13 @@ export class DependencyEdges {
     });
   }
 
+  copy(): DependencyEdges {
+    const copy = new DependencyEdges(this.transactions, 0);
+    [copy.#from, copy.#to, copy.#kind] = [this.#from.slice(), this.#to.slice(), this.#kind.slice()];
+    [copy.count, copy.size] = [this.count, this.size];
+    return copy;
+  }
+
   addAuxiliaryNode(): number {
     return this.size++;
   }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { propertyTestRuns } from '../testing/runs.ts';
-import { LEVELS } from './levels.ts';
+import { DEFAULT_LEVELS } from './levels.ts';
 import { judgeIsolation, type ReportedAnomaly } from './result.ts';
 import { generateRandomCase } from './testing/cross-check.ts';
 import { simulateDatabase } from './testing/database.ts';
@@ -29,7 +29,7 @@ function findAnomalies(
   objects: StoredObjectType,
   seed = 8,
 ): readonly ReportedAnomaly[] {
-  const level = LEVELS[seed % LEVELS.length] ?? 'serializable';
+  const level = DEFAULT_LEVELS[seed % DEFAULT_LEVELS.length] ?? 'serializable';
   const result = judgeIsolation(buildHistory(small, objects, setting), level);
   if ('message' in result) throw new Error(result.message);
   return result.anomalies;
@@ -48,7 +48,7 @@ function withNumberKey({ small, setting }: Case): Case {
 function drawAnyCase(seed: number): Case {
   if (seed % 40 !== 1)
     return seed % 7 === 0 ? withNumberKey(generateRandomCase(seed)) : generateRandomCase(seed);
-  const level = LEVELS[Math.floor(seed / 40) % LEVELS.length] ?? 'serializable';
+  const level = DEFAULT_LEVELS[Math.floor(seed / 40) % DEFAULT_LEVELS.length] ?? 'serializable';
   return { small: simulateDatabase(level, { seed, transactions: 60 }), setting: {} };
 }
 

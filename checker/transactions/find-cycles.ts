@@ -55,7 +55,7 @@ export class CycleFinder {
       : yield* this.#graphForEdgeKinds(kinds);
     const suspects = yield* this.#findCycleStartNodes();
     const links = yield* findShortestCycle(graph, component, edges.transactions, suspects, meter);
-    const found = links && (yield* this.#reportCycle(links));
+    const found = links && (yield* this.reportCycle(links));
     this.#checked.set(level, found);
     return found;
   }
@@ -73,6 +73,14 @@ export class CycleFinder {
     const found = yield* this.findForbiddenCycle(level);
     if (found !== undefined) yield* this.#keepCycleExample(found);
     return found !== undefined;
+  }
+
+  /** Reports a cycle between nodes of the cyclic subgraph. */
+  *reportCycle(links: readonly CycleEdge[]): Task<FoundCycle> {
+    const { findings, history, meter } = this.#context;
+    const anomaly = yield* describeCycle(history, yield* this.#resolveCycleSteps(links), meter);
+    findings.add(anomaly);
+    return { links, anomaly };
   }
 
   /** Adds an example of each remaining class of cycle. No verdict depends on these examples. */
@@ -115,7 +123,7 @@ export class CycleFinder {
           ? this.#matchesTextbookName(knownAs, cycle)
           : this.#isNovelCycle(name, cycle, fewer);
       const links = yield* search.findMatchingCycle({ pattern, suspects, avoided, isWanted });
-      if (links !== undefined) yield* this.#keepCycleExample(yield* this.#reportCycle(links));
+      if (links !== undefined) yield* this.#keepCycleExample(yield* this.reportCycle(links));
     }
   }
 
@@ -175,13 +183,6 @@ export class CycleFinder {
       steps.push(yield* this.#stepOf({ from: rows[from] as number, to: rows[to] as number, kind }));
     }
     return steps;
-  }
-
-  *#reportCycle(links: readonly CycleEdge[]): Task<FoundCycle> {
-    const { findings, history, meter } = this.#context;
-    const anomaly = yield* describeCycle(history, yield* this.#resolveCycleSteps(links), meter);
-    findings.add(anomaly);
-    return { links, anomaly };
   }
 
   *#keepCycleExample({ links, anomaly }: FoundCycle): Task {

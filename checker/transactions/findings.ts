@@ -5,9 +5,8 @@ import {
   severityRank,
   violatesLevel,
 } from './anomaly.ts';
-import { impliesLevel, type Level } from './levels.ts';
+import { impliesLevel, type Level, LEVELS, weakestRefutedLevels } from './levels.ts';
 import { anomalySortRank } from './names.ts';
-import type { RepeatedValueError } from './writes.ts';
 
 /**
  * The reason why a level is undecided.
@@ -25,12 +24,19 @@ const UNWRITTEN_READS = ['unwritten-element', 'wrong-initial-state'];
 
 /** The results that an isolation check has proven so far. They stay valid if it is cancelled. */
 export class IsolationFindings {
+  /** The levels that the check decides and reports. */
+  readonly levels: readonly Level[];
   readonly #counted = new Map<string, { example: Anomaly; count: number }>();
-  readonly #added = new Set<Anomaly>();
+  /** For each added anomaly: its form in terms of `levels`. */
+  readonly #added = new Map<Anomaly, Anomaly>();
   readonly #satisfied = new Set<Level>();
   readonly #unknownReasons = new Map<Level, UnknownReason>();
-  /** Present if an aborted write shares its key and value with another write. */
-  firstRetry: RepeatedValueError | undefined;
+  /** The cached results of `#restrictLevels`. */
+  readonly #restricted = new Map<string, readonly Level[]>();
+
+  constructor(levels: readonly Level[]) {
+    this.levels = levels;
+  }
 
   /**
    * Counts an anomaly that is not a cycle.
@@ -39,9 +45,10 @@ export class IsolationFindings {
    */
   countAnomaly(
     name: string,
-    levels: readonly Level[],
+    refuted: readonly Level[],
     describe: () => NonCycleAnomalyEvidence,
   ): void {
+    const levels = this.#restrictLevels(refuted);
     const known = this.#counted.get(name);
     const count = (known?.count ?? 0) + 1;
     if (known !== undefined && severityRank(known.example) <= severityRank({ refutes: levels })) {
@@ -50,7 +57,28 @@ export class IsolationFindings {
   }
 
   add(anomaly: Anomaly): void {
-    this.#added.add(anomaly);
+    const { missedWrite, ...reported } = anomaly;
+    const { refutes, reasons = [] } = reported;
+    this.#added.set(
+      anomaly,
+      missedWrite === undefined || this.levels !== LEVELS
+        ? { ...reported, refutes: this.#restrictLevels(refutes) }
+        : {
+            ...reported,
+            name: missedWrite.name,
+            knownAs: undefined,
+            refutes: this.#restrictLevels([missedWrite.level, ...refutes]),
+            reasons: [missedWrite.reason, ...reasons],
+          },
+    );
+  }
+
+  /** Returns the weakest reported levels that the refutation of some levels refutes. */
+  #restrictLevels(refuted: readonly Level[]): readonly Level[] {
+    const key = refuted.join();
+    const levels = this.#restricted.get(key) ?? weakestRefutedLevels(refuted, this.levels);
+    this.#restricted.set(key, levels);
+    return levels;
   }
 
   /** Removes an added anomaly that a better example replaces. */
@@ -104,7 +132,7 @@ export class IsolationFindings {
 
   get anomalies(): readonly Anomaly[] {
     const counted = this.#counted.values().map(({ example, count }) => ({ ...example, count }));
-    return [...counted, ...this.#added];
+    return [...counted, ...this.#added.values()];
   }
 
   /** The best example of each anomaly name, the most severe first. */

@@ -5,6 +5,11 @@ import { type Level, LEVELS } from './levels.ts';
 const ISOLATION_LEVEL_ALIASES: Readonly<Record<Level, readonly string[]>> = {
   'read-uncommitted': ['PL-1'],
   'read-committed': ['PL-2'],
+  'strong-session-read-committed': ['strong-session-PL-2', 'read-committed-with-sessions'],
+  'monotonic-atomic-view': ['MAV'],
+  'strong-session-monotonic-atomic-view': ['strong-session-MAV'],
+  'read-atomic': ['RA'],
+  causal: ['TCC', 'causal-consistency', 'transactional-causal-consistency'],
   'snapshot-isolation': ['PL-SI', 'SI', 'snapshot'],
   'repeatable-read': ['PL-2.99'],
   serializable: ['PL-3', '1SR'],

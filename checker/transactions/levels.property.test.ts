@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { propertyTestRuns } from '../testing/runs.ts';
-import { LEVELS } from './levels.ts';
-import { compareWithBruteForce } from './testing/cross-check.ts';
+import { DEFAULT_LEVELS } from './levels.ts';
+import { compareWeakLevelsWithBruteForce, compareWithBruteForce } from './testing/cross-check.ts';
+import { MISSED_WRITE_CLASSES } from './visibility/classify.ts';
 import { STORED_OBJECT_TYPES } from './testing/small-history.ts';
 
 test.each(STORED_OBJECT_TYPES)(
@@ -9,6 +10,20 @@ test.each(STORED_OBJECT_TYPES)(
   (objects) => {
     const strongest = compareWithBruteForce(objects, propertyTestRuns(5000, 16));
     // Every distinguishable level was the strongest level of some history.
-    expect(strongest).toEqual(new Set(LEVELS.filter((level) => level !== 'repeatable-read')));
+    expect([...strongest]).toEqual(
+      expect.arrayContaining(DEFAULT_LEVELS.filter((level) => level !== 'repeatable-read')),
+    );
+  },
+);
+
+test.each(STORED_OBJECT_TYPES)(
+  '%s: the levels up to causal agree with a brute-force search over commit orders (Biswas and Enea 2019)',
+  (objects) => {
+    const names = compareWeakLevelsWithBruteForce(objects, propertyTestRuns(20_000, 25));
+    // Lists reveal the order of their writes, so a non-monotonic read never needs a session.
+    const expected = MISSED_WRITE_CLASSES.map(({ name }) => name).filter(
+      (name) => objects === 'registers' || !name.endsWith('-process'),
+    );
+    expect([...names]).toEqual(expect.arrayContaining([...expected, 'G1c-process']));
   },
 );

@@ -3,8 +3,12 @@ import { CONSISTENT_READ_LEVELS, type Level } from './levels.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from './task.ts';
 
 /** The classes of cycles, the most severe first (Adya 1999, with additional names from Elle). */
-const CYCLE_ANOMALY_CLASSES = ['G0', 'G1c', 'G-single', 'G-nonadjacent', 'G2-item'] as const;
+export const CYCLE_ANOMALY_CLASSES = ['G0', 'G1c', 'G-single', 'G-nonadjacent', 'G2-item'] as const;
 export type CycleClass = (typeof CYCLE_ANOMALY_CLASSES)[number];
+
+/** The suffix of a cycle's name, by the weakest order that the cycle needs. */
+export const CYCLE_SUFFIXES = ['', '-process', '-realtime'] as const;
+export type CycleSuffix = (typeof CYCLE_SUFFIXES)[number];
 
 /** Orders anomalies of one level: G1a and G1b, then other acyclic anomalies, then cycles. */
 export function anomalySortRank(name: string): number {
@@ -12,11 +16,11 @@ export function anomalySortRank(name: string): number {
   return CYCLE_ANOMALY_CLASSES.findIndex((cycleClass) => name.startsWith(cycleClass));
 }
 
-export function classifyCycle(cycle: readonly Step[]): CycleClass {
+export function classifyCycle(cycle: readonly Pick<Step, 'type'>[]): CycleClass {
   let antiDependencies = 0;
   let hasRead = false;
   for (let i = 0; i < cycle.length; i++) {
-    const { type } = cycle[i] as Step;
+    const { type } = cycle[i] as Pick<Step, 'type'>;
     hasRead ||= type === 'write-read';
     if (type !== 'read-write') continue;
     if (cycle.at(i - 1)?.type === 'read-write') return 'G2-item';
@@ -40,18 +44,25 @@ export function* leastSevereCycleClass(
     meter.steps += 2 * cycle.length;
   });
   const name = CYCLE_ANOMALY_CLASSES.findLast((cycleClass) => classes.has(cycleClass)) ?? 'G0';
+  const suffix = cycleSuffixOf(types);
+  return { name: name + suffix, refutes: levelsRefutedByCycle(name, suffix) };
+}
+
+export function cycleSuffixOf(types: ReadonlySet<Step['type']>): CycleSuffix {
+  return types.has('real-time') ? '-realtime' : types.has('session') ? '-process' : '';
+}
+
+/** Returns the weakest levels that forbid a class of cycles. */
+export function levelsRefutedByCycle(name: CycleClass, suffix: CycleSuffix): readonly Level[] {
   const isMild = name === 'G2-item';
-  if (types.has('real-time')) {
-    const level = isMild ? 'strict-serializable' : 'strong-snapshot-isolation';
-    return { name: `${name}-realtime`, refutes: [level] };
+  if (suffix === '-realtime') return [isMild ? 'strict-serializable' : 'strong-snapshot-isolation'];
+  if (suffix === '-process') {
+    if (name === 'G0' || name === 'G1c') return ['strong-session-read-committed'];
+    return [isMild ? 'strong-session-serializable' : 'strong-session-snapshot-isolation'];
   }
-  if (types.has('session')) {
-    const level = isMild ? 'strong-session-serializable' : 'strong-session-snapshot-isolation';
-    return { name: `${name}-process`, refutes: [level] };
-  }
-  if (name === 'G0') return { name, refutes: ['read-uncommitted'] };
-  if (name === 'G1c') return { name, refutes: ['read-committed'] };
-  return { name, refutes: isMild ? ['repeatable-read'] : [...CONSISTENT_READ_LEVELS] };
+  if (name === 'G0') return ['read-uncommitted'];
+  if (name === 'G1c') return ['read-committed'];
+  return isMild ? ['repeatable-read'] : CONSISTENT_READ_LEVELS;
 }
 
 /**

@@ -1,12 +1,13 @@
 import { CheckerBug } from '../assert.ts';
-import { type Anomaly, violatesLevel, type Step } from './anomaly.ts';
+import type { Anomaly, Step } from './anomaly.ts';
+import { assessAnomalies, type UnassessedAnomaly } from './assess.ts';
 import { IsolationBudget, type TransactionOptions } from './budget.ts';
 import { checkTransactionsInSlices } from './check.ts';
 import { selectDescribedEdges } from './describe-cycle.ts';
 import { describeTransaction } from './describe.ts';
 import type { UnknownReason } from './findings.ts';
 import type { TransactionHistory } from './history.ts';
-import { type Level, LEVELS } from './levels.ts';
+import { type ByLevel, type Level, reportedLevels } from './levels.ts';
 import { WorkMeter, runTask, type Task } from './task.ts';
 import { CycleVerifier } from './verify-cycle.ts';
 import type { RepeatedValueError } from './writes.ts';
@@ -28,8 +29,10 @@ export interface ReportedAnomaly {
   readonly knownAs: string | null;
   /** The weakest levels that forbid the anomaly. */
   readonly breaks: readonly Level[];
-  /** Whether the requested level allows the anomaly. */
+  /** Whether the requested level allows the anomaly, or `allow` tolerates it. */
   readonly isAllowed: boolean;
+  /** Present if the requested level forbids the anomaly, and `allow` tolerates it. */
+  readonly isTolerated?: true;
   /** The location and operations of the transactions that the explanation calls T1, T2 …. */
   readonly transactions: readonly string[];
   /** The 1-based invocation line of each of `transactions`. Absent in older stored verdicts. */
@@ -48,17 +51,21 @@ export interface ReportedAnomaly {
 
 /** The verdict for one isolation level, with its evidence. It is plain JSON. */
 export interface IsolationResult {
-  /** Whether the history satisfies `isolation`. */
+  /** Whether the history satisfies `isolation`, apart from the anomalies in `allow`. */
   readonly valid: boolean | 'unknown';
   /** The requested level. */
   readonly isolation: Level;
-  /** Whether the history satisfies each level. */
-  readonly levels: Readonly<Record<Level, boolean | 'unknown'>>;
+  /** The names of the tolerated anomalies. Absent if there are none. */
+  readonly allow?: readonly string[];
+  /** If `valid` is unknown with `allow`: the other forbidden anomalies that may be present. */
+  readonly unproven?: readonly string[];
+  /** Whether the history satisfies each level. The optional levels need such an `isolation`. */
+  readonly levels: ByLevel<boolean | 'unknown'>;
   /** The reason for each unknown level. Absent if all levels are decided. */
   readonly unknownReasons?: Readonly<Partial<Record<Level, UnknownReason>>>;
   /** The satisfied levels that no other satisfied level implies. */
   readonly strongest: readonly Level[];
-  /** The anomalies that `isolation` forbids, then those that it allows, each most severe first. */
+  /** The violations, the tolerated anomalies and the allowed ones, each most severe first. */
   readonly anomalies: readonly ReportedAnomaly[];
   /** The numbers of transactions that committed, have an unknown outcome, and aborted. */
   readonly completed: number;
@@ -100,27 +107,37 @@ export function* judgeIsolationInSlices(
   isolation: Level,
   options: IsolationOptions = {},
 ): Generator<void, IsolationResult | RepeatedValueError> {
-  const { isVerified = true, onDecided, wanted = isolation } = options;
+  const { isVerified = true, onDecided, allow = [] } = options;
+  // Only the level of the result can have optional levels and tolerated anomalies.
+  const isPlain =
+    allow.length === 0 && reportedLevels(isolation) === reportedLevels(options.wanted);
+  const wanted = isPlain ? (options.wanted ?? isolation) : isolation;
   const budget = new IsolationBudget(options);
-  const verdict = yield* checkTransactionsInSlices(history, budget, wanted);
+  const verdict = yield* checkTransactionsInSlices(history, budget, { wanted, allow });
   if ('message' in verdict) return verdict;
   onDecided?.();
   // The replay only guards against checker bugs, so the anomalies stand if the budget cuts it
   // short.
   if (isVerified) yield* budget.runWithinBudget(verifyAnomalyCycles(history, verdict.anomalies));
-  const { unknownReasons } = verdict;
+  const { unknownReasons, unproven } = verdict;
   const levels = Object.fromEntries(
-    LEVELS.map((level) => [level, verdict.levels[level] ?? 'unknown']),
+    Object.entries(verdict.levels).map(([level, valid]) => [level, valid ?? 'unknown']),
   ) as IsolationResult['levels'];
+  const validIfTolerant = unproven !== undefined && (unproven.length === 0 || 'unknown');
+  const valid = allow.length === 0 ? (levels[isolation] ?? 'unknown') : validIfTolerant;
   return {
-    valid: levels[isolation],
+    valid,
     isolation,
+    ...(allow.length > 0 && { allow }),
+    ...(unproven !== undefined && unproven.length > 0 && { unproven }),
     levels,
     ...(unknownReasons && { unknownReasons }),
     strongest: verdict.strongest,
-    anomalies: verdict.anomalies
-      .map((anomaly) => toReportedAnomaly(history, anomaly, isolation))
-      .toSorted((a, b) => Number(a.isAllowed) - Number(b.isAllowed)),
+    anomalies: assessAnomalies(
+      verdict.anomalies.map((anomaly) => toReportedAnomaly(history, anomaly)),
+      isolation,
+      allow,
+    ),
     completed: verdict.committed,
     crashed: verdict.crashed,
     failed: verdict.aborted,
@@ -135,11 +152,7 @@ function* verifyAnomalyCycles(history: TransactionHistory, anomalies: readonly A
   }
 }
 
-function toReportedAnomaly(
-  history: TransactionHistory,
-  anomaly: Anomaly,
-  level: Level,
-): ReportedAnomaly {
+function toReportedAnomaly(history: TransactionHistory, anomaly: Anomaly): UnassessedAnomaly {
   const { name, knownAs = null, transactions, sentences, reasons = [], cycle = [] } = anomaly;
   const indexes = new Map(transactions.map((row, i) => [row, i]));
   const edges = selectDescribedEdges(cycle);
@@ -147,7 +160,6 @@ function toReportedAnomaly(
     name,
     knownAs,
     breaks: anomaly.refutes,
-    isAllowed: !violatesLevel(anomaly, level),
     transactions: transactions.map((row) => describeTransaction(history, row)),
     lines: transactions.map((row) => history.line[row] as number),
     sentences,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { propertyTestRuns } from '../testing/runs.ts';
 import { checkTransactions } from './check.ts';
-import { LEVELS } from './levels.ts';
+import { DEFAULT_LEVELS } from './levels.ts';
 import { checkAndVerifyCycles, generateRandomCase } from './testing/cross-check.ts';
 import { seededIntGenerator } from './testing/draw-history.ts';
 import {
@@ -72,7 +72,9 @@ test.each(STORED_OBJECT_TYPES)(
       const { levels, unknownReasons } = checkAndVerifyCycles(retried, objects, setting);
       const weakest = expected['read-uncommitted'] || (isUnwritten ? false : undefined);
       const isEarly = setting.lacksRealTime !== true && hasReadBeforeRetry(retried, objects);
-      const others = isEarly ? Object.fromEntries(LEVELS.map((level) => [level, false])) : expected;
+      const others = isEarly
+        ? Object.fromEntries(DEFAULT_LEVELS.map((level) => [level, false]))
+        : expected;
       expect([seed, levels]).toEqual([seed, { ...others, 'read-uncommitted': weakest }]);
       seen.add(levels.serializable).add(unknownReasons?.['read-uncommitted']);
     }

@@ -40,7 +40,7 @@ test.each(STORED_OBJECT_TYPES)(
         });
       });
       const history = parseHistoryText(`${rows.toReversed().join('\n')}\n`);
-      const verdict = checkTransactions(history);
+      const verdict = checkTransactions(history, { wanted: 'causal' });
       if ('message' in verdict) throw new Error(verdict.message);
       expect(verdict.levels, `seed ${seed}`).toEqual(levelsByBruteForce(small, objects));
       for (const { cycle = [] } of verdict.anomalies)

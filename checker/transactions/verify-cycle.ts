@@ -50,8 +50,12 @@ export class CycleVerifier {
     for (const steps of cycles) {
       const all = new Set<string>();
       for (const [i, step] of steps.entries()) {
-        const isLinked = steps.at(i - 1)?.to === step.from && step.from !== step.to;
-        const shown = isLinked && (yield* this.#historySupportsEdge(step));
+        const previous = steps.at(i - 1);
+        const isLinked = previous?.to === step.from && step.from !== step.to;
+        const shown =
+          isLinked &&
+          (yield* this.#historySupportsReadOrder(previous, step)) &&
+          (yield* this.#historySupportsEdge(step));
         if (shown === false) all.add(UNSUPPORTED_EDGE_MARKER);
         if (shown === 'if-ordered' && 'after' in step) {
           const { key, before, after, otherwise = [] } = step;
@@ -91,6 +95,30 @@ export class CycleVerifier {
       }
     }
     return ordered;
+  }
+
+  /** Verifies `followsRead`: a read shows the earlier edge's value, and a later one misses a write. */
+  *#historySupportsReadOrder(earlier: Step, step: Step): Task<boolean> {
+    if (step.type !== 'read-write' || step.followsRead !== true) return true;
+    if (earlier.type !== 'write-read') return false;
+    let first = Infinity;
+    for (const row of this.#findReadRows(step.from, earlier.key)) {
+      if (row < first && (yield* this.#readShowsValue(row, earlier.before))) first = row;
+    }
+    const { hasRegisters = false } = this.#history;
+    for (const row of this.#findReadRows(step.from, step.key)) {
+      const shows = yield* this.#readShowsValue(row, hasRegisters ? step.before : step.after);
+      if (row > first && shows === hasRegisters) return true;
+    }
+    return false;
+  }
+
+  /** Returns true if a read returned the value of a register, or a list that contains the value. */
+  *#readShowsValue(row: number, value: number | undefined): Task<boolean> {
+    const { detail, hasRegisters = false, version } = this.#history;
+    if (hasRegisters) return writtenOrLastReadValue(this.#history, row) === value;
+    const indexes = yield* this.#indexVersion(version[row] as number);
+    return (indexes.get(value as number) ?? Infinity) < (detail[row] as number);
   }
 
   *#historySupportsEdge(step: Step): Task<boolean | 'if-ordered'> {
@@ -142,7 +170,6 @@ export class CycleVerifier {
   }
 
   *#listReadsSupportEdge(step: DataDependencyEdge): Task<boolean | 'if-ordered'> {
-    const { detail, version } = this.#history;
     if (step.type === 'write-write') {
       // Lists only grow, so a read must contain the first append without the second before it.
       this.#versionsByKey ??= yield* this.#groupVersionsByKey();
@@ -158,8 +185,7 @@ export class CycleVerifier {
     const isSeen = step.type === 'write-read';
     const [reader, value] = isSeen ? [step.to, step.before] : [step.from, step.after];
     for (const row of this.#findReadRows(reader, step.key)) {
-      const at = (yield* this.#indexVersion(version[row] as number)).get(value) ?? Infinity;
-      if (at < (detail[row] as number) === isSeen) return true;
+      if ((yield* this.#readShowsValue(row, value)) === isSeen) return true;
     }
     return false;
   }

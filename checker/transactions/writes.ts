@@ -94,6 +94,19 @@ export class WriteIndex {
     return (this.#slots[this.#findHashSlot(key, value)] as number) - 1;
   }
 
+  /** Returns the row of a transaction's last write to a key, or -1. */
+  findLastWriteRow(transaction: number, key: number): number {
+    const first = this.begin[key] as number;
+    let [low, high] = [first, this.begin[key + 1] as number];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.owner[this.rows[middle] as number] as number) <= transaction) low = middle + 1;
+      else high = middle;
+    }
+    const row = low > first ? (this.rows[low - 1] as number) : -1;
+    return row >= 0 && this.owner[row] === transaction ? row : -1;
+  }
+
   /** Returns the slot of the value, or the free slot for it. The key must have a write. */
   #findHashSlot(key: number, value: number): number {
     const { appended, detail } = this.#history;

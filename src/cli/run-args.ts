@@ -5,6 +5,8 @@ import type { ExitCode } from '../lib/exit-codes.ts';
 
 export const JSON_HELP = 'print the result as JSON on standard output';
 export const VERBOSE_HELP = 'print stack traces of errors on standard error';
+export const FULL_RESULT_HELP =
+  'print all measurements and evidence, and the stack traces of errors';
 export const SEQUENTIAL_HELP = 'run the variants one after the other (default: with faults)';
 export const SIMULTANEOUS_HELP =
   'run two clusters of your own store at once; its nodes must not use fixed ports or paths';
@@ -38,6 +40,16 @@ export interface CommandContext extends Pick<SeriesCommandLine, 'argv' | 'perfor
 /** `makeProgram` applies this option after the command has finished. */
 export function createOpenOption(): Option {
   return new Option('--open', 'open the page of the result in the browser').conflicts('html');
+}
+
+/** A repeated `--allow` extends the comma-separated list. */
+export function createAllowOption(): Option {
+  return new Option(
+    '--allow <anomalies>',
+    'comma-separated transaction anomalies to tolerate, such as G2-item; they are still reported',
+  ).argParser((text, before: string | undefined) =>
+    before === undefined ? text : `${before},${text}`,
+  );
 }
 
 export function repeatableOption(flags: string, help: string, defaultHelp = 'none'): Option {

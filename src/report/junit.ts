@@ -24,7 +24,12 @@ import { listThresholdResults } from './thresholds.ts';
 import { serializeXmlDocument } from './xml.ts';
 import { type JudgeVerdict, findViolatingOperations } from '../results/verdict.ts';
 import { formatAnomaly, type RunIsolationResult } from '../results/run-isolation.ts';
-import { explainEdges, summarizeIsolation, formatTransactions } from './isolation/wording.ts';
+import {
+  describeAllowance,
+  explainEdges,
+  summarizeIsolation,
+  formatTransactions,
+} from './isolation/wording.ts';
 import { describeViolatingOperation, formatKeyLabel } from './text/run-details.ts';
 
 /** Valid keys are grouped into test cases of this size, or larger if there are very many. */
@@ -248,7 +253,7 @@ function buildIsolationTestCases(
   const found = anomalies.map((anomaly) => {
     const { name, isAllowed } = anomaly;
     const message = formatAnomaly(anomaly);
-    if (isAllowed) return passedCase(`${name}, which ${isolation} allows`);
+    if (isAllowed) return passedCase(`${name}, which ${describeAllowance(anomaly, result)}`);
     if (isKnown) return skippedCase(name, `known; ${message}`);
     const details = [...explainEdges(anomaly), ...formatTransactions(anomaly), ...summary];
     return failedCase(name, 'isolation', message, details);

@@ -20,6 +20,8 @@ export interface LinearizabilityCheckMode extends CheckModeOrigin {
 export interface IsolationCheckMode extends CheckModeOrigin {
   readonly type: 'isolation';
   readonly isolation: IsolationLevel;
+  /** The names of the tolerated anomalies. Absent without `--allow`. */
+  readonly allow?: readonly string[];
   readonly objects: 'lists' | 'registers' | 'balances';
   /** False if the history does not record when transactions started. */
   readonly hasRealTime: boolean;

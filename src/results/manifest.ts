@@ -47,6 +47,8 @@ export interface Manifest {
   readonly model: string;
   /** The isolation level for transactions. Absent if the run is checked for linearizability. */
   readonly isolation?: IsolationLevel;
+  /** The anomalies that `--allow` tolerated at that level. */
+  readonly allow?: readonly string[];
   /** The anomalies that the target documents. Absent in older runs. */
   readonly documented?: DocumentedAnomalies;
   /** Every option with its final value, defaults included. */

@@ -24,3 +24,12 @@ export function formatWorstAnomaly(result: IsolationResult | undefined): string 
   const [worst] = forbiddenAnomalies(result);
   return worst && formatAnomaly(worst);
 }
+
+/** Returns the words that follow the name of a level which is checked with `--allow`. */
+export function formatTolerance({
+  allow,
+}: {
+  readonly allow?: readonly string[] | undefined;
+}): string {
+  return allow === undefined ? '' : `, except for ${allow.join(', ')}`;
+}

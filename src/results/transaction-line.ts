@@ -23,7 +23,10 @@ export interface TransactionVerdictJson extends IsolationResult {
   };
   readonly failures: readonly { readonly key: null; readonly sentence: string }[];
   readonly stale: { readonly total: 0; readonly worst: null };
-  readonly unknown: readonly { readonly key: null; readonly reason: 'budget' | 'clocks' }[];
+  readonly unknown: readonly {
+    readonly key: null;
+    readonly reason: 'budget' | 'clocks' | 'tolerated';
+  }[];
   readonly readNs: number;
   readonly elapsedNs: number;
   /** The part of `elapsedNs` spent verifying the dependency cycles. */

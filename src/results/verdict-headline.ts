@@ -1,5 +1,5 @@
 import { MODELS } from '../../checker/linearizability.ts';
-import type { RunIsolationResult } from './run-isolation.ts';
+import { formatTolerance, type RunIsolationResult } from './run-isolation.ts';
 import type { JudgeVerdict } from './verdict.ts';
 
 /** Returns the one-line headline of a verdict, such as `NOT LINEARIZABLE`. */
@@ -19,10 +19,10 @@ export function verdictHeadline(verdict: {
 
 function isolationHeadline(
   { valid, completed }: Pick<JudgeVerdict, 'valid' | 'completed'>,
-  { isolation, by }: RunIsolationResult,
+  { isolation, allow, by }: RunIsolationResult,
 ): string {
   if (valid === false) return `ISOLATION BROKEN  ${isolation}`;
   if (valid === 'unknown') return `UNKNOWN  ${isolation}`;
   if (completed === 0) return 'NOTHING PROVED: no transaction committed';
-  return `ISOLATION KEPT  ${isolation}${by === 'balances' ? ', as far as balances show' : ''}`;
+  return `ISOLATION KEPT  ${isolation}${formatTolerance({ allow })}${by === 'balances' ? ', as far as balances show' : ''}`;
 }

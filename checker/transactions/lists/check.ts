@@ -13,6 +13,7 @@ import type { WriteOrderProblem, FinalWriteWithReaders } from '../search/problem
 import { buildRefutationProof } from '../search/proof.ts';
 import { HEAVY_STEP_COST, type Task } from '../task.ts';
 import { addTimeOrderEdges } from '../time.ts';
+import { findListSources } from '../visibility/sources.ts';
 import type { WriteIndex } from '../writes.ts';
 import { addListDependencies } from './dependencies.ts';
 import { inferAppendOrder, type AppendOrders } from './orders.ts';
@@ -35,9 +36,11 @@ export function* inferListDependencies(
   );
   const findStep: EdgeCauseResolver = (link) => resolveListEdge(context, orders, link);
   return {
+    edges,
     core,
     stepOf: findStep,
-    searched: core?.rows.length ?? 0,
+    findReadSources: () => findListSources(context, orders),
+    problem,
     needsSearch(level) {
       if (level === 'read-uncommitted') {
         return hasSeenCrashed && findings.verdict('read-committed') === false;
@@ -59,7 +62,8 @@ export function* inferListDependencies(
         const [proof = []] = ordered.cycles;
         const { steps } = yield* buildRefutationProof(proof, findStep, meter, core.rows);
         const cycle = yield* describeCycle(history, steps, meter);
-        findings.add({ ...cycle, name: 'no-append-order', knownAs: undefined, refutes: [level] });
+        const unnamed = { ...cycle, knownAs: undefined, missedWrite: undefined };
+        findings.add({ ...unnamed, name: 'no-append-order', refutes: [level] });
       }
     },
   };
@@ -110,7 +114,11 @@ function* decideReadUncommitted(original: CheckContext, writes: WriteIndex): Tas
     recorded === CRASHED ? ABORTED : recorded,
   );
   const history = { ...original.history, outcome };
-  const context = { ...original, history, findings: new IsolationFindings() };
+  const context = {
+    ...original,
+    history,
+    findings: new IsolationFindings(original.findings.levels),
+  };
   const orders = yield* inferAppendOrder(context, writes);
   const edges = new DependencyEdges(history.size);
   yield* addListDependencies(context, orders, edges);

@@ -7,7 +7,7 @@ import {
 } from '../describe.ts';
 import { type DependencyEdges, READ_WRITE, WRITE_READ, WRITE_WRITE } from '../edges.ts';
 import { WRITE_VERSION_MARKER, CRASHED, type TransactionHistory } from '../history.ts';
-import { CONSISTENT_READ_LEVELS } from '../levels.ts';
+import { CONSISTENT_READ_LEVELS, STABLE_READ_LEVELS } from '../levels.ts';
 import { forEachOperation } from '../operations.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from '../task.ts';
 import type { AppendOrders } from './orders.ts';
@@ -239,7 +239,7 @@ class ListDependencyBuilder {
 
   #reportMissedAppend(read: number, append: number): void {
     const history = this.#history;
-    this.#context.findings.countAnomaly('internal', CONSISTENT_READ_LEVELS, () => ({
+    this.#context.findings.countAnomaly('internal', ['monotonic-atomic-view'], () => ({
       transactions: [this.#orders.owner[read] as number],
       sentences: [
         `T1 appended ${this.#describeAppend(append)} and then read ${describeRead(history, read)}, ` +
@@ -249,7 +249,7 @@ class ListDependencyBuilder {
   }
 
   #reportChangedList(read: number): void {
-    this.#context.findings.countAnomaly('internal', CONSISTENT_READ_LEVELS, () => ({
+    this.#context.findings.countAnomaly('internal', STABLE_READ_LEVELS, () => ({
       transactions: [this.#orders.owner[read] as number],
       sentences: [`T1 read ${this.#describeKeyOf(read)} twice and got different lists`],
     }));

@@ -8,6 +8,7 @@ import { impliesLevel } from '../levels.ts';
 import { searchWriteOrder } from '../search/order-writes.ts';
 import { WorkMeter, type Task } from '../task.ts';
 import { addTimeOrderEdges } from '../time.ts';
+import { findRegisterSources } from '../visibility/sources.ts';
 import type { WriteIndex } from '../writes.ts';
 import { addRegisterDependencies } from './dependencies.ts';
 import { selectClearestProofs } from './examples.ts';
@@ -35,11 +36,13 @@ export function* inferRegisterDependencies(
   const findStep: EdgeCauseResolver = (link) =>
     resolveRegisterEdge(context, writes, initialValueOf, link);
   return {
+    edges,
     core: yield* extractCyclicSubgraph(history, edges, meter),
     stepOf: findStep,
-    searched: history.size,
+    findReadSources: () => findRegisterSources(context, writes, observed),
+    problem,
     // Up to read committed, any order in which each write precedes its readers is sufficient.
-    needsSearch: (level) => !impliesLevel('read-committed', level),
+    needsSearch: (level) => !impliesLevel('strong-session-read-committed', level),
     *search(level, limit) {
       const ordered = yield* searchWriteOrder(problem, level, limit, budget);
       if (ordered.type === 'unknown') findings.leaveUndecided(level, ordered.reason);

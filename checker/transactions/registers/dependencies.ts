@@ -8,7 +8,7 @@ import {
   type TransactionHistory,
   writtenOrLastReadValue,
 } from '../history.ts';
-import { type Level, CONSISTENT_READ_LEVELS } from '../levels.ts';
+import { type Level, CONSISTENT_READ_LEVELS, STABLE_READ_LEVELS } from '../levels.ts';
 import { forEachOperation } from '../operations.ts';
 import type { FinalWriteWithReaders } from '../search/problem.ts';
 import { HEAVY_STEP_COST, type Task } from '../task.ts';
@@ -236,7 +236,8 @@ class RegisterDependencyBuilder {
     if (seen === (own ?? read)) return;
     const { writer } = seen;
     if (own !== undefined || read !== undefined) {
-      this.#reportAnomaly('internal', CONSISTENT_READ_LEVELS, [reader], () =>
+      const levels = own === undefined ? STABLE_READ_LEVELS : ['monotonic-atomic-view' as const];
+      this.#reportAnomaly('internal', levels, [reader], () =>
         this.#describeInconsistentRead(register, seen),
       );
     }

@@ -24,6 +24,13 @@ export interface SearchStepBudget {
   readonly stepsMax: number;
 }
 
+/** The step limit of a short search: a base amount plus an amount per transaction. */
+const [SHORT_STEPS_MIN, SHORT_STEPS_PER_TRANSACTION] = [20_000_000, 2000];
+
+export function shortSearchStepsMax(problem: Pick<WriteOrderProblem, 'edges'> | undefined): number {
+  return SHORT_STEPS_MIN + SHORT_STEPS_PER_TRANSACTION * (problem?.edges.transactions ?? 0);
+}
+
 /** The number of steps that a search may take even after the budget has ended. */
 const STEPS_BEFORE_CANCEL_MIN = 100_000;
 /** The number of searches that can share the memory budget. */

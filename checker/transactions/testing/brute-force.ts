@@ -1,4 +1,5 @@
 import { type Level, LEVELS } from '../levels.ts';
+import { listWeakLevels, precedesInSameProcess } from './weak-levels.ts';
 import type {
   StoredObjectType,
   InitialStateAndTiming,
@@ -107,7 +108,7 @@ function levelsSatisfiedFrom(
     )
       found.add('read-uncommitted');
     if (isOfLists ? satisfiesReadCommitted(order) : readsCommittedValues(order))
-      found.add('read-committed');
+      for (const level of listWeakLevels(order, objects)) found.add(level);
     if (!isValidSerialOrder(order, objects)) continue;
     found.add('serializable').add('repeatable-read');
     if (isOrdered(precedesInSameProcess)) found.add('strong-session-serializable');
@@ -182,11 +183,6 @@ function readsCommittedValues(order: readonly SmallTransaction[]): boolean {
 
 function precedesInRealTime(a: SmallTransaction, b: SmallTransaction): boolean {
   return (a.outcome === 'ok' && a.complete < b.invoke) || precedesInSameProcess(a, b);
-}
-
-/** In a table, a transaction may start at the time at which the previous one of its process ends. */
-function precedesInSameProcess(a: SmallTransaction, b: SmallTransaction): boolean {
-  return a.process === b.process && a.outcome === 'ok' && a.complete <= b.invoke;
 }
 
 function* permutations<T>(all: readonly T[]): Generator<readonly T[]> {

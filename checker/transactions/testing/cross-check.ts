@@ -1,5 +1,5 @@
 import { checkTransactions, type TransactionVerdict } from '../check.ts';
-import { type Level, LEVELS } from '../levels.ts';
+import { type Level, LEVELS, OPTIONAL_LEVELS, reportedLevels } from '../levels.ts';
 import { verifyCycle } from '../verify-cycle.ts';
 import { levelsByBruteForce } from './brute-force.ts';
 import { simulateDatabase } from './database.ts';
@@ -8,6 +8,7 @@ import {
   generateDirtyReadHistory,
   generateSmallHistory,
   addRandomInitialState,
+  generateStaleReads,
   generateUnreadAppends,
 } from './draw-history.ts';
 import {
@@ -45,7 +46,7 @@ export function checkAgainstBruteForce(
 ): TransactionVerdict {
   const verdict = checkAndVerifyCycles(small, objects, setting, wanted);
   const expected = levelsByBruteForce(small, objects, setting);
-  const level = LEVELS.find((other) => verdict.levels[other] !== expected[other]);
+  const level = reportedLevels(wanted).find((other) => verdict.levels[other] !== expected[other]);
   if (level === undefined) return verdict;
   throw new Error(
     `${level} is ${verdict.levels[level]}, but brute force ` +
@@ -74,6 +75,24 @@ export function compareWithBruteForce(
       strongest.add(level);
   }
   return strongest;
+}
+
+/** Compares the optional levels with brute force. Returns the names of the anomalies found. */
+export function compareWeakLevelsWithBruteForce(
+  objects: StoredObjectType,
+  histories: number,
+): ReadonlySet<string> {
+  const names = new Set<string>();
+  for (let seed = 0; seed < histories; seed++) {
+    const { small, setting } =
+      seed % 4 === 0
+        ? generateRandomCase(seed / 4)
+        : { small: generateStaleReads(seed), setting: {} };
+    const wanted = OPTIONAL_LEVELS[seed % OPTIONAL_LEVELS.length];
+    for (const { name } of checkAgainstBruteForce(small, objects, setting, wanted).anomalies)
+      names.add(name);
+  }
+  return names;
 }
 
 /**

@@ -168,6 +168,36 @@ export function generateBlindWrites(seed: number): readonly SmallTransaction[] {
 }
 
 /**
+ * Generates four to six transactions in up to three sessions. A read mostly returns the newest value
+ * or the one before, so the histories are borderline for the levels up to causal consistency.
+ */
+export function generateStaleReads(seed: number): readonly SmallTransaction[] {
+  const below = seededIntGenerator(seed);
+  const lists = ['x', 'y', 'z'].slice(below(2)).map((key) => ({ key, values: [] as number[] }));
+  const count = 4 + below(2) + Number(below(8) === 0);
+  const transactions = Array.from({ length: count }, (_, i) => {
+    const written = new Set<string>();
+    const steps = Array.from({ length: 1 + below(3) }, (): SmallMicroOp => {
+      const { key, values } = lists[below(lists.length)] as (typeof lists)[number];
+      if (written.has(key)) return ['r', key, [...values]];
+      if (below(count) < i)
+        return ['r', key, values.slice(0, Math.max(0, values.length - ((below(5) >> 1) % 2)))];
+      written.add(key);
+      return ['append', key, values.push(values.length + 1)];
+    });
+    return { process: below(3), steps, outcome: below(15) === 0 ? 'info' : 'ok' } as const;
+  });
+  // The sessions sometimes contradict the order of the writes.
+  const times = transactions.map((_, i) => 2 * i);
+  swapRandomPairs(times, below, Number(below(3) === 0));
+  return transactions.map((one, i) => ({
+    ...one,
+    invoke: times[i] ?? 0,
+    complete: (times[i] ?? 0) + 1,
+  }));
+}
+
+/**
  * Generates a strictly serializable register history without aborts, as in etcd: each transaction
  * takes effect atomically between its invocation and its completion. Some transactions crash.
  */

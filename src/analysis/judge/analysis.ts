@@ -19,6 +19,8 @@ export interface HistoryFilesAndOptions extends AnalysisLimits {
   readonly model?: string | undefined;
   /** The name of an isolation level, in any accepted spelling. */
   readonly isolation?: string | undefined;
+  /** The comma-separated names of the anomalies to tolerate. */
+  readonly allow?: string | undefined;
   /** Set if the history belongs to a Gong run. `model` overrides the run's model. */
   readonly run?: RunCheckSettings | undefined;
   readonly reading?: HistoryReadSettings | undefined;
@@ -60,7 +62,7 @@ export interface IsolationAnalysisResult extends CommonAnalysisFields {
   readonly interpretation?: IsolationCheckMode;
   readonly result: IsolationResult;
   /** Why the requested isolation level could not be decided. */
-  readonly undecided?: 'budget' | 'clocks';
+  readonly undecided?: 'budget' | 'clocks' | 'tolerated';
   readonly torn: boolean;
   readonly readNs: number;
   readonly elapsedNs: number;

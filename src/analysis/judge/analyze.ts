@@ -128,7 +128,7 @@ async function loadHistory(
   await logs.open();
   if (model !== undefined)
     return loadOperationsForModel(logs, request, makeReadOptions(request, model), { model });
-  const isRequired = choice.isolation !== undefined || choice.objects !== undefined;
+  const isRequired = (choice.isolation ?? choice.allow ?? choice.objects) !== undefined;
   if (!isRequired && !logs.mayHaveTransactions) {
     const reading = makeReadOptions(request);
     const { shape } = await logs.read(reading);

@@ -1,10 +1,11 @@
 import type { IsolationLevel } from '../../../checker/index.ts';
-import { ISOLATION_LEVELS, parseLevel, normalizeName } from '../../../checker/startup.ts';
+import { ALL_ISOLATION_LEVELS, parseLevel, normalizeName } from '../../../checker/startup.ts';
 import { isModulePath } from '../../lib/module-path.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import type { HistoryCheckMode } from '../../results/interpretation.ts';
 import type { RunIsolationResult } from '../../results/run-isolation.ts';
+import { parseAllowFlag } from './allow-flag.ts';
 
 export const STRICT_SERIALIZABLE: IsolationLevel = 'strict-serializable';
 
@@ -13,6 +14,8 @@ export interface RunCheckSettings {
   readonly model: string;
   /** The isolation level that the run was checked against. */
   readonly isolation?: string | undefined;
+  /** The anomalies that the run tolerated at that level. */
+  readonly allow?: readonly string[] | undefined;
   /** How the workload's isolation is checked. Absent if it has no transactions. */
   readonly isolationBy?: RunIsolationResult['by'] | undefined;
 }
@@ -22,6 +25,8 @@ export interface ModelOrIsolationChoice<Model = string> {
   /** The name of a built-in model, or the path of a custom one. */
   readonly model?: Model;
   readonly isolation?: IsolationLevel;
+  /** The names of the anomalies to tolerate. */
+  readonly allow?: readonly string[];
   /** Set if the user named an Elle workload. */
   readonly objects?: 'lists' | 'registers';
 }
@@ -36,18 +41,22 @@ const TRANSACTION_WORKLOADS: ReadonlyMap<string, 'lists' | 'registers'> = new Ma
   ),
 ]);
 
-/** Parses `--model` and `--isolation`. Throws GONG-E390 (unknown level) or GONG-E392 (conflict). */
+/** Parses `--model`, `--isolation` and `--allow`. Throws GONG-E390 (unknown name) or GONG-E392. */
 export function parseCheckSelection(flags: {
   readonly model?: string | undefined;
   readonly isolation?: string | undefined;
+  readonly allow?: string | undefined;
 }): ModelOrIsolationChoice {
   const { model } = flags;
-  const level =
-    flags.isolation === undefined ? {} : { isolation: parseIsolationLevel(flags.isolation) };
+  const level = {
+    ...(flags.isolation !== undefined && { isolation: parseIsolationLevel(flags.isolation) }),
+    ...(flags.allow !== undefined && { allow: parseAllowFlag(flags.allow) }),
+  };
   if (model === undefined) return level;
   const objects = isModulePath(model) ? undefined : TRANSACTION_WORKLOADS.get(normalizeName(model));
   if (objects !== undefined) return { ...level, objects };
-  if (flags.isolation !== undefined) throw isolationNotApplicableError(model);
+  if (flags.isolation !== undefined) throw notApplicableError('--isolation', model);
+  if (flags.allow !== undefined) throw notApplicableError('--allow', model);
   return { model };
 }
 
@@ -55,8 +64,8 @@ export function parseCheckSelection(flags: {
  * Determines how a run's history is checked. `gong run` calls this before the history exists;
  * `gong check` and `gong stale` call it for a run directory.
  *
- * @throws UserError GONG-E392 if an isolation level is requested for a workload without
- *   transactions
+ * @throws UserError GONG-E392 if `--isolation` or `--allow` is given for a workload that is not
+ *   checked for isolation
  */
 export function chooseRunModelOrIsolation(
   run: RunCheckSettings,
@@ -65,20 +74,32 @@ export function chooseRunModelOrIsolation(
   const { model, isolationBy } = run;
   const recorded = run.isolation === undefined ? undefined : parseIsolationLevel(run.isolation);
   const isolation = choice.isolation ?? recorded ?? (choice.objects && STRICT_SERIALIZABLE);
+  const allow = choice.allow ?? (isolation === recorded ? run.allow : undefined);
   const byModel = {
     type: 'linearizability',
     model,
     decidedBy: 'run',
     isIndependent: false,
   } as const;
-  if (isolation === undefined) return byModel;
-  if (isolationBy === undefined) throw isolationNotApplicableError(model);
+  if (isolation !== undefined && isolationBy === undefined)
+    throw notApplicableError('--isolation', model);
   // A bank is strictly serializable if and only if it is linearizable, which its model checks
   // fully.
-  if (isolationBy === 'balances' && isolation === STRICT_SERIALIZABLE) return byModel;
+  const isStrictBank = isolationBy === 'balances' && isolation === STRICT_SERIALIZABLE;
+  if (isolation === undefined || isStrictBank) {
+    if (allow !== undefined) throw notApplicableError('--allow', model);
+    return byModel;
+  }
   const objects =
     isolationBy === 'balances' ? 'balances' : model === 'list-append' ? 'lists' : 'registers';
-  return { type: 'isolation', isolation, objects, decidedBy: 'run', hasRealTime: true };
+  return {
+    type: 'isolation',
+    isolation,
+    ...(allow && { allow }),
+    objects,
+    decidedBy: 'run',
+    hasRealTime: true,
+  };
 }
 
 function parseIsolationLevel(name: string): IsolationLevel {
@@ -87,18 +108,18 @@ function parseIsolationLevel(name: string): IsolationLevel {
   throw usageError({
     code: 'GONG-E390',
     what: `unknown isolation level "${name}"`,
-    why: `known levels: ${ISOLATION_LEVELS.join(', ')}`,
+    why: `known levels: ${ALL_ISOLATION_LEVELS.join(', ')}`,
     fix: 'pass one of the known levels with --isolation',
   });
 }
 
-function isolationNotApplicableError(model: string): UserError {
+function notApplicableError(flag: string, model: string): UserError {
   return usageError({
     code: 'GONG-E392',
-    what: `--isolation does not apply to a history of the model ${model}`,
+    what: `${flag} does not apply to a history of the model ${model}`,
     why:
       'this model is checked for linearizability; isolation levels apply to transactions on ' +
       'lists or registers',
-    fix: 'omit --isolation',
+    fix: `omit ${flag}`,
   });
 }

@@ -17,10 +17,13 @@ export function makeAbortedReadAnalysis(
   const counts = { completed: 0, crashed: 0, failed: 0 };
   const common = { remarks: [], stopped };
   const times = { torn: false, readNs: Math.round(readNs), elapsedNs: 0, verifyNs: 0 };
-  if (choice.isolation !== undefined || choice.objects !== undefined) {
+  if ((choice.isolation ?? choice.allow ?? choice.objects) !== undefined) {
     const found = resultFromAnomalies(
       { ...counts, anomalies: [] },
-      choice.isolation ?? STRICT_SERIALIZABLE,
+      {
+        isolation: choice.isolation ?? STRICT_SERIALIZABLE,
+        ...(choice.allow && { allow: choice.allow }),
+      },
     );
     const result = { ...found, caveat: 'the history was not read completely' };
     return { type: 'isolation', ...common, ...times, result, undecided: 'budget' };

@@ -33,6 +33,7 @@ export interface CheckFlags extends HistoryReadFlags, PrintFlags {
   readonly merge?: boolean;
   readonly clockError?: string;
   readonly isolation?: string;
+  readonly allow?: string;
 }
 
 /** Checks every file, even after an error, and returns the most severe exit code. */
@@ -53,6 +54,7 @@ export async function runCheckCommand(
   const options = {
     model,
     isolation,
+    allow: flags.allow,
     budgetNs: budget.timeNs,
     memoryBytesMax: budget.memoryBytes,
     engine: await parseEngineFlag(flags.engine),

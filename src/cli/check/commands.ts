@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import type { CheckFlags } from './check.ts';
 import type { ConvertFlags } from '../convert/convert.ts';
-import type { CommandContext, JsonFlag } from '../run-args.ts';
+import { type CommandContext, createAllowOption, type JsonFlag } from '../run-args.ts';
 
 /** The lists of valid names that the help of the history commands shows. */
 export interface ValidNamesForHelp {
@@ -83,6 +83,7 @@ function addCheckCommand({ program, setExit }: CommandContext, names?: ValidName
       'isolation level that list or register transactions must satisfy, such as ' +
         'snapshot-isolation (default: strict-serializable)',
     )
+    .addOption(createAllowOption())
     .option('--merge', 'merge all files into one history, ordered by timestamp')
     .option(
       '--clock-error <time>',

@@ -20,7 +20,7 @@ export async function locateHistory(
   if (manifestPath === undefined) return { path };
   const { parseManifest } = await import('../../results/manifest.ts');
   const manifest = parseManifest(manifestPath, await readText(manifestPath));
-  const { model, isolation } = manifest;
+  const { model, isolation, allow } = manifest;
   const mayNeedWorkload = (isolation ?? flags.isolation ?? flags.model) !== undefined;
   const workload = mayNeedWorkload
     ? (await import('../../../workloads/index.ts')).namedWorkloads.get(manifest.workload)
@@ -29,6 +29,6 @@ export async function locateHistory(
     path,
     manifestPath,
     manifest,
-    run: { model, isolation, isolationBy: workload?.isolationBy },
+    run: { model, isolation, allow, isolationBy: workload?.isolationBy },
   };
 }

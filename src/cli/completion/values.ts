@@ -1,4 +1,5 @@
-import { ENGINES, FORMATS, ISOLATION_LEVELS, MODELS, WRITERS } from '../../../checker/index.ts';
+import { ENGINES, FORMATS, ALL_ISOLATION_LEVELS, MODELS, WRITERS } from '../../../checker/index.ts';
+import { TOLERABLE_ANOMALIES } from '../../analysis/judge/allow-flag.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import { namedWorkloads } from '../../../workloads/index.ts';
 import { KEY_DISTRIBUTIONS } from '../../experiments/bench/load/keys.ts';
@@ -48,7 +49,10 @@ export function listCompletions(): ReadonlyMap<string, readonly string[]> {
       ...['run', 'compare', 'sweep', 'bench'].map((verb) => [`${verb} --read-mode`, readModes]),
     ]),
     'run --defect': [...DEFECTS.keys(), ...CLIENT_BUGS.keys(), ...PLANTED_STORES.keys()],
-    'run --isolation': ISOLATION_LEVELS,
+    'run --isolation': ALL_ISOLATION_LEVELS,
+    'run --allow': TOLERABLE_ANOMALIES,
+    'check --isolation': ALL_ISOLATION_LEVELS,
+    'check --allow': TOLERABLE_ANOMALIES,
     'compare --metric': ['p50', 'p99', 'cpu', 'rate', 'unavailable', 'leaderless', 'elections'],
     'bench --target': TARGETS.keys(),
     'bench --defect': [...DEFECTS.keys(), ...CLIENT_BUGS.keys()],

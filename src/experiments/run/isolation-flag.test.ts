@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { listAppend } from '../../../workloads/isolation.ts';
 import { makeRaftTarget } from '../../targets/raft/index.ts';
-import { selectIsolationLevel, applyIsolationFlag } from './isolation-flag.ts';
+import { selectIsolationCheck, applyIsolationFlag } from './isolation-flag.ts';
 import { readRunConfig, type RunFlags } from './options.ts';
 import { DEFAULT_RUN_FLAGS } from './defaults.ts';
 import { describeDocumentedAnomalies } from './system.ts';
@@ -44,7 +44,9 @@ test("--isolation changes the target's setting, and the run is checked at the le
   );
   const promise = { consistency: 'linearizable', isolation: 'snapshot-isolation' } as const;
   const run = { target: WITH_LEVELS, promise, workload: listAppend };
-  expect(selectIsolationLevel(run, 'repeatable-read')).toBe('snapshot-isolation');
+  expect(selectIsolationCheck(run, { isolation: 'repeatable-read' }).isolation).toBe(
+    'snapshot-isolation',
+  );
 });
 
 test('the txn workload notes when the target promises less than strict serializability', async () => {
@@ -65,7 +67,7 @@ test('list-append is rejected for a target that supports txn but does not declar
 test('--isolation above the guarantee of the target is rejected with the levels that it guarantees', () => {
   const promise = { consistency: 'linearizable', isolation: 'snapshot-isolation' } as const;
   const run = { target: makeRaftTarget(), promise, workload: listAppend };
-  expect(() => selectIsolationLevel(run, 'serializable')).toThrow(
+  expect(() => selectIsolationCheck(run, { isolation: 'serializable' })).toThrow(
     'raft does not guarantee --isolation serializable',
   );
 });

@@ -1,12 +1,13 @@
 import {
   includesIsolation,
-  ISOLATION_LEVELS,
+  ALL_ISOLATION_LEVELS,
   type IsolationLevel,
 } from '../../../checker/index.ts';
 import { parseLevel, normalizeName } from '../../../checker/startup.ts';
 import type { ConsistencyPromise, Target } from '../../contracts/target.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import { workloads } from '../../../workloads/index.ts';
+import { parseAllowFlag } from '../../analysis/judge/allow-flag.ts';
 import {
   chooseRunModelOrIsolation,
   STRICT_SERIALIZABLE,
@@ -40,6 +41,26 @@ export function applyIsolationFlag(
   });
 }
 
+interface CheckedRun {
+  readonly target: Target;
+  readonly promise: ConsistencyPromise;
+  readonly workload: Workload;
+}
+
+/** Applies `--isolation` and `--allow`. @throws UserError (`usage`) if they do not apply to the run */
+export function selectIsolationCheck(
+  run: CheckedRun,
+  flags: { readonly isolation?: string; readonly allow?: string },
+): {
+  readonly isolation: IsolationLevel | undefined;
+  readonly allow: readonly string[] | undefined;
+} {
+  const isolation = selectIsolationLevel(run, flags.isolation);
+  if (flags.allow === undefined) return { isolation, allow: undefined };
+  if (isolation === undefined) throw notTransactionalError('--allow', run.workload.name);
+  return { isolation, allow: parseAllowFlag(flags.allow) };
+}
+
 /**
  * Returns the isolation level to check, or undefined if the run is checked for linearizability.
  *
@@ -47,30 +68,26 @@ export function applyIsolationFlag(
  * @throws UserError (`usage`): GONG-E500 for a level that the target does not promise, GONG-E502 if
  *   the flag would have no effect, GONG-E507 if a target file promises an unknown level
  */
-export function selectIsolationLevel(
-  run: {
-    readonly target: Target;
-    readonly promise: ConsistencyPromise;
-    readonly workload: Workload;
-  },
+function selectIsolationLevel(
+  run: CheckedRun,
   requested: string | undefined,
 ): IsolationLevel | undefined {
   const { target, promise, workload } = run;
   const promised = promise.isolation ?? STRICT_SERIALIZABLE;
-  if (!ISOLATION_LEVELS.includes(promised)) {
+  if (!ALL_ISOLATION_LEVELS.includes(promised)) {
     throw usageError({
       code: 'GONG-E507',
       what: `${target.name} declares the unknown isolation level ${JSON.stringify(promised)}`,
-      why: `known levels: ${ISOLATION_LEVELS.join(', ')}`,
+      why: `known levels: ${ALL_ISOLATION_LEVELS.join(', ')}`,
       fix: 'return one of these levels from promises() in the target file',
     });
   }
   const lowered = target.isolation === undefined ? requested : undefined;
   if (workload.isolationBy === undefined) {
-    if (lowered !== undefined) throw notTransactionalError(workload.name);
+    if (lowered !== undefined) throw notTransactionalError('--isolation', workload.name);
     return undefined;
   }
-  const levels = ISOLATION_LEVELS.filter((candidate) => includesIsolation(promised, candidate));
+  const levels = ALL_ISOLATION_LEVELS.filter((candidate) => includesIsolation(promised, candidate));
   const level = levels.find((candidate) => candidate === canonicalLevelName(lowered ?? promised));
   if (level === undefined)
     throw unsupportedLevelError(target.name, 'guarantee', requested ?? '', levels);
@@ -101,13 +118,13 @@ export function weakenGuaranteeForWorkload(
   };
 }
 
-function notTransactionalError(workload: string): Error {
+function notTransactionalError(flag: string, workload: string): Error {
   const compatible = [...workloads.values()].filter(({ isolationBy }) => isolationBy !== undefined);
   return usageError({
     code: 'GONG-E502',
-    what: `--isolation cannot be used with the workload ${workload}`,
+    what: `${flag} cannot be used with the workload ${workload}`,
     why: 'this workload is checked for linearizability, not for an isolation level',
-    fix: `remove --isolation, or use one of the workloads ${compatible.map(({ name }) => name).join(', ')}`,
+    fix: `remove ${flag}, or use one of the workloads ${compatible.map(({ name }) => name).join(', ')}`,
   });
 }
 

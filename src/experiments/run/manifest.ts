@@ -52,6 +52,7 @@ export async function buildManifest(config: RunConfig, run: ManifestInputs): Pro
     workload: config.workload.name,
     model: config.model,
     ...(config.isolation === undefined ? undefined : { isolation: config.isolation }),
+    ...(config.allow && { allow: config.allow }),
     documented: documentedAnomalies(config.promise, config.workload),
     config: { ...collectEffectiveSettings(flags, config), ...run.settings },
     plan,

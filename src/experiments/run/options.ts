@@ -194,10 +194,15 @@ export function tuneForMeasurement(config: RunConfig): RunConfig {
 }
 
 /** Returns undefined if the target's default workload applies. */
-function findRequestedWorkload({ workload, isolation, bin }: RunFlags): Workload | undefined {
+function findRequestedWorkload({
+  workload,
+  isolation,
+  allow,
+  bin,
+}: RunFlags): Workload | undefined {
   const [plain, transactional] =
     bin === undefined ? [undefined, 'list-append'] : ['lin-kv', 'txn-list-append'];
-  const spelled = workload ?? (isolation === undefined ? plain : transactional);
+  const spelled = workload ?? ((isolation ?? allow) === undefined ? plain : transactional);
   if (spelled === undefined) return undefined;
   const names = [...namedWorkloads.keys()];
   const name = names.find((known) => normalizeName(known) === normalizeName(spelled)) ?? spelled;

@@ -31,6 +31,7 @@ export const REPLAY_VALUE_OPTIONS = [
   'readMode',
   'readFrom',
   'isolation',
+  'allow',
   'hookTimeout',
   'progressTimeout',
   'expect',

@@ -289,10 +289,10 @@ function startBackgroundChecker(
   { config, paths, clock }: RunContext,
   note: (text: string) => void,
 ): LiveHistoryChecker {
-  const { model, isolation, workload, stopOnViolation: isWatching, budget } = config;
+  const { model, isolation, allow, workload, stopOnViolation: isWatching, budget } = config;
   return startRunJudge(
     paths.history,
-    { model, isolation, isolationBy: workload.isolationBy },
+    { model, isolation, allow, isolationBy: workload.isolationBy },
     { isWatching, note, memoryBytesMax: budget.memoryBytes, now: () => clock.now() },
   );
 }

@@ -40,7 +40,7 @@ import {
 } from './maelstrom-flags.ts';
 import { documentedAnomalies, requireKnownFaults } from './documented-anomalies.ts';
 import {
-  selectIsolationLevel,
+  selectIsolationCheck,
   weakenGuaranteeForWorkload,
   applyIsolationFlag,
 } from './isolation-flag.ts';
@@ -55,6 +55,7 @@ export interface SystemUnderTestFlags extends ComposeFlags, MaelstromFlags {
   readonly defect?: string;
   readonly readMode?: string;
   readonly isolation?: string;
+  readonly allow?: string;
   readonly set: readonly string[];
   readonly basePort?: string;
   readonly hookTimeout: string;
@@ -86,6 +87,8 @@ export interface SystemUnderTest extends WorkloadChoice, FoundTarget {
   readonly promise: ConsistencyPromise;
   /** The isolation level to check; undefined if the run is checked for linearizability. */
   readonly isolation: IsolationLevel | undefined;
+  /** The anomalies that are tolerated at that level. */
+  readonly allow: readonly string[] | undefined;
   /** The prefix added to every key that is sent to the store. */
   readonly keyPrefix: string | undefined;
   readonly hookTimeoutNs: number;
@@ -171,7 +174,7 @@ export async function loadSystemUnderTest(
     explicitSettings,
     serverSettings,
     promise: weakenGuaranteeForWorkload(promise, compatible.workload),
-    isolation: selectIsolationLevel({ target, promise, ...compatible }, flags.isolation),
+    ...selectIsolationCheck({ target, promise, ...compatible }, flags),
     keyPrefix,
     hookTimeoutNs,
     uncaughtError,

@@ -1,3 +1,4 @@
+import { formatTolerance } from '../../results/run-isolation.ts';
 import type { RunProgress } from '../../harness/progress.ts';
 import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
 import { formatRunCommand, formatVictims, withoutDefectFlag } from '../../report/index.ts';
@@ -28,7 +29,9 @@ export function describePlan(config: RunConfig, isDryRun: boolean): string {
     `  cluster   ${describeCluster(config)}`,
     ...describeUpgradePath(config),
     `  workload  ${config.workload.name}, ${pace}, ${describeReadMode(config)}, ${formatDuration(config.durationNs)}`,
-    ...(config.isolation === undefined ? [] : [`  isolation checked at ${config.isolation}`]),
+    ...(config.isolation === undefined
+      ? []
+      : [`  isolation checked at ${config.isolation}${formatTolerance(config)}`]),
     ...listRunWarnings(config).map((warning) => `  note      ${warning}`),
     ...(promise === undefined ? [] : [`  guarantee ${promise}`]),
     ...(isDryRun || plan.length === 0 ? describeFaults(plan) : []),

@@ -1,4 +1,5 @@
 import type { IsolationResult, ReportedAnomaly } from '../../../checker/index.ts';
+import { formatTolerance } from '../../results/run-isolation.ts';
 import { codeBlock, escapeMarkdown, sanitizeLine, truncate } from '../markdown.ts';
 import { drawCycleAsSvg, drawCycleAsText } from './picture.ts';
 import {
@@ -17,7 +18,9 @@ const DIAGRAM_WIDTH_COLUMNS = 100;
 /** Formats the result as a self-contained `explain.md`, with diagrams as text. */
 export function isolationMarkdown(result: IsolationResult): string {
   const blocks = [
-    [`# ${isolationHeadline(result)}: ${result.isolation}`],
+    [
+      `# ${isolationHeadline(result)}: ${result.isolation}${result.valid === true ? formatTolerance(result) : ''}`,
+    ],
     markdownList([formatTransactionCounts(result), ...summarizeIsolation(result)]),
     result.anomalies.some(({ edges }) => edges.length > 0) ? [CYCLE_LEGEND_TEXT] : [],
     ...result.anomalies.flatMap((anomaly) => [

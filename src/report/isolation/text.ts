@@ -1,6 +1,7 @@
 import type { IsolationResult } from '../../../checker/index.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
+import { formatTolerance } from '../../results/run-isolation.ts';
 import { drawCycleAsText } from './picture.ts';
 import {
   formatTransactionCounts,
@@ -22,7 +23,7 @@ export function formatIsolationResult(
   const { elapsedNs, notes = [] } = options;
   const time = elapsedNs === undefined ? '' : ` · decided in ${formatDuration(elapsedNs)}`;
   const lines = [
-    `${isolationHeadline(result)}  ${result.isolation}`,
+    `${isolationHeadline(result)}  ${result.isolation}${result.valid === true ? formatTolerance(result) : ''}`,
     ...indent([
       formatTransactionCounts(result) + time,
       ...summarizeIsolation(result),

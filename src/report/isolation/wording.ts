@@ -1,6 +1,6 @@
 import { plural } from '../../lib/text.ts';
 import type { IsolationResult, ReportedAnomaly, ReportedEdge } from '../../../checker/index.ts';
-import { ISOLATION_LEVELS } from '../../../checker/startup.ts';
+import { ALL_ISOLATION_LEVELS } from '../../../checker/startup.ts';
 import type { UnknownReason } from '../../../checker/transactions/index.ts';
 
 /** Longer lists of explanations or transactions lose their middle. */
@@ -18,11 +18,17 @@ export function formatTransactionCounts({ completed, crashed, failed }: Isolatio
 
 /** Returns one line each for the strongest levels, the undecided levels and the anomaly names. */
 export function summarizeIsolation(result: IsolationResult): readonly string[] {
-  const { anomalies, caveat, isolation } = result;
+  const { anomalies, caveat, isolation, unproven } = result;
   const lines = caveat === undefined ? describeSatisfiedLevels(result) : [caveat];
-  for (const [isAllowed, some] of Map.groupBy(anomalies, (each) => each.isAllowed)) {
-    const verb = isAllowed ? 'allows' : 'forbids';
-    lines.push(`anomalies that ${isolation} ${verb}: ${some.map(formatAnomalyName).join(', ')}`);
+  const verbOf = (anomaly: ReportedAnomaly): string =>
+    anomaly.isAllowed ? describeAllowance(anomaly, result) : `${isolation} forbids`;
+  for (const [verb, some] of Map.groupBy(anomalies, verbOf))
+    lines.push(`anomalies that ${verb}: ${some.map(formatAnomalyName).join(', ')}`);
+  if (unproven !== undefined) {
+    lines.push(
+      `not proved absent: ${unproven.join(', ')}. A tolerated anomaly may hide these; tolerate ` +
+        'them too, or select a weaker level',
+    );
   }
   return lines;
 }
@@ -39,7 +45,7 @@ const UNKNOWN_REASON_TEXTS: Readonly<Record<UnknownReason, string>> = {
 function describeSatisfiedLevels(result: IsolationResult): string[] {
   const { completed, levels, strongest, unknownReasons } = result;
   if (completed === 0) return [];
-  const open = ISOLATION_LEVELS.filter((level) => levels[level] === 'unknown');
+  const open = ALL_ISOLATION_LEVELS.filter((level) => levels[level] === 'unknown');
   // Stored verdicts of earlier versions have no reasons.
   const byReason = Map.groupBy(open, (level) => unknownReasons?.[level] ?? 'steps');
   const undecided = [...byReason].map(
@@ -57,8 +63,13 @@ function formatAnomalyName({ name, knownAs }: ReportedAnomaly): string {
 export function formatAnomalyTitle(anomaly: ReportedAnomaly, result: IsolationResult): string {
   const { breaks, count, isAllowed } = anomaly;
   const times = count === null || count === 1 ? '' : `, found ${count} times`;
-  const allowed = isAllowed ? `; ${result.isolation} allows it` : '';
+  const allowed = isAllowed ? `; ${describeAllowance(anomaly, result)} it` : '';
   return `${formatAnomalyName(anomaly)} violates ${breaks.join(' and ')}${times}${allowed}`;
+}
+
+/** Names the reason why an anomaly is no violation, such as "serializable allows". */
+export function describeAllowance(anomaly: ReportedAnomaly, result: IsolationResult): string {
+  return anomaly.isTolerated === true ? '--allow tolerates' : `${result.isolation} allows`;
 }
 
 /** Returns the transactions of an anomaly, labelled T1, T2 and so on. */

@@ -14,7 +14,7 @@ import {
   findProgramIn,
   unpackedPackagesDirectory,
 } from './find.ts';
-import { askVersion, isReleaseOf } from './program-version.ts';
+import { probeVersion, isReleaseOf } from './program-version.ts';
 import { chooseSource, describeSource, formatRemedies, noSourceError } from './sources.ts';
 
 export interface FetchOptions {
@@ -91,7 +91,7 @@ function requireVersion(download: Download, root: string): void {
   const { program, source } = download;
   if (program.leastVersion === undefined) return;
   const { file, env } = defined(findProgramIn(root, program, source), 'the program is missing');
-  const { version, output } = askVersion(file, env);
+  const { version, output } = probeVersion(file, env);
   if (version === undefined) {
     throw fetchError(download, {
       why: `${program.command} does not start on this machine: ${output.trim().split('\n')[0]}`,

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { UserError } from '../../lib/user-error.ts';
 import { type PackageSource, type ServerPackageSpec, findInCatalog } from './catalog.ts';
 import { findInPath, isExecutable } from './command.ts';
-import { askVersion, isOlder } from './program-version.ts';
+import { probeVersion, isOlder } from './program-version.ts';
 
 export interface FoundProgram {
   readonly file: string;
@@ -70,7 +70,7 @@ export function findOutdatedProgram(program: ServerPackageSpec): OutdatedProgram
   const { leastVersion } = program;
   const file = findCandidateInPath(program);
   if (file === undefined || leastVersion === undefined) return undefined;
-  const { version } = askVersion(file);
+  const { version } = probeVersion(file);
   if (version === undefined || !isOlder(version, leastVersion)) return undefined;
   return { file, version, leastVersion };
 }

@@ -4,24 +4,24 @@ import path from 'node:path';
 
 const VERSION_TIMEOUT_MS = 30_000;
 
-export interface VersionAnswer {
+export interface VersionProbeResult {
   /** A version such as `7.0.15`. Undefined if the program failed or printed none. */
   readonly version: string | undefined;
   readonly output: string;
 }
 
-/** A run looks its program up for each launch of a node, so each file is asked only once. */
-const answerByFile = new Map<string, VersionAnswer>();
+/** A run looks its program up for each launch of a node, so each file is probed only once. */
+const resultByFile = new Map<string, VersionProbeResult>();
 
 /** Runs an executable with its version flag. */
-export function askVersion(
+export function probeVersion(
   file: string,
   env: Readonly<Record<string, string>> = {},
-): VersionAnswer {
+): VersionProbeResult {
   const key = `${file} ${statSync(file).mtimeMs}`;
-  const known = answerByFile.get(key);
+  const known = resultByFile.get(key);
   if (known !== undefined) return known;
-  // Java 8 knows only this form, and answers on stderr.
+  // Java 8 accepts only this form, and prints to stderr.
   const flag = path.basename(file) === 'java' ? '-version' : '--version';
   const { status, stdout, stderr, error } = spawnSync(file, [flag], {
     env: { ...process.env, ...env },
@@ -30,9 +30,9 @@ export function askVersion(
     killSignal: 'SIGKILL',
   });
   const output = error?.message ?? `${stdout}\n${stderr}`;
-  const answer = { version: status === 0 ? parseVersion(output) : undefined, output };
-  answerByFile.set(key, answer);
-  return answer;
+  const result = { version: status === 0 ? parseVersion(output) : undefined, output };
+  resultByFile.set(key, result);
+  return result;
 }
 
 /** Java quotes its version, and may print other numbers before it. */

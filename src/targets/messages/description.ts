@@ -3,7 +3,7 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { z } from 'zod';
-import { ISOLATION_LEVELS } from '../../../checker/index.ts';
+import { ALL_ISOLATION_LEVELS } from '../../../checker/index.ts';
 import { ANOMALY_KINDS } from '../../contracts/anomaly.ts';
 import type { ConsistencyPromise, LaunchSpec } from '../../contracts/target.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
@@ -50,7 +50,7 @@ const DESCRIPTION_SCHEMA = z.strictObject({
   consistency: z.enum(['linearizable', 'weaker']).default('linearizable'),
   note: z.string().default('the driver declares weaker reads'),
   allows: z.array(z.enum(ANOMALY_KINDS)).optional(),
-  isolation: z.enum(ISOLATION_LEVELS).optional(),
+  isolation: z.enum(ALL_ISOLATION_LEVELS).optional(),
   models: NAMES.optional(),
   concurrency: z.int().min(1).default(1),
   has_leader: z.boolean().optional(),

@@ -15,14 +15,25 @@ export interface ConcurrencyControlRules {
   readonly aborts: 'never' | 'with-rollback' | 'without-rollback';
   /** Whether some appends are applied twice. */
   readonly repeatsAppends: boolean;
+  /** Whether a transaction without reads is acknowledged at once, and applied later. */
+  readonly defersBlindWrites: boolean;
   /**
    * The replica that serves read-only transactions:
    * - `lagging` is a few commits behind.
    * - `lagging-in-session` also lags, but never behind what this connection has seen.
+   * - `lagging-with-own-writes` also lags, but adds the transactions of this connection.
+   * - `random-per-read` is chosen for each read, and lags by a random number of commits.
    * - `two-sites` is one of two sites, each of which owns half of the keys and lags on the rest.
    * - `first-writes` is a cache of only the first write of each transaction to a key.
    */
-  readonly replica: 'none' | 'lagging' | 'lagging-in-session' | 'two-sites' | 'first-writes';
+  readonly replica:
+    | 'none'
+    | 'lagging'
+    | 'lagging-in-session'
+    | 'lagging-with-own-writes'
+    | 'random-per-read'
+    | 'two-sites'
+    | 'first-writes';
 }
 
 /** Optimistic concurrency control over snapshots, which is strictly serializable (Kung and Robinson 1981). */
@@ -35,5 +46,6 @@ export const STRICT_SERIALIZABLE_RULES: ConcurrencyControlRules = {
   seesOwnWrites: true,
   aborts: 'never',
   repeatsAppends: false,
+  defersBlindWrites: false,
   replica: 'none',
 };

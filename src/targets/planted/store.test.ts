@@ -45,6 +45,9 @@ test.each([
   ['txn-real-time', 'strong-session-serializable'],
   ['txn-session', 'serializable'],
   ['txn-g2-item', 'strong-snapshot-isolation'],
+  ['txn-reordered-writes', 'serializable'],
+  ['txn-fractured-read', 'strong-session-monotonic-atomic-view'],
+  ['txn-non-monotonic', 'strong-session-read-committed'],
   ['txn-g-single', 'read-committed'],
   ['txn-lost-update', 'read-committed'],
   ['txn-g1c', 'read-uncommitted'],
@@ -58,4 +61,9 @@ test.each([
     expect(valid, workload).toBe(true);
     expect(completed).toBeGreaterThan(100);
   }
+});
+
+test('the planted store txn-causality satisfies read-atomic on registers', async () => {
+  const run = { store: 'txn-causality', workload: 'rw-transactions' };
+  expect(await runAndCheck(run, 'read-atomic')).toMatchObject({ valid: true });
 });

@@ -8,6 +8,8 @@ import type { ConcurrencyControlRules } from './rules.ts';
 
 /** The number of revisions by which a replica lags. */
 const REPLICA_LAG_REVISIONS = 5;
+/** The number of steps by which a deferred write may be delayed. */
+const DEFERRAL_STEPS_MAX = 8;
 /** The probability of an abort or a repeated append, if the rules enable them. */
 const BUG_TRIGGER_PROBABILITY = 0.2;
 
@@ -26,6 +28,10 @@ interface TxnState {
   /** The last and the first value that the transaction wrote to each key. */
   readonly written: Map<string, NullableStringValue>;
   readonly firstWritten: Map<string, NullableStringValue>;
+}
+
+function beginTransaction(view: TxnState['view']): TxnState {
+  return { view, seen: new Map(), firstWritten: new Map(), written: new Map() };
 }
 
 /**
@@ -58,15 +64,16 @@ export class TransactionalStore {
     session: Session,
   ): Promise<CallResponse | undefined> {
     const { compares, success } = transaction;
+    const isBlind = compares.length === 0 && success.every(({ type }) => type !== 'get');
+    if (isBlind && this.#rules.defersBlindWrites) {
+      void this.#applyLater(success);
+      await this.#pause();
+      return { applied: true, value: success.map(() => null) };
+    }
     using _locks = await this.#acquireLocks(success);
     const isReadOnly = success.every(({ type }) => type === 'get');
     const view = this.#makeReadView(isReadOnly ? this.#rules.replica : 'none', session);
-    const attempt: TxnState = {
-      view,
-      seen: new Map(),
-      firstWritten: new Map(),
-      written: new Map(),
-    };
+    const attempt = beginTransaction(view);
     if (compares.some(({ key, value }) => this.#read(attempt, key) !== value)) {
       return { applied: false, value: [] };
     }
@@ -80,10 +87,18 @@ export class TransactionalStore {
       await this.#pause();
     }
     if (!isReadOnly) {
-      if (!this.#commit(attempt)) return undefined;
+      if (!this.#commit(attempt, session)) return undefined;
       session.revision = this.#versions.revision;
     }
     return { applied: true, value: responses };
+  }
+
+  async #applyLater(writes: readonly Operation[]): Promise<void> {
+    for (let left = this.#random.integer(0, DEFERRAL_STEPS_MAX); left > 0; left--)
+      await this.#pause();
+    const attempt = beginTransaction((key) => this.#versions.readAt(key));
+    for (const operation of writes) this.#write(attempt, operation);
+    this.#commit(attempt);
   }
 
   /** Requests all locks at once, so transactions cannot deadlock. */
@@ -110,6 +125,11 @@ export class TransactionalStore {
       case 'lagging-in-session':
         session.revision = Math.max(session.revision, revision - REPLICA_LAG_REVISIONS);
         return (key) => versions.readAt(key, session.revision);
+      case 'lagging-with-own-writes':
+        return (key) => versions.readAt(key, revision - REPLICA_LAG_REVISIONS, session);
+      case 'random-per-read':
+        return (key) =>
+          versions.readAt(key, revision - this.#random.integer(0, REPLICA_LAG_REVISIONS));
       case 'first-writes':
         return (key) => this.#cache.readAt(key, revision);
       case 'two-sites': {
@@ -145,7 +165,7 @@ export class TransactionalStore {
     if (this.#rules.writes === 'in-place') this.#versions.writeRevision([[key, value]]);
   }
 
-  #commit({ seen, written, firstWritten }: TxnState): boolean {
+  #commit({ seen, written, firstWritten }: TxnState, session?: Session): boolean {
     const { aborts, validates, writes } = this.#rules;
     const overwritten = [...seen].filter(([key]) => written.has(key));
     if (aborts !== 'never' && this.#shouldTriggerBug()) {
@@ -156,7 +176,7 @@ export class TransactionalStore {
     }
     const validated = { used: [...seen], written: overwritten, none: [] }[validates];
     if (validated.some(([key, version]) => this.#versions.readAt(key) !== version)) return false;
-    if (writes === 'at-commit') this.#versions.writeRevision(written);
+    if (writes === 'at-commit') this.#versions.writeRevision(written, session);
     if (this.#rules.replica === 'first-writes') this.#cache.writeRevision(firstWritten);
     return true;
   }
@@ -170,6 +190,8 @@ interface VersionedValue {
   readonly value: NullableStringValue;
   /** The revision that wrote this value. */
   readonly revision: number;
+  /** The connection that committed this value. */
+  readonly session?: Session | undefined;
 }
 
 const ABSENT_KEY_VERSION: VersionedValue = { value: null, revision: 0 };
@@ -180,19 +202,19 @@ class MultiVersionStore {
   /** The newest revision, which each `writeRevision` increments. */
   revision = 0;
 
-  /** Returns a key's version at a revision, by default the newest. */
-  readAt(key: string, revision: number = Infinity): VersionedValue {
-    return (
-      this.#byKey.get(key)?.findLast((item) => item.revision <= revision) ?? ABSENT_KEY_VERSION
-    );
+  /** Returns a key's version at a revision, by default the newest, or a newer one of a session. */
+  readAt(key: string, revision: number = Infinity, session?: Session): VersionedValue {
+    const isVisible = (item: VersionedValue): boolean =>
+      item.revision <= revision || (session !== undefined && item.session === session);
+    return this.#byKey.get(key)?.findLast(isVisible) ?? ABSENT_KEY_VERSION;
   }
 
   /** Makes these values visible atomically, as a new revision. */
-  writeRevision(values: Iterable<readonly [string, NullableStringValue]>): void {
+  writeRevision(values: Iterable<readonly [string, NullableStringValue]>, session?: Session): void {
     this.revision++;
     for (const [key, value] of values) {
       const versions = this.#byKey.get(key) ?? [];
-      versions.push({ value, revision: this.revision });
+      versions.push({ value, revision: this.revision, session });
       this.#byKey.set(key, versions);
     }
   }

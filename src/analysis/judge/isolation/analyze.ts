@@ -22,11 +22,10 @@ export async function analyzeTransactions(
   const begin = allowance.now();
   const judge = async (read: TransactionReadResult): Promise<IsolationAnalysisResult> => {
     const { history, isTorn: torn } = read;
-    const { isolation } = interpretation;
     const { result, verifyNs } = await checkIsolationLevels(
       name,
       history,
-      isolation,
+      interpretation,
       allowance,
       isVerified,
     );
@@ -36,7 +35,9 @@ export async function analyzeTransactions(
       const { suggestFlagsForUnwritten } = await import('./unwritten.ts');
       remarks.push(...(await suggestFlagsForUnwritten(history, request, allowance)));
     }
-    const undecided = result.valid === 'unknown' && ({ undecided: 'budget' } as const);
+    const isHidden = result.unproven !== undefined && allowance.findStopReason() === undefined;
+    const undecided =
+      result.valid === 'unknown' && ({ undecided: isHidden ? 'tolerated' : 'budget' } as const);
     return { type: 'isolation', interpretation, result, torn, remarks, ...times, ...undecided };
   };
   const exact = await judge(loaded.read);
@@ -96,8 +97,13 @@ async function holdsIfNilIsUnknown(
 ): Promise<boolean> {
   if (!(await loaded.formatReadsNilAsUnknown())) return false;
   const history = withoutNilReads(loaded.read.history);
-  const { isolation } = loaded.interpretation;
-  const { result } = await checkIsolationLevels('', history, isolation, allowance, false);
+  const { result } = await checkIsolationLevels(
+    '',
+    history,
+    loaded.interpretation,
+    allowance,
+    false,
+  );
   return result.valid === true;
 }
 

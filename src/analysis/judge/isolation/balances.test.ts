@@ -11,7 +11,7 @@ import { BankIsolationChecker } from './balances.ts';
 function checkBalances(events: readonly HistoryEvent[], level: IsolationLevel): IsolationResult {
   const check = new BankIsolationChecker();
   for (const event of events) check.addEvent(event);
-  return check.finish(level);
+  return check.finish({ isolation: level });
 }
 
 test.each([

@@ -4,7 +4,7 @@ import type {
   IsolationResult,
   Json,
 } from '../../../../checker/index.ts';
-import { type FoundAnomalies, resultFromAnomalies } from './verdict.ts';
+import { type FoundAnomalies, type IsolationRequirement, resultFromAnomalies } from './verdict.ts';
 
 type BalanceMicroOp = readonly [word: string, account: string, balance: Json];
 
@@ -74,7 +74,7 @@ export class BankIsolationChecker {
   }
 
   /** Returns the result. Call this once, after the last event. */
-  finish(isolation: IsolationLevel): IsolationResult {
+  finish(requirement: IsolationRequirement): IsolationResult {
     for (const [balance, { writers, reader, aborted, replacers }] of this.#written) {
       if (writers > 0 && replacers.length > writers) {
         const explanation = `${replacers.length} transfers each read ${balance} and overwrote it, but only ${writers} wrote that balance`;
@@ -92,7 +92,7 @@ export class BankIsolationChecker {
     const anomalies = Object.keys(LEVELS_BROKEN_BY_ANOMALY).flatMap(
       (name) => this.#found.get(name) ?? [],
     );
-    const result = resultFromAnomalies({ ...this.#counts, anomalies }, isolation);
+    const result = resultFromAnomalies({ ...this.#counts, anomalies }, requirement);
     return { ...result, caveat: BALANCES_ONLY_CAVEAT, valid: result.valid !== false };
   }
 

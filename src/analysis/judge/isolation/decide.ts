@@ -1,12 +1,9 @@
 import { setImmediate } from 'node:timers/promises';
-import type {
-  IsolationLevel,
-  IsolationResult,
-  TransactionHistory,
-} from '../../../../checker/index.ts';
+import type { IsolationResult, TransactionHistory } from '../../../../checker/index.ts';
 import { judgeIsolationInSlices } from '../../../../checker/transactions/index.ts';
 import { notTransactionsError } from '../../histories/transactions.ts';
 import { type AnalysisBudget, YIELD_INTERVAL_NS } from '../analysis-budget.ts';
+import type { IsolationRequirement } from './verdict.ts';
 
 /** Runs a generator to completion, yielding to the event loop. The task must enforce the budget. */
 export async function runCooperatively<T>(
@@ -31,13 +28,14 @@ export async function runCooperatively<T>(
 export async function checkIsolationLevels(
   name: string,
   history: TransactionHistory,
-  isolation: IsolationLevel,
+  { isolation, allow }: IsolationRequirement,
   allowance: AnalysisBudget,
   isVerified = true,
 ): Promise<{ readonly result: IsolationResult; readonly verifyNs: number }> {
   const { now, memoryBytesMax } = allowance;
   let decided: number | undefined;
   const task = judgeIsolationInSlices(history, isolation, {
+    allow,
     isVerified,
     memoryBytesMax,
     isOver: () => allowance.findStopReason() !== undefined,

@@ -104,7 +104,7 @@ function chooseIsolationCheck(
   isRequired: boolean,
 ): IsolationCheckMode {
   const { name, choice, engine } = request;
-  const { isolation = STRICT_SERIALIZABLE } = choice;
+  const { isolation = STRICT_SERIALIZABLE, allow } = choice;
   const objects = history.hasRegisters === true ? 'registers' : 'lists';
   if (engine !== undefined) throw inapplicableFlagError('--engine', name);
   if (request.reading.nil === 'unknown') throw inapplicableFlagError('--nil unknown', name);
@@ -121,7 +121,7 @@ function chooseIsolationCheck(
     throw noRealTimeError(name, isolation);
   }
   const decidedBy = isRequired ? 'user' : 'shape';
-  return { type: 'isolation', isolation, objects, hasRealTime, decidedBy };
+  return { type: 'isolation', isolation, ...(allow && { allow }), objects, hasRealTime, decidedBy };
 }
 
 function inapplicableFlagError(flag: string, name: string): UserError {

@@ -56,6 +56,8 @@ export class LiveIsolationJudge implements AsyncDisposable {
     await this[Symbol.asyncDispose]();
     const verdict = await judgeRunIsolation(this.#task, budget);
     if (this.#seen === undefined || verdict.valid === false) return verdict;
+    // Later reads can reveal that an anomaly is of a tolerated kind.
+    if (verdict.valid === true && this.#task.allow !== undefined) return verdict;
     assert(
       verdict.valid === 'unknown',
       `the final check missed a violation that live checking found: ${this.violation?.sentence}`,

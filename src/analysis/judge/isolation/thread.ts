@@ -29,9 +29,9 @@ async function judgeBalances(task: IsolationRequest): Promise<JudgeVerdict> {
     for (const event of events) check.addEvent(event);
     const reason = allowance.findStopReason();
     if (reason === undefined) continue;
-    return partialVerdict(task, check.finish(task.isolation), { elapsedNs: now() - begin, reason });
+    return partialVerdict(task, check.finish(task), { elapsedNs: now() - begin, reason });
   }
-  return isolationVerdict(task, check.finish(task.isolation), { elapsedNs: now() - begin });
+  return isolationVerdict(task, check.finish(task), { elapsedNs: now() - begin });
 }
 
 /** Checks the longest prefix that fits in memory; its anomalies are also the history's. */
@@ -55,7 +55,7 @@ async function judgeDependencyGraph(task: IsolationRequest): Promise<JudgeVerdic
   for (const outcome of history.outcome) outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
   const [completed = 0, crashed = 0, failed = 0] = outcomes;
   host.reportProgress({ completed, crashed, failed });
-  const { result } = await checkIsolationLevels(task.path, history, task.isolation, allowance);
+  const { result } = await checkIsolationLevels(task.path, history, task, allowance);
   const times = { readNs: read - begin, elapsedNs: now() - read };
   return isWhole
     ? isolationVerdict(task, result, { ...times, torn: isTorn })

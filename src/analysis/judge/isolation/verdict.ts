@@ -1,15 +1,18 @@
-import type {
-  IsolationLevel,
-  IsolationResult,
-  ReportedAnomaly,
-} from '../../../../checker/index.ts';
-import { includesIsolation, ISOLATION_LEVELS } from '../../../../checker/startup.ts';
+import type { IsolationResult } from '../../../../checker/index.ts';
+import {
+  assessAnomalies,
+  reportedLevels,
+  type UnassessedAnomaly,
+} from '../../../../checker/startup.ts';
 import type { IsolationCheckMode } from '../../../results/interpretation.ts';
 import type { RunIsolationResult } from '../../../results/run-isolation.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
 
+/** The level to check, and the anomalies to tolerate. */
+export type IsolationRequirement = Pick<IsolationResult, 'isolation' | 'allow'>;
+
 /** The history to check for isolation, with the level and the method. */
-export interface IsolationCheckSpec extends Pick<RunIsolationResult, 'isolation' | 'by'> {
+export interface IsolationCheckSpec extends IsolationRequirement, Pick<RunIsolationResult, 'by'> {
   readonly path: string;
   readonly model: string;
 }
@@ -17,16 +20,17 @@ export interface IsolationCheckSpec extends Pick<RunIsolationResult, 'isolation'
 export function makeIsolationTask(
   path: string,
   model: string,
-  { isolation, objects }: IsolationCheckMode,
+  { isolation, allow, objects }: IsolationCheckMode,
 ): IsolationCheckSpec {
-  return { path, model, isolation, by: objects === 'balances' ? 'balances' : 'dependencies' };
+  const by = objects === 'balances' ? 'balances' : 'dependencies';
+  return { path, model, isolation, ...(allow && { allow }), by };
 }
 
 export type TransactionCounts = Pick<IsolationResult, 'completed' | 'crashed' | 'failed'>;
 
 /** The anomalies found, with the counts of the transactions that were checked. */
 export interface FoundAnomalies extends TransactionCounts {
-  readonly anomalies: readonly Omit<ReportedAnomaly, 'isAllowed'>[];
+  readonly anomalies: readonly UnassessedAnomaly[];
 }
 
 const PARTIAL_CHECK_CAVEATS = {
@@ -38,26 +42,21 @@ const PARTIAL_CHECK_CAVEATS = {
 /** Builds a result from anomalies alone, which can refute isolation levels but prove none. */
 export function resultFromAnomalies(
   found: FoundAnomalies,
-  isolation: IsolationLevel,
+  { isolation, allow }: IsolationRequirement,
 ): IsolationResult {
-  const levels = Object.fromEntries(
-    ISOLATION_LEVELS.map((level) => [
-      level,
-      found.anomalies.some((anomaly) => levelForbidsAnomaly(level, anomaly)) ? false : 'unknown',
-    ]),
-  ) as IsolationResult['levels'];
-  const anomalies = found.anomalies.map((its) => ({
-    ...its,
-    isAllowed: !levelForbidsAnomaly(isolation, its),
-  }));
-  return { ...found, valid: levels[isolation], isolation, levels, strongest: [], anomalies };
-}
-
-function levelForbidsAnomaly(
-  level: IsolationLevel,
-  { breaks }: Pick<ReportedAnomaly, 'breaks'>,
-): boolean {
-  return breaks.some((weakest) => includesIsolation(level, weakest));
+  const verdictAt = (level: IsolationResult['isolation'], tolerated?: readonly string[]) =>
+    assessAnomalies(found.anomalies, level, tolerated).every(({ isAllowed }) => isAllowed) &&
+    'unknown';
+  const levels = reportedLevels(isolation).map((level) => [level, verdictAt(level)]);
+  return {
+    ...found,
+    valid: verdictAt(isolation, allow),
+    isolation,
+    ...(allow && { allow }),
+    levels: Object.fromEntries(levels) as IsolationResult['levels'],
+    strongest: [],
+    anomalies: assessAnomalies(found.anomalies, isolation, allow),
+  };
 }
 
 type VerdictTimings = Pick<JudgeVerdict, 'elapsedNs'> &
@@ -70,7 +69,7 @@ export function partialVerdict(
   { reason, ...reading }: VerdictTimings & { readonly reason: keyof typeof PARTIAL_CHECK_CAVEATS },
 ): JudgeVerdict {
   const caveat = PARTIAL_CHECK_CAVEATS[reason];
-  const result = { ...resultFromAnomalies(found, task.isolation), caveat };
+  const result = { ...resultFromAnomalies(found, task), caveat };
   const verdict = isolationVerdict(task, result, reading);
   return { ...verdict, unknown: verdict.unknown.map((its) => ({ ...its, reason })) };
 }

@@ -169,7 +169,7 @@ function checkDuplicateAccountOpen({ log }: ScenarioContext): void {
   for (const [index, type] of (['invoke', 'ok', 'invoke', 'ok'] as const).entries()) {
     check.addEvent({ index, time: index, type, process: 0, f: 'txn', key: 'bank', value });
   }
-  const names = check.finish('serializable').anomalies.map(({ name }) => name);
+  const names = check.finish({ isolation: 'serializable' }).anomalies.map(({ name }) => name);
   must(names.includes('lost-update'), `a bank that was opened twice shows ${names.join()}`);
   log('a bank that two transactions opened has lost an update');
 }

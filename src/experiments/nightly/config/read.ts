@@ -37,6 +37,7 @@ const options = z.strictObject({
   spares: number.optional(),
   readMode: nonEmptyString.optional(),
   isolation: nonEmptyString.optional(),
+  allow: nonEmptyString.optional(),
   readFrom: nonEmptyString.optional(),
   threshold: z.array(nonEmptyString).optional(),
   budget: nonEmptyString.optional(),

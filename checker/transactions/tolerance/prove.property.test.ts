@@ -1,0 +1,90 @@
+import { expect, test } from 'vitest';
+import { propertyTestRuns } from '../../testing/runs.ts';
+import type { Level } from '../levels.ts';
+import { type IsolationResult, judgeIsolation } from '../result.ts';
+import { generateRandomCase } from '../testing/cross-check.ts';
+import { generateStaleReads } from '../testing/draw-history.ts';
+import {
+  buildHistory,
+  parseTransactionShorthand,
+  type SmallTransaction,
+  STORED_OBJECT_TYPES,
+  type StoredObjectType,
+  toJsonLines,
+} from '../testing/small-history.ts';
+
+function judge(
+  small: readonly SmallTransaction[],
+  objects: StoredObjectType,
+  level: Level,
+  allow: readonly string[] = [],
+): IsolationResult {
+  const result = judgeIsolation(buildHistory(small, objects), level, { allow });
+  if ('message' in result) throw new Error(result.message);
+  return result;
+}
+
+const withSuffixes = (name: string) => [name, `${name}-process`, `${name}-realtime`];
+const REAL_TIME_CYCLES = ['G0', 'G1c', 'G-single', 'G-nonadjacent', 'G2-item'].map(
+  (name) => `${name}-realtime`,
+);
+
+/** A level with these tolerated anomalies is defined like the weaker level. */
+const EQUIVALENCES: readonly (readonly [Level, readonly string[], Level])[] = [
+  ['serializable', ['G2-item'], 'snapshot-isolation'],
+  ['strict-serializable', withSuffixes('G2-item'), 'strong-snapshot-isolation'],
+  ['strict-serializable', REAL_TIME_CYCLES, 'strong-session-serializable'],
+  ['strong-session-read-committed', ['G0-process', 'G1c-process'], 'read-committed'],
+  ['causal', ['causality-violation'], 'read-atomic'],
+];
+
+test.each(STORED_OBJECT_TYPES)(
+  '%s: tolerating the anomalies that separate two levels passes exactly at the weaker level',
+  (objects) => {
+    let tolerated = 0;
+    for (let seed = 0; seed < propertyTestRuns(4000, 16); seed++) {
+      const small = seed % 2 === 0 ? generateRandomCase(3 * seed).small : generateStaleReads(seed);
+      for (const [level, allow, weaker] of EQUIVALENCES) {
+        const { valid, levels } = judge(small, objects, level, allow);
+        expect(valid === true, `${level}\n${toJsonLines(small, objects)}`).toBe(levels[weaker]);
+        tolerated += Number(valid === true && levels[level] === false);
+      }
+    }
+    expect(tolerated).toBeGreaterThan(20);
+  },
+);
+
+const READ_SKEW = 'ax1 ay1 | rx1 ry';
+const WRITE_SKEW = 'ru av1 | rv au1';
+
+test.each([
+  [true, 'snapshot-isolation', 'G-single', READ_SKEW],
+  [true, 'strict-serializable', 'G2-item', WRITE_SKEW],
+  [true, 'serializable', 'G1a', '!ax1 | rx1'],
+  [true, 'snapshot-isolation', 'internal', 'ax1 rx'],
+  [true, 'snapshot-isolation', 'lost-update,G-single', 'rx ax1 | rx ax2'],
+  [true, 'read-atomic', 'fractured-read', 'ax1 ay1 | ry rx1'],
+  [true, 'serializable', 'G0', 'ax1 | rx1'],
+  [false, 'serializable', 'G-single', `${READ_SKEW} | ${WRITE_SKEW}`],
+  [false, 'serializable', 'G1a', `!ax1 | rx1 | ${WRITE_SKEW}`],
+  [false, 'read-atomic', 'fractured-read', READ_SKEW],
+  // The write skew shares its anti-dependency with the read skew, so the first search skips it.
+  [false, 'serializable', 'G-single', 'ax1 ay1 rz | rx1 ry aw1 | rw az1'],
+  ['unknown', 'causal', 'fractured-read', 'ax1 ay1 | ry rx1'],
+] as const)('valid is %s at %s with %s tolerated: %s', (valid, level, allow, text) => {
+  const small = parseTransactionShorthand(text.split(' | '), { isConcurrent: true });
+  for (const objects of STORED_OBJECT_TYPES) {
+    const result = judge(small, objects, level, allow.split(','));
+    expect(result.valid, objects).toBe(valid);
+    expect(result.anomalies.some(({ isAllowed }) => !isAllowed)).toBe(valid === false);
+  }
+});
+
+test('a tolerated anomaly that leaves a list unordered proves nothing about the other kinds', () => {
+  const small = parseTransactionShorthand(['ax1', 'ax2', 'rx1,2', 'rx2,1']);
+  expect(judge(small, 'lists', 'read-committed', ['incompatible-order'])).toMatchObject({
+    valid: 'unknown',
+    unproven: expect.arrayContaining(['G0', 'G1c']),
+    anomalies: [{ name: 'incompatible-order', isAllowed: true, isTolerated: true }],
+  });
+});
