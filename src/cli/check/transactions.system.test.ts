@@ -52,7 +52,27 @@ test('--json reports all isolation levels and anomalies in a line that the verdi
   });
 });
 
+test('JSON lists the weak levels only if one of them is requested', () => {
+  const levelsOf = (...args: string[]) => parseCheckJsonLine(gong(['-', '--json', ...args]).out);
+  expect(levelsOf()).not.toHaveProperty('levels.causal');
+  expect(levelsOf('--isolation', 'causal')).toMatchObject({
+    valid: true,
+    levels: { causal: true, serializable: false },
+  });
+});
+
 test.each([
+  { text: '1:rx ay1|2:ry ax1', allow: 'g2-item', code: 0, says: 'except for G2-item' },
+  { text: '1:rx ay1|2:ry ax1|!az1|4:rz1', allow: 'G2-item', code: 1, says: 'forbids: G1a' },
+  { text: 'ax1|ax2|rx1,2|rx2,1', allow: 'incompatible-order', code: 2, says: 'G0' },
+])('--allow $allow exits with $code for $text', ({ text, allow, code, says }) => {
+  const history = toJsonLines(parseTransactionShorthand(text.split('|')));
+  const ended = gong(['-', '--isolation', 'serializable', '--allow', allow], history);
+  expect(ended).toMatchObject({ code, out: expect.stringContaining(says) });
+});
+
+test.each([
+  { args: ['--allow', 'write skew'], code: 'GONG-E390' },
   { args: ['--isolation', 'perfect'], code: 'GONG-E390' },
   { args: ['--engine', 'wgl'], code: 'GONG-E392' },
   { args: ['--isolation', 'serializable', '--model', 'register'], code: 'GONG-E392' },

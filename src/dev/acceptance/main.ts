@@ -76,6 +76,8 @@ import { staleOracle } from './scenarios/stale-oracle.ts';
 import { staleRead } from './scenarios/stale-read.ts';
 import { stopOnViolation } from './scenarios/stop-on-violation.ts';
 import { transactions } from './scenarios/transactions.ts';
+import { registerScale } from './scenarios/register-scale.ts';
+import { weakIsolation } from './scenarios/weak-isolation.ts';
 import { undecided } from './scenarios/undecided.ts';
 import { upgrade } from './scenarios/upgrade.ts';
 import { sweep } from './scenarios/sweep.ts';
@@ -111,6 +113,8 @@ const SCENARIOS: readonly Scenario[] = [
   falseGreens,
   corpus,
   transactions,
+  weakIsolation,
+  registerScale,
   results,
   counterexamples,
   undecided,
