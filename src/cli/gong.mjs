@@ -1,9 +1,12 @@
 #!/usr/bin/env node
 // The entry point. This file is plain JavaScript because the installed Node may be too old to run
 // TypeScript. In that case it hands over to the pinned Node runtime.
-import { accessSync, constants, existsSync } from 'node:fs';
-import module, { createRequire } from 'node:module';
-import { fileURLToPath } from 'node:url';
+import module from 'node:module';
+
+// An import of a built-in module also loads its lazy parts, which takes several milliseconds.
+const require = module.createRequire(import.meta.url);
+const fs = require('node:fs');
+const { fileURLToPath } = require('node:url');
 
 /** The Node major version that Gong is developed and benchmarked with. */
 const PINNED_MAJOR = 26;
@@ -17,7 +20,8 @@ const entryPoint = fileURLToPath(import.meta.url);
 // A clone runs its sources, so it never runs an outdated build. An installed package runs the
 // bundle, because Node does not load TypeScript inside node_modules.
 const isClone =
-  existsSync(new URL('./main.ts', import.meta.url)) && !/[/\\]node_modules[/\\]/.test(entryPoint);
+  fs.existsSync(new URL('./main.ts', import.meta.url)) &&
+  !/[/\\]node_modules[/\\]/.test(entryPoint);
 // The bundle starts twice as fast, so CI requests it in a clone too.
 const runsSources = isClone && process.env['GONG_USE_DIST'] !== '1';
 const program = new URL(runsSources ? './main.ts' : '../../dist/main.js', import.meta.url);
@@ -27,9 +31,10 @@ const pinned = major >= PINNED_MAJOR ? undefined : findPinned();
 if (pinned !== undefined && (major < OLDEST_MAJOR || canStart(pinned))) {
   await runPinned(pinned);
 } else if (major >= OLDEST_MAJOR) {
-  enableCompileCache();
+  const { directory } = enableCompileCache();
+  const isScript = !runsSources && process.argv[2] === 'check';
   // Node exits with 1 when a module fails to load, but exit code 1 means "violation".
-  await import(program.href).catch(cannotLoad);
+  await (isScript ? runCheckScript(directory) : import(program.href)).catch(cannotLoad);
 } else {
   const name = `node-${process.platform}-${process.arch}`;
   process.stderr.write(
@@ -42,7 +47,7 @@ if (pinned !== undefined && (major < OLDEST_MAJOR || canStart(pinned))) {
 
 /** @param {NodeJS.ErrnoException} error */
 function cannotLoad(error) {
-  const isUnbuilt = !isClone && !existsSync(program);
+  const isUnbuilt = !isClone && !fs.existsSync(program);
   process.stderr.write(
     isUnbuilt
       ? 'GONG-E002  this installation of Gong was never built\n  why   a package from a git URL ' +
@@ -60,22 +65,60 @@ function cannotLoad(error) {
  * Enables Node's compile cache in `node_modules/.cache`, if that is writable. Compiling the modules
  * takes longer than checking most histories. `NODE_COMPILE_CACHE` and `NODE_DISABLE_COMPILE_CACHE`
  * take precedence.
+ *
+ * @returns {{ directory?: string }}
  */
 function enableCompileCache() {
   const packages = fileURLToPath(
     new URL(isClone ? '../../node_modules' : '../../..', import.meta.url),
   );
   try {
-    accessSync(packages, constants.W_OK);
+    fs.accessSync(packages, fs.constants.W_OK);
   } catch {
-    return;
+    return {};
   }
-  module.enableCompileCache(`${packages}/.cache/gong`);
+  return module.enableCompileCache(`${packages}/.cache/gong`);
+}
+
+/**
+ * Runs the bundle of `gong check`. Node's compile cache holds only the top level of a module. This
+ * cache is written after the first check, so it also holds the functions that a check calls.
+ *
+ * @param {string | undefined} cacheDirectory
+ */
+async function runCheckScript(cacheDirectory) {
+  const url = new URL('check-script.js', program);
+  const source = fs.readFileSync(url, 'utf8');
+  // SAFETY: V8 compares only the length of the source, so the file name contains its hash.
+  const name = `check-${source.slice(3, source.indexOf('\n'))}-${process.version}-${process.arch}`;
+  const cache = cacheDirectory && `${cacheDirectory}/${name}`;
+  const cachedData = cache ? ignoreErrors(() => fs.readFileSync(cache)) : undefined;
+  const { Script } = require('node:vm');
+  const script = new Script(source, { filename: fileURLToPath(url), cachedData });
+  const isHelp = process.argv.some((word) => word === '-h' || word === '--help');
+  if (cache && script.cachedDataRejected !== false && !isHelp) {
+    process.on('exit', (code) => {
+      if (code > 1) return;
+      ignoreErrors(() => {
+        fs.writeFileSync(`${cache}.${process.pid}`, script.createCachedData());
+        fs.renameSync(`${cache}.${process.pid}`, cache);
+      });
+    });
+  }
+  script.runInThisContext()(require, url.href);
+}
+
+/** @type {<T>(action: () => T) => T | undefined} */
+function ignoreErrors(action) {
+  try {
+    return action();
+  } catch {
+    return undefined;
+  }
 }
 
 /** @returns {string | undefined} the executable of the pinned runtime, if it is installed */
 function findPinned() {
-  const require = createRequire(import.meta.url);
   const { platform, arch } = process;
   for (const name of [`node-${platform}-${arch}`, `node-bin-${platform}-${arch}`]) {
     try {
@@ -124,8 +167,8 @@ function v8FlagsFor(verb) {
 function canStart(runtime) {
   const loaders = { x64: '/lib64/ld-linux-x86-64.so.2', arm64: '/lib/ld-linux-aarch64.so.1' };
   try {
-    accessSync(runtime, constants.X_OK);
-    if (process.platform === 'linux') accessSync(loaders[process.arch]);
+    fs.accessSync(runtime, fs.constants.X_OK);
+    if (process.platform === 'linux') fs.accessSync(loaders[process.arch]);
     return true;
   } catch {
     return false;

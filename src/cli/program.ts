@@ -1,12 +1,10 @@
-import { Argument, Command, CommanderError, Option } from 'commander';
-import packageJson from '../../package.json' with { type: 'json' };
+import { Argument, type Command, Option } from 'commander';
 import { addCompareCommand } from './compare/commands.ts';
 import { addBenchCommand } from './bench/commands.ts';
 import { type Shell, SHELLS } from './completion/shells.ts';
 import { addImpliedArgs } from '../experiments/run/implied-args.ts';
 import type { DoctorFlags } from './doctor/doctor.ts';
-import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
-import { exitCodeOf, formatStack, usageError } from '../lib/failure-message.ts';
+import type { ExitCode } from '../lib/exit-codes.ts';
 import {
   addHistoryCommands,
   type ValidNamesForHelp,
@@ -17,7 +15,7 @@ import { addHuntCommand } from './hunt/commands.ts';
 import { addInitCommand } from './init/commands.ts';
 import type { ListFlags } from './ls.ts';
 import { addNightlyCommand } from './nightly/commands.ts';
-import { printAndForwardError } from '../report/text/print-failure.ts';
+import { parseAndRun } from './parser.ts';
 import type { ReportFlags } from './report.ts';
 import type { PerformRunFunction, RunHooks } from '../experiments/run/run.ts';
 import type { RunFlags } from '../experiments/run/options.ts';
@@ -46,35 +44,12 @@ export async function runProgram(
   argv: readonly string[],
   hooks: CliRunHooks = {},
 ): Promise<ExitCode> {
-  let code: ExitCode = EXIT.pass;
   const names = await loadValidNamesForHelp(argv);
-  try {
+  return parseAndRun(argv, async (program, setExit) => {
     const args = await addImpliedArgs(argv);
-    const program = makeProgram(args, hooks, names, (exit) => (code = exit));
-    await program.parseAsync([...args], { from: 'user' });
-    return code;
-  } catch (error) {
-    if (error instanceof CommanderError) return reportParserExit(error);
-    printAndForwardError(error);
-    if (argv.includes('--verbose')) process.stderr.write(formatStack(error));
-    return exitCodeOf(error);
-  }
-}
-
-/** `--help` and `--version` exit with 0. Every other parser error is a usage error. */
-function reportParserExit(error: CommanderError): ExitCode {
-  if (error.exitCode === 0) return EXIT.pass;
-  // Without a command, commander prints the help and reports an error.
-  if (error.code === 'commander.help') return EXIT.usage;
-  printAndForwardError(
-    usageError({
-      code: 'GONG-E061',
-      what: error.message.replace(/^error: /, ''),
-      why: 'the command line has an unknown command or option, or a missing or invalid argument',
-      fix: "run gong --help to list the commands, or gong COMMAND --help to list a command's options",
-    }),
-  );
-  return EXIT.usage;
+    addCommands(program, args, hooks, names, setExit);
+    return args;
+  });
 }
 
 interface CliRunHooks extends RunHooks {
@@ -85,20 +60,13 @@ interface CliRunHooks extends RunHooks {
 /** The commands that run their clients in this process. The others start `gong run`. */
 const IN_PROCESS_COMMANDS = new Set(['run', 'bench', 'compare', 'sweep', 'stale']);
 
-function makeProgram(
+function addCommands(
+  program: Command,
   argv: readonly string[],
   hooks: CliRunHooks,
   names: ValidNamesForHelp | undefined,
   setExit: CommandContext['setExit'],
-): Command {
-  const program = new Command('gong')
-    .description(
-      'Tests the consistency of replicated data stores under faults, and measures their performance.',
-    )
-    .version(packageJson.version, '-V, --version', 'print the version')
-    .exitOverride()
-    .configureOutput({ outputError: () => {} })
-    .showSuggestionAfterError(true);
+): void {
   program.commandsGroup('Run tests:');
   const run = addRunCommand(program).action(async (flags: RunFlags) => {
     if (flags.untilFailure !== undefined) {
@@ -141,7 +109,6 @@ function makeProgram(
     await enterNamespaces(command === run ? flags : undefined);
   });
   program.helpCommand('help [command]', 'show the help of a command');
-  return program;
 }
 
 function addStoredRunCommands({ program, setExit }: CommandContext): void {

@@ -37,7 +37,7 @@ export interface CommandContext extends Pick<SeriesCommandLine, 'argv' | 'perfor
   readonly setExit: (code: ExitCode) => void;
 }
 
-/** `makeProgram` applies this option after the command has finished. */
+/** `addCommands` applies this option after the command has finished. */
 export function createOpenOption(): Option {
   return new Option('--open', 'open the page of the result in the browser').conflicts('html');
 }

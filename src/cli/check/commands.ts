@@ -44,7 +44,10 @@ export function addHistoryCommands(context: CommandContext, names?: ValidNamesFo
     });
 }
 
-function addCheckCommand({ program, setExit }: CommandContext, names?: ValidNamesForHelp): void {
+export function addCheckCommand(
+  { program, setExit }: Pick<CommandContext, 'program' | 'setExit'>,
+  names?: ValidNamesForHelp,
+): void {
   const check = program
     .command('check')
     .description('check recorded histories or run directories for consistency violations')

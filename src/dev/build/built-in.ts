@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { build } from 'esbuild';
+import { build, type Metafile } from 'esbuild';
 
 /** A dependency that is bundled into Gong's package instead of being installed. */
 export interface BundledDependency {
@@ -51,16 +51,15 @@ export async function writeDependencyBundle(
     logLevel: 'error',
     metafile: true,
   });
-  writeFileSync(
-    outfile.replace(/\.js$/, '-licences.txt'),
-    collectLicences(root, Object.keys(metafile.inputs)),
-  );
+  writeLicences(root, outfile, metafile);
 }
 
-/** Collects the licence text of every bundled package. */
-function collectLicences(root: string, inputs: readonly string[]): string {
+/** Writes the licence text of every package in a bundle to a file beside the bundle. */
+export function writeLicences(root: string, bundle: string, { inputs }: Metafile): void {
   const folders = new Set(
-    inputs.flatMap((input) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(input)?.[0] ?? []),
+    Object.keys(inputs).flatMap(
+      (input) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(input)?.[0] ?? [],
+    ),
   );
   const texts = Array.from(folders, (folder) => {
     const { name, version, license } = JSON.parse(
@@ -70,5 +69,6 @@ function collectLicences(root: string, inputs: readonly string[]): string {
     const text = file === undefined ? '' : readFileSync(path.join(root, folder, file), 'utf8');
     return `${String(name)} ${String(version)} (${JSON.stringify(license)})\n\n${text.trim()}\n`;
   });
-  return texts.toSorted().join(`\n${'-'.repeat(72)}\n\n`);
+  const text = texts.toSorted().join(`\n${'-'.repeat(72)}\n\n`);
+  writeFileSync(bundle.replace(/\.js$/, '-licences.txt'), text);
 }

@@ -1,9 +1,11 @@
+import { hash } from 'node:crypto';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { build, type OutputFile, type Plugin } from 'esbuild';
+import packageJson from '../../../package.json' with { type: 'json' };
 import { cachedPageBundle } from '../../report/html/bundle.ts';
-import { dependencyBundleName } from './built-in.ts';
+import { dependencyBundleName, writeLicences } from './built-in.ts';
 
 /** The public entry points, and their names in `dist/`. */
 const ENTRY_POINTS: ReadonlyMap<string, string> = new Map([
@@ -44,7 +46,7 @@ export async function bundlePackage(options: PackageOptions): Promise<void> {
     const files = await bundleEntries(options, entries);
     if (entries.size === known) {
       for (const { path: file, contents } of files) writeFileSync(file, contents);
-      return;
+      return writeCheckScript(options, entries);
     }
     // Newly found files are entries of the next round, and may name further files.
   }
@@ -77,6 +79,43 @@ async function bundleEntries(
     ],
   });
   return outputFiles;
+}
+
+/**
+ * Bundles `gong check` again, as one script that `gong.mjs` runs with a code cache. Its modules are
+ * still evaluated on demand. The script evaluates to a function, and its first line identifies it.
+ *
+ * SAFETY: the script has its own copy of each module, so it must never load a user's code.
+ */
+async function writeCheckScript(
+  options: PackageOptions,
+  entries: Map<string, string>,
+): Promise<void> {
+  const { root, outdir } = options;
+  const { outputFiles, metafile } = await build({
+    absWorkingDir: root,
+    entryPoints: ['src/cli/check/main.ts'],
+    bundle: true,
+    format: 'cjs',
+    platform: 'node',
+    target: 'node24',
+    external: Object.keys(packageJson.dependencies).filter((name) => name !== 'commander'),
+    define: { 'import.meta.url': 'scriptUrl' },
+    // A script from a code cache cannot use import().
+    supported: { 'dynamic-import': false },
+    write: false,
+    metafile: true,
+    logLevel: 'warning',
+    plugins: [rewriteFileUrlsPlugin(options, entries)],
+  });
+  // ASCII decodes faster. esbuild leaves other characters in comments and regular expressions.
+  const code = outputFiles
+    .map(({ text }) => text)
+    .join('')
+    .replaceAll(/[\u0080-\uffff]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  const file = path.join(outdir, 'check-script.js');
+  writeFileSync(file, `// ${hash('sha1', code)}\n(function (require, scriptUrl) {\n${code}})\n`);
+  writeLicences(root, file, metafile);
 }
 
 /**

@@ -1,0 +1,51 @@
+import { Command, CommanderError } from 'commander';
+import packageJson from '../../package.json' with { type: 'json' };
+import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
+import { exitCodeOf, formatStack, usageError } from '../lib/failure-message.ts';
+import { printAndForwardError } from '../report/text/print-failure.ts';
+
+/**
+ * Parses a command line, runs its command, and returns the exit code. It prints every error.
+ *
+ * @param define - adds the commands, and returns the arguments to parse
+ */
+export async function parseAndRun(
+  argv: readonly string[],
+  define: (program: Command, setExit: (code: ExitCode) => void) => Promise<readonly string[]>,
+): Promise<ExitCode> {
+  let code: ExitCode = EXIT.pass;
+  const program = new Command('gong')
+    .description(
+      'Tests the consistency of replicated data stores under faults, and measures their performance.',
+    )
+    .version(packageJson.version, '-V, --version', 'print the version')
+    .exitOverride()
+    .configureOutput({ outputError: () => {} })
+    .showSuggestionAfterError(true);
+  try {
+    const args = await define(program, (exit) => (code = exit));
+    await program.parseAsync([...args], { from: 'user' });
+    return code;
+  } catch (error) {
+    if (error instanceof CommanderError) return reportParserExit(error);
+    printAndForwardError(error);
+    if (argv.includes('--verbose')) process.stderr.write(formatStack(error));
+    return exitCodeOf(error);
+  }
+}
+
+/** `--help` and `--version` exit with 0. Every other parser error is a usage error. */
+function reportParserExit(error: CommanderError): ExitCode {
+  if (error.exitCode === 0) return EXIT.pass;
+  // Without a command, commander prints the help and reports an error.
+  if (error.code === 'commander.help') return EXIT.usage;
+  printAndForwardError(
+    usageError({
+      code: 'GONG-E061',
+      what: error.message.replace(/^error: /, ''),
+      why: 'the command line has an unknown command or option, or a missing or invalid argument',
+      fix: "run gong --help to list the commands, or gong COMMAND --help to list a command's options",
+    }),
+  );
+  return EXIT.usage;
+}
