@@ -205,8 +205,9 @@ function areTimesProvablySorted(columns: Columns): boolean {
   const ends = new Float64Array(ORDER_CHECK_WINDOW_SIZE).fill(Number.NaN);
   let last = -Infinity;
   let position = 0;
+  let lastReturn = 0;
   for (let row = 0; row <= size; row++) {
-    const begin = row < size ? (invoke[row] as number) : position + ORDER_CHECK_WINDOW_SIZE;
+    const begin = row < size ? (invoke[row] as number) : lastReturn + 1;
     for (; position < begin; position++) {
       const time = ends[position & (ORDER_CHECK_WINDOW_SIZE - 1)] as number;
       if (time < last) return false;
@@ -218,7 +219,9 @@ function areTimesProvablySorted(columns: Columns): boolean {
     const end = returns[row] as number;
     if (time < last || (end !== NEVER && end - begin >= ORDER_CHECK_WINDOW_SIZE)) return false;
     last = time;
-    if (end !== NEVER) ends[end & (ORDER_CHECK_WINDOW_SIZE - 1)] = returnTime[row] as number;
+    if (end === NEVER) continue;
+    ends[end & (ORDER_CHECK_WINDOW_SIZE - 1)] = returnTime[row] as number;
+    if (end > lastReturn) lastReturn = end;
   }
   return true;
 }

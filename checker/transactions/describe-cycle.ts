@@ -97,9 +97,10 @@ function describeCycleInline(
   cycle: readonly Step[],
   nameOf: TransactionNamer,
 ): string {
-  const parts = selectDescribedEdges(cycle, REASON_EDGES_MAX).map((step) =>
-    describeEdge(history, step, nameOf),
-  );
+  const parts = selectDescribedEdges(cycle, REASON_EDGES_MAX).map((step) => {
+    const isForced = 'otherwise' in step && step.otherwise !== undefined;
+    return describeEdge(history, step, nameOf) + (isForced ? ', which another cycle forces' : '');
+  });
   const omitted = cycle.length - parts.length;
   if (omitted > 0) parts.splice(parts.length / 2, 0, `… ${omitted} more`);
   return parts.join('; ');

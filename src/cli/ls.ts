@@ -1,5 +1,6 @@
 import path from 'node:path';
 import { styleText } from 'node:util';
+import { formatTolerance } from '../results/run-isolation.ts';
 import { type ListedResult, listResults } from '../experiments/browse/catalog.ts';
 import { formatDuration } from '../lib/duration.ts';
 import { type ListedRun, listRuns } from '../report/index.ts';
@@ -204,11 +205,12 @@ function truncateMiddle(line: string, width: number): string {
 }
 
 /** An empty history is linearizable but proves nothing, so it is not shown as valid. */
-function formatVerdictCell({ valid, completed, isolation }: ListedRun): string {
+function formatVerdictCell({ valid, completed, isolation, allow }: ListedRun): string {
   if (valid === true && completed === 0) return 'nothing';
   if (valid === null) return 'none';
   if (valid === 'unknown') return 'unknown';
-  if (isolation !== undefined) return valid ? isolation : `NOT ${isolation}`;
+  if (isolation !== undefined)
+    return valid ? isolation + formatTolerance({ allow }) : `NOT ${isolation}`;
   return valid ? 'valid' : 'INVALID';
 }
 

@@ -90,6 +90,8 @@ export interface ListedRun {
   readonly valid: boolean | 'unknown' | null;
   /** The isolation level that `valid` refers to; absent for linearizability. */
   readonly isolation?: string;
+  /** The anomalies that `--allow` tolerated at that level. */
+  readonly allow?: readonly string[];
   /** The number of completed operations. If it is 0, `--json` prints `valid` as `unknown`. */
   readonly completed: number | null;
   readonly exit: number | null;

@@ -83,6 +83,7 @@ export async function readListedRun(directory: string): Promise<ListedRun> {
     startedAt: manifest?.startedAt ?? null,
     valid: verdict?.valid ?? null,
     ...(verdict?.transactions && { isolation: verdict.transactions.isolation }),
+    ...(verdict?.transactions?.allow && { allow: verdict.transactions.allow }),
     completed: verdict?.completed ?? null,
     exit: outcome?.exit ?? null,
     meaning: formatRunOutcomeLabel(outcome),

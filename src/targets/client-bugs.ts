@@ -99,6 +99,10 @@ export const CLIENT_BUGS: ReadonlyMap<string, ClientBug> = new Map(
   [losesWrites, readsStaleValues, INVENTED_VALUES_BUG].map((bug) => [bug.name, bug]),
 );
 
+export function isClientBug(bug: { readonly name: string }): bug is ClientBug {
+  return CLIENT_BUGS.has(bug.name);
+}
+
 /** Wraps a target so that its clients have the bug. */
 export function withClientBug(target: Target, { fakeCompletion, distort }: ClientBug): Target {
   const state = new ClientBugState();

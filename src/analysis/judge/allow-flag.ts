@@ -30,7 +30,7 @@ export function parseAllowFlag(text: string): readonly string[] {
       why:
         kind === undefined
           ? `known anomalies: ${TOLERABLE_ANOMALIES.join(', ')}`
-          : `this is one form of ${kind}, and --allow tolerates all forms of an anomaly`,
+          : `this is a special case of ${kind}, and --allow can tolerate only the whole kind`,
       fix: `pass --allow ${kind ?? 'with one of the known anomalies'}`,
     });
   });

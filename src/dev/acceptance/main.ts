@@ -12,6 +12,7 @@ import { brokenTargets } from './scenarios/broken-targets.ts';
 import { broughtHistories } from './scenarios/brought-histories.ts';
 import { budgets } from './scenarios/budgets.ts';
 import { readers } from './scenarios/readers.ts';
+import { checkStartup } from './scenarios/check-startup.ts';
 import { checkerAlone } from './scenarios/checker-alone.ts';
 import { checkerMatrix } from './scenarios/checker-matrix.ts';
 import { compare } from './scenarios/compare.ts';
@@ -118,6 +119,7 @@ const SCENARIOS: readonly Scenario[] = [
   results,
   counterexamples,
   undecided,
+  checkStartup,
   checkerAlone,
   checkerMatrix,
   harnessKilled,

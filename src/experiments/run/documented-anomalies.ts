@@ -1,3 +1,4 @@
+import { ISOLATION_LEVELS } from '../../../checker/index.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import type { Weakness } from '../../contracts/anomaly.ts';
 import type { ConsistencyPromise, Target } from '../../contracts/target.ts';
@@ -12,9 +13,10 @@ export function documentedAnomalies(
 ): DocumentedAnomalies {
   const { weaknesses = [] } = promise;
   const weaker = weaknessesOfGuarantee(promise);
-  const hasWeakReads = [...weaker, ...weaknesses].some(({ allows }) =>
-    allows.includes('stale-read'),
-  );
+  // Stores that promise one of the weak levels usually read from replicas.
+  const hasWeakReads =
+    [...weaker, ...weaknesses].some(({ allows }) => allows.includes('stale-read')) ||
+    !ISOLATION_LEVELS.some((level) => level === (promise.isolation ?? level));
   // The run is checked at the target's isolation level, which already accounts for stale reads.
   const hasLevel = workload.isolationBy !== undefined && promise.isolation !== undefined;
   const applicable = weaker.filter(({ allows }) =>

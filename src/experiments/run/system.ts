@@ -9,7 +9,12 @@ import type { ConsistencyPromise, Target } from '../../contracts/target.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import { listRolesByPosition } from '../../lib/roles.ts';
 import { type Defect, DEFECTS } from '../../raft/defects/index.ts';
-import { CLIENT_BUGS, type ClientBug, withClientBug } from '../../targets/client-bugs.ts';
+import {
+  CLIENT_BUGS,
+  type ClientBug,
+  isClientBug,
+  withClientBug,
+} from '../../targets/client-bugs.ts';
 import { withKeyPrefix } from '../../targets/key-prefix.ts';
 import { makePlantedTarget } from '../../targets/planted/index.ts';
 import { PLANTED_STORES, type IsolationBugDefinition } from '../../targets/planted/stores.ts';
@@ -153,7 +158,7 @@ export async function loadSystemUnderTest(
   const prefixed = keyPrefix === undefined ? ready : withKeyPrefix(ready, keyPrefix);
   return {
     ...compatible,
-    target: defect && 'fakeCompletion' in defect ? withClientBug(prefixed, defect) : prefixed,
+    target: defect && isClientBug(defect) ? withClientBug(prefixed, defect) : prefixed,
     isUserTarget,
     namedVersion,
     maelstrom,
@@ -257,7 +262,7 @@ const BUGGY_NODE_ENTRY_PATH = fileURLToPath(
 
 /** Planted bugs run in a separate program, because the production node has no switch for them. */
 function createPlantedBugTarget(bug: PlantedBug | undefined): Target | undefined {
-  if (bug === undefined || 'fakeCompletion' in bug) return undefined;
+  if (bug === undefined || isClientBug(bug)) return undefined;
   const store = PLANTED_STORES.get(bug.name);
   return store === undefined
     ? makeRaftTarget(BUGGY_NODE_ENTRY_PATH, [bug.name])

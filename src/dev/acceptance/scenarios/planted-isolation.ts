@@ -28,6 +28,11 @@ export const plantedIsolation: Scenario = {
       }
       log(`${store.name}: ${store.anomaly ?? 'no anomaly'} in ${seconds.join(', ')} s`);
     }
+    const flags = '--defect client-invents-values --workload list-append --nodes 1 --duration 5s';
+    const args = ['run', ...flags.split(' '), '--results-dir', results.path];
+    const { stdout } = await gong(args, { id: context.id, exit: 1 });
+    must(stdout.includes('unwritten-element'), stdout);
+    log('client-invents-values: unwritten-element');
   },
 };
 

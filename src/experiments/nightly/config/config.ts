@@ -64,8 +64,6 @@ export interface RunOptions {
   readonly spares?: string | number | undefined;
   readonly readMode?: string | undefined;
   readonly isolation?: string | undefined;
-  /** The comma-separated anomalies to tolerate at that level. */
-  readonly allow?: string | undefined;
   readonly readFrom?: string | undefined;
   readonly threshold?: readonly string[] | undefined;
   readonly budget?: string | undefined;

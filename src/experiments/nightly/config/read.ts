@@ -37,7 +37,6 @@ const options = z.strictObject({
   spares: number.optional(),
   readMode: nonEmptyString.optional(),
   isolation: nonEmptyString.optional(),
-  allow: nonEmptyString.optional(),
   readFrom: nonEmptyString.optional(),
   threshold: z.array(nonEmptyString).optional(),
   budget: nonEmptyString.optional(),

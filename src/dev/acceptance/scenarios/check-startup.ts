@@ -1,0 +1,37 @@
+import path from 'node:path';
+import { median, writeGeneratedHistory } from '../../benchmarks/checker/measure.ts';
+import { buildBenchmarkRows } from '../../benchmarks/checker/rows.ts';
+import { createTempDirectory, startProcess } from '../gong.ts';
+import { must, type Scenario } from '../scenario.ts';
+import { installTarball } from '../tarball.ts';
+
+const OVERHEAD_MS_MAX = 80;
+const ROUNDS = 41;
+
+export const checkStartup: Scenario = {
+  name: 'check-startup',
+  promise: `the installed gong check of 1,000 operations needs at most ${OVERHEAD_MS_MAX} ms more than Node`,
+  nightlyOnly: 'it measures time',
+  async run({ id, log }) {
+    await using directory = await createTempDirectory();
+    const program = path.join(await installTarball(id), 'gong/src/cli/gong.mjs');
+    const file = path.join(directory.path, 'history.jsonl');
+    const measureMs = async (...args: readonly string[]): Promise<number> =>
+      1000 * (await startProcess(args, { id, exit: 0 }).ended).seconds;
+    const rows = buildBenchmarkRows(1).filter(
+      ({ options, valid }) => valid && options.operations === 1000 && options.clients <= 10,
+    );
+    must(rows.length > 0, 'the benchmark has no history of 1,000 operations');
+    for (const { name, options } of rows) {
+      writeGeneratedHistory(options, file);
+      const [bare, checks]: [number[], number[]] = [[], []];
+      for (let round = 0; round < ROUNDS; round++) {
+        bare.push(await measureMs('-e', ''));
+        checks.push(await measureMs(program, 'check', file));
+      }
+      const overhead = median(checks) - median(bare);
+      log(`${name}: ${overhead.toFixed(0)} ms more than Node's ${median(bare).toFixed(0)} ms`);
+      must(overhead <= OVERHEAD_MS_MAX, `${name}: the check starts too slowly`);
+    }
+  },
+};
