@@ -30,7 +30,7 @@ export const bench: Scenario = {
     'gong bench prints its table with the ceiling in under 60 s; its throughput is within 5 % ' +
     'of standalone autocannon on the same node; a violation exits 1, and Ctrl-C 130',
   isQuiet: true,
-  nightlyOnly: 'it measures speed; bench-accounting and the tests of gong bench run benchmarks',
+  nightlyOnly: 'it measures speed; the tests of gong bench run benchmarks',
   async run(context) {
     await using results = await createTempDirectory();
     const runBench = (args: readonly string[]): Promise<ProcessResult> =>

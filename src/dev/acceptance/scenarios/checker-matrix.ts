@@ -19,6 +19,7 @@ export const checkerMatrix: Scenario = {
   promise:
     'generated histories of up to a million operations get the right verdict within their time ' +
     'and memory limits',
+  nightlyOnly: 'it measures time; the tests of the benchmark histories check their verdicts',
   async run({ id, isShort, log }) {
     await using directory = await createTempDirectory();
     const all = buildBenchmarkRows(1);

@@ -15,6 +15,7 @@ export const raftSimulator: Scenario = {
   promise:
     'a thousand seeds with all features of Raft violate no invariant and reach every coverage ' +
     'counter; leases fail if clocks drift beyond their bound',
+  nightlyOnly: 'the property tests of the Raft core run the same simulator',
   async run({ isShort, id, log }) {
     await using results = await createTempDirectory();
     // A test replays the corpus.

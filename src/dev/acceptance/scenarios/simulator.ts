@@ -4,7 +4,7 @@ import { must, type Scenario } from '../scenario.ts';
 export const simulator: Scenario = {
   name: 'simulator',
   promise: '500 seeds of simulated faults violate no invariant and reach every coverage counter',
-  nightlyOnly: 'raft-simulator makes the same checks',
+  nightlyOnly: 'the tests of the simulator make the same checks',
   async run({ isShort, id, log }) {
     await using results = await createTempDirectory();
     const [seeds, simTime] = isShort ? ['1..12', '30s'] : ['1..500', '120s'];

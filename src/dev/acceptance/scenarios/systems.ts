@@ -45,6 +45,7 @@ export const systemsDocker: Scenario = {
   promise:
     'etcd, Consul, Redis and PostgreSQL run in containers, with the same verdicts as outside',
   isQuiet: true,
+  nightlyOnly: 'the scenario etcd and the Docker tests run systems in containers',
   async run({ isShort, id, log }) {
     if (!(await isDependencyPresent('docker', log))) return;
     await using results = await createTempDirectory();

@@ -24,6 +24,7 @@ import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 export const transactions: Scenario = {
   name: 'transactions',
   promise: 'isolation verdicts agree with Elle and with brute force, on lists and on registers',
+  nightlyOnly: 'the tests check the same histories of Elle, and compare with brute force',
   async run(context) {
     await using directory = await createTempDirectory();
     await checkElleCases(context);
