@@ -20,6 +20,8 @@ export interface Anomaly {
   readonly count?: number;
   /** Present if a read of the cycle missed a visible write. A check of all levels reports this. */
   readonly missedWrite?: MissedWriteClass | undefined;
+  /** Present if the history may have this tolerated anomaly instead. */
+  readonly toleratedAs?: string;
 }
 
 /** The class of a cycle that a level with a `Visibility` forbids. */

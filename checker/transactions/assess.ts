@@ -16,7 +16,7 @@ export function assessAnomalies(
     .map((anomaly): ReportedAnomaly => {
       if (!violatesLevel({ refutes: anomaly.breaks }, level))
         return { ...anomaly, isAllowed: true };
-      return allow.includes(anomaly.name)
+      return allow.includes(anomaly.toleratedAs ?? anomaly.name)
         ? { ...anomaly, isAllowed: true, isTolerated: true }
         : { ...anomaly, isAllowed: false };
     })

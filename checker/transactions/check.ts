@@ -61,16 +61,15 @@ export function* checkTransactionsInSlices(
   const reported = reportedLevels(wanted);
   const findings = new IsolationFindings(reported);
   const context = { history, meter: new WorkMeter(), budget, findings };
-  const tolerance =
-    wanted === undefined || allow.length === 0
-      ? undefined
-      : new ToleranceProof(findings, wanted, allow);
+  let tolerance: ToleranceProof | undefined;
   for (const level of history.lacksRealTime === true ? reported.filter(needsRealTime) : []) {
     findings.leaveUndecided(level, 'no-real-time');
   }
   const writes = yield* budget.runWithinBudget(WriteIndex.build(history, context.meter));
   if (writes !== undefined) {
     if (!(writes instanceof WriteIndex)) return writes;
+    if (wanted !== undefined && allow.length > 0)
+      tolerance = new ToleranceProof(findings, writes, wanted, allow);
     yield* budget.runWithinBudget(runIsolationCheck(context, writes, wanted, tolerance));
     if (writes.firstRetry !== undefined) {
       findings.excuseReadsOfAbortedAttempts();
@@ -92,7 +91,7 @@ export function* checkTransactionsInSlices(
     strongest: satisfied.filter(
       (level) => !satisfied.some((other) => other !== level && impliesLevel(other, level)),
     ),
-    anomalies: findings.bestAnomalyExamples,
+    anomalies: tolerance?.anomalies ?? findings.bestAnomalyExamples,
     ...(tolerance?.isRefuted === false && { unproven: tolerance.unproven }),
     committed,
     crashed,

@@ -33,6 +33,8 @@ export interface ReportedAnomaly {
   readonly isAllowed: boolean;
   /** Present if the requested level forbids the anomaly, and `allow` tolerates it. */
   readonly isTolerated?: true;
+  /** Present if the history may have this tolerated anomaly instead. */
+  readonly toleratedAs?: string;
   /** The location and operations of the transactions that the explanation calls T1, T2 …. */
   readonly transactions: readonly string[];
   /** The 1-based invocation line of each of `transactions`. Absent in older stored verdicts. */
@@ -160,6 +162,7 @@ function toReportedAnomaly(history: TransactionHistory, anomaly: Anomaly): Unass
     name,
     knownAs,
     breaks: anomaly.refutes,
+    ...(anomaly.toleratedAs !== undefined && { toleratedAs: anomaly.toleratedAs }),
     transactions: transactions.map((row) => describeTransaction(history, row)),
     lines: transactions.map((row) => history.line[row] as number),
     sentences,

@@ -36,6 +36,7 @@ class ListDependencyBuilder {
   readonly #visited: Int32Array;
   readonly #lastAppend: Int32Array;
   readonly #longestRead: Int32Array;
+  readonly #abortedAppendRead: Int32Array;
   /** For each list prefix: the last read of exactly that prefix whose transaction then appended. */
   readonly #updater: Int32Array;
   /** For each key: the transactions that read its longest known version. */
@@ -52,6 +53,7 @@ class ListDependencyBuilder {
     this.#visited = new Int32Array(history.keys).fill(-1);
     this.#lastAppend = new Int32Array(history.keys);
     this.#longestRead = new Int32Array(history.keys);
+    this.#abortedAppendRead = new Int32Array(history.keys);
     this.#updater = new Int32Array(orders.order.length + history.keys).fill(-1);
   }
 
@@ -75,6 +77,7 @@ class ListDependencyBuilder {
       this.#visited[key] = transaction;
       this.#lastAppend[key] = -1;
       this.#longestRead[key] = -1;
+      this.#abortedAppendRead[key] = -1;
     }
     const before = this.#lastAppend[key] as number;
     const at = position[row] as number;
@@ -84,8 +87,12 @@ class ListDependencyBuilder {
       if (before < 0 && longest >= 0) this.#checkLostUpdate(key, longest);
       if (at >= 0 && at < most) this.#reportFutureRead(row);
       if (before >= 0) this.#checkAppendOrder(before, row);
+      // If the append was read, the inference of the order has found the dirty update.
+      if (at < 0 && before < 0) this.#checkDirtyUpdate(this.#abortedAppendRead[key] as number, row);
       this.#lastAppend[key] = row;
     } else if (at >= 0) {
+      if (this.#orders.aborted.size > 0 && this.#abortedAppendRead[key] === -1)
+        this.#abortedAppendRead[key] = this.#findAbortedAppend(row);
       // The read must end with the transaction's own last append.
       const own = before < 0 ? at - 1 : (position[before] as number);
       if (own !== at - 1 || (before >= 0 && own < 0)) this.#reportMissedAppend(row, before);
@@ -110,6 +117,17 @@ class ListDependencyBuilder {
       sentences: [
         `T1 appended ${this.#describeAppend(before)} and then ${this.#describeAppend(after)}, but reads show ` +
           (first < 0 ? 'only the second' : 'them in the opposite order'),
+      ],
+    }));
+  }
+
+  #checkDirtyUpdate(aborted: number, append: number): void {
+    if (aborted < 0) return;
+    const { owner } = this.#orders;
+    this.#context.findings.countAnomaly('dirty-update', ['read-committed'], () => ({
+      transactions: [owner[append] as number, owner[aborted] as number],
+      sentences: [
+        `T1 read ${this.#describeAppend(aborted, 'in')}, appended to that list and committed; T2 had appended that value and was aborted`,
       ],
     }));
   }

@@ -5,6 +5,7 @@ import { checkTransactions } from '../check.ts';
 import { checkAgainstBruteForce, checkAndVerifyCycles } from '../testing/cross-check.ts';
 import { generateSerialHistory } from '../testing/draw-history.ts';
 import {
+  buildHistory,
   parseAndCheckHistory,
   toJsonLines,
   STORED_OBJECT_TYPES,
@@ -115,4 +116,18 @@ test('a long register history with blind writes and crashes is decided, and is u
       'strict-serializable': undefined,
     },
   });
+});
+
+test('the search for examples ends quickly if the known edges have a cycle', () => {
+  const history = buildHistory(
+    parseConcurrent('rz rx | wy1 ry1 | rz wz2 wx3 | wy4 rz6 rx wz5 | rz2 wz6 ry').map((one, i) => ({
+      ...one,
+      complete: i === 3 ? 10 : one.complete,
+    })),
+    'registers',
+  );
+  let slices = 0;
+  const verdict = checkTransactions(history, { isOver: () => ++slices > 2 });
+  expect(verdict).toMatchObject({ levels: { serializable: false } });
+  expect(slices).toBe(0);
 });

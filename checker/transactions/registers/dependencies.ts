@@ -242,10 +242,8 @@ class RegisterDependencyBuilder {
       );
     }
     if (writer === reader) return;
-    if (own === undefined) {
-      register.read = seen;
-      if (seen.readers.at(-1) !== reader) seen.readers.push(reader);
-    }
+    if (own === undefined) register.read = seen;
+    if (seen.readers.at(-1) !== reader) seen.readers.push(reader);
     if (writer === INITIAL_VERSION_WRITER) return;
     const isAborted = this.#history.outcome[writer] === ABORTED;
     if (isAborted || !seen.isFinal) {

@@ -158,7 +158,15 @@ class WriteOrderSearch {
   }: CommitOrderedWrite): FinalWriteWithReaders | undefined {
     const before = at === 0 ? undefined : list[at - 1]?.write;
     if (before === undefined || this.#schedule.respectsWriteOrder(before, write)) return undefined;
-    return this.#refutedWrites.has(before) || this.#refutedWrites.has(write) ? undefined : before;
+    return this.#isSkipped(before) || this.#isSkipped(write) ? undefined : before;
+  }
+
+  /** A cycle of known edges can put a commit before its start, and no claim repairs that. */
+  #isSkipped(write: FinalWriteWithReaders): boolean {
+    return (
+      this.#refutedWrites.has(write) ||
+      this.#schedule.commitPositionOf(write.writer) < this.#schedule.startPositionOf(write.writer)
+    );
   }
 
   *#orderConflictingWrites(a: FinalWriteWithReaders, b: FinalWriteWithReaders): Task {

@@ -16,6 +16,8 @@ import type {
   FinalWriteWithReaders,
 } from './problem.ts';
 
+const IS_PLACED = 2;
+
 /**
  * A topological order of all transactions under the known edges and a changing set of claims. At
  * snapshot levels, the start and the commit of a transaction are two nodes; otherwise they are one.
@@ -181,8 +183,12 @@ export class TopologicalSchedule {
       isSeen[node] = 1;
       const at = edge[node] as number;
       edge[node] = at + 1;
-      if (at === begin[node + 1]) this.#setNodePosition(path.pop() as number, placed++);
-      else if (isSeen[to[at] as number] === 0) path.push(to[at] as number);
+      if (at === begin[node + 1]) {
+        isSeen[node] = IS_PLACED;
+        this.#setNodePosition(path.pop() as number, placed++);
+      } else if (isSeen[to[at] as number] === 0) path.push(to[at] as number);
+      // An edge that closes a cycle of known edges becomes a loop, which traversals ignore.
+      else if (isSeen[to[at] as number] !== IS_PLACED) to[at] = node;
     });
     // No transaction depends on the remaining junctions.
     for (let node = 0; node < size; node++)
@@ -228,15 +234,11 @@ export class TopologicalSchedule {
   /** Continues the traversal. Returns true if it was suspended at the end of a slice. */
   #continueTraversal(): boolean {
     const { begin, to, kind } = this.#graph;
-    const position = this.#position;
     while (this.#expandedCount < this.#reachedCount && this.#walk[this.#end] !== this.#walks) {
       const node = this.#reached[this.#expandedCount++] as number;
       for (let edge = begin[node] as number; edge < (begin[node + 1] as number); edge++) {
         const before = to[edge] as number;
-        // If the known edges have a cycle, one of them points backwards and is ignored.
-        if ((position[before] as number) < (position[node] as number)) {
-          this.#markNodeReached(before, node, kind[edge] as number, undefined);
-        }
+        this.#markNodeReached(before, node, kind[edge] as number, undefined);
       }
       const transaction = node >> this.#shift;
       const claims = transaction < this.#transactions ? this.#claims[transaction] : undefined;

@@ -190,7 +190,7 @@ class AnomalyFactChecker {
       const { key, fields } = this.#verifyStatement(head, WRITE_ORDER_TEMPLATES);
       this.#proved.add(`${key}: ${fields.a} < ${fields.b}`);
       this.#assumed.add(`${key}: ${fields.b} < ${fields.a}`);
-      this.#checkCycle(cycle.split('; '));
+      this.#checkCycle(cycle.replaceAll(', which another cycle forces', '').split('; '));
     }
   }
 

@@ -302,6 +302,13 @@ export const TEMPLATES_BY_ANOMALY: Readonly<Record<string, readonly StatementTem
           .some((list) => list.includes(+a) && list.indexOf(+a) < list.indexOf(+b)),
     },
     {
+      text: 'T1 read {a} in {k}, appended to that list and committed; T2 had appended that value and was aborted',
+      holds: (key, { a }) =>
+        key.hasAccessSequence('T1', readWith(a), anyWrite) &&
+        key.hasAccessSequence('T2', wrote(a)) &&
+        isAborted(key, 'T2'),
+    },
+    {
       text: 'T1 read {k} as {a}, updated it and committed; T2 had written that value and was aborted',
       holds: (key, { a }) =>
         key.hasAccessSequence('T1', readAs(a), anyWrite) &&

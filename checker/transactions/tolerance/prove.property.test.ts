@@ -88,3 +88,29 @@ test('a tolerated anomaly that leaves a list unordered proves nothing about the 
     anomalies: [{ name: 'incompatible-order', isAllowed: true, isTolerated: true }],
   });
 });
+
+test.each([
+  // Each order of the first two writes has a cycle, and only one of the two is tolerated.
+  ['unknown', 'strict-serializable', 'G-single-realtime', 'wx1 | rx wx2 | rx2 wx3'],
+  [true, 'serializable', 'G-single', 'wx1 ry | rx wx2 | rx2 wy3'],
+  ['unknown', 'serializable', 'G1b', 'wx1 wx2 | rx2 wx3 wy4 | ry4 rx1'],
+  [false, 'serializable', 'internal', 'wx1 wy2 | ry2 wx3 rx'],
+  ['unknown', 'snapshot-isolation', 'internal,G-single', 'wx1 | rx rx1 wx2 | rx wx3'],
+  ['unknown', 'causal', 'G1a', '!wx1 | 5:rx1 | 5:wx1'],
+] as const)(
+  'on registers, valid is %s at %s with %s tolerated: %s',
+  (valid, level, allow, text) => {
+    const small = parseTransactionShorthand(text.split(' | '));
+    const result = judge(small, 'registers', level, allow.split(','));
+    expect(result.valid).toBe(valid);
+    expect(result.anomalies.some(({ isAllowed }) => !isAllowed)).toBe(valid === false);
+  },
+);
+
+test.each(STORED_OBJECT_TYPES)('%s: a tolerated G1a does not hide a dirty update', (objects) => {
+  const small = parseTransactionShorthand(['!ax1', 'rx1 ax2']);
+  expect(judge(small, objects, 'read-committed', ['G1a'])).toMatchObject({
+    valid: false,
+    anomalies: [{ name: 'dirty-update', isAllowed: false }, { name: 'G1a' }],
+  });
+});

@@ -1,4 +1,4 @@
-import { violatesLevel } from '../anomaly.ts';
+import { type Anomaly, violatesLevel } from '../anomaly.ts';
 import type { CheckContext } from '../context.ts';
 import type { InferredDependencies } from '../decide-levels.ts';
 import { type DependencyEdges, READ_WRITE, WRITE_WRITE } from '../edges.ts';
@@ -10,6 +10,8 @@ import type { FinalWriteWithReaders, WriteOrderProblem } from '../search/problem
 import { TopologicalSchedule } from '../search/schedule.ts';
 import { type Task, WorkMeter } from '../task.ts';
 import type { VisibilityChecker } from '../visibility/check.ts';
+import type { WriteIndex } from '../writes.ts';
+import { listAlternatives } from './alternatives.ts';
 import { findCycleOfKind } from './cycle-search.ts';
 import { ANOMALY_KINDS, type AnomalyKind, type CycleKind } from './kinds.ts';
 
@@ -17,20 +19,29 @@ import { ANOMALY_KINDS, type AnomalyKind, type CycleKind } from './kinds.ts';
  * Decides a level except for some tolerated anomalies.
  *
  * SAFETY: a check reports only some examples, and one anomaly can hide another. Each other kind that
- * the level forbids must therefore be proved absent.
+ * the level forbids must therefore be proved absent, and all of them under the same order of writes.
  */
 export class ToleranceProof {
   readonly #findings: IsolationFindings;
   readonly #level: Level;
   readonly #tolerated: readonly string[];
-  /** The forbidden kinds that are neither tolerated nor proved absent by `prove`. */
-  #open: readonly AnomalyKind[];
+  readonly #writes: WriteIndex;
+  /** The kinds that the level forbids and that are not tolerated. */
+  #forbidden: readonly AnomalyKind[];
+  /** For each order of writes that `prove` has found: the kinds that are absent under it. */
+  readonly #absent: ((kind: AnomalyKind) => boolean)[] = [];
 
-  constructor(findings: IsolationFindings, level: Level, tolerated: readonly string[]) {
+  constructor(
+    findings: IsolationFindings,
+    writes: WriteIndex,
+    level: Level,
+    tolerated: readonly string[],
+  ) {
     this.#findings = findings;
+    this.#writes = writes;
     this.#level = level;
     this.#tolerated = tolerated;
-    this.#open = ANOMALY_KINDS.filter(
+    this.#forbidden = ANOMALY_KINDS.filter(
       (kind) =>
         violatesLevel(kind, level) &&
         !tolerated.includes(kind.name) &&
@@ -38,23 +49,33 @@ export class ToleranceProof {
     );
   }
 
-  /** True if a forbidden anomaly was found that is not tolerated. */
-  get isRefuted(): boolean {
-    return this.#findings.anomalies.some(
-      (anomaly) => violatesLevel(anomaly, this.#level) && !this.#tolerated.includes(anomaly.name),
-    );
+  /** The examples to report. Those that may be a tolerated anomaly have `toleratedAs`. */
+  get anomalies(): readonly Anomaly[] {
+    return this.#findings.bestAnomalyExamples.map((anomaly) => {
+      if (!this.#isForbidden(anomaly)) return anomaly;
+      const alternatives = listAlternatives(anomaly, this.#writes);
+      const toleratedAs = this.#tolerated.find((name) => alternatives.has(name));
+      if (toleratedAs === undefined) return anomaly;
+      const reason = `the history may have the tolerated ${toleratedAs} instead`;
+      return { ...anomaly, toleratedAs, reasons: [...(anomaly.reasons ?? []), reason] };
+    });
   }
 
-  /** The names that remain open. Only one level counts, because each has its own write order. */
+  /** True if a forbidden anomaly was found that is not tolerated. */
+  get isRefuted(): boolean {
+    return this.anomalies.some((anomaly) => this.#isForbidden(anomaly));
+  }
+
+  /** The names that remain open under the best order. Each satisfied level has such an order. */
   get unproven(): readonly string[] {
     const satisfied = this.#findings.levels.filter((one) => this.#findings.verdict(one) === true);
-    return satisfied
-      .map((level) => this.#open.filter((kind) => !violatesLevel(kind, level)))
-      .reduce((fewest, kinds) => (kinds.length < fewest.length ? kinds : fewest), this.#open)
+    return [...satisfied.map(isForbiddenBy), ...this.#absent]
+      .map((isAbsent) => this.#forbidden.filter((kind) => !isAbsent(kind)))
+      .reduce((fewest, kinds) => (kinds.length < fewest.length ? kinds : fewest), this.#forbidden)
       .map(({ name }) => name);
   }
 
-  /** Runs after the inference, which finds every anomaly that is not a cycle. */
+  /** Runs after the inference, which finds the anomalies that are not cycles. */
   *prove(
     context: CheckContext,
     inference: InferredDependencies,
@@ -66,27 +87,52 @@ export class ToleranceProof {
     const hasUnorderedList =
       history.hasRegisters !== true &&
       ANOMALY_KINDS.some(({ type, name }) => type === 'unordered-list' && found.has(name));
-    const cycles = this.#open.filter((kind) => kind.type === 'cycle');
+    const cycles = this.#forbidden.filter((kind) => kind.type === 'cycle');
     const unknownCycles = yield* this.#searchKnownEdges(context, inference, cycles);
     if (hasUnorderedList || this.isRefuted) return;
-    this.#open = this.#open.filter(({ type }) => type === 'cycle' || type === 'missed-write');
+    // A second, different read of a key can hide a lost update, which is also a G-single.
+    const mayHideLostUpdate = found.has('internal') && this.#tolerated.includes('G-single');
+    this.#forbidden = this.#forbidden.filter(
+      ({ type, name }) =>
+        type === 'cycle' ||
+        type === 'missed-write' ||
+        (name === 'lost-update' && mayHideLostUpdate),
+    );
 
-    const strongest = this.#open.findLast((kind) => kind.type === 'missed-write');
-    const limit = { meter: new WorkMeter(), stepsMax: Infinity };
-    if (strongest !== undefined && (yield* visibility.decide(strongest.level, limit)))
-      this.#open = this.#open.filter((kind) => !violatesLevel(kind, strongest.level));
+    const strongest = this.#forbidden.findLast((kind) => kind.type === 'missed-write');
+    // The order must also exclude the cycles that the requested level forbids.
+    const levels = findings.levels.filter(
+      (level) =>
+        strongest !== undefined &&
+        impliesLevel(this.#level, level) &&
+        impliesLevel(level, strongest.level),
+    );
+    for (const level of levels) {
+      if (this.unproven.length === 0) return;
+      if (yield* visibility.decide(level, { meter: new WorkMeter(), stepsMax: Infinity }))
+        this.#absent.push(isForbiddenBy(level));
+    }
+    if (this.unproven.length === 0) return;
 
     const { problem } = inference;
     const unknown =
-      problem === undefined || this.#open.length === 0
+      problem === undefined
         ? unknownCycles
         : yield* this.#searchWriteOrders(context, problem, cycles);
-    this.#open = this.#open.filter(
+    // An intermediate value of a register has no position, so its readers lack anti-dependencies.
+    const lacksAntiDependencies = history.hasRegisters === true && found.has('G1b');
+    this.#absent.push(
       (kind) =>
-        kind.type !== 'cycle' ||
-        unknown.includes(kind) ||
-        (kind.suffix === '-realtime' && history.lacksRealTime === true),
+        kind.type === 'cycle' &&
+        !unknown.includes(kind) &&
+        !(lacksAntiDependencies && kind.cycleClass !== 'G0' && kind.cycleClass !== 'G1c') &&
+        !(history.lacksRealTime === true && kind.suffix === '-realtime'),
     );
+  }
+
+  #isForbidden(anomaly: Anomaly): boolean {
+    const name = anomaly.toleratedAs ?? anomaly.name;
+    return violatesLevel(anomaly, this.#level) && !this.#tolerated.includes(name);
   }
 
   /** Reports a cycle of one of the kinds, if it finds one. Returns the kinds that it left open. */
@@ -138,6 +184,10 @@ export class ToleranceProof {
     }
     return fewest;
   }
+}
+
+function isForbiddenBy(level: Level): (kind: AnomalyKind) => boolean {
+  return (kind) => violatesLevel(kind, level);
 }
 
 /** Returns the whole dependency graph for the write order of a schedule. */
