@@ -17,11 +17,12 @@ export function* addTimeOrderEdges(
  * Adds the real-time edges. Each point at which transactions start after others have ended becomes
  * a junction, which keeps the number of edges linear.
  */
-function* addRealTimeEdges(
+export function* addRealTimeEdges(
   { size, events, invoke, complete }: TransactionHistory,
   happened: Uint8Array,
   edges: DependencyEdges,
   meter: WorkMeter,
+  kind: number = REAL_TIME_EDGE,
 ): Task {
   const ended = new Int32Array(events).fill(-1);
   for (let i = 0; i < size; i++) {
@@ -38,14 +39,14 @@ function* addRealTimeEdges(
       if (before < 0) continue;
       if (isPassed) {
         const next = edges.addAuxiliaryNode();
-        if (junction >= 0) edges.add(junction, next, REAL_TIME_EDGE);
+        if (junction >= 0) edges.add(junction, next, kind);
         junction = next;
         isPassed = false;
       }
-      edges.add(before, junction, REAL_TIME_EDGE);
+      edges.add(before, junction, kind);
     }
     if (junction < 0) return;
-    edges.add(junction, i, REAL_TIME_EDGE);
+    edges.add(junction, i, kind);
     isPassed = true;
   });
 }

@@ -12,6 +12,7 @@ import { findRegisterSources } from '../visibility/sources.ts';
 import type { WriteIndex } from '../writes.ts';
 import { addRegisterDependencies } from './dependencies.ts';
 import { selectClearestProofs } from './examples.ts';
+import { findRegisterWriteOrder } from './find-order.ts';
 import { verifyScheduleByReplay } from './replay.ts';
 import { resolveRegisterEdge } from './steps.ts';
 
@@ -44,7 +45,7 @@ export function* inferRegisterDependencies(
     // Up to read committed, any order in which each write precedes its readers is sufficient.
     needsSearch: (level) => !impliesLevel('strong-session-read-committed', level),
     *search(level, limit) {
-      const ordered = yield* searchWriteOrder(problem, level, limit, budget);
+      const ordered = yield* findRegisterWriteOrder(context, problem, level, limit);
       if (ordered.type === 'unknown') findings.leaveUndecided(level, ordered.reason);
       else if (ordered.type === 'refuted') {
         for (const example of yield* selectClearestProofs(context, ordered.cycles, findStep)) {

@@ -57,7 +57,17 @@ export function* searchWriteOrder(
   budget: IsolationBudget,
 ): Task<WriteOrderResult> {
   const schedule = yield* TopologicalSchedule.build(problem, level, limit.meter);
-  return yield* new WriteOrderSearch(problem, schedule, limit, budget).findOrder();
+  return yield* repairSchedule(problem, schedule, limit, budget);
+}
+
+/** Like `searchWriteOrder`, for a schedule that is already built. */
+export function repairSchedule(
+  problem: WriteOrderProblem,
+  schedule: TopologicalSchedule,
+  limit: SearchStepBudget,
+  budget: IsolationBudget,
+): Task<WriteOrderResult> {
+  return new WriteOrderSearch(problem, schedule, limit, budget).findOrder();
 }
 
 /** A write in the list of its key, which is sorted by commit. */

@@ -26,6 +26,8 @@ const IS_PLACED = 2;
  * the positions between its endpoints (Marchetti-Spaccamela, Nanni and Rohnert 1996).
  */
 export class TopologicalSchedule {
+  /** False if the known edges have a cycle. The schedule then ignores one edge of each cycle. */
+  isAcyclic = true;
   /** The reversed graph, which lists the incoming edges of each node. */
   readonly #graph: Graph;
   readonly #transactions: number;
@@ -187,8 +189,11 @@ export class TopologicalSchedule {
         isSeen[node] = IS_PLACED;
         this.#setNodePosition(path.pop() as number, placed++);
       } else if (isSeen[to[at] as number] === 0) path.push(to[at] as number);
-      // An edge that closes a cycle of known edges becomes a loop, which traversals ignore.
-      else if (isSeen[to[at] as number] !== IS_PLACED) to[at] = node;
+      else if (isSeen[to[at] as number] !== IS_PLACED) {
+        // The edge closes a cycle. It becomes a loop, which traversals ignore.
+        to[at] = node;
+        this.isAcyclic = false;
+      }
     });
     // No transaction depends on the remaining junctions.
     for (let node = 0; node < size; node++)

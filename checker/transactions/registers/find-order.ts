@@ -1,0 +1,81 @@
+import type { CheckContext } from '../context.ts';
+import { WRITE_WRITE } from '../edges.ts';
+import { type Level, needsRealTime } from '../levels.ts';
+import { estimateTransactionTimes } from '../search/estimate-order.ts';
+import {
+  repairSchedule,
+  type SearchStepBudget,
+  searchWriteOrder,
+  shortSearchStepsMax,
+  type WriteOrderResult,
+} from '../search/order-writes.ts';
+import type { WriteOrderProblem } from '../search/problem.ts';
+import { TopologicalSchedule } from '../search/schedule.ts';
+import type { Task } from '../task.ts';
+import { addRealTimeEdges } from '../time.ts';
+
+/** The first search gets this share of the short step limit, which suffices for most histories. */
+const FIRST_SEARCH_SHARE = 1 / 16;
+/** The share of the short step limit for each further attempt. */
+const ATTEMPT_SHARE = 1 / 2;
+const ESTIMATE_STEPS_MAX = 400_000_000;
+
+/**
+ * Like `searchWriteOrder`. If a long search does not end soon, two other starting points are tried
+ * before the search gets its whole limit. They run one at a time, so that they share their memory.
+ */
+export function* findRegisterWriteOrder(
+  context: CheckContext,
+  problem: WriteOrderProblem,
+  level: Level,
+  limit: SearchStepBudget,
+): Task<WriteOrderResult> {
+  const { budget, history } = context;
+  const { meter } = limit;
+  const shortStepsMax = shortSearchStepsMax(problem);
+  if (limit.stepsMax <= shortStepsMax)
+    return yield* searchWriteOrder(problem, level, limit, budget);
+
+  const firstLimit = { meter, stepsMax: FIRST_SEARCH_SHARE * shortStepsMax };
+  const first = yield* searchWriteOrder(problem, level, firstLimit, budget);
+  if (first.type !== 'unknown' || first.reason === 'stopped') return first;
+
+  const attemptLimit = { meter, stepsMax: ATTEMPT_SHARE * shortStepsMax };
+  if (history.lacksRealTime !== true && !needsRealTime(level)) {
+    const result = yield* searchWithUpdatesInRealTime(context, problem, level, attemptLimit);
+    if (result !== undefined) return result;
+  }
+  const estimateLimit = { meter, stepsMax: meter.steps + ESTIMATE_STEPS_MAX };
+  const times = yield* estimateTransactionTimes(problem, level, estimateLimit);
+  if (times !== undefined) {
+    const result = yield* searchWriteOrder({ ...problem, ...times }, level, attemptLimit, budget);
+    if (result.type !== 'unknown') return result;
+  }
+  return yield* searchWriteOrder(problem, level, limit, budget);
+}
+
+/**
+ * Assumes that the transactions with writes take effect in real-time order, as in a store that
+ * serves only its read-only transactions from stale replicas. Far fewer orders then remain.
+ *
+ * @returns undefined unless it finds an order, because the level does not require the assumption
+ */
+function* searchWithUpdatesInRealTime(
+  { budget, history }: CheckContext,
+  known: WriteOrderProblem,
+  level: Level,
+  limit: SearchStepBudget,
+): Task<WriteOrderResult | undefined> {
+  const { meter } = limit;
+  const isWriter = new Uint8Array(history.size);
+  for (const group of known.groups) {
+    for (const { writer } of group) isWriter[writer] = 1;
+    if (meter.chargeSteps(1 + group.length)) yield;
+  }
+  const problem = { ...known, edges: known.edges.copy() };
+  yield* addRealTimeEdges(history, isWriter, problem.edges, meter, WRITE_WRITE);
+  const schedule = yield* TopologicalSchedule.build(problem, level, meter);
+  if (!schedule.isAcyclic) return undefined;
+  const result = yield* repairSchedule(problem, schedule, limit, budget);
+  return result.type === 'found' ? result : undefined;
+}
