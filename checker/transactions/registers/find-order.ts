@@ -1,6 +1,6 @@
 import type { CheckContext } from '../context.ts';
 import { WRITE_WRITE } from '../edges.ts';
-import { type Level, needsRealTime } from '../levels.ts';
+import { ISOLATION_LEVEL_RULES, type Level, needsRealTime } from '../levels.ts';
 import { estimateTransactionTimes } from '../search/estimate-order.ts';
 import {
   repairSchedule,
@@ -14,10 +14,8 @@ import { TopologicalSchedule } from '../search/schedule.ts';
 import type { Task } from '../task.ts';
 import { addRealTimeEdges } from '../time.ts';
 
-/** The first search gets this share of the short step limit, which suffices for most histories. */
-const FIRST_SEARCH_SHARE = 1 / 16;
-/** The share of the short step limit for each further attempt. */
-const ATTEMPT_SHARE = 1 / 2;
+/** The step limits of the attempts, as multiples of the short limit. The first mostly suffices. */
+const ATTEMPT_LIMITS = { plain: 1 / 16, updatesInRealTime: 1 / 2, estimated: 4 };
 const ESTIMATE_STEPS_MAX = 400_000_000;
 
 /**
@@ -30,25 +28,41 @@ export function* findRegisterWriteOrder(
   level: Level,
   limit: SearchStepBudget,
 ): Task<WriteOrderResult> {
-  const { budget, history } = context;
+  const { budget, findings, history } = context;
   const { meter } = limit;
   const shortStepsMax = shortSearchStepsMax(problem);
   if (limit.stepsMax <= shortStepsMax)
     return yield* searchWriteOrder(problem, level, limit, budget);
 
-  const firstLimit = { meter, stepsMax: FIRST_SEARCH_SHARE * shortStepsMax };
-  const first = yield* searchWriteOrder(problem, level, firstLimit, budget);
+  const limitOf = (attempt: keyof typeof ATTEMPT_LIMITS): SearchStepBudget => ({
+    meter,
+    stepsMax: ATTEMPT_LIMITS[attempt] * shortStepsMax,
+  });
+  const first = yield* searchWriteOrder(problem, level, limitOf('plain'), budget);
   if (first.type !== 'unknown' || first.reason === 'stopped') return first;
 
-  const attemptLimit = { meter, stepsMax: ATTEMPT_SHARE * shortStepsMax };
   if (history.lacksRealTime !== true && !needsRealTime(level)) {
-    const result = yield* searchWithUpdatesInRealTime(context, problem, level, attemptLimit);
+    const result = yield* searchWithUpdatesInRealTime(
+      context,
+      problem,
+      level,
+      limitOf('updatesInRealTime'),
+    );
     if (result !== undefined) return result;
   }
-  const estimateLimit = { meter, stepsMax: meter.steps + ESTIMATE_STEPS_MAX };
-  const times = yield* estimateTransactionTimes(problem, level, estimateLimit);
-  if (times !== undefined) {
-    const result = yield* searchWriteOrder({ ...problem, ...times }, level, attemptLimit, budget);
+  const { edges, usesSnapshots: isSnapshotLevel = false } = ISOLATION_LEVEL_RULES[level];
+  // A serial order also satisfies a snapshot level, and is easier to estimate.
+  for (const usesSnapshots of new Set([false, isSnapshotLevel])) {
+    if (!usesSnapshots && findings.verdict('serializable') === false) continue;
+    const estimateLimit = { meter, stepsMax: meter.steps + ESTIMATE_STEPS_MAX };
+    const times = yield* estimateTransactionTimes(problem, { edges, usesSnapshots }, estimateLimit);
+    if (times === undefined) break;
+    const result = yield* searchWriteOrder(
+      { ...problem, ...times },
+      level,
+      limitOf('estimated'),
+      budget,
+    );
     if (result.type !== 'unknown') return result;
   }
   return yield* searchWriteOrder(problem, level, limit, budget);

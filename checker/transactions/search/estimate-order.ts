@@ -1,5 +1,4 @@
 import { buildGraph, buildSnapshotGraph } from '../graph.ts';
-import { ISOLATION_LEVEL_RULES, type Level } from '../levels.ts';
 import { HEAVY_STEP_COST, type Task } from '../task.ts';
 import type { SearchStepBudget } from './order-writes.ts';
 import type { FinalWriteWithReaders, WriteOrderProblem } from './problem.ts';
@@ -24,10 +23,9 @@ type WritePair = readonly [first: FinalWriteWithReaders, second: FinalWriteWithR
  */
 export function* estimateTransactionTimes(
   { edges, groups }: WriteOrderProblem,
-  level: Level,
+  { edges: kinds, usesSnapshots }: { readonly edges: number; readonly usesSnapshots: boolean },
   { meter, stepsMax }: SearchStepBudget,
 ): Task<Pick<WriteOrderProblem, 'invoke' | 'complete'> | undefined> {
-  const { edges: kinds, usesSnapshots = false } = ISOLATION_LEVEL_RULES[level];
   const shift = Number(usesSnapshots);
   const nodes = edges.transactions << shift;
   const pairCount = groups.reduce((sum, { length }) => sum + (length * (length - 1)) / 2, 0);

@@ -112,7 +112,10 @@ async function writeCheckScript(
   const code = outputFiles
     .map(({ text }) => text)
     .join('')
-    .replaceAll(/[\u0080-\uffff]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
+    .replaceAll(
+      /[\u0080-\uffff]/g,
+      (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
+    );
   const file = path.join(outdir, 'check-script.js');
   writeFileSync(file, `// ${hash('sha1', code)}\n(function (require, scriptUrl) {\n${code}})\n`);
   writeLicences(root, file, metafile);
