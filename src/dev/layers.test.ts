@@ -89,7 +89,7 @@ test('file names are specific and in kebab-case', () => {
 
 test('every source file is imported, started by its path, or a test', () => {
   const named = new Set(edges.map(({ to }) => to));
-  const starters = ['package.json', '.ci/run'].map((name) =>
+  const starters = ['package.json', '.ci/run', 'src/dev/build/bundle-package.ts'].map((name) =>
     fs.readFileSync(path.join(ROOT, name), 'utf8'),
   );
   const dead = files.filter(

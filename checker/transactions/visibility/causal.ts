@@ -65,7 +65,7 @@ function* divideIntoChains(scan: VisibilityScan): Task<Chains> {
     for (let row = low; row < high; row++) isWriter ||= version[row] === WRITE_VERSION_MARKER;
     let own = takeChain(sessionBefore[transaction] as number);
     // A new session continues the chain of an ended session from which it reads.
-    for (let row = low; row < high && own < 0 && isWriter; row++) {
+    for (let row = isWriter ? low : high; row < high && own < 0; row++) {
       const writer = writes.owner[reads.source[row] as number] ?? -1;
       if (sessionAfter[writer] === -1) own = takeChain(writer);
     }
@@ -121,7 +121,8 @@ class VectorClocks {
       if (column >= 0)
         this.entries[transaction * this.width + column] = rank[transaction] as number;
       meter.steps += 4 * (high - low);
-      for (let row = low; row < high && orders !== undefined; row++) {
+      if (orders === undefined) return;
+      for (let row = low; row < high; row++) {
         const position = orders.position[row] as number;
         if (version[row] !== WRITE_VERSION_MARKER || position < 0) continue;
         const prefix = this.#rowOfWrite(row);

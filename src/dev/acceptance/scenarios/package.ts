@@ -42,6 +42,7 @@ export const installedPackage: Scenario = {
     log(`installed ${Math.round(Number(stdout) / 1024)} MiB`);
     await checkCommands(home, context);
     await checkLibrary(home, context);
+    await checkCodeCache(home, context);
     await checkReadOnlyInstall(home, context);
     if (await isDependencyPresent('docker', log)) {
       await shell(`npx gong ${GONG_RUN} --cluster docker --nodes 1 --duration 5s`, home, id);
@@ -113,6 +114,16 @@ async function checkLibrary(home: string, { id, log }: ScenarioContext): Promise
   const { stdout } = await shell(`${TSX} judge.mts`, home, id);
   must(stdout.trim() === 'true', `the library says ${stdout}`);
   log(`the library, in ${findOutdatedNodeJs() === undefined ? 'this' : 'an older'} Node: true`);
+}
+
+/** Checks that `gong check` writes its code cache, and replaces a truncated one. */
+async function checkCodeCache(home: string, { id, log }: ScenarioContext): Promise<void> {
+  const check = 'node node_modules/gong/src/cli/gong.mjs check history.jsonl';
+  const cache = '"$(find cache -name "check-*")"';
+  const script = `${check} && truncate -s 1000 ${cache} && ${check} && ${check} && wc -c < ${cache}`;
+  const { stdout } = await shell(script, home, id, { NODE_COMPILE_CACHE: 'cache' });
+  must(Number(stdout.trim().split('\n').at(-1)) > 1000, `the cache was not replaced: ${stdout}`);
+  log('gong check: the same verdict without, with a truncated and with a new code cache');
 }
 
 /** Checks that Gong runs for a user who cannot write to `node_modules`. */
