@@ -22,9 +22,11 @@ const CUT_SEARCH_WINDOW_SIZES = [256, 2_048, 16_384, Infinity] as const;
 const CUT_SEARCH_BUDGET_SHARE = 0.4;
 /** A cut with the preferred state is tried first if it is fewer than this many events away. */
 const PREFERRED_CUT_DISTANCE_MAX = 200;
+/** A write shortage with a larger conflict rarely gives a counterexample that fits on a screen. */
+const SMALL_CONFLICT_OPS_MAX = 20;
 
 /** The known facts about a violation, which guide the search for a counterexample. */
-export interface CounterexampleSearchHints extends Pick<NotLinearizable, 'conflict'> {
+export interface CounterexampleSearchHints extends Pick<NotLinearizable, 'conflict' | 'shortage'> {
   /** The rank of a completion that ends a non-linearizable prefix. */
   readonly byRank: number;
   /** The stale read, if the violation is one. */
@@ -60,7 +62,8 @@ export type MinimizerInputGenerator = (
  * Returns the strategies for finding starting points, from the cheapest to the fallback:
  *
  * - The operations around a stale read.
- * - The conflict that the engine reported.
+ * - The conflict that the engine reported. The conflict of a write shortage has every earlier write
+ *   of the value, so a large one follows the nearest cuts.
  * - The history after a cut. This helps if values repeat: any write of a value may then explain a
  *   read of it, so a counterexample from the start of the history would keep almost everything.
  * - All completed operations.
@@ -70,21 +73,19 @@ export function listMinimizerInputSources(
   model: Model,
   known: CounterexampleSearchHints,
 ): readonly MinimizerInputGenerator[] {
-  const { conflict, stale, byRank } = known;
+  const { conflict, shortage, stale, byRank } = known;
   const states = new StateTransitionCache(table, model);
-  const stages: MinimizerInputGenerator[] = [];
-  const fromWhole = (pool: (whole: WeakenedHistory) => number[], isKnown: boolean): void => {
-    stages.push(function* (effort) {
+  const fromWhole = (
+    pool: (whole: WeakenedHistory) => number[],
+    isKnown: boolean,
+  ): MinimizerInputGenerator =>
+    function* (effort) {
       effort.spend(table.size);
       yield 'running';
       const weakening = new WeakenedHistory(table, model);
       return [{ weakening, pool: pool(weakening), isKnown }];
-    });
-  };
-  if (stale !== undefined) fromWhole((whole) => rowsAroundStaleRead(whole, stale), false);
-  if (conflict !== undefined && conflict.length > 0) {
-    fromWhole(() => conflict.filter((row) => table.isCompleted(row)), false);
-  }
+    };
+  const stages: MinimizerInputGenerator[] = [];
   // A kubernetes state contains all earlier operations, so a cut would summarize nothing.
   for (const window of model === kubernetes ? [] : CUT_SEARCH_WINDOW_SIZES) {
     const first = Math.max(0, byRank + 1 - window);
@@ -96,8 +97,14 @@ export function listMinimizerInputSources(
     });
     if (first === 0) break;
   }
-  fromWhole(() => rowsCompletedByRank(table, byRank), true);
-  return stages;
+  if (conflict !== undefined && conflict.length > 0) {
+    const isLargeShortage = shortage !== undefined && conflict.length > SMALL_CONFLICT_OPS_MAX;
+    const stage = fromWhole(() => conflict.filter((row) => table.isCompleted(row)), false);
+    stages.splice(isLargeShortage ? 1 : 0, 0, stage);
+  }
+  if (stale !== undefined)
+    stages.unshift(fromWhole((whole) => rowsAroundStaleRead(whole, stale), false));
+  return [...stages, fromWhole(() => rowsCompletedByRank(table, byRank), true)];
 }
 
 /** Yields the history after each cut: nearby cuts with the preferred state, then the latest. */

@@ -133,7 +133,7 @@ describe.each(['register', 'cas-register', 'kv'] as const)(
         fc.property(shapes(model, 10, 80), (shape) => {
           const operations = generateCorruptedHistory({ ...shape, damages: 8 * shape.damages });
           const table = Table.of(operations);
-          const rows = find(table, model)?.shortage;
+          const { shortage: rows, conflict = [] } = find(table, model) ?? {};
           if (rows === undefined) return;
           const { value, observations, writes } = buildWriteShortage(table, known, rows);
           let end = -Infinity;
@@ -157,6 +157,10 @@ describe.each(['register', 'cas-register', 'kv'] as const)(
           expect(writes).toEqual(overlapping);
           expect(writes).toHaveLength(observations.length - 1);
           sizes.add(observations.length);
+          // Unrelated observers would make the search for a counterexample much slower.
+          const related = rows.flatMap(({ row, separator }) => [row, separator]);
+          const others = conflict.filter((row) => !related.includes(row));
+          expect(others.filter((row) => makes(table.operation(row)) !== value)).toEqual([]);
         }),
         { numRuns: 2_000 },
       );

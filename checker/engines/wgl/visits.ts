@@ -68,8 +68,9 @@ export function findWriteShortage(
       consumers.push({ row, separator, mutation });
       if (mutation === NONE) {
         const needing = consumers.filter((each) => required[each.row] === value);
-        const conflict = buildConflict(table, needing, (each) => produced[each] === value, rank);
-        return { rank, conflict, shortage: selectCompetitors(table, needing) };
+        const shortage = selectCompetitors(table, needing);
+        const conflict = buildConflict(table, shortage, (each) => produced[each] === value, rank);
+        return { rank, conflict, shortage };
       }
       unused.removeFirst(value);
       lastPoint[value] = rank;
@@ -108,14 +109,14 @@ function selectCompetitors(table: Table, consumers: readonly Consumer[]): Separa
   return selected.reverse();
 }
 
-/** Returns the consumers, their separators and the value's completed mutations, unless too many. */
+/** Returns the observers, their separators and the value's completed mutations, unless too many. */
 function buildConflict(
   table: Table,
-  consumers: readonly Consumer[],
+  shortage: readonly SeparatedObservation[],
   producesValue: (row: number) => boolean,
   endRank: number,
 ): number[] | undefined {
-  const conflict = new Set(consumers.flatMap(({ row, separator }) => [row, separator]));
+  const conflict = new Set(shortage.flatMap(({ row, separator }) => [row, separator]));
   conflict.delete(NONE);
   for (let row = 0; row < table.size && (table.invoke[row] as number) < endRank; row++) {
     if (producesValue(row) && table.isCompleted(row)) conflict.add(row);
