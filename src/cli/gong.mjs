@@ -88,7 +88,7 @@ function enableCompileCache() {
  */
 async function runCheckScript(cacheDirectory) {
   const url = new URL('check-script.js', program);
-  const source = fs.readFileSync(url, 'utf8');
+  const source = fs.readFileSync(url, 'latin1');
   // SAFETY: V8 compares only the length of the source, so the file name contains its hash.
   const name = `check-${source.slice(3, source.indexOf('\n'))}-${process.version}-${process.arch}`;
   const cache = cacheDirectory && `${cacheDirectory}/${name}`;
@@ -105,7 +105,19 @@ async function runCheckScript(cacheDirectory) {
       });
     });
   }
-  script.runInThisContext()(require, url.href);
+  script.runInThisContext()(requireLazily, url.href);
+}
+
+/**
+ * Defers the loading of built-in modules that most checks do not use. The script must import them
+ * by name, because the placeholder has no keys.
+ *
+ * @param {string} name
+ */
+function requireLazily(name) {
+  return /^node:(?:child_process|fs\/promises|worker_threads|zlib)$/.test(name)
+    ? new Proxy({}, { get: (_, key) => require(name)[key] })
+    : require(name);
 }
 
 /** @type {<T>(action: () => T) => T | undefined} */

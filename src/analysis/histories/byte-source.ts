@@ -1,4 +1,4 @@
-import { open as openDescriptor, statSync } from 'node:fs';
+import { open as openDescriptor, readFileSync, statSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { pipeline, type Readable } from 'node:stream';
 import { promisify } from 'node:util';
@@ -10,6 +10,9 @@ export const FORMAT_SNIFF_BYTES: number = 1 << 16;
 
 /** A read takes a few ms. Smaller chunks add overhead; larger ones block the event loop. */
 const READ_CHUNK_BYTES = 2 << 20;
+
+/** Asynchronous reads and interruptible parsing cost more than they save for such a small file. */
+export const SMALL_FILE_BYTES_MAX: number = 256 << 10;
 
 /** A stream of decompressed bytes from a file, a pipe or an archive. */
 export interface ByteSource extends AsyncDisposable {
@@ -24,7 +27,13 @@ export interface ByteSource extends AsyncDisposable {
 
 /** Opens a file or named pipe, decompressing gzip and Zstandard. Throws system errors. */
 export async function openDecompressedFile(path: string): Promise<ByteSource> {
-  if (statSync(path).isFIFO()) return openFifo(path);
+  const stats = statSync(path);
+  if (stats.isFIFO()) return openFifo(path);
+  // Files of procfs report a size of 0 and may be endless.
+  if (stats.isFile() && stats.size > 0 && stats.size <= SMALL_FILE_BYTES_MAX) {
+    const bytes = new Uint8Array(readFileSync(path));
+    if (createDecompressor(bytes) === undefined) return byteSourceFromBytes(bytes);
+  }
   const file = await open(path);
   let size: number | undefined;
   try {
@@ -50,6 +59,23 @@ async function openFifo(path: string): Promise<ByteSource> {
   const { Socket } = await import('node:net');
   const fd = await promisify(openDescriptor)(path, 'r');
   return byteSourceFromStream(new Socket({ fd, readable: true, writable: false }));
+}
+
+function byteSourceFromBytes(bytes: Uint8Array): ByteSource {
+  let position = 0;
+  return {
+    size: bytes.length,
+    isCompressed: false,
+    get position() {
+      return position;
+    },
+    next() {
+      const chunk = bytes.subarray(position);
+      position = bytes.length;
+      return Promise.resolve(chunk);
+    },
+    [Symbol.asyncDispose]: () => Promise.resolve(),
+  };
 }
 
 /** An uncompressed file that prefetches the next chunk while the caller uses the current one. */

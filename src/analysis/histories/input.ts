@@ -6,6 +6,7 @@ import {
   decodeLeadingBytes,
   FORMAT_SNIFF_BYTES,
   readLeadingBytes,
+  SMALL_FILE_BYTES_MAX,
   type ByteSource,
 } from './byte-source.ts';
 import { openHistorySource, STDIN_PATH, toReadError } from './source.ts';
@@ -65,6 +66,12 @@ export class RewindableHistoryInput implements AsyncDisposable {
       await source?.[Symbol.asyncDispose]();
       throw toReadError(path, cause) ?? cause;
     }
+  }
+
+  /** Whether the input is an uncompressed file that takes only milliseconds to parse. */
+  get isSmall(): boolean {
+    const { size = Infinity, position, isCompressed } = this.#source;
+    return !isCompressed && Math.max(size, position) <= SMALL_FILE_BYTES_MAX;
   }
 
   /**

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { afterAll, expect, test } from 'vitest';
+import { SMALL_FILE_BYTES_MAX } from './byte-source.ts';
 import { openHistorySource, toReadError } from './source.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-source-'));
@@ -46,6 +47,14 @@ test.each([
   async (_, bytes) => {
     expect((await read(bytes)).text).toBe(TEXT);
     expect((await read(gzipSync(bytes))).text).toBe(TEXT);
+  },
+);
+
+test.each([0, 1, SMALL_FILE_BYTES_MAX, SMALL_FILE_BYTES_MAX + 1])(
+  'a file of %i bytes is read completely',
+  async (size) => {
+    const text = TEXT.slice(0, size);
+    expect(await read(Buffer.from(text))).toEqual({ text, at: size });
   },
 );
 

@@ -45,7 +45,7 @@ export async function analyzeWithChosenCheck(
 ): Promise<HistoryAnalysisResult> {
   const allowance = new AnalysisBudget(request);
   const { paths, clockErrorNs } = request;
-  await using logs = new HistoryFiles(request, allowance);
+  await using logs = new HistoryFiles(request, allowance, choice);
   try {
     // An idle pipe yields no chunk, so the reader alone would never notice the signal.
     const loaded = await unlessAborted(
@@ -85,7 +85,7 @@ export async function loadOperations(
   const { choice, known } = resolveCheckMode(request);
   if (known?.type === 'isolation') return request.run?.model ?? 'transactions';
   if (choice.model !== undefined && isModulePath(choice.model)) return choice.model;
-  await using logs = new HistoryFiles(request, new AnalysisBudget(request));
+  await using logs = new HistoryFiles(request, new AnalysisBudget(request), choice);
   const loaded = await loadHistory(logs, makeLoadRequest(request, choice));
   return loaded.type === 'operations' ? loaded : 'transactions';
 }

@@ -5,6 +5,7 @@ import type { TransactionReadResult } from '../histories/transactions.ts';
 import type { AnalysisBudget } from './analysis-budget.ts';
 import type { AnalysisRequest } from './analysis.ts';
 import { runInterruptibly } from './interruptible.ts';
+import type { LoadRequest } from './load-operations.ts';
 
 /** The files of one history, which can be reread with different options under one budget. */
 export class HistoryFiles implements AsyncDisposable {
@@ -14,13 +15,16 @@ export class HistoryFiles implements AsyncDisposable {
   readonly #isByTime: boolean;
   readonly #allowance: AnalysisBudget;
   readonly #onRead: NonNullable<ReadHistoryOptions['onRead']>;
+  readonly #hasCustomModel: boolean;
   #isDisposed = false;
   #last: { readonly reading: string; readonly history: MergedHistory } | undefined;
 
   constructor(
     { paths, isMerged = false, clockErrorNs, onRead }: AnalysisRequest,
     allowance: AnalysisBudget,
+    { model }: LoadRequest['choice'],
   ) {
+    this.#hasCustomModel = typeof model === 'object';
     this.#paths = paths;
     this.#isByTime = isMerged || clockErrorNs !== undefined;
     this.#allowance = allowance;
@@ -31,7 +35,13 @@ export class HistoryFiles implements AsyncDisposable {
   }
 
   /** Runs synchronous work and aborts it if the budget is exhausted. */
-  readonly guard = <T>(work: () => T): T => runInterruptibly(work, this.#allowance);
+  readonly guard = <T>(work: () => T): T => {
+    const [first, second] = this.#inputs;
+    const isBrief = first?.isSmall === true && second === undefined && !this.#hasCustomModel;
+    if (!isBrief) return runInterruptibly(work, this.#allowance);
+    this.#allowance.throwIfExhausted();
+    return work();
+  };
 
   async open(): Promise<void> {
     for (const path of this.#paths) {

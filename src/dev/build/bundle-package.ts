@@ -103,6 +103,10 @@ async function writeCheckScript(
     define: { 'import.meta.url': 'scriptUrl' },
     // A script from a code cache cannot use import().
     supported: { 'dynamic-import': false },
+    // The names remain for stack traces.
+    minifyWhitespace: true,
+    minifySyntax: true,
+    lineLimit: 200,
     write: false,
     metafile: true,
     logLevel: 'warning',

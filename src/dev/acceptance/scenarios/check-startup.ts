@@ -22,6 +22,7 @@ export const checkStartup: Scenario = {
       ({ options, valid }) => valid && options.operations === 1000 && options.clients <= 10,
     );
     must(rows.length > 0, 'the benchmark has no history of 1,000 operations');
+    const slow: string[] = [];
     for (const { name, options } of rows) {
       writeGeneratedHistory(options, file);
       const [bare, checks]: [number[], number[]] = [[], []];
@@ -31,7 +32,8 @@ export const checkStartup: Scenario = {
       }
       const overhead = median(checks) - median(bare);
       log(`${name}: ${overhead.toFixed(0)} ms more than Node's ${median(bare).toFixed(0)} ms`);
-      must(overhead <= OVERHEAD_MS_MAX, `${name}: the check starts too slowly`);
+      if (overhead > OVERHEAD_MS_MAX) slow.push(name);
     }
+    must(slow.length === 0, `the check takes too long: ${slow.join(', ')}`);
   },
 };
