@@ -14,10 +14,15 @@ interface CorpusEntry {
   readonly valid: boolean;
   readonly initial?: unknown;
   readonly nil?: string;
+  /** The number of operations. It includes a write of `initial`, which the file lacks. */
+  readonly ops: number;
+  readonly info: number;
+  readonly fail: number;
 }
 
 /** A history of the corpus, in its original or a converted format. */
-interface CorpusHistory extends Pick<CorpusEntry, 'file' | 'format' | 'model' | 'valid'> {
+interface CorpusHistory extends Pick<CorpusEntry, 'file' | 'format' | 'model'> {
+  readonly valid: boolean | 'unknown';
   /** The name of the history in the corpus. */
   readonly source: string;
   /** The flags that are needed to read the file. */
@@ -55,12 +60,13 @@ async function listHistories({ isShort, log }: ScenarioContext): Promise<readonl
   );
   return all
     .filter((_, i) => !isShort || i % SHORT_FORM_SAMPLE_STRIDE === 0)
-    .map(({ file, format, model, valid, initial = null, nil }) => ({
+    .map(({ file, format, model, valid, initial = null, nil, ops, info, fail }) => ({
       source: file,
       file: path.join(HISTORY_CORPUS_DIR, file),
       format,
       model,
-      valid,
+      // A history without a completed operation proves nothing.
+      valid: initial !== null && ops - info - fail === 1 ? 'unknown' : valid,
       reading: [
         ...(initial === null ? [] : ['--initial', JSON.stringify(initial)]),
         ...(nil === undefined ? [] : ['--nil', nil]),
