@@ -1,4 +1,4 @@
-import { globSync } from 'node:fs';
+import { existsSync, globSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import packageJson from '../../../package.json' with { type: 'json' };
@@ -63,7 +63,10 @@ describe.each(KITS)('compatibility with release %s', (_, directory) => {
     const histories = globSync('results/**/history.jsonl', { cwd: directory });
     const folders = new Set(histories.map((file) => path.join(directory, file, '../../..')));
     const lists = await Promise.all(Array.from(folders, async (folder) => listRuns(folder, 10)));
-    const runs = lists.flatMap((list) => list.runs);
+    // A nightly suite deletes the histories of passed runs.
+    const runs = lists
+      .flatMap((list) => list.runs)
+      .filter((run) => existsSync(path.join(run.directory, 'history.jsonl')));
     expect(runs.length).toBeGreaterThan(0);
     expect(runs.length).toBe(histories.length);
     for (const run of runs) {

@@ -5,7 +5,7 @@ import path from 'node:path';
 const COMMAND_LIST_FILES = ['programs/commands.txt', 'more-commands.txt'];
 
 /** Commands that draw a seed when they start a cluster or print its plan. */
-const COMMANDS_USING_SEED = new Set(['run', 'bench', 'compare', 'sweep', 'stale']);
+const COMMANDS_USING_SEED = new Set(['run', 'bench', 'compare', 'sweep', 'stale', 'hunt']);
 const LIVE_CLUSTER_COMMANDS = new Set(['run', 'bench', 'nightly']);
 
 export interface KitCommandCase {
@@ -40,7 +40,8 @@ function parseLine(line: string): KitCommandCase {
   const drawsSeed =
     (type === 'live' || type === 'plan') &&
     COMMANDS_USING_SEED.has(args[0] ?? '') &&
-    !args.includes('--seed');
+    !args.includes('--seed') &&
+    !args.includes('--schedule');
   const seed = drawsSeed ? ['--seed', '7'] : [];
   return { text: line.slice(code.length + 1), exit: Number(code), args: [...args, ...seed], type };
 }

@@ -38,7 +38,7 @@ export async function runCommandLine(
   const expand = (arg: string): readonly string[] =>
     /^DIR\b.*\*/.test(arg)
       ? globSync(arg.slice('DIR/'.length), { cwd: copy }).map((name) => path.join(copy, name))
-      : [arg.replace(/^DIR\b/, copy).replace(/^OUT\b/, out)];
+      : [arg.replace(/(?<=^| )DIR\b/g, copy).replace(/^OUT\b/, out)];
   const run = async ({ args, exit }: KitCommandCase): Promise<ProcessResult> => {
     // In CI, the violations of the kit must not appear in the job's own summary.
     const env = { GITHUB_ACTIONS: '', GITHUB_STEP_SUMMARY: '' };
