@@ -45,7 +45,6 @@ export const churn: Workload = {
   functions: ['read', 'write'],
   mutations: ['write'],
   settings: [READ_SHARE_SETTING, REGISTER_COUNT_SETTING],
-  hasLastingKeys: true,
   effects: registerEffects,
   finalReadsFor: finalRead,
   generator(options, random): Generator {

@@ -35,7 +35,6 @@ export const staleness: Workload = {
   laggingModel: 'lagging-register',
   functions: ['read', 'cas'],
   mutations: ['cas'],
-  hasLastingKeys: true,
   countsUp: true,
   effects: registerEffects,
   finalReadsFor: finalRead,

@@ -91,7 +91,8 @@ describe.each(BY_KEY)('the $name workload', (workload) => {
 
   test('uses no key more than keyOps times, and its final reads skip finished keys', () => {
     const { drawn, generator } = draw(workload, { seed: 'keys', count: 2_000, keyOps: 30 });
-    for (const each of workload.hasLastingKeys === true ? [] : byKey(drawn)) {
+    const hasLastingKeys = ['churn', 'staleness'].includes(workload.name);
+    for (const each of hasLastingKeys ? [] : byKey(drawn)) {
       expect(each.length).toBeLessThanOrEqual(30);
     }
     const used = new Set(drawn.map(({ invocation }) => invocation.key));

@@ -2,9 +2,20 @@ import type { Json } from '../../checker/index.ts';
 import type { SeededRandomGenerator } from '../lib/prng.ts';
 import type { RolesByNode } from '../lib/roles.ts';
 import type { Clock } from './clock.ts';
-import type { Capability, Cluster } from './cluster.ts';
+import type {
+  ActiveDiskFault,
+  ActiveScriptFault,
+  AdminFault,
+  Capability,
+  Cluster,
+} from './cluster.ts';
+import type { ActiveObservedFault } from './machine.ts';
 import type { EvidenceRequirement } from './evidence.ts';
 import type { Link, NodeId } from './names.ts';
+
+/** An injected fault with the evidence that it collects. Disposal heals the fault. */
+export type ActiveFault = AsyncDisposable &
+  Partial<Omit<ActiveObservedFault & ActiveScriptFault & ActiveDiskFault & AdminFault, symbol>>;
 
 /** A planned fault whose victims are not yet chosen. The same seed gives the same plan. */
 export interface PlannedFault {
@@ -97,12 +108,7 @@ export interface Nemesis {
    *
    * @param clock - for a fault that changes while it is active
    */
-  inject(
-    cluster: Cluster,
-    fault: ResolvedFault,
-    shape: string,
-    clock: Clock,
-  ): Promise<AsyncDisposable>;
+  inject(cluster: Cluster, fault: ResolvedFault, shape: string, clock: Clock): Promise<ActiveFault>;
   /** Undoes every remaining fault of this kind. Called at the end of every run. */
   healAll(cluster: Cluster): Promise<void>;
   /** Throws if the fault's value is invalid. Links are validated separately. */

@@ -127,8 +127,6 @@ export interface Workload {
   readonly inSessions?: boolean;
   /** In an open loop, this many operations start together. They then overlap even at a low rate. */
   readonly burstSize?: number;
-  /** Whether keys last for the entire run, regardless of `keyOps`, and are never finished. */
-  readonly hasLastingKeys?: boolean;
   /**
    * Whether each key is written with sequentially increasing integers, so that the run can measure
    * read staleness from `effects`.

@@ -450,7 +450,6 @@ export class WorkloadStage {
   async #reportProgress(end: AbortSignal): Promise<void> {
     const { options, observer } = this.#context;
     const { clock, onProgress, judge, progressIntervalNs = PROGRESS_INTERVAL_NS } = options;
-    if (onProgress === undefined) return;
     for (;;) {
       await clock.sleep(progressIntervalNs, end);
       if (end.aborted) return;
@@ -465,7 +464,7 @@ export class WorkloadStage {
         activeFaults: this.#nemesis.activeFaults,
         leader: observer.leader(),
         term: observer.termMax,
-        ...(judge?.counts && { judgedNs: Math.max(0, judge.counts.timeNs - this.#beganNs) }),
+        ...(judge.counts && { judgedNs: Math.max(0, judge.counts.timeNs - this.#beganNs) }),
       });
     }
   }

@@ -16,6 +16,7 @@ import type { BackgroundChecker, RunOptions } from './run-options.ts';
 import { executeRun } from './run.ts';
 import { FakeStore } from './testing/fake-store.ts';
 import { SimulatedClock } from './testing/simulated-clock.ts';
+import { IDLE_RUN_HOOKS } from './testing/idle-hooks.ts';
 
 const VIOLATION: FirstLiveViolation = { key: 'k1', sentence: 'planted', time: SECOND };
 
@@ -34,7 +35,7 @@ function fakeJudge() {
   const finished: { readonly key: string; readonly line: number }[] = [];
   let violation: FirstLiveViolation | undefined;
   const judge: BackgroundChecker = {
-    keyFinished: (key, line) => void finished.push({ key, line }),
+    markKeyFinished: (key, line) => void finished.push({ key, line }),
     counts: { lines: 0, timeNs: 2 * SECOND, keysDecided: 0, keysInvalid: 0, keysOpen: 0 },
     get violation() {
       return violation;
@@ -53,6 +54,7 @@ function setUp(change: Partial<RunOptions> = {}, specs = 'partition,kill') {
   const store = new FakeStore(clock, 5);
   const durationNs = 30 * SECOND;
   const options: RunOptions = {
+    ...IDLE_RUN_HOOKS,
     seed: '7',
     target: store.createFakeTarget(),
     settings: {},

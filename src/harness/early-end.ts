@@ -6,7 +6,7 @@ import { waitForAbort } from './interpreter/interpreter.ts';
 
 interface EarlyEndOptions {
   readonly clock: Clock;
-  readonly judge: BackgroundChecker | undefined;
+  readonly judge: BackgroundChecker;
   readonly disk: DiskBudget | undefined;
   /** Called once, when the run must end early. */
   readonly onEnd: (end: EarlyStopReason) => void;
@@ -37,19 +37,19 @@ export class EarlyStopMonitor {
     const { judge, disk, clock } = this.#options;
     const stop = AbortSignal.any([signal, this.signal]);
     const onViolation = (): void => {
-      const violation = judge?.violation;
+      const violation = judge.violation;
       if (violation !== undefined)
         this.#endRun({ type: 'violation', atNs: clock.now(), violation });
     };
-    judge?.violated.addEventListener('abort', onViolation, { once: true });
-    if (judge?.violated.aborted === true) onViolation();
+    judge.violated.addEventListener('abort', onViolation, { once: true });
+    if (judge.violated.aborted) onViolation();
     try {
       if (disk === undefined) return await waitForAbort(stop);
       const usedBytes = await waitForDiskLimit(disk, clock, stop);
       if (usedBytes === undefined) return;
       this.#endRun({ type: 'disk', atNs: clock.now(), usedBytes, maxBytes: disk.maxBytes });
     } finally {
-      judge?.violated.removeEventListener('abort', onViolation);
+      judge.violated.removeEventListener('abort', onViolation);
     }
   }
 

@@ -69,7 +69,7 @@ export class NodeExitTracker {
     const { atNs, ...event } = exit;
     const { node, code, signal, isLoggedOnly = false } = exit;
     this.all.push(exit);
-    this.#context.options.onNodeExit?.(exit);
+    this.#context.options.onNodeExit(exit);
     try {
       this.#context.files.cluster.append({ time: atNs, type: 'unexpected-exit', ...event });
       const ended = `exited unexpectedly (code ${code}, signal ${signal})`;

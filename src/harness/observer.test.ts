@@ -19,6 +19,8 @@ function setUpObserver() {
   const store = new FakeStore(clock, 3);
   const events: ClusterEvent[] = [];
   const observer = new ClusterStatusPoller({
+    pidOf: () => undefined,
+    onProbe: () => {},
     clock,
     nodes: store.nodes,
     probe: async (node) => store.status(node),
@@ -96,6 +98,8 @@ test.each([
     const nodes = [n1, n2, n3, nodeId('n4'), nodeId('n5')];
     let statuses: (NodeStatus | undefined)[] = nodes.map((node) => ({ id: `server-${node}` }));
     const observer = new ClusterStatusPoller({
+      pidOf: () => undefined,
+      onProbe: () => {},
       clock: new SimulatedClock(),
       nodes,
       probe: async (node) => statuses[nodes.indexOf(node)],
@@ -148,6 +152,8 @@ test('a late response to an older probe does not replace a newer status', async 
   const { clock, store } = setUpObserver();
   let isSlow = true;
   const observer = new ClusterStatusPoller({
+    pidOf: () => undefined,
+    onProbe: () => {},
     clock,
     nodes: [n1],
     record: () => undefined,
@@ -170,6 +176,8 @@ test('a leaderless cluster is settled when every node responds', async () => {
   const events: ClusterEvent[] = [];
   const refusing = new Set([n2]);
   const observer = new ClusterStatusPoller({
+    pidOf: () => undefined,
+    onProbe: () => {},
     clock,
     nodes: [n1, n2],
     hasLeader: false,
@@ -202,6 +210,8 @@ test('a cluster whose nodes report their leader is not settled while one node re
   const clock = new SimulatedClock();
   const names = new Map([[n1, n1]]);
   const observer = new ClusterStatusPoller({
+    pidOf: () => undefined,
+    onProbe: () => {},
     clock,
     nodes: [n1, n2],
     record: () => {},
@@ -227,6 +237,8 @@ function setUpWithSpare() {
   const events: ClusterEvent[] = [];
   const { membership } = store.cluster();
   const observer = new ClusterStatusPoller({
+    pidOf: () => undefined,
+    onProbe: () => {},
     clock,
     nodes: store.nodes,
     first: [n1, n2, n3],

@@ -64,8 +64,8 @@ export interface ClusterStatusPollerOptions {
   /** Writes an observation to `cluster.jsonl`. */
   readonly record: (event: ClusterEvent) => void;
   /** Returns the process id of a node that Gong started. */
-  readonly pidOf?: (node: NodeId) => number | undefined;
-  readonly onProbe?: (sample: ProbeSample) => void;
+  readonly pidOf: (node: NodeId) => number | undefined;
+  readonly onProbe: (sample: ProbeSample) => void;
 }
 
 /** Probes each node about five times per second and records changes of leadership. */
@@ -305,7 +305,7 @@ export class ClusterStatusPoller {
   async #probeNodeStatus(node: NodeId): Promise<void> {
     const { clock, probe, record, pidOf, onProbe } = this.#options;
     const probedNs = clock.now();
-    const pidBefore = pidOf?.(node);
+    const pidBefore = pidOf(node);
     const response = await probe(node, PROBE_TIMEOUT_NS);
     const isFailure = response !== undefined && 'failure' in response;
     const status = isFailure ? undefined : response;
@@ -321,12 +321,12 @@ export class ClusterStatusPoller {
       const isBehind = applied < (latest?.committed ?? 0);
       this.#latest.set(node, { probedNs, atNs: time, status, failure, committed, isBehind });
     }
-    onProbe?.({
+    onProbe({
       node,
       sentNs: probedNs,
       receivedNs: time,
       status,
-      pids: [pidBefore, pidOf?.(node)],
+      pids: [pidBefore, pidOf(node)],
     });
     if (status === undefined) {
       const error = failure === undefined ? {} : { error: failure.failure };

@@ -17,6 +17,7 @@ import type { RunOptions } from './run-options.ts';
 import { executeRun } from './run.ts';
 import { FakeStore } from './testing/fake-store.ts';
 import { SimulatedClock } from './testing/simulated-clock.ts';
+import { IDLE_RUN_HOOKS } from './testing/idle-hooks.ts';
 
 interface HistoryLine {
   readonly index: number;
@@ -50,6 +51,7 @@ async function run(
   const findings: ClusterFinding[] = [];
   const result = await clock.drive(
     executeRun({
+      ...IDLE_RUN_HOOKS,
       seed: '7',
       target: store.createFakeTarget(),
       settings: {},
@@ -152,8 +154,8 @@ test('a kind of which no overlapping fault had an effect fails a gate', async ()
 
 test('reserved readers read on every node under a fault, outside the statistics', async () => {
   const finished = new Map<string, number>();
-  const keyFinished = (key: string, line: number) => void finished.set(key, line);
-  const judge = { keyFinished, violation: undefined, violated: new AbortController().signal };
+  const markKeyFinished = (key: string, line: number) => void finished.set(key, line);
+  const judge = { ...IDLE_RUN_HOOKS.judge, markKeyFinished };
   const load = { concurrency: 10, keyOps: 5, values: undefined, ratePerSecond: 50 };
   const {
     reserved,

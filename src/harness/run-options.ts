@@ -68,9 +68,9 @@ export const DEFAULT_RUN_TIMEOUTS: RunTimeouts = {
 /** A checker that processes the history while it is being written. */
 export interface BackgroundChecker {
   /** Reports that no operation on the key starts at or after this zero-based history line. */
-  keyFinished?(key: string, line: number): void;
-  /** The checker's progress. Absent if the history can be checked only as a whole. */
-  readonly counts?: LiveProgressCounts;
+  markKeyFinished(key: string, line: number): void;
+  /** The checker's progress. Undefined if the history can be checked only as a whole. */
+  readonly counts: LiveProgressCounts | undefined;
   /** The first violation found. Always undefined unless a violation should end the run. */
   readonly violation: FirstLiveViolation | undefined;
   /** Aborted when `violation` is set. */
@@ -122,19 +122,19 @@ export interface RunOptions {
   readonly clock: Clock;
   /** Aborted by Ctrl-C. The run then heals its faults, stops the cluster and saves its data. */
   readonly signal: AbortSignal;
-  readonly onProgress?: (progress: RunProgress) => void;
+  readonly onProgress: (progress: RunProgress) => void;
   readonly progressIntervalNs?: number | undefined;
   /** Called as soon as a node exits unexpectedly, because a run that fails later has no result. */
-  readonly onNodeExit?: (exit: TimestampedNodeExit) => void;
+  readonly onNodeExit: (exit: TimestampedNodeExit) => void;
   /** Called at the start of each stage. If it throws, the stage fails. */
-  readonly onStage?: (stage: HarnessStage) => void | Promise<void>;
+  readonly onStage: (stage: HarnessStage) => void | Promise<void>;
   readonly limits?: Partial<RunTimeouts>;
   /** The minimum of ok operations per operation type; by default it grows with the run. */
   readonly okMin?: number;
   /** The `--threshold` conditions. They are evaluated only if the run completes. */
   readonly thresholds?: readonly Threshold[];
   /** The background checker. It is notified of finished keys and may end the run early. */
-  readonly judge?: BackgroundChecker;
+  readonly judge: BackgroundChecker;
   /** Whether the user defined the nodes or the clients, so that Gong must look for mistakes in them. */
   readonly checksSetup?: boolean;
   /** Whether the first violation ends the run. */
@@ -144,7 +144,7 @@ export interface RunOptions {
   /** How long healthy nodes may complete no read or no write; by default unlimited. */
   readonly progressTimeoutNs?: number | undefined;
   /** Called for each finding as soon as it is made, because a run that fails later has no result. */
-  readonly onFinding?: (finding: ClusterFinding) => void;
+  readonly onFinding: (finding: ClusterFinding) => void;
   /** The disk limit. When it is reached, clients stop, faults heal and the final reads follow. */
   readonly disk?: DiskBudget;
 }

@@ -25,6 +25,7 @@ import { parseThreshold } from './threshold.ts';
 import { FakeStore } from './testing/fake-store.ts';
 import { UserError } from '../lib/user-error.ts';
 import { SimulatedClock } from './testing/simulated-clock.ts';
+import { IDLE_RUN_HOOKS } from './testing/idle-hooks.ts';
 
 const DURATION_NS = 20 * SECOND;
 const STAGES: readonly HarnessStage[] = ['up', 'settle', 'run', 'heal', 'final-reads', 'down'];
@@ -53,6 +54,7 @@ function setUp(change: Partial<RunOptions> = {}, specs = 'partition,kill', secon
     intervalNs: seconds * SECOND,
   });
   const options: RunOptions = {
+    ...IDLE_RUN_HOOKS,
     seed: '7',
     target: store.createFakeTarget(),
     settings: {},

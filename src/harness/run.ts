@@ -113,7 +113,7 @@ class RunSession {
       stopsOnViolation: options.stopOnViolation === true,
       nowNs: () => clock.now(),
       faults: () => this.#clients?.faultIntervals ?? [],
-      release: (key) => judge?.keyFinished?.(key, this.#recorder.eventCount),
+      release: (key) => judge.markKeyFinished(key, this.#recorder.eventCount),
     });
     this.#random = makeReseedableRandom(makeRandom(seed).fork('workload'));
     this.#keys = new FinishedKeyTracker(workload.generator(load, this.#random), (key) =>
@@ -445,7 +445,7 @@ class RunSession {
     this.#throwIfFailed();
     this.#files.cluster.append({ time: this.#options.clock.now(), type: 'stage', stage });
     this.#files.log.appendEntry(`stage ${stage}`);
-    await this.#options.onStage?.(stage);
+    await this.#options.onStage(stage);
   }
 
   #logEvent(event: ClusterEvent): void {
@@ -460,7 +460,7 @@ class RunSession {
   #report(finding: ClusterFinding): void {
     const { onFinding, stopOnViolation } = this.#options;
     const { severity, check, sentence, atNs } = finding;
-    onFinding?.(finding);
+    onFinding(finding);
     this.#files.cluster.append({ time: atNs, type: 'finding', ...finding });
     this.#files.log.appendEntry(`${check}: ${sentence}`);
     this.#hasStalled ||= severity === 'stall';

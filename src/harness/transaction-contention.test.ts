@@ -79,6 +79,14 @@ test.each<[string, Done[], string[]]>([
       completion: type === undefined ? { type: 'ok', value } : { type, error: '' },
     });
   }
-  const input = { functions: [], okCount: () => 0, faults: [], evidence: new Map(), transactions };
+  const input = {
+    functions: [],
+    unappliedCount: () => 0,
+    lastError: () => undefined,
+    okCount: () => 0,
+    faults: [],
+    evidence: new Map(),
+    transactions,
+  };
   expect(runSanityChecks(input).map(({ gate }) => gate)).toEqual(failed);
 });

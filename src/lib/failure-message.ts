@@ -1,6 +1,7 @@
 import { escapeToOneLine } from './one-line.ts';
 import { UserError, type UserErrorOptions } from './user-error.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
+import { unwrapSuppressedError } from './first-error.ts';
 
 /** Creates the error for invalid usage, configuration or input. */
 export function usageError(parts: Omit<UserErrorOptions, 'kind'>): UserError {
@@ -8,7 +9,8 @@ export function usageError(parts: Omit<UserErrorOptions, 'kind'>): UserError {
 }
 
 /** Returns the exit code for a thrown value, which is never the code of a violation. */
-export function exitCodeOf(error: unknown): ExitCode {
+export function exitCodeOf(thrown: unknown): ExitCode {
+  const error = unwrapSuppressedError(thrown);
   if (!(error instanceof UserError)) return EXIT.bug;
   return error.kind === 'usage' ? EXIT.usage : EXIT.infrastructure;
 }
@@ -19,7 +21,8 @@ export function exitCodeOf(error: unknown): ExitCode {
  *
  * @param log - the path of the log that contains the stack trace, if any
  */
-export function formatErrorForTerminal(error: unknown, log?: string): string {
+export function formatErrorForTerminal(thrown: unknown, log?: string): string {
+  const error = unwrapSuppressedError(thrown);
   if (error instanceof UserError) {
     const lines = [
       `${error.code}  ${error.message}`,
@@ -46,6 +49,7 @@ function escapeAndJoinLines(lines: readonly string[]): string {
 }
 
 /** Formats the stack trace for `--verbose`. */
-export function formatStack(error: unknown): string {
+export function formatStack(thrown: unknown): string {
+  const error = unwrapSuppressedError(thrown);
   return error instanceof Error ? `${error.stack ?? error.message}\n` : `${String(error)}\n`;
 }

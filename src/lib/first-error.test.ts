@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { unwrapSuppressedError } from './first-error.ts';
+import { exitCodeOf, formatErrorForTerminal, usageError } from './failure-message.ts';
 
 test('unwrapSuppressedError returns the original error when later disposals also fail', async () => {
   const [cause, heal, stop] = ['cause', 'heal', 'stop'].map((text) => new Error(text));
@@ -13,4 +14,11 @@ test('unwrapSuppressedError returns the original error when later disposals also
   expect(thrown).toBeInstanceOf(SuppressedError);
   expect(unwrapSuppressedError(thrown)).toBe(cause);
   expect(unwrapSuppressedError(heal)).toBe(heal);
+});
+
+test('a failed disposal does not turn an error of the user into a bug in Gong', () => {
+  const error = usageError({ code: 'GONG-E021', what: 'what', why: 'why', fix: 'fix' });
+  const thrown = new SuppressedError(new Error('disposal'), error);
+  expect(exitCodeOf(thrown)).toBe(64);
+  expect(formatErrorForTerminal(thrown)).toBe(formatErrorForTerminal(error));
 });

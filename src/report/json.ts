@@ -59,6 +59,8 @@ export interface RunJson {
   /** The results of the protocol checks and of `--progress-timeout`. */
   readonly clusterFindings: readonly ClusterFinding[];
   readonly errors: readonly HarnessErrorRecord[];
+  /** The failures of the live checker. They do not affect the verdict. */
+  readonly notes: readonly string[];
   readonly expectations: KnownViolationsReport | null;
   /** The violations by kind, most serious first. Null if the run did not finish. */
   readonly anomalies: readonly AnomalyKindTally[] | null;
@@ -135,6 +137,7 @@ export function buildRunJson(facts: RunResults, identity: RunIdentifyingFields):
     unexpectedExits: exits,
     clusterFindings: facts.findings,
     errors: outcome?.errors ?? [],
+    notes: outcome?.notes ?? [],
     expectations: outcome?.expectations ?? null,
     anomalies: outcome?.anomalies ?? null,
     diagnoses: outcome?.diagnoses ?? null,

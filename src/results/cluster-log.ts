@@ -106,6 +106,8 @@ export interface RunOutcome {
   readonly exit: number;
   readonly interrupted: boolean;
   readonly errors: readonly HarnessErrorRecord[];
+  /** The failures of the live checker. Absent in older runs. */
+  readonly notes?: readonly string[];
   /** The gates that passed. Each failed gate has its own event. */
   readonly gatesKept: readonly string[];
   /** The nodes that did not respond to every final read. */

@@ -17,6 +17,6 @@ export class RunLog implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#writer.close();
+    this.#writer[Symbol.dispose]();
   }
 }

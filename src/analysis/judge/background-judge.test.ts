@@ -150,6 +150,18 @@ describe('failures of the background thread', () => {
     expect(notes).toEqual([expect.stringContaining(why)]);
   });
 
+  test('with isWatching, a violation after the failure still ends the run', async () => {
+    const program = new URL('file:///nowhere/worker.ts');
+    const { path, judge, notes } = setUpJudge({ program, isWatching: true });
+    await using _judge = judge;
+    writeFileSync(path, STALE.slice(0, 10).join(''));
+    await until(() => notes.length > 0);
+    appendFileSync(path, STALE.slice(10).join(''));
+    await until(() => judge.violated.aborted || notes.length > 1);
+    expect(notes).toEqual([expect.stringContaining('live checking stopped')]);
+    expect((await judge.verdict()).failures).toMatchObject([{ key: judge.violation?.key }]);
+  });
+
   test('the verdict is unknown if the thread fails and the check is interrupted before reading', async () => {
     const program = new URL('./testdata/failing-worker.ts', import.meta.url);
     const { path, judge } = setUpJudge({ program });

@@ -14,6 +14,7 @@ import {
   type ThreadProtocol,
 } from '../../lib/threads/thread.ts';
 import { ReportedFailureSelector } from './failure-selection.ts';
+import { errorMessage } from '../../lib/text.ts';
 
 /** The protocol of the live checking thread, which responds after the `end` notice. */
 export interface LiveThreadProtocol extends ThreadProtocol {
@@ -42,6 +43,14 @@ export interface LiveThreadProtocol extends ThreadProtocol {
     | { readonly type: 'interrupt' };
 }
 
+/** The protocol of the thread that searches for a violation after live checking has failed. */
+export interface RescanThreadProtocol extends ThreadProtocol {
+  readonly data: Pick<BackgroundJudgeOptions, 'path' | 'model'>;
+  readonly question: void;
+  readonly answer: NonLinearizableKeyReport;
+}
+
+const RESCAN_WORKER_URL = new URL('./rescan-worker.ts', import.meta.url);
 const LIVE_WORKER_URL = new URL('./live-worker.ts', import.meta.url);
 /** The thread's heap limit. The thread holds at most a few hundred thousand operations. */
 const HEAP_MEBIBYTES_MAX = 512;
@@ -54,7 +63,7 @@ export interface BackgroundJudgeOptions {
   readonly model: string;
   /** Whether to also look for violations in unfinished keys. Default false. */
   readonly isWatching?: boolean;
-  /** Writes a line to the run's log. */
+  /** Reports a failure of live checking to the user. */
   readonly note: (text: string) => void;
   /** The thread's entry module. Tests replace it. */
   readonly program?: URL;
@@ -75,6 +84,8 @@ export type FinalCheckLimits = Pick<AnalysisLimits, 'budgetNs' | 'memoryBytesMax
 export class BackgroundJudge implements AsyncDisposable {
   readonly #options: BackgroundJudgeOptions;
   readonly #thread: WorkerThreadClient<LiveThreadProtocol>;
+  /** Owns the thread that replaces a failed one until the history is complete. */
+  readonly #rescan = new AsyncDisposableStack();
   /** The thread's verdict, or undefined if the thread failed. */
   readonly #judged: Promise<JudgeVerdict | undefined>;
   readonly #violated = new AbortController();
@@ -127,6 +138,7 @@ export class BackgroundJudge implements AsyncDisposable {
     this.#thread.notify({ type: 'end', budgetNs, memoryBytesMax });
     try {
       const { path, model } = this.#options;
+      await this.#rescan.disposeAsync();
       const live = await this.#judged;
       const verdict =
         live ?? (await judgeFile(path, { ...options, model, isHinting: false })).verdict;
@@ -137,6 +149,7 @@ export class BackgroundJudge implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.#rescan.disposeAsync();
     await this.#thread[Symbol.asyncDispose]();
   }
 
@@ -146,15 +159,40 @@ export class BackgroundJudge implements AsyncDisposable {
     try {
       return await thread.request();
     } catch (error) {
-      if (error instanceof ThreadLostError && error.reason === 'disposed') return undefined;
-      const { message, stack } = error instanceof Error ? error : new Error(String(error));
-      // An error thrown by the thread is a bug in Gong, so its stack is logged.
-      const why = error instanceof ThreadLostError ? message : stack;
-      this.#options.note(
-        `the background checker failed, so the complete history is checked instead: ${why}`,
-      );
+      this.#noteFailure('live checking stopped, so the history is checked as a whole', error);
+      if (this.#options.isWatching === true) void this.#rescanUntilViolation();
       return undefined;
     }
+  }
+
+  async #rescanUntilViolation(): Promise<void> {
+    if (this.#rescan.disposed || this.hasViolation) return;
+    const { path, model } = this.#options;
+    const options = {
+      name: 'rescan',
+      heapMebibytesMax: MEMORY_BYTES_MAX / 2 ** 20,
+      data: { path, model },
+    };
+    try {
+      const thread = new WorkerThreadClient<RescanThreadProtocol>(RESCAN_WORKER_URL, options);
+      const failure = await this.#rescan.use(thread).request();
+      const { key, sentence, couldNotPlace } = failure;
+      this.#recordViolation({ key, sentence, time: couldNotPlace.returnTime ?? 0 }, failure);
+    } catch (error) {
+      this.#noteFailure('--stop-on-violation has no effect for the rest of the run', error);
+    }
+  }
+
+  #noteFailure(consequence: string, error: unknown): void {
+    if (error instanceof ThreadLostError && error.reason === 'disposed') return;
+    this.#options.note(`${consequence}: ${errorMessage(error)}`);
+  }
+
+  #recordViolation(violation: FirstLiveViolation, failure: NonLinearizableKeyReport): void {
+    this.#failure = failure;
+    if (this.#options.isWatching !== true) return;
+    this.violation = violation;
+    this.#violated.abort();
   }
 
   /** Stops the thread if it is silent for longer than `patienceNs`. */
@@ -170,10 +208,7 @@ export class BackgroundJudge implements AsyncDisposable {
         this.counts = progress.counts;
         break;
       case 'violation':
-        this.#failure = progress.failure;
-        if (this.#options.isWatching !== true) break;
-        this.violation = progress.violation;
-        this.#violated.abort();
+        this.#recordViolation(progress.violation, progress.failure);
         break;
       default:
         assertNever(progress);

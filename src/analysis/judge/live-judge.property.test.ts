@@ -228,6 +228,18 @@ describe('limits of the live judge', () => {
     expect(verdict.operations).toBe((await judgeWhole(long, options.model)).operations);
   });
 
+  test('an undecided key is retried although unfinished keys fill half of the buffer', async () => {
+    const events = generateRegisterHistory({ ...options, operations: 60_000, keys: 15 });
+    const { now } = UNLIMITED;
+    const limits = { keyMemoryBytes: 1, operationsHeld: 100_000 };
+    const judge = new LiveJudge({ model: defined(MODELS.get(options.model), ''), now, limits });
+    judge.pushChunk(Buffer.from(events.map(writeJsonlLine).join('')));
+    judge.markKeyFinished('k0', 0);
+    for (const _ of judge.checkFinishedKeys(1e15));
+    expect(judge.counts.keysOpen).toBe(15);
+    expect((await judge.finish({ now, budgetNs: 1e15, memoryBytesMax: 2 ** 30 })).valid).toBe(true);
+  });
+
   test('the live judge throws at the operation limit if keys never finish', async () => {
     const judged = judgeLive(long, {
       ...feed,

@@ -115,6 +115,8 @@ export class LiveJudge {
   #crashed = 0;
   #failed = 0;
   #held = 0;
+  /** The part of `#held` that belongs to finished keys which are retried at the end. */
+  #postponed = 0;
   #workedNs = 0;
   #timeNs = 0;
   #isViolationReported = false;
@@ -168,7 +170,7 @@ export class LiveJudge {
       if (proved.verdict.valid === false) this.#recordViolation(proved, history, part);
       // Undecided keys are retried at the end if there is enough memory to keep them.
       const isForTheEnd = proved.verdict.valid === 'unknown' || needsMoreTime(proved);
-      if (isForTheEnd && this.#held <= this.#limits.operationsHeld / 2) continue;
+      if (isForTheEnd && this.#tryPostpone(history)) continue;
       this.#finalizeKeyVerdict(history, proved, part);
     }
   }
@@ -228,6 +230,18 @@ export class LiveJudge {
       readNs: 0,
     };
     return this.#tally.verdict(counts, this.#getFaultWindows());
+  }
+
+  /**
+   * Returns whether a finished key may stay buffered. A tenth of the buffer is reserved for such
+   * keys, because the keys that await final reads may fill half of it.
+   */
+  #tryPostpone({ invocationCount }: KeyHistory): boolean {
+    const { operationsHeld } = this.#limits;
+    const postponed = this.#postponed + invocationCount;
+    if (this.#held > operationsHeld / 2 && postponed > operationsHeld / 10) return false;
+    this.#postponed = postponed;
+    return true;
   }
 
   #addEvents(events: readonly HistoryEvent[]): void {

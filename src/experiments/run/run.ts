@@ -234,8 +234,7 @@ export async function executeAndCheckRun(context: RunContext): Promise<RunResult
   let verdict: RunResultAndVerdict['verdict'];
   await using background = startBackgroundChecker(context, (text) => {
     notes.push(text);
-    // Without the background checker, --stop-on-violation has no effect, so warn the user.
-    if (config.stopOnViolation) view.print(`${text}\n`);
+    view.print(`${text}\n`);
   });
   try {
     result = await executeOnCluster(context, background, {
@@ -342,7 +341,6 @@ async function executeOnCluster(
       },
       up: async (signal) => {
         const print = (text: string): void => view.print(text);
-        const hasViolation = (): boolean => 'hasViolation' in judge && judge.hasViolation;
         cluster = await startCluster({
           config,
           paths,
@@ -350,7 +348,7 @@ async function executeOnCluster(
           clock,
           signal,
           print,
-          hasViolation,
+          hasViolation: () => judge.hasViolation,
           isSimultaneous: hooks.loadController !== undefined,
         });
         return cluster;

@@ -1,6 +1,5 @@
 import { appendFile, readFile } from 'node:fs/promises';
 import type { UncheckedRunResult } from '../../harness/run-options.ts';
-import { UserError } from '../../lib/user-error.ts';
 import {
   githubAnnotations,
   OPS_CSV_HISTORY_BYTES_MAX,
@@ -37,6 +36,7 @@ export function collectRunFacts(ended: {
   readonly exits: readonly TimestampedNodeExit[];
   readonly findings: readonly ClusterFinding[];
   readonly errors: readonly unknown[];
+  readonly notes: readonly string[];
   readonly expectations?: KnownViolationsReport | undefined;
   readonly anomalies?: readonly AnomalyKindTally[] | undefined;
   readonly diagnoses?: readonly Diagnosis[] | undefined;
@@ -55,6 +55,7 @@ export function collectRunFacts(ended: {
       interrupted: isInterrupted,
       endedEarly: result?.endedEarly ?? null,
       errors: errors.map(toRunError),
+      notes: ended.notes,
       gatesKept: result?.passedGates ?? [],
       // An interrupted run does not wait for the nodes to respond.
       silentNodes: isInterrupted ? [] : (result?.silentNodes ?? []),
@@ -114,7 +115,7 @@ export async function saveReports(options: {
     await attempt(() => appendToJobSummary(paths.summaryMarkdown));
   }
   if (!facts.outcome?.errors.some(isDiskError)) return errors;
-  return errors.filter((error) => !(error instanceof UserError && isDiskError(error)));
+  return errors.filter((error) => !isDiskError(toRunError(error)));
 }
 
 function isDiskError({ code }: { readonly code: string }): boolean {

@@ -34,7 +34,7 @@ export interface StartClusterOptions {
   /** Prints a message about a slow step, such as an image build. */
   readonly print: (text: string) => void;
   /** Returns whether the background checker has found a violation. */
-  readonly hasViolation?: () => boolean;
+  readonly hasViolation: () => boolean;
   readonly isSimultaneous?: boolean;
 }
 
@@ -148,7 +148,7 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
 }
 
 async function launchMaelstromNodes(
-  { config, paths, clock, print, hasViolation = () => false }: StartClusterOptions,
+  { config, paths, clock, print, hasViolation }: StartClusterOptions,
   { spec, latency, printsStderr }: MaelstromOptions,
   dataDir: string,
 ): Promise<Cluster> {

@@ -16,6 +16,7 @@ import { executeRun } from '../run.ts';
 import { loadScheduleAsFaultPlan } from './schedule.ts';
 import { FakeStore } from '../testing/fake-store.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
+import { IDLE_RUN_HOOKS } from '../testing/idle-hooks.ts';
 
 let results: string;
 let paths: RunPaths;
@@ -54,6 +55,7 @@ async function runPlan(
   change.break?.(store);
   const result = await clock.drive(
     executeRun({
+      ...IDLE_RUN_HOOKS,
       seed: '7',
       target: store.createFakeTarget(),
       settings: {},

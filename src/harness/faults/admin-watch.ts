@@ -1,4 +1,4 @@
-import type { AdminOperationRecord, AdminFault } from '../../contracts/cluster.ts';
+import type { AdminOperationRecord } from '../../contracts/cluster.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import type { NewMemberProgress, MembershipEvidence } from '../../contracts/fault-record.ts';
 import type { ClusterStatusPoller } from '../observer.ts';
@@ -7,13 +7,6 @@ import type { ClusterStatusPoller } from '../observer.ts';
 export interface AdminChangeEvidence {
   readonly requests: readonly AdminOperationRecord[];
   readonly members?: MembershipEvidence;
-}
-
-/** Returns the admin requests that a fault has sent, or undefined if it sends none. */
-export function readAdminRequests(
-  injected: AsyncDisposable,
-): readonly AdminOperationRecord[] | undefined {
-  return 'requests' in injected ? (injected as AdminFault).requests : undefined;
 }
 
 /** Watches whether the cluster makes the membership or leader change that a fault requested. */

@@ -1,10 +1,10 @@
 import type { Json } from '../../../checker/index.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { PhaseTracker } from '../../analysis/statistics/phase.ts';
-import type { ActiveScriptFault, Cluster, ActiveDiskFault } from '../../contracts/cluster.ts';
+import type { Cluster } from '../../contracts/cluster.ts';
 import type { InjectedFault } from '../../contracts/evidence.ts';
-import type { ActiveObservedFault } from '../../contracts/machine.ts';
 import type {
+  ActiveFault,
   ClusterView,
   Nemesis,
   NemesisShape,
@@ -21,7 +21,7 @@ import type { FaultOperationCounts, VictimOperationCounter } from './victim-oper
 import { LinkTrafficWatcher } from './link-watch.ts';
 import type { ClusterStatusPoller } from '../observer.ts';
 import { computeReachability } from './open-paths.ts';
-import { readAdminRequests, type AdminChangeEvidence, AdminChangeWatcher } from './admin-watch.ts';
+import { type AdminChangeEvidence, AdminChangeWatcher } from './admin-watch.ts';
 import { errorMessage } from '../../lib/text.ts';
 
 /** How long a partition lasts after the election, so that clients can catch a stale old leader. */
@@ -122,7 +122,7 @@ export class FaultInjection {
   readonly #before: ClusterView;
   #timeline: FaultTimesAndEvidence | undefined;
   /** The injected fault, if it can report observations of its victims. */
-  #observed: ActiveObservedFault | undefined;
+  #observed: ActiveFault | undefined;
   /** The script calls, admin requests and disk probes of the fault, including those of its heal. */
   #actions: Pick<InjectedFault, 'hook' | 'requests' | 'disks'> = {};
 
@@ -160,16 +160,16 @@ export class FaultInjection {
     const injected = await this.#runFaultStep('take effect', () =>
       nemesis.inject(cluster, resolved, planned.shape, clock),
     );
-    if ('seen' in injected) this.#observed = injected as ActiveObservedFault;
+    this.#observed = injected;
     healing.defer(async () => {
       try {
         await this.#runFaultStep('heal', async () => injected[Symbol.asyncDispose]());
       } finally {
-        const requests = readAdminRequests(injected);
+        const { calls, requests, looks } = injected;
         this.#actions = {
-          ...('calls' in injected && { hook: [...(injected as ActiveScriptFault).calls] }),
+          ...(calls && { hook: [...calls] }),
           ...(requests && { requests: [...requests] }),
-          ...('looks' in injected && { disks: [...(injected as ActiveDiskFault).looks] }),
+          ...(looks && { disks: [...looks] }),
         };
       }
     });
@@ -228,7 +228,7 @@ export class FaultInjection {
       ...(seen.links && { links: seen.links }),
       ...seen.admin,
       ...this.#actions,
-      ...(this.#observed && { seen: [...this.#observed.seen] }),
+      ...(this.#observed?.seen && { seen: [...this.#observed.seen] }),
     };
   }
 
@@ -256,8 +256,8 @@ export class FaultInjection {
     return watch;
   }
 
-  async #watchAdminOperations(injected: AsyncDisposable): Promise<AdminChangeWatcher | undefined> {
-    const requests = readAdminRequests(injected);
+  async #watchAdminOperations(injected: ActiveFault): Promise<AdminChangeWatcher | undefined> {
+    const { requests } = injected;
     if (requests === undefined) return undefined;
     const watch = new AdminChangeWatcher(this.#ports.observer, requests, this.#before.voters);
     await watch.recordCommitIndex();

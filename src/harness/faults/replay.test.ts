@@ -20,6 +20,8 @@ function setUp(plan: readonly PlannedFault[], change: Partial<NemesisRunnerOptio
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 5);
   const observer = new ClusterStatusPoller({
+    pidOf: () => undefined,
+    onProbe: () => {},
     clock,
     nodes: store.nodes,
     probe: async (node) => store.status(node),

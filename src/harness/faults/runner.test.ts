@@ -28,6 +28,8 @@ function setUp(plan: readonly PlannedFault[], change: Partial<NemesisRunnerOptio
   const history: NemesisEvent[] = [];
   const events: ClusterEvent[] = [];
   const observer = new ClusterStatusPoller({
+    pidOf: () => undefined,
+    onProbe: () => {},
     clock,
     nodes: store.nodes,
     probe: async (node) => store.status(node),

@@ -26,6 +26,7 @@ const input = (okCount: number, faults: readonly FaultRecord[]): SanityCheckInpu
   evidence,
   functions: ['read', 'cas'],
   okCount: () => okCount,
+  lastError: () => undefined,
   unappliedCount: (f) => (f === 'cas' ? okCount : 0),
   contention: { overlaps: 0, readsOfOthers: 0 },
   faults,

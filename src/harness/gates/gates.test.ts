@@ -5,6 +5,8 @@ import { nodeId } from '../../contracts/names.ts';
 import type { NodeFinalReadSummary } from '../interpreter/final-reads.ts';
 import { runSanityChecks, type SanityCheckInput } from './gates.ts';
 
+const NO_ERRORS = { unappliedCount: () => 0, lastError: () => undefined };
+
 type Injected = Extract<FaultRecord, { outcome: 'injected' }>;
 
 /** A fault that left every kind of evidence. */
@@ -28,6 +30,7 @@ const completeFault: Injected = {
 
 function failures(fault: FaultRecord, change: Partial<SanityCheckInput> = {}) {
   return runSanityChecks({
+    ...NO_ERRORS,
     functions: ['read'],
     okCount: () => 100,
     faults: [fault],
@@ -314,6 +317,7 @@ describe('a skipped fault', () => {
   });
   const gates = (...plan: ReturnType<typeof plannedAs>[]) =>
     runSanityChecks({
+      ...NO_ERRORS,
       evidence,
       functions: [],
       okCount: () => 0,
@@ -366,13 +370,22 @@ test.each<[string, string[], Partial<SanityCheckInput>]>([
   ['a store that applied no CAS', ['applied-cas'], { unappliedCount: () => 100 }],
 ])('a run with %s fails exactly these gates: %j', (_, gates, change) => {
   const input = { functions: ['cas'], okCount: () => 100, faults: [], ...change };
-  expect(runSanityChecks({ evidence, ...input }).map(({ gate }) => gate)).toEqual(gates);
+  expect(runSanityChecks({ ...NO_ERRORS, evidence, ...input }).map(({ gate }) => gate)).toEqual(
+    gates,
+  );
 });
 
 test('a node fails the final-reads gate only if it serves none of its final reads', () => {
   const answers = (ok: number, error?: string) => ({ node: nodeId('n3'), reads: 32, ok, error });
   const gates = (...finalAnswers: NodeFinalReadSummary[]) =>
-    runSanityChecks({ evidence, functions: [], okCount: () => 0, faults: [], finalAnswers });
+    runSanityChecks({
+      ...NO_ERRORS,
+      evidence,
+      functions: [],
+      okCount: () => 0,
+      faults: [],
+      finalAnswers,
+    });
   expect(gates(answers(1, 'timeout'), answers(32))).toEqual([]);
   expect(gates({ ...answers(0), reads: 0 })).toEqual([]);
   expect(gates(answers(0, 'timeout'), answers(32))).toMatchObject([
@@ -386,6 +399,7 @@ test('a node fails the final-reads gate only if it serves none of its final read
 test('every operation type needs at least five ok operations, and more in a long run', () => {
   const gates = (counts: Record<string, number>, okMin?: number) =>
     runSanityChecks({
+      ...NO_ERRORS,
       evidence,
       functions: ['read', 'write'],
       okCount: (f) => counts[f] ?? 0,
@@ -401,6 +415,7 @@ test('every operation type needs at least five ok operations, and more in a long
 
 test('a gate that fails for too few operations quotes the last error', () => {
   const gates = runSanityChecks({
+    ...NO_ERRORS,
     evidence,
     functions: ['read', 'write'],
     okCount: () => 0,
@@ -415,6 +430,7 @@ test('a gate that fails for too few operations quotes the last error', () => {
 test("the final-reads gate mentions a node's log only if Gong has one", () => {
   const explanation = (hasNodeLogs: boolean) =>
     runSanityChecks({
+      ...NO_ERRORS,
       evidence,
       functions: [],
       okCount: () => 0,

@@ -21,9 +21,9 @@ export interface SanityCheckInput extends FaultGateInput {
   readonly functions: readonly string[];
   readonly okCount: (f: string) => number;
   /** Returns the number of ok operations without effect, such as a CAS that did not match. */
-  readonly unappliedCount?: (f: string) => number;
+  readonly unappliedCount: (f: string) => number;
   /** Returns the most recent error of an operation type. */
-  readonly lastError?: (f: string) => string | undefined;
+  readonly lastError: (f: string) => string | undefined;
   /** False if Gong did not start the nodes and so has no logs of them. True by default. */
   readonly hasNodeLogs?: boolean;
   /** Absent in a run with one client, where no contention is possible. */
@@ -59,9 +59,9 @@ export function runSanityChecks(input: SanityCheckInput): readonly SanityCheckFa
 }
 
 function checkOperationGates(input: SanityCheckInput): SanityCheckFailure[] {
-  const { functions, okCount, okMin, unappliedCount = () => 0, lastError } = input;
+  const { functions, okCount, okMin, unappliedCount, lastError } = input;
   const describeLastError = (f: string): string => {
-    const error = lastError?.(f);
+    const error = lastError(f);
     return error === undefined ? '' : ` (last error: ${error})`;
   };
   const total = functions.reduce((sum, f) => sum + okCount(f), 0);

@@ -17,6 +17,7 @@ import type { RunOptions } from '../run-options.ts';
 import { executeRun } from '../run.ts';
 import { FakeStore } from '../testing/fake-store.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
+import { IDLE_RUN_HOOKS } from '../testing/idle-hooks.ts';
 
 let results: string;
 let paths: RunPaths;
@@ -63,6 +64,7 @@ async function listFailedGates({
   });
   const { gateFailures } = await clock.drive(
     executeRun({
+      ...IDLE_RUN_HOOKS,
       seed: '7',
       target: {
         ...target,

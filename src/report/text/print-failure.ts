@@ -1,6 +1,7 @@
 import { UserError } from '../../lib/user-error.ts';
 import type { HarnessErrorRecord } from '../../results/cluster-log.ts';
 import { formatErrorForTerminal } from '../../lib/failure-message.ts';
+import { unwrapSuppressedError } from '../../lib/first-error.ts';
 
 /**
  * A parent `gong` sets this environment variable to `1` to receive its child's errors as `HarnessErrorRecord`
@@ -22,7 +23,8 @@ export function sendErrorToParent(error: unknown): void {
 }
 
 /** Converts an error to plain data for JSON output and parent processes. */
-export function toRunError(error: unknown): HarnessErrorRecord {
+export function toRunError(thrown: unknown): HarnessErrorRecord {
+  const error = unwrapSuppressedError(thrown);
   if (error instanceof UserError) return { code: error.code, what: error.message, why: error.why };
   const what = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
   return { code: 'GONG-E070', what, why: 'a bug in Gong' };

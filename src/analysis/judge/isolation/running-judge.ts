@@ -21,7 +21,7 @@ export interface IsolationJudgeOptions {
   readonly memoryBytesMax: number;
   /** Returns the nanoseconds since the run began. */
   readonly now: () => number;
-  /** Writes a line to the run's log. */
+  /** Reports a failure of live checking to the user. */
   readonly note: (text: string) => void;
 }
 
@@ -39,6 +39,7 @@ export class LiveIsolationJudge implements AsyncDisposable {
   #seen: FoundAnomalies | undefined;
   violation: FirstLiveViolation | undefined;
   readonly violated: AbortSignal = this.#violated.signal;
+  readonly counts: undefined = undefined;
 
   constructor(task: IsolationCheckSpec, options: IsolationJudgeOptions) {
     this.#task = task;
@@ -50,6 +51,13 @@ export class LiveIsolationJudge implements AsyncDisposable {
       );
     });
   }
+
+  get hasViolation(): boolean {
+    return this.violation !== undefined;
+  }
+
+  /** Does nothing, because a cycle of transactions may pass through a finished key. */
+  markKeyFinished(): void {}
 
   /** Checks the complete file. A violation found live counts even if the budget runs out. */
   async verdict(budget: IsolationBudget): Promise<JudgeVerdict> {

@@ -22,9 +22,10 @@ export const longRun: Scenario = {
     const run = startProcess([GONG_PROGRAM, ...args.split(' '), ...more], { id, exit: 0 });
     const peakBytes = await pollPeakMemory(run);
     const ended = await run.ended;
-    const { directory, verdict, statistics } = JSON.parse(ended.stdout);
+    const { directory, verdict, statistics, notes } = JSON.parse(ended.stdout);
     const paths = runPaths(directory);
     must(verdict.valid === true, `the verdict is ${verdict.valid}`);
+    must(notes.length === 0, notes.join('\n'));
     log(
       `${Math.round(statistics.okPerSecond)} operations a second; ` +
         `the harness held ${(peakBytes / 1e6).toFixed(0)} MB at most`,

@@ -1,0 +1,20 @@
+import type { RunOptions } from '../run-options.ts';
+
+const ignore = (): void => {};
+
+/** The hooks of a run for tests that do not observe them. */
+export const IDLE_RUN_HOOKS: Pick<
+  RunOptions,
+  'judge' | 'onFinding' | 'onNodeExit' | 'onProgress' | 'onStage'
+> = {
+  judge: {
+    markKeyFinished: ignore,
+    counts: undefined,
+    violation: undefined,
+    violated: new AbortController().signal,
+  },
+  onFinding: ignore,
+  onNodeExit: ignore,
+  onProgress: ignore,
+  onStage: ignore,
+};
