@@ -14,6 +14,12 @@ import { readInvocation, finalRead, registerEffects } from './register-keys.ts';
 /** A value that the counter never has, so a CAS that expects it must fail. */
 const IMPOSSIBLE_COUNTER_VALUE = -1;
 const FAILING_CAS_INTERVAL_NS = SECOND;
+/**
+ * For a slow client, that interval has passed at every turn. Until the client has sent this many
+ * reads, it therefore sends a CAS that is due only with this probability.
+ */
+const READS_PER_FAILING_CAS = 10;
+const EARLY_CAS_PROBABILITY = 0.15;
 
 /**
  * One client increments a register while all others read it from every node, so each value shows
@@ -45,8 +51,9 @@ export const staleness: Workload = {
 class StalenessOpGenerator implements Generator {
   readonly #concurrency: number;
   readonly #random: SeededRandomGenerator;
-  /** When each client next tries a CAS that must fail. */
-  readonly #dueNs = new Map<number, number>();
+  /** When each client next tries a CAS that must fail, and its reads since the last one. */
+  readonly #readers = new Map<number, { dueNs: number; reads: number }>();
+  #startNs: number | undefined;
   #writer = 0;
   #counters = 1;
   /** The counter's value, or one less if an increment was applied without a response. */
@@ -66,10 +73,18 @@ class StalenessOpGenerator implements Generator {
     const isAlone = this.#concurrency === 1 && this.#random.float() < 0.5;
     if (client === this.#writer && !isAlone)
       return invokeInstruction(this.#incrementByCas(this.#value));
-    const dueNs =
-      this.#dueNs.get(client) ?? nowNs + this.#random.integer(1, FAILING_CAS_INTERVAL_NS);
-    const isDue = nowNs >= dueNs;
-    this.#dueNs.set(client, isDue ? nowNs + FAILING_CAS_INTERVAL_NS : dueNs);
+    this.#startNs ??= nowNs;
+    const { dueNs, reads } = this.#readers.get(client) ?? {
+      dueNs: this.#startNs + this.#random.integer(1, FAILING_CAS_INTERVAL_NS),
+      reads: 0,
+    };
+    const isDue =
+      nowNs >= dueNs &&
+      (reads >= READS_PER_FAILING_CAS || this.#random.float() < EARLY_CAS_PROBABILITY);
+    this.#readers.set(
+      client,
+      isDue ? { dueNs: nowNs + FAILING_CAS_INTERVAL_NS, reads: 0 } : { dueNs, reads: reads + 1 },
+    );
     return invokeInstruction(
       isDue ? this.#incrementByCas(IMPOSSIBLE_COUNTER_VALUE) : readInvocation(this.#key),
     );
