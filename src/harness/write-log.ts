@@ -1,11 +1,10 @@
-import type { Model, Operation, Json } from '../../checker/index.ts';
+import type { Model, Operation } from '../../checker/index.ts';
 import { doAllReadsMissWrites } from '../analysis/anomalies/convergence.ts';
+import { findWritesMissedByRead } from '../analysis/anomalies/missed-writes.ts';
+import { ObservedValues } from '../analysis/anomalies/observed-values.ts';
 import { toUnconditionalWrites } from '../analysis/anomalies/registers.ts';
 import { isRead, type SearchLimits } from '../analysis/anomalies/relaxation.ts';
 import type { FinishedOperation } from './recorder.ts';
-import { canonicalJson, asArrayOrEmpty } from '../../checker/internal.ts';
-
-const ADDITIVE_OPERATIONS: ReadonlySet<string> = new Set(['add', 'append']);
 
 /** The log of a register is compacted whenever it has grown by this many writes. */
 const WRITES_PER_COMPACTION = 256;
@@ -17,6 +16,7 @@ export class MissedWriteDetector {
   readonly #isRegister: boolean;
   readonly #mutations = new Map<string, FinishedOperation[]>();
   readonly #lastReads = new Map<string, FinishedOperation>();
+  readonly #observed = new Map<string, ObservedValues>();
 
   constructor(model: Model) {
     this.#model = model;
@@ -27,14 +27,18 @@ export class MissedWriteDetector {
     const { key, f, value } = operation.invocation;
     if (key === undefined || operation.completion.type === 'fail') return;
     if (isRead({ f, input: value })) {
-      const isWholeKey = f === 'read' || f === 'get';
-      if (isWholeKey && operation.completion.type === 'ok') this.#lastReads.set(key, operation);
+      if (operation.completion.type !== 'ok') return;
+      if (f === 'read' || f === 'get') this.#lastReads.set(key, operation);
+      this.#observedValuesOf(key).recordRead(f, operation.completion.value, operation.completedNs);
       return;
     }
     const log = this.#mutations.get(key);
     if (log === undefined) this.#mutations.set(key, [operation]);
     else if (log.push(operation) % WRITES_PER_COMPACTION === 0 && this.#isRegister) {
-      this.#mutations.set(key, dropOverwrittenWrites(log));
+      const kept = dropOverwrittenWrites(log);
+      this.#mutations.set(key, kept);
+      const oldestNs = kept.reduce((min, { invokedNs }) => Math.min(min, invokedNs), Infinity);
+      this.#observedValuesOf(key).forgetBefore(oldestNs);
       // Compaction may have removed the write that the last read returned.
       this.#lastReads.delete(key);
     }
@@ -42,6 +46,7 @@ export class MissedWriteDetector {
 
   deleteKey(key: string): void {
     this.#mutations.delete(key);
+    this.#observed.delete(key);
     this.#lastReads.delete(key);
   }
 
@@ -56,23 +61,34 @@ export class MissedWriteDetector {
     const read = toCheckerOperation(last);
     const mutations = (this.#mutations.get(key) ?? []).map(toCheckerOperation);
     if (!this.#modelCanParseAll([...mutations, read])) return undefined;
-    const [oldest] = findWritesMissedByRead(read, mutations, this.#model);
+    const confirmed = this.#observedValuesOf(key).confirmWrites(mutations);
+    const [oldest] = findWritesMissedByRead(read, confirmed, this.#model);
     return oldest && read.invoke - oldest.return;
   }
 
-  /** Returns whether each of these successful reads of the key misses a write. */
+  /** Returns whether each of these successful reads of the key misses an acknowledged or observed write. */
   allReadsMissWrite(
     key: string,
     reads: readonly FinishedOperation[],
     limits: SearchLimits,
   ): Promise<boolean> {
     const log = this.#mutations.get(key) ?? [];
-    const mutations = this.#isRegister
-      ? toUnconditionalWrites(dropOverwrittenWrites(log).map(toCheckerOperation), this.#model)
-      : log.map(toCheckerOperation);
+    const observed = this.#observedValuesOf(key);
+    const confirmed = observed.confirmWrites(
+      (this.#isRegister ? dropOverwrittenWrites(log) : log).map(toCheckerOperation),
+    );
+    const mutations = this.#isRegister ? toUnconditionalWrites(confirmed, this.#model) : confirmed;
     const operations = reads.map(toCheckerOperation);
     if (!this.#modelCanParseAll([...mutations, ...operations])) return Promise.resolve(false);
+    if (operations.every(({ output }) => observed.exceedsCounterValue(output)))
+      return Promise.resolve(true);
     return doAllReadsMissWrites(operations, mutations, this.#model, limits);
+  }
+
+  #observedValuesOf(key: string): ObservedValues {
+    const observed = this.#observed.get(key) ?? new ObservedValues(this.#model);
+    this.#observed.set(key, observed);
+    return observed;
   }
 
   /** A response that the model cannot parse is left for the checker to report. */
@@ -116,44 +132,4 @@ function toCheckerOperation(finished: FinishedOperation): Operation {
     node,
     servedBy: undefined,
   };
-}
-
-/**
- * Returns the acknowledged mutations that a read of the whole key evidently missed. This heuristic
- * needs no search, so it can run on every key. It only guides the final reads.
- */
-function findWritesMissedByRead(
-  read: Operation,
-  mutations: readonly Operation[],
-  model: Model,
-): readonly Operation[] {
-  const { output } = read;
-  const due = mutations.filter((each) => each.applied && each.return < read.invoke);
-  if (model.name === 'counter') {
-    // All increments of one counter have the same sign.
-    let sum = 0;
-    return due.filter(({ input }) => (sum += Math.abs(Number(input))) > Math.abs(Number(output)));
-  }
-  if (model.name === 'set' || model.name === 'append-list') {
-    const elements = new Set(asArrayOrEmpty(output).map(canonicalJson));
-    return due.filter(
-      ({ f, input }) => ADDITIVE_OPERATIONS.has(f) && !elements.has(canonicalJson(input)),
-    );
-  }
-  const text = typeof output === 'string' ? output : '';
-  const isPart = (value: Json): boolean => typeof value === 'string' && text.includes(value);
-  const hasAppends = mutations.some(({ f }) => f === 'append');
-  const isPrefix = (value: Json): boolean => hasAppends && (value === null || isPart(value));
-  const found = canonicalJson(output);
-  // The latest time at which a write of the value that was read may have taken effect.
-  const writtenBy = mutations.reduce((max, each) => {
-    const value = model.overwrite?.(each)?.produces;
-    const isSource = value !== undefined && (canonicalJson(value) === found || isPrefix(value));
-    return isSource ? Math.max(max, each.return) : max;
-  }, -Infinity);
-  return due.filter(
-    (each) =>
-      each.invoke > writtenBy &&
-      (each.f === 'append' ? !isPart(each.input) : model.overwrite?.(each)?.produces !== undefined),
-  );
 }

@@ -4,6 +4,8 @@ import { findCollectionViolations } from './collections.ts';
 import { doAllReadsMissWrites, selectConclusiveFinalReads } from './convergence.ts';
 import { findCounterViolations } from './counters.ts';
 import { findLockViolations } from './locks.ts';
+import { findWritesMissedByAll } from './missed-writes.ts';
+import { confirmObservedWrites } from './observed-values.ts';
 import {
   findDuplicateAppends,
   makeUnwrittenValueRule,
@@ -82,7 +84,12 @@ export async function classifyKeyViolations(
   if (finalRead !== undefined && selectConclusiveFinalReads(known, evidence).length === 0) {
     const strong = evidence.emptyCopyWithStrongReads();
     await applyRules(strong);
-    if (strong.hasViolation('lost-write'))
+    const finalReads = rest.filter((each) => evidence.isInFinalReads(each) && isRead(each));
+    // For a register, the rules also infer a rollback from reads other than the final ones.
+    const mayBeRolledBack = isRegisterHistory(rest, model)
+      ? findWritesMissedByAll(finalReads, rest, model).length > 0
+      : strong.hasViolation('dirty-read');
+    if (strong.hasViolation('lost-write') || mayBeRolledBack)
       evidence.addViolation('other', finalRead, () => POSSIBLE_LOST_WRITE_MESSAGE);
   }
   const decide = (history: readonly Operation[]): Promise<boolean | undefined> =>
@@ -137,7 +144,7 @@ function isReadOrBlindWrite(operation: Operation, model: Model): boolean {
   return isRead(operation) || (requires === undefined && forbids === undefined);
 }
 
-/** Finds a lost write by search, for models whose rules cannot identify the missed write. */
+/** Finds a lost or rolled-back write by search, for models whose rules cannot identify the missed write. */
 async function findLostWrite(
   operations: readonly Operation[],
   evidence: KeyViolationCollector,
@@ -147,13 +154,21 @@ async function findLostWrite(
   const reads = selectConclusiveFinalReads(operations, evidence);
   const [read] = reads;
   if (read === undefined || model.structure !== undefined) return;
-  const mutations = operations.filter((each) => !isRead(each));
-  if (!(await doAllReadsMissWrites(reads, mutations, model, limits))) return;
   // If the mutations alone are not linearizable, every read fails the check and proves nothing.
-  if ((await isLinearizable(mutations, model, limits)) !== true) return;
-  evidence.addViolation(
-    'lost-write',
-    read,
-    () => 'is a final read and misses an acknowledged write',
-  );
+  const isOneMissed = async (mutations: readonly Operation[]): Promise<boolean> =>
+    (await doAllReadsMissWrites(reads, mutations, model, limits)) &&
+    (await isLinearizable(mutations, model, limits)) === true;
+  if (await isOneMissed(operations.filter((each) => !isRead(each)))) {
+    evidence.addViolation(
+      'lost-write',
+      read,
+      () => 'is a final read and misses an acknowledged write',
+    );
+  } else if (
+    operations.some(({ outcome }) => outcome === 'info') &&
+    (await isOneMissed(confirmObservedWrites(operations, model)))
+  ) {
+    const predicate = 'is a final read and misses a write that an earlier read returned';
+    evidence.addViolation('dirty-read', read, () => predicate);
+  }
 }

@@ -207,6 +207,14 @@ test('a final read in a weak read mode proves a lost write only if the read was 
   expect(await missing(5)).toEqual({ 'lost-write': 1 });
 });
 
+test('a weak read mode has a dirty read only if repeated final reads miss the observed write', async () => {
+  const endingWith = (...reads: readonly Step[]) =>
+    countAnomalyKinds('register', [write(1), write(2, 'info'), read(2), FINAL, ...reads], true);
+  expect(await endingWith(...times(5, read(1)))).toEqual({ 'dirty-read': 1 });
+  expect(await endingWith(read(1))).toEqual({ 'stale-or-lost': 1, other: 1 });
+  expect(await endingWith(...times(5, read(1)), read(2, 'n2'))).toEqual({ 'stale-read': 5 });
+});
+
 test('reading an older value is not classified as a rollback if the store has served a stale read', async () => {
   const stale = [write(1), read(null), read(1)].map((step) => ({ ...step, key: 'a' }));
   const undone = [write(1), write(2, 'info'), read(2), read(1)].map((step) => ({

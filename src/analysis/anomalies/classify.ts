@@ -10,13 +10,12 @@ import {
 import { failedRowsOfKey } from '../../../checker/internal.ts';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import { readHistory } from '../histories/read.ts';
-import { readText } from '../histories/source.ts';
 import { AnalysisBudget, type AnalysisLimits, ReadAbortedError } from '../judge/analysis-budget.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { type ClusterEvent, parseClusterLog } from '../../results/cluster-log.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { findViolatingOperations, type JudgeVerdict } from '../../results/verdict.ts';
 import { classifyKeyViolations, toUnrelaxedModel } from './classify-key.ts';
+import { findFinalReadsNs, readClusterEvents } from './cluster-events.ts';
 import { ClusterTimeline } from './diagnosis/cluster-timeline.ts';
 import { tallyFromCounterexample } from './diagnosis/from-verdict.ts';
 import { PatternMatcher } from './diagnosis/patterns.ts';
@@ -48,12 +47,9 @@ export async function classifyRunViolations(
 ): Promise<RunViolationsAndFaults> {
   if (verdict?.valid !== false) return { violations: [], faults: [] };
   const events = await readClusterEvents(paths.cluster);
-  const finalReads = events.find(
-    (event) => event.type === 'stage' && event.stage === 'final-reads',
-  );
   const run = {
     ...options,
-    finalReadsNs: finalReads?.time ?? Infinity,
+    finalReadsNs: findFinalReadsNs(events),
     followsLeaderKill: makeLeaderKillPredicate(events),
     cluster: new ClusterTimeline(events),
   };
@@ -197,13 +193,4 @@ function makeUnclassifiedViolations(
   return count > 0
     ? [...named, { kind: 'other', key: null, f: null, count, explanation, tallies: [] }]
     : named;
-}
-
-/** Returns no events for a missing or damaged cluster log; the run's reports show that error. */
-async function readClusterEvents(clusterLog: string): Promise<readonly ClusterEvent[]> {
-  try {
-    return parseClusterLog(clusterLog, await readText(clusterLog));
-  } catch {
-    return [];
-  }
 }

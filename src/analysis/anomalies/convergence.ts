@@ -15,9 +15,13 @@ export function selectConclusiveFinalReads(
   evidence: KeyViolationCollector,
 ): readonly Operation[] {
   const reads = operations.filter((each) => evidence.isInFinalReads(each) && isRead(each));
-  const byNode = Map.groupBy(reads, ({ node }) => node);
-  const isRepeated = byNode.values().some(({ length }) => length >= FINAL_READ_ROUNDS_MIN);
-  return isRepeated || !evidence.hasWeakReads ? reads : [];
+  return wereRepeated(reads) || !evidence.hasWeakReads ? reads : [];
+}
+
+/** Whether the run repeated these final reads of a key while it waited for the nodes to converge. */
+export function wereRepeated(finalReads: readonly Operation[]): boolean {
+  const byNode = Map.groupBy(finalReads, ({ node }) => node);
+  return byNode.values().some(({ length }) => length >= FINAL_READ_ROUNDS_MIN);
 }
 
 /** Whether the checker proves that no order of the mutations explains any of the reads. */

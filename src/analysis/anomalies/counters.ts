@@ -53,6 +53,11 @@ export function findCounterViolations(
   if (finalReads[0] !== undefined && lost > 0) {
     const predicate = `is a final read and misses ${lost} of the acknowledged increments`;
     evidence.addViolation('lost-write', finalReads[0], () => predicate, { count: lost });
+  } else if (finalReads[0] !== undefined) {
+    for (const read of possible.filter((each) => isRead(each) && countOf(each) > finalCount)) {
+      const predicate = 'observed an increment that the final reads miss';
+      evidence.addViolation('dirty-read', read, () => predicate, { others: [finalReads[0]] });
+    }
   }
 
   const highest = new PrefixMaximumIndex(possible, (each) => each.return, countOf);

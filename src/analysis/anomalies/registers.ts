@@ -1,6 +1,7 @@
 import type { Json, Model, Operation } from '../../../checker/index.ts';
 import { canonicalJson } from '../../../checker/internal.ts';
 import { selectConclusiveFinalReads } from './convergence.ts';
+import { findWritesMissedByAll } from './missed-writes.ts';
 import { isRead } from './relaxation.ts';
 import { PrefixMaximumIndex } from './running-maximum.ts';
 import type { KeyViolationCollector } from './violation.ts';
@@ -60,6 +61,8 @@ export function findRegisterViolations(
     (w) => -byInvocation(w),
     (w) => -w.operation.return,
   );
+  const finalReads = selectConclusiveFinalReads(operations, evidence);
+  const gone = new Set(findWritesMissedByAll(finalReads, operations, evidence.model));
   const dirtyReads = new Set<Operation>();
   for (const { operation, appliedBy, source } of observations) {
     const missed = [acknowledged, visible]
@@ -67,7 +70,7 @@ export function findRegisterViolations(
       .find((write) => write !== undefined && write.operation.invoke > appliedBy);
     if (missed === undefined || lost.has(missed)) continue;
     const predicate = (): string => `missed ${evidence.describeOperation(missed.operation)}`;
-    if (isWriteRolledBack(missed, operation, evidence)) {
+    if (isWriteRolledBack(missed, operation, gone, evidence)) {
       for (const read of missed.observers.filter((each) => !dirtyReads.has(each))) {
         dirtyReads.add(read);
         const what = `observed an unacknowledged write that ${evidence.describeOperation(operation)} missed`;
@@ -106,14 +109,19 @@ function proveApplied(
   return [write.operation, write.operation.return < later.invoke ? undefined : write.firstObserver];
 }
 
-/** Whether a write without an acknowledgment was read and then undone before `observer`. */
+/**
+ * Whether a write without an acknowledgment was read and then undone before `observer`.
+ *
+ * @param gone - the writes that the final reads conclusively miss
+ */
 function isWriteRolledBack(
   write: WriteWithObservers,
   observer: Operation,
+  gone: ReadonlySet<Operation>,
   evidence: KeyViolationCollector,
 ): boolean {
   if (write.operation.outcome === 'ok' || lastSeenOf(write) > observer.return) return false;
-  if (!isRead(observer)) return true;
+  if (!isRead(observer) || gone.has(write.operation)) return true;
   // The write may have been committed, and only the node that missed it may lag.
   const serverOf = ({ servedBy, node }: Operation): string | undefined => servedBy ?? node;
   return !evidence.hasWeakReads && write.observers.some((o) => serverOf(o) === serverOf(observer));

@@ -84,6 +84,20 @@ test('a single weak final read that misses the last append does not prove a lost
   expect(classifySteps('strict-serializable', steps)).toEqual(['1 lost-write']);
 });
 
+test('an unacknowledged append that was read and that every node then misses is a dirty read', () => {
+  const steps = [
+    txn(append(1)),
+    { ...txn(append(2)), type: 'info' as const },
+    txn(read([1, 2])),
+    'final' as const,
+    txn(read([1])),
+  ];
+  expect(classifySteps('strict-serializable', steps, true)).toEqual(['1 stale-or-lost']);
+  expect(
+    classifySteps('strict-serializable', [...steps, { ...txn(read([1])), node: 'n2' }], true),
+  ).toContain('1 dirty-read');
+});
+
 test('a write to a register is lost if the final read has an older value', () => {
   const steps = [txn(['w', 'x', 1]), txn(['w', 'x', 2]), 'final' as const, txn(read(1))];
   expect(classifySteps('strict-serializable', steps)).toEqual(['1 lost-write']);

@@ -86,9 +86,9 @@ export function classifyWithLostWrites(
 ): readonly ViolationGroup[] {
   const { matcher } = options;
   const reported = listIsolationViolations(result, matcher);
-  const { lost, gone } = findLostWrites(columns, options);
+  const { lost, rolledBack, gone } = findLostWrites(columns, options);
   const [first] = lost;
-  if (first === undefined) return reported;
+  if (first === undefined) return [...listRollbacks(rolledBack, reported), ...reported];
   const explanation =
     `the final reads of ${first.key} miss ${first.value}, ` +
     `which a committed transaction wrote (line ${first.id + 1})`;
@@ -106,6 +106,21 @@ export function classifyWithLostWrites(
   const isIndependent = ({ kind }: ViolationGroup): boolean =>
     KINDS_UNRELATED_TO_LOST_WRITES.has(kind);
   return [loss, ...reported.filter(isIndependent), ...rest.filter((each) => !isIndependent(each))];
+}
+
+/** Names the rollbacks that would otherwise appear only as transactions that missed a write. */
+function listRollbacks(
+  writes: readonly TransactionWrite[],
+  reported: readonly ViolationGroup[],
+): readonly ViolationGroup[] {
+  const [first] = writes;
+  if (first === undefined || !reported.some(({ kind }) => kind === 'stale-or-lost')) return [];
+  const explanation =
+    `the final reads of ${first.key} miss ${first.value}, ` +
+    `which an unacknowledged transaction wrote (line ${first.id + 1}) and an earlier read returned`;
+  return [
+    { kind: 'dirty-read', key: null, f: 'txn', count: writes.length, explanation, tallies: [] },
+  ];
 }
 
 function tallyLostWrites(
@@ -155,7 +170,12 @@ function toCanonicalValues(value: Json | undefined = null): readonly string[] {
 function findLostWrites(
   columns: Columns,
   { finalReadsNs, hasWeakReads }: FinalReadOptions,
-): { readonly lost: readonly LostWrite[]; readonly gone: ReadonlySet<string> } {
+): {
+  readonly lost: readonly LostWrite[];
+  /** The unacknowledged writes that were read and did not survive. */
+  readonly rolledBack: readonly TransactionWrite[];
+  readonly gone: ReadonlySet<string>;
+} {
   const writes: TransactionWrite[] = [];
   const finals = new Map<
     string,
@@ -209,6 +229,9 @@ function findLostWrites(
         finalRead: finals.get(write.key)?.id ?? -1,
         seenBy: lastReads.get(`${write.key} ${write.value}`),
       })),
+    rolledBack: missing.filter(
+      (write) => write.return === Infinity && lastReads.has(`${write.key} ${write.value}`),
+    ),
     gone: new Set(missing.map(({ key, value }) => `${key} ${value}`)),
   };
 }

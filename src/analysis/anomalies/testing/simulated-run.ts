@@ -38,6 +38,11 @@ export interface SimulatedStoreBugs {
   readonly drops?: { readonly fromNs: number; readonly untilNs: number };
   /** Whether the store drops the writes although the run has no fault. */
   readonly dropsWithoutFault?: boolean;
+  /**
+   * The third mutation of each key gets no response, and is undone after a read has returned it.
+   * The store refuses later mutations.
+   */
+  readonly rollsBack?: boolean;
   /** The replication lag: reads return the state from this long ago. */
   readonly lagNs?: number;
   /** The additional latency of a final read. */
@@ -187,6 +192,7 @@ class SimulatedStore {
   readonly #states = new Map<string | undefined, Json[]>();
   /** The write time of each version after the initial state. */
   readonly #times = new Map<string | undefined, number[]>();
+  readonly #frozenKeys = new Set<string | undefined>();
   #reads = 0;
 
   constructor(model: Model, flaws: SimulatedStoreBugs, random: SeededRandomGenerator) {
@@ -207,8 +213,10 @@ class SimulatedStore {
       const visible = states[times.findLastIndex((ns) => ns <= nowNs - lagNs) + 1] ?? null;
       const seen = this.#random.float() < staleRate ? this.#random.pick(states) : visible;
       const value = computeResponse(invocation, seen);
+      if (this.#frozenKeys.has(key)) [states.length, times.length] = [3, 2];
       return { type: 'ok', value: ++this.#reads === inventsAt ? corruptResult(f, value) : value };
     }
+    if (this.#frozenKeys.has(key)) return { type: 'fail', error: 'refused' };
     const value = computeResponse(invocation, state);
     const operation = { f, input, output: value, outcome: 'ok', applied: true } as Operation;
     const next = this.#model.step(state, operation);
@@ -219,7 +227,9 @@ class SimulatedStore {
       states.push(next);
       times.push(nowNs);
     }
-    return { type: 'ok', value };
+    if (this.#flaws.rollsBack !== true || times.length < 3) return { type: 'ok', value };
+    this.#frozenKeys.add(key);
+    return { type: 'info', error: 'timeout' };
   }
 }
 

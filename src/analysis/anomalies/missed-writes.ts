@@ -1,0 +1,69 @@
+import type { Json, Model, Operation } from '../../../checker/index.ts';
+import { asArrayOrEmpty, canonicalJson } from '../../../checker/internal.ts';
+import { confirmObservedWrites } from './observed-values.ts';
+
+const ADDITIVE_OPERATIONS: ReadonlySet<string> = new Set(['add', 'append']);
+
+/** Returns the acknowledged or observed mutations of a key that each of `reads` evidently missed. */
+export function findWritesMissedByAll(
+  reads: readonly Operation[],
+  operations: readonly Operation[],
+  model: Model,
+): readonly Operation[] {
+  if (reads.length === 0) return [];
+  const mutations = confirmObservedWrites(operations, model);
+  const distinct = new Map(reads.map((read) => [model.effectKey(read), read]));
+  const missed = Array.from(
+    distinct.values(),
+    (read) => new Set(findWritesMissedByRead(read, mutations, model).map(({ id }) => id)),
+  );
+  return operations.filter(({ id }) => missed.every((ids) => ids.has(id)));
+}
+
+/**
+ * Returns the acknowledged mutations that a read of the whole key evidently missed. This needs no
+ * search, so it can run on every key, but it may overlook a mutation.
+ */
+export function findWritesMissedByRead(
+  read: Operation,
+  mutations: readonly Operation[],
+  model: Model,
+): readonly Operation[] {
+  const { output } = read;
+  const due = mutations.filter((each) => each.applied && each.return < read.invoke);
+  if (model.name === 'counter') {
+    // All increments of one counter have the same sign.
+    let sum = 0;
+    return due.filter(({ input }) => (sum += Math.abs(Number(input))) > Math.abs(Number(output)));
+  }
+  if (model.name === 'set' || model.name === 'append-list') {
+    const elements = new Set(asArrayOrEmpty(output).map(canonicalJson));
+    return due.filter(
+      ({ f, input }) => ADDITIVE_OPERATIONS.has(f) && !elements.has(canonicalJson(input)),
+    );
+  }
+  const text = typeof output === 'string' ? output : '';
+  const isPart = (value: Json): boolean => typeof value === 'string' && text.includes(value);
+  const hasAppends = mutations.some(({ f }) => f === 'append');
+  const firstAppends = mutations.filter(
+    ({ f, input }) => f === 'append' && typeof input === 'string' && text.startsWith(input),
+  );
+  // After a delete, the text is empty or begins with a later append.
+  const isPrefix = (value: Json, { invoke }: Operation): boolean =>
+    value === null
+      ? output === '' || firstAppends.some((append) => append.return >= invoke)
+      : hasAppends && isPart(value);
+  const found = canonicalJson(output);
+  // The latest time at which a write of the value that was read may have taken effect.
+  const writtenBy = mutations.reduce((max, each) => {
+    const value = model.overwrite?.(each)?.produces;
+    const isSource =
+      value !== undefined && (canonicalJson(value) === found || isPrefix(value, each));
+    return isSource ? Math.max(max, each.return) : max;
+  }, -Infinity);
+  return due.filter(
+    (each) =>
+      each.invoke > writtenBy &&
+      (each.f === 'append' ? !isPart(each.input) : model.overwrite?.(each)?.produces !== undefined),
+  );
+}
