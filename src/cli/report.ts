@@ -6,6 +6,7 @@ import {
 } from '../report/index.ts';
 import { existsSync } from 'node:fs';
 import { rememberPage } from '../report/open-page.ts';
+import { addStalenessSummary } from '../report/run-staleness.ts';
 import { formatForTerminal } from '../report/text/terminal.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { readDefaultSettings } from '../experiments/run/recorded-settings.ts';
@@ -60,7 +61,7 @@ export async function runReportCommand(directory: string, flags: ReportFlags): P
   }
   const thresholds = manifest?.config['thresholds'];
   const run = {
-    results: record,
+    results: await addStalenessSummary(record),
     identity: manifest,
     thresholds: Array.isArray(thresholds) ? thresholds : [],
   };

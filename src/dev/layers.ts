@@ -59,7 +59,10 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     imports: [LIB_DIR],
   })),
   { ...core(CONTRACTS_DIR, [LIB_DIR, 'checker']), typesOnly: true },
-  { ...core('src/analysis/statistics', [LIB_DIR]), packages: ['hdr-histogram-js'] },
+  {
+    ...core('src/analysis/statistics', [LIB_DIR, 'src/analysis/staleness/report.ts']),
+    packages: ['hdr-histogram-js'],
+  },
   core('src/analysis/staleness', [LIB_DIR, 'checker']),
   { path: 'src/analysis/staleness/files' },
 

@@ -266,6 +266,9 @@ export class WorkloadStage {
       isMutation,
       intendedNs,
       completedNs,
+      isTimeout:
+        completion.type !== 'ok' &&
+        this.#tally.isListedAsTimeout(completion.error, completedNs - operation.invokedNs),
     };
     this.#statistics.record(measurement);
     this.#controlled?.recordFinishedOperation(operation, measurement);

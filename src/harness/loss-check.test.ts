@@ -2,8 +2,10 @@ import { expect, test } from 'vitest';
 import {
   classifyEvents,
   type SimulatedRun,
+  type SimulatedStoreBugs,
   simulateRun,
 } from '../analysis/anomalies/testing/simulated-run.ts';
+import { measureEvents } from '../analysis/staleness/testing/measure-steps.ts';
 import { nodeId } from '../contracts/names.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { AtRiskKeyRetainer } from './exposed-keys.ts';
@@ -116,6 +118,34 @@ test('writes that become visible after a fixed lag are classified as stale, not 
   );
   expect(new Set(kinds).difference(new Set(['stale-or-lost']))).toEqual(new Set(['stale-read']));
 });
+
+test.each([
+  ...MODEL_OF,
+  ['register', 'cas-register'],
+  ['append', 'append-list'],
+  ['txn', 'txn-kv'],
+])('the %s workload proves a rollback although reads may be stale', async (workload, model) => {
+  const run = await simulateRun({ seed: '5', workload, flaws: { rollsBack: true } });
+  const kinds = await weakKinds(model, run);
+  expect(kinds).toContain('dirty-read');
+  expect(kinds).not.toContain('lost-write');
+});
+
+test.each([
+  ['register', 'cas-register'],
+  ['staleness', 'cas-register'],
+  ['kv', 'kv'],
+])(
+  'the staleness of the %s workload distinguishes a rollback from stale reads',
+  async (workload, model) => {
+    const missingKinds = async (flaws: SimulatedStoreBugs): Promise<readonly string[]> => {
+      const { events, finalReadsNs } = await simulateRun({ seed: '6', workload, flaws });
+      return measureEvents(model, events, finalReadsNs).missingWrites.map(({ kind }) => kind);
+    };
+    expect(await missingKinds({ rollsBack: true })).toEqual(['rolled-back']);
+    expect(await missingKinds({ staleRate: 0.6, timeoutRate: 0.2 })).toEqual([]);
+  },
+);
 
 test('a lost write does not prolong the wait for replicas to converge', async () => {
   const flaws = { drops: { fromNs: 0, untilNs: Infinity } };

@@ -98,6 +98,11 @@ export class LostWriteProber {
     } else if (operation.completion.type === 'ok') this.#reads.push(operation);
   }
 
+  /** Whether the last final reads of some key all missed a write. */
+  get hasMissingWrites(): boolean {
+    return this.#missing.size > 0;
+  }
+
   /** Reports that the workload will not use this key again. */
   finishKey(key: string): void {
     if (this.#exposed === undefined) this.#retireKey(key);

@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import { type Capability, type Cluster, hasCapability } from '../contracts/cluster.ts';
 import type { NodeId } from '../contracts/names.ts';
 import type { Nemesis } from '../contracts/nemesis.ts';
@@ -17,8 +18,11 @@ import type {
 import { describePlantedBug, PLANTED_BUG_EVENT_NAME } from '../results/planted-bug.ts';
 import { writeSummaryCsv } from '../results/summary.ts';
 import { writeJson } from '../results/atomic-file.ts';
-import { measureRunStaleness } from '../analysis/staleness/files/run-staleness.ts';
-import type { StalenessReport } from '../analysis/staleness/report.ts';
+import {
+  MEASURED_HISTORY_BYTES_MAX,
+  measureRunStaleness,
+} from '../analysis/staleness/files/run-staleness.ts';
+import { type StalenessReport, summarizeStaleness } from '../analysis/staleness/report.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
 import { WorkloadStage } from './client-stage.ts';
 import { EarlyStopMonitor } from './early-end.ts';
@@ -44,6 +48,7 @@ import {
 } from './run-options.ts';
 import { waitForStableCluster } from './startup/settle.ts';
 import { evaluateThreshold } from './threshold-result.ts';
+import type { Threshold } from './threshold.ts';
 import { usageError } from '../lib/failure-message.ts';
 
 /**
@@ -153,7 +158,8 @@ class RunSession {
     const passedGates = isGated ? listPassedGates({ ...input, finalAnswers }, gateFailures) : [];
     const measured = this.#snapshot();
     // Thresholds are meaningless for a partial run.
-    const statistics = isComplete && measured ? await this.#addThresholds(measured) : measured;
+    const thresholds = isComplete ? (this.#options.thresholds ?? []) : [];
+    const statistics = measured && (await this.#completeStatistics(measured, thresholds));
     await this.#saveRunResults(gateFailures, statistics);
     return {
       interrupted: signal.aborted,
@@ -476,19 +482,29 @@ class RunSession {
     }
   }
 
-  /** Measures staleness only if a threshold needs it, because that rereads the history. */
-  async #measureStaleness(): Promise<StalenessReport | undefined> {
-    const { thresholds = [], paths, workload, readMode } = this.#options;
-    if (!thresholds.some(({ metric }) => metric.type === 'staleness')) return undefined;
+  /** Measures staleness only for a threshold or the workload, because that rereads the history. */
+  async #measureStaleness(thresholds: readonly Threshold[]): Promise<StalenessReport | undefined> {
+    const { paths, workload, readMode } = this.#options;
+    const hasLimit = thresholds.some(({ metric }) => metric.type === 'staleness');
+    if (!hasLimit && workload.countsUp !== true) return undefined;
     this.#files.history.flush();
+    this.#files.cluster.flush();
+    const { size } = statSync(paths.history);
+    const isSmall = size > 0 && size <= MEASURED_HISTORY_BYTES_MAX;
+    if (!hasLimit && !isSmall && !this.#losses.hasMissingWrites) return undefined;
     return measureRunStaleness(paths, { model: workload.model, config: { readMode } });
   }
 
-  async #addThresholds(snapshot: RunStatisticsSnapshot): Promise<RunStatisticsSnapshot> {
-    const { thresholds = [] } = this.#options;
-    const staleness = await this.#measureStaleness();
-    const results = thresholds.map((one) => evaluateThreshold(one, snapshot, staleness));
-    return { ...snapshot, thresholds: results };
+  async #completeStatistics(
+    snapshot: RunStatisticsSnapshot,
+    thresholds: readonly Threshold[],
+  ): Promise<RunStatisticsSnapshot> {
+    const staleness = await this.#measureStaleness(thresholds);
+    return {
+      ...snapshot,
+      ...(staleness && { staleReads: summarizeStaleness(staleness) }),
+      thresholds: thresholds.map((one) => evaluateThreshold(one, snapshot, staleness)),
+    };
   }
 
   async #saveRunResults(

@@ -227,6 +227,9 @@ describe('a staleness threshold', () => {
     unmeasured: [],
     stale: [],
     corrupt: [],
+    missingWrites: [],
+    conflictAgesNs: [],
+    possiblyStale: { reads: 0, spanNsMax: 0, writesMax: 0 },
     delta: { value: 250 * MS, isExact: true },
     k: { value: 4, isExact: false },
     guarantees: {

@@ -2,7 +2,12 @@ import { assertNever } from '../lib/assert.ts';
 import { formatDuration } from '../lib/duration.ts';
 import { LatencyHistogram, type LatencySummary } from '../analysis/statistics/latency.ts';
 import type { Phase } from '../analysis/statistics/phase.ts';
-import type { StalenessReport } from '../analysis/staleness/report.ts';
+import { boundStaleness } from '../analysis/staleness/bounds.ts';
+import {
+  countUnmeasuredReads,
+  formatMissingWrites,
+  type StalenessReport,
+} from '../analysis/staleness/report.ts';
 import type { RunStatisticsSnapshot, ThresholdResult } from '../analysis/statistics/snapshot.ts';
 import type { UnavailabilitySnapshot } from '../analysis/statistics/unavailability.ts';
 import {
@@ -16,6 +21,8 @@ import { plural } from '../lib/text.ts';
 
 type StalenessMetric = Extract<Metric, { readonly type: 'staleness' }>;
 
+const QUANTILE_SHARES = { p50: 0.5, p99: 0.99, max: 1 } as const;
+
 /** A measured value, or the reason why there is none. */
 export type MetricValueOrReason = number | { readonly why: string };
 
@@ -28,11 +35,23 @@ export function evaluateThreshold(
   const { metric } = threshold;
   if (metric.type === 'staleness') return evaluateStaleness(threshold, metric, staleness);
   const measured = measureMetric(metric, statistics);
-  return buildThresholdResult(threshold, formatMetricName(metric), measured);
+  const result = buildThresholdResult(threshold, formatMetricName(metric), measured);
+  if (metric.type !== 'latency') return result;
+  const timeouts = selectStatisticsRows(metric, statistics).reduce(
+    (sum, row) => sum + (row.timeouts ?? 0),
+    0,
+  );
+  const note = `${plural(timeouts, 'timeout')} not included`;
+  return timeouts === 0 ? result : { ...withNote(result, note), timeouts };
+}
+
+function withNote(result: ThresholdResult, note: string): ThresholdResult {
+  return { ...result, note, shown: `${result.shown} (${note})` };
 }
 
 /**
- * Evaluates a staleness threshold. A corrupt read fails it, because that is worse than any delay.
+ * Evaluates a staleness threshold. It passes only if it holds for the measured reads and for both
+ * bounds on all reads. A corrupt read or a lost write fails it, because that is worse than any delay.
  *
  * @param staleness - undefined if staleness could not be measured
  */
@@ -42,7 +61,22 @@ export function evaluateStaleness(
   staleness: StalenessReport | undefined,
 ): ThresholdResult {
   const measured = measureStaleness(metric, staleness);
-  return buildThresholdResult(threshold, `${metric.name}(${metric.statistic})`, measured);
+  const resultOf = (value: MetricValueOrReason): ThresholdResult =>
+    buildThresholdResult(threshold, `${metric.name}(${metric.statistic})`, value);
+  if (typeof measured !== 'number' || staleness === undefined) return resultOf(measured);
+  const [isTime, isMax] = [metric.name === 'staleness', metric.statistic === 'max'];
+  const { least, most } = boundStaleness(
+    staleness,
+    isTime ? 'ns' : 'versions',
+    QUANTILE_SHARES[metric.statistic],
+  );
+  const [ofMeasured, ofLeast, ofMost] = [resultOf(measured), resultOf(least), resultOf(most)];
+  const isRaised = least > Math.ceil(measured) && (isMax || (ofMeasured.kept && !ofLeast.kept));
+  const source = isMax ? `from ${isTime ? 'Δ' : 'k'}-atomicity` : 'in every order of the writes';
+  const result = isRaised ? withNote(ofLeast, source) : ofMeasured;
+  if (!result.kept || (ofLeast.kept && ofMost.kept)) return result;
+  const reads = plural(countUnmeasuredReads(staleness), 'read');
+  return resultOf({ why: `${reads} could not be measured and may break the limit` });
 }
 
 function measureStaleness(
@@ -52,11 +86,18 @@ function measureStaleness(
   const [all] = staleness?.rows ?? [];
   const corrupt = staleness?.corrupt.length ?? 0;
   if (corrupt > 0) return { why: `${plural(corrupt, 'read')} returned a corrupt value` };
+  const missing = staleness?.missingWrites ?? [];
+  if (missing.length > 0) return { why: `the final reads show ${formatMissingWrites(missing)}` };
+  if (staleness?.k.value === null)
+    return { why: 'no staleness explains the history: writes were lost or reordered' };
   if (all === undefined || all.reads === 0) return { why: 'no read could be measured' };
   if (name === 'versions') {
     return { p50: all.versionsP50, p99: all.versionsP99, max: all.versionsMax }[statistic];
   }
-  const late = { p50: all.p50Ns, p99: all.p99Ns, max: all.maxNs }[statistic];
+  const late =
+    staleness?.delta === null
+      ? null
+      : { p50: all.p50Ns, p99: all.p99Ns, max: all.maxNs }[statistic];
   return (
     late ?? { why: `the history has no timestamps; set a limit on versions(${statistic}) instead` }
   );

@@ -1,10 +1,10 @@
 import {
   isStalenessMeasurable,
+  MEASURED_HISTORY_BYTES_MAX,
   measureRunStaleness,
 } from '../analysis/staleness/files/run-staleness.ts';
-import type { StalenessReport } from '../analysis/staleness/report.ts';
+import { type StalenessReport, summarizeStaleness } from '../analysis/staleness/report.ts';
 import { describeReadError } from './documents.ts';
-import { OPS_CSV_HISTORY_BYTES_MAX } from './ops-csv-limit.ts';
 import type { LoadedRunDirectory } from './record.ts';
 
 export interface StalenessMeasurement {
@@ -24,7 +24,7 @@ export function shouldMeasureStaleness({
   manifest,
   historyBytes = 0,
 }: LoadedRunDirectory): boolean {
-  const isSmall = historyBytes > 0 && historyBytes <= OPS_CSV_HISTORY_BYTES_MAX;
+  const isSmall = historyBytes > 0 && historyBytes <= MEASURED_HISTORY_BYTES_MAX;
   return isSmall && manifest !== undefined && isStalenessMeasurable(manifest);
 }
 
@@ -32,6 +32,15 @@ export function cachedRunStaleness(record: LoadedRunDirectory): Promise<Stalenes
   const measuring = cache.get(record) ?? measureStaleness(record);
   cache.set(record, measuring);
   return measuring;
+}
+
+/** Returns the record with `statistics.staleReads`, which runs of earlier releases did not store. */
+export async function addStalenessSummary(record: LoadedRunDirectory): Promise<LoadedRunDirectory> {
+  const { statistics } = record;
+  if (statistics?.staleness === undefined) return record;
+  const { staleness } = await cachedRunStaleness(record);
+  if (staleness === undefined) return record;
+  return { ...record, statistics: { ...statistics, staleReads: summarizeStaleness(staleness) } };
 }
 
 async function measureStaleness(record: LoadedRunDirectory): Promise<StalenessMeasurement> {

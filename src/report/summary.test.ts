@@ -50,7 +50,7 @@ test('the summary says when nodes ran in containers', async () => {
   );
 });
 
-test('the summary shows staleness per node if the workload recorded it', async () => {
+test('without a measured history, the summary shows the stale reads of the workload as a lower bound', async () => {
   const watch = new StalenessTracker();
   for (const version of [1, 2, 3]) watch.recordWrite('k', version, version * 1e9);
   watch.recordRead({ key: 'k', version: 3, node: 'n1', invokedNs: 4e9 });
@@ -60,11 +60,7 @@ test('the summary shows staleness per node if the workload recorded it', async (
   if (statistics === undefined) throw new Error('the sample has statistics');
   const staleness = watch.rows('stale');
   const summary = summaryMarkdown({ ...record, statistics: { ...statistics, staleness } });
-  expect(summary).toContain(
-    '1 of 2 reads (--read-mode stale) was stale, 50.0 %: by up to 2.00 s and 2 versions.',
-  );
-  expect(summary).toMatch(/\| n1 +\| +1 \| +0 \| +- \|/);
-  expect(summary).toMatch(/\| n2 +\| +1 \| +100\.0 % \| +2\.00 s \|.* 2 \|/);
+  expect(summary).toContain('at least 1 stale read; gong stale measures the history.');
   expect(summaryMarkdown(record)).not.toContain('## Stale reads');
 });
 

@@ -32,7 +32,7 @@ import { describePlantedBug } from '../results/planted-bug.ts';
 import { formatProgram } from '../results/program.ts';
 import { cachedRunStaleness } from './run-staleness.ts';
 import { formatStalenessReport, deviatesFromSingleCopy } from './text/stale-reads.ts';
-import { describeWorkloadStaleness } from './text/staleness.ts';
+import { describeStoredStaleness } from './text/staleness.ts';
 import { describeThreshold, listThresholdResults } from './thresholds.ts';
 import { findViolatingOperations } from '../results/verdict.ts';
 import { formatIsolationResult } from './isolation/text.ts';
@@ -72,9 +72,7 @@ export function summaryMarkdown(
     sanityChecksSection(record),
     formatErrorsAndWarnings(record),
     record.bench === undefined ? measurementsSection(record) : benchmarkSection(record.bench),
-    measuredReads === undefined
-      ? workloadStalenessSection(record)
-      : staleReadsSection(measuredReads),
+    measuredReads === undefined ? storedStalenessSection(record) : staleReadsSection(measuredReads),
     bulletSection('Thresholds', thresholds, SECTION_ITEMS_MAX),
     bulletSection('Faults', record.faults.map(describeFault), LISTED_FAULTS_MAX),
     formatReproduceCommands(record),
@@ -260,16 +258,13 @@ function staleReadsSection(report: StalenessReport): readonly string[] {
   return [...title, '', ...markdownTable(header, rows), '', ...items, '', footer];
 }
 
-/** Formats the staleness that the workload itself recorded. */
-function workloadStalenessSection({ statistics }: LoadedRunDirectory): readonly string[] {
-  const items = describeWorkloadStaleness(statistics?.staleness ?? []).flatMap(
-    ({ headline, header, rows }) => [
-      '',
-      `${escapeMarkdown(headline)}.`,
-      '',
-      ...markdownTable(header, rows),
-    ],
-  );
+/** Formats the staleness that the run stored. */
+function storedStalenessSection({ statistics }: LoadedRunDirectory): readonly string[] {
+  const items = describeStoredStaleness(statistics).flatMap(({ headline, header, rows }) => [
+    '',
+    `${escapeMarkdown(headline)}.`,
+    ...(rows.length === 0 ? [] : ['', ...markdownTable(header, rows)]),
+  ]);
   return items.length === 0 ? [] : ['## Stale reads', ...items];
 }
 

@@ -170,6 +170,10 @@ export class ClusterEventLogWriter implements Disposable {
     this.#writer.append(JSON.stringify(event));
   }
 
+  flush(): void {
+    this.#writer.flush();
+  }
+
   [Symbol.dispose](): void {
     this.#writer.close();
   }

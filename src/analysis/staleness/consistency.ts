@@ -1,6 +1,7 @@
 import { RegisterConsistencyChecker, type LinearizabilityCheck } from './decider.ts';
 import { findSmallestDelta, type ExactValueOrLowerBound } from './delta.ts';
 import { shiftInvocations } from './earlier-reads.ts';
+import { MISSING_INDEX, READ_KIND, WRITE_KIND } from './effects.ts';
 import {
   SESSION_GUARANTEES,
   buildGuaranteeRecord,
@@ -21,6 +22,15 @@ export interface ConsistencyMeasures {
   /** The smallest k for which the history is k-atomic. */
   readonly k: ExactValueOrLowerBound;
   readonly guarantees: Readonly<Record<Guarantee, GuaranteeResult>>;
+  readonly possiblyStale: PossiblyStaleReads;
+}
+
+/** The unmeasured reads of the registers that are not known to be linearizable. */
+export interface PossiblyStaleReads {
+  readonly reads: number;
+  /** The longest history of these registers, and their largest number of writes. No read is older. */
+  readonly spanNsMax: number;
+  readonly writesMax: number;
 }
 
 /** Up to this many operations, a search costs less than keeping the register for the second pass. */
@@ -51,6 +61,17 @@ export function decideConsistency(
 
 const NO_FINITE_BOUND: ExactValueOrLowerBound = { value: null, isExact: true };
 
+/** After a lost write, Δ and k would only measure for how long the run continued. */
+export function invalidateAfterLoss(measures: ConsistencyMeasures): ConsistencyMeasures {
+  const guarantees = buildGuaranteeRecord((guarantee): GuaranteeResult => {
+    const result = measures.guarantees[guarantee];
+    return result.tested === 0 || result.broken > 0
+      ? result
+      : { ...result, undecided: 'no-version-order' };
+  });
+  return { ...measures, delta: NO_FINITE_BOUND, k: NO_FINITE_BOUND, guarantees };
+}
+
 class ConsistencyAccumulator {
   readonly #decider: RegisterConsistencyChecker;
   readonly #guarantees = buildGuaranteeRecord(() => ({
@@ -64,6 +85,7 @@ class ConsistencyAccumulator {
   #hasDelta = true;
   #delta = { value: 0, isExact: true };
   #k = { value: 1, isExact: true };
+  readonly #possiblyStale = { reads: 0, spanNsMax: 0, writesMax: 0 };
 
   constructor(decider: RegisterConsistencyChecker) {
     this.#decider = decider;
@@ -89,6 +111,7 @@ class ConsistencyAccumulator {
   searchUndecidedMeasures(register: RegisterAnalysis): void {
     const isAtomic = this.#decider.isAtomic(register, this.#k.value > 1);
     if (isAtomic === true && !hasSessionOnlyOrdering(register)) return;
+    if (isAtomic !== true) this.#addUnmeasuredReads(register);
     if (isAtomic === false) {
       this.#delta.value = Math.max(this.#delta.value, 1);
       this.#hasDelta &&= register.times !== undefined;
@@ -130,8 +153,21 @@ class ConsistencyAccumulator {
       const { tested, broken, undecided } = this.#guarantees[guarantee];
       return { tested, broken, undecided: tested === 0 || broken > 0 ? null : undecided };
     });
-    if (!this.#hasOrder) return { delta: NO_FINITE_BOUND, k: NO_FINITE_BOUND, guarantees };
-    return { delta: this.#hasDelta ? this.#delta : undefined, k: this.#k, guarantees };
+    const common = { guarantees, possiblyStale: this.#possiblyStale };
+    if (!this.#hasOrder) return { delta: NO_FINITE_BOUND, k: NO_FINITE_BOUND, ...common };
+    return { delta: this.#hasDelta ? this.#delta : undefined, k: this.#k, ...common };
+  }
+
+  #addUnmeasuredReads({ effects: { kind }, versions, times }: RegisterAnalysis): void {
+    const reads = kind.filter(
+      (each, row) => each === READ_KIND && (versions?.of[row] ?? MISSING_INDEX) === MISSING_INDEX,
+    ).length;
+    if (reads === 0) return;
+    const total = this.#possiblyStale;
+    const spanNs = (times?.at(-1) ?? Infinity) - (times?.[0] ?? 0);
+    total.reads += reads;
+    total.spanNsMax = Math.max(total.spanNsMax, spanNs);
+    total.writesMax = Math.max(total.writesMax, kind.filter((each) => each === WRITE_KIND).length);
   }
 
   #resolveDeltaAtomicity(register: RegisterAnalysis, hasOrder: true | undefined): void {

@@ -8,7 +8,8 @@ import {
   type Model,
   type Operation,
 } from '../../../checker/index.ts';
-import { decideConsistency, type ConsistencyMeasures } from './consistency.ts';
+import { findConflictingReads } from './conflicting-reads.ts';
+import { decideConsistency, invalidateAfterLoss, type ConsistencyMeasures } from './consistency.ts';
 import type { LinearizabilityCheck } from './decider.ts';
 import { encodeRegisterOperations, MISSING_INDEX, READ_KIND } from './effects.ts';
 import { analyzeRegister, type RegisterAnalysis } from './register.ts';
@@ -45,6 +46,16 @@ export interface UnmeasuredReadCount {
   readonly reads: number;
 }
 
+/** The acknowledged or observed writes of one register that every final read misses. */
+export interface MissingWrites {
+  readonly writes: readonly Operation[];
+  readonly finalRead: Operation;
+  /** False if the final reads were not repeated, so that they may only be stale. */
+  readonly isConclusive: boolean;
+  /** The reads that miss these writes because the writes are gone. Such a read is not stale. */
+  readonly readRows: ReadonlySet<number>;
+}
+
 export interface StalenessMeasurements extends ConsistencyMeasures {
   /** False if the history records only the order of its events. */
   readonly hasTimes: boolean;
@@ -56,6 +67,9 @@ export interface StalenessMeasurements extends ConsistencyMeasures {
   /** The stale reads in invocation order. */
   readonly stale: readonly StaleRead[];
   readonly corrupt: readonly CorruptRead[];
+  readonly missing: readonly MissingWrites[];
+  /** From `findConflictingReads`. */
+  readonly conflictAgesNs: readonly number[];
 }
 
 export interface MeasureOptions {
@@ -63,17 +77,25 @@ export interface MeasureOptions {
   readonly initialOf?: (key: string | undefined) => Json | undefined;
   /** Decides the registers that the built-in search cannot. By default they stay undecided. */
   readonly isLinearizable?: LinearizabilityCheck;
+  /** By default no write counts as missing, as in a history without final reads. */
+  readonly findMissing?: (register: RegisterAnalysis) => MissingWrites | undefined;
 }
 
 /** Measures how stale the reads of a history are, register by register. */
 export function measureStaleness(
   history: Columns,
   model: Model,
-  { initialOf = () => model.initial, isLinearizable = () => undefined }: MeasureOptions = {},
+  {
+    initialOf = () => model.initial,
+    isLinearizable = () => undefined,
+    findMissing,
+  }: MeasureOptions = {},
 ): StalenessMeasurements {
   const { columns, starts } = groupByKey(history);
   const refused = collectFailedValues(history, model);
   const reads = new ReadStalenessTotals();
+  const missing: MissingWrites[] = [];
+  const conflictAgesNs: number[] = [];
   // One register at a time, so that only those that need a search stay in memory.
   function* registers(): Generator<RegisterAnalysis> {
     for (let part = 0; part + 1 < starts.length; part++) {
@@ -81,12 +103,23 @@ export function measureStaleness(
       const table = new Table(sliceColumns(columns, begin, end));
       const effects = encodeRegisterOperations(table, model, initialOf(table.key));
       const register = analyzeRegister(effects, refused.get(table.columns.key[0] ?? MISSING_INDEX));
-      reads.addRegisterReads(register);
+      const gone = findMissing?.(register);
+      if (gone !== undefined) missing.push(gone);
+      const late = register.late.filter(({ row }) => gone?.readRows.has(row) !== true);
+      reads.addRegisterReads({ ...register, late });
+      for (const ageNs of findConflictingReads(register)) conflictAgesNs.push(ageNs);
       yield register;
     }
   }
   const consistency = decideConsistency(registers(), isLinearizable);
-  return { hasTimes: history.linesForTimes === undefined, ...reads.result(), ...consistency };
+  const hasLoss = missing.some(({ isConclusive }) => isConclusive);
+  return {
+    hasTimes: history.linesForTimes === undefined,
+    ...reads.result(),
+    ...(hasLoss ? invalidateAfterLoss(consistency) : consistency),
+    missing,
+    conflictAgesNs,
+  };
 }
 
 /** Returns the ids of the values that failed writes attempted, by key index. */

@@ -1,4 +1,6 @@
 import type { Json } from '../../../checker/index.ts';
+import { plural } from '../../lib/text.ts';
+import type { PossiblyStaleReads } from './consistency.ts';
 import type { ExactValueOrLowerBound } from './delta.ts';
 import type { Guarantee, GuaranteeResult } from './guarantees.ts';
 import type { UnmeasuredReadCount } from './measure.ts';
@@ -46,6 +48,41 @@ export interface ReportedCorruptRead extends ReportedRead {
   readonly why: CorruptReadReason;
 }
 
+/** The writes of one kind that the final reads miss, with the history lines of one example. */
+export interface ReportedMissingWrites {
+  /** A lost write was acknowledged, and a rolled-back write was only read. */
+  readonly kind: 'lost' | 'rolled-back' | 'possibly-lost';
+  readonly writes: number;
+  readonly writeLine: number;
+  readonly finalReadLine: number;
+}
+
+/** The part of a report that `stats.json` stores. Its size does not depend on the history. */
+export type StalenessSummary = Pick<
+  StalenessReport,
+  'readMode' | 'rows' | 'unmeasured' | 'missingWrites' | 'delta'
+>;
+
+export function summarizeStaleness(report: StalenessReport): StalenessSummary {
+  const { readMode, rows, unmeasured, missingWrites, delta } = report;
+  return { readMode, rows, unmeasured, missingWrites, delta };
+}
+
+const MISSING_WRITE_NOUNS = {
+  lost: 'lost write',
+  'rolled-back': 'rolled-back write',
+  'possibly-lost': 'possibly lost write',
+} as const;
+
+/** Formats the counts as `2 lost writes, 1 rolled-back write`. */
+export function formatMissingWrites(missing: readonly ReportedMissingWrites[]): string {
+  return missing.map(({ kind, writes }) => plural(writes, MISSING_WRITE_NOUNS[kind])).join(', ');
+}
+
+export function countUnmeasuredReads({ unmeasured }: StalenessSummary): number {
+  return unmeasured.reduce((sum, { reads }) => sum + reads, 0);
+}
+
 export interface StalenessReport {
   readonly schema: typeof STALENESS_SCHEMA;
   readonly model: string;
@@ -58,6 +95,10 @@ export interface StalenessReport {
   /** The stale reads in invocation order. */
   readonly stale: readonly ReportedStaleRead[];
   readonly corrupt: readonly ReportedCorruptRead[];
+  readonly missingWrites: readonly ReportedMissingWrites[];
+  readonly possiblyStale: PossiblyStaleReads;
+  /** From `findConflictingReads`. */
+  readonly conflictAgesNs: readonly number[];
   /** Δ in nanoseconds; null if the history is not linearizable and has no timestamps. */
   readonly delta: ExactValueOrLowerBound | null;
   readonly k: ExactValueOrLowerBound;

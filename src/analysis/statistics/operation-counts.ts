@@ -83,10 +83,19 @@ export class OperationCounter {
    * @param waitedNs - since the operation was sent
    */
   recordError(message: string, waitedNs: number): void {
-    const isTimeout = waitedNs >= TIMEOUT_DETECTION_RATIO * this.#timeoutNs;
+    const isTimeout = this.#hasTimedOut(waitedNs);
     const kind = isTimeout ? 'timeout' : escapeToOneLine(message.slice(0, ERROR_KIND_LENGTH_MAX));
     const outcome = isTimeout ? 'unanswered' : 'failed';
     this.addErrorKind({ outcome, kind, count: 1, maxNs: Math.round(waitedNs) });
+  }
+
+  /** Whether `recordError` lists this error as `timeout`. A client may have a shorter timer of its own. */
+  isListedAsTimeout(message: string, waitedNs: number): boolean {
+    return message === 'timeout' || this.#hasTimedOut(waitedNs);
+  }
+
+  #hasTimedOut(waitedNs: number): boolean {
+    return waitedNs >= TIMEOUT_DETECTION_RATIO * this.#timeoutNs;
   }
 
   addErrorKind(errors: ErrorGroupTally): void {

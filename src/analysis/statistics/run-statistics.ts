@@ -44,6 +44,7 @@ export interface OperationMeasurement {
    */
   readonly intendedNs: number;
   readonly completedNs: number;
+  readonly isTimeout?: boolean;
 }
 
 export interface StatisticsOptions {
@@ -75,7 +76,7 @@ export class RunStatistics {
     const { outcome, isMutation, intendedNs, completedNs } = measurement;
     const isOk = outcome === 'ok';
     const one = this.#functions.get(measurement.f) ?? this.#addFunctionStatistics(measurement.f);
-    one.record(outcome, this.#phases.classifyOperationPhase(intendedNs), intendedNs, completedNs);
+    one.record(measurement, this.#phases.classifyOperationPhase(intendedNs));
     this.#all.record(isOk, intendedNs, completedNs);
     if (isMutation) this.#mutations.record(isOk, intendedNs, completedNs);
   }
@@ -159,6 +160,8 @@ class OperationTypeStatistics {
   readonly series: OperationSeriesRecorder;
   readonly watch: UnavailabilityTracker;
   readonly #histograms: Record<Outcome, Partial<Record<Phase, LatencyHistogram>>>;
+  /** The number of timeouts in each of the histograms. */
+  readonly #timeouts = new Map<LatencyHistogram, number>();
 
   constructor(startNs: number, seriesBounds: SeriesResolutionLimits) {
     this.series = new OperationSeriesRecorder(seriesBounds);
@@ -166,10 +169,15 @@ class OperationTypeStatistics {
     this.#histograms = { ok: {}, fail: {}, info: {} };
   }
 
-  record(outcome: Outcome, phase: Phase, intendedNs: number, completedNs: number): void {
+  record(
+    { outcome, intendedNs, completedNs, isTimeout }: OperationMeasurement,
+    phase: Phase,
+  ): void {
     const latencyNs = completedNs - intendedNs;
     const of = this.#histograms[outcome];
-    (of[phase] ??= new LatencyHistogram()).record(latencyNs);
+    const histogram = (of[phase] ??= new LatencyHistogram());
+    histogram.record(latencyNs);
+    if (isTimeout === true) this.#timeouts.set(histogram, (this.#timeouts.get(histogram) ?? 0) + 1);
     this.counts[outcome]++;
     this.series.record(outcome, completedNs, latencyNs);
     this.watch.record(outcome === 'ok', intendedNs, completedNs);
@@ -184,7 +192,7 @@ class OperationTypeStatistics {
     const rows: LatencyRow[] = [];
     const phases: PhaseLatencyRow[] = [];
     for (const outcome of OUTCOMES) {
-      const makeRow = (histogram: LatencyHistogram, ns: number): LatencyRow => {
+      const makeRow = (histogram: LatencyHistogram, ns: number, timeouts: number): LatencyRow => {
         const perSecond = ratePerSecond(histogram.count, ns);
         return {
           f,
@@ -192,16 +200,20 @@ class OperationTypeStatistics {
           perSecond,
           latency: histogram.summary(),
           histogram: histogram.encode(),
+          ...(timeouts > 0 && { timeouts }),
         };
       };
       const all = new LatencyHistogram();
+      let allTimeouts = 0;
       for (const phase of RUN_PHASES) {
         const histogram = this.histogram(outcome, phase);
         if (histogram === undefined || histogram.count === 0) continue;
         all.merge(histogram);
-        phases.push({ phase, ...makeRow(histogram, phaseNs[phase]) });
+        const timeouts = this.#timeouts.get(histogram) ?? 0;
+        allTimeouts += timeouts;
+        phases.push({ phase, ...makeRow(histogram, phaseNs[phase], timeouts) });
       }
-      if (all.count > 0) rows.push(makeRow(all, runNs));
+      if (all.count > 0) rows.push(makeRow(all, runNs, allTimeouts));
     }
     return { rows, phases };
   }

@@ -1,4 +1,5 @@
 import type { MessageCounts } from '../../lib/message.ts';
+import type { StalenessSummary } from '../staleness/report.ts';
 import type { LatencySummary } from './latency.ts';
 import type { OperationCounts } from './operation-counts.ts';
 import type { Outcome, OutcomeCounts } from './outcome.ts';
@@ -30,6 +31,8 @@ export interface LatencyRow {
   readonly latency: LatencySummary;
   /** The full histogram, encoded by `LatencyHistogram.encode`, so that runs can be merged. */
   readonly histogram: string;
+  /** How many of the operations timed out. Absent if none did. */
+  readonly timeouts?: number;
 }
 
 /** A latency row for one phase. `perSecond` is relative to the duration of that phase. */
@@ -51,6 +54,10 @@ export interface ThresholdResult {
   /** Nanoseconds, a ratio from 0 to 1, operations per second, or a number of operations. */
   readonly unit: 'ns' | 'ratio' | 'perSecond' | 'count';
   readonly kept: boolean;
+  /** A remark on the value, which `shown` also contains. */
+  readonly note?: string;
+  /** For a latency of a run: the operations that the value omits because they timed out, if any. */
+  readonly timeouts?: number;
 }
 
 /**
@@ -87,8 +94,13 @@ export interface RunStatisticsSnapshot {
     readonly all: UnavailabilitySnapshot;
     readonly mutations: UnavailabilitySnapshot | null;
   };
-  /** Read staleness by node. Absent unless the workload writes increasing version numbers. */
+  /**
+   * The stale reads of the workload's own clients, by node. Absent unless the workload writes
+   * increasing version numbers.
+   */
   readonly staleness?: readonly StalenessRow[];
+  /** The staleness of all reads in the history, if the workload or a threshold required it. */
+  readonly staleReads?: StalenessSummary;
   /** Absent unless the run used a client driver or Maelstrom nodes. */
   readonly messages?: MessageCounts;
   /** Absent unless the workload counts events of its own, such as resumed watches. */

@@ -25,6 +25,7 @@ import {
   findRegisterModel,
   reportStaleness,
 } from '../../analysis/staleness/files/report-staleness.ts';
+import { findFinalReadsNs, readClusterEvents } from '../../analysis/anomalies/cluster-events.ts';
 import { locateHistory } from '../check/locate.ts';
 
 interface HistoryStalenessResult {
@@ -168,7 +169,7 @@ function formatStaleness(report: StalenessReport, thresholds: readonly Threshold
 
 /** Builds the JSON output. Its size is bounded, however many reads were stale or corrupt. */
 function buildStalenessJson(report: StalenessReport) {
-  const { stale, corrupt, ...rest } = report;
+  const { stale, corrupt, possiblyStale: _bounds, conflictAgesNs: _ages, ...rest } = report;
   const worst = stale.toSorted(
     (a, b) => (b.lateNs ?? b.versionsBehind) - (a.lateNs ?? a.versionsBehind),
   );
@@ -209,6 +210,10 @@ async function measureHistoryFile(
   const model = findRegisterModel(checked);
   if (model === undefined) throw notMeasurableError(file, checked.name);
   const readMode = manifest?.config['readMode'];
+  const events =
+    manifestPath === undefined
+      ? []
+      : await readClusterEvents(join(dirname(manifestPath), 'cluster.jsonl'));
   const staleness = reportStaleness(history, model, {
     readMode: typeof readMode === 'string' ? readMode : null,
     nodes:
@@ -216,6 +221,7 @@ async function measureHistoryFile(
         ? undefined
         : await NodeStateTimeline.read(join(directory, 'cluster.jsonl')),
     firstStates: options.reading.firstStates,
+    finalReadsNs: findFinalReadsNs(events),
   });
   return { staleness, manifest, directory, notes: history.remarks };
 }

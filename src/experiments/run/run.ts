@@ -44,6 +44,7 @@ import { documentedAnomalies } from './documented-anomalies.ts';
 import { formatUtcDate, type KnownViolationsFile, loadExpectFlagFile } from './expectations.ts';
 import { readRunConfig, type RunConfig, type RunFlags, tuneForMeasurement } from './options.ts';
 import { buildManifest, type ManifestInputs } from './manifest.ts';
+import { recheckAfterLostWrites } from './recheck-losses.ts';
 import { collectRunFacts, saveReports } from './save.ts';
 import { isMissingProgramError, recordVersions } from './tested-program.ts';
 import { adoptServerReportedSettings } from './server-settings.ts';
@@ -264,7 +265,13 @@ export async function executeAndCheckRun(context: RunContext): Promise<RunResult
     try {
       view.stage('judge');
       hooks.onStage?.('judge');
-      const judged = await background.verdict(checkerBudget(config, signals));
+      const budget = checkerBudget(config, signals);
+      const judged = await recheckAfterLostWrites(
+        await background.verdict(budget),
+        result?.statistics?.staleReads,
+        paths,
+        { ...budget, model: config.workload.model },
+      );
       verdict = { ...judged, nodeCrashes: exits.filter(hasCrashed) };
       const first = config.versions?.first;
       if (first !== undefined && result !== undefined) {

@@ -17,7 +17,8 @@ export function describeThresholds(
 }
 
 export function formatThresholdResult(result: ThresholdResult): string {
-  const { text, value, shown, kept } = result;
-  const measured = value === null ? shown : formatMeasuredValue({ ...result, value });
+  const { text, value, shown, kept, note } = result;
+  const suffix = note === undefined ? '' : ` (${note})`;
+  const measured = value === null ? shown : formatMeasuredValue({ ...result, value }) + suffix;
   return `${text}: ${measured}, ${kept ? 'passed' : 'BROKEN'}`;
 }

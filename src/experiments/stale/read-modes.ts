@@ -1,6 +1,6 @@
 import { exitCodeName, readRunRecord, type LoadedRunDirectory } from '../../report/index.ts';
 import { cachedRunStaleness } from '../../report/run-staleness.ts';
-import { formatStaleness, formatStaleShare } from '../../report/text/stale-reads.ts';
+import { formatStaleness, formatStaleShare, listCaveats } from '../../report/text/stale-reads.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatProgram } from '../../results/program.ts';
 import { isStalenessMeasurable } from '../../analysis/staleness/files/run-staleness.ts';
@@ -63,6 +63,7 @@ export async function compareReadModes(
   const startedAt = new Date().toISOString();
   const histories: MeasuredHistory[] = [];
   const runs: RunOutcome[] = [];
+  const caveats: string[] = [];
   const programs = new Set<string>();
   using signals = installShutdownHandlers(INTERRUPT_MESSAGE);
   for (const [i, readMode] of modes.entries()) {
@@ -86,6 +87,8 @@ export async function compareReadModes(
     results.push(await summarizeReadMode(readMode, exit, record));
     const staleness = record && (await cachedRunStaleness(record)).staleness;
     if (staleness !== undefined) histories.push(toMeasuredHistory(staleness, directory ?? null));
+    if (staleness !== undefined)
+      caveats.push(...listCaveats(staleness).map((text) => `${subject}: ${text}`));
     const summary = record && (await summarizeRun(record, { honorsPromise: true, exit }));
     runs.push({ subject, directory, exit, why, ...summary });
     if (record?.manifest !== undefined) programs.add(formatProgram(record.manifest));
@@ -94,7 +97,7 @@ export async function compareReadModes(
   const outcome = decideOutcome(runs, listInterruptFailures(signals.exit));
   const comparison = buildReadModeTable(results);
   const tested = Array.from(programs, (program) => `tested ${program}`);
-  const lines = [...formatTable(comparison), ...tested];
+  const lines = [...formatTable(comparison), ...caveats, ...tested];
   process.stdout.write(
     flags.json === true
       ? `${JSON.stringify({ schema: 1, seed, ...outcome, programs: [...programs], readModes: results })}\n`
@@ -109,7 +112,7 @@ export async function compareReadModes(
         exit: outcome.exit,
         subject: plural(results.length, 'read mode'),
         summary: `Share of stale reads: ${shares.join(', ')}`,
-        notes: [...tested, ...outcomeLines(outcome)],
+        notes: [...caveats, ...tested, ...outcomeLines(outcome)],
         comparison,
         histories,
       },

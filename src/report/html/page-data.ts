@@ -21,7 +21,7 @@ import {
 } from '../command-line.ts';
 import type { LoadedRunDirectory } from '../record.ts';
 import { cachedRunStaleness } from '../run-staleness.ts';
-import { describeWorkloadStaleness } from '../text/staleness.ts';
+import { describeStoredStaleness } from '../text/staleness.ts';
 import { readClusterLogForPage } from './cluster-pass.ts';
 import { buildDiagnosisBoxes } from './diagnoses.ts';
 import { readNodeLogsForPage } from './node-logs.ts';
@@ -84,7 +84,7 @@ export async function buildPageData(
       violationNs: observer?.invokeTime,
     },
     staleReads: staleness === undefined ? null : buildStaleReadsSection(staleness),
-    // If the history was not measured, the staleness that the workload recorded is shown.
+    // If the history was not measured, the staleness that the run stored is shown.
     tables: buildStatisticsTables(record, staleness === undefined),
     settings: record.manifest === undefined ? [] : listSettings(record.manifest, defaults),
     commands: listReproduceCommands(record),
@@ -173,14 +173,12 @@ function buildStatisticsTables(
   const note =
     `Time per phase: ${formatDuration(steady)} steady, ${formatDuration(fault)} fault, ` +
     `${formatDuration(recovery)} recovery. Latency is measured from the scheduled start.`;
-  const stale = describeWorkloadStaleness(hasAges ? (statistics.staleness ?? []) : []).map(
-    (table) => ({
-      title: 'Stale reads',
-      header: table.header,
-      rows: table.rows,
-      note: `${table.headline}.`,
-    }),
-  );
+  const stale = describeStoredStaleness(hasAges ? statistics : undefined).map((table) => ({
+    title: 'Stale reads',
+    header: table.header,
+    rows: table.rows,
+    note: `${table.headline}.`,
+  }));
   return [
     { title: 'Phases', header: [...header, ...phases], rows: rows.slice(0, TABLE_ROWS_MAX), note },
     ...stale,

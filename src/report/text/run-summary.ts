@@ -12,7 +12,7 @@ import { labelLines, limitLines, type SummaryLine, withPriority } from './fit-li
 import { describeOptionalCounts } from './messages.ts';
 import { describeFaultsBeforeCrash, describeKnownFailures, describeLoad } from './result.ts';
 import { describeEarlyStop } from './run-details.ts';
-import { describeWorkloadStaleness } from './staleness.ts';
+import { describeStoredStaleness } from './staleness.ts';
 import { explainUndecidedKeys } from './verdict.ts';
 
 const LISTED_ITEMS_MAX = 3;
@@ -42,7 +42,7 @@ export function summarizeMeasurements(run: RunResults): readonly SummaryLine[] {
 
 function summarizeOperations({ statistics, outcome }: RunResults): readonly SummaryLine[] {
   if (statistics === undefined) return [];
-  const { operations, okPerSecond, rows, counts, staleness = [] } = statistics;
+  const { operations, okPerSecond, rows, counts } = statistics;
   const totals = `${operations.ok} ok, ${operations.fail} fail, ${operations.info} info; ${Math.round(okPerSecond)} ok/s`;
   const stop =
     outcome?.endedEarly?.type === 'violation' ? `; ${describeEarlyStop(outcome.endedEarly)}` : '';
@@ -60,7 +60,7 @@ function summarizeOperations({ statistics, outcome }: RunResults): readonly Summ
     ...describeOptionalCounts(statistics).flatMap(({ label, text }) =>
       withPriority(7, labelLines(label, text)),
     ),
-    ...describeWorkloadStaleness(staleness).flatMap(({ headline }) =>
+    ...describeStoredStaleness(statistics).flatMap(({ headline }) =>
       withPriority(6, labelLines('staleness', headline)),
     ),
   ];

@@ -8,7 +8,14 @@ import {
   type UndecidedGuaranteeReason,
 } from '../../analysis/staleness/guarantees.ts';
 import { findUnrefutedConsistency } from '../../analysis/staleness/unrefuted-consistency.ts';
-import type { ReportedStaleRead, StalenessReport } from '../../analysis/staleness/report.ts';
+import {
+  countUnmeasuredReads,
+  formatMissingWrites,
+  type ReportedMissingWrites,
+  type ReportedStaleRead,
+  type StalenessReport,
+  type StalenessSummary,
+} from '../../analysis/staleness/report.ts';
 import type { NodeStalenessRow } from '../../analysis/staleness/rows.ts';
 
 export interface StaleReadsText {
@@ -62,10 +69,10 @@ export function formatStalenessReport(
     (a, b) => (b.lateNs ?? b.versionsBehind) - (a.lateNs ?? a.versionsBehind),
   );
   return {
-    headline: formatStaleReadSummary(report, isCounted),
-    header: ['node', 'reads', 'stale', 'late p50', 'p99', 'max', 'versions', 'worst at'],
-    rows: isMeasured ? rows.map(formatNodeRow) : [],
+    ...formatStalenessSummary(report, isCounted),
+    ...(!isMeasured && { rows: [] }),
     properties: [
+      ...report.missingWrites.map(describeMissingWrites),
       ...corrupt
         .slice(0, 1)
         .map(
@@ -86,6 +93,49 @@ export function formatStalenessReport(
   };
 }
 
+export type StalenessTable = Pick<StaleReadsText, 'headline' | 'header' | 'rows'>;
+
+export function formatStalenessSummary(
+  summary: StalenessSummary,
+  isCounted = true,
+): StalenessTable {
+  return {
+    headline: [formatStaleReadSummary(summary, isCounted), ...listCaveats(summary)].join('; '),
+    header: ['node', 'reads', 'stale', 'late p50', 'p99', 'max', 'versions', 'worst at'],
+    rows: summary.rows.map(formatNodeRow),
+  };
+}
+
+/** Lists the evidence that the history is worse than its measured reads suggest. */
+export function listCaveats(summary: StalenessSummary): readonly string[] {
+  const { rows, missingWrites, delta } = summary;
+  if (missingWrites.length > 0) return [formatMissingWrites(missingWrites)];
+  if (delta?.value === null) return ['no staleness explains the history'];
+  if (delta?.value === 0 && delta.isExact) return [];
+  const unmeasured = countUnmeasuredReads(summary);
+  const worst = formatStaleness(delta?.value ?? 0);
+  const isWorse = delta !== null && worst !== formatStaleness(rows[0]?.maxNs ?? 0);
+  return [
+    ...(unmeasured > 0 ? [`${plural(unmeasured, 'read')} not measured`] : []),
+    ...(isWorse ? [`Δ ${delta.isExact ? '=' : '≥'} ${worst}`] : []),
+  ];
+}
+
+const MISSING_WRITE_TEXTS = {
+  lost: ['LOST', 'that the store had acknowledged, which is not staleness'],
+  'rolled-back': ['ROLLED BACK', 'that earlier reads had returned, which is not staleness'],
+  'possibly-lost': ['POSSIBLY LOST', 'and were not repeated often enough to rule out staleness'],
+} as const;
+
+function describeMissingWrites(missing: ReportedMissingWrites): string {
+  const { kind, writes, writeLine, finalReadLine } = missing;
+  const [label, clause] = MISSING_WRITE_TEXTS[kind];
+  return (
+    `${label}: the final reads miss ${plural(writes, 'write')} ${clause}; ` +
+    `the read in line ${finalReadLine} misses the write in line ${writeLine}`
+  );
+}
+
 /** Returns true if the history deviates from single-copy behaviour in any way. */
 export function deviatesFromSingleCopy({ k }: StalenessReport): boolean {
   return k.value !== 1;
@@ -101,7 +151,7 @@ function describeWeakGuarantees(report: StalenessReport): readonly string[] {
   ];
 }
 
-function formatStaleReadSummary({ rows, readMode }: StalenessReport, isCounted: boolean): string {
+function formatStaleReadSummary({ rows, readMode }: StalenessSummary, isCounted: boolean): string {
   const [all] = rows;
   const mode = readMode === null ? '' : ` (--read-mode ${readMode})`;
   if (all === undefined || all.reads === 0) return `no read could be measured${mode}`;

@@ -8,6 +8,9 @@ import {
   type RunStatisticsSnapshot,
 } from '../../analysis/statistics/run-statistics.ts';
 import { StalenessTracker } from '../../analysis/statistics/staleness.ts';
+import { summarizeStaleness } from '../../analysis/staleness/report.ts';
+import { measureSteps } from '../../analysis/staleness/testing/measure-steps.ts';
+import { formatStalenessReport } from './stale-reads.ts';
 import { describeStatistics } from './statistics.ts';
 import { describeThresholds } from '../../experiments/run/threshold-text.ts';
 
@@ -44,20 +47,22 @@ test('the statistics of a run with faults show latencies by phase and the fault 
   ]);
 });
 
-test('the statistics show staleness as a table with one row per node', () => {
+test('the statistics show the staleness of the whole history, not that of the workload alone', () => {
   const watch = new StalenessTracker();
   watch.recordWrite('k', 1, 1e9);
   watch.recordRead({ key: 'k', version: 0, node: 'n2', invokedNs: 3e9 });
   watch.recordRead({ key: 'k', version: 1, node: 'n1', invokedNs: 3e9 });
-  const lines = (mode: string) =>
-    describeStatistics({ ...sampleStatistics(false), staleness: watch.rows(mode) }).slice(-4);
-  expect(lines('serializable')[0]).toBe(
-    'staleness  1 of 2 reads (--read-mode serializable) was stale, 50.0 %: by up to 2.00 s and 1 version',
-  );
-  const [, header, fresh, stale] = lines('serializable');
-  expect(header).toMatch(/^ {2}node +reads +stale +late p50 +p99 +max +versions p50 +p99 +max$/);
-  expect(fresh).toMatch(/^ {2}n1 +1 +0( +-){6}$/);
-  expect(stale).toMatch(/^ {2}n2 +1 +100\.0 %( +2\.00 s){3}( +1){3}$/);
+  const report = measureSteps('w1 r1 w2 r2 r1');
+  const lines = describeStatistics({
+    ...sampleStatistics(false),
+    staleness: watch.rows('stale'),
+    staleReads: summarizeStaleness(report),
+  });
+  expect(lines.slice(-3)).toEqual([
+    `staleness  ${formatStalenessReport(report).headline}`,
+    expect.stringMatching(/^ {2}node +reads +stale +late p50/),
+    expect.stringMatching(/^ {2}all +3 +33\.3 % +0 +3\.00 s/),
+  ]);
 });
 
 test('a run without faults shows no phases', () => {
@@ -106,4 +111,33 @@ test('thresholds that were not evaluated are reported as such', () => {
   ).toBe('thresholds  not evaluated: the run was interrupted\n');
   expect(describeThresholds(thresholds, empty)).toContain('not evaluated: the run failed');
   expect(describeThresholds([], empty)).toBe('');
+});
+
+test('a latency threshold shows the timeouts of its operation and phase', () => {
+  const phases = new PhaseTracker();
+  const recorder = new RunStatistics({ startNs: 0, phases });
+  const record = (f: string, outcome: 'ok' | 'fail' | 'info', atMs: number, isTimeout = false) =>
+    recorder.record({
+      f,
+      outcome,
+      isTimeout,
+      isMutation: false,
+      intendedNs: atMs * MS,
+      completedNs: (atMs + 1) * MS,
+    });
+  record('read', 'ok', 1);
+  record('write', 'ok', 2);
+  record('read', 'fail', 3);
+  record('write', 'info', 4, true);
+  phases.recordFaultStart(0, 'pause', 10 * MS);
+  record('read', 'fail', 11, true);
+  record('write', 'info', 12, true);
+  const snapshot = recorder.snapshot(20 * MS);
+  const thresholds = parseThresholds('max < 1s', 'max(write) < 1s', 'p50(read, steady) < 1s').map(
+    (one) => evaluateThreshold(one, snapshot),
+  );
+  expect(thresholds.map(({ timeouts }) => timeouts)).toEqual([3, 2, undefined]);
+  expect(
+    describeThresholds(thresholds, { outcome: undefined, statistics: { ...snapshot, thresholds } }),
+  ).toContain('max(write) < 1s: 1.00 ms (2 timeouts not included), passed');
 });

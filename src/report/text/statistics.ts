@@ -1,6 +1,6 @@
 import { plural } from '../../lib/text.ts';
 import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
-import { describeWorkloadStaleness } from './staleness.ts';
+import { describeStoredStaleness } from './staleness.ts';
 import { formatErrorSummary } from '../../analysis/statistics/operation-counts.ts';
 import { RUN_PHASES } from '../../analysis/statistics/phase.ts';
 import type { RunStatisticsSnapshot } from '../../analysis/statistics/snapshot.ts';
@@ -17,7 +17,7 @@ const WRITE_TO_ALL_OUTAGE_RATIO_MIN = 1.1;
 
 /** Formats the client statistics: totals, latencies per function, and periods of unavailability. */
 export function describeStatistics(statistics: RunStatisticsSnapshot): string[] {
-  const { operations, okPerSecond, unavailabilityWindows, staleness = [] } = statistics;
+  const { operations, okPerSecond, unavailabilityWindows } = statistics;
   const { all, mutations } = unavailabilityWindows;
   const errors = formatErrorSummary(statistics.counts);
   return [
@@ -32,7 +32,7 @@ export function describeStatistics(statistics: RunStatisticsSnapshot): string[] 
     mutations.longest.durationNs <= WRITE_TO_ALL_OUTAGE_RATIO_MIN * all.longest.durationNs
       ? []
       : describeUnavailability('  mutations', mutations)),
-    ...describeWorkloadStaleness(staleness).flatMap(({ headline, header, rows }) => [
+    ...describeStoredStaleness(statistics).flatMap(({ headline, header, rows }) => [
       `staleness  ${headline}`,
       ...formatIndentedTable(header, rows),
     ]),

@@ -10,14 +10,16 @@ import {
 import type { InitialState, InitialStates, LoadedHistory } from '../../histories/read.ts';
 import { findFaultWindows, findOverlappingFaults } from '../../judge/faults.ts';
 import type { LinearizabilityCheck } from '../decider.ts';
-import { measureStaleness, type StaleRead } from '../measure.ts';
+import { measureStaleness, type MissingWrites, type StaleRead } from '../measure.ts';
 import {
   STALENESS_SCHEMA,
+  type ReportedMissingWrites,
   type ReportedRead,
   type ReportedStaleRead,
   type StalenessReport,
 } from '../report.ts';
 import { servingNodeOf, buildStaleCurves, buildStaleRows } from '../rows.ts';
+import { findMissingWrites } from './missing-writes.ts';
 import type { NodeStateTimeline } from './node-states.ts';
 
 export interface StalenessReportOptions {
@@ -26,6 +28,8 @@ export interface StalenessReportOptions {
   /** Absent if the nodes were not monitored. */
   readonly nodes?: NodeStateTimeline | undefined;
   readonly firstStates?: InitialStates | undefined;
+  /** The start of the final reads; Infinity if the history has none. */
+  readonly finalReadsNs: number;
 }
 
 /**
@@ -50,7 +54,7 @@ export function findRegisterModel(model: Model): Model | undefined {
 export function reportStaleness(
   history: LoadedHistory,
   model: Model,
-  { readMode, nodes, firstStates }: StalenessReportOptions,
+  { readMode, nodes, firstStates, finalReadsNs }: StalenessReportOptions,
 ): StalenessReport {
   const { columns, lines, nemesis } = history;
   const hasTimes = columns.linesForTimes === undefined;
@@ -59,6 +63,7 @@ export function reportStaleness(
   const found = measureStaleness(columns, model, {
     initialOf: (key) => initialValueOfKey(model, key, firstStates),
     isLinearizable: makeLinearizabilityCheck(model, firstStates),
+    findMissing: (register) => findMissingWrites(register, model, finalReadsNs),
   });
   const reportRead = (read: StaleRead['read']): ReportedRead => {
     const node = servingNodeOf(read);
@@ -100,10 +105,33 @@ export function reportStaleness(
     unmeasured: found.unmeasured,
     stale: found.stale.map(reportStaleRead),
     corrupt: found.corrupt.map(({ read, why }) => ({ ...reportRead(read), why })),
+    missingWrites: reportMissingWrites(found.missing, lineOf),
+    possiblyStale: found.possiblyStale,
+    conflictAgesNs: found.conflictAgesNs,
     delta: found.delta ?? null,
     k: found.k,
     guarantees: found.guarantees,
   };
+}
+
+function reportMissingWrites(
+  missing: readonly MissingWrites[],
+  lineOf: (index: number) => number,
+): readonly ReportedMissingWrites[] {
+  const byKind = new Map<string, ReportedMissingWrites>();
+  for (const { writes, finalRead, isConclusive } of missing) {
+    for (const { id, outcome } of writes) {
+      const kind = !isConclusive ? 'possibly-lost' : outcome === 'ok' ? 'lost' : 'rolled-back';
+      const known = byKind.get(kind) ?? {
+        kind,
+        writes: 0,
+        writeLine: lineOf(id),
+        finalReadLine: lineOf(finalRead.id),
+      };
+      byKind.set(kind, { ...known, writes: known.writes + 1 });
+    }
+  }
+  return [...byKind.values()];
 }
 
 function initialValueOfKey(

@@ -1,10 +1,14 @@
 import { MODELS } from '../../../../checker/index.ts';
+import { findFinalReadsNs, readClusterEvents } from '../../anomalies/cluster-events.ts';
 import { readHistory } from '../../histories/read.ts';
 import type { Manifest } from '../../../results/manifest.ts';
 import type { RunPaths } from '../../../results/paths.ts';
 import type { StalenessReport } from '../report.ts';
 import { NodeStateTimeline } from './node-states.ts';
 import { findRegisterModel, reportStaleness } from './report-staleness.ts';
+
+/** Measuring loads the whole history into memory, so a larger one is measured only on request. */
+export const MEASURED_HISTORY_BYTES_MAX: number = 64 * 1024 ** 2;
 
 /** Whether a run's objects are registers, so that the staleness of its reads can be measured. */
 export function isStalenessMeasurable({ model }: Pick<Manifest, 'model'>): boolean {
@@ -29,5 +33,6 @@ export async function measureRunStaleness(
   return reportStaleness(await readHistory(paths.history), model, {
     readMode: typeof readMode === 'string' ? readMode : null,
     nodes: await NodeStateTimeline.read(paths.cluster),
+    finalReadsNs: findFinalReadsNs(await readClusterEvents(paths.cluster)),
   });
 }
