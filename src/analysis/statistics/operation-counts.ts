@@ -1,5 +1,6 @@
 import { formatPercent } from '../../lib/text.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
+import { SECOND } from '../../lib/duration.ts';
 
 /** A group of errors with the same outcome and the same message, ignoring numbers. */
 export interface ErrorGroupTally {
@@ -8,7 +9,12 @@ export interface ErrorGroupTally {
   readonly count: number;
   /** The longest time that a client waited for one of these operations. */
   readonly maxNs: number;
+  /** The failed operations that took `SLOW_ERROR_THRESHOLD_NS` or longer; absent if there are none. */
+  readonly slowCount?: number;
 }
+
+/** An error that takes this long hides a stall from the latencies of the successful operations. */
+export const SLOW_ERROR_THRESHOLD_NS: number = SECOND;
 
 /** The outcomes of a set of operations: `started = succeeded + failed + unanswered`. */
 export interface OperationCounts {
@@ -86,7 +92,8 @@ export class OperationCounter {
     const isTimeout = waitedNs >= TIMEOUT_DETECTION_RATIO * this.#timeoutNs;
     const kind = isTimeout ? 'timeout' : escapeToOneLine(message.slice(0, ERROR_KIND_LENGTH_MAX));
     const outcome = isTimeout ? 'unanswered' : 'failed';
-    this.addErrorKind({ outcome, kind, count: 1, maxNs: Math.round(waitedNs) });
+    const slowCount = !isTimeout && waitedNs >= SLOW_ERROR_THRESHOLD_NS ? 1 : 0;
+    this.addErrorKind({ outcome, kind, count: 1, maxNs: Math.round(waitedNs), slowCount });
   }
 
   addErrorKind(errors: ErrorGroupTally): void {
@@ -102,12 +109,14 @@ export class OperationCounter {
       this.#kinds.has(`${outcome} ${pattern}`);
     const group = fits ? pattern : 'other';
     const known = this.#kinds.get(`${outcome} ${group}`);
+    const slowCount = (known?.slowCount ?? 0) + (errors.slowCount ?? 0);
     this.#kinds.set(`${outcome} ${group}`, {
       outcome,
       // The kind keeps its numbers as long as all its messages are identical.
       kind: fits && (known?.kind ?? errors.kind) === errors.kind ? errors.kind : group,
       count: (known?.count ?? 0) + count,
       maxNs: Math.max(known?.maxNs ?? 0, maxNs),
+      ...(slowCount > 0 && { slowCount }),
     });
   }
 

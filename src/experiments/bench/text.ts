@@ -1,6 +1,7 @@
 import {
   describeCounts,
   type OperationCounts,
+  SLOW_ERROR_THRESHOLD_NS,
   sumCounts,
 } from '../../analysis/statistics/operation-counts.ts';
 import { formatPercent, plural } from '../../lib/text.ts';
@@ -22,7 +23,6 @@ import { formatDuration } from '../../lib/duration.ts';
 import { formatSize } from '../../lib/size.ts';
 import type { BenchConfig } from './config.ts';
 import type { BenchResults } from './document.ts';
-import { SLOW_ERROR_THRESHOLD_NS } from './load/ledger.ts';
 import { assertNever } from '../../lib/assert.ts';
 
 /** Above this CPU use by other programs, the results get a warning. */

@@ -1,12 +1,16 @@
 import { expect, test } from 'vitest';
 import { summarizeMeasurements } from '../../analysis/statistics/bench-summary.ts';
-import type {
-  LoadMeasurement,
-  ThroughputKnee,
+import {
+  deriveFigures,
+  type LoadMeasurement,
+  type ThroughputKnee,
 } from '../../analysis/statistics/load-measurement.ts';
 import { buildExports } from './files.ts';
 import { makeCountsWithErrors, makeMeasurement } from './load/testing/figures.ts';
 import { evaluateBenchThresholds, parseBenchThresholds } from './thresholds.ts';
+import { KneeSearch } from './load/knee.ts';
+import { LatencyHistogram } from '../../analysis/statistics/latency.ts';
+import { OperationCounter, sumCounts } from '../../analysis/statistics/operation-counts.ts';
 
 function evaluate(
   text: string,
@@ -52,12 +56,62 @@ test('a threshold fails if a measurement has no value for it', () => {
   expect(evaluate('p99(mixed:90/10) < 1s', FIGURES.slice(0, 2))?.kept).toBe(false);
 });
 
-test('max covers every repetition and the wait for a timeout', () => {
+test('a threshold covers every repetition, and max covers the wait for a timeout', () => {
   const repeated = [1e6, 1e6, 30e6].map((ns, i) => makeMeasurement({ repetition: i + 1 }, ns));
-  expect(evaluate('p50 < 20ms', repeated)?.kept).toBe(true);
+  expect(evaluate('p50 < 20ms', repeated)).toMatchObject({
+    kept: false,
+    shown: expect.stringContaining('repetition 3'),
+  });
+  const once = [makeMeasurement({ ...makeCountsWithErrors(15), perSecond: 800 }), ...repeated];
+  for (const text of ['errors < 1%', 'ok > 99%', 'rate > 900/s'])
+    expect(evaluate(text, once)?.kept).toBe(false);
   expect(evaluate('max < 20ms', repeated)?.kept).toBe(false);
   const timeout = makeCountsWithErrors(1, { outcome: 'unanswered', kind: 'timeout', maxNs: 10e9 });
   expect(evaluate('max < 1s', [makeMeasurement(timeout)])?.kept).toBe(false);
+});
+
+/** Measures 1000 operations. `count` of them end in an error, and the others take 1 ms. */
+function measureWithErrors(count: number, waitedNs: number): LoadMeasurement {
+  const [latency, counter] = [new LatencyHistogram(), new OperationCounter(10e9)];
+  latency.recordMany(1e6, 1000 - count);
+  counter.add({ succeeded: 1000 - count, errorKinds: [] });
+  for (let i = 0; i < count; i++) counter.recordError('gave up', waitedNs);
+  return makeMeasurement(deriveFigures(latency, sumCounts([counter.counts()])));
+}
+
+test.for([
+  ['p99 < 5ms', 10, 10e9, true],
+  ['p99 < 5ms', 11, 10e9, false],
+  ['p99 < 60s', 11, 10e9, false],
+  ['p95 < 5ms', 11, 10e9, true],
+  ['mean < 5ms', 1, 10e9, false],
+  ['p99 < 5ms', 11, 2e9, false],
+  ['p99 < 3s', 11, 2e9, true],
+  ['p99 < 5ms', 11, 1e6, true],
+] as const)('%s with %i errors after %i ns is %s', ([text, count, waitedNs, kept]) => {
+  expect(evaluate(text, [measureWithErrors(count, waitedNs)])?.kept).toBe(kept);
+});
+
+test('timeouts break the bound of a knee search that tolerates their error rate', () => {
+  const search = new KneeSearch(
+    { text: '', quantile: 'p99', limitNs: 5e6, maxErrorRate: 0.1 },
+    100,
+  );
+  search.recordMeasurement(measureWithErrors(20, 10e9));
+  expect(search.result.brokenBy).toEqual(['latency']);
+});
+
+test('a rate applies to the sum of the shards, each over its whole time', () => {
+  const shards = [300, 500].map((perSecond, index) => ({
+    index,
+    figures: [makeMeasurement({ perSecond })],
+  }));
+  const thresholds = parseBenchThresholds(['rate > 700/s', 'rate > 900/s'], []);
+  const common = { figures: [makeMeasurement()], knees: [] };
+  expect(evaluateBenchThresholds(thresholds, common, shards)).toMatchObject([
+    { kept: true },
+    { kept: false },
+  ]);
 });
 
 test('a knee search is judged at the highest rate that met its bound', () => {

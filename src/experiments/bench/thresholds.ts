@@ -1,12 +1,10 @@
 import {
   type BenchMeasurements,
-  estimateOverRepetitions,
   groupMeasurements,
   type MeasurementGroup,
-  pooledErrorRate,
 } from '../../analysis/statistics/bench-summary.ts';
-import type { LoadMeasurement } from '../../analysis/statistics/load-measurement.ts';
-import { sumCounts } from '../../analysis/statistics/operation-counts.ts';
+import { describeLoad, type LoadMeasurement } from '../../analysis/statistics/load-measurement.ts';
+import { measureLatencyWithTimeouts } from '../../analysis/statistics/latency-with-timeouts.ts';
 import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
 import { buildThresholdResult, formatMetricName } from '../../harness/threshold-result.ts';
 import {
@@ -16,6 +14,7 @@ import {
   type Threshold,
 } from '../../harness/threshold.ts';
 import { usageError } from '../../lib/failure-message.ts';
+import { plural } from '../../lib/text.ts';
 import { invalidThresholdError } from '../run/threshold-flags.ts';
 import { findLongestErrorStallNs } from './text.ts';
 
@@ -46,51 +45,100 @@ export function parseBenchThresholds(
 }
 
 /** Returns the groups that a metric refers to. */
-export function selectGroups(
-  groups: readonly MeasurementGroup[],
+export function selectGroups<Group extends Pick<MeasurementGroup, 'operation'>>(
+  groups: readonly Group[],
   { f }: BenchMetric,
-): readonly MeasurementGroup[] {
+): readonly Group[] {
   return groups.filter(({ operation }) => f === ANY_OPERATION_WILDCARD || operation === f);
 }
 
-/** Evaluates each threshold on every measurement that it refers to, and reports the worst one. */
+export interface ShardMeasurements {
+  readonly index: number;
+  readonly figures: readonly LoadMeasurement[];
+}
+
+interface NamedMeasurement extends Pick<MeasurementGroup, 'name' | 'operation'> {
+  /** Undefined if a search found no knee. */
+  readonly one: LoadMeasurement | undefined;
+}
+
+/**
+ * Evaluates each threshold on every repetition of every load that it refers to, and reports the
+ * worst one.
+ *
+ * @param shards - the parts of a merged benchmark, whose own figures cover only their common time
+ */
 export function evaluateBenchThresholds(
   thresholds: readonly Threshold[],
   measured: BenchMeasurements,
+  shards: readonly ShardMeasurements[] = [],
 ): readonly ThresholdResult[] {
-  const groups = groupMeasurements(measured);
+  const own = groupMeasurements(measured).flatMap(({ name, operation, repetitions }) =>
+    repetitions.map((one, i) => ({
+      name: repetitions.length === 1 ? name : `${name}, repetition ${i + 1}`,
+      operation,
+      one,
+    })),
+  );
   return thresholds.map((threshold) => {
     const { metric, comparator } = threshold;
     const nothing = buildThresholdResult(threshold, '', { why: 'nothing was measured' });
     if (!isBenchMetric(metric)) return nothing;
-    const results = selectGroups(groups, metric).map((group) => {
-      const why = group.repetitions.includes(undefined)
-        ? 'no knee was found'
-        : 'no operation succeeded';
-      const value = measureGroup(metric, group) ?? { why };
-      const result = buildThresholdResult(threshold, formatMetricName(metric), value);
-      return { ...result, shown: `${result.shown} (${group.name})` };
+    const all = [...own, ...(metric.type === 'rate' ? sumShardRates(shards) : listShards(shards))];
+    const results = selectGroups(all, metric).map(({ name, one }) => {
+      const result = evaluateOnce(threshold, metric, one);
+      return { ...result, shown: `${result.shown} (${name})` };
     });
     const sign = comparator.startsWith('<') ? 1 : -1;
     const severity = ({ value }: ThresholdResult): number =>
       value === null ? Number.MAX_VALUE : sign * value;
-    return results.toSorted((a, b) => severity(b) - severity(a))[0] ?? nothing;
+    const worstFirst = results.toSorted((a, b) => severity(b) - severity(a));
+    return worstFirst.find(({ kept }) => !kept) ?? worstFirst[0] ?? nothing;
   });
 }
 
-function measureGroup(metric: BenchMetric, group: MeasurementGroup): number | null {
-  const known = group.repetitions.filter((one) => one !== undefined);
-  if (known.length < group.repetitions.length) return null;
-  if (metric.type === 'errors') return pooledErrorRate(group);
-  if (metric.type === 'ok') {
-    const { started, succeeded } = sumCounts(known);
-    return started === 0 ? null : succeeded / started;
+function listShards(shards: readonly ShardMeasurements[]): readonly NamedMeasurement[] {
+  return shards.flatMap(({ index, figures }) =>
+    figures.map((one) => ({
+      name: `${describeLoad(one)}, shard ${index}`,
+      operation: one.operation,
+      one,
+    })),
+  );
+}
+
+/** A threshold on the rate refers to the total load, so no single shard has to satisfy it. */
+function sumShardRates(shards: readonly ShardMeasurements[]): readonly NamedMeasurement[] {
+  const all = shards.flatMap(({ figures }) => figures);
+  return Array.from(Map.groupBy(all, describeLoad), ([load, parts]) => {
+    const one = parts.reduce((a, b) => ({ ...a, perSecond: a.perSecond + b.perSecond }));
+    return { name: `${load} on each shard, over its whole time`, operation: one.operation, one };
+  });
+}
+
+function evaluateOnce(
+  threshold: Threshold,
+  metric: BenchMetric,
+  one: LoadMeasurement | undefined,
+): ThresholdResult {
+  const name = formatMetricName(metric);
+  if (one === undefined) return buildThresholdResult(threshold, name, { why: 'no knee was found' });
+  const { started, perSecond, latency } = one;
+  const basis = { errors: started, ok: started, rate: perSecond, latency: latency.count };
+  if (basis[metric.type] === 0)
+    return buildThresholdResult(threshold, name, { why: 'no operation succeeded' });
+  if (metric.type !== 'latency') {
+    const value = metric.type === 'ok' ? one.succeeded / started : measureOnce(metric, one);
+    return buildThresholdResult(threshold, name, value);
   }
-  const valueOf = (one: LoadMeasurement): number => measureOnce(metric, one);
-  const estimate = estimateOverRepetitions(group, valueOf);
-  if (estimate === null) return null;
-  const isMax = metric.type === 'latency' && metric.statistic === 'max';
-  return isMax ? Math.max(...known.map(valueOf)) : estimate.value;
+  const { valueNs, isLowerBound, stalled } = measureLatencyWithTimeouts(one, metric.statistic);
+  const result = buildThresholdResult(threshold, isLowerBound ? `${name} over` : name, valueNs);
+  if (stalled === 0) return result;
+  return {
+    ...result,
+    kept: result.kept && !(isLowerBound && threshold.comparator.startsWith('<')),
+    shown: `${result.shown}, counting ${plural(stalled, 'timeout or slow error', 'timeouts or slow errors')}`,
+  };
 }
 
 /** Returns the value of a metric in one measurement. A latency is 0 without a successful operation. */

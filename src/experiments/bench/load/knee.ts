@@ -5,6 +5,7 @@ import {
   type OverloadReason,
   type ThroughputKnee,
 } from '../../../analysis/statistics/load-measurement.ts';
+import { measureLatencyWithTimeouts } from '../../../analysis/statistics/latency-with-timeouts.ts';
 
 export const LATENCY_QUANTILES = ['p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
 export type Quantile = (typeof LATENCY_QUANTILES)[number];
@@ -79,7 +80,8 @@ function findOverloadReasons(
   const { latency } = figures;
   const reasons: OverloadReason[] = [];
   if (hasTooManyErrors(figures, bound.maxErrorRate)) reasons.push('errors');
-  if (latency[`${bound.quantile}Ns`] >= bound.limitNs) reasons.push('latency');
+  const { valueNs, isLowerBound } = measureLatencyWithTimeouts(figures, bound.quantile);
+  if (isLowerBound || valueNs >= bound.limitNs) reasons.push('latency');
   // No rate satisfies a bound without a successful operation.
   if (fellBehindTargetRate(figures) || (latency.count === 0 && reasons.length === 0))
     reasons.push('backlog');

@@ -11,13 +11,12 @@ import {
   NEVER_SENT_ERROR_KIND,
   type OperationCounts,
   OperationCounter,
+  SLOW_ERROR_THRESHOLD_NS,
   sumCounts,
 } from '../../../analysis/statistics/operation-counts.ts';
 
 /** How long a load generator waits for the response to one operation. */
 export const OPERATION_TIMEOUT_NS: number = 10 * SECOND;
-/** An error that takes this long hides a stall from the latencies of the successful operations. */
-export const SLOW_ERROR_THRESHOLD_NS: number = SECOND;
 
 export interface LoadResult {
   /** The length of the measured interval. */
