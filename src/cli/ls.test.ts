@@ -72,7 +72,7 @@ test('gong ls prints every column to a pipe, regardless of width', () => {
     '7',
     'results/run/20261121T082207Z-7',
   ]);
-  expect(crashed).toContain('no end');
+  expect(crashed).toContain('unfinished');
 });
 
 test('gong ls fits the terminal width and drops the verdict and directory columns last', () => {

@@ -9,6 +9,7 @@ import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { parseIntegerFlag } from '../experiments/run/flag-values.ts';
 import { formatForTerminal, type OutputStream } from '../report/text/terminal.ts';
 import { formatTable } from '../report/text/table.ts';
+import { formatListedExit } from '../report/list.ts';
 
 export interface ListFlags {
   readonly resultsDir: string;
@@ -62,7 +63,7 @@ type RunListColumn = ListColumn<ListedRun>;
 const RUN_LIST_COLUMNS: readonly RunListColumn[] = [
   { title: 'started (UTC)', cell: formatStartTime, dropPriority: 4 },
   { title: 'verdict', cell: formatVerdictCell, dropPriority: 0 },
-  { title: 'exit', cell: formatExitCell, dropPriority: 1 },
+  { title: 'exit', cell: formatListedExit, dropPriority: 1 },
   { title: 'workload', cell: ({ workload }) => workload ?? '?', dropPriority: 3 },
   { title: 'target', cell: ({ target }) => target ?? '?', dropPriority: 7 },
   { title: 'nodes', cell: ({ nodes }) => String(nodes ?? '?'), isNumber: true, dropPriority: 8 },
@@ -126,7 +127,7 @@ export function formatRunTable(
 const RESULT_LIST_COLUMNS: readonly ListColumn<ListedResult>[] = [
   { title: 'started (UTC)', cell: formatStartTime, dropPriority: 2 },
   { title: 'kind', cell: ({ kind }) => kind, dropPriority: 0 },
-  { title: 'exit', cell: formatExitCell, dropPriority: 1 },
+  { title: 'exit', cell: formatListedExit, dropPriority: 1 },
 ];
 
 /** Formats the results that are not runs. On a terminal, each summary gets a separate line. */
@@ -212,10 +213,6 @@ function formatVerdictCell({ valid, completed, isolation, allow }: ListedRun): s
   if (isolation !== undefined)
     return valid ? isolation + formatTolerance({ allow }) : `NOT ${isolation}`;
   return valid ? 'valid' : 'INVALID';
-}
-
-function formatExitCell({ exit, meaning }: ListedRun | ListedResult): string {
-  return exit === null ? meaning : `${exit} ${meaning}`;
 }
 
 function formatStartTime({ startedAt }: ListedRun | ListedResult): string {

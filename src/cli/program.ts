@@ -17,7 +17,7 @@ import type { ListFlags } from './ls.ts';
 import { addNightlyCommand } from './nightly/commands.ts';
 import { parseAndRun } from './parser.ts';
 import type { ReportFlags } from './report.ts';
-import type { PerformRunFunction, RunHooks } from '../experiments/run/run.ts';
+import type { RunHooks } from '../experiments/run/run.ts';
 import type { RunFlags } from '../experiments/run/options.ts';
 import type { ServeFlags } from './serve.ts';
 import { addRunCommand } from './run-command.ts';
@@ -30,6 +30,8 @@ import {
   FULL_RESULT_HELP,
   JSON_HELP,
   type JsonFlag,
+  parseRunArgs,
+  type RunSubstitutes,
   VERBOSE_HELP,
 } from './run-args.ts';
 
@@ -52,10 +54,7 @@ export async function runProgram(
   });
 }
 
-interface CliRunHooks extends RunHooks {
-  /** Replaces `performRun` in `compare`, `sweep` and `stale --read-modes`. */
-  readonly perform?: PerformRunFunction;
-}
+type CliRunHooks = RunHooks & RunSubstitutes;
 
 /** The commands that run their clients in this process. The others start `gong run`. */
 const IN_PROCESS_COMMANDS = new Set(['run', 'bench', 'compare', 'sweep', 'stale']);
@@ -68,15 +67,22 @@ function addCommands(
   setExit: CommandContext['setExit'],
 ): void {
   program.commandsGroup('Run tests:');
-  const run = addRunCommand(program).action(async (flags: RunFlags) => {
+  const run: Command = addRunCommand(program).action(async (flags: RunFlags) => {
     if (flags.untilFailure !== undefined) {
       const { repeatUntilFailure } = await import('../experiments/run/until-failure.ts');
-      return setExit(await repeatUntilFailure({ flags, argv, hooks }, flags.untilFailure));
+      const request = {
+        flags,
+        argv,
+        hooks,
+        perform: hooks.perform,
+        parseRunArgs: (args: readonly string[]) => parseRunArgs(run, args),
+      };
+      return setExit(await repeatUntilFailure(request, flags.untilFailure));
     }
     const { performRun } = await import('../experiments/run/run.ts');
     setExit((await performRun({ flags, argv, hooks })).exit);
   });
-  const context = { program, run, argv, perform: hooks.perform, setExit };
+  const context = { ...hooks, program, run, argv, setExit };
   addHuntCommand(context);
   addNightlyCommand(context);
   addSimCommand(context);

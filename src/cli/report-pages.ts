@@ -9,6 +9,7 @@ import { plural } from '../lib/text.ts';
 import { isRunDirectory } from '../report/index.ts';
 import { rememberPage } from '../report/open-page.ts';
 import { JSON_SCHEMA_VERSION } from '../report/json.ts';
+import { readUnfinishedResult, UNFINISHED_TEXT } from '../experiments/browse/unfinished.ts';
 
 export interface PageFlags {
   readonly html?: boolean;
@@ -50,9 +51,13 @@ export async function reportOtherResult(directory: string, flags: PageFlags): Pr
   };
   const files = flags.html === false ? [] : await rewriteResultPages(directory, rethrow);
   if (files[0] !== undefined) rememberPage(path.join(directory, files[0]));
+  const unfinished = readUnfinishedResult(directory);
+  const missing = unfinished === undefined ? [] : [UNFINISHED_TEXT];
+  for (const line of [...missing, ...(unfinished?.findings ?? []).map(({ text }) => text)])
+    process.stderr.write(`${escapeToOneLine(line)}\n`);
   if (flags.json === true) {
     const kind = findKindsWithPage(directory)[0]?.name;
-    const document = { schema: JSON_SCHEMA_VERSION, kind, directory, files, missing: [] };
+    const document = { schema: JSON_SCHEMA_VERSION, kind, directory, files, missing };
     process.stdout.write(`${JSON.stringify(document)}\n`);
   }
   process.stderr.write(`wrote ${files.join(', ') || 'nothing'} in ${directory}\n`);

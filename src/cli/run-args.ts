@@ -1,4 +1,6 @@
 import { Command, Option } from 'commander';
+import type { ExecuteRepetition } from '../experiments/bench/bench.ts';
+import type { HuntRequest } from '../experiments/hunt/hunt.ts';
 import type { SeriesCommandLine } from '../experiments/compare/series.ts';
 import type { RunFlags } from '../experiments/run/options.ts';
 import type { ExitCode } from '../lib/exit-codes.ts';
@@ -31,7 +33,13 @@ export interface JsonFlag {
   readonly json?: boolean;
 }
 
-export interface CommandContext extends Pick<SeriesCommandLine, 'argv' | 'perform'> {
+/** Replacements for the single runs of commands that perform several, for tests. */
+export interface RunSubstitutes extends Pick<SeriesCommandLine, 'perform'> {
+  readonly runTrial?: HuntRequest['run'];
+  readonly executeRepetition?: ExecuteRepetition;
+}
+
+export interface CommandContext extends RunSubstitutes, Pick<SeriesCommandLine, 'argv'> {
   readonly program: Command;
   readonly run: Command;
   readonly setExit: (code: ExitCode) => void;
@@ -94,7 +102,7 @@ export function buildMultiRunRequest<Flags extends SeriesCommandLine['flags']>(
 }
 
 /** Parses arguments as `gong run` does, but also accepts `a=1` as a setting without `--set`. */
-function parseRunArgs(run: Command, args: readonly string[]): RunFlags {
+export function parseRunArgs(run: Command, args: readonly string[]): RunFlags {
   const parser = new Command('run').exitOverride().configureOutput({ outputError: () => {} });
   for (const option of run.options) parser.addOption(option);
   parser.argument('[settings...]').parse(args, { from: 'user' });

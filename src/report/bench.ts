@@ -18,6 +18,7 @@ export interface StoredBenchmark extends BenchMeasurements {
   readonly thresholds?: readonly ThresholdResult[];
   readonly commit?: string | null;
   readonly mergedFrom?: readonly string[];
+  readonly omissions?: readonly string[];
 }
 
 /** Returns the header and one row for each load, with the intervals of repeated measurements. */

@@ -216,7 +216,12 @@ function runErrorSuite({
   return { name: 'run', seconds, cases };
 }
 
-function suiteAttributes({ manifest, outcome, verdict }: LoadedRunDirectory): SuiteAttributes {
+function suiteAttributes({
+  manifest,
+  outcome,
+  verdict,
+  bench,
+}: LoadedRunDirectory): SuiteAttributes {
   const packageName = ['gong', manifest?.target, manifest?.workload]
     .filter((part) => part !== undefined)
     .map((part) => toXmlToken(part))
@@ -232,6 +237,7 @@ function suiteAttributes({ manifest, outcome, verdict }: LoadedRunDirectory): Su
     anomalies: outcome?.anomalies?.map(formatAnomalyCount).join(', ') || undefined,
     nemesis:
       manifest === undefined ? undefined : formatManifestOptionValue(manifest.config, 'nemesis'),
+    omissions: bench?.omissions?.join(' ') || undefined,
     gong: manifest?.gong,
     exit: outcome === undefined ? undefined : `${outcome.exit} ${exitCodeName(outcome.exit)}`,
   };

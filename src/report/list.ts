@@ -114,8 +114,17 @@ async function readPerformance(
   return { okPerSecond: fastest?.perSecond?.value ?? null, p99Ns: fastest?.p99Ns?.value ?? null };
 }
 
+/** The `meaning` of an unfinished result in JSON output. */
+export const UNFINISHED_MEANING = 'no end';
+
+/** Formats the exit code of a listed result, as in `0 pass` or `unfinished`. */
+export function formatListedExit({ exit, meaning }: Pick<ListedRun, 'exit' | 'meaning'>): string {
+  if (exit !== null) return `${exit} ${meaning}`;
+  return meaning === UNFINISHED_MEANING ? 'unfinished' : meaning;
+}
+
 function formatRunOutcomeLabel(outcome: RunOutcome | undefined): string {
-  if (outcome === undefined) return 'no end';
+  if (outcome === undefined) return UNFINISHED_MEANING;
   if (outcome.exit === 0 && outcome.expectations?.excuses === true) return 'known';
   return exitCodeName(outcome.exit);
 }

@@ -202,6 +202,7 @@ function benchmarkSection(bench: StoredBenchmark): readonly string[] {
           `The table is the sum of ${plural(bench.mergedFrom.length, 'shard')}; the canary clients are those of one shard.`,
         ]
       : []),
+    ...(bench.omissions ?? []).map((note) => escapeMarkdown(note)),
     ...(summaries.some(({ repetitions }) => repetitions > 1)
       ? [`Measured: ${describeRepetitions(summaries)}.`]
       : []),

@@ -9,7 +9,12 @@ import {
   START_HELP,
 } from '../run-args.ts';
 
-export function addBenchCommand({ program, argv, setExit }: CommandContext): void {
+export function addBenchCommand({
+  program,
+  argv,
+  executeRepetition,
+  setExit,
+}: CommandContext): void {
   program
     .command('bench')
     .description('measure throughput and latency without faults, while checking linearizability')
@@ -88,6 +93,6 @@ export function addBenchCommand({ program, argv, setExit }: CommandContext): voi
     .option('--verbose', 'print more details on standard error')
     .action(async (flags: BenchFlags) => {
       const { runBench } = await import('../../experiments/bench/bench.ts');
-      setExit(await runBench(flags, argv));
+      setExit(await runBench(flags, argv, executeRepetition));
     });
 }

@@ -7,7 +7,7 @@ const OMITTED_RUN_FLAGS = (
   '--stop-on-violation --no-stop-on-violation --max-disk --no-html --suite --log-stderr'
 ).split(' ');
 
-export function addHuntCommand({ program, run, setExit }: CommandContext): void {
+export function addHuntCommand({ program, run, runTrial, setExit }: CommandContext): void {
   const hunt = program
     .command('hunt')
     .description('search for bugs with many short runs, and shrink the first failure')
@@ -36,6 +36,8 @@ export function addHuntCommand({ program, run, setExit }: CommandContext): void 
   inheritRunOptions(hunt, run, OMITTED_RUN_FLAGS);
   hunt.action(async (flags: HuntFlags) => {
     const { runHuntCommand } = await import('./hunt.ts');
-    setExit(await runHuntCommand(flags, (name) => hunt.getOptionValueSource(name) === 'cli'));
+    setExit(
+      await runHuntCommand(flags, (name) => hunt.getOptionValueSource(name) === 'cli', runTrial),
+    );
   });
 }

@@ -1,7 +1,7 @@
 import { requireNamespaceSupport } from '../../clusters/netns/tools.ts';
 import { assertEngineAvailable } from '../../clusters/docker/engine.ts';
-import { performHunt } from '../../experiments/hunt/hunt.ts';
-import { saveHunt } from '../../experiments/hunt/save.ts';
+import { type HuntRequest, performHunt } from '../../experiments/hunt/hunt.ts';
+import { createHuntDirectory, saveHunt } from '../../experiments/hunt/save.ts';
 import {
   activateDefect,
   findDefaultJobLimits,
@@ -37,6 +37,7 @@ export interface HuntFlags extends Omit<RunFlags, 'nemesis'> {
 export async function runHuntCommand(
   flags: HuntFlags,
   isGiven: (name: string) => boolean,
+  run: HuntRequest['run'],
 ): Promise<ExitCode> {
   const { defect, nemesis, resultsDir, shrinkBudget, seed = randomSeed() } = flags;
   const budgetNs = parseDurationFlag('--budget', flags.budget);
@@ -62,7 +63,7 @@ export async function runHuntCommand(
   locateProgram(space.base);
   using observer = new HuntProgressView(process.stderr, { budgetNs, json: flags.json });
   using signals = installShutdownHandlers(INTERRUPT_MESSAGE, (text) => observer.print(text.trim()));
-  const result = await performHunt({
+  const { result, directory } = await performHunt({
     ...overlap,
     space,
     seed,
@@ -75,6 +76,7 @@ export async function runHuntCommand(
     resultsDir,
     signals,
     observer,
+    run,
   });
   observer.close();
   process.stdout.write(
@@ -82,8 +84,10 @@ export async function runHuntCommand(
       ? `${JSON.stringify(result)}\n`
       : describeHuntResult(result, process.stdout),
   );
+  const save = async (): Promise<string> =>
+    saveHunt(result, directory ?? (await createHuntDirectory(result, resultsDir)));
   // The result is already printed, so a page that cannot be written does not change the exit code.
-  const saved = await saveHunt(result, resultsDir).then(
+  const saved = await save().then(
     (page) => `page: ${page}\n`,
     (error: unknown) => `warning: the page was not written\n${formatErrorForTerminal(error)}`,
   );

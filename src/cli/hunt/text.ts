@@ -19,6 +19,8 @@ import {
 } from '../../report/text/live-block.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
+import { hasExcusedViolations } from '../../experiments/outcome/outcome.ts';
+import { outcomeLines } from '../../experiments/outcome/render.ts';
 
 const PROGRESS_BAR_COLUMNS = 24;
 const REDRAW_INTERVAL_MS = 1_000;
@@ -83,7 +85,7 @@ export class HuntProgressView implements HuntObserver, Disposable {
     const faults = kinds === '' ? 'no faults' : `${trial.faults.length} × ${kinds}`;
     const outcome =
       result.exit === EXIT.pass
-        ? `pass, ${plural(newStates, 'new state')}`
+        ? `pass${hasExcusedViolations(result) ? ' with excused violations' : ''}, ${plural(newStates, 'new state')}`
         : (result.finding ?? `${exitCodeName(result.exit)}: ${result.why ?? ''}`);
     this.#totals = `${describeTrialCounts(totals)}, ${plural(totals.states, 'state')}`;
     const time = formatSeconds(elapsedNs).padStart(6);
@@ -136,6 +138,13 @@ export function describeHuntResult(result: HuntResult, stream: NodeJS.WriteStrea
     ...(warning === null
       ? []
       : [warning, '  this is no finding, because the target does not declare the Raft protocol']),
+    ...result.reasons
+      .filter((reason) => reason.exit === EXIT.infrastructure)
+      .map(({ text }) => `error: ${escapeToOneLine(text)}`),
+    ...outcomeLines({ ...result, reasons: [] }),
+    ...result.excused.flatMap(({ directory }) =>
+      directory === undefined ? [] : [`  first run: ${directory}`],
+    ),
   ];
   if (findings.length > 0) {
     // The command is not wrapped, so that it can be copied.
@@ -150,8 +159,9 @@ export function describeHuntResult(result: HuntResult, stream: NodeJS.WriteStrea
   return wrap(lines);
 }
 
-function headlineWithoutFinding({ exit }: HuntResult): string {
-  if (exit === EXIT.pass) return 'NOTHING FOUND';
+function headlineWithoutFinding({ exit, excused }: HuntResult): string {
+  if (exit === EXIT.pass)
+    return excused.length > 0 ? 'ONLY EXCUSED VIOLATIONS FOUND' : 'NOTHING FOUND';
   if (exit === EXIT.provedNothing) return 'PROVED NOTHING  most trials were inconclusive';
   return `HUNT ENDED EARLY  ${exitCodeName(exit)}`;
 }

@@ -1,5 +1,6 @@
 import { vi } from 'vitest';
 import { runProgram } from '../../cli/program.ts';
+import type { RunSubstitutes } from '../../cli/run-args.ts';
 import type { PerformRunFunction } from '../../experiments/run/run.ts';
 
 export interface CapturedCommandOutput {
@@ -12,6 +13,7 @@ export interface CapturedCommandOutput {
 export async function runWithCapturedOutput(
   args: readonly string[],
   perform: PerformRunFunction,
+  others: RunSubstitutes = {},
 ): Promise<CapturedCommandOutput> {
   const output = { stdout: '', stderr: '' };
   using stack = new DisposableStack();
@@ -22,6 +24,6 @@ export async function runWithCapturedOutput(
     });
     stack.defer(() => spy.mockRestore());
   }
-  const exit = await runProgram(args, { perform });
+  const exit = await runProgram(args, { ...others, perform });
   return { exit, ...output };
 }

@@ -7,7 +7,10 @@ import {
 } from '../../report/testing/sample-run.ts';
 import { createRunDir } from '../../results/run-dir.ts';
 import { toKnownExitCode } from '../../lib/exit-codes.ts';
-import type { PerformRunFunction } from '../../experiments/run/run.ts';
+import type { PerformRunFunction, RunExitAndDirectory } from '../../experiments/run/run.ts';
+import { runTrial } from '../../experiments/hunt/trial.ts';
+import type { RunFlags } from '../../experiments/run/options.ts';
+import type { RunJson } from '../../report/json.ts';
 
 const FAILED_THRESHOLD_RESULT = {
   text: 'p99 < 1ms',
@@ -47,16 +50,41 @@ export const SCRIPTED_OUTCOMES: Readonly<Record<string, FakeRunOutcome>> = {
   interruptedViolation: { exit: 1, isStale: true, interrupts: true },
 };
 
+/** Returns the exit code that a scripted run contributes after excuses are applied. */
+export function countedExit(script: string): number {
+  return { excused: 0, excusedButSlow: 3 }[script] ?? SCRIPTED_OUTCOMES[script]?.exit ?? 0;
+}
+
 /** A substitute for real runs that writes run directories with scripted outcomes. */
 export class FakeRunPerformer implements Disposable {
   /** The names of the scripts of the next runs. Further runs pass. */
   next: string[] = [];
   /** The runs so far. A task is identified by its results directory. */
   performed: { readonly script: string; readonly task: string }[] = [];
+  /** Called before each run, when the files are those that a kill would leave. */
+  beforeRun: (() => void | Promise<void>) | undefined;
   readonly #templates = new Map<string, string>();
   readonly #stack = new DisposableStack();
 
-  readonly perform: PerformRunFunction = async ({ flags: { resultsDir, seed = '1' } }) => {
+  readonly perform: PerformRunFunction = ({ flags }) => this.#performNext(flags);
+
+  /** Replaces only the child process of a trial. */
+  readonly runTrial: typeof runTrial = (trial, context, signal) => {
+    const options = { ...trial.options, allowDocumented: true };
+    return runTrial({ ...trial, options }, context, signal, async () => {
+      const { exit, directory } = await this.#performNext({
+        resultsDir: context.directory,
+        allowDocumented: true,
+      });
+      return { exit, result: { directory } as RunJson, errors: [], seconds: 1 };
+    });
+  };
+
+  async #performNext(
+    flags: Pick<RunFlags, 'resultsDir' | 'seed' | 'allowDocumented'>,
+  ): Promise<RunExitAndDirectory> {
+    const { resultsDir, seed = '1', allowDocumented = false } = flags;
+    await this.beforeRun?.();
     const name = this.next.shift() ?? 'pass';
     const script = SCRIPTED_OUTCOMES[name] ?? { exit: 0 };
     this.performed.push({ script: name, task: resultsDir });
@@ -76,8 +104,9 @@ export class FakeRunPerformer implements Disposable {
     writeFileSync(paths.manifest, JSON.stringify(manifest));
     // Only the command's own listener, which is the newest one, sees the signal.
     if (script.interrupts === true) process.listeners('SIGINT').at(-1)?.('SIGINT');
-    return { exit: toKnownExitCode(script.exit), directory: paths.root };
-  };
+    const exit = allowDocumented ? countedExit(name) : script.exit;
+    return { exit: toKnownExitCode(exit), directory: paths.root };
+  }
 
   async #getOrCreateRunTemplate(name: string, script: FakeRunOutcome): Promise<string> {
     const known = this.#templates.get(name);

@@ -44,10 +44,10 @@ export function addShardMeasurements(shards: readonly (readonly LoadMeasurement[
     // The latencies by type have no time series.
     const { latencyByType: _, ...shared } = busiest;
     excluded.push(common.excluded);
-    if (common.excluded.started > 0) {
-      const longest = Math.max(...parts.map((part) => part.seconds));
+    const longest = Math.max(...parts.map((part) => part.seconds));
+    if (common.excluded.started > 0 || seconds.toFixed(1) !== longest.toFixed(1)) {
       notes.push(
-        `${name} on each shard: only ${seconds.toFixed(1)} s of ${longest.toFixed(1)} s are common to all shards, so the figures omit ${common.excluded.started} operations.`,
+        `${name} on each shard: only ${seconds.toFixed(1)} s of ${longest.toFixed(1)} s are common to all shards, so the figures omit ${common.excluded.started} operations. Thresholds also cover the omitted time.`,
       );
     }
     figures.push({

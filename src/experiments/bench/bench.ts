@@ -7,7 +7,7 @@ import { installShutdownHandlers, type ShutdownSignalHandle } from '../../lib/pr
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import type { SanityCheckFailure } from '../../results/cluster-log.ts';
 import { gitRevision, type Manifest } from '../../results/manifest.ts';
-import type { RunPaths } from '../../results/paths.ts';
+import { type RunPaths, runPaths } from '../../results/paths.ts';
 import { BENCH_SUITE_NAME } from '../../results/run-dir.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import {
@@ -15,7 +15,9 @@ import {
   decideRunExit,
   executeAndCheckRun,
   printErrors,
+  type RunContext,
   type RunHooks,
+  type RunResultAndVerdict,
 } from '../run/run.ts';
 import { collectRunFacts } from '../run/save.ts';
 import { describeDocumentedAnomalies } from '../run/system.ts';
@@ -23,14 +25,17 @@ import { formatPlantedBugWarning } from '../run/text.ts';
 import type { RunProgressDisplay } from '../run/view.ts';
 import type { Shard } from '../sweep/matrix.ts';
 import { type BenchConfig, type BenchFlags, readBenchConfig } from './config.ts';
-import { BENCH_SCHEMA_VERSION, type BenchResults } from './document.ts';
+import { BENCH_SCHEMA_VERSION, type BenchResults, hasValidFigures } from './document.ts';
 import { checkErrorRate, checkLoadPhase } from './error-rate.ts';
 import { OPERATION_TIMEOUT_NS } from './load/ledger.ts';
 import type { BenchResultsAccumulator } from './load/matrix.ts';
 import { checkSchedule } from './load/schedule.ts';
 import { runAllMeasurements } from './measure-all.ts';
-import { reportBench } from './report.ts';
+import { decideBenchResult } from './outcome.ts';
+import { type BenchReport, reportBench, saveEarlierRepetition } from './report.ts';
 import { describeBenchPlan } from './text.ts';
+import { errorReason } from '../outcome/outcome.ts';
+import { explainRunExit } from '../outcome/summarize-run.ts';
 
 /** The variables of GitHub Actions, GitLab CI and Jenkins. */
 const CI_COMMIT_VARIABLES = ['GITHUB_SHA', 'CI_COMMIT_SHA', 'GIT_COMMIT'];
@@ -47,7 +52,17 @@ const QUIET_PROGRESS_VIEW: RunProgressDisplay = {
   close: () => {},
 };
 
-export async function runBench(flags: BenchFlags, argv: readonly string[]): Promise<ExitCode> {
+/** Runs the canary clients, and beside them the load, which adds its results to `measured`. */
+export type ExecuteRepetition = (
+  context: RunContext,
+  measured: BenchResultsAccumulator,
+) => Promise<RunResultAndVerdict>;
+
+export async function runBench(
+  flags: BenchFlags,
+  argv: readonly string[],
+  execute: ExecuteRepetition = executeAndCheckRun,
+): Promise<ExitCode> {
   const config = await readBenchConfig(flags);
   const { run } = config;
   const plan =
@@ -64,14 +79,26 @@ export async function runBench(flags: BenchFlags, argv: readonly string[]): Prom
     log,
   );
   const commit = flags.commit ?? (await findCommit());
-  const series = { flags, argv, signals, commit, plan };
+  const series = { flags, argv, signals, commit, plan, execute };
+  const earlier: BenchReport[] = [];
   let last = await runRepetition(series, config, undefined);
-  while (last.number < config.repetitions && last.exit === EXIT.pass) {
+  while (last.hasSuccessor === true && hasValidFigures(decideBenchResult(last).exit)) {
+    const errors = await saveEarlierRepetition(last, 'unfinished');
+    printErrors(errors, last);
+    if (errors.length > 0) return await reportBench({ ...last, problems: errors.map(errorReason) });
+    earlier.push(last);
     // Each repetition needs its own counters and its own key prefix.
     const next = await readBenchConfig({ ...flags, seed: run.seed });
     last = await runRepetition(series, next, last);
   }
-  return last.exit;
+  const exit = await reportBench(last);
+  if (!hasValidFigures(exit)) return exit;
+  for (const [i, report] of earlier.entries()) {
+    const paths = runPaths(join(last.paths.repetitionsDir, String(i + 1)));
+    // The last repetition has saved all figures, so an error here does not change the result.
+    printErrors(await saveEarlierRepetition({ ...report, paths }, 'finished'), last);
+  }
+  return exit;
 }
 
 /** Returns the commit of the working directory, or else the commit that a CI system reports. */
@@ -86,24 +113,18 @@ interface BenchSeries {
   readonly signals: ShutdownSignalHandle;
   readonly commit: string | null;
   readonly plan: string;
-}
-
-interface FinishedRepetition {
-  readonly number: number;
-  readonly exit: ExitCode;
-  readonly paths: RunPaths;
-  /** The results of this repetition and of all earlier ones. */
-  readonly results: BenchResults;
+  readonly execute: ExecuteRepetition;
 }
 
 /** Measures a fresh cluster. Its directory takes over the results of the earlier repetitions. */
 async function runRepetition(
-  { flags, argv, signals, commit, plan }: BenchSeries,
+  { flags, argv, signals, commit, plan, execute }: BenchSeries,
   config: BenchConfig,
-  previous: FinishedRepetition | undefined,
-): Promise<FinishedRepetition> {
+  previous: BenchReport | undefined,
+): Promise<BenchReport> {
   const { run, runFlags, repetitions, shard, startAtMs = 0 } = config;
-  const number = (previous?.number ?? 0) + 1;
+  const runs = previous?.runs ?? [];
+  const number = runs.length + 1;
   const paths = await createRunDirWithManifest(run, {
     flags: runFlags,
     argv,
@@ -127,16 +148,10 @@ async function runRepetition(
     nemeses: new Map(),
     beside: (cluster, signal) => runAllMeasurements(load, cluster, signal),
   };
-  const outcome = await executeAndCheckRun({
-    config: run,
-    paths,
-    signals,
-    clock,
-    hooks,
-    view: QUIET_PROGRESS_VIEW,
-  });
+  const context = { config: run, paths, signals, clock, hooks, view: QUIET_PROGRESS_VIEW };
+  const outcome = await execute(context, measured);
   const { readyMs, ...collected } = measured;
-  const results = addRepetition(previous?.results, repetitions > 1 ? number : undefined, {
+  const results = addRepetition(previous?.json, repetitions > 1 ? number : undefined, {
     ...collected,
     unmeasured: unmeasured.counts(),
     canaries: config.canaryCounts(),
@@ -149,11 +164,14 @@ async function runRepetition(
   const known = decideRunExit({ ...outcome, errors }, signals);
   const interrupted = signals.exit !== undefined;
   const texts = config.thresholds.map(({ text }) => text);
-  const exit = await reportBench({
+  const facts = collectRunFacts({ ...outcome, errors, exit: known, isInterrupted: interrupted });
+  const why = explainRunExit(facts, known);
+  return {
+    runs: [...runs, { subject: run.target.name, exit: known, why, directory: paths.root }],
     paths,
     flags,
     time: clock.now(),
-    facts: collectRunFacts({ ...outcome, errors, exit: known, isInterrupted: interrupted }),
+    facts,
     gateFailures: listFailedGates(
       config,
       results,
@@ -167,7 +185,6 @@ async function runRepetition(
     ],
     json: {
       schema: BENCH_SCHEMA_VERSION,
-      exit: known,
       interrupted,
       directory: paths.root,
       seed: run.seed,
@@ -184,8 +201,7 @@ async function runRepetition(
       verdict: verdict ? { valid: verdict.valid, completed: verdict.completed } : null,
       ...results,
     },
-  });
-  return { number, exit, paths, results };
+  };
 }
 
 function describeShard({ index, count }: Shard, hasThresholds: boolean): string {
@@ -211,14 +227,11 @@ function addRepetition(
 }
 
 /** Moves the earlier run directories into the newest one, so that a benchmark has one directory. */
-async function adoptEarlierRepetitions(
-  paths: RunPaths,
-  previous: FinishedRepetition,
-): Promise<void> {
+async function adoptEarlierRepetitions(paths: RunPaths, previous: BenchReport): Promise<void> {
   try {
-    if (previous.number === 1) await mkdir(paths.repetitionsDir);
+    if (previous.runs.length === 1) await mkdir(paths.repetitionsDir);
     else await rename(previous.paths.repetitionsDir, paths.repetitionsDir);
-    await rename(previous.paths.root, join(paths.repetitionsDir, String(previous.number)));
+    await rename(previous.paths.root, join(paths.repetitionsDir, String(previous.runs.length)));
   } catch (cause) {
     throw makeFileWriteError(paths.repetitionsDir, cause);
   }

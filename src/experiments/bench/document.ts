@@ -17,8 +17,9 @@ import type { SanityCheckFailure } from '../../results/cluster-log.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import type { TestedProgram } from '../../results/program.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import type { ExitCode } from '../../lib/exit-codes.ts';
+import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { OPERATION_COUNT_COLUMNS } from '../compare/runs-csv.ts';
+import type { OverallOutcome } from '../outcome/outcome.ts';
 
 export const BENCH_SCHEMA_VERSION = 1;
 
@@ -42,7 +43,7 @@ export interface BenchShard extends Shard {
 }
 
 /** The content of `bench.json` and `--json`. Durations are nanoseconds; missing is null. */
-export interface BenchJson extends BenchResults {
+export interface BenchJson extends BenchResults, Partial<OverallOutcome> {
   readonly schema: typeof BENCH_SCHEMA_VERSION;
   readonly exit: ExitCode;
   readonly meaning: string;
@@ -71,6 +72,15 @@ export interface BenchJson extends BenchResults {
   readonly shard?: BenchShard | null;
   /** For the result of `gong merge`: the directories of the shards. */
   readonly mergedFrom?: readonly string[];
+  /** For the result of `gong merge`: one sentence for each measurement that omits some time. */
+  readonly omissions?: readonly string[];
+  /** True if further repetitions were planned. `exit` is then 75. */
+  readonly unfinished?: boolean;
+}
+
+/** A broken threshold judges the figures of a benchmark, but does not make them invalid. */
+export function hasValidFigures(exit: ExitCode): boolean {
+  return exit === EXIT.pass || exit === EXIT.thresholdBroken;
 }
 
 /**

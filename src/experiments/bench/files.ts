@@ -3,12 +3,11 @@ import { join } from 'node:path';
 import type { Estimate, MeasurementSummary } from '../../analysis/statistics/bench-summary.ts';
 import { LatencyHistogram } from '../../analysis/statistics/latency.ts';
 import { describeLoad } from '../../analysis/statistics/load-measurement.ts';
-import { EXIT } from '../../lib/exit-codes.ts';
 import { writeAtomically, writeJson } from '../../results/atomic-file.ts';
 import { makeDirectories } from '../../results/make-directories.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
-import { type BenchJson, formatBenchCsv, formatSeriesCsv } from './document.ts';
+import { type BenchJson, formatBenchCsv, formatSeriesCsv, hasValidFigures } from './document.ts';
 
 /** Writes `bench.json` and the files derived from it. @throws UserError (`infrastructure`, GONG-E041) */
 export async function saveBenchResults(paths: RunPaths, json: BenchJson): Promise<void> {
@@ -17,11 +16,16 @@ export async function saveBenchResults(paths: RunPaths, json: BenchJson): Promis
   await writeAtomically(paths.benchSeriesCsv, formatSeriesCsv(json));
   await saveHistograms(paths.histogramsDir, json);
   // A trend must not record the figures of a store that was wrong, or of a part of the load.
-  const isValid = (json.exit === EXIT.pass || json.exit === EXIT.thresholdBroken) && !json.shard;
-  for (const [name, content] of Object.entries(buildExports(json))) {
-    const path = join(paths.root, name);
-    await (isValid ? writeJson(path, content) : rm(path, { force: true }));
-  }
+  const isValid = hasValidFigures(json.exit) && !json.shard;
+  if (!isValid) return;
+  for (const [name, content] of Object.entries(buildExports(json)))
+    await writeJson(join(paths.root, name), content);
+}
+
+/** Removes the files that state the result of a benchmark. This also works on a full disk. */
+export async function removeBenchResults(paths: RunPaths): Promise<void> {
+  const exports = Object.keys(buildExports({})).map((name) => join(paths.root, name));
+  await Promise.allSettled([...exports, paths.benchPage, paths.benchJson].map((file) => rm(file)));
 }
 
 /** Writes one `.hgrm` file for each load, with the latencies of all its repetitions. */

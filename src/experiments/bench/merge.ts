@@ -1,11 +1,11 @@
 import { existsSync, globSync, realpathSync } from 'node:fs';
-import { cp } from 'node:fs/promises';
+import { cp, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { sumCounts } from '../../analysis/statistics/operation-counts.ts';
 import { defined } from '../../lib/assert.ts';
 import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
-import { exitCodeOf, usageError } from '../../lib/failure-message.ts';
+import { usageError } from '../../lib/failure-message.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { exitCodeName, readRunRecord } from '../../report/index.ts';
@@ -14,7 +14,7 @@ import { type Manifest, readManifest, updateManifest } from '../../results/manif
 import { runPaths } from '../../results/paths.ts';
 import { BENCH_SUITE_NAME, createRunDir } from '../../results/run-dir.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
-import { isRetryableExit } from '../outcome/outcome.ts';
+import { errorReason, isRetryableExit } from '../outcome/outcome.ts';
 import { printErrors } from '../run/run.ts';
 import type { MergeFlags } from '../sweep/merge.ts';
 import { addShardMeasurements } from './add-shards.ts';
@@ -43,7 +43,8 @@ const SHARED_SETTINGS = [
   'readMode',
 ];
 /** `gong merge` writes these files anew. */
-const DERIVED_FILE_PATTERN = /\/(?:histograms|bench\.(?:json|html))$/;
+const DERIVED_FILE_PATTERN =
+  /\/(?:histograms|bench\.(?:json|html)|report\.html|junit\.xml|summary\.md|cluster\.jsonl)$/;
 
 /** Returns the directory if it has a benchmark, or else the benchmarks up to three levels below it. */
 export function findBenchmarks(directory: string): readonly string[] {
@@ -70,9 +71,13 @@ export async function mergeBenchShards(
   requireOneBenchmark(first, shards);
   if (flags.force !== true) requireOneCluster(first, shards);
   const finished = shards.filter(({ json }) => !json.interrupted);
-  const exits = shards.map(({ json }) =>
-    isRetryableExit(json.exit) ? EXIT.infrastructure : json.exit,
-  );
+  const runs = shards.map(({ index, json: { exit, reasons }, directory }) => ({
+    subject: `shard ${index}`,
+    exit: isRetryableExit(exit) ? EXIT.infrastructure : exit,
+    why: reasons?.[0]?.text,
+    directory,
+  }));
+  const exits = runs.map(({ exit }) => exit);
   const worst = shards[exits.indexOf(worstExit(exits))] ?? first;
   const record = await readRunRecord(worst.directory);
   const paths = await createRunDir({
@@ -84,6 +89,10 @@ export async function mergeBenchShards(
   try {
     const filter = (source: string): boolean => !DERIVED_FILE_PATTERN.test(source);
     await cp(realpathSync(worst.directory), paths.root, { recursive: true, filter });
+    // The last line is the outcome of one shard, which must not pass for that of the merge.
+    const log = await readFile(record.paths.cluster, 'utf8').catch(() => '');
+    const end = log.lastIndexOf('\n', record.outcome === undefined ? log.length : log.length - 2);
+    await writeFile(paths.cluster, log.slice(0, end + 1));
   } catch (cause) {
     throw makeFileWriteError(paths.root, cause);
   }
@@ -107,6 +116,9 @@ export async function mergeBenchShards(
   return reportBench({
     paths,
     flags,
+    runs,
+    problems: errors.map(errorReason),
+    shards: shards.map(({ index, json }) => ({ index, figures: json.figures })),
     time: record.statistics?.endNs ?? 0,
     facts: {
       ...record,
@@ -122,7 +134,6 @@ export async function mergeBenchShards(
     thresholds: parseBenchThresholds([...texts], first.manifest.config['operations'] as string[]),
     notes: [
       `This verdict is that of shard ${worst.index}.`,
-      ...notes,
       ...shards.map(
         ({ index, json, directory }) =>
           `shard ${index}: exit ${json.exit} (${exitCodeName(json.exit)}), ${escapeToOneLine(directory)}`,
@@ -130,7 +141,7 @@ export async function mergeBenchShards(
     ],
     json: {
       ...worst.json,
-      exit: worstExit([...exits, ...errors.map(exitCodeOf)]),
+      omissions: notes,
       interrupted: false,
       directory: paths.root,
       keys: first.json.keys * shards.length,

@@ -101,13 +101,15 @@ function buildBenchPage(json: BenchJson, paths: RunPaths): ResultPage {
 }
 
 function renderVerdict(
-  { exit, verdict, thresholds = [], interrupted }: BenchJson,
+  { exit, verdict, thresholds = [], interrupted, unfinished = false }: BenchJson,
   paths: RunPaths,
 ): Markup {
   const broken = thresholds.filter(({ kept }) => !kept).length;
   const count = plural(thresholds.length, 'threshold');
   const sentences = [
-    exit !== EXIT.pass && `Exit ${exit} (${exitCodeName(exit)}).`,
+    unfinished
+      ? 'The benchmark is unfinished: later repetitions are missing.'
+      : exit !== EXIT.pass && `Exit ${exit} (${exitCodeName(exit)}).`,
     interrupted && 'The benchmark is incomplete.',
     thresholds.length > 0 && (broken === 0 ? `${count} passed.` : `${broken} of ${count} broken.`),
     describeCanaries(verdict),
@@ -142,6 +144,7 @@ function describeSetup(json: BenchJson): readonly Markup[] {
       : undefined,
     mergedFrom &&
       `The figures are the sum of ${plural(mergedFrom.length, 'shard')}. The CPU use is that seen by the busiest shard.`,
+    ...(json.omissions ?? []),
   ];
 }
 

@@ -3,7 +3,9 @@ import path from 'node:path';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { exitCodeName, listResultDirectories } from '../../report/index.ts';
-import { RESULT_KINDS, type ResultKind, type ResultKindName } from './result-kinds.ts';
+import type { ResultKind, ResultKindName } from './result-kinds.ts';
+import { findResultKinds } from './unfinished.ts';
+import { UNFINISHED_MEANING } from '../../report/list.ts';
 
 /** A result other than a run, as `gong ls --all --json` prints it. */
 export interface ListedResult {
@@ -60,7 +62,7 @@ export async function listResults(
 
 export async function readResultsIn(directory: string): Promise<readonly ListedResult[]> {
   const files = readdirSync(directory);
-  const kinds = RESULT_KINDS.filter(({ marker }) => files.includes(marker));
+  const kinds = findResultKinds(directory, (name) => files.includes(name));
   return Promise.all(kinds.map((kind) => readListedResult(kind, directory, files)));
 }
 
@@ -72,7 +74,7 @@ async function readListedResult(
   const listed = { kind: name, directory, page, startedAt: parseNameTime(directory) };
   try {
     const { exit, summary, startedAt = listed.startedAt } = await summarize(directory, files);
-    const meaning = exit === null ? 'no end' : exitCodeName(exit);
+    const meaning = exit === null ? UNFINISHED_MEANING : exitCodeName(exit);
     return { ...listed, startedAt, exit, meaning, summary };
   } catch (error) {
     return { ...listed, exit: null, meaning: 'unreadable', summary: describeCause(error) };

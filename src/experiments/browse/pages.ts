@@ -95,7 +95,7 @@ function renderResults(kind: ResultKind, results: readonly ListedResult[]): read
           // A measurement of stale reads that succeeded is no verdict on the store.
           kind.name === 'stale-reads' && exit === EXIT.pass
             ? 'measured'
-            : renderExitCell(exit, meaning),
+            : renderExitCell(exit, meaning === 'unreadable' ? meaning : undefined),
           escapedHtml`<span class="summary">${summary}</span>`,
           escapedHtml`<span class="unbroken fact">${nameOfResult(directory)}</span>`,
         ];

@@ -60,7 +60,7 @@ export function renderResultGrid({ dates, rows }: ResultGrid, unit: string): Saf
 /** Returns a table cell such as `✗ violation`. */
 export function renderExitCell(exit: number | null, text?: string): TableCell {
   const tone = toneOfExit(toKnownExitCode(exit));
-  const name = text ?? (exit === null ? 'no end' : exitCodeName(exit));
+  const name = text ?? (exit === null ? 'unfinished' : exitCodeName(exit));
   return {
     content: escapedHtml`<span class="unbroken">${SEVERITY_SYMBOLS[tone]} ${name}</span>`,
     tone,

@@ -121,7 +121,10 @@ export const RESULT_KINDS: readonly ResultKind[] = [
       const figure = fastest?.perSecond
         ? `up to ${fastest.perSecond.value.toFixed(0)} ok/s (${fastest.name})`
         : 'no measurement';
-      return { exit: z.int().parse(exit), summary: `${subject.join(', ')}: ${figure}` };
+      return {
+        exit: json.unfinished === true ? null : z.int().parse(exit),
+        summary: `${subject.join(', ')}: ${figure}`,
+      };
     },
   },
   {

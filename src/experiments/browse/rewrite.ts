@@ -1,17 +1,15 @@
-import { existsSync } from 'node:fs';
 import { realpath } from 'node:fs/promises';
 import path from 'node:path';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
 import { unreadableResultError } from '../../results/stored-result.ts';
-import { RESULT_KINDS, type ResultKind } from './result-kinds.ts';
+import type { ResultKind } from './result-kinds.ts';
+import { findResultKinds } from './unfinished.ts';
 
 /** Returns the kinds of result in a directory that have a generated page. */
 export function findKindsWithPage(directory: string): readonly ResultKind[] {
-  return RESULT_KINDS.filter(
-    ({ marker, render }) => render !== undefined && existsSync(path.join(directory, marker)),
-  );
+  return findResultKinds(directory).filter(({ render }) => render !== undefined);
 }
 
 /**

@@ -2,6 +2,7 @@ import path from 'node:path';
 import type { ListedRun } from '../../report/json.ts';
 import { readListedRun, listRunDirectories } from '../../report/list.ts';
 import { DirectoryCache } from './catalog.ts';
+import { formatListedExit } from '../../report/list.ts';
 
 export interface RunFilter {
   /** `valid`, `invalid`, `unknown` or `none`; any other value matches all runs. */
@@ -72,10 +73,12 @@ export class RunListingCache {
 function matchesFilter(run: ListedRun, verdict: string, terms: readonly string[]): boolean {
   const known = ['valid', 'invalid', 'unknown', 'none'];
   if (known.includes(verdict) && verdict !== classifyRunVerdict(run)) return false;
-  const { directory, workload, target, nemesis, plantedBug, seed, meaning, set } = run;
+  const { directory, workload, target, nemesis, plantedBug, seed, set } = run;
   const suite = path.basename(path.dirname(directory));
   const fields = [suite, path.basename(directory), workload, target, nemesis, plantedBug, seed];
-  const all = [...fields, meaning, ...set].join(' ').toLowerCase();
+  const all = [...fields, run.exit === null ? formatListedExit(run) : run.meaning, ...set]
+    .join(' ')
+    .toLowerCase();
   return terms.every((word) => all.includes(word));
 }
 

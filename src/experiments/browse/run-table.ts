@@ -11,6 +11,7 @@ import {
 import type { ListedRun } from '../../report/index.ts';
 import { nameOfResult } from './catalog.ts';
 import { classifyRunVerdict, type RunFilter, type RunListPage } from './run-index.ts';
+import { formatListedExit } from '../../report/list.ts';
 
 /** Returns the URL of a file in a result directory, relative to the index page. */
 export function urlOfResultFile(directory: string, file: string): string {
@@ -89,7 +90,7 @@ function numberColumn(
 
 const RUN_COLUMNS: readonly RunColumn[] = [
   { title: 'verdict', cell: renderVerdictCell },
-  { title: 'exit', cell: ({ exit, meaning }) => unbroken(`${exit ?? ''} ${meaning}`.trim()) },
+  { title: 'exit', cell: (run) => unbroken(formatListedExit(run)) },
   { title: 'workload', cell: ({ workload }) => unbroken(workload ?? '?') },
   {
     title: 'target',

@@ -6,10 +6,9 @@ import {
 } from '../../analysis/statistics/bench-summary.ts';
 import { compareSamples, SIGNIFICANCE_LEVEL } from '../../analysis/statistics/comparison.ts';
 import type { LoadMeasurement } from '../../analysis/statistics/load-measurement.ts';
-import { EXIT } from '../../lib/exit-codes.ts';
 import { type Manifest, readManifest } from '../../results/manifest.ts';
 import { runPaths } from '../../results/paths.ts';
-import { readBenchJson } from '../bench/document.ts';
+import { hasValidFigures, readBenchJson } from '../bench/document.ts';
 
 /** The default of `gong compare --precision`. A change that is certainly smaller is not marked. */
 const PRECISION = 0.05;
@@ -79,8 +78,7 @@ export async function readTrendBenchmark(directory: string): Promise<TrendBenchm
   try {
     const paths = runPaths(directory);
     const json = await readBenchJson(paths);
-    const hasValidFigures = json.exit === EXIT.pass || json.exit === EXIT.thresholdBroken;
-    if (!hasValidFigures || (json.shard?.count ?? 1) > 1) return undefined;
+    if (!hasValidFigures(json.exit) || (json.shard?.count ?? 1) > 1) return undefined;
     const manifest = await readManifest(paths.manifest);
     // Two merges of the same shards, or two copies, have the same start and are one sample.
     const startMs = json.figures[0]?.series?.startMs;

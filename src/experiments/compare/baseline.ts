@@ -1,4 +1,6 @@
 import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { hasMetricValues, type MeasuredRun } from './comparison-report.ts';
 import type { MetricDefinition } from './metrics.ts';
 import {
@@ -30,11 +32,12 @@ import { type BaselineFile, type BaselineRuns, readBaseline } from './baseline-f
 import type { CompareFlags } from './compare.ts';
 import { readMeasuredRun } from './measured-run.ts';
 import { rejectIncomparableRuns } from './comparable.ts';
-import type { ComparisonOptions } from './pairs.ts';
+import { type ComparisonOptions, reportNewFindings } from './pairs.ts';
 import { type ComparisonPlan, selectMetrics } from './plan.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { plural } from '../../lib/text.ts';
 import { randomSeed } from '../run/options.ts';
+import { markFinished, markUnfinished } from '../outcome/unfinished.ts';
 
 /** The number of runs in a baseline. This many pairs usually resolve a small difference. */
 const BASELINE_RUN_COUNT = 50;
@@ -130,7 +133,9 @@ export async function recordBaseline(
   const [template] = plan.variants;
   const manifest = await buildBaselineManifest(template, startedAt);
   const location = { resultsDir: flags.resultsDir, seed, startedAt };
-  const { folders } = await createComparisonDir(location, ['baseline', 'now']);
+  const { root, folders } = await createComparisonDir(location, ['baseline', 'now']);
+  const subject = 'the new baseline';
+  await markUnfinished(root, 'comparison');
   const runs: MeasuredRun[] = [];
   const endMs = performance.now() + maxTime.ns / 1e6;
   while (runs.length < BASELINE_RUN_COUNT && (runs.length === 0 || performance.now() < endMs)) {
@@ -139,11 +144,14 @@ export async function recordBaseline(
       { template, variant: 0, pair, seed: planRunPair(seed, pair)[0].seed, resultsDir: folders[0] },
       { title: `run ${pair} of ${BASELINE_RUN_COUNT}` },
     );
-    if (series.shouldKeepRun(run)) runs.push(run);
+    if (series.shouldKeepRun(run)) {
+      runs.push(run);
+      await reportNewFindings(series.view, root, { names: [subject], runs }, [run]);
+    }
     if (signals.exit !== undefined || !hasMetricValues(run)) break;
   }
   const outcome = decideOutcome(
-    runs.map((run) => ({ ...run, subject: 'the new baseline' })),
+    runs.map((run) => ({ ...run, subject })),
     listInterruptFailures(signals.exit),
   );
   const isComplete = signals.exit === undefined && runs.every(hasMetricValues);
@@ -156,6 +164,8 @@ export async function recordBaseline(
       await writeJson(file, { schema: 1, machines } satisfies BaselineFile);
       process.stdout.write(describeSavedBaseline(file, passed.length));
     },
+    // A recorded baseline has no reports that would replace those of the unfinished result.
+    () => rm(join(root, 'junit.xml'), { force: true }).then(() => markFinished(root)),
     () => void process.stdout.write(outcomeText(outcome)),
   ]);
 }

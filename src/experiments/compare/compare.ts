@@ -37,6 +37,7 @@ import { planWithBaseline, recordBaseline } from './baseline.ts';
 import { compareDirectories } from './directories.ts';
 import { errorMessage, shellQuote } from '../../lib/text.ts';
 import { classifyComparison, describeMetricComparison } from './answer.ts';
+import { markFinished } from '../outcome/unfinished.ts';
 
 /** The parsed options of `gong compare`, including those inherited from `gong run`. */
 export interface CompareFlags extends Omit<RunFlags, 'duration' | 'rate'>, MethodFlags {
@@ -109,7 +110,7 @@ async function runComparison(
   const location = { resultsDir: flags.resultsDir, seed, startedAt: new Date() };
   const [base, other] = plan.variants;
   const { root, folders } = await createComparisonDir(location, [base.name, other.name]);
-  const result = await runPairsUntilConclusive(series, options, { seed, folders });
+  const result = await runPairsUntilConclusive(series, options, { seed, root, folders });
   const outcome = decideComparisonOutcome(result, [
     ...problems,
     ...listInterruptFailures(series.signals.exit),
@@ -126,8 +127,9 @@ async function runComparison(
       await save('comparison.md', formatComparisonMarkdown(result, outcome, command));
       await save('comparison.html', await renderComparisonPage(document, root));
       rememberPage(join(root, 'comparison.html'));
-      await save('junit.xml', outcomeJunit(outcome, { command: 'compare', startedAt }));
       await save('runs.csv', formatRunsCsv(result.names, plan.metrics, result.runs));
+      await save('junit.xml', outcomeJunit(outcome, { command: 'compare', startedAt }));
+      await markFinished(root);
     },
     () => printComparison(result, outcome, flags, root),
     () => appendToJobSummary(join(root, 'comparison.md')),

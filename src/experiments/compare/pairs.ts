@@ -8,6 +8,11 @@ import { planRunPair, type SeriesRunner, type SeriesRunSpec } from './series.ts'
 import { type ComparisonResult, describeVerdict, type StopReason } from './result.ts';
 import type { ComparisonPlan } from './plan.ts';
 import type { BaselineRuns } from './baseline-file.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
+import { exitCodeName } from '../../report/index.ts';
+import { sanitizeLine } from '../../report/markdown.ts';
+import { decideOutcome, hasExcusedViolations } from '../outcome/outcome.ts';
+import { markUnfinished } from '../outcome/unfinished.ts';
 
 /** A comparison stops after this many failed runs of a variant, or if its first run fails. */
 const FAILED_RUNS_MAX = 3;
@@ -22,6 +27,8 @@ export interface ComparisonOptions {
 
 interface PairLocation {
   readonly seed: string;
+  /** The directory of the comparison. */
+  readonly root: string;
   /** The results directory of each variant. */
   readonly folders: readonly [string, string];
 }
@@ -51,11 +58,14 @@ export async function runPairsUntilConclusive(
       ? 'time-block'
       : 'cluster',
   });
+  await markUnfinished(location.root, 'comparison');
   for (let pair = 1; ; pair++) {
     if (pair > (baseline?.runs.length ?? Infinity)) return ended({ type: 'all-read' });
     if (signals.exit !== undefined) return ended({ type: 'interrupted' });
     for await (const finished of performPair(series, options, location, pair)) {
-      runs.push(...finished.filter((run) => series.shouldKeepRun(run)));
+      const kept = finished.filter((run) => series.shouldKeepRun(run));
+      runs.push(...kept);
+      await reportNewFindings(view, location.root, { names: [base.name, other.name], runs }, kept);
       if (signals.exit !== undefined) return ended({ type: 'interrupted' });
       const failing = finished.find(({ variant }) => variantKeepsFailing(runs, variant));
       if (failing !== undefined) return ended({ type: 'failed', variant: failing.variant });
@@ -66,6 +76,23 @@ export async function runPairsUntilConclusive(
     const { isDone, answer } = result.report.primary.comparison;
     if (isDone) return answer === 'unknown' ? ended({ type: 'too-many' }) : result;
     if (elapsedNs() >= maxTime.ns) return ended({ type: 'time', maxTime: maxTime.text });
+  }
+}
+
+/** Saves and prints the failures of runs that have just ended, so that a kill cannot lose them. */
+export async function reportNewFindings(
+  view: SeriesRunner['view'],
+  root: string,
+  { names, runs }: { readonly names: readonly string[]; readonly runs: readonly MeasuredRun[] },
+  added: readonly MeasuredRun[],
+): Promise<void> {
+  const failed = added.filter(({ exit }) => exit !== EXIT.pass);
+  if (failed.length === 0 && !added.some(hasExcusedViolations)) return;
+  const all = runs.map((run) => ({ ...run, subject: names[run.variant] ?? '' }));
+  await markUnfinished(root, 'comparison', decideOutcome(all));
+  for (const { variant, exit, why, directory } of failed) {
+    const line = [`${exitCodeName(exit)} in ${names[variant]}`, why].filter(Boolean).join(': ');
+    view.print(`${sanitizeLine(line)}\n${directory === null ? '' : `  run: ${directory}\n`}`);
   }
 }
 

@@ -8,7 +8,7 @@ import { createSampleRunDirectory } from '../../report/testing/sample-run.ts';
 import { addImpliedArgs } from '../run/implied-args.ts';
 import type { ReplayOptions } from '../run/replay-file.ts';
 import { type HuntRequest, performHunt } from './hunt.ts';
-import { decideHuntExit } from './result.ts';
+import { decideHuntOutcome } from './result.ts';
 import { resolveSearchSpace } from './space.ts';
 import type { Trial } from './trial.ts';
 import { TrialSource } from './trial-source.ts';
@@ -33,7 +33,7 @@ async function hunt(exits: readonly ExitCode[], change: Partial<HuntRequest> = {
   const ended = new AbortController();
   const left = [...exits];
   const options = { target: 'raft' };
-  return await performHunt({
+  const { result } = await performHunt({
     space: await spaceOf(options),
     seed: '1',
     options,
@@ -51,6 +51,7 @@ async function hunt(exits: readonly ExitCode[], change: Partial<HuntRequest> = {
     },
     ...change,
   });
+  return result;
 }
 
 test('trials use every kind of workload and every linearizable read mode, and no stale reads', async () => {
@@ -118,6 +119,13 @@ test('a hunt ends after a usage error, or after three trials that could not star
   expect(await hunt([0, 75, 0, 75, 0, 75, 0])).toMatchObject({ exit: 0 });
 });
 
+test('a violation in a parallel trial counts although a lesser finding has ended the search', async () => {
+  expect(await hunt([3, 1, 3, 0], { jobs: { min: 3, max: 3 } })).toMatchObject({
+    exit: 1,
+    findings: [{ exit: 3 }, { exit: 1 }],
+  });
+});
+
 test.each([
   [0, 0, 5],
   [1, 2, 5],
@@ -125,6 +133,6 @@ test.each([
 ])(
   'a hunt with %i passed and %i inconclusive trials exits with %i',
   (passed, inconclusive, exit) => {
-    expect(decideHuntExit({ passed, failed: 0, inconclusive }, [])).toBe(exit);
+    expect(decideHuntOutcome({ passed, failed: 0, inconclusive }, [], []).exit).toBe(exit);
   },
 );

@@ -1,29 +1,37 @@
-import { mkdtempDisposable, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { parseDuration, SECOND } from '../../lib/duration.ts';
-import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { KeyedSerialQueue } from '../../lib/serial-queue.ts';
 import type { ShutdownSignalHandle } from '../../lib/processes/signals.ts';
 import { describeClusterFinding, exitCodeName } from '../../report/index.ts';
-import { classifyRunExit } from '../outcome/run-class.ts';
+import { classifyRunExit, type SearchRun, tolerateInconclusiveRuns } from '../outcome/run-class.ts';
 import { countInjectedFaults } from './coverage.ts';
 import { waitForIdleCores } from './idle-cores.ts';
 import { dropUnusedFaults, shrinkAndMeasure } from './reproduce.ts';
 import {
-  decideHuntExit,
+  decideHuntOutcome,
   HUNT_SCHEMA_VERSION,
   type HuntFinding,
   type HuntResult,
   type LoggedTrial,
   type TrialCounts,
 } from './result.ts';
-import { saveTrial, writeReplayFile } from './save.ts';
+import { createHuntDirectory, locateReplay, writeReplayFile } from './save.ts';
 import type { JobLimits } from './space.ts';
 import { describeTrialLoad } from './text.ts';
 import { runTrial, type Trial, type TrialResult } from './trial.ts';
 import { TrialSource, type TrialSourceOptions } from './trial-source.ts';
+import { HuntEvidence } from './evidence.ts';
+import { createScratchDirectory } from '../../lib/processes/scratch-directory.ts';
+import {
+  decideOutcome,
+  hasExcusedViolations,
+  listInterruptFailures,
+  makeInfraFailureReason,
+} from '../outcome/outcome.ts';
+import { markUnfinished } from '../outcome/unfinished.ts';
 
 /** No trial starts with less time than this for its faults. */
 const TRIAL_LENGTH_NS_MIN = 3 * SECOND;
@@ -45,7 +53,7 @@ export interface HuntRequest extends TrialSourceOptions {
   readonly signals: ShutdownSignalHandle;
   readonly observer: HuntObserver;
   /** Replaces `runTrial` in tests. */
-  readonly run?: typeof runTrial;
+  readonly run?: typeof runTrial | undefined;
 }
 
 export interface EndedTrial {
@@ -58,7 +66,6 @@ export interface EndedTrial {
 
 export interface HuntObserver {
   trialEnded(ended: EndedTrial, totals: TrialCounts & { readonly states: number }): void;
-  /** Reports a step after the search. */
   print(line: string): void;
 }
 
@@ -69,13 +76,15 @@ interface SavedFailure extends EndedTrial {
   readonly used: Trial;
 }
 
-/**
- * Runs short trials until one fails or the budget is spent, and then shrinks each finding.
- *
- * @throws UserError (`infrastructure`, GONG-E041)
- */
-export async function performHunt(request: HuntRequest): Promise<HuntResult> {
-  await using scratch = await mkdtempDisposable(path.join(tmpdir(), 'gong-hunt-'));
+export interface PerformedHunt {
+  readonly result: HuntResult;
+  /** The directory for `saveHunt`; undefined if it could not be created. */
+  readonly directory: string | undefined;
+}
+
+/** Runs short trials until one fails or the budget is spent, and then shrinks each finding. */
+export async function performHunt(request: HuntRequest): Promise<PerformedHunt> {
+  await using scratch = await createScratchDirectory('gong-hunt-');
   return await new Hunt(request, scratch.path).perform();
 }
 
@@ -88,14 +97,16 @@ class Hunt {
   readonly #startMs = performance.now();
   readonly #searchEnded = new AbortController();
   readonly #budgetSpent = new AbortController();
-  readonly #admissions = new KeyedSerialQueue();
+  readonly #queue = new KeyedSerialQueue();
   readonly #counts = { passed: 0, failed: 0, inconclusive: 0 };
   readonly #workloads: Record<string, number> = {};
   readonly #faults: Record<string, number> = {};
   /** The first trial of each finding. */
-  readonly #failures = new Map<string, EndedTrial>();
+  readonly #failures = new Map<string, SavedFailure>();
+  readonly #runs: SearchRun[] = [];
+  readonly #evidence: HuntEvidence;
+  #directory: string | undefined;
   #lastProblem: EndedTrial | undefined;
-  #abortExit: ExitCode | undefined;
   #warning: string | null = null;
   #overheadNs = TRIAL_OVERHEAD_NS;
   #startupFailures = 0;
@@ -108,28 +119,38 @@ class Hunt {
     this.#request = request;
     this.#scratch = scratch;
     this.#source = new TrialSource(request);
+    this.#evidence = new HuntEvidence(request.resultsDir, (line) => request.observer.print(line));
   }
 
-  async perform(): Promise<HuntResult> {
-    const { jobs, signals, seed, space, defect } = this.#request;
+  async perform(): Promise<PerformedHunt> {
+    const { jobs, signals, seed, space, defect, resultsDir } = this.#request;
+    // A hunt can find a violation without a writable results directory.
+    this.#directory = await createHuntDirectory(
+      { seed, startedAt: this.#startedAt },
+      resultsDir,
+    ).catch(() => undefined);
+    await this.#saveProgress();
     const startWorker = (isExtra: boolean): Promise<void> =>
       this.#runTrials(isExtra).catch((error: unknown) => {
         this.#searchEnded.abort();
         throw error;
       });
-    await awaitAllSettled(Array.from({ length: jobs.max }, (_, i) => startWorker(i >= jobs.min)));
+    const workers = Array.from({ length: jobs.max }, (_, i) => startWorker(i >= jobs.min));
+    await this.#evidence.attempt(awaitAllSettled(workers));
     const searchNs = this.#elapsedNs();
-    const findings = await this.#reportFindings();
-    const others = [this.#abortExit, signals.exit].flatMap((exit) => exit ?? []);
+    const findings = await this.#shrinkFindings();
     // An interruption after a finding only shortens the shrinking.
-    const exit = decideHuntExit(
-      this.#counts,
-      findings.length > 0 ? findings.map((one) => one.exit) : others,
+    const interruptions = findings.length > 0 ? [] : listInterruptFailures(signals.exit);
+    const decide = () =>
+      decideHuntOutcome(this.#counts, this.#runs, [...this.#evidence.problems, ...interruptions]);
+    const lastProblem = await this.#reportLastProblem(
+      findings.length === 0 && decide().exit !== EXIT.pass,
     );
-    return {
+    const outcome = decide();
+    const result: HuntResult = {
       schema: HUNT_SCHEMA_VERSION,
-      exit,
-      meaning: exitCodeName(exit),
+      ...outcome,
+      meaning: exitCodeName(outcome.exit),
       startedAt: this.#startedAt,
       seed,
       target: space.base.target.name,
@@ -143,8 +164,9 @@ class Hunt {
       faults: this.#faults,
       findings,
       warning: this.#warning,
-      lastProblem: await this.#reportLastProblem(findings.length === 0 && exit !== EXIT.pass),
+      lastProblem,
     };
+    return { result, directory: this.#directory };
   }
 
   #elapsedNs(): number {
@@ -158,7 +180,7 @@ class Hunt {
     const admitting = AbortSignal.any([signal, this.#budgetSpent.signal]);
     for (;;) {
       // One at a time, so that each measurement includes the trial that the previous one admitted.
-      if (isExtra) await this.#admissions.run('', () => waitForIdleCores(admitting));
+      if (isExtra) await this.#queue.run('admit', () => waitForIdleCores(admitting));
       const leftNs = budgetNs - this.#elapsedNs() - this.#overheadNs;
       if (leftNs < TRIAL_LENGTH_NS_MIN && this.#started > 0) this.#budgetSpent.abort();
       if (admitting.aborted) return;
@@ -166,8 +188,10 @@ class Hunt {
       const number = this.#started + 1;
       const { result, directory } = await this.#run(trial, signal);
       const isCutShort = signal.aborted && classifyRunExit(result.exit) !== 'failed';
-      const isNeeded = !isCutShort && this.#record(number, trial, result);
-      if (!isNeeded) await rm(directory, { recursive: true, force: true });
+      const ended = { number, trial, result, newStates: 0, elapsedNs: this.#elapsedNs() };
+      await this.#queue.run('record', () => this.#record(ended, isCutShort));
+      if (this.#lastProblem?.number !== number)
+        await rm(directory, { recursive: true, force: true });
     }
   }
 
@@ -186,13 +210,55 @@ class Hunt {
     return { result: isTransient ? { ...result, exit: EXIT.infrastructure } : result, directory };
   }
 
-  /** Records a trial, and returns whether its files are still needed. */
-  #record(number: number, trial: Trial, result: TrialResult): boolean {
+  /** Saves a trial before it is printed, so that a kill loses nothing that the user has seen. */
+  async #record(ended: EndedTrial, isCutShort: boolean): Promise<void> {
     const { keepGoing, observer } = this.#request;
+    const { number, trial, result } = ended;
+    const { exit, why, excused, record } = result;
+    const isFailed = classifyRunExit(exit) === 'failed';
+    const known = Array.from(this.#failures.values(), (one) => one.result.exit);
+    // A parallel trial that fails after the first finding counts only if it is worse.
+    const isLate = isFailed && !keepGoing && known.includes(worstExit([...known, exit]));
+    const isCounted = !isCutShort && !isLate;
+    if (!isCounted && !hasExcusedViolations(result)) return;
+    if (isFailed && !keepGoing) this.#searchEnded.abort();
+    const newStates = isCounted ? this.#source.learn(trial, result) : 0;
+    const found = isFailed && isCounted ? await this.#saveNewFinding(ended) : undefined;
+    const isKept = found === undefined && record !== undefined && hasExcusedViolations(result);
+    const directory = isKept ? await this.#evidence.saveTrial(trial, record, false) : found;
+    const subject = describeTrialLoad(trial);
+    this.#runs.push({ subject, exit: isCounted ? exit : EXIT.pass, why, excused, directory });
+    if (directory !== undefined) await this.#saveProgress();
+    if (isCounted) this.#count({ ...ended, newStates }, directory);
+    if (found !== undefined) observer.print(`saved trial ${number} in ${found}`);
+  }
+
+  /** Returns the run directory; undefined if an earlier trial had the same finding. */
+  async #saveNewFinding(ended: EndedTrial): Promise<string | undefined> {
+    const { record, exit, finding: name = exitCodeName(exit) } = ended.result;
+    if (record === undefined || this.#failures.has(name)) return undefined;
+    const used = dropUnusedFaults(ended.trial, record);
+    const replay = { trial: used, finding: name, reproduction: null };
+    const directory = await this.#evidence.saveFinding(ended.trial, record, replay);
+    this.#failures.set(name, { ...ended, name, directory, used });
+    return directory;
+  }
+
+  async #saveProgress(): Promise<void> {
+    if (this.#directory === undefined) return;
+    const { defect } = this.#request;
+    const replays = Array.from(
+      this.#failures.values(),
+      ({ directory }) => locateReplay(directory, null, defect).command,
+    );
+    const soFar = decideOutcome(tolerateInconclusiveRuns(this.#runs));
+    await markUnfinished(this.#directory, 'hunt', soFar, replays);
+  }
+
+  #count(ended: EndedTrial, directory: string | undefined): void {
+    const { number, trial, result, newStates } = ended;
+    const { observer } = this.#request;
     const type = classifyRunExit(result.exit);
-    if (type === 'failed' && !keepGoing && this.#failures.size > 0) return false;
-    const newStates = this.#source.learn(trial, result);
-    const ended = { number, trial, result, newStates, elapsedNs: this.#elapsedNs() };
     const warning = result.record?.findings.find(({ severity }) => severity === 'warning');
     this.#warning ??= warning === undefined ? null : describeClusterFinding(warning);
     this.#counts[type === 'aborted' ? 'inconclusive' : type]++;
@@ -203,28 +269,21 @@ class Hunt {
       endedNs: ended.elapsedNs,
       faults: countInjectedFaults(result.record?.faults ?? []),
       newStates,
+      directory,
     });
     observer.trialEnded(ended, { ...this.#counts, states: this.#source.stateCount });
-    if (type === 'passed') {
-      this.#recordPass(ended);
-      return false;
-    }
-    if (type === 'failed') {
-      if (!keepGoing) this.#searchEnded.abort();
-      const name = result.finding ?? exitCodeName(result.exit);
-      if (!this.#failures.has(name)) this.#failures.set(name, ended);
-      return this.#failures.get(name) === ended;
-    }
+    if (type === 'passed') return this.#recordPass(ended);
+    if (type === 'failed') return;
     this.#lastProblem = ended;
     if (result.exit === EXIT.infrastructure) this.#startupFailures++;
     const cannotStart =
       this.#startupFailures >= STARTUP_FAILURES_MAX &&
       this.#counts.passed + this.#counts.failed === 0;
-    if (type === 'aborted' || cannotStart) {
-      this.#abortExit = result.exit;
-      this.#searchEnded.abort();
-    }
-    return true;
+    if (cannotStart)
+      this.#evidence.problems.push(
+        makeInfraFailureReason(`no trial could start: ${result.why ?? 'no error was reported'}`),
+      );
+    if (type === 'aborted' || cannotStart) this.#searchEnded.abort();
   }
 
   #recordPass({ trial: { options }, result }: EndedTrial): void {
@@ -239,19 +298,9 @@ class Hunt {
     this.#overheadNs = (this.#overheadNs + overheadNs + 2 * SECOND) / 2;
   }
 
-  /** Saves every finding before it shrinks any, so that a kill loses none. */
-  async #reportFindings(): Promise<readonly HuntFinding[]> {
-    const { resultsDir, defect, budgetNs, shrinkBudgetNs, observer } = this.#request;
-    const saved: SavedFailure[] = [];
-    for (const [name, ended] of this.#failures) {
-      const { record } = ended.result;
-      if (record === undefined) continue;
-      const directory = await saveTrial(ended.trial, record, resultsDir);
-      const used = dropUnusedFaults(ended.trial, record);
-      await writeReplayFile(directory, { trial: used, finding: name, reproduction: null }, defect);
-      observer.print(`saved trial ${ended.number} in ${directory}`);
-      saved.push({ ...ended, name, directory, used });
-    }
+  async #shrinkFindings(): Promise<readonly HuntFinding[]> {
+    const { budgetNs, shrinkBudgetNs } = this.#request;
+    const saved = [...this.#failures.values()];
     const leastNs = Math.min(budgetNs, SHRINK_BUDGET_NS_MIN);
     const nowNs = this.#elapsedNs();
     const endNs = nowNs + (shrinkBudgetNs ?? Math.max(leastNs, budgetNs - nowNs));
@@ -266,17 +315,21 @@ class Hunt {
   async #shrinkFinding(failure: SavedFailure, endNs: number): Promise<HuntFinding> {
     const { signals, observer, defect, shrinkBudgetNs } = this.#request;
     const { name, directory, used, result } = failure;
-    const { trial, reproduction } =
+    const shrunk =
       shrinkBudgetNs === 0
-        ? { trial: used, reproduction: null }
-        : await shrinkAndMeasure(used, {
-            repeat: (one, times) => this.#repeat(one, times),
-            jobs: this.#runningMax,
-            exit: result.exit,
-            trialSeconds: result.seconds,
-            secondsLeft: () => (signals.signal.aborted ? 0 : (endNs - this.#elapsedNs()) / SECOND),
-            report: (line) => observer.print(`  ${line}`),
-          });
+        ? undefined
+        : await this.#evidence.attempt(
+            shrinkAndMeasure(used, {
+              repeat: (one, times) => this.#repeat(one, times),
+              jobs: this.#runningMax,
+              exit: result.exit,
+              trialSeconds: result.seconds,
+              secondsLeft: () =>
+                signals.signal.aborted ? 0 : (endNs - this.#elapsedNs()) / SECOND,
+              report: (line) => observer.print(`  ${line}`),
+            }).then((one) => writeReplayFile(directory, { finding: name, ...one }).then(() => one)),
+          );
+    const { trial, reproduction } = shrunk ?? { trial: used, reproduction: null };
     return {
       name,
       exit: result.exit,
@@ -284,7 +337,7 @@ class Hunt {
       trial: failure.number,
       foundNs: failure.elapsedNs,
       directory,
-      ...(await writeReplayFile(directory, { trial, finding: name, reproduction }, defect)),
+      ...locateReplay(directory, reproduction, defect),
       trialFaults: failure.trial.faults.length,
       faults: trial.faults.length,
       reproduction,
@@ -307,10 +360,11 @@ class Hunt {
   /** @param isCause - whether the problem decides the exit code. Its run is then saved */
   async #reportLastProblem(isCause: boolean): Promise<HuntResult['lastProblem']> {
     if (this.#lastProblem === undefined) return null;
-    const { trial, result } = this.#lastProblem;
+    const { number, trial, result } = this.#lastProblem;
     const { record, why = exitCodeName(result.exit) } = result;
     const isSaved = isCause && record !== undefined && this.#request.signals.exit === undefined;
-    const directory = isSaved ? await saveTrial(trial, record, this.#request.resultsDir) : null;
-    return { why, directory };
+    let directory = this.#trialLog.find((one) => one.number === number)?.directory;
+    if (isSaved) directory ??= await this.#evidence.saveTrial(trial, record, true);
+    return { why, directory: directory ?? null };
   }
 }

@@ -1,6 +1,6 @@
 import path from 'node:path';
 import { formatDuration } from '../../lib/duration.ts';
-import { EXIT, worstExit } from '../../lib/exit-codes.ts';
+import { worstExit } from '../../lib/exit-codes.ts';
 import { plural } from '../../lib/text.ts';
 import { escapedHtml, type SafeHtml } from '../../report/html/html.ts';
 import {
@@ -22,7 +22,7 @@ import {
   renderTable,
 } from '../../report/html/result-page.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
-import { toneOfExit } from '../outcome/render.ts';
+import { renderOutcomeBox, toneOfExit } from '../outcome/render.ts';
 import { formatSeconds } from '../run/text.ts';
 import { renderCoverage } from './coverage.ts';
 import type { HuntFinding, HuntResult, LoggedTrial } from './result.ts';
@@ -55,7 +55,10 @@ export async function renderStoredHuntPage(directory: string): Promise<string> {
       {
         id: 'findings',
         title: 'Findings',
-        content: findings.map((finding) => renderFinding(finding, directory)),
+        content: [
+          ...findings.map((finding) => renderFinding(finding, directory)),
+          renderOutcomeBox(result),
+        ],
       },
       { id: 'problems', title: 'Problems', content: renderProblems(hunt) },
       { id: 'grid', title: 'Combinations by date', content: [renderResultGrid(grid, 'trial')] },
@@ -100,9 +103,12 @@ function renderProblems({ directory, result }: StoredHunt): readonly Markup[] {
   ];
 }
 
-/** A hunt keeps only the first run of each finding, so most trials have no page. */
+/** Most trials are deleted, and have no page. Older results name the runs only in their findings. */
 function linkToTrial(folder: string, result: HuntResult, trial: LoggedTrial): string | undefined {
-  return linkToRun(folder, result.findings.find((one) => one.trial === trial.number)?.directory);
+  return linkToRun(
+    folder,
+    trial.directory ?? result.findings.find((one) => one.trial === trial.number)?.directory,
+  );
 }
 
 /** Builds the grid of a hunt. A cell links to its failed run, or else to the trials of its hunt. */
@@ -139,7 +145,7 @@ function renderTrials({ directory, result }: StoredHunt): Markup {
     ],
     rows: result.trialLog.map((trial) => {
       const { number, endedNs, exit, load, faults, newStates } = trial;
-      const href = exit === EXIT.pass ? undefined : linkToTrial(directory, result, trial);
+      const href = linkToTrial(directory, result, trial);
       const injected = Object.entries(faults).map(([kind, count]) => `${count} × ${kind}`);
       return [
         {

@@ -1,5 +1,12 @@
-import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
+import type { ExitCode } from '../../lib/exit-codes.ts';
 import type { Reproduction } from './reproduce.ts';
+import {
+  decideOutcome,
+  type FailureReason,
+  type OverallOutcome,
+  provedNothingReason,
+} from '../outcome/outcome.ts';
+import { type SearchRun, tolerateInconclusiveRuns } from '../outcome/run-class.ts';
 
 export const HUNT_SCHEMA_VERSION = 1;
 
@@ -41,12 +48,13 @@ export interface LoggedTrial {
   /** The number of injected faults of each kind. */
   readonly faults: Readonly<Record<string, number>>;
   readonly newStates: number;
+  /** The run directory, if the trial has a new finding or excused violations. */
+  readonly directory?: string | undefined;
 }
 
 /** The output of `gong hunt --json` and the contents of `hunt.json`. */
-export interface HuntResult {
+export interface HuntResult extends OverallOutcome {
   readonly schema: typeof HUNT_SCHEMA_VERSION;
-  readonly exit: ExitCode;
   readonly meaning: string;
   /** The start time in ISO 8601 format. */
   readonly startedAt: string;
@@ -72,9 +80,16 @@ export interface HuntResult {
   readonly lastProblem: { readonly why: string; readonly directory: string | null } | null;
 }
 
-/** @param others - the exit codes of the findings, of an interruption and of an aborted trial */
-export function decideHuntExit(trials: TrialCounts, others: readonly ExitCode[]): ExitCode {
-  const { passed, failed, inconclusive } = trials;
+/** Inconclusive trials fail a hunt only if they are the majority and no trial has failed. */
+export function decideHuntOutcome(
+  { passed, failed, inconclusive }: TrialCounts,
+  runs: readonly SearchRun[],
+  problems: readonly FailureReason[],
+): OverallOutcome {
   const provedNothing = failed === 0 && (passed === 0 || inconclusive > passed);
-  return worstExit([...others, provedNothing ? EXIT.provedNothing : EXIT.pass]);
+  const text = passed === 0 ? 'no trial passed' : 'most trials were inconclusive';
+  return decideOutcome(tolerateInconclusiveRuns(runs), [
+    ...problems,
+    ...(provedNothing ? [provedNothingReason(text)] : []),
+  ]);
 }

@@ -1,12 +1,14 @@
 import { rememberPage } from '../../report/open-page.ts';
-import { cp } from 'node:fs/promises';
+import { randomBytes } from 'node:crypto';
+import { cp, rename, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { shellQuote } from '../../lib/text.ts';
 import { type LoadedRunDirectory, readRunRecord } from '../../report/index.ts';
 import { regenerateReports } from '../../report/write.ts';
 import { writeAtomically, writeJson } from '../../results/atomic-file.ts';
 import { writeManifest } from '../../results/manifest.ts';
-import { createRunDir, createUniqueDirectory } from '../../results/run-dir.ts';
+import { createDiscardableRunDir, createUniqueDirectory } from '../../results/run-dir.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import { readDefaultSettings } from '../run/recorded-settings.ts';
 import { TRIAL_FILE_NAME } from '../run/replay-file.ts';
@@ -15,6 +17,7 @@ import { MEASUREMENT_RUNS, type Reproduction } from './reproduce.ts';
 import type { HuntResult } from './result.ts';
 import { HUNT_FILE, HUNT_PAGE_FILE, HUNTS_DIRECTORY } from './stored.ts';
 import { toReplayFile, type Trial } from './trial.ts';
+import { markFinished } from '../outcome/unfinished.ts';
 
 /** Returns the arguments of `gong` that replay a file. A planted bug is never part of the file. */
 function replayArgs(file: string, defect: string | undefined): readonly string[] {
@@ -22,22 +25,49 @@ function replayArgs(file: string, defect: string | undefined): readonly string[]
 }
 
 /**
- * Copies the run directory of a trial to `results/hunt`, adds the trial as `trial.json`, and writes
- * all reports. Returns the new directory.
+ * Copies the run directory of a trial to `results/hunt`, and returns the new directory.
+ *
+ * @param isLatest - whether `results/latest` points at the copy
+ * @throws UserError (`infrastructure`, GONG-E041)
+ */
+export async function copyTrial(
+  trial: Trial,
+  { paths: from, manifest }: LoadedRunDirectory,
+  { resultsDir, isLatest }: { readonly resultsDir: string; readonly isLatest: boolean },
+): Promise<string> {
+  const startedAt = new Date(manifest?.startedAt ?? Date.now());
+  const location = { resultsDir, suite: 'hunt', seed: trial.options.seed ?? '', startedAt };
+  const latest = isLatest ? await createDiscardableRunDir(location) : undefined;
+  const root = latest?.root ?? (await createUniqueDirectory(location));
+  try {
+    await cp(from.root, root, { recursive: true });
+    return root;
+  } catch (cause) {
+    await (latest?.discard() ?? rm(root, { recursive: true, force: true }));
+    throw makeFileWriteError(root, cause);
+  }
+}
+
+/** Moves a trial out of the scratch directory, which needs no free space. Returns the new path. */
+export async function keepTrialInTmpdir({ paths }: LoadedRunDirectory): Promise<string> {
+  const root = path.join(tmpdir(), `gong-finding-${randomBytes(6).toString('hex')}`);
+  await rename(paths.root, root).catch((cause: unknown) => {
+    throw makeFileWriteError(root, cause);
+  });
+  return root;
+}
+
+/**
+ * Adds `trial.json` to the saved run of a trial, and rewrites its reports.
  *
  * @throws UserError (`infrastructure`, GONG-E041)
  */
-export async function saveTrial(
+export async function writeTrialReports(
   trial: Trial,
-  { paths: from, manifest }: LoadedRunDirectory,
-  resultsDir: string,
-): Promise<string> {
-  const startedAt = new Date(manifest?.startedAt ?? Date.now());
-  const seed = trial.options.seed ?? '';
-  const paths = await createRunDir({ resultsDir, suite: 'hunt', seed, startedAt });
-  await cp(from.root, paths.root, { recursive: true }).catch((cause: unknown) => {
-    throw makeFileWriteError(paths.root, cause);
-  });
+  directory: string,
+  html: boolean,
+): Promise<void> {
+  const { paths, manifest } = await readRunRecord(directory);
   const schedule = path.join(paths.root, TRIAL_FILE_NAME);
   await writeJson(schedule, toReplayFile(trial));
   if (manifest !== undefined) {
@@ -46,37 +76,61 @@ export async function saveTrial(
     await writeManifest(paths.manifest, { ...manifest, argv, config });
   }
   const defaultSettings = await readDefaultSettings(manifest);
-  await regenerateReports(await readRunRecord(paths.root), { html: true, defaultSettings });
-  return paths.root;
+  await regenerateReports(await readRunRecord(paths.root), { html, defaultSettings });
 }
 
-/** Writes `replay.json`, and returns its path and the command that replays it. */
+export interface Replay {
+  readonly trial: Trial;
+  readonly finding: string;
+  readonly reproduction: Reproduction | null;
+}
+
+const REPLAY_FILE_NAME = 'replay.json';
+
 export async function writeReplayFile(
   directory: string,
-  replay: { trial: Trial; finding: string; reproduction: Reproduction | null },
+  { trial, ...rest }: Replay,
+): Promise<void> {
+  await writeJson(path.join(directory, REPLAY_FILE_NAME), {
+    schema: 1,
+    ...rest,
+    ...toReplayFile(trial),
+  });
+}
+
+/** Returns the path of `replay.json` and the command that replays it. */
+export function locateReplay(
+  directory: string,
+  reproduction: Reproduction | null,
   defect: string | undefined,
-): Promise<{ readonly replayFile: string; readonly command: string }> {
-  const { trial, finding, reproduction } = replay;
-  const replayFile = path.join(directory, 'replay.json');
-  await writeJson(replayFile, { schema: 1, finding, reproduction, ...toReplayFile(trial) });
+): { readonly replayFile: string; readonly command: string } {
+  const replayFile = path.join(directory, REPLAY_FILE_NAME);
   const repeats = ['--until-failure', String(reproduction?.passesToConfirm ?? MEASUREMENT_RUNS)];
   const args = ['npx', 'gong', ...replayArgs(replayFile, defect), ...repeats];
   return { replayFile, command: args.map(shellQuote).join(' ') };
 }
 
+/** @throws UserError (`infrastructure`, GONG-E041) */
+export function createHuntDirectory(
+  { seed, startedAt }: Pick<HuntResult, 'seed' | 'startedAt'>,
+  resultsDir: string,
+): Promise<string> {
+  return createUniqueDirectory({
+    resultsDir,
+    suite: HUNTS_DIRECTORY,
+    seed,
+    startedAt: new Date(startedAt),
+  });
+}
+
 /**
- * Writes `hunt.json` and the page into a new directory, and returns the path of the page.
+ * Writes `hunt.json` and the page, and returns the path of the page.
  *
  * @throws UserError (`infrastructure`, GONG-E041)
  */
-export async function saveHunt(result: HuntResult, resultsDir: string): Promise<string> {
-  const directory = await createUniqueDirectory({
-    resultsDir,
-    suite: HUNTS_DIRECTORY,
-    seed: result.seed,
-    startedAt: new Date(result.startedAt),
-  });
+export async function saveHunt(result: HuntResult, directory: string): Promise<string> {
   await writeJson(path.join(directory, HUNT_FILE), result);
+  await markFinished(directory);
   const page = path.join(directory, HUNT_PAGE_FILE);
   rememberPage(page);
   await writeAtomically(page, await renderStoredHuntPage(directory));

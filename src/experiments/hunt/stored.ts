@@ -17,6 +17,9 @@ const STORED_HUNT_SCHEMA = z.looseObject({
   target: z.string(),
   trials: z.looseObject({ passed: z.int(), failed: z.int(), inconclusive: z.int() }),
   findings: z.array(z.looseObject({ name: z.string(), directory: z.string() })),
+  // Older results lack these fields.
+  reasons: z.array(z.unknown()).default([]),
+  excused: z.array(z.unknown()).default([]),
   trialLog: z.array(z.looseObject({ load: z.string(), exit: z.int() })),
 });
 

@@ -8,9 +8,9 @@ export function describeTrialLoad({ options: { workload, readMode, sessions } }:
   return `${workload}/${readMode}${sessions === true ? '/sessions' : ''}`;
 }
 
-export function describeHuntOutcome({ findings, exit }: HuntResult): string {
+export function describeHuntOutcome({ findings, exit, excused }: HuntResult): string {
   if (findings.length > 0) return plural(findings.length, 'finding');
-  if (exit === EXIT.pass) return 'nothing found';
+  if (exit === EXIT.pass) return excused.length > 0 ? 'only excused violations' : 'nothing found';
   return exit === EXIT.provedNothing ? 'proved nothing' : 'ended early';
 }
 

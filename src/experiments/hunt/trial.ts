@@ -3,9 +3,10 @@ import path from 'node:path';
 import { FINAL_RECOVERY_NS } from '../../harness/faults/plan.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { EXIT, type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
-import type { LoadedRunDirectory } from '../../report/index.ts';
+import { listRunDirectories, type LoadedRunDirectory } from '../../report/index.ts';
 import { writeJson } from '../../results/atomic-file.ts';
 import { nameFailure, readOptionalRunRecord } from '../outcome/failure-name.ts';
+import type { RunOutcome } from '../outcome/outcome.ts';
 import { classifyRunExit } from '../outcome/run-class.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
 import { type ChildRunResult, describeFirstError, runInChildProcess } from '../run/child-run.ts';
@@ -23,7 +24,7 @@ export interface Trial {
   readonly isExact: boolean;
 }
 
-export interface TrialResult {
+export interface TrialResult extends Pick<RunOutcome, 'excused'> {
   readonly exit: ExitCode;
   /** The name under which equal failures are grouped. */
   readonly finding: string | undefined;
@@ -68,6 +69,10 @@ export async function runTrial(
   trial: Trial,
   context: { readonly directory: string; readonly defect: string | undefined },
   signal: AbortSignal,
+  runChild: (
+    args: readonly string[],
+    signal: AbortSignal,
+  ) => Promise<ChildRunResult> = runInChildProcess,
 ): Promise<TrialResult> {
   const { directory, defect } = context;
   const file = path.join(directory, 'trial.json');
@@ -80,8 +85,10 @@ export async function runTrial(
   const honorsPromise = trial.options.allowDocumented === true;
   const expectsViolations = honorsPromise || trial.options.expect !== undefined;
   if (!expectsViolations) args.push('--stop-on-violation');
-  const run = await runInChildProcess(args, signal);
-  const record = await readOptionalRunRecord(run.result?.directory);
+  const run = await runChild(args, signal);
+  // A killed run prints no result, but may have saved a violation.
+  const [saved] = run.exit === null ? await listRunDirectories(directory) : [];
+  const record = await readOptionalRunRecord(run.result?.directory ?? saved);
   const { seconds } = run;
   const recorded = toKnownExitCode(run.exit);
   if (record === undefined) {
@@ -98,7 +105,8 @@ export async function runTrial(
   const mistake = summary.exit === EXIT.usage ? describeMistake(run) : undefined;
   const why = mistake ?? explanation ?? failure?.sentence ?? summary.why ?? undefined;
   const hasFailedToStart = run.errors.length > 0 && record.statistics === undefined;
-  return { exit: summary.exit, finding: failure?.finding, why, hasFailedToStart, record, seconds };
+  const { exit, excused } = summary;
+  return { exit, finding: failure?.finding, why, excused, hasFailedToStart, record, seconds };
 }
 
 /** The user never sees the output of a trial, so its error must include the cause. */

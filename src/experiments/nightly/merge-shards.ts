@@ -17,8 +17,7 @@ import {
   parseSuiteName,
 } from './find-nightly-runs.ts';
 import { joinShards, formatShard } from './join-shards.ts';
-import { makeInfraFailureReason } from '../outcome/outcome.ts';
-import { addFailureReasons } from './outcome.ts';
+import { addFailureReasons, makeInfraFailureReason } from '../outcome/outcome.ts';
 import type { NightlyFinding, MergeableNightlyResult } from './result.ts';
 import { noNightlyRunError, readShard, type LoadedShardResult } from './read-shard.ts';
 import { type SavedNightlyRun, saveNightlyReports, printNightlyResult } from './save.ts';

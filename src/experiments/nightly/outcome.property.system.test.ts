@@ -13,6 +13,7 @@ import { mergeShards } from './merge-shards.ts';
 import type { Shard } from '../sweep/matrix.ts';
 import type { NightlyRunJob, JobRunner } from './run-job.ts';
 import { type SavedNightlyRun, printNightlyResult } from './save.ts';
+import { listResults } from '../browse/catalog.ts';
 
 /** The documented order of exit codes, written out so that the oracle shares no code with Gong. */
 const ORDER = [1, 6, 70, 130, 143, 75, 64, 5, 2, 3, 4, 0];
@@ -150,6 +151,9 @@ async function runMachine(
       throw error;
     });
     const demanded = requiredExits(ran).map((each) => each.exit);
+    const [listed] = await listResults(resultsDir);
+    expect(listed?.exit).toBe(saved?.result.exit ?? null);
+    expect(listed?.summary.includes('so far: exit 1 ')).toBe(!saved && demanded.includes(1));
     if (saved === undefined) {
       // The report of an interruption stands until a further search run makes it incomplete.
       if (reported !== countSearches()) exit = worstOf([...demanded, 75]);

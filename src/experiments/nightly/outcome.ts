@@ -20,14 +20,6 @@ export function decideNightlyOutcome(
   return decideOutcome(runs.map(toRunOutcome), [...abandonedTargetReasons(runs), ...problems]);
 }
 
-export function addFailureReasons<Outcome extends OverallOutcome>(
-  outcome: Outcome,
-  more: readonly FailureReason[],
-): Outcome {
-  const { exit, reasons } = decideOutcome([], [...outcome.reasons, ...more]);
-  return { ...outcome, exit, reasons };
-}
-
 export function abandonedTargetReasons(runs: readonly LoggedRun[]): readonly FailureReason[] {
   const byTarget = new Map(
     runs.flatMap((run) => (run.abandoned === undefined ? [] : [[run.abandoned, run] as const])),

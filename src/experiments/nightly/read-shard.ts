@@ -14,12 +14,13 @@ import {
 import { EXIT, toKnownExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import {
+  addFailureReasons,
   type FailureReason,
   makeInfraFailureReason,
   provedNothingReason,
 } from '../outcome/outcome.ts';
 import { LOG_FILE, type NightlyRunLocation, RESULT_FILE } from './find-nightly-runs.ts';
-import { decideNightlyOutcome, abandonedTargetReasons, addFailureReasons } from './outcome.ts';
+import { decideNightlyOutcome, abandonedTargetReasons } from './outcome.ts';
 import {
   type CombinationResult,
   type MergeableNightlyResult,

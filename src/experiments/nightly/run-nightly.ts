@@ -6,11 +6,15 @@ import { type Combination, optionsToArgs, selectShard } from './combinations.ts'
 import { NightlyLog, type NightlyStartOrEndEntry } from './log.ts';
 import { exitCodeOf, formatErrorForTerminal } from '../../lib/failure-message.ts';
 import { lockFolder } from '../run/lock.ts';
-import { makeInfraFailureReason, listInterruptFailures } from '../outcome/outcome.ts';
+import {
+  addFailureReasons,
+  makeInfraFailureReason,
+  listInterruptFailures,
+} from '../outcome/outcome.ts';
 import { appendToJobSummary } from '../run/save.ts';
 import { installShutdownHandlers, type ShutdownSignalHandle } from '../../lib/processes/signals.ts';
 import { NightlyScheduler, type SchedulerOptions } from './scheduler.ts';
-import { addFailureReasons } from './outcome.ts';
+import { decideNightlyOutcome } from './outcome.ts';
 import { type NightlyResult, summarizeNightlyRun } from './result.ts';
 import { removeOldResults } from './remove-old.ts';
 import { createChildJobRunner, type JobRunner } from './run-job.ts';
@@ -29,6 +33,7 @@ import { UserError } from '../../lib/user-error.ts';
 import { readRunConfig } from '../run/options.ts';
 import { digestInputs } from '../sweep/inputs.ts';
 import type { Shard } from '../sweep/matrix.ts';
+import { markUnfinished } from '../outcome/unfinished.ts';
 
 /** The same command resumes an unfinished nightly run within this time. */
 const RESUME_WINDOW_MS = 24 * 3600 * 1000;
@@ -87,6 +92,9 @@ export async function startOrResumeNightly(options: NightlyOptions): Promise<Sav
   await makeDirectory(folder);
   const combinations = selectShard(suite.combinations, shard);
   const date = mark.at.slice(0, 10).replaceAll('-', '');
+  const search = withFaultSearch(runJob, { folder, combinations, runs: () => log.runs });
+  const saveFindings = (): Promise<void> =>
+    markUnfinished(folder, 'nightly', decideNightlyOutcome(night.runs, []));
   const night = new NightlyScheduler({
     name: mark.night,
     folder,
@@ -97,7 +105,7 @@ export async function startOrResumeNightly(options: NightlyOptions): Promise<Sav
     simulatedSeeds: `${suite.name} ${options.seed ?? date}`,
     budgetS: suite.budgetNs / 1e9,
     log,
-    runJob: withFaultSearch(runJob, { folder, combinations, runs: () => log.runs }),
+    runJob: (job, signal) => saveFindings().then(() => search(job, signal)),
     signal: signals.signal,
     report,
   });
@@ -107,6 +115,7 @@ export async function startOrResumeNightly(options: NightlyOptions): Promise<Sav
     report('a target or its settings changed, so its earlier passed runs no longer count\n');
   }
   await night.run();
+  await saveFindings();
   const repeats = await night.listReproductionCommands();
   const { fatalWriteError: abortReason } = night;
   const signalExit = signals.exit;

@@ -10,6 +10,7 @@ import { PAGE_FILE, RESULT_FILE } from './find-nightly-runs.ts';
 import { renderNightlyPage, renderStoredNightlyPage } from './page.ts';
 import type { NightlyResult } from './result.ts';
 import { nightlyMarkdown } from './text.ts';
+import { markFinished } from '../outcome/unfinished.ts';
 
 export interface SavedNightlyRun {
   readonly folder: string;
@@ -27,9 +28,10 @@ export async function saveNightlyReports(
   // The simulated runs get a separate file, so that they can be compared byte for byte.
   await writeJson(at('simulated.json'), result.simulated ?? []);
   await writeAtomically(at('summary.md'), nightlyMarkdown(result));
-  await writeAtomically(at('junit.xml'), nightlyJunit(result));
   await writeAtomically(at(PAGE_FILE), await renderNightlyPage(result, log, folder));
   rememberPage(at(PAGE_FILE));
+  await writeAtomically(at('junit.xml'), nightlyJunit(result));
+  await markFinished(folder);
 }
 
 /** Rewrites the remaining pages of a suite, which may link to results that were just deleted. */

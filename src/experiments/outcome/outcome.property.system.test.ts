@@ -1,11 +1,22 @@
-import { globSync, readFileSync, truncateSync } from 'node:fs';
+import { existsSync, globSync, readFileSync, truncateSync } from 'node:fs';
 import path from 'node:path';
 import * as fc from 'fast-check';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect, test, vi } from 'vitest';
 import { propertyTestRuns } from '../../../checker/testing/runs.ts';
 import { type CapturedCommandOutput, runWithCapturedOutput } from '../../dev/testing/captured.ts';
 import { FLAWED_RUN_ARGS, ScratchProject } from '../../dev/testing/scratch-project.ts';
-import { FakeRunPerformer, SCRIPTED_OUTCOMES } from '../../dev/testing/scripted-runs.ts';
+import {
+  countedExit,
+  FakeRunPerformer,
+  SCRIPTED_OUTCOMES,
+} from '../../dev/testing/scripted-runs.ts';
+import {
+  REPETITION_EXITS,
+  SCRIPTED_BENCH_ARGS,
+  scriptRepetitions,
+} from '../bench/testing/scripted-repetitions.ts';
+import { listRuns } from '../../report/index.ts';
+import { listResults } from '../browse/catalog.ts';
 
 // ../nightly/outcome.property.test.ts checks the same property for nightly runs and their merges.
 
@@ -15,11 +26,6 @@ afterAll(() => scripted[Symbol.dispose]());
 /** The documented precedence of exit codes, most severe first. */
 const ORDER = [1, 6, 70, 130, 143, 75, 64, 5, 2, 3, 4, 0];
 const worst = (exits: readonly number[]): number => ORDER.find((exit) => exits.includes(exit)) ?? 0;
-
-/** Returns the exit code that a scripted run contributes after excuses are applied. */
-function countedExit(script: string): number {
-  return { excused: 0, excusedButSlow: 3 }[script] ?? SCRIPTED_OUTCOMES[script]?.exit ?? 0;
-}
 
 const script = fc.oneof(
   { arbitrary: fc.constant('pass'), weight: 3 },
@@ -32,7 +38,7 @@ async function gong(
   ...args: readonly string[]
 ): Promise<CapturedCommandOutput> {
   scripted.next = [...next];
-  return runWithCapturedOutput(args, scripted.perform);
+  return runWithCapturedOutput(args, scripted.perform, { runTrial: scripted.runTrial });
 }
 
 const ENTITIES: Record<string, string> = {
@@ -177,5 +183,184 @@ test('resuming or merging a sweep never erases a failure or hides a missing shar
       expectFormatsAgree(merged, root, 'sweep', 'result.json');
     }),
     { numRuns: propertyTestRuns(120), seed: 46 },
+  );
+});
+
+const isFailure = (exit: number): boolean => [1, 3, 6].includes(exit);
+const isInconclusive = (exit: number): boolean => [2, 5, 75].includes(exit);
+const searchScripts = fc.array(
+  fc.oneof(script, fc.constantFrom('excused', 'undecided', ...Object.keys(SCRIPTED_OUTCOMES))),
+  { minLength: 1, maxLength: 5 },
+);
+
+/** Parses the JSON output. The first reason decides, and every excused run is counted and kept. */
+function expectOutcomeJson({ exit, stdout }: CapturedCommandOutput, names: readonly string[]) {
+  const json = JSON.parse(stdout);
+  expect([json.exit, json.reasons[0]?.exit ?? 0]).toEqual([exit, exit]);
+  let count = 0;
+  for (const { runs, directory } of json.excused) {
+    expect(existsSync(`${directory}/history.jsonl`)).toBe(true);
+    count += runs.count;
+  }
+  expect(count).toBe(names.filter((name) => name.startsWith('excused')).length);
+  return json;
+}
+
+test('a hunt ends with its worst trial, and tolerates a minority of inconclusive ones', async () => {
+  const now = performance.now.bind(performance);
+  await fc.assert(
+    fc.asyncProperty(searchScripts, fc.boolean(), async (next, keepsGoing) => {
+      using project = new ScratchProject();
+      scripted.performed = [];
+      // The budget ends with the last script.
+      using _clock = vi
+        .spyOn(performance, 'now')
+        .mockImplementation(() => now() + (scripted.performed.length < next.length ? 0 : 1e7));
+      const args =
+        'hunt --seed 1 --budget 1h --jobs 1 --no-shrink --workload register --json'.split(' ');
+      if (keepsGoing) args.push('--keep-going');
+      const result = await gong(next, ...args, '--results-dir', project.root);
+      const names = scripted.performed.map((run) => run.script);
+      const exits = names
+        .filter((name) => !['unstarted', 'interrupted'].includes(name))
+        .map(countedExit);
+      const passed = exits.filter((exit) => exit === 0).length;
+      const withoutFinding = [
+        names.some(interrupts) ? 130 : 0,
+        passed === 0 && exits.filter((exit) => exit === 75).length >= 3 ? 75 : 0,
+        passed === 0 || 2 * passed < exits.length ? 5 : 0,
+      ];
+      expect(result.exit).toBe(
+        worst([
+          ...exits.filter((exit) => !isInconclusive(exit)),
+          names.includes('unstarted') ? 75 : 0,
+          ...(exits.some(isFailure) ? [] : withoutFinding),
+        ]),
+      );
+      expect(expectOutcomeJson(result, names).findings.length > 0).toBe(exits.some(isFailure));
+      expect(await listResults(project.root)).toMatchObject([{ kind: 'hunt', exit: result.exit }]);
+    }),
+    {
+      numRuns: propertyTestRuns(160),
+      seed: 46,
+      examples: [
+        [['violation', 'unstarted'], true],
+        [['excused', 'interrupted'], false],
+      ],
+    },
+  );
+});
+
+test('--until-failure ends with its worst run, and only passes without excuses confirm a fix', async () => {
+  await fc.assert(
+    fc.asyncProperty(searchScripts, async (next) => {
+      using project = new ScratchProject();
+      scripted.performed = [];
+      const replay = { options: { allowDocumented: true }, reproduction: { passesToConfirm: 2 } };
+      const file = project.write('replay.json', JSON.stringify(replay));
+      const args = ['run', '--schedule', file, `--until-failure=${next.length}`, '--json'];
+      const result = await gong(next, ...args, '--results-dir', project.root);
+      const names = scripted.performed.map((run) => run.script);
+      const exits = names.map(countedExit);
+      const passed = exits.filter((exit) => exit === 0).length;
+      const decisive = worst(exits.filter((exit) => !isInconclusive(exit)));
+      const expected = decisive === 0 && 2 * passed < exits.length ? worst(exits) : decisive;
+      expect(result.exit).toBe(names.includes('unstarted') ? 75 : expected);
+      if (next[0] === 'unstarted') return;
+      expect(expectOutcomeJson(result, names).confirmsFix).toBe(
+        result.exit === 0 && passed >= 2 && !names.includes('excused'),
+      );
+    }),
+    {
+      numRuns: propertyTestRuns(240),
+      seed: 46,
+      examples: [[['pass', 'excused', 'pass']], [['pass', 'pass', 'interrupted']]],
+    },
+  );
+});
+
+const repetitions = fc.array(
+  fc.oneof(fc.constantFrom('pass', 'late'), fc.constantFrom(...Object.keys(REPETITION_EXITS))),
+  { minLength: 2, maxLength: 3 },
+);
+
+function bench(
+  next: readonly string[],
+  ...args: readonly string[]
+): Promise<CapturedCommandOutput> {
+  const executeRepetition = scriptRepetitions(next);
+  return runWithCapturedOutput([...SCRIPTED_BENCH_ARGS, ...args], scripted.perform, {
+    executeRepetition,
+  });
+}
+
+async function expectBenchFilesAgree(result: CapturedCommandOutput, root: string): Promise<void> {
+  const { directory, exit, omissions = [] } = expectOutcomeJson(result, []);
+  const read = (file: string): string => readFileSync(path.join(directory, file), 'utf8');
+  expect(/<(failure|error) /.test(read('junit.xml'))).toBe(exit !== 0);
+  expect(globSync(`${root}/**/bencher.json`).length > 0).toBe([0, 3].includes(exit));
+  expect((await listRuns(root, 9)).runs).toMatchObject([{ exit }]);
+  expect(await listResults(root)).toMatchObject([{ exit }]);
+  for (const file of ['bench.html', 'summary.md', 'junit.xml'])
+    expect(read(file).includes('common to all shards')).toBe(omissions.length > 0);
+}
+
+test('bench --repeat ends with the exit code of its worst repetition', async () => {
+  await fc.assert(
+    fc.asyncProperty(repetitions, async (next) => {
+      using project = new ScratchProject();
+      const result = await bench(
+        next,
+        `--repeat=${next.length}`,
+        '--json',
+        '--results-dir',
+        project.root,
+      );
+      const exits = next.map((name) => REPETITION_EXITS[name] ?? 0);
+      // Any failure other than a broken threshold ends the benchmark.
+      expect(result.exit).toBe(exits.find((exit) => ![0, 3].includes(exit)) ?? worst(exits));
+      await expectBenchFilesAgree(result, project.root);
+    }),
+    {
+      numRuns: propertyTestRuns(120),
+      seed: 46,
+      examples: [[['pass', 'stall', 'pass']], [['pass', 'interrupted']]],
+    },
+  );
+});
+
+test('a merged benchmark ends with its worst shard, also outside the common time', async () => {
+  await fc.assert(
+    fc.asyncProperty(repetitions, fc.constantFrom(0, 0, 0, 1), async (next, missing) => {
+      using project = new ScratchProject();
+      const [shards, root] = [`${project.root}/shards`, `${project.root}/merged`];
+      const args = [
+        '--endpoints=http://127.0.0.1:1',
+        `--start-at=${Math.round(Date.now() / 1000) + 600}`,
+      ];
+      for (const [i, name] of next.entries())
+        await bench(
+          [name],
+          ...args,
+          `--shard=${i + 1}/${next.length + missing}`,
+          '--results-dir',
+          shards,
+        );
+      const result = await gong([], 'merge', shards, '--json', '--results-dir', root);
+      const exits = next.map((name) => Math.min(REPETITION_EXITS[name] ?? 0, 75));
+      expect(result.exit).toBe(worst([...exits, missing > 0 ? 75 : 0]));
+      const isShortened = new Set(next.map((name) => name === 'late')).size > 1;
+      expect(JSON.parse(result.stdout).omissions).toHaveLength(isShortened ? 1 : 0);
+      await expectBenchFilesAgree(result, root);
+    }),
+    {
+      numRuns: propertyTestRuns(80),
+      seed: 46,
+      examples: [
+        [['stall', 'late'], 0],
+        [['late', 'timeouts'], 0],
+        [['pass', 'interrupted'], 0],
+      ],
+    },
   );
 });

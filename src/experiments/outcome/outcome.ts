@@ -1,5 +1,7 @@
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import { EXIT, type ExitCode, toKnownExitCode, worstExit } from '../../lib/exit-codes.ts';
+import { exitCodeOf } from '../../lib/failure-message.ts';
+import { toRunError } from '../../report/text/print-failure.ts';
 
 /** Violations of one kind that `--expect` or a documented weakness of the target excuses. */
 export interface ExcusedAnomalyCount {
@@ -62,7 +64,7 @@ export function isRetryableExit(exit: number | null): boolean {
 }
 
 /**
- * Decides the exit code of `nightly`, `compare`, `sweep`, `merge` and `stale --read-modes`. The worst
+ * Decides the exit code of every command that performs or reads several runs. The worst
  * run decides. A later pass erases an earlier failure only if it is a retry after an infrastructure
  * error or an interruption.
  *
@@ -85,6 +87,23 @@ export function decideOutcome(
     reasons,
     excused: subjects.flatMap(([subject, own]) => collectExcusedViolations(subject, own)),
   };
+}
+
+export function addFailureReasons<Outcome extends OverallOutcome>(
+  outcome: Outcome,
+  more: readonly FailureReason[],
+): Outcome {
+  const { exit, reasons } = decideOutcome([], [...outcome.reasons, ...more]);
+  return { ...outcome, exit, reasons };
+}
+
+export function hasExcusedViolations({ excused = [] }: Pick<RunOutcome, 'excused'>): boolean {
+  return excused.length > 0;
+}
+
+export function errorReason(error: unknown): FailureReason {
+  const { code, what } = toRunError(error);
+  return { exit: exitCodeOf(error), subject: null, text: `${code} ${what}` };
 }
 
 export function makeInfraFailureReason(text: string): FailureReason {
@@ -137,7 +156,7 @@ function collectExcusedViolations(
   subject: string,
   runs: readonly RunOutcome[],
 ): readonly ExcusedRunsSummary[] {
-  const affected = runs.filter(({ excused = [] }) => excused.length > 0);
+  const affected = runs.filter(hasExcusedViolations);
   if (affected.length === 0) return [];
   const byKind = Map.groupBy(
     affected.flatMap(({ excused = [] }) => excused),

@@ -6,6 +6,7 @@ import {
   hasCrashed,
   type LoadedRunDirectory,
   listThresholdResults,
+  type RunResults,
 } from '../../report/index.ts';
 import { EXIT, type ExitCode, toKnownExitCode, worstExit } from '../../lib/exit-codes.ts';
 import type { RunOutcome } from './outcome.ts';
@@ -47,11 +48,18 @@ export async function summarizeRun(
   const why =
     exit === EXIT.violation && unexcused !== undefined
       ? `${unexcused.kind}: ${unexcused.explanation}`
-      : (failures.find((failure) => failure.exit === exit)?.why ?? record.outcome?.errors[0]?.what);
+      : explainRunExit(record, exit);
   const excused = anomalies
     .filter(isExcused)
     .map(({ kind, count, excuse }) => ({ kind, count, excuse }));
   return { exit, why: exit === EXIT.pass ? null : (why ?? null), excused, anomalies };
+}
+
+/** Returns the first failure of a run that causes this exit code. */
+export function explainRunExit(run: RunResults, exit: ExitCode): string | undefined {
+  const violation = exit === EXIT.violation ? run.verdict?.failures[0]?.sentence : undefined;
+  const other = listNonViolationFailures(run).find((failure) => failure.exit === exit);
+  return other?.why ?? violation ?? run.outcome?.errors[0]?.what;
 }
 
 /** Returns a hint if an `--expect` entry has expired or none matches the run, or else ''. */
@@ -66,9 +74,7 @@ function explainUnusedExpectations({ outcome, manifest }: LoadedRunDirectory): s
 }
 
 /** Lists every failure of a run other than a violation in its history, with the exit code that it causes. */
-function listNonViolationFailures(
-  record: LoadedRunDirectory,
-): readonly { exit: ExitCode; why: string }[] {
+function listNonViolationFailures(record: RunResults): readonly { exit: ExitCode; why: string }[] {
   const { exits, gateFailures, verdict, outcome } = record;
   const failures: { exit: ExitCode; why: string }[] = [];
   const add = (exit: ExitCode, why: string): void => void failures.push({ exit, why });

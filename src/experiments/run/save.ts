@@ -1,4 +1,5 @@
-import { appendFile, readFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { appendFile, readFile, rm, stat, truncate } from 'node:fs/promises';
 import type { UncheckedRunResult } from '../../harness/run-options.ts';
 import { UserError } from '../../lib/user-error.ts';
 import {
@@ -19,7 +20,8 @@ import type { Diagnosis } from '../../results/diagnosis.ts';
 import type { KnownViolationsReport } from '../../results/expectations.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
-import type { ExitCode } from '../../lib/exit-codes.ts';
+import { type ExitCode, toKnownExitCode, worstExit } from '../../lib/exit-codes.ts';
+import { exitCodeOf } from '../../lib/failure-message.ts';
 import { toRunError } from '../../report/text/print-failure.ts';
 import { readDefaultSettings } from './recorded-settings.ts';
 import { writeFailureDirectory } from '../../report/failure/files.ts';
@@ -82,6 +84,9 @@ export async function saveReports(options: {
   readonly html: boolean;
   /** True if the run is part of a series, whose command reports to GitHub Actions itself. */
   readonly isOneOfSeveral?: boolean;
+  /** Write further files of the command: those that the reports read, and those that link to them. */
+  readonly before?: () => Promise<void>;
+  readonly after?: () => Promise<void>;
 }): Promise<unknown[]> {
   const { paths, facts, time, isJson, isDiskBounded, html, isOneOfSeveral } = options;
   const { verdict } = facts;
@@ -93,6 +98,8 @@ export async function saveReports(options: {
       errors.push(error);
     }
   };
+  await attempt(() => options.before?.());
+  const logBytes = (await stat(paths.cluster).catch(() => undefined))?.size;
   await attempt(() => appendOutcomeToEventLog(paths, facts, time));
   await attempt(async () => {
     const record = await readRunRecord(paths.root);
@@ -107,14 +114,43 @@ export async function saveReports(options: {
     for (const line of messages) process.stderr.write(`${line}\n`);
   });
   if (verdict?.valid === false) await attempt(() => writeFailureDirectory(paths, verdict));
+  await attempt(() => options.after?.());
   if (isOneOfSeveral !== true) {
     // GitHub's runner reads both streams, so annotations can avoid corrupting JSON output.
     const stream = isJson ? process.stderr : process.stdout;
     if (process.env['GITHUB_ACTIONS'] === 'true') stream.write(githubAnnotations(facts).join(''));
     await attempt(() => appendToJobSummary(paths.summaryMarkdown));
   }
+  // `errors` already says why this may fail.
+  await amendOutcome({ ...options, logBytes }, errors).catch(() => undefined);
   if (!facts.outcome?.errors.some(isDiskError)) return errors;
   return errors.filter((error) => !(error instanceof UserError && isDiskError(error)));
+}
+
+/**
+ * Replaces the stored outcome if errors in saving the reports change the exit code. The old outcome
+ * is removed first, so that a full disk leaves an unfinished run instead of a pass.
+ *
+ * @param run.logBytes - the size of the cluster log without the outcome
+ */
+async function amendOutcome(
+  run: { paths: RunPaths; facts: RunResults; time: number; logBytes: number | undefined },
+  late: readonly unknown[],
+): Promise<void> {
+  const { paths, facts, time, logBytes } = run;
+  const { outcome } = facts;
+  if (outcome === undefined) return;
+  const exit = worstExit([toKnownExitCode(outcome.exit), ...late.map(exitCodeOf)]);
+  if (exit === outcome.exit) return;
+  const html = existsSync(paths.report);
+  const outdated = [paths.junit, paths.summaryMarkdown, paths.report];
+  await Promise.allSettled(outdated.map((file) => rm(file)));
+  if (logBytes !== undefined) await truncate(paths.cluster, logBytes);
+  const errors = [...outcome.errors, ...late.map(toRunError)];
+  appendOutcomeToEventLog(paths, { ...facts, outcome: { ...outcome, exit, errors } }, time);
+  const record = await readRunRecord(paths.root);
+  const defaultSettings = await readDefaultSettings(record.manifest);
+  await writeReports(record, { opsCsvHistoryBytesMax: 0, html, defaultSettings });
 }
 
 function isDiskError({ code }: { readonly code: string }): boolean {

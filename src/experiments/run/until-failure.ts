@@ -1,14 +1,31 @@
-import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
+import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { installShutdownHandlers } from '../../lib/processes/signals.ts';
 import { plural } from '../../lib/text.ts';
 import { buildReportJson, exitCodeName, readRunRecord } from '../../report/index.ts';
-import { classifyRunExit } from '../outcome/run-class.ts';
+import { classifyRunExit, type SearchRun, tolerateInconclusiveRuns } from '../outcome/run-class.ts';
 import { parseIntegerFlag } from './flag-values.ts';
+import { assessFix, findMeasuredReplay } from './fix-confirmation.ts';
 import type { RunFlags } from './options.ts';
-import { readReplayFile } from './replay-file.ts';
-import { INTERRUPT_MESSAGE, performRun, type RunRequest } from './run.ts';
+import { INTERRUPT_MESSAGE, performRun, type PerformRunFunction, type RunRequest } from './run.ts';
+import { printAndForwardError } from '../../report/text/print-failure.ts';
+import { readOptionalRunRecord } from '../outcome/failure-name.ts';
+import {
+  decideOutcome,
+  errorReason,
+  type FailureReason,
+  hasExcusedViolations,
+  listInterruptFailures,
+} from '../outcome/outcome.ts';
+import { outcomeText } from '../outcome/render.ts';
+import { summarizeRun } from '../outcome/summarize-run.ts';
 
 const REPEATS_MAX = 100_000;
+
+export interface RepeatedRunRequest extends RunRequest {
+  readonly parseRunArgs: (args: readonly string[]) => RunFlags;
+  /** Replaces `performRun` in tests. */
+  readonly perform?: PerformRunFunction | undefined;
+}
 
 /**
  * `gong run --until-failure N`: repeats a run until it fails, at most N times.
@@ -16,7 +33,10 @@ const REPEATS_MAX = 100_000;
  * @returns the exit code of the failed run. Without one, 0 unless most runs were inconclusive
  * @throws UserError (`usage`)
  */
-export async function repeatUntilFailure(request: RunRequest, count: string): Promise<ExitCode> {
+export async function repeatUntilFailure(
+  request: RepeatedRunRequest,
+  count: string,
+): Promise<ExitCode> {
   const { flags } = request;
   const limit = parseIntegerFlag('--until-failure', count, { min: 1, max: REPEATS_MAX });
   if (flags.dryRun === true) return (await performRun(request)).exit;
@@ -24,70 +44,66 @@ export async function repeatUntilFailure(request: RunRequest, count: string): Pr
   using signals = installShutdownHandlers(INTERRUPT_MESSAGE, print);
   const isJson = flags.json === true;
   const hooks = { ...request.hooks, signals, isQuiet: isJson };
-  const exits: ExitCode[] = [];
-  let directory: string | undefined;
+  const replay = await findMeasuredReplay(flags, request.parseRunArgs);
+  const runs: SearchRun[] = [];
+  const problems: FailureReason[] = [];
   let isOver = false;
-  while (!isOver && exits.length < limit && signals.exit === undefined) {
-    const run = await performRun({ ...request, flags: { ...flags, json: false }, hooks });
-    directory = run.directory;
-    exits.push(run.exit);
-    isOver = ['failed', 'aborted'].includes(classifyRunExit(run.exit));
-    print(`run ${exits.length} of ${limit}: ${exitCodeName(run.exit)}\n\n`);
+  try {
+    while (!isOver && runs.length < limit && signals.exit === undefined) {
+      const run = await performAndSummarize({
+        ...request,
+        flags: { ...flags, json: false },
+        hooks,
+      });
+      runs.push(run);
+      isOver = ['failed', 'aborted'].includes(classifyRunExit(run.exit));
+      const excuse = hasExcusedViolations(run) ? ', with excused violations' : '';
+      print(`run ${runs.length} of ${limit}: ${exitCodeName(run.exit)}${excuse}\n\n`);
+    }
+  } catch (error) {
+    if (runs.length === 0) throw error;
+    printAndForwardError(error);
+    problems.push(errorReason(error));
   }
-  const passed = exits.filter((exit) => exit === EXIT.pass).length;
-  const inconclusive = exits.filter((exit) => classifyRunExit(exit) === 'inconclusive').length;
-  const isDecisive = isOver || 2 * inconclusive > exits.length;
-  const exit = worstExit([
-    ...(isDecisive ? exits.slice(isOver ? -1 : 0) : []),
-    signals.exit ?? EXIT.pass,
+  const passed = runs.filter(({ exit }) => exit === EXIT.pass).length;
+  const inconclusive = runs.filter(({ exit }) => classifyRunExit(exit) === 'inconclusive').length;
+  const isInconclusive = !isOver && 2 * inconclusive > runs.length;
+  const outcome = decideOutcome(isInconclusive ? runs : tolerateInconclusiveRuns(runs), [
+    ...problems,
+    ...listInterruptFailures(signals.exit),
   ]);
-  const needed = findPassesToConfirm(flags);
-  const repeats = { limit, runs: exits.length, passed, inconclusive };
+  const { exit } = outcome;
+  const excused = runs.filter(hasExcusedViolations).length;
+  const fix = replay && exit === EXIT.pass ? assessFix(replay, { passed, excused }) : undefined;
+  const repeats = { limit, runs: runs.length, passed, inconclusive };
+  const directory = runs.at(-1)?.directory ?? undefined;
   if (isJson && directory !== undefined) {
     const {
       files: _files,
       missing: _missing,
       ...last
     } = buildReportJson(await readRunRecord(directory), []);
-    const document = { ...last, exit, meaning: exitCodeName(exit), repeats };
+    const confirmsFix = fix?.isConfirmed === true;
+    const document = { ...last, ...outcome, meaning: exitCodeName(exit), repeats, confirmsFix };
     process.stdout.write(`${JSON.stringify(document)}\n`);
   } else {
     const parts = [
-      `${passed} of ${plural(exits.length, 'run')} passed`,
+      `${passed} of ${plural(runs.length, 'run')} passed`,
       ...(inconclusive > 0 ? [`${inconclusive} inconclusive`] : []),
-      ...(isOver ? [`run ${exits.length} ended with ${exit} (${exitCodeName(exit)})`] : []),
+      ...(isOver ? [`run ${runs.length} ended with ${exit} (${exitCodeName(exit)})`] : []),
+      ...(fix === undefined ? [] : [fix.text]),
     ];
-    if (needed !== undefined && exit === EXIT.pass) {
-      parts.push(
-        passed >= needed
-          ? 'that confirms a fix with 95 % confidence'
-          : `${needed} passes would confirm a fix with 95 % confidence`,
-      );
-    }
-    process.stdout.write(`${parts.join('; ')}\n`);
+    process.stdout.write(`${outcomeText(outcome)}${parts.join('; ')}\n`);
   }
   return exit;
 }
 
-/** The options on which the failure rate of a replay depends. A fix may change target and settings. */
-const MEASURED_OPTIONS = [
-  'nodes',
-  'workload',
-  'duration',
-  'concurrency',
-  'rate',
-  'readMode',
-  'sessions',
-  'progressTimeout',
-] as const;
-
-/** Returns undefined unless the run replays a measured failure with its own load and checks. */
-function findPassesToConfirm(flags: RunFlags): number | undefined {
-  const replay = flags.schedule === undefined ? undefined : readReplayFile(flags.schedule);
-  if (replay === undefined) return undefined;
-  const { options, passesToConfirm } = replay;
-  const isUnchanged =
-    MEASURED_OPTIONS.every((name) => flags[name] === options[name]) &&
-    flags.protocolChecks === (options.protocolChecks ?? true);
-  return isUnchanged ? passesToConfirm : undefined;
+async function performAndSummarize(request: RepeatedRunRequest): Promise<SearchRun> {
+  const { flags, perform = performRun } = request;
+  const { exit, directory } = await perform(request);
+  const record = await readOptionalRunRecord(directory);
+  const honorsPromise = flags.allowDocumented === true;
+  const summary = record && (await summarizeRun(record, { honorsPromise, exit }));
+  const subject = record?.manifest?.target ?? flags.target;
+  return { subject, exit, directory, why: summary?.why, excused: summary?.excused };
 }

@@ -20,7 +20,9 @@ import { type PerformRunFunction, performRun } from '../run/run.ts';
 import { installShutdownHandlers } from '../../lib/processes/signals.ts';
 import { formatPercent, plural } from '../../lib/text.ts';
 import { saveStaleReport } from './save.ts';
-import { type MeasuredHistory, toMeasuredHistory } from './stored.ts';
+import { type MeasuredHistory, STALE_REPORTS_DIRECTORY, toMeasuredHistory } from './stored.ts';
+import { markUnfinished } from '../outcome/unfinished.ts';
+import { createUniqueDirectory } from '../../results/run-dir.ts';
 
 interface ReadModesFlags extends Omit<RunFlags, 'values' | 'readMode'> {
   readonly readModes: string;
@@ -64,6 +66,13 @@ export async function compareReadModes(
   const histories: MeasuredHistory[] = [];
   const runs: RunOutcome[] = [];
   const programs = new Set<string>();
+  const location = {
+    resultsDir: flags.resultsDir,
+    seed,
+    suite: STALE_REPORTS_DIRECTORY,
+    startedAt: new Date(startedAt),
+  };
+  let folder: string | undefined;
   using signals = installShutdownHandlers(INTERRUPT_MESSAGE);
   for (const [i, readMode] of modes.entries()) {
     if (signals.exit !== undefined) break;
@@ -89,6 +98,10 @@ export async function compareReadModes(
     const summary = record && (await summarizeRun(record, { honorsPromise: true, exit }));
     runs.push({ subject, directory, exit, why, ...summary });
     if (record?.manifest !== undefined) programs.add(formatProgram(record.manifest));
+    if (flags.html === false) continue;
+    // Saving the report tries again, and prints the error.
+    folder ??= await createUniqueDirectory(location).catch(() => undefined);
+    if (folder !== undefined) await markUnfinished(folder, 'stale-reads', decideOutcome(runs));
   }
   if (flags.dryRun === true) return EXIT.pass;
   const outcome = decideOutcome(runs, listInterruptFailures(signals.exit));
@@ -113,7 +126,7 @@ export async function compareReadModes(
         comparison,
         histories,
       },
-      { resultsDir: flags.resultsDir, seed },
+      folder ?? location,
     );
   }
   process.stderr.write(`\nexit ${outcome.exit} (${exitCodeName(outcome.exit)})   all read modes\n`);

@@ -11,12 +11,13 @@ import {
   STALE_REPORTS_DIRECTORY,
   type StoredStaleReport,
 } from './stored.ts';
+import { markFinished } from '../outcome/unfinished.ts';
 
 /**
  * Writes `stale.json` and the page, and prints the path of the page. A failed write only warns,
  * because the measurement is already printed and must work in a read-only directory.
  *
- * @param location - a run directory, or the results directory and the name for a new directory
+ * @param location - an existing directory, or the results directory and the name for a new directory
  */
 export async function saveStaleReport(
   report: StoredStaleReport,
@@ -32,6 +33,7 @@ export async function saveStaleReport(
     const page = path.join(directory, STALE_PAGE_FILE);
     rememberPage(page);
     await writeAtomically(page, await renderStoredStalePage(directory));
+    await markFinished(directory);
     process.stderr.write(`page: ${page}\n`);
   } catch (error) {
     if (!(error instanceof UserError)) throw error;

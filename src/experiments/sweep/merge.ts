@@ -12,9 +12,10 @@ import {
   sweepDirectoryPath,
 } from './folder.ts';
 import { changedInputs } from './inputs.ts';
-import { writeAndPrintSweepReports } from './results.ts';
+import { decideSweepOutcome, writeAndPrintSweepReports } from './results.ts';
 import { recoverFinishedRuns } from './resume.ts';
 import { defined } from '../../lib/assert.ts';
+import { markUnfinished } from '../outcome/unfinished.ts';
 
 type RunsByNumber = Map<number, SweepRun>;
 type ShardPathAndDefinition = { readonly root: string; readonly definition: SweepDefinition };
@@ -55,6 +56,7 @@ export async function runMergeCommand(
   const isInput = shards.some((shard) => resolve(shard.root) === resolve(root));
   if (!isInput && existsSync(root)) await continueOrArchiveEarlierMerge(folder, definition, done);
   await folder.initialize(definition);
+  await markUnfinished(root, 'sweep', decideSweepOutcome(definition, done));
   for (const [number, run] of done) await folder.saveRun(number, run);
   const cells = countSweepRuns(definition);
   const missing = `${cells - done.size} of ${cells} runs are missing: a shard was not given, or did not finish`;

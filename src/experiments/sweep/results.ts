@@ -8,7 +8,7 @@ import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import { outcomeJunit, publishReports } from '../outcome/publish.ts';
-import { decideOutcome, type FailureReason } from '../outcome/outcome.ts';
+import { decideOutcome, type FailureReason, type OverallOutcome } from '../outcome/outcome.ts';
 import { appendToJobSummary } from '../run/save.ts';
 import type { SweepDefinition } from './folder.ts';
 import { includeFailedReferences } from './sweep-run.ts';
@@ -18,6 +18,8 @@ import { escapeSpreadsheetFormula } from '../../report/csv-cells.ts';
 import { runCsvFields, runCsvHeader } from '../compare/runs-csv.ts';
 import { renderSweepPage } from './page.ts';
 import { type RunsByNumber, summarizeSweep } from './summary.ts';
+import { markFinished } from '../outcome/unfinished.ts';
+import { buildCombinationLabels } from './sweep-report.ts';
 
 /**
  * Writes `sweep.md`, `sweep.html`, `junit.xml`, `runs.csv` and `result.json`, and prints the result.
@@ -50,13 +52,7 @@ export async function writeAndPrintSweepReports(
     repetition: pair,
     ...run,
   }));
-  const outcome = decideOutcome(
-    includeFailedReferences([...done.values()]).map((run) => ({
-      ...run,
-      subject: combinations[run.variant]?.name ?? '',
-    })),
-    problems,
-  );
+  const outcome = decideSweepOutcome(definition, done, problems);
   const named = metrics.map(({ name, title, unit }) => ({ metric: name, title, unit }));
   const document = {
     schema: 1,
@@ -90,6 +86,7 @@ export async function writeAndPrintSweepReports(
       );
       rememberPage(join(root, 'sweep.html'));
       await save('junit.xml', outcomeJunit(outcome, { command: 'sweep', startedAt }));
+      await markFinished(root);
       await appendToJobSummary(join(root, 'sweep.md'));
     },
     () => {
@@ -99,6 +96,19 @@ export async function writeAndPrintSweepReports(
       );
     },
   ]);
+}
+
+export function decideSweepOutcome(
+  { dimensions }: SweepDefinition,
+  done: RunsByNumber,
+  problems: readonly FailureReason[] = [],
+): OverallOutcome {
+  const names = listCombinations(dimensions).map((choices) => buildCombinationLabels(choices).name);
+  const runs = includeFailedReferences([...done.values()]);
+  return decideOutcome(
+    runs.map((run) => ({ ...run, subject: names[run.variant] ?? '' })),
+    problems,
+  );
 }
 
 /** Returns `2 runs are stored results, the oldest from 2026-12-24 03:10 UTC (27 hours ago)`. */

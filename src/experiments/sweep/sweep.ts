@@ -18,7 +18,7 @@ import {
 } from './folder.ts';
 import { lockFolder } from '../run/lock.ts';
 import { planSweep, type SweepPlan } from './plan.ts';
-import { writeAndPrintSweepReports } from './results.ts';
+import { decideSweepOutcome, writeAndPrintSweepReports } from './results.ts';
 import { summarizeSweep } from './summary.ts';
 import { findResumableRuns } from './resume.ts';
 import { formatSweepTable } from './text.ts';
@@ -30,6 +30,7 @@ import {
   type SeriesRunSpec,
 } from '../compare/series.ts';
 import { defined } from '../../lib/assert.ts';
+import { markUnfinished } from '../outcome/unfinished.ts';
 
 /** The parsed options of `gong sweep`, including those inherited from `gong run`. */
 export interface SweepFlags extends Omit<RunFlags, 'duration' | 'rate'>, MethodFlags {
@@ -71,6 +72,7 @@ export async function runSweepCommand(request: SeriesCommandLine<SweepFlags>): P
     view.print(`  the stored runs were moved to ${await folder.moveToArchive()}\n`);
   await folder.initialize(definition);
   await using _lock = await lockFolder(root, 'this sweep');
+  await markUnfinished(root, 'sweep', decideSweepOutcome(definition, done));
   for (const [number, run] of done) await folder.saveRun(number, run);
   const reused = [...done.values()];
   using series = new SeriesRunner(request, view, plan.metrics);
@@ -113,6 +115,7 @@ async function performRemainingRuns(series: SeriesRunner, state: SweepState): Pr
     if (!series.shouldKeepRun({ ...run, exit })) return;
     await folder.saveRun(number, run);
     done.set(number, run);
+    await markUnfinished(folder.root, 'sweep', decideSweepOutcome(definition, done));
     const eachNs = ((performance.now() - beganMs) * 1e6) / (i + 1);
     left = formatDuration(eachNs * (missing.length - i - 1));
     const rest = i + 1 < missing.length ? `; ${left} left` : '';

@@ -9,7 +9,7 @@ import { runPaths } from '../../../results/paths.ts';
 import { EMPTY_COUNTS, makeMeasurement } from '../../bench/load/testing/figures.ts';
 import { sampleBench } from '../../bench/testing/sample-bench.ts';
 import type { HuntResult } from '../../hunt/result.ts';
-import { saveHunt } from '../../hunt/save.ts';
+import { createHuntDirectory, saveHunt } from '../../hunt/save.ts';
 import { type LoggedRun, NightlyLog } from '../../nightly/log.ts';
 import { summarizeNightlyRun } from '../../nightly/result.ts';
 import { saveNightlyReports } from '../../nightly/save.ts';
@@ -124,10 +124,12 @@ export async function writeHunt(
     faults: {},
     findings: failedRun === undefined ? [] : [{ ...finding, ...replay, directory: failedRun }],
     warning: null,
+    reasons: [],
+    excused: [],
     lastProblem: null,
     ...change,
   };
-  return path.dirname(await saveHunt(result, results));
+  return path.dirname(await saveHunt(result, await createHuntDirectory(result, results)));
 }
 
 /** Stores one or more results of every kind. Each kind has `MARKUP` in a text of the user. */

@@ -1,0 +1,62 @@
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import { z } from 'zod';
+import { readStoredResult } from '../../results/stored-result.ts';
+import { RESULT_KINDS, type ResultKind } from './result-kinds.ts';
+
+export const UNFINISHED_FILE = 'unfinished.json';
+export const UNFINISHED_TEXT =
+  'the result is unfinished: the command is still running, was killed, or could not save it';
+
+/** The contents of `unfinished.json`. */
+export interface UnfinishedResult {
+  readonly schema: 1;
+  readonly kind: string;
+  /** The failures and excused violations so far, each with the directory of its first run. */
+  readonly findings: readonly { readonly text: string; readonly directory?: string | undefined }[];
+  readonly replays: readonly string[];
+}
+
+const UNFINISHED_SCHEMA = z.object({
+  schema: z.literal(1),
+  kind: z.string(),
+  findings: z.array(z.object({ text: z.string(), directory: z.string().optional() })),
+  replays: z.array(z.string()),
+});
+
+/** Returns undefined if the directory has no readable `unfinished.json`. */
+export function readUnfinishedResult(directory: string): UnfinishedResult | undefined {
+  const file = path.join(directory, UNFINISHED_FILE);
+  try {
+    return readStoredResult(file, UNFINISHED_SCHEMA);
+  } catch {
+    // The command has finished, or the file is damaged. The other files then decide.
+    return undefined;
+  }
+}
+
+/** Returns the kinds of result in a directory. An unfinished result hides any earlier reports. */
+export function findResultKinds(
+  directory: string,
+  hasFile = (name: string): boolean => existsSync(path.join(directory, name)),
+): readonly ResultKind[] {
+  const unfinished = hasFile(UNFINISHED_FILE) ? readUnfinishedResult(directory) : undefined;
+  const kind = RESULT_KINDS.find(({ name }) => name === unfinished?.kind);
+  if (unfinished === undefined || kind === undefined)
+    return RESULT_KINDS.filter(({ marker }) => hasFile(marker));
+  const summary = `the ${kind.noun} has not finished; so far: ${unfinished.findings[0]?.text ?? 'no finding'}`;
+  return [
+    {
+      ...kind,
+      marker: UNFINISHED_FILE,
+      render: async (at) =>
+        (await import('./unfinished-page.ts')).renderUnfinishedPage(at, kind.noun, unfinished),
+      // Only the name of a sweep has no start time.
+      summarize: async (at) => ({
+        ...(kind.name === 'sweep' && (await kind.summarize(at, []))),
+        exit: null,
+        summary,
+      }),
+    },
+  ];
+}
