@@ -69,7 +69,7 @@ export function* checkTransactionsInSlices(
   if (writes !== undefined) {
     if (!(writes instanceof WriteIndex)) return writes;
     if (wanted !== undefined && allow.length > 0)
-      tolerance = new ToleranceProof(findings, writes, wanted, allow);
+      tolerance = new ToleranceProof(context, writes, wanted, allow);
     yield* budget.runWithinBudget(runIsolationCheck(context, writes, wanted, tolerance));
     if (writes.firstRetry !== undefined) {
       findings.excuseReadsOfAbortedAttempts();
@@ -111,5 +111,5 @@ function* runIsolationCheck(
   const inference = yield* infer(context, writes);
   const visibility = new VisibilityChecker(context, writes, inference);
   yield* decideLevels(context, inference, visibility, wanted);
-  yield* tolerance?.prove(context, inference, visibility) ?? [];
+  yield* tolerance?.prove(inference, visibility) ?? [];
 }

@@ -6,6 +6,7 @@ import { impliesLevel, ISOLATION_LEVEL_RULES, type Level, needsRealTime } from '
 import { type SearchStepBudget, shortSearchStepsMax } from './search/order-writes.ts';
 import type { WriteOrderProblem } from './search/problem.ts';
 import { WorkMeter, type Task } from './task.ts';
+import type { KeyVersions } from './tolerance/version-orders.ts';
 import type { VisibilityChecker } from './visibility/check.ts';
 import type { ReadSources } from './visibility/sources.ts';
 
@@ -17,6 +18,7 @@ export interface InferredDependencies {
   readonly core: CyclicSubgraph | undefined;
   readonly stepOf: EdgeCauseResolver;
   readonly findReadSources: () => Task<ReadSources>;
+  readonly collectVersions: () => Task<readonly KeyVersions[]>;
   /** The writes whose unknown order may create further cycles. */
   readonly problem: WriteOrderProblem | undefined;
   /** Returns true if cycle detection on the known dependencies may leave a level undecided. */

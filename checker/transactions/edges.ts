@@ -10,6 +10,8 @@ export const READ_WRITE = 4;
 export const SESSION_EDGE = 8;
 /** The earlier transaction completed before the later one was invoked. */
 export const REAL_TIME_EDGE = 16;
+export const ALL_EDGES: number =
+  WRITE_WRITE | WRITE_READ | READ_WRITE | SESSION_EDGE | REAL_TIME_EDGE;
 
 /**
  * The edge list of a dependency graph. Its nodes are transactions, followed by *junctions*:

@@ -18,6 +18,7 @@ import type { WriteIndex } from '../writes.ts';
 import { addListDependencies } from './dependencies.ts';
 import { inferAppendOrder, type AppendOrders } from './orders.ts';
 import { resolveListEdge } from './steps.ts';
+import { collectListVersions } from './versions.ts';
 
 /** Infers dependencies on lists. Reads reveal the order of all appends except the unread ones. */
 export function* inferListDependencies(
@@ -40,6 +41,7 @@ export function* inferListDependencies(
     core,
     stepOf: findStep,
     findReadSources: () => findListSources(context, orders),
+    collectVersions: () => collectListVersions(context, orders),
     problem,
     needsSearch(level) {
       if (level === 'read-uncommitted') {

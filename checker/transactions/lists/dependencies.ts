@@ -174,10 +174,10 @@ class ListDependencyBuilder {
     if (seen > 0) {
       const append = order[next - 1] as number;
       const writer = owner[append] as number;
-      if (writer !== transaction) {
-        this.#edges.add(writer, transaction, WRITE_READ);
-        if (this.#nextAppend[append] !== 0) this.#checkIntermediateRead(row, append);
-      }
+      // A read of the transaction's own append causes no dependency.
+      if (writer === transaction) return;
+      this.#edges.add(writer, transaction, WRITE_READ);
+      if (this.#nextAppend[append] !== 0) this.#checkIntermediateRead(row, append);
     }
     if (next < (begin[key + 1] as number)) {
       const overwriter = owner[order[next] as number] as number;

@@ -41,6 +41,7 @@ export function* inferRegisterDependencies(
     core: yield* extractCyclicSubgraph(history, edges, meter),
     stepOf: findStep,
     findReadSources: () => findRegisterSources(context, writes, observed),
+    collectVersions: observed.collectVersions,
     problem,
     // Up to read committed, any order in which each write precedes its readers is sufficient.
     needsSearch: (level) => !impliesLevel('strong-session-read-committed', level),

@@ -12,6 +12,7 @@ import { type Level, CONSISTENT_READ_LEVELS, STABLE_READ_LEVELS } from '../level
 import { forEachOperation } from '../operations.ts';
 import type { FinalWriteWithReaders } from '../search/problem.ts';
 import { HEAVY_STEP_COST, type Task } from '../task.ts';
+import { extendKnownOrder, type KeyVersions, type Version } from '../tolerance/version-orders.ts';
 import type { WriteIndex } from '../writes.ts';
 
 /** The facts that the reads of registers reveal. */
@@ -22,6 +23,7 @@ export interface RegisterObservations {
   readonly groups: readonly (readonly FinalWriteWithReaders[])[];
   /** Returns the given or inferred initial value of a key, or undefined for nil. */
   readonly initialValueOf: (key: number) => number | undefined;
+  readonly collectVersions: () => Task<readonly KeyVersions[]>;
 }
 
 /**
@@ -117,9 +119,23 @@ class RegisterDependencyBuilder {
     yield* forEachOperation(history, meter, HEAVY_STEP_COST, (transaction, row) => {
       if (outcome[transaction] === COMMITTED) this.#visitOperation(transaction, row);
     });
-    const groups: (readonly FinalWriteWithReaders[])[] = [];
+    const groups: (readonly RegisterVersionAccesses[])[] = [];
     for (let key = 0; key < keys; key++) groups.push(yield* this.#addAntiDependencies(key));
-    return { happened: this.#happened, groups, initialValueOf: (key) => this.#initialValueOf(key) };
+    return {
+      happened: this.#happened,
+      groups,
+      initialValueOf: (key) => this.#initialValueOf(key),
+      collectVersions: () => this.#collectVersions(groups),
+    };
+  }
+
+  *#collectVersions(groups: readonly (readonly Version[])[]): Task<readonly KeyVersions[]> {
+    const keys: KeyVersions[] = [];
+    for (const [key, group] of groups.entries()) {
+      if (this.#context.meter.chargeSteps(HEAVY_STEP_COST * (1 + group.length))) yield;
+      keys.push(extendKnownOrder([(this.#registers[key] as RegisterScanState).initial], group));
+    }
+    return keys;
   }
 
   #initialValueOf(key: number): number | undefined {
@@ -144,7 +160,7 @@ class RegisterDependencyBuilder {
   }
 
   /** Adds the anti-dependencies of a key. Returns the writes whose order matters. */
-  *#addAntiDependencies(key: number): Task<readonly FinalWriteWithReaders[]> {
+  *#addAntiDependencies(key: number): Task<readonly RegisterVersionAccesses[]> {
     const { meter } = this.#context;
     const { begin } = this.#writes;
     const group: RegisterVersionAccesses[] = [];

@@ -43,6 +43,7 @@ export function* resolveRegisterEdge(
       (kind === READ_WRITE ? version < 0 : version !== WRITE_VERSION_MARKER)
     )
       return;
+    if (kind === READ_WRITE && writes.owner[sourceOf(row)] === from) return;
     const key = history.key[row] as number;
     const before = writtenOrLastReadValue(history, row);
     const read = firstReads.get(sourceOf(row));

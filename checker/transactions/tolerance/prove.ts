@@ -1,28 +1,30 @@
 import { type Anomaly, violatesLevel } from '../anomaly.ts';
 import type { CheckContext } from '../context.ts';
+import { type CyclicSubgraph, extractCyclicSubgraph } from '../cyclic-subgraph.ts';
 import type { InferredDependencies } from '../decide-levels.ts';
-import { type DependencyEdges, READ_WRITE, WRITE_WRITE } from '../edges.ts';
 import { CycleFinder } from '../find-cycles.ts';
-import type { IsolationFindings } from '../findings.ts';
 import { impliesLevel, type Level } from '../levels.ts';
-import { searchWriteOrder, shortSearchStepsMax } from '../search/order-writes.ts';
-import type { FinalWriteWithReaders, WriteOrderProblem } from '../search/problem.ts';
-import { TopologicalSchedule } from '../search/schedule.ts';
 import { type Task, WorkMeter } from '../task.ts';
 import type { VisibilityChecker } from '../visibility/check.ts';
 import type { WriteIndex } from '../writes.ts';
-import { listAlternatives } from './alternatives.ts';
+import { findToleratedAlternative } from './alternatives.ts';
 import { findCycleOfKind } from './cycle-search.ts';
 import { ANOMALY_KINDS, type AnomalyKind, type CycleKind } from './kinds.ts';
+import { listLikelyOrderSearches } from './likely-orders.ts';
+import { type VersionOrder, VersionOrders } from './version-orders.ts';
+
+/** All version orders are tried if their graphs have at most this many transactions in total. */
+const ENUMERATED_TRANSACTIONS_MAX = 10_000;
 
 /**
  * Decides a level except for some tolerated anomalies.
  *
  * SAFETY: a check reports only some examples, and one anomaly can hide another. Each other kind that
  * the level forbids must therefore be proved absent, and all of them under the same order of writes.
+ * Conversely, a cycle refutes the level only if no order leaves tolerated anomalies alone.
  */
 export class ToleranceProof {
-  readonly #findings: IsolationFindings;
+  readonly #context: CheckContext;
   readonly #level: Level;
   readonly #tolerated: readonly string[];
   readonly #writes: WriteIndex;
@@ -30,14 +32,17 @@ export class ToleranceProof {
   #forbidden: readonly AnomalyKind[];
   /** For each order of writes that `prove` has found: the kinds that are absent under it. */
   readonly #absent: ((kind: AnomalyKind) => boolean)[] = [];
+  #orders: VersionOrders | undefined;
+  /** True once every version order is known to have a cycle that is not tolerated. */
+  #isEveryOrderRefuted = false;
 
   constructor(
-    findings: IsolationFindings,
+    context: CheckContext,
     writes: WriteIndex,
     level: Level,
     tolerated: readonly string[],
   ) {
-    this.#findings = findings;
+    this.#context = context;
     this.#writes = writes;
     this.#level = level;
     this.#tolerated = tolerated;
@@ -45,17 +50,18 @@ export class ToleranceProof {
       (kind) =>
         violatesLevel(kind, level) &&
         !tolerated.includes(kind.name) &&
-        (kind.type !== 'missed-write' || findings.levels.includes(kind.level)),
+        (kind.type !== 'missed-write' || context.findings.levels.includes(kind.level)),
     );
   }
 
   /** The examples to report. Those that may be a tolerated anomaly have `toleratedAs`. */
   get anomalies(): readonly Anomaly[] {
-    return this.#findings.bestAnomalyExamples.map((anomaly) => {
-      if (!this.#isForbidden(anomaly)) return anomaly;
-      const alternatives = listAlternatives(anomaly, this.#writes);
-      const toleratedAs = this.#tolerated.find((name) => alternatives.has(name));
+    const { anomalies, bestAnomalyExamples } = this.#context.findings;
+    return bestAnomalyExamples.map((anomaly) => {
+      const toleratedAs = this.#isForbidden(anomaly) ? this.#findAlternative(anomaly) : undefined;
       if (toleratedAs === undefined) return anomaly;
+      const refuting = anomalies.find((one) => one.name === anomaly.name && this.#refutes(one));
+      if (refuting !== undefined) return refuting;
       const reason = `the history may have the tolerated ${toleratedAs} instead`;
       return { ...anomaly, toleratedAs, reasons: [...(anomaly.reasons ?? []), reason] };
     });
@@ -63,12 +69,13 @@ export class ToleranceProof {
 
   /** True if a forbidden anomaly was found that is not tolerated. */
   get isRefuted(): boolean {
-    return this.anomalies.some((anomaly) => this.#isForbidden(anomaly));
+    return this.#context.findings.anomalies.some((anomaly) => this.#refutes(anomaly));
   }
 
   /** The names that remain open under the best order. Each satisfied level has such an order. */
   get unproven(): readonly string[] {
-    const satisfied = this.#findings.levels.filter((one) => this.#findings.verdict(one) === true);
+    const { findings } = this.#context;
+    const satisfied = findings.levels.filter((one) => findings.verdict(one) === true);
     return [...satisfied.map(isForbiddenBy), ...this.#absent]
       .map((isAbsent) => this.#forbidden.filter((kind) => !isAbsent(kind)))
       .reduce((fewest, kinds) => (kinds.length < fewest.length ? kinds : fewest), this.#forbidden)
@@ -76,19 +83,18 @@ export class ToleranceProof {
   }
 
   /** Runs after the inference, which finds the anomalies that are not cycles. */
-  *prove(
-    context: CheckContext,
-    inference: InferredDependencies,
-    visibility: VisibilityChecker,
-  ): Task {
-    const { findings, history } = context;
+  *prove(inference: InferredDependencies, visibility: VisibilityChecker): Task {
+    const { findings, history, meter } = this.#context;
     if (this.isRefuted || this.unproven.length === 0) return;
     const found = new Set(findings.anomalies.map(({ name }) => name));
     const hasUnorderedList =
       history.hasRegisters !== true &&
       ANOMALY_KINDS.some(({ type, name }) => type === 'unordered-list' && found.has(name));
     const cycles = this.#forbidden.filter((kind) => kind.type === 'cycle');
-    const unknownCycles = yield* this.#searchKnownEdges(context, inference, cycles);
+    const versions = yield* inference.collectVersions();
+    const orders = (this.#orders = yield* VersionOrders.build(versions, inference.edges, meter));
+    const certain = yield* extractCyclicSubgraph(history, orders.certainEdges, meter);
+    yield* this.#reportRefutingCycle(certain, inference, cycles);
     if (hasUnorderedList || this.isRefuted) return;
     // A second, different read of a key can hide a lost update, which is also a G-single.
     const mayHideLostUpdate = found.has('internal') && this.#tolerated.includes('G-single');
@@ -114,11 +120,8 @@ export class ToleranceProof {
     }
     if (this.unproven.length === 0) return;
 
-    const { problem } = inference;
-    const unknown =
-      problem === undefined
-        ? unknownCycles
-        : yield* this.#searchWriteOrders(context, problem, cycles);
+    const unknown = yield* this.#searchVersionOrders(orders, inference, cycles);
+    if (unknown.length > 0) yield* this.#reportRefutingCycle(inference.core, inference, cycles);
     // An intermediate value of a register has no position, so its readers lack anti-dependencies.
     const lacksAntiDependencies = history.hasRegisters === true && found.has('G1b');
     this.#absent.push(
@@ -131,58 +134,75 @@ export class ToleranceProof {
   }
 
   #isForbidden(anomaly: Anomaly): boolean {
-    const name = anomaly.toleratedAs ?? anomaly.name;
-    return violatesLevel(anomaly, this.#level) && !this.#tolerated.includes(name);
+    return violatesLevel(anomaly, this.#level) && !this.#tolerated.includes(anomaly.name);
   }
 
-  /** Reports a cycle of one of the kinds, if it finds one. Returns the kinds that it left open. */
-  *#searchKnownEdges(
-    context: CheckContext,
-    { core, stepOf }: InferredDependencies,
+  #refutes(anomaly: Anomaly): boolean {
+    return this.#isForbidden(anomaly) && this.#findAlternative(anomaly) === undefined;
+  }
+
+  #findAlternative(anomaly: Anomaly): string | undefined {
+    if (this.#isEveryOrderRefuted) return undefined;
+    return findToleratedAlternative(anomaly, {
+      history: this.#context.history,
+      writes: this.#writes,
+      tolerated: this.#tolerated,
+      orders: this.#orders,
+    });
+  }
+
+  /** Reports a cycle of one of the kinds, if it finds one that refutes the level. */
+  *#reportRefutingCycle(
+    core: CyclicSubgraph | undefined,
+    { stepOf }: InferredDependencies,
     kinds: readonly CycleKind[],
-  ): Task<readonly CycleKind[]> {
-    if (core === undefined) return [];
-    const unknown: CycleKind[] = [];
+  ): Task {
+    if (core === undefined || this.isRefuted) return;
     for (const kind of kinds) {
-      const cycle = yield* findCycleOfKind(core.edges, kind, context.meter);
-      if (cycle !== 'absent') unknown.push(kind);
+      const cycle = yield* findCycleOfKind(core.edges, kind, this.#context.meter);
       if (typeof cycle === 'string') continue;
-      yield* new CycleFinder(context, core, stepOf).reportCycle(cycle);
-      if (this.isRefuted) break;
+      const { anomaly } = yield* new CycleFinder(this.#context, core, stepOf).reportCycle(cycle);
+      if (this.isRefuted) return;
+      this.#context.findings.remove(anomaly);
     }
-    return unknown;
   }
 
-  /** Tries a few write orders. Returns the kinds that remain open under the best of them. */
-  *#searchWriteOrders(
-    context: CheckContext,
-    problem: WriteOrderProblem,
+  /** Tries likely orders, then all if they are few. Returns the kinds open under the best one. */
+  *#searchVersionOrders(
+    orders: VersionOrders,
+    inference: InferredDependencies,
     kinds: readonly CycleKind[],
   ): Task<readonly CycleKind[]> {
-    const { budget, findings, meter } = context;
-    const hasCycle = (level: Level): boolean =>
-      findings.anomalies.some((one) => one.cycle !== undefined && violatesLevel(one, level));
-    // The last level needs no search: its order only respects the known dependencies.
-    const levels = findings.levels
-      .filter((level) => impliesLevel(level, 'snapshot-isolation') && !hasCycle(level))
-      .filter((level) => impliesLevel(this.#level, level) || level === 'snapshot-isolation');
+    const { history, meter } = this.#context;
     let fewest = kinds;
-    for (const level of [...levels.toReversed(), undefined]) {
-      const limit = { meter: new WorkMeter(), stepsMax: shortSearchStepsMax(problem) };
-      const ordered = level && (yield* searchWriteOrder(problem, level, limit, budget));
-      if (ordered !== undefined && ordered.type !== 'found') continue;
-      const schedule =
-        ordered?.schedule ??
-        (yield* TopologicalSchedule.build(problem, 'strong-session-read-committed', meter));
-      const edges = yield* addWriteOrderEdges(problem, schedule, meter);
-      const unknown: CycleKind[] = [];
+    for (const search of listLikelyOrderSearches(this.#context, inference, this.#level)) {
+      const compare = yield* search;
+      if (compare === undefined) continue;
+      const core = yield* this.#extractCycles(orders, yield* orders.sortByWriter(compare, meter));
+      const open: CycleKind[] = [];
       for (const kind of kinds) {
-        if ((yield* findCycleOfKind(edges, kind, meter)) !== 'absent') unknown.push(kind);
+        if (core && (yield* findCycleOfKind(core.edges, kind, meter)) !== 'absent') open.push(kind);
       }
-      if (unknown.length < fewest.length) fewest = unknown;
-      if (fewest.length === 0) break;
+      if (open.length < fewest.length) fewest = open;
+      if (fewest.length === 0) return fewest;
     }
+    const all = orders.listOrders(ENUMERATED_TRANSACTIONS_MAX / history.size);
+    if (all === undefined) return fewest;
+    const likeliestFirst = new Set([...fewest, ...kinds]);
+    for (const order of all) {
+      const core = yield* this.#extractCycles(orders, order);
+      const found = core !== undefined && (yield* hasCycleOfKinds(core, likeliestFirst, meter));
+      if (found !== true) return found === false ? [] : fewest;
+    }
+    // The graphs attribute each value to its retry, although a read may have seen the aborted attempt.
+    this.#isEveryOrderRefuted =
+      this.#writes.attempts.size === 0 || !this.#tolerated.includes('G1a');
     return fewest;
+  }
+
+  *#extractCycles(orders: VersionOrders, order: VersionOrder): Task<CyclicSubgraph | undefined> {
+    const { history, meter } = this.#context;
+    return yield* extractCyclicSubgraph(history, yield* orders.edgesOf(order, meter), meter);
   }
 }
 
@@ -190,22 +210,14 @@ function isForbiddenBy(level: Level): (kind: AnomalyKind) => boolean {
   return (kind) => violatesLevel(kind, level);
 }
 
-/** Returns the whole dependency graph for the write order of a schedule. */
-function* addWriteOrderEdges(
-  { edges: known, groups }: WriteOrderProblem,
-  schedule: TopologicalSchedule,
+function* hasCycleOfKinds(
+  { edges }: CyclicSubgraph,
+  kinds: Iterable<CycleKind>,
   meter: WorkMeter,
-): Task<DependencyEdges> {
-  const edges = known.copy();
-  const commitOf = ({ writer }: FinalWriteWithReaders): number => schedule.commitPositionOf(writer);
-  for (const group of groups) {
-    const sorted = yield* meter.sort(group, (a, b) => commitOf(a) - commitOf(b));
-    yield* meter.forEach(sorted.length - 1, 2, (i) => {
-      const { writer, readers } = sorted[i] as FinalWriteWithReaders;
-      const next = (sorted[i + 1] as FinalWriteWithReaders).writer;
-      edges.add(writer, next, WRITE_WRITE);
-      for (const reader of readers) if (reader !== next) edges.add(reader, next, READ_WRITE);
-    });
+): Task<boolean | 'unknown'> {
+  for (const kind of kinds) {
+    const cycle = yield* findCycleOfKind(edges, kind, meter);
+    if (cycle !== 'absent') return cycle === 'unknown' ? cycle : true;
   }
-  return edges;
+  return false;
 }
