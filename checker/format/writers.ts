@@ -1,4 +1,5 @@
 import type { HistoryEvent, Json } from '../history/history.ts';
+import { isReadStep, isTxnStepList } from '../steps.ts';
 import { writeEdn, writeEdnLine, writeKeyword } from './edn/edn-writer.ts';
 import { parseNameCell, parseCellValue } from './csv/cells.ts';
 import { NIL_IS_ABSENT_COMMENT } from './formats.ts';
@@ -106,7 +107,7 @@ class TxtWriter implements HistoryWriter {
     else this.#arguments.delete(process);
     if (key !== undefined) this.#keys++;
     if (applied === false) this.#unappliedOps++;
-    if (type === 'ok' && value === null && READ_FUNCTIONS.includes(f)) this.#absent++;
+    if (type === 'ok' && readsAbsentKey(f, value)) this.#absent++;
     const pair = key === undefined ? value : [key, value];
     const fields = [
       typeof process === 'string' ? `:${process}` : String(process),
@@ -117,4 +118,9 @@ class TxtWriter implements HistoryWriter {
     ];
     return `${fields.join('\t')}\n`;
   }
+}
+
+function readsAbsentKey(f: string, result: Json): boolean {
+  if (f !== 'txn') return result === null && READ_FUNCTIONS.includes(f);
+  return isTxnStepList(result) && result.some((step) => isReadStep(step) && step[2] === null);
 }

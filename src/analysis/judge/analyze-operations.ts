@@ -16,7 +16,7 @@ export async function analyzeOperations(
   request: AnalysisRequest,
   allowance: AnalysisBudget,
 ): Promise<ModelVerdictResult> {
-  const { interpretation, reading } = loaded;
+  const { interpretation, reading, violationNote } = loaded;
   const { engine, isVerified, explainNs, onProgress, clockErrorNs = 0 } = request;
   const { memoryBytesMax, signal, now, readNs } = allowance;
   const guard = <T>(work: () => T): T => runInterruptibly(work, allowance);
@@ -27,7 +27,8 @@ export async function analyzeOperations(
     const limits = { budgetNs: allowance.leftNs, memoryBytesMax, signal, now, readNs, guard };
     const options = { ...limits, engine, isVerified, explainNs, onProgress, reading, isHinting };
     const { verdict, remarks, elements } = await judgeHistoryWithModel(modelled, options);
-    return { type: 'model', interpretation, reading, verdict, remarks, elements };
+    const notes = verdict.valid === false && violationNote ? [...remarks, violationNote] : remarks;
+    return { type: 'model', interpretation, reading, verdict, remarks: notes, elements };
   };
   // Hints about the model or initial state are useless for a Gong run, where both are known.
   const exact = await judge(loaded.modelled, request.run === undefined);

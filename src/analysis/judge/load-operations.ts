@@ -25,6 +25,8 @@ export interface LoadedOperations {
   /** The read options that reproduce these operations. */
   readonly reading: HistoryReadSettings;
   readonly modelled: HistoryWithModel;
+  /** An assumption of the reader that may have caused a violation. */
+  readonly violationNote?: string;
   /** Returns the history with each operation widened by a clock error of `slackNs`. */
   withClockError(slackNs: number): HistoryWithModel;
 }

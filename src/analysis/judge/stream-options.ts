@@ -34,12 +34,12 @@ export async function resolveStreamOptions(
   if (given.nil !== undefined || resolveNilMeaning(path, input.head, given) !== 'unknown')
     return { reading, order };
   const mayHaveTransactions = input.mayHaveTransactions || columns.functions.includes('txn');
-  const isOfElle = mayHaveTransactions && (await isCheckedByIsolation(path, given, signal));
+  const isOfElle = mayHaveTransactions && (await readsNilAsAbsent(path, given, signal));
   return { reading: { ...reading, nil: isOfElle ? 'absent' : 'unknown' }, order };
 }
 
-/** Whether the history is checked for isolation, in which case a nil read means an absent key. */
-async function isCheckedByIsolation(
+/** Whether `gong check` takes a nil read in these transactions for an absent key. */
+async function readsNilAsAbsent(
   path: string,
   reading: HistoryReadSettings,
   signal: AbortSignal | undefined,
@@ -47,7 +47,7 @@ async function isCheckedByIsolation(
   const limits = { budgetNs: Infinity, memoryBytesMax: Infinity, signal };
   try {
     const loaded = await loadOperations({ name: path, paths: [path], reading, ...limits });
-    return loaded === 'transactions';
+    return typeof loaded === 'string' || loaded.reading.nil === 'absent';
   } catch (error) {
     // A history that `gong check` rejects can still be converted, with all of its reads.
     if (error instanceof UserError) return true;

@@ -204,7 +204,10 @@ test('conversion preserves the meaning of a nil read in a transaction', async ()
       .join('');
   const ofElle = serial('[[:w :k 1]]', '[[:r :k nil]]');
   expect(convertStdin(ofElle).stdout).toContain('["r","k",null]');
-  const ofKnossos = writeInput('twice.edn', serial('[[:w :k 1]]', '[[:w :k 1]]', '[[:r :k nil]]'));
+  const twice = writeInput('twice.edn', serial('[[:w :k 1]]', '[[:w :k 1]]', '[[:r :k nil]]'));
+  expect(await runConvertCommand([twice], { output })).toBe(0);
+  expect((await judgeFile(output)).verdict.valid).toBe(false);
+  const ofKnossos = writeInput('knossos.edn', serial('[[:write :k 1]]', '[[:read :k nil]]'));
   expect(await runConvertCommand([ofKnossos], { output })).toBe(0);
   expect((await judgeFile(output)).verdict.valid).toBe(true);
 });

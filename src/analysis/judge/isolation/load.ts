@@ -18,9 +18,13 @@ import {
   makeReadOptions,
 } from '../load-operations.ts';
 import type { HistoryFiles } from '../history-files.ts';
-import { inferZeroMeaning, needsMultiRegisterModel } from './shape.ts';
+import { hasNilRead, inferZeroMeaning, needsMultiRegisterModel } from './shape.ts';
 import type { Json } from '../../../../checker/index.ts';
 import { InitialTxnKeyStates, makeUnusedKeysNote } from '../cell-states.ts';
+
+const ELLE_NIL_NOTE =
+  'a read of nil means that the key was absent, as in Elle; if it means an unknown result, as in ' +
+  'Knossos, pass --nil unknown';
 
 /** A transaction history that is ready for isolation checking. */
 export interface LoadedTransactions {
@@ -77,9 +81,14 @@ export async function loadTransactions(
       hasModelFlag ||
       guard(() => needsMultiRegisterModel(name, history, reading, hasEventKeys))
     ) {
+      // The notation decides the meaning of nil, whichever checker the values select.
+      const settings =
+        history.hasElleWrites && reading.nil === undefined ? await byElle() : byModel;
       const isZeroValue =
-        inferZeroMeaning(history) === 'value' && !(await logs.treatsNilReadAsUnknown(reading));
-      return loadOperationsForModel(logs, request, byModel, { isZeroValue });
+        inferZeroMeaning(history) === 'value' && !(await logs.treatsNilReadAsUnknown(settings));
+      const loaded = await loadOperationsForModel(logs, request, settings, { isZeroValue });
+      const isNilAssumed = settings.nil !== reading.nil && hasNilRead(history);
+      return isNilAssumed ? { ...loaded, violationNote: ELLE_NIL_NOTE } : loaded;
     }
   }
   return {

@@ -22,19 +22,23 @@ export type ZeroReadMeaning = 'absent' | 'value' | 'unstated' | 'mixed';
 export function inferZeroMeaning(history: DecodableTransactionHistory): ZeroReadMeaning {
   const { appended, detail, key, version, versions } = history;
   const [written, read] = [new Set<number>(), new Set<number>()];
-  let hasNil = false;
+  const hasNil = hasNilRead(history);
   for (let row = 0; row < version.length; row++) {
     const its = version[row] as number;
     if (its === WRITE_VERSION_MARKER) {
       if (appended[detail[row] as number] === 0) written.add(key[row] as number);
-    } else if (its >= 0 && detail[row] === 0) hasNil = true;
-    else if (its >= 0 && versions[its]?.values[0] === 0) read.add(key[row] as number);
+    } else if (its >= 0 && detail[row] !== 0 && versions[its]?.values[0] === 0)
+      read.add(key[row] as number);
   }
   if (read.isSubsetOf(written)) {
     if (hasNil) return 'value';
     return read.size > 0 && mayReadInitialZero(history) ? 'absent' : 'unstated';
   }
   return hasNil && !read.isDisjointFrom(written) ? 'mixed' : 'absent';
+}
+
+export function hasNilRead({ version, detail }: DecodableTransactionHistory): boolean {
+  return version.some((read, row) => read >= 0 && detail[row] === 0);
 }
 
 /** Whether a read of 0 started before any committed write to its key had completed. */
