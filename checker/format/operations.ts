@@ -31,6 +31,7 @@ import {
   type HistoryValueShape,
   type ShapeOptions,
 } from './shape.ts';
+import { hasSetRead } from './edn/set-reads.ts';
 import { EntryNameTranslator } from './translation.ts';
 import { parseBoolean } from './csv/booleans.ts';
 
@@ -237,6 +238,8 @@ export class OperationInterpreter implements EntryInterpreter {
     const { f } = fields;
     if (typeof f !== 'string')
       return `f is ${formatValue(f)}, expected a name${suggestFunctionMapping(f)}`;
+    if (this.#shape.setReadLine === undefined && hasSetRead(fields, this.#shape.isIndependent))
+      this.#shape = { ...this.#shape, setReadLine: entry.line };
     // Gong's format and logs of transactions allow any additional fields in events.
     const isEvent =
       (this.#isNativeFormat || this.#shape.isTransactional) &&

@@ -11,6 +11,8 @@ export interface HistoryValueShape {
   readonly isTransactional: boolean;
   /** The history records only the completions of its transactions, so it has no real-time order. */
   readonly hasCompletionsOnly: boolean;
+  /** The first line in which a read returned an EDN set of several elements. */
+  readonly setReadLine?: number | undefined;
 }
 
 /** The known parts of the shape. `auto` infers one from the entries; the default is false. */

@@ -1,6 +1,8 @@
 import { parseEdn } from '../format/edn/edn-value.ts';
+import { hasSetRead } from '../format/edn/set-reads.ts';
 import { EntryError } from '../format/entries.ts';
 import { parseJson } from '../format/json/json-value.ts';
+import { asObjectOrEmpty } from '../history/json.ts';
 import { NULL_VALUE_ID, Values } from '../history/values.ts';
 import { type DecodableTransactionHistory, TransactionHistoryBuilder } from './builder.ts';
 import {
@@ -116,6 +118,7 @@ export class FastTransactionReader {
         this.#scanner = new EventScanner(this.#values, this.#isEdn);
       }
       const event = this.#isEdn ? parseEdn(text) : parseJson(text);
+      if (hasSetRead(asObjectOrEmpty(event), false)) return false;
       if (event === undefined) return true;
       return this.#scanner.readParsedEvent(event) && this.#addEvent(this.#scanner);
     } catch (error) {

@@ -1,4 +1,5 @@
 import type { ReadColumns } from '../format/column-result.ts';
+import { SET_READ_MESSAGE } from '../format/edn/set-reads.ts';
 import { NO_SESSION, SessionAssigner } from '../sessions.ts';
 import { NO_KEY_OR_NODE, type Columns, NEVER } from '../history/table.ts';
 import { NULL_VALUE_ID } from '../history/values.ts';
@@ -28,6 +29,8 @@ export function transactionsOf(
   const steps = new MicroOpBuffer();
   const lineOf = (position: number): number => lines?.[position] ?? position + 1;
   builder.hasRegisters = isRegisterWorkload(sources, steps);
+  if (builder.hasRegisters === false && read.shape?.setReadLine !== undefined)
+    return { line: read.shape.setReadLine, message: SET_READ_MESSAGE, hasLists: true };
   let events = 0;
   for (const source of sources) {
     const { columns, row } = source;

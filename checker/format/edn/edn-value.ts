@@ -2,6 +2,7 @@ import type { Json } from '../../history/history.ts';
 import { canonicalJson } from '../../history/json.ts';
 import { EdnMapBuilder, type MapKeyKind } from './edn-members.ts';
 import { parseEdnNumber } from './edn-number.ts';
+import { markUnordered } from './set-reads.ts';
 import { EntryError } from '../entries.ts';
 import { NESTING_DEPTH_MAX } from '../json/json-value.ts';
 
@@ -269,10 +270,11 @@ class EdnParser {
   #parseSet(depth: number): Json {
     const elements = this.#parseSequence('}', depth);
     if (elements.length < 2) return elements;
-    return elements
+    const sorted = elements
       .map((element) => ({ element, text: canonicalJson(element) }))
       .toSorted((a, b) => (a.text < b.text ? -1 : 1))
       .map(({ element }) => element);
+    return markUnordered(sorted);
   }
 
   /** Returns the source text of a regular expression. */

@@ -69,6 +69,7 @@ export async function readLogs(
     isIndependent: some('isIndependent'),
     isTransactional: some('isTransactional'),
     hasCompletionsOnly: isUntimed,
+    setReadLine: logs.map(({ history }) => history.shape?.setReadLine).find(Boolean),
   };
   const timed = isUntimed ? undefined : await alignClocks(active, options);
   return { shape, reading, hasKeys, orderByTime: createLogMerger(timed ?? active, shape) };

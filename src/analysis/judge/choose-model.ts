@@ -12,7 +12,11 @@ import {
   type HistoryEvent,
   type MalformedDrain,
 } from '../../../checker/linearizability.ts';
-import { strictMultiRegister, withProcessPerSession } from '../../../checker/internal.ts';
+import {
+  SET_READ_MESSAGE,
+  strictMultiRegister,
+  withProcessPerSession,
+} from '../../../checker/internal.ts';
 import { parseLevel, normalizeName } from '../../../checker/startup.ts';
 import type { InitialStates, LoadedHistory } from '../histories/read.ts';
 import { defined } from '../../lib/assert.ts';
@@ -93,6 +97,12 @@ function adaptColumnsToModel(
     const where = formatLocation(name, history, malformed.line - 1);
     throw malformedOperationError(where, malformed.message, model.name);
   }
+  if (model.structure === 'list' && history.shape?.setReadLine !== undefined)
+    throw malformedOperationError(
+      `${name}:${history.shape.setReadLine}`,
+      SET_READ_MESSAGE,
+      model.name,
+    );
   if (model.structure === 'reentrant-mutex') return withProcessPerSession(history.columns);
   if (model.keyOf === undefined) return history.columns;
   return withKeys(history.columns, (operation) => model.keyOf?.(operation) ?? '');
