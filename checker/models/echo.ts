@@ -1,4 +1,5 @@
-import { canonicalJson, sameJson } from '../history/json.ts';
+import type { Operation } from '../history/history.ts';
+import { asObjectOrEmpty, canonicalJson, sameJson } from '../history/json.ts';
 import { describeCall } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 import { type Model, REJECTED } from './model.ts';
@@ -14,16 +15,20 @@ export const echo: Model = {
   about: 'a service that returns its argument',
   words: [exampleOperation('echo', 'hello', 'hello', 'returns the same value')],
   initial: null,
-  step: (state, { input, output, outcome }) =>
-    outcome === 'info' || sameJson(input, output) ? state : REJECTED,
+  step: (state, operation) => (isEchoed(operation) ? state : REJECTED),
   isReadOnly: () => true,
-  effectKey: ({ input, output, outcome }) =>
-    outcome === 'info' || sameJson(input, output)
-      ? 'echo'
-      : `echo ${canonicalJson([input, output])}`,
+  effectKey: (operation) =>
+    isEchoed(operation) ? 'echo' : `echo ${canonicalJson([operation.input, operation.output])}`,
   commutes: () => true,
   describe: (operation) => describeCall(operation, formatTruncatedValue(operation.output)),
   describeState: () => 'no state',
   explainRejection: (_, { input, output }) =>
     `the operation returned ${formatTruncatedValue(output)} instead of ${formatTruncatedValue(input)}`,
 };
+
+/** Maelstrom records the whole body of the response as the result. */
+function isEchoed({ input, output, outcome }: Operation): boolean {
+  if (outcome === 'info' || sameJson(input, output)) return true;
+  const { type = 'echo_ok', echo: echoed } = asObjectOrEmpty(output);
+  return type === 'echo_ok' && echoed !== undefined && sameJson(input, echoed);
+}

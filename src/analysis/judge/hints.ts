@@ -16,6 +16,7 @@ import {
   type Model,
   type Operation,
 } from '../../../checker/linearizability.ts';
+import { asArrayOrEmpty, canonicalJson, failedRowsOfKey } from '../../../checker/internal.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { plural } from '../../lib/text.ts';
 import { YIELD_INTERVAL_NS } from './analysis-budget.ts';
@@ -279,34 +280,35 @@ class FlagSuggestionSearch {
     const { begins } = model;
     const operations = table.operations();
     const likely = begins?.likely?.(operations) ?? begins?.any(operations) ?? [];
-    const refused = collectFailedWriteValues(table);
     for (const prefix of likely.slice(0, TRIED_INITIAL_STATES_MAX)) {
       const first = operations[0] === undefined ? [] : operationsOf(prefix, operations[0]);
-      // Never suggest the value of a failed write: it most likely took effect, which is a
-      // violation.
-      if (first.length === 0 || first.some(({ input }) => refused.has(JSON.stringify(input)))) {
-        continue;
-      }
+      if (first.length === 0) continue;
       const order = await this.#findLinearization(Table.of([...first, ...operations]), model);
-      if (typeof order === 'object') return computeFinalState(first, order, model);
+      if (typeof order !== 'object') continue;
+      // If failed writes explain the history too, they most likely took effect, which is a violation.
+      const failed = listFailedWritesOf(first, table).filter((one) => !model.malformed(one));
+      const withFailed = [...operations, ...failed].toSorted((a, b) => a.invoke - b.invoke);
+      if (
+        failed.length === 0 ||
+        (await this.#findLinearization(Table.of(withFailed), model)) === false
+      )
+        return computeFinalState(first, order, model);
     }
     return undefined;
   }
 }
 
-/** Returns the values that failed operations tried to write, as JSON. */
-function collectFailedWriteValues({ columns }: Table): ReadonlySet<string> {
-  const { refused, values, key } = columns;
-  const found = new Set<string>();
-  if (refused === undefined) return found;
-  for (let row = 0; row < refused.size; row++) {
-    if (refused.key[row] !== key[0] || found.size > RECHECKED_KEY_OPERATIONS_MAX) continue;
-    const value = values.value(refused.input[row] as number);
-    found.add(JSON.stringify(value));
-    // A compare-and-set writes the second value of its pair.
-    if (Array.isArray(value) && value.length === 2) found.add(JSON.stringify(value[1]));
-  }
-  return found;
+/** Returns the failed operations that tried to write a value of `setup`, with unknown outcomes. */
+function listFailedWritesOf(setup: readonly Operation[], { columns }: Table): readonly Operation[] {
+  const { refused, key } = columns;
+  if (refused === undefined) return [];
+  const values = new Set(setup.map(({ input }) => canonicalJson(input)));
+  const rows = failedRowsOfKey(refused, key[0] as number).subarray(0, RECHECKED_KEY_OPERATIONS_MAX);
+  return new Table(pickColumns(refused, rows))
+    .operations()
+    .filter(({ f, input }) =>
+      values.has(canonicalJson(f === 'cas' ? (asArrayOrEmpty(input)[1] ?? null) : input)),
+    );
 }
 
 /** Returns the state after applying the operations `first` in the linearization `order`. */

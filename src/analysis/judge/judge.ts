@@ -33,6 +33,7 @@ import { decideAllKeys, type JudgeProgress, type WorkerOptions } from './decide-
 import { findFaultWindows } from './faults.ts';
 import { countCompletions } from './key-partition.ts';
 import { suggestCheckFlags } from './hints.ts';
+import { listPassNotes } from './pass-notes.ts';
 import type { KeyCheckOptions } from './prove.ts';
 import { VerdictBuilder } from './verdict-builder.ts';
 
@@ -169,6 +170,7 @@ async function judgeHistory(
   const ofTotal = firstStates === undefined ? describeInferredTotal(columns, model) : undefined;
   const totalNotes = ofTotal === undefined ? [] : [ofTotal];
   const remarks = [...history.remarks, ...initialized.remarks, ...totalNotes, ...hints];
+  remarks.push(...listPassNotes(verdict, columns, model));
   // With several candidate initial states, an object's initial elements are unknown.
   const isKnown = initialized.parts.length === initialized.objects;
   const elements = isKnown ? tallyCollectionElements(initialized.grouped, model) : {};

@@ -91,6 +91,9 @@ export function toCompletion(
   if (isUnvalidated || f === 'echo' || f === 'generate') {
     const value = parseExactBody(line, (digits) => digits)[field ?? ''] as Json;
     if (f === 'generate' && value === null) throw invalid('must have an id other than null');
+    // The model takes an object for the body of the response.
+    if (f === 'echo' && value instanceof Object)
+      return { type: 'ok', value: { echo: value }, ...served };
     return { type: 'ok', value, ...(isUnvalidated && !applied && { applied }), ...served };
   }
   const result = field === undefined ? invocation.value : body[field];

@@ -31,6 +31,8 @@ export async function analyzeTransactions(
     );
     const times = { readNs: allowance.readNs, elapsedNs: allowance.now() - begin, verifyNs };
     const remarks = [...read.remarks];
+    if (result.valid === true && result.completed > 0 && history.version.every((one) => one < 0))
+      remarks.push('no committed transaction has a read, so the history cannot show an anomaly');
     if (result.anomalies.some((anomaly) => anomaly.name === 'unwritten-element')) {
       const { suggestFlagsForUnwritten } = await import('./unwritten.ts');
       remarks.push(...(await suggestFlagsForUnwritten(history, request, allowance)));
