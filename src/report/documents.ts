@@ -4,6 +4,7 @@ import { basename } from 'node:path';
 import { errorMessage } from '../lib/text.ts';
 import { UserError } from '../lib/user-error.ts';
 import type { RunPaths } from '../results/paths.ts';
+import { fromStoredVerdict, type StoredVerdict } from '../results/nothing-proved.ts';
 import type { LoadGenerationStats } from '../analysis/statistics/load.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
 import { summarizeMeasurements } from '../analysis/statistics/bench-summary.ts';
@@ -33,8 +34,15 @@ const REQUIRED_STATISTICS_FIELDS = [
   'endNs',
 ] as const;
 
-export function readVerdict({ verdict }: RunPaths): Promise<DocumentReadResult<JudgeVerdict>> {
-  return tryReadRunJsonFile(verdict, REQUIRED_VERDICT_FIELDS, 'the history was not checked');
+export async function readVerdict({
+  verdict,
+}: RunPaths): Promise<DocumentReadResult<JudgeVerdict>> {
+  const read = await tryReadRunJsonFile<StoredVerdict>(
+    verdict,
+    REQUIRED_VERDICT_FIELDS,
+    'the history was not checked',
+  );
+  return read.document === undefined ? read : { document: fromStoredVerdict(read.document) };
 }
 
 /** The contents of `stats.json`: the statistics and the load report. */

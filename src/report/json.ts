@@ -45,7 +45,7 @@ export interface RunJson {
   readonly nodes: number | null;
   /** The bug that `--defect` planted in every node. */
   readonly plantedBug: string | null;
-  /** The contents of `verdict.json`, except that `valid` is `unknown` if no operation completed. */
+  /** The contents of `verdict.json`. `valid` is `unknown` if no operation completed. */
   readonly verdict: JudgeVerdict | null;
   /** The contents of `stats.json`. */
   readonly statistics: RunStatisticsSnapshot | null;

@@ -1,4 +1,5 @@
 import type { IsolationResult } from '../../checker/index.ts';
+import type { JudgeVerdict } from './verdict.ts';
 
 /** The fields of a verdict that determine whether it proves anything. */
 export interface ValidityAndCompletedCount {
@@ -32,4 +33,23 @@ export function markVacuousVerdictUnknown<
     ...(levels && { levels: Object.fromEntries(unknown), strongest: [] }),
     ...(transactions && { transactions: markVacuousVerdictUnknown(transactions) }),
   };
+}
+
+/** The content of `verdict.json`. */
+export interface StoredVerdict extends JudgeVerdict {
+  /** Present if `valid` is unknown only because no operation completed. */
+  readonly isVacuous?: true;
+}
+
+export function toStoredVerdict(verdict: JudgeVerdict): StoredVerdict {
+  return isVacuouslyValid(verdict)
+    ? { ...markVacuousVerdictUnknown(verdict), isVacuous: true }
+    : verdict;
+}
+
+/** Restores `valid`, so that reports can distinguish an empty history from an exhausted budget. */
+export function fromStoredVerdict({ isVacuous, ...verdict }: StoredVerdict): JudgeVerdict {
+  if (isVacuous !== true) return verdict;
+  const transactions = verdict.transactions && { ...verdict.transactions, valid: true };
+  return { ...verdict, valid: true, ...(transactions && { transactions }) };
 }

@@ -6,6 +6,7 @@ import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { installShutdownHandlers, type ShutdownSignalHandle } from '../../lib/processes/signals.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import type { SanityCheckFailure } from '../../results/cluster-log.ts';
+import { markVacuousVerdictUnknown } from '../../results/nothing-proved.ts';
 import { gitRevision, type Manifest } from '../../results/manifest.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { BENCH_SUITE_NAME } from '../../results/run-dir.ts';
@@ -181,7 +182,9 @@ async function runRepetition(
       shard: shard
         ? { ...shard, startAt: new Date(startAtMs).toISOString(), thresholds: texts }
         : null,
-      verdict: verdict ? { valid: verdict.valid, completed: verdict.completed } : null,
+      verdict: verdict
+        ? markVacuousVerdictUnknown({ valid: verdict.valid, completed: verdict.completed })
+        : null,
       ...results,
     },
   });

@@ -122,9 +122,9 @@ function describeCanaries(verdict: BenchJson['verdict']): string {
   if (verdict === null) return 'The history of the canary clients was not checked.';
   if (verdict.valid === false)
     return 'The history of the canary clients is not linearizable, so the figures below are meaningless.';
+  if (verdict.completed === 0) return 'The canary clients completed no operation.';
   if (verdict.valid !== true)
     return 'The checker could not decide the history of the canary clients.';
-  if (verdict.completed === 0) return 'The canary clients completed no operation.';
   return `The ${verdict.completed} operations of the canary clients are linearizable.`;
 }
 

@@ -23,6 +23,7 @@ import {
 import { UserError } from '../../lib/user-error.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import type { ClusterFinding, TimestampedNodeExit } from '../../results/cluster-log.ts';
+import { toStoredVerdict } from '../../results/nothing-proved.ts';
 import type { KnownViolationsReport } from '../../results/expectations.ts';
 import { measureDiskUsage } from '../../results/disk-use.ts';
 import { createDiscardableRunDir, type DiscardableRunDir } from '../../results/run-dir.ts';
@@ -276,7 +277,10 @@ export async function executeAndCheckRun(context: RunContext): Promise<RunResult
       }
       hooks.onStage?.('report');
       // `verdict` is already set, so a full disk cannot lose it.
-      await writeJson(paths.verdict, { ...verdict, plantedBug: config.defect?.name });
+      await writeJson(paths.verdict, {
+        ...toStoredVerdict(verdict),
+        plantedBug: config.defect?.name,
+      });
     } catch (error) {
       errors.push(error);
     }
