@@ -76,7 +76,10 @@ function adaptTransactions(workload: Workload, name: string): Workload {
 
 /** Creates a workload of one function without keys, whose final operations show that the nodes still serve. */
 function makeKeylessWorkload(
-  named: Pick<Workload, 'name' | 'about' | 'finds' | 'functions' | 'mutations'>,
+  named: Pick<
+    Workload,
+    'name' | 'about' | 'finds' | 'functions' | 'mutations' | 'needsEveryResponse'
+  >,
   draw: (index: number) => Invocation,
 ): Workload {
   return {
@@ -118,6 +121,7 @@ export const maelstromWorkloads: ReadonlyMap<string, Workload> = new Map(
         finds: 'a response that differs from its request',
         functions: ['echo'],
         mutations: [],
+        needsEveryResponse: true,
       },
       (index) => ({ f: 'echo', value: `Please echo ${index}` }),
     ),

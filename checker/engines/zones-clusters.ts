@@ -64,7 +64,7 @@ export function buildValueClusters(
     } else if (!isRead && overwrites.forbids[row] === NO_VALUE_ID) {
       continue;
     }
-    if (found === IGNORED_OP_CLUSTER) isExact = false;
+    if (found === IGNORED_OP_CLUSTER || overwrites.forbids[row] !== NO_VALUE_ID) isExact = false;
     if (isRead) of[row] = found;
     else if (found !== IGNORED_OP_CLUSTER) from[of[row] as number] = found;
   }

@@ -61,9 +61,18 @@ export function isFailedCondition(operation: Operation): boolean {
   return operation.outcome === 'ok' && !operation.applied;
 }
 
+/** The result of a CAS that was not applied because the key did not exist. */
+export const ABSENT_KEY_RESULT: Json = { absent: true };
+
+function reportsAbsentKey(operation: Operation): boolean {
+  return isFailedCondition(operation) && sameJson(operation.output, ABSENT_KEY_RESULT);
+}
+
 /** Returns the effect of a well-formed `cas`. */
 export function casEffect(operation: Operation): Overwrite {
   const [from, to] = parseCasArguments(operation.input) ?? [null, null];
+  if (reportsAbsentKey(operation))
+    return { requires: null, ...(from === null && { forbids: null }) };
   return isFailedCondition(operation) ? { forbids: from } : { requires: from, produces: to };
 }
 
@@ -138,8 +147,8 @@ export function describeOperation(operation: Operation): string {
   const of = formatKeySuffix(operation);
   if (f === 'cas') {
     const [from, to] = parseCasArguments(input) ?? [null, null];
-    const end =
-      outcome === 'info' ? ' (outcome unknown)' : operation.applied ? '' : ' (value differed)';
+    const refusal = reportsAbsentKey(operation) ? ' (found it absent)' : ' (value differed)';
+    const end = outcome === 'info' ? ' (outcome unknown)' : operation.applied ? '' : refusal;
     return `cas${of} ${formatTruncatedValue(from)} → ${formatTruncatedValue(to)}${end}`;
   }
   const unknown = outcome === 'info' ? ' (outcome unknown)' : '';
@@ -157,7 +166,7 @@ export function explainRejectedEffect(
   if (effect.forbids !== undefined && sameJson(state, effect.forbids)) {
     return `the cas reported a value other than ${formatTruncatedValue(effect.forbids)}, but the state is that value`;
   }
-  const did = operation.f === 'cas' ? 'expects' : 'returned';
+  const did = operation.f === 'cas' && operation.applied ? 'expects' : 'returned';
   return `the operation ${did} ${formatTruncatedValue(effect.requires ?? null)}, but the state is ${showState(state)}`;
 }
 

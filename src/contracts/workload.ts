@@ -115,6 +115,8 @@ export interface Workload {
   readonly functions: readonly string[];
   /** The functions that may change the object. Their unavailability is measured separately. */
   readonly mutations: readonly string[];
+  /** Whether every operation must succeed, unless a fault keeps a node from responding. */
+  readonly needsEveryResponse?: boolean;
   readonly gates?: readonly WorkloadGate[];
   /** The type of Kubernetes object on which the workload operates. See `Target.resources`. */
   readonly resource?: string;

@@ -329,6 +329,10 @@ export class WorkloadStage {
       hasNodeLogs: cluster.processes !== undefined,
       unappliedCount: (f) => this.#contention.countNoEffectOperations(f),
       okMin,
+      unsuccessfulCount: workload.needsEveryResponse
+        ? (f, phase) =>
+            this.#statistics.count(f, 'fail', phase) + this.#statistics.count(f, 'info', phase)
+        : undefined,
       workloadGates: workload.gates,
       events: this.#context.keys.generator.countEvents?.(),
       transactions: this.#transactions,

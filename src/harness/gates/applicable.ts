@@ -32,6 +32,7 @@ export function listApplicableGates(input: SanityCheckInput): readonly GateWithF
   for (const f of functions) {
     const phaseGates = RUN_PHASES.map((phase) => `enough-${f}-${phase}`);
     add(`enough-${f}`, phaseGates);
+    if (input.unsuccessfulCount !== undefined) add(`every-${f}`);
   }
   // This gate would check nothing for an operation type that was always applied.
   for (const f of functions) if (unappliedCount(f) > 0) add(`applied-${f}`);

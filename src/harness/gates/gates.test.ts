@@ -425,3 +425,20 @@ test("the final-reads gate mentions a node's log only if Gong has one", () => {
   expect(explanation(true)).toContain('logs/n1.log and cluster.jsonl');
   expect(explanation(false)).toContain('(n1: refused): check cluster.jsonl');
 });
+
+test('only a fault that stops a node excuses a missing response that the workload needs', () => {
+  const links = {
+    links: 2,
+    forwardedBytes: 0,
+    leaked: [],
+    heldFromVictimsBytes: 1,
+    heldToVictimsBytes: 1,
+  };
+  const isFailed = (fault: Injected, lostIn: string) =>
+    failures(fault, { unsuccessfulCount: (_, phase) => Number((phase ?? lostIn) === lostIn) }).some(
+      ({ gate }) => gate === 'every-read',
+    );
+  expect(isFailed(completeFault, 'steady')).toBe(true);
+  expect(isFailed(completeFault, 'fault')).toBe(false);
+  expect(isFailed({ ...cut, links }, 'fault')).toBe(true);
+});

@@ -1,3 +1,4 @@
+import type { Phase } from '../../analysis/statistics/phase.ts';
 import type { WorkloadEventCounts, WorkloadGate } from '../../contracts/workload.ts';
 import type { SanityCheckFailure } from '../../results/cluster-log.ts';
 import type { NodeFinalReadSummary } from '../interpreter/final-reads.ts';
@@ -22,6 +23,8 @@ export interface SanityCheckInput extends FaultGateInput {
   readonly okCount: (f: string) => number;
   /** Returns the number of ok operations without effect, such as a CAS that did not match. */
   readonly unappliedCount?: (f: string) => number;
+  /** Counts the `fail` and `info` operations. Present if the workload needs every response. */
+  readonly unsuccessfulCount?: ((f: string, phase?: Phase) => number) | undefined;
   /** Returns the most recent error of an operation type. */
   readonly lastError?: (f: string) => string | undefined;
   /** False if Gong did not start the nodes and so has no logs of them. True by default. */
@@ -84,7 +87,23 @@ function checkOperationGates(input: SanityCheckInput): SanityCheckFailure[] {
         `expected at least one ${f} to take effect, but all ${okCount(f)} found an unexpected ` +
         'value: increase --duration, or reduce --concurrency',
     }));
-  return [...tooFew, ...neverApplied];
+  // A fault on the links between nodes does not keep a node from responding.
+  const mayStopNodes = input.faults.some(
+    (one) => one.outcome === 'injected' && one.links === undefined,
+  );
+  const unanswered = functions
+    .map((f) => ({
+      f,
+      count: input.unsuccessfulCount?.(f, mayStopNodes ? 'steady' : undefined) ?? 0,
+    }))
+    .filter(({ count }) => count > 0)
+    .map(({ f, count }) => ({
+      gate: `every-${f}`,
+      sentence:
+        `expected every ${f} to succeed, but ${count} did not${describeLastError(f)}: check ` +
+        'history.jsonl for these requests',
+    }));
+  return [...tooFew, ...neverApplied, ...unanswered];
 }
 
 function checkContentionGates({

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { checkKey, type HistoryEvent, MODELS, pair } from '../../../checker/index.ts';
 import { WrittenTypeTracker } from '../file/values.ts';
 import { INTEGER_KEYS, toCompletion, toRequestBody } from './operations.ts';
 
@@ -26,7 +27,7 @@ function exchange(
 
 test.each([
   [READ, 20, { type: 'ok', value: null }],
-  [CAS, 20, { type: 'ok', value: [1, 2], applied: false }],
+  [CAS, 20, { type: 'ok', value: { absent: true }, applied: false }],
   [CAS, 22, { type: 'ok', value: [1, 2], applied: false }],
   [CAS, 30, { type: 'fail' }],
   [WRITE, 11, { type: 'fail' }],
@@ -82,4 +83,47 @@ test.each([
   [APPEND, '{"type":"txn_ok","txn":[["r",1,null]]}', 'must contain all micro-operations'],
 ])('a response of the wrong form to %j is a usage error: %s', (invocation, body, problem) => {
   expect(() => exchange(invocation, body, 'list-append')).toThrow(problem);
+});
+
+/** Checks sequential exchanges with the automatic choice of an engine, and with the general search. */
+function checkExchanges(name: string, exchanges: readonly Parameters<typeof exchange>[]) {
+  const events = exchanges.flatMap(([invocation, body]) => [
+    { ...invocation, type: 'invoke' },
+    { ...invocation, ...exchange(invocation, body, name).completion },
+  ]);
+  const paired = pair(
+    events.map((one, index) => ({ ...one, index, time: index, process: 0 }) as HistoryEvent),
+  );
+  const model = MODELS.get(name);
+  if (!paired.ok || model === undefined) throw new Error('invalid history or unknown model');
+  const budget = { now: () => 0, deadlineNs: 1, memoryBytesMax: 2 ** 26 };
+  return ([undefined, 'wgl'] as const).map(
+    (engine) => checkKey(paired.history.operations, model, budget, { engine }).valid,
+  );
+}
+
+test.each([
+  { exists: false, from: 1, code: 20, valid: true },
+  { exists: false, from: 1, code: 22, valid: true },
+  { exists: true, from: 1, code: 22, valid: true },
+  { exists: true, from: 1, code: 20, valid: false },
+  { exists: true, from: null, code: 20, valid: false },
+  { exists: false, from: null, code: 20, valid: false },
+])(
+  'the error code of a cas must match the state of the key: %j',
+  ({ exists, from, code, valid }) => {
+    const exchanges: Parameters<typeof exchange>[] = [
+      [WRITE, '{"type":"write_ok"}'],
+      [{ ...CAS, value: [from, 2] }, JSON.stringify({ type: 'error', code })],
+    ];
+    expect(checkExchanges('cas-register', exists ? exchanges : exchanges.toReversed())).toEqual([
+      valid,
+      valid,
+    ]);
+  },
+);
+
+test('an echo that is nested in a second body is wrong', () => {
+  const body = '{"type":"echo_ok","echo":{"echo":"a"}}';
+  expect(checkExchanges('echo', [[{ f: 'echo', value: 'a' }, body]])).toEqual([false, false]);
 });

@@ -1,5 +1,6 @@
 /** Converts operations to requests, and responses to completions. See docs/reference/protocol.md. */
 import type { Json } from '../../../checker/index.ts';
+import { ABSENT_KEY_RESULT } from '../../../checker/internal.ts';
 import type { Completion, Invocation } from '../../contracts/client.ts';
 import {
   DEFINITE_ERROR_NAMES,
@@ -113,7 +114,7 @@ function interpretError(invocation: Invocation, body: MessageBody, model: string
     if (isAbsent && READ_FUNCTIONS.includes(f)) return { type: 'ok', value: absentValue(model) };
     const isDeclined = code === ERROR_CODE.preconditionFailed || (isAbsent && f === 'cas');
     if (isDeclined && CONDITIONAL_FUNCTIONS.includes(f) && !isMultiKeyTransaction(invocation))
-      return { type: 'ok', value, applied: false };
+      return { type: 'ok', value: isAbsent ? ABSENT_KEY_RESULT : value, applied: false };
   }
   return { type: DEFINITE_ERROR_NAMES.has(code) ? 'fail' : 'info', error: formatErrorBody(body) };
 }
