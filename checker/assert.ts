@@ -18,3 +18,9 @@ export function defined<T>(value: T | undefined, message: string): T {
 export function assertNever(value: never): never {
   throw new CheckerBug(`unexpected case: ${JSON.stringify(value)}`);
 }
+
+/** A string would be read as an empty input. */
+export function requireBytes(chunk: Uint8Array): void {
+  if (typeof chunk === 'string')
+    throw new TypeError('expected bytes; convert text with TextEncoder');
+}

@@ -6,8 +6,9 @@
  */
 
 // Checking linearizability: `pair` the events, then call `checkHistory`.
-export { checkHistory, checkKey, decideKey, findMalformed } from './linearizability.ts';
-export { findStaleReads, pair, partition, verifyWitness } from './linearizability.ts';
+export { checkHistory, checkKey, decideKey, findMalformed } from './api/operations.ts';
+export { findStaleReads, verifyWitness } from './api/operations.ts';
+export { pair, partition } from './linearizability.ts';
 export type { EventType, HistoryEvent, Json, Operation } from './linearizability.ts';
 export type { HistoryError, HistoryErrorCode, ModelError } from './linearizability.ts';
 export type { Budget, CheckOptions, DecideOptions, EngineName } from './linearizability.ts';
@@ -27,7 +28,8 @@ export type { CheckModelOptions, ModelLaw, ModelProblem } from './linearizabilit
 
 // Reading and writing histories.
 export { detectFormat, FORMATS, HistoryScanner, openColumns, Table } from './linearizability.ts';
-export { readJsonl, writeJsonlLine, WRITERS } from './linearizability.ts';
+export { readJsonl } from './linearizability.ts';
+export { writeJsonlLine, WRITERS } from './api/writers.ts';
 export type { FormatName, HistoryWriter, WritableFormat } from './linearizability.ts';
 export type { JsonlResult, LineError, Mapping, ReadOptions } from './linearizability.ts';
 export type { ColumnError, ColumnReader, ColumnResult, Columns } from './linearizability.ts';
@@ -36,25 +38,20 @@ export type { ScanOptions, ScanResult } from './linearizability.ts';
 
 // Checking transaction isolation: read a `TransactionHistory`, then call `judgeIsolation`.
 export type { Anomaly, Step as CycleStep } from './transactions/anomaly.ts';
-export {
-  checkTransactions,
-  type TransactionOptions,
-  type TransactionVerdict,
-} from './transactions/check.ts';
+export { checkTransactions, includesIsolation, judgeIsolation } from './api/transactions.ts';
+export type { TransactionOptions, TransactionVerdict } from './transactions/check.ts';
 export type { TransactionHistory } from './transactions/history.ts';
-export { impliesLevel as includesIsolation } from './transactions/levels.ts';
 export {
   DEFAULT_LEVELS as ISOLATION_LEVELS,
   LEVELS as ALL_ISOLATION_LEVELS,
   type Level as IsolationLevel,
 } from './transactions/levels.ts';
 export { TransactionReader, type TransactionError } from './transactions/reader.ts';
-export {
-  judgeIsolation,
-  type IsolationOptions,
-  type IsolationResult,
-  type ReportedAnomaly,
-  type ReportedEdge,
+export type {
+  IsolationOptions,
+  IsolationResult,
+  ReportedAnomaly,
+  ReportedEdge,
 } from './transactions/result.ts';
 export { transactionsOf } from './transactions/from-columns.ts';
 export { verifyCycle } from './transactions/verify-cycle.ts';

@@ -5,6 +5,7 @@ import type { Json } from './history.ts';
  * Object keys are sorted, `1.0` equals `1`, and `-0` equals `0`.
  */
 export function canonicalJson(value: Json): string {
+  if (value === Infinity || value === -Infinity) return value > 0 ? '1e999' : '-1e999';
   if (value === null || typeof value !== 'object') return JSON.stringify(value);
   if (isArray(value)) return `[${value.map(canonicalJson).join(',')}]`;
   const members = Object.keys(value)

@@ -149,9 +149,12 @@ export class Table {
   readonly invoke: Int32Array;
   /** The rank of each row's completion; NEVER if the outcome is `info`. */
   readonly return: Int32Array;
+  /** The operations that `of` received. The public checks validate their values. */
+  readonly source: readonly Operation[] | undefined;
 
   /** @param columns - the operations of one key, or of keys that count as one object */
-  constructor(columns: Columns) {
+  constructor(columns: Columns, source?: readonly Operation[]) {
+    this.source = source;
     this.columns = columns;
     this.size = columns.size;
     this.invoke = new Int32Array(this.size);
@@ -175,7 +178,7 @@ export class Table {
 
   /** Builds a table from operation objects and, optionally, the failed operations. */
   static of(operations: readonly Operation[], refused?: readonly Operation[]): Table {
-    return new Table(columnsOf(operations, refused));
+    return new Table(columnsOf(operations, refused), operations);
   }
 
   get key(): string | undefined {

@@ -63,7 +63,7 @@ export class Values {
     return this.#arena.snapshot();
   }
 
-  id(value: Json): number {
+  id(value: Json = null): number {
     if (value === null) return NULL_VALUE_ID;
     if (typeof value === 'number') return this.number(value);
     if (typeof value === 'string') return this.#internString(value);
@@ -142,6 +142,7 @@ export class Values {
 
   #internObject(value: { readonly [key: string]: Json }): number {
     const members = Object.keys(value)
+      .filter((name) => value[name] !== undefined)
       .map((name) => ({ name: this.id(name), value: this.id(value[name] ?? null) }))
       .toSorted((a, b) => b.name - a.name);
     const words = Int32Array.from(members.flatMap((member) => [member.name, member.value]));

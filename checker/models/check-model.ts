@@ -1,6 +1,12 @@
 import type { Json } from '../history/history.ts';
 import { canonicalJson } from '../history/json.ts';
-import { validateStepResult, type Call, type Outcome, type OwnModel } from './own-model.ts';
+import {
+  validateState,
+  validateStepResult,
+  type Call,
+  type Outcome,
+  type OwnModel,
+} from './own-model.ts';
 import { serializeValue } from './value-text.ts';
 
 /** A rule that a custom model must obey. Each member below describes a violation. */
@@ -11,7 +17,7 @@ export type ModelLaw =
   | 'repeatable'
   /** `step` mutates its state or input. */
   | 'pure'
-  /** `equal` is not reflexive or symmetric, or it equates states that behave differently. */
+  /** `equal` is missing, is not reflexive or symmetric, or equates states that behave differently. */
   | 'equal'
   /** Equal states have different hashes. */
   | 'hash'
@@ -85,6 +91,8 @@ class ModelLawChecker<State> {
     this.#states.set(serializeValue(initial), initial);
     // Map iteration also visits the entries that are added during the loop.
     for (const state of this.#states.values()) {
+      const problem = validateState(this.#model, state);
+      if (problem !== undefined) this.#addProblem('equal', problem);
       this.#checkDescribeAndKeyOf(state);
       for (const call of this.#calls) this.#checkSingleCallLaws(state, call);
     }

@@ -1,5 +1,6 @@
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, sameJson } from '../history/json.ts';
+import { findNonJson } from '../history/non-json.ts';
 import { REJECTED, type Model } from './model.ts';
 import { formatKeySuffix, formatTruncatedValue, unknownFunctionMessage } from './register.ts';
 import { serializeValue } from './value-text.ts';
@@ -27,8 +28,7 @@ export interface Outcome<State> {
  * A custom model: the sequential specification of your own object. Pass it to `modelOf`, or export
  * it from the file given to `gong check --model`, and test it with `checkModel`.
  *
- * States may be any values but must never be mutated. They are compared as JSON unless the model
- * defines `equal` and `hash`.
+ * States must never be mutated. They must be JSON values unless the model defines `equal` and `hash`.
  */
 export interface OwnModel<State> {
   readonly name: string;
@@ -95,6 +95,8 @@ const NO_OP_WATCHDOG: ModelWatch = { enter: () => undefined, leave: () => undefi
  */
 export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_OP_WATCHDOG): Model {
   const states = createStateCodec(own);
+  const initialProblem = validateState(own, own.initial);
+  if (initialProblem !== undefined) throw new ModelFault(initialProblem, undefined);
   const isDeterministic = own.isNondeterministic !== true;
   const toCall = ({ f, input, process }: Operation): Call => ({
     f,
@@ -116,6 +118,10 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_OP_W
     const results = guarded(operation, 'step', (call) => own.step(state, call));
     const wrong = validateStepResult(results, isDeterministic);
     if (wrong !== undefined) throw new ModelFault(`step ${wrong}`, operation);
+    for (const outcome of results) {
+      const problem = outcome.state === state ? undefined : validateState(own, outcome.state);
+      if (problem !== undefined) throw new ModelFault(problem, operation);
+    }
     return results;
   };
   const isReadOnly = (operation: Operation): boolean =>
@@ -206,9 +212,27 @@ function matchesResponse(outcome: Outcome<unknown>, operation: Operation): boole
   if (operation.outcome === 'info') return true;
   if (applied !== operation.applied) return false;
   if (output === undefined) return true;
-  return typeof output === 'function'
-    ? output(operation.output)
-    : sameJson(output, operation.output);
+  if (typeof output === 'function') return output(operation.output);
+  if (sameJson(output, operation.output)) return true;
+  // A recorded response lacks the members that are undefined.
+  return (
+    hasUndefined(output) && sameJson(JSON.parse(JSON.stringify(output)) as Json, operation.output)
+  );
+}
+
+function hasUndefined(value: unknown): boolean {
+  return typeof value === 'object' && value !== null
+    ? Object.values(value).some(hasUndefined)
+    : value === undefined;
+}
+
+/** Returns an error message if the model has no way to compare a state. */
+export function validateState<State>(own: OwnModel<State>, state: State): string | undefined {
+  const found = own.equal === undefined ? findNonJson(state ?? null) : undefined;
+  return (
+    found &&
+    `a state contains ${found}, which is not JSON: define equal and hash, or use arrays and plain objects`
+  );
 }
 
 /** Validates the result of `step` and returns an error message, if any. */
@@ -221,6 +245,10 @@ export function validateStepResult(results: unknown, isDeterministic: boolean): 
       return `returns ${serializeValue(outcome)} as an outcome, expected {state, output}`;
     }
     if (outcome.state === undefined) return 'returns an outcome whose state is undefined';
+    const { output = null } = outcome as Outcome<unknown>;
+    const found = typeof output === 'function' ? undefined : findNonJson(output);
+    if (found !== undefined)
+      return `returns an output that contains ${found}, expected JSON or a predicate`;
   }
   return results.length > 1 && isDeterministic
     ? `returns ${results.length} outcomes, but isNondeterministic is not set`

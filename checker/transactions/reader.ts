@@ -1,3 +1,4 @@
+import { requireBytes } from '../assert.ts';
 import { openColumns } from '../format/column-reader.ts';
 import { detectFormat } from '../format/formats.ts';
 import { FastTransactionReader } from './fast-reader.ts';
@@ -39,6 +40,7 @@ export class TransactionReader {
 
   /** Reads a chunk. No chunk may follow an error. Some errors are reported only by `finish`. */
   push(chunk: Uint8Array): TransactionError | undefined {
+    requireBytes(chunk);
     this.#chunks.push(new Uint8Array(chunk));
     if (this.#fast === undefined || this.#fast.push(chunk)) return undefined;
     this.#fast = undefined;

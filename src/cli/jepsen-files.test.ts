@@ -85,3 +85,16 @@ test('a custom model receives the result of a write separately from its argument
   const { verdict, remarks } = await judgeWithCustomModel(model, { name: file, paths: [file] });
   expect([verdict.valid, remarks]).toEqual([true, []]);
 });
+
+test('a custom model whose state becomes a Map is asked for equal and hash', async () => {
+  const model = writeInput(
+    'map.mjs',
+    `export const model = { name: 'map', functions: ['put'], initial: [],
+    step: (state, { input }) => [{ state: new Map([...state, input]) }] };`,
+  );
+  const paths = [writeInput('map.edn', edn(['put', '[1 2]', 'nil']))];
+  await expect(judgeWithCustomModel(model, { name: 'map.edn', paths })).rejects.toMatchObject({
+    code: 'GONG-E109',
+    why: expect.stringMatching(/Map.*equal and hash/),
+  });
+});

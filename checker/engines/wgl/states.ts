@@ -77,7 +77,7 @@ export class StateInterner {
 }
 
 /** Structurally equal values have equal hashes. */
-function hashJson(value: Json): number {
+function hashJson(value: Json = null): number {
   if (value === null) return 0x2545f491;
   if (typeof value === 'boolean') return value ? 0x3c6ef372 : 0x1f83d9ab;
   if (typeof value === 'number') {

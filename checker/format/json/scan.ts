@@ -1,3 +1,4 @@
+import { requireBytes } from '../../assert.ts';
 import { ColumnPairing, ACCEPTED, type ColumnHistory } from '../../history/column-pairing.ts';
 import type { HistoryError } from '../../history/history-error.ts';
 import type { JsonObject } from '../../history/json.ts';
@@ -88,6 +89,7 @@ export class HistoryScanner {
 
   /** Parses a chunk, which the caller may then reuse. Returns the first error, which is final. */
   push(chunk: Uint8Array): ScanError | undefined {
+    requireBytes(chunk);
     const last = chunk.lastIndexOf(NEWLINE);
     if (last < 0) return this.#bufferPartialLine(chunk);
     let at = 0;

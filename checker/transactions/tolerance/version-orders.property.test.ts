@@ -70,8 +70,9 @@ test.each(STORED_OBJECT_TYPES)(
       const result = judgeIsolation(buildHistory(small, objects), level, { allow });
       if ('message' in result) throw new Error(result.message);
       const label = `seed ${seed}: ${level} except for ${allow.join()}\n${toJsonLines(small, objects)}`;
-      if (passing.length === 0) expect(result.valid, label).not.toBe(true);
-      if (passing.some(({ followsReads }) => followsReads)) expect(result.valid, label).toBe(true);
+      // Gong need not find an order in which a write precedes a version that its transaction read.
+      const mustPass = passing.some(({ followsReads }) => followsReads);
+      expect([mustPass, passing.length > 0], label).toContain(result.valid === true);
       expect(
         result.anomalies.some(({ isAllowed }) => !isAllowed),
         label,

@@ -1,5 +1,5 @@
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
-import { decideKey, type Model, type Operation } from '../../../checker/index.ts';
+import { decideKey, type Model, type Operation } from '../../../checker/linearizability.ts';
 import { asArrayOrEmpty } from '../../../checker/internal.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { YIELD_INTERVAL_NS } from '../judge/analysis-budget.ts';

@@ -1,6 +1,6 @@
 import path from 'node:path';
 import { statSync } from 'node:fs';
-import { type WritableFormat, WRITERS } from '../../../checker/index.ts';
+import { type WritableFormat, WRITERS } from '../../../checker/linearizability.ts';
 import { findHistory, STDIN_PATH } from '../../analysis/histories/find-history.ts';
 import { defined } from '../../lib/assert.ts';
 import { type ConversionOptions, convertFile, UNWRITABLE_OUTPUT_HINT } from './file.ts';

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { type HistoryEvent, writeJsonlLine } from '../../../checker/index.ts';
+import { type HistoryEvent, writeJsonlLine } from '../../../checker/linearizability.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { nodeId } from '../../raft/core/types.ts';
 import { LineWriter } from '../../results/line-writer.ts';

@@ -1,6 +1,6 @@
 import { rename, rm } from 'node:fs/promises';
 import path from 'node:path';
-import { type HistoryEvent, writeJsonlLine } from '../../../checker/index.ts';
+import { type HistoryEvent, writeJsonlLine } from '../../../checker/linearizability.ts';
 import { streamHistoryEvents } from '../../analysis/histories/events.ts';
 import { type HistoryReadSettings } from '../../analysis/histories/read.ts';
 import { STDIN_PATH } from '../../analysis/histories/source.ts';

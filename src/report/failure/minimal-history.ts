@@ -1,4 +1,4 @@
-import { writeJsonlLine, type HistoryEvent } from '../../../checker/index.ts';
+import { writeJsonlLine, type HistoryEvent } from '../../../checker/linearizability.ts';
 import type { NonLinearizableKeyReport, CounterexampleOperation } from '../../results/verdict.ts';
 import { findPlantedBug } from '../../results/planted-bug.ts';
 

@@ -6,7 +6,7 @@ import {
   type Operation,
   pair,
   partition,
-} from '../../../checker/index.ts';
+} from '../../../checker/linearizability.ts';
 import { workloads } from '../../../workloads/index.ts';
 import { defined, InvariantError } from '../../lib/assert.ts';
 

@@ -6,7 +6,7 @@ import {
   Table,
   type Json,
   type Model,
-} from '../../../../checker/index.ts';
+} from '../../../../checker/linearizability.ts';
 import type { InitialState, InitialStates, LoadedHistory } from '../../histories/read.ts';
 import { findFaultWindows, findOverlappingFaults } from '../../judge/faults.ts';
 import type { LinearizabilityCheck } from '../decider.ts';

@@ -1,0 +1,77 @@
+// The public forms of the isolation checks, which validate their input.
+import {
+  checkTransactions as checkUnvalidated,
+  type TransactionOptions,
+  type TransactionVerdict,
+} from '../transactions/check.ts';
+import type { TransactionHistory } from '../transactions/history.ts';
+import { impliesLevel, type Level, LEVELS } from '../transactions/levels.ts';
+import {
+  type IsolationOptions,
+  type IsolationResult,
+  judgeIsolation as judgeUnvalidated,
+} from '../transactions/result.ts';
+import { ANOMALY_NAMES } from '../transactions/tolerance/kinds.ts';
+import type { RepeatedValueError } from '../transactions/writes.ts';
+
+/**
+ * Checks transactions on lists or on registers against one isolation level, and explains the
+ * anomalies.
+ *
+ * @returns an error if two writes of one value to a key may have committed
+ * @throws TypeError if the history, the level or `allow` is invalid
+ */
+export function judgeIsolation(
+  history: TransactionHistory,
+  isolation: Level,
+  options: IsolationOptions = {},
+): IsolationResult | RepeatedValueError {
+  requireLevel(isolation);
+  requireValidArguments(history, options);
+  const result = judgeUnvalidated(history, isolation, options);
+  if ('valid' in result && result.valid !== true) requireKnownAnomalies(options);
+  return result;
+}
+
+/** Decides which isolation levels a history satisfies. Fails like `judgeIsolation`. */
+export function checkTransactions(
+  history: TransactionHistory,
+  options: TransactionOptions = {},
+): TransactionVerdict | RepeatedValueError {
+  requireValidArguments(history, options);
+  const verdict = checkUnvalidated(history, options);
+  if ('levels' in verdict && options.wanted && verdict.unproven?.length !== 0)
+    requireKnownAnomalies(options);
+  return verdict;
+}
+
+/** Returns true if `level` equals or includes `weaker`. Throws a TypeError for an unknown level. */
+export function includesIsolation(level: Level, weaker: Level): boolean {
+  requireLevel(level);
+  requireLevel(weaker);
+  return impliesLevel(level, weaker);
+}
+
+function requireValidArguments(
+  history: TransactionHistory | undefined,
+  { wanted, allow = [] }: TransactionOptions,
+): void {
+  if (typeof history?.nameOfKey !== 'function')
+    throw new TypeError('expected a history from TransactionReader or transactionsOf');
+  if (wanted !== undefined) requireLevel(wanted);
+  if (!Array.isArray(allow)) throw new TypeError('allow must be an array of anomaly names');
+}
+
+function requireLevel(level: Level): void {
+  if (!LEVELS.includes(level))
+    throw new TypeError(`unknown isolation level "${level}", expected one of ${LEVELS.join(', ')}`);
+}
+
+/** An unknown name tolerates nothing, so it matters only if the check does not pass. */
+function requireKnownAnomalies({ allow = [] }: TransactionOptions): void {
+  const unknown = allow.find((name) => !ANOMALY_NAMES.includes(name));
+  if (unknown !== undefined)
+    throw new TypeError(
+      `unknown anomaly "${unknown}" in allow, expected one of ${ANOMALY_NAMES.join(', ')}`,
+    );
+}
