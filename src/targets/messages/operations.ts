@@ -1,5 +1,6 @@
 /** Converts operations to requests, and responses to completions. See docs/reference/protocol.md. */
 import type { Json } from '../../../checker/index.ts';
+import { ABSENT_KEY_RESULT } from '../../../checker/internal.ts';
 import type { Completion, Invocation } from '../../contracts/client.ts';
 import {
   DEFINITE_ERROR_NAMES,
@@ -91,6 +92,9 @@ export function toCompletion(
   if (isUnvalidated || f === 'echo' || f === 'generate') {
     const value = parseExactBody(line, (digits) => digits)[field ?? ''] as Json;
     if (f === 'generate' && value === null) throw invalid('must have an id other than null');
+    // The model takes an object for the body of the response.
+    if (f === 'echo' && value instanceof Object)
+      return { type: 'ok', value: { echo: value }, ...served };
     return { type: 'ok', value, ...(isUnvalidated && !applied && { applied }), ...served };
   }
   const result = field === undefined ? invocation.value : body[field];
@@ -110,7 +114,7 @@ function interpretError(invocation: Invocation, body: MessageBody, model: string
     if (isAbsent && READ_FUNCTIONS.includes(f)) return { type: 'ok', value: absentValue(model) };
     const isDeclined = code === ERROR_CODE.preconditionFailed || (isAbsent && f === 'cas');
     if (isDeclined && CONDITIONAL_FUNCTIONS.includes(f) && !isMultiKeyTransaction(invocation))
-      return { type: 'ok', value, applied: false };
+      return { type: 'ok', value: isAbsent ? ABSENT_KEY_RESULT : value, applied: false };
   }
   return { type: DEFINITE_ERROR_NAMES.has(code) ? 'fail' : 'info', error: formatErrorBody(body) };
 }
