@@ -204,6 +204,7 @@ class Hunt {
     this.#runningMax = Math.max(this.#runningMax, ++this.#running);
     const result = await run(trial, { directory, defect }, signal);
     this.#running--;
+    for (const note of result.record?.outcome?.notes ?? []) this.#request.observer.print(note);
     // A command that has worked is no mistake of the user, for example after a lost race for a port.
     const hasWorked = this.#counts.passed + this.#counts.failed > 0;
     const isTransient = hasWorked && result.hasFailedToStart === true && result.exit === EXIT.usage;

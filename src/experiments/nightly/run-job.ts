@@ -13,6 +13,7 @@ import {
   toOptionalExplanationField,
 } from './run-facts.ts';
 import { simulationLogFields } from './simulated-runs.ts';
+import type { RunJson } from '../../report/json.ts';
 
 /** The error code of a failed write, such as on a full disk. Every further run would fail too. */
 export const WRITE_FAILED_ERROR_CODE = 'GONG-E041';
@@ -31,6 +32,8 @@ export interface JobResult {
   readonly facts: RunLogFields;
   readonly seconds: number;
   readonly writeError?: string | undefined;
+  /** The failures of the live checker. */
+  readonly notes?: readonly string[] | undefined;
 }
 
 /** Executes a job. The signal interrupts the run, which still reports its result. */
@@ -102,7 +105,11 @@ function logFieldsFromExit(run: ChildRunResult<unknown>): RunLogFields {
   };
 }
 
-function toJobResult({ seconds, errors }: ChildRunResult<unknown>, facts: RunLogFields): JobResult {
+function toJobResult(
+  { seconds, errors, result }: ChildRunResult<RunJson | SearchJson>,
+  facts: RunLogFields,
+): JobResult {
   const failedWrite = errors.find(({ code }) => code === WRITE_FAILED_ERROR_CODE);
-  return { facts, seconds, writeError: failedWrite?.what };
+  const notes = result !== undefined && 'notes' in result ? result.notes : undefined;
+  return { facts, seconds, notes, writeError: failedWrite?.what };
 }

@@ -271,7 +271,8 @@ export class NightlyScheduler {
   ): Promise<LoggedRun | undefined> {
     const { cell, seed, purpose, marks } = job;
     const { log, name, versionOf, buildOf, report, runJob, signal } = this.#options;
-    const { facts, seconds, writeError } = await runJob(job, signal);
+    const { facts, seconds, writeError, notes = [] } = await runJob(job, signal);
+    for (const note of notes) report(`${note}\n`);
     const { exit, finding, excused, directory } = facts;
     // An interrupted run that has found a violation or a crash still counts.
     if (signal.aborted && INTERRUPTED_EXIT_CODES.has(toKnownExitCode(exit))) return undefined;
