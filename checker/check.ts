@@ -7,6 +7,7 @@ import type { Model } from './models/model.ts';
 import { Cursor, NEVER, Table, type Columns } from './history/table.ts';
 import { NULL_VALUE_ID } from './history/values.ts';
 import { combine, type Budget, type EngineName, type KeyVerdict, type Verdict } from './verdict.ts';
+import { groupBy } from './iterables.ts';
 
 /** An operation that is invalid for the model. */
 export interface ModelError {
@@ -69,14 +70,7 @@ export function* unlikeOperations(columns: Columns): Generator<Operation> {
 export function partition(
   operations: readonly Operation[],
 ): ReadonlyMap<string | undefined, readonly Operation[]> {
-  // Programs call `checkHistory` on Node 20 too, which lacks `Map.groupBy`.
-  const byKey = new Map<string | undefined, Operation[]>();
-  for (const operation of operations) {
-    const part = byKey.get(operation.key);
-    if (part === undefined) byKey.set(operation.key, [operation]);
-    else part.push(operation);
-  }
-  return byKey;
+  return groupBy(operations, ({ key }) => key);
 }
 
 /** Options for checking one key. */

@@ -1,5 +1,6 @@
 import type { Json } from './history/history.ts';
 import { canonicalJson, isArray } from './history/json.ts';
+import { some } from './iterables.ts';
 
 /** One micro-operation in Elle's notation: `["r", key, result]` or `["append", key, value]`. */
 export type RecordedTxnStep =
@@ -61,5 +62,6 @@ function completionAddsWrite(
         .filter((step) => !isReadStep(step))
         .map(([, key, value = null]) => canonicalJson([key, value])),
     );
-  return !writesOf(completed).isSubsetOf(writesOf(invoked));
+  const invokedWrites = writesOf(invoked);
+  return some(writesOf(completed), (write) => !invokedWrites.has(write));
 }

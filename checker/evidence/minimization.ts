@@ -221,7 +221,8 @@ export class CounterexampleMinimizer {
     const needed = [...this.#needed];
     const isScreenful = strong.length + relevant.length <= SMALL_COUNTEREXAMPLE_OPS_MAX;
     const shown = isScreenful || !isMinimal ? [...relevant, ...needed] : needed;
-    const size = strong.length + new Set(shown).difference(new Set(this.#kept)).size;
+    const kept = new Set(this.#kept);
+    const size = strong.length + new Set(shown.filter((row) => !kept.has(row))).size;
     const build = (): Generator<Slice, CounterexampleResult> =>
       this.#buildResult(isMinimal, strong, shown, relevant);
     return { isMinimal, size, strong: strong.length, build };

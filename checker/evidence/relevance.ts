@@ -4,6 +4,7 @@ import type { Model } from '../models/model.ts';
 import { parseMicroOperations, multiRegister } from '../models/multi-register.ts';
 import { txnKv } from '../models/txn-kv.ts';
 import { Cursor, type Table } from '../history/table.ts';
+import { map } from '../iterables.ts';
 
 /** The insert and remove functions of each container. A removal returns null if it is empty. */
 export const QUEUE_AND_STACK_FUNCTIONS: Partial<
@@ -68,7 +69,7 @@ export function findRelevantProducers(
 ): readonly number[] {
   if (model.name === txnKv.name) {
     const cursor = new Cursor(table.columns);
-    const accounts = inferAccountInvariants(relevant.values().map((row) => cursor.at(row)));
+    const accounts = inferAccountInvariants(map(relevant, (row) => cursor.at(row)));
     return accounts === undefined ? [] : relevant;
   }
   const structure = model.structure ?? '';

@@ -2,6 +2,7 @@ import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, isArray } from '../history/json.ts';
 import type { Beginnings, FirstOperation } from './setup.ts';
 import { candidateInitialValues, type RegisterAccess } from './initial-values.ts';
+import { groupBy } from '../iterables.ts';
 
 /** A transaction's access to one cell. */
 export interface TransactionKeyAccess extends RegisterAccess {
@@ -24,7 +25,7 @@ export function cellInitialStates(
   const byCell = (
     operations: readonly Operation[],
   ): readonly (readonly [Json, readonly TransactionKeyAccess[]])[] => {
-    const demands = Map.groupBy(operations.flatMap(accessesOf), ({ cell }) => canonicalJson(cell));
+    const demands = groupBy(operations.flatMap(accessesOf), ({ cell }) => canonicalJson(cell));
     return [...demands.values()].map((its) => [its[0]?.cell ?? null, its]);
   };
   const ofCells: NonNullable<Beginnings['ofCells']> = (stateOf, operations) => {

@@ -55,8 +55,8 @@ function possibleInitialSums(
     if (invoke > observed.return) break;
     if (id === observed.id) continue;
     if (end < observed.invoke) certain -= Number(input);
-    else open = open.union(new Set(open.values().map((sum) => sum + Number(input))));
+    else open = new Set([...open, ...Array.from(open, (sum) => sum + Number(input))]);
     if (open.size > most) return undefined;
   }
-  return new Set(open.values().map((sum) => certain - sum));
+  return new Set(Array.from(open, (sum) => certain - sum));
 }

@@ -1,5 +1,6 @@
 import type { Json } from '../history/history.ts';
 import { canonicalJson } from '../history/json.ts';
+import { some } from '../iterables.ts';
 
 /** An operation's constraints and effect on a register. */
 export interface RegisterAccess {
@@ -55,7 +56,7 @@ export function candidateInitialValues(accesses: readonly RegisterAccess[]): rea
     for (const [text, value] of its) possible.set(text, value);
     const isFirst =
       end !== Infinity &&
-      (end < firstWriteInvoke || (!isPartial && !its.keys().some((text) => produced.has(text))));
+      (end < firstWriteInvoke || (!isPartial && !some(its.keys(), (text) => produced.has(text))));
     if (!isFirst) continue;
     const both = new Map([...(certain ?? its)].filter(([text]) => its.has(text)));
     // Two operations require different initial values, so no candidate can succeed.

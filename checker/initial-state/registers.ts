@@ -112,7 +112,7 @@ function stripAppendedSuffixes(
   if (typeof found !== 'string' || appends.length === 0) return [found];
   const before = appends.filter(({ invoke }) => invoke < by.return);
   const texts = new Set(before.map(({ input }) => asStringOrEmpty(input)));
-  const lengths = [...new Set(texts.values().map(({ length }) => length))];
+  const lengths = [...new Set(Array.from(texts, ({ length }) => length))];
   const lengthOf = (each: readonly Operation[]): number =>
     each.reduce((sum, { input }) => sum + asStringOrEmpty(input).length, 0);
   const most = lengthOf(before);

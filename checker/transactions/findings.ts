@@ -7,6 +7,7 @@ import {
 } from './anomaly.ts';
 import { impliesLevel, type Level, LEVELS, weakestRefutedLevels } from './levels.ts';
 import { anomalySortRank } from './names.ts';
+import { groupBy, map, some } from '../iterables.ts';
 
 /**
  * The reason why a level is undecided.
@@ -123,7 +124,7 @@ export class IsolationFindings {
   /** Returns whether the level is satisfied, or undefined if it is neither proven nor refuted. */
   verdict(level: Level): boolean | undefined {
     if (this.anomalies.some((anomaly) => violatesLevel(anomaly, level))) return false;
-    return this.#satisfied.values().some((other) => impliesLevel(other, level)) || undefined;
+    return some(this.#satisfied, (other) => impliesLevel(other, level)) || undefined;
   }
 
   isUndecided(level: Level): boolean {
@@ -131,13 +132,13 @@ export class IsolationFindings {
   }
 
   get anomalies(): readonly Anomaly[] {
-    const counted = this.#counted.values().map(({ example, count }) => ({ ...example, count }));
+    const counted = map(this.#counted.values(), ({ example, count }) => ({ ...example, count }));
     return [...counted, ...this.#added.values()];
   }
 
   /** The best example of each anomaly name, the most severe first. */
   get bestAnomalyExamples(): readonly Anomaly[] {
-    return [...Map.groupBy(this.anomalies, ({ name }) => name).values()]
+    return [...groupBy(this.anomalies, ({ name }) => name).values()]
       .flatMap((same) => same.toSorted(compareAnomalyExamples).slice(0, 1))
       .toSorted(
         (a, b) =>

@@ -62,10 +62,11 @@ export function selectServingNodes<Node extends string>(
 
 /** Whether a majority of the nodes of each role is outside the victims. */
 export function leavesMajorityOfEachRole(victims: readonly string[], roles: RolesByNode): boolean {
-  const groups = Map.groupBy(Object.entries(roles ?? {}), ([, { name }]) => name);
-  return groups
-    .values()
-    .every((all) => all.filter(([node]) => victims.includes(node)).length < all.length / 2);
+  const nodes = Object.entries(roles ?? {});
+  return nodes.every(([, role]) => {
+    const all = nodes.filter(([, { name }]) => name === role.name);
+    return all.filter(([node]) => victims.includes(node)).length < all.length / 2;
+  });
 }
 
 export function excludeFrontends<Node extends string>(

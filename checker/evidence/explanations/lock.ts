@@ -3,6 +3,7 @@ import { formatTruncatedValue } from '../../models/register.ts';
 import { describeStateAtCut, type Phrases } from '../phrases.ts';
 import { describeFailedWrites, formatFirstInvocation } from '../failed-writes.ts';
 import type { ExplanationContext } from '../explanation.ts';
+import { some } from '../../iterables.ts';
 
 /** Explains an acquire that succeeded while the lock was held and no release was invoked. */
 export function explainAcquireWhileHeld(
@@ -48,7 +49,7 @@ function formatNotInvokedClause(
   when: string,
 ): string | undefined {
   const matches = (each: Operation): boolean => each.f === f;
-  if (history.iterateOpsInvokedBefore(until).some((each) => matches(each) && each.invoke >= from))
+  if (some(history.iterateOpsInvokedBefore(until), (each) => matches(each) && each.invoke >= from))
     return undefined;
   const failed = history.failedOperations(matches, { from, until });
   return failed.length === 0

@@ -5,6 +5,7 @@ import { findRuleViolations } from '../../models/kubernetes/ledger.ts';
 import type { Table } from '../../history/table.ts';
 import type { Counterexample } from '../../verdict.ts';
 import type { Phrases } from '../phrases.ts';
+import { find } from '../../iterables.ts';
 
 /** Checking the rules takes quadratic time, so a longer history needs a counterexample. */
 const RULE_CHECK_OPS_MAX = 2_000;
@@ -19,7 +20,7 @@ export function explainRevisionViolation(
   const all = table.operations().map(extractObservations);
   const checked =
     counterexample?.operations.map(({ operation }) => extractObservations(operation)) ?? all;
-  const breach = findRuleViolations(checked, all).find((found) => found !== undefined);
+  const breach = find(findRuleViolations(checked, all), (found) => found !== undefined);
   if (breach === undefined) return undefined;
   return explainRuleViolation(breach, (operation) => {
     const found = checked.find((one) => one === operation);

@@ -18,6 +18,7 @@ import {
 } from '../failed-writes.ts';
 import type { ExplanationContext } from '../explanation.ts';
 import { explainAbortedRead, explainWrongTotal } from './txn.ts';
+import { groupBy } from '../../iterables.ts';
 
 /**
  * Explains a violation in a container, collection, lock or other object with a known structure,
@@ -49,7 +50,7 @@ function explainQueueOrStackViolation(
   { put, take }: { readonly put: string; readonly take: string },
 ): string | undefined {
   const { strong, all, model, phrases } = context;
-  const byValue = Map.groupBy(
+  const byValue = groupBy(
     all.filter(({ f }) => f === put),
     ({ input }) => canonicalJson(input),
   );

@@ -6,6 +6,7 @@ import { parseSteps } from '../../models/txn-kv.ts';
 import { formatTruncatedValue } from '../../models/register.ts';
 import { formatOnlyFailedWriters } from '../failed-writes.ts';
 import type { ExplanationContext } from '../explanation.ts';
+import { some } from '../../iterables.ts';
 
 /** Explains a transaction that read a wrong account total, or a balance that no transfer writes. */
 export function explainWrongTotal(context: ExplanationContext): string | undefined {
@@ -56,7 +57,7 @@ export function explainAbortedRead(context: ExplanationContext): string | undefi
       );
     const failed = history.failedOperations(isWriter, { until });
     if (failed.length === 0) continue;
-    if (history.iterateOpsInvokedBefore(until).some((each) => each.applied && isWriter(each)))
+    if (some(history.iterateOpsInvokedBefore(until), (each) => each.applied && isWriter(each)))
       continue;
     return `${phrases.named(txn)} read ${formatTruncatedValue(value)} from ${formatTruncatedValue(key)}, which ${formatOnlyFailedWriters(failed, phrases)}`;
   }

@@ -5,6 +5,7 @@ import { formatTruncatedValue } from '../../models/register.ts';
 import { describeStateAtCut, type Phrases } from '../phrases.ts';
 import { formatOnlyFailedWriters } from '../failed-writes.ts';
 import type { ExplanationContext } from '../explanation.ts';
+import { some } from '../../iterables.ts';
 
 /** An operation with the state that it requires and the state that it produces. */
 interface OperationEffect {
@@ -63,7 +64,7 @@ function explainUnwrittenValue(
     isAppendOfSuffix(operation, value);
   const isEver =
     before !== undefined &&
-    (sameJson(value, model.initial) || history.iterateOpsInvokedBefore(until).some(isWriter));
+    (sameJson(value, model.initial) || some(history.iterateOpsInvokedBefore(until), isWriter));
   // Writes before the start of the counterexample cannot explain the value.
   const from = isEver ? before.position : undefined;
   const failed = history.failedOperations(isWriter, { from, until });

@@ -23,7 +23,11 @@ export function parseJson(text: string): Json {
     if (exceedsDepth(value, NESTING_DEPTH_MAX)) {
       throw new EntryError(`values are nested more than ${NESTING_DEPTH_MAX} levels deep`, 0);
     }
-    return LONG_NUMBER_PATTERN.test(text) ? JSON.parse(text, reviveInexactNumberAsString) : value;
+    if (!LONG_NUMBER_PATTERN.test(text)) return value;
+    return parseKeepingNumberText(
+      text,
+      (number, source) => isExactAsDouble(number, source) && isShortestForm(number, source),
+    );
   } catch (cause) {
     if (!(cause instanceof SyntaxError)) throw cause;
     const [, at = '0'] = /at position (\d+)/.exec(cause.message) ?? [];
@@ -31,16 +35,21 @@ export function parseJson(text: string): Json {
   }
 }
 
-function reviveInexactNumberAsString(
-  _: string,
-  value: unknown,
-  context?: { readonly source?: string },
-): unknown {
-  const source = context?.source ?? '';
-  return typeof value === 'number' &&
-    !(isExactAsDouble(value, source) && isShortestForm(value, source))
-    ? source
-    : value;
+/**
+ * Parses valid JSON. Each number that `isExact` rejects becomes a string of its source text. A
+ * reviver cannot do this, because Node 20 does not give it the source text.
+ */
+export function parseKeepingNumberText(
+  text: string,
+  isExact: (value: number, source: string) => boolean,
+): Json {
+  let isInString = false;
+  const quoted = text.replace(/\\.|"|-?\d[\d.eE+-]*/g, (token) => {
+    if (token === '"') isInString = !isInString;
+    else if (!isInString && !isExact(Number(token), token)) return `"${token}"`;
+    return token;
+  });
+  return JSON.parse(quoted);
 }
 
 /** Whether the source has the digits of the double's shortest form. Other times could collide. */

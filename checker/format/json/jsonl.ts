@@ -5,6 +5,7 @@ import {
   exceedsDepth,
   isExactAsDouble,
   LONG_NUMBER_PATTERN,
+  parseKeepingNumberText,
 } from './json-value.ts';
 
 /** The line length limit, which bounds a reader's buffer. No real event is this large. */
@@ -159,7 +160,7 @@ export function parseLine(
   if (exceedsDepth(fields as Json, NESTING_DEPTH_MAX + 1)) {
     return `values are nested more than ${NESTING_DEPTH_MAX} levels deep`;
   }
-  const inexact = LONG_NUMBER_PATTERN.test(text) ? findInexactNumber(text) : undefined;
+  const inexact = LONG_NUMBER_PATTERN.test(text) ? findInexactNumber(text, value) : undefined;
   if (inexact !== undefined) {
     const number = inexact.length > 40 ? `${inexact.slice(0, 39)}…` : inexact;
     return `the number ${number} is too large or too precise for a double; write it as a string`;
@@ -173,20 +174,18 @@ export function parseLine(
  * hide a violation or duplicate a set element. The event's own times are exempt, because they are
  * not compared, but a `time` member inside a value is not.
  */
-function findInexactNumber(text: string): string | undefined {
-  const found: { readonly holder: unknown; readonly key: string; readonly source: string }[] = [];
-  const event: unknown = JSON.parse(
-    text,
-    function (this: unknown, key: string, value: unknown, context?: { readonly source?: string }) {
-      const source = context?.source ?? '';
-      if (typeof value === 'number' && !isExactAsDouble(value, source)) {
-        found.push({ holder: this, key, source });
-      }
-      return value;
-    },
-  );
-  const isTime = (key: string): boolean => key === 'time' || key === 'intended';
-  return found.find(({ holder, key }) => holder !== event || !isTime(key))?.source;
+function findInexactNumber(text: string, event: object): string | undefined {
+  const search = (rounded: unknown, exact: unknown): string | undefined => {
+    if (typeof rounded === 'number' && typeof exact === 'string') return exact;
+    if (typeof rounded !== 'object' || rounded === null) return undefined;
+    for (const [name, member] of Object.entries(rounded)) {
+      if (rounded === event && (name === 'time' || name === 'intended')) continue;
+      const found = search(member, (exact as Readonly<Record<string, unknown>>)[name]);
+      if (found !== undefined) return found;
+    }
+    return undefined;
+  };
+  return search(event, parseKeepingNumberText(text, isExactAsDouble));
 }
 
 /** Validates an event's fields and drops unknown ones. Returns the event or an error message. */

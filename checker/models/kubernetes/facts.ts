@@ -11,6 +11,7 @@ import {
   type WatchRequest,
   type WriteRequest,
 } from './calls.ts';
+import { groupBy } from '../../iterables.ts';
 
 /** An inclusive range of revisions in which an object did not change. */
 export interface UnchangedRevisionRange {
@@ -135,7 +136,7 @@ function extractWatchFacts(call: Call): ResponseObservations {
       to: next === undefined ? Math.max(after, revision) : next.mod - 1,
     };
   });
-  const spans = [...Map.groupBy(events, ({ name }) => name).values()].flatMap((its) =>
+  const spans = [...groupBy(events, ({ name }) => name).values()].flatMap((its) =>
     its.flatMap((event, i) => {
       const next = its[i + 1];
       const to = next === undefined ? (revision ?? event.mod) : next.mod - 1;

@@ -1,3 +1,5 @@
+import type http from 'node:http';
+import module from 'node:module';
 import net from 'node:net';
 import tls from 'node:tls';
 import { HTTPParser } from 'http-parser-js';
@@ -7,7 +9,9 @@ import { MILLISECOND } from '../../lib/duration.ts';
 import { errorMessage } from '../../lib/text.ts';
 
 // An import would also load Node's WebSocket client, which takes 30 ms.
-const { validateHeaderName, validateHeaderValue } = process.getBuiltinModule('node:http');
+const { validateHeaderName, validateHeaderValue }: typeof http = module.createRequire(
+  process.execPath,
+)('node:http');
 
 /** The result of one HTTP exchange, for a client that never retries. */
 export type HttpExchangeResult =
@@ -91,26 +95,26 @@ export class Connection implements AsyncDisposable {
     onData?: ChunkHandler,
   ): Promise<HttpExchangeResult> {
     assert(this.#pending === undefined, 'a request was sent while another was pending');
-    const { promise, resolve } = Promise.withResolvers<HttpExchangeResult>();
     let text: string;
     try {
       text = this.#serializeRequest(request);
     } catch (error) {
-      resolve({ type: 'never-sent', error: String(error) });
-      return promise;
+      return Promise.resolve({ type: 'never-sent', error: String(error) });
     }
     const late = (): void => this.#failPendingRequest('timed out waiting for a response');
     const timer = deadlineNs === Infinity ? undefined : setTimeout(late, deadlineNs / MILLISECOND);
-    this.#pending = {
-      text,
-      onData,
-      resolve,
-      timer,
-      isSent: false,
-      status: 0,
-      bytes: 0,
-      chunks: [],
-    };
+    const promise = new Promise<HttpExchangeResult>((resolve) => {
+      this.#pending = {
+        text,
+        onData,
+        resolve,
+        timer,
+        isSent: false,
+        status: 0,
+        bytes: 0,
+        chunks: [],
+      };
+    });
     if (this.#socket === undefined) this.#socket = this.#openSocket();
     else this.#writePendingRequest(this.#socket);
     return promise;

@@ -78,7 +78,7 @@ export class HttpClient implements AsyncDisposable {
       const { status, body, location } = result;
       responseListener.getStore()?.(sent, status);
       if (location === undefined || !this.#followsRedirects) return { status, body };
-      const next = URL.parse(location, origin + path);
+      const next = URL.canParse(location, origin + path) ? new URL(location, origin + path) : null;
       const isUnexecuted =
         [301, 307, 308].includes(status) || (status === 302 && request.method === 'GET');
       leftNs = (endMs - performance.now()) * MILLISECOND;
