@@ -92,7 +92,7 @@ async function runCheckScript(cacheDirectory) {
   // SAFETY: V8 compares only the length of the source, so the file name contains its hash.
   const name = `check-${source.slice(3, source.indexOf('\n'))}-${process.version}-${process.arch}`;
   const cache = cacheDirectory && `${cacheDirectory}/${name}`;
-  const cachedData = cache ? ignoreErrors(() => fs.readFileSync(cache)) : undefined;
+  const cachedData = cache ? ignoreErrors(() => readCodeCache(cache)) : undefined;
   const { Script } = require('node:vm');
   const script = new Script(source, { filename: fileURLToPath(url), cachedData });
   const isHelp = process.argv.some((word) => word === '-h' || word === '--help');
@@ -100,12 +100,25 @@ async function runCheckScript(cacheDirectory) {
     process.on('exit', (code) => {
       if (code > 1) return;
       ignoreErrors(() => {
-        fs.writeFileSync(`${cache}.${process.pid}`, script.createCachedData());
+        const data = script.createCachedData();
+        fs.writeFileSync(`${cache}.${process.pid}`, Buffer.concat([data, data]));
         fs.renameSync(`${cache}.${process.pid}`, cache);
       });
     });
   }
   script.runInThisContext()(requireLazily, url.href);
+}
+
+/**
+ * Returns the cached code, unless it is damaged. V8 would run damaged code, so the file holds two
+ * copies. Comparing them is faster than loading a module that computes checksums.
+ *
+ * @param {string} file
+ */
+function readCodeCache(file) {
+  const both = fs.readFileSync(file);
+  const data = both.subarray(0, both.length >> 1);
+  return data.equals(both.subarray(data.length)) ? data : undefined;
 }
 
 /**

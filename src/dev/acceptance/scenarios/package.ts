@@ -116,14 +116,22 @@ async function checkLibrary(home: string, { id, log }: ScenarioContext): Promise
   log(`the library, in ${findOutdatedNodeJs() === undefined ? 'this' : 'an older'} Node: true`);
 }
 
-/** Checks that `gong check` writes its code cache, and replaces a truncated one. */
+/** Checks that `gong check` keeps an intact code cache, and replaces a damaged one. */
 async function checkCodeCache(home: string, { id, log }: ScenarioContext): Promise<void> {
-  const check = 'node node_modules/gong/src/cli/gong.mjs check history.jsonl';
-  const cache = '"$(find cache -name "check-*")"';
-  const script = `${check} && truncate -s 1000 ${cache} && ${check} && ${check} && wc -c < ${cache}`;
-  const { stdout } = await shell(script, home, id, { NODE_COMPILE_CACHE: 'cache' });
-  must(Number(stdout.trim().split('\n').at(-1)) > 1000, `the cache was not replaced: ${stdout}`);
-  log('gong check: the same verdict without, with a truncated and with a new code cache');
+  const script = `set -ex
+    check() { node node_modules/gong/src/cli/gong.mjs check history.jsonl; }
+    is_replaced() { cp "$cache" before; check; cmp -s "$cache" before && exit 1; true; }
+    check
+    cache=$(find cache -name 'check-*')
+    truncate -s 1000 "$cache"
+    is_replaced
+    yes | head -c 50000 | dd of="$cache" bs=1000 seek=30 conv=notrunc
+    is_replaced
+    ln "$cache" intact
+    check
+    [ "$cache" -ef intact ]`;
+  await shell(script, home, id, { NODE_COMPILE_CACHE: 'cache' });
+  log('gong check: the same verdict with a truncated, an overwritten and an intact code cache');
 }
 
 /** Checks that Gong runs for a user who cannot write to `node_modules`. */
