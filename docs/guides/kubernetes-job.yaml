@@ -19,7 +19,7 @@ spec:
       restartPolicy: Never
       containers:
         - name: gong
-          # Your project, after `npm ci`.
+          # Your project, after `npm ci && npx gong --version`, which installs Gong's runtime.
           image: registry.example/my-store-tests:latest
           workingDir: /app
           # Kubernetes counts pods from 0, Gong from 1.

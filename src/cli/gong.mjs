@@ -27,22 +27,14 @@ const runsSources = isClone && process.env['GONG_USE_DIST'] !== '1';
 const program = new URL(runsSources ? './main.ts' : '../../dist/main.js', import.meta.url);
 
 const major = Number.parseInt(process.versions.node, 10);
-const pinned = major >= PINNED_MAJOR ? undefined : findPinned();
-if (pinned !== undefined && (major < OLDEST_MAJOR || canStart(pinned))) {
+const pinned = major >= PINNED_MAJOR ? undefined : await providePinned().catch(cannotLoad);
+if (pinned !== undefined) {
   await runPinned(pinned);
-} else if (major >= OLDEST_MAJOR) {
+} else {
   const { directory } = enableCompileCache();
   const isScript = !runsSources && process.argv[2] === 'check';
   // Node exits with 1 when a module fails to load, but exit code 1 means "violation".
   await (isScript ? runCheckScript(directory) : import(program.href)).catch(cannotLoad);
-} else {
-  const name = `node-${process.platform}-${process.arch}`;
-  process.stderr.write(
-    `GONG-E001  Node ${process.versions.node} is too old\n  why   the optional dependency ` +
-      `${name}, which provides Node ${PINNED_MAJOR}, is not installed\n  fix   reinstall Gong ` +
-      `without --omit=optional, or use Node ${OLDEST_MAJOR} or newer\n`,
-  );
-  process.exit(USAGE);
 }
 
 /** @param {NodeJS.ErrnoException} error */
@@ -142,17 +134,24 @@ function ignoreErrors(action) {
   }
 }
 
-/** @returns {string | undefined} the executable of the pinned runtime, if it is installed */
-function findPinned() {
-  const { platform, arch } = process;
-  for (const name of [`node-${platform}-${arch}`, `node-bin-${platform}-${arch}`]) {
-    try {
-      return require.resolve(`${name}/bin/node`);
-    } catch {
-      // The package is for another platform, or optional dependencies were omitted.
-    }
-  }
-  return undefined;
+/**
+ * Finds or downloads the pinned runtime. Exits if there is none and this Node is too old.
+ *
+ * @returns {Promise<string | undefined>} its executable
+ */
+async function providePinned() {
+  const found = (await import('./runtime/cache.mjs')).findRuntime(isClone);
+  if (found !== undefined) return found;
+  const isOptional = major >= OLDEST_MAJOR;
+  const result = await (await import('./runtime/install.mjs')).installRuntime({ isOptional });
+  if ('runtime' in result) return result.runtime;
+  if (isOptional) return undefined;
+  process.stderr.write(
+    `GONG-E001  Node ${process.versions.node} is too old, and Gong could not install Node ` +
+      `${PINNED_MAJOR}\n  why   ${result.why}\n  fix   ${result.fix ? `${result.fix}; or ` : ''}` +
+      `use Node ${OLDEST_MAJOR} or newer\n`,
+  );
+  return process.exit(USAGE);
 }
 
 /** @param {string} runtime */
@@ -163,9 +162,8 @@ async function runPinned(runtime) {
     entryPoint,
     ...process.argv.slice(2),
   ];
-  // Newer Node versions can replace the process with execve, which avoids a waiting parent. A
-  // failed execve aborts the process, so the executable is checked first.
-  if (typeof process.execve === 'function' && canStart(runtime)) {
+  // Newer Node versions can replace the process with execve, which avoids a waiting parent.
+  if (typeof process.execve === 'function') {
     process.execve(runtime, [runtime, ...args], process.env);
   }
   await runChild(runtime, args);
@@ -182,22 +180,6 @@ async function runPinned(runtime) {
 function v8FlagsFor(verb) {
   if (verb === 'bench') return ['--no-memory-reducer'];
   return verb === 'sim' ? ['--no-concurrent-recompilation'] : [];
-}
-
-/**
- * Returns false if the runtime is not executable or its dynamic loader is missing, as on Alpine.
- *
- * @param {string} runtime
- */
-function canStart(runtime) {
-  const loaders = { x64: '/lib64/ld-linux-x86-64.so.2', arm64: '/lib/ld-linux-aarch64.so.1' };
-  try {
-    fs.accessSync(runtime, fs.constants.X_OK);
-    if (process.platform === 'linux') fs.accessSync(loaders[process.arch]);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 /**

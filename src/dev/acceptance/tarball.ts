@@ -20,7 +20,7 @@ export function packTarball(id: string): Promise<string> {
 /** Installs the tarball once for all scenarios, and returns the `node_modules` directory. */
 export function installTarball(id: string): Promise<string> {
   installation ??= createTempDirectory().then(async ({ path: directory }) => {
-    const flags = '--prefix . --ignore-scripts --no-audit --no-fund';
+    const flags = '--prefix . --no-audit --no-fund';
     await runShellScript(`npm install ${flags} ${await packTarball(id)}`, directory, id);
     return path.join(directory, 'node_modules');
   });

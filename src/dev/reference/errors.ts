@@ -11,6 +11,8 @@ const ERROR_CODE_PATTERN = /GONG-E\d{3}/g;
 
 /** Errors whose message is not a literal beside the code, or says too little without its values. */
 const ERROR_TEXT_OVERRIDES: Readonly<Record<string, string>> = {
+  'GONG-E001': 'the installed Node.js is too old, and Gong cannot download or start its own',
+  'GONG-E002': 'Gong was installed from a git URL without its install script, and was never built',
   'GONG-E054': 'the target raft does not support an operation of the workload',
   'GONG-E059': 'the TLS files of a node are missing or invalid',
   'GONG-E061': 'the command line has an unknown command or option, or an invalid argument',

@@ -1,4 +1,7 @@
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
+
+writeFileSync(new URL('store-node-version', import.meta.url), process.version);
 
 const values = new Map();
 // oxlint-disable-next-line typescript/no-misused-promises -- an error should end this test store
