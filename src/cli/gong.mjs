@@ -140,7 +140,7 @@ function ignoreErrors(action) {
  * @returns {Promise<string | undefined>} its executable
  */
 async function providePinned() {
-  const found = (await import('./runtime/cache.mjs')).findRuntime(isClone);
+  const found = (await import('./runtime/cache.mjs')).findRuntime();
   if (found !== undefined) return found;
   const isOptional = major >= OLDEST_MAJOR;
   const result = await (await import('./runtime/install.mjs')).installRuntime({ isOptional });

@@ -24,16 +24,12 @@ export function findRuntimePackage() {
     : PINS.packages[PLATFORM];
 }
 
-/**
- * Returns the executable of the runtime, if it is installed.
- *
- * @param {boolean} isClone - a clone has the runtime as a development dependency
- */
-export function findRuntime(isClone) {
+/** Returns the executable of the runtime, if it is installed. A clone has it as a dependency. */
+export function findRuntime() {
   const name = findRuntimePackage()?.name;
   if (name === undefined) return undefined;
   const dependency = path.join(PACKAGE_ROOT, 'node_modules', name, 'bin/node');
-  if (isClone && hasAccess(dependency, fs.constants.X_OK)) return dependency;
+  if (hasAccess(dependency, fs.constants.X_OK)) return dependency;
   return listCaches()
     .filter(isTrusted)
     .map(({ directory }) => findInCache(directory))

@@ -53,7 +53,12 @@ async function createProject(script = 'echo pinned') {
   const root = fs.mkdtempSync(path.join(tmpdir(), 'gong runtime '));
   onTestFinished(() => fs.rmSync(root, { recursive: true, maxRetries: 5 }));
   const gong = `${root}/node_modules/gong`;
-  for (const part of ['package.json', 'src/cli/gong.mjs', 'src/cli/runtime']) {
+  for (const part of [
+    'package.json',
+    'src/cli/gong.mjs',
+    'src/cli/runtime',
+    'src/dev/build/prepare.mjs',
+  ]) {
     fs.cpSync(`${ROOT}/${part}`, `${gong}/${part}`, { recursive: true });
   }
   fs.symlinkSync(`${ROOT}/node_modules/tar-stream`, `${root}/node_modules/tar-stream`);
@@ -95,7 +100,7 @@ async function createProject(script = 'echo pinned') {
       { child },
     );
   };
-  return { root, registry, start, cache: `${gong}/.runtime` };
+  return { root, gong, registry, start, cache: `${gong}/.runtime` };
 }
 
 test("the install script uses the project's .npmrc, and Gong then starts offline", async () => {
@@ -103,6 +108,20 @@ test("the install script uses the project's .npmrc, and Gong then starts offline
   await start({ file: 'runtime/postinstall.mjs' });
   registry.mode = 'down';
   expect(await start()).toEqual({ ...ON_PINNED, stderr: '' });
+});
+
+test('in a clone, prepare restores the link to the pinned runtime and builds with it', async () => {
+  const { gong, start } = await createProject();
+  const packages = `${gong}/node_modules`;
+  fs.mkdirSync(`${packages}/${PACKAGE.name}/bin`, { recursive: true });
+  fs.writeFileSync(`${packages}/${PACKAGE.name}/bin/node`, '#!/bin/sh\necho pinned\n', {
+    mode: 0o755,
+  });
+  for (const tool of ['typescript', 'esbuild'])
+    fs.symlinkSync(`${ROOT}/node_modules/${tool}`, `${packages}/${tool}`);
+  expect(await start({ file: 'runtime/postinstall.mjs' })).toMatchObject({ stderr: '' });
+  expect(await start({ file: '../dev/build/prepare.mjs' })).toMatchObject(ON_PINNED);
+  expect(fs.readlinkSync(`${packages}/.bin/node`)).toBe(`../${PACKAGE.name}/bin/node`);
 });
 
 test('Node 26 downloads nothing', async () => {

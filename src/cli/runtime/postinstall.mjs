@@ -3,7 +3,7 @@ import { findRuntime, VERSION } from './cache.mjs';
 import { installRuntime } from './install.mjs';
 
 const isNeeded = Number.parseInt(process.versions.node, 10) < Number.parseInt(VERSION, 10);
-if (isNeeded && findRuntime(false) === undefined) {
+if (isNeeded && findRuntime() === undefined) {
   const result = await installRuntime({ isOptional: false });
   if ('why' in result) process.stderr.write(`gong: ${result.why}\n`);
 }

@@ -1,16 +1,32 @@
 // npm runs this script after installing a clone, and when it installs Gong from a git URL, which
 // needs a build. It is plain JavaScript because the system's Node may not read TypeScript.
-import { existsSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import path from 'node:path';
+import { findRuntime, PACKAGE_ROOT } from '../../cli/runtime/cache.mjs';
 
-const needed = ['typescript', 'esbuild'].map(
-  (name) => new URL(`../../../node_modules/${name}/package.json`, import.meta.url),
+const packages = path.join(PACKAGE_ROOT, 'node_modules');
+const runtime = findRuntime();
+
+// npm 10 deletes this link when it discards the runtimes of the other platforms.
+const link = path.join(packages, '.bin/node');
+if (runtime !== undefined && !existsSync(link)) {
+  mkdirSync(path.dirname(link), { recursive: true });
+  rmSync(link, { force: true });
+  symlinkSync(path.relative(path.dirname(link), runtime), link);
+}
+
+const canRead = runtime !== undefined || Number.parseInt(process.versions.node, 10) >= 24;
+const hasTools = ['typescript', 'esbuild'].every((name) =>
+  existsSync(path.join(packages, name, 'package.json')),
 );
-const canRead = Number.parseInt(process.versions.node, 10) >= 24;
 
 if (process.env.npm_command === 'pack') {
   // `prepack` has already built the package.
-} else if (canRead && needed.every((file) => existsSync(file))) {
-  await import('./main.ts');
+} else if (canRead && hasTools) {
+  const build = path.join(PACKAGE_ROOT, 'src/dev/build/main.ts');
+  process.exitCode =
+    spawnSync(runtime ?? process.execPath, [build], { stdio: 'inherit' }).status ?? 1;
 } else {
   // After `npm ci --omit=dev` in a clone, `gong` runs the sources and needs no build.
   process.stdout.write('gong: not built, because the development dependencies are not installed\n');

@@ -17,7 +17,7 @@ export const mainJob: Scenario = {
     const sh = (script: string, cwd: string) =>
       runShellScript(script, cwd, id, RUN_FROM_SOURCE_ENV);
     if (!isShort) await sh(`git clone -q ${ROOT} ${clone}`, directory.path);
-    const install = isShort ? '' : 'npm ci --ignore-scripts && ';
+    const install = isShort ? '' : 'npm ci && ';
     const started = await sh(`node --version && ${install}npm start`, clone);
     must(isShort || started.seconds < 90, `npm start took ${started.seconds} s`);
     must(/^LINEARIZABLE$/m.test(started.stdout), `no verdict:\n${started.stdout}`);

@@ -56,6 +56,8 @@ export const installedPackage: Scenario = {
       ['npm --ignore-scripts', `npm install --ignore-scripts ${tarball}`],
       ['pnpm', `npx --yes pnpm@12 add --ignore-scripts ${tarball}`],
       ['git', `npm install git+file://${ROOT}`],
+      // Node 20 includes this version of npm.
+      ['git and npm 10', `npx --yes npm@10 install git+file://${ROOT}`],
     ];
     for (const [name, command] of others) {
       const other = await createProject(directory.path, `by ${name}`);
