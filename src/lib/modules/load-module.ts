@@ -26,8 +26,10 @@ export async function loadModule(
   try {
     return (await import(url)) as LoadedModule;
   } catch (error) {
-    if (shouldRetryWithTsx(error)) return loadWithTsx(file);
-    throw error;
+    if (!shouldRetryWithTsx(error)) throw error;
+    // The failed import may have left these modules half loaded, and tsx cannot require such a module.
+    await Promise.all(Array.from(provided.values(), (one) => import(one)));
+    return loadWithTsx(file);
   }
 }
 

@@ -92,6 +92,13 @@ async function checkCommands(home: string, { id, isShort, log }: ScenarioContext
   must(/^LINEARIZABLE$/m.test(reference.stdout), reference.stdout);
   const own = await shell('npx gong run --target ./target.ts --nodes 1 --duration 4s', home, id);
   must(/^LINEARIZABLE$/m.test(own.stdout), own.stdout);
+  // A package.json without a type makes Node try the file first.
+  const untyped = 'mkdir untyped && cp *.ts store.mjs untyped && echo {} > untyped/package.json';
+  await shell(
+    `${untyped} && npx gong run --target ./untyped/target.ts --nodes 1 --dry-run`,
+    home,
+    id,
+  );
   const { stdout: combinations } = await shell('npx gong nightly --dry-run', home, id);
   must(combinations.startsWith('raft register none\n'), `its suite is ${combinations}`);
   log('the reference node and a target with an enum and an import without ending: LINEARIZABLE');
