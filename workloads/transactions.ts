@@ -79,7 +79,10 @@ export function makeKeyGroupWorkload(pattern: KeyGroupWorkloadSpec): Workload {
         },
       );
     },
-    finalReadsFor: (key) => [txnInvocation(key, groupKeyNames(size.fallback).map(readMicroOp))],
+    finalReadsFor(key, options) {
+      const count = options === undefined ? size.fallback : settingValue(options, size);
+      return [txnInvocation(key, groupKeyNames(count).map(readMicroOp))];
+    },
     generator(options, random) {
       const letters = groupKeyNames(settingValue(options, size));
       const readAll = (key: string): Invocation => txnInvocation(key, letters.map(readMicroOp));

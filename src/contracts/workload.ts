@@ -143,8 +143,10 @@ export interface Workload {
     ok: Extract<Completion, { type: 'ok' }>,
   ): readonly ReadOrWriteEffect[];
   /**
-   * Returns the reads that reveal a key's state, used as final reads when operations are scripted.
+   * Returns the reads that reveal a key's state, for a key that no generator uses.
+   *
+   * @param options - those of the generator that wrote the key. By default, the default settings apply
    */
-  readonly finalReadsFor: (key: string) => readonly Invocation[];
+  readonly finalReadsFor: (key: string, options?: WorkloadOptions) => readonly Invocation[];
   generator(options: WorkloadOptions, random: SeededRandomGenerator): Generator;
 }

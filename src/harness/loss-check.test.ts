@@ -7,7 +7,7 @@ import {
 import { nodeId } from '../contracts/names.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { AtRiskKeyRetainer } from './exposed-keys.ts';
-import { SuspectedLossKeys } from './loss-check.ts';
+import { KeySample } from './key-sample.ts';
 
 /** The workload uses more than 32 new keys after this fault. */
 const DROPS = { fromNs: 3 * SECOND, untilNs: 4 * SECOND };
@@ -24,7 +24,7 @@ test.each([
   expect(violations.reduce((sum, { count }) => sum + count, 0)).toBe(run.dropped.length);
 });
 
-test('the final reads cover the keys written during a fault or just before it, and no others', async () => {
+test('the final reads cover the keys written during a fault or just before it, and no released key', async () => {
   const run = await simulateRun({ ...RUN, workload: 'rw-register' });
   const keysOf = (f: string, fromNs: number, untilNs: number): Set<string | undefined> => {
     const events = run.events.filter((each) => each.type === 'ok' && each.f === f);
@@ -34,7 +34,7 @@ test('the final reads cover the keys written during a fault or just before it, a
   expect(keysOf('write', DROPS.fromNs - 2 * SECOND, DROPS.untilNs).difference(read)).toEqual(
     new Set(),
   );
-  expect(run.released).toContain('k0');
+  expect(run.released.length).toBeGreaterThan(16);
   expect(run.released.filter((key) => read.has(key))).toEqual([]);
 
   const violations = await classifyEvents('register', run.events, { ...run, hasWeakReads: true });
@@ -92,7 +92,7 @@ test.each(MODEL_OF)(
 );
 
 test.each(MODEL_OF)(
-  'the %s workload rereads no retired key of a correct store',
+  'the %s workload rereads at most 32 retired keys of a correct store',
   async (workload) => {
     const run = await simulateRun({
       ...RUN,
@@ -104,7 +104,17 @@ test.each(MODEL_OF)(
     const reads = run.events.filter(
       ({ type, time }, i) => type === 'invoke' && time - i >= run.finalReadsNs,
     );
-    expect(reads).toHaveLength(run.plannedReads);
+    expect(reads.length).toBeLessThanOrEqual(run.plannedReads + 2 * 32);
+  },
+);
+
+test.each([...MODEL_OF, ['lin-kv', 'cas-register'], ['queue', 'queue'], ['txn', 'txn-kv'], ['bank', 'txn-kv']])(
+  'the %s workload detects that old keys disappear in a run without faults',
+  async (workload, model) => {
+    const run = await simulateRun({ ...RUN, workload, flaws: { expiryNs: 7 * SECOND } });
+    expect(await weakKinds(model, run)).toContain('lost-write');
+    const final = run.events.filter(({ time }, i) => time - i >= run.finalReadsNs);
+    expect(final.filter(({ key = '' }) => run.released.includes(key))).toEqual([]);
   },
 );
 
@@ -125,7 +135,7 @@ test('a lost write does not prolong the wait for replicas to converge', async ()
 
 test('the keys suspected of a lost write are a bounded, even sample of the whole run', () => {
   const released: string[] = [];
-  const suspects = new SuspectedLossKeys((key) => void released.push(key));
+  const suspects = new KeySample(256, (key) => void released.push(key));
   for (let i = 0; i < 1_000; i++) suspects.retainOrReleaseKey(`k${i}`, 1);
   expect(suspects.keys).toEqual(Array.from({ length: 250 }, (_, i) => `k${4 * i}`));
   expect(new Set(released).size).toBe(750);

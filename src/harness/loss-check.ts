@@ -3,19 +3,20 @@ import { hasClassificationRules } from '../analysis/anomalies/classify-key.ts';
 import { FINAL_READ_ROUNDS_MIN } from '../analysis/anomalies/convergence.ts';
 import type { Invocation } from '../contracts/client.ts';
 import type { NodeId } from '../contracts/names.ts';
-import type { Workload } from '../contracts/workload.ts';
+import type { Workload, WorkloadOptions } from '../contracts/workload.ts';
 import { awaitAllSettled } from '../lib/await-all-settled.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { isReservedReader } from '../results/reserved-readers.ts';
 import { AtRiskKeyRetainer, type AtRiskKeyRetainerOptions } from './exposed-keys.ts';
 import { readFromEveryNode } from './interpreter/final-reads.ts';
 import type { ClientDependencies } from './interpreter/ports.ts';
+import { KeySample } from './key-sample.ts';
 import type { FinishedOperation } from './recorder.ts';
 import { MissedWriteDetector } from './write-log.ts';
 
-/** The checker holds the operations of retained keys in memory until the end of the run. */
-const RETAINED_KEYS_MAX = 256;
-const RETAINED_WRITES_MAX = 20_000;
+const SUSPECT_KEYS_MAX = 256;
+/** Every run reads these keys, so they must be few enough for a slow store. */
+const OLD_KEYS_MAX = 32;
 
 /** The time limit for reading the retained keys, and for repeated reads that make no progress. */
 const READ_PHASE_TIMEOUT_NS = 10 * SECOND;
@@ -33,9 +34,10 @@ const CHECKER_SEARCH_BYTES_MAX = 64 * 1024 ** 2;
 
 export interface LossCheckOptions extends Omit<AtRiskKeyRetainerOptions, 'mutations'> {
   readonly workload: Workload;
+  readonly load: WorkloadOptions;
   /** Whether the run plans any fault. */
   readonly hasFaults: boolean;
-  /** If true, no final reads follow a violation, so the checker must get each key immediately. */
+  /** If true, no final reads follow a violation, so the checker must get a suspect key immediately. */
   readonly stopsOnViolation?: boolean;
 }
 
@@ -57,16 +59,19 @@ interface SuspectKeyRereadState {
 
 /**
  * Extends the final reads of a workload, so that they can prove a write lost. It also reads the keys
- * that a fault may have hit or whose last read missed a write, and it repeats the reads of a key while
- * every node misses one of its writes.
- * Locks have no reads, and the workloads of transactions read all their keys themselves.
+ * that a fault may have hit, those whose last read missed a write, and a sample of all other written
+ * keys. It repeats the reads of a key while every node misses one of its writes.
  */
 export class LostWriteProber {
   readonly #options: LossCheckOptions;
   readonly #isQueue: boolean;
   readonly #exposed: AtRiskKeyRetainer | undefined;
   readonly #writes: MissedWriteDetector | undefined;
-  readonly #suspects = new SuspectedLossKeys((key) => this.#releaseKey(key));
+  readonly #suspects = new KeySample(SUSPECT_KEYS_MAX, (key) => this.#releaseKey(key));
+  /** A store may lose data without any fault, long after the workload has left a key. */
+  readonly #old = new KeySample(OLD_KEYS_MAX, (key) => this.#releaseKey(key));
+  /** The number of acknowledged mutations of each key that has any and is not yet retired. */
+  readonly #mutationCounts = new Map<string, number>();
   readonly #missing = new Map<string, SuspectKeyRereadState>();
   /** The longest time for which a write was missed that a final read then returned. */
   #stalenessNs = 0;
@@ -95,6 +100,7 @@ export class LostWriteProber {
     if (this.#reads === undefined) {
       this.#exposed?.trackKeyUsage(operation);
       this.#writes?.trackReadOrWrite(operation);
+      this.#countMutation(operation);
     } else if (operation.completion.type === 'ok') this.#reads.push(operation);
   }
 
@@ -112,10 +118,11 @@ export class LostWriteProber {
   /** Performs the additional reads. Must be called after the workload's final reads. */
   async performExtraReads(options: ExtraFinalReadOptions): Promise<void> {
     if (options.nodes.length === 0) return;
-    const { finalReadsFor } = this.#options.workload;
+    const { workload, load } = this.#options;
     const { clock } = options;
     const exposed = this.#exposed?.takeRetainedKeys() ?? [];
-    const reads = [...exposed, ...this.#suspects.keys].flatMap((key) => finalReadsFor(key));
+    const keys = [...exposed, ...this.#suspects.keys, ...this.#old.keys];
+const reads = keys.flatMap((key) => workload.finalReadsFor(key, load));
     const readByNs = clock.now() + READ_PHASE_TIMEOUT_NS;
     await runWithDeadline(
       () => readByNs,
@@ -131,10 +138,21 @@ export class LostWriteProber {
     await runWithDeadline(limitNs, options, (step) => this.#awaitConvergence(settledNs, step));
   }
 
+  #countMutation({ invocation: { f, key }, completion }: FinishedOperation): void {
+    if (key === undefined || completion.type !== 'ok' || completion.applied === false) return;
+    if (this.#options.workload.mutations.includes(f))
+      this.#mutationCounts.set(key, (this.#mutationCounts.get(key) ?? 0) + 1);
+  }
+
   #retireKey(key: string): void {
-    const writes = this.#options.stopsOnViolation === true ? undefined : this.#writes;
-    if (writes?.oldestMissedWriteAgeNs(key) === undefined) this.#releaseKey(key);
-    else this.#suspects.retainOrReleaseKey(key, writes.countWrites(key));
+    const mutations = this.#mutationCounts.get(key);
+    this.#mutationCounts.delete(key);
+    const writes = this.#writes;
+    const isSuspect = writes?.oldestMissedWriteAgeNs(key) !== undefined;
+    if (isSuspect && this.#options.stopsOnViolation !== true)
+      this.#suspects.retainOrReleaseKey(key, writes.countWrites(key));
+    else if (!isSuspect && mutations !== undefined) this.#old.retainOrReleaseKey(key, mutations);
+    else this.#releaseKey(key);
   }
 
   #releaseKey(key: string): void {
@@ -241,34 +259,4 @@ async function runWithDeadline(
   };
   const signal = AbortSignal.any([ended.signal, options.signal]);
   await Promise.all([work({ ...options, signal }).finally(() => ended.abort()), watch()]);
-}
-
-/**
- * Retains finished keys whose last read missed a write, so that the final reads cover them. Beyond the
- * limits it keeps an even sample of the whole run.
- */
-export class SuspectedLossKeys {
-  readonly #releaseKey: (key: string) => void;
-  #retained: { readonly key: string; readonly writes: number }[] = [];
-  #offered = 0;
-  #stride = 1;
-
-  /** @param release - called once for each key that gets no final read */
-  constructor(release: (key: string) => void) {
-    this.#releaseKey = release;
-  }
-
-  get keys(): readonly string[] {
-    return this.#retained.map(({ key }) => key);
-  }
-
-  retainOrReleaseKey(key: string, writes: number): void {
-    if (this.#offered++ % this.#stride !== 0) return this.#releaseKey(key);
-    this.#retained.push({ key, writes });
-    const total = this.#retained.reduce((sum, each) => sum + each.writes, 0);
-    if (this.#retained.length <= (total > RETAINED_WRITES_MAX ? 1 : RETAINED_KEYS_MAX)) return;
-    this.#stride *= 2;
-    for (const [i, each] of this.#retained.entries()) if (i % 2 === 1) this.#releaseKey(each.key);
-    this.#retained = this.#retained.filter((_, i) => i % 2 === 0);
-  }
 }

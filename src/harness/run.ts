@@ -109,6 +109,7 @@ class RunSession {
     const { workload, load, seed, judge, disk, clock } = options;
     this.#losses = new LostWriteProber({
       workload,
+      load,
       hasFaults: options.plan.length > 0,
       stopsOnViolation: options.stopOnViolation === true,
       nowNs: () => clock.now(),

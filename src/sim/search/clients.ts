@@ -55,7 +55,7 @@ export function startClients(
     const keys = new Set(operations.flatMap(({ key }) => key ?? []));
     return {
       working: Promise.all(runs).then(() => operations.length),
-      finalReads: () => [...keys].flatMap(workload.finalReadsFor),
+      finalReads: () => [...keys].flatMap((key) => workload.finalReadsFor(key)),
     };
   }
   const generator = workload.generator(

@@ -10,7 +10,7 @@ import {
   REJECTED,
 } from '../../../../checker/index.ts';
 import { asArrayOrEmpty } from '../../../../checker/internal.ts';
-import { workloads } from '../../../../workloads/index.ts';
+import { namedWorkloads } from '../../../../workloads/index.ts';
 import type { Completion, Invocation } from '../../../contracts/client.ts';
 import { nodeId } from '../../../contracts/names.ts';
 import { FinishedKeyTracker } from '../../../harness/finished-keys.ts';
@@ -38,6 +38,8 @@ export interface SimulatedStoreBugs {
   readonly drops?: { readonly fromNs: number; readonly untilNs: number };
   /** Whether the store drops the writes although the run has no fault. */
   readonly dropsWithoutFault?: boolean;
+  /** The store forgets a key that no operation has used for this long. */
+  readonly expiryNs?: number;
   /** The replication lag: reads return the state from this long ago. */
   readonly lagNs?: number;
   /** The additional latency of a final read. */
@@ -74,7 +76,7 @@ export async function simulateRun(options: {
   readonly durationNs?: number;
 }): Promise<SimulatedRun> {
   const { flaws, durationNs = SECOND } = options;
-  const workload = defined(workloads.get(options.workload), 'the workload is unknown');
+  const workload = defined(namedWorkloads.get(options.workload), 'the workload is unknown');
   const clock = new SimulatedClock();
   const random = makeRandom(options.seed);
   const store = new SimulatedStore(modelNamed(workload.model), flaws, random.fork('store'));
@@ -88,15 +90,17 @@ export async function simulateRun(options: {
     .map(({ fromNs, untilNs }) => {
       return { fault: 0, name: 'partition', beganNs: fromNs, healedNs: untilNs };
     });
+  const load = { keyOps: 20, concurrency: 4, values: undefined };
   const losses = new LostWriteProber({
     workload,
+    load,
     hasFaults: faults.length > 0,
     nowNs: () => clock.now(),
     faults: () => faults.filter(({ beganNs }) => beganNs <= clock.now()),
     release: (key) => void released.push(key),
   });
   const { generator } = new FinishedKeyTracker(
-    workload.generator({ keyOps: 20, concurrency: 4, values: undefined }, random.fork('load')),
+    workload.generator(load, random.fork('load')),
     (key) => losses.finishKey(key),
   );
   let finalReadsNs = Infinity;
@@ -187,6 +191,7 @@ class SimulatedStore {
   readonly #states = new Map<string | undefined, Json[]>();
   /** The write time of each version after the initial state. */
   readonly #times = new Map<string | undefined, number[]>();
+  readonly #usedNs = new Map<string | undefined, number>();
   #reads = 0;
 
   constructor(model: Model, flaws: SimulatedStoreBugs, random: SeededRandomGenerator) {
@@ -197,7 +202,12 @@ class SimulatedStore {
 
   applyInvocation(invocation: Invocation, nowNs: number): Completion {
     const { f, key, value: input } = invocation;
-    const { staleRate = 0, drops, inventsAt, lagNs = 0 } = this.#flaws;
+    const { staleRate = 0, drops, inventsAt, lagNs = 0, expiryNs = Infinity } = this.#flaws;
+    if (nowNs - (this.#usedNs.get(key) ?? nowNs) > expiryNs) {
+      this.#states.delete(key);
+      this.#times.delete(key);
+    }
+    this.#usedNs.set(key, nowNs);
     const states = this.#states.get(key) ?? [this.#model.initial];
     this.#states.set(key, states);
     const state = states.at(-1) ?? null;
