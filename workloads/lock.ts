@@ -58,8 +58,11 @@ export const lock: Workload = {
   settings: [EXPIRING_LOCK_SHARE_SETTING, LEASE_MS_SETTING, KEY_COUNT_SETTING],
   finalReadsFor(key, options) {
     // A store may support only locks that expire.
-    const allExpire = options !== undefined && settingValue(options, EXPIRING_LOCK_SHARE_SETTING) === 1;
-    return [{ f: 'acquire', key, value: allExpire ? settingValue(options, LEASE_MS_SETTING) : null }];
+    const allExpire =
+      options !== undefined && settingValue(options, EXPIRING_LOCK_SHARE_SETTING) === 1;
+    return [
+      { f: 'acquire', key, value: allExpire ? settingValue(options, LEASE_MS_SETTING) : null },
+    ];
   },
   generator(options, random) {
     const share = settingValue(options, EXPIRING_LOCK_SHARE_SETTING);

@@ -159,6 +159,12 @@ export interface ConnectOptions {
   readonly resource?: string;
 }
 
+/** The options that a target file's `connect` receives. `gong/target` exports them as `ConnectOptions`. */
+export interface ConnectOptionsWithSettings extends ConnectOptions {
+  /** The settings of this run, as returned by `resolveSettings`. */
+  readonly settings: Readonly<Record<string, string>>;
+}
+
 /** The run in which a target's clients work. */
 export interface ClientContext {
   readonly cluster: Cluster;
@@ -429,6 +435,11 @@ export interface Target {
    * @throws UserError (`usage`) if a setting is unknown or out of range
    */
   resolveSettings(settings: Readonly<Record<string, string>>): Readonly<Record<string, string>>;
+  /**
+   * The names of the settings that take effect although Gong does not configure the nodes, as with
+   * `--endpoints`. Undefined if they are unknown.
+   */
+  readonly clientSettings?: readonly string[] | undefined;
   /** Returns warnings, shown before the run, about valid but probably unintended settings. */
   settingWarnings?(settings: Readonly<Record<string, string>>, nodes?: number): readonly string[];
   /** The maximum time from a node's start until it serves, for stores that start slowly. */
@@ -538,6 +549,8 @@ export interface TargetDefinition {
    * settings.
    */
   resolveSettings?(settings: Readonly<Record<string, string>>): Readonly<Record<string, string>>;
+  /** The names of the settings that `connect` applies. With `--endpoints`, any other setting causes a warning. */
+  readonly clientSettings?: readonly string[];
   /** See `Target.electionTimeoutNsMax`. Default 5 s. */
   electionTimeoutNsMax?(settings: Readonly<Record<string, string>>): number;
   /**
@@ -551,7 +564,10 @@ export interface TargetDefinition {
    * Creates a client of the node at `url`: one connection, one operation at a time. If the returned
    * promise rejects, nothing was sent, so the operation is recorded as `fail`.
    */
-  connect(url: string, options: ConnectOptions): ClientDefinition | Promise<ClientDefinition>;
+  connect(
+    url: string,
+    options: ConnectOptionsWithSettings,
+  ): ClientDefinition | Promise<ClientDefinition>;
   /**
    * Admin operations: `members` and `changeMembers` for `--nemesis membership`,
    * `transferLeadership` for `transfer`. A rejection is an unknown outcome, unless it is a

@@ -108,7 +108,7 @@ test.each(MODEL_OF)(
   },
 );
 
-test.each([...MODEL_OF, ['lin-kv', 'cas-register'], ['queue', 'queue'], ['txn', 'txn-kv'], ['bank', 'txn-kv']])(
+test.each([...MODEL_OF, ['lin-kv', 'cas-register'], ['queue', 'queue'], ['txn', 'txn-kv']])(
   'the %s workload detects that old keys disappear in a run without faults',
   async (workload, model) => {
     const run = await simulateRun({ ...RUN, workload, flaws: { expiryNs: 7 * SECOND } });

@@ -122,7 +122,7 @@ export class LostWriteProber {
     const { clock } = options;
     const exposed = this.#exposed?.takeRetainedKeys() ?? [];
     const keys = [...exposed, ...this.#suspects.keys, ...this.#old.keys];
-const reads = keys.flatMap((key) => workload.finalReadsFor(key, load));
+    const reads = keys.flatMap((key) => workload.finalReadsFor(key, load));
     const readByNs = clock.now() + READ_PHASE_TIMEOUT_NS;
     await runWithDeadline(
       () => readByNs,

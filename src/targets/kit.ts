@@ -8,7 +8,7 @@ export type { Invocation } from '../contracts/client.ts';
 export type {
   Answer,
   ClientDefinition,
-  ConnectOptions,
+  ConnectOptionsWithSettings as ConnectOptions,
   ConsistencyPromise,
   ContainerDefinition,
   DriverTargetDefinition,

@@ -55,6 +55,7 @@ export async function runBench(flags: BenchFlags, argv: readonly string[]): Prom
     formatForTerminal(describeBenchPlan(config), process.stderr);
   if (flags.dryRun === true) {
     log(plan);
+    for (const warning of config.run.settingWarnings) log(`warning: ${warning}\n`);
     if (flags.json === true)
       process.stdout.write(`${JSON.stringify(benchSettingsForManifest(config))}\n`);
     return EXIT.pass;
@@ -162,6 +163,7 @@ async function runRepetition(
     thresholds: shard === undefined ? config.thresholds : [],
     hasSuccessor: number < repetitions,
     notes: [
+      ...run.settingWarnings,
       ...[describeDocumentedAnomalies(run)].filter((note) => note !== undefined),
       ...(shard === undefined ? [] : [describeShard(shard, texts.length > 0)]),
     ],

@@ -12,6 +12,7 @@ import { createComparisonDir, createStoredComparisonDir } from '../../results/ru
 import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { mergeSettingWarnings } from '../run/unapplied-settings.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { parseDurationFlag, parsePercentage } from '../run/flag-values.ts';
@@ -84,7 +85,8 @@ export async function runCompareCommand(
       ? { plan: await planComparison(request), baselineRuns: undefined, problems: [] }
       : await planWithBaseline(baseline, request);
   view.print(describeComparisonPlan(plan, flags));
-  for (const warning of plan.warnings ?? []) view.print(`warning: ${warning}\n`);
+  for (const warning of [...(plan.warnings ?? []), ...mergeSettingWarnings(plan.variants)])
+    view.print(`warning: ${warning}\n`);
   if (flags.dryRun === true) {
     for (const { text } of problems) view.print(`warning: ${text}\n`);
     return EXIT.pass;
@@ -109,7 +111,10 @@ async function runComparison(
   const location = { resultsDir: flags.resultsDir, seed, startedAt: new Date() };
   const [base, other] = plan.variants;
   const { root, folders } = await createComparisonDir(location, [base.name, other.name]);
-  const result = await runPairsUntilConclusive(series, options, { seed, folders });
+  const result = {
+    ...(await runPairsUntilConclusive(series, options, { seed, folders })),
+    warnings: mergeSettingWarnings(plan.variants),
+  };
   const outcome = decideComparisonOutcome(result, [
     ...problems,
     ...listInterruptFailures(series.signals.exit),

@@ -46,6 +46,7 @@ export interface ComparisonResult {
   readonly ending: StopReason;
   /** The mean duration of a pair; undefined if no pair was run. */
   readonly pairNs: number | undefined;
+  readonly warnings?: readonly string[];
 }
 
 export function describeResult(result: ComparisonResult): {

@@ -130,13 +130,17 @@ export class SeriesRunner implements Disposable {
     });
     const perform = (run: SeriesRunSpec, i: 0 | 1): Promise<MeasuredRun> => {
       const { loadController, leave } = members[i];
-      return this.#performAndMeasure(run, { view: view.ofRun, loadController }).finally(leave);
+      // A sweep runs its reference beside a second copy.
+      const copy = first.variant === second.variant ? i : 0;
+      return this.#performAndMeasure(run, { view: view.ofRun, loadController }, copy).finally(
+        leave,
+      );
     };
     const template = withSeparatePorts(second.template, first.template.config);
     return await Promise.all([perform(first, 0), perform({ ...second, template }, 1)]);
   }
 
-  async #performAndMeasure(run: SeriesRunSpec, hooks: RunHooks): Promise<MeasuredRun> {
+  async #performAndMeasure(run: SeriesRunSpec, hooks: RunHooks, copy = 0): Promise<MeasuredRun> {
     const { variant, pair, seed, resultsDir } = run;
     const { args, flags } = run.template;
     const unmeasured = (exit: ExitCode, why: string | null): MeasuredRun => {
@@ -145,7 +149,7 @@ export class SeriesRunner implements Disposable {
     };
     try {
       const { exit, directory } = await this.#perform({
-        flags: { ...flags, seed, resultsDir },
+        flags: { ...flags, seed, resultsDir, moduleScope: `${variant}-${copy}` },
         argv: ['run', ...args, '--seed', seed],
         hooks: { ...hooks, isQuiet: true, signals: this.signals },
       });

@@ -58,7 +58,8 @@ export function formatComparisonMarkdown(
 /** Returns the lines that every report format prints below the metrics. */
 export function listDetailLines(result: ComparisonResult): readonly string[] {
   const { errors, correctness, disturbances, programs, method, ending } = describeResult(result);
-  return [...errors, ...correctness, ...disturbances, ...programs, ...method, ending];
+  const warnings = (result.warnings ?? []).map((text) => `Warning: ${text}.`);
+  return [...warnings, ...errors, ...correctness, ...disturbances, ...programs, ...method, ending];
 }
 
 /** Returns the header and one row per metric. */

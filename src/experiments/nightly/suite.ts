@@ -47,6 +47,7 @@ export interface ResolvedSuite {
   readonly combinations: readonly Combination[];
   /** Combinations that cannot be run, with the reason. */
   readonly skipped: readonly string[];
+  readonly warnings: readonly string[];
 }
 
 /**
@@ -86,15 +87,18 @@ export async function readSuite(
   );
   const combinations: Combination[] = [];
   const skipped: string[] = [];
+  const warnings = new Set<string>();
   for (const combination of all) {
     const run = await tryResolveRunConfig(combination.options);
     if (run instanceof UserError) skipped.push(`${combination.id}: ${run.message}`);
-    else
+    else {
+      for (const warning of run.settingWarnings) warnings.add(warning);
       combinations.push({
         ...combination,
         plantedBugs: listApplicablePlantedBugs(combination.options, run),
         ...(suite.nemeses === undefined && findDrawableFaults(combination.options, run)),
       });
+    }
   }
   if (combinations.length === 0) {
     throw usageError({
@@ -121,7 +125,14 @@ export async function readSuite(
     const workload = SIMULATED_WORKLOADS.get(String(combination.options['workload']));
     combinations.push({ ...combination, plantedBugs: listSimulatedBugs(workload) });
   }
-  return { name, file, budgetNs, combinations: filterByName(combinations, only), skipped };
+  return {
+    name,
+    file,
+    budgetNs,
+    combinations: filterByName(combinations, only),
+    skipped,
+    warnings: [...warnings],
+  };
 }
 
 /**

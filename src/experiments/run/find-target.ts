@@ -48,7 +48,9 @@ export async function findTarget(
       fix: 'add --client COMMAND, or --target with a target file or a built-in target such as etcd',
     });
   }
-  const file = isTargetFileSpecifier(flags.target) ? await loadTargetFile(flags.target) : undefined;
+  const file = isTargetFileSpecifier(flags.target)
+    ? await loadTargetFile(flags.target, flags.moduleScope)
+    : undefined;
   const isDriverAlone = isDefault && hasUserNodes && client !== undefined;
   const named = isDriverAlone
     ? undefined

@@ -49,6 +49,7 @@ import {
   weakenGuaranteeForWorkload,
   applyIsolationFlag,
 } from './isolation-flag.ts';
+import { describeUnappliedSettings } from './unapplied-settings.ts';
 import { type WorkloadChoice, chooseWorkload } from '../../targets/workload-compatibility.ts';
 
 /** The options of `gong run` that select the system under test and where it runs. */
@@ -64,6 +65,8 @@ export interface SystemUnderTestFlags extends ComposeFlags, MaelstromFlags {
   readonly set: readonly string[];
   readonly basePort?: string;
   readonly hookTimeout: string;
+  /** Set by comparisons: runs with different scopes share no module of a target file. */
+  readonly moduleScope?: string;
 }
 
 type PlantedBug = Defect | ClientBug | IsolationBugDefinition;
@@ -87,6 +90,8 @@ export interface SystemUnderTest extends WorkloadChoice, FoundTarget {
   readonly settings: Readonly<Record<string, string>>;
   /** The settings that the user passed, without defaults. */
   readonly explicitSettings: Readonly<Record<string, string>>;
+  /** Warnings about those settings that may have no effect. */
+  readonly settingWarnings: readonly string[];
   /** See `PromiseContext.serverSettings`. */
   readonly serverSettings: Readonly<Record<string, string>> | undefined;
   readonly promise: ConsistencyPromise;
@@ -177,6 +182,7 @@ export async function loadSystemUnderTest(
     readMode,
     settings,
     explicitSettings,
+    settingWarnings: describeUnappliedSettings(target, Object.keys(given), flags),
     serverSettings,
     promise: weakenGuaranteeForWorkload(promise, compatible.workload),
     ...selectIsolationCheck({ target, promise, ...compatible }, flags),

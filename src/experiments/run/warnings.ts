@@ -23,6 +23,7 @@ type WarningRelevantConfig = Pick<
   | 'nodes'
   | 'plan'
   | 'settings'
+  | 'settingWarnings'
   | 'spares'
   | 'target'
   | 'workloadNote'
@@ -36,6 +37,7 @@ export function listRunWarnings(config: WarningRelevantConfig): readonly string[
   const hasMixedFaults = plan.some(isVersionChangeStep) && !plan.every(isVersionChangeStep);
   return [
     config.workloadNote,
+    ...config.settingWarnings,
     ...(config.target.settingWarnings?.(config.settings, nodes) ?? []),
     concurrency === 1 &&
       'with one client, operations never overlap, so only sequential behavior is tested',

@@ -31,7 +31,7 @@ export async function writeAndPrintSweepReports(
     readonly done: RunsByNumber;
     /** The runs that an earlier command performed. */
     readonly reused: readonly MeasuredRun[];
-    readonly warning?: string | undefined;
+    readonly warnings?: readonly string[];
     readonly cells: number;
     /** The command line without `gong`. */
     readonly argv: readonly string[];
@@ -39,8 +39,8 @@ export async function writeAndPrintSweepReports(
     readonly problems: readonly FailureReason[];
   },
 ): Promise<ExitCode> {
-  const { reused, warning, cells, argv, isJson, problems } = options;
-  const notes = [describeReusedRunAge(reused), warning].filter((note) => note !== undefined);
+  const { reused, warnings = [], cells, argv, isJson, problems } = options;
+  const notes = [describeReusedRunAge(reused), ...warnings].filter((note) => note !== undefined);
   const done = new Map([...options.done].toSorted(([a], [b]) => a - b));
   const result = { ...summarizeSweep(definition, done, cells), notes };
   const { metrics, combinations, programs } = result;

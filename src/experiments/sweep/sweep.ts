@@ -29,6 +29,7 @@ import {
   type SeriesCommandLine,
   type SeriesRunSpec,
 } from '../compare/series.ts';
+import { mergeSettingWarnings } from '../run/unapplied-settings.ts';
 import { defined } from '../../lib/assert.ts';
 
 /** The parsed options of `gong sweep`, including those inherited from `gong run`. */
@@ -64,7 +65,8 @@ export async function runSweepCommand(request: SeriesCommandLine<SweepFlags>): P
   view.print(`  method: ${describeMethodChoice(method === plan.method ? plan : { method })}\n`);
   if (outdated !== undefined)
     view.print(`  the stored runs are not reused: ${sanitizeLine(outdated)}\n`);
-  if (warning !== undefined) view.print(`  warning: ${warning}\n`);
+  const warnings = [warning ?? [], mergeSettingWarnings(plan.templates)].flat();
+  for (const text of warnings) view.print(`  warning: ${text}\n`);
   if (flags.dryRun === true) return EXIT.pass;
   if (existsSync(root)) await (await lockFolder(root, 'this sweep'))[Symbol.asyncDispose]();
   if (outdated !== undefined)
@@ -78,7 +80,7 @@ export async function runSweepCommand(request: SeriesCommandLine<SweepFlags>): P
   return await writeAndPrintSweepReports(root, definition, {
     done,
     reused,
-    warning,
+    warnings,
     cells: runs.length,
     argv,
     isJson: flags.json === true,

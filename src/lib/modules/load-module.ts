@@ -2,7 +2,8 @@ import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { findPackageJSON, registerHooks, setSourceMapsSupport } from 'node:module';
 import path from 'node:path';
 import { pathToFileURL, fileURLToPath } from 'node:url';
-import { compileFunction } from 'node:vm';
+import { isCommonJs } from './module-format.ts';
+import { runInModuleScope, shareModule } from './module-scope.ts';
 
 export type LoadedModule = Readonly<Record<string, unknown>>;
 
@@ -20,6 +21,7 @@ export async function loadModule(
   provided: ReadonlyMap<string, string>,
 ): Promise<LoadedModule> {
   registerProvidedModules(provided);
+  for (const url of provided.values()) await shareModule(url);
   if (hasUpperCaseExtension(file)) await registerUpperCaseExtensionFile(file);
   const url = pathToFileURL(file).href;
   if (file.endsWith('.ts') && isInCommonJsPackage(url)) return loadWithTsx(file);
@@ -47,7 +49,7 @@ function registerProvidedModules(modules: ReadonlyMap<string, string>): void {
 }
 
 async function loadWithTsx(file: string): Promise<LoadedModule> {
-  const { tsImport } = await import('tsx/esm/api');
+  const { tsImport } = await runInModuleScope(undefined, () => import('tsx/esm/api'));
   const url = pathToFileURL(file).href;
   const tsconfig = findFileInAncestors(path.dirname(file), 'tsconfig.json') ?? false;
   const loaded = (await tsImport(url, { parentURL: url, tsconfig })) as LoadedModule;
@@ -119,20 +121,10 @@ async function registerUpperCaseExtensionFile(file: string): Promise<void> {
 }
 
 async function compileTypeScript(typeScript: string, sourcefile: string): Promise<string> {
-  const { transform } = await import('esbuild');
+  const { transform } = await runInModuleScope(undefined, () => import('esbuild'));
   // Source maps make error messages refer to the lines of the user's file.
   setSourceMapsSupport(true);
   const target = `node${process.versions.node}`;
   const options = { loader: 'ts', target, sourcefile, sourcemap: 'inline' } as const;
   return (await transform(typeScript, options)).code;
-}
-
-/** Node's rule for a file of unknown format: it is CommonJS if it parses as the body of a function. */
-function isCommonJs(source: string): boolean {
-  try {
-    compileFunction(source);
-    return true;
-  } catch {
-    return false;
-  }
 }

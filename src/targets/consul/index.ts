@@ -45,6 +45,7 @@ export function makeConsulTarget(): Target & LaunchableTarget {
         return consulContainerSpec(request);
       },
     },
+    clientSettings: [],
     resolveSettings: consulSettings.resolve,
     // A follower times out after 1 to 2 s, and an election takes at most as long again.
     electionTimeoutNsMax: (settings) => 4 * SECOND * consulSettings.parse(settings).raftMultiplier,

@@ -85,6 +85,7 @@ export function makeEtcdTarget(nodes: LaunchedNodeUrls = new LaunchedNodeUrls())
       launch: (request) =>
         etcdLaunchSpec(request, { nodes, wrapper: ['node', '/gong/etcd-keeper.mjs'] }),
     },
+    clientSettings: ['etcd.user', 'etcd.passwordFile', 'etcd.cert', 'etcd.key', 'etcd.cacert'],
     resolveSettings(settings) {
       // Store the credentials now, because clients and probes do not receive settings.
       access = readCredentials(parseSettings(settings));

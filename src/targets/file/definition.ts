@@ -63,6 +63,8 @@ const TYPE_PREDICATES_BY_NAME = {
   'list of regular expressions': (value) =>
     Array.isArray(value) && value.every((one) => one instanceof RegExp),
   'list of strings': isStringList,
+  'list of setting names': (value) =>
+    Array.isArray(value) && (value.length === 0 || isStringList(value)),
   'list of arguments': isArgumentList,
   'object of strings': isStringRecord,
   'object of functions': (value) => isRecord(value) && Object.values(value).every(isFunction),
@@ -93,6 +95,7 @@ const DEFINITION_PROPERTIES: readonly (readonly [
   ['startNsMax', 'positive integer', true],
   ['fatalPatterns', 'list of regular expressions', true],
   ['resolveSettings', 'function', true],
+  ['clientSettings', 'list of setting names', true],
   ['electionTimeoutNsMax', 'function', true],
   ['probe', 'function', false],
   ['connect', 'function', false],

@@ -50,6 +50,7 @@ export function wrapWithContractChecks(
     nodes,
     startNsMax,
   } = definition;
+  let runSettings: UnparsedSettingValues = {};
   return {
     name: definition.name ?? setup.name,
     readModes: [...(definition.readModes ?? ['default'])],
@@ -66,6 +67,7 @@ export function wrapWithContractChecks(
       callUserFunction(code, 'needsLeader', () => definition.needsLeader?.(f, readMode)) === true,
     promises: (context) => readPromisedConsistency(file, context),
     resolveSettings: (settings) => resolveSettings(file, settings),
+    clientSettings: definition.clientSettings,
     ...launcher.buildTargetMembers(),
     ...(startNsMax !== undefined && { startNsMax }),
     ...(definition.electionTimeoutNsMax !== undefined && {
@@ -74,8 +76,12 @@ export function wrapWithContractChecks(
     }),
     probe: (url, timeoutNs, isStrict = false) =>
       probeNodeStatus(file, { url, role: launcher.roleAt(url), isStrict }, timeoutNs),
+    attach({ settings }) {
+      runSettings = settings;
+      return { [Symbol.asyncDispose]: async () => {} };
+    },
     connect(url, options, nodeUrls) {
-      const connect = () => definition.connect?.(url, options);
+      const connect = () => definition.connect?.(url, { ...options, settings: { ...runSettings } });
       const client = new ContractCheckingClient(code, connect, written, options.model);
       if (nodeUrls === undefined) return client;
       return {

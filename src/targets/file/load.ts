@@ -41,10 +41,14 @@ const DESCRIBED_MEMBERS = new Set(
 /**
  * Loads the `target` or default export of a file such as `--target ./my-target.ts`.
  *
+ * @param moduleScope - see `runInModuleScope`
  * @throws UserError (`usage`): GONG-E141 load failure, GONG-E142 no target exported, GONG-E143
  *   invalid member, GONG-E146 uncaught error
  */
-export async function loadTargetFile(specifier: string): Promise<LoadedTarget> {
+export async function loadTargetFile(
+  specifier: string,
+  moduleScope?: string,
+): Promise<LoadedTarget> {
   const file = path.resolve(specifier);
   const found = statSync(file, { throwIfNoEntry: false });
   if (found?.isFile() !== true) {
@@ -54,7 +58,7 @@ export async function loadTargetFile(specifier: string): Promise<LoadedTarget> {
         : 'the path is not a file';
     throw loadError(specifier, why, 'pass a file that exports a target');
   }
-  const code = new UserCodeBoundary(specifier);
+  const code = new UserCodeBoundary(specifier, moduleScope);
   let loaded: LoadedModule;
   try {
     loaded = await code.runWithTimeout(IMPORT_TIMEOUT_MS, async () =>

@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { addAbortListener } from 'node:events';
+import { runInModuleScope } from '../../lib/modules/module-scope.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { formatError } from './error-text.ts';
 
@@ -21,10 +22,12 @@ const currentUserCode = new AsyncLocalStorage<UserCodeBoundary>();
 export class UserCodeBoundary {
   /** The path as the user passed it. */
   readonly file: string;
+  readonly #moduleScope: string | undefined;
   /** The first uncaught error, which is rethrown by the next probe or operation. */
   #uncaughtError: UserError | undefined;
 
-  constructor(file: string) {
+  constructor(file: string, moduleScope?: string) {
+    this.#moduleScope = moduleScope;
     this.file = file;
   }
 
@@ -37,7 +40,7 @@ export class UserCodeBoundary {
   }
 
   run<T>(act: () => T): T {
-    return currentUserCode.run(this, act);
+    return currentUserCode.run(this, runInModuleScope<T>, this.#moduleScope, act);
   }
 
   /**

@@ -65,6 +65,7 @@ export function makeKubernetesTarget(): Target & LaunchableTarget {
       running = await loadRunningCluster(request);
       return running?.urls;
     },
+    clientSettings: ACCESS_SETTING_NAMES,
     resolveSettings(settings) {
       const all = {
         ...resolveOwnSettings(settings),

@@ -48,6 +48,7 @@ export function makePostgresTarget(): Target {
     name: 'postgres',
     portDefault: 5432,
     choices: { replication: ['async', 'sync', 'apply'] },
+    launchChoices: ['replication'],
     documentedGuarantee(config, deployment) {
       const weaknesses = durabilityWeaknesses(deployment.servers);
       return deployment.nodes === 1

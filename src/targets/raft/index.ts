@@ -101,6 +101,7 @@ export function makeRaftTarget(
       env: {},
     }),
     ...(entry === NODE_ENTRY_POINT_PATH ? { container: CONTAINER_LAUNCH_SPEC, versions } : {}),
+    clientSettings: [],
     resolveSettings,
     settingWarnings: (settings) => settingWarnings(parseNodeSettings(settings)),
     electionTimeoutNsMax: (settings) => parseNodeSettings(settings).electionTimeout.maxNs,

@@ -60,6 +60,7 @@ export function makeRedisTarget(
       },
       container: { image: 'redis', launch: (request) => launch(request, CONTAINER_OPTIONS) },
     }),
+    clientSettings: [`${flavor}.wait`],
     resolveSettings: makeRedisSettingsParser(flavor).resolve,
     ...(hasFailover && { electionTimeoutNsMax: () => sentinelFailoverNsMax(config) }),
     probe: (url, timeoutNs) => prober.probe(url, timeoutNs),

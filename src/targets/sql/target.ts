@@ -64,6 +64,8 @@ export const CRASH_FAULT_KINDS: readonly string[] = ['kill', 'power', 'memory', 
 /** The definition of one SQL database system. */
 export interface SqlDatabaseDefinition extends SqlSettingsSpec {
   readonly portDefault: number;
+  /** The `choices` that configure a server at its start. Clients apply all other settings. */
+  readonly launchChoices?: readonly string[];
   readonly readModes?: readonly string[];
   documentedGuarantee(config: SqlSettings, deployment: GuaranteeContext): DocumentedGuarantee;
   /**
@@ -154,6 +156,9 @@ export function makeSqlTarget(
       container: { image: name, switchesUser: true, launch: withParsedSettings(launchInContainer) },
     }),
     withSettings: (...run) => makeSqlTarget(system, ...run),
+    clientSettings: Object.keys(config)
+      .filter((key) => system.launchChoices?.includes(key) !== true)
+      .map((key) => `${name}.${key}`),
     resolveSettings: parser.resolve,
     async probe(url, timeoutNs): Promise<NodeStatus | ProbeFailure> {
       try {

@@ -41,6 +41,7 @@ export function makeZooKeeperTarget(): Target & LaunchableTarget {
       const launch = buildWrapperConfig(request, requireProgram('zookeeper', request.version));
       return { command: process.execPath, args: [WRAPPER_PATH, JSON.stringify(launch)], env: {} };
     },
+    clientSettings: [],
     resolveSettings,
     // Followers must detect the failure, elect a new leader and join it.
     electionTimeoutNsMax: (settings) =>

@@ -59,6 +59,7 @@ export function makePatroniTarget(): Target {
     portDefault: 5432,
     readModes: ['primary'],
     choices: { replication: ['async', 'sync'], ttl: ['10s', '20s', '30s'] },
+    launchChoices: ['replication', 'ttl'],
     documentedGuarantee: (config, deployment) => ({
       ...PG_COMPATIBLE_SYSTEM_BASE.documentedGuarantee(config, deployment),
       weaker: {

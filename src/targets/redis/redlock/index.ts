@@ -36,6 +36,7 @@ export function makeRedlockTarget(endpoints: readonly string[] = []): Target & L
       others.set(`http://${request.host}:${request.clientPort}`, links);
       return redisLaunchSpec(request, localNodeOptions('redis', request), 'redlock');
     },
+    clientSettings: [],
     resolveSettings: makeRedisSettingsParser('redlock').resolve,
     async probe(url, timeoutNs) {
       const status = await prober.probe(url, timeoutNs);
