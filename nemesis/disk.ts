@@ -7,7 +7,7 @@ import {
   diskObservations,
   SEE_DISK_LOGS_HINT,
   describeDiskObservations,
-  describeUnusedDisk,
+  describeMissedData,
   findMissingVictimEvidence,
 } from './evidence.ts';
 import { type FaultParameters, readInteger, requireVictims } from './fault-value.ts';
@@ -68,7 +68,8 @@ function checkDiskProbeWrites(
       const healed = writes.findLast(({ isHealed }) => isHealed);
       if (inForce === undefined)
         return `expected a test write to the disk of ${node}, but none was attempted`;
-      if (inForce.isUnused === true) return describeUnusedDisk(node);
+      const missed = describeMissedData(node, inForce);
+      if (missed !== undefined) return missed;
       const found = missing(node, inForce, healed?.error === null);
       if (found !== undefined) return found;
       if (healed === undefined) {

@@ -1,4 +1,4 @@
-import type { DiskObservation } from '../src/contracts/cluster.ts';
+import type { DataLocation, DiskObservation } from '../src/contracts/cluster.ts';
 import type { EvidenceRequirement, InjectedFault } from '../src/contracts/evidence.ts';
 import type { ObservationFaultPhase, NodeObservation } from '../src/contracts/machine.ts';
 import { selectServingNodes } from '../src/lib/roles.ts';
@@ -93,8 +93,18 @@ export function lastObservation<T extends NodeObservation['type']>(
 
 export const SEE_DISK_LOGS_HINT = 'see disks in cluster.jsonl and the node logs';
 
-export function describeUnusedDisk(node: string): string {
-  return `expected ${node} to keep its data on the disk, but the disk held no file; the store may use another directory`;
+/** Returns undefined unless a fault on the node's disk may have missed its data. */
+export function describeMissedData(
+  node: string,
+  { isUnused, fileElsewhere }: DataLocation,
+): string | undefined {
+  const expected = `expected ${node} to keep its data on the disk`;
+  const fix = 'name the data directory with --data-dir (for --compose) or container.dataDir';
+  if (fileElsewhere !== undefined)
+    return `${expected}, but it wrote ${fileElsewhere} outside the disk; ${fix}, or move a file without data to /var/log or a tmpfs`;
+  return isUnused === true
+    ? `${expected}, but the disk held no file with data of this run (diagnostic logs do not count); the store may use another directory`
+    : undefined;
 }
 
 /** Returns the disk observations of one type, optionally for one node only. */

@@ -5,7 +5,7 @@ import {
   diskObservations,
   SEE_DISK_LOGS_HINT,
   describeDiskObservations,
-  describeUnusedDisk,
+  describeMissedData,
   findMissingVictimEvidence,
 } from './evidence.ts';
 import { requireVictims } from './fault-value.ts';
@@ -23,7 +23,8 @@ const unsyncedDataLost: EvidenceRequirement = {
         if (observation === undefined) {
           return `expected the disk of ${node} to be inspected afterwards, but it was not`;
         }
-        if (observation.isUnused === true) return describeUnusedDisk(node);
+        const missed = describeMissedData(node, observation);
+        if (missed !== undefined) return missed;
         if (!observation.hasSynced) {
           return (
             `expected the disk of ${node} to keep synced data, but it did not: the disk is at ` +

@@ -2,8 +2,10 @@ import type { DiskObservation } from '../src/contracts/cluster.ts';
 import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
+import { mayHoldData } from '../src/lib/data-files.ts';
 import {
   describeDiskObservations,
+  describeMissedData,
   diskObservations,
   findMissingVictimEvidence,
   SEE_DISK_LOGS_HINT,
@@ -19,10 +21,12 @@ const dataDeleted: EvidenceRequirement = {
   describeMissing: (fault) =>
     findMissingVictimEvidence(
       fault,
-      (node) =>
-        diskObservations(fault, 'wipe', node).some(({ files }) => files > 0)
-          ? undefined
-          : `expected files to delete on ${node}, but its data directory was empty`,
+      (node) => {
+        const wiped = diskObservations(fault, 'wipe', node).find(({ files }) => files > 0);
+        return wiped === undefined
+          ? `expected files to delete on ${node}, but its data directory was empty`
+          : describeMissedData(node, wiped);
+      },
       SEE_DISK_LOGS_HINT,
     ),
   isObservedBeforeHeal: () => true,
@@ -74,7 +78,14 @@ export const wipe: Nemesis = {
     const looks: DiskObservation[] = [];
     for (const node of requireVictims(cluster, wipe.kind, fault)) {
       await using stored = await control.open(node);
-      looks.push({ type: 'wipe', node, files: (await stored.list()).length });
+      const files = await stored.list();
+      looks.push({
+        type: 'wipe',
+        node,
+        files: files.length,
+        ...(!files.some(({ path }) => mayHoldData(path)) && { isUnused: true }),
+        ...(await cluster.disks?.locator?.locate(node)),
+      });
       await stored.removeAll();
     }
     const healing = killed.move();

@@ -58,6 +58,14 @@ export function addRunCommand(program: Command): Command {
       "with --compose: the nodes' client port and optionally their peer port, inside the containers (default: each service's first port)",
     )
     .option(
+      '--data-dir <path>',
+      "with --compose: the nodes' data directory, which gets the disk faults (default: inferred from the mounts and the image)",
+    )
+    .option(
+      '--egress <subnets>',
+      'with --compose: comma-separated IPv4 addresses or subnets outside the stack that its services may reach (default: none)',
+    )
+    .option(
       '--nodes <n>',
       'number of nodes (default: 5 unless the target has its own default; required to start the nodes of a target file)',
     )

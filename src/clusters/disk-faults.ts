@@ -1,5 +1,7 @@
 import type {
   ActiveDiskFault,
+  DataLocation,
+  DataLocator,
   DiskControl,
   DiskFailureMode,
   DiskObservation,
@@ -32,6 +34,7 @@ const DISK_PROBE_TIMEOUT_MS = 60_000;
 
 /** Runs disk faults from injection to heal. A subclass provides the disks of a cluster kind. */
 export abstract class DiskFaultControl implements DiskControl {
+  abstract readonly locator: DataLocator;
   readonly #owners: DiskOwners;
   readonly #activeFaults = new Set<AsyncDisposable>();
 
@@ -63,10 +66,11 @@ export abstract class DiskFaultControl implements DiskControl {
         ...(await this.probeDisks(nodes, { isHealed: true, limitMs: DISK_PROBE_TIMEOUT_MS })),
       );
     });
+    const locations = await this.locateData(nodes);
     await this.failDisks(nodes, mode);
     const limitMs = mode.type === 'slow' ? SLOW_DISK_THRESHOLD_MS : DISK_PROBE_TIMEOUT_MS;
     const seen = await this.probeDisks(nodes, { isHealed: false, limitMs });
-    observations.push(...seen);
+    observations.push(...seen.map((one) => ({ ...one, ...locations.get(one.node) })));
     const unaffected = seen.find(({ error }) => (error === null) !== (mode.type === 'slow'));
     if (unaffected !== undefined) {
       const what =
@@ -81,6 +85,14 @@ export abstract class DiskFaultControl implements DiskControl {
   async healAll(): Promise<void> {
     await awaitAllSettled(
       Array.from(this.#activeFaults, async (fault) => fault[Symbol.asyncDispose]()),
+    );
+  }
+
+  protected async locateData(nodes: readonly NodeId[]): Promise<ReadonlyMap<NodeId, DataLocation>> {
+    return new Map(
+      await awaitAllSettled(
+        nodes.map(async (node) => [node, await this.locator.locate(node)] as const),
+      ),
     );
   }
 

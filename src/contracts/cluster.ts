@@ -215,10 +215,25 @@ export type DiskFailureMode =
   /** The disk accepts only this many writes per second, and a sync waits for its writes. */
   | { readonly type: 'slow'; readonly writesPerSecond: number };
 
+/** The signs that a fault on a node's disk misses its data. Empty if there are none. */
+export interface DataLocation {
+  /** True if the node wrote no data to the disk. Diagnostic logs are not data. */
+  readonly isUnused?: boolean;
+  /** A file outside the disk that the node wrote under load, and that may hold data. */
+  readonly fileElsewhere?: string;
+}
+
+/** Finds out whether a user's store keeps its data on the disks that get the faults. */
+export interface DataLocator {
+  /** Files that change after this call may hold the workload's data. Without the call, nothing is checked. */
+  markLoadStart(): Promise<void>;
+  locate(node: NodeId): Promise<DataLocation>;
+}
+
 /** An observation of a node's disk, made from outside the node. */
 export type DiskObservation =
   /** A probe of a few small, synced writes. */
-  | {
+  | ({
       readonly type: 'write';
       readonly node: NodeId;
       /** True if the probe ran after the heal, false if it ran during the fault. */
@@ -226,20 +241,16 @@ export type DiskObservation =
       /** The error code, such as `ENOSPC`; null if the writes succeeded. */
       readonly error: string | null;
       readonly tookNs: number;
-      /** True if the disk held no file of the node. */
-      readonly isUnused?: boolean;
-    }
+    } & DataLocation)
   /** Whether a synced and an unsynced file, written just before a power failure, survived it. */
-  | {
+  | ({
       readonly type: 'power-failure';
       readonly node: NodeId;
       readonly hasSynced: boolean;
       readonly hasUnsynced: boolean;
-      /** True if the disk held no file of the node before the fault. */
-      readonly isUnused?: boolean;
-    }
+    } & DataLocation)
   /** The number of files that a wipe deleted. */
-  | { readonly type: 'wipe'; readonly node: NodeId; readonly files: number }
+  | ({ readonly type: 'wipe'; readonly node: NodeId; readonly files: number } & DataLocation)
   | DamageObservation;
 
 /** The result of starting a node on a damaged data file. */
@@ -270,6 +281,8 @@ export interface ActiveDiskFault extends AsyncDisposable {
  * and disposal restarts it. If it exits again, it failed to recover, which is an unexpected exit.
  */
 export interface DiskControl {
+  /** Absent in the simulator, whose nodes have no other storage. */
+  readonly locator?: DataLocator;
   /** Makes the disks fail until disposal. Resolves once the failure is observable. */
   injectFailure(nodes: readonly NodeId[], trouble: DiskFailureMode): Promise<ActiveDiskFault>;
   /**
@@ -364,6 +377,8 @@ export interface Cluster extends AsyncDisposable {
   readonly aliases?: ReadonlyMap<string, NodeId>;
   /** Returns undefined if the node is down, or if the platform does not show its sockets. */
   readonly readSockets?: (node: NodeId) => Promise<NodeSockets | undefined>;
+  /** With `--compose`: returns a port that the file publishes on the host, if the node tried to reach it. */
+  readonly findBlockedHostPort?: (node: NodeId) => Promise<string | undefined>;
   readonly hooks?: FaultScriptControl;
   readonly membership?: MembershipControl;
   readonly leadership?: LeadershipControl;

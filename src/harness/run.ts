@@ -285,6 +285,7 @@ class RunSession {
 
   async #runClients(cluster: Cluster, observer: ClusterStatusPoller): Promise<void> {
     await this.#prepareClients(cluster, observer);
+    if (this.#options.checksSetup === true) await cluster.disks?.locator?.markLoadStart();
     await this.#enterStage('run');
     if (this.#stop.aborted) return;
     this.#clients = new WorkloadStage({

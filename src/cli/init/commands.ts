@@ -21,6 +21,10 @@ export function addInitCommand({ program, setExit }: CommandContext): void {
     .option('--compose <file>', 'start the nodes from this Compose file instead of a command')
     .option('--services <names>', 'with --compose: the comma-separated services that are the nodes')
     .option('--ports <client,peer>', "with --compose: the nodes' ports inside the containers")
+    .option(
+      '--egress <subnets>',
+      'with --compose: the outside addresses that the services may reach',
+    )
     .option('--ci <service>', 'also write a CI workflow: github, gitlab', 'none')
     .option('--yes', 'accept the defaults without prompting')
     .option('--no-check', 'skip the first test run')

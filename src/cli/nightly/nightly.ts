@@ -34,7 +34,7 @@ export async function runNightlyCommand(
   const retentionMs = flags.keep === undefined ? Infinity : parseRetention(flags.keep);
   const suite = await readSuite(named, flags);
   const cells = selectShard(suite.combinations, shard);
-  for (const warning of suite.warnings) process.stderr.write(`warning: ${warning}\n`);
+  for (const warning of suite.warnings ?? []) process.stderr.write(`warning: ${warning}\n`);
   if (flags.dryRun === true) {
     process.stdout.write(cells.map(({ id }) => `${id}\n`).join(''));
     for (const problem of suite.skipped) process.stderr.write(`skipped: ${problem}\n`);

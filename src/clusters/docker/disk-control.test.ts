@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ActiveDiskFault } from '../../contracts/cluster.ts';
 import { nodeId } from '../../contracts/names.ts';
+import { ContainerDataLocator } from './data-locator.ts';
 import { DiskFaultInjector } from './disk-control.ts';
 import type { DiskManager } from './disk-manager.ts';
 import { type Pod, PodProcessManager } from './pods.ts';
@@ -34,7 +35,8 @@ function setUpDisk() {
     deviceNumber: () => '7:1',
     run: async (script: string) => (script.startsWith('cat ') ? `1.00 1.01 ${trouble}\n` : ''),
   };
-  const disks = new DiskFaultInjector(manager as unknown as DiskManager, pods);
+  const locator = new ContainerDataLocator({} as never, {} as never, pods);
+  const disks = new DiskFaultInjector(manager as unknown as DiskManager, pods, locator);
   const heal = async (fault: ActiveDiskFault): Promise<void> => {
     trouble = '';
     await fault[Symbol.asyncDispose]();

@@ -12,6 +12,7 @@ import { assertNever } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { shellQuote } from '../../lib/text.ts';
 import { DiskFaultControl, type DiskProbeOptions, type WriteObservation } from '../disk-faults.ts';
+import { ContainerDataLocator } from './data-locator.ts';
 import { DiskManager } from './disk-manager.ts';
 import type { PodFaultPlugin } from './pod-feature.ts';
 import type { PodProcessManager } from './pods.ts';
@@ -45,7 +46,11 @@ export const DISK_FAULTS_FEATURE: PodFaultPlugin = {
     const manager = await DiskManager.createNodeDisks(context);
     return {
       createControls: async (pods) => ({
-        disks: new DiskFaultInjector(manager, pods),
+        disks: new DiskFaultInjector(
+          manager,
+          pods,
+          new ContainerDataLocator(context, manager, pods),
+        ),
         files: createFileControl(manager),
       }),
     };
@@ -53,11 +58,13 @@ export const DISK_FAULTS_FEATURE: PodFaultPlugin = {
 };
 
 export class DiskFaultInjector extends DiskFaultControl {
+  readonly locator: ContainerDataLocator;
   readonly #manager: DiskManager;
   readonly #pods: PodProcessManager;
 
-  constructor(manager: DiskManager, pods: PodProcessManager) {
+  constructor(manager: DiskManager, pods: PodProcessManager, locator: ContainerDataLocator) {
     super(pods);
+    this.locator = locator;
     this.#manager = manager;
     this.#pods = pods;
   }
@@ -67,11 +74,12 @@ export class DiskFaultInjector extends DiskFaultControl {
     await using healing = new AsyncDisposableStack();
     const allowances = this.allowNodeExits(nodes, healing);
     const observations: DiskObservation[] = [];
-    const unused = await this.#findUnusedDisks(nodes);
+    for (const node of nodes) await this.locator.inspectDisk(node);
     healing.defer(async () => {
+      const locations = await this.locateData(nodes);
       await this.restartStoppedNodes(nodes, allowances);
       for (const node of nodes)
-        observations.push({ ...(await this.#checkMarkerFiles(node)), ...unused.get(node) });
+        observations.push({ ...(await this.#checkMarkerFiles(node)), ...locations.get(node) });
     });
     // Two marker files distinguish a power failure from a crash. The synced file must survive.
     const synced = (node: NodeId): string => `mounted ${node}
@@ -162,7 +170,6 @@ else echo "${device} ${writesPerSecond ?? 0}" >"$group/blkio.throttle.write_iops
     nodes: readonly NodeId[],
     { isHealed, limitMs }: DiskProbeOptions,
   ): Promise<readonly WriteObservation[]> {
-    const unused = isHealed ? undefined : await this.#findUnusedDisks(nodes);
     const args = Array.from(
       { length: WRITES_PER_PROBE },
       (_, i) => `-c 'pwrite -q ${i * 4096} 4096' -c fsync`,
@@ -194,7 +201,6 @@ sh -c 'group=$1; [ -z "$group" ] || echo $$ >"$group/cgroup.procs"
           isHealed,
           error,
           tookNs,
-          ...unused?.get(node),
         });
       }
       await sleep(PROBE_INTERVAL_MS);
@@ -207,18 +213,6 @@ sh -c 'group=$1; [ -z "$group" ] || echo $$ >"$group/cgroup.procs"
     return nodes.map((node) => {
       return observations.get(node) ?? { type: 'write', node, isHealed, error: null, tookNs };
     });
-  }
-
-  /** A store that keeps its data in another directory would be unaffected by the fault. */
-  async #findUnusedDisks(
-    nodes: readonly NodeId[],
-  ): Promise<ReadonlyMap<NodeId, { isUnused: true }>> {
-    const list = (node: NodeId): string =>
-      `mounted ${node}\n[ "$(ls -A /mnt/${node} 2>&1)" != ${PROBE_DIR} ] || echo ${node}`;
-    const empty = (await this.#manager.run(nodes.map(list).join('\n'))).split('\n');
-    return new Map(
-      nodes.filter((node) => empty.includes(node)).map((node) => [node, { isUnused: true }]),
-    );
   }
 
   /** Reports which of the two marker files survived the power failure. */

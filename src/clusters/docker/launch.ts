@@ -13,6 +13,7 @@ import { UserError } from '../../lib/user-error.ts';
 import { listListeners, parseSocketTables } from '../sockets.ts';
 import { AGENT_UID } from './agent-protocol.ts';
 import { CLOCK_FAULTS_FEATURE } from './clock-control.ts';
+import { describeBlockedTraffic } from './compose/firewall.ts';
 import { ComposeNodeSource } from './compose/nodes.ts';
 import type { ComposeStack } from './compose/stack.ts';
 import { DISK_FAULTS_FEATURE } from './disk-control.ts';
@@ -26,7 +27,7 @@ import { LOOPBACK } from './loopback.ts';
 import { createNetwork, type PodNetwork } from './network.ts';
 import type { ActivePodFaultPlugin, PodFaultPlugin, ClusterSetupContext } from './pod-feature.ts';
 import { NodeContainer } from './node-container.ts';
-import type { NodeSource, UsedImage } from './node-source.ts';
+import type { CreatedNodes, NodeSource, UsedImage } from './node-source.ts';
 import { createSandbox, type PodNetworkSettings } from './pod.ts';
 import { type Pod, PodProcessManager } from './pods.ts';
 import { resolveNodeUrls } from './node-urls.ts';
@@ -62,6 +63,8 @@ export interface DockerClusterOptions {
   readonly onImages?: ((images: readonly UsedImage[]) => Promise<void>) | undefined;
   /** Called with a progress line for each image that must be built or fetched. */
   readonly reportProgress?: ((line: string) => void) | undefined;
+  /** Called at shutdown for each kind of traffic that could not leave a Compose stack. */
+  readonly warn?: ((text: string) => void) | undefined;
 }
 
 /** All pod features, in the order in which they are opened. */
@@ -118,7 +121,7 @@ async function attemptClusterLaunch(
   source: NodeSource,
   options: DockerClusterOptions,
 ): Promise<Cluster> {
-  const { clusterId, signal, uses, archiveDir, reportProgress: onProgress } = options;
+  const { container, clusterId, signal, uses, archiveDir, reportProgress: onProgress } = options;
   const nodes = Array.from({ length: options.nodes + (options.spares ?? 0) }, (_, i) =>
     nodeId(`n${i + 1}`),
   );
@@ -153,7 +156,20 @@ async function attemptClusterLaunch(
     opening.defer(() => archiveNodeVolumes(pods, archiveDir).catch(() => {}));
   }
   opening.defer(() => pods.stopAll());
-  const startAll = await createPods({ options, source, context, network, ports, pods, features });
+  const { startAll, listBlockedTraffic } = await createPods({
+    options,
+    source,
+    context,
+    network,
+    ports,
+    pods,
+    features,
+  });
+  // A diagnosis that fails must not hide the run's own result.
+  const listBlocked = async () => (await listBlockedTraffic?.().catch(() => [])) ?? [];
+  opening.defer(async () => {
+    for (const one of await listBlocked()) options.warn?.(describeBlockedTraffic(one));
+  });
   signal?.throwIfAborted();
   const controls: Partial<Cluster>[] = [];
   for (const feature of features) controls.push(await feature.createControls(pods));
@@ -172,6 +188,10 @@ async function attemptClusterLaunch(
     ),
     processes: pods.processes,
     readSockets: (node) => readPodSockets(pods.getPod(node), source.peerPort),
+    async findBlockedHostPort(node) {
+      const own = 'model' in container ? container.nodes[nodes.indexOf(node)]?.service : undefined;
+      return (await listBlocked()).find(({ service }) => service === own)?.publishedPort;
+    },
     onUnexpectedExit: (listener) => pods.onUnexpectedExit(listener),
     [Symbol.asyncDispose]: () => (disposal ??= owned.disposeAsync()),
   };
@@ -188,8 +208,8 @@ interface LaunchContext {
   readonly features: readonly ActivePodFaultPlugin[];
 }
 
-/** Adds the pods to `pods` without starting their nodes, and returns `CreatedNodes.startAll`. */
-async function createPods(start: LaunchContext): Promise<(() => Promise<void>) | undefined> {
+/** Adds the pods to `pods` without starting their nodes. */
+async function createPods(start: LaunchContext): Promise<CreatedNodes> {
   const { options, source, context, network, ports, pods, features } = start;
   const { engine, labels } = context;
   const toolsImage = await context.resolveImageId('tools');
@@ -214,7 +234,7 @@ async function createPods(start: LaunchContext): Promise<(() => Promise<void>) |
   );
   const created = await source.createNodes({
     ...context,
-    network: network.name,
+    network,
     sandboxes,
     shared,
     env: features.flatMap(({ env = [] }) => env),
@@ -240,7 +260,7 @@ async function createPods(start: LaunchContext): Promise<(() => Promise<void>) |
       },
     });
   }
-  return created.startAll;
+  return created;
 }
 
 /** Calls `startAll` once, when the output of every node is being recorded. */

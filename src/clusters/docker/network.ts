@@ -13,6 +13,11 @@ import {
 
 export interface PodNetwork {
   readonly name: string;
+  /** The subnet in CIDR notation. */
+  readonly subnet: string;
+  readonly broadcastAddress: string;
+  /** The addresses in the subnet that belong to the host, and to the container in which Gong may run. */
+  readonly foreignAddresses: readonly string[];
   /** Returns the IP address of the pod with this zero-based index. */
   addressOf(pod: number): string;
   /** Connects an existing container to the network until the result is disposed. */
@@ -42,11 +47,15 @@ export async function createNetwork(
         Name: name,
         CheckDuplicate: true,
         Driver: 'bridge',
+        EnableIPv6: false,
         IPAM: { Config: [{ Subnet: formatSubnet(subnet), Gateway: subnetAddressAt(subnet, 1) }] },
         Labels: labels,
       });
       return {
         name,
+        subnet: formatSubnet(subnet),
+        broadcastAddress: subnetAddressAt(subnet, 2 ** (32 - subnet.prefix) - 1),
+        foreignAddresses: [1, GONG_CONTAINER_HOST_NUMBER].map((i) => subnetAddressAt(subnet, i)),
         addressOf: (pod) => subnetAddressAt(subnet, FIRST_POD_HOST_NUMBER + pod),
         connectContainer: async (Container) => {
           const IPAMConfig = { IPv4Address: subnetAddressAt(subnet, GONG_CONTAINER_HOST_NUMBER) };

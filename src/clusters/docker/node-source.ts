@@ -4,8 +4,10 @@
  */
 import type Dockerode from 'dockerode';
 import type { NodeId } from '../../contracts/names.ts';
+import type { BlockedTraffic } from './compose/firewall.ts';
 import type { DockerEngineConnection } from './engine.ts';
 import type { EnsureImageOptions } from './images/index.ts';
+import type { PodNetwork } from './network.ts';
 import type { ClusterSetupContext } from './pod-feature.ts';
 import type { PodNetworkSettings, PodSandbox } from './pod.ts';
 
@@ -31,7 +33,7 @@ export interface NodeSource {
 }
 
 export interface NodeCreationSetup extends ClusterSetupContext {
-  readonly network: string;
+  readonly network: PodNetwork;
   readonly sandboxes: readonly PodSandbox[];
   /** Directories that each node shares with its pause container. */
   readonly shared: readonly string[];
@@ -52,4 +54,6 @@ export interface CreatedNodes {
   readonly nodes: ReadonlyMap<NodeId, CreatedNode>;
   /** Performs the first start of all nodes. By default Gong starts each container itself. */
   readonly startAll?: () => Promise<void>;
+  /** Absent if the containers may reach any address. */
+  readonly listBlockedTraffic?: () => Promise<readonly BlockedTraffic[]>;
 }

@@ -14,6 +14,8 @@ export interface PodNetworkSettings {
   readonly clientPort: number;
   /** By default the name of the node. */
   readonly hostname?: string;
+  readonly domainname?: string | undefined;
+  readonly resolver?: Pick<Dockerode.HostConfig, 'Dns' | 'DnsOptions' | 'DnsSearch'>;
   /** Further host names by which other containers reach the pod. */
   readonly aliases?: readonly string[];
   /** The host ports that the user's own stack forwards to the client port. */
@@ -49,34 +51,55 @@ export interface SandboxOptions
   readonly shared: readonly string[];
 }
 
-/** Starts the pause container of a pod. `removeRunResources` removes it. */
+/** The options of a pod without a node have no client port. */
+type PauseContainerOptions = Omit<SandboxOptions, 'node' | 'clientPort'> & {
+  readonly clientPort?: number;
+};
+
+/** Starts the pause container of a node's pod. */
 export async function createSandbox(setup: SandboxOptions): Promise<PodSandbox> {
-  const { engine, node, name, address, clientPort } = setup;
+  const { node, name, address, clientPort } = setup;
+  return {
+    node,
+    name,
+    address,
+    clientPort,
+    ...(await startPauseContainer({ hostname: node, ...setup })),
+  };
+}
+
+/** `removeRunResources` removes the container. */
+export async function startPauseContainer(
+  setup: PauseContainerOptions,
+): Promise<Pick<PodSandbox, 'pauseContainerId' | 'shell'>> {
+  const { engine, clientPort } = setup;
   const container = await engine.docker.createContainer(pauseContainerOptions(setup));
   const shell = await ContainerShell.attach(engine.docker, container);
   await container.start();
   if (setup.hostPort !== undefined) await publishedPort(container, `${clientPort}/tcp`);
-  return { node, name, address, clientPort, pauseContainerId: container.id, shell };
+  return { pauseContainerId: container.id, shell };
 }
 
-function pauseContainerOptions(setup: SandboxOptions): Dockerode.ContainerCreateOptions {
-  const { hostname = setup.node, aliases = [], extraHosts = [], sysctls = {} } = setup;
+function pauseContainerOptions(setup: PauseContainerOptions): Dockerode.ContainerCreateOptions {
+  const { hostname, aliases = [], extraHosts = [], sysctls = {} } = setup;
   const port = `${setup.clientPort}/tcp`;
   const endpoint = { IPAMConfig: { IPv4Address: setup.address }, Aliases: [...aliases] };
   return {
     name: setup.name,
     Hostname: hostname,
+    Domainname: setup.domainname,
     Image: setup.toolsImage,
     Entrypoint: [],
     Cmd: ['/bin/sh'],
     Labels: setup.labels,
     ...OPEN_STDIN_OPTIONS,
-    ExposedPorts: { [port]: {} },
+    ExposedPorts: setup.clientPort === undefined ? {} : { [port]: {} },
     HostConfig: {
       NetworkMode: setup.network,
       Mounts: buildSharedMounts(setup),
       PortBindings: setup.hostPort === undefined ? {} : { [port]: loopbackBinding(setup.hostPort) },
       ExtraHosts: extraHosts,
+      ...setup.resolver,
       Sysctls: sysctls,
       CapDrop: ['ALL'],
       // These apply only to the pod's network namespace. iptables-legacy needs a raw socket.

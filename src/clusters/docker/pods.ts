@@ -28,6 +28,7 @@ export class PodProcessManager {
   readonly #exits = new ExitReporter();
   readonly #queue = new KeyedSerialQueue();
   #isShuttingDown = false;
+  #beforeRestart: ((node: NodeId) => Promise<void>) | undefined;
 
   constructor(nodes: readonly NodeId[]) {
     this.nodes = nodes;
@@ -36,7 +37,11 @@ export class PodProcessManager {
       kill: (node) => this.#enqueueNodeAction(node, (one) => one.kill()),
       stop: (node, graceNs) =>
         this.#enqueueNodeAction(node, (one) => one.stop(graceNs / MILLISECOND)),
-      start: (node) => this.#enqueueNodeAction(node, (one) => one.start()),
+      start: (node) =>
+        this.#enqueueNodeAction(node, async (one) => {
+          await this.#beforeRestart?.(node);
+          await one.start();
+        }),
       pause: (node) => this.#enqueueNodeAction(node, (one) => one.pause()),
       resume: (node) => this.#enqueueNodeAction(node, (one) => one.resume()),
     };
@@ -58,6 +63,11 @@ export class PodProcessManager {
 
   getPod(node: NodeId): Pod {
     return defined(this.#pods.get(node), `unknown node ${node}`);
+  }
+
+  /** Sets the step that precedes each start of a stopped node. */
+  beforeRestart(step: (node: NodeId) => Promise<void>): void {
+    this.#beforeRestart = step;
   }
 
   /** See `ExitReporter.allowExits`. */

@@ -21,8 +21,11 @@ export function runsAsRoot(user: string | undefined = ''): boolean {
 }
 
 /** A new volume belongs to root, so a node that runs as another user could not write to it. */
-export function openVolumeToAllUsers(context: ClusterSetupContext, volume: string): Promise<void> {
-  return runTool(
+export async function openVolumeToAllUsers(
+  context: ClusterSetupContext,
+  volume: string,
+): Promise<void> {
+  await runTool(
     context,
     ['chmod', '777', '/to'],
     [buildVolumeMount(context.labels, volume, '/to')],
@@ -34,12 +37,12 @@ export function openVolumeToAllUsers(context: ClusterSetupContext, volume: strin
  *
  * @param file - if `source` is a file, the name of its copy
  */
-export function copyIntoVolume(
+export async function copyIntoVolume(
   context: ClusterSetupContext,
   source: string,
   { volume, file }: { readonly volume: string; readonly file?: string },
 ): Promise<void> {
-  return runTool(
+  await runTool(
     context,
     ['cp', '-a', ...(file === undefined ? ['/from/.', '/to'] : ['/from', `/to/${file}`])],
     [
@@ -49,23 +52,29 @@ export function copyIntoVolume(
   );
 }
 
-/** Runs a program of the tools image, because a user's image may contain no tools. */
-async function runTool(
+/** Runs a program of the tools image, because a user's image may contain no tools. Returns its output. */
+export async function runTool(
   context: ClusterSetupContext,
   command: readonly string[],
   mounts: Dockerode.MountSettings[],
-): Promise<void> {
+): Promise<string> {
   const container = await context.engine.docker.createContainer({
     Image: await context.resolveImageId('tools'),
     Entrypoint: [],
     Cmd: [...command],
     Labels: context.labels,
     Tty: true,
-    HostConfig: { NetworkMode: 'none', Mounts: mounts, SecurityOpt: ['label=disable'] },
+    HostConfig: {
+      NetworkMode: 'none',
+      Mounts: mounts,
+      SecurityOpt: ['label=disable'],
+      LogConfig: { Type: 'json-file', Config: {} },
+    },
   });
   await container.start();
   const { StatusCode: code }: { readonly StatusCode: number } = await container.wait();
-  const output = code === 0 ? '' : String(await container.logs({ stdout: true, tail: 3 }));
+  const output = String(await container.logs({ stdout: true, ...(code !== 0 && { tail: 3 }) }));
   await container.remove();
   if (code !== 0) throw new Error(output.trim());
+  return output;
 }

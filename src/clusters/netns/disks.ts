@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { mkdir, open, rm, statfs } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import type { ActiveDiskFault, DiskFailureMode } from '../../contracts/cluster.ts';
+import type { ActiveDiskFault, DataLocator, DiskFailureMode } from '../../contracts/cluster.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import { assert } from '../../lib/assert.ts';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
@@ -12,6 +12,7 @@ import {
   type DiskProbeOptions,
   type WriteObservation,
 } from '../disk-faults.ts';
+import { createDirectoryLocator } from './data-locator.ts';
 
 /** Only written data uses memory. */
 const DISK_BYTES = 2 ** 30;
@@ -41,11 +42,13 @@ export async function mountNodeDisks(dataDir: string, nodes: readonly NodeId[]):
 
 /** Makes the disks of `mountNodeDisks` full or read-only. */
 export class MemoryDiskFaults extends DiskFaultControl {
+  readonly locator: DataLocator;
   readonly #dataDir: string;
   readonly #owners: DiskOwners;
 
   constructor(dataDir: string, owners: DiskOwners) {
     super(owners);
+    this.locator = createDirectoryLocator(dataDir);
     this.#dataDir = dataDir;
     this.#owners = owners;
   }

@@ -22,7 +22,7 @@ export type PacketFault =
   | { readonly type: 'cut'; readonly links: readonly Link[] }
   | { readonly type: 'lose'; readonly links: readonly Link[]; readonly probability: number };
 
-const IPTABLES_VARIANTS = ['xtables-nft-multi', 'xtables-legacy-multi'];
+export const IPTABLES_VARIANTS: readonly string[] = ['xtables-nft-multi', 'xtables-legacy-multi'];
 
 /** Drops and counts the packets between nodes, with iptables in the namespace of each node. */
 export class PacketFilter {

@@ -20,6 +20,7 @@ export interface PlacementFlags {
   readonly compose?: string;
   readonly services?: string;
   readonly ports?: string;
+  readonly egress?: string;
 }
 
 export interface Placement {
@@ -37,7 +38,7 @@ function placementError(what: string, why: string, fix: string): Error {
 
 /** @throws UserError (`usage`) */
 export async function resolvePlacement(flags: PlacementFlags, address: string): Promise<Placement> {
-  const { start, compose, ports, cluster = 'local' } = flags;
+  const { start, compose, ports, egress, cluster = 'local' } = flags;
   if (!/^https?:\/\//.test(address) || !URL.canParse(address)) {
     throw placementError(
       `--address ${address} is not an HTTP URL`,
@@ -56,7 +57,12 @@ export async function resolvePlacement(flags: PlacementFlags, address: string): 
   if (stack !== undefined && compose !== undefined) {
     const names = stack.nodes.map(({ service }) => service);
     return {
-      options: { compose, services: names.join(','), ...(ports !== undefined && { ports }) },
+      options: {
+        compose,
+        services: names.join(','),
+        ...(ports !== undefined && { ports }),
+        ...(egress !== undefined && { egress }),
+      },
       nodes: names.length,
       isEtcd: names.every((name) => /\betcd\b/.test(stack.model.services[name]?.image ?? '')),
     };

@@ -47,7 +47,7 @@ export interface ResolvedSuite {
   readonly combinations: readonly Combination[];
   /** Combinations that cannot be run, with the reason. */
   readonly skipped: readonly string[];
-  readonly warnings: readonly string[];
+  readonly warnings?: readonly string[];
 }
 
 /**

@@ -1,14 +1,18 @@
+import path from 'node:path';
 import type { ComposeStack } from '../../clusters/docker/compose/stack.ts';
+import { formatSubnet, parseSubnet } from '../../clusters/docker/subnets.ts';
 import type { Target } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
 import { NODE_COUNT_MAX } from './endpoints-flag.ts';
-import { parseIntegerFlag } from './flag-values.ts';
+import { flagOfOption, parseIntegerFlag } from './flag-values.ts';
 
 export interface ComposeFlags {
   readonly compose?: string;
   readonly services?: string;
   readonly ports?: string;
+  readonly dataDir?: string;
+  readonly egress?: string;
   readonly cluster: string;
   readonly endpoints?: string;
   readonly nodes?: string;
@@ -22,7 +26,7 @@ function conflictError(what: string, why: string, fix: string): Error {
 }
 
 /**
- * Loads the stack that `--compose`, `--services` and `--ports` describe. Returns undefined without
+ * Loads the stack that `--compose` and its options describe. Returns undefined without
  * `--compose`.
  *
  * @throws UserError (`usage`): GONG-E220 for the file, GONG-E221 for conflicting options
@@ -30,10 +34,12 @@ function conflictError(what: string, why: string, fix: string): Error {
 export async function readComposeFlags(flags: ComposeFlags): Promise<ComposeStack | undefined> {
   const { compose: file, services, ports, nodes } = flags;
   if (file === undefined) {
-    if (services === undefined && ports === undefined) return undefined;
-    const flag = services === undefined ? '--ports' : '--services';
+    const option = (['services', 'ports', 'dataDir', 'egress'] as const).find(
+      (one) => flags[one] !== undefined,
+    );
+    if (option === undefined) return undefined;
     throw conflictError(
-      `${flag} needs --compose`,
+      `${flagOfOption(option)} needs --compose`,
       'the option describes the nodes of a Compose file',
       'pass --compose compose.yaml',
     );
@@ -60,6 +66,8 @@ export async function readComposeFlags(flags: ComposeFlags): Promise<ComposeStac
     services: services?.split(',').map((one) => one.trim()),
     clientPort,
     peerPort,
+    dataDir: flags.dataDir === undefined ? undefined : parseDataDir(flags.dataDir),
+    egress: flags.egress?.split(',').map((one) => parseEgressSubnet(one.trim())),
   };
   const key = JSON.stringify([process.cwd(), selection]);
   const { loadComposeStack } = await import('../../clusters/docker/compose/stack.ts');
@@ -70,6 +78,26 @@ export async function readComposeFlags(flags: ComposeFlags): Promise<ComposeStac
     `the Compose file has ${count} nodes`,
     count > NODE_COUNT_MAX ? `a run supports at most ${NODE_COUNT_MAX}` : `--nodes is ${nodes}`,
     'select the nodes with --services, and remove --nodes',
+  );
+}
+
+function parseDataDir(text: string): string {
+  const directory = path.posix.resolve('/', text);
+  if (text.startsWith('/') && directory !== '/') return directory.split('$').join('$$');
+  throw conflictError(
+    `invalid --data-dir ${text}`,
+    "the option takes the absolute path of a directory in the nodes' containers, other than /",
+    'for example --data-dir /var/lib/store',
+  );
+}
+
+function parseEgressSubnet(text: string): string {
+  const subnet = parseSubnet(text.includes('/') ? text : `${text}/32`);
+  if (subnet !== undefined) return formatSubnet(subnet);
+  throw conflictError(
+    `invalid --egress ${text}`,
+    'the option takes IPv4 addresses or subnets',
+    'for example --egress 192.0.2.7,198.51.100.0/24',
   );
 }
 
@@ -98,7 +126,7 @@ export function adaptTargetToUserNodes(
 /** Returns the reason for each fault that this stack cannot have. */
 export function listFaultsWithoutStackSupport(stack: ComposeStack): readonly [string, string][] {
   const withoutData = stack.nodes.find(({ dataMount }) => dataMount === undefined)?.service;
-  const noDisk = `the service ${withoutData} needs exactly one volume or bind mount of its own for its data`;
+  const noDisk = `Gong found no data directory of the service ${withoutData}; --data-dir must name one that is neither in memory nor shared with another node`;
   const noPort = 'a delay needs the peer port of the nodes, as in --ports 2379,2380';
   return [
     ...(withoutData === undefined

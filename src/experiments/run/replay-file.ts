@@ -19,6 +19,8 @@ export const REPLAY_VALUE_OPTIONS = [
   'compose',
   'services',
   'ports',
+  'dataDir',
+  'egress',
   'nodes',
   'spares',
   'workload',
@@ -113,7 +115,17 @@ export function replayOptionsToArgs(
   const isReplaced = (name: string): boolean =>
     given(flagOfOption(name)) !== undefined ||
     ((given('--endpoints') ?? given('--kubeconfig')) !== undefined &&
-      ['nodes', 'spares', 'cluster', 'start', 'compose', 'services', 'ports'].includes(name));
+      [
+        'nodes',
+        'spares',
+        'cluster',
+        'start',
+        'compose',
+        'services',
+        'ports',
+        'dataDir',
+        'egress',
+      ].includes(name));
   // Another workload may lack the settings of the recorded one.
   const isOtherWorkload = ![undefined, options.workload].includes(given('--workload'));
   return [

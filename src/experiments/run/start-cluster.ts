@@ -100,6 +100,7 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
       basePort,
       signal,
       onImages: (images) => recordContainerImages(paths.manifest, images),
+      warn: (text) => print(`warning: ${text}\n`),
       reportProgress: (line) => print(`image ${line}\n`),
     });
   }

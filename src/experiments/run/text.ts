@@ -80,7 +80,8 @@ function describeCluster(config: RunConfig): string {
   const count = `${plural(nodes, `${target.name} node`)}${beside}`;
   if (endpoints !== undefined) return `${count}, already running: ${endpoints.join(', ')}`;
   const services = config.compose?.nodes.map(
-    ({ service, clientPort }, i) => `n${i + 1} is ${service}:${clientPort}`,
+    ({ service, clientPort, dataMount }, i) =>
+      `n${i + 1} is ${service}:${clientPort}${dataMount === undefined ? '' : ` (data in ${dataMount.target})`}`,
   );
   if (services !== undefined)
     return `${count} in a copy of the Compose stack: ${services.join(', ')}`;

@@ -31,6 +31,8 @@ const CLIENT_PORT_FIX = 'make the node listen on the host and clientPort that Go
 export async function findEvidentMistake(
   inspected: InspectedCluster,
 ): Promise<SetupMistake | undefined> {
+  const blocked = await findBlockedHostPort(inspected);
+  if (blocked !== undefined) return blocked;
   for (const node of listSilentNodes(inspected)) {
     const failure = inspected.observer.lastProbeFailure(node);
     if (failure?.isMistake === true) return describeProbeMistake(node, failure.failure);
@@ -39,6 +41,23 @@ export async function findEvidentMistake(
     if (mistake !== undefined) return mistake;
   }
   return listSilentNodes(inspected).length === 0 ? findClosedPeerPort(inspected) : undefined;
+}
+
+/** Finds a node of a Compose stack that addresses another service through the host. */
+export async function findBlockedHostPort({
+  cluster,
+}: InspectedCluster): Promise<SetupMistake | undefined> {
+  for (const node of cluster.nodes) {
+    const port = await cluster.findBlockedHostPort?.(node);
+    if (port === undefined) continue;
+    return {
+      node,
+      what: `${node} connects to port ${port}, which the Compose file publishes on the host`,
+      why: 'Gong blocks such connections, because they would reach a running stack instead of the copy',
+      fix: 'make the services address each other by service name and container port',
+    };
+  }
+  return undefined;
 }
 
 /** Explains a cluster that used up its time to start. Undefined if a busy machine may be the cause. */

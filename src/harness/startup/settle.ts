@@ -9,6 +9,7 @@ import {
 } from './errors.ts';
 import {
   explainFailedStart,
+  findBlockedHostPort,
   findEvidentMistake,
   MISTAKE_CONFIRMATION_NS,
   type SetupMistake,
@@ -50,6 +51,8 @@ export async function waitForStableCluster(start: StartingCluster): Promise<void
     else if (clock.now() - plausibleNs > MISTAKE_CONFIRMATION_NS) throw fail(mistake);
   }
   if (observer.isSettled() || signal.aborted) return;
+  const blocked = await findBlockedHostPort(start);
+  if (blocked !== undefined) throw setupMistakeError(blocked, start);
   if (exits[0] !== undefined) throw exitedAtStartError(start, exits[0], exits);
   const waitedNs = clock.now() - beganNs;
   const mistake = checksSetup ? await explainFailedStart(start) : undefined;

@@ -1,7 +1,8 @@
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
 import type { ComposeModel, ComposeService } from './project.ts';
 import { listServiceNames, rewriteStack } from './rewrite.ts';
 import { selectComposeNodes } from './stack.ts';
@@ -21,12 +22,14 @@ function select(services: Record<string, ComposeService>, names?: readonly strin
 }
 
 function rewrite(services: Record<string, ComposeService>) {
-  const pods = new Map([['a', { pauseContainerId: 'pause', volume: 'run-n1' }]]);
   const placement = {
     name: 'run',
-    network: 'net',
     labels: { gong: '1' },
-    pods,
+    pauseContainers: new Map([
+      ['a', 'pause'],
+      ['b', 'other'],
+    ]),
+    dataVolumes: new Map([['a', 'run-n1']]),
     filesDirectory: '/files',
   };
   const { model, ...rest } = rewriteStack(select(services, ['a']), placement);
@@ -40,10 +43,9 @@ test('the copy of a stack claims no name, port or network of the original', () =
   expect(JSON.stringify(model)).not.toMatch(/container_name|8080|back|always/);
   expect(model).toMatchObject({
     name: 'run',
-    networks: { default: { name: 'net', external: true } },
     services: {
       a: { network_mode: 'container:pause', labels: { gong: '1' } },
-      b: { networks: { default: { aliases: ['b', 'web', 'www'] } }, labels: { gong: '1' } },
+      b: { network_mode: 'container:other', labels: { gong: '1' } },
       sidecar: { network_mode: 'container:pause' },
     },
   });
@@ -125,3 +127,42 @@ test.each<[string, ComposeService, RegExp]>([
     select({ a: NODE, b: { ...NODE, ...fields } }, undefined, { x: { external: true } }),
   ).toThrow(expect.objectContaining({ kind: 'usage', message: expect.stringMatching(message) }));
 });
+
+test('the copy is invisible to the proxies and log collectors of a running stack', () => {
+  const b = { ...NODE, labels: { 'traefik.enable': 'true' }, logging: { driver: 'gelf' } };
+  expect(JSON.stringify(rewrite({ a: b, b }).model)).not.toMatch(/traefik|gelf/);
+});
+
+test('a read-only mount that contains a named pipe is refused', () => {
+  const pipe = path.join(DATA, 'commands');
+  execFileSync('mkfifo', [pipe]);
+  onTestFinished(() => rmSync(pipe));
+  const volumes = [{ type: 'bind', source: directory, target: '/x', read_only: true }];
+  expect(() => select({ a: { ...NODE, volumes } })).toThrow(
+    expect.objectContaining({ why: expect.stringContaining(pipe) }),
+  );
+});
+
+test.each<[string[], string[], string | undefined, string | undefined]>([
+  [['/logs'], [], undefined, undefined],
+  [['/logs', '/etc/db'], ['/db'], undefined, '/db'],
+  [['/srv'], ['/data'], undefined, '/srv'],
+  [['/srv', '/db'], ['/db/'], undefined, '/db'],
+  [[], ['/data', '/datalog'], undefined, undefined],
+  [[], ['/data', '/datalog'], '/datalog', '/datalog'],
+  [['/data', '/srv'], [], '/srv/db', '/srv'],
+  [['/data'], [], '/db', '/db'],
+])(
+  'with the mounts %j, the image volumes %j and --data-dir %s, the data is in %s',
+  (targets, ofImage, dataDir, expected) => {
+    const volumes = targets.map((target) => ({ type: 'volume', target }));
+    const model = { services: { a: { ...NODE, volumes } }, volumes: {} };
+    const selection = { services: undefined, clientPort: undefined, peerPort: undefined, dataDir };
+    const { nodes } = selectComposeNodes(
+      { file: '', program: [], model },
+      selection,
+      new Map([['a', ofImage]]),
+    );
+    expect(nodes[0]?.dataMount?.target).toBe(expected);
+  },
+);

@@ -6,14 +6,16 @@ import { type DockerCommandOptions, runDockerCommand } from '../cli.ts';
 import type { DockerEngineConnection } from '../engine.ts';
 import { type EnsureImageOptions, findImageId } from '../images/index.ts';
 import type { CreatedNodes, NodeCreationSetup, NodeSource, UsedImage } from '../node-source.ts';
-import { PEER_PORT, type PodNetworkSettings } from '../pod.ts';
+import { PEER_PORT, type PodNetworkSettings, startPauseContainer } from '../pod.ts';
 import { copyIntoVolume, openVolumeToAllUsers, runsAsRoot } from '../volumes.ts';
+import { buildFirewallRules, installFirewall } from './firewall.ts';
 import { composeFileError, unescapeDollars } from './project.ts';
+import { hasOwnNetwork } from './replicas.ts';
 import { describeImage, listServiceNames, type PrivateVolume, rewriteStack } from './rewrite.ts';
 import type { ComposeStack } from './stack.ts';
 
 /**
- * Runs the services of a Compose file, with each node in a pod. Compose creates the containers and
+ * Runs the services of a Compose file, each in a pod. Compose creates the containers and
  * starts them in the order of `depends_on`. Gong creates and removes everything else.
  */
 export class ComposeNodeSource implements NodeSource {
@@ -27,24 +29,62 @@ export class ComposeNodeSource implements NodeSource {
 
   describePod(index: number): PodNetworkSettings {
     const { service, clientPort } = defined(this.#stack.nodes[index], 'the node is unknown');
-    const {
-      hostname,
-      ports = [],
-      extra_hosts: hosts = [],
-      sysctls = {},
-    } = this.#stack.model.services[service] ?? {};
+    const { ports = [] } = this.#stack.model.services[service] ?? {};
     return {
+      ...this.#describeNamespace(service),
       clientPort,
-      hostname: hostname ?? service,
-      aliases: listServiceNames(this.#stack, service),
       originalPorts: ports.flatMap(({ target, published = [] }) =>
         target === clientPort ? published : [],
       ),
+    };
+  }
+
+  #describeNamespace(name: string): Omit<PodNetworkSettings, 'clientPort'> {
+    const service = this.#stack.model.services[name] ?? {};
+    const { hostname = name, domainname, extra_hosts: hosts = [], sysctls = {} } = service;
+    return {
+      hostname,
+      domainname,
+      resolver: { Dns: service.dns, DnsOptions: service.dns_opt, DnsSearch: service.dns_search },
+      aliases: listServiceNames(this.#stack, name),
       extraHosts: hosts.map((entry) => entry.replace('=', ':')),
       sysctls: Object.fromEntries(
         Object.entries(sysctls).filter(([key]) => key.startsWith('net.')),
       ),
     };
+  }
+
+  /** Gives every service with a network a pod, whose firewall is active before the service starts. */
+  async #confineServices(setup: NodeCreationSetup) {
+    const { engine, labels, network, sandboxes } = setup;
+    const { nodes, model } = this.#stack;
+    const rules = buildFirewallRules(this.#stack, network);
+    const toolsImage = await setup.resolveImageId('tools');
+    const services = new Set([
+      ...nodes.map(({ service }) => service),
+      ...Object.entries(model.services).flatMap(([name, one]) => (hasOwnNetwork(one) ? name : [])),
+    ]);
+    const pods = Array.from(services, async (service, i) => {
+      const { pauseContainerId, shell } =
+        sandboxes[i] ??
+        (await startPauseContainer({
+          ...this.#describeNamespace(service),
+          engine,
+          name: `${setup.name}-pod${i + 1}`,
+          labels,
+          network: network.name,
+          address: network.addressOf(i),
+          hostPort: undefined,
+          toolsImage,
+          shared: [],
+        }));
+      return {
+        service,
+        pauseContainerId,
+        listBlocked: await installFirewall(service, shell, rules),
+      };
+    });
+    return awaitAllSettled(pods);
   }
 
   async prepareImages(
@@ -80,17 +120,23 @@ export class ComposeNodeSource implements NodeSource {
   }
 
   async createNodes(setup: NodeCreationSetup): Promise<CreatedNodes> {
-    const { engine, sandboxes, labels, network, signal } = setup;
+    const { engine, sandboxes, labels, signal } = setup;
     const name = setup.name.toLowerCase();
     const nodes = this.#stack.nodes.map((one, i) => {
-      const { node, pauseContainerId } = defined(sandboxes[i], `${one.service} has no pod`);
-      return { ...one, node, pauseContainerId, volume: setup.volumeOf(node) };
+      const { node } = defined(sandboxes[i], `${one.service} has no pod`);
+      return { ...one, node, volume: setup.volumeOf(node) };
     });
-    const pods = new Map(nodes.map((one) => [one.service, one]));
+    const pods = await this.#confineServices(setup);
     const filesVolume = `${name}-files`;
     await engine.docker.createVolume({ Name: filesVolume, Labels: labels });
     const { Mountpoint: filesDirectory } = await engine.docker.getVolume(filesVolume).inspect();
-    const placement = { name, network, labels, pods, filesDirectory };
+    const placement = {
+      name,
+      labels,
+      filesDirectory,
+      pauseContainers: new Map(pods.map((one) => [one.service, one.pauseContainerId])),
+      dataVolumes: new Map(nodes.map((one) => [one.service, one.volume])),
+    };
     const { model, volumes, files } = rewriteStack(this.#stack, placement);
     await awaitAllSettled([
       ...Array.from(volumes, (volume) => createPrivateVolume(setup, ...volume)),
@@ -119,6 +165,8 @@ export class ComposeNodeSource implements NodeSource {
     });
     return {
       nodes: new Map(await awaitAllSettled(entries)),
+      listBlockedTraffic: async () =>
+        (await Promise.all(pods.map((one) => one.listBlocked()))).flat(),
       startAll: () =>
         this.#runCompose(name, ['up', '--detach', '--no-recreate', '--no-build'], options),
     };

@@ -22,6 +22,12 @@ export type ComposeService = Open<{
   build: object;
   container_name: string;
   hostname: string;
+  domainname: string;
+  dns: string[];
+  dns_opt: string[];
+  dns_search: string[];
+  depends_on: Record<string, unknown>;
+  tmpfs: readonly string[];
   network_mode: string;
   networks: Record<string, Open<{ aliases: readonly string[]; ipv4_address: string }> | null>;
   ports: readonly Open<{ target: number; published: string; protocol: string }>[];
@@ -29,7 +35,6 @@ export type ComposeService = Open<{
   links: readonly string[];
   extra_hosts: readonly string[];
   sysctls: Record<string, string>;
-  labels: Record<string, string>;
   volumes: readonly ComposeMount[];
   volumes_from: readonly string[];
   scale: number;
@@ -59,6 +64,12 @@ const SERVICE_SCHEMA = z.looseObject({
   build: z.looseObject({}).optional(),
   container_name: z.string().optional(),
   hostname: z.string().optional(),
+  domainname: z.string().optional(),
+  dns: NAMES_SCHEMA.optional(),
+  dns_opt: NAMES_SCHEMA.optional(),
+  dns_search: NAMES_SCHEMA.optional(),
+  tmpfs: NAMES_SCHEMA.optional(),
+  depends_on: z.record(z.string(), z.unknown()).optional(),
   network_mode: z.string().optional(),
   networks: z.record(z.string(), NETWORK_SCHEMA.nullable()).optional(),
   ports: z
@@ -74,7 +85,6 @@ const SERVICE_SCHEMA = z.looseObject({
   links: NAMES_SCHEMA.optional(),
   extra_hosts: NAMES_SCHEMA.optional(),
   sysctls: z.record(z.string(), z.string()).optional(),
-  labels: z.record(z.string(), z.string()).optional(),
   volumes: z.array(MOUNT_SCHEMA).optional(),
   volumes_from: NAMES_SCHEMA.optional(),
   scale: z.number().optional(),

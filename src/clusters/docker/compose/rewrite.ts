@@ -1,15 +1,15 @@
 /** Rewrites a Compose file so that its stack uses only the network and the volumes of one run. */
 import { tagForUserBuild } from '../images/user-image.ts';
-import { type ComposeMount, type ComposeService, unescapeDollars } from './project.ts';
 import {
-  classifyMount,
-  type ComposeStack,
-  findTmpfsOptions,
-  type MountKind,
-  statBindSource,
-} from './stack.ts';
+  type ComposeMount,
+  type ComposeProject,
+  type ComposeService,
+  unescapeDollars,
+} from './project.ts';
+import { classifySharedMount, findTmpfsOptions, statBindSource } from './mounts.ts';
+import type { ComposeStack } from './stack.ts';
 
-/** These fields would claim names or ports on the host, or belong to a node's pause container. */
+/** These fields would claim names or ports on the host, or belong to a pause container. */
 const REMOVED_FIELDS = ['container_name', 'ports', 'links', 'networks', 'profiles', 'develop'];
 const POD_FIELDS = ['hostname', 'domainname', 'expose', 'extra_hosts', 'mac_address'];
 const DNS_FIELDS = ['dns', 'dns_opt', 'dns_search'];
@@ -17,15 +17,13 @@ const DNS_FIELDS = ['dns', 'dns_opt', 'dns_search'];
 export interface StackPlacement {
   /** The name of the project, and the prefix of its volumes. */
   readonly name: string;
-  readonly network: string;
   /** The directory of the Docker host that holds the copies of mounted files. */
   readonly filesDirectory: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** The pause container and the data volume of each node, by service. */
-  readonly pods: ReadonlyMap<
-    string,
-    { readonly pauseContainerId: string; readonly volume: string }
-  >;
+  /** The id of the pause container of each service that has its own network. */
+  readonly pauseContainers: ReadonlyMap<string, string>;
+  /** The data volume of each node, by service. */
+  readonly dataVolumes: ReadonlyMap<string, string>;
 }
 
 export interface PrivateVolume {
@@ -53,7 +51,7 @@ export function rewriteStack(stack: ComposeStack, placement: StackPlacement): Re
     stack.nodes.flatMap(({ service, dataMount }) =>
       dataMount === undefined
         ? []
-        : [[keyOf(service, dataMount), placement.pods.get(service)?.volume]],
+        : [[keyOf(service, dataMount), placement.dataVolumes.get(service)]],
     ),
   );
   const rewriteMount = (service: string, mount: ComposeMount): ComposeMount => {
@@ -81,10 +79,16 @@ export function rewriteStack(stack: ComposeStack, placement: StackPlacement): Re
       ...rewriteNetworking(stack, placement, name),
       ...describeImage(stack, name),
       volumes: service.volumes?.map((mount) => rewriteMount(name, mount)),
-      labels: { ...service.labels, ...placement.labels },
+      // A proxy of the running stack may find its backends by their labels.
+      labels: placement.labels,
+      label_file: undefined,
+      // The engine would send the logs from the host's network, possibly to the running stack.
+      logging: undefined,
       // Only a fault may restart a node, and no service may start again with the engine.
       restart:
-        placement.pods.has(name) || (service['restart'] ?? 'no') === 'no' ? 'no' : 'on-failure',
+        placement.dataVolumes.has(name) || (service['restart'] ?? 'no') === 'no'
+          ? 'no'
+          : 'on-failure',
       deploy: service.deploy && { ...service.deploy, restart_policy: undefined },
       // A terminal would change the format of the output stream.
       tty: false,
@@ -94,24 +98,15 @@ export function rewriteStack(stack: ComposeStack, placement: StackPlacement): Re
     ...stack.model,
     name: placement.name,
     services: Object.fromEntries(services),
-    networks: { default: { name: placement.network, external: true } },
+    networks: undefined,
     volumes: Object.fromEntries(volumes.keys().map((name) => [name, { name, external: true }])),
   };
   return { model, volumes, files };
 }
 
-/** A read-only mount of a path that another service writes must show that service's copy. */
-function classifySharedMount({ model }: ComposeStack, mount: ComposeMount): MountKind {
-  const kinds = Object.values(model.services)
-    .flatMap(({ volumes = [] }) => volumes)
-    .filter(({ type, source }) => type === mount.type && source === mount.source)
-    .map(classifyMount);
-  return kinds.find((kind) => kind !== 'unchanged') ?? 'unchanged';
-}
-
 /** Returns the fields that select a service's image. A build must not replace the user's tags. */
 export function describeImage(
-  { model, file }: ComposeStack,
+  { model, file }: ComposeProject,
   name: string,
 ): Pick<ComposeService, 'image' | 'build'> & { readonly pull_policy?: string } {
   const { image, build } = model.services[name] ?? {};
@@ -127,25 +122,25 @@ export function describeImage(
   return { image: tag, build: build && { ...build, tags: undefined }, pull_policy: 'never' };
 }
 
-function rewriteNetworking(stack: ComposeStack, { pods }: StackPlacement, name: string): object {
+function rewriteNetworking(
+  stack: ComposeStack,
+  { pauseContainers }: StackPlacement,
+  name: string,
+): object {
   const service = stack.model.services[name] ?? {};
   const { network_mode: mode = '', sysctls = {} } = service;
   const omit = (fields: readonly string[]): object =>
     Object.fromEntries(Object.entries(service).filter(([field]) => !fields.includes(field)));
-  // A sidecar joins the pod of its node.
-  const pod = pods.get(mode.startsWith('service:') ? mode.slice('service:'.length) : name);
-  if (pod !== undefined) {
-    return {
-      ...omit([...REMOVED_FIELDS, ...POD_FIELDS, ...DNS_FIELDS]),
-      network_mode: `container:${pod.pauseContainerId}`,
-      sysctls: Object.fromEntries(
-        Object.entries(sysctls).filter(([key]) => !key.startsWith('net.')),
-      ),
-    };
-  }
-  if (mode === 'none' || mode.startsWith('service:')) return omit(REMOVED_FIELDS);
-  const networks = { default: { aliases: listServiceNames(stack, name) } };
-  return { ...omit([...REMOVED_FIELDS, 'network_mode']), networks };
+  // A sidecar joins the pod of its service.
+  const pod = pauseContainers.get(
+    mode.startsWith('service:') ? mode.slice('service:'.length) : name,
+  );
+  if (pod === undefined) return omit(REMOVED_FIELDS);
+  return {
+    ...omit([...REMOVED_FIELDS, ...POD_FIELDS, ...DNS_FIELDS]),
+    network_mode: `container:${pod}`,
+    sysctls: Object.fromEntries(Object.entries(sysctls).filter(([key]) => !key.startsWith('net.'))),
+  };
 }
 
 /** Returns all host names by which the other services may know a service. */

@@ -1,13 +1,13 @@
-import { statSync } from 'node:fs';
-import path from 'node:path';
+import { findDataMount, type ImageVolumes, readImageVolumes } from './data-mount.ts';
+import { classifyMount, classifySharedMount, findSocketBelow } from './mounts.ts';
 import {
   composeFileError,
   type ComposeMount,
   type ComposeProject,
   type ComposeService,
   readComposeProject,
-  unescapeDollars,
 } from './project.ts';
+import { countReplicas, expandReplicas, hasOwnNetwork } from './replicas.ts';
 
 /** A service that Gong treats as a node. */
 export interface ComposeNode {
@@ -23,6 +23,8 @@ export interface ComposeStack extends ComposeProject {
   /** The services n1, n2 and so on. */
   readonly nodes: readonly ComposeNode[];
   readonly peerPort: number | undefined;
+  /** The subnets outside the run that the services may reach, in CIDR notation. */
+  readonly egress: readonly string[];
 }
 
 export interface ComposeSelection {
@@ -32,16 +34,21 @@ export interface ComposeSelection {
   /** By default each node's first published or exposed port. */
   readonly clientPort: number | undefined;
   readonly peerPort: number | undefined;
+  /** The data directory in the nodes' containers. By default Gong infers it from the mounts. */
+  readonly dataDir?: string | undefined;
+  readonly egress?: readonly string[] | undefined;
 }
 
 /** @throws UserError (`usage`, GONG-E220) */
 export async function loadComposeStack(selection: ComposeSelection): Promise<ComposeStack> {
-  return selectComposeNodes(await readComposeProject(selection.file), selection);
+  const project = await readComposeProject(selection.file);
+  return selectComposeNodes(project, selection, await readImageVolumes(project));
 }
 
 export function selectComposeNodes(
   project: ComposeProject,
-  { services, clientPort, peerPort }: Omit<ComposeSelection, 'file'>,
+  { services, clientPort, peerPort, dataDir, egress = [] }: Omit<ComposeSelection, 'file'>,
+  imageVolumes: ImageVolumes = new Map(),
 ): ComposeStack {
   const all = project.model.services;
   for (const [name, service] of Object.entries(all)) requireIsolatedService(project, name, service);
@@ -63,11 +70,11 @@ export function selectComposeNodes(
       return {
         service: name,
         clientPort: port,
-        dataMount: findDataMount(
-          project,
-          name,
-          chosen.map((one) => one.name),
-        ),
+        dataMount: findDataMount(project, name, {
+          nodes: chosen.map((one) => one.name),
+          dataDir,
+          imageVolumes,
+        }),
       };
     throw composeFileError(
       `the client port of ${name} is unknown`,
@@ -75,7 +82,15 @@ export function selectComposeNodes(
       'pass the port in the container, for example --ports 8080',
     );
   });
-  return { ...project, nodes, peerPort };
+  const mounted = nodes.map(({ service, dataMount = [] }) => {
+    const volumes = [...new Set([all[service]?.volumes ?? [], dataMount].flat())];
+    return [service, { ...all[service], volumes }];
+  });
+  const model = expandReplicas({
+    ...project.model,
+    services: { ...all, ...Object.fromEntries(mounted) },
+  });
+  return { ...project, model, nodes, peerPort, egress };
 }
 
 function listEqualServices(services: Readonly<Record<string, ComposeService>>): readonly string[] {
@@ -95,55 +110,9 @@ function findClientPort({ ports = [], expose = [] }: ComposeService): number | u
   return published ?? (exposed === undefined ? undefined : Number.parseInt(exposed, 10));
 }
 
-/** Faults on a mount without the node's data would prove nothing, so a doubtful case has no result. */
-function findDataMount(
-  project: ComposeProject,
-  name: string,
-  nodes: readonly string[],
-): ComposeMount | undefined {
-  const mountsOf = (node: string): readonly ComposeMount[] =>
-    project.model.services[node]?.volumes ?? [];
-  const writable = mountsOf(name).filter((mount) => classifyMount(mount) === 'directory');
-  const [mount, ...others] =
-    writable.length === 1
-      ? writable
-      : writable.filter(({ target }) => /data|\/var\/lib\//i.test(target));
-  if (mount === undefined || others.length > 0 || findTmpfsOptions(project, mount) !== undefined)
-    return undefined;
-  const foreign = nodes.filter((node) => node !== name).flatMap(mountsOf);
-  return foreign.some(({ source }) => source !== undefined && source === mount.source)
-    ? undefined
-    : mount;
-}
-
-export function findTmpfsOptions(
-  { model }: ComposeProject,
-  { type, source = '' }: ComposeMount,
-): Readonly<Record<string, string>> | undefined {
-  const options = type === 'volume' ? model.volumes[source]?.driver_opts : undefined;
-  return options?.['type'] === 'tmpfs' ? options : undefined;
-}
-
-/** `directory` and `file` are writable, and need a private copy. `unchanged` cannot affect the host. */
-export type MountKind = 'directory' | 'file' | 'special' | 'unchanged';
-
-export function classifyMount(mount: ComposeMount): MountKind {
-  if (mount.type === 'volume') return 'directory';
-  if (mount.type !== 'bind') return mount.type === 'npipe' ? 'special' : 'unchanged';
-  const stats = statBindSource(mount);
-  if (stats === undefined) return 'directory';
-  if (!stats.isFile() && !stats.isDirectory()) return 'special';
-  return mount.read_only === true ? 'unchanged' : stats.isFile() ? 'file' : 'directory';
-}
-
-/** Returns undefined if the source of a bind mount does not exist. */
-export function statBindSource({ source = '' }: ComposeMount): ReturnType<typeof statSync> {
-  return statSync(path.resolve(unescapeDollars(source)), { throwIfNoEntry: false });
-}
-
 /** Rejects every feature through which a service could reach the host or a running stack. */
 function requireIsolatedService(
-  { model }: ComposeProject,
+  project: ComposeProject,
   name: string,
   service: ComposeService,
 ): void {
@@ -179,7 +148,7 @@ function requireIsolatedService(
       external,
       driver = 'local',
       driver_opts: options,
-    } = (type === 'volume' ? model.volumes[source] : undefined) ?? {};
+    } = (type === 'volume' ? project.model.volumes[source] : undefined) ?? {};
     const isElsewhere =
       driver !== 'local' || (options !== undefined && options['type'] !== 'tmpfs');
     if (Boolean(external) || isElsewhere)
@@ -190,6 +159,14 @@ function requireIsolatedService(
       );
     if (classifyMount(mount) === 'special')
       throw refuse(`mounts ${source}`, 'Gong cannot copy a socket or a device', 'remove the mount');
+    const isOriginal = type === 'bind' && classifySharedMount(project, mount) === 'unchanged';
+    const socket = isOriginal ? findSocketBelow(mount) : undefined;
+    if (socket !== undefined)
+      throw refuse(
+        `mounts ${source}`,
+        `the service could reach a running program through ${socket}`,
+        'mount only the files that the service needs',
+      );
   }
   if (Object.values(service.networks ?? {}).some((one) => one?.ipv4_address !== undefined)) {
     const why = 'Gong uses a subnet of its own, so that it can run beside a running stack';
@@ -198,8 +175,8 @@ function requireIsolatedService(
 }
 
 function requireSingleContainer(name: string, service: ComposeService): void {
-  const replicas = service.deploy?.replicas ?? service.scale ?? 1;
-  if (replicas === 1 && !/^(?:none$|service:)/.test(service.network_mode ?? '')) return;
+  const replicas = countReplicas(service);
+  if (replicas === 1 && hasOwnNetwork(service)) return;
   throw composeFileError(
     `the service ${name} cannot be a node`,
     replicas === 1

@@ -48,6 +48,8 @@ export interface RunOptions {
   readonly kubeconfig?: string | undefined;
   readonly compose?: string | undefined;
   readonly services?: string | undefined;
+  readonly dataDir?: string | undefined;
+  readonly egress?: string | undefined;
   readonly ports?: string | number | undefined;
   readonly nodes?: string | number | undefined;
   readonly duration?: string | undefined;

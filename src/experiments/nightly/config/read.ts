@@ -21,6 +21,8 @@ const options = z.strictObject({
   kubeconfig: nonEmptyString.optional(),
   compose: nonEmptyString.optional(),
   services: nonEmptyString.optional(),
+  dataDir: nonEmptyString.optional(),
+  egress: nonEmptyString.optional(),
   ports: number.optional(),
   nodes: number.optional(),
   duration: nonEmptyString.optional(),

@@ -1,0 +1,62 @@
+import { type Dirent, readdirSync, statSync } from 'node:fs';
+import path from 'node:path';
+import { type ComposeMount, type ComposeProject, unescapeDollars } from './project.ts';
+
+export function findTmpfsOptions(
+  { model }: ComposeProject,
+  { type, source = '' }: ComposeMount,
+): Readonly<Record<string, string>> | undefined {
+  const options = type === 'volume' ? model.volumes[source]?.driver_opts : undefined;
+  return options?.['type'] === 'tmpfs' ? options : undefined;
+}
+
+/** `directory` and `file` are writable, and need a private copy. `unchanged` cannot affect the host. */
+export type MountKind = 'directory' | 'file' | 'special' | 'unchanged';
+
+export function classifyMount(mount: ComposeMount): MountKind {
+  if (mount.type === 'volume') return 'directory';
+  if (mount.type !== 'bind') return mount.type === 'npipe' ? 'special' : 'unchanged';
+  const stats = statBindSource(mount);
+  if (stats === undefined) return 'directory';
+  if (!stats.isFile() && !stats.isDirectory()) return 'special';
+  return mount.read_only === true ? 'unchanged' : stats.isFile() ? 'file' : 'directory';
+}
+
+/** Returns undefined if the source of a bind mount does not exist. */
+export function statBindSource({ source = '' }: ComposeMount): ReturnType<typeof statSync> {
+  return statSync(path.resolve(unescapeDollars(source)), { throwIfNoEntry: false });
+}
+
+/** These directories are large, and hold no socket of a store. */
+const UNSEARCHED_DIRECTORY = /^\/(?:proc|sys)(?:\/|$)|\/(?:\.git|node_modules)$/;
+
+/** Returns a socket or a named pipe below a bind mount. Both accept writes on a read-only mount. */
+export function findSocketBelow({ source = '' }: ComposeMount): string | undefined {
+  const directories = [path.resolve(unescapeDollars(source))];
+  for (const directory of directories) {
+    for (const entry of UNSEARCHED_DIRECTORY.test(directory) ? [] : listEntries(directory)) {
+      const file = path.join(directory, entry.name);
+      if (entry.isSocket() || entry.isFIFO()) return file;
+      if (entry.isDirectory()) directories.push(file);
+    }
+  }
+  return undefined;
+}
+
+/** A file and an unreadable directory have no entries. */
+function listEntries(directory: string): readonly Dirent[] {
+  try {
+    return readdirSync(directory, { withFileTypes: true });
+  } catch {
+    return [];
+  }
+}
+
+/** A read-only mount of a path that another service writes must show that service's copy. */
+export function classifySharedMount({ model }: ComposeProject, mount: ComposeMount): MountKind {
+  const kinds = Object.values(model.services)
+    .flatMap(({ volumes = [] }) => volumes)
+    .filter(({ type, source }) => type === mount.type && source === mount.source)
+    .map(classifyMount);
+  return kinds.find((kind) => kind !== 'unchanged') ?? 'unchanged';
+}
