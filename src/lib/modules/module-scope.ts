@@ -67,7 +67,9 @@ function separateCommonJsModules(): void {
       const scope = currentScope.getStore();
       return scope === undefined ? common : getOrCreate(caches, scope, createCache);
     },
-    set: (cache: object) => void (common = cache),
+    set(cache: object) {
+      common = cache;
+    },
   });
 }
 
