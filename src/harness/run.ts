@@ -114,6 +114,7 @@ class RunSession {
     const { workload, load, seed, judge, disk, clock } = options;
     this.#losses = new LostWriteProber({
       workload,
+      load,
       hasFaults: options.plan.length > 0,
       stopsOnViolation: options.stopOnViolation === true,
       nowNs: () => clock.now(),
@@ -290,6 +291,7 @@ class RunSession {
 
   async #runClients(cluster: Cluster, observer: ClusterStatusPoller): Promise<void> {
     await this.#prepareClients(cluster, observer);
+    if (this.#options.checksSetup === true) await cluster.disks?.locator?.markLoadStart();
     await this.#enterStage('run');
     if (this.#stop.aborted) return;
     this.#clients = new WorkloadStage({

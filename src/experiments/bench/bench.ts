@@ -71,6 +71,7 @@ export async function runBench(
     formatForTerminal(describeBenchPlan(config), process.stderr);
   if (flags.dryRun === true) {
     log(plan);
+    for (const warning of config.run.settingWarnings) log(`warning: ${warning}\n`);
     if (flags.json === true)
       process.stdout.write(`${JSON.stringify(benchSettingsForManifest(config))}\n`);
     return EXIT.pass;
@@ -181,6 +182,7 @@ async function runRepetition(
     thresholds: shard === undefined ? config.thresholds : [],
     hasSuccessor: number < repetitions,
     notes: [
+      ...run.settingWarnings,
       ...[describeDocumentedAnomalies(run)].filter((note) => note !== undefined),
       ...(shard === undefined ? [] : [describeShard(shard, texts.length > 0)]),
     ],
