@@ -63,7 +63,7 @@ export function addRunCommand(program: Command): Command {
     )
     .option(
       '--egress <subnets>',
-      'with --compose: comma-separated IPv4 addresses or subnets outside the stack that its services may reach (default: none)',
+      'with --compose: comma-separated IPv4 addresses or subnets outside the stack that its services may reach, or none (default: public web servers)',
     )
     .option(
       '--nodes <n>',

@@ -131,8 +131,8 @@ export class SeriesRunner implements Disposable {
     const perform = (run: SeriesRunSpec, i: 0 | 1): Promise<MeasuredRun> => {
       const { loadController, leave } = members[i];
       // A sweep runs its reference beside a second copy.
-      const copy = first.variant === second.variant ? i : 0;
-      return this.#performAndMeasure(run, { view: view.ofRun, loadController }, copy).finally(
+      const scope = `${run.variant}-${first.variant === second.variant ? i : 0}`;
+      return this.#performAndMeasure(run, { view: view.ofRun, loadController }, scope).finally(
         leave,
       );
     };
@@ -140,7 +140,11 @@ export class SeriesRunner implements Disposable {
     return await Promise.all([perform(first, 0), perform({ ...second, template }, 1)]);
   }
 
-  async #performAndMeasure(run: SeriesRunSpec, hooks: RunHooks, copy = 0): Promise<MeasuredRun> {
+  async #performAndMeasure(
+    run: SeriesRunSpec,
+    hooks: RunHooks,
+    moduleScope?: string,
+  ): Promise<MeasuredRun> {
     const { variant, pair, seed, resultsDir } = run;
     const { args, flags } = run.template;
     const unmeasured = (exit: ExitCode, why: string | null): MeasuredRun => {
@@ -149,7 +153,7 @@ export class SeriesRunner implements Disposable {
     };
     try {
       const { exit, directory } = await this.#perform({
-        flags: { ...flags, seed, resultsDir, moduleScope: `${variant}-${copy}` },
+        flags: { ...flags, seed, resultsDir, ...(moduleScope !== undefined && { moduleScope }) },
         argv: ['run', ...args, '--seed', seed],
         hooks: { ...hooks, isQuiet: true, signals: this.signals },
       });

@@ -67,7 +67,10 @@ export async function readComposeFlags(flags: ComposeFlags): Promise<ComposeStac
     clientPort,
     peerPort,
     dataDir: flags.dataDir === undefined ? undefined : parseDataDir(flags.dataDir),
-    egress: flags.egress?.split(',').map((one) => parseEgressSubnet(one.trim())),
+    egress:
+      flags.egress === 'none'
+        ? []
+        : flags.egress?.split(',').map((one) => parseEgressSubnet(one.trim())),
   };
   const key = JSON.stringify([process.cwd(), selection]);
   const { loadComposeStack } = await import('../../clusters/docker/compose/stack.ts');
@@ -96,7 +99,7 @@ function parseEgressSubnet(text: string): string {
   if (subnet !== undefined) return formatSubnet(subnet);
   throw conflictError(
     `invalid --egress ${text}`,
-    'the option takes IPv4 addresses or subnets',
+    'the option takes IPv4 addresses or subnets, or none',
     'for example --egress 192.0.2.7,198.51.100.0/24',
   );
 }

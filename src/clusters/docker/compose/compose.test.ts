@@ -6,6 +6,7 @@ import { afterAll, expect, onTestFinished, test } from 'vitest';
 import type { ComposeModel, ComposeService } from './project.ts';
 import { listServiceNames, rewriteStack } from './rewrite.ts';
 import { selectComposeNodes } from './stack.ts';
+import { buildFirewallRules } from './firewall.ts';
 
 const directory = mkdtempSync(path.join(tmpdir(), 'gong-compose-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -166,3 +167,20 @@ test.each<[string[], string[], string | undefined, string | undefined]>([
     expect(nodes[0]?.dataMount?.target).toBe(expected);
   },
 );
+
+test('services may download from public web servers, unless the user or the file forbids it', () => {
+  const network = {
+    subnet: '10.9.0.0/24',
+    broadcastAddress: '10.9.0.255',
+    foreignAddresses: ['10.9.0.1'],
+  };
+  const stack = select({ a: NODE });
+  const web = '--dport 443 -j ACCEPT';
+  const [before, after] = buildFirewallRules(stack, network).split(web);
+  expect(before).toMatch(/172\.16\.0\.0\/12\S* -j GONG-BLOCKED/);
+  expect(before).toContain('OUTPUT -p tcp --dport 8080 -j GONG-BLOCKED');
+  expect(after).toContain('OUTPUT -j GONG-BLOCKED');
+  expect(buildFirewallRules({ ...stack, egress: [] }, network)).not.toContain(web);
+  const model = { ...stack.model, networks: { back: { internal: true } } };
+  expect(buildFirewallRules({ ...stack, model }, network)).not.toContain(web);
+});

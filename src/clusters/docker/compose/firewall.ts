@@ -3,6 +3,7 @@
  * would not suffice: they reach the host at the gateway address, and cannot publish ports. All
  * rules are in the network namespaces of the pods.
  */
+import { networkInterfaces } from 'node:os';
 import { errorMessage } from '../../../lib/text.ts';
 import { UserError } from '../../../lib/user-error.ts';
 import { IPTABLES_VARIANTS } from '../../packets/packet-filter.ts';
@@ -11,6 +12,18 @@ import type { ContainerShell } from '../container-shell.ts';
 import type { PodNetwork } from '../network.ts';
 import type { ComposeStack } from './stack.ts';
 
+const WEB_PORTS = [80, 443];
+/** The ranges in which hosts, local networks and the virtual machines of Docker engines have addresses. */
+const PRIVATE_SUBNETS = [
+  '0.0.0.0/8',
+  '10.0.0.0/8',
+  '100.64.0.0/10',
+  '169.254.0.0/16',
+  '172.16.0.0/12',
+  '192.168.0.0/16',
+  '198.18.0.0/15',
+];
+
 /** Attempts of a service to reach an address outside the run. */
 export interface BlockedTraffic {
   readonly service: string;
@@ -18,7 +31,10 @@ export interface BlockedTraffic {
   readonly publishedPort: string | undefined;
 }
 
-export function buildFirewallRules({ model, egress }: ComposeStack, network: PodNetwork): string {
+export function buildFirewallRules(
+  { model, egress }: ComposeStack,
+  network: Pick<PodNetwork, 'subnet' | 'broadcastAddress' | 'foreignAddresses'>,
+): string {
   const published = Object.values(model.services)
     .flatMap(({ ports = [] }) => ports)
     .flatMap(({ published: port = '', protocol = 'tcp' }) =>
@@ -28,17 +44,25 @@ export function buildFirewallRules({ model, egress }: ComposeStack, network: Pod
     );
   // Peers may discover each other at these addresses, but the host's ports receive the packets too.
   const groups = `${network.broadcastAddress},255.255.255.255,224.0.0.0/4`;
+  const isInternal = Object.values(model.networks ?? {}).some((one) => one?.internal === true);
+  // Services may download packages at startup. Behind NAT, a public address may lead to the host.
+  const downloads = [
+    `-d ${[...PRIVATE_SUBNETS, ...listHostAddresses()].join(',')} -j GONG-BLOCKED`,
+    ...published.map((match) => `${match} -j GONG-BLOCKED`),
+    ...WEB_PORTS.map((port) => `-p tcp --dport ${port} -j ACCEPT`),
+  ];
   const output = [
     '-o lo -j ACCEPT',
     // Gong's clients connect from outside, and must get their responses.
     '-p tcp ! --syn -j ACCEPT',
     '-m conntrack --ctstate ESTABLISHED,RELATED -j ACCEPT',
-    ...egress.map((subnet) => `-d ${subnet} -j ACCEPT`),
+    ...(egress ?? []).map((subnet) => `-d ${subnet} -j ACCEPT`),
     // The engine forwards the queries for unknown names from this namespace.
     '-p udp --dport 53 -j ACCEPT',
     `-d ${network.foreignAddresses.join(',')} -j GONG-BLOCKED`,
     ...published.map((match) => `-d ${groups} ${match} -j GONG-BLOCKED`),
     `-d ${network.subnet},${groups} -j ACCEPT`,
+    ...(egress === undefined && !isInternal ? downloads : []),
     '-j GONG-BLOCKED',
   ];
   return formatTable('filter', [
@@ -48,6 +72,12 @@ export function buildFirewallRules({ model, egress }: ComposeStack, network: Pod
     ...output.map((rule) => `-A OUTPUT ${rule}`),
     ...[...published, ''].map((match) => `-A GONG-BLOCKED ${match} -j REJECT`),
   ]);
+}
+
+function listHostAddresses(): readonly string[] {
+  return Object.values(networkInterfaces())
+    .flat()
+    .flatMap((one) => (one?.family === 'IPv4' ? one.address : []));
 }
 
 /**

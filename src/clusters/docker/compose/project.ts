@@ -43,6 +43,7 @@ export type ComposeService = Open<{
 
 export type ComposeModel = Open<{ name: string }> & {
   readonly services: Readonly<Record<string, ComposeService>>;
+  readonly networks?: Readonly<Record<string, Open<{ internal: boolean }> | null>> | undefined;
   readonly volumes: Readonly<
     Record<string, Open<{ external: unknown; driver: string; driver_opts: Record<string, string> }>>
   >;
@@ -93,6 +94,9 @@ const SERVICE_SCHEMA = z.looseObject({
 const PROJECT_SCHEMA: z.ZodType<ComposeModel> = z.looseObject({
   name: z.string().optional(),
   services: z.record(z.string(), SERVICE_SCHEMA).default({}),
+  networks: z
+    .record(z.string(), z.looseObject({ internal: z.boolean().optional() }).nullable())
+    .optional(),
   volumes: z
     .record(
       z.string(),

@@ -23,8 +23,8 @@ export interface ComposeStack extends ComposeProject {
   /** The services n1, n2 and so on. */
   readonly nodes: readonly ComposeNode[];
   readonly peerPort: number | undefined;
-  /** The subnets outside the run that the services may reach, in CIDR notation. */
-  readonly egress: readonly string[];
+  /** The subnets outside the run that the services may reach, in CIDR notation. By default, public web servers. */
+  readonly egress: readonly string[] | undefined;
 }
 
 export interface ComposeSelection {
@@ -47,7 +47,7 @@ export async function loadComposeStack(selection: ComposeSelection): Promise<Com
 
 export function selectComposeNodes(
   project: ComposeProject,
-  { services, clientPort, peerPort, dataDir, egress = [] }: Omit<ComposeSelection, 'file'>,
+  { services, clientPort, peerPort, dataDir, egress }: Omit<ComposeSelection, 'file'>,
   imageVolumes: ImageVolumes = new Map(),
 ): ComposeStack {
   const all = project.model.services;
