@@ -12,6 +12,7 @@ import {
 } from './byte-source.ts';
 import { parseArchivePath, listEtcdClientFiles, findHistory, STDIN_PATH } from './find-history.ts';
 import { rejectUnsupportedFormat } from './compression.ts';
+import { LineEndingNormalizer } from './line-endings.ts';
 
 export { STDIN_PATH, toReadError };
 
@@ -59,6 +60,7 @@ class Utf8ValidatingSource implements ByteSource {
   readonly #name: string;
   readonly #bytes: ByteSource;
   readonly #text = new PlainText();
+  readonly #lineEndings = new LineEndingNormalizer();
   #head: Uint8Array | undefined;
   /** False for binary files, which skip validation since the format reader's error is better. */
   readonly #isText: boolean;
@@ -94,7 +96,8 @@ class Utf8ValidatingSource implements ByteSource {
       this.#head = undefined;
       const text = bytes.length === 0 ? this.#text.end() : this.#text.push(bytes);
       if (this.#isText) await this.#validateUtf8(text);
-      if (text.length > 0 || bytes.length === 0) return text;
+      const lines = this.#lineEndings.push(text);
+      if (lines.length > 0 || bytes.length === 0) return lines;
     }
   }
 
