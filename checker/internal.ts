@@ -1,7 +1,19 @@
 // Exports for Gong's own commands. They are not part of the package `gong/checker`.
 export { canUseStrictReader } from './format/column-reader.ts';
 export { isStrictJsonl } from './format/strict-jsonl.ts';
+export { formatValue } from './format/entries.ts';
+export { isAcknowledgement } from './format/event-type-aliases.ts';
+export { FieldLedger } from './format/fields/ledger.ts';
+export { isOutcomeWord } from './format/fields/sample.ts';
+export {
+  formatFieldName,
+  mergeFieldReports,
+  type FieldReport,
+  type FieldUsage,
+} from './format/fields/usage.ts';
+export { OVERWRITE_FUNCTIONS, WRITE_FUNCTIONS } from './format/functions.ts';
+export { NULL_VALUE_ID } from './history/values.ts';
 export { strictMultiRegister } from './models/multi-register.ts';
 export { followsInSession, withProcessPerSession } from './sessions.ts';
-export { canonicalJson, asArrayOrEmpty } from './history/json.ts';
+export { canonicalJson, asArrayOrEmpty, asObjectOrEmpty } from './history/json.ts';
 export { failedRowsOfKey } from './history/failed.ts';

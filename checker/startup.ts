@@ -1,4 +1,5 @@
 // The exports that Gong's commands need to detect the kind of a history. They load no checker.
+export { formatFieldName } from './format/fields/usage.ts';
 export { normalizeName } from './format/normalize-name.ts';
 export { PlainText } from './format/text-encoding.ts';
 export { parseLevel } from './transactions/level-names.ts';

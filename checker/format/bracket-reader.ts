@@ -49,6 +49,7 @@ class PositionedSyntaxError extends Error {
  */
 export class BracketedEntryReader implements EntryReader {
   readonly remarks: readonly string[] = [];
+  readonly ignoredFields: readonly string[] = [];
   readonly #parse: (text: string) => Json | undefined;
   /** The current chunk and the offset of its next character. */
   #text = '';

@@ -15,6 +15,7 @@ export function openColumns(
   reading: ReadOptions,
   options: ScanOptions = {},
 ): ColumnReader {
+  if (reading.writeResults === 'previous') return openGeneralReader(format, reading, options);
   if (format === 'jsonl' && canUseStrictReader(reading)) return openStrictReader(options);
   if (reading.mapping === undefined && (format === 'json' || format === 'jsonl')) {
     return new JsonFastPath(format, reading, options).columnReader;
@@ -29,7 +30,8 @@ export function openColumns(
 
 /** Whether the options leave Gong's format as it is defined, so that its strict reader applies. */
 export function canUseStrictReader(reading: ReadOptions): boolean {
-  const { isAnswerApart: _, ...others } = reading;
+  const { isAnswerApart: _, writeResults, ...others } = reading;
+  if (writeResults === 'previous') return false;
   return Object.values(others).every((value) => value === undefined || value === false);
 }
 
@@ -46,7 +48,8 @@ function openStrictReader(options: ScanOptions): ColumnReader {
       const history = {
         lines: undefined,
         ...scanned.history,
-        remarks: [],
+        remarks: scanner.ledger.remarks,
+        fields: scanner.ledger.report,
         clock: NATIVE_TIME_BASE,
       };
       return { ok: true, history: orderEvents(history, { infoPositions: scanner.infoPositions }) };

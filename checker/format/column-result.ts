@@ -5,6 +5,7 @@ import type { ColumnPairing } from '../history/column-pairing.ts';
 import type { HistoryReader, ReadError } from './history-reader.ts';
 import type { ScanError, ScannedHistory } from './json/scan.ts';
 import type { HistoryValueShape } from './shape.ts';
+import type { FieldReport } from './fields/usage.ts';
 
 /** An error in the input. `column` is set if the format allows several entries per line. */
 export interface ColumnError {
@@ -21,6 +22,8 @@ export interface ReadColumns extends ScannedHistory {
   readonly lines: Int32Array | undefined;
   /** Human-readable notes on input that was skipped or ambiguous. */
   readonly remarks: readonly string[];
+  /** How the fields of the file were used. */
+  readonly fields?: FieldReport;
   /** The origin and unit of the timestamps; undefined if they are missing or not comparable. */
   readonly clock?: TimeOriginAndUnit | undefined;
   /** Set if the events were reordered relative to the file. */
@@ -75,8 +78,8 @@ export function finishColumnReading(
     ...(processNames.size > 0 ? { processNames } : {}),
     ...(hasTimes ? {} : { linesForTimes: reader.allLines }),
   };
-  const { isTorn: torn, clock, shape, isNumbered } = reader;
-  const whole = { ...read, columns, torn, remarks, clock, shape };
+  const { isTorn: torn, clock, shape, isNumbered, fields } = reader;
+  const whole = { ...read, columns, torn, remarks, fields, clock, shape };
   const evidence = { order, isNumbered, infoPositions: pairing.infoPositions };
   return {
     ok: true,

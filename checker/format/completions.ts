@@ -101,11 +101,11 @@ export class Completions {
 /** Returns undefined for formats in which a completion only carries the response. */
 export function completionsOf(
   format: FormatName,
-  { nil, isAnswerApart = false }: ReadOptions,
+  { nil, isAnswerApart = false, writeResults }: ReadOptions,
 ): Completions | undefined {
   const its = FORMATS.get(format);
   if (its === undefined || its.interpreter !== undefined) return undefined;
-  const isFinal = JEPSEN_FORMATS.includes(format) && !isAnswerApart;
+  const isFinal = JEPSEN_FORMATS.includes(format) && !isAnswerApart && writeResults !== 'previous';
   const isNilUnknown = (nil ?? its.nil) === 'unknown';
   return isFinal || isNilUnknown ? new Completions({ isFinal, isNilUnknown }) : undefined;
 }

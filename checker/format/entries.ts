@@ -1,4 +1,5 @@
 import type { Json } from '../history/history.ts';
+import type { DroppedField } from './fields/ledger.ts';
 
 /** A line and column in a text file. */
 export interface Position {
@@ -16,6 +17,8 @@ export interface InputError extends Position {
 /** One parsed record of a file (an operation, event or row) and its start position. */
 export interface ParsedFileRecord extends Position {
   readonly value: Json;
+  /** The cells of a table row that are not part of `value`, with the names of their columns. */
+  readonly ignored?: readonly DroppedField[];
 }
 
 export interface EntryBatchResult {
@@ -36,6 +39,8 @@ export interface EntryReader {
   end(): EntryBatchResult;
   /** Human-readable notes on skipped input. */
   readonly remarks: readonly string[];
+  /** The ignored columns of a table, or the fields around the entries. */
+  readonly ignoredFields: readonly string[];
   /** Whether the reader is between two entries. */
   readonly isBetween: boolean;
   /** Counts a line that the fast path has already parsed. */

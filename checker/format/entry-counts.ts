@@ -1,3 +1,6 @@
+import { formatFieldName } from './fields/usage.ts';
+import { WRITE_FUNCTIONS } from './functions.ts';
+
 /** What the reader found out about the keys of a file. */
 export interface KeyDetectionResult {
   /** The values were recognized as [key value] pairs. */
@@ -18,8 +21,14 @@ export class ParseAssumptionCounter {
   /** Operations without a type that have no end time, or that have an error. */
   withoutEnd = 0;
   withError = 0;
-  /** Operations whose success a boolean field denies. */
-  unsuccessful = 0;
+  /** See `FieldReport.writesWithOutput`. */
+  readonly writesWithOutput: Map<string, number> = new Map();
+
+  /** Counts a successful operation that has an `output` field. */
+  countOutput(f: string): void {
+    if (WRITE_FUNCTIONS.includes(f))
+      this.writesWithOutput.set(f, (this.writesWithOutput.get(f) ?? 0) + 1);
+  }
 
   countInvocation(hasKey: boolean): void {
     if (hasKey) this.withKey++;
@@ -49,15 +58,12 @@ export class ParseAssumptionCounter {
         `operations without a key (${withoutKey}) are treated as one additional object`,
       withKey === 0 &&
         keyField !== undefined &&
-        `all operations are treated as one object; if ${keyField} is the key, pass --mapping ` +
+        `all operations are treated as one object; if ${formatFieldName(keyField)} is the key, pass --mapping ` +
           `FILE with {"fields":{"key":${JSON.stringify(keyField)}}}`,
       withoutEnd > 0 &&
         `operations without an end time (${withoutEnd}) count as info: they may or may not have taken effect`,
       withError > 0 &&
         `operations with an error but no type (${withError}) count as info: they may or may not have taken effect`,
-      this.unsuccessful > 0 &&
-        `operations that a boolean field marks as unsuccessful (${this.unsuccessful}) count as info, because they may ` +
-          'have taken effect; the type fail marks an operation that certainly had no effect',
     ].filter((note) => note !== false);
   }
 }

@@ -52,10 +52,13 @@ export function checkCasOutputAmbiguity({
     : undefined;
 }
 
+const NO_ERROR_PATTERN = /^(?:|0|false|no|none|null|nil|<nil>)$/i;
+
 /** Whether an error field is set. Go, Python and JavaScript write a string or an (empty) object. */
 export function isErrorFieldSet(error: Json | undefined): boolean {
   if (error === undefined || error === null || error === false || error === 0) return false;
-  return typeof error !== 'string' || (error.trim() !== '' && eventTypeOf(error) !== 'ok');
+  if (typeof error !== 'string') return !isArray(error) || error.length > 0;
+  return !NO_ERROR_PATTERN.test(error.trim()) && eventTypeOf(error) !== 'ok';
 }
 
 export function isObject(value: Json): value is JsonObject {
@@ -68,6 +71,10 @@ export function valueForEventType(
   { value = null, input, output }: JsonObject,
 ): Json {
   return (type === 'invoke' ? input : type === 'ok' ? output : undefined) ?? value;
+}
+
+export function suggestFieldMapping(ours: string): string {
+  return `; if the field has another name, pass --mapping FILE with {"fields":{"${ours}":"NAME"}}`;
 }
 
 export function suggestFunctionMapping(f: Json | undefined): string {
@@ -90,4 +97,9 @@ export function isNewestFirst(entries: readonly JsonObject[], parser: TimestampP
     if (error instanceof EntryError) return false;
     throw error;
   }
+}
+
+/** Recorders fill unused fields with null or with the zero value of the type. */
+export function isFieldPopulated(value: Json = null): boolean {
+  return value !== null && value !== '' && value !== 0 && value !== false;
 }

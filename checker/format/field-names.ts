@@ -1,74 +1,41 @@
 import type { Json } from '../history/history.ts';
-import { TIME_UNITS, type TimeUnit } from './timestamps.ts';
-import type { Mapping } from './mapping.ts';
+import type { TimeUnit } from './timestamps.ts';
+import { createIgnoreTest, lookUpMapping, type Mapping } from './mapping.ts';
 import { normalizeName } from './normalize-name.ts';
 import { parseBoolean } from './csv/booleans.ts';
-import { eventTypeOf } from './event-type-aliases.ts';
+import { statesSuccess } from './event-type-aliases.ts';
+import {
+  areClientsSequential,
+  hasValueInRows,
+  holdsOutcomes,
+  isBareCompletion,
+  isInvocationWord,
+  isNonEmpty,
+  isOutcomeWord,
+  isTransactionSample,
+  type SampledColumn,
+} from './fields/sample.ts';
+import { NULLARY_FUNCTIONS, WRITE_FUNCTIONS } from './functions.ts';
+import {
+  FALLBACK_ALIASES,
+  FIELD_ALIASES,
+  OUTCOME_FIELD_NAMES,
+  RESULT_FIELD_NAMES,
+  splitUnitSuffix,
+  type FieldName,
+} from './fields/aliases.ts';
 
-/** The canonical name of a field in a history entry. */
-export type FieldName =
-  | 'process'
-  | 'type'
-  | 'f'
-  | 'key'
-  | 'value'
-  | 'time'
-  | 'start'
-  | 'end'
-  | 'input'
-  | 'output'
-  | 'applied'
-  | 'success'
-  | 'failed'
-  | 'timedOut'
-  | 'error'
-  | 'node'
-  | 'servedBy'
-  | 'intended'
-  | 'term'
-  | 'appliedIndex';
+export type { FieldName };
 
-/** Alternative names for each field, normalized by `normalizeName`, in order of preference. */
-const FIELD_ALIASES: Readonly<Record<FieldName, string>> = {
-  process:
-    'client clientid clientname processid proc pid thread threadid worker workerid session ' +
-    'sessionid goroutine actor',
-  type: 'eventtype phase status outcome state event result response reply',
-  f:
-    'op operation function func fn action method command cmd verb optype operationtype opname ' +
-    'operationname event',
-  key: 'k keyname thekey',
-  value: 'val v argument arg args',
-  time: 'timestamp ts at datetime date',
-  start:
-    'begin began started starttime startedat starttimestamp begintime call calltime invoke ' +
-    'invoked invoketime invokedat requesttime',
-  end:
-    'ended endtime endedat endtimestamp finish finished finishtime stop return returned ' +
-    'returntime returnedat completed completedat completetime completiontime responsetime',
-  input: 'in inputvalue written',
-  output: 'out outputvalue response reply answer result',
-  applied: 'succeeded swapped',
-  success: 'ok isok issuccess successful committed acked acknowledged',
-  failed: 'aborted iserror',
-  timedOut: 'timeout unknown',
-  error: 'err errormessage exception',
-  node: 'host server replica endpoint',
-  servedBy: '',
-  intended: '',
-  term: '',
-  appliedIndex: '',
-};
-const CANONICAL_FIELD_NAMES = Object.keys(FIELD_ALIASES) as readonly FieldName[];
+export const CANONICAL_FIELD_NAMES: readonly FieldName[] = Object.keys(
+  FIELD_ALIASES,
+) as readonly FieldName[];
 const FIELD_BY_NORMALIZED_NAME: ReadonlyMap<string, FieldName> = new Map(
-  CANONICAL_FIELD_NAMES.map((name) => [normalizeName(name), name] as const),
+  // A field named `outcome` is the type, unless another field has the phase.
+  CANONICAL_FIELD_NAMES.filter((name) => name !== 'outcome').map(
+    (name) => [normalizeName(name), name] as const,
+  ),
 );
-/** Outcome fields, accepted with any values: ignoring one would turn failures into successes. */
-const OUTCOME_FIELD_NAMES = ['status', 'outcome', 'statuscode', 'httpstatus'];
-/** Matches field names that are not key aliases but may still identify an object. */
-const KEY_LIKE_NAME_PATTERN =
-  /key|object|register|account|item|resource|entity|record|row|path|topic|^id$/;
-
 /** Boolean fields, each with the value that denies the success of an operation. */
 export const SUCCESS_FLAG_FIELDS: readonly (readonly [field: FieldName, denial: boolean])[] = [
   ['success', false],
@@ -87,62 +54,66 @@ export const CORE_OPERATION_FIELDS: readonly FieldName[] = [
   'end',
 ];
 
-/** A field or column of a file, with sample values. */
-export interface SampledColumn {
-  readonly name: string;
-  readonly samples: readonly Json[];
-}
-
 /**
  * Maps a file's field names to canonical names: first by the user's mapping, then by canonical
  * names in any spelling, then by common aliases. A field is ignored if a better match exists.
  */
 export class FieldNameResolver {
-  readonly #mapped: ReadonlyMap<string, FieldName>;
+  readonly #mapped = new Map<string, FieldName>();
   /** Fields that contain a mapped field. Their own names are not matched against aliases. */
   readonly #containers = new Set<string>();
-  readonly #mapping: NonNullable<Mapping['fields']>;
+  readonly #mapping: Mapping;
+  readonly #isIgnored: (name: string) => boolean;
   readonly #known = new Map<string, FieldName | undefined>();
+  readonly #sources = new Map<FieldName, string>();
   readonly #taken = new Set<FieldName>();
+  /** The columns that `matchColumnsToFields` is assigning. */
+  #columns: readonly (SampledColumn & { readonly spellings: readonly string[] })[] = [];
   /** The time units given by field name suffixes, as in `start_ms`. */
   readonly units: Map<FieldName, TimeUnit> = new Map();
 
-  constructor({ fields = {} }: Mapping = {}) {
-    const mapped = new Map<string, FieldName>();
-    for (const [ours, theirs] of Object.entries(fields)) {
-      mapped.set(normalizeName(theirs), ours as FieldName);
-      this.#taken.add(ours as FieldName);
+  constructor(mapping: Mapping = {}) {
+    this.#mapping = mapping;
+    this.#isIgnored = createIgnoreTest(mapping);
+    this.mapFields(mapping.fields ?? {});
+  }
+
+  /** Adds to the fields of the mapping. Call it before any column is matched. */
+  mapFields(fields: NonNullable<Mapping['fields']>): void {
+    for (const [ours, theirs] of Object.entries(fields) as [FieldName, string][]) {
+      this.#mapped.set(normalizeName(theirs), ours);
+      this.#taken.add(ours);
       if (theirs.includes('.')) this.#containers.add(normalizeName(theirs.split('.', 1).join()));
+      const { unit } = splitUnitSuffix(theirs);
+      if (unit !== undefined) this.units.set(ours, unit);
     }
-    this.#mapped = mapped;
-    this.#mapping = fields;
   }
 
   /** Assigns all columns at once, so that the best match for each field wins. */
   matchColumnsToFields(columns: readonly SampledColumn[]): void {
+    this.#columns = columns.map(({ name, samples }) => ({
+      name,
+      samples,
+      spellings: [normalizeName(name), splitUnitSuffix(name).plain],
+    }));
     const isExact = (name: string): boolean => CANONICAL_FIELD_NAMES.some((ours) => ours === name);
     const first = columns.toSorted((a, b) => Number(isExact(b.name)) - Number(isExact(a.name)));
-    for (const { name } of first) this.#matchCanonicalName(name);
+    for (const column of first) this.#matchCanonicalName(column);
     this.#reassignTypeColumn(columns);
-    for (const ours of CANONICAL_FIELD_NAMES) {
-      for (const alias of FIELD_ALIASES[ours].split(' ')) {
-        if (alias === '' || this.#taken.has(ours)) break;
-        const found = columns.find(
-          ({ name }) => !this.#known.has(name) && matchesAlias(name, alias),
-        );
-        if (found !== undefined && doSamplesFitField(ours, found))
-          this.#assignCanonicalName(found.name, ours);
-      }
-    }
-    const outcome = columns.find(
-      ({ name, samples }) =>
-        !this.#known.has(name) &&
-        OUTCOME_FIELD_NAMES.includes(normalizeName(name)) &&
-        samples.some(isNonEmpty),
+    this.#matchAliases(
+      'type',
+      `${FIELD_ALIASES.type} state kind`,
+      (column) =>
+        new Set(column.samples.map(isInvocationWord)).size > 1 && doSamplesFitField('type', column),
     );
-    if (outcome !== undefined && !this.#taken.has('type'))
-      this.#assignCanonicalName(outcome.name, 'type');
+    for (const ours of CANONICAL_FIELD_NAMES) {
+      if (ours === 'output') this.#matchOutcome();
+      this.#matchAliases(ours, FIELD_ALIASES[ours]);
+    }
+    this.#matchFallbackAliases();
+    this.#reassignProcessColumn();
     for (const { name } of columns) if (!this.#known.has(name)) this.#known.set(name, undefined);
+    this.#columns = [];
   }
 
   /** Returns the canonical name of a field, or undefined if it is not recognized. */
@@ -151,30 +122,132 @@ export class FieldNameResolver {
     return this.#known.get(name);
   }
 
+  /** Returns the file's name for a field, or undefined if the file has not had that field. */
+  sourceOf(ours: FieldName): string | undefined {
+    return this.#sources.get(ours);
+  }
+
   isFieldAssigned(ours: FieldName): boolean {
-    return [...this.#known.values()].includes(ours);
+    return this.#sources.has(ours);
   }
 
   /** The essential fields that the mapping names but that the file has not contained so far. */
   get missingMappedFields(): readonly string[] {
     return CORE_OPERATION_FIELDS.flatMap((ours) => {
-      const theirs = this.#mapping[ours];
+      const theirs = this.#mapping.fields?.[ours];
       return theirs === undefined || this.isFieldAssigned(ours) ? [] : [theirs];
     });
   }
 
-  /** The ignored fields whose names suggest that they hold a key. */
-  get keyLikeNames(): readonly string[] {
-    if (this.#taken.has('key')) return [];
-    return [...this.#known].flatMap(([name, ours]) =>
-      ours === undefined && KEY_LIKE_NAME_PATTERN.test(normalizeName(name)) ? [name] : [],
-    );
+  #findColumn(
+    aliases: string,
+    fits: (column: SampledColumn) => boolean,
+  ): SampledColumn | undefined {
+    for (const alias of aliases === '' ? [] : aliases.split(' ')) {
+      const found = this.#columns.find(
+        ({ name, spellings }) => spellings.includes(alias) && !this.#known.has(name),
+      );
+      if (found !== undefined && fits(found)) return found;
+    }
+    return undefined;
   }
 
-  #matchCanonicalName(name: string): void {
+  #matchAliases(
+    ours: FieldName,
+    aliases: string,
+    fits = (column: SampledColumn): boolean => doSamplesFitField(ours, column),
+  ): void {
+    const found = this.#taken.has(ours) ? undefined : this.#findColumn(aliases, fits);
+    if (found !== undefined) this.#assignCanonicalName(found.name, ours);
+  }
+
+  #samplesOf(ours: FieldName): readonly Json[] {
+    return this.#columns.find(({ name }) => name === this.#sources.get(ours))?.samples ?? [];
+  }
+
+  /** The sampled rows that have one of the functions. */
+  #findRows(functions: readonly string[]): readonly number[] {
+    return this.#samplesOf('f').flatMap((f, row) => {
+      const name = typeof f === 'object' ? '' : String(f);
+      const ours = lookUpMapping(this.#mapping.functions, name) ?? name.toLowerCase();
+      return functions.includes(ours) ? [row] : [];
+    });
+  }
+
+  get #hasTransactions(): boolean {
+    return this.#columns.some(({ samples }) => samples.some(isTransactionSample));
+  }
+
+  /** Finds the field with the outcome, unless the type already states it. */
+  #matchOutcome(): void {
+    this.#matchAliases(
+      'f',
+      FALLBACK_ALIASES.f,
+      (column) => hasSamples(column) && !this.#hasTransactions,
+    );
+    const ours = this.#taken.has('type') ? 'outcome' : 'type';
+    const types = this.#samplesOf('type');
+    const isPhase = types.some(isBareCompletion) && !types.some(statesSuccess);
+    if (this.#taken.has('outcome') || (ours === 'outcome' && !isPhase)) return;
+    this.#matchAliases(ours, RESULT_FIELD_NAMES, ({ name, samples }) => {
+      const outputs = `${FIELD_ALIASES.output} ${FALLBACK_ALIASES.output}`;
+      const other = this.#findColumn(outputs, (column) => column.name !== name)?.samples ?? [];
+      const values = (['value', 'input', 'output'] as const).map((its) => this.#samplesOf(its));
+      const reads = this.#findRows(NULLARY_FUNCTIONS);
+      return holdsOutcomes(samples, { reads, values: [...values, other], hasPhase: isPhase });
+    });
+    this.#matchAliases(ours, OUTCOME_FIELD_NAMES, hasSamples);
+  }
+
+  #matchFallbackAliases(): void {
+    if (!this.#columns.some(hasSamples) || this.#hasTransactions) return;
+    if (!this.#samplesOf('type').some((type) => isInvocationWord(type) || isBareCompletion(type)))
+      this.#matchAliases('start', FALLBACK_ALIASES.start, hasSamples);
+    if (this.#taken.has('start')) this.#matchAliases('end', FALLBACK_ALIASES.end, hasSamples);
+    for (const ours of ['input', 'output'] as const) {
+      this.#matchAliases(ours, FALLBACK_ALIASES[ours], ({ samples }) => {
+        const rows = this.#findRows(ours === 'input' ? WRITE_FUNCTIONS : NULLARY_FUNCTIONS);
+        const hasValues = rows.some((row) => isNonEmpty(samples[row]));
+        return hasValues && !hasValueInRows(this.#samplesOf('value'), rows);
+      });
+    }
+  }
+
+  /** A session may move between threads, and the clients of one program share its pid. */
+  #reassignProcessColumn(): void {
+    const current = this.#sources.get('process') ?? '';
+    const name = normalizeName(current);
+    if (this.#mapped.has(name) || !/^(?:pid|(?:thread|worker)(?:id)?)$/.test(name)) return;
+    const types = this.#samplesOf('type');
+    const hasEvents = types.some((type) => isInvocationWord(type));
+    const namesClients = (column: SampledColumn): boolean =>
+      hasSamples(column) &&
+      column.samples.every((sample) => isNonEmpty(sample)) &&
+      (!hasEvents || areClientsSequential(column.samples, types));
+    // Elsewhere, the thread pairs the events or owns a lock.
+    const prefersSession =
+      this.#hasTransactions ||
+      (this.#taken.has('start') && this.#findRows(['acquire']).length === 0);
+    const isConstant = name === 'pid' && new Set(this.#samplesOf('process')).size === 1;
+    const better =
+      this.#findColumn('session sessionid', (column) => prefersSession && namesClients(column)) ??
+      this.#findColumn(
+        FIELD_ALIASES.process,
+        (column) => isConstant && namesClients(column) && new Set(column.samples).size > 1,
+      );
+    if (better === undefined) return;
+    this.#known.set(current, undefined);
+    this.#assignCanonicalName(better.name, 'process');
+  }
+
+  #matchCanonicalName(column: SampledColumn): void {
+    const { name } = column;
     if (this.#known.has(name)) return;
     const mapped = this.#mapped.get(normalizeName(name));
-    if (mapped === undefined && this.#containers.has(normalizeName(name))) {
+    if (
+      mapped === undefined &&
+      (this.#containers.has(normalizeName(name)) || this.#isIgnored(name))
+    ) {
       this.#known.set(name, undefined);
       return;
     }
@@ -183,6 +256,7 @@ export class FieldNameResolver {
       mapped ??
       FIELD_BY_NORMALIZED_NAME.get(normalizeName(name)) ??
       FIELD_BY_NORMALIZED_NAME.get(plain);
+    if (mapped === undefined && isPresenceFlag(ours) && !doSamplesFitField('found', column)) return;
     if (ours !== undefined && (mapped !== undefined || !this.#taken.has(ours))) {
       this.#assignCanonicalName(name, ours);
     }
@@ -195,11 +269,13 @@ export class FieldNameResolver {
     if (type === undefined || this.#mapped.has(normalizeName(type.name))) return;
     if (type.samples.length === 0 || doSamplesFitField('type', type)) return;
     this.#taken.delete('type');
+    this.#sources.delete('type');
     this.#assignCanonicalName(type.name, 'f');
   }
 
   #assignCanonicalName(name: string, ours: FieldName): void {
     this.#known.set(name, ours);
+    this.#sources.set(ours, name);
     this.#taken.add(ours);
     const { unit } = splitUnitSuffix(name);
     if (unit !== undefined) this.units.set(ours, unit);
@@ -213,6 +289,8 @@ const NON_METADATA_FIELDS: readonly (FieldName | undefined)[] = [
   'input',
   'output',
   'applied',
+  'found',
+  'absent',
   ...SUCCESS_FLAG_FIELDS.map(([field]) => field),
 ];
 
@@ -226,46 +304,23 @@ function matchesAlias(name: string, alias: string): boolean {
   return normalizeName(name) === alias || splitUnitSuffix(name).plain === alias;
 }
 
-function isNonEmpty(sample: Json): boolean {
-  return sample !== null && sample !== '';
+function hasSamples({ samples }: SampledColumn): boolean {
+  return samples.some(isNonEmpty);
+}
+
+function isPresenceFlag(ours: FieldName | undefined): boolean {
+  return ours === 'found' || ours === 'absent';
 }
 
 /** Whether the sample values are plausible for the field, such as known outcomes for `type`. */
 function doSamplesFitField(ours: FieldName, { name, samples }: SampledColumn): boolean {
   const present = samples.filter(isNonEmpty);
-  if (SUCCESS_FLAG_FIELDS.some(([field]) => field === ours)) {
+  if (isPresenceFlag(ours) || SUCCESS_FLAG_FIELDS.some(([field]) => field === ours)) {
     // A numeric `timeout` is a duration, not a flag.
     const isDuration =
       matchesAlias(name, 'timeout') && present.some((sample) => /\d/.test(JSON.stringify(sample)));
     return !isDuration && present.every((sample) => parseBoolean(sample) !== undefined);
   }
   if (ours !== 'type') return true;
-  return (
-    present.length > 0 &&
-    present.every((sample) => typeof sample === 'string' && eventTypeOf(sample) !== undefined)
-  );
-}
-
-const UNIT_SUFFIXES: ReadonlyMap<string, TimeUnit> = new Map<string, TimeUnit>([
-  ...TIME_UNITS.map((unit) => [unit, unit] as const),
-  ...['µs', 'μs', 'usec', 'micro', 'micros', 'microseconds'].map((word) => [word, 'us'] as const),
-  ...['msec', 'milli', 'millis', 'milliseconds'].map((word) => [word, 'ms'] as const),
-  ...['sec', 'secs', 'seconds'].map((word) => [word, 's'] as const),
-  ...['nano', 'nanos', 'nanoseconds'].map((word) => [word, 'ns'] as const),
-]);
-
-const FIELD_NAME_LENGTH_MAX = 100;
-
-/** Splits a name such as `start_ms`, `start (ms)` or `StartUnixNano` into base name and unit. */
-function splitUnitSuffix(name: string): { readonly plain: string; readonly unit?: TimeUnit } {
-  // Real column names are shorter, and the patterns below take quadratic time.
-  if (name.length > FIELD_NAME_LENGTH_MAX) return { plain: normalizeName(name) };
-  const [, rest = '', word = ''] =
-    /^(.*?)[^\p{L}\p{N}]+(\p{L}+)[^\p{L}\p{N}]*$/u.exec(name) ??
-    /^(.*\p{Ll})(\p{Lu}+\p{Ll}*)$/u.exec(name) ??
-    [];
-  const unit = rest === '' ? undefined : UNIT_SUFFIXES.get(word.toLowerCase());
-  return unit === undefined
-    ? { plain: normalizeName(name) }
-    : { plain: normalizeName(rest).replace(/(?<=.)(?:unix|epoch)$/, ''), unit };
+  return present.length > 0 && present.every(isOutcomeWord);
 }

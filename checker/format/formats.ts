@@ -19,6 +19,7 @@ import type { Mapping } from './mapping.ts';
 import { OperationInterpreter, type OperationParseOptions } from './operations.ts';
 import { parsePlumeLine, PlumeInterpreter } from './plume.ts';
 import { detectTableShape, detectTableByStructure } from './csv/table-shape.ts';
+import { JsonEntryReader } from './json/wrapper-reader.ts';
 
 /** The name of a supported history file format. */
 export type FormatName = 'jsonl' | 'etcd' | 'json' | 'edn' | 'txt' | 'log' | 'plume' | 'csv';
@@ -45,7 +46,7 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
       about: "Gong's format: one JSON event per line, with index, time, type, process, f and value",
       nil: 'absent',
       fits: isNativeFormat,
-      entries: () => new BracketedEntryReader(parseJson),
+      entries: (mapping) => new JsonEntryReader(mapping),
     },
   ],
   [
@@ -54,7 +55,10 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
       about:
         "operations.json of etcd's robustness tests: one client's file, or the whole directory",
       nil: 'absent',
-      fits: (head) => /^\s*\{\s*"ClientId"\s*:/.test(head),
+      // Other users of Porcupine have the same outer fields.
+      fits: (head) =>
+        /^\s*\{\s*"ClientId"\s*:/.test(head) &&
+        /"Input"\s*:\s*\{(?!\s*"(?:op|kind|key|value)")/i.test(head),
       entries: () => new BracketedEntryReader(parseJson),
       interpreter: () => new EtcdOperationConverter(),
     },
@@ -65,7 +69,7 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
       about: 'JSON objects with other or missing fields, in an array or concatenated',
       nil: 'absent',
       fits: (head) => /^\s*(?:\[\s*)*\{\s*(?:"|\})/.test(head) && !isJsonLog(head),
-      entries: () => new BracketedEntryReader(parseJson),
+      entries: (mapping) => new JsonEntryReader(mapping),
     },
   ],
   [

@@ -24,3 +24,6 @@ export const WRITE_FUNCTIONS: readonly string[] = [
   'enqueue',
   'cas',
 ];
+
+/** Functions that replace the value of a register. */
+export const OVERWRITE_FUNCTIONS: readonly string[] = ['write', 'put'];

@@ -12,6 +12,7 @@ import type { ParsedEventCallback, EntryInterpreter } from './interpreter.ts';
 import type { ColumnHistoryWithLines } from './intervals.ts';
 import type { HistoryValueShape } from './shape.ts';
 import { concatBytes } from './text-encoding.ts';
+import type { FieldReport } from './fields/usage.ts';
 
 /** A consumer of history events, in order. */
 export interface EventSink {
@@ -136,7 +137,13 @@ export class HistoryReader {
 
   /** Human-readable notes on input that was skipped or ambiguous. */
   get remarks(): readonly string[] {
-    return [...this.#entries.remarks, ...this.#interpreter.remarks];
+    const { remarks, ledger } = this.#interpreter;
+    return [...this.#entries.remarks, ...remarks, ...ledger.remarks];
+  }
+
+  /** How the fields of the file were used. Final after the end of the input. */
+  get fields(): FieldReport {
+    return this.#interpreter.fields ?? this.#interpreter.ledger.report;
   }
 
   /** Parses a chunk, which the caller may then reuse. Returns the first error, which is final. */
@@ -187,6 +194,7 @@ export class HistoryReader {
           ? this.#encodingError()
           : last.error);
     if (error !== undefined) return error;
+    for (const name of this.#entries.ignoredFields) this.#interpreter.ledger.markIgnored(name);
     const message = this.#interpreter.check?.();
     return message === undefined ? undefined : { line: 1, column: 1, message };
   }

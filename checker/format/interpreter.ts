@@ -3,6 +3,8 @@ import type { ParsedFileRecord, Position } from './entries.ts';
 import type { TimeOriginAndUnit } from './timestamps.ts';
 import type { ColumnHistoryWithLines } from './intervals.ts';
 import type { HistoryValueShape } from './shape.ts';
+import type { FieldLedger } from './fields/ledger.ts';
+import type { FieldReport } from './fields/usage.ts';
 
 /** An event as parsed from a file. Its time is undefined if the file has no timestamps. */
 export type ParsedEvent = Omit<HistoryEvent, 'index' | 'time'> & {
@@ -37,6 +39,9 @@ export interface EntryInterpreter {
   readonly clock?: TimeOriginAndUnit | undefined;
   /** The original names of processes that had to be renumbered. */
   readonly processNames?: ReadonlyMap<number, string>;
+  readonly ledger: FieldLedger;
+  /** The report of the ledger, with the interpreter's own findings if it has any. */
+  readonly fields?: FieldReport;
   /** Human-readable notes on input that was skipped or ambiguous. */
   readonly remarks: readonly string[];
 }

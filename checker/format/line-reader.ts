@@ -9,6 +9,7 @@ import { LINE_BYTES_MAX } from './json/jsonl.ts';
 
 /** Reads a file with at most one entry per line. */
 export class LineReader implements EntryReader {
+  readonly ignoredFields: readonly string[] = [];
   readonly #parse: (line: string) => Json | undefined;
   /** The incomplete last line of the previous chunk. */
   #rest = '';

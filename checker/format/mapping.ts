@@ -1,4 +1,5 @@
 import type { TimeUnit } from './timestamps.ts';
+import { normalizeName } from './normalize-name.ts';
 
 /** Translates a file's field, type and function names to Gong's. */
 export interface Mapping {
@@ -10,4 +11,28 @@ export interface Mapping {
   readonly functions?: Readonly<Record<string, string>>;
   /** The unit of numeric timestamps. Inferred from the values by default. */
   readonly timeUnit?: TimeUnit;
+  /** The file's fields that have no meaning for the check, by name or path. */
+  readonly ignore?: readonly string[];
+  /** The name or path of the array of operations, if the file is one JSON object. */
+  readonly operations?: string;
+}
+
+/** Returns a test for the fields that a mapping ignores, in any spelling. */
+export function createIgnoreTest({ ignore = [] }: Mapping = {}): (name: string) => boolean {
+  const names = new Set(ignore.map(normalizeName));
+  return (name) => names.size > 0 && names.has(normalizeName(name));
+}
+
+/** Looks up a name in a mapping, first exactly and then normalized. */
+export function lookUpMapping(
+  names: Readonly<Record<string, string>> | undefined,
+  theirs: string,
+): string | undefined {
+  if (names === undefined) return undefined;
+  if (Object.hasOwn(names, theirs)) return names[theirs];
+  // Signs and decimal points distinguish numeric codes.
+  const plainOf = (name: string): string | number =>
+    /^-?\d+(?:\.\d*)?$/.test(name) ? Number(name) : normalizeName(name);
+  const plain = plainOf(theirs);
+  return Object.entries(names).find(([name]) => plainOf(name) === plain)?.[1];
 }

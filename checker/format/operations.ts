@@ -13,12 +13,13 @@ import {
   isObject,
   parseProcessName,
   suggestFunctionMapping,
+  suggestFieldMapping,
   valueForEventType,
 } from './entry-fields.ts';
 import { EntryError, formatValue, type ParsedFileRecord } from './entries.ts';
-import { FieldNameResolver, SUCCESS_FLAG_FIELDS } from './field-names.ts';
+import { FieldNameResolver, type FieldName } from './field-names.ts';
 import { NULLARY_FUNCTIONS, CONDITIONAL_FUNCTIONS, READ_FUNCTIONS } from './functions.ts';
-import { compareTimestamps, lacksEndTime, TimestampParser } from './timestamps.ts';
+import { compareTimestamps, lacksEndTime, TimestampParser, withTimeUnit } from './timestamps.ts';
 import type { TimeOriginAndUnit, TimeUnit } from './timestamps.ts';
 import type { ParsedEventCallback, EntryInterpreter, ParsedEvent } from './interpreter.ts';
 import { TimedOperationStore, type ColumnHistoryWithLines } from './intervals.ts';
@@ -31,8 +32,11 @@ import {
   type HistoryValueShape,
   type ShapeOptions,
 } from './shape.ts';
-import { EntryNameTranslator } from './translation.ts';
-import { parseBoolean } from './csv/booleans.ts';
+import { EntryNameTranslator, type TranslatedEntry } from './translation.ts';
+import { FieldJoiner } from './fields/joiner.ts';
+import { FieldLedger } from './fields/ledger.ts';
+import { formatFieldName, type FieldReport } from './fields/usage.ts';
+import { isKeyLikeName } from './fields/aliases.ts';
 
 export interface OperationParseOptions extends ShapeOptions {
   /** The meaning of a read of nil: the key was absent, or the result is unknown (as in Knossos). */
@@ -46,6 +50,8 @@ export interface OperationParseOptions extends ShapeOptions {
   readonly timeUnit?: TimeUnit;
   /** The order of day and month in ambiguous dates. */
   readonly dates?: DateOrder;
+  /** `previous`: a write returns the value that it replaced, so an empty result is kept as null. */
+  readonly writeResults?: 'previous' | 'ignore';
 }
 
 /** Describes how the entries name their fields and where the columns are allocated. */
@@ -96,11 +102,20 @@ export class OperationInterpreter implements EntryInterpreter {
   readonly #probe: ValueShapeDetector;
   #shape: HistoryValueShape;
   readonly #isNativeFormat: boolean;
+  readonly #isTable: boolean;
   /** Functions that transactions were invoked with. */
   readonly #invoked = new Set<Json | undefined>(['txn']);
   /** The `index` of the last event. NaN once an event has no index, or none above the previous one. */
   #index = -Infinity;
   readonly counts: ParseAssumptionCounter = new ParseAssumptionCounter();
+  readonly ledger: FieldLedger;
+  readonly joiner: FieldJoiner;
+  /** Caches `joiner.isActive` for the fast readers. */
+  hasFieldsToJoin = false;
+  /** Gong's names of the fields that `#recordUsedFields` has passed to the ledger. */
+  readonly #used = new Set<string>();
+  /** Whether the names of `start` and `end` give different units. */
+  hasMixedUnits = false;
 
   constructor(options: OperationParseOptions, { fields, isShared }: InterpreterOptions) {
     this.#options = options;
@@ -111,7 +126,10 @@ export class OperationInterpreter implements EntryInterpreter {
     this.#names = typeof fields === 'function' ? fields : () => names;
     this.#isNativeFormat = fields === 'own';
     const source = typeof fields === 'function' ? 'renamed' : fields;
-    this.#translation = new EntryNameTranslator(mapping, source, names);
+    this.#translation = new EntryNameTranslator(mapping, source, this.#names);
+    this.ledger = new FieldLedger(mapping);
+    this.joiner = new FieldJoiner(options, (ours) => this.#translation.sourceOf(ours));
+    this.#isTable = source === 'renamed';
     this.#probe = new ValueShapeDetector(options);
     this.#shape = this.#probe.shape;
     this.instants = new TimestampParser({ unit: timeUnit, dates });
@@ -121,10 +139,35 @@ export class OperationInterpreter implements EntryInterpreter {
 
   get remarks(): readonly string[] {
     const isDetected = this.#shape.isIndependent && this.#options.isIndependent === 'auto';
-    const [keyField] = this.#names()?.keyLikeNames ?? [];
+    const keyField = this.#shape.isTransactional
+      ? undefined
+      : this.ledger.unexpectedNames.find(isKeyLikeName);
     const { hasAmbiguousPairs } = this.#probe;
     const findings = { hasDetectedPairs: isDetected, hasAmbiguousPairs, keyField };
-    return [...this.instants.remarks, ...this.counts.describeAssumptions(findings)];
+    return [
+      ...this.instants.remarks,
+      ...this.counts.describeAssumptions(findings),
+      ...this.joiner.remarks,
+    ];
+  }
+
+  get fields(): FieldReport {
+    // Events with the field names of Gong and Jepsen count nanoseconds.
+    const isStandard =
+      this.hasEvents &&
+      this.instants.nsPerUnit === 1 &&
+      (['process', 'type', 'f', 'time'] as const).every(
+        (ours) => this.#translation.sourceOf(ours) === ours,
+      );
+    return {
+      ...this.ledger.report,
+      writesWithOutput: this.counts.writesWithOutput,
+      isTimeUnitAssumed: this.hasTimes && !this.instants.clock.isTold && !isStandard,
+    };
+  }
+
+  get failureResults(): readonly string[] {
+    return this.#translation.failureResults;
   }
 
   get clock(): TimeOriginAndUnit | undefined {
@@ -182,7 +225,10 @@ export class OperationInterpreter implements EntryInterpreter {
    * read into one of an absent key. The user can allow it with a flag, or by mapping the field.
    */
   #checkResult(fields: OperationFields): string | undefined {
-    const { f, value, output } = fields;
+    const { f, value, output, found } = fields;
+    if (found === false) return undefined;
+    if (found === true && (output ?? value ?? null) === null)
+      return 'the read found its key but has no value, expected its result';
     const { nil, isMissingValueNil = false } = this.#options;
     if (value !== undefined || output !== undefined) return checkCasOutputAmbiguity(fields);
     if (!READ_FUNCTIONS.includes(f) || nil !== 'absent') return undefined;
@@ -192,7 +238,7 @@ export class OperationInterpreter implements EntryInterpreter {
     }
     return (
       'the read has no value, expected its result (null or nil for an absent key); if such reads ' +
-      'omit the value field, pass --nil absent'
+      `omit the value field, pass --nil absent${suggestFieldMapping('output')}`
     );
   }
 
@@ -215,6 +261,9 @@ export class OperationInterpreter implements EntryInterpreter {
     const { units } = names;
     const { timeUnit: unit, dates } = this.#options;
     const named = objects.map((each) => this.#translation.toCanonicalEntry(each));
+    this.joiner.learn(named, !this.#isTable);
+    this.hasMixedUnits =
+      units.has('start') && units.has('end') && units.get('start') !== units.get('end');
     this.#isNewestFirst = isNewestFirst(named, new TimestampParser({ unit, dates }));
     const areIntervals =
       named.some(({ start }) => start !== undefined) &&
@@ -232,7 +281,9 @@ export class OperationInterpreter implements EntryInterpreter {
     if (!isObject(value)) {
       return `${formatValue(value)} is not an operation, expected process, type, f and value`;
     }
-    const translate = this.#translation.toCanonicalEntry(value);
+    const translated = this.#translation.translate(value);
+    const isSuccessful = this.joiner.join(translated);
+    const translate = translated.fields;
     const fields = this.#shape.isTransactional ? this.#normalizeTxnEntry(translate) : translate;
     const { f } = fields;
     if (typeof f !== 'string')
@@ -244,7 +295,7 @@ export class OperationInterpreter implements EntryInterpreter {
     const isInterval = !isEvent && fields['start'] !== undefined;
     // In a CSV file with start and end columns, the start cell may be empty.
     if (!isEvent && !isInterval && fields['end'] !== undefined) {
-      return `start is ${formatValue(fields['start'])}, expected a number or a date`;
+      return `start is ${formatValue(fields['start'])}, expected a number or a date${suggestFieldMapping('start')}`;
     }
     if (isInterval ? this.hasEvents : this.intervals.size > 0) {
       return 'the file mixes events with operations that have a start and an end';
@@ -253,9 +304,19 @@ export class OperationInterpreter implements EntryInterpreter {
     if (applied !== null && typeof applied !== 'boolean') {
       return `applied is ${formatValue(applied)}, expected true or false`;
     }
-    // A literal type `ok` is unambiguous and overrides any flags.
-    const isDenied = value['type'] !== 'ok' && this.#isMarkedUnsuccessful(fields);
-    const named = isDenied ? { ...fields, f, type: 'info' } : { ...fields, f };
+    const named = fields as OperationFields;
+    if (fields['process'] !== 'nemesis') {
+      this.#recordUsedFields(translated, isInterval);
+      const { output = null, value: result = null } = fields;
+      const { isOutcomeStated, dropped } = translated;
+      const success = isSuccessful
+        ? { f, result: output ?? result, isOutcomeStated, line: entry.line }
+        : undefined;
+      for (const [name, its] of dropped) this.ledger.markIgnored(name, its, success);
+      for (const [name, its] of entry.ignored ?? []) this.ledger.markIgnored(name, its, success);
+      if (isSuccessful && output !== null) this.counts.countOutput(f);
+    }
+    this.hasFieldsToJoin ||= this.joiner.isActive;
     try {
       if (isInterval) return this.#interpretInterval(named, entry);
       if (fields['process'] === 'nemesis') return this.#interpretEvent(named, entry, emit);
@@ -270,17 +331,19 @@ export class OperationInterpreter implements EntryInterpreter {
     }
   }
 
-  /** Whether a field such as `success` or `timed_out` denies the success of a completion. */
-  #isMarkedUnsuccessful(fields: JsonObject): boolean {
-    const isTypeFixed = this.#options.mapping?.fields?.['type'] !== undefined;
-    if (isTypeFixed || this.#names() === undefined || (fields['type'] ?? 'ok') !== 'ok')
-      return false;
-    if (fields['type'] === undefined && fields['start'] === undefined) return false;
-    const isDenied = SUCCESS_FLAG_FIELDS.some(
-      ([field, denial]) => parseBoolean(fields[field] ?? null) === denial,
-    );
-    if (isDenied) this.counts.unsuccessful++;
-    return isDenied;
+  #recordUsedFields({ fields }: TranslatedEntry, isInterval: boolean): void {
+    for (const ours in fields) {
+      const theirs = this.#used.has(ours)
+        ? undefined
+        : this.#translation.sourceOf(ours as FieldName);
+      if (theirs === undefined) continue;
+      this.#used.add(ours);
+      const isUnused =
+        (isInterval ? ours === 'time' : ours === 'start' || ours === 'end') ||
+        (ours === 'key' && this.#shape.isIndependent);
+      if (isUnused) this.ledger.markIgnored(theirs);
+      else this.ledger.markUsed(theirs, ours);
+    }
   }
 
   /**
@@ -368,7 +431,8 @@ export class OperationInterpreter implements EntryInterpreter {
     }
     const process = this.#resolveProcessNumber(fields['process']);
     if (process === undefined) {
-      return `process is ${formatValue(fields['process'])}, expected a number or a name`;
+      const hint = fields['process'] === undefined ? suggestFieldMapping('process') : '';
+      return `process is ${formatValue(fields['process'])}, expected a number or a name${hint}`;
     }
     const problem = type === 'ok' ? this.#checkResult(fields) : undefined;
     if (problem !== undefined) return problem;
@@ -379,7 +443,7 @@ export class OperationInterpreter implements EntryInterpreter {
     const event = {
       time,
       ...extractMetadata(fields, type),
-      ...this.#interpretResult(type, f, object.value, (fields['output'] ?? null) !== null),
+      ...this.#interpretResult(type, fields, object.value),
       process,
       f,
       ...(object.key === undefined ? {} : { key: object.key }),
@@ -404,10 +468,12 @@ export class OperationInterpreter implements EntryInterpreter {
     if (outcome === undefined || outcome === 'invoke') {
       return `type is ${formatValue(type)}, expected an outcome: ok, fail or info${this.#suggestTypeMapping(type)}`;
     }
-    const from = this.instants.parse(start);
+    const units = this.hasMixedUnits ? this.#names()?.units : undefined;
+    const from = this.instants.parse(withTimeUnit(start, units?.get('start')));
     if (from === undefined) return `start is ${formatValue(start)}, expected a number or a date`;
     // The end time of an indeterminate operation is irrelevant.
-    const to = outcome === 'info' ? undefined : this.instants.parse(end);
+    const to =
+      outcome === 'info' ? undefined : this.instants.parse(withTimeUnit(end, units?.get('end')));
     if (to === undefined && outcome !== 'info') {
       return `end is ${formatValue(end)}, expected a number or a date (none where type is info)`;
     }
@@ -429,7 +495,7 @@ export class OperationInterpreter implements EntryInterpreter {
       return pair !== undefined && sameJson(pair.key, key ?? null) ? pair.value : its;
     };
     const requested = withoutKey(input ?? (NULLARY_FUNCTIONS.includes(f) ? null : value));
-    const answer = this.#interpretResult(outcome, f, withoutKey(output ?? value), output !== null);
+    const answer = this.#interpretResult(outcome, fields, withoutKey(output ?? value));
     this.intervals.add({
       start: from,
       end: to,
@@ -454,9 +520,11 @@ export class OperationInterpreter implements EntryInterpreter {
 
   /** Suggests a mapping for an unrecognized type, whose meaning only the user knows. */
   #suggestTypeMapping(type: Json | undefined): string {
+    if (type === undefined) return suggestFieldMapping('type');
     if (typeof type !== 'string' || type === 'invoke' || this.#names() === undefined) return '';
     const types = JSON.stringify({ types: { [type]: 'info' } });
-    return `; to treat it as indeterminate, pass --mapping FILE with ${types}`;
+    const field = this.#translation.sourceOf('outcome') ?? this.#translation.sourceOf('type');
+    return `; to treat this value of ${formatFieldName(field ?? 'type')} as indeterminate, pass --mapping FILE with ${types}`;
   }
 
   /** An event's time is only metadata, so an unreadable time is treated as missing. */
@@ -504,13 +572,17 @@ export class OperationInterpreter implements EntryInterpreter {
 
   #interpretResult(
     type: EventType,
-    f: string,
+    { f, output = null, found }: OperationFields,
     value: Json,
-    isOutput: boolean,
   ): Pick<HistoryEvent, 'type' | 'value'> & { readonly applied?: boolean } {
     const isRead = READ_FUNCTIONS.includes(f);
     if (type === 'invoke') return { type, value: isRead ? null : value };
-    if (type === 'ok' && typeof value === 'boolean' && this.#doesBooleanMeanApplied(f, isOutput)) {
+    if (type === 'ok' && found === false) return { type, value: null };
+    if (
+      type === 'ok' &&
+      typeof value === 'boolean' &&
+      this.#doesBooleanMeanApplied(f, output !== null)
+    ) {
       // An acquire that returns false did not get the lock.
       if (f === 'acquire') return { type: value ? type : 'fail', value: null };
       return { type, value: null, applied: value };

@@ -4,6 +4,7 @@ import type { Json } from '../history/history.ts';
 import { EntryError, formatValue, type ParsedFileRecord, type Position } from './entries.ts';
 import type { EntryInterpreter, ParsedEventCallback } from './interpreter.ts';
 import type { HistoryValueShape } from './shape.ts';
+import { FieldLedger } from './fields/ledger.ts';
 
 const FIELD = String.raw`\s*(-?\d+)\s*`;
 const LINE_PATTERN = new RegExp(String.raw`^\s*([rw])\(${FIELD},${FIELD},${FIELD},${FIELD}\)\s*$`);
@@ -59,6 +60,7 @@ export class PlumeInterpreter implements EntryInterpreter {
     hasCompletionsOnly: true,
   };
   readonly hasTimes = false;
+  readonly ledger: FieldLedger = new FieldLedger();
   readonly processNames: Map<number, string> = new Map();
   readonly #processes = new Map<Integer, number>();
   readonly #transactions: Transaction[] = [];

@@ -11,6 +11,8 @@ const MEANING_CHANGING_FIELDS: readonly (FieldName | undefined)[] = [
   'input',
   'output',
   'applied',
+  'found',
+  'absent',
 ];
 
 /** A head of this many characters may be only the start of its file. */
@@ -50,6 +52,9 @@ export function isStrictJsonl(head: string, options: ShapeOptions): boolean {
     if (fields === undefined) continue;
     if (findIgnoredSemanticField(fields) !== undefined) return false;
     if (isFirst && !isNativeEvent(fields)) return false;
+    // The expected value may be in a field of its own.
+    if (fields['f'] === 'cas' && fields['type'] === 'invoke' && !Array.isArray(fields['value']))
+      return false;
     isFirst = false;
     hasClients ||= fields['process'] !== 'nemesis';
     if (!probe.isFinal) probe.observeEntry(fields);

@@ -190,6 +190,7 @@ export class TimestampParser {
 
   #parseAbsoluteTime(value: Json | undefined): RawParsedTime | undefined {
     if (typeof value !== 'string' && typeof value !== 'number') return undefined;
+    if (Number.isSafeInteger(value)) return { whole: BigInt(value), rest: 0, isNumber: true };
     const text = String(value).trim();
     const number = parseDecimal(text);
     if (number !== undefined) return { ...number, isNumber: true };
@@ -272,6 +273,12 @@ export function lacksEndTime(start: Json | undefined, end: Json | undefined): bo
     typeof time === 'number' ? time : Number(asStringOrEmpty(time).trim() || Number.NaN),
   );
   return !(from !== undefined && to !== undefined && from <= to && to <= 0);
+}
+
+/** Turns a numeric time into a duration, which is comparable with times in other units. */
+export function withTimeUnit(time: Json | undefined, unit: TimeUnit | undefined): Json | undefined {
+  const isScalar = typeof time === 'number' || typeof time === 'string';
+  return unit !== undefined && isScalar ? `${time}${unit}` : time;
 }
 
 /** Parses a decimal number with optional fraction and exponent, keeping the integer part exact. */

@@ -2,13 +2,22 @@ import type { Json } from '../history/history.ts';
 import { isArray, type JsonObject } from '../history/json.ts';
 import { VOCABULARY } from '../models/vocabulary.ts';
 import { isReadStep, isTxnStepList } from '../steps.ts';
-import { FieldNameResolver, CORE_OPERATION_FIELDS, type FieldName } from './field-names.ts';
+import {
+  FieldNameResolver,
+  CANONICAL_FIELD_NAMES,
+  CORE_OPERATION_FIELDS,
+  type FieldName,
+} from './field-names.ts';
 import { NULLARY_FUNCTIONS } from './functions.ts';
-import type { Mapping } from './mapping.ts';
+import { createIgnoreTest, lookUpMapping, type Mapping } from './mapping.ts';
 import { normalizeName } from './normalize-name.ts';
 import { parseKeyValueTuple } from './shape.ts';
 import { parseBoolean } from './csv/booleans.ts';
-import { eventTypeOf, outcomeOfHttp } from './event-type-aliases.ts';
+import { eventTypeOf, isRollbackWord, outcomeOfHttp, statesSuccess } from './event-type-aliases.ts';
+import { isFieldPopulated } from './entry-fields.ts';
+import type { DroppedField } from './fields/ledger.ts';
+import { inferNestedFields, UnmappedMemberFinder } from './fields/nested.ts';
+import { isNonEmpty, toSampledColumns } from './fields/sample.ts';
 
 /** Maps normalized function names and their aliases to the canonical names. */
 const FUNCTION_BY_ALIAS: ReadonlyMap<string, string> = new Map([
@@ -17,17 +26,42 @@ const FUNCTION_BY_ALIAS: ReadonlyMap<string, string> = new Map([
   ['compareandswap', 'cas'],
 ]);
 
+/** The fields that Jepsen's formats have without a mapping. Their `type` states the outcome. */
+const EXACT_FIELD_NAMES: ReadonlySet<string> = new Set(
+  CANONICAL_FIELD_NAMES.filter(
+    (name) => !['outcome', 'success', 'failed', 'timedOut'].includes(name),
+  ),
+);
+
+const IDENTITY_FIELDS = Object.fromEntries(CANONICAL_FIELD_NAMES.map((name) => [name, name]));
+
+/** An entry with Gong's names. */
+export interface TranslatedEntry {
+  readonly fields: Record<string, Json>;
+  /** The rest of the entry. */
+  readonly dropped: DroppedField[];
+  /** Whether a field says that the operation succeeded, and not only that it ended. */
+  readonly isOutcomeStated: boolean;
+  /** Whether the stated outcome takes precedence over flags such as `success`. */
+  readonly isTypeFinal: boolean;
+}
+
 /**
  * Translates an entry's field, type and function names to Gong's. The user's mapping takes
  * precedence. Common aliases and other spellings apply unless the format fixes the names.
  */
 export class EntryNameTranslator {
-  readonly #mapping: Mapping;
+  #mapping: Mapping;
   /** Undefined if the format allows only Gong's field names. */
   readonly #names: FieldNameResolver | undefined;
   /** The mapped fields that are looked up by path. */
-  readonly #paths: readonly (readonly [ours: FieldName, path: string])[];
-  readonly #found = new Set<string>();
+  #paths: readonly (readonly [ours: FieldName, path: string])[];
+  #unmapped: UnmappedMemberFinder;
+  /** The file's names of the fields that were found by path or by their exact name. */
+  readonly #found = new Map<string, string>();
+  readonly #isIgnored: (name: string) => boolean;
+  readonly #mayBeNested: boolean;
+  readonly #fileNames: () => FieldNameResolver | undefined;
   readonly #functions = new Map<string, string>();
 
   readonly #hasExactFunctions: boolean;
@@ -39,21 +73,41 @@ export class EntryNameTranslator {
 
   /**
    * @param source - as `InterpreterOptions.fields`; `renamed` if the entries already have Gong's field names
-   * @param names - for `own` and `fields`
+   * @param names - returns the resolver of the file's field names; undefined for `exact`
    */
   constructor(
     mapping: Mapping = {},
     source: 'exact' | 'own' | 'fields' | 'renamed',
-    names?: FieldNameResolver,
+    names: () => FieldNameResolver | undefined,
   ) {
     this.#mapping = mapping;
-    this.#names = source === 'renamed' ? new FieldNameResolver() : names;
+    this.#names =
+      source === 'renamed' ? new FieldNameResolver({ fields: IDENTITY_FIELDS }) : names();
+    this.#fileNames = names;
+    this.#isIgnored = createIgnoreTest(mapping);
+    this.#mayBeNested = source === 'fields';
     this.#hasExactFunctions = source === 'exact' || source === 'own';
     this.#isValueFixed = source === 'own' || mapping.fields?.['value'] !== undefined;
     const fields = Object.entries(source === 'renamed' ? {} : (mapping.fields ?? {}));
     this.#paths = (fields as [FieldName, string][]).filter(
       ([, path]) => source === 'exact' || path.includes('.'),
     );
+    this.#unmapped = new UnmappedMemberFinder(this.#paths.map(([, path]) => path));
+  }
+
+  /** Returns the file's name for a field, or undefined if no entry has had that field. */
+  sourceOf(ours: FieldName): string | undefined {
+    return this.#found.get(ours) ?? this.#fileNames()?.sourceOf(ours);
+  }
+
+  /** The results that the mapping declares to be failures, such as `timeout` in place of a value. */
+  get failureResults(): readonly string[] {
+    return Object.keys(this.#mapping.types ?? {}).filter((word) => this.#isFailureResult(word));
+  }
+
+  #isFailureResult(word: string): boolean {
+    const type = this.#mapping.types?.[word];
+    return (type === 'fail' || type === 'info') && Number.isNaN(Number(word));
   }
 
   /** The field that the mapping names for the result of a read. */
@@ -71,7 +125,7 @@ export class EntryNameTranslator {
   findMissingField(needsResult: boolean): string | undefined {
     const isFound = (ours: FieldName, theirs: string): boolean =>
       this.#paths.some(([its]) => its === ours)
-        ? this.#found.has(theirs)
+        ? this.#found.get(ours) === theirs
         : this.#names?.isFieldAssigned(ours) === true;
     const fields = Object.entries(this.#mapping.fields ?? {}) as [FieldName, string][];
     return fields.find(
@@ -111,58 +165,112 @@ export class EntryNameTranslator {
 
   #inferFieldNames(entries: readonly JsonObject[]): void {
     if (this.#names === undefined) return;
-    const samples = new Map<string, Json[]>();
-    for (const entry of entries) {
-      for (const name in entry) {
-        const its = samples.get(name);
-        if (its === undefined) samples.set(name, [entry[name] ?? null]);
-        else its.push(entry[name] ?? null);
-      }
-    }
-    this.#names.matchColumnsToFields(
-      Array.from(samples, ([name, its]) => ({ name, samples: its })),
+    if (this.#mayBeNested) this.#inferNestedPaths(entries, this.#names);
+    this.#names.matchColumnsToFields(toSampledColumns(entries));
+  }
+
+  #inferNestedPaths(entries: readonly JsonObject[], names: FieldNameResolver): void {
+    if ((['value', 'input', 'output'] as const).some((ours) => this.#isFieldMapped(ours))) return;
+    const mapped = Object.values(this.#mapping.fields ?? {});
+    const inferred = Object.entries(inferNestedFields(entries, this.#mapping)) as [
+      FieldName,
+      string,
+    ][];
+    const paths = inferred.filter(
+      ([ours, path]) =>
+        !this.#isFieldMapped(ours) &&
+        !mapped.includes(path) &&
+        ![path, ...path.split('.', 1)].some(this.#isIgnored),
     );
+    const fields = Object.fromEntries(paths);
+    names.mapFields(fields);
+    this.#mapping = { ...this.#mapping, fields: { ...this.#mapping.fields, ...fields } };
+    this.#paths = [...this.#paths, ...paths];
+    this.#unmapped = new UnmappedMemberFinder(this.#paths.map(([, path]) => path));
   }
 
   toCanonicalEntry(entry: JsonObject): JsonObject {
-    const fields = this.#renameFields(entry);
+    return this.translate(entry).fields;
+  }
+
+  translate(entry: JsonObject): TranslatedEntry {
+    const dropped: DroppedField[] = [];
+    const fields = this.#renameFields(entry, dropped);
     for (const [ours, path] of this.#paths) {
       delete fields[ours];
       const value = getByPath(entry, path);
       if (value === undefined) continue;
       fields[ours] = value;
-      this.#found.add(path);
+      this.#found.set(ours, path);
     }
-    for (const ours of this.#ignored) delete fields[ours];
-    const { type, f, applied } = fields;
-    if (typeof type === 'string' || typeof type === 'number' || typeof type === 'boolean') {
-      fields['type'] = this.#translateEventType(String(type));
-    }
+    for (const ours of this.#ignored) this.#dropField(fields, ours, dropped);
+    const { f, applied } = fields;
+    const isOutcomeStated = this.#translateOutcome(fields);
     if (typeof f === 'string') fields['f'] = this.#translateFunction(f);
     else if (typeof f === 'number' || typeof f === 'boolean') {
       fields['f'] = lookUpMapping(this.#mapping.functions, String(f)) ?? f;
     }
-    if (this.#outputShadowsResult(fields)) delete fields['output'];
+    if (this.#outputShadowsResult(fields)) this.#dropField(fields, 'output', dropped);
     const { output } = fields;
     // Values such as `no` and 0 also mean false.
     if (applied !== undefined) fields['applied'] = parseBoolean(applied) ?? applied;
     if (typeof output === 'string' && fields['f'] === 'cas') {
       fields['output'] = parseBoolean(output) ?? output;
     }
+    const isTypeFinal = isOutcomeStated && (entry['type'] === 'ok' || this.#isFieldMapped('type'));
+    return { fields, dropped, isOutcomeStated, isTypeFinal };
+  }
+
+  #dropField(fields: Record<string, Json>, ours: FieldName, dropped: DroppedField[]): void {
+    const value = fields[ours];
+    if (value === undefined) return;
+    dropped.push([this.sourceOf(ours) ?? ours, value]);
+    delete fields[ours];
+  }
+
+  #renameFields(entry: JsonObject, dropped: DroppedField[]): Record<string, Json> {
+    const names = this.#names;
+    const fields: Record<string, Json> = {};
+    for (const name in entry) {
+      const ours = names === undefined ? this.#matchExactName(name) : names.canonicalName(name);
+      const value = entry[name] ?? null;
+      if (ours !== undefined) fields[ours] = value;
+      else if (name !== 'index') this.#unmapped.collect([name, value], dropped);
+    }
     return fields;
   }
 
-  #renameFields(entry: JsonObject): Record<string, Json> {
-    const names = this.#names;
-    if (names === undefined) return { ...entry };
-    const fields: Record<string, Json> = {};
-    for (const name in entry) {
-      const ours = names.canonicalName(name);
-      // The canonical name wins over an alias.
-      if (ours === undefined || (ours !== name && Object.hasOwn(entry, ours))) continue;
-      fields[ours] = entry[name] ?? null;
+  #matchExactName(name: string): string | undefined {
+    if (this.#found.get(name) === name) return name;
+    if (!EXACT_FIELD_NAMES.has(name) || this.#isIgnored(name)) return undefined;
+    if (this.#isFieldMapped(name as FieldName)) return undefined;
+    this.#found.set(name, name);
+    return name;
+  }
+
+  /** Sets `type` from the phase and the outcome. Returns whether the entry states its outcome. */
+  #translateOutcome(fields: Record<string, Json>): boolean {
+    const { type, outcome = null, output } = fields;
+    if (type !== undefined) this.#setType(fields, type);
+    if ((fields['type'] ?? 'ok') !== 'ok') return true;
+    if (isNonEmpty(outcome)) {
+      this.#setType(fields, outcome);
+      return true;
     }
-    return fields;
+    if (statesSuccess(type)) return true;
+    if (typeof output === 'string' && this.#isFailureResult(output)) this.#setType(fields, output);
+    return false;
+  }
+
+  #setType(fields: Record<string, Json>, word: Json): void {
+    const type = typeof word === 'object' ? word : this.#translateEventType(String(word));
+    const isRolledBack =
+      type !== 'ok' &&
+      type !== 'invoke' &&
+      typeof type === 'string' &&
+      isRollbackWord(type) &&
+      (fields['f'] === 'txn' || isTxnStepList(fields['input'] ?? fields['value']));
+    fields['type'] = isRolledBack ? 'fail' : type;
   }
 
   #translateEventType(theirs: string): string {
@@ -188,11 +296,6 @@ export class EntryNameTranslator {
 }
 
 const CACHED_FUNCTIONS_MAX = 1000;
-
-/** Recorders fill unused fields with null or with the zero value of the type. */
-function isFieldPopulated(value: Json = null): boolean {
-  return value !== null && value !== '' && value !== 0 && value !== false;
-}
 
 function hasArgumentInValue({ type, start, f, process, value }: JsonObject): boolean {
   const isRequest = (type === 'invoke' || start !== undefined) && process !== 'nemesis';
@@ -223,20 +326,6 @@ function findConstantOutput(entries: readonly JsonObject[]): Json | undefined {
 
 function isTupleWithNullValue(value: Json | undefined): boolean {
   return parseKeyValueTuple(value ?? null)?.value === null;
-}
-
-/** Looks up a name in a mapping, first exactly and then normalized. */
-function lookUpMapping(
-  names: Readonly<Record<string, string>> | undefined,
-  theirs: string,
-): string | undefined {
-  if (names === undefined) return undefined;
-  if (Object.hasOwn(names, theirs)) return names[theirs];
-  // Signs and decimal points distinguish numeric codes.
-  const plainOf = (name: string): string | number =>
-    /^-?\d+(?:\.\d*)?$/.test(name) ? Number(name) : normalizeName(name);
-  const plain = plainOf(theirs);
-  return Object.entries(names).find(([name]) => plainOf(name) === plain)?.[1];
 }
 
 /** Looks up a field by name or dotted path, falling back to normalized names. */

@@ -4,6 +4,8 @@ import { parseNameCell, parseCellValue } from './csv/cells.ts';
 import { NIL_IS_ABSENT_COMMENT } from './formats.ts';
 import { READ_FUNCTIONS, WRITE_FUNCTIONS } from './functions.ts';
 import { writeJsonlLine } from './json/jsonl.ts';
+import { sameJson } from '../history/json.ts';
+import { isAcknowledgement } from './event-type-aliases.ts';
 
 /** Serializes the events of a history in one format. */
 export interface HistoryWriter {
@@ -81,6 +83,7 @@ class TxtWriter implements HistoryWriter {
   readonly head = '';
   readonly hasTimes = false;
   #unappliedOps = 0;
+  #writeResults = 0;
   #keys = 0;
   #absent = 0;
   /** The value of the pending invocation of each process. */
@@ -93,6 +96,7 @@ class TxtWriter implements HistoryWriter {
         'reads of an absent key are written as nil, which defaults to unknown: read the file with --nil absent',
       this.#unappliedOps > 0 &&
         `${this.#unappliedOps} operations whose condition did not hold are written as failed, so their observations are lost`,
+      this.#writeResults > 0 && `the results of writes are not written (${this.#writeResults})`,
       'times and nodes are not written',
     ].filter((loss) => loss !== false);
   }
@@ -102,6 +106,8 @@ class TxtWriter implements HistoryWriter {
     const isEcho = type === 'ok' && WRITE_FUNCTIONS.includes(f);
     const recorded = type === 'invoke' && READ_FUNCTIONS.includes(f) ? null : event.value;
     const value = isEcho ? (this.#arguments.get(process) ?? recorded) : recorded;
+    if (isEcho && recorded !== null && !sameJson(value, recorded) && !isAcknowledgement(recorded))
+      this.#writeResults++;
     if (type === 'invoke') this.#arguments.set(process, value);
     else this.#arguments.delete(process);
     if (key !== undefined) this.#keys++;

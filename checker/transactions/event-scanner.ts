@@ -1,9 +1,12 @@
-import { findSemanticField } from '../format/field-names.ts';
+import { FieldNameResolver, findSemanticField } from '../format/field-names.ts';
 import type { Json } from '../history/history.ts';
-import { asObjectOrEmpty } from '../history/json.ts';
+import { asObjectOrEmpty, type JsonObject } from '../history/json.ts';
 import { NULL_VALUE_ID, type Values } from '../history/values.ts';
 import { ByteCursor, UNSUPPORTED_TOKEN_ID } from './byte-cursor.ts';
 import { isRead, SCALAR_LENGTH_MARKER, MicroOpBuffer, MICRO_OP_NAMES } from './step-buffer.ts';
+import { FieldLedger } from '../format/fields/ledger.ts';
+import { guessFieldRole } from '../format/fields/roles.ts';
+import { FIELD_CODE_BY_NAME } from '../format/json/json-fields.ts';
 
 /** Indexes into `EVENT_TYPE_NAMES`. */
 export const EVENT_TYPE_INVOKE = 0;
@@ -14,7 +17,7 @@ const EVENT_TYPE_NAMES = ['invoke', 'ok', 'fail', 'info'];
 const EVENT_FIELD_NAMES = ['type', 'process', 'f', 'value', 'time', 'applied'];
 const [TYPE, PROCESS, F, VALUE, TIME, APPLIED] = [0, 1, 2, 3, 4, 5];
 /** EDN has no field aliases, but the general reader also interprets these names. */
-const FALLBACK_EDN_FIELD_NAMES = ['key', 'input', 'output', 'start', 'end'];
+const FALLBACK_EDN_FIELD_NAMES = ['key', 'input', 'output', 'start', 'end', 'found', 'absent'];
 /** The maximum number of fields. Duplicates are detected with one bit per field. */
 const EVENT_FIELDS_MAX = 30;
 
@@ -35,6 +38,13 @@ export class EventScanner {
   timeBillions = -1;
   timeRest = 0;
   steps: MicroOpBuffer = new MicroOpBuffer();
+  readonly ledger: FieldLedger = new FieldLedger();
+  readonly #aliases = new FieldNameResolver();
+  /** The bits of the fields that the ledger knows. */
+  #accounted = 0;
+  /** For each field whose value may contradict the type `ok`, the ids of the values that do not. */
+  readonly #skippable: (Set<number> | undefined)[] = [];
+  #mayDenySuccess = false;
   readonly #values: Values;
   readonly #cursor: ByteCursor;
   readonly #isEdn: boolean;
@@ -82,6 +92,8 @@ export class EventScanner {
       if (cursor.consumeClosingBracket(CLOSE_MAP)) break;
       if (!cursor.consumeSeparator()) return -1;
     }
+    if ((seen & ~this.#accounted) !== 0) return -1;
+    if (this.#mayDenySuccess && this.type === EVENT_TYPE_OK) return -1;
     cursor.skipLineEnd();
     return this.type >= 0 && bytes[cursor.at] === NEWLINE ? cursor.at + 1 : -1;
   }
@@ -97,11 +109,47 @@ export class EventScanner {
     this.isApplied = applied === true;
     if (this.type < 0 || typeof applied !== 'boolean' || !this.#parseEventTime(time)) return false;
     if (process === 'nemesis') return true;
+    if (!this.#accountForFields(fields)) return false;
     const { steps } = this;
     return f === 'txn' && steps.decode(this.#values, this.#values.id(value), false) === undefined;
   }
 
+  /** Returns false if an ignored field contradicts the event, which the general reader reports. */
+  #accountForFields(fields: JsonObject): boolean {
+    const success = { f: 'txn', result: null, isOutcomeStated: true, line: 0 };
+    for (const name in fields) {
+      const field = this.#names.indexOf(name);
+      const isNew = field >= 0 && (this.#accounted & (1 << field)) === 0;
+      if (isNew) this.#accounted |= 1 << field;
+      const ours = this.#isEdn ? name : this.#aliases.canonicalName(name);
+      if (ours !== undefined && ours !== 'index' && FIELD_CODE_BY_NAME.has(ours)) {
+        this.ledger.markUsed(name, ours);
+        continue;
+      }
+      this.ledger.markIgnored(
+        name,
+        fields[name],
+        this.type === EVENT_TYPE_OK ? success : undefined,
+      );
+      if (isNew && guessFieldRole(name) !== undefined) this.#skippable[field] = new Set();
+    }
+    return !this.ledger.hasConflict;
+  }
+
+  #scanIgnoredField(field: number): boolean {
+    const skippable = this.#skippable[field];
+    if (skippable === undefined && this.#cursor.readLongInteger()) return true;
+    const id = this.#cursor.readScalar();
+    if (id === UNSUPPORTED_TOKEN_ID) return false;
+    if (skippable === undefined || skippable.has(id)) return true;
+    if (this.ledger.canSkipValue(this.#names[field] ?? '', this.#values.value(id), true))
+      skippable.add(id);
+    else this.#mayDenySuccess = true;
+    return true;
+  }
+
   #resetEventFields(): void {
+    this.#mayDenySuccess = false;
     this.type = -1;
     this.process = NULL_VALUE_ID;
     this.isApplied = true;
@@ -161,7 +209,7 @@ export class EventScanner {
         return this.isApplied || applied === this.#false;
       }
       default:
-        return cursor.readLongInteger() || cursor.readScalar() !== UNSUPPORTED_TOKEN_ID;
+        return this.#scanIgnoredField(field);
     }
   }
 

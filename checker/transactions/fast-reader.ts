@@ -11,6 +11,7 @@ import {
 } from './event-scanner.ts';
 import { ABORTED, COMMITTED, CRASHED, NEVER_COMPLETED_POSITION, NO_PROCESS } from './history.ts';
 import { MicroOpBuffer } from './step-buffer.ts';
+import { FieldLedger } from '../format/fields/ledger.ts';
 
 const LINE_BYTES_MAX = 64 << 20;
 const NEWLINE = 0x0a;
@@ -48,6 +49,10 @@ export class FastTransactionReader {
   readonly #clients = new Map<number, ClientReadState>();
   readonly #names: string[] = [];
   readonly #spareSteps: MicroOpBuffer[] = [];
+
+  get ledger(): FieldLedger {
+    return this.#scanner?.ledger ?? new FieldLedger();
+  }
 
   /** Reads a chunk, which the caller may reuse afterwards. Returns false to decline the input. */
   push(chunk: Uint8Array): boolean {

@@ -3,7 +3,13 @@
 export type { DecodableTransactionHistory } from './builder.ts';
 export { FastTransactionReader } from './fast-reader.ts';
 export type { UnknownReason } from './findings.ts';
-export { WRITE_VERSION_MARKER, COMMITTED, CRASHED, writtenOrLastReadValue } from './history.ts';
+export {
+  WRITE_VERSION_MARKER,
+  COMMITTED,
+  CRASHED,
+  NO_PROCESS,
+  writtenOrLastReadValue,
+} from './history.ts';
 export { judgeIsolationInSlices } from './result.ts';
 export { findUnwrittenValues } from './unwritten.ts';
 export { withoutNilReads } from './without-nil-reads.ts';

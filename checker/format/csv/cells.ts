@@ -29,6 +29,22 @@ export function parseCellValue(cell: string, decimal: DecimalSeparator = '.'): J
   return tryParse(plain, parseJson) ?? parsePrintedList(plain) ?? text;
 }
 
+/** Finds the first cell that loses its spelling as a number, and so may equal a different text. */
+export class NumberSpellingWatcher {
+  remarks: readonly string[] = [];
+
+  /** @param value - the result of `parseCellValue` */
+  observe(cell: string, value: Json, decimal: DecimalSeparator): void {
+    if (typeof value !== 'number' || this.remarks.length > 0 || cell === String(value)) return;
+    const text = cell.trim();
+    if (normalizeNumber(text, decimal) === String(value)) return;
+    this.remarks = [
+      `cells that look like numbers are compared as numbers, so ${text} equals ${value}; to keep ` +
+        `a cell as text, write it as """${text}"""`,
+    ];
+  }
+}
+
 /** Parses a cell that holds a name, as a bare or JSON string. Returns undefined for null. */
 export function parseNameCell(cell: string): string | undefined {
   const text = cell.trim();

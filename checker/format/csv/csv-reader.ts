@@ -1,11 +1,18 @@
 import type { Json } from '../../history/history.ts';
-import { parseNameCell, normalizeNumber, parseCellValue, type DecimalSeparator } from './cells.ts';
+import {
+  NumberSpellingWatcher,
+  parseNameCell,
+  normalizeNumber,
+  parseCellValue,
+  type DecimalSeparator,
+} from './cells.ts';
 import type { EntryBatchResult, ParsedFileRecord, EntryReader, InputError } from '../entries.ts';
 import { FieldNameResolver, type FieldName } from '../field-names.ts';
 import type { Mapping } from '../mapping.ts';
 import { RowSplitter, type CsvCell, type CsvRow } from './rows.ts';
 import {
   identifyColumns,
+  columnName,
   detectTableShape,
   isComment,
   isSkippedRow,
@@ -13,9 +20,18 @@ import {
   detectTableDecimal,
   type SeparatorAndHeader,
 } from './table-shape.ts';
+import type { DroppedField } from '../fields/ledger.ts';
+import { suggestFieldMapping } from '../entry-fields.ts';
 
 /** The columns that hold JSON values. All others hold names or timestamps. */
-const JSON_VALUED_FIELDS: readonly FieldName[] = ['value', 'input', 'output', 'applied'];
+const JSON_VALUED_FIELDS: readonly FieldName[] = [
+  'value',
+  'input',
+  'output',
+  'applied',
+  'expected',
+  'newValue',
+];
 const TIME_FIELDS: readonly FieldName[] = ['start', 'end', 'time', 'intended'];
 /** A row that lacks one of these cells is an error. */
 const REQUIRED_FIELDS: readonly FieldName[] = [
@@ -41,6 +57,8 @@ export interface TableLayout {
   readonly separator: string;
   /** The canonical field of each column; undefined for an ignored column. */
   readonly columns: readonly (FieldName | undefined)[];
+  /** The text of each header cell. */
+  readonly headings: readonly string[];
   readonly decimal: DecimalSeparator;
 }
 
@@ -52,6 +70,7 @@ export class CsvReader implements EntryReader {
   #table: RowConverter | undefined;
   /** The column names, available once the header has been read. */
   names: FieldNameResolver;
+  readonly spellings: NumberSpellingWatcher = new NumberSpellingWatcher();
 
   constructor(options: CsvOptions = {}) {
     this.#options = options;
@@ -70,7 +89,13 @@ export class CsvReader implements EntryReader {
       titles > 0 && `skipped rows above the header (${titles})`,
       comments > 0 &&
         `rows that start with # were skipped as comments (${comments}); if they are operations, quote their first cell`,
+      ...this.spellings.remarks,
     ].filter((note) => note !== false);
+  }
+
+  get ignoredFields(): readonly string[] {
+    const { headings = [], columns = [] } = this.layout ?? {};
+    return headings.filter((heading, i) => heading !== '' && columns[i] === undefined);
   }
 
   get isBetween(): boolean {
@@ -113,7 +138,7 @@ export class CsvReader implements EntryReader {
     const data = first.slice(begin + 1);
     const layout = inferLayout(shape, data, this.names, decimal);
     if ('message' in layout) return { entries: [], error: layout };
-    this.#table = new RowConverter(shape, layout, rows);
+    this.#table = new RowConverter(shape, layout, rows, this.spellings);
     return this.#table.toEntries(data, error);
   }
 }
@@ -132,11 +157,12 @@ function inferLayout(
   if (missing !== undefined || !columns.includes('f')) {
     const problem =
       missing === undefined ? 'no column holds the function (f)' : `column ${missing} not found`;
-    return errorAtLine(header.line, `${problem}; the columns are ${headings.join(', ')}`);
+    const hint = missing === undefined ? suggestFieldMapping('f') : '';
+    return errorAtLine(header.line, `${problem}; the columns are ${headings.join(', ')}${hint}`);
   }
   const found =
     decimal === undefined ? detectTableDecimal(data, columns, separator) : { sign: decimal };
-  if ('sign' in found) return { separator, columns, decimal: found.sign };
+  if ('sign' in found) return { separator, columns, headings, decimal: found.sign };
   const number = found.ambiguous;
   return errorAtLine(
     data.find(({ cells }) => cells.some(({ text }) => text.trim() === number))?.line ?? header.line,
@@ -152,10 +178,17 @@ class RowConverter {
   readonly layout: TableLayout;
   readonly rows: RowSplitter;
   readonly #header: CsvRow;
+  readonly #spellings: NumberSpellingWatcher;
   /** If every header cell is quoted, quotes do not make surrounding spaces significant. */
   readonly #areAllQuoted: boolean;
 
-  constructor({ header, titles }: SeparatorAndHeader, layout: TableLayout, rows: RowSplitter) {
+  constructor(
+    { header, titles }: SeparatorAndHeader,
+    layout: TableLayout,
+    rows: RowSplitter,
+    spellings: NumberSpellingWatcher,
+  ) {
+    this.#spellings = spellings;
     this.titles = titles;
     this.layout = layout;
     this.rows = rows;
@@ -181,9 +214,10 @@ class RowConverter {
     for (const row of rows) {
       if (isComment(row) && row.cells.length === this.layout.columns.length) this.commentedRows++;
       if (isSkippedRow(row) || this.#isHeader(row)) continue;
-      const value = this.#rowToEntry(row);
+      const ignored: DroppedField[] = [];
+      const value = this.#rowToEntry(row, ignored);
       if (typeof value === 'string') return { entries, error: errorAtLine(row.line, value) };
-      entries.push({ value, line: row.line, column: 1 });
+      entries.push({ value, ignored, line: row.line, column: 1 });
     }
     return error === undefined ? { entries } : { entries, error };
   }
@@ -199,8 +233,8 @@ class RowConverter {
   }
 
   /** Returns the entry, or an error message. */
-  #rowToEntry(row: CsvRow): { readonly [name: string]: Json } | string {
-    const { columns } = this.layout;
+  #rowToEntry(row: CsvRow, ignored: DroppedField[]): { readonly [name: string]: Json } | string {
+    const { columns, headings } = this.layout;
     const cells =
       row.cells.length > columns.length ? repairExtraCells(row.cells, columns.length) : row.cells;
     if (cells.length !== columns.length && !this.#areRemainingCellsOptional(cells.length)) {
@@ -209,7 +243,11 @@ class RowConverter {
     const value: Record<string, Json> = {};
     for (let i = 0; i < cells.length; i++) {
       const name = columns[i];
-      if (name === undefined) continue;
+      if (name === undefined) {
+        const text = parseNameCell((cells[i] as CsvCell).text);
+        if (text !== undefined) ignored.push([columnName(headings[i] ?? '', i), text]);
+        continue;
+      }
       const its = this.#parseCellValue(name, cells[i] as CsvCell);
       if (its !== undefined) value[name] = its;
     }
@@ -233,6 +271,7 @@ class RowConverter {
     const isAnswer = name === 'value' || name === 'output';
     if (text === '' && isQuoted && isAnswer) return null;
     const value = parseCellValue(text, this.layout.decimal);
+    if (name !== 'applied') this.#spellings.observe(text, value, this.layout.decimal);
     if (isQuoted && typeof value === 'string' && !this.#areAllQuoted) {
       return value === text.trim() ? text : value;
     }

@@ -5,7 +5,7 @@ import { NO_KEY_OR_NODE } from '../../history/table.ts';
 import { NULL_VALUE_ID, type Values } from '../../history/values.ts';
 import { parseNameCell, parseCellValue } from './cells.ts';
 import type { TableLayout } from './csv-reader.ts';
-import { SUCCESS_FLAG_FIELDS, type FieldName } from '../field-names.ts';
+import type { FieldName } from '../field-names.ts';
 import type { CsvPipeline } from '../formats.ts';
 import { NULLARY_FUNCTIONS, CONDITIONAL_FUNCTIONS, READ_FUNCTIONS } from '../functions.ts';
 import { lacksEndTime } from '../timestamps.ts';
@@ -14,6 +14,8 @@ import { parseProcessName } from '../entry-fields.ts';
 import { FastPathTimestampParser, decodeAsciiRange } from './fast-path-times.ts';
 import { RowCellLocator } from './row-cells.ts';
 import { parseBoolean } from './booleans.ts';
+import { SideColumns } from './side-columns.ts';
+import { statesSuccess } from '../event-type-aliases.ts';
 
 const ASCII_MINUS = 0x2d;
 const ASCII_ZERO = 0x30;
@@ -25,8 +27,11 @@ const EXACT_DIGITS_MAX = 15;
 
 const EVENT_TYPE_NAMES: readonly (Json | undefined)[] = ['invoke', 'ok', 'fail', 'info'];
 const [INVOKE, OK, FAIL, INFO] = [0, 1, 2, 3];
+/** A type such as `return`, which counts as `ok` unless another cell says otherwise. */
+const RETURNED = 4;
 
 interface OperationFunctionTraits {
+  readonly name: string;
   /** The string id of the name. */
   readonly id: number;
   readonly isRead: boolean;
@@ -61,17 +66,21 @@ export class FastPathRowParser {
   /** Caches process numbers by name id. Cleared when a process is retired. */
   readonly #processes = new Map<number, number>();
   readonly #booleans: readonly number[];
-  /** Columns such as `success`. `isDenial` gives 1 for a cell that denies the success. */
-  readonly #flags: readonly { readonly column: number; readonly isDenial: CellCache }[];
+  readonly #side: SideColumns;
+  /** Gives 1 for a cell that is true. */
+  readonly #isTrue: CellCache;
+  /** The ids of the results that the mapping declares to be failures. */
+  readonly #failures: readonly number[];
 
   /** @param isNilKnown - whether a read of nil means that the key was absent */
   constructor(
-    { separator, columns, decimal }: TableLayout,
+    layout: TableLayout,
     pipeline: CsvPipeline,
     pairing: ColumnPairing,
     isNilKnown: boolean,
   ) {
-    const { operations } = pipeline;
+    const { separator, columns, decimal } = layout;
+    const { operations, table } = pipeline;
     this.#pipeline = pipeline;
     this.#pairing = pairing;
     this.#isNilKnown = isNilKnown;
@@ -89,16 +98,20 @@ export class FastPathRowParser {
     this.#f = named((name) => this.#registerFunction(operations.translateNames({ f: name })['f']));
     this.#type = named((name) => {
       const type = EVENT_TYPE_NAMES.indexOf(operations.translateNames({ type: name })['type']);
+      if (type === OK && !statesSuccess(name)) return RETURNED;
       return type < 0 ? NEEDS_GENERAL_READER : type;
     });
     this.#key = named((name) => values.id(operations.keys.assignUniqueKeyName(name)));
     this.#name = named((name) => values.id(name));
     this.#process = named((name) => values.id(parseProcessName(name)));
-    this.#flags = SUCCESS_FLAG_FIELDS.map(([field, denial]) => ({
-      column: columns.indexOf(field),
-      isDenial: named((name) => Number(parseBoolean(name) === denial)),
-    })).filter(({ column }) => column >= 0);
-    this.#value = new CellCache(values, (text) => values.id(parseCellValue(text, decimal)));
+    this.#side = new SideColumns(layout, this.#cells, operations);
+    this.#isTrue = named((name) => Number(parseBoolean(name) === true));
+    this.#failures = operations.failureResults.map((word) => values.id(word));
+    this.#value = new CellCache(values, (text) => {
+      const value = parseCellValue(text, decimal);
+      table.spellings.observe(text, value, decimal);
+      return values.id(value);
+    });
   }
 
   /** Parses one row. Returns the start of the next, or UNKNOWN without side effects. */
@@ -106,20 +119,43 @@ export class FastPathRowParser {
     const next = this.#cells.locateCells(bytes, start);
     if (next === NEEDS_GENERAL_PARSER || !this.#isCellEmpty(this.#columns.applied))
       return NEEDS_GENERAL_PARSER;
-    for (const { column, isDenial } of this.#flags) {
-      if (this.#lookUpCell(isDenial, column, bytes) === 1) return NEEDS_GENERAL_PARSER;
-    }
+    if (this.#side.hasFirstValue(bytes)) return NEEDS_GENERAL_PARSER;
+    const f = this.#functions[this.#lookUpCell(this.#f, this.#columns.f, bytes)];
+    const recorded = this.#lookUpCell(this.#type, this.#columns.type, bytes);
+    const type = recorded === RETURNED ? OK : recorded;
+    if (f === undefined || this.#needsJoining(f, type, bytes)) return NEEDS_GENERAL_PARSER;
+    if (
+      (type === OK || type === NULL_VALUE_ID) &&
+      this.#side.mayDenySuccess(bytes, recorded === OK)
+    )
+      return NEEDS_GENERAL_PARSER;
     const isTaken =
-      this.#columns.start < 0 ? this.#readEventRow(bytes) : this.#readIntervalRow(bytes);
+      this.#columns.start < 0
+        ? this.#readEventRow(bytes, f, type)
+        : this.#readIntervalRow(bytes, f, type);
     return isTaken ? next : NEEDS_GENERAL_PARSER;
   }
 
-  #readIntervalRow(bytes: Uint8Array): boolean {
+  #needsJoining(
+    { name, isNullary }: OperationFunctionTraits,
+    type: number,
+    bytes: Uint8Array,
+  ): boolean {
+    const { hasFieldsToJoin, joiner } = this.#pipeline.operations;
+    if (!hasFieldsToJoin || (isNullary && type === INVOKE)) return false;
+    const { value, input, output, found, absent } = this.#columns;
+    const hasValue =
+      this.#cellValueId(value, bytes) !== NULL_VALUE_ID ||
+      this.#cellValueId(isNullary ? output : input, bytes) !== NULL_VALUE_ID;
+    const isFound =
+      isNullary && hasValue && absent < 0 && this.#lookUpCell(this.#isTrue, found, bytes) === 1;
+    return !isFound && joiner.concerns(name, hasValue);
+  }
+
+  #readIntervalRow(bytes: Uint8Array, f: OperationFunctionTraits, type: number): boolean {
     const { operations, reader } = this.#pipeline;
     const columns = this.#columns;
-    const f = this.#functions[this.#lookUpCell(this.#f, columns.f, bytes)];
-    const type = this.#lookUpCell(this.#type, columns.type, bytes);
-    if (f === undefined || operations.hasEvents) return false;
+    if (operations.hasEvents) return false;
     if (type === NEEDS_GENERAL_READER || type === INVOKE || !this.#readTime(columns.start, bytes))
       return false;
     const { whole: start, rest: startRest } = this.#times;
@@ -129,10 +165,9 @@ export class FastPathRowParser {
       if (!this.#readTime(columns.end, bytes)) return false;
       ({ whole: end, rest: endRest } = this.#times);
       if (end < start || (end === start && endRest < startRest)) return false;
-      // A placeholder end time or an error makes the outcome indeterminate.
+      // A placeholder end time makes the outcome indeterminate.
       if (type === NULL_VALUE_ID && lacksEndTime(undefined, this.#cellText(columns.end, bytes)))
         return false;
-      if (type === NULL_VALUE_ID && !this.#isCellEmpty(columns.error)) return false;
     }
     const key = this.#lookUpCell(this.#key, columns.key, bytes);
     const value = this.#cellValueId(columns.value, bytes);
@@ -161,18 +196,17 @@ export class FastPathRowParser {
       line: reader.line,
     });
     operations.counts.countInvocation(key !== NULL_VALUE_ID);
+    if (isOk && answer !== NULL_VALUE_ID && !f.isNullary) operations.counts.countOutput(f.name);
     operations.hasTimes = true;
     reader.skipLine(false);
     return true;
   }
 
-  #readEventRow(bytes: Uint8Array): boolean {
+  #readEventRow(bytes: Uint8Array, its: OperationFunctionTraits, type: number): boolean {
     const { operations, reader } = this.#pipeline;
     const pairing = this.#pairing;
     const columns = this.#columns;
-    const its = this.#functions[this.#lookUpCell(this.#f, columns.f, bytes)];
-    const type = this.#lookUpCell(this.#type, columns.type, bytes);
-    if (its === undefined || type === NEEDS_GENERAL_READER || type === NULL_VALUE_ID) return false;
+    if (type === NEEDS_GENERAL_READER || type === NULL_VALUE_ID) return false;
     const hasTime = columns.time >= 0;
     if (hasTime && !this.#readTime(columns.time, bytes)) return false;
     const time = hasTime ? operations.instants.toNs(this.#times) : pairing.position;
@@ -213,6 +247,8 @@ export class FastPathRowParser {
     }
     if (step !== ACCEPTED) return false;
     if (type === INVOKE) operations.counts.countInvocation(key !== NO_KEY_OR_NODE);
+    if (type === OK && own !== NULL_VALUE_ID && !its.isNullary)
+      operations.counts.countOutput(its.name);
     if (type === INFO) {
       operations.processes.markProcessCrashed(process);
       this.#processes.clear();
@@ -226,6 +262,7 @@ export class FastPathRowParser {
   #isAmbiguousResult({ isRead, isConditional }: OperationFunctionTraits, answer: number): boolean {
     const isNil =
       isRead && answer === NULL_VALUE_ID && !(this.#isNilKnown && this.#columns.value >= 0);
+    if (this.#failures.length > 0 && this.#failures.includes(answer)) return true;
     return isNil || (isConditional && this.#booleans.includes(answer));
   }
 
@@ -233,6 +270,7 @@ export class FastPathRowParser {
     if (typeof name !== 'string') return NEEDS_GENERAL_READER;
     return (
       this.#functions.push({
+        name,
         id: this.#values.id(name),
         isRead: READ_FUNCTIONS.includes(name),
         isNullary: NULLARY_FUNCTIONS.includes(name),
@@ -320,7 +358,8 @@ function findColumnIndexes(columns: TableLayout['columns']) {
     input: at('input'),
     output: at('output'),
     applied: at('applied'),
-    error: at('error'),
+    found: at('found'),
+    absent: at('absent'),
     node: at('node'),
     servedBy: at('servedBy'),
   };

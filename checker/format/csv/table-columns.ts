@@ -31,6 +31,7 @@ export function openCsvColumns(
     canUseFastPath ??=
       operations.hasUnwrappedValues &&
       !operations.hasShadowedValueFields &&
+      !operations.hasMixedUnits &&
       !operations.shape.isTransactional;
     if (!canUseFastPath) return NEEDS_GENERAL_PARSER;
     rows ??= new FastPathRowParser(layout, pipeline, pairing, nil !== 'unknown');

@@ -123,10 +123,18 @@ export function identifyColumns(
   rows: readonly CsvRow[],
   names: FieldNameResolver,
 ): readonly (FieldName | undefined)[] {
+  const isHeader = ({ cells }: CsvRow): boolean =>
+    cells.every(({ text }, i) => text === header.cells[i]?.text);
+  const data = rows.filter((row) => !isHeader(row) && !isSkippedRow(row));
   const named = header.cells.map(({ text }, i) => ({
-    name: text.trim(),
-    samples: rows.flatMap(({ cells }) => cells[i]?.text.trim() ?? []),
+    name: columnName(text, i),
+    samples: data.map(({ cells }) => cells[i]?.text.trim() ?? ''),
   }));
-  names.matchColumnsToFields(named.filter(({ name }) => name !== ''));
-  return named.map(({ name }) => (name === '' ? undefined : names.canonicalName(name)));
+  names.matchColumnsToFields(named);
+  return named.map(({ name }) => names.canonicalName(name));
+}
+
+/** A column without a heading is named after its position. */
+export function columnName(heading: string, index: number): string {
+  return heading.trim() || `column ${index + 1}`;
 }

@@ -60,8 +60,8 @@ export class EdnFastPath {
   readonly #initializedKeys = new Set<number>();
   /** For each key id, whether the number (true) or the string (false) owns the unqualified name. */
   readonly #isNumber = new Map<number, boolean>();
-  /** Whether the general reader has parsed a timestamp and so fixed their kind. */
-  #hasTime = false;
+  /** The bits of the fields that the general reader has seen. The first time fixes the kind of all times. */
+  #knownFields = 0;
   #end = 0;
 
   constructor(options: ReadOptions, { isShared = false }: ScanOptions) {
@@ -142,7 +142,7 @@ export class EdnFastPath {
         at = this.#end;
         if (field === VALUE) value = its;
         else if (field === PROCESS) process = its;
-        else if (field === TIME) time = its;
+        else if (field === TIME) time = its * this.#operations.instants.nsPerUnit;
         else if (field === INDEX) index = its;
       }
       if (BYTE_CLASS_TABLE[bytes[at] as number] === 2) return false;
@@ -155,10 +155,12 @@ export class EdnFastPath {
       return false;
     // The general reader decides whether a missing value is an error.
     if ((seen & (1 << VALUE)) === 0) return false;
-    if ((seen & (1 << TIME)) !== 0 && !this.#hasTime) {
-      this.#hasTime = true;
+    if ((seen & ~this.#knownFields) !== 0) {
+      this.#knownFields |= seen;
       return false;
     }
+    const { hasFieldsToJoin, joiner } = this.#operations;
+    if (hasFieldsToJoin && joiner.concerns(pairing.values.value(f) as string, true)) return false;
     if (key !== NULL_VALUE_ID && !this.#ownsPlainKeyName(key, isNumberKey)) return false;
     const keyNumber = key === NULL_VALUE_ID ? NO_KEY_OR_NODE : pairing.internKeyName(key);
     if (this.#hasInitial && !this.#initializedKeys.has(keyNumber)) {

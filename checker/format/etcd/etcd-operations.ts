@@ -11,11 +11,21 @@ import {
 import { TimestampParser } from '../timestamps.ts';
 import type { ParsedEventCallback, EntryInterpreter } from '../interpreter.ts';
 import { TimedOperationStore, type OperationInterval } from '../intervals.ts';
+import { FieldLedger } from '../fields/ledger.ts';
 
 /** The largest int64 as a double, which marks an unknown end time. */
 const UNKNOWN_END_TIME = 2 ** 63;
 /** The revision that the first write to an empty store creates. */
 const FIRST_WRITE_REVISION = 2;
+const FIELD_BY_ETCD_NAME: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    ClientId: 'process',
+    Input: 'input',
+    Output: 'output',
+    Call: 'start',
+    Return: 'end',
+  }),
+);
 
 /**
  * Converts the `operations.json` files of etcd's robustness tests to operations of the `etcd`
@@ -29,6 +39,7 @@ const FIRST_WRITE_REVISION = 2;
  * Source: tests/robustness/model/non_deterministic.go and validate/validate.go, up to etcd 3.6.
  */
 export class EtcdOperationConverter implements EntryInterpreter {
+  readonly ledger: FieldLedger = new FieldLedger();
   readonly #intervals: OperationInterval<number>[] = [];
   readonly #instants = new TimestampParser();
   #last = -Infinity;
@@ -59,6 +70,11 @@ export class EtcdOperationConverter implements EntryInterpreter {
     const [start, end] = [call, Return].map((time) => this.#instants.parse(time)?.whole);
     if (typeof client !== 'number' || start === undefined || end === undefined) {
       return `${formatValue(value)} is not an operation, expected ClientId, Input, Call, Output and Return`;
+    }
+    for (const [name, its] of Object.entries(asObjectOrEmpty(value))) {
+      const ours = FIELD_BY_ETCD_NAME.get(name);
+      if (ours !== undefined) this.ledger.markUsed(name, ours);
+      else if (its !== null) this.ledger.markIgnored(name);
     }
     const request = parseRequest(asObjectOrEmpty(input));
     if (typeof request === 'string') return request;

@@ -1,7 +1,6 @@
 import { ColumnPairing, ACCEPTED } from '../../history/column-pairing.ts';
 import type { HistoryEvent } from '../../history/history.ts';
 import { NULL_VALUE_ID } from '../../history/values.ts';
-import { BracketedEntryReader } from '../bracket-reader.ts';
 import type { ColumnReader } from '../column-result.ts';
 import { completionsOf } from '../completions.ts';
 import type { ReadOptions } from '../formats.ts';
@@ -21,12 +20,14 @@ import {
   FIELD_VALUE,
 } from './json-fields.ts';
 import { addScannedEvent, LineScanner } from './json-line.ts';
-import { isExactAsDouble, parseJson } from './json-value.ts';
+import { isExactAsDouble } from './json-value.ts';
 import { READ_FUNCTIONS } from '../functions.ts';
 import { OperationInterpreter } from '../operations.ts';
 import { unknownFieldBit, UnknownFieldNames } from './unknown-field-names.ts';
 import { FastPathLineReader } from '../fast-path-lines.ts';
 import { BYTES_PER_OP_ESTIMATE, type ScanOptions } from './scan.ts';
+import { JsonEntryReader } from './wrapper-reader.ts';
+import { CAS_ARGUMENT_FIELDS } from '../fields/joiner.ts';
 
 const REQUIRED_FIELDS_MASK = (FIELD_TYPE | FIELD_PROCESS | FIELD_FUNCTION) & 0xffff;
 
@@ -84,7 +85,7 @@ export class JsonFastPath {
       if (event.type === 'info' && event.process !== 'nemesis') this.#retireProcess(event.process);
       return pairing.add(event, lineOf);
     };
-    const entries = new BracketedEntryReader(parseJson);
+    const entries = new JsonEntryReader();
     this.#reader = new HistoryReader(entries, this.#operations, { add }, format === 'jsonl');
     const finishing = { completions, order: options.order };
     this.columnReader = new FastPathLineReader(this.#reader, pairing, finishing, (bytes, at) =>
@@ -157,6 +158,11 @@ export class JsonFastPath {
     const line = this.#line;
     const { processes } = this.#operations;
     const { type, seen } = line;
+    if (this.#operations.hasFieldsToJoin) {
+      const f = this.#pairing.values.value(line.f) as string;
+      if (line.applied === 0 || this.#operations.joiner.concerns(f, line.value !== NULL_VALUE_ID))
+        return false;
+    }
     if (!hasTime(line)) line.time = this.#pairing.position;
     if (line.processName === NULL_VALUE_ID) {
       if (line.process < 0) return false;
@@ -241,8 +247,9 @@ export class JsonFastPath {
     for (let i = 0; i < fields.length; i++) {
       if ((unknown & unknownFieldBit(i)) === 0) continue;
       const meaning = operations.canonicalFieldName(this.#others.nameAt(i));
-      if (meaning === undefined) this.#plainNames |= unknownFieldBit(i);
-      else fields[i] = FIELD_CODE_BY_NAME.get(meaning) ?? 0;
+      if (meaning !== undefined && !CAS_ARGUMENT_FIELDS.some((field) => field === meaning))
+        fields[i] = FIELD_CODE_BY_NAME.get(meaning) ?? 0;
+      else if (this.#others.tryIgnore(i, operations.ledger)) this.#plainNames |= unknownFieldBit(i);
     }
   }
 }

@@ -37,9 +37,6 @@ export const FIELD_CODE_BY_NAME: ReadonlyMap<string, number> = new Map([
   ['appliedIndex', FIELD_APPLIED_INDEX],
 ]);
 
-/** The presence bits of all of Gong's fields. */
-export const NATIVE_FIELD_BITS: number = 0x3fff;
-
 export const EVENT_TYPE_INVOKE = 0;
 export const EVENT_TYPE_OK = 1;
 export const EVENT_TYPE_FAIL = 2;

@@ -33,6 +33,7 @@ import {
 } from './json-fields.ts';
 import { LINE_BYTES_MAX } from './jsonl.ts';
 import { unknownFieldBit, type UnknownFieldNames } from './unknown-field-names.ts';
+import type { SkippableValues } from '../fields/skippable-values.ts';
 
 const NEWLINE = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
@@ -142,6 +143,7 @@ export class LineScanner {
     at = skipSpaces(bytes, at + 1);
     let seen = 0;
     let names = 0;
+    let mayDenySuccess = false;
     this.nulls = 0;
     this.index = Number.NaN;
     this.timeHigh = 0;
@@ -158,6 +160,7 @@ export class LineScanner {
     let servedBy = NULL_VALUE_ID;
     for (;;) {
       let field = fieldCodeAt(bytes, at);
+      let skippable: SkippableValues | undefined;
       if (field === NEEDS_GENERAL_PARSER) {
         const begin = at + 1;
         if (bytes[at] !== ASCII_DOUBLE_QUOTE) return NEEDS_GENERAL_PARSER;
@@ -166,6 +169,7 @@ export class LineScanner {
         if (bytes[at] !== ASCII_DOUBLE_QUOTE) return NEEDS_GENERAL_PARSER;
         const number = others.internName(bytes, begin, at);
         if (number < 0) return NEEDS_GENERAL_PARSER;
+        skippable = others.skippable[number];
         const its = others.fields[number] as number;
         if (its === 0) names |= unknownFieldBit(number);
         else {
@@ -185,8 +189,10 @@ export class LineScanner {
       at = skipSpaces(bytes, at + 1);
 
       if (field === NEEDS_GENERAL_PARSER || (!isNativeFormat && isFieldIgnored(field))) {
+        const begin = at;
         at = validateAndSkipValue(bytes, at, ARRAY_NESTING_MAX, isNativeFormat);
         if (at === NEEDS_GENERAL_PARSER) return NEEDS_GENERAL_PARSER;
+        if (skippable?.has(bytes, begin, at) === false) mayDenySuccess = true;
       } else {
         // The value is parsed first and then checked against its field.
         const begin = at;
@@ -315,6 +321,7 @@ export class LineScanner {
     if (!isNativeFormat && bytes[at] === COMMA) at = skipSpaces(bytes, at + 1);
     if (bytes[at] === CARRIAGE_RETURN) at++;
     if (bytes[at] !== NEWLINE || at - start > LINE_BYTES_MAX) return NEEDS_GENERAL_PARSER;
+    if (mayDenySuccess && this.type === EVENT_TYPE_OK) return NEEDS_GENERAL_PARSER;
     this.seen = seen;
     this.names = names;
     this.f = f;

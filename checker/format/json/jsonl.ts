@@ -6,6 +6,7 @@ import {
   isExactAsDouble,
   LONG_NUMBER_PATTERN,
 } from './json-value.ts';
+import type { JsonObject } from '../../history/json.ts';
 
 /** The line length limit, which bounds a reader's buffer. No real event is this large. */
 export const LINE_BYTES_MAX: number = 8 * 1024 * 1024;
@@ -57,6 +58,16 @@ export class JsonlReader {
   readonly #decoder = new TextDecoder('utf-8', { fatal: true });
   readonly #partial = new PartialLine();
   #line = 1;
+  readonly #inspect: ((fields: JsonObject) => undefined) | undefined;
+
+  /** @param onEvent - receives all fields of each event, including those that the reader drops */
+  constructor(onEvent?: (fields: JsonObject, line: number) => void) {
+    this.#inspect =
+      onEvent &&
+      ((fields) => {
+        onEvent(fields, this.#line);
+      });
+  }
 
   /** Parses a chunk, which the caller may then reuse. */
   push(chunk: Uint8Array): Lines {
@@ -73,7 +84,7 @@ export class JsonlReader {
         this.#partial.append(segment);
         return { events };
       }
-      const parsed = parseLine(this.#decoder, this.#completePartialLine(segment));
+      const parsed = parseLine(this.#decoder, this.#completePartialLine(segment), this.#inspect);
       if (typeof parsed === 'string')
         return { events, error: { line: this.#line, message: parsed } };
       if (parsed !== undefined) events.push(parsed);
@@ -85,7 +96,11 @@ export class JsonlReader {
   /** Ends the input. An unterminated last line is `torn`: used if complete, never an error. */
   end(): Lines & { readonly torn: boolean } {
     if (this.#partial.length === 0) return { events: [], torn: false };
-    const parsed = parseLine(this.#decoder, this.#completePartialLine(new Uint8Array(0)));
+    const parsed = parseLine(
+      this.#decoder,
+      this.#completePartialLine(new Uint8Array(0)),
+      this.#inspect,
+    );
     return { events: typeof parsed === 'object' ? [parsed] : [], torn: parsed !== undefined };
   }
 

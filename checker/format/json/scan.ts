@@ -6,7 +6,8 @@ import {
   FIELD_FUNCTION,
   EVENT_TYPE_FAIL,
   INDEX_FIELD_CODE,
-  NATIVE_FIELD_BITS,
+  FIELD_CODE_BY_NAME,
+  FIELD_PRESENCE_MASK,
   FIELD_PROCESS,
   FIELD_TIME,
   FIELD_TYPE,
@@ -16,6 +17,7 @@ import { addScannedEvent, LineScanner } from './json-line.ts';
 import { LINE_BYTES_MAX, parseLine, PartialLine, type LineError } from './jsonl.ts';
 import { unknownFieldBit, UnknownFieldNames } from './unknown-field-names.ts';
 import { findIgnoredSemanticField, isMeaningChangingField } from '../strict-jsonl.ts';
+import { FieldLedger } from '../fields/ledger.ts';
 
 /** A malformed line, or an event that is inconsistent with the earlier events. */
 export type ScanError =
@@ -64,6 +66,8 @@ const REQUIRED_FIELDS_MASK =
  * parser, so results and errors equal those of `JsonlReader` and `Pairing`.
  */
 export class HistoryScanner {
+  /** Filled only with the option `refusesAliases`. */
+  readonly ledger: FieldLedger = new FieldLedger();
   readonly #pairing: ColumnPairing;
   readonly #scanner: LineScanner;
   readonly #decoder = new TextDecoder('utf-8', { fatal: true });
@@ -73,7 +77,7 @@ export class HistoryScanner {
   /** Whether the last line was a complete event with an alias. Such a line is not torn. */
   #isRefused = false;
   /** Bits of `LineScanner.names` for fields that need no check by `#objection`. */
-  #harmless = NATIVE_FIELD_BITS;
+  #harmless = 0;
   /** For each blank line, the position of the next event. */
   readonly #blanks: number[] = [];
   /** The size of the latest sequence of blank lines. */
@@ -205,6 +209,7 @@ export class HistoryScanner {
   }
 
   #rejectFieldAlias(fields: JsonObject): string | undefined {
+    this.ledger.addNativeEvent(fields, this.#pairing.position + this.#blanks.length + 1);
     const name = findIgnoredSemanticField(fields);
     this.#isRefused = name !== undefined;
     return (
@@ -215,12 +220,17 @@ export class HistoryScanner {
   }
 
   #canIgnoreExtraFields({ names, type, applied }: LineScanner): boolean {
-    if ((names & ~this.#harmless) !== 0) {
-      for (const number of this.#others.fields.keys()) {
-        if (!isMeaningChangingField(this.#others.nameAt(number)))
-          this.#harmless |= unknownFieldBit(number);
-      }
+    const unknown = names & ~this.#harmless;
+    if (unknown === 0) return type !== EVENT_TYPE_FAIL || applied === 1;
+    for (const [name, code] of FIELD_CODE_BY_NAME)
+      if (this.ledger.has(name)) this.#harmless |= code & FIELD_PRESENCE_MASK;
+    const others = this.#others;
+    for (const number of others.fields.keys()) {
+      const bit = unknown & unknownFieldBit(number);
+      if (bit === 0 || isMeaningChangingField(others.nameAt(number))) continue;
+      if (others.tryIgnore(number, this.ledger)) this.#harmless |= bit;
     }
-    return (names & ~this.#harmless) === 0 && (type !== EVENT_TYPE_FAIL || applied === 1);
+    // The scanner has not examined the values of the new fields.
+    return false;
   }
 }
