@@ -1,4 +1,5 @@
 import type { QueueElements, SetElements } from '../../checker/index.ts';
+import type { FieldUsage } from '../../checker/internal.ts';
 import type { AnomalyKindTally } from './anomalies.ts';
 import type { KnownViolationsReport } from './expectations.ts';
 import type { HistoryCheckMode } from './interpretation.ts';
@@ -18,6 +19,8 @@ export interface CheckCommandJsonLine extends Partial<Omit<JudgeVerdict, 'valid'
   readonly error?: string;
   /** How Gong interpreted the history. Absent if the file was not read completely. */
   readonly interpretation?: HistoryCheckMode;
+  /** The fields of the file that were read, and those that were ignored. */
+  readonly fields?: FieldUsage;
   /** Notes on how ambiguous input was read, and on flags that would change the verdict. */
   readonly remarks?: readonly string[];
   /**

@@ -1,4 +1,5 @@
 import type { IsolationResult } from '../../checker/index.ts';
+import type { FieldUsage } from '../../checker/internal.ts';
 import type { CHECK_SCHEMA_VERSION } from './check-line.ts';
 import type { IsolationCheckMode } from './interpretation.ts';
 
@@ -13,6 +14,8 @@ export interface TransactionVerdictJson extends IsolationResult {
   readonly interpretation?: IsolationCheckMode;
   readonly operations: number;
   readonly torn: boolean;
+  /** The fields of the file that were read, and those that were ignored. */
+  readonly fields?: FieldUsage;
   /** Notes on skipped input and on how ambiguous input was interpreted. */
   readonly remarks: readonly string[];
   readonly keys: {

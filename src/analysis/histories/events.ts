@@ -9,7 +9,7 @@ import {
   type HistoryEvent,
   type ReadOptions,
 } from '../../../checker/index.ts';
-import { canUseStrictReader } from '../../../checker/internal.ts';
+import { canUseStrictReader, FieldLedger, type FieldReport } from '../../../checker/internal.ts';
 import { usesElleWriteNotation } from '../../../checker/startup.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { UserError } from '../../lib/user-error.ts';
@@ -26,6 +26,7 @@ import {
   type HistoryReadSettings,
 } from './read.ts';
 import { openHistorySource } from './source.ts';
+import { rejectFieldConflict } from './field-conflict.ts';
 
 /** The information that is available only after the complete history has been read. */
 export interface EventStreamNotes {
@@ -38,6 +39,7 @@ interface EventDecoder {
   /** @param chunk - undefined at the end of the input */
   decode(chunk: Uint8Array | undefined): readonly HistoryEvent[];
   readonly remarks: readonly string[];
+  readonly fields: FieldReport;
 }
 
 /** The events of a history in batches. */
@@ -68,10 +70,13 @@ export async function* streamHistoryEvents(
     const decoder = isNative
       ? makeGongJsonlDecoder(path)
       : makeForeignDecoder(path, format, options);
-    const decode = (chunk: Uint8Array | undefined): readonly HistoryEvent[] =>
-      reading.values === 'text'
-        ? decoder.decode(chunk).map((event) => ({ ...event, value: plainTexts(event.value) }))
-        : decoder.decode(chunk);
+    const decode = (chunk: Uint8Array | undefined): readonly HistoryEvent[] => {
+      const events = decoder.decode(chunk);
+      rejectFieldConflict(path, decoder.fields);
+      return reading.values === 'text'
+        ? events.map((event) => ({ ...event, value: plainTexts(event.value) }))
+        : events;
+    };
     for (let chunk = head; chunk.length > 0; chunk = await source.next()) yield decode(chunk);
     yield decode(undefined);
     return { remarks: decoder.remarks };
@@ -106,10 +111,16 @@ function makePairingValidator(): Matching<undefined> {
 }
 
 function makeGongJsonlDecoder(path: string): EventDecoder {
-  const reader = new JsonlReader();
+  const ledger = new FieldLedger();
+  const reader = new JsonlReader((fields, line) => ledger.addNativeEvent(fields, line));
   const validator = makePairingValidator();
   return {
-    remarks: [],
+    get remarks() {
+      return ledger.remarks;
+    },
+    get fields() {
+      return ledger.report;
+    },
     decode(chunk) {
       const { events, error } =
         chunk === undefined ? { ...reader.end(), error: undefined } : reader.push(chunk);
@@ -122,6 +133,9 @@ function makeGongJsonlDecoder(path: string): EventDecoder {
     },
   };
 }
+
+export const ASSUMED_TIME_UNIT_NOTE =
+  'times have no unit: assuming nanoseconds (override with --time-unit)';
 
 const PROCESS_RENUMBERING_NOTE =
   'a client gets a new process number after an info event and wherever its operations overlap ' +
@@ -140,8 +154,19 @@ function makeForeignDecoder(path: string, format: FormatName, options: ReadOptio
   });
   return {
     get remarks() {
-      const notes = [...reader.remarks, ...(completions?.remarks(reader.lines) ?? [])];
-      return reader.hasSplitClients ? [...notes, PROCESS_RENUMBERING_NOTE] : notes;
+      const { isTimeUnitAssumed, used } = reader.fields;
+      const hasProcesses = Object.values(used).includes('process');
+      return [
+        ...reader.remarks,
+        ...(completions?.remarks(reader.lines) ?? []),
+        reader.hasSplitClients && PROCESS_RENUMBERING_NOTE,
+        !reader.hasTimes && 'the file has no times, so any times in the output only count events',
+        !hasProcesses && 'the file names no processes, so the output has no sessions to check',
+        isTimeUnitAssumed === true && reader.clock?.nsPerUnit === 1 && ASSUMED_TIME_UNIT_NOTE,
+      ].filter((note) => note !== false);
+    },
+    get fields() {
+      return reader.fields;
     },
     decode(chunk) {
       const error = chunk === undefined ? reader.end() : reader.push(chunk);

@@ -5,6 +5,7 @@ import {
   TIME_UNITS,
   type TimeUnit,
 } from '../../../checker/linearizability.ts';
+import { mergeFieldReports } from '../../../checker/internal.ts';
 import { defined } from '../../lib/assert.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { UserError } from '../../lib/user-error.ts';
@@ -100,6 +101,7 @@ function createLogMerger(
     isTorn: logs.some(({ history: { isTorn } }) => isTorn),
     isWhole: logs.every(({ history: { isWhole } }) => isWhole),
     isRearranged: true,
+    fields: mergeFieldReports(logs.flatMap(({ history: { fields } }) => fields ?? [])),
     remarks: logs.flatMap(({ name, history: { remarks } }) =>
       remarks.map((note) => (logs.length === 1 ? note : `${name}: ${note}`)),
     ),

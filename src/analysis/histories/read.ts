@@ -24,6 +24,8 @@ import {
 import { listEtcdClientFiles, singleEtcdClientFileError } from './find-history.ts';
 import type { RewindableHistoryInput } from './input.ts';
 import { openHistorySource } from './source.ts';
+import { rejectFieldConflict } from './field-conflict.ts';
+import { withWritesAsSwaps } from './previous-values.ts';
 
 /** A history read from a file, stored in columns that worker threads can share. */
 export interface LoadedHistory extends Omit<ReadColumns, 'torn'> {
@@ -108,7 +110,10 @@ export async function readHistory(
   }
   if (!result.ok) throw malformedHistoryError(path, result.error);
   const { torn, ...history } = result.history;
-  const read = { ...history, isTorn: torn && isWhole, isWhole };
+  rejectFieldConflict(path, history.fields);
+  const columns =
+    reading.writeResults === 'previous' ? withWritesAsSwaps(history.columns) : history.columns;
+  const read = { ...history, columns, isTorn: torn && isWhole, isWhole };
   if (reading.values !== 'text') return read;
   return { ...read, columns: guard(() => withPlainTexts(read.columns)) };
 }
@@ -142,7 +147,7 @@ export async function readHistoryWithFallback(
     if (format !== 'jsonl' || reading.format !== undefined || !canUseStrictReader(chosen))
       throw error;
     return read({ ...reading, nil: 'absent' }).catch((second: unknown) => {
-      throw second instanceof UserError ? error : second;
+      throw second instanceof UserError && second.code !== 'GONG-E630' ? error : second;
     });
   }
 }

@@ -3,6 +3,7 @@ import {
   FastTransactionReader,
   type DecodableTransactionHistory,
 } from '../../../checker/transactions/index.ts';
+import type { FieldUsage } from '../../../checker/internal.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { RewindableHistoryInput } from './input.ts';
 import type { LoadedHistory, ReadHistoryOptions } from './read.ts';
@@ -16,6 +17,7 @@ export interface TransactionReadResult {
   readonly isWhole: boolean;
   /** Notes on skipped input and on how ambiguous input was interpreted. */
   readonly remarks: readonly string[];
+  readonly fields: FieldUsage | undefined;
 }
 
 type TransactionReadOptions = Pick<ReadHistoryOptions, 'signal' | 'onRead'>;
@@ -59,7 +61,8 @@ export async function readTransactionsFast(
     throw toReadError(input.path, cause) ?? cause;
   }
   const history = isWhole ? reader.finish() : reader.finishCompleteLines();
-  return history && { history, isTorn: false, isWhole, remarks: [] };
+  const { remarks, report: fields } = reader.ledger;
+  return history && { history, isTorn: false, isWhole, remarks, fields };
 }
 
 /** Converts the operations that the general reader returned to transactions. */
@@ -69,8 +72,8 @@ export async function convertToTransactions(
 ): Promise<TransactionReadResult | (TransactionError & { readonly hasLists: boolean })> {
   const { transactionsOf } = await import('../../../checker/index.ts');
   const history = guard(() => transactionsOf(read));
-  const { isTorn, isWhole, remarks } = read;
-  return 'message' in history ? history : { history, isTorn, isWhole, remarks };
+  const { isTorn, isWhole, remarks, fields } = read;
+  return 'message' in history ? history : { history, isTorn, isWhole, remarks, fields };
 }
 
 export function notTransactionsError(

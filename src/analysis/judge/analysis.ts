@@ -1,4 +1,5 @@
 import type { IsolationResult, QueueElements, SetElements } from '../../../checker/index.ts';
+import type { FieldUsage } from '../../../checker/internal.ts';
 import type { ReadHistoryOptions, HistoryReadSettings } from '../histories/read.ts';
 import type { HistoryCheckMode, IsolationCheckMode } from '../../results/interpretation.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
@@ -41,6 +42,8 @@ export type HistoryAnalysisResult = ModelVerdictResult | IsolationAnalysisResult
 interface CommonAnalysisFields {
   /** Notes on how the files were read, and on flags that would change the verdict. */
   readonly remarks: readonly string[];
+  /** How the fields of the files were used. Absent for a run with transactions, and if reading stopped. */
+  readonly fields?: FieldUsage | undefined;
   /** Set if reading stopped before the end of the files. The verdict is then unknown. */
   readonly stopped?: StopReason;
 }

@@ -54,14 +54,7 @@ export async function analyzeWithChosenCheck(
     );
     if (loaded === undefined) throw new ReadAbortedError('interrupted');
     allowance.recordReadTime();
-    let analysis: HistoryAnalysisResult;
-    if (loaded.type === 'operations') {
-      const { analyzeOperations } = await import('./analyze-operations.ts');
-      analysis = await analyzeOperations(loaded, request, allowance);
-    } else {
-      const { analyzeTransactions } = await import('./isolation/analyze.ts');
-      analysis = await analyzeTransactions(loaded, request, allowance);
-    }
+    const analysis = await analyzeLoadedHistory(loaded, request, allowance);
     if (paths.length === 1 || clockErrorNs !== undefined) return analysis;
     if (loaded.type === 'transactions' && !loaded.interpretation.hasRealTime) return analysis;
     return { ...analysis, remarks: [...analysis.remarks, SYNCHRONIZED_CLOCKS_NOTE] };
@@ -71,6 +64,31 @@ export async function analyzeWithChosenCheck(
     const { makeAbortedReadAnalysis } = await import('./unread.ts');
     return makeAbortedReadAnalysis(choice, error.reason, allowance.readNs);
   }
+}
+
+/** Checks a history, and then accounts for the evidence that the check did not use. */
+async function analyzeLoadedHistory(
+  loaded: LoadedOperations | LoadedTransactions,
+  request: AnalysisRequest,
+  allowance: AnalysisBudget,
+): Promise<HistoryAnalysisResult> {
+  if (loaded.type === 'transactions') {
+    const { analyzeTransactions } = await import('./isolation/analyze.ts');
+    const { reviewSessions } = await import('./unchecked/sessions.ts');
+    const analysis = await analyzeTransactions(loaded, request, allowance);
+    const notes = reviewSessions(request.name, loaded.read, analysis.result);
+    return { ...analysis, remarks: [...analysis.remarks, ...notes], fields: loaded.read.fields };
+  }
+  const { analyzeOperations } = await import('./analyze-operations.ts');
+  const { reviewUncheckedEvidence } = await import('./unchecked/operations.ts');
+  const analysis = await analyzeOperations(loaded, request, allowance);
+  const { valid } = analysis.verdict;
+  const notes = reviewUncheckedEvidence(
+    loaded,
+    valid === 'unknown' ? 'measurement' : valid ? 'pass' : 'violation',
+  );
+  const { fields } = loaded.modelled.history;
+  return { ...analysis, remarks: [...analysis.remarks, ...notes], fields };
 }
 
 /**

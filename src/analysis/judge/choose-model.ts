@@ -113,7 +113,7 @@ export function createLineMapper({ lines }: LoadedHistory): EventIndexToLine {
   return lines === undefined ? oneEventPerLine : (index) => lines[index] ?? oneEventPerLine(index);
 }
 
-function formatLocation(name: string, history: LoadedHistory, index: number): string {
+export function formatLocation(name: string, history: LoadedHistory, index: number): string {
   return `${history.fileOf?.(index) ?? name}:${createLineMapper(history)(index)}`;
 }
 
@@ -188,10 +188,34 @@ export function guessModel(
     why:
       `functions found: ${found}; ` +
       models.map((each) => `${each.name} supports ${each.functions.join(', ')}`).join('; '),
-    fix: isForeign
-      ? 'rename the functions to their equivalents in one model; other kinds of object have no built-in model'
-      : 'use the functions of a single model, or check each kind of object separately',
+    fix:
+      `to rename the functions to those of one model, pass --mapping FILE with ${suggestRenaming([...attempted])}; ` +
+      (isForeign
+        ? 'other kinds of object need a custom model'
+        : 'check different kinds of object separately'),
   });
+}
+
+/** Common names for the functions of the model `kv`. */
+const KV_FUNCTION_BY_NAME: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    read: 'get',
+    r: 'get',
+    write: 'put',
+    w: 'put',
+    set: 'put',
+    del: 'delete',
+    remove: 'delete',
+  }),
+);
+
+function suggestRenaming(functions: readonly string[]): string {
+  const renamed = functions.flatMap((f) => {
+    const ours = KV_FUNCTION_BY_NAME.get(f.toLowerCase());
+    return ours === undefined ? [] : [[f, ours] as const];
+  });
+  const isKeyValue = renamed.some(([, ours]) => ours !== 'get');
+  return JSON.stringify({ functions: isKeyValue ? Object.fromEntries(renamed) : { NAME: 'put' } });
 }
 
 /** Returns the error for a custom model that throws, hangs or returns an invalid result. */

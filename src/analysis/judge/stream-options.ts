@@ -2,10 +2,13 @@ import { RewindableHistoryInput, isReadOnceInput } from '../histories/input.ts';
 import {
   resolveNilMeaning,
   type HistoryReadSettings,
+  type HistoryWithReadSettings,
   readHistoryWithFallback,
 } from '../histories/read.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { loadOperations } from './analyze.ts';
+import { guessModel } from './choose-model.ts';
+import { findUncheckedWriteResults } from './unchecked/write-results.ts';
 
 /**
  * Determines read options with which a streaming reader interprets a file as `gong check` does. A
@@ -22,20 +25,24 @@ export async function resolveStreamOptions(
 ): Promise<{
   readonly reading: HistoryReadSettings;
   readonly order: HistoryReadSettings['order'];
+  /** Notes on evidence that a check of the converted history may miss. */
+  readonly notes: readonly string[];
 }> {
   const inferring: HistoryReadSettings = { isIndependent: 'auto', ...given };
-  if (isReadOnceInput(path)) return { reading: inferring, order: given.order };
+  if (isReadOnceInput(path)) return { reading: inferring, order: given.order, notes: [] };
   await using input = await RewindableHistoryInput.open(path);
-  const { reading, isRearranged, columns } = await readHistoryWithFallback(input, {
+  const history = await readHistoryWithFallback(input, {
     reading: inferring,
     signal,
   });
+  const { reading, isRearranged, columns } = history;
+  const notes = describeWriteResults(path, history);
   const order = reading.order ?? (isRearranged === true ? 'time' : 'lines');
   if (given.nil !== undefined || resolveNilMeaning(path, input.head, given) !== 'unknown')
-    return { reading, order };
+    return { reading, order, notes };
   const mayHaveTransactions = input.mayHaveTransactions || columns.functions.includes('txn');
   const isOfElle = mayHaveTransactions && (await isCheckedByIsolation(path, given, signal));
-  return { reading: { ...reading, nil: isOfElle ? 'absent' : 'unknown' }, order };
+  return { reading: { ...reading, nil: isOfElle ? 'absent' : 'unknown' }, order, notes };
 }
 
 /** Whether the history is checked for isolation, in which case a nil read means an absent key. */
@@ -51,6 +58,17 @@ async function isCheckedByIsolation(
   } catch (error) {
     // A history that `gong check` rejects can still be converted, with all of its reads.
     if (error instanceof UserError) return true;
+    throw error;
+  }
+}
+
+function describeWriteResults(name: string, history: HistoryWithReadSettings): readonly string[] {
+  try {
+    const modelled = { name, history, model: guessModel(name, history), isGuessed: true };
+    return findUncheckedWriteResults(modelled, history.reading).map(({ note }) => note);
+  } catch (error) {
+    // A history without a built-in model can still be converted.
+    if (error instanceof UserError) return [];
     throw error;
   }
 }

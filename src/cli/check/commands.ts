@@ -170,6 +170,12 @@ export function addInputOptions(command: Command, names: ValidNamesForHelp | und
       '--no-independent',
       'do not split [key value] pairs by key; treat each pair as one value',
     )
+    .addOption(
+      new Option(
+        '--write-results <use>',
+        'what to do with the results of writes: check them as the previous value, or ignore them',
+      ).choices(['previous', 'ignore']),
+    )
     .option(
       '--mapping <file>',
       "JSON file that maps the input's field and function names to Gong's",

@@ -40,6 +40,18 @@ export const EXAMPLE_MAPPINGS: readonly {
     },
   },
   {
+    what: 'An array inside an object, with a separate expected value, an outcome code and a field to ignore',
+    entry:
+      '{"calls": [{"client": 1, "op": "cas", "was": 1, "value": 2, "rc": 0, "cache_status": "miss", "start": 3, "end": 4}]}',
+    format: 'json',
+    mapping: {
+      operations: 'calls',
+      fields: { expected: 'was', outcome: 'rc' },
+      types: { '0': 'ok', '1': 'info' },
+      ignore: ['cache_status'],
+    },
+  },
+  {
     what: 'A CSV table of messages with other column names',
     entry: 'client,phase,command,argument\n7,request,write,5',
     format: 'csv',

@@ -2,6 +2,7 @@ import type { IsolationAnalysisResult } from '../../analysis/judge/analysis.ts';
 import { CHECK_SCHEMA_VERSION } from '../../results/check-line.ts';
 import { formatAnomaly, forbiddenAnomalies } from '../../results/run-isolation.ts';
 import type { TransactionVerdictJson } from '../../results/transaction-line.ts';
+import { toFieldsJson } from './field-usage.ts';
 
 export function isolationJson(
   file: string,
@@ -15,6 +16,7 @@ export function isolationJson(
     file,
     torn,
     remarks: notes,
+    ...toFieldsJson(analysis.fields),
     readNs,
     elapsedNs,
     verifyNs,

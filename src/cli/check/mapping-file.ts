@@ -17,7 +17,15 @@ const MAPPABLE_FIELD_NAMES = [
   'end',
   'input',
   'output',
+  'outcome',
+  'expected',
+  'newValue',
+  'found',
+  'absent',
   'applied',
+  'success',
+  'failed',
+  'timedOut',
   'error',
   'node',
   'servedBy',
@@ -40,15 +48,17 @@ export function readMapping(file: string): Mapping {
   }
   try {
     const { body } = parseJsonWithPositions(text, 'jsonc');
-    const mapping: Record<string, string | Record<string, string>> = {};
+    const mapping: Record<string, string | readonly string[] | Record<string, string>> = {};
     for (const member of requireObjectMembers(body, 'the mapping')) {
       const name = jsonMemberName(member);
       const { value } = member;
       if (name === 'timeUnit') mapping[name] = parseTimeUnit(value);
+      else if (name === 'operations') mapping[name] = requireString(value, '"operations"');
+      else if (name === 'ignore') mapping[name] = parseIgnoredFields(value);
       else if (MAPPING_SECTION_NAMES.includes(name))
         mapping[name] = parseMappingSection(name, value);
       else {
-        const known = [...MAPPING_SECTION_NAMES, 'timeUnit'].join(', ');
+        const known = [...MAPPING_SECTION_NAMES, 'timeUnit', 'ignore', 'operations'].join(', ');
         throw new FileErrorWithPosition(
           member.loc.start,
           `unknown property "${name}"; a mapping may contain ${known}`,
@@ -78,12 +88,20 @@ function parseMappingSection(table: string, value: ValueNode): Record<string, st
         `"${name}" is not a history field (keys must be Gong's field names: ${MAPPABLE_FIELD_NAMES.join(', ')})`,
       );
     }
-    if (member.value.type !== 'String') {
-      throw new FileErrorWithPosition(member.value.loc.start, `"${name}" must be a string`);
-    }
-    names[name] = member.value.value;
+    names[name] = requireString(member.value, `"${name}"`);
   }
   return names;
+}
+
+function parseIgnoredFields(value: ValueNode): readonly string[] {
+  if (value.type !== 'Array')
+    throw new FileErrorWithPosition(value.loc.start, '"ignore" must be an array of field names');
+  return value.elements.map((element) => requireString(element.value, 'an ignored field'));
+}
+
+function requireString(node: ValueNode, what: string): string {
+  if (node.type === 'String') return node.value;
+  throw new FileErrorWithPosition(node.loc.start, `${what} must be a string`);
 }
 
 function parseTimeUnit(value: ValueNode): string {

@@ -17,6 +17,7 @@ import { exitCodeOf, formatErrorForTerminal, formatStack } from '../../lib/failu
 import { exitCodeOfVerdict } from '../../results/verdict-exit.ts';
 import { formatNilReadWarning, formatEmptyHistoryError, formatPartialReadError } from './notes.ts';
 import type { IsolationResult } from '../../../checker/index.ts';
+import { formatFieldUsage, toFieldsJson } from './field-usage.ts';
 
 export interface PrintFlags {
   readonly json?: boolean;
@@ -48,6 +49,7 @@ export function printAnalysis(
   const { file, path, manifest } = subject;
   if (analysis.stopped !== undefined)
     process.stderr.write(formatPartialReadError(file, analysis.stopped));
+  if (flags.verbose === true) process.stderr.write(formatFieldUsage(file, analysis.fields));
   // A user who named a directory or an archive sees which file was checked.
   const isFound = path !== file && manifest === undefined;
   const remarks = [...(isFound ? [`history file: ${path}`] : []), ...analysis.remarks];
@@ -72,6 +74,7 @@ async function printVerdict(
       ...markVacuousVerdictUnknown(verdict),
       schema: CHECK_SCHEMA_VERSION,
       remarks,
+      ...toFieldsJson(analysis.fields),
       ...(interpretation && { interpretation }),
       ...(elements && { elements }),
       ...assessment,

@@ -21,12 +21,13 @@ export interface HistoryReadFlags {
   readonly dates?: DateOrder;
   readonly decimal?: 'point' | 'comma';
   readonly order?: EventOrder;
+  readonly writeResults?: 'previous' | 'ignore';
 }
 
 /** @throws UserError (`usage`) GONG-E261, GONG-E262, GONG-E263 */
 export async function parseReadFlags(flags: HistoryReadFlags): Promise<HistoryReadSettings> {
   const { format, nil, initial = [], total, values, independent, mapping } = flags;
-  const { timeUnit, dates, decimal, order } = flags;
+  const { timeUnit, dates, decimal, order, writeResults } = flags;
   const initialStates = [initial, total === undefined ? [] : parseTotalFlag(total)].flat();
   // The initial state must be comparable with the values of the history.
   const normalize =
@@ -41,6 +42,7 @@ export async function parseReadFlags(flags: HistoryReadFlags): Promise<HistoryRe
     ...(dates && { dates }),
     ...(decimal && { decimal: decimal === 'comma' ? ',' : '.' }),
     ...(order && { order }),
+    ...(writeResults && { writeResults }),
     ...(mapping !== undefined && {
       mapping: (await import('./mapping-file.ts')).readMapping(mapping),
     }),

@@ -68,7 +68,11 @@ async function* streamConvertedChunks(
   },
 ): AsyncGenerator<string, void, void> {
   const { writer, notes, signal } = options;
-  const { reading, order } = await resolveStreamOptions(file, options.reading, signal);
+  const resolved = await resolveStreamOptions(file, options.reading, signal);
+  const { reading, order } = resolved;
+  notes.push(...resolved.notes);
+  if (reading.writeResults === 'previous')
+    notes.push('check the output with --write-results previous');
   const isNew = reading.firstStates === undefined;
   const read = isNew
     ? streamHistoryEvents(file, reading)

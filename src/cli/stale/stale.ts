@@ -10,6 +10,9 @@ import { findUnrefutedConsistency } from '../../analysis/staleness/unrefuted-con
 import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
 import { type HistoryReadFlags, parseReadFlags } from '../check/read-flags.ts';
+import { formatFieldUsage, toFieldsJson } from '../check/field-usage.ts';
+import { collectReadingNotes, requireTimeUnit } from './reading-notes.ts';
+import type { LoadedOperations } from '../../analysis/judge/load-operations.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import { formatTable } from '../../report/text/table.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
@@ -33,8 +36,7 @@ interface HistoryStalenessResult {
   readonly manifest: Manifest | undefined;
   /** The run directory. Undefined for a plain history file or an archive. */
   readonly directory: string | undefined;
-  /** Notes on input that was skipped or was ambiguous. */
-  readonly notes: readonly string[];
+  readonly loaded: LoadedOperations;
 }
 
 /** The parsed options of `gong stale`, including those inherited from `gong run`. */
@@ -79,8 +81,11 @@ export async function runStaleCommand(
 
 async function reportFileStaleness(file: string, flags: StaleFlags): Promise<ExitCode> {
   const judge = parseStalenessThresholds(flags.threshold);
-  const { staleness, manifest, directory, notes } = await measureHistoryFile(file, flags);
+  const { staleness, manifest, directory, loaded } = await measureHistoryFile(file, flags);
   const thresholds = judge(staleness);
+  const notes = collectReadingNotes(loaded, thresholds);
+  const { fields } = loaded.modelled.history;
+  if (flags.verbose === true) process.stderr.write(formatFieldUsage(file, fields));
   const plantedBug = manifest?.plantedBug;
   if (plantedBug !== undefined)
     process.stderr.write(`${file}: ${describePlantedBug(plantedBug)}\n`);
@@ -93,7 +98,7 @@ async function reportFileStaleness(file: string, flags: StaleFlags): Promise<Exi
   }
   process.stdout.write(
     flags.json === true
-      ? `${JSON.stringify({ file, plantedBug: plantedBug ?? null, ...buildStalenessJson(staleness), thresholds })}\n`
+      ? `${JSON.stringify({ file, plantedBug: plantedBug ?? null, ...buildStalenessJson(staleness), thresholds, remarks: notes, ...toFieldsJson(fields) })}\n`
       : formatForTerminal(`${file}\n${formatStaleness(staleness, thresholds)}`, process.stdout),
   );
   // The result is printed first, so a full disk cannot suppress it.
@@ -122,6 +127,7 @@ async function reportFileStaleness(file: string, flags: StaleFlags): Promise<Exi
       summary: history.headline,
       notes: [
         ...(plantedBug === undefined ? [] : [describePlantedBug(plantedBug)]),
+        ...notes,
         ...thresholds.map((result) => `Threshold ${describeThreshold(result)}`),
       ],
       histories: [history],
@@ -205,6 +211,7 @@ async function measureHistoryFile(
   const limits = { budgetNs: Infinity, memoryBytesMax: Infinity };
   const loaded = await loadOperations({ ...options, ...limits, name: path, paths: [path], run });
   if (typeof loaded === 'string') throw notMeasurableError(file, loaded);
+  requireTimeUnit(loaded, flags.threshold);
   const { history, model: checked } = loaded.modelled;
   const model = findRegisterModel(checked);
   if (model === undefined) throw notMeasurableError(file, checked.name);
@@ -217,7 +224,7 @@ async function measureHistoryFile(
         : await NodeStateTimeline.read(join(directory, 'cluster.jsonl')),
     firstStates: options.reading.firstStates,
   });
-  return { staleness, manifest, directory, notes: history.remarks };
+  return { staleness, manifest, directory, loaded };
 }
 
 function notMeasurableError(file: string, model: string): UserError {

@@ -86,7 +86,8 @@ async function compareReadOperations(
     await readHistoryBytes(bytes, reading),
     await readHistoryBytes(bytes, disableFastPaths(reading)),
   ];
-  const viewOf = ({ columns, lines, failed }: LoadedHistory) => ({
+  const viewOf = ({ columns, lines, failed, fields }: LoadedHistory) => ({
+    ignored: fields?.ignored,
     failed,
     operations: new Table(columns)
       .operations()

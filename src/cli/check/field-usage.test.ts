@@ -1,0 +1,396 @@
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, test, vi } from 'vitest';
+import type { Mapping } from '../../../checker/index.ts';
+import { exitCodeOf, formatErrorForTerminal } from '../../lib/failure-message.ts';
+import { runConvertCommand } from '../convert/convert.ts';
+import { runStaleCommand, type StaleFlags } from '../stale/stale.ts';
+import { runCheckCommand, type CheckFlags } from './check.ts';
+
+type Flags = Partial<Omit<CheckFlags, 'mapping'>> & {
+  readonly mapping?: Mapping;
+  readonly threshold?: readonly string[];
+  readonly to?: string;
+};
+
+/** Runs a command on a history, and returns its exit code followed by its output. */
+async function run(
+  command: 'check' | 'stale' | 'convert',
+  text: string,
+  { mapping, ...more }: Flags = {},
+): Promise<string> {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'gong-'));
+  const [file, mappingFile] = [join(folder.path, 'history'), join(folder.path, 'names.json')];
+  writeFileSync(file, text);
+  writeFileSync(mappingFile, JSON.stringify(mapping ?? {}));
+  const flags = { ...more, ...(mapping && { mapping: mappingFile }) };
+  let output = '';
+  const capture = (chunk: string | Uint8Array): boolean => Boolean((output += String(chunk)));
+  using _stdout = vi.spyOn(process.stdout, 'write').mockImplementation(capture);
+  using _stderr = vi.spyOn(process.stderr, 'write').mockImplementation(capture);
+  const defaults = { budget: '5m,16GiB', engine: 'auto', explainBudget: '5s', verify: true };
+  const commands = {
+    check: () => runCheckCommand([file], { ...defaults, ...flags }),
+    stale: () => runStaleCommand(file, { threshold: [], html: false, ...flags } as StaleFlags, []),
+    convert: () => runConvertCommand([file], { output: join(folder.path, 'out'), ...flags }),
+  };
+  try {
+    return `${await commands[command]()} ${output}`;
+  } catch (error) {
+    return `${exitCodeOf(error)} ${formatErrorForTerminal(error)}`;
+  }
+}
+
+/** A table of operations that one client runs in sequence. */
+const table = (header: string, ...rows: string[]): string =>
+  [
+    `client,start,end,${header}`,
+    ...rows.map((row, i) => `c,${10 * i + 1},${10 * i + 5},${row}`),
+    '',
+  ].join('\n');
+const jsonl = (...entries: object[]): string =>
+  entries.map((its) => `${JSON.stringify(its)}\n`).join('');
+const intervals = (...entries: object[]): string =>
+  jsonl(
+    ...entries.map((its, i) => ({ ClientId: 1, Call: 10 * i + 1, Return: 10 * i + 5, ...its })),
+  );
+
+/** Writes of 4 and 5, and a read of 4. The write of 5 completes with the given fields. */
+const events = (
+  phase: string,
+  [call, done]: readonly string[],
+  second: object,
+  others: object = {},
+): string =>
+  jsonl(
+    ...[
+      { f: 'write', value: 4 },
+      { f: 'write', value: 5 },
+      { f: 'read', value: 4 },
+    ]
+      .flatMap((its, process) => [
+        { process, [phase]: call, ...its },
+        { process, [phase]: done, ...its, ...(process === 1 ? second : others) },
+      ])
+      .map((its, index) => (phase === 'type' ? { index, time: index, ...its } : its)),
+  );
+const calls = (second: object, others?: object): string =>
+  events('event', ['request', 'response'], second, others);
+const native = (second: object): string => events('type', ['invoke', 'ok'], second);
+const edn = (extra: string): string =>
+  ['invoke :f :write', 'ok :f :write', 'invoke :f :read', 'ok :f :read']
+    .map((its, i) => `{:type :${its} :value 3 :process 0 :index ${i} :time ${i} ${extra}}\n`)
+    .join('');
+const transactions = (writer: object, reader: object, read: number | null = null): string =>
+  jsonl(
+    { type: 'ok', value: [['w', 'k', 8]], ...writer },
+    { type: 'ok', value: [['r', 'k', read]], ...reader },
+  );
+const dirtyRead = (result: string): string =>
+  intervals({ result, value: [['w', 'k', 8]] }, { result: 'committed', value: [['r', 'k', 8]] });
+
+const CODES = table('op,value,rc', 'write,4,0', 'write,5,14', 'read,5,0');
+const SWAPS = table('op,value,result', 'put,1,', 'put,6,1', 'put,7,1', 'get,,7');
+const SUMS = table('op,input,output', 'add,2,2', 'add,3,4', 'read,,5');
+const STALE = table('op,value,zone', 'write,4,eu', 'write,5,eu', 'read,4,us');
+const TIES = 'client,op,value,start_s,end_s\nc,write,4,1,2\nc,write,5,2,3\nc,read,4,3,4\n';
+const QUIET_PASS = /^0 (?!.*note:)/s;
+
+test.each<[claim: string, history: string, expected: RegExp, flags?: Flags]>([
+  ['a response with an error is indeterminate', calls({ err: 'EOF' }), /^0 .*returned an error/s],
+  ['a response with an empty error succeeds', calls({ err: '<nil>' }), /^1 /],
+  [
+    'a mapped error applies to a response',
+    calls({ why: 'EOF' }),
+    /^0 /,
+    { mapping: { fields: { error: 'why' } } },
+  ],
+  [
+    'a status beside a phase is the outcome',
+    calls({ status: 'unknown' }, { status: 'ok' }),
+    QUIET_PASS,
+  ],
+  [
+    'an unknown status needs a mapping',
+    calls({ outcome: 'busy' }, { outcome: 'ok' }),
+    /^64 .*"busy":"info"/s,
+  ],
+  [
+    'a flag applies beside a mapped phase',
+    calls({ ok: false }),
+    /^0 /,
+    { mapping: { fields: { type: 'event' } } },
+  ],
+  ['a nested outcome is not ignored', calls({ meta: { err: 'EOF' } }), /^64 .*"error":"meta.err"/s],
+  ['an aborted transaction fails', dirtyRead('ABORTED'), /^1 .*G1a/s],
+  ['an unknown result of a transaction is refused', dirtyRead('retry'), /^64 .*field result/s],
+  ['an aborted request needs a mapping', table('op,value,status', 'write,4,aborted'), /^64 /],
+  [
+    'the status not_found is a read of an absent key',
+    table('op,value,status', 'write,4,ok', 'read,,not_found'),
+    /^1 /,
+  ],
+  [
+    'a word that only reads have is a result',
+    table('op,value,result', 'write,4,', 'read,,unknown'),
+    /^1 /,
+  ],
+  ['res is an outcome', table('op,value,res', 'write,4,failed', 'read,4,ok'), /^1 /],
+  [
+    'one unknown word does not turn outcomes into results',
+    table('op,value,result', 'write,4,busy', 'read,4,ok'),
+    /^64 .*busy/s,
+  ],
+  [
+    'a failure in any column is refused',
+    table('op,value,how', 'write,4,timed out', 'read,4,'),
+    /^64 .*:2: .*field how/s,
+  ],
+  [
+    'a failure in a cell without a heading is refused',
+    table('op,value', 'write,4,fail', 'read,4'),
+    /^64 .*column 6/s,
+  ],
+  [
+    'unknown is an outcome beside ok',
+    table('op,value,how', 'write,4,unknown', 'read,4,ok'),
+    /^64 /,
+  ],
+  [
+    'a log level is no outcome',
+    table('op,value,level', 'write,4,info', 'read,4,info'),
+    /^0 .*ignored fields: level/s,
+  ],
+  ['a return code is refused', CODES, /^64 GONG-E630.*"outcome":"rc".*"ignore":\["rc"\]/s],
+  [
+    'a mapping reads a return code',
+    CODES,
+    /^1 /,
+    { mapping: { fields: { outcome: 'rc' }, types: { 0: 'ok', 14: 'fail' } } },
+  ],
+  ['a mapping ignores a field', CODES, QUIET_PASS, { mapping: { ignore: ['RC'] } }],
+  [
+    'a mapping ignores a field that Gong recognizes',
+    calls({ err: 'slow' }),
+    /^1 /,
+    { mapping: { ignore: ['err'] } },
+  ],
+  [
+    'a code of a failed operation only gets the note',
+    table('op,value,type,rc', 'write,4,fail,14', 'read,,ok,0'),
+    /^0 .*fields: rc/s,
+  ],
+  ["Gong's format names ignored fields", native({ trace: 'a' }), /^1 .*ignored fields: trace/s],
+  ["Gong's format refuses a contradicting status", native({ status: 'timeout' }), /^64 .*:4: /s],
+  ["Jepsen's fields cause no note", edn(':node "n1" :error nil :exception nil'), QUIET_PASS],
+  ['EDN suggests a key field', edn(':k 2'), /^0 .*"key":"k".*ignored fields: k/s],
+  ['EDN refuses a contradicting flag', edn(':aborted? true'), /^64 .*aborted\?/s],
+  ['results of writes prevent a pass', SWAPS, /^64 GONG-E631.*--write-results previous/s],
+  ['previous values are checked on request', SWAPS, /^1 /, { writeResults: 'previous' }],
+  [
+    'correct previous values pass',
+    table('op,value,prev', 'put,1,', 'put,6,1', 'get,6,'),
+    QUIET_PASS,
+    { writeResults: 'previous' },
+  ],
+  [
+    'a field of previous values prevents a pass',
+    table('op,value,prev', 'put,1,', 'put,6,2', 'get,6,'),
+    /^64 .*field prev/s,
+  ],
+  ['results of writes can be ignored', SWAPS, /^0 .*not checked/s, { writeResults: 'ignore' }],
+  [
+    'a violation stands without the results of writes',
+    SWAPS.replace('get,,7', 'get,,6'),
+    /^1 .*not checked/s,
+  ],
+  ['a constant result is accepted', SWAPS.replace('put,1,', 'put,1,1'), QUIET_PASS],
+  ['an echo is accepted', table('op,input,output', 'put,4,4', 'put,5,5', 'get,,5'), QUIET_PASS],
+  [
+    'a failure as a result prevents a violation',
+    table('op,input,output', 'put,4,timeout', 'get,,'),
+    /^64 .*"timeout":"info"/s,
+  ],
+  [
+    'a mapping reads a failure as a result',
+    table('op,input,output', 'put,4,timeout', 'get,,'),
+    /^0 /,
+    { mapping: { types: { timeout: 'info' } } },
+  ],
+  ['sums prevent a pass', SUMS, /^64 .*"add":"incr"/s],
+  ['sums that may be echoes get a note', SUMS.replace('3,4', '3,3'), /^0 .*"add":"incr"/s],
+  [
+    'a session level needs sessions',
+    transactions({ user: 1 }, { user: 1 }),
+    /^64 GONG-E632.*"process":"user"/s,
+    { isolation: 'strong-session-serializable' },
+  ],
+  [
+    'other levels note missing sessions',
+    transactions({}, {}),
+    /^0 .*no session/s,
+    { isolation: 'serializable' },
+  ],
+  ['a violation stands without sessions', transactions({}, {}, 9), /^1 /, { isolation: 'causal' }],
+  [
+    'a session may change threads',
+    transactions({ worker: 1, session_id: 7 }, { worker: 2, session_id: 7 }),
+    /^1 /,
+    { isolation: 'causal' },
+  ],
+  [
+    'a shared pid is no session',
+    transactions({ pid: 9, thread: 1 }, { pid: 9, thread: 2 }),
+    /^0 .*fields: pid/s,
+    { isolation: 'causal' },
+  ],
+  ['ties within a client get a note', TIES, /^0 .*equal timestamps.*\(2\)/s],
+  ['ties in merged logs get a note', TIES, /^0 .*equal timestamps/s, { merge: true }],
+  [
+    'a written word is a result',
+    table('op,value,reply', 'put,failed,ok', 'put,done,ok', 'get,,failed'),
+    /^1 /,
+  ],
+  [
+    'a respelled number gets a note',
+    table('op,value', 'write,2.50', 'read,2.5'),
+    /^0 .*2\.50 equals 2\.5/s,
+  ],
+  [
+    'start and end keep their own units',
+    'op,value,start_s,end_ms\nwrite,4,1,1500\nread,,2,2500\n',
+    /^1 /,
+  ],
+  [
+    'a flag marks an absent key',
+    table('op,value,exists', 'read,0,false', 'write,0,false', 'read,0,true'),
+    QUIET_PASS,
+  ],
+  [
+    'an absent key differs from a written zero',
+    table('op,value,found', 'write,0,', 'read,0,false'),
+    /^1 /,
+  ],
+  [
+    'a value that was not found is refused',
+    table('op,value,found', 'write,4,', 'read,4,false'),
+    /^64 .*field found/s,
+  ],
+  [
+    'a mapping names the opposite flag',
+    table('op,value,miss', 'read,0,true'),
+    /^0 /,
+    { mapping: { fields: { absent: 'miss' } } },
+  ],
+  [
+    'a cas has its expected value in a field',
+    table(
+      'op,old_value,value,swapped',
+      'write,,4,false',
+      'cas,4,5,true',
+      'cas,4,6,false',
+      'read,,5,false',
+    ),
+    QUIET_PASS,
+  ],
+  [
+    'a wrong expected value is a violation',
+    table('op,value,from,to', 'write,4,,', 'cas,,3,5'),
+    /^1 /,
+  ],
+  [
+    'an omitted flag is false',
+    intervals(
+      { kind: 'cas', input_val: 4, cas_applied: true },
+      { kind: 'cas', expected_val: 3, input_val: 5 },
+      { kind: 'write', input_val: 6 },
+      { kind: 'read', output_val: 6 },
+    ),
+    /^0 .*cas_applied counts as false/s,
+  ],
+  [
+    'request and response objects are read',
+    intervals(
+      { Input: { Op: 'get', Key: 'a' }, Output: { Value: 0, Found: false } },
+      { Input: { Op: 'put', Key: 'a', Value: 2 }, Output: {} },
+      { Input: { Op: 'get', Key: 'a' }, Output: { Value: 2, Found: true, Term: 3 } },
+    ),
+    /^0 .*ignored fields: Output.Term\n/s,
+  ],
+  [
+    'unknown functions suggest a mapping',
+    table('op,value', 'Set,4', 'Del,'),
+    /^64 .*--mapping.*"Set":"put","Del":"delete"/s,
+  ],
+  [
+    'mixed functions suggest a mapping',
+    table('op,value', 'write,4', 'delete,'),
+    /^64 .*--mapping.*"write":"put"/s,
+  ],
+  [
+    'a missing process suggests a mapping',
+    jsonl({ type: 'invoke', f: 'read' }),
+    /^64 .*--mapping.*"process"/s,
+  ],
+  [
+    'Plume text may end lines with CR',
+    'w(3,1,0,1)\rr(3,1,1,2)\r',
+    /^0 /,
+    { isolation: 'serializable' },
+  ],
+  ["Gong's format may end lines with CR", native({}).replaceAll('\n', '\r'), /^1 /],
+  [
+    'JSON output lists the fields',
+    STALE,
+    /"fields":\{"used":\{"client":"process".*"ignored":\["zone"\]\}/,
+    { json: true },
+  ],
+  [
+    'JSON output lists the fields of transactions',
+    transactions({ zone: 1 }, {}),
+    /"ignored":\["zone"\]/,
+    { json: true, isolation: 'serializable' },
+  ],
+  [
+    '--verbose shows each field',
+    STALE,
+    /field op is read as f.*field zone is ignored/s,
+    { verbose: true },
+  ],
+])('check: %s', async (_, history, expected, flags) => {
+  expect(await run('check', history, flags)).toMatch(expected);
+});
+
+const threshold = ['staleness(max) < 1ms'];
+
+test.each<[claim: string, history: string, expected: RegExp, flags?: Flags]>([
+  ['a time threshold needs a unit', STALE, /^64 GONG-E633.*--time-unit/s, { threshold }],
+  ['--time-unit supplies the unit', STALE, /^3 /, { threshold, timeUnit: 'ms' }],
+  [
+    'a version threshold needs no unit',
+    STALE,
+    /^0 .*--time-unit/s,
+    { threshold: ['versions(max) < 5'] },
+  ],
+  ["Jepsen's time is in nanoseconds", edn(''), /^0 (?!.*--time-unit)/s, { threshold }],
+  ['ties within a client get a note', TIES, /equal timestamps/],
+  ['results of writes prevent a pass', SWAPS, /^64 GONG-E631/, { threshold, timeUnit: 'ms' }],
+  ['JSON output lists the fields', STALE, /"ignored":\["zone"\]/, { json: true }],
+])('stale: %s', async (_, history, expected, flags) => {
+  expect(await run('stale', history, flags)).toMatch(expected);
+});
+
+test.each<[claim: string, history: string, expected: RegExp, flags?: Flags]>([
+  ['an ignored outcome is refused', CODES, /^64 GONG-E630/],
+  ['ignored fields and an assumed unit are named', STALE, /^0 .*fields: zone.*--time-unit/s],
+  ["ignored fields of Gong's format are named", native({ trace: 'a' }), /^0 ignored fields: trace/],
+  [
+    'lost results of writes are named',
+    SWAPS,
+    /^0 .*not checked.*results of writes are not written/s,
+    { to: 'txt' },
+  ],
+])('convert: %s', async (_, history, expected, flags) => {
+  expect(await run('convert', history, flags)).toMatch(expected);
+});
