@@ -1,5 +1,6 @@
 import {
   detectDecimalSeparator,
+  parseNameCell,
   type DecimalSeparator,
   type DetectedDecimalSeparator,
 } from './cells.ts';
@@ -128,7 +129,7 @@ export function identifyColumns(
   const data = rows.filter((row) => !isHeader(row) && !isSkippedRow(row));
   const named = header.cells.map(({ text }, i) => ({
     name: columnName(text, i),
-    samples: data.map(({ cells }) => cells[i]?.text.trim() ?? ''),
+    samples: data.map(({ cells }) => parseNameCell(cells[i]?.text ?? '') ?? ''),
   }));
   names.matchColumnsToFields(named);
   return named.map(({ name }) => names.canonicalName(name));

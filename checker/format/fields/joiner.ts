@@ -184,7 +184,7 @@ export class FieldJoiner {
     const { f } = fields;
     const flag = fields['absent'] === undefined ? 'found' : 'absent';
     const result = fields['output'] ?? fields['value'] ?? null;
-    const isPlaceholder = !isFieldPopulated(result) || result === -1;
+    const isPlaceholder = !isFieldPopulated(result) || result === -1 || result === '0';
     const isOmitted =
       fields[flag] === undefined && isPlaceholder && this.#isOmittedIfFalse(f, flag);
     const isAbsent = isOmitted || parseBoolean(fields[flag] ?? null) === (flag === 'absent');

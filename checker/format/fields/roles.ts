@@ -33,7 +33,7 @@ const ROLE_PATTERNS: readonly (readonly [FieldRole, RegExp])[] = (
     ],
     [
       'outcome',
-      '.*(?:status|outcome)(?:code)?|(?:result|res|resp|response|reply|ret|return|exit)?code|result|res|resp|response|reply|output|rc|verdict|sqlstate',
+      '.*(?:status|outcome)(?:code)?|(?:result|res|resp|response|reply|ret|return|exit)?code|result|res|resp|response|reply|rc|verdict|sqlstate',
     ],
     ['found', 'found|exists|present'],
     ['absent', 'absent|missing|notfound|nil|null'],

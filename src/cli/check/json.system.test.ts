@@ -26,7 +26,7 @@ test('gong check --json prints one line per file with schema, file and verdict',
   const verdict = parseCheckJsonLine(judged ?? '');
   expect(verdict).toMatchObject({ schema: 1, file: run.paths.root, valid: false });
   const fields =
-    'completed crashed decideNs elapsedNs engines evidenceNs failed failures file interpretation keys model operations ' +
+    'completed crashed decideNs elapsedNs engines evidenceNs failed failures fields file interpretation keys model operations ' +
     'readNs remarks schema stale torn unknown valid verifyNs witnessesVerified';
   expect(Object.keys(verdict).toSorted()).toEqual(fields.split(' '));
   expect(parseCheckJsonLine(unreadable ?? '')).toEqual({
