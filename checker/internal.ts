@@ -2,8 +2,20 @@
 export { canUseStrictReader } from './format/column-reader.ts';
 export { SET_READ_MESSAGE } from './format/edn/set-reads.ts';
 export { isStrictJsonl } from './format/strict-jsonl.ts';
+export { formatValue } from './format/entries.ts';
+export { isAcknowledgement } from './format/event-type-aliases.ts';
+export { FieldLedger } from './format/fields/ledger.ts';
+export { isOutcomeWord } from './format/fields/sample.ts';
+export {
+  formatFieldName,
+  mergeFieldReports,
+  type FieldReport,
+  type FieldUsage,
+} from './format/fields/usage.ts';
+export { OVERWRITE_FUNCTIONS, WRITE_FUNCTIONS } from './format/functions.ts';
+export { NULL_VALUE_ID } from './history/values.ts';
 export { strictMultiRegister } from './models/multi-register.ts';
 export { ABSENT_KEY_RESULT } from './models/register.ts';
 export { followsInSession, withProcessPerSession } from './sessions.ts';
-export { canonicalJson, asArrayOrEmpty } from './history/json.ts';
+export { canonicalJson, asArrayOrEmpty, asObjectOrEmpty } from './history/json.ts';
 export { failedRowsOfKey } from './history/failed.ts';

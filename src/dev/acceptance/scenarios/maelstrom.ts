@@ -18,7 +18,7 @@ export const maelstrom: Scenario = {
     await using directory = await createTempDirectory();
     const cwd = directory.path;
     const load = isShort
-      ? '--time-limit 1'
+      ? '--time-limit 4'
       : '--time-limit 5 --nemesis partition --nemesis-interval 2';
     for (const workload of maelstromWorkloads.keys()) {
       // The two runs below and the tests of the operations cover the other workloads.
