@@ -138,7 +138,7 @@ describe.each(INITIAL_STATE_CASES)('$model', (kind) => {
           writeHistories(histories);
           const named = isNamed ? { model: kind.model } : {};
           const { remarks, verdict } = await judgeFile(file, named);
-          for (const hint of remarks) {
+          for (const hint of remarks.filter((one) => !one.startsWith('no read completed'))) {
             const { predicted, actual } = await testHint(hint, named, verdict);
             expect([hint, actual]).toEqual([hint, predicted]);
             hints++;

@@ -24,7 +24,7 @@ interface GateWithFailureNames {
 }
 
 export function listApplicableGates(input: SanityCheckInput): readonly GateWithFailureNames[] {
-  const { functions, unappliedCount = () => 0, contention, finalAnswers = [], faults } = input;
+  const { functions, unappliedCount, contention, finalAnswers = [], faults } = input;
   const gates: GateWithFailureNames[] = [];
   const add = (gate: string, alias: readonly string[] = []): void => {
     gates.push({ gate, names: [gate, ...alias] });
