@@ -148,3 +148,48 @@ test.each([...api.WRITERS])('the %s writer keeps a Date and rejects a Set', (_, 
   expect(write(new Date(0))).toContain('1970');
   expect(() => write([new Set([1])])).toThrow(/event 3.*Set/);
 });
+
+test('pair names an unknown event type', () => {
+  const events = ['invoke', 'return'].map((type, index) => ({
+    index,
+    time: 0,
+    type,
+    process: 0,
+    f: 'read',
+    value: null,
+  }));
+  expect(() => api.pair(events as api.HistoryEvent[])).toThrow('event 1: type is "return"');
+});
+
+test('a cas that returns false does not count as applied', () => {
+  expect(() => api.checkHistory(sequence(['cas', [null, 2], false]), register, BUDGET)).toThrow(
+    'applied: false',
+  );
+});
+
+test("a custom model's undefined output does not accept every result", () => {
+  const model = api.modelOf<number[]>({
+    name: 'head',
+    functions: ['peek'],
+    initial: [],
+    step: (state) => [{ state, output: state[0] as number }],
+  });
+  expect(api.checkHistory(sequence(['peek', null, null]), model, BUDGET).valid).toBe(true);
+  expect(() => api.checkHistory(sequence(['peek', null, 9]), model, BUDGET)).toThrow(
+    'output undefined',
+  );
+});
+
+test('a custom model that starts as undefined is rejected', () => {
+  const model = { name: 'one', functions: ['next'], initial: undefined, step: () => [] };
+  expect(() => api.modelOf(model)).toThrow('a state contains undefined');
+});
+
+test('the reader of transactions refuses an ignored outcome', () => {
+  const reader = new api.TransactionReader();
+  const text = '{"process":1,"start":1,"end":2,"value":[["w",1,1]],"decision":"abort"}\n';
+  reader.push(new TextEncoder().encode(text));
+  expect(reader.finish()).toMatchObject({
+    error: { message: expect.stringContaining('field decision') },
+  });
+});

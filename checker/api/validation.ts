@@ -67,8 +67,17 @@ export function describeInvalidField(
   const inInput = findNonJson(input);
   if (inInput !== undefined)
     return `the argument contains ${inInput}, expected JSON (null for no value)`;
+  const isBuiltIn = MODELS.get(model.name) === model;
+  if (
+    isBuiltIn &&
+    f === 'cas' &&
+    applied &&
+    output === false &&
+    !(Array.isArray(input) && input.includes(false))
+  )
+    return 'the result is false, expected applied: false for a comparison that failed';
   const inOutput = findNonJson(output);
   if (inOutput === undefined) return undefined;
-  const isIgnored = MODELS.get(model.name) === model && WRITE_FUNCTIONS.includes(f);
+  const isIgnored = isBuiltIn && WRITE_FUNCTIONS.includes(f);
   return isIgnored ? undefined : `the result contains ${inOutput}, expected JSON`;
 }

@@ -112,10 +112,16 @@ export type PairResult =
 /**
  * Pairs invocations with their completions, producing the operations that `checkHistory` takes.
  * Returns the first error if the events are not a well-formed history.
+ *
+ * @throws TypeError if an event has an unknown type
  */
 export function pair(events: Iterable<HistoryEvent>): PairResult {
   const pairing = new Pairing();
   for (const event of events) {
+    if (event.process !== 'nemesis' && !['invoke', 'ok', 'fail', 'info'].includes(event.type))
+      throw new TypeError(
+        `event ${event.index}: type is "${event.type}", expected invoke, ok, fail or info`,
+      );
     const error = pairing.add(event);
     if (error !== undefined) return { ok: false, error };
   }

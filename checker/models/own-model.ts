@@ -1,3 +1,4 @@
+import { isAcknowledgement } from '../format/event-type-aliases.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, sameJson } from '../history/json.ts';
 import { findNonJson } from '../history/non-json.ts';
@@ -121,6 +122,11 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_OP_W
     for (const outcome of results) {
       const problem = outcome.state === state ? undefined : validateState(own, outcome.state);
       if (problem !== undefined) throw new ModelFault(problem, operation);
+      if (isFailedLookup(outcome, state, operation))
+        throw new ModelFault(
+          'step returns the output undefined, which would accept any result: return null for no value, or omit output',
+          operation,
+        );
     }
     return results;
   };
@@ -220,6 +226,17 @@ function matchesResponse(outcome: Outcome<unknown>, operation: Operation): boole
   );
 }
 
+/** Whether an output such as `queue[0]` is undefined, although the operation returned a value. */
+function isFailedLookup(
+  outcome: Outcome<unknown>,
+  before: unknown,
+  { input, output }: Operation,
+): boolean {
+  if (outcome.output !== undefined || !('output' in outcome)) return false;
+  const isQuery = input === null || outcome.state === before;
+  return isQuery && output !== null && !sameJson(output, input) && !isAcknowledgement(output);
+}
+
 function hasUndefined(value: unknown): boolean {
   return typeof value === 'object' && value !== null
     ? Object.values(value).some(hasUndefined)
@@ -228,7 +245,7 @@ function hasUndefined(value: unknown): boolean {
 
 /** Returns an error message if the model has no way to compare a state. */
 export function validateState<State>(own: OwnModel<State>, state: State): string | undefined {
-  const found = own.equal === undefined ? findNonJson(state ?? null) : undefined;
+  const found = own.equal === undefined ? findNonJson(state) : undefined;
   return (
     found &&
     `a state contains ${found}, which is not JSON: define equal and hash, or use arrays and plain objects`

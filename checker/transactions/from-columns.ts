@@ -1,5 +1,6 @@
 import type { ReadColumns } from '../format/column-result.ts';
 import { SET_READ_MESSAGE } from '../format/edn/set-reads.ts';
+import { formatFieldName } from '../format/fields/usage.ts';
 import { NO_SESSION, SessionAssigner } from '../sessions.ts';
 import { NO_KEY_OR_NODE, type Columns, NEVER } from '../history/table.ts';
 import { NULL_VALUE_ID } from '../history/values.ts';
@@ -16,7 +17,7 @@ interface OperationRef {
 
 /** Converts a history that `openColumns` has read, in any format, to transactions. */
 export function transactionsOf(
-  read: Pick<ReadColumns, 'columns' | 'lines' | 'shape'> & {
+  read: Pick<ReadColumns, 'columns' | 'lines' | 'shape' | 'fields'> & {
     /** For merged logs: returns the file of the event at a position. */
     readonly fileOf?: (position: number) => string;
   },
@@ -31,6 +32,11 @@ export function transactionsOf(
   builder.hasRegisters = isRegisterWorkload(sources, steps);
   if (builder.hasRegisters === false && read.shape?.setReadLine !== undefined)
     return { line: read.shape.setReadLine, message: SET_READ_MESSAGE, hasLists: true };
+  if (read.fields?.conflict !== undefined) {
+    const { name, line } = read.fields.conflict;
+    const message = `the ignored field ${formatFieldName(name)} looks like an outcome; pass openColumns a mapping that reads or ignores it`;
+    return { line, message, hasLists: builder.hasRegisters === false };
+  }
   let events = 0;
   for (const source of sources) {
     const { columns, row } = source;
