@@ -3,7 +3,12 @@ export { canUseStrictReader } from './format/column-reader.ts';
 export { SET_READ_MESSAGE } from './format/edn/set-reads.ts';
 export { isStrictJsonl } from './format/strict-jsonl.ts';
 export { formatValue } from './format/entries.ts';
-export { isAcknowledgement } from './format/event-type-aliases.ts';
+export {
+  eventTypeOf,
+  isAcknowledgement,
+  isFailureWord,
+  isRollbackWord,
+} from './format/event-type-aliases.ts';
 export { FieldLedger } from './format/fields/ledger.ts';
 export { isOutcomeWord } from './format/fields/sample.ts';
 export {

@@ -1,5 +1,6 @@
 import type { EventType, HistoryEvent, Json } from '../history/history.ts';
 import { canonicalJson, isArray, type JsonObject } from '../history/json.ts';
+import { isTxnStepList } from '../steps.ts';
 import { EntryError, formatValue } from './entries.ts';
 import { eventTypeOf } from './event-type-aliases.ts';
 import { compareTimestamps, type TimestampParser } from './timestamps.ts';
@@ -52,17 +53,24 @@ export function checkCasOutputAmbiguity({
     : undefined;
 }
 
-const NO_ERROR_PATTERN = /^(?:|0|false|no|none|null|nil|<nil>)$/i;
+const NO_ERROR_PATTERN =
+  /^(?:|0|-|false|no|none|null|nil|<nil>|n\/?a|nan|undefined|no.?err(?:or)?)$/i;
 
 /** Whether an error field is set. Go, Python and JavaScript write a string or an (empty) object. */
 export function isErrorFieldSet(error: Json | undefined): boolean {
   if (error === undefined || error === null || error === false || error === 0) return false;
+  // The status of a successful gRPC call.
+  if (isObject(error) && error['code'] === 0) return Object.values(error).some(isErrorFieldSet);
   if (typeof error !== 'string') return !isArray(error) || error.length > 0;
   return !NO_ERROR_PATTERN.test(error.trim()) && eventTypeOf(error) !== 'ok';
 }
 
 export function isObject(value: Json): value is JsonObject {
   return value !== null && typeof value === 'object' && !isArray(value);
+}
+
+export function isTransactionEntry({ f, input, value }: JsonObject): boolean {
+  return f === 'txn' || isTxnStepList(input ?? value);
 }
 
 /** Selects `input` for an invocation and `output` for an `ok`, with `value` as the fallback. */

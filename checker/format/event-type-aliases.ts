@@ -50,7 +50,7 @@ export function statesSuccess(type: Json | undefined): boolean {
 
 /** Whether a word says that a transaction was rolled back. An aborted request may still take effect. */
 export function isRollbackWord(word: string): boolean {
-  return /^(?:abort|aborted|rollback|rolledback)$/.test(normalizeName(word));
+  return /^(?:abort|aborted|rollback|rolledback|serializationfailure)$/.test(normalizeName(word));
 }
 
 /** Whether a status or an error says that the key was absent. */
@@ -75,7 +75,7 @@ export function isAcknowledgement(value: Json): boolean {
   if (typeof value !== 'string') return value === true;
   return (
     eventTypeOf(value) === 'ok' ||
-    /^(?:true|ack|acked|acknowledged|applied|commit|created|updated|deleted|stored|written|\w+_ok)$/i.test(
+    /^(?:true|ack|acked|acknowledged|applied|commit|pass|passed|created|updated|deleted|stored|written|\w+_ok)$/i.test(
       value,
     )
   );

@@ -110,6 +110,7 @@ export class FieldNameResolver {
       if (ours === 'output') this.#matchOutcome();
       this.#matchAliases(ours, FIELD_ALIASES[ours]);
     }
+    if (this.#hasTransactions) this.#matchAliases('success', 'commit');
     this.#matchFallbackAliases();
     this.#reassignProcessColumn();
     for (const { name } of columns) if (!this.#known.has(name)) this.#known.set(name, undefined);

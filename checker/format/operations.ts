@@ -17,6 +17,7 @@ import {
   valueForEventType,
 } from './entry-fields.ts';
 import { EntryError, formatValue, type ParsedFileRecord } from './entries.ts';
+import { isAcknowledgement } from './event-type-aliases.ts';
 import { FieldNameResolver, type FieldName } from './field-names.ts';
 import { NULLARY_FUNCTIONS, CONDITIONAL_FUNCTIONS, READ_FUNCTIONS } from './functions.ts';
 import { compareTimestamps, lacksEndTime, TimestampParser, withTimeUnit } from './timestamps.ts';
@@ -313,7 +314,13 @@ export class OperationInterpreter implements EntryInterpreter {
       const { output = null, value: result = null } = fields;
       const { isOutcomeStated, dropped } = translated;
       const success = isSuccessful
-        ? { f, result: output ?? result, isOutcomeStated, line: entry.line }
+        ? {
+            f,
+            result: output ?? result,
+            isOutcomeStated,
+            isUnapplied: (applied ?? output) === false,
+            line: entry.line,
+          }
         : undefined;
       for (const [name, its] of dropped) this.ledger.markIgnored(name, its, success);
       for (const [name, its] of entry.ignored ?? []) this.ledger.markIgnored(name, its, success);
@@ -390,6 +397,8 @@ export class OperationInterpreter implements EntryInterpreter {
     const needsResult = readsWithoutValue > 0 && this.#options.isMissingValueNil !== true;
     const missing = this.#translation.findMissingField(needsResult);
     if (missing === undefined) return undefined;
+    if (!Object.values(this.#options.mapping?.fields ?? {}).includes(missing))
+      return `no read has a result in ${missing}${suggestFieldMapping('output')}; if all keys were absent, pass --nil absent`;
     return (
       `no operation has the field ${missing}, which the mapping names; without it, keys or ` +
       'times would be misread'
@@ -420,7 +429,7 @@ export class OperationInterpreter implements EntryInterpreter {
     // Jepsen's formats record an observed CAS mismatch as `fail` with `applied` false.
     const type = declared === 'fail' && fields['applied'] === false ? 'ok' : declared;
     if (type === undefined) {
-      return `type is ${formatValue(fields['type'])}, expected invoke, ok, fail or info${this.#suggestTypeMapping(fields['type'])}`;
+      return `type is ${formatValue(fields['type'])}, expected invoke, ok, fail or info${this.#suggestTypeMapping(fields['type'], f)}`;
     }
     const time = this.#parseEventTime(fields['time']);
     if (!this.hasEvents && this.#isNewestFirst) {
@@ -469,7 +478,7 @@ export class OperationInterpreter implements EntryInterpreter {
     const type = fields['type'] ?? (isEndless || isErroneous ? 'info' : 'ok');
     const outcome = EVENT_TYPE_NAMES.find((one) => one === type);
     if (outcome === undefined || outcome === 'invoke') {
-      return `type is ${formatValue(type)}, expected an outcome: ok, fail or info${this.#suggestTypeMapping(type)}`;
+      return `type is ${formatValue(type)}, expected an outcome: ok, fail or info${this.#suggestTypeMapping(type, f)}`;
     }
     const units = this.hasMixedUnits ? this.#names()?.units : undefined;
     const from = this.instants.parse(withTimeUnit(start, units?.get('start')));
@@ -522,12 +531,16 @@ export class OperationInterpreter implements EntryInterpreter {
   }
 
   /** Suggests a mapping for an unrecognized type, whose meaning only the user knows. */
-  #suggestTypeMapping(type: Json | undefined): string {
+  #suggestTypeMapping(type: Json | undefined, f: string): string {
     if (type === undefined) return suggestFieldMapping('type');
     if (typeof type !== 'string' || type === 'invoke' || this.#names() === undefined) return '';
-    const types = JSON.stringify({ types: { [type]: 'info' } });
+    // A read that found nothing is evidence, which `info` would discard.
+    const isOk =
+      isAcknowledgement(type) ||
+      (READ_FUNCTIONS.includes(f) && /^(?:404|hit|found|miss(?:ing)?|absent)$/i.test(type));
+    const types = JSON.stringify({ types: { [type]: isOk ? 'ok' : 'info' } });
     const field = this.#translation.sourceOf('outcome') ?? this.#translation.sourceOf('type');
-    return `; to treat this value of ${formatFieldName(field ?? 'type')} as indeterminate, pass --mapping FILE with ${types}`;
+    return `; to treat this value of ${formatFieldName(field ?? 'type')} as ${isOk ? 'successful' : 'indeterminate'}, pass --mapping FILE with ${types}`;
   }
 
   /** An event's time is only metadata, so an unreadable time is treated as missing. */

@@ -13,8 +13,14 @@ import { createIgnoreTest, lookUpMapping, type Mapping } from './mapping.ts';
 import { normalizeName } from './normalize-name.ts';
 import { parseKeyValueTuple } from './shape.ts';
 import { parseBoolean } from './csv/booleans.ts';
-import { eventTypeOf, isRollbackWord, outcomeOfHttp, statesSuccess } from './event-type-aliases.ts';
-import { isFieldPopulated } from './entry-fields.ts';
+import {
+  eventTypeOf,
+  isAcknowledgement,
+  isRollbackWord,
+  outcomeOfHttp,
+  statesSuccess,
+} from './event-type-aliases.ts';
+import { isFieldPopulated, isTransactionEntry } from './entry-fields.ts';
 import type { DroppedField } from './fields/ledger.ts';
 import { inferNestedFields, UnmappedMemberFinder } from './fields/nested.ts';
 import { isNonEmpty, toSampledColumns } from './fields/sample.ts';
@@ -255,6 +261,7 @@ export class EntryNameTranslator {
     if ((fields['type'] ?? 'ok') !== 'ok') return true;
     if (isNonEmpty(outcome)) {
       this.#setType(fields, outcome);
+      if (isAcknowledgement(fields['type'] ?? null)) fields['type'] = 'ok';
       return true;
     }
     if (statesSuccess(type)) return true;
@@ -269,7 +276,7 @@ export class EntryNameTranslator {
       type !== 'invoke' &&
       typeof type === 'string' &&
       isRollbackWord(type) &&
-      (fields['f'] === 'txn' || isTxnStepList(fields['input'] ?? fields['value']));
+      isTransactionEntry(fields);
     fields['type'] = isRolledBack ? 'fail' : type;
   }
 

@@ -129,11 +129,22 @@ export class FastPathRowParser {
       this.#side.mayDenySuccess(bytes, recorded === OK)
     )
       return NEEDS_GENERAL_PARSER;
+    if (this.#lacksOutcome(f, recorded, bytes)) return NEEDS_GENERAL_PARSER;
     const isTaken =
       this.#columns.start < 0
         ? this.#readEventRow(bytes, f, type)
         : this.#readIntervalRow(bytes, f, type);
     return isTaken ? next : NEEDS_GENERAL_PARSER;
+  }
+
+  #lacksOutcome({ name }: OperationFunctionTraits, type: number, bytes: Uint8Array): boolean {
+    const { start, success, outcome } = this.#columns;
+    return (
+      type === (start < 0 ? RETURNED : NULL_VALUE_ID) &&
+      this.#pipeline.operations.joiner.expectsOutcome(name) &&
+      this.#lookUpCell(this.#isTrue, success, bytes) === NULL_VALUE_ID &&
+      this.#lookUpCell(this.#isTrue, outcome, bytes) === NULL_VALUE_ID
+    );
   }
 
   #needsJoining(
@@ -358,6 +369,8 @@ function findColumnIndexes(columns: TableLayout['columns']) {
     input: at('input'),
     output: at('output'),
     applied: at('applied'),
+    success: at('success'),
+    outcome: at('outcome'),
     found: at('found'),
     absent: at('absent'),
     node: at('node'),

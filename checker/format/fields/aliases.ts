@@ -53,13 +53,13 @@ export const FIELD_ALIASES: Readonly<Record<FieldName, string>> = {
   outcome: '',
   expected:
     'expect expectedvalue expectedval expectvalue compare cmp casfrom casold old oldvalue oldval ' +
-    'prev prevvalue prevval previous previousvalue from',
+    'prev prevvalue prevval previous previousvalue from prior priorvalue replaced replacedvalue',
   newValue: 'new newval casto casnew desired to',
-  found: 'exists present isfound keyfound',
-  absent: 'notfound',
+  found: 'exists present isfound keyfound hasvalue',
+  absent: 'notfound isnil isnull',
   applied: 'succeeded swapped casapplied casok cassuccess cassucceeded',
   success: 'ok isok issuccess successful committed acked acknowledged',
-  failed: 'aborted iserror',
+  failed: 'aborted isaborted rolledback iserror',
   timedOut: 'timeout unknown indeterminate',
   error: 'err errormessage exception',
   node: 'host server replica endpoint',
@@ -75,7 +75,8 @@ export const FALLBACK_ALIASES = {
     'startts startat callts callat invokets invokeat invocation invocationtime tstart tcall tinvoke',
   end: 'complete completion done endts endat returnts returnat completets finishedat rettime tend treturn',
   input: 'inputval writevalue writtenvalue',
-  output: 'outputval readvalue returnvalue returnedvalue resultvalue retval observed read got res',
+  output:
+    'outputval readvalue returnvalue returnedvalue resultvalue retval observed actual read got res',
 } as const;
 /** Names of the outcome in some files, and of the result of a read in others. */
 export const RESULT_FIELD_NAMES = 'state result response reply res';

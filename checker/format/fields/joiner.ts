@@ -1,12 +1,14 @@
 import type { Json } from '../../history/history.ts';
 import { isArray, type JsonObject } from '../../history/json.ts';
 import { parseBoolean } from '../csv/booleans.ts';
-import { isErrorFieldSet, isFieldPopulated } from '../entry-fields.ts';
+import { isErrorFieldSet, isFieldPopulated, isTransactionEntry } from '../entry-fields.ts';
 import { SUCCESS_FLAG_FIELDS, type FieldName } from '../field-names.ts';
-import { NULLARY_FUNCTIONS, OVERWRITE_FUNCTIONS } from '../functions.ts';
+import { NULLARY_FUNCTIONS, OVERWRITE_FUNCTIONS, READ_FUNCTIONS } from '../functions.ts';
+import type { Mapping } from '../mapping.ts';
 import type { OperationParseOptions } from '../operations.ts';
 import type { TranslatedEntry } from '../translation.ts';
 import { guessFieldRole } from './roles.ts';
+import { isNonEmpty } from './sample.ts';
 import { formatFieldName } from './usage.ts';
 import { lacksEndTime } from '../timestamps.ts';
 import { isNotFoundWord } from '../event-type-aliases.ts';
@@ -15,6 +17,7 @@ import { isNotFoundWord } from '../event-type-aliases.ts';
 export const CAS_ARGUMENT_FIELDS: readonly FieldName[] = ['expected', 'newValue'];
 /** Flags that a recorder may omit when they are false, as Go's `omitempty` does. */
 const OMISSIBLE_FLAGS: readonly FieldName[] = ['applied', 'found', 'success'];
+const ROLLBACK_PATTERN = /abort|roll(?:ed)?.?back|conflict|deadlock|serializ/i;
 
 /**
  * Joins what a recorder spreads over several fields: the outcome of an operation, the arguments of a
@@ -27,6 +30,10 @@ export class FieldJoiner {
   readonly #omitted = new Map<Json | undefined, FieldName[]>();
   /** Whether `found` is meaningful for a delete, rather than always false. */
   #doDeletesReportPresence = false;
+  /** Whether a mapped `applied` is always false for the other functions. */
+  #isAppliedOnlyForCas = false;
+  /** The functions whose success the first entries record in an optional field. */
+  readonly #confirmed = new Set<Json | undefined>();
   /** The number of operations for which each note applies. */
   readonly #assumptions = new Map<string, number>();
   #unsuccessful = 0;
@@ -59,6 +66,11 @@ export class FieldJoiner {
     return this.#hasPresenceFlag && (f === 'delete' || NULLARY_FUNCTIONS.includes(f));
   }
 
+  /** Whether an operation of this function gets a note if it states no outcome. */
+  expectsOutcome(f: Json | undefined): boolean {
+    return this.#confirmed.has(f);
+  }
+
   get #hasCasFields(): boolean {
     return (
       this.#hasAppliedAlias ||
@@ -87,7 +99,20 @@ export class FieldJoiner {
   learn(entries: readonly JsonObject[], mayOmitFlags: boolean): void {
     const withFlag = (flag: FieldName, value: boolean): readonly JsonObject[] =>
       entries.filter((entry) => parseBoolean(entry[flag] ?? null) === value);
-    this.#doDeletesReportPresence = withFlag('found', true).some(({ f }) => f === 'delete');
+    const writes = entries.filter(({ f }) => isOverwrite(f));
+    this.#doDeletesReportPresence =
+      withFlag('found', true).some(({ f }) => f === 'delete') ||
+      (/found/i.test(this.#sourceOf('found') ?? this.#sourceOf('absent') ?? '') &&
+        writes.length > 0 &&
+        !writes.some(({ found, absent }) => isNonEmpty(found ?? absent)));
+    this.#isAppliedOnlyForCas =
+      this.#isMapped('applied') &&
+      withFlag('applied', true).every(({ f }) => f === 'cas') &&
+      withFlag('applied', false).some(({ f }) => isRead(f));
+    for (const { f, type, start, outcome, success = null } of entries) {
+      if (parseBoolean(success) === true || (type === 'ok' && isNonEmpty(start ?? outcome)))
+        this.#confirmed.add(f);
+    }
     for (const flag of mayOmitFlags ? OMISSIBLE_FLAGS : []) {
       if (withFlag(flag, false).length > 0) continue;
       for (const f of new Set(withFlag(flag, true).map((entry) => entry['f']))) {
@@ -107,16 +132,26 @@ export class FieldJoiner {
     const { fields } = entry;
     if (fields['process'] === 'nemesis') return false;
     this.#joinArguments(entry);
-    if (isReadOfAbsentKey(entry)) {
-      Object.assign(fields, { type: 'ok', found: false });
+    if (reportsAbsentKey(entry)) {
+      fields['type'] = 'ok';
+      fields[fields['f'] === 'delete' ? 'applied' : 'found'] = false;
       return true;
     }
+    if (this.#isRolledBack(entry)) fields['type'] = 'fail';
     const hasReturned = isSuccessful(fields);
     if (hasReturned) this.#joinOutcome(entry);
     if (fields['applied'] !== undefined && !this.#isAppliedMeaningful(fields))
       delete fields['applied'];
     if (!hasReturned || fields['type'] === 'info') return false;
     const { f, applied = null } = fields;
+    if (this.expectsOutcome(f) && this.#lacksOutcome(entry))
+      this.#countAssumption(
+        'operations with an empty outcome count as ok; if their outcome is unknown, record it as info',
+      );
+    if (f === 'acquire' && applied === false && this.#isMapped('applied')) {
+      Object.assign(fields, { type: 'fail', applied: null });
+      return false;
+    }
     if (f === 'cas' && applied === null && this.#hasAppliedAlias) {
       const isApplied = !this.#isOmittedIfFalse(f, 'applied');
       if (!isApplied) fields['applied'] = false;
@@ -125,6 +160,21 @@ export class FieldJoiner {
     this.#joinPresence(entry);
     if (this.#options.writeResults === 'previous' && isOverwrite(f)) this.#joinPreviousValue(entry);
     return true;
+  }
+
+  #isRolledBack({ fields, isOutcomeStated }: TranslatedEntry): boolean {
+    const { failed = null, timedOut = null, error = null, start, end } = fields;
+    if (isOutcomeStated || parseBoolean(failed) !== true || !isTransactionEntry(fields))
+      return false;
+    // A client that gave up waiting cannot know whether the transaction committed.
+    if (parseBoolean(timedOut) === true || (start !== undefined && lacksEndTime(start, end)))
+      return false;
+    if (isErrorFieldSet(error) && !ROLLBACK_PATTERN.test(JSON.stringify(error))) return false;
+    return ROLLBACK_PATTERN.test(this.#sourceOf('failed') ?? '');
+  }
+
+  #lacksOutcome({ fields: { type, start, success }, isOutcomeStated }: TranslatedEntry): boolean {
+    return !isOutcomeStated && !isNonEmpty(success) && (start === undefined || type === undefined);
   }
 
   #joinArguments(entry: TranslatedEntry): void {
@@ -145,6 +195,8 @@ export class FieldJoiner {
       this.#dropField(entry, 'expected');
     if (newValue === undefined) return;
     if (isOverwrite(f) && argument === null) fields['input'] = newValue;
+    else if (f === 'cas' && !isPair && this.#isMapped('newValue'))
+      Object.assign(fields, { input: [argument, newValue], value: null });
     else this.#dropField(entry, 'newValue');
   }
 
@@ -160,6 +212,7 @@ export class FieldJoiner {
         this.#dropField(entry, flag);
       } else if (boolean === denial) {
         this.#unsuccessful++;
+        if (flag === 'success') this.#noteOtherMeaning(fields);
         fields['type'] = 'info';
         return;
       }
@@ -172,10 +225,30 @@ export class FieldJoiner {
     );
   }
 
+  /** A false flag such as `ok` may be an observation, which `info` discards. */
+  #noteOtherMeaning(fields: JsonObject): void {
+    const name = this.#sourceOf('success') ?? 'success';
+    if (this.#isMapped('success') || isErrorFieldSet(fields['error'])) return;
+    const note = (meaning: string, mapping: Mapping): void =>
+      this.#countAssumption(
+        `if a false ${formatFieldName(name)} means that ${meaning}, pass --mapping FILE with ${JSON.stringify(mapping)}`,
+      );
+    if (fields['f'] === 'cas') note('the comparison failed', { fields: { applied: name } });
+    else if (isRead(fields['f'])) note('the key was absent', { fields: { found: name } });
+    else if (isTransactionEntry(fields))
+      note('the transaction was aborted', {
+        fields: { outcome: name },
+        types: { true: 'ok', false: 'fail', 1: 'ok', 0: 'fail' },
+      });
+  }
+
   /** Recorders also write `swapped: false` for other functions, and for calls that failed. */
   #isAppliedMeaningful({ f, type, outcome }: JsonObject): boolean {
     if (outcome !== undefined && type !== 'ok') return false;
-    return f === 'cas' || !/swap|cas/i.test(this.#sourceOf('applied') ?? '');
+    return (
+      f === 'cas' ||
+      !(this.#isAppliedOnlyForCas || /swap|cas/i.test(this.#sourceOf('applied') ?? ''))
+    );
   }
 
   #joinPresence(entry: TranslatedEntry): void {
@@ -232,11 +305,17 @@ export class FieldJoiner {
   }
 }
 
-/** Whether a read without a value has the status `not_found`, or returned that error. */
-function isReadOfAbsentKey({ fields, isOutcomeStated }: TranslatedEntry): boolean {
-  const { f, type, error, output, value } = fields;
-  if (type === 'invoke' || !isNullary(f) || f === 'acquire' || isFieldPopulated(output ?? value))
+/** Whether a read or a delete without a value has the status `not_found`, or returned that error. */
+function reportsAbsentKey({ fields, isOutcomeStated }: TranslatedEntry): boolean {
+  const { f, type, error, output, value, start, end } = fields;
+  if (
+    type === 'invoke' ||
+    !(isNullary(f) || f === 'delete') ||
+    f === 'acquire' ||
+    isFieldPopulated(output ?? value)
+  )
     return false;
+  if (type === undefined) return isNotFoundWord(error) && !lacksEndTime(start, end);
   return type === 'ok' ? !isOutcomeStated && isNotFoundWord(error) : isNotFoundWord(type);
 }
 
@@ -247,6 +326,10 @@ function isSuccessful({ type, start, end, error }: JsonObject): boolean {
 
 function isNullary(f: Json | undefined): boolean {
   return typeof f === 'string' && NULLARY_FUNCTIONS.includes(f);
+}
+
+function isRead(f: Json | undefined): boolean {
+  return typeof f === 'string' && READ_FUNCTIONS.includes(f);
 }
 
 function isOverwrite(f: Json | undefined): boolean {

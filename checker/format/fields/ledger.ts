@@ -2,10 +2,10 @@ import type { Json } from '../../history/history.ts';
 import { sameJson, type JsonObject } from '../../history/json.ts';
 import { isObject } from '../entry-fields.ts';
 import { eventTypeOf, isNotFoundWord, statesSuccess } from '../event-type-aliases.ts';
-import { CONDITIONAL_FUNCTIONS, NULLARY_FUNCTIONS, OVERWRITE_FUNCTIONS } from '../functions.ts';
+import { NULLARY_FUNCTIONS, OVERWRITE_FUNCTIONS } from '../functions.ts';
 import { FIELD_CODE_BY_NAME } from '../json/json-fields.ts';
 import { createIgnoreTest, type Mapping } from '../mapping.ts';
-import { guessFieldRole, mayChangeOperation, type FieldRole } from './roles.ts';
+import { guessFieldRole, isAppliedFlagOf, mayChangeOperation, type FieldRole } from './roles.ts';
 import { formatFieldName, type FieldConflict, type FieldReport } from './usage.ts';
 
 /** A field of one entry that the reader did not use, under its name in the file. */
@@ -17,6 +17,8 @@ export interface SuccessfulEntry {
   readonly result: Json;
   /** False if the success is only assumed, or if the type only says that the call returned. */
   readonly isOutcomeStated: boolean;
+  /** Whether the operation already counts as one whose condition did not hold. */
+  readonly isUnapplied?: boolean;
   readonly line: number;
 }
 
@@ -97,7 +99,9 @@ export class FieldLedger {
   addNativeEvent(fields: JsonObject, line: number): void {
     const { type, process, f, value: result = null } = fields;
     if (process === 'nemesis' || typeof f !== 'string') return;
-    const entry = type === 'ok' ? { f, result, isOutcomeStated: true, line } : undefined;
+    const isUnapplied = fields['applied'] === false;
+    const entry =
+      type === 'ok' ? { f, result, isOutcomeStated: true, isUnapplied, line } : undefined;
     for (const name in fields) {
       if (name !== 'index' && FIELD_CODE_BY_NAME.has(name)) this.markUsed(name, name);
       else this.markIgnored(name, fields[name], entry);
@@ -109,6 +113,7 @@ export class FieldLedger {
     const field = this.#ignored.get(name) ?? this.#describeField(name);
     if (field.isWaived || this.#conflict !== undefined || name === this.#previousValueField)
       return true;
+    if (field.role === 'context') return true;
     if (isObject(value) || mayChangeOperation(field.role, value, isOutcomeStated)) return false;
     if (isOutcomeStated || typeof value !== 'string') return true;
     if (eventTypeOf(value) === 'info') return field.firstIndeterminate !== undefined;
@@ -124,9 +129,9 @@ export class FieldLedger {
     const { role } = field;
     const { isOutcomeStated, line } = entry;
     if (field.isWaived || this.#conflict !== undefined) return;
-    if (role === undefined && isOutcomeStated) return;
+    if (role === 'context' || (role === undefined && isOutcomeStated)) return;
     if (mayChangeOperation(role, value, isOutcomeStated)) {
-      if (!isRelevantToOperation(role, value, entry)) return;
+      if (!isRelevantToOperation(name, role, value, entry)) return;
       const text = typeof value === 'string' ? value : JSON.stringify(value);
       const isMismatch = role === 'success' && isOutcomeStated && entry.f === 'cas';
       if (role === 'previous') this.#previousValueField ??= name;
@@ -152,12 +157,14 @@ export class FieldLedger {
 }
 
 function isRelevantToOperation(
+  name: string,
   role: FieldRole | undefined,
   value: Json,
-  { f, result }: SuccessfulEntry,
+  { f, result, isUnapplied = false }: SuccessfulEntry,
 ): boolean {
   if (role === 'previous') return OVERWRITE_FUNCTIONS.includes(f);
-  if (role === 'applied') return CONDITIONAL_FUNCTIONS.includes(f) || f === 'txn';
+  if (isUnapplied && (role === 'applied' || role === 'success')) return false;
+  if (role === 'applied') return isAppliedFlagOf(f, name);
   if (role === 'found' || role === 'absent')
     return NULLARY_FUNCTIONS.includes(f) && result !== null;
   if (
@@ -168,5 +175,5 @@ function isRelevantToOperation(
     return false;
   // A copy of the result adds nothing. The cells of a table arrive as text.
   const isCopy = value === result || value === JSON.stringify(result);
-  return !isCopy || (role !== undefined && role !== 'outcome');
+  return !isCopy || (role !== undefined && role !== 'outcome' && role !== 'output');
 }

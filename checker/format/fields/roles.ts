@@ -7,21 +7,35 @@ import { isErrorFieldSet, isFieldPopulated } from '../entry-fields.ts';
 import { eventTypeOf, isAcknowledgement, isFailureWord } from '../event-type-aliases.ts';
 import { normalizeName } from '../normalize-name.ts';
 
-/** The meaning that the name of a field suggests. All but `previous` can be mapped. */
+/** The meaning that the name of a field suggests. All but `previous` and `context` can be mapped. */
 export type FieldRole =
   | 'outcome'
+  | 'output'
   | 'error'
   | 'success'
   | 'timedOut'
   | 'applied'
   | 'found'
   | 'absent'
-  | 'previous';
+  | 'previous'
+  | 'context';
+
+/** Names that say whether an operation was applied, but only for one function. */
+const APPLIED_NAMES: ReadonlyMap<string, string> = new Map([
+  ['cas', 'updated|changed|modified|exchanged|written|stored|won|match'],
+  ['delete', 'deleted|removed|existed'],
+  ['acquire', 'acquired|granted'],
+]);
 
 const PREFIX = '^(?:is|has|was|did|op|txn?|g?rpc|http|sql|client|server|request|write|commit|key)?';
 const ROLE_PATTERNS: readonly (readonly [FieldRole, RegExp])[] = (
   [
+    [
+      'context',
+      '(?:node|cluster|leader|replica|cache|network)status|nemesis|scenario|test(?:name|case)?|workload',
+    ],
     ['applied', 'applied|swapped|matched|cas(?:ok|applied|success|succeeded|result)'],
+    ['applied', [...APPLIED_NAMES.values()].join('|')],
     [
       'success',
       'ok|okay|success(?:ful)?|succeeded|committed|ack(?:ed|nowledged)?|accepted|confirmed|completed?|done|definite',
@@ -35,9 +49,10 @@ const ROLE_PATTERNS: readonly (readonly [FieldRole, RegExp])[] = (
       'outcome',
       '.*(?:status|outcome)(?:code)?|(?:result|res|resp|response|reply|ret|return|exit)?code|result|res|resp|response|reply|rc|verdict|sqlstate',
     ],
+    ['output', 'ret(?:urn)?val(?:ue)?|ret|returned'],
     ['found', 'found|exists|present'],
     ['absent', 'absent|missing|notfound|nil|null'],
-    ['previous', '(?:prev|previous|prior|old|replaced)(?:val|value)?'],
+    ['previous', '(?:prev|previous|prior|old|replaced)(?:val|value|kv)?'],
   ] as const
 ).map(([role, names]) => [role, new RegExp(`${PREFIX}(?:${names})$`)]);
 
@@ -45,6 +60,15 @@ const ROLE_PATTERNS: readonly (readonly [FieldRole, RegExp])[] = (
 export function guessFieldRole(path: string): FieldRole | undefined {
   const name = normalizeName(path.slice(path.lastIndexOf('.') + 1));
   return ROLE_PATTERNS.find(([, pattern]) => pattern.test(name))?.[0];
+}
+
+/** Whether a field with the role `applied` can describe an operation of this function. */
+export function isAppliedFlagOf(f: string, path: string): boolean {
+  const name = normalizeName(path);
+  const [owner] =
+    [...APPLIED_NAMES].find(([, names]) => names.split('|').some((its) => name.endsWith(its))) ??
+    [];
+  return owner === undefined ? APPLIED_NAMES.has(f) || f === 'txn' : owner === f;
 }
 
 /**
@@ -72,11 +96,14 @@ export function mayChangeOperation(
       return isOutcomeStated ? parseBoolean(value) === true : isErrorFieldSet(value);
     case 'previous':
       return isFieldPopulated(value) && value !== '0';
+    case 'output':
     case 'outcome':
       if (typeof value === 'object') return false;
       if (!isOutcomeStated)
         return !isAcknowledgement(value) && !/^(?:0+|2\d\d)$/.test(String(value));
       return isFailureWord(value) || eventTypeOf(String(value)) === 'info';
+    case 'context':
+      return false;
     case undefined:
       return !isOutcomeStated && isFailureWord(value);
     default:

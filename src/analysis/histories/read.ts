@@ -112,7 +112,7 @@ export async function readHistory(
   const { torn, ...history } = result.history;
   rejectFieldConflict(path, history.fields);
   const columns =
-    reading.writeResults === 'previous' ? withWritesAsSwaps(history.columns) : history.columns;
+    reading.writeResults === 'previous' ? withWritesAsSwaps(path, history) : history.columns;
   const read = { ...history, columns, isTorn: torn && isWhole, isWhole };
   if (reading.values !== 'text') return read;
   return { ...read, columns: guard(() => withPlainTexts(read.columns)) };

@@ -132,7 +132,7 @@ function malformedOperationError(where: string, message: string, model: string):
     code: 'GONG-E104',
     what: `${where}: ${message}`,
     why: `the operation is not valid for the model ${model}`,
-    fix: `correct the operation, or choose another model with --model (${[...MODELS.keys()].join(', ')})`,
+    fix: `correct the operation, or choose another model with --model (${[...MODELS.keys()].join(', ')}); if an argument is in a field of its own, --mapping can name it as input, expected or newValue`,
   });
 }
 

@@ -89,6 +89,8 @@ const transactions = (writer: object, reader: object, read: number | null = null
   );
 const dirtyRead = (result: string): string =>
   intervals({ result, value: [['w', 'k', 8]] }, { result: 'committed', value: [['r', 'k', 8]] });
+const flaggedDirtyRead = (flags: object): string =>
+  intervals({ ...flags, value: [['w', 'k', 8]] }, { value: [['r', 'k', 8]] });
 
 const CODES = table('op,value,rc', 'write,4,0', 'write,5,14', 'read,5,0');
 const SWAPS = table('op,value,result', 'put,1,', 'put,6,1', 'put,7,1', 'get,,7');
@@ -124,6 +126,7 @@ test.each<[claim: string, history: string, expected: RegExp, flags?: Flags]>([
   ],
   ['a nested outcome is not ignored', calls({ meta: { err: 'EOF' } }), /^64 .*"error":"meta.err"/s],
   ['an aborted transaction fails', dirtyRead('ABORTED'), /^1 .*G1a/s],
+  ['a serialization failure is an abort', dirtyRead('serialization_failure'), /^1 .*G1a/s],
   ['an unknown result of a transaction is refused', dirtyRead('retry'), /^64 .*field result/s],
   ['an aborted request needs a mapping', table('op,value,status', 'write,4,aborted'), /^64 /],
   [
@@ -358,8 +361,120 @@ test.each<[claim: string, history: string, expected: RegExp, flags?: Flags]>([
     /field op is read as f.*field zone is ignored/s,
     { verbose: true },
   ],
+  [
+    'a missing key as an error is an observation',
+    table('op,value,err', 'put,4,', 'get,,ErrNoKey'),
+    /^1 /,
+  ],
+  [
+    'a delete can report a missing key',
+    table('op,value,status', 'put,4,ok', 'delete,,not_found'),
+    /^1 /,
+  ],
+  [
+    'a delete can have the only found flag',
+    table('op,value,found', 'put,4,', 'delete,,false'),
+    /^1 /,
+  ],
+  [
+    'a null flag marks an absent key',
+    table('op,value,is_null', 'put,4,', 'delete,,true', 'get,0,true'),
+    QUIET_PASS,
+  ],
+  ['an abort flag makes a transaction fail', flaggedDirtyRead({ rolled_back: true }), /^1 .*G1a/s],
+  [
+    'an abort after a lost connection is indeterminate',
+    flaggedDirtyRead({ aborted: true, error: 'EOF' }),
+    /^0 /,
+  ],
+  [
+    'an empty outcome gets a note',
+    table('op,value,ok', 'put,4,true', 'put,5,', 'get,4,true'),
+    /^1 .*empty outcome/s,
+  ],
+  [
+    'an outcome that only marks failures gets no note',
+    table('op,value,status', 'put,4,', 'put,5,fail', 'get,4,'),
+    QUIET_PASS,
+  ],
+  [
+    'the state of the cluster is no outcome',
+    table('op,value,node_status,scenario', 'put,4,up,timeout', 'get,4,down,timeout'),
+    /^0 /,
+  ],
+  ['a flag of another function is no outcome', table('op,from,to,deleted', 'cas,,4,false'), /^0 /],
+  [
+    'a flag that repeats a mismatch is accepted',
+    table('op,from,to,swapped,matched', 'cas,3,4,false,false'),
+    /^0 /,
+  ],
+  [
+    'an ignored return value is refused',
+    table('op,value,retval', 'put,4,-1', 'get,4,0'),
+    /^64 .*field retval/s,
+  ],
+  [
+    'a write that returns false prevents a violation',
+    table('op,input,output', 'put,4,true', 'put,5,false', 'get,,4'),
+    /^64 .*type fail/s,
+  ],
+  [
+    'a cas that returns false prevents a pass',
+    '{:type :invoke :f :cas :value [nil 1] :process 0}\n{:type :ok :f :cas :value false :process 0}\n',
+    /^64 .*"applied": false/s,
+  ],
+  ['previous values must be recorded', STALE, /^64 GONG-E634/, { writeResults: 'previous' }],
+  [
+    'a mapping joins positional arguments',
+    table('op,a,b', 'write,4,', 'cas,4,5', 'read,5,'),
+    QUIET_PASS,
+    { mapping: { fields: { value: 'a', newValue: 'b' } } },
+  ],
+  [
+    'a mapped flag may be meaningful only for a cas',
+    table('op,value,old,ok', 'put,4,,false', 'cas,5,4,true', 'get,4,,false'),
+    /^1 /,
+    { mapping: { fields: { applied: 'ok' } } },
+  ],
+  [
+    'an unknown member of a response suggests a mapping',
+    intervals({ Input: { Op: 'get' }, Output: { Data: 1 } }),
+    /^64 .*"output":"NAME"/s,
+  ],
 ])('check: %s', async (_, history, expected, flags) => {
   expect(await run('check', history, flags)).toMatch(expected);
+});
+
+test.each(['-', 'n/a', 'NaN', 'NO_ERROR', { code: 0, message: '' }])(
+  'check: %j is no error',
+  async (err) => {
+    expect(await run('check', calls({ err }))).toMatch(/^1 /);
+  },
+);
+
+test.each<[subject: string, history: string, expected: RegExp]>([
+  ['a returned value', table('op,value,returned', 'put,4,', 'get,,3'), /^1 .*returned 3/s],
+  ['a return code', CODES, /^0 /],
+  [
+    'the name of an error',
+    table('op,value,code', 'put,4,stored', 'put,5,UNAVAILABLE', 'get,4,OK'),
+    /^0 /,
+  ],
+  ['the status 404', table('op,value,status', 'put,4,200', 'get,,404'), /^1 /],
+  ['an unknown flag of a cas', table('op,from,to,updated', 'cas,,4,false'), /^1 /],
+  ['a false ok of a cas', table('op,value,old,ok', 'put,4,,true', 'cas,5,4,false'), /^1 /],
+  ['a false ok of a read', table('op,value,ok', 'put,4,true', 'get,0,false'), /^1 /],
+  ['a false commit flag', flaggedDirtyRead({ commit: false }), /^1 .*G1a/s],
+  [
+    'a lock that was not granted',
+    table('op,value,granted', 'acquire,,true', 'acquire,,false'),
+    /^0 /,
+  ],
+])('check: the suggested mapping resolves %s', async (_, history, expected) => {
+  const [mapping = ''] = /(?<=--mapping FILE with )\S+\}/.exec(await run('check', history)) ?? [];
+  expect(await run('check', history, { mapping: JSON.parse(mapping) as Mapping })).toMatch(
+    expected,
+  );
 });
 
 const threshold = ['staleness(max) < 1ms'];

@@ -52,13 +52,16 @@ export function findUncheckedWriteResults(
     )
       return [{ note: summary }];
     const result = row === undefined ? null : columns.values.value(columns.output[row] as number);
-    const remedy = deniesSuccess
-      ? `if ${formatValue(result)} is an outcome, pass --mapping FILE with {"types":{${JSON.stringify(result)}:"info"}}`
-      : isOverwrite && writeResults === undefined
-        ? `if ${f} returns the value that it replaced, pass --write-results previous`
-        : isCounter
-          ? 'if add returns the new sum, pass --mapping FILE with {"functions":{"add":"incr"}}'
-          : 'to check them, pass a custom model with --model';
+    const remedy =
+      deniesSuccess && result === false
+        ? `if false means that ${f} had no effect, record ${f === 'cas' ? '"applied": false' : 'the type fail'}`
+        : deniesSuccess
+          ? `if ${formatValue(result)} is an outcome, pass --mapping FILE with {"types":{${JSON.stringify(result)}:"info"}}`
+          : isOverwrite && writeResults === undefined
+            ? `if ${f} returns the value that it replaced, pass --write-results previous`
+            : isCounter
+              ? 'if add returns the new sum, pass --mapping FILE with {"functions":{"add":"incr"}}'
+              : 'to check them, pass a custom model with --model';
     const note = `${summary}; ${remedy}`;
     if (row === undefined && field === undefined) return [{ note }];
     const where =
@@ -86,7 +89,7 @@ function examineResults({ columns, fields }: LoadedHistory, name: string): Resul
   const { size, input, output, values, return: returns } = columns;
   const f = columns.functions.indexOf(name);
   let [completed, constant, isConstant] = [0, NULL_VALUE_ID, true];
-  let [first, failure]: (number | undefined)[] = [];
+  let [first, failure, refusal]: (number | undefined)[] = [];
   let [examined, hasAcknowledgements] = [NULL_VALUE_ID, false];
   let written: ReadonlySet<number> | undefined;
   const isWritten = (id: number): boolean => (written ??= new Set(input.subarray(0, size))).has(id);
@@ -104,10 +107,14 @@ function examineResults({ columns, fields }: LoadedHistory, name: string): Resul
     if (!isApplied && (result === false || isOutcomeWord(result))) continue;
     if (!isApplied && canonicalJson(result) === canonicalJson(ABSENT_KEY_RESULT)) continue;
     examined = id;
+    if (result === false && !isWritten(id)) refusal ??= row;
     if (isEmptyOrConfirming(result)) hasAcknowledgements = true;
     else if (isOutcomeWord(result) && !isWritten(id)) failure = row;
     else first ??= row;
   }
+  // A constant false is a zero value. From add and delete, false means that there was nothing to do.
+  if (name === 'cas' || (hasAcknowledgements && name !== 'add' && name !== 'delete'))
+    failure ??= refusal;
   // Where the output field is empty, the argument stands in for it and may equal the constant by chance.
   isConstant &&= (fields?.writesWithOutput?.get(name) ?? completed) === completed;
   // 0 and 1 are status codes and row counts. Another written value may be the one that was replaced.
