@@ -101,7 +101,7 @@ export function describeMissedData(
   const expected = `expected ${node} to keep its data on the disk`;
   const fix = 'name the data directory with --data-dir (for --compose) or container.dataDir';
   if (fileElsewhere !== undefined)
-    return `${expected}, but it wrote ${fileElsewhere} outside the disk; ${fix}, or move a file without data to /var/log or a tmpfs`;
+    return `${expected}, but it wrote ${fileElsewhere} outside the disk; ${fix}, or move a file without data to /var/log/NAME.log or a tmpfs`;
   return isUnused === true
     ? `${expected}, but the disk held no file with data of this run (diagnostic logs do not count); the store may use another directory`
     : undefined;

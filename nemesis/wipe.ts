@@ -2,7 +2,7 @@ import type { DiskObservation } from '../src/contracts/cluster.ts';
 import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
-import { mayHoldData } from '../src/lib/data-files.ts';
+import { FILE_HEAD_BYTES, mayHoldData } from '../src/lib/data-files.ts';
 import {
   describeDiskObservations,
   describeMissedData,
@@ -79,11 +79,14 @@ export const wipe: Nemesis = {
     for (const node of requireVictims(cluster, wipe.kind, fault)) {
       await using stored = await control.open(node);
       const files = await stored.list();
+      let hasData = false;
+      for (const { path } of files)
+        hasData ||= await mayHoldData(path, () => stored.read(path, 0, FILE_HEAD_BYTES));
       looks.push({
         type: 'wipe',
         node,
         files: files.length,
-        ...(!files.some(({ path }) => mayHoldData(path)) && { isUnused: true }),
+        ...(!hasData && { isUnused: true }),
         ...(await cluster.disks?.locator?.locate(node)),
       });
       await stored.removeAll();

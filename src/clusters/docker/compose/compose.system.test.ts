@@ -100,8 +100,8 @@ describe.skipIf(!canRun)('the copy of a Compose stack', () => {
 
   test('shows whether a node writes its data to the disk that gets the faults', async () => {
     // Each request names a file to write.
-    const script = `mkdir -p /www/cgi-bin; cd /www; date | tee /data/id >/etc/generated
-printf '#!/bin/sh\\nsleep 0.05; date >$QUERY_STRING; echo "\\r"\\n' >cgi-bin/put; chmod +x cgi-bin/put; httpd -f`;
+    const script = `mkdir -p /www/cgi-bin /logs; cd /www; date | tee /data/id >/etc/generated
+printf '#!/bin/sh\\nsleep 0.05; case $QUERY_STRING in *shop.log) yes INFO | head -c 300000;; *) echo a=1;; esac >$QUERY_STRING; echo "\\r"\\n' >cgi-bin/put; chmod +x cgi-bin/put; httpd -f`;
     const { cluster } = await launch(
       { db: { script, volumes: ['/data', '/extra'] } },
       { uses: new Set(['disks']) },
@@ -116,11 +116,14 @@ printf '#!/bin/sh\\nsleep 0.05; date >$QUERY_STRING; echo "\\r"\\n' >cgi-bin/put
     await write('/dev/null');
     await locator?.markLoadStart();
     expect(await write('/data/access.log')).toEqual({ isUnused: true });
-    expect(await write('/data/table')).toEqual({});
+    expect(await write('/data/shop.log')).toEqual({ isUnused: true });
+    expect(await write('/data/table.log')).toEqual({});
+    expect(await write('/www/shop.log')).toEqual({});
+    expect(await write('/extra/shop.log')).toEqual({});
     await cluster.processes?.kill(n1);
     await cluster.processes?.start(n1);
     expect(await write('/extra/error.log')).toEqual({});
-    expect(await write('/www/table')).toEqual({ fileElsewhere: '/www/table' });
+    expect(await write('/logs/table')).toEqual({ fileElsewhere: '/logs/table' });
     await write('/extra/wal.log');
     const fault = await cluster.disks?.failPower([n1]);
     await fault?.[Symbol.asyncDispose]();
