@@ -1,4 +1,4 @@
-import { mkdir, rename } from 'node:fs/promises';
+import { copyFile, mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { OperationCounter, sumCounts } from '../../analysis/statistics/operation-counts.ts';
 import { systemClock } from '../../harness/system-clock.ts';
@@ -134,7 +134,9 @@ async function runRepetition(
     suite: BENCH_SUITE_NAME,
     settings: benchSettingsForManifest(config),
   });
+  const errors: unknown[] = [];
   if (previous === undefined) log(plan);
+  else await adoptEarlierRepetitions(paths, previous).catch((error: unknown) => errors.push(error));
   if (repetitions > 1) log(`repetition ${number} of ${repetitions}\n`);
   const clock = systemClock();
   const unmeasured = new OperationCounter(OPERATION_TIMEOUT_NS);
@@ -158,9 +160,7 @@ async function runRepetition(
     unmeasured: unmeasured.counts(),
     canaries: config.canaryCounts(),
   });
-  const errors = [...outcome.errors];
-  if (previous !== undefined)
-    await adoptEarlierRepetitions(paths, previous).catch((error: unknown) => errors.push(error));
+  errors.push(...outcome.errors);
   printErrors(errors, { paths, flags });
   const { verdict, program } = outcome;
   const known = decideRunExit({ ...outcome, errors }, signals);
@@ -234,6 +234,9 @@ function addRepetition(
 /** Moves the earlier run directories into the newest one, so that a benchmark has one directory. */
 async function adoptEarlierRepetitions(paths: RunPaths, previous: BenchReport): Promise<void> {
   try {
+    // After a kill, these files show the figures so far, and that the benchmark has not finished.
+    for (const file of ['benchJson', 'junit'] as const)
+      await copyFile(previous.paths[file], paths[file]);
     if (previous.runs.length === 1) await mkdir(paths.repetitionsDir);
     else await rename(previous.paths.repetitionsDir, paths.repetitionsDir);
     await rename(previous.paths.root, join(paths.repetitionsDir, String(previous.runs.length)));

@@ -76,13 +76,13 @@ test('a benchmark that is killed between repetitions leaves no pass and no expor
     if (++count === 3) snapshot();
     return scriptRepetitions([])(...args);
   });
-  expect((await listRuns(killed, 9)).runs).toMatchObject([{ exit: null }, { exit: null }]);
+  expect((await listRuns(killed, 9)).runs).toMatchObject([{ exit: null }]);
   expect(await listResults(killed)).toMatchObject([{ exit: null, meaning: 'no end' }]);
   expect(globSync(`${killed}/bench/**/bencher.json`)).toEqual([]);
   const hasErrors = (root: string) =>
     globSync(`${root}/bench/**/junit.xml`).map((file) => read(file).includes('<error'));
   expect([hasErrors(killed), hasErrors(results)]).toEqual([
-    [true, true],
+    [true, true, true],
     [false, false, false],
   ]);
 });
