@@ -195,3 +195,31 @@ test('a long fault retains only the newest 1,000 keys for the final reads', () =
   expect(released).toEqual(['k0', 'k1']);
   expect([taken.length, taken[0]]).toEqual([1_000, 'k1001']);
 });
+
+test('a lag within the allowed time is no loss, although the reads make no progress', async () => {
+  const run = await simulateRun({
+    seed: '4',
+    workload: 'rw-register',
+    durationNs: 100 * MILLISECOND,
+    flaws: { lagNs: 12 * SECOND },
+    convergeNs: 14 * SECOND,
+  });
+  expect(await weakKinds('register', run)).not.toContain('lost-write');
+});
+
+test.each(['1', '2', '3'])(
+  'the violations and the staleness report count the same stale reads (seed %s)',
+  async (seed) => {
+    const run = await simulateRun({
+      seed,
+      workload: 'register',
+      flaws: { lagNs: 30 * MILLISECOND },
+    });
+    const violations = await classifyEvents('cas-register', run.events, {
+      ...run,
+      hasWeakReads: true,
+    });
+    const { stale } = measureEvents('cas-register', run.events, run.finalReadsNs);
+    expect(violations.reduce((sum, { count }) => sum + count, 0)).toBe(stale.length);
+  },
+);

@@ -138,8 +138,9 @@ export class LostWriteProber {
     const startNs = clock.now();
     const settledNs = (): number =>
       Math.max(this.#advancedNs, startNs + Math.min(this.#stalenessNs, STALENESS_WAIT_NS_MAX));
+    const patienceNs = Math.max(READ_PHASE_TIMEOUT_NS, options.convergeNs + SECOND);
     const limitNs = (): number =>
-      Math.min(settledNs() + READ_PHASE_TIMEOUT_NS, startNs + CONVERGENCE_TIMEOUT_NS);
+      Math.min(settledNs() + patienceNs, startNs + CONVERGENCE_TIMEOUT_NS);
     await runWithDeadline(limitNs, options, (step) => this.#awaitConvergence(settledNs, step));
   }
 

@@ -1,8 +1,8 @@
 import type { Model, Operation } from '../../checker/index.ts';
+import { asArrayOrEmpty } from '../../checker/internal.ts';
 import { doAllReadsMissWrites } from '../analysis/anomalies/convergence.ts';
 import { findWritesMissedByRead } from '../analysis/anomalies/missed-writes.ts';
-import { ObservedValues } from '../analysis/anomalies/observed-values.ts';
-import { toUnconditionalWrites } from '../analysis/anomalies/registers.ts';
+import { isRegisterModel, ObservedValues } from '../analysis/anomalies/observed-values.ts';
 import { isRead, type SearchLimits } from '../analysis/anomalies/relaxation.ts';
 import type { FinishedOperation } from './recorder.ts';
 
@@ -20,7 +20,7 @@ export class MissedWriteDetector {
 
   constructor(model: Model) {
     this.#model = model;
-    this.#isRegister = model.name === 'register' || model.name === 'cas-register';
+    this.#isRegister = isRegisterModel(model);
   }
 
   trackReadOrWrite(operation: FinishedOperation): void {
@@ -32,6 +32,10 @@ export class MissedWriteDetector {
       this.#observedValuesOf(key).recordRead(f, operation.completion.value, operation.completedNs);
       return;
     }
+    const { completion, completedNs } = operation;
+    // The order that a compare-and-set proves must survive its removal by a compaction.
+    if (this.#isRegister && f === 'cas' && completion.type === 'ok' && completion.applied !== false)
+      this.#observedValuesOf(key).recordRead(f, asArrayOrEmpty(value)[0] ?? null, completedNs);
     const log = this.#mutations.get(key);
     if (log === undefined) this.#mutations.set(key, [operation]);
     else if (log.push(operation) % WRITES_PER_COMPACTION === 0 && this.#isRegister) {
@@ -74,12 +78,12 @@ export class MissedWriteDetector {
   ): Promise<boolean> {
     const log = this.#mutations.get(key) ?? [];
     const observed = this.#observedValuesOf(key);
-    const confirmed = observed.confirmWrites(
-      (this.#isRegister ? dropOverwrittenWrites(log) : log).map(toCheckerOperation),
-    );
-    const mutations = this.#isRegister ? toUnconditionalWrites(confirmed, this.#model) : confirmed;
+    const mutations = observed.confirmWrites(log.map(toCheckerOperation));
     const operations = reads.map(toCheckerOperation);
     if (!this.#modelCanParseAll([...mutations, ...operations])) return Promise.resolve(false);
+    const missesWrite = (read: Operation): boolean =>
+      findWritesMissedByRead(read, mutations, this.#model).length > 0;
+    if (this.#isRegister) return Promise.resolve(operations.every(missesWrite));
     if (operations.every(({ output }) => observed.exceedsCounterValue(output)))
       return Promise.resolve(true);
     return doAllReadsMissWrites(operations, mutations, this.#model, limits);

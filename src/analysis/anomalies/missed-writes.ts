@@ -54,16 +54,21 @@ export function findWritesMissedByRead(
       ? output === '' || firstAppends.some((append) => append.return >= invoke)
       : hasAppends && isPart(value);
   const found = canonicalJson(output);
-  // The latest time at which a write of the value that was read may have taken effect.
-  const writtenBy = mutations.reduce((max, each) => {
+  const sources = mutations.filter((each) => {
     const value = model.overwrite?.(each)?.produces;
-    const isSource =
-      value !== undefined && (canonicalJson(value) === found || isPrefix(value, each));
-    return isSource ? Math.max(max, each.return) : max;
-  }, -Infinity);
+    return value !== undefined && (canonicalJson(value) === found || isPrefix(value, each));
+  });
+  // The latest time at which a write of the value that was read may have taken effect.
+  const writtenBy = sources.reduce((max, each) => Math.max(max, each.return), -Infinity);
+  // A compare-and-set follows the only write of the value that it found, even if the two overlap.
+  const isUnique = sources.length === 1 && !hasAppends && found !== canonicalJson(model.initial);
+  const replacesValue = (mutation: Operation): boolean => {
+    const expected = isUnique ? model.overwrite?.(mutation)?.requires : undefined;
+    return expected !== undefined && canonicalJson(expected) === found;
+  };
   return due.filter(
     (each) =>
-      each.invoke > writtenBy &&
+      (each.invoke > writtenBy || replacesValue(each)) &&
       (each.f === 'append' ? !isPart(each.input) : model.overwrite?.(each)?.produces !== undefined),
   );
 }

@@ -37,22 +37,27 @@ export class ObservedValues {
     return this.#firstSeen.keys().some((sum) => Math.abs(Number(sum)) > Math.abs(Number(output)));
   }
 
-  /** Completes each indeterminate mutation at the first read of a value that only it wrote. */
+  /**
+   * Completes each indeterminate mutation at the first read of a value that only it wrote. In a
+   * register, such a read also orders a write with a late acknowledgment before the next writes.
+   */
   confirmWrites(mutations: readonly Operation[]): readonly Operation[] {
-    if (mutations.every(({ outcome }) => outcome === 'ok')) return mutations;
+    const isSettled = ({ outcome }: Operation): boolean =>
+      outcome === 'ok' && !isRegisterModel(this.#model);
+    if (mutations.every(isSettled)) return mutations;
     const writes = Map.groupBy(
       mutations.flatMap((each) => this.#partsWrittenBy(each)),
       (part) => part,
     );
     return mutations.map((mutation) => {
-      if (mutation.outcome === 'ok') return mutation;
+      if (isSettled(mutation)) return mutation;
       const seenAt = this.#partsWrittenBy(mutation)
         .filter((part) => writes.get(part)?.length === 1)
         .reduce<number>(
           (min, part) => Math.min(min, this.#firstSeen.get(part) ?? Infinity),
           Infinity,
         );
-      if (seenAt === Infinity || seenAt < mutation.invoke) return mutation;
+      if (seenAt >= mutation.return || seenAt < mutation.invoke) return mutation;
       // The results of the reads in a transaction remain unknown.
       const input =
         mutation.f === 'txn' ? stepsOf(mutation.input, 'if', 'write', 'delete') : mutation.input;
@@ -87,6 +92,10 @@ export function confirmObservedWrites(
   for (const read of operations.filter(isRead))
     observed.recordRead(read.f, read.output, read.return);
   return observed.confirmWrites(operations.filter((each) => !isRead(each)));
+}
+
+export function isRegisterModel({ name }: Model): boolean {
+  return name === 'register' || name === 'cas-register';
 }
 
 /** An absent key identifies no write. */

@@ -22,8 +22,6 @@ interface WriteWithObservers {
 interface ValueObservation {
   readonly operation: Operation;
   readonly appliedBy: number;
-  /** Like `appliedBy`, but for an acknowledged write, its completion, regardless of other reads. */
-  readonly completedBy: number;
   /** The write of the value; undefined for the initial value. */
   readonly source: WriteWithObservers | undefined;
 }
@@ -55,7 +53,6 @@ export function findRegisterViolations(
   const byInvocation = ({ operation }: WriteWithObservers): number => operation.invoke;
   const acknowledged = new PrefixMaximumIndex(writes, (w) => w.operation.return, byInvocation);
   const visible = new PrefixMaximumIndex(writes, (w) => w.appliedBy, byInvocation);
-  const lost = findLostWrites(writes, observations, evidence);
   const firstOverwrite = new PrefixMaximumIndex(
     writes,
     (w) => -byInvocation(w),
@@ -63,11 +60,20 @@ export function findRegisterViolations(
   );
   const finalReads = selectConclusiveFinalReads(operations, evidence);
   const gone = new Set(findWritesMissedByAll(finalReads, operations, evidence.model));
+  const lost = findLostWrites(writes, observations, gone, evidence);
+  const writeOf = new Map(writes.map((write) => [write.operation, write]));
+  const successors = new Map(
+    writes.map((write) => [write, write.observers.flatMap((each) => writeOf.get(each) ?? [])]),
+  );
   const dirtyReads = new Set<Operation>();
   for (const { operation, appliedBy, source } of observations) {
-    const missed = [acknowledged, visible]
-      .map((candidates) => candidates.highestBefore(operation.invoke))
-      .find((write) => write !== undefined && write.operation.invoke > appliedBy);
+    // A compare-and-set follows the write of the value that it found, even if the two overlap.
+    const swaps = source && isRead(operation) ? successors.get(source) : undefined;
+    const missed =
+      [acknowledged, visible]
+        .map((candidates) => candidates.highestBefore(operation.invoke))
+        .find((write) => write !== undefined && write.operation.invoke > appliedBy) ??
+      swaps?.find((swap) => swap.appliedBy < operation.invoke);
     if (missed === undefined || lost.has(missed)) continue;
     const predicate = (): string => `missed ${evidence.describeOperation(missed.operation)}`;
     if (isWriteRolledBack(missed, operation, gone, evidence)) {
@@ -127,28 +133,21 @@ function isWriteRolledBack(
   return !evidence.hasWeakReads && write.observers.some((o) => serverOf(o) === serverOf(observer));
 }
 
-/**
- * Counts the acknowledged writes that are newer than the value of every final read. The run knows only
- * the writes when it decides to repeat a final read, so the order that other reads imply is no proof.
- */
+/** Counts the acknowledged writes that the final reads conclusively miss, which are in `gone`. */
 function findLostWrites(
   writes: readonly WriteWithObservers[],
   observations: readonly ValueObservation[],
+  gone: ReadonlySet<Operation>,
   evidence: KeyViolationCollector,
 ): ReadonlySet<WriteWithObservers> {
   const observers = observations.map(({ operation }) => operation);
   const reads = new Set(selectConclusiveFinalReads(observers, evidence));
   const newest = observations
     .filter(({ operation }) => reads.has(operation))
-    .toSorted(
-      (a, b) => Number(a.completedBy > b.completedBy) - Number(a.completedBy < b.completedBy),
-    )
+    .toSorted((a, b) => Number(a.appliedBy > b.appliedBy) - Number(a.appliedBy < b.appliedBy))
     .at(-1);
   if (newest === undefined) return new Set();
-  const lost = writes.filter(
-    ({ operation }) =>
-      operation.invoke > newest.completedBy && operation.return < newest.operation.invoke,
-  );
+  const lost = writes.filter(({ operation }) => gone.has(operation) && operation.outcome === 'ok');
   const [first] = lost;
   if (first !== undefined) {
     const predicate = (): string =>
@@ -216,8 +215,7 @@ function matchWritesToReads(
     return observers.map((operation): ValueObservation => {
       const source = sources.highestBefore(operation.return);
       const appliedBy = source?.appliedBy ?? -1;
-      const completedBy = source?.operation.outcome === 'ok' ? source.operation.return : appliedBy;
-      return { operation, appliedBy, completedBy, source };
+      return { operation, appliedBy, source };
     });
   });
   return { writes, observations: observations.toSorted((a, b) => a.operation.id - b.operation.id) };

@@ -95,3 +95,9 @@ describe('--read-from', () => {
     });
   });
 });
+
+test('the final reads of a weak read mode wait for the staleness that a threshold allows', async () => {
+  const threshold = ['staleness(max) < 14s', 'p99 < 1m'];
+  expect((await read({ readMode: 'stale', threshold })).limits.convergeNs).toBe(14e9);
+  expect((await read({ threshold })).limits.convergeNs).toBeUndefined();
+});

@@ -140,6 +140,15 @@ export async function readRunConfig(
   requireKnownRoles(system.target, plan);
   requireCompatibleDefect(system, plan.length > 0);
   const scripts = listFaultScripts(plan, nemeses);
+  const thresholds = parseThresholdFlags(flags.threshold, {
+    functions: workload.functions,
+    workload: workload.name,
+    hasFaults: plan.length > 0,
+    whyNotMeasured: whyNoStalenessMetric(workload.model, flags.values),
+  });
+  const allowedLagsNs = thresholds
+    .filter(({ metric, unit }) => metric.type === 'staleness' && unit === 'ns')
+    .map(({ limit }) => limit);
   return {
     ...system,
     workload,
@@ -152,7 +161,9 @@ export async function readRunConfig(
       operationNs: parseOperationTimeout(flags.operationTimeout),
       ...startupTimeouts(system),
       // A target that admits stale reads gets more time to converge.
-      ...(documentedAnomalies(system.promise, workload).hasWeakReads && { convergeNs: 3 * SECOND }),
+      ...(documentedAnomalies(system.promise, workload).hasWeakReads && {
+        convergeNs: Math.max(3 * SECOND, ...allowedLagsNs),
+      }),
       // These workloads read every key at the end, and a longer run has more keys.
       ...(workload.isolationBy === 'dependencies'
         ? { finalReadsNs: 30 * SECOND + durationNs / 2 }
@@ -176,12 +187,7 @@ export async function readRunConfig(
     plan,
     versions: parseVersionFlags(flags, { ...system, spares, plan }),
     scripts,
-    thresholds: parseThresholdFlags(flags.threshold, {
-      functions: workload.functions,
-      workload: workload.name,
-      hasFaults: plan.length > 0,
-      whyNotMeasured: whyNoStalenessMetric(workload.model, flags.values),
-    }),
+    thresholds,
   };
 }
 

@@ -79,8 +79,9 @@ export async function simulateRun(options: {
   readonly workload: string;
   readonly flaws: SimulatedStoreBugs;
   readonly durationNs?: number;
+  readonly convergeNs?: number;
 }): Promise<SimulatedRun> {
-  const { flaws, durationNs = SECOND } = options;
+  const { flaws, durationNs = SECOND, convergeNs = 3 * SECOND } = options;
   const workload = defined(namedWorkloads.get(options.workload), 'the workload is unknown');
   const clock = new SimulatedClock();
   const random = makeRandom(options.seed);
@@ -153,7 +154,7 @@ export async function simulateRun(options: {
     const invocations = generator.finalReads();
     plannedReads = invocations.length * SIMULATED_NODE_IDS.length;
     await readFromEveryNode({ ...ports, invocations, firstProcess });
-    await losses.performExtraReads({ ...ports, convergeNs: 3 * SECOND });
+    await losses.performExtraReads({ ...ports, convergeNs });
   };
   await clock.drive(play());
   return { events, finalReadsNs, plannedReads, dropped: store.dropped, released };
