@@ -168,7 +168,7 @@ function headlineWithoutFinding({ exit, excused }: HuntResult): string {
 
 function describeFinding(finding: HuntFinding): readonly string[] {
   const { name, sentence, trial, foundNs, directory, faults, trialFaults, reproduction } = finding;
-  const size = faults === trialFaults ? '' : `, shrunk from ${trialFaults}`;
+  const size = faults === trialFaults ? '' : ` of ${trialFaults} planned`;
   return [
     '',
     `FOUND  ${escapeToOneLine(name)}`,

@@ -75,7 +75,7 @@ export async function renderStoredHuntPage(directory: string): Promise<string> {
 function renderFinding(finding: HuntFinding, folder: string): SafeHtml {
   const { name, sentence, trial, foundNs, directory, faults, trialFaults, reproduction } = finding;
   const link = renderLink(`trial ${trial}`, linkToRun(folder, directory));
-  const shrunk = faults === trialFaults ? '' : `, shrunk from ${trialFaults}`;
+  const shrunk = faults === trialFaults ? '' : ` of ${trialFaults} planned`;
   return renderFindingBox('bad', name, [
     sentence,
     escapedHtml`<p>Found by ${link} after ${formatSeconds(foundNs)}. This command replays the trial with ${plural(faults, 'fault')}${shrunk}:</p>`,

@@ -147,7 +147,9 @@ export async function performRun({
     isSimultaneous,
   });
   if (hooks.view === undefined) print(plan);
-  const context = { config, paths, signals, hooks, view, clock };
+  // A replay must be able to pass at its own rate, because another rate confirms no fix.
+  const seeksOverlap = hooks.seeksOverlap ?? flags.schedule !== undefined;
+  const context = { config, paths, signals, hooks: { ...hooks, seeksOverlap }, view, clock };
   const outcome = await executeAndCheckRun(context).finally(() => view.close());
   const assessed = await classifyRunAnomalies(context, outcome, expected, startedAt);
   return { exit: await reportRun({ ...context, flags, argv, ...assessed }), directory: paths.root };

@@ -30,6 +30,8 @@ export const etcd: Scenario = {
 
     const checkLinearizable = async (name: string, ...args: readonly string[]): Promise<void> => {
       const faults = ['--nemesis', 'partition,kill', '--duration', isShort ? '15s' : '60s'];
+      // On a slow disk, ten clients fall so far behind that no operation counts as recovery.
+      faults.push('--concurrency', '60');
       const { stdout } = await run(0, ...faults, ...args);
       const { verdict, faults: seen } = JSON.parse(stdout);
       log(
