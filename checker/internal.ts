@@ -9,6 +9,9 @@ export {
   isFailureWord,
   isRollbackWord,
 } from './format/event-type-aliases.ts';
+export { createIgnoreTest } from './format/mapping.ts';
+export { isKeyLikeName } from './format/fields/aliases.ts';
+export { guessFieldRole } from './format/fields/roles.ts';
 export { FieldLedger } from './format/fields/ledger.ts';
 export { isOutcomeWord } from './format/fields/sample.ts';
 export {
@@ -17,7 +20,7 @@ export {
   type FieldReport,
   type FieldUsage,
 } from './format/fields/usage.ts';
-export { OVERWRITE_FUNCTIONS, WRITE_FUNCTIONS } from './format/functions.ts';
+export { isQuery, OVERWRITE_FUNCTIONS, WRITE_FUNCTIONS } from './format/functions.ts';
 export { NULL_VALUE_ID } from './history/values.ts';
 export { strictMultiRegister } from './models/multi-register.ts';
 export { ABSENT_KEY_RESULT } from './models/register.ts';

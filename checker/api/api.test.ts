@@ -193,3 +193,19 @@ test('the reader of transactions refuses an ignored outcome', () => {
     error: { message: expect.stringContaining('field decision') },
   });
 });
+
+test('a session level does not pass without sessions', () => {
+  const reader = new api.TransactionReader();
+  reader.push(
+    new TextEncoder().encode(
+      '{"start":1,"end":2,"value":[["w",1,1]]}\n{"start":3,"end":4,"value":[["r",1,null]]}\n',
+    ),
+  );
+  const read = reader.finish();
+  if (!read.ok) throw new Error(read.error.message);
+  const { history } = read;
+  expect(() => api.judgeIsolation(history, 'causal')).toThrow('no transaction has a process');
+  expect(() => api.checkTransactions(history, { wanted: 'causal' })).toThrow(TypeError);
+  expect(api.judgeIsolation(history, 'serializable')).toMatchObject({ valid: true });
+  expect(api.judgeIsolation(history, 'strict-serializable')).toMatchObject({ valid: false });
+});

@@ -5,12 +5,13 @@ import {
   type TransactionVerdict,
 } from '../transactions/check.ts';
 import type { TransactionHistory } from '../transactions/history.ts';
-import { impliesLevel, type Level, LEVELS } from '../transactions/levels.ts';
+import { type ByLevel, impliesLevel, type Level, LEVELS } from '../transactions/levels.ts';
 import {
   type IsolationOptions,
   type IsolationResult,
   judgeIsolation as judgeUnvalidated,
 } from '../transactions/result.ts';
+import { measureSessionCoverage } from '../transactions/session-coverage.ts';
 import { ANOMALY_NAMES } from '../transactions/tolerance/kinds.ts';
 import type { RepeatedValueError } from '../transactions/writes.ts';
 
@@ -19,7 +20,8 @@ import type { RepeatedValueError } from '../transactions/writes.ts';
  * anomalies.
  *
  * @returns an error if two writes of one value to a key may have committed
- * @throws TypeError if the history, the level or `allow` is invalid
+ * @throws TypeError if the history, the level or `allow` is invalid, or if a session level would
+ *   hold although no transaction has a session
  */
 export function judgeIsolation(
   history: TransactionHistory,
@@ -30,6 +32,8 @@ export function judgeIsolation(
   requireValidArguments(history, options);
   const result = judgeUnvalidated(history, isolation, options);
   if ('valid' in result && result.valid !== true) requireKnownAnomalies(options);
+  if ('valid' in result && result.valid === true)
+    requireSessions(history, isolation, result.levels);
   return result;
 }
 
@@ -42,6 +46,12 @@ export function checkTransactions(
   const verdict = checkUnvalidated(history, options);
   if ('levels' in verdict && options.wanted && verdict.unproven?.length !== 0)
     requireKnownAnomalies(options);
+  if (
+    'levels' in verdict &&
+    options.wanted &&
+    (verdict.levels[options.wanted] === true || verdict.unproven?.length === 0)
+  )
+    requireSessions(history, options.wanted, verdict.levels);
   return verdict;
 }
 
@@ -60,6 +70,17 @@ function requireValidArguments(
     throw new TypeError('expected a history from TransactionReader or transactionsOf');
   if (wanted !== undefined) requireLevel(wanted);
   if (!Array.isArray(allow)) throw new TypeError('allow must be an array of anomaly names');
+}
+
+function requireSessions(
+  history: TransactionHistory,
+  level: Level,
+  levels: ByLevel<unknown>,
+): void {
+  if (measureSessionCoverage(history, level, levels)?.lacksSessions === true)
+    throw new TypeError(
+      `${level} depends on the order within each session, but no transaction has a process: record the process, or choose a level without sessions`,
+    );
 }
 
 function requireLevel(level: Level): void {

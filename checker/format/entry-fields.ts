@@ -85,7 +85,24 @@ export function suggestFieldMapping(ours: string): string {
   return `; if the field has another name, pass --mapping FILE with {"fields":{"${ours}":"NAME"}}`;
 }
 
-export function suggestFunctionMapping(f: Json | undefined): string {
+/** Lists the arrays of objects in the outer levels of an object. */
+function listArrays(
+  object: JsonObject,
+  parents: readonly string[] = [],
+): readonly { readonly path: string; readonly length: number }[] {
+  return Object.entries(object).flatMap(([name, value]) => {
+    const path = [...parents, name];
+    if (isObject(value)) return path.length < 8 ? listArrays(value, path) : [];
+    return isArray(value) && isObject(value[0] ?? null)
+      ? [{ path: path.join('.'), length: value.length }]
+      : [];
+  });
+}
+
+export function suggestFunctionMapping(f: Json | undefined, entry: JsonObject): string {
+  const [longest] = listArrays(entry).toSorted((a, b) => b.length - a.length);
+  if (f === undefined && longest !== undefined)
+    return `; if this object wraps the operations, pass --mapping FILE with ${JSON.stringify({ operations: longest.path })}, or else name the function field with {"fields":{"f":"NAME"}}`;
   if (f === undefined)
     return '; to select the function field, pass --mapping FILE with {"fields":{"f":"NAME"}}';
   if (typeof f !== 'number' && typeof f !== 'boolean') return '';

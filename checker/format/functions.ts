@@ -27,3 +27,8 @@ export const WRITE_FUNCTIONS: readonly string[] = [
 
 /** Functions that replace the value of a register. */
 export const OVERWRITE_FUNCTIONS: readonly string[] = ['write', 'put'];
+
+/** Whether a function takes no argument and returns data. */
+export function isQuery(f: unknown): boolean {
+  return typeof f === 'string' && f !== 'acquire' && NULLARY_FUNCTIONS.includes(f);
+}

@@ -19,7 +19,7 @@ import {
 import { EntryError, formatValue, type ParsedFileRecord } from './entries.ts';
 import { isAcknowledgement } from './event-type-aliases.ts';
 import { FieldNameResolver, type FieldName } from './field-names.ts';
-import { NULLARY_FUNCTIONS, CONDITIONAL_FUNCTIONS, READ_FUNCTIONS } from './functions.ts';
+import { isQuery, NULLARY_FUNCTIONS, CONDITIONAL_FUNCTIONS, READ_FUNCTIONS } from './functions.ts';
 import { compareTimestamps, lacksEndTime, TimestampParser, withTimeUnit } from './timestamps.ts';
 import type { TimeOriginAndUnit, TimeUnit } from './timestamps.ts';
 import type { ParsedEventCallback, EntryInterpreter, ParsedEvent } from './interpreter.ts';
@@ -33,9 +33,9 @@ import {
   type HistoryValueShape,
   type ShapeOptions,
 } from './shape.ts';
-import { EntryNameTranslator, type TranslatedEntry } from './translation.ts';
+import { EntryNameTranslator, isTupleWithNullValue, type TranslatedEntry } from './translation.ts';
 import { FieldJoiner } from './fields/joiner.ts';
-import { FieldLedger } from './fields/ledger.ts';
+import { FieldLedger, type SuccessfulEntry } from './fields/ledger.ts';
 import { formatFieldName, type FieldReport } from './fields/usage.ts';
 import { isKeyLikeName } from './fields/aliases.ts';
 import { hasSetRead } from './edn/set-reads.ts';
@@ -284,12 +284,13 @@ export class OperationInterpreter implements EntryInterpreter {
       return `${formatValue(value)} is not an operation, expected process, type, f and value`;
     }
     const translated = this.#translation.translate(value);
+    for (const field of entry.ignored ?? []) translated.dropped.push(field);
     const isSuccessful = this.joiner.join(translated);
     const translate = translated.fields;
     const fields = this.#shape.isTransactional ? this.#normalizeTxnEntry(translate) : translate;
     const { f } = fields;
     if (typeof f !== 'string')
-      return `f is ${formatValue(f)}, expected a name${suggestFunctionMapping(f)}`;
+      return `f is ${formatValue(f)}, expected a name${suggestFunctionMapping(f, value)}`;
     if (this.#shape.setReadLine === undefined && hasSetRead(fields, this.#shape.isIndependent))
       this.#shape = { ...this.#shape, setReadLine: entry.line };
     // Gong's format and logs of transactions allow any additional fields in events.
@@ -311,20 +312,20 @@ export class OperationInterpreter implements EntryInterpreter {
     const named = fields as OperationFields;
     if (fields['process'] !== 'nemesis') {
       this.#recordUsedFields(translated, isInterval);
-      const { output = null, value: result = null } = fields;
-      const { isOutcomeStated, dropped } = translated;
       const success = isSuccessful
-        ? {
-            f,
-            result: output ?? result,
-            isOutcomeStated,
-            isUnapplied: (applied ?? output) === false,
-            line: entry.line,
-          }
+        ? this.#describeSuccess(named, translated, entry.line)
         : undefined;
-      for (const [name, its] of dropped) this.ledger.markIgnored(name, its, success);
-      for (const [name, its] of entry.ignored ?? []) this.ledger.markIgnored(name, its, success);
-      if (isSuccessful && output !== null) this.counts.countOutput(f);
+      for (const [name, its] of translated.dropped) this.ledger.markIgnored(name, its, success);
+      if (isSuccessful && (fields['output'] ?? null) !== null) this.counts.countOutput(f);
+      const name = this.joiner.lateFoundField;
+      if (name !== undefined)
+        this.ledger.addConflict({
+          name,
+          value: 'true',
+          line: entry.line,
+          role: 'found',
+          isLate: true,
+        });
     }
     this.hasFieldsToJoin ||= this.joiner.isActive;
     try {
@@ -339,6 +340,27 @@ export class OperationInterpreter implements EntryInterpreter {
       if (error instanceof EntryError) return error.message;
       throw error;
     }
+  }
+
+  #describeSuccess(
+    { f, process, applied, output, value = null }: OperationFields,
+    { isOutcomeStated }: TranslatedEntry,
+    line: number,
+  ): SuccessfulEntry {
+    const result = output ?? value;
+    const isNil = result === null || (this.#shape.isIndependent && isTupleWithNullValue(result));
+    return {
+      f,
+      result,
+      isOutcomeStated,
+      isUnapplied: (applied ?? output) === false,
+      process:
+        this.#shape.isTransactional && this.#options.mapping?.fields?.['process'] === undefined
+          ? process
+          : undefined,
+      nil: isNil && isQuery(f) && this.#names() === undefined ? this.#options.nil : undefined,
+      line,
+    };
   }
 
   #recordUsedFields({ fields }: TranslatedEntry, isInterval: boolean): void {
@@ -532,7 +554,8 @@ export class OperationInterpreter implements EntryInterpreter {
 
   /** Suggests a mapping for an unrecognized type, whose meaning only the user knows. */
   #suggestTypeMapping(type: Json | undefined, f: string): string {
-    if (type === undefined) return suggestFieldMapping('type');
+    if (type === undefined)
+      return `${suggestFieldMapping('type')}; if each entry is a whole operation, name its times with {"fields":{"start":"NAME","end":"NAME"}}`;
     if (typeof type !== 'string' || type === 'invoke' || this.#names() === undefined) return '';
     // A read that found nothing is evidence, which `info` would discard.
     const isOk =

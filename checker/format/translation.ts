@@ -8,7 +8,7 @@ import {
   CORE_OPERATION_FIELDS,
   type FieldName,
 } from './field-names.ts';
-import { NULLARY_FUNCTIONS } from './functions.ts';
+import { isQuery, NULLARY_FUNCTIONS } from './functions.ts';
 import { createIgnoreTest, lookUpMapping, type Mapping } from './mapping.ts';
 import { normalizeName } from './normalize-name.ts';
 import { parseKeyValueTuple } from './shape.ts';
@@ -20,10 +20,11 @@ import {
   outcomeOfHttp,
   statesSuccess,
 } from './event-type-aliases.ts';
-import { isFieldPopulated, isTransactionEntry } from './entry-fields.ts';
+import { isFieldPopulated, isObject, isTransactionEntry } from './entry-fields.ts';
 import type { DroppedField } from './fields/ledger.ts';
 import { inferNestedFields, UnmappedMemberFinder } from './fields/nested.ts';
 import { isNonEmpty, toSampledColumns } from './fields/sample.ts';
+import { hasStatusBesideResults, mayBeStatus } from './fields/statuses.ts';
 
 /** Maps normalized function names and their aliases to the canonical names. */
 const FUNCTION_BY_ALIAS: ReadonlyMap<string, string> = new Map([
@@ -76,6 +77,7 @@ export class EntryNameTranslator {
   #ignored: readonly FieldName[] = [];
   /** The `output` that every successful operation has, such as `OK` or 200. */
   #status: Json | undefined;
+  #hasStatusBesideResults = false;
 
   /**
    * @param source - as `InterpreterOptions.fields`; `renamed` if the entries already have Gong's field names
@@ -124,7 +126,9 @@ export class EntryNameTranslator {
   /** Fields that Gong recognizes by name, and that must not hide a value field chosen by the user or the format. */
   get unmappedValueFields(): readonly FieldName[] {
     const guessed = (['input', 'output'] as const).filter((ours) => !this.#isFieldMapped(ours));
-    return this.#isValueFixed ? guessed : [];
+    return this.#isValueFixed || this.#hasStatusBesideResults || this.#status !== undefined
+      ? guessed
+      : [];
   }
 
   /** Returns a required mapped field that no entry had. `needsResult` adds `resultField`. */
@@ -146,7 +150,12 @@ export class EntryNameTranslator {
     this.#inferFieldNames(entries);
     const named = entries.map((entry) => this.toCanonicalEntry(entry));
     const hasSteps = named.some(({ value }) => isTxnStepList(value));
-    if (!this.#isValueFixed && !hasSteps) return;
+    if (!this.#isValueFixed && !hasSteps) {
+      this.#hasStatusBesideResults = hasStatusBesideResults(named);
+      // If the file starts with writes, a later read shows whether it shares their status.
+      if (!named.some(({ f }) => isQuery(f))) this.#status = findConstantOutput(named);
+      return;
+    }
     const isHiding = (ours: FieldName, isUsed: (fields: JsonObject) => boolean): boolean =>
       !this.#isFieldMapped(ours) && named.some(isUsed);
     this.#ignored = [
@@ -166,6 +175,16 @@ export class EntryNameTranslator {
     if (output === undefined || this.#isFieldMapped('output')) return false;
     if (isTxnStepList(value))
       return !isTxnStepList(output) && (!isArray(output) || hasResultInValue(fields));
+    this.#hasStatusBesideResults ||=
+      !this.#isValueFixed &&
+      output === this.#status &&
+      mayBeStatus(output) &&
+      hasResultInValue(fields);
+    if (this.#hasStatusBesideResults)
+      return (
+        mayBeStatus(output) &&
+        (isQuery(fields['f']) || (isObject(output) && !Object.values(output).includes(false)))
+      );
     return this.#isValueFixed && (hasResultInValue(fields) || output === this.#status);
   }
 
@@ -331,7 +350,7 @@ function findConstantOutput(entries: readonly JsonObject[]): Json | undefined {
   return isShared && status !== true && completions.some(isOfWrite) ? status : undefined;
 }
 
-function isTupleWithNullValue(value: Json | undefined): boolean {
+export function isTupleWithNullValue(value: Json | undefined): boolean {
   return parseKeyValueTuple(value ?? null)?.value === null;
 }
 

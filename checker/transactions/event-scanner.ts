@@ -4,6 +4,7 @@ import { asObjectOrEmpty, type JsonObject } from '../history/json.ts';
 import { NULL_VALUE_ID, type Values } from '../history/values.ts';
 import { ByteCursor, UNSUPPORTED_TOKEN_ID } from './byte-cursor.ts';
 import { isRead, SCALAR_LENGTH_MARKER, MicroOpBuffer, MICRO_OP_NAMES } from './step-buffer.ts';
+import { isSessionName } from '../format/fields/aliases.ts';
 import { FieldLedger } from '../format/fields/ledger.ts';
 import { guessFieldRole } from '../format/fields/roles.ts';
 import { FIELD_CODE_BY_NAME } from '../format/json/json-fields.ts';
@@ -116,7 +117,7 @@ export class EventScanner {
 
   /** Returns false if an ignored field contradicts the event, which the general reader reports. */
   #accountForFields(fields: JsonObject): boolean {
-    const success = { f: 'txn', result: null, isOutcomeStated: true, line: 0 };
+    const success = { f: 'txn', result: fields['value'] ?? null, isOutcomeStated: true, line: 0 };
     for (const name in fields) {
       const field = this.#names.indexOf(name);
       const isNew = field >= 0 && (this.#accounted & (1 << field)) === 0;
@@ -126,6 +127,8 @@ export class EventScanner {
         this.ledger.markUsed(name, ours);
         continue;
       }
+      // The general reader compares the sessions with the processes.
+      if (isSessionName(name)) return false;
       this.ledger.markIgnored(
         name,
         fields[name],

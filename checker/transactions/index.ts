@@ -11,6 +11,7 @@ export {
   writtenOrLastReadValue,
 } from './history.ts';
 export { judgeIsolationInSlices } from './result.ts';
+export { measureSessionCoverage } from './session-coverage.ts';
 export { findUnwrittenValues } from './unwritten.ts';
 export { withoutNilReads } from './without-nil-reads.ts';
 export { findRepeatedWrite, type RepeatedValueError } from './writes.ts';

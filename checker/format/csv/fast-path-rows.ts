@@ -126,7 +126,8 @@ export class FastPathRowParser {
     if (f === undefined || this.#needsJoining(f, type, bytes)) return NEEDS_GENERAL_PARSER;
     if (
       (type === OK || type === NULL_VALUE_ID) &&
-      this.#side.mayDenySuccess(bytes, recorded === OK)
+      (this.#side.mayDenySuccess(bytes, recorded === OK) ||
+        (f.name === 'cas' && this.#pipeline.operations.ledger.isWatchingCas))
     )
       return NEEDS_GENERAL_PARSER;
     if (this.#lacksOutcome(f, recorded, bytes)) return NEEDS_GENERAL_PARSER;

@@ -25,6 +25,7 @@ export class SideColumns {
   readonly #ledger: FieldLedger;
   /** The columns that the general reader has yet to see a value in. */
   #unseen: readonly { readonly index: number; readonly name: string }[];
+  readonly #columns: TableLayout['columns'];
   readonly #ifStated: readonly WatchedColumn[];
   readonly #ifAssumed: readonly WatchedColumn[];
 
@@ -34,6 +35,7 @@ export class SideColumns {
     operations: OperationInterpreter,
   ) {
     this.#cells = cells;
+    this.#columns = columns;
     this.#ledger = operations.ledger;
     this.#unseen = headings.map((heading, index) => ({ index, name: columnName(heading, index) }));
     const watch = (isOutcomeStated: boolean): readonly WatchedColumn[] =>
@@ -63,7 +65,11 @@ export class SideColumns {
       const begin = begins[index] as number;
       const end = ends[index] as number;
       if (begin === end || NULL_CELLS.has(bytes, begin, end)) continue;
-      this.#unseen = this.#unseen.filter(({ name }) => !this.#ledger.has(name));
+      this.#unseen = this.#unseen.filter((column) =>
+        FLAG_FIELDS.has(this.#columns[column.index])
+          ? !this.#ledger.isUsed(column.name)
+          : !this.#ledger.has(column.name),
+      );
       return true;
     }
     return false;
@@ -83,6 +89,12 @@ export class SideColumns {
   }
 }
 
+/** The general reader may ignore one value of a flag and use the next. */
+const FLAG_FIELDS = new Set<FieldName | undefined>([
+  'found',
+  'absent',
+  ...SUCCESS_FLAG_FIELDS.map(([field]) => field),
+]);
 const NULL_CELLS = new SkippableValues((cell) => parseNameCell(cell) === undefined);
 
 /** Returns a test for the cells that agree with a success; undefined if the field has no outcome. */

@@ -91,6 +91,22 @@ export function isKeyLikeName(name: string): boolean {
   return KEY_LIKE_NAME_PATTERN.test(normalizeName(name));
 }
 
+const RESULT_LIKE_NAMES = new Set(
+  `output value val v data body ret return returned resp ${FIELD_ALIASES.output} ${FALLBACK_ALIASES.output}`.split(
+    ' ',
+  ),
+);
+
+/** Whether the name of an ignored field suggests that it holds the result of a read. */
+export function isResultLikeName(name: string): boolean {
+  return RESULT_LIKE_NAMES.has(normalizeName(name));
+}
+
+/** Whether the name of an ignored field suggests that it identifies a session. */
+export function isSessionName(name: string): boolean {
+  return /(?:sess(?:ion)?[-_ ]?(?:id|name|no)?|^sid)$/i.test(name);
+}
+
 const UNIT_SUFFIXES: ReadonlyMap<string, TimeUnit> = new Map<string, TimeUnit>([
   ...TIME_UNITS.map((unit) => [unit, unit] as const),
   ...['µs', 'μs', 'usec', 'micro', 'micros', 'microseconds'].map((word) => [word, 'us'] as const),

@@ -11,12 +11,14 @@ import { guessFieldRole } from './roles.ts';
 import { isNonEmpty } from './sample.ts';
 import { formatFieldName } from './usage.ts';
 import { lacksEndTime } from '../timestamps.ts';
-import { isNotFoundWord } from '../event-type-aliases.ts';
+import { isFailureWord, isNotFoundWord } from '../event-type-aliases.ts';
 
 /** The fields that only a compare-and-set needs. */
 export const CAS_ARGUMENT_FIELDS: readonly FieldName[] = ['expected', 'newValue'];
 /** Flags that a recorder may omit when they are false, as Go's `omitempty` does. */
 const OMISSIBLE_FLAGS: readonly FieldName[] = ['applied', 'found', 'success'];
+/** The values that recorders give to a read of an absent key. */
+export const PLACEHOLDERS: readonly Json[] = [0, '', false, -1, '0'];
 const ROLLBACK_PATTERN = /abort|roll(?:ed)?.?back|conflict|deadlock|serializ/i;
 
 /**
@@ -37,6 +39,11 @@ export class FieldJoiner {
   /** The number of operations for which each note applies. */
   readonly #assumptions = new Map<string, number>();
   #unsuccessful = 0;
+  /** The omissible flags that no entry has had so far. */
+  #awaitedFlags: readonly FieldName[] = [];
+  #hasUnflaggedPlaceholder = false;
+  /** A `found` field that first appears after reads that it would have marked as absent. */
+  lateFoundField: string | undefined;
 
   /** @param sourceOf - returns the file's name for a field, if the file has that field */
   constructor(options: OperationParseOptions, sourceOf: (ours: FieldName) => string | undefined) {
@@ -57,6 +64,11 @@ export class FieldJoiner {
   /** Whether `concerns` can be true for the fields that the file has had so far. */
   get isActive(): boolean {
     return this.#hasCasFields || this.#hasPresenceFlag;
+  }
+
+  /** Whether the fast reader must leave a read of a placeholder to the general reader. */
+  get isWatchingPlaceholders(): boolean {
+    return !this.#hasUnflaggedPlaceholder && this.#awaitedFlags.includes('found');
   }
 
   /** Whether an operation may change even if its entry has none of the fields to join. */
@@ -87,7 +99,9 @@ export class FieldJoiner {
   }
 
   get #hasPresenceFlag(): boolean {
-    return (this.#sourceOf('found') ?? this.#sourceOf('absent')) !== undefined;
+    return (
+      (this.#sourceOf('found') ?? this.#sourceOf('absent')) !== undefined || this.#isMapped('found')
+    );
   }
 
   /** Gong's own `applied` is true unless an entry says otherwise. */
@@ -115,12 +129,32 @@ export class FieldJoiner {
     }
     for (const flag of mayOmitFlags ? OMISSIBLE_FLAGS : []) {
       if (withFlag(flag, false).length > 0) continue;
-      for (const f of new Set(withFlag(flag, true).map((entry) => entry['f']))) {
-        if (flag === 'applied' && (f !== 'cas' || !this.#hasAppliedAlias)) continue;
-        if (flag === 'found' && f !== 'delete' && !isNullary(f)) continue;
-        this.#omitted.set(f, [...(this.#omitted.get(f) ?? []), flag]);
-      }
+      const functions = new Set(withFlag(flag, true).map((entry) => entry['f']));
+      for (const f of functions) this.#markOmittedIfFalse(f, flag);
+      if (functions.size === 0 && flag !== 'success')
+        this.#awaitedFlags = [...this.#awaitedFlags, flag];
     }
+  }
+
+  #markOmittedIfFalse(f: Json | undefined, flag: FieldName): void {
+    if (flag === 'applied' && (f !== 'cas' || !this.#hasAppliedAlias)) return;
+    if (flag === 'found' && f !== 'delete' && !isNullary(f)) return;
+    this.#omitted.set(f, [...(this.#omitted.get(f) ?? []), flag]);
+  }
+
+  /** If the first entries lack a flag, its first value shows whether it may be omitted. */
+  #learnLateFlags(fields: JsonObject): void {
+    const { f, found, output, value = null } = fields;
+    for (const flag of this.#awaitedFlags) {
+      const first = parseBoolean(fields[flag] ?? null);
+      if (first === undefined || !(flag === 'found' ? isRead(f) : f === 'cas')) continue;
+      this.#awaitedFlags = this.#awaitedFlags.filter((other) => other !== flag);
+      if (first) this.#markOmittedIfFalse(f, flag);
+      if (first && flag === 'found' && this.#hasUnflaggedPlaceholder && !this.#isMapped(flag))
+        this.lateFoundField = this.#sourceOf(flag);
+    }
+    this.#hasUnflaggedPlaceholder ||=
+      found === undefined && isRead(f) && PLACEHOLDERS.includes(output ?? value);
   }
 
   /**
@@ -137,12 +171,13 @@ export class FieldJoiner {
       fields[fields['f'] === 'delete' ? 'applied' : 'found'] = false;
       return true;
     }
-    if (this.#isRolledBack(entry)) fields['type'] = 'fail';
+    this.#joinRollback(entry);
     const hasReturned = isSuccessful(fields);
     if (hasReturned) this.#joinOutcome(entry);
     if (fields['applied'] !== undefined && !this.#isAppliedMeaningful(fields))
       delete fields['applied'];
     if (!hasReturned || fields['type'] === 'info') return false;
+    this.#learnLateFlags(fields);
     const { f, applied = null } = fields;
     if (this.expectsOutcome(f) && this.#lacksOutcome(entry))
       this.#countAssumption(
@@ -162,15 +197,27 @@ export class FieldJoiner {
     return true;
   }
 
-  #isRolledBack({ fields, isOutcomeStated }: TranslatedEntry): boolean {
-    const { failed = null, timedOut = null, error = null, start, end } = fields;
-    if (isOutcomeStated || parseBoolean(failed) !== true || !isTransactionEntry(fields))
-      return false;
-    // A client that gave up waiting cannot know whether the transaction committed.
-    if (parseBoolean(timedOut) === true || (start !== undefined && lacksEndTime(start, end)))
-      return false;
-    if (isErrorFieldSet(error) && !ROLLBACK_PATTERN.test(JSON.stringify(error))) return false;
-    return ROLLBACK_PATTERN.test(this.#sourceOf('failed') ?? '');
+  #joinRollback(entry: TranslatedEntry): void {
+    const { fields, isOutcomeStated, isTypeFinal } = entry;
+    const { type = 'ok', failed = null, success = null } = fields;
+    const isAborted =
+      !isOutcomeStated &&
+      parseBoolean(failed) === true &&
+      ROLLBACK_PATTERN.test(this.#sourceOf('failed') ?? '');
+    const isUncommitted =
+      parseBoolean(success) === false &&
+      type === 'ok' &&
+      !isTypeFinal &&
+      !this.#isMapped('success') &&
+      /commit/i.test(this.#sourceOf('success') ?? '');
+    if (!(isAborted || isUncommitted) || !isTransactionEntry(fields) || mayHaveCommitted(entry))
+      return;
+    fields['type'] = 'fail';
+    if (isAborted) return;
+    const mapping = JSON.stringify({ fields: { success: this.#sourceOf('success') } });
+    this.#countAssumption(
+      `uncommitted transactions count as aborted; if their outcome is unknown, pass --mapping FILE with ${mapping}`,
+    );
   }
 
   #lacksOutcome({ fields: { type, start, success }, isOutcomeStated }: TranslatedEntry): boolean {
@@ -208,7 +255,7 @@ export class FieldJoiner {
       const value = fields[flag];
       if (value === undefined) continue;
       const boolean = parseBoolean(value);
-      if (boolean === undefined || (isTypeFinal && !this.#isMapped(flag))) {
+      if (boolean === undefined || (boolean === denial && isTypeFinal && !this.#isMapped(flag))) {
         this.#dropField(entry, flag);
       } else if (boolean === denial) {
         this.#unsuccessful++;
@@ -257,7 +304,7 @@ export class FieldJoiner {
     const { f } = fields;
     const flag = fields['absent'] === undefined ? 'found' : 'absent';
     const result = fields['output'] ?? fields['value'] ?? null;
-    const isPlaceholder = !isFieldPopulated(result) || result === -1 || result === '0';
+    const isPlaceholder = result === null || PLACEHOLDERS.includes(result);
     const isOmitted =
       fields[flag] === undefined && isPlaceholder && this.#isOmittedIfFalse(f, flag);
     const isAbsent = isOmitted || parseBoolean(fields[flag] ?? null) === (flag === 'absent');
@@ -282,6 +329,8 @@ export class FieldJoiner {
   }
 
   #isOmittedIfFalse(f: Json | undefined, flag: FieldName): boolean {
+    if (flag === 'found' && isRead(f) && this.#awaitedFlags.includes(flag))
+      return this.#isMapped(flag);
     return this.#omitted.get(f)?.includes(flag) === true;
   }
 
@@ -317,6 +366,19 @@ function reportsAbsentKey({ fields, isOutcomeStated }: TranslatedEntry): boolean
     return false;
   if (type === undefined) return isNotFoundWord(error) && !lacksEndTime(start, end);
   return type === 'ok' ? !isOutcomeStated && isNotFoundWord(error) : isNotFoundWord(type);
+}
+
+/** A client that gave up waiting cannot know whether its transaction committed. */
+function mayHaveCommitted({ fields, dropped }: TranslatedEntry): boolean {
+  const { timedOut = null, error = null, start, end } = fields;
+  if (parseBoolean(timedOut) === true || (start !== undefined && lacksEndTime(start, end)))
+    return true;
+  const reasons = isErrorFieldSet(error)
+    ? [error]
+    : dropped
+        .filter(([name, its]) => isFailureWord(its) && guessFieldRole(name) !== 'context')
+        .map(([, its]) => its);
+  return reasons.length > 0 && !ROLLBACK_PATTERN.test(JSON.stringify(reasons));
 }
 
 function isSuccessful({ type, start, end, error }: JsonObject): boolean {

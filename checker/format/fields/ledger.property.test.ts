@@ -128,3 +128,33 @@ test.each(['json', 'edn'] as const)(
     fc.assert(property, SETTINGS);
   },
 );
+
+test.each([
+  ['csv', 'ok', { 12: 7, 13: 7, 20: true }, { used: { ok: 'success' } }],
+  ...(['csv', 'json', 'jsonl'] as const).map(
+    (format) =>
+      [
+        format,
+        'zone',
+        { 2: true, 14: true, 18: true, 26: false },
+        { suspects: { applied: 'zone' } },
+      ] as const,
+  ),
+] as const)(
+  'the fast reader of %s sees a late value of %s',
+  (format, name, values: Record<number, Json>, expected) => {
+    const operations = Array.from({ length: 30 }, (_, i) => ({
+      process: 1,
+      f: 'cas',
+      value: i,
+      ...(i in values && { [name]: values[i] ?? null }),
+    }));
+    const entries =
+      format === 'csv'
+        ? operations.map((its, i) => ({ ...its, start: 2 * i + 1, end: 2 * i + 2 }))
+        : toEvents(operations);
+    expect(read(openColumns(format, {}), serialize(format, entries)).fields).toMatchObject(
+      expected,
+    );
+  },
+);

@@ -1,11 +1,14 @@
 import type { Json } from '../../history/history.ts';
 import { sameJson, type JsonObject } from '../../history/json.ts';
+import { isReadStep, isTxnStepList } from '../../steps.ts';
 import { isObject } from '../entry-fields.ts';
 import { eventTypeOf, isNotFoundWord, statesSuccess } from '../event-type-aliases.ts';
 import { NULLARY_FUNCTIONS, OVERWRITE_FUNCTIONS } from '../functions.ts';
 import { FIELD_CODE_BY_NAME } from '../json/json-fields.ts';
 import { createIgnoreTest, type Mapping } from '../mapping.ts';
 import { guessFieldRole, isAppliedFlagOf, mayChangeOperation, type FieldRole } from './roles.ts';
+import { isResultLikeName, isSessionName } from './aliases.ts';
+import { SuspectFinder } from './suspects.ts';
 import { formatFieldName, type FieldConflict, type FieldReport } from './usage.ts';
 
 /** A field of one entry that the reader did not use, under its name in the file. */
@@ -19,6 +22,10 @@ export interface SuccessfulEntry {
   readonly isOutcomeStated: boolean;
   /** Whether the operation already counts as one whose condition did not hold. */
   readonly isUnapplied?: boolean;
+  /** The process of a transaction, unless a mapping has chosen its field. */
+  readonly process?: Json | undefined;
+  /** For a read of nil in a format without aliases, the meaning of nil. */
+  readonly nil?: 'absent' | 'unknown' | undefined;
   readonly line: number;
 }
 
@@ -42,6 +49,7 @@ export class FieldLedger {
   readonly #isWaived: (name: string) => boolean;
   readonly #used = new Map<string, string>();
   readonly #ignored = new Map<string, IgnoredField>();
+  readonly #suspects = new SuspectFinder();
   #conflict: FieldConflict | undefined;
   #previousValueField: string | undefined;
 
@@ -54,12 +62,18 @@ export class FieldLedger {
       used: Object.fromEntries(this.#used),
       ignored: this.#ignoredNames,
       conflict: this.#conflict,
+      suspects: this.hasConflict ? undefined : this.#suspects.fields,
       previousValueField: this.hasConflict ? undefined : this.#previousValueField,
     };
   }
 
   get hasConflict(): boolean {
     return this.#conflict !== undefined;
+  }
+
+  /** Whether the fast readers must leave successful CAS operations to the general reader. */
+  get isWatchingCas(): boolean {
+    return this.#suspects.isWatchingCas;
   }
 
   /** The ignored fields that the mapping does not list. */
@@ -84,6 +98,14 @@ export class FieldLedger {
     return this.#used.has(name) || this.#ignored.has(name);
   }
 
+  isUsed(name: string): boolean {
+    return this.#used.has(name);
+  }
+
+  addConflict(conflict: FieldConflict): void {
+    this.#conflict ??= conflict;
+  }
+
   markUsed(theirs: string, ours: string): void {
     this.#used.set(theirs, ours);
   }
@@ -91,8 +113,19 @@ export class FieldLedger {
   /** @param entry - set if the operation counts as successful, which the value may contradict */
   markIgnored(name: string, value: Json = null, entry?: SuccessfulEntry): void {
     const field = this.#ignored.get(name) ?? this.#describeField(name);
-    if (this.#ignored.size < IGNORED_FIELDS_MAX) this.#ignored.set(name, field);
+    const isNew = !this.#ignored.has(name) && this.#ignored.size < IGNORED_FIELDS_MAX;
+    if (isNew) this.#ignored.set(name, field);
     if (entry !== undefined) this.#inspectValue(name, field, value, entry);
+    if (field.isWaived || field.role === 'context' || STANDARD_FIELDS.has(name)) return;
+    if (isNew && field.role === undefined) this.#suspects.addField(name, value);
+    if (entry === undefined) return;
+    const { f, result, nil, process, line } = entry;
+    if (f === 'cas' && typeof result !== 'boolean') this.#suspects.observeCas(name, value);
+    if (nil !== undefined) this.#suspects.observeNilRead(name, value, isNew && nil === 'unknown');
+    if (process !== undefined && isSessionName(name))
+      this.#suspects.observeSession(name, value, process);
+    if (f === 'txn' && hasReadResults(value) && !hasReadResults(result) && isResultLikeName(name))
+      this.addConflict({ name, value: JSON.stringify(value), line, role: 'output' });
   }
 
   /** Accounts for an event in Gong's format. */
@@ -134,13 +167,14 @@ export class FieldLedger {
       if (!isRelevantToOperation(name, role, value, entry)) return;
       const text = typeof value === 'string' ? value : JSON.stringify(value);
       const isMismatch = role === 'success' && isOutcomeStated && entry.f === 'cas';
+      const isAbort = role === 'success' && entry.f === 'txn';
       if (role === 'previous') this.#previousValueField ??= name;
       else
         this.#conflict = {
           name,
           value: text,
           line,
-          role: isMismatch ? 'applied' : (role ?? 'outcome'),
+          role: isMismatch ? 'applied' : isAbort ? 'outcome' : (role ?? 'outcome'),
         };
     } else if (isObject(value) && !sameJson(value, entry.result)) {
       for (const [member, inner] of Object.entries(value)) {
@@ -154,6 +188,12 @@ export class FieldLedger {
       if (field.hasSuccess) this.#conflict = field.firstIndeterminate;
     }
   }
+}
+
+function hasReadResults(steps: Json): boolean {
+  return (
+    isTxnStepList(steps) && steps.some((step) => isReadStep(step) && (step[2] ?? null) !== null)
+  );
 }
 
 function isRelevantToOperation(

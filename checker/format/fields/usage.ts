@@ -13,6 +13,18 @@ export interface FieldConflict {
   readonly line: number;
   /** The field that a mapping would read it as. */
   readonly role: string;
+  /** Whether the field is a flag whose absence from earlier entries may mean false. */
+  readonly isLate?: boolean;
+}
+
+/** Ignored fields whose values suggest a meaning, which the rest of the history may rule out. */
+export interface SuspectFields {
+  /** A boolean that varies among successful CAS operations. */
+  readonly applied?: string;
+  /** A field with data in a read of nil. */
+  readonly output?: string;
+  /** A field that names one session for transactions of several processes. */
+  readonly process?: string;
 }
 
 /** The usage of a file's fields, and the doubts that it leaves about a verdict. */
@@ -21,6 +33,7 @@ export interface FieldReport extends FieldUsage {
   readonly conflict?: FieldConflict | undefined;
   /** An ignored field that seems to hold the value that a write replaced. */
   readonly previousValueField?: string | undefined;
+  readonly suspects?: SuspectFields | undefined;
   /** For each function that writes, the number of successful operations with an `output` field. */
   readonly writesWithOutput?: ReadonlyMap<string, number>;
   /** Whether the unit of the timestamps is only an assumption. */
@@ -36,6 +49,7 @@ export function mergeFieldReports(reports: readonly FieldReport[]): FieldReport 
     used: Object.fromEntries(reports.flatMap(({ used }) => Object.entries(used))),
     ignored: [...new Set(reports.flatMap(({ ignored }) => ignored))],
     previousValueField: reports.map((report) => report.previousValueField).find(Boolean),
+    suspects: Object.fromEntries(reports.flatMap(({ suspects = {} }) => Object.entries(suspects))),
     writesWithOutput,
     isTimeUnitAssumed: reports.some((report) => report.isTimeUnitAssumed),
   };

@@ -27,7 +27,7 @@ import { unknownFieldBit, UnknownFieldNames } from './unknown-field-names.ts';
 import { FastPathLineReader } from '../fast-path-lines.ts';
 import { BYTES_PER_OP_ESTIMATE, type ScanOptions } from './scan.ts';
 import { JsonEntryReader } from './wrapper-reader.ts';
-import { CAS_ARGUMENT_FIELDS } from '../fields/joiner.ts';
+import { CAS_ARGUMENT_FIELDS, PLACEHOLDERS } from '../fields/joiner.ts';
 
 const REQUIRED_FIELDS_MASK = (FIELD_TYPE | FIELD_PROCESS | FIELD_FUNCTION) & 0xffff;
 
@@ -50,6 +50,7 @@ export class JsonFastPath {
   readonly #seenKeys = new Set<number>();
   /** The ids of `true` and `false`. */
   readonly #booleans: readonly number[];
+  readonly #placeholders: readonly number[];
   /** The bits in `LineScanner.names` of fields that are canonical or ignored. */
   #plainNames = 0;
   /** Whether each function is a read, by name id. Holds only functions that need no translation. */
@@ -93,6 +94,7 @@ export class JsonFastPath {
     );
     this.#line = new LineScanner(pairing.values, this.#others, false);
     this.#booleans = [pairing.values.boolean(true), pairing.values.boolean(false)];
+    this.#placeholders = PLACEHOLDERS.map((value) => pairing.values.id(value));
     this.#isNilUnknown = options.nil === 'unknown';
     this.#hasInitial = (options.initial ?? null) !== null;
   }
@@ -156,12 +158,12 @@ export class JsonFastPath {
   /** Returns false if the line needs the general reader. */
   #tryAddEvent(isRead: boolean, bytes: Uint8Array): boolean {
     const line = this.#line;
-    const { processes } = this.#operations;
+    const { processes, ledger, joiner } = this.#operations;
+    const { values } = this.#pairing;
     const { type, seen } = line;
     if (this.#operations.hasFieldsToJoin) {
-      const f = this.#pairing.values.value(line.f) as string;
-      if (line.applied === 0 || this.#operations.joiner.concerns(f, line.value !== NULL_VALUE_ID))
-        return false;
+      const f = values.value(line.f) as string;
+      if (line.applied === 0 || joiner.concerns(f, line.value !== NULL_VALUE_ID)) return false;
     }
     if (!hasTime(line)) line.time = this.#pairing.position;
     if (line.processName === NULL_VALUE_ID) {
@@ -181,6 +183,9 @@ export class JsonFastPath {
       if (isRead && (seen & FIELD_VALUE & 0xffff) === 0) return false;
       // A boolean response may mean that the operation was not applied.
       if (this.#booleans.includes(line.value)) return false;
+      if (ledger.isWatchingCas && values.value(line.f) === 'cas') return false;
+      if (isRead && joiner.isWatchingPlaceholders && this.#placeholders.includes(line.value))
+        return false;
       isUnknown = isRead && line.value === NULL_VALUE_ID && this.#isNilUnknown;
       if (isUnknown) line.type = EVENT_TYPE_FAIL;
     } else if ((seen & FIELD_APPLIED & 0xffff) !== 0) return false;

@@ -6,6 +6,7 @@ import { NEEDS_GENERAL_PARSER } from './json-bytes.ts';
 import {
   FIELD_FUNCTION,
   EVENT_TYPE_FAIL,
+  EVENT_TYPE_OK,
   INDEX_FIELD_CODE,
   FIELD_CODE_BY_NAME,
   FIELD_PRESENCE_MASK,
@@ -221,7 +222,13 @@ export class HistoryScanner {
     );
   }
 
-  #canIgnoreExtraFields({ names, type, applied }: LineScanner): boolean {
+  #canIgnoreExtraFields({ names, type, applied, f }: LineScanner): boolean {
+    if (
+      this.ledger.isWatchingCas &&
+      type === EVENT_TYPE_OK &&
+      this.#pairing.values.value(f) === 'cas'
+    )
+      return false;
     const unknown = names & ~this.#harmless;
     if (unknown === 0) return type !== EVENT_TYPE_FAIL || applied === 1;
     for (const [name, code] of FIELD_CODE_BY_NAME)

@@ -3,7 +3,7 @@ import {
   FastTransactionReader,
   type DecodableTransactionHistory,
 } from '../../../checker/transactions/index.ts';
-import type { FieldUsage } from '../../../checker/internal.ts';
+import type { FieldReport } from '../../../checker/internal.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { RewindableHistoryInput } from './input.ts';
 import type { LoadedHistory, ReadHistoryOptions } from './read.ts';
@@ -17,7 +17,7 @@ export interface TransactionReadResult {
   readonly isWhole: boolean;
   /** Notes on skipped input and on how ambiguous input was interpreted. */
   readonly remarks: readonly string[];
-  readonly fields: FieldUsage | undefined;
+  readonly fields: FieldReport | undefined;
 }
 
 type TransactionReadOptions = Pick<ReadHistoryOptions, 'signal' | 'onRead'>;

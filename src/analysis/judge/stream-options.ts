@@ -8,6 +8,7 @@ import {
 import { UserError } from '../../lib/user-error.ts';
 import { loadOperations } from './analyze.ts';
 import { guessModel } from './choose-model.ts';
+import { reviewSuspectFields } from './unchecked/ignored-fields.ts';
 import { findUncheckedWriteResults } from './unchecked/write-results.ts';
 
 /**
@@ -36,7 +37,7 @@ export async function resolveStreamOptions(
     signal,
   });
   const { reading, isRearranged, columns } = history;
-  const notes = describeWriteResults(path, history);
+  const notes = [...reviewSuspectFields(path, history), ...describeWriteResults(path, history)];
   const order = reading.order ?? (isRearranged === true ? 'time' : 'lines');
   if (given.nil !== undefined || resolveNilMeaning(path, input.head, given) !== 'unknown')
     return { reading, order, notes };

@@ -92,6 +92,27 @@ const dirtyRead = (result: string): string =>
 const flaggedDirtyRead = (flags: object): string =>
   intervals({ ...flags, value: [['w', 'k', 8]] }, { value: [['r', 'k', 8]] });
 
+/** Sequential operations as EDN events, each with the members of its completion. */
+const ednCalls = (...operations: (readonly [request: string, response: string])[]): string =>
+  operations
+    .map(
+      ([request, response]) =>
+        `{:type :invoke :process 0 ${request}}\n{:type :ok :process 0 ${request} ${response}}\n`,
+    )
+    .join('');
+const ednRead = (response: string): string =>
+  ednCalls([':f :write :value 4', ''], [':f :read :value nil', response]);
+/** Operations as JSON events, which follow more writes than the reader samples. */
+const afterSample = (...operations: object[]): string =>
+  jsonl(
+    ...[...Array.from({ length: 500 }, () => ({ f: 'put', value: 4 })), ...operations].flatMap(
+      (its) => ['invoke', 'ok'].map((type) => ({ type, process: 0, key: 'a', ...its })),
+    ),
+  );
+
+const HIT = { f: 'get', value: 4, found: true };
+const MISS = { f: 'get', key: 'b', value: 0 };
+const LUCKY = table('op,from,to,type,lucky', 'cas,,4,ok,true', 'cas,3,5,ok,false');
 const CODES = table('op,value,rc', 'write,4,0', 'write,5,14', 'read,5,0');
 const SWAPS = table('op,value,result', 'put,1,', 'put,6,1', 'put,7,1', 'get,,7');
 const SUMS = table('op,input,output', 'add,2,2', 'add,3,4', 'read,,5');
@@ -441,9 +462,78 @@ test.each<[claim: string, history: string, expected: RegExp, flags?: Flags]>([
     intervals({ Input: { Op: 'get' }, Output: { Data: 1 } }),
     /^64 .*"output":"NAME"/s,
   ],
+  [
+    'a late read may share the status of writes',
+    afterSample({ f: 'get', value: 4 }).replaceAll('"ok"', '"ok","result":"OK"'),
+    /^0 /,
+  ],
+  ['a late found flag may be omitted', afterSample(HIT, MISS), /^0 /],
+  [
+    'a late swapped flag may be omitted',
+    afterSample({ f: 'cas', value: [4, 5], swapped: true }, { f: 'cas', value: [4, 6] }),
+    /^0 /,
+  ],
+  ['a flag that varies among cas operations is refused', LUCKY, /^64 GONG-E630.*lucky/s],
+  ['a varying flag can be ignored', LUCKY, /^1 (?!.*lucky)/s, { mapping: { ignore: ['lucky'] } }],
+  [
+    'a varying flag beside a failed cas gets a note',
+    `${LUCKY}c,31,35,cas,1,2,fail,true\n`,
+    /^1 .*"applied":"lucky"/s,
+  ],
+  [
+    'a varying flag beside applied is no outcome',
+    table('op,from,to,swapped,warm', 'cas,,4,true,true', 'cas,4,5,true,false'),
+    /^0 /,
+  ],
+  [
+    'a missing type suggests start and end',
+    jsonl({ op: 'get', t0: 1, t1: 2 }),
+    /^64 .*"start":"NAME","end":"NAME"/s,
+  ],
+  ['a status beside a read of nil is no result', ednRead(':result :ok'), /^1 /, { nil: 'absent' }],
+  [
+    'a written acknowledgement is a result',
+    table('op,type,value,result', 'put,ok,OK,', 'get,ok,x,OK'),
+    /^0 /,
+  ],
+  ['an uncommitted transaction fails', flaggedDirtyRead({ committed: false }), /^1 .*G1a/s],
+  [
+    'an uncommitted transaction that timed out is indeterminate',
+    flaggedDirtyRead({ committed: false, reason: 'timeout' }),
+    /^0 /,
+  ],
+  [
+    'an ignored session that spans processes prevents a pass',
+    transactions({ process: 1, session: 7 }, { process: 2, session: 7 }),
+    /^64 GONG-E632.*"process":"session"/s,
+    { isolation: 'causal' },
+  ],
+  [
+    'an ignored session within one client gets a note',
+    transactions({ client: 1, session: 7 }, { client: 2, session: 8 }),
+    /^0 .*"process":"session"/s,
+    { isolation: 'causal' },
+  ],
 ])('check: %s', async (_, history, expected, flags) => {
   expect(await run('check', history, flags)).toMatch(expected);
 });
+
+test.each([{ result: 'OK' }, { result: 200 }, { response: { revision: 7 } }])(
+  'check: %j does not hide the value of a read',
+  async (status) => {
+    const history = (value: number): string =>
+      intervals(
+        ...[
+          { op: 'get', value: null },
+          { op: 'put', value: 4 },
+          { op: 'get', value },
+          { op: 'get', value: 4 },
+        ].map((its) => ({ type: 'ok', ...its, ...status })),
+      );
+    expect(await run('check', history(4))).toMatch(/^0 /);
+    expect(await run('check', history(3))).toMatch(/^1 .*returned 3/s);
+  },
+);
 
 test.each(['-', 'n/a', 'NaN', 'NO_ERROR', { code: 0, message: '' }])(
   'check: %j is no error',
@@ -464,7 +554,31 @@ test.each<[subject: string, history: string, expected: RegExp]>([
   ['an unknown flag of a cas', table('op,from,to,updated', 'cas,,4,false'), /^1 /],
   ['a false ok of a cas', table('op,value,old,ok', 'put,4,,true', 'cas,5,4,false'), /^1 /],
   ['a false ok of a read', table('op,value,ok', 'put,4,true', 'get,0,false'), /^1 /],
-  ['a false commit flag', flaggedDirtyRead({ commit: false }), /^1 .*G1a/s],
+  ['a false ok of a transaction', flaggedDirtyRead({ ok: false }), /^1 .*G1a/s],
+  ['a commit flag that means unknown', flaggedDirtyRead({ commit: false }), /^0 /],
+  [
+    'a false commit flag beside the type ok',
+    transactions({ process: 1, committed: false }, { process: 2 }, 8).replaceAll(
+      /.*\n/g,
+      (line) => line.replace('ok', 'invoke') + line,
+    ),
+    /^1 .*G1a/s,
+  ],
+  ['a varying flag of a cas', LUCKY, /^0 /],
+  ['a found flag after reads of absent keys', afterSample(MISS, HIT), /^0 /],
+  ['an unknown key field', STALE.replace('4,eu', '4,us'), /^0 /],
+  [
+    'a nested array',
+    jsonl({ log: { hosts: [{}], steps: [{ op: 'get' }, {}] } }),
+    /^64 .*type is missing/s,
+  ],
+  ['a result in EDN', ednRead(':result 3'), /^1 .*returned 3/s],
+  ['a result of any name in EDN', ednRead(':saw 3'), /^1 .*returned 3/s],
+  [
+    'the result of a transaction in EDN',
+    ednCalls([':value [[:w 1 1] [:r 2 nil]]', ':result [[:w 1 1] [:r 2 9]]']),
+    /^1 /,
+  ],
   [
     'a lock that was not granted',
     table('op,value,granted', 'acquire,,true', 'acquire,,false'),
@@ -492,6 +606,11 @@ test.each<[claim: string, history: string, expected: RegExp, flags?: Flags]>([
   ['ties within a client get a note', TIES, /equal timestamps/],
   ['results of writes prevent a pass', SWAPS, /^64 GONG-E631/, { threshold, timeUnit: 'ms' }],
   ['JSON output lists the fields', STALE, /"ignored":\["zone"\]/, { json: true }],
+  [
+    'the conclusion leaves undecided guarantees open',
+    table('op,value,old', 'put,4,', 'cas,5,4', 'cas,6,4', 'get,6,'),
+    /undecided.*no bound on staleness holds/s,
+  ],
 ])('stale: %s', async (_, history, expected, flags) => {
   expect(await run('stale', history, flags)).toMatch(expected);
 });
@@ -506,6 +625,7 @@ test.each<[claim: string, history: string, expected: RegExp, flags?: Flags]>([
     /^0 .*not checked.*results of writes are not written/s,
     { to: 'txt' },
   ],
+  ['a varying flag of a cas is refused', LUCKY, /^64 GONG-E630/],
 ])('convert: %s', async (_, history, expected, flags) => {
   expect(await run('convert', history, flags)).toMatch(expected);
 });

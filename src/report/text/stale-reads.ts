@@ -228,7 +228,7 @@ function describeUnrefutedGuarantees(report: StalenessReport): string {
   const possible = findUnrefutedConsistency(report);
   if (possible.type === 'linearizable') return 'the history is consistent with linearizability';
   if (possible.type === 'nothing')
-    return 'the history satisfies none of these guarantees: the store lost or invented values';
+    return 'no bound on staleness holds: the store lost, reordered or invented values';
   const { guarantees } = possible;
   return guarantees.length === 0
     ? 'the history satisfies only the weakest guarantee: every value read had been written'

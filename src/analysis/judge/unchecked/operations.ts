@@ -1,13 +1,14 @@
 import { MODELS, NEVER } from '../../../../checker/linearizability.ts';
 import type { LoadedHistory } from '../../histories/read.ts';
 import type { LoadedOperations } from '../load-operations.ts';
+import { reviewSuspectFields, suggestKeyField } from './ignored-fields.ts';
 import { findUncheckedWriteResults } from './write-results.ts';
 
 /**
  * Returns notes on the evidence in a history that its model does not use.
  *
  * @param claim - what the caller is about to report; a `measurement` neither passes nor fails
- * @throws UserError GONG-E631 if that evidence could overturn the claim
+ * @throws UserError GONG-E630 or GONG-E631 if that evidence could overturn the claim
  */
 export function reviewUncheckedEvidence(
   { modelled, reading, interpretation }: LoadedOperations,
@@ -19,8 +20,12 @@ export function reviewUncheckedEvidence(
   for (const { error, deniesSuccess = false } of results) {
     if (error !== undefined && (claim === 'pass' || deniesSuccess)) throw error;
   }
-  const notes = results.map(({ note }) => note);
-  const ties = claim === 'violation' ? 0 : countBackToBackOperations(modelled.history);
+  const notes = [
+    ...results.map(({ note }) => note),
+    ...reviewSuspectFields(modelled.name, modelled.history),
+  ];
+  if (claim === 'violation') return [...notes, ...suggestKeyField(modelled.history, reading)];
+  const ties = countBackToBackOperations(modelled.history);
   if (ties === 0) return notes;
   return [
     ...notes,

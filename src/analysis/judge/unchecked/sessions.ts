@@ -1,6 +1,6 @@
 import type { IsolationResult } from '../../../../checker/index.ts';
-import { formatFieldName, includesIsolation } from '../../../../checker/startup.ts';
-import { COMMITTED, NO_PROCESS } from '../../../../checker/transactions/index.ts';
+import { formatFieldName } from '../../../../checker/startup.ts';
+import { measureSessionCoverage } from '../../../../checker/transactions/index.ts';
 import { usageError } from '../../../lib/failure-message.ts';
 import type { TransactionReadResult } from '../../histories/transactions.ts';
 
@@ -9,32 +9,33 @@ const SESSION_NAME_PATTERN = /sess|conn|client|thread|worker|user|^[sc]id$/i;
 /**
  * Returns notes on the session order that an isolation check could not use.
  *
- * @throws UserError GONG-E632 if a session level holds although no transaction has a session
+ * @throws UserError GONG-E632 if a session level holds although no transaction has a session, or
+ *   although an ignored session spans several processes
  */
 export function reviewSessions(
   name: string,
   { history, fields }: TransactionReadResult,
   { isolation, valid, levels }: IsolationResult,
 ): readonly string[] {
-  // Real-time order includes the order within each session.
-  if (valid === false || levels['strict-serializable'] === true) return [];
-  if (includesIsolation(isolation, 'strong-snapshot-isolation')) return [];
-  let [committed, anonymous] = [0, 0];
-  for (let row = 0; row < history.size; row++) {
-    if (history.outcome[row] !== COMMITTED) continue;
-    committed++;
-    if (history.process[row] === NO_PROCESS) anonymous++;
-  }
-  const { ignored = [] } = fields ?? {};
-  const candidate = ignored.find((field) => SESSION_NAME_PATTERN.test(field));
+  const coverage = valid === false ? undefined : measureSessionCoverage(history, isolation, levels);
+  if (coverage === undefined) return [];
+  const { needsSessions, anonymous, lacksSessions } = coverage;
+  const { ignored = [], suspects = {} } = fields ?? {};
+  const candidate = suspects.process ?? ignored.find((field) => SESSION_NAME_PATTERN.test(field));
   const mapping = `pass --mapping FILE with ${JSON.stringify({ fields: { process: candidate ?? 'NAME' } })}`;
-  const needsSessions = includesIsolation(isolation, 'strong-session-read-committed');
-  if (anonymous === 0 || committed < 2) {
+  if (needsSessions && valid === true && suspects.process !== undefined)
+    throw usageError({
+      code: 'GONG-E632',
+      what: `${name}: the ignored field ${formatFieldName(suspects.process)} looks like the session`,
+      why: `${isolation} depends on the order within each session, and one value of this field occurs in several processes`,
+      fix: `to read the field, ${mapping}; if it has another meaning, use ${JSON.stringify({ ignore: [candidate] })}`,
+    });
+  if (anonymous === 0) {
     return needsSessions && candidate !== undefined
       ? [`if the field ${formatFieldName(candidate)} names the session, ${mapping}`]
       : [];
   }
-  if (!needsSessions || anonymous < committed || valid !== true)
+  if (!lacksSessions || valid !== true)
     return [
       `transactions without a process (${anonymous}) belong to no session, so no session order applies to them`,
     ];
