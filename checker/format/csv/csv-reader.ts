@@ -24,7 +24,7 @@ import type { DroppedField } from '../fields/ledger.ts';
 import { suggestFieldMapping } from '../entry-fields.ts';
 
 /** The columns that hold JSON values. All others hold names or timestamps. */
-const JSON_VALUED_FIELDS: readonly FieldName[] = [
+export const JSON_VALUED_FIELDS: readonly FieldName[] = [
   'value',
   'input',
   'output',

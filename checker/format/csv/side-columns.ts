@@ -8,7 +8,7 @@ import { SkippableValues } from '../fields/skippable-values.ts';
 import type { OperationInterpreter } from '../operations.ts';
 import { parseBoolean } from './booleans.ts';
 import { parseNameCell } from './cells.ts';
-import type { TableLayout } from './csv-reader.ts';
+import { JSON_VALUED_FIELDS, type TableLayout } from './csv-reader.ts';
 import type { RowCellLocator } from './row-cells.ts';
 import { columnName } from './table-shape.ts';
 
@@ -64,7 +64,9 @@ export class SideColumns {
     for (const { index } of this.#unseen) {
       const begin = begins[index] as number;
       const end = ends[index] as number;
-      if (begin === end || NULL_CELLS.has(bytes, begin, end)) continue;
+      if (begin === end) continue;
+      const isNullAValue = JSON_VALUED_FIELDS.some((field) => field === this.#columns[index]);
+      if (!isNullAValue && NULL_CELLS.has(bytes, begin, end)) continue;
       this.#unseen = this.#unseen.filter((column) =>
         FLAG_FIELDS.has(this.#columns[column.index])
           ? !this.#ledger.isUsed(column.name)

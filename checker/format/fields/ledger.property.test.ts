@@ -130,6 +130,7 @@ test.each(['json', 'edn'] as const)(
 );
 
 test.each([
+  ['csv', 'to', { 21: null }, { ignored: ['to'] }],
   ['csv', 'ok', { 12: 7, 13: 7, 20: true }, { used: { ok: 'success' } }],
   ...(['csv', 'json', 'jsonl'] as const).map(
     (format) =>
@@ -145,7 +146,7 @@ test.each([
   (format, name, values: Record<number, Json>, expected) => {
     const operations = Array.from({ length: 30 }, (_, i) => ({
       process: 1,
-      f: 'cas',
+      f: i % 2 === 0 ? 'cas' : 'delete',
       value: i,
       ...(i in values && { [name]: values[i] ?? null }),
     }));
