@@ -8,7 +8,7 @@ import { SkippableValues } from '../fields/skippable-values.ts';
 import type { OperationInterpreter } from '../operations.ts';
 import { parseBoolean } from './booleans.ts';
 import { parseNameCell } from './cells.ts';
-import type { TableLayout } from './csv-reader.ts';
+import { JSON_VALUED_FIELDS, type TableLayout } from './csv-reader.ts';
 import type { RowCellLocator } from './row-cells.ts';
 import { columnName } from './table-shape.ts';
 
@@ -25,6 +25,7 @@ export class SideColumns {
   readonly #ledger: FieldLedger;
   /** The columns that the general reader has yet to see a value in. */
   #unseen: readonly { readonly index: number; readonly name: string }[];
+  readonly #columns: TableLayout['columns'];
   readonly #ifStated: readonly WatchedColumn[];
   readonly #ifAssumed: readonly WatchedColumn[];
 
@@ -34,6 +35,7 @@ export class SideColumns {
     operations: OperationInterpreter,
   ) {
     this.#cells = cells;
+    this.#columns = columns;
     this.#ledger = operations.ledger;
     this.#unseen = headings.map((heading, index) => ({ index, name: columnName(heading, index) }));
     const watch = (isOutcomeStated: boolean): readonly WatchedColumn[] =>
@@ -62,8 +64,14 @@ export class SideColumns {
     for (const { index } of this.#unseen) {
       const begin = begins[index] as number;
       const end = ends[index] as number;
-      if (begin === end || NULL_CELLS.has(bytes, begin, end)) continue;
-      this.#unseen = this.#unseen.filter(({ name }) => !this.#ledger.has(name));
+      if (begin === end) continue;
+      const isNullAValue = JSON_VALUED_FIELDS.some((field) => field === this.#columns[index]);
+      if (!isNullAValue && NULL_CELLS.has(bytes, begin, end)) continue;
+      this.#unseen = this.#unseen.filter((column) =>
+        FLAG_FIELDS.has(this.#columns[column.index])
+          ? !this.#ledger.isUsed(column.name)
+          : !this.#ledger.has(column.name),
+      );
       return true;
     }
     return false;
@@ -83,6 +91,12 @@ export class SideColumns {
   }
 }
 
+/** The general reader may ignore one value of a flag and use the next. */
+const FLAG_FIELDS = new Set<FieldName | undefined>([
+  'found',
+  'absent',
+  ...SUCCESS_FLAG_FIELDS.map(([field]) => field),
+]);
 const NULL_CELLS = new SkippableValues((cell) => parseNameCell(cell) === undefined);
 
 /** Returns a test for the cells that agree with a success; undefined if the field has no outcome. */
