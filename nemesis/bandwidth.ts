@@ -27,6 +27,7 @@ const trafficThrottled: EvidenceRequirement = {
 export const bandwidth: Nemesis = makeLinkDegradingNemesis({
   kind: 'bandwidth',
   requires: 'bandwidth',
+  effects: ['slows-links'],
   about: 'limits the links of nodes to 8 to 64 KiB/s',
   band: { label: 'bandwidth', light: '#4338ca', dark: '#a5b4fc' },
   evidence: trafficThrottled,

@@ -60,6 +60,7 @@ const clockJumped: EvidenceRequirement = {
 export const clock: Nemesis = {
   kind: 'clock',
   requires: 'clocks',
+  effects: [],
   about: 'shifts wall clocks forward or back by 10 s to 30 days',
   band: { label: 'clock', light: '#a16207', dark: '#fde047' },
   shapes: makeVictimSelectionShapes({

@@ -38,6 +38,7 @@ function measureThrottledNs(fault: InjectedFault, node: string): number {
 export const cpu: Nemesis = {
   kind: 'cpu',
   requires: 'resources',
+  effects: [],
   about: 'limits nodes to 2 to 10 % of one CPU core',
   band: { label: 'cpu', light: '#155e75', dark: '#67e8f9' },
   shapes: makeVictimSelectionShapes({

@@ -55,6 +55,7 @@ const damageEncountered: EvidenceRequirement = {
 export const damage: Nemesis = {
   kind: 'damage',
   requires: 'damage',
+  effects: ['crashes-node', 'may-erase-state', 'provokes-fatal-errors'],
   about: 'corrupts the files of stopped nodes, which must then refuse to start or repair them',
   band: { label: 'damage', light: '#57534e', dark: '#d6d3d1' },
   shapes: [

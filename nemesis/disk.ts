@@ -106,6 +106,7 @@ const SHAPE_SUFFIX_BY_SELECTION: ReadonlyMap<string, string> = new Map([
 export const disk: Nemesis = {
   kind: 'disk',
   requires: 'disks',
+  effects: ['provokes-fatal-errors'],
   about: 'makes disks full, read-only or slow',
   band: { label: 'disk', light: '#92400e', dark: '#fdba74' },
   shapes: [
@@ -129,10 +130,11 @@ function makeDiskShapes(type: DiskFailureMode['type'], about: string): NemesisSh
     valueForVictims: (nodes, _all, random) =>
       type === 'slow' ? { nodes, writesPerSecond: random.integer(min, max) } : { nodes },
   });
+  const effects = type === 'slow' ? [] : (['may-crash-node'] as const);
   return shapes.flatMap((shape) => {
     const suffix = SHAPE_SUFFIX_BY_SELECTION.get(shape.shape);
     if (suffix === undefined) return [];
-    return [{ ...shape, shape: `${type}${suffix}`, about: `${about}: ${shape.about}` }];
+    return [{ ...shape, shape: `${type}${suffix}`, about: `${about}: ${shape.about}`, effects }];
   });
 }
 

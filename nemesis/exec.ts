@@ -30,6 +30,8 @@ const hookOutput: EvidenceRequirement = {
 export const exec: Nemesis = {
   kind: 'exec',
   requires: 'hooks',
+  // A script can do anything to a node or its machine.
+  effects: ['may-crash-node', 'may-lose-unsynced-data', 'may-pause-node', 'may-erase-state'],
   about: 'runs a custom script, as in exec:./cut.sh, with "start SEED" and later with "heal"',
   band: { label: 'script', light: '#7d4f96', dark: '#c9a0dc' },
   shapes: [],

@@ -36,6 +36,7 @@ const linksFlapped: EvidenceRequirement = {
 export const flap: Nemesis = makeLinkDegradingNemesis({
   kind: 'flap',
   requires: 'links',
+  effects: [],
   about: 'cuts and heals links between nodes every 50 to 200 ms',
   band: { label: 'flapping links', light: '#15803d', dark: '#4ade80' },
   evidence: linksFlapped,

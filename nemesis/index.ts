@@ -1,5 +1,6 @@
 import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
-import type { Nemesis } from '../src/contracts/nemesis.ts';
+import { type FaultEffect, listEffects } from '../src/contracts/fault-effects.ts';
+import type { Nemesis, PlannedFault } from '../src/contracts/nemesis.ts';
 import { bandwidth } from './bandwidth.ts';
 import { clock } from './clock.ts';
 import { cpu } from './cpu.ts';
@@ -31,6 +32,13 @@ export const nemeses: ReadonlyMap<string, Nemesis> = new Map(
     .concat([duplicate, reorder])
     .map((nemesis) => [nemesis.kind, nemesis]),
 );
+
+/** Returns the effects of a fault that has no record of them; none if its kind is unknown. */
+export function lookUpEffects(fault: Pick<PlannedFault, 'kind' | 'shape'>): readonly FaultEffect[] {
+  const nemesis = nemeses.get(fault.kind);
+  const shape = nemesis?.shapes.find((one) => one.shape === fault.shape);
+  return nemesis === undefined ? [] : listEffects(nemesis, shape);
+}
 
 /** All kinds of fault evidence, by the names used in cluster.jsonl. */
 export const evidence: ReadonlyMap<string, EvidenceRequirement> = new Map(

@@ -36,6 +36,7 @@ export const newProcess: EvidenceRequirement = {
 export const kill: Nemesis = {
   kind: 'kill',
   requires: 'processes',
+  effects: ['crashes-node'],
   about: 'kills processes (SIGKILL) and restarts them with the same data',
   band: { label: 'kill', light: '#b91c1c', dark: '#f87171' },
   shapes: makeVictimSelectionShapes({ evidence: [newProcess], deposesLeader: true }),

@@ -14,7 +14,10 @@ import {
 } from './fault-value.ts';
 import { makeVictimSelectionShapes } from './node-shapes.ts';
 
-interface LinkNemesisDefinition<T> extends Pick<Nemesis, 'kind' | 'requires' | 'about' | 'band'> {
+interface LinkNemesisDefinition<T> extends Pick<
+  Nemesis,
+  'kind' | 'requires' | 'effects' | 'about' | 'band'
+> {
   readonly evidence: EvidenceRequirement;
   /** Draws the fields of the fault's value other than its links. */
   readonly draw: (random: SeededRandomGenerator) => Readonly<Record<string, number>>;

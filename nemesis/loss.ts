@@ -27,6 +27,7 @@ const packetsLost: EvidenceRequirement = {
 export const loss: Nemesis = makeLinkDegradingNemesis({
   kind: 'loss',
   requires: 'loss',
+  effects: ['slows-links'],
   about: 'drops 5 to 25 % of the packets between nodes',
   band: { label: 'loss', light: '#0369a1', dark: '#7dd3fc' },
   evidence: packetsLost,

@@ -156,6 +156,8 @@ const MEMBERSHIP_FAULT_SHAPES: readonly NemesisShape[] = [
 export const membership: Nemesis = {
   kind: 'membership',
   requires: 'membership',
+  // A removed node may reset itself.
+  effects: ['changes-members', 'may-erase-state'],
   about: 'adds, removes and replaces members under load; a removed node keeps running',
   band: { label: 'membership', light: '#4d7c0f', dark: '#a3e635' },
   shapes: MEMBERSHIP_FAULT_SHAPES,

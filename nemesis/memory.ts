@@ -62,6 +62,7 @@ const memoryLimitReached: EvidenceRequirement = {
 export const memory: Nemesis = {
   kind: 'memory',
   requires: 'resources',
+  effects: ['may-crash-node', 'provokes-fatal-errors'],
   about: 'limits nodes to 0.5 to 1 MiB above their current memory use, which may OOM-kill them',
   band: { label: 'memory', light: '#86198f', dark: '#f0abfc' },
   shapes: makeVictimSelectionShapes({

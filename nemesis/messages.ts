@@ -16,6 +16,7 @@ function makeMessageNemesis(
     ...named,
     kind,
     requires: 'messages',
+    effects: [],
     evidence: {
       name: `messages-${effect}`,
       service: 'slow',

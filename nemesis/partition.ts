@@ -29,7 +29,7 @@ import {
 /** A partition that cuts its victims off from every quorum. */
 interface IsolatingPartition extends Pick<
   NemesisShape,
-  'shape' | 'about' | 'needsLeader' | 'isOnlyByName'
+  'shape' | 'about' | 'needsLeader' | 'isOnlyByName' | 'nodesMinWithoutQuorum'
 > {
   readonly hitsLeader?: boolean;
   /** Whether the victims are cut off from each other too. By default they form one side. */
@@ -41,6 +41,7 @@ const ISOLATING_PARTITIONS: readonly IsolatingPartition[] = [
   {
     shape: 'one',
     about: 'isolates one random node',
+    nodesMinWithoutQuorum: 2,
     choose: ({ voters }, random) => [random.pick(voters)],
   },
   {
@@ -130,6 +131,7 @@ const PARTIAL_PARTITIONS: readonly NemesisShape[] = [
     about: 'two random sides, connected only through one bridge node',
     hitsLeader: false,
     nodesMin: 3,
+    nodesMinWithoutQuorum: 2,
     evidence: [linksCut],
     resolve({ voters, leader, hasLeader = false, onlyFollowersDial = false }, random) {
       // The leader must be known so that it is not chosen as the bridge. Otherwise no traffic would
@@ -181,6 +183,7 @@ const PARTIAL_PARTITIONS: readonly NemesisShape[] = [
 export const partition: Nemesis = {
   kind: 'partition',
   requires: 'links',
+  effects: ['cuts-links'],
   about: 'cuts links between nodes; clients still reach every node',
   band: { label: 'partition', light: '#b45309', dark: '#fbbf24' },
   shapes: [...ISOLATING_PARTITIONS.map(makeIsolatingShape), ...PARTIAL_PARTITIONS],

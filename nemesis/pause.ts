@@ -31,6 +31,7 @@ const processesPaused: EvidenceRequirement = {
 export const pause: Nemesis = {
   kind: 'pause',
   requires: 'processes',
+  effects: ['may-pause-node'],
   about: 'pauses processes (SIGSTOP) and resumes them',
   band: { label: 'pause', light: '#7e22ce', dark: '#c084fc' },
   shapes: makeVictimSelectionShapes({ evidence: [processesPaused], deposesLeader: true }),

@@ -51,6 +51,7 @@ const unsyncedDataLost: EvidenceRequirement = {
 export const power: Nemesis = {
   kind: 'power',
   requires: 'disks',
+  effects: ['crashes-node', 'may-lose-unsynced-data', 'provokes-fatal-errors'],
   about: 'power failure: kills processes and discards unsynced data',
   band: { label: 'power', light: '#9d174d', dark: '#f9a8d4' },
   shapes: makeVictimSelectionShapes({

@@ -35,6 +35,7 @@ const connectionsReset: EvidenceRequirement = {
 export const reset: Nemesis = makeLinkDegradingNemesis({
   kind: 'reset',
   requires: 'links',
+  effects: ['resets-connections'],
   about: 'resets the connections between nodes (RST) every 200 to 500 ms',
   band: { label: 'reset', light: '#0f766e', dark: '#2dd4bf' },
   evidence: connectionsReset,

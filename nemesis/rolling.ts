@@ -89,11 +89,12 @@ const RESTART_KINDS: readonly RestartKind[] = ['stop', 'kill', 'upgrade', 'downg
 export const rolling: Nemesis = {
   kind: 'rolling',
   requires: 'restarts',
+  effects: ['may-restart-node', 'acts-in-turn'],
   about: 'restarts one node at a time, waiting until all are serving again',
   band: { label: 'rolling restart', light: '#854d0e', dark: '#fcd34d' },
   shapes: [
     rollingRestartShape('stop', 'each node is stopped gracefully (SIGTERM)'),
-    rollingRestartShape('kill', 'each node is killed (SIGKILL)'),
+    { ...rollingRestartShape('kill', 'each node is killed (SIGKILL)'), effects: ['crashes-node'] },
     versionChangeShape('upgrade', 'each node restarts with a newer version (--from, --to)'),
     versionChangeShape('downgrade', 'each node restarts with an older version (--from, --to)'),
   ],
@@ -132,6 +133,7 @@ function versionChangeShape(shape: 'upgrade' | 'downgrade', about: string): Neme
     hitsLeader: false,
     isOnlyByName: true,
     nodesMin: 1,
+    effects: ['changes-version'],
     evidence: [versionChanged],
     resolve: ({ voters }, _random, order = voters) => ({
       victims: voters.filter((node) => order.includes(node)),

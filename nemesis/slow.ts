@@ -45,6 +45,7 @@ const trafficDelayed: EvidenceRequirement = {
 export const slow: Nemesis = makeLinkDegradingNemesis({
   kind: 'slow',
   requires: 'links',
+  effects: ['adds-latency'],
   about: 'delays traffic between nodes by 50 to 200 ms, with jitter',
   band: { label: 'slow', light: '#1d4ed8', dark: '#60a5fa' },
   evidence: trafficDelayed,

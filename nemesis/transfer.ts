@@ -41,6 +41,7 @@ const targetBecameLeader: EvidenceRequirement = {
 export const transfer: Nemesis = {
   kind: 'transfer',
   requires: 'leadership',
+  effects: ['moves-leader'],
   about: 'transfers leadership to another voter, or to all voters in turn',
   band: { label: 'transfer', light: '#be185d', dark: '#f472b6' },
   shapes: [

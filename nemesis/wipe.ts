@@ -53,6 +53,7 @@ const dataRestored: EvidenceRequirement = {
 export const wipe: Nemesis = {
   kind: 'wipe',
   requires: 'wipe',
+  effects: ['crashes-node', 'deletes-data'],
   about: 'kills one node, deletes its data and restarts it',
   band: { label: 'wipe', light: '#713f12', dark: '#fde68a' },
   shapes: [

@@ -41,7 +41,7 @@ export interface Weakness {
   readonly allows: readonly AnomalyKind[];
   /** The reason, as a clause: `a standby may show commits in another order than the primary`. */
   readonly note: string;
-  /** The weakness applies only to runs with a fault of one of these kinds, such as `kill`. */
+  /** Restricts it to runs with one of these faults or effects, such as `kill` or `may-crash-node`. */
   readonly faults?: readonly string[] | undefined;
   /**
    * True if the anomaly requires a deposed leader that is still running, which a leader kill rules

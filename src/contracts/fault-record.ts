@@ -1,6 +1,7 @@
 import type { Json } from '../../checker/index.ts';
 import type { RolesByNode } from '../lib/roles.ts';
 import type { AdminOperationRecord, DiskObservation, FaultScriptCallResult } from './cluster.ts';
+import type { FaultEffect } from './fault-effects.ts';
 import type { NodeObservation } from './machine.ts';
 
 /** An observed election: a node that is not a victim leads a higher term. */
@@ -93,6 +94,7 @@ export interface FaultIdentity {
   readonly fault: number;
   readonly kind: string;
   readonly shape: string;
+  readonly effects: readonly FaultEffect[];
 }
 
 /** The outcome and evidence of a planned fault. Times are nanoseconds since the run began. */

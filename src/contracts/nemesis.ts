@@ -11,6 +11,7 @@ import type {
 } from './cluster.ts';
 import type { ActiveObservedFault } from './machine.ts';
 import type { EvidenceRequirement } from './evidence.ts';
+import type { FaultEffect } from './fault-effects.ts';
 import type { Link, NodeId } from './names.ts';
 
 /** An injected fault with the evidence that it collects. Disposal heals the fault. */
@@ -95,6 +96,8 @@ export interface ChartBandStyle {
 export interface Nemesis {
   readonly kind: string;
   readonly requires: Capability;
+  /** The effects of all shapes. `listEffects` adds the implied ones. */
+  readonly effects: readonly FaultEffect[];
   /** A one-line description for `gong nemeses`. */
   readonly about: string;
   readonly band: ChartBandStyle;
@@ -123,6 +126,8 @@ export interface NemesisShape {
   readonly shape: string;
   /** A one-line description for `gong nemeses`. */
   readonly about: string;
+  /** The effects in addition to those of the nemesis. */
+  readonly effects?: readonly FaultEffect[];
   /** True if the shape targets the leader. Such a fault stays active until an election. */
   readonly hitsLeader: boolean;
   /** True if choosing the victims requires a known leader, even if no election must follow. */
@@ -131,6 +136,8 @@ export interface NemesisShape {
   readonly isOnlyByName?: boolean;
   /** The minimum number of nodes for this shape. */
   readonly nodesMin: number;
+  /** Replaces `nodesMin` for a target with `answersAlone`. */
+  readonly nodesMinWithoutQuorum?: number;
   /** The minimum number of spare nodes for this shape. Default 0. */
   readonly sparesMin?: number;
   /** The evidence that must all be observed for the fault to count as effective. */

@@ -6,6 +6,7 @@ import type { FaultRecord } from '../contracts/fault-record.ts';
 import { SECOND } from '../lib/duration.ts';
 import { FatalLineWatch } from './fatal-lines.ts';
 import { SimulatedClock } from './testing/simulated-clock.ts';
+import { lookUpEffects } from '../../nemesis/index.ts';
 
 function setUpWatch() {
   const directory = mkdtempSync(path.join(tmpdir(), 'gong-fatal-'));
@@ -19,7 +20,7 @@ function setUpWatch() {
 const fault = (kind: string, victim: string) =>
   ({
     outcome: 'injected',
-    kind,
+    effects: lookUpEffects({ kind, shape: 'one' }),
     victims: [victim],
     startedNs: 0,
     healedNs: SECOND,

@@ -6,14 +6,7 @@ import { LogFollower, sanitizeLine } from '../lib/log-tail.ts';
 const POLL_INTERVAL_NS = 200 * MILLISECOND;
 /** A log line may explain an exit that follows within this time. A core dump takes seconds. */
 const LOG_TO_EXIT_DELAY_NS_MAX = 10 * SECOND;
-/** These faults can legitimately make a node log a fatal error and stop. */
-const NODE_STOPPING_FAULT_KINDS: ReadonlySet<string> = new Set([
-  'damage',
-  'disk',
-  'memory',
-  'power',
-]);
-/** Such a fault also explains lines for this long after its end, because healing takes time. */
+/** A fault also explains fatal lines for this long after its end, because healing takes time. */
 const POST_HEAL_GRACE_NS = 5 * SECOND;
 /**
  * Matches failed assertions of C, Go, Java, JavaScript, Python and Rust. A long dump often pushes
@@ -94,7 +87,8 @@ export class FatalLineWatch {
 }
 
 function faultExplainsLogLine(fault: FaultRecord, { node, atNs }: FatalLine): boolean {
-  if (fault.outcome !== 'injected' || !NODE_STOPPING_FAULT_KINDS.has(fault.kind)) return false;
+  if (fault.outcome !== 'injected' || !fault.effects.includes('provokes-fatal-errors'))
+    return false;
   const { victims, startedNs, injectionNs = 0, healedNs } = fault;
   return (
     victims.includes(node) &&

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import type { Json } from '../../checker/index.ts';
+import { lookUpEffects } from '../../nemesis/index.ts';
 import type { FaultIdentity, FaultRecord } from '../contracts/fault-record.ts';
 import { usageError } from '../lib/failure-message.ts';
 import type { AnomalyKindTally } from './anomalies.ts';
@@ -199,12 +200,18 @@ export function parseClusterLog(
   return lines.map((line, i) => parseClusterEvent(line, i + 1, path));
 }
 
+/** Older runs did not record the effects of their faults. */
+function addMissingEffects(event: ClusterEvent): ClusterEvent {
+  if (event.type !== 'inject' && event.type !== 'fault') return event;
+  return Array.isArray(event.effects) ? event : { ...event, effects: lookUpEffects(event) };
+}
+
 function parseClusterEvent(line: string, number: number, path: string): ClusterEvent {
   let cause: unknown;
   try {
     const event: unknown = JSON.parse(line);
     if (typeof event === 'object' && event !== null && 'time' in event && 'type' in event) {
-      return event as ClusterEvent;
+      return addMissingEffects(event as ClusterEvent);
     }
   } catch (error) {
     cause = error;

@@ -8,7 +8,7 @@ export interface KnownViolationEntry {
   readonly check: 'linearizable';
   /** The anomaly kinds that the entry excuses. Default: all except `value-never-written`. */
   readonly kinds?: readonly AnomalyKind[];
-  /** Restricts the entry to runs with one of these faults, such as `kill` or `kill:all`. */
+  /** Restricts the entry to runs with one of these faults or effects, such as `kill:all`. */
   readonly faults?: readonly string[];
   /** Restricts the entry to this key. */
   readonly key?: string;

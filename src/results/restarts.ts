@@ -3,7 +3,7 @@ import type { PidChangeEvidence } from '../contracts/fault-record.ts';
 
 /** Returns the processes that the fault itself restarted. */
 export function listRestartedProcesses(fault: InjectedFault): readonly PidChangeEvidence[] {
-  const isRestarting = fault.links === undefined && fault.kind !== 'pause';
+  const isRestarting = fault.effects.includes('may-restart-node');
   return (
     fault.processes
       .filter(({ pidBefore, pidAfter }) => pidBefore !== pidAfter)

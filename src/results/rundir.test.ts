@@ -13,7 +13,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { type ClusterEvent, ClusterEventLogWriter, readClusterLog } from './cluster-log.ts';
+import {
+  type ClusterEvent,
+  ClusterEventLogWriter,
+  readClusterLog,
+  parseClusterLog,
+} from './cluster-log.ts';
 import { LineWriter } from './line-writer.ts';
 import {
   gitRevision,
@@ -153,7 +158,7 @@ test('appending to a closed LineWriter throws and does not write to another file
 const events: readonly ClusterEvent[] = [
   { time: 1, type: 'unreachable', node: 'n1' },
   { time: 2, type: 'unexpected-exit', node: 'n1', code: null, signal: 'SIGSEGV' },
-  { time: 3, type: 'fault', fault: 0, kind: 'kill', shape: 'one', outcome: 'skipped' },
+  { time: 3, type: 'fault', fault: 0, kind: 'kill', shape: 'one', effects: [], outcome: 'skipped' },
 ];
 
 async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
@@ -206,4 +211,14 @@ test('gitRevision returns null outside a checkout', async () => {
 
 test.skipIf(!existsSync('.git'))('gitRevision returns the commit hash in a checkout', async () => {
   expect(await gitRevision('.')).toMatch(/^[0-9a-f]{40}(-dirty)?$/);
+});
+
+test.each([
+  [{ type: 'inject', kind: 'pause', shape: 'one' }, ['may-pause-node']],
+  [{ type: 'fault', kind: 'rolling', shape: 'kill' }, expect.arrayContaining(['may-crash-node'])],
+  [{ type: 'fault', kind: 'flood', shape: 'one' }, []],
+  [{ type: 'fault', kind: 'kill', shape: 'one', effects: ['cuts-links'] }, ['cuts-links']],
+])('the record %j keeps its effects, or gets them from the registry', (event, effects: unknown) => {
+  const text = `${JSON.stringify({ time: 1, ...event })}\n`;
+  expect(parseClusterLog('cluster.jsonl', text)).toMatchObject([{ effects }]);
 });

@@ -19,7 +19,7 @@ import { findFinalReadsNs, readClusterEvents } from './cluster-events.ts';
 import { ClusterTimeline } from './diagnosis/cluster-timeline.ts';
 import { tallyFromCounterexample } from './diagnosis/from-verdict.ts';
 import { PatternMatcher } from './diagnosis/patterns.ts';
-import type { FaultKindAndShape } from './excuses.ts';
+import type { FaultDescription } from './excuses.ts';
 import { makeLeaderKillPredicate } from './leader-kills.ts';
 import { isLinearizable, type SearchLimits } from './relaxation.ts';
 import { listIsolationViolations, classifyWithLostWrites } from './transactions.ts';
@@ -33,7 +33,7 @@ export interface ClassifyOptions extends AnalysisLimits {
 export interface RunViolationsAndFaults {
   readonly violations: readonly ViolationGroup[];
   /** The run's faults, for excuses that require a certain fault. Empty if there is no violation. */
-  readonly faults: readonly FaultKindAndShape[];
+  readonly faults: readonly FaultDescription[];
 }
 
 /**

@@ -7,12 +7,12 @@ import type { JudgeVerdict } from '../../results/verdict.ts';
 import { summarizeDiagnoses } from './diagnosis/summarize.ts';
 import type { ViolationGroup } from './violation.ts';
 
-export type FaultKindAndShape = Pick<FaultIdentity, 'kind' | 'shape'>;
+export type FaultDescription = Pick<FaultIdentity, 'kind' | 'shape' | 'effects'>;
 
 /** The facts of a run that determine whether an excuse applies to a violation. */
 export interface ExpectedViolationContext {
   readonly verdict: Pick<JudgeVerdict, 'failures' | 'transactions'> | undefined;
-  readonly faults: readonly FaultKindAndShape[];
+  readonly faults: readonly FaultDescription[];
 }
 
 /**
@@ -31,14 +31,14 @@ function allowsAnomalyKind(allowed: readonly AnomalyKind[], kind: AnomalyKind): 
   );
 }
 
-/** Whether one of the `wanted` faults (`kill`, or with a shape, `kill:all`) was injected. */
+/** Whether one of the `wanted` faults (`kill`, `kill:all`, or an effect) was injected. */
 export function wasFaultInjected(
   wanted: readonly string[] | undefined,
-  faults: readonly FaultKindAndShape[],
+  faults: readonly FaultDescription[],
 ): boolean {
   if (wanted === undefined) return true;
-  return faults.some(
-    ({ kind, shape }) => wanted.includes(kind) || wanted.includes(`${kind}:${shape}`),
+  return faults.some(({ kind, shape, effects }) =>
+    [kind, `${kind}:${shape}`, ...effects].some((name) => wanted.includes(name)),
   );
 }
 

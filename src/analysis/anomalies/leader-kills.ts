@@ -1,8 +1,7 @@
 import type { Operation } from '../../../checker/index.ts';
+import { crashesVictimsAtOnce } from '../../contracts/fault-effects.ts';
 import { SECOND } from '../../lib/duration.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
-
-const NODE_KILLING_FAULTS: ReadonlySet<string> = new Set(['kill', 'power']);
 
 /** After a fault heals, a deposed leader may need this long to learn of its successor. */
 const STEP_DOWN_GRACE_NS = 2 * SECOND;
@@ -32,7 +31,7 @@ export function makeLeaderKillPredicate(events: readonly ClusterEvent[]): AfterL
       injectedNs: event.time,
       endNs: (healedNs.get(event.fault) ?? Infinity) + STEP_DOWN_GRACE_NS,
       killsLeader:
-        NODE_KILLING_FAULTS.has(event.kind) && event.victims.some((node) => node === leader),
+        crashesVictimsAtOnce(event.effects) && event.victims.some((node) => node === leader),
     });
   }
   return ({ invokeTime, returnTime }) => {

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
 import { measureLeadership } from './elections.ts';
+import { lookUpEffects } from '../../../nemesis/index.ts';
 
 const status = (seconds: number, term: number | null): ClusterEvent => ({
   time: seconds * 1e9,
@@ -25,6 +26,7 @@ const fault = (kind: string): ClusterEvent => ({
   fault: 0,
   kind,
   shape: 'leader',
+  effects: lookUpEffects({ kind, shape: 'leader' }),
   outcome: 'injected',
   victims: ['n1'],
   leader: 'n1',

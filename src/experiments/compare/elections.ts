@@ -9,12 +9,6 @@ export interface LeadershipMetrics {
   readonly leaderlessNs: number | null;
 }
 
-/**
- * A leader survives these faults if the election timeout is long enough. An election during one of
- * them is therefore blamed on the timeout, not on the fault.
- */
-const MILD_NETWORK_FAULTS: ReadonlySet<string> = new Set(['slow', 'bandwidth', 'loss']);
-
 /** @param events - the events of `cluster.jsonl`, in order */
 export function measureLeadership(events: readonly ClusterEvent[]): LeadershipMetrics {
   const faults: FaultRecord[] = events.flatMap((event) => (event.type === 'fault' ? [event] : []));
@@ -46,7 +40,8 @@ function countNeedlessElections(
 
 /** Recovery counts as part of a fault, because a rejoining node may start an election. */
 function faultExplainsElection(fault: FaultRecord, time: number): boolean {
-  if (fault.outcome !== 'injected' || MILD_NETWORK_FAULTS.has(fault.kind)) return false;
+  // An election over slow links is blamed on the election timeout, not on the fault.
+  if (fault.outcome !== 'injected' || fault.effects.includes('slows-links')) return false;
   const beganNs = fault.startedNs - (fault.injectionNs ?? 0);
   return time >= beganNs && time <= fault.healedNs + RECOVERY_PHASE_NS;
 }

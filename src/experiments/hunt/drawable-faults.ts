@@ -1,4 +1,5 @@
 import { nemeses } from '../../../nemesis/index.ts';
+import { listEffects } from '../../contracts/fault-effects.ts';
 import { selectNemeses } from '../../harness/faults/selection.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { SystemUnderTest } from '../run/system.ts';
@@ -36,10 +37,15 @@ export function listDrawableFaults(
       specs,
     );
     return selectNemeses({ specs, nemeses: usable, capabilities, nodes, spares }).flatMap(
-      ({ spec, nemesis: { kind }, shapes }) =>
-        shapes.map(({ shape, hitsLeader }) => {
-          return { kind, shape, hitsLeader, isRestricted: spec !== kind };
-        }),
+      ({ spec, nemesis, shapes }) =>
+        shapes.map((one) => ({
+          kind: nemesis.kind,
+          shape: one.shape,
+          requires: nemesis.requires,
+          effects: listEffects(nemesis, one),
+          hitsLeader: one.hitsLeader,
+          isRestricted: spec !== nemesis.kind,
+        })),
     );
   };
   if (named !== undefined) {

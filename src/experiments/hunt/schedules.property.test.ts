@@ -2,14 +2,25 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
-import { drawSchedule, mutateSchedule, type ScheduleLimits } from './schedules.ts';
+import {
+  type DrawableFault,
+  drawSchedule,
+  mutateSchedule,
+  type ScheduleLimits,
+} from './schedules.ts';
 import { ScheduleSearch } from './search.ts';
+import { lookUpEffects, nemeses } from '../../../nemesis/index.ts';
+import { defined } from '../../lib/assert.ts';
+
+function makeFault(name: string): DrawableFault {
+  const [kind = '', shape = ''] = name.split(':');
+  const { requires } = defined(nemeses.get(kind), kind);
+  const effects = lookUpEffects({ kind, shape });
+  return { kind, shape, requires, effects, hitsLeader: shape === 'leader', isRestricted: false };
+}
 
 const FAULTS = ['kill:one', 'kill:leader', 'partition:one', 'pause:one', 'membership:add'].map(
-  (name) => {
-    const [kind = '', shape = ''] = name.split(':');
-    return { kind, shape, hitsLeader: shape === 'leader', isRestricted: false };
-  },
+  makeFault,
 );
 const LIMITS: ScheduleLimits = {
   faults: FAULTS,
@@ -52,10 +63,7 @@ test('schedules use every kind and every trigger', () => {
 });
 
 test('some schedules restart nodes during a partition, and kill the leader as it heals', () => {
-  const faults = [
-    ...FAULTS,
-    { kind: 'kill', shape: 'all', hitsLeader: false, isRestricted: false },
-  ];
+  const faults = [...FAULTS, makeFault('kill:all')];
   const limits = { ...LIMITS, faults, endNsMax: 60 * SECOND };
   const [, , cut, inner, last, final] = drawSchedule(limits, 4, makeRandom(1));
   const healNs = (cut?.atNs ?? NaN) + (cut?.durationNs ?? NaN);

@@ -1,4 +1,5 @@
-import type { FaultTrigger } from '../../contracts/nemesis.ts';
+import type { FaultEffect } from '../../contracts/fault-effects.ts';
+import type { FaultTrigger, Nemesis } from '../../contracts/nemesis.ts';
 import { type DurationRange, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { SeededRandomGenerator } from '../../lib/prng.ts';
 
@@ -15,8 +16,7 @@ export interface TrialFault {
 }
 
 /** A shape that the target survives. */
-export interface DrawableFault {
-  readonly kind: string;
+export interface DrawableFault extends Pick<Nemesis, 'kind' | 'requires' | 'effects'> {
   readonly shape: string;
   readonly hitsLeader: boolean;
   /** True if only some shapes of the kind are allowed. Two of them could add up to another. */
@@ -41,13 +41,14 @@ export const FIRST_TRIAL_FAULT_NS: number = SECOND / 2;
 
 export const DEFAULT_FAULTS_AT_ONCE = 3;
 
+type FaultPredicate = (fault: DrawableFault) => boolean;
+/** A crash that needs only process control is quick, and may overlap other crashes. */
+const isKill: FaultPredicate = ({ effects, requires }) =>
+  effects.includes('crashes-node') && requires === 'processes';
+const isPartition: FaultPredicate = ({ effects }) => effects.includes('cuts-links');
+
 /** Kills and partitions expose most bugs. Consecutive schedules use them in these combinations. */
-const PRIMARY_MIXES: readonly (readonly string[])[] = [
-  ['kill'],
-  ['partition', 'kill'],
-  ['partition'],
-  [],
-];
+const PRIMARY_MIXES = [[isKill], [isPartition, isKill], [isPartition], []];
 /** One of this many schedules is a takeover, if the target survives partitions and kills. */
 const TAKEOVER_PERIOD = 5;
 /** These partitions leave a connected majority, which can make progress without the victims. */
@@ -61,9 +62,9 @@ const FULL_RESTART_PROBABILITY = 0.5;
 const OTHER_KIND_PROBABILITY = 0.12;
 const WAIT_UNITS = 2;
 /** These faults wait for the store, often far beyond their duration, so a schedule has few. */
-const SLOW_KIND_LIMITS: ReadonlyMap<string, number> = new Map([
-  ['wipe', 1],
-  ['membership', 3],
+const SLOW_FAULT_LIMITS: ReadonlyMap<FaultEffect, number> = new Map([
+  ['deletes-data', 1],
+  ['changes-members', 3],
 ]);
 /** Log-uniform ranges, in units: faults that end before an election, and faults that span several. */
 const DURATION_UNITS = { min: 0.5, max: 6 };
@@ -132,10 +133,10 @@ function drawTakeoverSchedule(
   random: SeededRandomGenerator,
 ): readonly TrialFault[] {
   const { unitNs, endNsMax: endNs = limits.endNs } = limits;
-  const select = (kind: string, shapes: readonly string[]): readonly DrawableFault[] =>
-    limits.faults.filter((one) => one.kind === kind && shapes.includes(one.shape));
-  const cuts = select('partition', MINORITY_SHAPES);
-  const [onLeader, onAll] = [select('kill', ['leader']), select('kill', ['all'])];
+  const select = (isWanted: FaultPredicate, shapes: readonly string[]): readonly DrawableFault[] =>
+    limits.faults.filter((one) => isWanted(one) && shapes.includes(one.shape));
+  const cuts = select(isPartition, MINORITY_SHAPES);
+  const [onLeader, onAll] = [select(isKill, ['leader']), select(isKill, ['all'])];
   const canOverlap = limits.faultsAtOnce > 1 && limits.faultDuration === undefined;
   if (!canOverlap || [cuts, onLeader, onAll].some(({ length }) => length === 0)) return [];
   const faults: TrialFault[] = [];
@@ -156,7 +157,7 @@ function drawTakeoverSchedule(
   restart(
     random.float() < FULL_RESTART_PROBABILITY
       ? onAll
-      : select('kill', ['leader', 'majority', 'all']),
+      : select(isKill, ['leader', 'majority', 'all']),
   );
   atNs += STARTUP_NS;
   faults.push({ ...cut, durationNs: atNs - cut.atNs }, drawOneOf(onLeader, drawNs(PROGRESS_UNITS)));
@@ -194,11 +195,15 @@ function drawKinds(
   round: number,
   random: SeededRandomGenerator,
 ): readonly DrawableFault[] {
-  const all = [...new Set(faults.map(({ kind }) => kind))];
-  const others = all.filter((kind) => !PRIMARY_MIXES.flat().includes(kind));
+  const kindsOf = (isWanted: FaultPredicate): string[] => [
+    ...new Set(faults.filter(isWanted).map(({ kind }) => kind)),
+  ];
+  const all = kindsOf(() => true);
+  const others = kindsOf((one) => !isKill(one) && !isPartition(one));
+  const wipes = kindsOf(({ effects }) => effects.includes('deletes-data'));
   const kinds = [
-    ...all.filter((kind) => PRIMARY_MIXES[round % PRIMARY_MIXES.length]?.includes(kind)),
-    ...others.filter((kind) => kind !== 'wipe' && random.float() < OTHER_KIND_PROBABILITY),
+    ...(PRIMARY_MIXES[round % PRIMARY_MIXES.length] ?? []).flatMap(kindsOf),
+    ...others.filter((kind) => !wipes.includes(kind) && random.float() < OTHER_KIND_PROBABILITY),
   ];
   // A wipe is slow, so it occurs only in schedules without kills and partitions.
   if (kinds.length === 0)
@@ -231,17 +236,18 @@ function drawFollowUp(
   cause: TrialFault,
   random: SeededRandomGenerator,
 ): TrialFault {
-  const { kind, shape, atNs, durationNs } = cause;
-  const hitsLeader = limits.faults.some(
-    (one) => one.kind === kind && one.shape === shape && one.hitsLeader,
-  );
-  const [on, fromNs]: [FaultTrigger, number] =
-    kind === 'membership'
-      ? ['membership-change', atNs]
-      : hitsLeader || kind === 'transfer'
-        ? ['election', atNs + 50 * MILLISECOND]
-        : [random.pick(['catch-up', 'election']), atNs + durationNs];
+  const { atNs, durationNs } = cause;
+  const { hitsLeader = false, effects = [] } = findDrawable(limits, cause) ?? {};
+  const [on, fromNs]: [FaultTrigger, number] = effects.includes('changes-members')
+    ? ['membership-change', atNs]
+    : hitsLeader || effects.includes('moves-leader')
+      ? ['election', atNs + 50 * MILLISECOND]
+      : [random.pick(['catch-up', 'election']), atNs + durationNs];
   return { ...drawFault(limits, fromNs, random, 2 * LEADER_SHAPE_PROBABILITY), on };
+}
+
+function findDrawable({ faults }: ScheduleLimits, fault: TrialFault): DrawableFault | undefined {
+  return faults.find(({ kind, shape }) => kind === fault.kind && shape === fault.shape);
 }
 
 function drawDuration(
@@ -267,14 +273,13 @@ function fitToLimits(faults: readonly TrialFault[], limits: ScheduleLimits): rea
   for (const fault of faults.toSorted((a, b) => a.atNs - b.atNs)) {
     const atNs = round(Math.max(FIRST_TRIAL_FAULT_NS, fault.atNs));
     const durationNs = round(Math.min(fault.durationNs, limits.endNs - atNs));
-    const drawable = limits.faults.find(
-      ({ kind, shape }) => kind === fault.kind && shape === fault.shape,
-    );
+    const drawable = findDrawable(limits, fault);
     const active = fitted.filter((one) => one.atNs + one.durationNs > atNs);
     // A fault that waits for its trigger could overlap the next one.
     if (fault.on !== undefined && limits.faultsAtOnce === 1) continue;
     const earlier = fitted.filter(({ kind }) => kind === fault.kind).length;
-    if (earlier >= (SLOW_KIND_LIMITS.get(fault.kind) ?? Infinity)) continue;
+    if (drawable?.effects.some((one) => earlier >= (SLOW_FAULT_LIMITS.get(one) ?? Infinity)))
+      continue;
     const isTooShort = durationNs < (limits.faultDuration?.minNs ?? limits.unitNs / 4);
     if (drawable === undefined || isTooShort || active.length >= limits.faultsAtOnce) continue;
     fitted.push({ ...fault, atNs, durationNs, waitNs: round(WAIT_UNITS * limits.unitNs) });

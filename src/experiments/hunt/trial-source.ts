@@ -239,6 +239,6 @@ export class TrialSource {
 function planFailoverFault({ faults }: ClusterChoice): readonly TrialFault[] | undefined {
   const candidates = faults.filter(({ hitsLeader, shape }) => hitsLeader && shape === 'leader');
   // A partitioned leader keeps running, so this fault can also show stale reads.
-  const fault = candidates.find(({ kind }) => kind === 'partition') ?? candidates[0];
+  const fault = candidates.find(({ effects }) => effects.includes('cuts-links')) ?? candidates[0];
   return fault && [{ kind: fault.kind, shape: fault.shape, ...FAILOVER_FAULT, seed: '1' }];
 }

@@ -1,4 +1,6 @@
 import type { Workload } from '../../contracts/workload.ts';
+import { listDrawableFaults } from '../hunt/drawable-faults.ts';
+import type { DrawableFault } from '../hunt/schedules.ts';
 import {
   type Combination,
   type CombinationOptions,
@@ -27,17 +29,19 @@ export interface PlantedBugRunSpec {
 interface BugTriggerConditions {
   readonly workload: Workload;
   readonly nodes: number;
-  /** The entries of `--nemesis`. */
-  readonly faults: readonly string[];
+  /** The shapes that `--nemesis` allows. */
+  readonly faults: readonly DrawableFault[];
   /** True if reads must be linearizable and the leader may serve them. */
   readonly confirmsReads: boolean;
 }
 
 const hasLocks = ({ workload }: BugTriggerConditions): boolean =>
   workload.functions.includes('acquire');
-const killsAll = ({ faults }: BugTriggerConditions): boolean => faults.includes('kill:all');
-const isolatesLeader = ({ faults, nodes }: BugTriggerConditions): boolean =>
-  nodes >= 3 && faults.some((word) => /^partition(:leader(-minority)?)?$/.test(word));
+/** A plan is certain to have such a shape only if `--nemesis` names it. */
+const killsAll = ({ faults }: BugTriggerConditions): boolean =>
+  faults.some(({ effects, isRestricted }) => isRestricted && effects.includes('crashes-cluster'));
+const isolatesLeader = ({ faults }: BugTriggerConditions): boolean =>
+  faults.some(({ effects, hitsLeader }) => hitsLeader && effects.includes('cuts-links'));
 
 /** The bugs of the reference node that need no fault, and the combinations they affect. */
 const BUGS_NEEDING_NO_FAULT: Readonly<Record<string, (traits: BugTriggerConditions) => boolean>> = {
@@ -57,7 +61,8 @@ const FAULT_TRIGGERED_BUGS: Readonly<Record<string, (traits: BugTriggerCondition
   'sync-that-lies': killsAll,
   'names-not-synced': killsAll,
   'retry-applied-twice': ({ workload, faults }) =>
-    workload.inSessions === true && faults.some((word) => /^reset(:|$)/.test(word)),
+    workload.inSessions === true &&
+    faults.some(({ effects }) => effects.includes('resets-connections')),
 };
 
 /** Bugs that real runs rarely trigger but that the simulator finds within a few seeds. */
@@ -89,9 +94,7 @@ export function listApplicablePlantedBugs(
   const traits: BugTriggerConditions = {
     workload,
     nodes,
-    faults: String(options['nemesis'])
-      .split(',')
-      .map((word) => word.trim()),
+    faults: listDrawableFaults(config, String(options['nemesis'] ?? 'none'), config.spares),
     confirmsReads: readMode === target.readModes[0] && readFrom !== 'follower',
   };
   const ofNodes = Object.entries({ ...BUGS_NEEDING_NO_FAULT, ...FAULT_TRIGGERED_BUGS });

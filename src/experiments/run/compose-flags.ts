@@ -6,6 +6,7 @@ import { usageError } from '../../lib/failure-message.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
 import { NODE_COUNT_MAX } from './endpoints-flag.ts';
 import { flagOfOption, parseIntegerFlag } from './flag-values.ts';
+import { nemeses } from '../../../nemesis/index.ts';
 
 export interface ComposeFlags {
   readonly compose?: string;
@@ -134,7 +135,9 @@ export function listFaultsWithoutStackSupport(stack: ComposeStack): readonly [st
   return [
     ...(withoutData === undefined
       ? []
-      : ['disk', 'power', 'wipe'].map((kind): [string, string] => [kind, noDisk])),
+      : [...nemeses.values()]
+          .filter(({ requires }) => requires === 'disks' || requires === 'wipe')
+          .map(({ kind }): [string, string] => [kind, noDisk])),
     ...(stack.peerPort === undefined ? [['slow', noPort] as [string, string]] : []),
     ['membership', 'a Compose file has no spare nodes'],
   ];

@@ -21,7 +21,7 @@ function documentedKinds(
     ...documentedAnomalies(promise, workload),
     verdict: undefined,
     expectations: null,
-    faults: fault === undefined ? [] : [{ kind: fault, shape: 'one' }],
+    faults: fault === undefined ? [] : [{ kind: fault, shape: 'one', effects: [] }],
   });
   return anomalies.filter(({ excusedBy }) => excusedBy === 'promise').map(({ kind }) => kind);
 }

@@ -1,6 +1,7 @@
 import { ISOLATION_LEVELS } from '../../../checker/index.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import type { Weakness } from '../../contracts/anomaly.ts';
+import { FAULT_EFFECTS, isFaultEffect } from '../../contracts/fault-effects.ts';
 import type { ConsistencyPromise, Target } from '../../contracts/target.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import type { DocumentedAnomalies } from '../../results/anomalies.ts';
@@ -32,12 +33,18 @@ function weaknessesOfGuarantee(promise: ConsistencyPromise): readonly Weakness[]
 }
 
 /** Returns why `kind` or `kind:shape` is not a fault, or undefined if it is one. */
-export function findFaultNameProblem(name: string): string | undefined {
+function findFaultNameProblem(name: string): string | undefined {
   const [kind = '', ...rest] = name.split(':');
   const shapes = nemeses.get(kind)?.shapes.map(({ shape }) => shape);
   if (shapes === undefined) return `the fault kinds are ${[...nemeses.keys()].join(', ')}`;
   if (rest.length === 0 || shapes.includes(rest.join(':'))) return undefined;
   return `the shapes of ${kind} are ${shapes.join(', ')}`;
+}
+
+/** Like `findFaultNameProblem`, but also accepts an effect. */
+export function findFaultOrEffectProblem(name: string): string | undefined {
+  const why = isFaultEffect(name) ? undefined : findFaultNameProblem(name);
+  return why && `${why}; the effects are ${FAULT_EFFECTS.join(', ')}`;
 }
 
 /** @throws UserError (`usage`, GONG-E550) if the target names a fault that does not exist */
@@ -46,7 +53,7 @@ export function requireKnownFaults(
   { name: target, survives = [] }: Pick<Target, 'name' | 'survives'>,
 ): void {
   for (const name of [...weaknesses.flatMap(({ faults = [] }) => faults), ...survives]) {
-    const why = findFaultNameProblem(name);
+    const why = (survives.includes(name) ? findFaultNameProblem : findFaultOrEffectProblem)(name);
     if (why === undefined) continue;
     throw usageError({
       code: 'GONG-E550',

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import type { FaultKindAndShape } from '../../analysis/anomalies/excuses.ts';
+import type { FaultDescription } from '../../analysis/anomalies/excuses.ts';
 import { ANOMALY_KINDS, type AnomalyKind } from '../../contracts/anomaly.ts';
 import type { ViolationGroup } from '../../analysis/anomalies/violation.ts';
 import { describeExpectations } from '../../report/index.ts';
@@ -105,7 +105,7 @@ test('failed keys that the verdict does not list are excused only by an entry wi
 function excuses(
   entry: Partial<KnownViolationEntry>,
   kinds: readonly AnomalyKind[],
-  faults: readonly FaultKindAndShape[] = [],
+  faults: readonly FaultDescription[] = [],
 ): boolean {
   const violations = kinds.map((kind) => ({
     kind,
@@ -140,9 +140,10 @@ test('an --expect entry excuses only its anomaly kinds, even on a key that has s
 });
 
 test('an --expect entry that lists faults applies only to runs with one of those faults', () => {
-  const injected = [{ kind: 'kill', shape: 'leader' }];
+  const injected = [{ kind: 'kill', shape: 'leader', effects: ['crashes-node' as const] }];
   const applies = (faults: readonly string[]): boolean => excuses({ faults }, ['other'], injected);
   expect([['kill'], ['pause', 'kill:leader']].map(applies)).toEqual([true, true]);
+  expect([['crashes-node'], ['crashes-cluster']].map(applies)).toEqual([true, false]);
   expect([['partition'], ['kill:all']].map(applies)).toEqual([false, false]);
   expect(excuses({ faults: ['kill'] }, ['other'])).toBe(false);
 });

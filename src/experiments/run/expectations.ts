@@ -11,7 +11,7 @@ import type {
   KnownViolationEntry,
 } from '../../results/expectations.ts';
 import { readTextFile } from '../../results/text-file.ts';
-import { findFaultNameProblem } from './documented-anomalies.ts';
+import { findFaultOrEffectProblem } from './documented-anomalies.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { FileErrorWithPosition, parseJsonWithPositions } from '../../results/json-document.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
@@ -122,7 +122,7 @@ function parseKnownViolation(entry: ValueNode, location: string): KnownViolation
     }
     if (fields.has(field)) throw new FileErrorWithPosition(name.loc.start, `${at} appears twice`);
     if (field === 'kinds' || field === 'faults') {
-      const findProblem = field === 'kinds' ? findAnomalyKindProblem : findFaultNameProblem;
+      const findProblem = field === 'kinds' ? findAnomalyKindProblem : findFaultOrEffectProblem;
       fields.set(field, readValidatedNames(value, at, findProblem));
       continue;
     }

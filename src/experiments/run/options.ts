@@ -9,7 +9,7 @@ import { READ_ROUTING_MODES, type ReadRoutingMode } from '../../harness/interpre
 import { type FaultPlanRequest, planFaults } from '../../harness/faults/plan.ts';
 import { loadScheduleAsFaultPlan } from '../../harness/faults/schedule.ts';
 import { readScheduleFile } from '../../harness/faults/schedule-file.ts';
-import { assignNodesToSteps, spreadVersionSteps } from '../../harness/faults/version-steps.ts';
+import { assignNodesToSteps, spreadVersionSteps } from '../../../nemesis/version-steps.ts';
 import type { ClientLoadSettings, RunTimeouts } from '../../harness/run-options.ts';
 import type { Threshold } from '../../harness/threshold.ts';
 import { SECOND } from '../../lib/duration.ts';

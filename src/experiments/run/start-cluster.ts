@@ -15,7 +15,7 @@ import type { Cluster } from '../../contracts/cluster.ts';
 import { defined } from '../../lib/assert.ts';
 import { followLog } from '../../lib/log-tail.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { nemeses } from '../../../nemesis/index.ts';
+import { lookUpEffects, nemeses } from '../../../nemesis/index.ts';
 import { resolveExecutablePath } from '../../targets/install/command.ts';
 import { recordContainerImages } from '../../results/manifest.ts';
 import { MessageLog } from '../../results/message-log.ts';
@@ -96,7 +96,8 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
       ),
       uses,
       // A user's store may use any port and protocol, but only proxies can delay traffic.
-      filtersPackets: config.checksSetup && !config.plan.some(({ kind }) => kind === 'slow'),
+      filtersPackets:
+        config.checksSetup && !config.plan.flatMap(lookUpEffects).includes('adds-latency'),
       basePort,
       signal,
       onImages: (images) => recordContainerImages(paths.manifest, images),

@@ -1,6 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import type { IsolationLevel } from '../../../checker/index.ts';
+import { nemeses } from '../../../nemesis/index.ts';
+import { isFaultEffect } from '../../contracts/fault-effects.ts';
 import { adminCapabilities } from '../../clusters/admin-operations.ts';
 import type { ComposeStack } from '../../clusters/docker/compose/stack.ts';
 import { probeNamespaceSupport } from '../../clusters/netns/tools.ts';
@@ -221,7 +223,7 @@ function supportedCapabilities(
   const known = new Set<Capability>([
     ...adminCapabilities(target),
     ...(target.damage === undefined ? [] : (['damage'] as const)),
-    ...(target.survives?.some((name) => /^wipe(:|$)/.test(name)) === true
+    ...(target.survives?.some((name) => nemeses.get(name.split(':')[0] ?? '')?.requires === 'wipe')
       ? (['wipe'] as const)
       : []),
     ...(hasLibcClock(target) ? (['clocks'] as const) : []),
@@ -336,7 +338,8 @@ export function describeDocumentedAnomalies(
       weakness.needsOldLeader === true ? ', except after the leader was killed' : '';
     const allowed = `that allows only ${allows.join(', ')}${exception}`;
     if (promise.weaknesses?.includes(weakness) === true) {
-      const scope = faults === undefined ? '' : ` with the fault ${faults.join(' or ')}`;
+      const noun = faults?.every(isFaultEffect) === true ? 'fault effect' : 'fault';
+      const scope = faults === undefined ? '' : ` with the ${noun} ${faults.join(' or ')}`;
       return `this target has a documented weakness${scope}: ${note}; ${allowed}`;
     }
     return (

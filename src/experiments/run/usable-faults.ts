@@ -1,7 +1,6 @@
 import type { Nemesis, NemesisShape, PlannedFault } from '../../contracts/nemesis.ts';
 import type { Target } from '../../contracts/target.ts';
 import { roleOfShape } from '../../harness/faults/selection.ts';
-import { defined } from '../../lib/assert.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { SystemUnderTest } from './system.ts';
 
@@ -20,9 +19,8 @@ export function dropUnsupportedShapes(
   specs: string,
 ): NemesesByKind {
   for (const spec of specs.split(',')) requireSupportedFault(system, spec.trim());
-  return filterShapes(
-    nemeses,
-    ({ shape }, kind) => !system.unsupportedFaults.has(`${kind}:${shape}`),
+  return mapShapes(nemeses, ({ kind, shapes }) =>
+    shapes.filter(({ shape }) => !system.unsupportedFaults.has(`${kind}:${shape}`)),
   );
 }
 
@@ -68,7 +66,7 @@ export function adaptShapesToTarget(
       fix: `choose another shape of ${kind}; or set hasLeader and return role and term from the target's probe, or support the status request in a driver or a Maelstrom node`,
     });
   }
-  return filterShapes(nemeses, isPossible);
+  return mapShapes(nemeses, ({ shapes }) => shapes.filter(isPossible));
 }
 
 /** @throws UserError (`usage`, GONG-E023) if a shape names a role that the target does not have */
@@ -92,21 +90,14 @@ export function requireKnownRoles(
 /** Nodes that serve clients alone need no side with a quorum. */
 export function allowPartitionsOfTwoNodes(target: Target, nemeses: NemesesByKind): NemesesByKind {
   if (target.answersAlone !== true) return nemeses;
-  const partition = defined(nemeses.get('partition'), 'the partition fault is missing');
-  const shapes = partition.shapes.map((one) =>
-    ['one', 'one-way'].includes(one.shape) ? { ...one, nodesMin: 2 } : one,
+  return mapShapes(nemeses, ({ shapes }) =>
+    shapes.map((one) => ({ ...one, nodesMin: one.nodesMinWithoutQuorum ?? one.nodesMin })),
   );
-  return new Map([...nemeses, ['partition', { ...partition, shapes }]]);
 }
 
-function filterShapes(
+function mapShapes(
   nemeses: NemesesByKind,
-  isKept: (shape: NemesisShape, kind: string) => boolean,
+  shapesOf: (nemesis: Nemesis) => readonly NemesisShape[],
 ): NemesesByKind {
-  return new Map(
-    Array.from(nemeses, ([kind, nemesis]) => [
-      kind,
-      { ...nemesis, shapes: nemesis.shapes.filter((shape) => isKept(shape, kind)) },
-    ]),
-  );
+  return new Map(Array.from(nemeses, ([kind, one]) => [kind, { ...one, shapes: shapesOf(one) }]));
 }

@@ -1,6 +1,6 @@
 import type { UpgradeVersionPair } from '../../contracts/machine.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
-import { isVersionChangeStep } from '../../harness/faults/version-steps.ts';
+import { isVersionChangeStep } from '../../../nemesis/version-steps.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { requireOneOf } from './flag-values.ts';
 import type { SystemUnderTest } from './system.ts';

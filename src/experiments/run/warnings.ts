@@ -1,7 +1,7 @@
 import {
   isVersionChangeStep,
   hasFaultDuringMixedVersions,
-} from '../../harness/faults/version-steps.ts';
+} from '../../../nemesis/version-steps.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { RunConfig } from './options.ts';
 

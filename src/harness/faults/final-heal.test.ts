@@ -11,6 +11,7 @@ function setUp() {
   const nemesis = (kind: string, requires: Nemesis['requires'], error?: Error): Nemesis => ({
     kind,
     requires,
+    effects: [],
     about: '',
     band: { label: '', light: '', dark: '' },
     shapes: [],

@@ -15,7 +15,11 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { unwrapSuppressedError } from '../../lib/first-error.ts';
 import { unlessAborted } from '../../lib/unless-aborted.ts';
 import { UserError } from '../../lib/user-error.ts';
-import type { ElectionEvidence, FaultRecord, LinkEvidence } from '../../contracts/fault-record.ts';
+import type {
+  ElectionEvidence,
+  FaultIdentity,
+  LinkEvidence,
+} from '../../contracts/fault-record.ts';
 import { hasRequiredEvidence } from '../gates/faults.ts';
 import type { FaultOperationCounts, VictimOperationCounter } from './victim-operations.ts';
 import { LinkTrafficWatcher } from './link-watch.ts';
@@ -63,6 +67,7 @@ export interface PlannedFaultWithNemesis {
   readonly planned: PlannedFault;
   readonly nemesis: Nemesis;
   readonly shape: NemesisShape;
+  readonly effects: FaultIdentity['effects'];
 }
 
 /** The victims of a fault, and the cluster state when they were chosen. */
@@ -106,11 +111,9 @@ export function withOperationCounts(
   return hasOtherVoter === false ? counted : { ...counted, otherOperations: others };
 }
 
-export function pickFaultIdentityFields({
-  fault,
-  planned,
-}: PlannedFaultWithNemesis): Pick<FaultRecord, 'fault' | 'kind' | 'shape'> {
-  return { fault, kind: planned.kind, shape: planned.shape };
+export function pickFaultIdentityFields(step: PlannedFaultWithNemesis): FaultIdentity {
+  const { fault, planned, effects } = step;
+  return { fault, kind: planned.kind, shape: planned.shape, effects };
 }
 
 /** Manages one fault from its injection to its heal. */

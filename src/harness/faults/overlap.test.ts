@@ -6,6 +6,8 @@ import { nodeId } from '../../contracts/names.ts';
 import { FakeStore } from '../testing/fake-store.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
 import { areInConflict, SharedProcessControl } from './overlap.ts';
+import { nemeses } from '../../../nemesis/index.ts';
+import { defined } from '../../lib/assert.ts';
 
 test('a node is down or paused exactly while a fault holds it, in any order of heals', async () => {
   const node = nodeId('n1');
@@ -43,6 +45,14 @@ test.each([
   ['membership', 'leadership', true],
   ['hooks', 'hooks', true],
   ['links', 'wipe', true],
-] as const)('faults that use %s and %s conflict: %s', (one, other, expected) => {
+] as const)('faults that use %s and %s conflict: %s', (first, second, expected) => {
+  const findFault = (capability: string) => {
+    const nemesis = defined(
+      nemeses.values().find(({ requires }) => requires === capability),
+      capability,
+    );
+    return { nemesis, effects: nemesis.effects };
+  };
+  const [one, other] = [findFault(first), findFault(second)];
   expect([areInConflict(one, other), areInConflict(other, one)]).toEqual([expected, expected]);
 });

@@ -1,6 +1,7 @@
 import type { Capability, Cluster, ProcessControl } from '../../contracts/cluster.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import { KeyedSerialQueue } from '../../lib/serial-queue.ts';
+import type { PlannedFaultWithNemesis } from './injection.ts';
 
 /** Faults that stop, restart or reconfigure nodes by their own means. */
 const NODE_CONTROLLING_CAPABILITIES: ReadonlySet<Capability> = new Set<Capability>([
@@ -15,13 +16,16 @@ const ADMIN_CAPABILITIES: ReadonlySet<Capability> = new Set<Capability>([
   'leadership',
 ]);
 
+type Fault = Pick<PlannedFaultWithNemesis, 'nemesis' | 'effects'>;
+
 /**
- * Returns whether two faults must not be active together, given the capabilities that they use.
+ * Returns whether two faults must not be active together, given their effects and capabilities.
  * Link faults compose, and `SharedProcessControl` lets kills and pauses compose.
  */
-export function areInConflict(one: Capability, other: Capability): boolean {
+export function areInConflict(first: Fault, second: Fault): boolean {
+  if ([...first.effects, ...second.effects].includes('deletes-data')) return true;
+  const [one, other] = [first.nemesis.requires, second.nemesis.requires];
   const excludes = (a: Capability, b: Capability): boolean =>
-    a === 'wipe' ||
     (a === 'hooks' && b === 'hooks') ||
     (ADMIN_CAPABILITIES.has(a) && ADMIN_CAPABILITIES.has(b)) ||
     (NODE_CONTROLLING_CAPABILITIES.has(a) &&

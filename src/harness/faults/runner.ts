@@ -1,9 +1,9 @@
-import type { Capability } from '../../contracts/cluster.ts';
+import { listEffects } from '../../contracts/fault-effects.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import type { Nemesis, PlannedFault, ResolvedFault } from '../../contracts/nemesis.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import type { FaultRecord } from '../../contracts/fault-record.ts';
+import type { FaultIdentity, FaultRecord } from '../../contracts/fault-record.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
 import {
   FaultInjection,
@@ -18,7 +18,6 @@ import { areInConflict, SharedProcessControl } from './overlap.ts';
 import { FINAL_RECOVERY_NS } from './plan.ts';
 import { findShape } from './selection.ts';
 import { FaultTriggers } from './triggers.ts';
-import { isVersionChangeStep } from './version-steps.ts';
 import { chooseVictims, waitLimitNs } from './victims.ts';
 
 /** How long a fault waits for the cluster to recover from the previous fault. */
@@ -27,9 +26,6 @@ const CLUSTER_SETTLE_TIMEOUT_NS = 10 * SECOND;
 const FAULT_GAP_NS = SECOND;
 /** How long before its time a scheduled fault is prepared. */
 const FAULT_PREPARATION_LEAD_NS = 100 * MILLISECOND;
-
-/** Faults after which a node may have forgotten its term and vote. A removed node may reset itself. */
-const STATE_ERASING_CAPABILITIES: readonly Capability[] = ['wipe', 'damage', 'membership', 'hooks'];
 
 export interface NemesisRunnerOptions extends InjectionDependencies {
   readonly nemeses: ReadonlyMap<string, Nemesis>;
@@ -45,10 +41,7 @@ export interface NemesisRunnerOptions extends InjectionDependencies {
     | undefined;
 }
 
-export interface ActiveFault {
-  readonly fault: number;
-  readonly kind: string;
-  readonly shape: string;
+export interface ActiveFault extends FaultIdentity {
   readonly victims: readonly NodeId[];
   /** Whether all other nodes stay connected and at full speed. */
   readonly sparesOthers: boolean;
@@ -180,7 +173,7 @@ export class NemesisRunner {
     const { kind } = planned;
     const nemesis = defined(this.#options.nemeses.get(kind), `unknown fault ${kind}`);
     const shape = defined(findShape(nemesis, planned.shape), `unknown shape ${planned.shape}`);
-    return { fault, planned, nemesis, shape };
+    return { fault, planned, nemesis, shape, effects: listEffects(nemesis, shape) };
   }
 
   /** Runs a generated fault once it is due, the cluster has settled and victims are chosen. */
@@ -191,7 +184,7 @@ export class NemesisRunner {
   ): Promise<void> {
     const { clock, observer, beganNs } = this.#options;
     // An upgrade is always completed, however far the plan is behind schedule.
-    const latestNs = isVersionChangeStep(step.planned) ? Infinity : this.#options.latestNs;
+    const latestNs = step.effects.includes('changes-version') ? Infinity : this.#options.latestNs;
     const atNs = Math.max(beganNs + step.planned.atNs, earliestNs);
     if (atNs <= latestNs) {
       await clock.sleep(Math.max(0, atNs - clock.now()), signal);
@@ -206,12 +199,10 @@ export class NemesisRunner {
   /** Runs a fault at its time, or as soon as its lane and all conflicting faults have healed. */
   async #runOverlappingFault(step: PlannedFaultWithNemesis, signal: AbortSignal): Promise<void> {
     const { clock, observer, beganNs } = this.#options;
-    const { planned, nemesis } = step;
+    const { planned } = step;
     await clock.sleep(Math.max(0, beganNs + planned.atNs - clock.now()), signal);
     const earlier = [...this.#due].filter(
-      ({ step: other }) =>
-        other.planned.lane === planned.lane ||
-        areInConflict(other.nemesis.requires, nemesis.requires),
+      ({ step: other }) => other.planned.lane === planned.lane || areInConflict(other, step),
     );
     const { promise: healed, resolve: release } = Promise.withResolvers<void>();
     const due = { step, healed };
@@ -249,7 +240,7 @@ export class NemesisRunner {
       outcome: 'unresolved',
       waitedNs: clock.now() - resolveStartNs,
       ...(voters.length < step.shape.nodesMin && { voters }),
-      ...(step.nemesis.requires === 'wipe' && lagging.length > 0 && { lagging }),
+      ...(step.effects.includes('deletes-data') && lagging.length > 0 && { lagging }),
     });
   }
 
@@ -273,13 +264,13 @@ export class NemesisRunner {
   ): Promise<void> {
     if (this.#isDataAtRisk) return this.#recordSkippedFault(step);
     const { clock, log, recordEvent, cluster, observer, onStateAtRisk } = this.#options;
-    const { planned, fault, nemesis, shape } = step;
+    const { planned, fault, nemesis, shape, effects } = step;
     const { victims, value } = hit.resolved;
     const identity = pickFaultIdentityFields(step);
     log({ time: clock.now(), type: 'inject', ...identity, victims, value });
     const erasesState =
-      STATE_ERASING_CAPABILITIES.includes(nemesis.requires) ||
-      (nemesis.kind === 'power' && this.#options.survivesPowerFailure !== true);
+      effects.includes('may-erase-state') ||
+      (effects.includes('may-lose-unsynced-data') && this.#options.survivesPowerFailure !== true);
     const sparesOthers = shape.evidence.some(({ service }) => service === 'gone');
     const active = { ...identity, victims, sparesOthers, erasesState };
     const markActive = (): Disposable => {
@@ -288,7 +279,7 @@ export class NemesisRunner {
     };
     // A script chooses its own victims.
     const atRisk = nemesis.requires === 'hooks' ? cluster.nodes : victims;
-    const changesMembers = nemesis.requires === 'membership';
+    const changesMembers = effects.includes('changes-members');
     using _unchecked = erasesState ? onStateAtRisk?.(atRisk, changesMembers) : undefined;
     const isShared = planned.lane !== undefined && nemesis.requires === 'processes';
     const ports = isShared
@@ -309,7 +300,7 @@ export class NemesisRunner {
       if (record !== undefined) this.#records.push(record);
     }
     // No store survives another failure before a wiped node has its data again.
-    if (nemesis.requires === 'wipe') {
+    if (effects.includes('deletes-data')) {
       const isRestored = (): boolean =>
         observer.isSettled() && observer.laggingVoters().length === 0;
       const caughtUp = await observer.waitUntil(isRestored, CLUSTER_SETTLE_TIMEOUT_NS, signal);

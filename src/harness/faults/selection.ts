@@ -35,13 +35,13 @@ export function selectNemeses(request: NemesisSelectionOptions): readonly Nemesi
 
 /** Returns the fix to suggest if the cluster does not support this kind of fault. */
 export function suggestSupportedCluster(
-  { requires }: Nemesis,
+  { requires, effects }: Nemesis,
   kind: string,
   capabilities: ReadonlySet<Capability>,
 ): string {
   if (capabilities.size === 1 && capabilities.has('hooks'))
     return `remove ${kind}, or let Gong start the nodes; a running cluster supports only --nemesis exec:FILE`;
-  if (requires === 'loss' || kind === 'disk')
+  if (requires === 'loss' || (requires === 'disks' && !effects.includes('may-lose-unsynced-data')))
     return `remove ${kind}, or pass --cluster docker or --cluster netns`;
   if (requires === 'disks' || requires === 'resources')
     return `remove ${kind}, or pass --cluster docker`;

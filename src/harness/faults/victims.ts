@@ -29,7 +29,7 @@ export async function chooseVictims(
   signal: AbortSignal,
 ): Promise<VictimsAndPriorState | undefined> {
   const { clock, observer } = context;
-  const isOverlapping = step.planned.lane !== undefined && step.nemesis.requires !== 'wipe';
+  const isOverlapping = step.planned.lane !== undefined && !step.effects.includes('deletes-data');
   const deadlineNs =
     clock.now() + (step.planned.lane === undefined ? VICTIM_CHOICE_TIMEOUT_NS : waitLimitNs(step));
   using _probing = isOverlapping ? observer.probeFaster() : undefined;
@@ -83,7 +83,7 @@ function resolveAmongOtherFaults(
   { observer, processes }: VictimChoiceContext,
   attempt: number,
 ): ResolvedFault | undefined {
-  const { planned, nemesis } = step;
+  const { planned, nemesis, effects } = step;
   const view = observer.view();
   const leader = observer.apparentLeader();
   const at = Math.max(
@@ -94,7 +94,7 @@ function resolveAmongOtherFaults(
   const seed = nemesis.requires === 'processes' ? `${planned.seed}/${attempt}` : planned.seed;
   const resolved = resolveShape(step, { ...view, voters, leader }, seed);
   const isStopped = (node: NodeId): boolean =>
-    processes.isKilled(node) || (nemesis.kind === 'pause' && processes.isPaused(node));
+    processes.isKilled(node) || (effects.includes('may-pause-node') && processes.isPaused(node));
   const isFutile = nemesis.requires === 'processes' && resolved?.victims.every(isStopped);
   return isFutile === true ? undefined : resolved;
 }

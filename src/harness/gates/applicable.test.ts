@@ -8,6 +8,7 @@ const injected: FaultRecord = {
   fault: 1,
   kind: 'kill',
   shape: 'leader',
+  effects: [],
   outcome: 'injected',
   victims: [],
   leader: null,
@@ -48,6 +49,7 @@ const unresolved: FaultRecord = {
   fault: 3,
   kind: 'kill',
   shape: 'leader',
+  effects: [],
   outcome: 'unresolved',
   waitedNs: 1e9,
 };

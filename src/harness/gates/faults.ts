@@ -3,7 +3,6 @@ import type { FaultRecord } from '../../contracts/fault-record.ts';
 import { defined } from '../../lib/assert.ts';
 import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
 import type { SanityCheckFailure } from '../../results/cluster-log.ts';
-import { isVersionChangeStep } from '../faults/version-steps.ts';
 
 /** The kinds of evidence that the faults of a run may be required to show, by name. */
 export type EvidenceByName = ReadonlyMap<string, EvidenceRequirement>;
@@ -41,7 +40,11 @@ export function checkFaultGates(input: FaultGateInput): readonly SanityCheckFail
     if (excused.has(record)) return [];
     // An overlapping fault may hit nodes that are already down. One effective fault per kind suffices.
     const mayOverlap = input.promises?.[record.fault]?.mayOverlap === true;
-    if (mayOverlap && !isVersionChangeStep(record) && !isInexcusable(record, input)) {
+    if (
+      mayOverlap &&
+      !record.effects.includes('changes-version') &&
+      !isInexcusable(record, input)
+    ) {
       if (shownKinds.has(record.kind)) return [];
       shownKinds.add(record.kind);
     }
@@ -83,7 +86,7 @@ function findToleratedSkips({ faults, promises = [] }: FaultGateInput): Readonly
   for (const record of faults.filter(({ outcome }) => outcome === 'skipped')) {
     const promise = promises[record.fault];
     // An upgrade is incomplete if any of its steps was skipped.
-    if (promise === undefined || isVersionChangeStep(record)) continue;
+    if (promise === undefined || record.effects.includes('changes-version')) continue;
     const isMissed =
       !shown.has(`word ${promise.spec}`) || (promise.hitsLeader && !shown.has('leader'));
     if (isMissed) show(promise);

@@ -14,6 +14,7 @@ const completeFault: Injected = {
   fault: 1,
   kind: 'kill',
   shape: 'leader',
+  effects: [],
   outcome: 'injected',
   victims: ['n1'],
   leader: 'n1',
@@ -48,6 +49,7 @@ const cut: Injected = {
   ...completeFault,
   kind: 'partition',
   shape: 'one',
+  effects: [],
   required: ['cut-off-side'],
   links: {
     links: 8,
@@ -297,7 +299,7 @@ test('a fault may lack evidence that its shape does not require', () => {
 });
 
 test('a fault that was never injected fails its gate', () => {
-  const name = { fault: 0, kind: 'kill', shape: 'leader' };
+  const name = { fault: 0, kind: 'kill', shape: 'leader', effects: [] };
   expect(failures({ ...name, outcome: 'skipped' })).toMatchObject([{ gate: 'fault-1-injected' }]);
   expect(failures({ ...name, outcome: 'unresolved', waitedNs: 1e10 })).toMatchObject([
     {
@@ -313,7 +315,7 @@ describe('a skipped fault', () => {
     record: (fault: number): FaultRecord =>
       outcome === 'injected'
         ? { ...completeFault, fault }
-        : { fault, kind: spec, shape: 'one', outcome: 'skipped' },
+        : { fault, kind: spec, shape: 'one', effects: [], outcome: 'skipped' },
   });
   const gates = (...plan: ReturnType<typeof plannedAs>[]) =>
     runSanityChecks({

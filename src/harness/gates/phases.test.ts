@@ -12,6 +12,7 @@ const killed: Injected = {
   fault: 0,
   kind: 'kill',
   shape: 'one',
+  effects: [],
   outcome: 'injected',
   victims: ['n2'],
   leader: null,

@@ -70,6 +70,7 @@ const SAMPLE_FAULT: FaultRecord = {
   fault: 0,
   kind: 'partition',
   shape: 'leader-minority',
+  effects: ['cuts-links'],
   outcome: 'injected',
   victims: ['n1'],
   leader: 'n1',

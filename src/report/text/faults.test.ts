@@ -4,6 +4,7 @@ import { nodeId } from '../../contracts/names.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import { describeFault } from './faults.ts';
+import { lookUpEffects } from '../../../nemesis/index.ts';
 
 type Injected = Extract<FaultRecord, { outcome: 'injected' }>;
 
@@ -12,6 +13,7 @@ function fault(change: Partial<Injected>): FaultRecord {
     fault: 2,
     kind: 'membership',
     shape: 'replace',
+    effects: lookUpEffects({ kind: 'membership', shape: 'replace', ...change }),
     outcome: 'injected',
     victims: ['n2', 'n6'],
     leader: null,

@@ -5,7 +5,6 @@ import { anyServerHasSetting, type ServerSettings } from '../sql/server-settings
 import type { SqlSettings } from '../sql/settings.ts';
 import {
   LOST_COMMIT_ANOMALIES,
-  CRASH_FAULT_KINDS,
   type GuaranteeContext,
   type DocumentedGuarantee,
   makeSqlTarget,
@@ -25,7 +24,7 @@ const UNSYNCED_COMMIT_WEAKNESS: Weakness = {
   // If the undone write overlapped the previous one, the history cannot show which read was wrong.
   allows: ['dirty-read', 'stale-or-lost'],
   note: 'without a synced binary log, InnoDB makes a commit visible before it is durable, and a crash may undo it',
-  faults: CRASH_FAULT_KINDS,
+  faults: ['may-crash-node'],
 };
 
 /** Creates the MariaDB target: one server, or a multi-primary Galera cluster. */
@@ -117,7 +116,7 @@ function documentedGuarantee(
   const isOwnCluster = nodes > 1 && servers['syncedBinlog'] === undefined;
   // Galera nodes that Gong starts have no binary log. A commit survives as long as one node does.
   const weaknesses = isOwnCluster
-    ? [{ ...UNSYNCED_COMMIT_WEAKNESS, faults: ['kill:all'] }]
+    ? [{ ...UNSYNCED_COMMIT_WEAKNESS, faults: ['crashes-cluster'] }]
     : durabilityWeaknesses(servers);
   const single = { ...singleServerGuarantee(config), weaknesses };
   // A single endpoint may be one node of a cluster, or a load balancer.
@@ -148,11 +147,14 @@ function durabilityWeaknesses(servers: ServerSettings): readonly Weakness[] {
   const unsynced = ['0', '2'].find((value) =>
     anyServerHasSetting(servers, 'innodb_flush_log_at_trx_commit', value),
   );
-  if (unsynced !== undefined) {
-    const note = `with innodb_flush_log_at_trx_commit=${unsynced} a crash may lose the latest commits`;
-    return [{ allows: LOST_COMMIT_ANOMALIES, note, faults: CRASH_FAULT_KINDS }];
-  }
-  return anyServerHasSetting(servers, 'syncedBinlog', 'false') ? [UNSYNCED_COMMIT_WEAKNESS] : [];
+  const note = `with innodb_flush_log_at_trx_commit=${unsynced} a crash may lose the latest commits`;
+  const loss = { allows: LOST_COMMIT_ANOMALIES, note };
+  if (unsynced === '0') return [{ ...loss, faults: ['may-crash-node'] }];
+  return [
+    // With the value 2 a commit still reaches the page cache.
+    ...(unsynced === '2' ? [{ ...loss, faults: ['may-lose-unsynced-data'] }] : []),
+    ...(anyServerHasSetting(servers, 'syncedBinlog', 'false') ? [UNSYNCED_COMMIT_WEAKNESS] : []),
+  ];
 }
 
 function galeraWarnings({ isolation }: SqlSettings, isLaunched: boolean): readonly string[] {

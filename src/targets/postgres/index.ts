@@ -5,7 +5,6 @@ import { anyServerHasSetting, type ServerSettings } from '../sql/server-settings
 import type { SqlSettings } from '../sql/settings.ts';
 import {
   LOST_COMMIT_ANOMALIES,
-  CRASH_FAULT_KINDS,
   type DocumentedGuarantee,
   type SqlDatabaseDefinition,
   makeSqlTarget,
@@ -143,7 +142,8 @@ export function durabilityWeaknesses(servers: ServerSettings): readonly Weakness
     (name) => ({
       allows: LOST_COMMIT_ANOMALIES,
       note: `with ${name}=off a crash loses the latest commits`,
-      faults: CRASH_FAULT_KINDS,
+      // Without fsync a commit still reaches the page cache.
+      faults: [name === 'fsync' ? 'may-lose-unsynced-data' : 'may-crash-node'],
     }),
   );
 }

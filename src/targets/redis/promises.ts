@@ -4,9 +4,6 @@ import { modelHasReads } from '../../raft/client/calls.ts';
 import { SUPPORTED_MODELS } from './commands.ts';
 import { type RedisVariant, makeRedisSettingsParser } from './settings.ts';
 
-/** The kinds of fault that can restart a server. */
-const RESTART_FAULT_KINDS = ['kill', 'power', 'rolling', 'memory', 'disk', 'exec'];
-
 /** Sources: the pages on replication, persistence and Sentinel in Redis's documentation. */
 export function promisedConsistency(
   flavor: RedisVariant,
@@ -52,8 +49,10 @@ export function restartWeaknesses(
   consequence: string,
 ): Weakness[] {
   if (serverSettings === undefined) {
-    const isSynced = makeRedisSettingsParser(flavor).parse(settings).fsync === 'always';
-    return isSynced ? [] : [{ allows, note: consequence, faults: RESTART_FAULT_KINDS }];
+    const { fsync } = makeRedisSettingsParser(flavor).parse(settings);
+    // A clean shutdown syncs the append-only file, but `never` runs without that file.
+    const faults = [fsync === 'never' ? 'may-restart-node' : 'may-crash-node'];
+    return fsync === 'always' ? [] : [{ allows, note: consequence, faults }];
   }
   if (serverSettings[`${flavor}.fsync`] === 'always') return [];
   // External servers may also restart without an injected fault.

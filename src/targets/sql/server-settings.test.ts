@@ -97,7 +97,7 @@ describe('MariaDB', () => {
     stubServers(server);
     const { weaknesses = [] } = await readPromise(mariadb, {});
     expect(weaknesses.flatMap(({ allows }) => allows)).toEqual(kinds);
-    expect(weaknesses.filter(({ faults }) => faults?.includes('exec') !== true)).toEqual([]);
+    expect(weaknesses.filter(({ faults }) => faults === undefined)).toEqual([]);
   });
 
   test('a denied login is a usage error, and another error names the server', async () => {

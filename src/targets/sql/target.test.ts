@@ -70,7 +70,7 @@ test('synchronous Patroni allows a stale comparison only for registers, and only
     TARGETS.patroni
       .promises({ readMode: 'primary', settings, nodes: 3, model })
       .weaknesses?.find(({ allows }) => allows.includes('lost-update'));
-  expect(find('cas-register')?.faults).toEqual(['pause', 'exec']);
+  expect(find('cas-register')?.faults).toEqual(['may-pause-node']);
   expect(find('list-append')).toBeUndefined();
 });
 

@@ -58,9 +58,6 @@ export const LOST_COMMIT_ANOMALIES: readonly AnomalyKind[] = [
   'dirty-read',
 ];
 
-/** The faults that can crash a server or its machine. */
-export const CRASH_FAULT_KINDS: readonly string[] = ['kill', 'power', 'memory', 'exec'];
-
 /** The definition of one SQL database system. */
 export interface SqlDatabaseDefinition extends SqlSettingsSpec {
   readonly portDefault: number;

@@ -33,6 +33,7 @@ function fault(
   const times = { time: 20e9, startedNs: from * 1e9, healedNs: to * 1e9 };
   return {
     type: 'fault',
+    effects: [],
     outcome: 'injected',
     fault: 0,
     kind,

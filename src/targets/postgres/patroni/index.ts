@@ -38,7 +38,7 @@ const SYNC_FAILOVER_WEAKNESS: Weakness = {
 const STALE_CAS_WEAKNESS: Weakness = {
   allows: ['lost-update'],
   note: 'a deposed primary may reject a compare-and-set because of a stale value',
-  faults: ['pause', 'exec'],
+  faults: ['may-pause-node'],
 };
 
 function failoverWeaknesses(

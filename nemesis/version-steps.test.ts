@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { nemeses } from '../../../nemesis/index.ts';
-import { nodeId } from '../../contracts/names.ts';
-import { SECOND } from '../../lib/duration.ts';
-import { planFaults } from './plan.ts';
+import { nemeses } from './index.ts';
+import { nodeId } from '../src/contracts/names.ts';
+import { SECOND } from '../src/lib/duration.ts';
+import { planFaults } from '../src/harness/faults/plan.ts';
 import {
   assignNodesToSteps,
   isVersionChangeStep,

@@ -1,5 +1,5 @@
-import type { NodeId } from '../../contracts/names.ts';
-import type { PlannedFault } from '../../contracts/nemesis.ts';
+import type { NodeId } from '../src/contracts/names.ts';
+import type { PlannedFault } from '../src/contracts/nemesis.ts';
 
 /** Versions change within this share of a run. The rest of the run tests the new version. */
 const UPGRADE_TIME_SHARE = 2 / 3;
