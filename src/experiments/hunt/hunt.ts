@@ -2,7 +2,7 @@ import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { parseDuration, SECOND } from '../../lib/duration.ts';
-import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
+import { EXIT, worstExit } from '../../lib/exit-codes.ts';
 import { KeyedSerialQueue } from '../../lib/serial-queue.ts';
 import type { ShutdownSignalHandle } from '../../lib/processes/signals.ts';
 import { describeClusterFinding, exitCodeName } from '../../report/index.ts';
@@ -31,6 +31,7 @@ import {
   listInterruptFailures,
   makeInfraFailureReason,
 } from '../outcome/outcome.ts';
+import { judgeRepeat, kindToReproduce, type Recurrence } from '../outcome/recurrence.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
 
 /** No trial starts with less time than this for its faults. */
@@ -198,11 +199,12 @@ class Hunt {
   async #run(
     trial: Trial,
     signal: AbortSignal,
+    needsFinalReads = false,
   ): Promise<{ result: TrialResult; directory: string }> {
     const { run = runTrial, defect } = this.#request;
     const directory = path.join(this.#scratch, String(++this.#started));
     this.#runningMax = Math.max(this.#runningMax, ++this.#running);
-    const result = await run(trial, { directory, defect }, signal);
+    const result = await run(trial, { directory, defect, needsFinalReads }, signal);
     this.#running--;
     for (const note of result.record?.outcome?.notes ?? []) this.#request.observer.print(note);
     // A command that has worked is no mistake of the user, for example after a lost race for a port.
@@ -308,22 +310,26 @@ class Hunt {
     const findings: HuntFinding[] = [];
     for (const [i, failure] of saved.entries()) {
       const shareNs = (endNs - this.#elapsedNs()) / (saved.length - i);
-      findings.push(await this.#shrinkFinding(failure, this.#elapsedNs() + shareNs));
+      const ownEndNs = shrinkBudgetNs === 0 ? undefined : this.#elapsedNs() + shareNs;
+      findings.push(await this.#shrinkFinding(failure, ownEndNs));
     }
+    // The repeats may have added findings, which get no time of their own.
+    for (const failure of this.#failures.values().drop(saved.length))
+      findings.push(await this.#shrinkFinding(failure, undefined));
     return findings;
   }
 
-  async #shrinkFinding(failure: SavedFailure, endNs: number): Promise<HuntFinding> {
-    const { signals, observer, defect, shrinkBudgetNs } = this.#request;
+  /** @param endNs - undefined to report the finding as it is */
+  async #shrinkFinding(failure: SavedFailure, endNs: number | undefined): Promise<HuntFinding> {
+    const { signals, observer, defect } = this.#request;
     const { name, directory, used, result } = failure;
     const shrunk =
-      shrinkBudgetNs === 0
+      endNs === undefined
         ? undefined
         : await this.#evidence.attempt(
             shrinkAndMeasure(used, {
-              repeat: (one, times) => this.#repeat(one, times),
+              repeat: (one, times) => this.#repeat(result, one, times),
               jobs: this.#runningMax,
-              exit: result.exit,
               trialSeconds: result.seconds,
               secondsLeft: () =>
                 signals.signal.aborted ? 0 : (endNs - this.#elapsedNs()) / SECOND,
@@ -345,17 +351,36 @@ class Hunt {
     };
   }
 
-  async #repeat(trial: Trial, times: number): Promise<readonly ExitCode[]> {
+  async #repeat(failed: TrialResult, trial: Trial, times: number): Promise<readonly Recurrence[]> {
     const { signal } = this.#request.signals;
-    const exits = await awaitAllSettled(
+    const wanted = kindToReproduce(failed.failures ?? []);
+    // Only the final reads tell these two kinds apart.
+    const needsFinalReads = wanted === 'stale-read' || wanted === 'lost-write';
+    const recurrences = await awaitAllSettled(
       Array.from({ length: times }, async () => {
-        const { result, directory } = await this.#run(trial, signal);
+        const number = this.#started + 1;
+        const { result, directory } = await this.#run(trial, signal, needsFinalReads);
+        const { recurrence, other } = judgeRepeat(wanted, result.failures ?? []);
+        if (other !== undefined) {
+          const own = { ...result, exit: other.exit, finding: other.finding, why: other.sentence };
+          const ended = { number, trial, result: own, newStates: 0, elapsedNs: this.#elapsedNs() };
+          await this.#queue.run('record', () => this.#recordOtherFinding(ended));
+        }
         await rm(directory, { recursive: true, force: true });
-        return result.exit;
+        return recurrence;
       }),
     );
     // Failures end sooner than passes, so the runs of an interrupted round are a biased sample.
-    return signal.aborted ? [] : exits;
+    return signal.aborted ? [] : recurrences;
+  }
+
+  async #recordOtherFinding(ended: EndedTrial): Promise<void> {
+    const directory = await this.#saveNewFinding(ended);
+    if (directory === undefined) return;
+    const { exit, why, finding } = ended.result;
+    this.#runs.push({ subject: describeTrialLoad(ended.trial), exit, why, directory });
+    await this.#saveProgress();
+    this.#request.observer.print(`  saved another finding in ${directory}: ${finding}`);
   }
 
   /** @param isCause - whether the problem decides the exit code. Its run is then saved */

@@ -26,11 +26,10 @@ function shrink(fails: (seeds: readonly string[], run: number) => boolean, runsM
           faults.map(({ seed }) => seed),
           ++runs,
         )
-          ? 1
-          : 0,
+          ? 'recurred'
+          : 'absent',
       ),
     jobs: 2,
-    exit: 1,
     trialSeconds: 1,
     secondsLeft: () => runsMax - runs,
     report: () => {},

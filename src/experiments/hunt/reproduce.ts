@@ -1,14 +1,15 @@
 import { lowerConfidenceBound } from '../../analysis/statistics/proportion.ts';
 import { SECOND } from '../../lib/duration.ts';
-import type { ExitCode } from '../../lib/exit-codes.ts';
 import { plural } from '../../lib/text.ts';
 import type { LoadedRunDirectory } from '../../report/index.ts';
+import type { Recurrence } from '../outcome/recurrence.ts';
 import { FIRST_TRIAL_FAULT_NS, type TrialFault } from './schedules.ts';
 import {
   chooseNextReproduction,
+  countRepeats,
+  type FaultSubset,
+  type Repeat,
   type ReproductionCounts,
-  wholeSchedule,
-  WITHOUT_FAULTS,
 } from './shrink.ts';
 import { durationForFaults, type Trial } from './trial.ts';
 
@@ -27,11 +28,9 @@ export interface Reproduction extends ReproductionCounts {
 }
 
 export interface ReproduceOptions {
-  /** Runs a trial several times at once, and returns the exit codes of the completed runs. */
-  readonly repeat: (trial: Trial, times: number) => Promise<readonly ExitCode[]>;
+  /** Runs a trial several times at once, and returns the results of the completed runs. */
+  readonly repeat: (trial: Trial, times: number) => Promise<readonly Recurrence[]>;
   readonly jobs: number;
-  /** The exit code of the failure. */
-  readonly exit: ExitCode;
   /** The duration of the failed trial. */
   readonly trialSeconds: number;
   /** Returns the remaining time; 0 after an interruption. */
@@ -40,9 +39,11 @@ export interface ReproduceOptions {
 }
 
 /** Returns how many consecutive passes are unlikely if the true rate is at its lower bound. */
-export function countPassesToConfirm({ failed, runs }: ReproductionCounts): number | null {
+export function countPassesToConfirm(counts: ReproductionCounts): number | null {
+  const { failed, runs, otherFindings = 0 } = counts;
   if (failed === 0) return null;
-  const rate = lowerConfidenceBound({ count: failed, of: runs }, CONFIDENCE);
+  // A run with another finding may pass once that one is fixed, so it must not raise the rate.
+  const rate = lowerConfidenceBound({ count: failed, of: runs + otherFindings }, CONFIDENCE);
   return Math.ceil(Math.log(1 - CONFIDENCE) / Math.log(1 - rate));
 }
 
@@ -62,73 +63,53 @@ export async function shrinkAndMeasure(
   whole: Trial,
   options: ReproduceOptions,
 ): Promise<{ readonly trial: Trial; readonly reproduction: Reproduction }> {
-  const working = await shrinkSchedule(whole, options);
-  for (;;) {
-    const trial = working.pop() ?? whole;
-    const counts = await measureFailureRate(trial, trial !== whole, options);
-    // Without time for another measurement, the schedule that failed most recently is reported.
-    if (counts.failed > 0 || trial === whole || options.secondsLeft() <= 0)
-      return { trial, reproduction: { ...counts, passesToConfirm: countPassesToConfirm(counts) } };
-  }
-}
+  const { jobs, trialSeconds, secondsLeft, repeat, report } = options;
+  const all = whole.faults.map((_, i) => i + 1);
+  const trialWith = (some: FaultSubset): Trial =>
+    some === all
+      ? whole
+      : withFaults(whole, closeGaps(whole.faults.filter((_, i) => some.includes(i + 1))));
+  /** Adds runs to `repeats`, and returns the counts of their faults. */
+  const runRound = async (faults: FaultSubset, times: number, repeats: Repeat[], label: string) => {
+    const results = await repeat(trialWith(faults), times);
+    repeats.push(...results.map((recurrence) => ({ faults, recurrence })));
+    const counts = countRepeats(repeats, faults);
+    report(`${label}: failed ${counts.failed} of ${counts.runs}`);
+    return counts;
+  };
 
-/** Returns the smaller schedules that failed, in order of decreasing size. */
-async function shrinkSchedule(whole: Trial, options: ReproduceOptions): Promise<Trial[]> {
-  const { jobs, trialSeconds, secondsLeft, report } = options;
-  const count = whole.faults.length;
-  const numbers = whole.faults.map((_, i) => i + 1);
-  const faults = { count, active: numbers.slice(-RECENT_FAULTS) };
-  const tried = new Map([[wholeSchedule(faults).name, { runs: 1, failed: 1 }]]);
+  const tried: Repeat[] = [{ faults: all, recurrence: 'recurred' }];
   // Most failures need a fault, so the attempt without any gets a single round.
-  if (count > 0) tried.set(WITHOUT_FAULTS, { runs: 1, failed: 0 });
+  if (all.length > 0) tried.push({ faults: [], recurrence: 'absent' });
+  const active = all.slice(-RECENT_FAULTS);
   const policy = { runsMax: Math.max(2, Math.min(jobs, 4)), required: 1 };
-  const reservedSeconds = Math.min(
-    secondsLeft() / 2,
-    Math.ceil(MEASUREMENT_RUNS / jobs) * trialSeconds,
-  );
-  const working: Trial[] = [];
+  const measurementSeconds = Math.ceil(MEASUREMENT_RUNS / jobs) * trialSeconds;
+  const reservedSeconds = Math.min(secondsLeft() / 2, measurementSeconds);
+  /** The smaller schedules that failed, in order of decreasing size. */
+  const working: FaultSubset[] = [];
   while (secondsLeft() > reservedSeconds) {
-    const next = chooseNextReproduction(faults, tried, policy);
-    if (next.type !== 'try') break;
-    const { name, faults: some } = next.attempt;
-    const trial = withFaults(whole, closeGaps(whole.faults.filter((_, i) => some.includes(i + 1))));
-    const before = tried.get(name) ?? { runs: 0, failed: 0 };
-    const counts = await countFailures(trial, Math.min(jobs, policy.runsMax), before, options);
-    tried.set(name, counts);
-    report(
-      `trying ${some.length} of ${plural(count, 'fault')}: failed ${counts.failed} of ${counts.runs}`,
-    );
-    if (counts.failed > 0) working.push(trial);
+    const { next } = chooseNextReproduction({ all, active }, tried, policy);
+    if (next === undefined) break;
+    const label = `trying ${next.length} of ${plural(all.length, 'fault')}`;
+    const { failed } = await runRound(next, Math.min(jobs, policy.runsMax), tried, label);
+    if (failed > 0) working.push(next);
   }
-  return working;
-}
 
-async function measureFailureRate(
-  trial: Trial,
-  mayAbandon: boolean,
-  options: ReproduceOptions,
-): Promise<ReproductionCounts> {
-  const { jobs, secondsLeft, report } = options;
-  let counts = { runs: 0, failed: 0 };
-  while (counts.runs < MEASUREMENT_RUNS && secondsLeft() > 0) {
-    const times = Math.min(jobs, MEASUREMENT_RUNS - counts.runs);
-    counts = await countFailures(trial, times, counts, options);
-    const size = plural(trial.faults.length, 'fault');
-    report(`repeating with ${size}: failed ${counts.failed} of ${counts.runs}`);
-    if (mayAbandon && counts.failed === 0 && counts.runs >= UNLUCKY_PASSES) break;
+  for (;;) {
+    const faults = working.pop() ?? all;
+    const measured: Repeat[] = [];
+    const label = `repeating with ${plural(faults.length, 'fault')}`;
+    while (measured.length < MEASUREMENT_RUNS && secondsLeft() > 0) {
+      const times = Math.min(jobs, MEASUREMENT_RUNS - measured.length);
+      const { failed, runs } = await runRound(faults, times, measured, label);
+      if (faults !== all && failed === 0 && runs >= UNLUCKY_PASSES) break;
+    }
+    const counts = countRepeats(measured, faults);
+    const reproduction = { ...counts, passesToConfirm: countPassesToConfirm(counts) };
+    // Without time for another measurement, the schedule that failed most recently is reported.
+    if (counts.failed > 0 || faults === all || secondsLeft() <= 0)
+      return { trial: trialWith(faults), reproduction };
   }
-  return counts;
-}
-
-async function countFailures(
-  trial: Trial,
-  times: number,
-  before: ReproductionCounts,
-  { repeat, exit }: ReproduceOptions,
-): Promise<ReproductionCounts> {
-  const exits = await repeat(trial, times);
-  const failed = exits.filter((one) => one === exit).length;
-  return { runs: before.runs + exits.length, failed: before.failed + failed };
 }
 
 function withFaults(trial: Trial, faults: readonly TrialFault[]): Trial {

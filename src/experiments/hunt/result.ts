@@ -33,7 +33,7 @@ export interface HuntFinding {
   /** The number of faults in the trial and in the replay file. */
   readonly trialFaults: number;
   readonly faults: number;
-  /** Null with `--no-shrink`. */
+  /** Null with `--no-shrink`, and for a finding that appeared in a repeat of another one. */
   readonly reproduction: Reproduction | null;
 }
 

@@ -2,57 +2,65 @@ import { expect, test } from 'vitest';
 import {
   chooseBestReproduction,
   chooseNextReproduction,
-  type ReproductionCounts,
+  countRepeats,
+  type FaultSubset,
+  type Repeat,
 } from './shrink.ts';
 
-const WORKS = { runs: 3, failed: 3 };
-const USELESS = { runs: 8, failed: 0 };
-const NONE = 'without faults';
-const ALL = 'with all of its faults';
+const ALL = [1, 2, 3];
+const FAULTS = { all: ALL, active: [2] };
 
-function next(tried: Readonly<Record<string, ReproductionCounts>>, count = 3, active = [2]) {
-  return chooseNextReproduction({ count, active }, new Map(Object.entries(tried)));
-}
+const ran = (faults: FaultSubset, failed: number, runs: number): Repeat[] =>
+  Array.from({ length: runs }, (_, i) => ({
+    faults,
+    recurrence: i < failed ? 'recurred' : 'absent',
+  }));
+const works = (faults: FaultSubset) => ran(faults, 3, 3);
+const useless = (faults: FaultSubset) => ran(faults, 0, 8);
+const choose = (...repeats: Repeat[][]) => chooseNextReproduction(FAULTS, repeats.flat());
 
 test('the attempt without faults is repeated until it has failed three times', () => {
-  expect(next({})).toMatchObject({ type: 'try', attempt: { name: NONE, faults: [] } });
-  expect(next({ [NONE]: { runs: 5, failed: 2 } })).toMatchObject({ attempt: { name: NONE } });
-  const known = { type: 'known', attempt: { name: NONE } };
-  expect(next({ [NONE]: { runs: 6, failed: 3 } })).toMatchObject(known);
+  expect(choose()).toEqual({ next: [] });
+  expect(choose(ran([], 2, 5))).toEqual({ next: [] });
+  expect(choose(ran([], 3, 6))).toEqual({ known: [] });
 });
 
 test('an attempt that can no longer fail in three of ten runs is dropped for the next', () => {
-  expect(next({ [NONE]: { runs: 7, failed: 0 } })).toMatchObject({ attempt: { name: NONE } });
-  expect(next({ [NONE]: USELESS })).toMatchObject({ attempt: { faults: [2] } });
-  const one = 'with fault 2 of its 3';
-  expect(next({ [NONE]: USELESS, [one]: USELESS })).toMatchObject({ attempt: { name: ALL } });
-  const tried = { [NONE]: USELESS, [one]: USELESS, [ALL]: { runs: 9, failed: 1 } };
-  expect(next(tried)).toEqual({ type: 'unknown' });
+  expect(choose(ran([], 0, 7))).toEqual({ next: [] });
+  expect(choose(useless([]))).toEqual({ next: [2] });
+  expect(choose(useless([]), useless([2]))).toEqual({ next: ALL });
+  expect(choose(useless([]), useless([2]), ran(ALL, 1, 9))).toEqual({});
+});
+
+test('runs with another finding use up an attempt, and count neither as failed nor as passed', () => {
+  const others = Array.from({ length: 8 }, (): Repeat => ({
+    faults: [],
+    recurrence: 'other-finding',
+  }));
+  expect(choose(others)).toEqual({ next: [2] });
+  expect(countRepeats(others, [])).toEqual({ runs: 0, failed: 0, otherFindings: 8 });
 });
 
 test('minimization removes every fault that the violation does not need', () => {
-  const needed = new Set([2, 5]);
-  const tried: Record<string, ReproductionCounts> = {};
-  let step = next(tried, 6, [5]);
-  for (let i = 0; i < 100 && step.type === 'try'; i++) {
-    const { name, faults } = step.attempt;
-    tried[name] = needed.isSubsetOf(new Set(faults)) ? WORKS : USELESS;
-    step = next(tried, 6, [5]);
+  const repeats: Repeat[] = [];
+  const step = () => chooseNextReproduction({ all: [1, 2, 3, 4, 5, 6], active: [5] }, repeats);
+  for (let i = 0; i < 100; i++) {
+    const { next } = step();
+    if (next === undefined) break;
+    repeats.push(...(next.includes(2) && next.includes(5) ? works(next) : useless(next)));
   }
-  expect(step).toMatchObject({ type: 'known', attempt: { faults: [2, 5] } });
+  expect(step()).toEqual({ known: [2, 5] });
 });
 
 test('a run without faults has only one reproduction attempt', () => {
-  expect(next({ [NONE]: USELESS }, 0, [])).toEqual({ type: 'unknown' });
+  expect(chooseNextReproduction({ all: [], active: [] }, useless([]))).toEqual({});
 });
 
 test('the reported attempt is the smallest that works, or else the one that failed most often', () => {
-  const best = (tried: Readonly<Record<string, ReproductionCounts>>) =>
-    chooseBestReproduction({ count: 3, active: [2] }, new Map(Object.entries(tried))).attempt.name;
-  expect(best({ [NONE]: { runs: 4, failed: 1 }, [ALL]: { runs: 2, failed: 1 } })).toBe(ALL);
-  expect(best({ [NONE]: { runs: 3, failed: 0 } })).toBe(ALL);
-  const two = 'with faults 2, 3 of its 3';
-  const whole = { [NONE]: USELESS, 'with fault 2 of its 3': USELESS, [ALL]: WORKS };
-  expect(best(whole)).toBe(ALL);
-  expect(best({ ...whole, [two]: WORKS })).toBe(two);
+  const best = (...repeats: Repeat[][]) => chooseBestReproduction(FAULTS, repeats.flat());
+  expect(best(ran([], 1, 4), ran(ALL, 1, 2))).toEqual(ALL);
+  expect(best(ran([], 0, 3))).toEqual(ALL);
+  const whole = [useless([]), useless([2]), works(ALL)];
+  expect(best(...whole)).toEqual(ALL);
+  expect(best(...whole, works([2, 3]))).toEqual([2, 3]);
 });

@@ -1,20 +1,26 @@
-/** An attempt to reproduce a violation with some of its run's faults, numbered from 1. */
-export interface ReproductionFaultSubset {
-  /** The key of the attempt in the log, such as `with faults 1, 4 of its 5`. */
-  readonly name: string;
-  readonly faults: readonly number[];
+import type { Recurrence } from '../outcome/recurrence.ts';
+
+/** Some of the faults of a failed run, numbered from 1, in ascending order. */
+export type FaultSubset = readonly number[];
+
+/** One run that tried to reproduce a finding. */
+export interface Repeat {
+  readonly faults: FaultSubset;
+  readonly recurrence: Recurrence;
 }
 
-export interface FaultCountAndActiveFaults {
-  readonly count: number;
+export interface FailedRunFaults {
+  readonly all: FaultSubset;
   /** The faults that were active at the time of the violation. */
-  readonly active: readonly number[];
+  readonly active: FaultSubset;
 }
 
 /** How often an attempt ran, and how often it reproduced the failure. */
 export interface ReproductionCounts {
   readonly runs: number;
   readonly failed: number;
+  /** Further runs, which showed only a finding of another kind. Absent if there are none. */
+  readonly otherFindings?: number;
 }
 
 /** An attempt works if it reproduces the failure `required` times within `runsMax` runs. */
@@ -23,57 +29,48 @@ export interface ShrinkPolicy {
   readonly required: number;
 }
 
-export const WITHOUT_FAULTS = 'without faults';
-
 const THOROUGH_POLICY: ShrinkPolicy = { runsMax: 10, required: 3 };
 /** A schedule of this many faults is first reduced in halves and quarters. */
 const CHUNKED_FAULTS_MIN = 6;
 
-export type ReproductionDecision =
-  /** `known` is an attempt with more faults that already works. */
-  | {
-      readonly type: 'try';
-      readonly attempt: ReproductionFaultSubset;
-      readonly known: ReproductionFaultSubset | undefined;
-    }
-  /** No attempt with fewer faults works. */
-  | { readonly type: 'known'; readonly attempt: ReproductionFaultSubset }
-  | { readonly type: 'unknown' };
+export function countRepeats(repeats: readonly Repeat[], faults: FaultSubset): ReproductionCounts {
+  const own = repeats.filter((one) => one.faults.join() === faults.join());
+  const failed = own.filter(({ recurrence }) => recurrence === 'recurred').length;
+  const otherFindings = own.filter(({ recurrence }) => recurrence === 'other-finding').length;
+  return { runs: own.length - otherFindings, failed, ...(otherFindings > 0 && { otherFindings }) };
+}
 
 /**
  * Chooses the next attempt to reproduce a violation: without faults, then with the active faults,
  * then with all. The first attempt that works is minimized by removing ever smaller parts.
  *
- * @param tried - the results so far, by attempt name
+ * @returns `next` unless no attempt could improve the result, and the smallest `known` to work
  */
 export function chooseNextReproduction(
-  faults: FaultCountAndActiveFaults,
-  tried: ReadonlyMap<string, ReproductionCounts>,
-  policy: ShrinkPolicy = THOROUGH_POLICY,
-): ReproductionDecision {
-  let known: ReproductionFaultSubset | undefined;
-  for (const attempt of listInitialAttempts(faults)) {
-    const state = classifyAttempt(attempt, tried, policy);
-    if (state === 'open') return { type: 'try', attempt, known: undefined };
-    if (state === 'works') {
-      known = attempt;
-      break;
-    }
-  }
-  if (known === undefined) return { type: 'unknown' };
-  let size = known.faults.length < CHUNKED_FAULTS_MIN ? 1 : Math.ceil(known.faults.length / 2);
+  { all, active }: FailedRunFaults,
+  repeats: readonly Repeat[],
+  { runsMax, required }: ShrinkPolicy = THOROUGH_POLICY,
+): { readonly next?: FaultSubset | undefined; readonly known?: FaultSubset } {
+  const works = (some: FaultSubset): boolean => countRepeats(repeats, some).failed >= required;
+  // An attempt is useless as soon as it can no longer reach the required number of failures.
+  const mayWork = (some: FaultSubset): boolean => {
+    const { runs, failed, otherFindings = 0 } = countRepeats(repeats, some);
+    return failed + Math.max(0, runsMax - runs - otherFindings) >= required;
+  };
+  const first = [[], active, all].find(mayWork);
+  if (first === undefined || !works(first)) return { next: first };
+  let known = first;
+  let size = known.length < CHUNKED_FAULTS_MIN ? 1 : Math.ceil(known.length / 2);
   for (; size > 0; size = size === 1 ? 0 : Math.ceil(size / 2)) {
-    const before: readonly number[] = known.faults;
+    const before = known;
     for (let start = 0; start < before.length; start += size) {
       const removed = before.slice(start, start + size);
-      const rest: readonly number[] = known.faults.filter((other) => !removed.includes(other));
-      const fewer = createFaultSubset(rest, faults);
-      const state = classifyAttempt(fewer, tried, policy);
-      if (state === 'open') return { type: 'try', attempt: fewer, known };
-      if (state === 'works') known = fewer;
+      const fewer = known.filter((other) => !removed.includes(other));
+      if (works(fewer)) known = fewer;
+      else if (mayWork(fewer)) return { next: fewer, known };
     }
   }
-  return { type: 'known', attempt: known };
+  return { known };
 }
 
 /**
@@ -81,63 +78,16 @@ export function chooseNextReproduction(
  * the highest failure rate, otherwise the one with all faults.
  */
 export function chooseBestReproduction(
-  faults: FaultCountAndActiveFaults,
-  tried: ReadonlyMap<string, ReproductionCounts>,
-): { readonly attempt: ReproductionFaultSubset; readonly tried: ReproductionCounts } {
-  const triedOf = ({ name }: ReproductionFaultSubset): ReproductionCounts =>
-    tried.get(name) ?? { runs: 0, failed: 0 };
-  const next = chooseNextReproduction(faults, tried);
-  const known =
-    next.type === 'unknown' ? undefined : next.type === 'try' ? next.known : next.attempt;
-  if (known !== undefined) return { attempt: known, tried: triedOf(known) };
-  const shareOf = (attempt: ReproductionFaultSubset): number => {
-    const { runs, failed } = triedOf(attempt);
-    return failed / Math.max(1, runs);
-  };
-  const best = listInitialAttempts(faults).reduce(
-    (one, other) => (shareOf(other) > shareOf(one) ? other : one),
-    wholeSchedule(faults),
+  faults: FailedRunFaults,
+  repeats: readonly Repeat[],
+): FaultSubset {
+  const rateOf = (some: FaultSubset): number => reproductionRate(countRepeats(repeats, some));
+  return (
+    chooseNextReproduction(faults, repeats).known ??
+    [faults.all, [], faults.active].reduce((best, one) => (rateOf(one) > rateOf(best) ? one : best))
   );
-  return { attempt: best, tried: triedOf(best) };
 }
 
-export function wholeSchedule(faults: FaultCountAndActiveFaults): ReproductionFaultSubset {
-  return createFaultSubset(allFaultNumbers(faults), faults);
-}
-
-function listInitialAttempts(
-  faults: FaultCountAndActiveFaults,
-): readonly ReproductionFaultSubset[] {
-  const all = [[], faults.active, allFaultNumbers(faults)].map((some) =>
-    createFaultSubset(some, faults),
-  );
-  return [...new Map(all.map((attempt) => [attempt.name, attempt])).values()];
-}
-
-function allFaultNumbers({ count }: FaultCountAndActiveFaults): readonly number[] {
-  return Array.from({ length: count }, (_, i) => i + 1);
-}
-
-function createFaultSubset(
-  some: readonly number[],
-  { count }: FaultCountAndActiveFaults,
-): ReproductionFaultSubset {
-  const name =
-    some.length === 0
-      ? WITHOUT_FAULTS
-      : some.length === count
-        ? 'with all of its faults'
-        : `with ${some.length === 1 ? 'fault' : 'faults'} ${some.join(', ')} of its ${count}`;
-  return { name, faults: some };
-}
-
-/** An attempt is useless as soon as it can no longer reach the required number of failures. */
-function classifyAttempt(
-  { name }: ReproductionFaultSubset,
-  tried: ReadonlyMap<string, ReproductionCounts>,
-  { runsMax, required }: ShrinkPolicy,
-): 'open' | 'works' | 'useless' {
-  const { runs, failed } = tried.get(name) ?? { runs: 0, failed: 0 };
-  if (failed >= required) return 'works';
-  return failed + (runsMax - runs) >= required ? 'open' : 'useless';
+export function reproductionRate({ runs, failed, otherFindings = 0 }: ReproductionCounts): number {
+  return failed / Math.max(1, runs + otherFindings);
 }

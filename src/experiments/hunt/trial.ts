@@ -5,7 +5,7 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { EXIT, type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
 import { listRunDirectories, type LoadedRunDirectory } from '../../report/index.ts';
 import { writeJson } from '../../results/atomic-file.ts';
-import { nameFailure, readOptionalRunRecord } from '../outcome/failure-name.ts';
+import { type NamedFailure, nameFailures, readOptionalRunRecord } from '../outcome/failure-name.ts';
 import type { RunOutcome } from '../outcome/outcome.ts';
 import { classifyRunExit } from '../outcome/run-class.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
@@ -28,6 +28,7 @@ export interface TrialResult extends Pick<RunOutcome, 'excused'> {
   readonly exit: ExitCode;
   /** The name under which equal failures are grouped. */
   readonly finding: string | undefined;
+  readonly failures?: readonly NamedFailure[];
   /** Why the trial failed or was inconclusive. */
   readonly why: string | undefined;
   /** True if the nodes exited or did not settle before the load started. */
@@ -67,14 +68,18 @@ export function durationForFaults(faults: readonly TrialFault[]): string {
  */
 export async function runTrial(
   trial: Trial,
-  context: { readonly directory: string; readonly defect: string | undefined },
+  context: {
+    readonly directory: string;
+    readonly defect: string | undefined;
+    readonly needsFinalReads?: boolean;
+  },
   signal: AbortSignal,
   runChild: (
     args: readonly string[],
     signal: AbortSignal,
   ) => Promise<ChildRunResult> = runInChildProcess,
 ): Promise<TrialResult> {
-  const { directory, defect } = context;
+  const { directory, defect, needsFinalReads = false } = context;
   const file = path.join(directory, 'trial.json');
   await mkdir(directory, { recursive: true });
   await writeJson(file, toReplayFile(trial));
@@ -84,7 +89,7 @@ export async function runTrial(
   // The first violation may be an expected one.
   const honorsPromise = trial.options.allowDocumented === true;
   const expectsViolations = honorsPromise || trial.options.expect !== undefined;
-  if (!expectsViolations) args.push('--stop-on-violation');
+  if (!expectsViolations && !needsFinalReads) args.push('--stop-on-violation');
   const run = await runChild(args, signal);
   // A killed run prints no result, but may have saved a violation.
   const [saved] = run.exit === null ? await listRunDirectories(directory) : [];
@@ -99,14 +104,15 @@ export async function runTrial(
   }
   const summary = await summarizeRun(record, { honorsPromise, exit: recorded });
   const { target = '', workload = '' } = record.manifest ?? {};
-  const failure = await nameFailure(record, summary, { target, workload, honorsPromise });
+  const failures = await nameFailures(record, summary, { target, workload, honorsPromise });
+  const { finding, sentence } = failures[0] ?? {};
   // The verdict explains a violation best, unless its first one may be an expected one.
   const explanation = expectsViolations ? undefined : record.verdict?.failures[0]?.sentence;
   const mistake = summary.exit === EXIT.usage ? describeMistake(run) : undefined;
-  const why = mistake ?? explanation ?? failure?.sentence ?? summary.why ?? undefined;
+  const why = mistake ?? explanation ?? sentence ?? summary.why ?? undefined;
   const hasFailedToStart = run.errors.length > 0 && record.statistics === undefined;
   const { exit, excused } = summary;
-  return { exit, finding: failure?.finding, why, excused, hasFailedToStart, record, seconds };
+  return { exit, finding, failures, why, excused, hasFailedToStart, record, seconds };
 }
 
 /** The user never sees the output of a trial, so its error must include the cause. */

@@ -40,13 +40,14 @@ test('later runs get a drawn schedule, a failed seed repeats it, and an inconclu
     const options = { folder: project.root, combinations, runs: () => runs };
     const job = { cell, seed, purpose: 'search', args: [], why: '' } as const;
     const { facts } = await withFaultSearch(runJob, options)(job, new AbortController().signal);
-    runs.push({ ...facts, cell: cell.id, seed } as LoggedRun);
+    runs.push({ ...facts, cell: cell.id, seed, purpose: 'search' } as LoggedRun);
     return files.map((file) => file && readScheduleFile(file).faults);
   };
   expect(await perform('1', 0)).toEqual([undefined]);
   const failed = await perform('2', 1);
   expect(failed).toEqual([expect.arrayContaining([expect.objectContaining({ kind: 'kill' })])]);
+  runs.push({ cell: cell.id, seed: '2', purpose: 'repeat', exit: 0 } as LoggedRun);
   expect(await perform('2', 0)).toEqual(failed);
   expect(await perform('3', 5, 0)).toEqual([expect.any(Array), undefined]);
-  expect(runs.map(({ exit }) => exit)).toEqual([0, 1, 0, 0]);
+  expect(runs.map(({ exit }) => exit)).toEqual([0, 1, 0, 0, 0]);
 });

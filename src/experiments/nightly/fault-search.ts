@@ -5,13 +5,10 @@ import { parseDuration } from '../../lib/duration.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { writeJson } from '../../results/atomic-file.ts';
-import { parseClusterLog } from '../../results/cluster-log.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import { DEFAULT_FAULTS_AT_ONCE, faultTimeUnitNs, type TrialFault } from '../hunt/schedules.ts';
 import { ScheduleSearch } from '../hunt/search.ts';
-import { listClusterStates, measureFailoverNs } from '../hunt/states.ts';
 import { toScheduleFile } from '../hunt/trial.ts';
-import { readOptionalRunRecord } from '../outcome/failure-name.ts';
 import { type Combination, optionsToArgs } from './combinations.ts';
 import type { LoggedRun } from './log.ts';
 import type { JobResult, JobRunner, NightlyRunJob } from './run-job.ts';
@@ -33,7 +30,9 @@ export function withFaultSearch(runJob: JobRunner, options: FaultSearchOptions):
     if (job.purpose !== 'search' || job.cell.drawableFaults === undefined)
       return runJob(job, signal);
     const own = options.combinations.filter(({ target }) => target === job.cell.target);
-    const runs = options.runs().filter((run) => own.some(({ id }) => id === run.cell));
+    const runs = options
+      .runs()
+      .filter((run) => run.purpose === 'search' && own.some(({ id }) => id === run.cell));
     const search = new ScheduleSearch();
     for (const { schedule = [], newStates } of runs) search.remember(schedule, newStates ?? []);
     const schedule = chooseSchedule(job, runs, search);
@@ -83,20 +82,16 @@ async function toScheduledJob(
   return { ...job, args: optionsToArgs({ ...options, schedule: file }) };
 }
 
-async function addSearchFacts(
+function addSearchFacts(
   result: JobResult,
   schedule: readonly TrialFault[],
   search: ScheduleSearch,
-): Promise<JobResult> {
-  const record = await readOptionalRunRecord(result.facts.directory);
-  const events = record?.outcome === undefined ? [] : parseClusterLog(record.paths.cluster);
-  const newStates = search.remember(schedule, listClusterStates(events));
-  const failoverNs = measureFailoverNs(record?.faults ?? []);
+): JobResult {
+  const newStates = search.remember(schedule, result.facts.states ?? []);
   const isUseful = newStates.length > 0 || result.facts.exit !== EXIT.pass;
   const facts = {
     ...result.facts,
     ...(newStates.length > 0 && { newStates }),
-    ...(failoverNs !== undefined && { failoverNs }),
     ...(schedule.length > 0 && isUseful && { schedule }),
   };
   return { ...result, facts };

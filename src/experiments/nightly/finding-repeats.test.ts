@@ -21,23 +21,29 @@ test('a violation that needs its fault is reproduced by a schedule that targets 
     folder,
     runs: () => runs,
   });
+  /** Returns a line as earlier versions logged it. */
   const again = (attempt: string, exit: number): LoggedRun => {
     return { ...search, purpose: 'repeat', attempt, exit };
   };
 
-  const simple = await repeats.nextReproduction(FINDING);
+  const simple = await repeats.nextReproduction(FINDING, true);
   expect(simple?.args).toEqual(['--target', 'raft', '--seed', '7', '--nemesis', 'none']);
-  for (let i = 0; i < 8; i++) runs.push(again(simple?.name ?? '', 0));
-  const whole = await repeats.nextReproduction(FINDING);
-  expect(whole).toMatchObject({ name: 'with all of its faults', isKnown: false });
+  for (let i = 0; i < 8; i++) runs.push(again('without faults', 0));
+  const whole = await repeats.nextReproduction(FINDING, true);
+  expect(whole).toMatchObject({ marks: { faultSubset: [1] } });
   const file = whole?.args.at(-1) ?? '';
   expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual({
     schema: 1,
     faults: [{ kind: 'partition', shape: 'leader-minority', atNs: 1e9, durationNs: 6e9 }],
   });
-  for (let i = 0; i < 3; i++) runs.push(again(whole?.name ?? '', 1));
-  expect(await repeats.nextReproduction(FINDING)).toBeUndefined();
-  expect(await repeats.bestReproduction(FINDING)).toMatchObject({ tried: { runs: 3, failed: 3 } });
+  runs.push(again('with fault 1 of its 1', 6));
+  for (let i = 0; i < 3; i++) runs.push(again('with all of its faults', 1));
+  expect(await repeats.nextReproduction(FINDING, true)).toBeUndefined();
+  expect(await repeats.bestReproduction(FINDING)).toMatchObject({
+    runs: 3,
+    failed: 3,
+    otherFindings: 1,
+  });
 });
 
 test('a finding whose run directory was deleted cannot be reproduced', async () => {
@@ -46,6 +52,6 @@ test('a finding whose run directory was deleted cannot be reproduced', async () 
   const run: LoggedRun = { ...base, type: 'run', purpose: 'search', finding: FINDING, directory };
   const combinations = [{ id: 'c', target: 'raft', options: { target: 'raft' } }];
   const repeats = new ReproductionPlanner({ combinations, folder: tmpdir(), runs: () => [run] });
-  expect(await repeats.nextReproduction(FINDING)).toBeUndefined();
+  expect(await repeats.nextReproduction(FINDING, true)).toBeUndefined();
   expect(await repeats.bestReproduction(FINDING)).toBeUndefined();
 });

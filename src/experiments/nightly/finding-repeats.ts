@@ -1,39 +1,39 @@
+import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import { type Combination, optionsToArgs } from './combinations.ts';
 import { isViolationOrCrashExit, type LoggedRun } from './log.ts';
 import {
-  type ReproductionFaultSubset,
   chooseBestReproduction,
-  type FaultCountAndActiveFaults,
   chooseNextReproduction,
-  type ReproductionCounts,
+  countRepeats,
+  type FailedRunFaults,
+  type FaultSubset,
+  type Repeat,
 } from '../hunt/shrink.ts';
 import { toScheduleFile } from '../hunt/trial.ts';
 import { buildReportJson } from '../../report/index.ts';
 import { findViolatingOperations } from '../../results/verdict.ts';
-import { readOptionalRunRecord } from '../outcome/failure-name.ts';
+import { type FailureKind, readOptionalRunRecord } from '../outcome/failure-name.ts';
 import { writeJson } from '../../results/atomic-file.ts';
+import { shellQuote } from '../../lib/text.ts';
+import { kindToReproduce } from '../outcome/recurrence.ts';
+import { listDecidingRuns } from './findings.ts';
+import type { ReproductionCommand } from './result.ts';
+import { assessRun } from './run-facts.ts';
+import type { NightlyRunJob } from './run-job.ts';
 
 type InjectedFault = Extract<FaultRecord, { readonly outcome: 'injected' }>;
 
 /** The history and the cluster log record the same fault within this time of each other. */
 const FAULT_START_TOLERANCE_NS = 1_000_000_000;
 
-interface FailedRunReplayInputs {
-  readonly faults: readonly InjectedFault[];
-  /** The planned faults, if the search drew them. */
-  readonly schedule: LoggedRun['schedule'];
-  readonly known: FaultCountAndActiveFaults;
-  /** The arguments of `gong run`, without the faults. */
-  readonly args: readonly string[];
-  readonly prefix: string;
-}
-
-export interface ReproductionCommand {
-  readonly name: string;
-  readonly args: readonly string[];
+interface FailedRun extends FailedRunFaults {
+  readonly run: LoggedRun;
+  readonly cell: Combination;
+  readonly wanted: FailureKind | undefined;
+  readonly injected: readonly InjectedFault[];
 }
 
 interface ReproducerOptions {
@@ -47,64 +47,58 @@ interface ReproducerOptions {
 /** Tracks the attempts to reproduce each finding, and chooses the next and the best attempt. */
 export class ReproductionPlanner {
   readonly #options: ReproducerOptions;
-  readonly #failed = new Map<string, FailedRunReplayInputs>();
+  readonly #failed = new Map<string, FailedRun>();
 
   constructor(options: ReproducerOptions) {
     this.#options = options;
   }
 
   /**
-   * Returns the next attempt, or undefined if none could improve the result. `isKnown` is true if a
-   * reproduction with more faults is already known.
+   * Returns the next attempt, or undefined if none could improve the result.
    *
+   * @param mayMinimize - whether to go on once a reproduction with more faults is known
    * @throws UserError (`infrastructure`, GONG-E041)
    */
   async nextReproduction(
     finding: string,
-  ): Promise<(ReproductionCommand & { readonly isKnown: boolean }) | undefined> {
+    mayMinimize: boolean,
+  ): Promise<NightlyRunJob | undefined> {
     const failed = await this.#loadFailedRun(finding);
     if (failed === undefined) return undefined;
-    const next = chooseNextReproduction(failed.known, this.#attemptCountsFor(finding));
-    if (next.type !== 'try') return undefined;
-    return {
-      ...(await writeReproductionSchedule(failed, next.attempt)),
-      isKnown: next.known !== undefined,
-    };
+    const { next, known } = chooseNextReproduction(failed, this.#listRepeats(failed));
+    if (next === undefined || (known !== undefined && !mayMinimize)) return undefined;
+    const { cell, run, wanted, all } = failed;
+    const { args, schedule } = await this.#writeSchedule(failed, next);
+    const attempt = describeAttempt(next, all);
+    const marks = { finding, attempt, faultSubset: next, schedule };
+    const why = `trying to reproduce the finding ${attempt}`;
+    return { cell, seed: run.seed, purpose: 'repeat', args, why, wanted, marks };
   }
 
   /** Returns the best reproduction if the run still exists. @throws UserError GONG-E041 */
-  async bestReproduction(
-    finding: string,
-  ): Promise<(ReproductionCommand & { readonly tried: ReproductionCounts }) | undefined> {
+  async bestReproduction(finding: string): Promise<ReproductionCommand | undefined> {
     const failed = await this.#loadFailedRun(finding);
     if (failed === undefined) return undefined;
-    const counts = this.#attemptCountsFor(finding);
-    const { attempt, tried } = chooseBestReproduction(failed.known, counts);
-    return { ...(await writeReproductionSchedule(failed, attempt)), tried };
+    const repeats = this.#listRepeats(failed);
+    const best = chooseBestReproduction(failed, repeats);
+    const { args } = await this.#writeSchedule(failed, best);
+    const command = ['npx gong run', ...args.map(shellQuote)].join(' ');
+    return { command, how: describeAttempt(best, failed.all), ...countRepeats(repeats, best) };
   }
 
-  #attemptCountsFor(finding: string): ReadonlyMap<string, ReproductionCounts> {
-    const runs = this.#options
+  #listRepeats(failed: FailedRun): readonly Repeat[] {
+    return this.#options
       .runs()
-      .filter((run) => run.purpose === 'repeat' && run.finding === finding);
-    const tried = new Map<string, ReproductionCounts>();
-    for (const { attempt = '', exit } of runs) {
-      const { runs: count, failed } = tried.get(attempt) ?? { runs: 0, failed: 0 };
-      tried.set(attempt, {
-        runs: count + 1,
-        failed: failed + (isViolationOrCrashExit(exit) ? 1 : 0),
-      });
-    }
-    return tried;
+      .filter(({ purpose, finding }) => purpose === 'repeat' && finding === failed.run.finding)
+      .map((run) => toRepeat(run, failed));
   }
 
-  async #loadFailedRun(finding: string): Promise<FailedRunReplayInputs | undefined> {
+  async #loadFailedRun(finding: string): Promise<FailedRun | undefined> {
     const known = this.#failed.get(finding);
     if (known !== undefined) return known;
-    const searches = this.#options.runs().filter(({ purpose }) => purpose === 'search');
-    const findings = new Set(searches.flatMap((run) => run.finding ?? []));
+    const runs = listDecidingRuns(this.#options.runs());
     // A CI cache may have restored the log without the run directories.
-    const run = searches.find((one) => one.finding === finding && existsSync(one.directory ?? ''));
+    const run = runs.find((one) => one.finding === finding && existsSync(one.directory ?? ''));
     const cell = this.#options.combinations.find(({ id }) => id === run?.cell);
     const record = await readOptionalRunRecord(run?.directory);
     if (run === undefined || cell === undefined || record === undefined) return undefined;
@@ -116,37 +110,51 @@ export class ReproductionPlanner {
         ({ kind, startTime }) =>
           kind === fault.kind && Math.abs(startTime - fault.startedNs) < FAULT_START_TOLERANCE_NS,
       );
-    const { nemesis: _nemesis, ...rest } = cell.options;
-    const failed = {
-      faults: injected,
-      schedule: run.schedule,
-      known: {
-        count: injected.length,
-        active: injected.flatMap((fault, i) => (isInForce(fault) ? [i + 1] : [])),
-      },
-      args: [...optionsToArgs(rest), '--seed', run.seed],
-      prefix: path.join(this.#options.folder, `finding-${[...findings].indexOf(finding) + 1}`),
-    };
+    const all = injected.map((_, i) => i + 1);
+    const active = injected.flatMap((fault, i) => (isInForce(fault) ? [i + 1] : []));
+    const { failures } = await assessRun(cell, record, run.exit);
+    // The finding of a repeat may be a crash that came with a violation.
+    const wanted = kindToReproduce(failures.filter(({ exit }) => exit === run.exit));
+    const failed = { run, cell, wanted, injected, all, active };
     this.#failed.set(finding, failed);
     return failed;
   }
+
+  /** Returns the arguments of `gong run`, and the planned faults if the search drew them. */
+  async #writeSchedule({ run, cell, injected }: FailedRun, some: FaultSubset) {
+    const { nemesis: _nemesis, ...rest } = cell.options;
+    const args = [...optionsToArgs(rest), '--seed', run.seed];
+    if (some.length === 0) return { args: [...args, '--nemesis', 'none'] };
+    const chosen = injected.filter((_, i) => some.includes(i + 1));
+    const schedule = run.schedule?.filter((_, i) => chosen.some(({ fault }) => fault === i));
+    const content =
+      schedule === undefined
+        ? { schema: 1, faults: chosen.map(toScheduleEntry) }
+        : toScheduleFile(schedule, true);
+    // The report of a kept repeat names this file, so no other attempt may overwrite it.
+    const digest = hash('sha256', JSON.stringify(content)).slice(0, 8);
+    const name = `finding-${digest}-${some.length}-of-${injected.length}-faults.json`;
+    const file = path.join(this.#options.folder, name);
+    await writeJson(file, content);
+    return { args: [...args, '--schedule', file], schedule };
+  }
 }
 
-async function writeReproductionSchedule(
-  { faults, schedule, args, prefix }: FailedRunReplayInputs,
-  { name, faults: some }: ReproductionFaultSubset,
-): Promise<ReproductionCommand> {
-  if (some.length === 0) return { name, args: [...args, '--nemesis', 'none'] };
-  const file = `${prefix}-${some.length}-of-${faults.length}-faults.json`;
-  const chosen = faults.filter((_, i) => some.includes(i + 1));
-  const planned = schedule?.filter((_, i) => chosen.some(({ fault }) => fault === i));
-  await writeJson(
-    file,
-    planned === undefined
-      ? { schema: 1, faults: chosen.map(toScheduleEntry) }
-      : toScheduleFile(planned, true),
-  );
-  return { name, args: [...args, '--schedule', file] };
+function describeAttempt(some: FaultSubset, all: FaultSubset): string {
+  if (some.length === 0) return 'without faults';
+  if (some.length === all.length) return 'with all of its faults';
+  return `with ${some.length === 1 ? 'fault' : 'faults'} ${some.join(', ')} of its ${all.length}`;
+}
+
+/** Older logs have only the exit code, and a key such as `with faults 1, 4 of its 5`. */
+function toRepeat(logged: LoggedRun, { run, all }: FailedRun): Repeat {
+  const { faultSubset, recurrence, attempt = '', exit } = logged;
+  const named = (attempt.match(/\d+/g) ?? []).slice(0, -1).map(Number);
+  const otherwise = isViolationOrCrashExit(exit) ? 'other-finding' : 'absent';
+  return {
+    faults: faultSubset ?? (attempt === 'with all of its faults' ? all : named),
+    recurrence: recurrence ?? (exit === run.exit ? 'recurred' : otherwise),
+  };
 }
 
 function toScheduleEntry({ kind, shape, atNs, durationNs, victims, value }: InjectedFault): object {

@@ -1,4 +1,4 @@
-import type { AnomalyKind } from '../../contracts/anomaly.ts';
+import { CAUSES_BY_SYMPTOM } from '../outcome/recurrence.ts';
 import type { LoggedRun } from './log.ts';
 
 /** Runs that failed in the same way: one target, workload and kind of anomaly, or one fatal line. */
@@ -8,9 +8,16 @@ export interface FailedRunGroup {
   readonly runs: readonly LoggedRun[];
 }
 
-/** Groups the search runs by finding. The finding with the most runs comes first. */
+/** Returns the searches, and each repeat with another finding as a run of that finding. */
+export function listDecidingRuns(runs: readonly LoggedRun[]): readonly LoggedRun[] {
+  return runs.flatMap(({ otherFinding, ...run }) =>
+    run.purpose === 'search' || otherFinding !== undefined ? [{ ...run, ...otherFinding }] : [],
+  );
+}
+
+/** Groups the runs by finding. The finding with the most runs comes first. */
 export function groupRunsByFinding(runs: readonly LoggedRun[]): readonly FailedRunGroup[] {
-  const searches = runs.filter(({ purpose }) => purpose === 'search');
+  const searches = listDecidingRuns(runs);
   const grouped = Map.groupBy(
     searches,
     (run) => (findRunWithCausingAnomaly(run, searches) ?? run).finding,
@@ -20,17 +27,11 @@ export function groupRunsByFinding(runs: readonly LoggedRun[]): readonly FailedR
     .toSorted((a, b) => b.runs.length - a.runs.length);
 }
 
-/** The possible causes of each symptom. One defect can appear as either in different runs. */
-const CAUSES_BY_ANOMALY: Partial<Record<AnomalyKind, readonly AnomalyKind[]>> = {
-  'lost-update': ['lost-write'],
-  'stale-or-lost': ['lost-write', 'lost-update', 'stale-read'],
-};
-
 function findRunWithCausingAnomaly(
   run: LoggedRun,
   searches: readonly LoggedRun[],
 ): LoggedRun | undefined {
-  const causes = run.anomaly === undefined ? [] : (CAUSES_BY_ANOMALY[run.anomaly] ?? []);
+  const causes = run.anomaly === undefined ? [] : (CAUSES_BY_SYMPTOM[run.anomaly] ?? []);
   return causes
     .map((cause) => searches.find(({ cell, anomaly }) => cell === run.cell && anomaly === cause))
     .find((found) => found !== undefined);

@@ -1,3 +1,4 @@
+import { reproductionRate } from '../hunt/shrink.ts';
 import type { PlantedBugDetectionCounts } from './detection-rate.ts';
 import { decideOutcome, type FailureReason, makeInfraFailureReason } from '../outcome/outcome.ts';
 import { listTestedPrograms, type NightlyFinding, type MergeableNightlyResult } from './result.ts';
@@ -96,7 +97,7 @@ function joinFindings(all: readonly NightlyFinding[]): readonly NightlyFinding[]
     .map(([name, alike]): NightlyFinding => {
       const [again = null] = alike
         .flatMap((finding) => finding.again ?? [])
-        .toSorted((a, b) => b.failed / Math.max(1, b.runs) - a.failed / Math.max(1, a.runs));
+        .toSorted((a, b) => reproductionRate(b) - reproductionRate(a));
       const text = alike.find((finding) => finding.sentence !== null)?.sentence ?? null;
       return { name, sentence: text, runs: alike.flatMap(({ runs }) => runs), again };
     })

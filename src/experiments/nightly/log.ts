@@ -4,6 +4,9 @@ import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import type { TestedProgram } from '../../results/program.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import type { TrialFault } from '../hunt/schedules.ts';
+import type { FaultSubset } from '../hunt/shrink.ts';
+import type { NamedFailure } from '../outcome/failure-name.ts';
+import type { Recurrence } from '../outcome/recurrence.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 
 const STORE_UNTESTED_EXIT_CODES: ReadonlySet<number | null> = new Set([
@@ -31,6 +34,7 @@ export interface LoggedRun {
   readonly seconds: number;
   /** Null if the run reported no exit code. */
   readonly exit: number | null;
+  /** For a repeat: the finding that it tried to reproduce. */
   readonly finding?: string;
   /** The most serious kind of violation that `--expect` does not cover. */
   readonly anomaly?: AnomalyKind;
@@ -42,8 +46,13 @@ export interface LoggedRun {
   }[];
   /** The name of the target that was abandoned after this run. */
   readonly abandoned?: string;
-  readonly sentence?: string;
+  readonly sentence?: string | undefined;
+  /** For a repeat: its faults in words. Older logs lack the next three fields. */
   readonly attempt?: string;
+  readonly faultSubset?: FaultSubset;
+  readonly recurrence?: Recurrence;
+  /** A finding of another kind than the one that the repeat tried to reproduce. */
+  readonly otherFinding?: NamedFailure;
   readonly plantedBug?: string;
   readonly plantedIn?: 'client' | 'node' | 'simulator';
   /** For a self-test: true if `--expect` excused all of its violations. */
@@ -53,7 +62,7 @@ export interface LoggedRun {
   readonly directory?: string;
   readonly program?: TestedProgramWithTarget;
   /** The faults that the search drew, if the run reached new states or did not pass. */
-  readonly schedule?: readonly TrialFault[];
+  readonly schedule?: readonly TrialFault[] | undefined;
   /** The hashes of the cluster states that no earlier run of the target reached. */
   readonly newStates?: readonly string[];
   /** The number of injected faults of each kind. Absent in simulated runs and in older logs. */
@@ -61,7 +70,7 @@ export interface LoggedRun {
   /** The hashes of all cluster states that the run reached. */
   readonly states?: readonly string[];
   /** The time from a fault on the leader to the next election. */
-  readonly failoverNs?: number;
+  readonly failoverNs?: number | undefined;
   /** For a simulated run: the range of seeds to search, such as `1..10`. */
   readonly seeds?: string;
   /** For a simulated run: a hash of all events, which depends only on the seeds. */

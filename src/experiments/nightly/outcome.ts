@@ -1,3 +1,4 @@
+import { listDecidingRuns } from './findings.ts';
 import type { LoggedRun } from './log.ts';
 import { toKnownExitCode } from '../../lib/exit-codes.ts';
 import {
@@ -17,7 +18,8 @@ export function decideNightlyOutcome(
   runs: readonly LoggedRun[],
   problems: readonly FailureReason[],
 ): OverallOutcome {
-  return decideOutcome(runs.map(toRunOutcome), [...abandonedTargetReasons(runs), ...problems]);
+  const outcomes = listDecidingRuns(runs).map(toRunOutcome);
+  return decideOutcome(outcomes, [...abandonedTargetReasons(runs), ...problems]);
 }
 
 export function abandonedTargetReasons(runs: readonly LoggedRun[]): readonly FailureReason[] {
@@ -32,7 +34,7 @@ export function abandonedTargetReasons(runs: readonly LoggedRun[]): readonly Fai
 }
 
 function toRunOutcome(run: LoggedRun): RunOutcome {
-  const { cell, seed, seeds, purpose, exit, finding, anomaly, sentence, directory, excused } = run;
+  const { cell, seed, seeds, exit, finding, anomaly, sentence, directory, excused } = run;
   const explained =
     anomaly === undefined || sentence === undefined ? sentence : `${anomaly}: ${sentence}`;
   return {
@@ -41,7 +43,6 @@ function toRunOutcome(run: LoggedRun): RunOutcome {
     why: explained ?? finding,
     directory,
     task: JSON.stringify([cell, seeds ?? seed]),
-    isAuxiliary: purpose !== 'search',
     excused,
   };
 }

@@ -1,4 +1,5 @@
 import type { Shard } from '../sweep/matrix.ts';
+import type { ReproductionCounts } from '../hunt/shrink.ts';
 import { groupRunsByFinding } from './findings.ts';
 import {
   isViolationOrCrashExit,
@@ -55,13 +56,13 @@ export interface NightlyFinding {
   readonly sentence: string | null;
   readonly runs: readonly LoggedRun[];
   /** The most reliable reproduction command; null if the run directory was deleted. */
-  readonly again: {
-    readonly command: string;
-    /** The name of the attempt, such as `without faults`. */
-    readonly how: string;
-    readonly failed: number;
-    readonly runs: number;
-  } | null;
+  readonly again: ReproductionCommand | null;
+}
+
+export interface ReproductionCommand extends ReproductionCounts {
+  readonly command: string;
+  /** The name of the attempt, such as `without faults`. */
+  readonly how: string;
 }
 
 export interface CombinationResult {

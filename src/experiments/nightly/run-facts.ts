@@ -1,77 +1,92 @@
 import type { Combination } from './combinations.ts';
-import type { LoggedRun } from './log.ts';
-import { hasCrashed, type LoadedRunDirectory } from '../../report/index.ts';
+import { didRunTestStore, type LoggedRun } from './log.ts';
+import { EXIT, toKnownExitCode, worstExit } from '../../lib/exit-codes.ts';
+import type { LoadedRunDirectory } from '../../report/index.ts';
 import { type ClusterEvent, readClusterLog } from '../../results/cluster-log.ts';
 import { countInjectedFaults } from '../hunt/coverage.ts';
-import { listClusterStates } from '../hunt/states.ts';
-import { EXIT, toKnownExitCode, worstExit } from '../../lib/exit-codes.ts';
+import { listClusterStates, measureFailoverNs } from '../hunt/states.ts';
 import {
-  buildCrashSignature,
-  nameFailure,
-  readFatalLine,
+  type FailureKind,
+  type NamedFailure,
+  nameFailures,
   readOptionalRunRecord,
 } from '../outcome/failure-name.ts';
-import { summarizeRun } from '../outcome/summarize-run.ts';
+import { judgeRepeat } from '../outcome/recurrence.ts';
+import { type RunExitAndAnomalies, summarizeRun } from '../outcome/summarize-run.ts';
 import { type ChildRunResult, describeFirstError } from '../run/child-run.ts';
+
+export interface RunIntent {
+  readonly cell: Combination;
+  readonly purpose: LoggedRun['purpose'];
+  /** For a repeat: the kind of finding that it tries to reproduce. */
+  readonly wanted?: FailureKind | undefined;
+  /** Further fields of the run's log line. */
+  readonly marks?: Partial<LoggedRun>;
+}
 
 export type RunLogFields = Partial<LoggedRun> & Pick<LoggedRun, 'exit'>;
 
-/** Reads the result of a search run from its directory. Only `--expect` excuses a violation. */
+/** Reads the result of a run from its directory. Only `--expect` excuses a violation. */
+export async function assessRun(
+  { target, options }: Combination,
+  record: LoadedRunDirectory | undefined,
+  reported: number | null,
+): Promise<RunExitAndAnomalies & { readonly failures: readonly NamedFailure[] }> {
+  const subject = { target, workload: String(options['workload']), honorsPromise: false };
+  const stored = record && (await summarizeRun(record, subject));
+  const exit = worstExit([stored?.exit ?? EXIT.pass, toKnownExitCode(reported)]);
+  const summary = { anomalies: [], ...stored, exit };
+  return { ...summary, failures: await nameFailures(record, summary, subject) };
+}
+
 export async function readRunLogFields(
-  cell: Combination,
+  { cell, purpose, wanted, marks }: RunIntent,
   run: ChildRunResult,
 ): Promise<RunLogFields> {
   const record = await readOptionalRunRecord(run.result?.directory);
-  const summary = record && (await summarizeRun(record, { honorsPromise: false }));
-  const isWorse =
-    summary !== undefined &&
-    worstExit([summary.exit, toKnownExitCode(run.exit)]) !== toKnownExitCode(run.exit);
-  const exit = isWorse ? summary.exit : run.exit;
-  const { excused = [], anomalies = [], why } = summary ?? {};
+  const { exit, failures, why, excused = [] } = await assessRun(cell, record, run.exit);
+  const kept = record && { directory: record.paths.root };
+  if (purpose === 'repeat') {
+    const { recurrence, other } = judgeRepeat(wanted, failures);
+    return {
+      ...logFieldsFromExit(run),
+      recurrence,
+      ...(other && { otherFinding: other, ...kept }),
+    };
+  }
+  if (purpose === 'control') {
+    // The exit code does not show a crash if the run also found the planted bug.
+    const crash = failures.find(({ kind }) => kind === 'crash' && marks?.plantedIn === 'client');
+    return {
+      ...logFieldsFromExit(run),
+      ...(run.result?.expectations?.excuses === true && { isMasked: true }),
+      ...(crash && { crash: crash.finding, ...kept }),
+    };
+  }
   const program = record?.manifest?.program;
-  const facts = {
-    exit,
+  return {
+    ...(failures[0] ??
+      (exit !== EXIT.pass && { sentence: describeFirstError(run) ?? why ?? undefined })),
+    exit: exit === toKnownExitCode(run.exit) ? run.exit : exit,
     ...(program && { program: { target: cell.target, ...program } }),
-    ...(record && { directory: record.paths.root, ...(await readCoverage(record)) }),
+    ...(record && { ...kept, ...(await readCoverage(record)) }),
     ...(excused.length > 0 && { excused }),
   };
-  const failure = await nameFailure(
-    record,
-    { exit: toKnownExitCode(exit), anomalies },
-    { target: cell.target, workload: String(cell.options['workload']), honorsPromise: false },
-  );
-  if (failure !== undefined) {
-    const { sentence, ...names } = failure;
-    return { ...facts, ...names, ...toOptionalExplanationField(sentence) };
-  }
-  if (exit === EXIT.pass) return facts;
-  return { ...facts, ...toOptionalExplanationField(describeFirstError(run) ?? why ?? undefined) };
 }
 
 /** The log records the coverage, because the cluster log of a passed run is deleted. */
-async function readCoverage({
-  faults,
-  paths,
-}: LoadedRunDirectory): Promise<Pick<LoggedRun, 'faults' | 'states'>> {
+async function readCoverage({ faults, paths }: LoadedRunDirectory): Promise<Partial<LoggedRun>> {
   const events: ClusterEvent[] = [];
   try {
     for await (const event of readClusterLog(paths.cluster)) events.push(event);
   } catch {
     // The log of a killed run may be incomplete. The states before the damage still count.
   }
-  return { faults: countInjectedFaults(faults), states: listClusterStates(events) };
+  const failoverNs = measureFailoverNs(faults);
+  return { faults: countInjectedFaults(faults), states: listClusterStates(events), failoverNs };
 }
 
-/** @returns the name of the crash; undefined if no node crashed */
-export async function readCrashSignature(
-  cell: Combination,
-  directory: string,
-): Promise<string | undefined> {
-  const record = await readOptionalRunRecord(directory);
-  if (record?.exits.some(hasCrashed) !== true) return undefined;
-  return buildCrashSignature(cell.target, await readFatalLine(record));
-}
-
-export function toOptionalExplanationField(text: string | undefined): Pick<LoggedRun, 'sentence'> {
-  return text === undefined || text === '' ? {} : { sentence: text };
+export function logFieldsFromExit(run: ChildRunResult<unknown>): RunLogFields {
+  const { exit } = run;
+  return didRunTestStore(exit) ? { exit } : { exit, sentence: describeFirstError(run) };
 }

@@ -1,31 +1,29 @@
 import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import type { Combination } from './combinations.ts';
-import { didRunTestStore, type LoggedRun } from './log.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import type { SearchJson } from '../../sim/search/text.ts';
-import { type ChildRunResult, describeFirstError, runInChildProcess } from '../run/child-run.ts';
+import { type ChildRunResult, runInChildProcess } from '../run/child-run.ts';
+import { readRunRecord } from '../../report/index.ts';
+import { regenerateReports } from '../../report/write.ts';
 import {
-  readCrashSignature,
+  logFieldsFromExit,
   readRunLogFields,
+  type RunIntent,
   type RunLogFields,
-  toOptionalExplanationField,
 } from './run-facts.ts';
+import { readDefaultSettings } from '../run/recorded-settings.ts';
 import { simulationLogFields } from './simulated-runs.ts';
 import type { RunJson } from '../../report/json.ts';
 
 /** The error code of a failed write, such as on a full disk. Every further run would fail too. */
 export const WRITE_FAILED_ERROR_CODE = 'GONG-E041';
 
-export interface NightlyRunJob {
-  readonly cell: Combination;
+export interface NightlyRunJob extends RunIntent {
   readonly seed: string;
-  readonly purpose: LoggedRun['purpose'];
   /** The arguments of `gong run` or `gong sim`, without the results directory. */
   readonly args: readonly string[];
   readonly why: string;
-  readonly marks?: Pick<LoggedRun, 'finding' | 'attempt' | 'plantedBug' | 'plantedIn'>;
 }
 
 export interface JobResult {
@@ -39,7 +37,7 @@ export interface JobResult {
 /** Executes a job. The signal interrupts the run, which still reports its result. */
 export type JobRunner = (job: NightlyRunJob, signal: AbortSignal) => Promise<JobResult>;
 
-/** Runs each job in a child process. Only searches and store crashes keep their directories. */
+/** Runs each job in a child process. Only searches and unexpected failures keep their directories. */
 export function createChildJobRunner(where: {
   readonly resultsDir: string;
   readonly suite: string;
@@ -60,9 +58,13 @@ export function createChildJobRunner(where: {
 async function preserveRunDirectory(result: JobResult, folder: string): Promise<JobResult> {
   const { directory: from, ...facts } = result.facts;
   if (from === undefined) return result;
-  const directory = path.join(folder, `${path.basename(from)}-self-test`);
+  const suffix = facts.otherFinding === undefined ? 'self-test' : 'repeat';
+  const directory = path.join(folder, `${path.basename(from)}-${suffix}`);
   try {
     await cp(from, directory, { recursive: true, verbatimSymlinks: true });
+    const record = await readRunRecord(directory);
+    const defaultSettings = await readDefaultSettings(record.manifest);
+    await regenerateReports(record, { html: true, defaultSettings });
     return { ...result, facts: { ...facts, directory } };
   } catch (cause) {
     return { ...result, facts, writeError: makeFileWriteError(directory, cause).message };
@@ -81,28 +83,12 @@ async function runJobInDirectory(
     return toJobResult(run, { ...logFieldsFromExit(run), ...simulationLogFields(job, run) });
   }
   if (!args.includes('--seed')) childArgs.push('--seed', seed);
-  if (purpose === 'search') {
-    const run = await runInChildProcess(['run', ...childArgs, '--suite', suite], signal);
-    return toJobResult(run, await readRunLogFields(cell, run));
-  }
-  // With known failures, the first violation need not be the one that the run looks for.
-  if (!args.includes('--expect')) childArgs.push('--stop-on-violation');
-  const run = await runInChildProcess(['run', ...childArgs, '--no-html'], signal);
-  const isMasked = purpose === 'control' && run.result?.expectations?.excuses === true;
-  const facts = { ...logFieldsFromExit(run), ...(isMasked && { isMasked }) };
-  const directory = run.result?.directory;
-  if (directory === undefined || job.marks?.plantedIn !== 'client') return toJobResult(run, facts);
-  // The exit code does not show a crash if the run also found the planted bug.
-  const crash = await readCrashSignature(cell, directory);
-  return toJobResult(run, crash === undefined ? facts : { ...facts, crash, directory });
-}
-
-function logFieldsFromExit(run: ChildRunResult<unknown>): RunLogFields {
-  const { exit } = run;
-  return {
-    exit,
-    ...(!didRunTestStore(exit) && toOptionalExplanationField(describeFirstError(run))),
-  };
+  childArgs.push(...(purpose === 'search' ? ['--suite', suite] : ['--no-html']));
+  // With known failures, the first violation need not be the planted one. A repeat needs its final
+  // reads, which tell a lost write from a stale read.
+  if (purpose === 'control' && !args.includes('--expect')) childArgs.push('--stop-on-violation');
+  const run = await runInChildProcess(['run', ...childArgs], signal);
+  return toJobResult(run, await readRunLogFields(job, run));
 }
 
 function toJobResult(

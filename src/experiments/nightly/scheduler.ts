@@ -1,5 +1,4 @@
 import { readFile, rm } from 'node:fs/promises';
-import { shellQuote } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { type Combination, optionsToArgs } from './combinations.ts';
 import { chooseNextRun } from './choose.ts';
@@ -109,9 +108,7 @@ export class NightlyScheduler {
         if (error instanceof UserError) return undefined;
         throw error;
       });
-      if (repeat === undefined) continue;
-      const command = ['npx gong run', ...repeat.args.map(shellQuote)].join(' ');
-      repeats.set(name, { command, how: repeat.name, ...repeat.tried });
+      if (repeat !== undefined) repeats.set(name, repeat);
     }
     return repeats;
   }
@@ -229,13 +226,9 @@ export class NightlyScheduler {
       const cell = combinations.find(({ id }) => id === runs[0]?.cell);
       // Simulated findings are deterministic and need no attempts.
       if (cell === undefined || cell.simulated !== undefined) continue;
-      const next = await this.#repeats.nextReproduction(finding);
-      if (next === undefined) continue;
-      const { name: attempt, args, isKnown } = next;
-      if (isKnown && spentS > FAULT_MINIMIZATION_BUDGET_SHARE * budgetS) continue;
-      const why = `trying to reproduce the finding ${attempt}`;
-      const seed = runs[0]?.seed ?? '';
-      return { cell, seed, purpose: 'repeat', args, why, marks: { finding, attempt } };
+      const mayMinimize = spentS <= FAULT_MINIMIZATION_BUDGET_SHARE * budgetS;
+      const next = await this.#repeats.nextReproduction(finding, mayMinimize);
+      if (next !== undefined) return next;
     }
     return undefined;
   }
@@ -273,7 +266,7 @@ export class NightlyScheduler {
     const { log, name, versionOf, buildOf, report, runJob, signal } = this.#options;
     const { facts, seconds, writeError, notes = [] } = await runJob(job, signal);
     for (const note of notes) report(`${note}\n`);
-    const { exit, finding, excused, directory } = facts;
+    const { exit, finding = facts.otherFinding?.finding, excused, directory } = facts;
     // An interrupted run that has found a violation or a crash still counts.
     if (signal.aborted && INTERRUPTED_EXIT_CODES.has(toKnownExitCode(exit))) return undefined;
     const digest = buildOf?.(cell);

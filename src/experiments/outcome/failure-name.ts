@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
-import { EXIT } from '../../lib/exit-codes.ts';
+import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { sanitizeLine } from '../../lib/log-tail.ts';
 import { UserError } from '../../lib/user-error.ts';
 import {
@@ -10,6 +10,7 @@ import {
   type LoadedRunDirectory,
   readRunRecord,
 } from '../../report/index.ts';
+import type { ClusterFinding } from '../../results/cluster-log.ts';
 import { nodeLogPath } from '../../results/paths.ts';
 import type { RunExitAndAnomalies } from './summarize-run.ts';
 
@@ -29,39 +30,52 @@ const FATAL_LINE_PATTERN =
 const CRASH_TRAILER_PATTERN =
   /^(Aborted|exit status \d+|note: run with|stack backtrace:|\s*\.\.\. \d+ more|\s*[\]}]\s*$)/;
 
+export type FailureKind = AnomalyKind | ClusterFinding['check'] | 'crash';
+
 export interface NamedFailure {
+  readonly kind: FailureKind;
+  readonly exit: ExitCode;
   /** The name under which equal failures of different runs are grouped. */
   readonly finding: string;
   readonly anomaly?: AnomalyKind;
-  readonly sentence: string | undefined;
+  readonly sentence?: string | undefined;
 }
 
-/** Names the violation, crash or stall of a run. Returns undefined for any other outcome. */
-export async function nameFailure(
+/**
+ * Names the violations, the crash and the stall of a run, most serious first. The first one caused
+ * the exit code and is the finding of the run. Returns none for any other outcome.
+ */
+export async function nameFailures(
   record: LoadedRunDirectory | undefined,
   { exit, anomalies }: Pick<RunExitAndAnomalies, 'exit' | 'anomalies'>,
   run: { readonly target: string; readonly workload: string; readonly honorsPromise: boolean },
-): Promise<NamedFailure | undefined> {
+): Promise<readonly NamedFailure[]> {
   const { target, workload, honorsPromise } = run;
-  if (exit === EXIT.nodeCrashed) {
-    const line = record && (await readFatalLine(record));
-    return { finding: buildCrashSignature(target, line), sentence: line };
-  }
-  const anomaly = anomalies.find(
-    ({ excusedBy }) => excusedBy !== 'expectation' && !(honorsPromise && excusedBy === 'promise'),
-  );
-  const observed = record?.findings.find((one) => exitCodeOfFinding(one) === exit);
-  if (exit !== EXIT.pass && anomaly === undefined && observed !== undefined) {
-    const name =
-      observed.severity === 'stall' ? 'no progress' : `violates Raft (${observed.check})`;
-    return { finding: `${target}: ${name}`, sentence: observed.sentence };
-  }
-  if (exit !== EXIT.violation) return undefined;
   const { transactions } = record?.verdict ?? {};
-  const kind = anomaly?.kind ?? 'other';
   const isolation = transactions?.valid === false ? transactions.isolation : undefined;
-  const finding = nameViolation({ target, workload, kind, isolation });
-  return { finding, anomaly: kind, sentence: anomaly?.explanation };
+  const nameAnomaly = (kind: AnomalyKind, sentence?: string): NamedFailure => {
+    const finding = nameViolation({ target, workload, kind, isolation });
+    return { kind, exit: EXIT.violation, finding, anomaly: kind, sentence };
+  };
+  const failures = anomalies
+    .filter(
+      ({ excusedBy }) => excusedBy !== 'expectation' && !(honorsPromise && excusedBy === 'promise'),
+    )
+    .map(({ kind, explanation }) => nameAnomaly(kind, explanation));
+  if (exit === EXIT.nodeCrashed || record?.exits.some(hasCrashed) === true) {
+    const sentence = record && (await readFatalLine(record));
+    const finding = buildCrashSignature(target, sentence);
+    failures.push({ kind: 'crash', exit: EXIT.nodeCrashed, finding, sentence });
+  }
+  for (const observed of record?.findings ?? []) {
+    const { check: kind, severity, sentence } = observed;
+    if (severity === 'warning') continue;
+    const finding = `${target}: ${severity === 'stall' ? 'no progress' : `violates Raft (${kind})`}`;
+    failures.push({ kind, exit: exitCodeOfFinding(observed), finding, sentence });
+  }
+  const causes = failures.filter((one) => one.exit === exit);
+  if (causes.length === 0 && exit === EXIT.violation) causes.push(nameAnomaly('other'));
+  return causes.length === 0 ? [] : [...causes, ...failures.filter((one) => one.exit !== exit)];
 }
 
 /** Names a violation. `isolation` is undefined for a violation of linearizability. */
@@ -95,10 +109,7 @@ export async function readOptionalRunRecord(
   }
 }
 
-export async function readFatalLine({
-  exits,
-  paths,
-}: LoadedRunDirectory): Promise<string | undefined> {
+async function readFatalLine({ exits, paths }: LoadedRunDirectory): Promise<string | undefined> {
   const crash = exits.find(hasCrashed);
   if (crash === undefined) return undefined;
   const { node, fatalLine, lastLines = [] } = crash;
