@@ -9,7 +9,7 @@ import { plural } from '../lib/text.ts';
 import { isRunDirectory } from '../report/index.ts';
 import { rememberPage } from '../report/open-page.ts';
 import { JSON_SCHEMA_VERSION } from '../report/json.ts';
-import { readUnfinishedResult, UNFINISHED_TEXT } from '../experiments/browse/unfinished.ts';
+import { readUnfinishedResult, UNFINISHED_TEXT } from '../results/unfinished.ts';
 
 export interface PageFlags {
   readonly html?: boolean;

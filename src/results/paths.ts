@@ -66,3 +66,16 @@ export function runPaths(root: string): RunPaths {
 export function nodeLogPath(paths: RunPaths, node: string): string {
   return join(paths.logsDir, `${node}.log`);
 }
+
+/** The file that listings link to, for each kind of result other than a run. */
+export const RESULT_PAGES = {
+  nightly: 'index.html',
+  hunt: 'hunt.html',
+  benchmark: 'bench.html',
+  comparison: 'comparison.html',
+  sweep: 'sweep.html',
+  'stale-reads': 'stale.html',
+  simulation: 'trace.txt',
+} as const;
+
+export type ResultKindName = keyof typeof RESULT_PAGES;

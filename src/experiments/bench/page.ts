@@ -23,10 +23,10 @@ import {
   type ResultPage,
 } from '../../report/html/result-page.ts';
 import { exitCodeName } from '../../report/index.ts';
+import { toneOfExit } from '../../report/text/exit.ts';
 import { type RunPaths, runPaths } from '../../results/paths.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { formatProgram } from '../../results/program.ts';
-import { toneOfExit } from '../outcome/render.ts';
 import {
   buildCpuCharts,
   buildLatencyCharts,

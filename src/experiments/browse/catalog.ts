@@ -3,9 +3,9 @@ import path from 'node:path';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { exitCodeName, listResultDirectories } from '../../report/index.ts';
-import type { ResultKind, ResultKindName } from './result-kinds.ts';
-import { findResultKinds } from './unfinished.ts';
+import { findResultKinds, type ResultKind } from './result-kinds.ts';
 import { UNFINISHED_MEANING } from '../../report/list.ts';
+import type { ResultKindName } from '../../results/paths.ts';
 
 /** A result other than a run, as `gong ls --all --json` prints it. */
 export interface ListedResult {

@@ -2,7 +2,7 @@ import { EXIT } from '../../lib/exit-codes.ts';
 import { formatSize } from '../../lib/size.ts';
 import { plural } from '../../lib/text.ts';
 import { escapedHtml } from '../../report/html/html.ts';
-import { formatUtcMinute, renderExitCell } from './result-grid.ts';
+import { formatUtcMinute, renderExitCell } from '../../report/html/result-grid.ts';
 import {
   type Markup,
   renderFolded,

@@ -1,26 +1,18 @@
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { z } from 'zod';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { lastLines } from '../../lib/log-tail.ts';
 import { plural } from '../../lib/text.ts';
 import { findFastestMeasurement } from '../../report/bench.ts';
-import { runPaths } from '../../results/paths.ts';
+import { RESULT_PAGES, type ResultKindName, runPaths } from '../../results/paths.ts';
 import { readStoredResult } from '../../results/stored-result.ts';
+import { readUnfinishedResult, UNFINISHED_FILE } from '../../results/unfinished.ts';
 import { readBenchJson } from '../bench/document.ts';
 import { HUNT_FILE, HUNT_PAGE_FILE, readHunt } from '../hunt/stored.ts';
 import { describeHuntOutcome } from '../hunt/text.ts';
 import { PAGE_FILE, RESULT_FILE } from '../nightly/find-nightly-runs.ts';
 import { readStaleReport, STALE_FILE, STALE_PAGE_FILE } from '../stale/stored.ts';
-
-export type ResultKindName =
-  | 'nightly'
-  | 'hunt'
-  | 'benchmark'
-  | 'comparison'
-  | 'sweep'
-  | 'stale-reads'
-  | 'simulation';
 
 export interface ResultSummary {
   /** Null if the result is unfinished or unreadable. */
@@ -107,7 +99,7 @@ export const RESULT_KINDS: readonly ResultKind[] = [
     name: 'benchmark',
     noun: 'benchmark',
     marker: 'bench.json',
-    page: 'bench.html',
+    page: RESULT_PAGES.benchmark,
     render: async (at) => (await import('../bench/page.ts')).renderStoredBenchPage(at),
     async summarize(directory) {
       const json = await readBenchJson(runPaths(directory));
@@ -131,7 +123,7 @@ export const RESULT_KINDS: readonly ResultKind[] = [
     name: 'comparison',
     noun: 'comparison',
     marker: 'comparison.json',
-    page: 'comparison.html',
+    page: RESULT_PAGES.comparison,
     render: async (at) => (await import('../compare/page.ts')).renderStoredComparisonPage(at),
     summarize(directory) {
       const file = path.join(directory, 'comparison.json');
@@ -143,7 +135,7 @@ export const RESULT_KINDS: readonly ResultKind[] = [
     name: 'sweep',
     noun: 'sweep',
     marker: 'sweep.json',
-    page: 'sweep.html',
+    page: RESULT_PAGES.sweep,
     render: async (at) => (await import('../sweep/page.ts')).renderStoredSweepPage(at),
     summarize(directory, files) {
       const created = statSync(path.join(directory, 'sweep.json')).mtime.toISOString();
@@ -174,7 +166,7 @@ export const RESULT_KINDS: readonly ResultKind[] = [
     name: 'simulation',
     noun: 'failed simulation',
     marker: 'trace.txt',
-    page: 'trace.txt',
+    page: RESULT_PAGES.simulation,
     summarize(directory) {
       const tail = lastLines(path.join(directory, 'trace.txt')).join('\n');
       const invariant = /VIOLATION of (\S+)/.exec(tail)?.[1] ?? 'an invariant';
@@ -186,4 +178,30 @@ export const RESULT_KINDS: readonly ResultKind[] = [
 /** Abbreviates a Git hash, and keeps a suffix such as `-dirty` and any other name. */
 export function shortenCommit(commit: string): string {
   return commit.replace(/^([\da-f]{7})[\da-f]+(?=-|$)/, '$1');
+}
+
+/** Returns the kinds of result in a directory. An unfinished result hides any earlier reports. */
+export function findResultKinds(
+  directory: string,
+  hasFile = (name: string): boolean => existsSync(path.join(directory, name)),
+): readonly ResultKind[] {
+  const unfinished = hasFile(UNFINISHED_FILE) ? readUnfinishedResult(directory) : undefined;
+  const kind = RESULT_KINDS.find(({ name }) => name === unfinished?.kind);
+  if (unfinished === undefined || kind === undefined)
+    return RESULT_KINDS.filter(({ marker }) => hasFile(marker));
+  const summary = `the ${kind.noun} has not finished; so far: ${unfinished.findings[0]?.text ?? 'no finding'}`;
+  return [
+    {
+      ...kind,
+      marker: UNFINISHED_FILE,
+      render: async (at) =>
+        (await import('./unfinished-page.ts')).renderUnfinishedPage(at, kind.noun, unfinished),
+      // Only the name of a sweep has no start time.
+      summarize: async (at) => ({
+        ...(kind.name === 'sweep' && (await kind.summarize(at, []))),
+        exit: null,
+        summary,
+      }),
+    },
+  ];
 }

@@ -4,8 +4,7 @@ import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
 import { unreadableResultError } from '../../results/stored-result.ts';
-import type { ResultKind } from './result-kinds.ts';
-import { findResultKinds } from './unfinished.ts';
+import { findResultKinds, type ResultKind } from './result-kinds.ts';
 
 /** Returns the kinds of result in a directory that have a generated page. */
 export function findKindsWithPage(directory: string): readonly ResultKind[] {

@@ -3,7 +3,7 @@ import { formatDuration } from '../../lib/duration.ts';
 import { plural } from '../../lib/text.ts';
 import type { Chart, ChartPoint } from '../../report/browser/chart-data.ts';
 import { escapedHtml } from '../../report/html/html.ts';
-import { formatUtcMinute } from './result-grid.ts';
+import { formatUtcMinute } from '../../report/html/result-grid.ts';
 import {
   type Markup,
   renderCharts,

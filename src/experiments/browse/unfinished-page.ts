@@ -5,8 +5,8 @@ import {
   renderList,
   renderResultPage,
 } from '../../report/html/result-page.ts';
-import { linkToExistingFile, linkToRun } from './result-grid.ts';
-import type { UnfinishedResult } from './unfinished.ts';
+import { linkToExistingFile, linkToRun } from '../../report/html/result-grid.ts';
+import type { UnfinishedResult } from '../../results/unfinished.ts';
 
 export function renderUnfinishedPage(
   folder: string,

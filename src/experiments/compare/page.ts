@@ -6,7 +6,8 @@ import {
   renderTable,
 } from '../../report/html/result-page.ts';
 import { exitCodeName } from '../../report/index.ts';
-import { renderOutcomeBox, toneOfExit } from '../outcome/render.ts';
+import { toneOfExit } from '../../report/text/exit.ts';
+import { renderOutcomeBox } from '../outcome/render.ts';
 import { describeDifference } from './answer.ts';
 import { describeViolationCounts } from './correctness.ts';
 import { buildDifferenceCharts, toneOfDifference } from './difference-chart.ts';

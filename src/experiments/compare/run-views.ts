@@ -9,7 +9,7 @@ import {
   type TableCell,
 } from '../../report/html/result-page.ts';
 import { exitCodeName } from '../../report/index.ts';
-import { toneOfExit } from '../outcome/render.ts';
+import { toneOfExit } from '../../report/text/exit.ts';
 import { formatMetricValue } from './answer.ts';
 import type { MeasuredRun } from './comparison-report.ts';
 import type { MetricDefinition } from './metrics.ts';

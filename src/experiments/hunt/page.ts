@@ -12,7 +12,7 @@ import {
   renderExitCell,
   renderResultGrid,
   type ResultGrid,
-} from '../browse/result-grid.ts';
+} from '../../report/html/result-grid.ts';
 import {
   type Markup,
   renderCommand,
@@ -21,8 +21,9 @@ import {
   renderResultPage,
   renderTable,
 } from '../../report/html/result-page.ts';
+import { toneOfExit } from '../../report/text/exit.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
-import { renderOutcomeBox, toneOfExit } from '../outcome/render.ts';
+import { renderOutcomeBox } from '../outcome/render.ts';
 import { formatSeconds } from '../run/text.ts';
 import { renderCoverage } from './coverage.ts';
 import type { HuntFinding, HuntResult, LoggedTrial } from './result.ts';

@@ -1,13 +1,14 @@
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import { z } from 'zod';
+import { RESULT_PAGES } from '../../results/paths.ts';
 import { readStoredResult } from '../../results/stored-result.ts';
 import { HUNT_SCHEMA_VERSION, type HuntResult } from './result.ts';
 
 /** Each hunt has a directory in `results/hunts`. The runs of its findings are in `results/hunt`. */
 export const HUNTS_DIRECTORY = 'hunts';
 export const HUNT_FILE = 'hunt.json';
-export const HUNT_PAGE_FILE = 'hunt.html';
+export const HUNT_PAGE_FILE: string = RESULT_PAGES.hunt;
 
 /** Checks the fields that the pages of other hunts and the listings rely on. */
 const STORED_HUNT_SCHEMA = z.looseObject({

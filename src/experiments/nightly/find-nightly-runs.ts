@@ -1,9 +1,10 @@
 import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
+import { RESULT_PAGES } from '../../results/paths.ts';
 import { readLogLines } from './log.ts';
 
 export const RESULT_FILE = 'night.json';
-export const PAGE_FILE = 'index.html';
+export const PAGE_FILE: string = RESULT_PAGES.nightly;
 export const LOG_FILE = 'log.jsonl';
 export const NIGHTLY_RUNS_DIRECTORY = 'nights';
 const DIRECTORY_DEPTH_MAX = 6;

@@ -6,7 +6,7 @@ import {
   linkToExistingFile,
   linkToRun,
   type ResultGrid,
-} from '../browse/result-grid.ts';
+} from '../../report/html/result-grid.ts';
 import { PAGE_FILE } from './find-nightly-runs.ts';
 import type { LoggedRun, NightlyLog } from './log.ts';
 import { decideNightlyOutcome } from './outcome.ts';

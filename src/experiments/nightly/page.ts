@@ -6,7 +6,7 @@ import {
   linkToRun,
   renderExitCell,
   renderResultGrid,
-} from '../browse/result-grid.ts';
+} from '../../report/html/result-grid.ts';
 import {
   type Markup,
   renderCommand,
@@ -16,8 +16,9 @@ import {
   renderResultPage,
   renderTable,
 } from '../../report/html/result-page.ts';
+import { toneOfExit } from '../../report/text/exit.ts';
 import { renderCoverage, type RunCoverage } from '../hunt/coverage.ts';
-import { renderOutcomeBox, toneOfExit } from '../outcome/render.ts';
+import { renderOutcomeBox } from '../outcome/render.ts';
 import { LOG_FILE } from './find-nightly-runs.ts';
 import { buildNightlyGrid, linkToNight, listNightsUpTo, type LoggedNight } from './grid.ts';
 import { type LoggedRun, NightlyLog } from './log.ts';

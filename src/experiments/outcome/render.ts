@@ -3,18 +3,10 @@ import type { JunitTestSuite, TestCase } from '../../report/junit-elements.ts';
 import { escapeMarkdown, sanitizeLine, truncate } from '../../report/markdown.ts';
 import { type SafeHtml, escapedHtml } from '../../report/html/html.ts';
 import { renderFindingBox } from '../../report/html/result-page.ts';
-import type { VerdictSeverity } from '../../report/browser/data.ts';
-import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
 import type { ExcusedRunsSummary, FailureReason, OverallOutcome } from './outcome.ts';
 import { plural } from '../../lib/text.ts';
-
-/** JUnit reports these exit codes as failures of the store, and all others as test errors. */
-const STORE_FAILURE_EXIT_CODES: ReadonlySet<ExitCode> = new Set([
-  EXIT.violation,
-  EXIT.nodeCrashed,
-  EXIT.thresholdBroken,
-  EXIT.regression,
-]);
+import { STORE_FAILURE_EXIT_CODES, toneOfExit } from '../../report/text/exit.ts';
 
 /** Returns `exit 3 (threshold broken): new, 6 of 8 runs: threshold p99 < 400ms failed: 603 ms`. */
 function describeFailureReason(reason: FailureReason): string {
@@ -66,12 +58,6 @@ export function renderOutcomeBox(outcome: OverallOutcome): SafeHtml | undefined 
   return renderFindingBox(isPassed ? 'doubt' : toneOfExit(outcome.exit), title, [
     outcomeHtml(outcome),
   ]);
-}
-
-/** Returns the colour of a page's headline: red for a failure of the store, amber for no result. */
-export function toneOfExit(exit: ExitCode): VerdictSeverity {
-  if (exit === EXIT.pass) return 'good';
-  return STORE_FAILURE_EXIT_CODES.has(exit) ? 'bad' : 'doubt';
 }
 
 /** Returns a failed test per reason (or one passed test) and a skipped test per excused subject. */

@@ -1,8 +1,12 @@
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { writeAtomically, writeJson } from '../../results/atomic-file.ts';
-import { RESULT_KINDS, type ResultKindName } from '../browse/result-kinds.ts';
-import { UNFINISHED_FILE, UNFINISHED_TEXT, type UnfinishedResult } from '../browse/unfinished.ts';
+import { RESULT_PAGES, type ResultKindName } from '../../results/paths.ts';
+import {
+  UNFINISHED_FILE,
+  UNFINISHED_TEXT,
+  type UnfinishedResult,
+} from '../../results/unfinished.ts';
 import {
   addFailureReasons,
   decideOutcome,
@@ -41,11 +45,10 @@ export async function markUnfinished(
   const stored: UnfinishedResult = { schema: 1, kind, findings, replays };
   const outcome = addFailureReasons(soFar, [makeInfraFailureReason(UNFINISHED_TEXT)]);
   const command = JUNIT_COMMANDS[kind];
-  // A resumed command has the page of its earlier attempt.
-  const page = RESULT_KINDS.find(({ name }) => name === kind)?.page;
   await Promise.allSettled([
     writeJson(at(UNFINISHED_FILE), stored),
-    ...(page === undefined ? [] : [rm(at(page))]),
+    // A resumed command has the page of its earlier attempt.
+    rm(at(RESULT_PAGES[kind])),
     ...(command === undefined
       ? []
       : [

@@ -1,6 +1,6 @@
 import { EXIT, toKnownExitCode } from '../../lib/exit-codes.ts';
 import { escapedHtml } from '../../report/html/html.ts';
-import { formatUtcMinute, linkToRun } from '../browse/result-grid.ts';
+import { formatUtcMinute, linkToRun } from '../../report/html/result-grid.ts';
 import {
   type Markup,
   renderCharts,
@@ -16,7 +16,7 @@ import {
   formatBinRange,
 } from '../../report/html/stale-probability.ts';
 import { exitCodeName } from '../../report/index.ts';
-import { toneOfExit } from '../outcome/render.ts';
+import { toneOfExit } from '../../report/text/exit.ts';
 import { type MeasuredHistory, readStaleReport } from './stored.ts';
 
 /** @throws UserError (`usage`, GONG-E294) if `stale.json` cannot be read */

@@ -2,12 +2,13 @@ import path from 'node:path';
 import { z } from 'zod';
 import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import { formatStalenessReport, type StaleReadsText } from '../../report/text/stale-reads.ts';
+import { RESULT_PAGES } from '../../results/paths.ts';
 import { readStoredResult } from '../../results/stored-result.ts';
 
 /** The reports that belong to no single run have their directories in `results/stale-reads`. */
 export const STALE_REPORTS_DIRECTORY = 'stale-reads';
 export const STALE_FILE = 'stale.json';
-export const STALE_PAGE_FILE = 'stale.html';
+export const STALE_PAGE_FILE: string = RESULT_PAGES['stale-reads'];
 
 /** The contents of `stale.json`. Its size does not depend on the number of reads. */
 export interface StoredStaleReport {

@@ -10,6 +10,7 @@ import {
   type TableCell,
 } from '../../report/html/result-page.ts';
 import { exitCodeName } from '../../report/index.ts';
+import { toneOfExit } from '../../report/text/exit.ts';
 import { formatErrorRate } from '../compare/error-rate.ts';
 import { createRunLinker } from '../compare/run-links.ts';
 import {
@@ -18,7 +19,7 @@ import {
   renderRunTable,
   type RunSet,
 } from '../compare/run-views.ts';
-import { renderOutcomeBox, toneOfExit } from '../outcome/render.ts';
+import { renderOutcomeBox } from '../outcome/render.ts';
 import { type FinishedSweep, readFinishedSweep } from './stored-sweep.ts';
 import type { CombinationReport } from './sweep-report.ts';
 import { includeFailedReferences } from './sweep-run.ts';

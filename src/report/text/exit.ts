@@ -1,3 +1,6 @@
+import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import type { VerdictSeverity } from '../browser/data.ts';
+
 /** The name of each exit code. The names also appear in JSON output. */
 const EXIT_CODE_NAMES: Readonly<Record<number, string>> = {
   0: 'pass',
@@ -16,4 +19,18 @@ const EXIT_CODE_NAMES: Readonly<Record<number, string>> = {
 
 export function exitCodeName(exit: number): string {
   return EXIT_CODE_NAMES[exit] ?? `exit ${exit}`;
+}
+
+/** JUnit reports these exit codes as failures of the store, and all others as test errors. */
+export const STORE_FAILURE_EXIT_CODES: ReadonlySet<ExitCode> = new Set([
+  EXIT.violation,
+  EXIT.nodeCrashed,
+  EXIT.thresholdBroken,
+  EXIT.regression,
+]);
+
+/** Returns the colour of a page's headline: red for a failure of the store, amber for no result. */
+export function toneOfExit(exit: ExitCode): VerdictSeverity {
+  if (exit === EXIT.pass) return 'good';
+  return STORE_FAILURE_EXIT_CODES.has(exit) ? 'bad' : 'doubt';
 }

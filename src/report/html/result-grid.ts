@@ -2,11 +2,10 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { toKnownExitCode } from '../../lib/exit-codes.ts';
 import { plural } from '../../lib/text.ts';
-import { SEVERITY_SYMBOLS } from '../../report/browser/data.ts';
-import { exitCodeName } from '../../report/text/exit.ts';
-import { escapedHtml, type SafeHtml } from '../../report/html/html.ts';
-import { renderTable, type TableCell } from '../../report/html/result-page.ts';
-import { toneOfExit } from '../outcome/render.ts';
+import { SEVERITY_SYMBOLS } from '../browser/data.ts';
+import { exitCodeName, toneOfExit } from '../text/exit.ts';
+import { escapedHtml, type SafeHtml } from './html.ts';
+import { renderTable, type TableCell } from './result-page.ts';
 
 /** The number of dates that a grid shows. */
 export const GRID_COLUMNS_MAX = 14;
