@@ -40,19 +40,15 @@ export type { ScanOptions, ScanResult } from './linearizability.ts';
 export type { Anomaly, Step as CycleStep } from './transactions/anomaly.ts';
 export { checkTransactions, includesIsolation, judgeIsolation } from './api/transactions.ts';
 export type { TransactionOptions, TransactionVerdict } from './transactions/check.ts';
-export type { TransactionHistory } from './transactions/history.ts';
+export type { TransactionHistory, TransactionError } from './transactions/history.ts';
 export {
   DEFAULT_LEVELS as ISOLATION_LEVELS,
   LEVELS as ALL_ISOLATION_LEVELS,
   type Level as IsolationLevel,
 } from './transactions/levels.ts';
-export { TransactionReader, type TransactionError } from './transactions/reader.ts';
-export type {
-  IsolationOptions,
-  IsolationResult,
-  ReportedAnomaly,
-  ReportedEdge,
-} from './transactions/result.ts';
+export { TransactionReader } from './transactions/reader.ts';
+export type { ReportedAnomaly, ReportedEdge } from './transactions/assess.ts';
+export type { IsolationOptions, IsolationResult } from './transactions/result.ts';
 export { transactionsOf } from './transactions/from-columns.ts';
 export { verifyCycle } from './transactions/verify-cycle.ts';
 

@@ -35,7 +35,7 @@ export {
   type Source,
 } from './evidence/phrases.ts';
 export { sentenceOf, staleSentence } from './evidence/explanation.ts';
-export { findStaleReads, type StaleRead } from './evidence/stale-read.ts';
+export { findStaleReads } from './evidence/stale-read.ts';
 export { GRACE_NS, within, withGrace } from './engines/run.ts';
 export { verifyInSlices, verifyWitness } from './evidence/verify-witness.ts';
 export { asOpen } from './evidence/weakening.ts';
@@ -47,7 +47,6 @@ export type {
   ColumnResult,
   ReadColumns,
 } from './format/column-result.ts';
-export type { EventOrder } from './format/event-order.ts';
 export type { InputError } from './format/entries.ts';
 export type { DateOrder } from './format/dates.ts';
 export { TIME_UNITS, type TimeUnit } from './format/timestamps.ts';
@@ -60,6 +59,7 @@ export {
   type Format,
   type FormatName,
   type ReadOptions,
+  type EventOrder,
 } from './format/formats.ts';
 export { HistoryReader, type EventSink, type ReadError } from './format/history-reader.ts';
 export {
@@ -86,14 +86,11 @@ export {
   Matching,
   pair,
   Pairing,
-  type EventType,
-  type HistoryEvent,
-  type Json,
-  type Operation,
   type OperationSink,
   type PairedHistory,
   type PairResult,
-} from './history/history.ts';
+} from './history/pairing.ts';
+export type { EventType, HistoryEvent, Json, Operation } from './history/history.ts';
 export {
   joinedLogs,
   orderByTime,
@@ -134,9 +131,10 @@ export {
   Table,
   type Columns,
   type ColumnsSnapshot,
+  type FurtherProcesses,
 } from './history/table.ts';
 export { plainTexts, withPlainTexts } from './history/stringify-values.ts';
-export { processNameOf, type FurtherProcesses } from './history/process-names.ts';
+export { processNameOf } from './history/process-names.ts';
 export { Values, type ValuesSnapshot } from './history/values.ts';
 export {
   combine,
@@ -151,4 +149,5 @@ export {
   type Stuck,
   type UnknownReason,
   type Verdict,
+  type StaleRead,
 } from './verdict.ts';

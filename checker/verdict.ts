@@ -1,5 +1,4 @@
 import type { Json, Operation } from './history/history.ts';
-import type { StaleRead } from './evidence/stale-read.ts';
 
 /** The time and memory limits of a check. */
 export interface Budget {
@@ -174,6 +173,19 @@ export type KeyVerdict =
 export interface Verdict {
   readonly valid: boolean | 'unknown';
   readonly keys: readonly KeyVerdict[];
+}
+
+/** A read that returned a value that was certainly overwritten before the read was invoked. */
+export interface StaleRead {
+  readonly read: Operation;
+  /** The returned value, or null if the read found no value (the initial state). */
+  readonly value: Json;
+  /** The first acknowledged mutation to complete that proves that the value was overwritten. */
+  readonly overwrittenBy: Operation;
+  /** The value that `overwrittenBy` wrote and the read missed, or null for a deletion. */
+  readonly newerValue: Json;
+  /** Nanoseconds from the completion of `overwrittenBy` to the invocation of the read. */
+  readonly staleByNs: number;
 }
 
 /** Combines verdicts: false outranks `unknown`, which outranks true. No verdicts give true. */

@@ -3,12 +3,12 @@
 import * as unvalidated from '../check.ts';
 import type { CheckOptions, DecideOptions, ModelError } from '../check.ts';
 import { runToCompletion, type Step } from '../engines/run.ts';
-import { findStaleReads as findUnvalidated, type StaleRead } from '../evidence/stale-read.ts';
+import { findStaleReads as findUnvalidated } from '../evidence/stale-read.ts';
 import { verifyWitness as verifyUnvalidated } from '../evidence/verify-witness.ts';
 import type { Operation } from '../history/history.ts';
 import type { Columns, Table } from '../history/table.ts';
 import type { Model } from '../models/model.ts';
-import type { Budget, KeyVerdict, Verdict } from '../verdict.ts';
+import type { Budget, KeyVerdict, Verdict, StaleRead } from '../verdict.ts';
 import { describeInvalidField, requireValidHistory, selectValid } from './validation.ts';
 
 /**

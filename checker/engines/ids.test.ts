@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { checkKey } from '../check.ts';
-import { pair, type HistoryEvent, type Json } from '../history/history.ts';
+import { pair } from '../history/pairing.ts';
+import type { HistoryEvent, Json } from '../history/history.ts';
 import { inferModel } from '../models/index.ts';
 import { uniqueIds } from '../models/unique-ids.ts';
 

@@ -5,11 +5,8 @@ import { defined } from '../assert.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { modelNamed, weakenOtherOperations } from '../testing/agreement.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
-import {
-  type CallGeneratorContext,
-  type ObjectSimulation,
-  simulationForModel,
-} from '../testing/objects.ts';
+import type { CallGeneratorContext, ObjectSimulation } from '../testing/object-simulation.ts';
+import { simulationForModel } from '../testing/objects.ts';
 import { simulateCorruptedHistory } from '../testing/simulate.ts';
 import { Table } from '../history/table.ts';
 import { lawsEngine } from './laws.ts';

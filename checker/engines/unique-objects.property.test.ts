@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { assertNever, defined } from '../assert.ts';
-import { pair, type HistoryEvent, type Json, type Operation } from '../history/history.ts';
+import { pair } from '../history/pairing.ts';
+import type { HistoryEvent, Json, Operation } from '../history/history.ts';
 import { MODELS, verifyWitness } from '../index.ts';
 import type { Model } from '../models/model.ts';
 import { mulberry32 } from '../testing/generate.ts';

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { checkKey } from '../check.ts';
 import { defined } from '../assert.ts';
-import { pair, type HistoryEvent, type Operation } from '../history/history.ts';
+import { pair } from '../history/pairing.ts';
+import type { HistoryEvent, Operation } from '../history/history.ts';
 import { MODELS } from '../models/index.ts';
 import type { Model } from '../models/model.ts';
 import { casRegister, register } from '../models/register.ts';

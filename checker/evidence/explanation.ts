@@ -1,35 +1,16 @@
-import type { Operation } from '../history/history.ts';
 import { kubernetes } from '../models/kubernetes/index.ts';
 import type { Model } from '../models/model.ts';
 import { formatTruncatedValue } from '../models/register.ts';
 import { Table } from '../history/table.ts';
-import type { Counterexample, Stuck } from '../verdict.ts';
+import type { Counterexample, Stuck, StaleRead } from '../verdict.ts';
 import { describeStateAtCut, formatKeySuffix, Phrases, type Source } from './phrases.ts';
 import { explainRevisionViolation } from './explanations/revision.ts';
-import type { StaleRead } from './stale-read.ts';
 import { explainDataStructureViolation } from './explanations/structure.ts';
 import { explainRegisterViolation } from './explanations/value.ts';
 import { FullKeyHistory } from './full-key-history.ts';
+import type { ExplanationContext } from './explanations/context.ts';
 
 const LISTED_OPERATIONS_MAX = 6;
-
-/**
- * A counterexample, prepared for explanation. Strong operations keep their recorded outcomes, and
- * weak ones have unknown outcomes. All lists are in invocation order.
- */
-export interface ExplanationContext {
-  readonly model: Model;
-  /** The strong operations, excluding synthetic ones. */
-  readonly strong: readonly Operation[];
-  /** All operations, including weak and synthetic ones. */
-  readonly all: readonly Operation[];
-  /** The strong synthetic operations, which the checker added to establish a state. */
-  readonly synthetic: readonly Operation[];
-  /** The state before the first operation, if the counterexample starts mid-history. */
-  readonly before: Counterexample['before'];
-  readonly history: FullKeyHistory;
-  readonly phrases: Phrases;
-}
 
 /**
  * Explains in one sentence why the history of an object is not linearizable. The operations of the

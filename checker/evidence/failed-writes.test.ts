@@ -3,7 +3,8 @@ import { groupByKey, sliceColumns, withKeys } from '../history/by-key.ts';
 import { checkHistory, checkKey } from '../check.ts';
 import { ColumnPairing } from '../history/column-pairing.ts';
 import { defined } from '../assert.ts';
-import { pair, type HistoryEvent, type Json } from '../history/history.ts';
+import { pair } from '../history/pairing.ts';
+import type { HistoryEvent, Json } from '../history/history.ts';
 import { MODELS } from '../models/index.ts';
 import { columnsFrom, snapshotOf, Table, type Columns } from '../history/table.ts';
 

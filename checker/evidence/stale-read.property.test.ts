@@ -1,7 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { defined } from '../assert.ts';
-import { pair, type HistoryEvent, type Json, type Operation } from '../history/history.ts';
+import { pair } from '../history/pairing.ts';
+import type { HistoryEvent, Json, Operation } from '../history/history.ts';
 import { casRegister } from '../models/register.ts';
 import { Table } from '../history/table.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';

@@ -5,24 +5,12 @@ import {
   collectRowEffects,
   type RegisterEffectsByRow,
 } from '../engines/wgl/problem.ts';
-import type { Json, Operation } from '../history/history.ts';
+import type { Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
 import { NEVER, Table } from '../history/table.ts';
+import type { StaleRead } from '../verdict.ts';
 
 const INITIAL_VALUE_NUMBER = 0;
-
-/** A read that returned a value that was certainly overwritten before the read was invoked. */
-export interface StaleRead {
-  readonly read: Operation;
-  /** The returned value, or null if the read found no value (the initial state). */
-  readonly value: Json;
-  /** The first acknowledged mutation to complete that proves that the value was overwritten. */
-  readonly overwrittenBy: Operation;
-  /** The value that `overwrittenBy` wrote and the read missed, or null for a deletion. */
-  readonly newerValue: Json;
-  /** Nanoseconds from the completion of `overwrittenBy` to the invocation of the read. */
-  readonly staleByNs: number;
-}
 
 /**
  * Finds provably stale reads in the history of one register. Only values that were written once are

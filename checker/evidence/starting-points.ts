@@ -9,7 +9,7 @@ import { suffixAfterCut, suffixWithOverlappingWrite } from './cut-suffix.ts';
 import type { KnownStateCut } from './configurations.ts';
 import { StateTransitionCache } from './state-graph.ts';
 import type { WorkBudget } from './work-budget.ts';
-import type { StaleRead } from './stale-read.ts';
+import type { StaleRead } from '../verdict.ts';
 import { findKnownStateCuts } from './trace-cuts.ts';
 import { WeakenedHistory } from './weakening.ts';
 

@@ -1,8 +1,12 @@
 import { ColumnPairing } from '../history/column-pairing.ts';
 import { completionsOf } from './completions.ts';
-import { orderEvents } from './event-order.ts';
 import { EdnFastPath } from './edn/edn-columns.ts';
-import { finishColumnReading, toColumnError, type ColumnReader } from './column-result.ts';
+import {
+  finishColumnReading,
+  toColumnError,
+  type ColumnReader,
+  orderEvents,
+} from './column-result.ts';
 import { openHistory, type FormatName, type ReadOptions } from './formats.ts';
 import type { TimeOriginAndUnit } from './timestamps.ts';
 import { JsonFastPath } from './json/json-columns.ts';

@@ -1,11 +1,12 @@
 import type { TimeOriginAndUnit } from './timestamps.ts';
 import type { Completions } from './completions.ts';
-import { orderEvents, type EventOrder } from './event-order.ts';
+import type { EventOrder } from './formats.ts';
 import type { ColumnPairing } from '../history/column-pairing.ts';
 import type { HistoryReader, ReadError } from './history-reader.ts';
 import type { ScanError, ScannedHistory } from './json/scan.ts';
 import type { HistoryValueShape } from './shape.ts';
 import type { FieldReport } from './fields/usage.ts';
+import { joinedLogs, orderByTime, type LogOrderHints } from '../history/order-by-time.ts';
 
 /** An error in the input. `column` is set if the format allows several entries per line. */
 export interface ColumnError {
@@ -108,4 +109,33 @@ function rebaseTimesToEarliest(history: ReadColumns): ReadColumns {
     nemesis: nemesis.map((event) => ({ ...event, time: event.time - shift })),
     clock: clock && { ...clock, zeroNs: clock.zeroNs + BigInt(shift) },
   };
+}
+
+/**
+ * Puts a history into real-time order. That is the line order, except for concatenated logs of
+ * several clients, which are sorted by timestamp. Adds a note if timestamps contradict the lines.
+ *
+ * @param order - overrides the detection
+ */
+export function orderEvents(
+  history: ReadColumns,
+  { order, ...evidence }: LogOrderHints & { readonly order?: EventOrder | undefined },
+): ReadColumns {
+  if (order === 'time') return { ...orderByTime(history, { slackNs: 0 }), isRearranged: true };
+  const found = order === undefined ? joinedLogs(history.columns, evidence) : undefined;
+  if (found === undefined) return history;
+  const { position } = found;
+  const line = history.lines?.[position] ?? position + 1;
+  if (found.type === 'joined') {
+    const note =
+      `the file concatenates ${found.logs} logs (the second begins in line ${line}): ` +
+      'operations are ordered by timestamp, assuming synchronized clocks; pass --order lines ' +
+      'to keep the file order';
+    const ordered = orderByTime(history, { slackNs: 0 });
+    return { ...ordered, isRearranged: true, remarks: [...history.remarks, note] };
+  }
+  const note =
+    `timestamps go backwards (${found.times === 1 ? '' : `${found.times} times, first `}in ` +
+    `line ${line}): the line order is used; pass --order time to order by timestamp`;
+  return { ...history, remarks: [...history.remarks, note] };
 }

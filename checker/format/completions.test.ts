@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Pairing, type HistoryEvent, type Json, type Operation } from '../history/history.ts';
+import { Pairing } from '../history/pairing.ts';
+import type { HistoryEvent, Json, Operation } from '../history/history.ts';
 import { propertyTestRuns } from '../testing/runs.ts';
 import { Table } from '../history/table.ts';
 import { openColumns } from './column-reader.ts';

@@ -1,5 +1,4 @@
 import type { Json } from '../history/history.ts';
-import type { DroppedField } from './fields/ledger.ts';
 
 /** A line and column in a text file. */
 export interface Position {
@@ -46,6 +45,9 @@ export interface EntryReader {
   /** Counts a line that the fast path has already parsed. */
   skipLine(): void;
 }
+
+/** A field of one entry that the reader did not use, under its name in the file. */
+export type DroppedField = readonly [name: string, value: Json];
 
 /** A syntax error within one entry. */
 export class EntryError extends Error {

@@ -4,7 +4,6 @@ import { CsvReader } from './csv/csv-reader.ts';
 import { parseEdnOperation } from './edn/edn-operation.ts';
 import type { EntryReader } from './entries.ts';
 import { EtcdOperationConverter } from './etcd/etcd-operations.ts';
-import type { EventOrder } from './event-order.ts';
 import { HistoryReader, type EventSink } from './history-reader.ts';
 import {
   createHistoryTxtParser,
@@ -16,7 +15,8 @@ import type { EntryInterpreter } from './interpreter.ts';
 import { parseJson } from './json/json-value.ts';
 import { LineReader } from './line-reader.ts';
 import type { Mapping } from './mapping.ts';
-import { OperationInterpreter, type OperationParseOptions } from './operations.ts';
+import type { OperationParseOptions } from './parse-options.ts';
+import { OperationInterpreter } from './operations.ts';
 import { parsePlumeLine, PlumeInterpreter } from './plume.ts';
 import { detectTableShape, detectTableByStructure } from './csv/table-shape.ts';
 import { JsonEntryReader } from './json/wrapper-reader.ts';
@@ -124,6 +124,9 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
     },
   ],
 ]);
+
+/** The source of the event order: the line order of the file, or the timestamps. */
+export type EventOrder = 'lines' | 'time';
 
 /** Whether the first line looks like an event in Gong's format. The rest may be corrupt. */
 function isNativeFormat(head: string): boolean {

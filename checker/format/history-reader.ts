@@ -8,8 +8,11 @@ import type {
   Position,
 } from './entries.ts';
 import type { TimeOriginAndUnit } from './timestamps.ts';
-import type { ParsedEventCallback, EntryInterpreter } from './interpreter.ts';
-import type { ColumnHistoryWithLines } from './intervals.ts';
+import type {
+  ParsedEventCallback,
+  EntryInterpreter,
+  ColumnHistoryWithLines,
+} from './interpreter.ts';
 import type { HistoryValueShape } from './shape.ts';
 import { concatBytes } from './text-encoding.ts';
 import type { FieldReport } from './fields/usage.ts';

@@ -1,10 +1,10 @@
 import type { HistoryEvent } from '../history/history.ts';
 import type { ParsedFileRecord, Position } from './entries.ts';
 import type { TimeOriginAndUnit } from './timestamps.ts';
-import type { ColumnHistoryWithLines } from './intervals.ts';
 import type { HistoryValueShape } from './shape.ts';
 import type { FieldLedger } from './fields/ledger.ts';
 import type { FieldReport } from './fields/usage.ts';
+import type { ColumnHistory } from '../history/column-pairing.ts';
 
 /** An event as parsed from a file. Its time is undefined if the file has no timestamps. */
 export type ParsedEvent = Omit<HistoryEvent, 'index' | 'time'> & {
@@ -44,4 +44,10 @@ export interface EntryInterpreter {
   readonly fields?: FieldReport;
   /** Human-readable notes on input that was skipped or ambiguous. */
   readonly remarks: readonly string[];
+}
+
+/** A history read from entries with start and end times. */
+export interface ColumnHistoryWithLines extends ColumnHistory {
+  /** The 1-based line of each event, indexed by position. */
+  readonly lines: Int32Array;
 }

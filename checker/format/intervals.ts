@@ -1,26 +1,22 @@
-import {
-  DISTINCT_FUNCTIONS_MAX,
-  NameNumberCache,
-  type ColumnHistory,
-} from '../history/column-pairing.ts';
+import { DISTINCT_FUNCTIONS_MAX, NameNumberCache } from '../history/column-pairing.ts';
 import { DoubleColumn, IntegerColumn } from '../history/growable-columns.ts';
 import type { HistoryEvent, Json } from '../history/history.ts';
 import { asArrayOrEmpty } from '../history/json.ts';
 import { FAILED_OPERATION_MARK, separateFailedOps } from '../history/failed.ts';
-import type { FurtherProcesses } from '../history/process-names.ts';
 import {
   NO_KEY_OR_NODE,
   allocateColumns,
   NameTable,
   NEVER,
   type Columns,
+  type FurtherProcesses,
 } from '../history/table.ts';
 import { eventsByTime } from '../history/time-order.ts';
 import { NULL_VALUE_ID, Values } from '../history/values.ts';
 import type { Position } from './entries.ts';
 import { NUMERIC_FIELDS, type EventMetadata } from './entry-fields.ts';
 import type { Timestamp } from './timestamps.ts';
-import type { ParsedEventCallback } from './interpreter.ts';
+import type { ParsedEventCallback, ColumnHistoryWithLines } from './interpreter.ts';
 import { formatProcessName, ProcessNumberAllocator } from './process-numbers.ts';
 
 /** An operation recorded as one entry with a start and an end time. */
@@ -37,12 +33,6 @@ export interface OperationInterval<Time = Timestamp> {
   /** The metadata of the completion. */
   readonly more: Omit<EventMetadata, 'node'>;
   readonly location: Position;
-}
-
-/** A history read from entries with start and end times. */
-export interface ColumnHistoryWithLines extends ColumnHistory {
-  /** The 1-based line of each event, indexed by position. */
-  readonly lines: Int32Array;
 }
 
 /** An interval for the fast path, with value ids from `TimedOperationStore.values` and split timestamps. */

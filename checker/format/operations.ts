@@ -2,7 +2,6 @@ import type { EventType, HistoryEvent, Json } from '../history/history.ts';
 import { canonicalJson, sameJson, type JsonObject } from '../history/json.ts';
 import { ANONYMOUS_PROCESS_NAME } from '../history/process-names.ts';
 import { isTxnStepList, resolveRequestedSteps } from '../steps.ts';
-import type { DateOrder } from './dates.ts';
 import { ParseAssumptionCounter } from './entry-counts.ts';
 import {
   checkCasOutputAmbiguity,
@@ -21,40 +20,24 @@ import { isAcknowledgement } from './event-type-aliases.ts';
 import { FieldNameResolver, type FieldName } from './field-names.ts';
 import { isQuery, NULLARY_FUNCTIONS, CONDITIONAL_FUNCTIONS, READ_FUNCTIONS } from './functions.ts';
 import { compareTimestamps, lacksEndTime, TimestampParser, withTimeUnit } from './timestamps.ts';
-import type { TimeOriginAndUnit, TimeUnit } from './timestamps.ts';
-import type { ParsedEventCallback, EntryInterpreter, ParsedEvent } from './interpreter.ts';
-import { TimedOperationStore, type ColumnHistoryWithLines } from './intervals.ts';
+import type { TimeOriginAndUnit } from './timestamps.ts';
+import type {
+  ParsedEventCallback,
+  EntryInterpreter,
+  ParsedEvent,
+  ColumnHistoryWithLines,
+} from './interpreter.ts';
+import { TimedOperationStore } from './intervals.ts';
 import { KeyNameAssigner } from './key-names.ts';
-import type { Mapping } from './mapping.ts';
 import { ProcessNumberAllocator } from './process-numbers.ts';
-import {
-  ValueShapeDetector,
-  parseKeyValueTuple,
-  type HistoryValueShape,
-  type ShapeOptions,
-} from './shape.ts';
+import { ValueShapeDetector, parseKeyValueTuple, type HistoryValueShape } from './shape.ts';
 import { EntryNameTranslator, isTupleWithNullValue, type TranslatedEntry } from './translation.ts';
 import { FieldJoiner } from './fields/joiner.ts';
 import { FieldLedger, type SuccessfulEntry } from './fields/ledger.ts';
 import { formatFieldName, type FieldReport } from './fields/usage.ts';
 import { isKeyLikeName } from './fields/aliases.ts';
 import { hasSetRead } from './edn/set-reads.ts';
-
-export interface OperationParseOptions extends ShapeOptions {
-  /** The meaning of a read of nil: the key was absent, or the result is unknown (as in Knossos). */
-  readonly nil: 'absent' | 'unknown';
-  /** Whether a completed read without a value field means "absent". By default it is an error. */
-  readonly isMissingValueNil?: boolean;
-  /** The initial value of every object. By default objects start empty. */
-  readonly initial?: Json;
-  readonly mapping?: Mapping;
-  /** The unit of numeric timestamps. Inferred from the values by default. */
-  readonly timeUnit?: TimeUnit;
-  /** The order of day and month in ambiguous dates. */
-  readonly dates?: DateOrder;
-  /** `previous`: a write returns the value that it replaced, so an empty result is kept as null. */
-  readonly writeResults?: 'previous' | 'ignore';
-}
+import type { OperationParseOptions } from './parse-options.ts';
 
 /** Describes how the entries name their fields and where the columns are allocated. */
 export interface InterpreterOptions {

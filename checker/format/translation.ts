@@ -21,7 +21,7 @@ import {
   statesSuccess,
 } from './event-type-aliases.ts';
 import { isFieldPopulated, isObject, isTransactionEntry } from './entry-fields.ts';
-import type { DroppedField } from './fields/ledger.ts';
+import type { DroppedField } from './entries.ts';
 import { inferNestedFields, UnmappedMemberFinder } from './fields/nested.ts';
 import { isNonEmpty, toSampledColumns } from './fields/sample.ts';
 import { hasStatusBesideResults, mayBeStatus } from './fields/statuses.ts';

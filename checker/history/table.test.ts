@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { defined } from '../assert.ts';
-import { pair, type Operation } from './history.ts';
+import { pair } from './pairing.ts';
+import type { Operation } from './history.ts';
 import { columnsFrom, NEVER, snapshotOf, Table } from './table.ts';
 import { generateRegisterHistory, mulberry32 } from '../testing/generate.ts';
 

@@ -1,4 +1,3 @@
-import type { FurtherProcesses } from './process-names.ts';
 import { assert } from '../assert.ts';
 import type { Operation } from './history.ts';
 import { NULL_VALUE_ID, Values, type ValuesSnapshot } from './values.ts';
@@ -51,6 +50,17 @@ export interface Columns {
    * ordered by invocation within a key, have the outcome `info`, and share `keys` and `values`.
    */
   readonly refused?: Columns;
+}
+
+/**
+ * The extra processes created for a client's overlapping operations. Each refers to the process
+ * whose name it shares, because storing a string each could cost one per operation.
+ */
+export interface FurtherProcesses {
+  /** The first extra process number. The others follow without gaps. */
+  readonly from: number;
+  /** For each extra process, the process whose name it shares, or its own number. */
+  readonly of: Float64Array;
 }
 
 /** Converts operations (in invocation order) and failed operations (in any order) to columns. */

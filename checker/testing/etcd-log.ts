@@ -11,7 +11,7 @@ import type {
   SimulatedCall,
   ReferenceObject,
   CallGeneratorContext,
-} from './objects.ts';
+} from './object-simulation.ts';
 
 /** The value that a key was set to at a revision, or null for a deletion. */
 type KeyChangeRecord = readonly [revision: number, key: string, value: Json, lease: Json];

@@ -1,6 +1,6 @@
 import { defined } from '../assert.ts';
 import type { HistoryEvent, Json } from '../history/history.ts';
-import type { CallResponse } from './objects.ts';
+import type { CallResponse } from './object-simulation.ts';
 
 export interface WorkloadOptions {
   readonly seed: number;

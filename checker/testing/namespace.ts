@@ -1,7 +1,7 @@
 import type { Json } from '../history/history.ts';
 import { asObjectOrEmpty } from '../history/json.ts';
 import type { StoredObject, WatchEvent, WriteRequest } from '../models/kubernetes/calls.ts';
-import type { ObjectSimulation } from './objects.ts';
+import type { ObjectSimulation } from './object-simulation.ts';
 
 /** The bugs that can be injected into a `ReferenceNamespace`. */
 export const INJECTABLE_BUG_NAMES: readonly string[] = [

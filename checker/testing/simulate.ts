@@ -1,8 +1,10 @@
-import { pair, type HistoryEvent, type Json, type Operation } from '../history/history.ts';
+import { pair } from '../history/pairing.ts';
+import type { HistoryEvent, Json, Operation } from '../history/history.ts';
 import { corruptHistory } from './corrupt.ts';
 import { mulberry32, runClients } from './generate.ts';
 import type { ClientCall, EventOutcomeFields, WorkloadOptions } from './generate.ts';
-import { simulationForModel, type ObjectSimulation } from './objects.ts';
+import type { ObjectSimulation } from './object-simulation.ts';
+import { simulationForModel } from './objects.ts';
 
 export interface SimulateOptions extends WorkloadOptions {
   readonly model: string;

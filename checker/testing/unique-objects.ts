@@ -1,5 +1,6 @@
 import { defined } from '../assert.ts';
-import { pair, type HistoryEvent, type Json, type Operation } from '../history/history.ts';
+import { pair } from '../history/pairing.ts';
+import type { HistoryEvent, Json, Operation } from '../history/history.ts';
 import type { Structure } from '../models/model.ts';
 import { mulberry32 } from './generate.ts';
 

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { propertyTestRuns } from '../testing/runs.ts';
 import { DEFAULT_LEVELS } from './levels.ts';
-import { judgeIsolation, type ReportedAnomaly } from './result.ts';
+import type { ReportedAnomaly } from './assess.ts';
+import { judgeIsolation } from './result.ts';
 import { generateRandomCase } from './testing/cross-check.ts';
 import { simulateDatabase } from './testing/database.ts';
 import { verifyAnomalyStatements, STATEMENT_TEMPLATES } from './testing/fact-check.ts';

@@ -5,8 +5,7 @@ import { NO_SESSION, SessionAssigner } from '../sessions.ts';
 import { NO_KEY_OR_NODE, type Columns, NEVER } from '../history/table.ts';
 import { NULL_VALUE_ID } from '../history/values.ts';
 import { type DecodableTransactionHistory, TransactionHistoryBuilder } from './builder.ts';
-import { ABORTED, COMMITTED, CRASHED, NO_PROCESS } from './history.ts';
-import type { TransactionError } from './reader.ts';
+import { ABORTED, COMMITTED, CRASHED, NO_PROCESS, type TransactionError } from './history.ts';
 import { MICRO_OP_APPEND_INDEX, isRead, MicroOpBuffer } from './step-buffer.ts';
 
 /** A reference to an operation, in the columns of either the possible or the failed operations. */

@@ -76,6 +76,15 @@ export interface TransactionHistory {
 /** The `version` of an operation that appends or writes. */
 export const WRITE_VERSION_MARKER = -2;
 
+/** The reason why an input is not a valid transaction history. */
+export interface TransactionError {
+  /** The 1-based line number. */
+  readonly line: number;
+  readonly message: string;
+  /** For merged logs: the file that contains the line. */
+  readonly file?: string;
+}
+
 /** Returns the value that an operation wrote, or the last value that it read, if any. */
 export function writtenOrLastReadValue(
   history: TransactionHistory,

@@ -3,16 +3,7 @@ import { openColumns } from '../format/column-reader.ts';
 import { detectFormat } from '../format/formats.ts';
 import { FastTransactionReader } from './fast-reader.ts';
 import { transactionsOf } from './from-columns.ts';
-import type { TransactionHistory } from './history.ts';
-
-/** The reason why an input is not a valid transaction history. */
-export interface TransactionError {
-  /** The 1-based line number. */
-  readonly line: number;
-  readonly message: string;
-  /** For merged logs: the file that contains the line. */
-  readonly file?: string;
-}
+import type { TransactionHistory, TransactionError } from './history.ts';
 
 type HistoryParseResult =
   | { readonly ok: true; readonly history: TransactionHistory; readonly isTorn: boolean }

@@ -4,9 +4,9 @@ import {
   WRITE_VERSION_MARKER,
   type TransactionHistory,
   writtenOrLastReadValue,
+  type TransactionError,
 } from './history.ts';
 import { forEachOperation } from './operations.ts';
-import type { TransactionError } from './reader.ts';
 import { HEAVY_STEP_COST, WorkMeter, runTask, type Task } from './task.ts';
 
 /**

@@ -1,10 +1,10 @@
 import { connectEngine, type DockerEngineConnection } from '../clusters/docker/engine.ts';
+import type { ImageBuildMethod } from '../clusters/docker/images/build-context.ts';
 import {
   ensureImage,
   findImage,
   type Image,
   parseImageName,
-  type ImageBuildMethod,
 } from '../clusters/docker/images/index.ts';
 import { type ImageName, RECIPES } from '../clusters/docker/images/recipes.ts';
 import { formatTable } from '../report/text/table.ts';

@@ -13,7 +13,6 @@ import { unlessAborted } from '../lib/unless-aborted.ts';
 import { ExternalPacer } from './interpreter/external-pace.ts';
 import { LoadMeter } from './load-meter.ts';
 import type { FinishedOperation } from './recorder.ts';
-import type { ClientLoadSettings } from './run-options.ts';
 
 /** The successful operations of a closed loop, and the time that the clients needed for them. */
 export interface ClosedLoopSample {
@@ -57,6 +56,18 @@ export interface MeasuredInterval {
   readonly statistics: RunStatistics;
   readonly meter: LoadMeter;
   readonly tally: OperationCounter;
+}
+
+/** The load that the clients generate. */
+export interface ClientLoadSettings {
+  readonly concurrency: number;
+  readonly keyOps: number;
+  /** Written values are drawn from 0 to `values - 1`. When undefined, they are unique per key. */
+  readonly values: number | undefined;
+  /** Operations per second of an open loop; undefined for a closed loop. */
+  readonly ratePerSecond: number | undefined;
+  /** Workload-specific settings. Omitted settings take their defaults. */
+  readonly settings?: Readonly<Record<string, number>>;
 }
 
 /**

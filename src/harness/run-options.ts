@@ -1,4 +1,4 @@
-import type { LoadController } from './controlled-load.ts';
+import type { LoadController, ClientLoadSettings } from './controlled-load.ts';
 import type { Clock } from '../contracts/clock.ts';
 import type { Cluster } from '../contracts/cluster.ts';
 import type { Nemesis, PlannedFault } from '../contracts/nemesis.ts';
@@ -24,18 +24,6 @@ import type { IsolationLevel } from '../../checker/index.ts';
 
 /** The stages of a run, in order. */
 export type HarnessStage = 'up' | 'settle' | 'run' | 'heal' | 'final-reads' | 'down';
-
-/** The load that the clients generate. */
-export interface ClientLoadSettings {
-  readonly concurrency: number;
-  readonly keyOps: number;
-  /** Written values are drawn from 0 to `values - 1`. When undefined, they are unique per key. */
-  readonly values: number | undefined;
-  /** Operations per second of an open loop; undefined for a closed loop. */
-  readonly ratePerSecond: number | undefined;
-  /** Workload-specific settings. Omitted settings take their defaults. */
-  readonly settings?: Readonly<Record<string, number>>;
-}
 
 /** The timeouts of a run, in nanoseconds. */
 export interface RunTimeouts {

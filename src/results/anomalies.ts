@@ -1,5 +1,5 @@
-import type { AnomalyKind, Weakness } from '../contracts/anomaly.ts';
-import type { Manifest } from './manifest.ts';
+import type { AnomalyKind } from '../contracts/anomaly.ts';
+import type { Manifest, DocumentedAnomalies } from './manifest.ts';
 
 /** The violations of one kind in a run. A partly excused kind has two entries. */
 export interface AnomalyKindTally {
@@ -11,13 +11,6 @@ export interface AnomalyKindTally {
   readonly excusedBy: 'expectation' | 'promise' | null;
   /** The reason in the `--expect` entry, or the note of the promise. */
   readonly excuse?: string;
-}
-
-/** The anomalies that the target documents for the settings and the workload of a run. */
-export interface DocumentedAnomalies {
-  /** Whether a read, including a final read, may be stale. */
-  readonly hasWeakReads: boolean;
-  readonly weaknesses: readonly Weakness[];
 }
 
 /** Reads a manifest's documented anomalies. In older manifests, `weaker` means stale reads. */

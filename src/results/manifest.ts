@@ -6,8 +6,8 @@ import type { PlannedFault } from '../contracts/nemesis.ts';
 import { errorMessage } from '../lib/text.ts';
 import { UserError } from '../lib/user-error.ts';
 import type { TestedProgram } from './program.ts';
-import type { DocumentedAnomalies } from './anomalies.ts';
 import { writeJson } from './atomic-file.ts';
+import type { Weakness } from '../contracts/anomaly.ts';
 
 export const MANIFEST_SCHEMA_VERSION = 1;
 
@@ -60,6 +60,13 @@ export interface Manifest {
     readonly tag: string;
     readonly id: string;
   }[];
+}
+
+/** The anomalies that the target documents for the settings and the workload of a run. */
+export interface DocumentedAnomalies {
+  /** Whether a read, including a final read, may be stale. */
+  readonly hasWeakReads: boolean;
+  readonly weaknesses: readonly Weakness[];
 }
 
 export async function writeManifest(path: string, manifest: Manifest): Promise<void> {

@@ -6,10 +6,26 @@ import type {
 import { assertNever } from '../lib/assert.ts';
 import { MILLISECOND } from '../lib/duration.ts';
 import type { NodeId } from '../raft/core/types.ts';
-import type { SimCluster } from './cluster.ts';
-import { hasUndamagedDiskMajority } from './faults/membership.ts';
-import type { MembershipChangeReply } from './node.ts';
+import type { MembershipChangeReply, SimNode } from './node.ts';
 import type { Simulation } from './simulation.ts';
+import type { SeededRandomGenerator } from '../lib/prng.ts';
+import type { DriverStatus } from '../raft/driver/driver.ts';
+import type { SimProfile } from './profile.ts';
+
+/** The part of a simulated cluster that an operator uses. */
+interface AdministeredCluster {
+  readonly nodes: readonly NodeId[];
+  readonly profile: SimProfile;
+  readonly leader: NodeId | undefined;
+  readonly damaged: ReadonlySet<NodeId>;
+  node(id: string): SimNode;
+  changeMembers(
+    via: NodeId,
+    voters: readonly NodeId[],
+    options: { readonly deadlineNs: number; readonly random: SeededRandomGenerator },
+  ): Promise<MembershipChangeReply>;
+  nodeStatuses(): readonly DriverStatus[];
+}
 
 /** The limit in election timeouts. A change may wait for an election and for catch-up. */
 const ADMIN_DEADLINE_ELECTION_TIMEOUTS = 15;
@@ -20,7 +36,7 @@ const TIMEOUT_OUTCOME: AdminOutcome = { type: 'unknown', error: 'no answer in ti
 /** Creates a membership control that retries at the current leader, like an operator. */
 export function makeMembershipControl(
   sim: Simulation,
-  cluster: SimCluster,
+  cluster: AdministeredCluster,
   first: number,
 ): MembershipControl {
   let changes = 0;
@@ -44,7 +60,7 @@ export function makeMembershipControl(
 
 async function requestMembershipChange(
   sim: Simulation,
-  cluster: SimCluster,
+  cluster: AdministeredCluster,
   voters: readonly NodeId[],
   changeNumber: number,
 ): Promise<AdminOperationRecord> {
@@ -86,7 +102,7 @@ function toAdminOutcome(reply: MembershipChangeReply): AdminOutcome {
 /** Transfers leadership, retrying at the current leader like an operator. */
 export async function requestLeaderTransfer(
   sim: Simulation,
-  cluster: SimCluster,
+  cluster: AdministeredCluster,
   to: NodeId,
 ): Promise<AdminOperationRecord> {
   const startedNs = sim.now();
@@ -117,7 +133,7 @@ export async function requestLeaderTransfer(
 /** Sends one transfer request, with a timeout since a machine without power never responds. */
 function sendTransferRequest(
   sim: Simulation,
-  cluster: SimCluster,
+  cluster: AdministeredCluster,
   leader: NodeId,
   to: NodeId,
 ): Promise<AdminOutcome> {
@@ -132,4 +148,13 @@ function sendTransferRequest(
       else end(reply.type === 'lost' ? TIMEOUT_OUTCOME : { type: reply.type, error: reply.error });
     });
   });
+}
+
+/** Returns whether damaged disks would be a minority of `voters`, as Raft requires. */
+export function hasUndamagedDiskMajority(
+  { damaged }: AdministeredCluster,
+  voters: readonly NodeId[],
+): boolean {
+  const lost = voters.filter((voter) => damaged.has(voter)).length;
+  return voters.length > 0 && 2 * lost < voters.length;
 }

@@ -10,7 +10,6 @@ import type {
 import { defined } from '../lib/assert.ts';
 import type { SeededRandomGenerator } from '../lib/prng.ts';
 import {
-  type Configuration,
   hasQuorum,
   isJoint,
   makeConfiguration,
@@ -18,7 +17,13 @@ import {
 } from '../raft/core/configuration.ts';
 import { decodeConfiguration } from '../raft/core/configuration-codec.ts';
 import type { RaftSafetyRules } from '../raft/core/rules.ts';
-import { type Entry, type Envelope, nodeId, type NodeId } from '../raft/core/types.ts';
+import {
+  type Entry,
+  type Envelope,
+  nodeId,
+  type NodeId,
+  type Configuration,
+} from '../raft/core/types.ts';
 import { parseSnapshotName } from '../raft/driver/snapshot-format.ts';
 import type { DriverStatus } from '../raft/driver/driver.ts';
 import { type ClientWorkloadOptions, connectSimClient, REGISTER_CLIENT_OPTIONS } from './client.ts';

@@ -1,8 +1,7 @@
 import { DecodeError } from '../lib/bytes.ts';
 import type { SeededRandomGenerator } from '../lib/prng.ts';
-import type { Configuration } from '../raft/core/configuration.ts';
 import type { RaftSafetyRules } from '../raft/core/rules.ts';
-import type { NodeId } from '../raft/core/types.ts';
+import type { NodeId, Configuration } from '../raft/core/types.ts';
 import { Driver, type DriverOptions, type DriverStatus } from '../raft/driver/driver.ts';
 import type { MembershipChangeResponse, RequestedVoterSet } from '../raft/driver/membership.ts';
 import type { Disk, DriverObserver, Network, Scheduler } from '../raft/driver/ports.ts';

@@ -1,5 +1,4 @@
 import type { SnapshotSettings } from '../raft/driver/snapshots.ts';
-import type { DiskLatencyProfile } from './disk/disk.ts';
 
 /** A range of nanoseconds from which values are drawn uniformly. */
 export interface RangeNs {
@@ -62,4 +61,13 @@ export interface SharedNodeSettings {
   readonly checkQuorum?: boolean;
   /** The clock drift that leases assume as the maximum, in parts per million. Defaults to 0. */
   readonly leaseDriftPpm?: number;
+}
+
+/** The latencies of a healthy disk. */
+export interface DiskLatencyProfile {
+  /** The latency of reads, listings, renames and removals. */
+  readonly read: RangeNs;
+  readonly sync: RangeNs;
+  /** The latency that each append adds to the next sync of its file. Defaults to 0. */
+  readonly write?: RangeNs;
 }

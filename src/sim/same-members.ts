@@ -1,4 +1,5 @@
-import { type Configuration, isSameSet } from '../raft/core/configuration.ts';
+import type { Configuration } from '../raft/core/types.ts';
+import { isSameSet } from '../raft/core/configuration.ts';
 
 /** Returns whether two configurations have the same members and addresses, in any order. */
 export function hasSameMembers(a: Configuration, b: Configuration): boolean {

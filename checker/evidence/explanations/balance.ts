@@ -1,7 +1,7 @@
 import { findBalanceViolation } from '../../engines/balances.ts';
 import { parseBankRead } from '../../models/bank.ts';
 import { formatTruncatedValue } from '../../models/register.ts';
-import type { ExplanationContext } from '../explanation.ts';
+import type { ExplanationContext } from './context.ts';
 
 /** Explains a bank read with a wrong total, or with a missing, new or overdrawn account. */
 export function explainBankViolation(context: ExplanationContext): string | undefined {

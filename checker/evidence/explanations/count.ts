@@ -2,7 +2,7 @@ import type { Operation } from '../../history/history.ts';
 import { formatTruncatedValue } from '../../models/register.ts';
 import { formatCount } from '../../models/describe.ts';
 import { formatFailedWritesSuffix } from '../failed-writes.ts';
-import type { ExplanationContext } from '../explanation.ts';
+import type { ExplanationContext } from './context.ts';
 import type { FullKeyHistory } from '../full-key-history.ts';
 
 /**

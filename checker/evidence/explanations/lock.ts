@@ -2,7 +2,7 @@ import type { Operation } from '../../history/history.ts';
 import { formatTruncatedValue } from '../../models/register.ts';
 import { describeStateAtCut, type Phrases } from '../phrases.ts';
 import { describeFailedWrites, formatFirstInvocation } from '../failed-writes.ts';
-import type { ExplanationContext } from '../explanation.ts';
+import type { ExplanationContext } from './context.ts';
 import { some } from '../../iterables.ts';
 
 /** Explains an acquire that succeeded while the lock was held and no release was invoked. */

@@ -16,7 +16,7 @@ import {
   describeFailedWrites,
   formatFirstInvocation,
 } from '../failed-writes.ts';
-import type { ExplanationContext } from '../explanation.ts';
+import type { ExplanationContext } from './context.ts';
 import { explainAbortedRead, explainWrongTotal } from './txn.ts';
 import { groupBy } from '../../iterables.ts';
 

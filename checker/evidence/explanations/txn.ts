@@ -5,7 +5,7 @@ import { formatCount } from '../../models/describe.ts';
 import { parseSteps } from '../../models/txn-kv.ts';
 import { formatTruncatedValue } from '../../models/register.ts';
 import { formatOnlyFailedWriters } from '../failed-writes.ts';
-import type { ExplanationContext } from '../explanation.ts';
+import type { ExplanationContext } from './context.ts';
 import { some } from '../../iterables.ts';
 
 /** Explains a transaction that read a wrong account total, or a balance that no transfer writes. */

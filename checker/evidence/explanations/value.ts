@@ -4,7 +4,7 @@ import type { Overwrite } from '../../models/model.ts';
 import { formatTruncatedValue } from '../../models/register.ts';
 import { describeStateAtCut, type Phrases } from '../phrases.ts';
 import { formatOnlyFailedWriters } from '../failed-writes.ts';
-import type { ExplanationContext } from '../explanation.ts';
+import type { ExplanationContext } from './context.ts';
 import { some } from '../../iterables.ts';
 
 /** An operation with the state that it requires and the state that it produces. */

@@ -6,7 +6,13 @@ import {
   parseCellValue,
   type DecimalSeparator,
 } from './cells.ts';
-import type { EntryBatchResult, ParsedFileRecord, EntryReader, InputError } from '../entries.ts';
+import type {
+  EntryBatchResult,
+  ParsedFileRecord,
+  EntryReader,
+  InputError,
+  DroppedField,
+} from '../entries.ts';
 import { FieldNameResolver, type FieldName } from '../field-names.ts';
 import type { Mapping } from '../mapping.ts';
 import { RowSplitter, type CsvCell, type CsvRow } from './rows.ts';
@@ -20,7 +26,6 @@ import {
   detectTableDecimal,
   type SeparatorAndHeader,
 } from './table-shape.ts';
-import type { DroppedField } from '../fields/ledger.ts';
 import { suggestFieldMapping } from '../entry-fields.ts';
 
 /** The columns that hold JSON values. All others hold names or timestamps. */

@@ -5,7 +5,7 @@ import { isErrorFieldSet, isFieldPopulated, isTransactionEntry } from '../entry-
 import { SUCCESS_FLAG_FIELDS, type FieldName } from '../field-names.ts';
 import { NULLARY_FUNCTIONS, OVERWRITE_FUNCTIONS, READ_FUNCTIONS } from '../functions.ts';
 import type { Mapping } from '../mapping.ts';
-import type { OperationParseOptions } from '../operations.ts';
+import type { OperationParseOptions } from '../parse-options.ts';
 import type { TranslatedEntry } from '../translation.ts';
 import { guessFieldRole } from './roles.ts';
 import { isNonEmpty } from './sample.ts';

@@ -11,9 +11,6 @@ import { isResultLikeName, isSessionName } from './aliases.ts';
 import { SuspectFinder } from './suspects.ts';
 import { formatFieldName, type FieldConflict, type FieldReport } from './usage.ts';
 
-/** A field of one entry that the reader did not use, under its name in the file. */
-export type DroppedField = readonly [name: string, value: Json];
-
 /** An operation that counts as successful. */
 export interface SuccessfulEntry {
   readonly f: string;

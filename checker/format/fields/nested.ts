@@ -3,7 +3,7 @@ import { isObject } from '../entry-fields.ts';
 import { FieldNameResolver, type FieldName } from '../field-names.ts';
 import type { Mapping } from '../mapping.ts';
 import { normalizeName } from '../normalize-name.ts';
-import type { DroppedField } from './ledger.ts';
+import type { DroppedField } from '../entries.ts';
 import { toSampledColumns } from './sample.ts';
 
 const REQUEST_NAMES = ['input', 'in', 'request', 'req', 'op', 'operation', 'cmd', 'command'];

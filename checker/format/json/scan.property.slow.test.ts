@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { defined } from '../../assert.ts';
 import type { HistoryError } from '../../history/history-error.ts';
-import { Pairing, type Json, type Operation } from '../../history/history.ts';
+import { Pairing } from '../../history/pairing.ts';
+import type { Json, Operation } from '../../history/history.ts';
 import { canonicalJson, isArray } from '../../history/json.ts';
 import { columnsOf, Cursor, type Columns } from '../../history/table.ts';
 import { generateRegisterHistory, mulberry32 } from '../../testing/generate.ts';

@@ -1,5 +1,6 @@
 import type { HistoryError, LineOfEvent } from '../../history/history-error.ts';
-import { Matching, type HistoryEvent } from '../../history/history.ts';
+import { Matching } from '../../history/pairing.ts';
+import type { HistoryEvent } from '../../history/history.ts';
 import { openHistory, type FormatName, type ReadOptions } from '../formats.ts';
 import type { ReadError } from '../history-reader.ts';
 

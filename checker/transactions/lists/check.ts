@@ -1,7 +1,7 @@
 import { violatesLevel } from '../anomaly.ts';
 import type { CheckContext } from '../context.ts';
 import { type CyclicSubgraph, extractCyclicSubgraph } from '../cyclic-subgraph.ts';
-import type { InferredDependencies } from '../decide-levels.ts';
+import type { InferredDependencies } from '../dependencies.ts';
 import { describeCycle } from '../describe-cycle.ts';
 import { DependencyEdges } from '../edges.ts';
 import { CycleFinder, type EdgeCauseResolver } from '../find-cycles.ts';

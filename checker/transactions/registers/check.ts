@@ -1,7 +1,7 @@
 import { assert } from '../../assert.ts';
 import type { CheckContext } from '../context.ts';
 import { extractCyclicSubgraph } from '../cyclic-subgraph.ts';
-import type { InferredDependencies } from '../decide-levels.ts';
+import type { InferredDependencies } from '../dependencies.ts';
 import { DependencyEdges } from '../edges.ts';
 import type { EdgeCauseResolver } from '../find-cycles.ts';
 import { impliesLevel } from '../levels.ts';

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { assert } from '../../assert.ts';
-import type { ReportedAnomaly } from '../result.ts';
+import type { ReportedAnomaly } from '../assess.ts';
 import { visibleValues } from './brute-force.ts';
 import type { StoredObjectType, InitialStateAndTiming, SmallTransaction } from './small-history.ts';
 import {

@@ -1,6 +1,6 @@
 import { violatesLevel } from '../anomaly.ts';
 import type { CheckContext } from '../context.ts';
-import type { InferredDependencies } from '../decide-levels.ts';
+import type { InferredDependencies } from '../dependencies.ts';
 import { ALL_EDGES } from '../edges.ts';
 import { buildGraph, findStrongComponents } from '../graph.ts';
 import { impliesLevel, type Level } from '../levels.ts';

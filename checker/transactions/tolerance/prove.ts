@@ -1,7 +1,7 @@
 import { type Anomaly, violatesLevel } from '../anomaly.ts';
 import type { CheckContext } from '../context.ts';
 import { type CyclicSubgraph, extractCyclicSubgraph } from '../cyclic-subgraph.ts';
-import type { InferredDependencies } from '../decide-levels.ts';
+import type { InferredDependencies } from '../dependencies.ts';
 import { CycleFinder } from '../find-cycles.ts';
 import { impliesLevel, type Level } from '../levels.ts';
 import { type Task, WorkMeter } from '../task.ts';

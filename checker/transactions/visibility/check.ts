@@ -2,7 +2,7 @@ import { defined } from '../../assert.ts';
 import type { Step } from '../anomaly.ts';
 import type { CheckContext } from '../context.ts';
 import { type CycleEdge, findShortestCycle, mergeSessionEdges } from '../cycles.ts';
-import type { InferredDependencies } from '../decide-levels.ts';
+import type { InferredDependencies } from '../dependencies.ts';
 import { describeCycle } from '../describe-cycle.ts';
 import { DependencyEdges, WRITE_WRITE } from '../edges.ts';
 import { buildGraph, findStrongComponents } from '../graph.ts';

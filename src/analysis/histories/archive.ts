@@ -12,7 +12,7 @@ import {
   byteSourceFromStream,
   type ByteSource,
 } from './byte-source.ts';
-import type { PathInsideArchive } from './find-history.ts';
+import type { PathInsideArchive } from './location.ts';
 import { detectArchiveKind, archiveError } from './compression.ts';
 import { findEtcdReportDirectory } from './run-names.ts';
 

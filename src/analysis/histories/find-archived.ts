@@ -10,7 +10,7 @@ import {
   severalHistoriesError,
   type PathInsideArchive,
   type HistoryLocation,
-} from './find-history.ts';
+} from './location.ts';
 import { archiveError } from './compression.ts';
 import {
   findHistoriesByName,

@@ -5,27 +5,10 @@ import type { UserError } from '../../lib/user-error.ts';
 import { readLeadingBytes, openDecompressedFile, toReadError } from './byte-source.ts';
 import { detectArchiveKind, ARCHIVE_SNIFF_BYTES } from './compression.ts';
 import { selectHistoryFile } from './run-names.ts';
+import { type PathInsideArchive, type HistoryLocation, severalHistoriesError } from './location.ts';
 
 export const STDIN_PATH = '-';
 
-/** The location of the single history that a path refers to. */
-export interface HistoryLocation {
-  /**
-   * A file, or the directory of an etcd robustness report. A file in an archive is written as
-   * `runs.zip:store/history.edn`.
-   */
-  readonly path: string;
-  /** The path of the manifest, if the history belongs to a Gong run. */
-  readonly manifest?: string | undefined;
-}
-
-export interface PathInsideArchive {
-  readonly archive: string;
-  /** The path inside the archive, separated by `/`; `.` is the root. */
-  readonly inner: string;
-}
-
-const LISTED_HISTORIES_MAX = 10;
 /** Limits on the search of a large directory. Test names may contain slashes, hence the depth. */
 const SEARCH_DEPTH_MAX = 5;
 const SEARCHED_DIRECTORIES_MAX = 10_000;
@@ -163,22 +146,6 @@ function listDirectoryEntries(directory: string): readonly Dirent[] {
   }
 }
 
-/** @param example - the history that the error suggests to the user */
-export function severalHistoriesError(
-  name: string,
-  histories: readonly string[],
-  example: string = histories[0] ?? name,
-): UserError {
-  const listed = histories.slice(0, LISTED_HISTORIES_MAX);
-  if (listed.length < histories.length) listed.push(`and ${histories.length - listed.length} more`);
-  return usageError({
-    code: 'GONG-E272',
-    what: `${name} contains ${histories.length} histories`,
-    why: `each history must be checked separately:${listed.map((each) => `\n          ${each}`).join('')}`,
-    fix: `name the histories to check, such as '${example}'`,
-  });
-}
-
 function noHistoryError(directory: string): UserError {
   return usageError({
     code: 'GONG-E273',
@@ -188,15 +155,5 @@ function noHistoryError(directory: string): UserError {
       'client-N/operations.json (etcd robustness tests) in the directory or its ' +
       'subdirectories',
     fix: 'pass a run directory or a history file',
-  });
-}
-
-/** Returns the error for one client's file, whose reads depend on the other clients' writes. */
-export function singleEtcdClientFileError(file: string, report: string): UserError {
-  return usageError({
-    code: 'GONG-E110',
-    what: `${file} contains the operations of only one client`,
-    why: 'the values that this client read were written by other clients, which have their own files',
-    fix: `pass the report directory: ${report}`,
   });
 }

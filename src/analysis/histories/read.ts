@@ -21,7 +21,8 @@ import {
   readLeadingBytes,
   toReadError,
 } from './byte-source.ts';
-import { listEtcdClientFiles, singleEtcdClientFileError } from './find-history.ts';
+import { singleEtcdClientFileError } from './location.ts';
+import { listEtcdClientFiles } from './find-history.ts';
 import type { RewindableHistoryInput } from './input.ts';
 import { openHistorySource } from './source.ts';
 import { rejectFieldConflict } from './field-conflict.ts';

@@ -12,11 +12,10 @@ import {
 } from './interpretation.ts';
 import {
   type LoadedOperations,
-  type LoadRequest,
   loadOperationsForModel,
   makeReadOptions,
 } from './load-operations.ts';
-import { HistoryFiles } from './history-files.ts';
+import { HistoryFiles, type LoadRequest } from './history-files.ts';
 import type { LoadedTransactions } from './isolation/load.ts';
 
 /**

@@ -5,7 +5,20 @@ import type { TransactionReadResult } from '../histories/transactions.ts';
 import type { AnalysisBudget } from './analysis-budget.ts';
 import type { AnalysisRequest } from './analysis.ts';
 import { runInterruptibly } from './interruptible.ts';
-import type { LoadRequest } from './load-operations.ts';
+import type { EngineName, Model } from '../../../checker/index.ts';
+import type { ModelOrIsolationChoice } from './interpretation.ts';
+
+/** The options for loading a history, from the user or from the run that recorded it. */
+export interface LoadRequest {
+  /** The name of the history in messages. */
+  readonly name: string;
+  readonly choice: ModelOrIsolationChoice<string | Model>;
+  /** True if a Gong run recorded the history, so that its shape is known. */
+  readonly isFromRun: boolean;
+  readonly reading: HistoryReadSettings;
+  /** Applies only to linearizability checks. */
+  readonly engine?: EngineName | undefined;
+}
 
 /** The files of one history, which can be reread with different options under one budget. */
 export class HistoryFiles implements AsyncDisposable {

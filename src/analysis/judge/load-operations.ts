@@ -1,22 +1,9 @@
-import type { EngineName, Model } from '../../../checker/index.ts';
+import type { Model } from '../../../checker/index.ts';
 import type { HistoryReadSettings } from '../histories/read.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { LinearizabilityCheckMode } from '../../results/interpretation.ts';
 import type { ModelBindingOptions, HistoryWithModel } from './choose-model.ts';
-import type { ModelOrIsolationChoice } from './interpretation.ts';
-import type { HistoryFiles } from './history-files.ts';
-
-/** The options for loading a history, from the user or from the run that recorded it. */
-export interface LoadRequest {
-  /** The name of the history in messages. */
-  readonly name: string;
-  readonly choice: ModelOrIsolationChoice<string | Model>;
-  /** True if a Gong run recorded the history, so that its shape is known. */
-  readonly isFromRun: boolean;
-  readonly reading: HistoryReadSettings;
-  /** Applies only to linearizability checks. */
-  readonly engine?: EngineName | undefined;
-}
+import type { HistoryFiles, LoadRequest } from './history-files.ts';
 
 /** Operations that a model checks for linearizability. */
 export interface LoadedOperations {

@@ -8,7 +8,7 @@ import { FILE_HEAD_BYTES, mayHoldData } from '../../lib/data-files.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
 import { shellQuote } from '../../lib/text.ts';
 import type { DiskManager } from './disk-manager.ts';
-import type { ClusterSetupContext } from './pod-feature.ts';
+import type { ClusterSetupContext } from './setup-context.ts';
 import type { PodProcessManager } from './pods.ts';
 import { runTool } from './volumes.ts';
 

@@ -4,7 +4,7 @@ import { defined } from '../../lib/assert.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { ContainerShell, OPEN_STDIN_OPTIONS } from './container-shell.ts';
-import type { ClusterSetupContext } from './pod-feature.ts';
+import type { ClusterSetupContext } from './setup-context.ts';
 
 /** One script may mount and unmount the disks of several nodes on a busy machine. */
 const SCRIPT_TIMEOUT_MS = 60_000;

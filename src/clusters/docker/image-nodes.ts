@@ -11,15 +11,10 @@ import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { buildAddressFields } from '../launch-request.ts';
 import { OPEN_STDIN_OPTIONS } from './container-shell.ts';
 import type { DockerEngineConnection } from './engine.ts';
-import { ensureImage, type EnsureImageOptions } from './images/index.ts';
-import { prepareUserImage } from './images/user-image.ts';
-import type {
-  CreatedNode,
-  CreatedNodes,
-  NodeCreationSetup,
-  NodeSource,
-  UsedImage,
-} from './node-source.ts';
+import type { EnsureImageOptions } from './images/build-context.ts';
+import { ensureImage } from './images/index.ts';
+import { prepareUserImage, type UsedImage } from './images/user-image.ts';
+import type { CreatedNode, CreatedNodes, NodeCreationSetup, NodeSource } from './node-source.ts';
 import {
   buildSharedMounts,
   CLIENT_PORT,

@@ -3,7 +3,7 @@ import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { PROBE_PORT } from './agent-protocol.ts';
 import { bundleAgent, PodAgentClient } from './pod-agent.ts';
-import type { ClusterSetupContext } from './pod-feature.ts';
+import type { ClusterSetupContext } from './setup-context.ts';
 import type { Pod } from './pods.ts';
 
 /** Replaces `listen`, so that the agent prints its arguments and exits without opening a port. */

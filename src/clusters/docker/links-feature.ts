@@ -7,7 +7,8 @@ import { type FilteredNode, PacketFilter } from '../packets/packet-filter.ts';
 import { formatTestRules, lossMatch } from '../packets/rules.ts';
 import { PROBE_PORT } from './agent-protocol.ts';
 import { bundleAgent, PodAgentClient } from './pod-agent.ts';
-import type { PodFaultPlugin, ClusterSetupContext } from './pod-feature.ts';
+import type { ClusterSetupContext } from './setup-context.ts';
+import type { PodFaultPlugin } from './pod-feature.ts';
 import { PodLinkController } from './pod-links.ts';
 import type { PodProcessManager } from './pods.ts';
 

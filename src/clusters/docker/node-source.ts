@@ -6,17 +6,11 @@ import type Dockerode from 'dockerode';
 import type { NodeId } from '../../contracts/names.ts';
 import type { BlockedTraffic } from './compose/firewall.ts';
 import type { DockerEngineConnection } from './engine.ts';
-import type { EnsureImageOptions } from './images/index.ts';
+import type { EnsureImageOptions } from './images/build-context.ts';
 import type { PodNetwork } from './network.ts';
-import type { ClusterSetupContext } from './pod-feature.ts';
+import type { ClusterSetupContext } from './setup-context.ts';
 import type { PodNetworkSettings, PodSandbox } from './pod.ts';
-
-/** An image as the manifest of a run records it. */
-export interface UsedImage {
-  readonly name: string;
-  readonly tag: string;
-  readonly id: string;
-}
+import type { UsedImage } from './images/user-image.ts';
 
 export interface NodeSource {
   /** The port on which every node accepts its peers. */

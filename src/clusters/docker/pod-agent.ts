@@ -12,7 +12,7 @@ import {
 } from './agent-protocol.ts';
 import { ATTACH_STDIO_OPTIONS, OPEN_STDIN_OPTIONS } from './container-shell.ts';
 import { bundleProgram } from './images/bundle.ts';
-import type { ClusterSetupContext } from './pod-feature.ts';
+import type { ClusterSetupContext } from './setup-context.ts';
 import type { Pod } from './pods.ts';
 
 /** The timeouts allow for a busy machine. */

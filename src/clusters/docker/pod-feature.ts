@@ -9,30 +9,12 @@
  * if this process is killed. Register a new feature in `ALL_POD_FEATURES`.
  */
 import type { Capability, Cluster } from '../../contracts/cluster.ts';
-import type { NodeId } from '../../contracts/names.ts';
-import type { DockerEngineConnection } from './engine.ts';
 import type { PodProcessManager } from './pods.ts';
+import type { ClusterSetupContext } from './setup-context.ts';
 
 export interface PodFaultPlugin {
   readonly capabilities: readonly Capability[];
   open(context: ClusterSetupContext): Promise<ActivePodFaultPlugin>;
-}
-
-/** The cluster information that is available before the pods are created. */
-export interface ClusterSetupContext {
-  readonly engine: DockerEngineConnection;
-  readonly nodes: readonly NodeId[];
-  readonly peerPort: number;
-  /** See `DockerClusterOptions.filtersPackets`. */
-  readonly filtersPackets: boolean;
-  /** The name prefix for all Docker resources of this cluster. */
-  readonly name: string;
-  /** The labels for all Docker resources of this cluster. */
-  readonly labels: Record<string, string>;
-  /** Returns the name of the volume that holds a node's data. */
-  volumeOf(node: NodeId): string;
-  /** Returns the id of the named image, building the image if necessary. */
-  resolveImageId(name: string): Promise<string>;
 }
 
 export interface ActivePodFaultPlugin {

@@ -1,5 +1,5 @@
 import type Dockerode from 'dockerode';
-import type { ClusterSetupContext } from './pod-feature.ts';
+import type { ClusterSetupContext } from './setup-context.ts';
 
 /** Mounts a volume, which the engine creates empty and with these labels if it is missing. */
 export function buildVolumeMount(

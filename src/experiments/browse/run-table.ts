@@ -1,5 +1,6 @@
 import { formatDuration } from '../../lib/duration.ts';
-import { SEVERITY_SYMBOLS, type VerdictSeverity } from '../../report/browser/data.ts';
+import type { VerdictSeverity } from '../../report/browser/chart-data.ts';
+import { SEVERITY_SYMBOLS } from '../../report/browser/data.ts';
 import { escapedHtml, SafeHtml } from '../../report/html/html.ts';
 import {
   type Markup,

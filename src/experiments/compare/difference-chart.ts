@@ -1,5 +1,4 @@
-import type { Chart, ChartPoint } from '../../report/browser/chart-data.ts';
-import type { VerdictSeverity } from '../../report/browser/data.ts';
+import type { Chart, ChartPoint, VerdictSeverity } from '../../report/browser/chart-data.ts';
 import { describeDifference } from './answer.ts';
 import type { StoredComparison, StoredMetricComparison } from './stored-comparison.ts';
 

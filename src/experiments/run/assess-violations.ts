@@ -1,7 +1,8 @@
 import { classifyRunViolations } from '../../analysis/anomalies/classify.ts';
 import { summarizeByKindAndDiagnosis } from '../../analysis/anomalies/excuses.ts';
 import type { AnalysisLimits } from '../../analysis/judge/analysis-budget.ts';
-import type { DocumentedAnomalies, AnomalyKindTally } from '../../results/anomalies.ts';
+import type { DocumentedAnomalies } from '../../results/manifest.ts';
+import type { AnomalyKindTally } from '../../results/anomalies.ts';
 import type { Diagnosis } from '../../results/diagnosis.ts';
 import type { KnownViolationsReport } from '../../results/expectations.ts';
 import type { RunPaths } from '../../results/paths.ts';

@@ -4,7 +4,7 @@ import type { Weakness } from '../../contracts/anomaly.ts';
 import { FAULT_EFFECTS, isFaultEffect } from '../../contracts/fault-effects.ts';
 import type { ConsistencyPromise, Target } from '../../contracts/target.ts';
 import type { Workload } from '../../contracts/workload.ts';
-import type { DocumentedAnomalies } from '../../results/anomalies.ts';
+import type { DocumentedAnomalies } from '../../results/manifest.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
 /** Returns the anomalies that the target's consistency promise allows for this workload. */

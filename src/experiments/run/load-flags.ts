@@ -1,5 +1,5 @@
 import type { Workload } from '../../contracts/workload.ts';
-import type { ClientLoadSettings } from '../../harness/run-options.ts';
+import type { ClientLoadSettings } from '../../harness/controlled-load.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { resolveWorkloadSettings } from '../../../workloads/index.ts';
 import { usageError } from '../../lib/failure-message.ts';

@@ -10,7 +10,8 @@ import { type FaultPlanRequest, planFaults } from '../../harness/faults/plan.ts'
 import { loadScheduleAsFaultPlan } from '../../harness/faults/schedule.ts';
 import { readScheduleFile } from '../../harness/faults/schedule-file.ts';
 import { assignNodesToSteps, spreadVersionSteps } from '../../../nemesis/version-steps.ts';
-import type { ClientLoadSettings, RunTimeouts } from '../../harness/run-options.ts';
+import type { ClientLoadSettings } from '../../harness/controlled-load.ts';
+import type { RunTimeouts } from '../../harness/run-options.ts';
 import type { Threshold } from '../../harness/threshold.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { nemeses } from '../../../nemesis/index.ts';

@@ -1,6 +1,6 @@
 import { ByteReader, ByteWriter, DecodeError } from '../../lib/bytes.ts';
-import { type Configuration, isVoter } from './configuration.ts';
-import { nodeId, type NodeId } from './types.ts';
+import { isVoter } from './configuration.ts';
+import { nodeId, type NodeId, type Configuration } from './types.ts';
 
 /** The format version, stored with every configuration because data outlives releases. */
 const FORMAT_VERSION = 1;

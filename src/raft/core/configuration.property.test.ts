@@ -4,14 +4,13 @@ import { decodeConfiguration, encodeConfiguration } from './configuration-codec.
 import { ConfigurationHistory } from './configurations.ts';
 import {
   allVoters,
-  type Configuration,
   hasQuorum,
   isVoter,
   makeConfiguration,
   members,
   highestReachedByQuorum,
 } from './configuration.ts';
-import { type Entry, logIndex, nodeId, toTerm } from './types.ts';
+import { type Entry, logIndex, nodeId, toTerm, type Configuration } from './types.ts';
 
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f', 'g'].map((name) => nodeId(name));
 const someNodes = (minLength: number) => fc.subarray(NAMES, { minLength });

@@ -1,20 +1,5 @@
 import { assert, defined } from '../../lib/assert.ts';
-import { type LogIndex, logIndex, type NodeId } from './types.ts';
-
-/**
- * The cluster membership. Quorums are always computed from a configuration, never from a node
- * count, so that joint consensus (§6) applies everywhere.
- */
-export interface Configuration {
-  /** The voters (C_new during joint consensus). Empty only on a node that waits to join. */
-  readonly voters: readonly NodeId[];
-  /** C_old during joint consensus, of which a majority is also required. Otherwise empty. */
-  readonly outgoing: readonly NodeId[];
-  /** Members that receive the log but do not vote. */
-  readonly learners: readonly NodeId[];
-  /** The peer address (`HOST:PORT`) of each member whose address is known. */
-  readonly addresses: ReadonlyMap<NodeId, string>;
-}
+import { type LogIndex, logIndex, type NodeId, type Configuration } from './types.ts';
 
 /** The configuration of a new node that waits to join a cluster. Such a node starts no election. */
 export const NO_CONFIGURATION: Configuration = {

@@ -1,7 +1,12 @@
 import { defined } from '../../lib/assert.ts';
-import type { Configuration } from './configuration.ts';
 import { decodeConfiguration } from './configuration-codec.ts';
-import { type Entry, type LogIndex, logIndex, type LogPosition } from './types.ts';
+import {
+  type Entry,
+  type LogIndex,
+  logIndex,
+  type LogPosition,
+  type Configuration,
+} from './types.ts';
 
 interface IndexedConfiguration {
   readonly index: LogIndex;

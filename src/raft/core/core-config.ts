@@ -1,5 +1,4 @@
-import type { Configuration } from './configuration.ts';
-import type { NodeId } from './types.ts';
+import type { NodeId, Configuration } from './types.ts';
 
 export interface CoreConfig {
   readonly id: NodeId;

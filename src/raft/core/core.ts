@@ -1,7 +1,6 @@
 import type { CoreConfig } from './core-config.ts';
 import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import { assert, assertNever } from '../../lib/assert.ts';
-import type { Configuration } from './configuration.ts';
 import { ConfigurationHistory } from './configurations.ts';
 import {
   voteRetryDeadlineNs,
@@ -56,6 +55,7 @@ import {
   type Message,
   type NodeId,
   type Ready,
+  type Configuration,
 } from './types.ts';
 
 /** The durable state that a node recovers from disk at startup. */

@@ -1,17 +1,11 @@
 import { expect, test } from 'vitest';
 import { DecodeError } from '../../lib/bytes.ts';
-import {
-  type Configuration,
-  isJoint,
-  makeConfiguration,
-  members,
-  NO_CONFIGURATION,
-} from './configuration.ts';
+import { isJoint, makeConfiguration, members, NO_CONFIGURATION } from './configuration.ts';
 import { decodeConfiguration, encodeConfiguration } from './configuration-codec.ts';
 import { ConfigurationHistory } from './configurations.ts';
 import { LOG_START, RaftLog } from './log.ts';
 import { logOf } from './testing/network.ts';
-import { type Entry, logIndex, nodeId, toTerm } from './types.ts';
+import { type Entry, logIndex, nodeId, toTerm, type Configuration } from './types.ts';
 
 /** Returns entries of term 1 with the given data sizes. */
 function sized(...sizes: readonly number[]): readonly Entry[] {

@@ -2,17 +2,19 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import { makeRandom } from '../../lib/prng.ts';
-import {
-  type Configuration,
-  hasQuorum,
-  isJoint,
-  isSameSet,
-  makeConfiguration,
-} from './configuration.ts';
+import { hasQuorum, isJoint, isSameSet, makeConfiguration } from './configuration.ts';
 import { PAPER_RULES, type RaftSafetyRules } from './rules.ts';
 import { makeMembershipChangeInput } from './testing/messages.ts';
 import { TestNetwork, type TestNode } from './testing/network.ts';
-import { type Entry, type LogIndex, nodeId, type NodeId, type Ready, type Term } from './types.ts';
+import {
+  type Entry,
+  type LogIndex,
+  nodeId,
+  type NodeId,
+  type Ready,
+  type Term,
+  type Configuration,
+} from './types.ts';
 
 const MS = 1_000_000;
 

@@ -1,4 +1,4 @@
-import { type Configuration, isJoint, isSameSet, isVoter, members } from './configuration.ts';
+import { isJoint, isSameSet, isVoter, members } from './configuration.ts';
 import { encodeConfiguration } from './configuration-codec.ts';
 import { startHeartbeatRound } from './lease.ts';
 import {
@@ -8,7 +8,13 @@ import {
   type PlannedMembershipChange,
   type HeartbeatRoundStart,
 } from './state.ts';
-import type { MembershipChangeRefusal, Entry, RaftCoreInput, NodeId } from './types.ts';
+import type {
+  MembershipChangeRefusal,
+  Entry,
+  RaftCoreInput,
+  NodeId,
+  Configuration,
+} from './types.ts';
 
 /**
  * Membership changes by joint consensus, one at a time (Raft §6; thesis §4.2.1, §4.3):

@@ -1,12 +1,6 @@
-import {
-  type Configuration,
-  hasQuorum,
-  isJoint,
-  hasMajorityAgreement,
-  quorumMatchIndex,
-} from './configuration.ts';
+import { hasQuorum, isJoint, hasMajorityAgreement, quorumMatchIndex } from './configuration.ts';
 import type { ConfigurationHistory } from './configurations.ts';
-import type { HardState, LogIndex, LogPosition, NodeId, Term } from './types.ts';
+import type { HardState, LogIndex, LogPosition, NodeId, Term, Configuration } from './types.ts';
 
 /**
  * The safety rules of Raft: the functions that this file exports. The core receives them as an

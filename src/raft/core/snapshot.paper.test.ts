@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
-import { type Configuration, makeConfiguration } from './configuration.ts';
+import { makeConfiguration } from './configuration.ts';
 import { THREE_NODE_CONFIGURATION, SingleCoreFixture } from './testing/single-core.ts';
 import {
   makeAppendSuccess,
@@ -20,6 +20,7 @@ import {
   nodeId,
   type Ready,
   toTerm,
+  type Configuration,
 } from './types.ts';
 
 const N2 = nodeId('n2');

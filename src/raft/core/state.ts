@@ -1,6 +1,6 @@
 import type { CoreConfig } from './core-config.ts';
 import type { SeededRandomGenerator } from '../../lib/prng.ts';
-import { allVoters, type Configuration } from './configuration.ts';
+import { allVoters } from './configuration.ts';
 import type { ConfigurationHistory } from './configurations.ts';
 import type { RaftLog } from './log.ts';
 import type { RaftSafetyRules } from './rules.ts';
@@ -24,6 +24,7 @@ import {
   type Term,
   toTerm,
   type TransferOutcome,
+  type Configuration,
 } from './types.ts';
 
 /** The leader's replication state for one follower (Figure 2). */

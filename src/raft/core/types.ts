@@ -1,8 +1,23 @@
 import type { Brand } from '../../lib/brand.ts';
-import type { Configuration } from './configuration.ts';
 
 /** An election term, counted from 1; 0 before the first election (§5.1). */
 export type Term = Brand<number, 'Term'>;
+
+/**
+ * The cluster membership. Quorums are always computed from a configuration, never from a node
+ * count, so that joint consensus (§6) applies everywhere.
+ */
+export interface Configuration {
+  /** The voters (C_new during joint consensus). Empty only on a node that waits to join. */
+  readonly voters: readonly NodeId[];
+  /** C_old during joint consensus, of which a majority is also required. Otherwise empty. */
+  readonly outgoing: readonly NodeId[];
+  /** Members that receive the log but do not vote. */
+  readonly learners: readonly NodeId[];
+  /** The peer address (`HOST:PORT`) of each member whose address is known. */
+  readonly addresses: ReadonlyMap<NodeId, string>;
+}
+
 export function toTerm(value: number): Term {
   return value as Term;
 }

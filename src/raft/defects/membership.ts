@@ -1,4 +1,5 @@
-import { type Configuration, hasQuorum } from '../core/configuration.ts';
+import type { Configuration } from '../core/types.ts';
+import { hasQuorum } from '../core/configuration.ts';
 import { leaderCommitIndex } from '../core/rules.ts';
 import type { Defect } from './defect.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { DecodeError } from '../../lib/bytes.ts';
-import { type Configuration, makeConfiguration, NO_CONFIGURATION } from '../core/configuration.ts';
+import { makeConfiguration, NO_CONFIGURATION } from '../core/configuration.ts';
 import {
   type AppendEntries,
   type Entry,
@@ -9,6 +9,7 @@ import {
   type Message,
   nodeId,
   toTerm,
+  type Configuration,
 } from '../core/types.ts';
 import { checkPeerMessage, TERM_OR_INDEX_MAX } from './peer-check.ts';
 import { decodePeerMessage, encodePeerMessage, type PeerMessage } from './peer-message.ts';

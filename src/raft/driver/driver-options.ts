@@ -1,8 +1,7 @@
 import type { SeededRandomGenerator } from '../../lib/prng.ts';
-import type { Configuration } from '../core/configuration.ts';
 import type { CoreConfig } from '../core/core-config.ts';
 import type { RaftSafetyRules } from '../core/rules.ts';
-import type { CommitConflictRejection } from '../core/types.ts';
+import type { CommitConflictRejection, Configuration } from '../core/types.ts';
 import type { SessionAndLockRules } from '../kv/state-rules.ts';
 import type { Disk, DriverObserver, Network, Scheduler } from './ports.ts';
 import type { SnapshotSettings } from './snapshots.ts';

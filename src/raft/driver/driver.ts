@@ -1,5 +1,4 @@
 import { assert } from '../../lib/assert.ts';
-import type { Configuration } from '../core/configuration.ts';
 import { makeRaftCore, type RaftCore } from '../core/core.ts';
 import { voteRefusalPeriodNs } from '../core/lease.ts';
 import type {
@@ -15,6 +14,7 @@ import type {
   CommitConflictRejection,
   Role,
   Term,
+  Configuration,
 } from '../core/types.ts';
 import type { DriverOptions } from './driver-options.ts';
 import {

@@ -1,6 +1,12 @@
 import { type ByteReader, type ByteWriter, DecodeError } from '../../lib/bytes.ts';
-import { type Configuration, isJoint } from '../core/configuration.ts';
-import { type MembershipChangeRefusal, type LogIndex, nodeId, type NodeId } from '../core/types.ts';
+import { isJoint } from '../core/configuration.ts';
+import {
+  type MembershipChangeRefusal,
+  type LogIndex,
+  nodeId,
+  type NodeId,
+  type Configuration,
+} from '../core/types.ts';
 
 /** The new set of voters. All other members are removed. */
 export interface RequestedVoterSet {

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import { makeRandom } from '../../lib/prng.ts';
-import { type Configuration, makeConfiguration } from '../core/configuration.ts';
+import { makeConfiguration } from '../core/configuration.ts';
 import { encodeConfiguration } from '../core/configuration-codec.ts';
 import { PAPER_RULES } from '../core/rules.ts';
-import { type Entry, logIndex, nodeId, toTerm } from '../core/types.ts';
+import { type Entry, logIndex, nodeId, toTerm, type Configuration } from '../core/types.ts';
 import type { MembershipChangeResponse } from './membership.ts';
 import { PendingRequests } from './pending.ts';
 import type { Request } from './requests.ts';

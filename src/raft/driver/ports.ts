@@ -1,7 +1,7 @@
 import type { RestoredState } from '../core/core.ts';
 import type { Entry, RaftCoreInput, LogPosition, NodeId, Ready } from '../core/types.ts';
 import type { ApplyOutcome, StateMachine } from '../kv/state-machine.ts';
-import type { AtomicWalUpdate } from './wal.ts';
+import type { AtomicWalUpdate } from './wal-records.ts';
 
 /**
  * The files of one directory. Appended data is durable only after `sync`, and a file name only

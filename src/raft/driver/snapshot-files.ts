@@ -1,6 +1,5 @@
 import type { RestoredState } from '../core/core.ts';
-import type { Configuration } from '../core/configuration.ts';
-import type { LogPosition } from '../core/types.ts';
+import type { LogPosition, Configuration } from '../core/types.ts';
 import { assert } from '../../lib/assert.ts';
 import { DecodeError } from '../../lib/bytes.ts';
 import { StateMachine } from '../kv/state-machine.ts';

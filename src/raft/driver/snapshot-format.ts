@@ -1,8 +1,7 @@
 import { crc32c } from '../../lib/crc32c.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../lib/bytes.ts';
-import type { Configuration } from '../core/configuration.ts';
 import { readConfiguration, writeConfiguration } from '../core/configuration-codec.ts';
-import { type LogPosition, logIndex, toTerm } from '../core/types.ts';
+import { type LogPosition, logIndex, toTerm, type Configuration } from '../core/types.ts';
 
 /*
  * A snapshot file has one header record, any number of state records and one end record. All

@@ -1,4 +1,3 @@
-import type { Configuration } from '../core/configuration.ts';
 import type {
   InstallSnapshot,
   LogIndex,
@@ -6,6 +5,7 @@ import type {
   NodeId,
   SnapshotResponse,
   Term,
+  Configuration,
 } from '../core/types.ts';
 import type { StateMachine } from '../kv/state-machine.ts';
 import type { Disk } from './ports.ts';

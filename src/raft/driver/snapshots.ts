@@ -1,5 +1,4 @@
 import { defined } from '../../lib/assert.ts';
-import type { Configuration } from '../core/configuration.ts';
 import type { RaftSafetyRules } from '../core/rules.ts';
 import {
   type RaftCoreInput,
@@ -10,6 +9,7 @@ import {
   type NodeId,
   type Ready,
   type Term,
+  type Configuration,
 } from '../core/types.ts';
 import type { StateMachine } from '../kv/state-machine.ts';
 import type { Disk, Scheduler, SnapshotEvent } from './ports.ts';

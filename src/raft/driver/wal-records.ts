@@ -1,5 +1,4 @@
 import { ByteReader, type ByteWriter, DecodeError } from '../../lib/bytes.ts';
-import type { Configuration } from '../core/configuration.ts';
 import { readConfiguration, writeConfiguration } from '../core/configuration-codec.ts';
 import { LOG_START } from '../core/log.ts';
 import type { DataDirectoryIdentity } from '../core/rules.ts';
@@ -11,6 +10,7 @@ import {
   type LogPosition,
   nodeId,
   toTerm,
+  type Configuration,
 } from '../core/types.ts';
 import { readEntry, readLogPosition, writeEntry, writeLogPosition } from './codec.ts';
 

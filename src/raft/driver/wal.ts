@@ -1,9 +1,8 @@
 import { type ByteWriter, DecodeError } from '../../lib/bytes.ts';
 import type { SeededRandomGenerator } from '../../lib/prng.ts';
-import type { Configuration } from '../core/configuration.ts';
 import type { RestoredState } from '../core/core.ts';
 import { isOwnDirectory } from '../core/rules.ts';
-import type { LogIndex } from '../core/types.ts';
+import type { LogIndex, Configuration } from '../core/types.ts';
 import type { Disk } from './ports.ts';
 import {
   startsWithSegmentHead,

@@ -2,7 +2,17 @@ import fs from 'node:fs';
 import { type DocumentNode, type MemberNode, parse } from '@humanwhocodes/momoa';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
-import type { UnparsedSetting } from './settings.ts';
+
+export interface UnparsedSetting {
+  readonly name: string;
+  readonly text: string;
+  readonly source: SettingSource;
+}
+
+export type SettingSource =
+  | { readonly type: 'file'; readonly path: string; readonly line: number }
+  | { readonly type: 'environment'; readonly variable: string }
+  | { readonly type: 'flag' };
 
 /**
  * Reads settings from a JSON file, which may have comments. It holds one object that maps

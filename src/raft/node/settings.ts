@@ -1,18 +1,7 @@
 import { assertNever } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { parseNodeSettings, SETTING_DEFINITIONS, type NodeSettings } from './config.ts';
-import { readSettingsFile } from './settings-file.ts';
-
-export type SettingSource =
-  | { readonly type: 'file'; readonly path: string; readonly line: number }
-  | { readonly type: 'environment'; readonly variable: string }
-  | { readonly type: 'flag' };
-
-export interface UnparsedSetting {
-  readonly name: string;
-  readonly text: string;
-  readonly source: SettingSource;
-}
+import { readSettingsFile, type UnparsedSetting, type SettingSource } from './settings-file.ts';
 
 /** The effective settings of a node and their sources. */
 export interface SettingsWithSources {

@@ -1,7 +1,7 @@
 import net from 'node:net';
 import tls from 'node:tls';
-import { type Configuration, members } from '../core/configuration.ts';
-import { type NodeId, nodeId } from '../core/types.ts';
+import { members } from '../core/configuration.ts';
+import { type NodeId, nodeId, type Configuration } from '../core/types.ts';
 import type { Network } from '../driver/ports.ts';
 import { encodeFrame, encodeHandshake, FRAME_BYTES_MAX } from './frames.ts';
 import { type HostAndPort, parseAddress } from './peer-address.ts';

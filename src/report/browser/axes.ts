@@ -13,6 +13,17 @@ const TIME_TICK_STEPS_SECONDS = [
   ...[1, 2, 4, 6, 12, 24, 48, 120, 240].map((hours) => hours * 3600),
 ];
 
+/** One of the stacked charts. Its x axis is the time of the run in seconds. */
+export interface TimeChart {
+  readonly title: string;
+  readonly legend: readonly Node[];
+  readonly height: number;
+  readonly options: Omit<uPlot.Options, 'width' | 'height'>;
+  readonly data: uPlot.AlignedData;
+  /** Returns the text to show for the cursor's position. */
+  readonly onCursor: (chart: uPlot) => string;
+}
+
 /** Formats a tick as `8 s`, or as `1:30 h` for steps of a minute or more. */
 function formatTimeTick(seconds: number, step: number): string {
   if (step < 60) return `${Number(seconds.toFixed(5))} s`;

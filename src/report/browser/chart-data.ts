@@ -1,5 +1,3 @@
-import type { VerdictSeverity } from './data.ts';
-
 /** A chart of up to a few thousand points. The page draws it as SVG at the available width. */
 export interface Chart {
   readonly title: string;
@@ -60,3 +58,5 @@ export interface ChartGuide {
   readonly to?: number;
   readonly label?: string;
 }
+
+export type VerdictSeverity = 'good' | 'bad' | 'doubt';

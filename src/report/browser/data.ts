@@ -1,4 +1,4 @@
-import type { Chart } from './chart-data.ts';
+import type { Chart, VerdictSeverity } from './chart-data.ts';
 
 /**
  * The JSON data that `report.html` embeds. Strings are already formatted, and the page inserts them
@@ -48,8 +48,6 @@ export interface SideBySideRun extends Pick<PageData, 'headline' | 'tone' | 'fac
   /** Times count from the run's first operation. */
   readonly charts: ChartData | null;
 }
-
-export type VerdictSeverity = 'good' | 'bad' | 'doubt';
 
 /** Each tone also has a symbol, for readers who cannot distinguish the colours. */
 export const SEVERITY_SYMBOLS: Readonly<Record<VerdictSeverity, string>> = {

@@ -1,7 +1,6 @@
 import type uPlot from 'uplot';
 import { formatTimeSinceStart } from '../../lib/duration.ts';
-import { createChartAxes } from './axes.ts';
-import type { TimeChart } from './time-axis.ts';
+import { createChartAxes, type TimeChart } from './axes.ts';
 import type { ChartData, NodeLogLine, NodeRoleTimeline, RoleInterval } from './data.ts';
 import { createHtmlElement } from './dom.ts';
 import { readCssColourVariable } from './theme.ts';

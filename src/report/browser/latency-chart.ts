@@ -1,6 +1,5 @@
 import type uPlot from 'uplot';
 import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
-import type { TimeChart } from './time-axis.ts';
 import {
   type ChartData,
   type LatencyDensityGrid,
@@ -8,7 +7,7 @@ import {
   type LatencyPoints,
 } from './data.ts';
 import { createHtmlElement } from './dom.ts';
-import { logarithmicAxes } from './axes.ts';
+import { logarithmicAxes, type TimeChart } from './axes.ts';
 import { addMarkerToPath, markerSymbol } from './marks.ts';
 import { drawClipped, nearestPoint } from './points.ts';
 import { readCssColourVariable } from './theme.ts';

@@ -1,4 +1,5 @@
-import { type PageData, SEVERITY_SYMBOLS, type VerdictSeverity } from './data.ts';
+import type { VerdictSeverity } from './chart-data.ts';
+import { type PageData, SEVERITY_SYMBOLS } from './data.ts';
 import { type DomChild, createHtmlElement, renderList, createTitledSection } from './dom.ts';
 
 export function renderSeveritySymbol(tone: VerdictSeverity): HTMLElement {

@@ -1,9 +1,8 @@
 import type uPlot from 'uplot';
 import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
-import type { TimeChart } from './time-axis.ts';
 import type { ChartData, StaleReadPoints } from './data.ts';
 import { createHtmlElement } from './dom.ts';
-import { logarithmicAxes } from './axes.ts';
+import { logarithmicAxes, type TimeChart } from './axes.ts';
 import { addMarkerToPath, markerSymbol } from './marks.ts';
 import { drawClipped, nearestPoint } from './points.ts';
 import { readCssColourVariable } from './theme.ts';

@@ -1,6 +1,5 @@
 import type uPlot from 'uplot';
-import { createChartAxes } from './axes.ts';
-import type { TimeChart } from './time-axis.ts';
+import { createChartAxes, type TimeChart } from './axes.ts';
 import type { ChartData } from './data.ts';
 import { createHtmlElement } from './dom.ts';
 import { readCssColourVariable } from './theme.ts';

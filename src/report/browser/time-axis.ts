@@ -8,20 +8,10 @@ import { timeRangeToCanvasX } from './points.ts';
 import { createStaleReadsChart } from './stale-chart.ts';
 import { isDarkTheme, onThemeChange, readCssColourVariable } from './theme.ts';
 import { throughputChart } from './throughput-chart.ts';
+import type { TimeChart } from './axes.ts';
 
 const LABEL_ROW_HEIGHT_PX = 24;
 const LABEL_WIDTH_PX_MIN = 26;
-
-/** One of the stacked charts. Its x axis is the time of the run in seconds. */
-export interface TimeChart {
-  readonly title: string;
-  readonly legend: readonly Node[];
-  readonly height: number;
-  readonly options: Omit<uPlot.Options, 'width' | 'height'>;
-  readonly data: uPlot.AlignedData;
-  /** Returns the text to show for the cursor's position. */
-  readonly onCursor: (chart: uPlot) => string;
-}
 
 export interface ChartedRun {
   /** The label of the run's charts on a page with several runs. */

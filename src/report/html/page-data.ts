@@ -1,13 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { plural } from '../../lib/text.ts';
-import type {
-  SuggestedCommand,
-  PageData,
-  SettingsTableRow,
-  Table,
-  VerdictSeverity,
-} from '../browser/data.ts';
+import type { VerdictSeverity } from '../browser/chart-data.ts';
+import type { SuggestedCommand, PageData, SettingsTableRow, Table } from '../browser/data.ts';
 import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { formatProgram } from '../../results/program.ts';

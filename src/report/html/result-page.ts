@@ -1,5 +1,5 @@
-import type { Chart } from '../browser/chart-data.ts';
-import { SEVERITY_SYMBOLS, type VerdictSeverity } from '../browser/data.ts';
+import type { Chart, VerdictSeverity } from '../browser/chart-data.ts';
+import { SEVERITY_SYMBOLS } from '../browser/data.ts';
 import { escapedHtml, SafeHtml } from './html.ts';
 import { renderHtmlPage } from './shell.ts';
 

@@ -1,5 +1,5 @@
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
-import type { VerdictSeverity } from '../browser/data.ts';
+import type { VerdictSeverity } from '../browser/chart-data.ts';
 
 /** The name of each exit code. The names also appear in JSON output. */
 const EXIT_CODE_NAMES: Readonly<Record<number, string>> = {

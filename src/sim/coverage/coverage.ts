@@ -2,8 +2,14 @@ import { defined } from '../../lib/assert.ts';
 import { NO_CONFIGURATION } from '../../raft/core/configuration.ts';
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
 import type { NodeId, Entry } from '../../raft/core/types.ts';
-import { COVERAGE_NAMES, type CoverageName, NODES_MIN_BY_COUNTER } from './names.ts';
-import { countStepEvents, type ClusterCoverageState, type NodeCoverageState } from './steps.ts';
+import {
+  COVERAGE_NAMES,
+  type CoverageName,
+  NODES_MIN_BY_COUNTER,
+  type CoverageCounts,
+} from './names.ts';
+import type { NodeCoverageState } from './node-state.ts';
+import { countStepEvents, type ClusterCoverageState } from './steps.ts';
 import {
   countSnapshotEvent,
   countSnapshotEventsInStep,
@@ -14,8 +20,6 @@ import { TIMEOUT_MESSAGE } from '../../raft/driver/pending.ts';
 import type { Incarnation, SimObserver, StopReason } from '../observer.ts';
 import type { ApplyOutcome } from '../../raft/kv/state-machine.ts';
 import { decodeTimestampedCommand } from '../../raft/kv/stamped-command.ts';
-
-export type CoverageCounts = Record<CoverageName, number>;
 
 export interface CoverageObserver extends SimObserver {
   /** Returns a copy of the current counts. */

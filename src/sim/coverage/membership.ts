@@ -1,8 +1,8 @@
 import { isJoint, isMember, isVoter, members } from '../../raft/core/configuration.ts';
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
 import type { RaftCoreInput, Ready } from '../../raft/core/types.ts';
-import type { CoverageCounts } from './coverage.ts';
-import type { NodeCoverageState } from './steps.ts';
+import type { CoverageCounts } from './names.ts';
+import type { NodeCoverageState } from './node-state.ts';
 
 /** Counts the membership events of a step. `seen` is the node's state before the step. */
 export function countMembershipEvents(

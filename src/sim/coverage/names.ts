@@ -195,3 +195,5 @@ export const NODES_MIN_BY_COUNTER: Readonly<Record<CoverageName, number>> = {
 export const COVERAGE_NAMES: readonly CoverageName[] = Object.keys(
   NODES_MIN_BY_COUNTER,
 ) as CoverageName[];
+
+export type CoverageCounts = Record<CoverageName, number>;

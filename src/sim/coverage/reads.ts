@@ -1,6 +1,6 @@
 import type { RaftCoreInput, Ready } from '../../raft/core/types.ts';
-import type { CoverageCounts } from './coverage.ts';
-import type { NodeCoverageState } from './steps.ts';
+import type { CoverageCounts } from './names.ts';
+import type { NodeCoverageState } from './node-state.ts';
 
 /**
  * Counts read index requests, their responses and lease reads.

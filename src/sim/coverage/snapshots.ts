@@ -1,7 +1,7 @@
 import { assertNever } from '../../lib/assert.ts';
 import type { RaftCoreInput, Ready } from '../../raft/core/types.ts';
 import type { SnapshotEvent } from '../../raft/driver/ports.ts';
-import type { CoverageCounts } from './coverage.ts';
+import type { CoverageCounts } from './names.ts';
 
 /** The state of a node's snapshots in progress, as tracked by coverage. */
 export interface SnapshotProgress {

@@ -5,38 +5,12 @@ import type {
   NodeId,
   Ready,
   RequestVote,
-  Role,
 } from '../../raft/core/types.ts';
-import { type Configuration, hasQuorum } from '../../raft/core/configuration.ts';
+import { hasQuorum } from '../../raft/core/configuration.ts';
 import { countMembershipEvents, isRemovedFromVoters } from './membership.ts';
-import type { CoverageCounts } from './coverage.ts';
+import type { CoverageCounts } from './names.ts';
 import { countReadIndexEvents, countLeaderTransfers } from './reads.ts';
-
-/** The state of a node that coverage tracks between steps. */
-export interface NodeCoverageState {
-  readonly node: NodeId;
-  role: Role;
-  term: number;
-  leader: NodeId | undefined;
-  votedFor: NodeId | undefined;
-  /** The term of each log entry, by index. Entries before a snapshot are missing. */
-  terms: (number | undefined)[];
-  /** The number of non-empty appends sent to each follower since its last response. */
-  unanswered: Map<NodeId, number>;
-  /** The leader's latest read round, or -1 before its first message. */
-  round: number;
-  /** The number of reads at the leader that are waiting for a round to start. */
-  waitingReads: number;
-  /** The target of the current leadership transfer. */
-  transferee: NodeId | undefined;
-  /** The last term in which the node campaigned as a transfer target. */
-  transferTerm: number;
-  /** The terms of the node's unapplied proposals, by index. */
-  proposals: Map<number, number>;
-  /** The active configuration and its log index. */
-  configuration: Configuration;
-  configurationIndex: number;
-}
+import type { NodeCoverageState } from './node-state.ts';
 
 /** The cluster-wide state that coverage tracks. */
 export interface ClusterCoverageState {

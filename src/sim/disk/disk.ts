@@ -4,17 +4,8 @@ import type { Disk } from '../../raft/driver/ports.ts';
 import { SimDirectory } from './directory.ts';
 import type { DiskObserver, DiskOperation, PowerLossReport } from './events.ts';
 import { SimFile } from './file.ts';
-import type { RangeNs } from '../profile.ts';
+import type { RangeNs, DiskLatencyProfile } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
-
-/** The latencies of a healthy disk. */
-export interface DiskLatencyProfile {
-  /** The latency of reads, listings, renames and removals. */
-  readonly read: RangeNs;
-  readonly sync: RangeNs;
-  /** The latency that each append adds to the next sync of its file. Defaults to 0. */
-  readonly write?: RangeNs;
-}
 
 /** The operations that have the latency of a sync. */
 const OPERATIONS_WITH_SYNC_LATENCY: readonly DiskOperation[] = [

@@ -3,6 +3,7 @@ import { MILLISECOND } from '../../lib/duration.ts';
 import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import type { NodeId } from '../../raft/core/types.ts';
 import type { SimCluster } from '../cluster.ts';
+import { hasUndamagedDiskMajority } from '../admin.ts';
 
 /** Which voters a change removes: the leader first, only followers, or any. */
 export type RemovedVoterRole = 'leader' | 'follower' | 'any';
@@ -52,15 +53,6 @@ export function injectMembershipFault(
 
 function currentVoters({ nodes, configuration }: SimCluster): readonly NodeId[] {
   return nodes.filter((node) => configuration.voters.includes(node));
-}
-
-/** Returns whether damaged disks would be a minority of `voters`, as Raft requires. */
-export function hasUndamagedDiskMajority(
-  { damaged }: SimCluster,
-  voters: readonly NodeId[],
-): boolean {
-  const lost = voters.filter((voter) => damaged.has(voter)).length;
-  return voters.length > 0 && 2 * lost < voters.length;
 }
 
 /** Returns the new voters, or undefined if they are unchanged or mostly damaged. */

@@ -1,10 +1,5 @@
-import {
-  allVoters,
-  type Configuration,
-  hasQuorum,
-  isJoint,
-} from '../../raft/core/configuration.ts';
-import type { LogPosition, NodeId, AppendResponse } from '../../raft/core/types.ts';
+import { allVoters, hasQuorum, isJoint } from '../../raft/core/configuration.ts';
+import type { LogPosition, NodeId, AppendResponse, Configuration } from '../../raft/core/types.ts';
 import type { CommittedEntries } from './state-machine-safety.ts';
 import { formatPosition } from './log-view.ts';
 import type { NodeStateMirror } from './node-view.ts';

@@ -1,5 +1,4 @@
 import {
-  type Configuration,
   hasQuorum,
   isJoint,
   isSameSet,
@@ -7,7 +6,7 @@ import {
   allVoters,
 } from '../../raft/core/configuration.ts';
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
-import type { Ready, NodeId } from '../../raft/core/types.ts';
+import type { Ready, NodeId, Configuration } from '../../raft/core/types.ts';
 import type { NodeStateMirror } from './node-view.ts';
 import { formatConfiguration } from '../trace/format.ts';
 import type { ViolationCallback } from './report.ts';

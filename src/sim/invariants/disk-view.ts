@@ -1,7 +1,13 @@
 import type { RestoredState } from '../../raft/core/core.ts';
-import { type HardState, type LogPosition, type Ready, toTerm } from '../../raft/core/types.ts';
+import {
+  type HardState,
+  type LogPosition,
+  type Ready,
+  toTerm,
+  type Configuration,
+} from '../../raft/core/types.ts';
 import type { AtomicWalUpdate } from '../../raft/driver/wal.ts';
-import { type Configuration, NO_CONFIGURATION } from '../../raft/core/configuration.ts';
+import { NO_CONFIGURATION } from '../../raft/core/configuration.ts';
 import { LogMirror } from './log-view.ts';
 
 /** A WAL batch that has been written but not synced. */

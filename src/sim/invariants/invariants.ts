@@ -5,18 +5,14 @@ import type {
   LogCompactionOrReset,
   NodeId,
   Ready,
+  Configuration,
 } from '../../raft/core/types.ts';
 import type { Incarnation, SimObserver } from '../observer.ts';
 import {
   makeMajorityDurabilityCheck,
   checkAcknowledgementOnDisk,
 } from './acknowledged-on-majority.ts';
-import {
-  allVoters,
-  type Configuration,
-  isSameSet,
-  makeConfiguration,
-} from '../../raft/core/configuration.ts';
+import { allVoters, isSameSet, makeConfiguration } from '../../raft/core/configuration.ts';
 import {
   checkElectedByQuorum,
   checkOneChangeAtATime,

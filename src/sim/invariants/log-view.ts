@@ -1,8 +1,8 @@
 import { defined } from '../../lib/assert.ts';
 import { LOG_START } from '../../raft/core/log.ts';
-import { type Configuration, NO_CONFIGURATION } from '../../raft/core/configuration.ts';
+import { NO_CONFIGURATION } from '../../raft/core/configuration.ts';
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
-import { type Entry, type LogPosition, type Term } from '../../raft/core/types.ts';
+import type { Entry, LogPosition, Term, Configuration } from '../../raft/core/types.ts';
 
 /** A configuration and the index at which it takes effect. */
 export interface IndexedConfiguration {

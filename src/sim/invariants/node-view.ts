@@ -1,7 +1,7 @@
 import type { RestoredState } from '../../raft/core/core.ts';
-import type { LogPosition, NodeId, Role } from '../../raft/core/types.ts';
+import type { LogPosition, NodeId, Role, Configuration } from '../../raft/core/types.ts';
 import type { Incarnation } from '../observer.ts';
-import { type Configuration, NO_CONFIGURATION } from '../../raft/core/configuration.ts';
+import { NO_CONFIGURATION } from '../../raft/core/configuration.ts';
 import { DurableDiskState } from './disk-view.ts';
 import { LogMirror } from './log-view.ts';
 

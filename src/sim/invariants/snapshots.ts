@@ -1,8 +1,8 @@
 import { assertNever } from '../../lib/assert.ts';
 import { crc32c } from '../../lib/crc32c.ts';
-import { type Configuration, members } from '../../raft/core/configuration.ts';
+import { members } from '../../raft/core/configuration.ts';
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
-import type { LogPosition, NodeId } from '../../raft/core/types.ts';
+import type { LogPosition, NodeId, Configuration } from '../../raft/core/types.ts';
 import type { SnapshotEvent } from '../../raft/driver/ports.ts';
 import {
   isPartialSnapshotName,

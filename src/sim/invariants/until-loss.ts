@@ -1,6 +1,5 @@
 import { defined } from '../../lib/assert.ts';
-import type { NodeId } from '../../raft/core/types.ts';
-import type { Configuration } from '../../raft/core/configuration.ts';
+import type { NodeId, Configuration } from '../../raft/core/types.ts';
 import type { EnvironmentEventKind } from '../coverage/names.ts';
 import { type SimObserver, combineObservers } from '../observer.ts';
 import { type InvariantOptions, makeInvariantChecker } from './invariants.ts';

@@ -1,6 +1,6 @@
 import { defined } from '../../lib/assert.ts';
-import { type Configuration, hasQuorum, NO_CONFIGURATION } from '../../raft/core/configuration.ts';
-import type { RaftCoreInput, NodeId, Ready, Role } from '../../raft/core/types.ts';
+import { hasQuorum, NO_CONFIGURATION } from '../../raft/core/configuration.ts';
+import type { RaftCoreInput, NodeId, Ready, Role, Configuration } from '../../raft/core/types.ts';
 import type { Incarnation, SimObserver } from '../observer.ts';
 
 /** Availability statistics of a simulated run. None of them is a violation by itself. */

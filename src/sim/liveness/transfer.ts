@@ -4,7 +4,7 @@ import { isJoint } from '../../raft/core/configuration.ts';
 import type { NodeId } from '../../raft/core/types.ts';
 import type { SimCluster } from '../cluster.ts';
 import { findQuorumLeader, failWithViolation, describeNodes } from './liveness.ts';
-import { hasUndamagedDiskMajority } from '../faults/membership.ts';
+import { hasUndamagedDiskMajority } from '../admin.ts';
 import type { SimProfile } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 import { guaranteesStableLeader } from './stable-leader.ts';

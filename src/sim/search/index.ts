@@ -14,5 +14,6 @@ export {
 } from './search.ts';
 export { shrinkFailingScenario, SHRINK_BUDGET } from './shrink/shrink.ts';
 export type { FailingRunSize, ShrinkOptions, ShrinkResult } from './shrink/shrink.ts';
-export { type ScenarioConstraints, drawScenario } from './swarm/swarm.ts';
+export type { ScenarioConstraints } from './swarm/parameters.ts';
+export { drawScenario } from './swarm/swarm.ts';
 export { SIMULATED_WORKLOADS } from './workloads.ts';

@@ -2,7 +2,7 @@ import { defined } from '../../lib/assert.ts';
 import { type Defect, rulesWithDefect } from '../../raft/defects/defect.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import type { RunScenarioOptions } from './run-scenario.ts';
-import type { ScenarioConstraints } from './swarm/swarm.ts';
+import type { ScenarioConstraints } from './swarm/parameters.ts';
 
 /**
  * Returns the scenario options that plant the named bug, or none without a name.

@@ -7,7 +7,7 @@ import {
   type ThreadProtocol,
 } from '../../lib/threads/thread.ts';
 import type { SeedRunSummary } from './run-seed.ts';
-import type { ScenarioConstraints } from './swarm/swarm.ts';
+import type { ScenarioConstraints } from './swarm/parameters.ts';
 
 /** The protocol of a worker thread that runs a seed and returns its outcome. */
 export interface SeedWorkerProtocol extends ThreadProtocol {

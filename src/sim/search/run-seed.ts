@@ -1,12 +1,13 @@
 import { createHash } from 'node:crypto';
 import type { HistoryEvent } from '../../../checker/index.ts';
-import type { CoverageCounts } from '../coverage/coverage.ts';
+import type { CoverageCounts } from '../coverage/names.ts';
 import type { AvailabilityStats } from '../liveness/availability.ts';
 import type { Violation } from '../violation.ts';
 import { countInvocations } from './memory-history.ts';
 import { runScenario, type RunScenarioOptions, type ScenarioResult } from './run-scenario.ts';
 import type { Scenario } from './scenario.ts';
-import { type ScenarioConstraints, drawScenario } from './swarm/swarm.ts';
+import type { ScenarioConstraints } from './swarm/parameters.ts';
+import { drawScenario } from './swarm/swarm.ts';
 
 /** The full result of one seed, including the scenario that reproduces it. */
 export interface ScenarioWithResult extends ScenarioResult {

@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { addCounts, type CoverageCounts, zeroCounts } from '../coverage/coverage.ts';
+import type { CoverageCounts } from '../coverage/names.ts';
+import { addCounts, zeroCounts } from '../coverage/coverage.ts';
 import type { AvailabilityStats } from '../liveness/availability.ts';
 import type { Violation } from '../violation.ts';
 import { SeedWorker, type SeedWorkerOptions } from './pool.ts';

@@ -1,4 +1,5 @@
-import { SimDisk, type DiskLatencyProfile } from '../disk/disk.ts';
+import type { DiskLatencyProfile } from '../profile.ts';
+import { SimDisk } from '../disk/disk.ts';
 import type { DiskEvent } from '../disk/events.ts';
 import { Simulation } from '../simulation.ts';
 

@@ -9,8 +9,8 @@ import type {
   NodeId,
   ReadIndexResponse,
   TransferOutcome,
+  Configuration,
 } from '../../raft/core/types.ts';
-import type { Configuration } from '../../raft/core/configuration.ts';
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
 import { decodePeerMessage } from '../../raft/driver/peer-message.ts';
 import type { StoreResponse, Request } from '../../raft/driver/requests.ts';

@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { bundleProgram } from '../../clusters/docker/images/bundle.ts';
 import { runCommand } from '../../clusters/docker/images/command.ts';
 import { UserError } from '../../lib/user-error.ts';
-import type { FetchOptions } from './fetch.ts';
+import type { FetchOptions } from './sources.ts';
 import { programsCacheDirectory } from './find.ts';
 
 /**

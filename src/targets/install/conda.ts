@@ -5,7 +5,7 @@ import path from 'node:path';
 import { runCommand } from '../../clusters/docker/images/command.ts';
 import { errorMessage } from '../../lib/text.ts';
 import type { CondaSource, ServerPackageSpec } from './catalog.ts';
-import type { FetchOptions } from './fetch.ts';
+import type { FetchOptions } from './sources.ts';
 
 interface CondaDirectories {
   /** An empty directory for downloads. */

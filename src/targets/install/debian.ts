@@ -3,7 +3,7 @@ import { mkdir, readdir, readlink, rm, symlink, writeFile } from 'node:fs/promis
 import path from 'node:path';
 import { type AptGet, extractPackages, openDebianSuite } from '../../clusters/docker/images/apt.ts';
 import type { DebianSource } from './catalog.ts';
-import type { FetchOptions } from './fetch.ts';
+import type { FetchOptions } from './sources.ts';
 import { LAUNCH_SCRIPTS_SUBDIR, listLibraryDirectories } from './find.ts';
 import { isOlder, readLibcVersion } from './program-version.ts';
 

@@ -15,12 +15,13 @@ import {
   unpackedPackagesDirectory,
 } from './find.ts';
 import { probeVersion, isReleaseOf } from './program-version.ts';
-import { chooseSource, describeSource, formatRemedies, noSourceError } from './sources.ts';
-
-export interface FetchOptions {
-  readonly signal?: AbortSignal | undefined;
-  readonly onProgress?: ((line: string) => void) | undefined;
-}
+import {
+  chooseSource,
+  describeSource,
+  formatRemedies,
+  noSourceError,
+  type FetchOptions,
+} from './sources.ts';
 
 /** A program, and the source that was chosen for it. */
 interface Download {

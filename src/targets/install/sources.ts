@@ -14,6 +14,11 @@ interface Obstacle {
   readonly fix: string;
 }
 
+export interface FetchOptions {
+  readonly signal?: AbortSignal | undefined;
+  readonly onProgress?: ((line: string) => void) | undefined;
+}
+
 /** Returns the first source that this machine can use. */
 export function chooseSource({ sources }: ServerPackageSpec): PackageSource | undefined {
   return sources.find((source) => findObstacle(source) === undefined);

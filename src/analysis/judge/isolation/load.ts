@@ -13,11 +13,10 @@ import { STRICT_SERIALIZABLE } from '../interpretation.ts';
 import {
   type LoadedOperations,
   loadOperationsForModel,
-  type LoadRequest,
   noRealTimeError,
   makeReadOptions,
 } from '../load-operations.ts';
-import type { HistoryFiles } from '../history-files.ts';
+import type { HistoryFiles, LoadRequest } from '../history-files.ts';
 import { hasNilRead, inferZeroMeaning, needsMultiRegisterModel } from './shape.ts';
 import type { Json } from '../../../../checker/index.ts';
 import { InitialTxnKeyStates, makeUnusedKeysNote } from '../cell-states.ts';

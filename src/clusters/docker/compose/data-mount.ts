@@ -1,8 +1,7 @@
 /** Selects the mount of a node that gets the disk faults. `DataLocator` verifies the choice in the run. */
 import { connectEngine } from '../engine.ts';
 import { classifyMount, findTmpfsOptions } from './mounts.ts';
-import type { ComposeMount, ComposeProject } from './project.ts';
-import { describeImage } from './rewrite.ts';
+import { type ComposeMount, type ComposeProject, describeImage } from './project.ts';
 
 /** The `VOLUME` paths of each service's image. */
 export type ImageVolumes = ReadonlyMap<string, readonly string[]>;

@@ -4,14 +4,16 @@ import { awaitAllSettled } from '../../../lib/await-all-settled.ts';
 import { errorMessage } from '../../../lib/text.ts';
 import { type DockerCommandOptions, runDockerCommand } from '../cli.ts';
 import type { DockerEngineConnection } from '../engine.ts';
-import { type EnsureImageOptions, findImageId } from '../images/index.ts';
-import type { CreatedNodes, NodeCreationSetup, NodeSource, UsedImage } from '../node-source.ts';
+import type { EnsureImageOptions } from '../images/build-context.ts';
+import { findImageId } from '../images/index.ts';
+import type { UsedImage } from '../images/user-image.ts';
+import type { CreatedNodes, NodeCreationSetup, NodeSource } from '../node-source.ts';
 import { PEER_PORT, type PodNetworkSettings, startPauseContainer } from '../pod.ts';
 import { copyIntoVolume, openVolumeToAllUsers, runsAsRoot } from '../volumes.ts';
 import { buildFirewallRules, installFirewall } from './firewall.ts';
-import { composeFileError, unescapeDollars } from './project.ts';
+import { composeFileError, unescapeDollars, describeImage } from './project.ts';
 import { hasOwnNetwork } from './replicas.ts';
-import { describeImage, listServiceNames, type PrivateVolume, rewriteStack } from './rewrite.ts';
+import { listServiceNames, type PrivateVolume, rewriteStack } from './rewrite.ts';
 import type { ComposeStack } from './stack.ts';
 
 /**

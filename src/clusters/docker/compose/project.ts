@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { usageError } from '../../../lib/failure-message.ts';
 import type { UserError } from '../../../lib/user-error.ts';
 import { runDockerCommand } from '../cli.ts';
+import { tagForUserBuild } from '../images/user-image.ts';
 
 const COMPOSE_PROGRAMS = [['docker', 'compose'], ['docker-compose']];
 
@@ -166,4 +167,22 @@ export async function findComposeProgram(): Promise<readonly string[]> {
 /** Returns the actual value of a string in the canonical form. */
 export function unescapeDollars(text: string): string {
   return text.replaceAll('$$', '$');
+}
+
+/** Returns the fields that select a service's image. A build must not replace the user's tags. */
+export function describeImage(
+  { model, file }: ComposeProject,
+  name: string,
+): Pick<ComposeService, 'image' | 'build'> & { readonly pull_policy?: string } {
+  const { image, build } = model.services[name] ?? {};
+  // Several services may use an image that only one of them builds.
+  const [builder] =
+    Object.entries(model.services).find(
+      ([other, service]) =>
+        service.build !== undefined &&
+        (build === undefined ? service.image === image : other === name),
+    ) ?? [];
+  if (builder === undefined) return { image, pull_policy: 'missing' };
+  const tag = tagForUserBuild(`${file}\n${builder}`);
+  return { image: tag, build: build && { ...build, tags: undefined }, pull_policy: 'never' };
 }

@@ -1,11 +1,5 @@
 /** Rewrites a Compose file so that its stack uses only the network and the volumes of one run. */
-import { tagForUserBuild } from '../images/user-image.ts';
-import {
-  type ComposeMount,
-  type ComposeProject,
-  type ComposeService,
-  unescapeDollars,
-} from './project.ts';
+import { type ComposeMount, unescapeDollars, describeImage } from './project.ts';
 import { classifySharedMount, findTmpfsOptions, statBindSource } from './mounts.ts';
 import type { ComposeStack } from './stack.ts';
 
@@ -102,24 +96,6 @@ export function rewriteStack(stack: ComposeStack, placement: StackPlacement): Re
     volumes: Object.fromEntries(volumes.keys().map((name) => [name, { name, external: true }])),
   };
   return { model, volumes, files };
-}
-
-/** Returns the fields that select a service's image. A build must not replace the user's tags. */
-export function describeImage(
-  { model, file }: ComposeProject,
-  name: string,
-): Pick<ComposeService, 'image' | 'build'> & { readonly pull_policy?: string } {
-  const { image, build } = model.services[name] ?? {};
-  // Several services may use an image that only one of them builds.
-  const [builder] =
-    Object.entries(model.services).find(
-      ([other, service]) =>
-        service.build !== undefined &&
-        (build === undefined ? service.image === image : other === name),
-    ) ?? [];
-  if (builder === undefined) return { image, pull_policy: 'missing' };
-  const tag = tagForUserBuild(`${file}\n${builder}`);
-  return { image: tag, build: build && { ...build, tags: undefined }, pull_policy: 'never' };
 }
 
 function rewriteNetworking(

@@ -22,7 +22,7 @@ import type { DockerEngineConnection } from '../engine.ts';
 import { runCommand, isPromiseFulfilled } from './command.ts';
 import { unpackPackages } from './debian-packages.ts';
 import { type Layer, hashLayer, loadImage, packLayer } from './image-archive.ts';
-import type { BuildContext, ImageInputs } from './index.ts';
+import type { BuildContext, ImageInputs } from './build-context.ts';
 
 /** Builds an image without a registry, from Debian packages, this Node and Gong's programs. */
 export async function buildFromPackages(

@@ -7,13 +7,8 @@ import { afterAll, describe, expect, test, vi } from 'vitest';
 import { requireLocalDockerEngine, hasEngine } from '../../../dev/testing/local-engine.ts';
 import { runInContainer } from '../testing/run-in-container.ts';
 import { bundleProgram } from './bundle.ts';
-import {
-  buildFromOfficial,
-  applyHubMirror,
-  ensureImage,
-  parseImageName,
-  type ImageInputs,
-} from './index.ts';
+import type { ImageInputs } from './build-context.ts';
+import { buildFromOfficial, applyHubMirror, ensureImage, parseImageName } from './index.ts';
 import { buildFromPackages } from './from-packages.ts';
 import { packLayer } from './image-archive.ts';
 import { type ImageName, recipeFor, RECIPES } from './recipes.ts';

@@ -9,8 +9,9 @@ import { bundleProgram } from './bundle.ts';
 import { isPromiseFulfilled } from './command.ts';
 import { buildFromPackages } from './from-packages.ts';
 import { toAbortSignalOption, streamTarToEngine } from './image-archive.ts';
-import { type ImageName, type Recipe, recipeFor, RECIPES } from './recipes.ts';
+import { type ImageName, recipeFor, RECIPES } from './recipes.ts';
 import { walkDirectory } from './tar.ts';
+import type { EnsureImageOptions, BuildContext, ImageInputs } from './build-context.ts';
 
 /** An image that is present in the engine. */
 export interface Image {
@@ -21,32 +22,6 @@ export interface Image {
   readonly id: string;
   /** False when the image already existed. */
   readonly isNew: boolean;
-}
-
-export interface EnsureImageOptions {
-  /** Rebuilds an existing image from current base images or packages. */
-  readonly isForced?: boolean;
-  /** By default, official images are used if a registry responds, and otherwise Debian packages. */
-  readonly source?: ImageBuildMethod | undefined;
-  readonly signal?: AbortSignal | undefined;
-  /** Called with a progress line before each slow step. */
-  readonly onProgress?: ((line: string) => void) | undefined;
-}
-
-export type ImageBuildMethod = 'official' | 'packages';
-
-export interface BuildContext extends EnsureImageOptions {
-  /** An empty working directory. */
-  readonly scratch: string;
-}
-
-/** The resolved inputs of an image, with the tag that their hash determines. */
-export interface ImageInputs {
-  readonly name: ImageName;
-  readonly recipe: Recipe;
-  readonly tag: string;
-  /** The bundled source of Gong's programs, by path in the image. */
-  readonly programs: ReadonlyMap<string, string>;
 }
 
 /** Increment this when the way images are assembled changes, to invalidate old tags. */

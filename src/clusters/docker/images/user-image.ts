@@ -5,8 +5,15 @@ import { defined } from '../../../lib/assert.ts';
 import { usageError } from '../../../lib/failure-message.ts';
 import { runDockerCommand } from '../cli.ts';
 import type { DockerEngineConnection } from '../engine.ts';
-import type { UsedImage } from '../node-source.ts';
-import { type EnsureImageOptions, findImageId } from './index.ts';
+import type { EnsureImageOptions } from './build-context.ts';
+import { findImageId } from './index.ts';
+
+/** An image as the manifest of a run records it. */
+export interface UsedImage {
+  readonly name: string;
+  readonly tag: string;
+  readonly id: string;
+}
 
 /** Returns a tag that stays the same between runs, and that replaces none of the user's tags. */
 export function tagForUserBuild(origin: string): string {

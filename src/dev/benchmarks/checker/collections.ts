@@ -1,5 +1,5 @@
 import type { SeededRandomGenerator } from '../../../lib/prng.ts';
-import type { SimulatedOperation, InvocationContext, SimulatedObject } from './history.ts';
+import type { SimulatedOperation, InvocationContext, SimulatedObject } from './simulated-object.ts';
 
 /** A FIFO queue of unique values. Its planted violation is a lost element. */
 export class SimulatedQueue implements SimulatedObject {

@@ -12,7 +12,8 @@ import {
   type Operation,
 } from '../../../../checker/index.ts';
 import { defined } from '../../../lib/assert.ts';
-import { generateHistory, REGISTER_VIOLATIONS, type HistoryOptions } from './history.ts';
+import { REGISTER_VIOLATIONS, type HistoryOptions } from './simulated-object.ts';
+import { generateHistory } from './history.ts';
 import { buildBenchmarkRows, buildHardRows, buildJsonFieldOrderRows } from './rows.ts';
 
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };

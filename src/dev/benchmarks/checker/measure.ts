@@ -1,7 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readdirSync, readFileSync, writeSync } from 'node:fs';
-import { generateHistory, type HistoryOptions } from './history.ts';
+import type { HistoryOptions } from './simulated-object.ts';
+import { generateHistory } from './history.ts';
 
 export interface ProcessOutputAndUsage {
   readonly code: number | null;

@@ -1,5 +1,5 @@
 import type { SeededRandomGenerator } from '../../../lib/prng.ts';
-import type { HistoryOptions, InvocationContext, SimulatedObject } from './history.ts';
+import type { HistoryOptions, InvocationContext, SimulatedObject } from './simulated-object.ts';
 import { SimulatedRegister, type RegisterCall } from './register.ts';
 
 /** Returns a register that plants the kind of violation in the options. */

@@ -4,7 +4,7 @@ import type {
   HistoryOptions,
   InvocationContext,
   SimulatedObject,
-} from './history.ts';
+} from './simulated-object.ts';
 
 export interface RegisterCall extends SimulatedOperation {
   /** The value that the operation writes; 0 for a read. */

@@ -1,5 +1,6 @@
 import { makeRandom } from '../../../lib/prng.ts';
-import { FOREIGN_JSON_FIELD_ORDER, REGISTER_VIOLATIONS, type HistoryOptions } from './history.ts';
+import { REGISTER_VIOLATIONS, type HistoryOptions } from './simulated-object.ts';
+import { FOREIGN_JSON_FIELD_ORDER } from './history.ts';
 
 /** One history of the checker benchmark. */
 export interface CheckerBenchmarkCase {

@@ -1,6 +1,6 @@
 import { defined } from '../../../lib/assert.ts';
 import { makeRandom } from '../../../lib/prng.ts';
-import type { HistoryOptions } from './history.ts';
+import type { HistoryOptions } from './simulated-object.ts';
 
 /** The number of keys in use. A key is replaced after `APPENDS_PER_KEY_MAX` appends. */
 const ACTIVE_KEY_COUNT = 100;

@@ -1,7 +1,7 @@
 import { assert, defined } from '../../../lib/assert.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
 import { makeRandom, type SeededRandomGenerator } from '../../../lib/prng.ts';
-import { type Configuration, makeConfiguration, NO_CONFIGURATION } from '../configuration.ts';
+import { makeConfiguration, NO_CONFIGURATION } from '../configuration.ts';
 import type { CoreConfig } from '../core-config.ts';
 import { makeRaftCore, type RaftCore } from '../core.ts';
 import { LOG_START } from '../log.ts';
@@ -17,6 +17,7 @@ import {
   type NodeId,
   type Ready,
   toTerm,
+  type Configuration,
 } from '../types.ts';
 
 export const HEARTBEAT_NS: number = 100 * MILLISECOND;

@@ -1,11 +1,18 @@
 import { assert } from '../../../lib/assert.ts';
 import { makeRandom } from '../../../lib/prng.ts';
-import { type Configuration, makeConfiguration } from '../configuration.ts';
+import { makeConfiguration } from '../configuration.ts';
 import type { CoreConfig } from '../core-config.ts';
 import { makeRaftCore, type RaftCore, type RestoredState } from '../core.ts';
 import { LOG_START } from '../log.ts';
 import { PAPER_RULES } from '../rules.ts';
-import { type RaftCoreInput, type Message, nodeId, type Ready, toTerm } from '../types.ts';
+import {
+  type RaftCoreInput,
+  type Message,
+  nodeId,
+  type Ready,
+  toTerm,
+  type Configuration,
+} from '../types.ts';
 import { messageFrom, voteResponse } from './messages.ts';
 import { ELECTION_TIMEOUT_RANGE_NS, TEST_CORE_SETTINGS } from './network.ts';
 

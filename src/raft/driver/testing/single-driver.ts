@@ -1,11 +1,11 @@
 import { defined } from '../../../lib/assert.ts';
 import { makeRandom } from '../../../lib/prng.ts';
-import { type Configuration, makeConfiguration } from '../../core/configuration.ts';
+import { makeConfiguration } from '../../core/configuration.ts';
 import type { CoreConfig } from '../../core/core-config.ts';
 import { PAPER_RULES } from '../../core/rules.ts';
 import { makeAppendSuccess, voteResponse } from '../../core/testing/messages.ts';
 import { ELECTION_TIMEOUT_RANGE_NS, HEARTBEAT_NS } from '../../core/testing/network.ts';
-import { type Message, nodeId, type NodeId } from '../../core/types.ts';
+import { type Message, nodeId, type NodeId, type Configuration } from '../../core/types.ts';
 import { Driver, type DriverOptions } from '../driver.ts';
 import { decodePeerMessage, encodePeerMessage, type PeerMessage } from '../peer-message.ts';
 import type { StoreResponse, Request } from '../requests.ts';

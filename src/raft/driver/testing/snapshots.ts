@@ -1,4 +1,4 @@
-import { type Configuration, makeConfiguration } from '../../core/configuration.ts';
+import { makeConfiguration } from '../../core/configuration.ts';
 import { makeFirstSnapshotChunk } from '../../core/testing/messages.ts';
 import {
   type InstallSnapshot,
@@ -6,6 +6,7 @@ import {
   type LogPosition,
   nodeId,
   toTerm,
+  type Configuration,
 } from '../../core/types.ts';
 import { encodeTimestampedCommand } from '../../kv/stamped-command.ts';
 import { StateMachine } from '../../kv/state-machine.ts';

@@ -1,6 +1,6 @@
 import { defined } from '../../../lib/assert.ts';
 import type { RestoredState } from '../../../raft/core/core.ts';
-import { type Configuration, makeConfiguration } from '../../../raft/core/configuration.ts';
+import { makeConfiguration } from '../../../raft/core/configuration.ts';
 import { encodeConfiguration } from '../../../raft/core/configuration-codec.ts';
 import { LOG_START } from '../../../raft/core/log.ts';
 import {
@@ -13,6 +13,7 @@ import {
   type Ready,
   type Role,
   toTerm,
+  type Configuration,
 } from '../../../raft/core/types.ts';
 import type { StoreResponse, Request } from '../../../raft/driver/requests.ts';
 import type { AtomicWalUpdate } from '../../../raft/driver/wal.ts';

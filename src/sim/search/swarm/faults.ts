@@ -16,27 +16,7 @@ import {
   type SimFaultFamily,
   SNAPSHOT_SENDER_CRASH_FAMILY,
 } from './sim-faults.ts';
-
-/** The properties of a scenario that influence its faults. */
-export interface ScenarioFaultParameters {
-  readonly nodes: number;
-  readonly durationNs: number;
-  /** The maximum election timeout, which is the unit of fault durations. */
-  readonly electionNs: number;
-  /** The length of a fault-free interval, within which the cluster should make progress. */
-  readonly calmNs: number;
-  /** `bounded` clocks never jump. With `drifting` clocks, the faults target leases. */
-  readonly clocks: 'any' | 'bounded' | 'drifting';
-  readonly changesMembers: boolean;
-  /** Whether logs are compacted so often that snapshots are sent frequently. */
-  readonly compactsOften: boolean;
-  /** Whether restarted nodes use a different election timeout. */
-  readonly changesTimeout: boolean;
-  /** Whether clients write large values, to exercise the byte limit of logs. */
-  readonly writesLongValues: boolean;
-  /** The names of fault families that must be included. */
-  readonly requiredFamilies?: readonly string[] | undefined;
-}
+import type { ScenarioFaultParameters } from './parameters.ts';
 
 interface WeightedFaultParameters extends ScenarioFaultParameters, SimFaultDrawParameters {
   /** The weight of each nemesis shape for this seed. */

@@ -3,8 +3,7 @@ import type { SeededRandomGenerator } from '../../../lib/prng.ts';
 import type { SimProfile } from '../../profile.ts';
 import { drawBernoulli, logUniform } from '../draws.ts';
 import type { ClientLoadSettings } from '../scenario.ts';
-import type { ScenarioFaultParameters } from './faults.ts';
-import type { ScenarioConstraints } from './swarm.ts';
+import type { ScenarioConstraints, ScenarioFaultParameters } from './parameters.ts';
 
 /** The lease settings of a seed: its lease reads, and its real and assumed clock drift. */
 export interface LeaseScenarioModifiers {

@@ -2,7 +2,7 @@ import { MICROSECOND, MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { SeededRandomGenerator } from '../../../lib/prng.ts';
 import type { SharedNodeSettings, RangeNs, SimProfile } from '../../profile.ts';
 import { drawBernoulli, logUniform, drawRangeNs, pickWeighted } from '../draws.ts';
-import type { ScenarioConstraints } from './swarm.ts';
+import type { ScenarioConstraints } from './parameters.ts';
 
 const KIBIBYTE = 1024;
 const MEBIBYTE = 1024 * KIBIBYTE;

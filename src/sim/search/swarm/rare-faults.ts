@@ -1,6 +1,6 @@
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { logUniform } from '../draws.ts';
-import type { ScenarioFaultParameters } from './faults.ts';
+import type { ScenarioFaultParameters } from './parameters.ts';
 import { makeVictimFaultGenerator, type SimFaultFamily } from './sim-faults.ts';
 
 /** Selects the few seeds that have a fault family in addition to their other faults. */

@@ -8,33 +8,7 @@ import { drawLeaseSettings } from './leases.ts';
 import { drawClientLoad } from './load.ts';
 import { drawSpareNodeCount } from './membership.ts';
 import { drawProfile } from './profile.ts';
-
-/** The parts of a scenario that the caller fixes instead of drawing them. */
-export interface ScenarioConstraints {
-  /** The simulated time for which clients and faults run. Defaults to 60 s. */
-  readonly simTimeNs?: number | undefined;
-  /** The cluster size, from 1 to 7. */
-  readonly nodes?: number | undefined;
-  readonly workload?: string | undefined;
-  /** Gives every seed membership changes. */
-  readonly changesMembers?: boolean | undefined;
-  /** Gives restarted nodes a much shorter `raft.electionTimeout`. */
-  readonly changesTimeout?: boolean | undefined;
-  /** Makes logs retain so few entries that a briefly absent node needs a snapshot. */
-  readonly compactsOften?: boolean | undefined;
-  /** Makes the network slow and the disks fast. */
-  readonly isFar?: boolean | undefined;
-  /** Limits logs by bytes and makes clients write large values. */
-  readonly boundsLog?: boolean | undefined;
-  /** Sets `raft.fsync` to `interval` or `never`. */
-  readonly syncsLazily?: boolean | undefined;
-  /** The names of fault families that every seed includes. */
-  readonly faults?: readonly string[] | undefined;
-  /** Makes all reads use leases, with clock drift up to the configured bound. */
-  readonly readsByLease?: boolean | undefined;
-  /** Makes all reads use leases under drift beyond the bound, which must be detected. */
-  readonly driftsBeyondBound?: boolean | undefined;
-}
+import type { ScenarioConstraints } from './parameters.ts';
 
 const DEFAULT_SIM_DURATION_NS = 60 * SECOND;
 /** The typical fault-free interval in election timeouts, allowing for split votes. */

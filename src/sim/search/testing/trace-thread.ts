@@ -5,7 +5,8 @@ import { WorkerRequestServer } from '../../../lib/threads/host.ts';
 import type { ThreadProtocol } from '../../../lib/threads/thread.ts';
 import { runSeed } from '../run-seed.ts';
 import { scenarioNodeNames } from '../scenario.ts';
-import { type ScenarioConstraints, drawScenario } from '../swarm/swarm.ts';
+import type { ScenarioConstraints } from '../swarm/parameters.ts';
+import { drawScenario } from '../swarm/swarm.ts';
 
 export interface TraceWorkerProtocol extends ThreadProtocol {
   readonly question: { readonly seed: string; readonly constraints: ScenarioConstraints };

@@ -1,5 +1,5 @@
 import { WorkerThreadClient } from '../../../lib/threads/thread.ts';
-import type { ScenarioConstraints } from '../swarm/swarm.ts';
+import type { ScenarioConstraints } from '../swarm/parameters.ts';
 import type { TraceWorkerProtocol } from './trace-thread.ts';
 
 const WORKER_SCRIPT_URL = new URL('./trace-thread.ts', import.meta.url);
