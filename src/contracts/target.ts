@@ -143,6 +143,8 @@ export interface ProbeFailure {
   readonly isMistake?: boolean;
   /** True if the node did not respond in time, which a busy machine may explain. */
   readonly isTimeout?: boolean;
+  /** True if a new cluster cannot form until its nodes restart. Ignored once the cluster has formed. */
+  readonly needsRestart?: boolean;
 }
 
 export interface ConnectOptions {

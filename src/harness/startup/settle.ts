@@ -17,6 +17,7 @@ import {
 } from './mistakes.ts';
 
 const RETRY_INTERVAL_NS = SECOND / 2;
+const RESTARTS_MAX = 2;
 
 export interface StartingCluster extends FailedStart {
   readonly clock: Clock;
@@ -26,20 +27,25 @@ export interface StartingCluster extends FailedStart {
 }
 
 /**
- * Bootstraps a new cluster and waits until it has settled. Returns early if `signal` aborts.
+ * Bootstraps a new cluster and waits until it has settled. Returns early if `signal` aborts. If a
+ * probe reports `needsRestart`, all nodes restart, and the time limit starts again.
  *
  * @throws UserError: GONG-E037 for a mistake in the setup, otherwise GONG-E033
  */
-export async function waitForStableCluster(start: StartingCluster): Promise<void> {
-  const { clock, observer, target, exits, limitNs, signal, checksSetup } = start;
+export async function waitForStableCluster(start: StartingCluster, restarts = 0): Promise<void> {
+  const { clock, cluster, observer, target, exits, limitNs, signal, checksSetup } = start;
   const beganNs = clock.now();
   const leftNs = (): number => beganNs + limitNs - clock.now();
   const fail = (mistake: SetupMistake): Error =>
     setupMistakeError({ ...mistake, fix: `${mistake.fix}; ${SLOW_START_HINT}` }, start);
   const failure = await bootstrapCluster(start, leftNs);
   if (failure !== undefined) throw fail(failure);
+  const needsRestart = (): boolean =>
+    restarts < RESTARTS_MAX &&
+    cluster.processes !== undefined &&
+    cluster.nodes.some((node) => observer.lastProbeFailure(node)?.needsRestart === true);
   // A node that has exited will never respond.
-  const isOver = (): boolean => observer.isSettled() || exits.length > 0;
+  const isOver = (): boolean => observer.isSettled() || exits.length > 0 || needsRestart();
   // A target that declares its time to start gets all of that time.
   const endsEarly = checksSetup && target.startNsMax === undefined;
   const intervalNs = (): number => Math.min(endsEarly ? RETRY_INTERVAL_NS : Infinity, leftNs());
@@ -51,6 +57,12 @@ export async function waitForStableCluster(start: StartingCluster): Promise<void
     else if (clock.now() - plausibleNs > MISTAKE_CONFIRMATION_NS) throw fail(mistake);
   }
   if (observer.isSettled() || signal.aborted) return;
+  if (exits.length === 0 && needsRestart()) {
+    for (const node of cluster.nodes) await cluster.processes?.kill(node);
+    for (const node of cluster.nodes) await cluster.processes?.start(node);
+    await observer.probeAllNodes();
+    return waitForStableCluster(start, restarts + 1);
+  }
   const blocked = await findBlockedHostPort(start);
   if (blocked !== undefined) throw setupMistakeError(blocked, start);
   if (exits[0] !== undefined) throw exitedAtStartError(start, exits[0], exits);

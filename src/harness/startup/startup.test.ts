@@ -6,7 +6,7 @@ import { nemeses } from '../../../nemesis/index.ts';
 import { register } from '../../../workloads/register.ts';
 import type { Completion } from '../../contracts/client.ts';
 import type { Cluster, LinkTraffic } from '../../contracts/cluster.ts';
-import type { Link } from '../../contracts/names.ts';
+import { type Link, nodeId } from '../../contracts/names.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 import type { Target } from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
@@ -20,7 +20,7 @@ const [CLIENT_PORT, PEER_PORT] = [7001, 7101];
 const PARTITION = { kind: 'partition', shape: 'one', atNs: SECOND, durationNs: SECOND, seed: '1' };
 
 interface Setup {
-  readonly target?: (working: Target, seconds: () => number) => Partial<Target>;
+  readonly target?: (working: Target, seconds: () => number, store: FakeStore) => Partial<Target>;
   /** The ports on which every node listens. */
   readonly ports?: readonly number[];
   readonly traffic?: (link: Link, seconds: number) => Partial<LinkTraffic>;
@@ -55,7 +55,7 @@ async function run({ target, ports = [CLIENT_PORT, PEER_PORT], traffic, plan = [
   const running = executeRun({
     ...IDLE_RUN_HOOKS,
     seed: '1',
-    target: { ...working, ...target?.(working, seconds) },
+    target: { ...working, ...target?.(working, seconds, store) },
     checksSetup: true,
     settings: {},
     readMode: 'linearizable',
@@ -149,6 +149,26 @@ describe('a run continues', () => {
   ])('%s', async (_, setup) => {
     expect((await run(setup)).error).toBeUndefined();
   });
+});
+
+test.each([
+  [1, undefined],
+  [2, undefined],
+  [3, expect.objectContaining({ code: 'GONG-E033' })],
+])('a new cluster that needs %i restarts gets at most two', async (needed, expected) => {
+  const pids = new Set();
+  const { error } = await run({
+    target: (working, _, store) => ({
+      async probe(url, ns) {
+        const pid = store.processes.pid(nodeId('n1'));
+        if (pid !== undefined) pids.add(pid);
+        const stuck = { failure: 'no peers', needsRestart: true, isTimeout: true };
+        return pids.size > needed ? working.probe(url, ns) : stuck;
+      },
+    }),
+  });
+  expect(error).toEqual(expected);
+  expect(pids.size).toBe(Math.min(needed, 2) + 1);
 });
 
 test('a node that never listens gets its whole time, and the error names its ports', async () => {

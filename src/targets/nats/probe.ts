@@ -12,6 +12,12 @@ import {
 } from './streams.ts';
 
 const STREAM_NOT_FOUND_CODE = 10_059;
+const NO_SUITABLE_PEERS_CODE = 10_005;
+/**
+ * On a busy machine, a 2.10.27 server sometimes starts in a state in which it sends no Raft message.
+ * That process never joins the metadata group, so every placement of a stream is refused.
+ */
+const REFUSED_PLACEMENTS_MAX = 10;
 /** The maximum number of replicas that NATS allows. */
 const REPLICAS_MAX = 5;
 /** A replica counts as disconnected after three missed heartbeats. */
@@ -29,6 +35,7 @@ export class StreamSetupAndLeaderProber {
   readonly #seen = new Set<StreamDefinition>();
   readonly #createdAtMs = new Map<StreamDefinition, number>();
   #creationError: NonNullable<JetStreamReply['error']> | undefined;
+  #refusedPlacements = 0;
 
   /** A server counts as serving when the stream's leader responds through it. */
   async probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure> {
@@ -47,8 +54,10 @@ export class StreamSetupAndLeaderProber {
         ? { failure: 'the connection was lost' }
         : this.#toNodeStatus(server, reply);
     } catch (error) {
-      if (error instanceof OperationError) return { failure: `JetStream: ${error.message}` };
-      throw error;
+      if (!(error instanceof OperationError)) throw error;
+      const needsRestart = this.#refusedPlacements >= REFUSED_PLACEMENTS_MAX;
+      if (needsRestart) this.#refusedPlacements = 0;
+      return { failure: `JetStream: ${error.message}`, needsRestart };
     }
   }
 
@@ -61,6 +70,7 @@ export class StreamSetupAndLeaderProber {
       const subject = `$JS.API.STREAM.CREATE.${stream.name}`;
       reply = await sendJetStreamRequest(send, { subject, body, isChange: false });
       this.#creationError = reply.error;
+      if (reply.error?.err_code === NO_SUITABLE_PEERS_CODE) this.#refusedPlacements++;
     } else if (reply.error?.err_code === STREAM_NOT_FOUND_CODE) {
       // The last creation error explains why the stream is missing.
       reply = { error: this.#creationError ?? reply.error };

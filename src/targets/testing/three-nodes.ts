@@ -47,9 +47,14 @@ export class ThreeNodeCluster implements AsyncDisposable {
   ): Promise<{ leader: NodeId; follower: NodeId; followers: NodeId[]; term: number }> {
     return retryUntilPasses(async () => {
       const probes = nodes.map((node) => this.#target.probe(this.#cluster.url(node), 2 * SECOND));
-      const all = (await Promise.all(probes)).map((one) => (one && 'role' in one ? one : {}));
+      const results = await Promise.all(probes);
+      if (results.some((one) => one && 'failure' in one && one.needsRestart === true)) {
+        for (const node of nodes) await this.#cluster.processes?.kill(node);
+        for (const node of nodes) await this.#cluster.processes?.start(node);
+      }
+      const all = results.map((one) => (one && 'role' in one ? one : {}));
       const at = all.findIndex(({ role }) => role === 'leader');
-      const term = defined(all[at]?.term, 'no node is the leader');
+      const term = defined(all[at]?.term, `no node is the leader: ${JSON.stringify(results)}`);
       expect(all.map((one) => one.term)).toEqual(nodes.map(() => term));
       const followers = nodes.toSpliced(at, 1);
       const follower = defined(followers[0], 'no node is a follower');
