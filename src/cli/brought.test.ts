@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { UserError } from '../lib/user-error.ts';
 import { judgeFile } from '../analysis/judge/index.ts';
-import { parseReadFlags } from './check/read-flags.ts';
+import { parseReadFlags } from '../experiments/history/read-flags.ts';
 import {
   SAMPLE_HISTORY_FOLDER,
   readSampleHistories,

@@ -21,7 +21,7 @@ import { propertyTestRuns } from '../../checker/testing/runs.ts';
 import { judgeFile } from '../analysis/judge/index.ts';
 import { type HistoryReadSettings } from '../analysis/histories/read.ts';
 import { convertFile } from './convert/file.ts';
-import { parseReadFlags, type HistoryReadFlags } from './check/read-flags.ts';
+import { parseReadFlags, type HistoryReadFlags } from '../experiments/history/read-flags.ts';
 import type { JudgeVerdict } from '../results/verdict.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-first-states-'));

@@ -9,8 +9,9 @@ import {
 import { type ImageName, RECIPES } from '../clusters/docker/images/recipes.ts';
 import { formatTable } from '../report/text/table.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
-import { installShutdownHandlers } from '../lib/processes/signals.ts';
+import { installShutdownHandlers } from './signals.ts';
 import type { JsonFlag } from './run-args.ts';
+import { printJson } from './output.ts';
 
 export interface ImageBuildFlags {
   readonly from?: ImageBuildMethod;
@@ -87,7 +88,8 @@ async function printImages(
     return { name, about: RECIPES[name].about, tag, id, sizeBytes, isNew };
   });
   const json: ImagesJson = { schema: 1, images: rows };
-  process.stdout.write(isJson ? `${JSON.stringify(json)}\n` : formatImages(json));
+  if (isJson) printJson(json);
+  else process.stdout.write(formatImages(json));
 }
 
 export function formatImages({ images }: ImagesJson): string {

@@ -10,6 +10,7 @@ import { parseIntegerFlag } from '../experiments/run/flag-values.ts';
 import { formatForTerminal, type OutputStream } from '../report/text/terminal.ts';
 import { formatTable } from '../report/text/table.ts';
 import { formatListedExit } from '../report/list.ts';
+import { printJson } from './output.ts';
 
 export interface ListFlags {
   readonly resultsDir: string;
@@ -31,7 +32,7 @@ export async function runListCommand(flags: ListFlags): Promise<ExitCode> {
   if (flags.json === true) {
     const added = isRunsOnly ? {} : { others: shown, othersTotal: others.length };
     const document = { ...list, runs: runs.map(markVacuousVerdictUnknown), ...added };
-    process.stdout.write(`${JSON.stringify(document)}\n`);
+    printJson(document);
     return EXIT.pass;
   }
   const tables = [

@@ -6,6 +6,7 @@ import { CLUSTER_KINDS, type ClusterKind } from '../experiments/run/clusters.ts'
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { requireOneOf } from '../experiments/run/flag-values.ts';
 import type { JsonFlag } from './run-args.ts';
+import { printJson } from './output.ts';
 
 /**
  * `gong nemeses`: lists the fault kinds and the clusters that support them, or the shapes and
@@ -17,11 +18,8 @@ export function runNemesesCommand(kind: string | undefined, flags: JsonFlag): Ex
   if (kind !== undefined) requireOneOf('gong nemeses', kind, nemeses.keys());
   const all = [...nemeses.values()].filter((one) => kind === undefined || one.kind === kind);
   const describe = kind === undefined ? describeNemeses : formatFaultVariants;
-  const text =
-    flags.json === true
-      ? `${JSON.stringify(nemesesAsJson(all, CLUSTER_KINDS))}\n`
-      : describe(all, CLUSTER_KINDS);
-  process.stdout.write(text);
+  if (flags.json === true) printJson(nemesesAsJson(all, CLUSTER_KINDS));
+  else process.stdout.write(describe(all, CLUSTER_KINDS));
   return EXIT.pass;
 }
 

@@ -1,8 +1,8 @@
 import { Command, CommanderError } from 'commander';
 import packageJson from '../../package.json' with { type: 'json' };
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
-import { exitCodeOf, formatStack, usageError } from '../lib/failure-message.ts';
-import { printAndForwardError } from '../report/text/print-failure.ts';
+import { usageError } from '../lib/failure-message.ts';
+import { printFatalError, expectJson } from './output.ts';
 
 /**
  * Parses a command line, runs its command, and returns the exit code. It prints every error.
@@ -22,15 +22,16 @@ export async function parseAndRun(
     .exitOverride()
     .configureOutput({ outputError: () => {} })
     .showSuggestionAfterError(true);
+  // If the command line cannot be parsed, the word alone asks for JSON.
+  expectJson(argv.includes('--json'));
+  program.hook('preAction', (_, command) => expectJson(command.getOptionValue('json') === true));
   try {
     const args = await define(program, (exit) => (code = exit));
     await program.parseAsync([...args], { from: 'user' });
     return code;
   } catch (error) {
     if (error instanceof CommanderError) return reportParserExit(error);
-    printAndForwardError(error);
-    if (argv.includes('--verbose')) process.stderr.write(formatStack(error));
-    return exitCodeOf(error);
+    return printFatalError(error, argv.includes('--verbose'));
   }
 }
 
@@ -39,7 +40,7 @@ function reportParserExit(error: CommanderError): ExitCode {
   if (error.exitCode === 0) return EXIT.pass;
   // Without a command, commander prints the help and reports an error.
   if (error.code === 'commander.help') return EXIT.usage;
-  printAndForwardError(
+  return printFatalError(
     usageError({
       code: 'GONG-E061',
       what: error.message.replace(/^error: /, ''),
@@ -47,5 +48,4 @@ function reportParserExit(error: CommanderError): ExitCode {
       fix: "run gong --help to list the commands, or gong COMMAND --help to list a command's options",
     }),
   );
-  return EXIT.usage;
 }

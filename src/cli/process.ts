@@ -1,15 +1,11 @@
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
-import { formatStack } from '../lib/failure-message.ts';
-import { flushOutput, ignoreOutputErrors } from './flush.ts';
-import { printAndForwardError } from '../report/text/print-failure.ts';
+import { flushOutput, ignoreOutputErrors, printFatalError } from './output.ts';
 import { userCodeExitError, recordUncaughtUserCodeError } from '../targets/file/user-code.ts';
 
 function exitOnUncaughtError(error: unknown): void {
   // The run handles errors from a target file and shuts down cleanly.
   if (recordUncaughtUserCodeError(error)) return;
-  printAndForwardError(error);
-  if (process.argv.includes('--verbose')) process.stderr.write(formatStack(error));
-  process.exit(EXIT.bug);
+  process.exit(printFatalError(error, process.argv.includes('--verbose'), EXIT.bug));
 }
 
 /**
@@ -25,9 +21,7 @@ export async function runAsProcess(
   // A target file may also call process.exit, even with code 1.
   process.on('exit', () => {
     const error = userCodeExitError();
-    if (error === undefined) return;
-    printAndForwardError(error);
-    process.exitCode = EXIT.usage;
+    if (error !== undefined) process.exitCode = printFatalError(error);
   });
 
   // When the entry point runs this process as a child and is killed, this process exits too. The

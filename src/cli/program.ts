@@ -3,7 +3,7 @@ import { addCompareCommand } from './compare/commands.ts';
 import { addBenchCommand } from './bench/commands.ts';
 import { type Shell, SHELLS } from './completion/shells.ts';
 import { addImpliedArgs } from '../experiments/run/implied-args.ts';
-import type { DoctorFlags } from './doctor/doctor.ts';
+import type { DoctorFlags } from '../experiments/doctor/doctor.ts';
 import type { ExitCode } from '../lib/exit-codes.ts';
 import {
   addHistoryCommands,
@@ -34,6 +34,7 @@ import {
   type RunSubstitutes,
   VERBOSE_HELP,
 } from './run-args.ts';
+import { executeExperiment } from './execute.ts';
 
 /**
  * Runs one command line and returns its exit code. Commands are loaded on demand, so `gong --help`
@@ -68,7 +69,8 @@ function addCommands(
 ): void {
   program.commandsGroup('Run tests:');
   const run: Command = addRunCommand(program).action(async (flags: RunFlags) => {
-    if (flags.untilFailure !== undefined) {
+    const { untilFailure } = flags;
+    if (untilFailure !== undefined) {
       const { repeatUntilFailure } = await import('../experiments/run/until-failure.ts');
       const request = {
         flags,
@@ -77,10 +79,16 @@ function addCommands(
         perform: hooks.perform,
         parseRunArgs: (args: readonly string[]) => parseRunArgs(run, args),
       };
-      return setExit(await repeatUntilFailure(request, flags.untilFailure));
+      return setExit(
+        await executeExperiment(flags, (control) =>
+          repeatUntilFailure(request, untilFailure, control),
+        ),
+      );
     }
     const { performRun } = await import('../experiments/run/run.ts');
-    setExit((await performRun({ flags, argv, hooks })).exit);
+    setExit(
+      await executeExperiment(flags, (control) => performRun({ flags, argv, hooks }, control)),
+    );
   });
   const context = { ...hooks, program, run, argv, setExit };
   addHuntCommand(context);
@@ -103,7 +111,7 @@ function addCommands(
   program.hook('postAction', async (_, command) => {
     const { open, dryRun } = command.opts<{ open?: boolean; dryRun?: boolean }>();
     if (open !== true || dryRun === true || command.name() === 'serve') return;
-    await (await import('../report/open-page.ts')).openInBrowser();
+    await (await import('./open-page.ts')).openInBrowser();
   });
   program.hook('preAction', async (_, command) => {
     const flags = command.opts<RunFlags>();
@@ -207,8 +215,8 @@ function addSetupCommands({ program, setExit }: CommandContext): void {
     .option('--results-dir <dir>', 'results directory to check', 'results')
     .option('--json', 'print the findings as JSON on standard output')
     .action(async (flags: DoctorFlags) => {
-      const { runDoctorCommand } = await import('./doctor/doctor.ts');
-      setExit(await runDoctorCommand(flags));
+      const { runDoctorCommand } = await import('../experiments/doctor/doctor.ts');
+      setExit(await executeExperiment(flags, (control) => runDoctorCommand(flags, control)));
     });
   const image = program
     .command('image')

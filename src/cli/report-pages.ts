@@ -7,9 +7,10 @@ import { usageError } from '../lib/failure-message.ts';
 import { escapeToOneLine } from '../lib/one-line.ts';
 import { plural } from '../lib/text.ts';
 import { isRunDirectory } from '../report/index.ts';
-import { rememberPage } from '../report/open-page.ts';
+import { rememberPage } from './open-page.ts';
 import { JSON_SCHEMA_VERSION } from '../report/json.ts';
 import { readUnfinishedResult, UNFINISHED_TEXT } from '../experiments/browse/unfinished.ts';
+import { printJson } from './output.ts';
 
 export interface PageFlags {
   readonly html?: boolean;
@@ -35,7 +36,8 @@ export async function exportSite(
   const document = { schema: JSON_SCHEMA_VERSION, directory: output, files, missing: problems };
   const index = path.join(output, 'index.html');
   rememberPage(index);
-  process.stdout.write(`${flags.json === true ? JSON.stringify(document) : index}\n`);
+  if (flags.json === true) printJson(document);
+  else process.stdout.write(`${index}\n`);
   process.stderr.write(`wrote ${plural(files.length, 'file')} in ${output}\n`);
   return EXIT.pass;
 }
@@ -58,7 +60,7 @@ export async function reportOtherResult(directory: string, flags: PageFlags): Pr
   if (flags.json === true) {
     const kind = findKindsWithPage(directory)[0]?.name;
     const document = { schema: JSON_SCHEMA_VERSION, kind, directory, files, missing };
-    process.stdout.write(`${JSON.stringify(document)}\n`);
+    printJson(document);
   }
   process.stderr.write(`wrote ${files.join(', ') || 'nothing'} in ${directory}\n`);
   return EXIT.pass;

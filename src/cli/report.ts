@@ -5,12 +5,10 @@ import {
   addAnomaliesToOutcome,
 } from '../report/index.ts';
 import { existsSync } from 'node:fs';
-import { rememberPage } from '../report/open-page.ts';
+import { rememberPage } from './open-page.ts';
 import { addStalenessSummary } from '../report/run-staleness.ts';
-import { formatForTerminal } from '../report/text/terminal.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { readDefaultSettings } from '../experiments/run/recorded-settings.ts';
-import { describeRunInFull, formatRunSummary, printRunEnding } from '../experiments/run/summary.ts';
 import { regenerateReports } from '../report/write.ts';
 import {
   exportSite,
@@ -18,6 +16,9 @@ import {
   reportOtherResult,
   rewritePagesOfRun,
 } from './report-pages.ts';
+import { sendRunSummary, sendRunEnding } from '../experiments/run/summary.ts';
+import { executeExperiment } from './execute.ts';
+import { printJson } from './output.ts';
 
 export interface ReportFlags {
   readonly site?: string;
@@ -53,9 +54,8 @@ export async function runReportCommand(directory: string, flags: ReportFlags): P
   if (page !== undefined) rememberPage(page);
   const ending = { page, exit: outcome?.exit, status: `${exit}; ${saved} in ${directory}` };
   for (const line of [...record.missing, ...problems]) process.stderr.write(`missing  ${line}\n`);
-  const { stdout } = process;
   if (flags.json === true) {
-    stdout.write(`${JSON.stringify(buildReportJson(record, files))}\n`);
+    printJson(buildReportJson(record, files));
     process.stderr.write(`\n${ending.status}\n`);
     return EXIT.pass;
   }
@@ -65,12 +65,9 @@ export async function runReportCommand(directory: string, flags: ReportFlags): P
     identity: manifest,
     thresholds: Array.isArray(thresholds) ? thresholds : [],
   };
-  const isVerbose = flags.verbose === true;
-  stdout.write(
-    isVerbose
-      ? formatForTerminal(describeRunInFull(run), stdout)
-      : formatRunSummary(run, ending, stdout),
-  );
-  printRunEnding(run, ending);
-  return EXIT.pass;
+  return executeExperiment(flags, async (control) => {
+    sendRunSummary(control, run, ending, flags.verbose === true);
+    sendRunEnding(control, run, ending);
+    return { exit: EXIT.pass };
+  });
 }

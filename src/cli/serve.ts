@@ -1,11 +1,11 @@
-import { openInBrowser } from '../report/open-page.ts';
+import { openInBrowser } from './open-page.ts';
 import { existsSync } from 'node:fs';
 import { once } from 'node:events';
 import { serveRuns } from '../experiments/browse/server.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { usageError } from '../lib/failure-message.ts';
 import { parseIntegerFlag } from '../experiments/run/flag-values.ts';
-import { installShutdownHandlers } from '../lib/processes/signals.ts';
+import { installShutdownHandlers } from './signals.ts';
 
 export interface ServeFlags {
   readonly resultsDir: string;

@@ -16,9 +16,10 @@ import { chooseSource, describeSource, noSourceError } from '../targets/install/
 import { formatTable } from '../report/text/table.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { usageError } from '../lib/failure-message.ts';
-import { installShutdownHandlers } from '../lib/processes/signals.ts';
+import { installShutdownHandlers } from './signals.ts';
 import { TARGETS } from '../targets/index.ts';
 import type { JsonFlag } from './run-args.ts';
+import { printJson } from './output.ts';
 
 export interface TargetsJson {
   readonly schema: 1;
@@ -39,7 +40,8 @@ export interface TargetsJson {
 
 export function runTargetListCommand(flags: JsonFlag): ExitCode {
   const json = targetsAsJson();
-  process.stdout.write(flags.json === true ? `${JSON.stringify(json)}\n` : formatTargets(json));
+  if (flags.json === true) printJson(json);
+  else process.stdout.write(formatTargets(json));
   return EXIT.pass;
 }
 

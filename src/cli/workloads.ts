@@ -5,6 +5,7 @@ import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { requireOneOf } from '../experiments/run/flag-values.ts';
 import { targetsForWorkload } from '../targets/index.ts';
 import type { JsonFlag } from './run-args.ts';
+import { printJson } from './output.ts';
 
 /**
  * `gong workloads`: lists the workloads and their targets, or the details and settings of one
@@ -17,7 +18,8 @@ export function runWorkloadsCommand(name: string | undefined, flags: JsonFlag): 
   const all = [...namedWorkloads.values()].filter((one) => name === undefined || one.name === name);
   const text =
     name === undefined ? describeWorkloads(all) : all.map(describeWorkloadDetails).join('');
-  process.stdout.write(flags.json === true ? `${JSON.stringify(workloadsAsJson(all))}\n` : text);
+  if (flags.json === true) printJson(workloadsAsJson(all));
+  else process.stdout.write(text);
   return EXIT.pass;
 }
 

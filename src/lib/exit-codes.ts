@@ -46,3 +46,12 @@ export function worstExit(codes: readonly ExitCode[]): ExitCode {
 export function toKnownExitCode(code: number | null): ExitCode {
   return Object.values(EXIT).find((known) => known === code) ?? EXIT.infrastructure;
 }
+
+/** The abort reason that gives the exit code 143. Any other reason gives 130. */
+export const TERMINATED: Error = new DOMException('This operation was aborted', 'AbortError');
+
+/** Returns the exit code that an abort causes, or undefined without one. */
+export function interruptExit({ aborted, reason }: AbortSignal): ExitCode | undefined {
+  if (!aborted) return undefined;
+  return reason === TERMINATED ? EXIT.terminated : EXIT.interrupted;
+}

@@ -22,25 +22,26 @@ export function exitCodeOf(thrown: unknown): ExitCode {
  * @param log - the path of the log that contains the stack trace, if any
  */
 export function formatErrorForTerminal(thrown: unknown, log?: string): string {
+  const { code, what, why, fix, log: where = log } = explainError(thrown);
+  const lines = [`${code}  ${what}`, `  why   ${why}`, `  fix   ${fix}`];
+  if (where !== undefined) lines.push(`  log   ${where}`);
+  return escapeAndJoinLines(lines);
+}
+
+/** Returns the parts of the message for a thrown value. */
+export function explainError(thrown: unknown): Omit<UserErrorOptions, 'kind' | 'cause'> {
   const error = unwrapSuppressedError(thrown);
   if (error instanceof UserError) {
-    const lines = [
-      `${error.code}  ${error.message}`,
-      `  why   ${error.why}`,
-      `  fix   ${error.fix}`,
-    ];
-    const where = error.log ?? log;
-    if (where !== undefined) lines.push(`  log   ${where}`);
-    return escapeAndJoinLines(lines);
+    const { code, message, why, fix, log } = error;
+    return { code, what: message, why, fix, log };
   }
   const message = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-  const lines = [
-    `GONG-E070  a bug in Gong: ${message}`,
-    '  why   an internal error occurred; it does not indicate a problem in the system under test',
-    '  fix   please report it with the command line and the stack trace (--verbose prints it)',
-  ];
-  if (log !== undefined) lines.push(`  log   ${log}`);
-  return escapeAndJoinLines(lines);
+  return {
+    code: 'GONG-E070',
+    what: `a bug in Gong: ${message}`,
+    why: 'an internal error occurred; it does not indicate a problem in the system under test',
+    fix: 'please report it with the command line and the stack trace (--verbose prints it)',
+  };
 }
 
 /** Escapes control characters but keeps line breaks, because some reasons span several lines. */

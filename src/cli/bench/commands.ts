@@ -8,6 +8,7 @@ import {
   repeatableOption,
   START_HELP,
 } from '../run-args.ts';
+import { executeExperiment } from '../execute.ts';
 
 export function addBenchCommand({
   program,
@@ -93,6 +94,10 @@ export function addBenchCommand({
     .option('--verbose', 'print more details on standard error')
     .action(async (flags: BenchFlags) => {
       const { runBench } = await import('../../experiments/bench/bench.ts');
-      setExit(await runBench(flags, argv, executeRepetition));
+      setExit(
+        await executeExperiment(flags, (control) =>
+          runBench(flags, argv, control, executeRepetition),
+        ),
+      );
     });
 }

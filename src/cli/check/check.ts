@@ -9,18 +9,14 @@ import { CHECK_SCHEMA_VERSION, type CheckCommandJsonLine } from '../../results/c
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import type { KnownViolationsFile } from '../../experiments/run/expectations.ts';
-import {
-  exitCodeOf,
-  formatErrorForTerminal,
-  formatStack,
-  usageError,
-} from '../../lib/failure-message.ts';
+import { exitCodeOf, usageError } from '../../lib/failure-message.ts';
 import { parseBudgetFlag, parseDurationFlag } from '../../experiments/run/flag-values.ts';
-import { installShutdownHandlers } from '../../lib/processes/signals.ts';
-import { locateHistory } from './locate.ts';
+import { installShutdownHandlers } from '../signals.ts';
+import { locateHistory } from '../../experiments/history/locate.ts';
 import { printAnalysis, type PrintFlags } from './print.ts';
 import { CheckProgressReporter } from './progress.ts';
-import { type HistoryReadFlags, parseReadFlags } from './read-flags.ts';
+import { type HistoryReadFlags, parseReadFlags } from '../../experiments/history/read-flags.ts';
+import { printJson, printError } from '../output.ts';
 
 export interface CheckFlags extends HistoryReadFlags, PrintFlags {
   readonly model?: string;
@@ -70,7 +66,9 @@ export async function runCheckCommand(
   const expected =
     flags.expect === undefined
       ? undefined
-      : await (await import('../../experiments/run/expectations.ts')).loadExpectFlagFile(flags);
+      : await (
+          await import('../../experiments/run/expectations.ts')
+        ).loadExpectFlagFile(flags, (text) => process.stderr.write(text));
   using signals = installShutdownHandlers('undecided keys will be reported as unknown');
   const common = { ...options, signal: signals.signal };
   const histories = flags.merge === true ? [files] : files.map((file) => [file]);
@@ -124,8 +122,7 @@ async function checkOneHistory(
     const subject = { file, path, manifest, expected, stem, limits: common };
     return await printAnalysis(analysis, flags, subject);
   } catch (error) {
-    process.stderr.write(formatErrorForTerminal(error));
-    if (flags.verbose === true) process.stderr.write(formatStack(error));
+    printError(error, flags.verbose === true);
     if (flags.json === true) {
       const message = errorMessage(error);
       const failed: CheckCommandJsonLine = {
@@ -134,7 +131,7 @@ async function checkOneHistory(
         valid: null,
         error: message,
       };
-      process.stdout.write(`${JSON.stringify(failed)}\n`);
+      printJson(failed);
     }
     return exitCodeOf(error);
   }

@@ -5,7 +5,7 @@ import { afterAll, expect, test } from 'vitest';
 import type { HistoryEvent } from '../../../checker/index.ts';
 import { streamHistoryEvents } from '../../analysis/histories/events.ts';
 import { EXAMPLE_MAPPINGS } from './explain-format.ts';
-import { parseReadFlags } from './read-flags.ts';
+import { parseReadFlags } from '../../experiments/history/read-flags.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-mapping-'));
 afterAll(() => rmSync(directory, { recursive: true }));

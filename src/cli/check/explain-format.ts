@@ -10,6 +10,7 @@ import { formatTable } from '../../report/text/table.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { requireOneOf } from '../../experiments/run/flag-values.ts';
 import type { JsonFlag } from '../run-args.ts';
+import { printJson } from '../output.ts';
 
 /** One example per kind of source: an input entry and the mapping that reads it. */
 export const EXAMPLE_MAPPINGS: readonly {
@@ -75,7 +76,7 @@ export function runExplainFormatCommand(model: string | undefined, flags: JsonFl
   if (flags.json === true) {
     const formats = [...FORMATS].map(([name, { about, nil }]) => ({ name, about, nil }));
     const words = models.map(({ name, about }) => ({ name, about, words: VOCABULARY.get(name) }));
-    process.stdout.write(`${JSON.stringify({ schema: 1, formats, models: words })}\n`);
+    printJson({ schema: 1, formats, models: words });
     return EXIT.pass;
   }
   const lines = [

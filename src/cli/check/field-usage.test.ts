@@ -5,8 +5,9 @@ import { expect, test, vi } from 'vitest';
 import type { Mapping } from '../../../checker/index.ts';
 import { exitCodeOf, formatErrorForTerminal } from '../../lib/failure-message.ts';
 import { runConvertCommand } from '../convert/convert.ts';
-import { runStaleCommand, type StaleFlags } from '../stale/stale.ts';
+import { runStaleCommand, type StaleFlags } from '../../experiments/stale/stale.ts';
 import { runCheckCommand, type CheckFlags } from './check.ts';
+import { executeExperiment } from '../execute.ts';
 
 type Flags = Partial<Omit<CheckFlags, 'mapping'>> & {
   readonly mapping?: Mapping;
@@ -32,7 +33,10 @@ async function run(
   const defaults = { budget: '5m,16GiB', engine: 'auto', explainBudget: '5s', verify: true };
   const commands = {
     check: () => runCheckCommand([file], { ...defaults, ...flags }),
-    stale: () => runStaleCommand(file, { threshold: [], html: false, ...flags } as StaleFlags, []),
+    stale: () =>
+      executeExperiment(flags, (control) =>
+        runStaleCommand(file, { threshold: [], html: false, ...flags } as StaleFlags, [], control),
+      ),
     convert: () => runConvertCommand([file], { output: join(folder.path, 'out'), ...flags }),
   };
   try {

@@ -2,7 +2,7 @@ import type { IsolationAnalysisResult } from '../../analysis/judge/analysis.ts';
 import { CHECK_SCHEMA_VERSION } from '../../results/check-line.ts';
 import { formatAnomaly, forbiddenAnomalies } from '../../results/run-isolation.ts';
 import type { TransactionVerdictJson } from '../../results/transaction-line.ts';
-import { toFieldsJson } from './field-usage.ts';
+import { toFieldsJson } from '../../experiments/history/field-usage.ts';
 
 export function isolationJson(
   file: string,

@@ -17,7 +17,8 @@ import { exitCodeOf, formatErrorForTerminal, formatStack } from '../../lib/failu
 import { exitCodeOfVerdict } from '../../results/verdict-exit.ts';
 import { formatNilReadWarning, formatEmptyHistoryError, formatPartialReadError } from './notes.ts';
 import type { IsolationResult } from '../../../checker/index.ts';
-import { formatFieldUsage, toFieldsJson } from './field-usage.ts';
+import { formatFieldUsage, toFieldsJson } from '../../experiments/history/field-usage.ts';
+import { printJson } from '../output.ts';
 
 export interface PrintFlags {
   readonly json?: boolean;
@@ -79,7 +80,7 @@ async function printVerdict(
       ...(elements && { elements }),
       ...assessment,
     };
-    process.stdout.write(`${JSON.stringify(line)}\n`);
+    printJson(line);
   } else process.stdout.write(await formatVerdict(file, analysis, assessment));
   if (verdict.valid !== false && !verdict.transactions?.anomalies.length) return code;
   return worstExit([code, await writeExplanation(flags, subject, analysis)]);
@@ -101,7 +102,7 @@ async function printIsolationVerdict(
       ...markVacuousVerdictUnknown(line),
       ...(byModel && markVacuousVerdictUnknown(byModel.verdict)),
     };
-    process.stdout.write(`${JSON.stringify(both)}\n`);
+    printJson(both);
   } else {
     const { formatIsolationResult } = await import('../../report/isolation/text.ts');
     const notes = analysis.torn

@@ -9,6 +9,7 @@ import {
   SIMULTANEOUS_HELP,
   VERBOSE_HELP,
 } from '../run-args.ts';
+import { executeExperiment } from '../execute.ts';
 
 export function addCompareCommand(context: CommandContext): void {
   const { program, run, setExit } = context;
@@ -60,11 +61,9 @@ export function addCompareCommand(context: CommandContext): void {
   compare.on('option:endpoints', (list: string) => endpointLists.push(list));
   compare.action(async (directories: readonly string[], flags: CompareFlags) => {
     const { runCompareCommand } = await import('../../experiments/compare/compare.ts');
+    const request = buildMultiRunRequest(context, compare, { ...flags, endpointLists });
     setExit(
-      await runCompareCommand(
-        directories,
-        buildMultiRunRequest(context, compare, { ...flags, endpointLists }),
-      ),
+      await executeExperiment(flags, (control) => runCompareCommand(directories, request, control)),
     );
   });
 }

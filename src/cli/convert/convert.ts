@@ -11,8 +11,8 @@ import {
   formatStack,
   usageError,
 } from '../../lib/failure-message.ts';
-import { type HistoryReadFlags, parseReadFlags } from '../check/read-flags.ts';
-import { installShutdownHandlers } from '../../lib/processes/signals.ts';
+import { type HistoryReadFlags, parseReadFlags } from '../../experiments/history/read-flags.ts';
+import { installShutdownHandlers } from '../signals.ts';
 import { makeDirectory } from '../../report/failure/files.ts';
 
 export interface ConvertFlags extends HistoryReadFlags {

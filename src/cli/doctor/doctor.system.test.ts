@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { ensureImage } from '../../clusters/docker/images/index.ts';
 import { requireLocalDockerEngine, hasEngine } from '../../dev/testing/local-engine.ts';
 import { probeDockerEngine } from '../../experiments/doctor/containers.ts';
-import type { DoctorJson } from './doctor.ts';
+import type { DoctorJson } from '../../experiments/doctor/doctor.ts';
 
 const ENTRY_POINT = path.join(import.meta.dirname, '../gong.mjs');
 

@@ -1,5 +1,6 @@
 import { type CommandContext, inheritRunOptions } from '../run-args.ts';
-import type { HuntFlags } from './hunt.ts';
+import type { HuntFlags } from '../../experiments/hunt/run-hunt.ts';
+import { executeExperiment } from '../execute.ts';
 
 /** The options of `gong run` that describe a single run, and that a hunt therefore lacks. */
 const OMITTED_RUN_FLAGS = (
@@ -35,9 +36,12 @@ export function addHuntCommand({ program, run, runTrial, setExit }: CommandConte
     .option('--seed <seed>', 'seed for drawing the trials');
   inheritRunOptions(hunt, run, OMITTED_RUN_FLAGS);
   hunt.action(async (flags: HuntFlags) => {
-    const { runHuntCommand } = await import('./hunt.ts');
+    const { runHuntCommand } = await import('../../experiments/hunt/run-hunt.ts');
+    const isGiven = (name: string): boolean => hunt.getOptionValueSource(name) === 'cli';
     setExit(
-      await runHuntCommand(flags, (name) => hunt.getOptionValueSource(name) === 'cli', runTrial),
+      await executeExperiment(flags, (control) =>
+        runHuntCommand(flags, isGiven, control, runTrial),
+      ),
     );
   });
 }

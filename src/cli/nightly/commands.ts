@@ -1,5 +1,6 @@
 import { createOpenOption, type CommandContext } from '../run-args.ts';
-import type { NightlyFlags } from './nightly.ts';
+import type { NightlyFlags } from '../../experiments/nightly/nightly.ts';
+import { executeExperiment } from '../execute.ts';
 
 export function addNightlyCommand({ program, setExit }: CommandContext): void {
   program
@@ -18,7 +19,11 @@ export function addNightlyCommand({ program, setExit }: CommandContext): void {
     .addOption(createOpenOption())
     .option('--verbose', 'print details to standard error')
     .action(async (suite: string | undefined, flags: NightlyFlags) => {
-      const { runNightlyCommand } = await import('./nightly.ts');
-      setExit(await runNightlyCommand(suite, flags));
+      const { runNightlyCommand } = await import('../../experiments/nightly/nightly.ts');
+      // A dry run lists the combinations as text, even with --json.
+      const output = flags.dryRun === true ? {} : flags;
+      setExit(
+        await executeExperiment(output, (control) => runNightlyCommand(suite, flags, control)),
+      );
     });
 }

@@ -7,8 +7,9 @@ import { selectShard } from '../../experiments/nightly/combinations.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { findFirstNightlyRun } from '../../experiments/nightly/merge-shards.ts';
 import type { NightlyResult } from '../../experiments/nightly/result.ts';
-import { runNightlyCommand } from './nightly.ts';
+import { runNightlyCommand } from '../../experiments/nightly/nightly.ts';
 import { readSuite } from '../../experiments/nightly/suite.ts';
+import { recordEvents } from '../../dev/testing/events.ts';
 
 test('a shard without combinations passes, because other shards run them all', async () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'gong-nightly-'));
@@ -17,7 +18,7 @@ test('a shard without combinations passes, because other shards run them all', a
   const nightly = { targets: ['raft'], nemeses: ['none'], simulated: false };
   writeFileSync(config, JSON.stringify({ suites: { nightly } }));
   const flags = { config, shard: '2/2', resultsDir: path.join(folder, 'results') };
-  expect(await runNightlyCommand(undefined, flags)).toBe(EXIT.pass);
+  expect((await runNightlyCommand(undefined, flags, recordEvents())).exit).toBe(EXIT.pass);
   expect(findFirstNightlyRun(flags.resultsDir), 'gong merge requires every shard').toBeDefined();
 });
 

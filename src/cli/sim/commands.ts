@@ -1,5 +1,6 @@
 import { type CommandContext, JSON_HELP, VERBOSE_HELP } from '../run-args.ts';
-import type { SimFlags } from './flags.ts';
+import type { SimFlags } from '../../experiments/sim/flags.ts';
+import { executeExperiment } from '../execute.ts';
 
 export function addSimCommand({ program, setExit }: CommandContext): void {
   program
@@ -36,7 +37,7 @@ export function addSimCommand({ program, setExit }: CommandContext): void {
     .option('--json', JSON_HELP)
     .option('--verbose', VERBOSE_HELP)
     .action(async (flags: SimFlags) => {
-      const { runSimCommand } = await import('./sim.ts');
-      setExit(await runSimCommand(flags));
+      const { runSimCommand } = await import('../../experiments/sim/simulate.ts');
+      setExit(await executeExperiment(flags, (control) => runSimCommand(flags, control)));
     });
 }

@@ -1,5 +1,5 @@
 import { addInputOptions, type ValidNamesForHelp } from '../check/commands.ts';
-import type { StaleFlags } from './stale.ts';
+import type { StaleFlags } from '../../experiments/stale/stale.ts';
 import {
   type CommandContext,
   inheritRunOptions,
@@ -7,6 +7,7 @@ import {
   repeatableOption,
   VERBOSE_HELP,
 } from '../run-args.ts';
+import { executeExperiment } from '../execute.ts';
 
 /** `gong stale` measures reads instead of checking them, and it needs unique written values. */
 const OMITTED_RUN_OPTIONS = [
@@ -50,7 +51,11 @@ export function addStaleCommand(
     );
   inheritRunOptions(stale, run, OMITTED_RUN_OPTIONS);
   stale.action(async (file: string | undefined, flags: StaleFlags) => {
-    const { runStaleCommand } = await import('./stale.ts');
-    setExit(await runStaleCommand(file, flags, argv, perform));
+    const { runStaleCommand } = await import('../../experiments/stale/stale.ts');
+    setExit(
+      await executeExperiment(flags, (control) =>
+        runStaleCommand(file, flags, argv, control, perform),
+      ),
+    );
   });
 }

@@ -11,6 +11,7 @@ import {
   SIMULTANEOUS_HELP,
   VERBOSE_HELP,
 } from '../run-args.ts';
+import { executeExperiment } from '../execute.ts';
 
 export function addSweepCommand(context: CommandContext): void {
   const { program, run, argv, setExit } = context;
@@ -52,7 +53,8 @@ export function addSweepCommand(context: CommandContext): void {
   inheritRunOptions(sweep, run);
   sweep.action(async (flags: SweepFlags) => {
     const { runSweepCommand } = await import('../../experiments/sweep/sweep.ts');
-    setExit(await runSweepCommand(buildMultiRunRequest(context, sweep, flags)));
+    const request = buildMultiRunRequest(context, sweep, flags);
+    setExit(await executeExperiment(flags, (control) => runSweepCommand(request, control)));
   });
   program
     .command('merge')
@@ -74,21 +76,11 @@ export function addSweepCommand(context: CommandContext): void {
     .option('--json', JSON_HELP)
     .option('--verbose', VERBOSE_HELP)
     .action(async (directories: readonly string[], flags: MergeFlags) => {
-      const { findFirstNightlyRun, mergeNightlyRuns } =
-        await import('../../experiments/nightly/merge-shards.ts');
-      if (directories.some((directory) => findFirstNightlyRun(directory) !== undefined)) {
-        setExit(await mergeNightlyRuns(directories, flags));
-        return;
-      }
-      const { hasSweep, runMergeCommand } = await import('../../experiments/sweep/merge.ts');
-      const { findBenchmarks, mergeBenchShards } = await import('../../experiments/bench/merge.ts');
-      if (
-        !directories.some(hasSweep) &&
-        directories.some((one) => findBenchmarks(one).length > 0)
-      ) {
-        setExit(await mergeBenchShards(directories, flags));
-        return;
-      }
-      setExit(await runMergeCommand(directories, flags, argv));
+      const { mergeResults } = await import('../../experiments/merge.ts');
+      setExit(
+        await executeExperiment(flags, (control) =>
+          mergeResults(directories, flags, argv, control),
+        ),
+      );
     });
 }

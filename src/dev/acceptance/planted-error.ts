@@ -1,6 +1,6 @@
 // Runs gong with an error in one stage of the run: node planted-error.ts STAGE run --duration …
 import { EXIT } from '../../lib/exit-codes.ts';
-import { flushOutput } from '../../cli/flush.ts';
+import { flushOutput } from '../../cli/output.ts';
 import { runProgram } from '../../cli/program.ts';
 
 const [makeTimedStage = '', ...argv] = process.argv.slice(2);

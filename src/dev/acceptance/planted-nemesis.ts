@@ -2,7 +2,7 @@
 import type { Cluster } from '../../contracts/cluster.ts';
 import type { Nemesis, NemesisShape, ResolvedFault } from '../../contracts/nemesis.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
-import { flushOutput } from '../../cli/flush.ts';
+import { flushOutput } from '../../cli/output.ts';
 import { runProgram } from '../../cli/program.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import type { HistoryReadFlags } from '../../cli/check/read-flags.ts';
+import type { HistoryReadFlags } from '../../experiments/history/read-flags.ts';
 
 /** A small history file as a user might supply it, with its expected result. */
 export interface SampleHistory {

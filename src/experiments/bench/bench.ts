@@ -2,8 +2,7 @@ import { copyFile, mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { OperationCounter, sumCounts } from '../../analysis/statistics/operation-counts.ts';
 import { systemClock } from '../../harness/system-clock.ts';
-import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
-import { installShutdownHandlers, type ShutdownSignalHandle } from '../../lib/processes/signals.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import type { SanityCheckFailure } from '../../results/cluster-log.ts';
 import { markVacuousVerdictUnknown } from '../../results/nothing-proved.ts';
@@ -15,7 +14,7 @@ import {
   createRunDirWithManifest,
   decideRunExit,
   executeAndCheckRun,
-  printErrors,
+  sendErrors,
   type RunContext,
   type RunHooks,
   type RunResultAndVerdict,
@@ -37,21 +36,17 @@ import { type BenchReport, reportBench, saveEarlierRepetition } from './report.t
 import { describeBenchPlan } from './text.ts';
 import { errorReason } from '../outcome/outcome.ts';
 import { explainRunExit } from '../outcome/summarize-run.ts';
+import {
+  type ExperimentControl,
+  type ExperimentResult,
+  type EventText,
+  sendNote,
+  sendResult,
+  sendStart,
+} from '../control.ts';
 
 /** The variables of GitHub Actions, GitLab CI and Jenkins. */
 const CI_COMMIT_VARIABLES = ['GITHUB_SHA', 'CI_COMMIT_SHA', 'GIT_COMMIT'];
-
-const log = (text: string): void => void process.stderr.write(text);
-
-/** The progress of the checked clients is not shown, since they only accompany the load. */
-const QUIET_PROGRESS_VIEW: RunProgressDisplay = {
-  print: log,
-  progress: () => {},
-  stage(stage) {
-    if (stage === 'up') log('starting the cluster\n');
-  },
-  close: () => {},
-};
 
 /** Runs the canary clients, and beside them the load, which adds its results to `measured`. */
 export type ExecuteRepetition = (
@@ -62,45 +57,42 @@ export type ExecuteRepetition = (
 export async function runBench(
   flags: BenchFlags,
   argv: readonly string[],
+  control: ExperimentControl,
   execute: ExecuteRepetition = executeAndCheckRun,
-): Promise<ExitCode> {
+): Promise<ExperimentResult> {
   const config = await readBenchConfig(flags);
   const { run } = config;
-  const plan =
-    formatPlantedBugWarning(run, argv) +
-    formatForTerminal(describeBenchPlan(config), process.stderr);
+  const plan: EventText = (stream) =>
+    formatPlantedBugWarning(run, argv) + formatForTerminal(describeBenchPlan(config), stream);
   if (flags.dryRun === true) {
-    log(plan);
-    for (const warning of config.run.settingWarnings) log(`warning: ${warning}\n`);
-    if (flags.json === true)
-      process.stdout.write(`${JSON.stringify(benchSettingsForManifest(config))}\n`);
-    return EXIT.pass;
+    sendNote(control, plan);
+    for (const warning of config.run.settingWarnings) sendNote(control, `warning: ${warning}\n`);
+    const json = benchSettingsForManifest(config);
+    sendResult(control, json);
+    return { exit: EXIT.pass, json };
   }
-  using signals = installShutdownHandlers(
-    'stopping and saving results (interrupt again to exit immediately)',
-    log,
-  );
+  sendStart(control, 'stopping and saving results (interrupt again to exit immediately)');
   const commit = flags.commit ?? (await findCommit());
-  const series = { flags, argv, signals, commit, plan, execute };
+  const series = { flags, argv, control, commit, plan, execute };
   const earlier: BenchReport[] = [];
   let last = await runRepetition(series, config, undefined);
   while (last.hasSuccessor === true && hasValidFigures(decideBenchResult(last).exit)) {
     const errors = await saveEarlierRepetition(last, 'unfinished');
-    printErrors(errors, last);
+    sendErrors(errors, last);
     if (errors.length > 0) return await reportBench({ ...last, problems: errors.map(errorReason) });
     earlier.push(last);
     // Each repetition needs its own counters and its own key prefix.
     const next = await readBenchConfig({ ...flags, seed: run.seed });
     last = await runRepetition(series, next, last);
   }
-  const exit = await reportBench(last);
-  if (!hasValidFigures(exit)) return exit;
+  const result = await reportBench(last);
+  if (!hasValidFigures(result.exit)) return result;
   for (const [i, report] of earlier.entries()) {
     const paths = runPaths(join(last.paths.repetitionsDir, String(i + 1)));
     // The last repetition has saved all figures, so an error here does not change the result.
-    printErrors(await saveEarlierRepetition({ ...report, paths }, 'finished'), last);
+    sendErrors(await saveEarlierRepetition({ ...report, paths }, 'finished'), last);
   }
-  return exit;
+  return result;
 }
 
 /** Returns the commit of the working directory, or else the commit that a CI system reports. */
@@ -112,15 +104,15 @@ async function findCommit(): Promise<string | null> {
 interface BenchSeries {
   readonly flags: BenchFlags;
   readonly argv: readonly string[];
-  readonly signals: ShutdownSignalHandle;
+  readonly control: ExperimentControl;
   readonly commit: string | null;
-  readonly plan: string;
+  readonly plan: EventText;
   readonly execute: ExecuteRepetition;
 }
 
 /** Measures a fresh cluster. Its directory takes over the results of the earlier repetitions. */
 async function runRepetition(
-  { flags, argv, signals, commit, plan, execute }: BenchSeries,
+  { flags, argv, control, commit, plan, execute }: BenchSeries,
   config: BenchConfig,
   previous: BenchReport | undefined,
 ): Promise<BenchReport> {
@@ -135,9 +127,9 @@ async function runRepetition(
     settings: benchSettingsForManifest(config),
   });
   const errors: unknown[] = [];
-  if (previous === undefined) log(plan);
+  if (previous === undefined) sendNote(control, plan);
   else await adoptEarlierRepetitions(paths, previous).catch((error: unknown) => errors.push(error));
-  if (repetitions > 1) log(`repetition ${number} of ${repetitions}\n`);
+  if (repetitions > 1) sendNote(control, `repetition ${number} of ${repetitions}\n`);
   const clock = systemClock();
   const unmeasured = new OperationCounter(OPERATION_TIMEOUT_NS);
   const measured: BenchResultsAccumulator = {
@@ -147,12 +139,20 @@ async function runRepetition(
     loadPhase: null,
     readyMs: 0,
   };
+  const log = (text: string): void => sendNote(control, text);
   const load = { config, paths, clock, log, measured };
   const hooks: RunHooks = {
     nemeses: new Map(),
     beside: (cluster, signal) => runAllMeasurements(load, cluster, signal),
   };
-  const context = { config: run, paths, signals, clock, hooks, view: QUIET_PROGRESS_VIEW };
+  // The progress of the checked clients is not shown, since they only accompany the load.
+  const view: RunProgressDisplay = {
+    progress: () => {},
+    stage(stage) {
+      if (stage === 'up') log('starting the cluster\n');
+    },
+  };
+  const context = { config: run, paths, control, clock, hooks, view };
   const outcome = await execute(context, measured);
   const { readyMs, ...collected } = measured;
   const results = addRepetition(previous?.json, repetitions > 1 ? number : undefined, {
@@ -161,10 +161,10 @@ async function runRepetition(
     canaries: config.canaryCounts(),
   });
   errors.push(...outcome.errors);
-  printErrors(errors, { paths, flags });
+  sendErrors(errors, { paths, control });
   const { verdict, program } = outcome;
-  const known = decideRunExit({ ...outcome, errors }, signals);
-  const interrupted = signals.exit !== undefined;
+  const known = decideRunExit({ ...outcome, errors }, control);
+  const interrupted = control.signal.aborted;
   const texts = config.thresholds.map(({ text }) => text);
   const facts = collectRunFacts({ ...outcome, errors, exit: known, isInterrupted: interrupted });
   const why = explainRunExit(facts, known);
@@ -172,6 +172,7 @@ async function runRepetition(
     runs: [...runs, { subject: run.target.name, exit: known, why, directory: paths.root }],
     paths,
     flags,
+    control,
     time: clock.now(),
     facts,
     gateFailures: listFailedGates(

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { sumCounts } from '../../analysis/statistics/operation-counts.ts';
 import { defined } from '../../lib/assert.ts';
-import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
+import { EXIT, worstExit } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import { UserError } from '../../lib/user-error.ts';
@@ -15,13 +15,14 @@ import { runPaths } from '../../results/paths.ts';
 import { BENCH_SUITE_NAME, createRunDir } from '../../results/run-dir.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import { errorReason, isRetryableExit } from '../outcome/outcome.ts';
-import { printErrors } from '../run/run.ts';
+import { sendErrors } from '../run/run.ts';
 import type { MergeFlags } from '../sweep/merge.ts';
 import { addShardMeasurements } from './add-shards.ts';
 import { type BenchJson, type BenchShard, readBenchJson } from './document.ts';
 import { checkErrorRate } from './error-rate.ts';
 import { reportBench } from './report.ts';
 import { parseBenchThresholds } from './thresholds.ts';
+import type { ExperimentControl, ExperimentResult } from '../control.ts';
 
 interface StoredShard extends BenchShard {
   readonly directory: string;
@@ -65,7 +66,8 @@ export function findBenchmarks(directory: string): readonly string[] {
 export async function mergeBenchShards(
   directories: readonly string[],
   flags: MergeFlags,
-): Promise<ExitCode> {
+  control: ExperimentControl,
+): Promise<ExperimentResult<BenchJson>> {
   const shards = await readShards(directories);
   const first = defined(shards[0], 'a directory without shards was accepted');
   requireOneBenchmark(first, shards);
@@ -100,7 +102,7 @@ export async function mergeBenchShards(
     config: { ...worst.manifest.config, shards: first.count },
   });
   const errors = finished.length < first.count ? [missingShardsError(first.count, finished)] : [];
-  printErrors(errors, { paths, flags });
+  sendErrors(errors, { paths, control });
   const all = shards.map(({ json }) => json);
   const { figures, excluded, gateFailures, notes } = addShardMeasurements(
     all.map((one) => one.figures),
@@ -116,6 +118,7 @@ export async function mergeBenchShards(
   return reportBench({
     paths,
     flags,
+    control,
     runs,
     problems: errors.map(errorReason),
     shards: shards.map(({ index, json }) => ({ index, figures: json.figures })),

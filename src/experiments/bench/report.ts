@@ -1,10 +1,7 @@
 import { existsSync } from 'node:fs';
-import { rememberPage } from '../../report/open-page.ts';
-import type { ExitCode } from '../../lib/exit-codes.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import { explainVerdict, type RunResults } from '../../report/index.ts';
 import { describeRunProblems } from '../../report/text/result.ts';
-import { formatForTerminal } from '../../report/text/terminal.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
 import { ClusterEventLogWriter } from '../../results/cluster-log.ts';
 import type { RunPaths } from '../../results/paths.ts';
@@ -12,33 +9,41 @@ import { describePlantedBug } from '../../results/planted-bug.ts';
 import { formatProgram } from '../../results/program.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { errorReason, makeInfraFailureReason } from '../outcome/outcome.ts';
-import { printErrors } from '../run/run.ts';
+import { sendErrors } from '../run/run.ts';
 import { saveReports } from '../run/save.ts';
 import type { BenchJson } from './document.ts';
 import { removeBenchResults, saveBenchResults } from './files.ts';
 import { renderBenchPage } from './page.ts';
 import { describeBenchResults } from './text.ts';
 import { type BenchEvidence, decideBenchResult } from './outcome.ts';
+import {
+  type ExperimentControl,
+  type ExperimentResult,
+  sendNote,
+  sendText,
+  sendResult,
+  wrapped,
+} from '../control.ts';
 
 export interface BenchReport extends BenchEvidence {
   readonly paths: RunPaths;
-  readonly flags: { readonly json?: boolean; readonly verbose?: boolean };
+  readonly flags: { readonly json?: boolean };
+  readonly control: ExperimentControl;
   /** The lines below the verdict. */
   readonly notes: readonly string[];
   /** Nanoseconds since the run began. */
   readonly time: number;
 }
 
-/** Decides the exit code, and prints and saves the results, even if they are incomplete. */
-export async function reportBench(report: BenchReport): Promise<ExitCode> {
-  const { paths, flags } = report;
+/** Decides the exit code, and sends and saves the results, even if they are incomplete. */
+export async function reportBench(report: BenchReport): Promise<ExperimentResult<BenchJson>> {
+  const { paths, flags, control } = report;
   const json = decideBenchResult(report);
   const facts = addBenchFacts(report.facts, json);
-  const isJson = flags.json === true;
-  if (isJson) process.stderr.write(formatForTerminal(describeRunProblems(facts), process.stderr));
-  else process.stdout.write(formatForTerminal(describeBench(json, facts, report), process.stdout));
+  if (flags.json === true) sendNote(control, wrapped(describeRunProblems(facts)));
+  else sendText(control, wrapped(describeBench(json, facts, report)));
   const late = await saveBench(report, json, true);
-  printErrors(late, report);
+  sendErrors(late, report);
   const final = late.length === 0 ? json : decideBenchResult(report, late.map(errorReason));
   const { exit, meaning, seed } = final;
   if (exit !== json.exit) {
@@ -47,12 +52,12 @@ export async function reportBench(report: BenchReport): Promise<ExitCode> {
     await saveBenchResults(paths, final).catch(() => undefined);
     await saveBenchPage(paths, final).catch(() => undefined);
   }
-  if (isJson) process.stdout.write(`${JSON.stringify(final)}\n`);
+  sendResult(control, final);
   const hasPage = existsSync(paths.benchPage);
-  if (hasPage) rememberPage(paths.benchPage);
+  if (hasPage) control.onEvent({ type: 'page', file: paths.benchPage });
   const page = hasPage ? `page     ${paths.benchPage}\n` : '';
-  process.stderr.write(`\n${page}exit ${exit} (${meaning})   seed ${seed}   ${paths.root}\n`);
-  return exit;
+  sendNote(control, `\n${page}exit ${exit} (${meaning})   seed ${seed}   ${paths.root}\n`);
+  return { exit, json: final };
 }
 
 /**
@@ -69,12 +74,12 @@ export function saveEarlierRepetition(
 }
 
 function saveBench(report: BenchReport, json: BenchJson, isLast: boolean): Promise<unknown[]> {
-  const { paths, flags, time, facts } = report;
+  const { paths, control, time, facts } = report;
   return saveReports({
     paths,
     facts: addBenchFacts(facts, json),
     time,
-    isJson: flags.json === true,
+    control,
     // The HTML report on the canary clients is only worth its cost if they found a violation.
     html: facts.verdict?.valid === false,
     isDiskBounded: false,

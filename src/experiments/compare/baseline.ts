@@ -17,7 +17,7 @@ import { COMPARE_SUITE_NAME, createComparisonDir } from '../../results/run-dir.t
 import { writeJson } from '../../results/atomic-file.ts';
 import { ROBUST_SAMPLES_MIN } from '../../analysis/statistics/center.ts';
 import { simultaneousRunsError } from './method.ts';
-import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { EXIT, interruptExit } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import {
   decideOutcome,
@@ -38,6 +38,7 @@ import type { Manifest } from '../../results/manifest.ts';
 import { plural } from '../../lib/text.ts';
 import { randomSeed } from '../run/options.ts';
 import { markFinished, markUnfinished } from '../outcome/unfinished.ts';
+import { type ExperimentControl, type ExperimentResult, sendResult } from '../control.ts';
 
 /** The number of runs in a baseline. This many pairs usually resolve a small difference. */
 const BASELINE_RUN_COUNT = 50;
@@ -58,6 +59,7 @@ export interface ComparisonPlanWithBaseline {
 export async function planWithBaseline(
   file: string,
   request: SeriesCommandLine<CompareFlags>,
+  control: ExperimentControl,
 ): Promise<ComparisonPlanWithBaseline> {
   const { flags } = request;
   if (flags.variant.length > 0) {
@@ -90,7 +92,7 @@ export async function planWithBaseline(
     const baselineRuns = { manifest, seed: '0', runs: [] };
     return { plan: planFor('the baseline'), baselineRuns, problems: [provedNothingReason(text)] };
   }
-  rejectIncomparableRuns([stored.manifest, manifest], flags.force === true);
+  rejectIncomparableRuns([stored.manifest, manifest], flags.force === true, control);
   const [{ name, title }] = metrics;
   const runs = await backfillMetricValues(stored.runs, metrics);
   const usable = runs.filter(({ values }) => typeof values[name] === 'number');
@@ -126,8 +128,8 @@ export async function recordBaseline(
   series: SeriesRunner,
   { plan, maxTime }: ComparisonOptions,
   { file, flags }: { readonly file: string; readonly flags: CompareFlags },
-): Promise<ExitCode> {
-  const { signals } = series;
+): Promise<ExperimentResult> {
+  const { control } = series;
   const seed = flags.seed ?? randomSeed();
   const startedAt = new Date();
   const [template] = plan.variants;
@@ -146,28 +148,33 @@ export async function recordBaseline(
     );
     if (series.shouldKeepRun(run)) {
       runs.push(run);
-      await reportNewFindings(series.view, root, { names: [subject], runs }, [run]);
+      await reportNewFindings(control, root, { names: [subject], runs }, [run]);
     }
-    if (signals.exit !== undefined || !hasMetricValues(run)) break;
+    if (control.signal.aborted || !hasMetricValues(run)) break;
   }
   const outcome = decideOutcome(
     runs.map((run) => ({ ...run, subject })),
-    listInterruptFailures(signals.exit),
+    listInterruptFailures(interruptExit(control.signal)),
   );
-  const isComplete = signals.exit === undefined && runs.every(hasMetricValues);
+  const isComplete = !control.signal.aborted && runs.every(hasMetricValues);
   const passed = isComplete ? runs.filter(({ exit }) => exit === EXIT.pass) : [];
-  return publishReports(outcome, [
+  let recorded = 0;
+  const exit = await publishReports(control, outcome, [
     async () => {
       if (passed.length === 0) return;
       const known = readBaseline(file)?.machines;
       const machines = { ...known, [describeHardware()]: { manifest, seed, runs: passed } };
       await writeJson(file, { schema: 1, machines } satisfies BaselineFile);
-      process.stdout.write(describeSavedBaseline(file, passed.length));
+      recorded = passed.length;
+      const type = flags.json === true ? 'note' : 'text';
+      control.onEvent({ type, text: describeSavedBaseline(file, recorded) });
     },
     // A recorded baseline has no reports that would replace those of the unfinished result.
     () => rm(join(root, 'junit.xml'), { force: true }).then(() => markFinished(root)),
-    () => void process.stdout.write(outcomeText(outcome)),
   ]);
+  const json = { schema: 1, ...outcome, exit, baseline: file, recorded, directory: root };
+  sendResult(control, json, outcomeText(outcome));
+  return { exit, json };
 }
 
 function buildBaselineManifest(template: VariantRunOptions, startedAt: Date): Promise<Manifest> {

@@ -3,6 +3,7 @@ import type { Manifest } from '../../results/manifest.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { flagOfOption } from '../run/flag-values.ts';
+import { type ExperimentControl, sendNote } from '../control.ts';
 
 /** A property that must be equal in all compared runs but is not. */
 export interface MismatchedRunProperty {
@@ -96,14 +97,18 @@ function formatJsonValue(value: Json): string {
 }
 
 /** Rejects runs of different machines, versions or loads (GONG-E350). `--force` only warns. */
-export function rejectIncomparableRuns(runs: readonly Manifest[], isForced: boolean): void {
+export function rejectIncomparableRuns(
+  runs: readonly Manifest[],
+  isForced: boolean,
+  control: ExperimentControl,
+): void {
   const unequal = findManifestMismatches(runs);
   if (unequal.length === 0) return;
   const named = unequal.map(
     ({ name, values }) => `${name}: ${values.map(escapeToOneLine).join(' / ')}`,
   );
   if (isForced) {
-    process.stderr.write(`warning: comparing runs that differ in\n  ${named.join('\n  ')}\n`);
+    sendNote(control, `warning: comparing runs that differ in\n  ${named.join('\n  ')}\n`);
     return;
   }
   throw usageError({

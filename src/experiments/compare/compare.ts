@@ -1,4 +1,3 @@
-import { rememberPage } from '../../report/open-page.ts';
 import type { MethodFlags } from './method.ts';
 import { access, constants, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -10,8 +9,7 @@ import {
 import { makeDirectories } from '../../results/make-directories.ts';
 import { createComparisonDir, createStoredComparisonDir } from '../../results/run-dir.ts';
 import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
-import { formatForTerminal } from '../../report/text/terminal.ts';
-import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { EXIT, interruptExit } from '../../lib/exit-codes.ts';
 import { mergeSettingWarnings } from '../run/unapplied-settings.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { UserError } from '../../lib/user-error.ts';
@@ -26,8 +24,7 @@ import { publishReports, outcomeJunit } from '../outcome/publish.ts';
 import { randomSeed, type RunFlags } from '../run/options.ts';
 import { appendToJobSummary } from '../run/save.ts';
 import { locateProgram } from '../run/tested-program.ts';
-import { buildComparisonDocument } from './document.ts';
-import { SeriesProgressView } from './live.ts';
+import { buildComparisonDocument, type ComparisonDocument } from './document.ts';
 import { formatComparisonMarkdown, formatComparisonText, describeComparisonPlan } from './text.ts';
 import { runPairsUntilConclusive, type ComparisonOptions } from './pairs.ts';
 import { planComparison } from './plan.ts';
@@ -39,6 +36,13 @@ import { compareDirectories } from './directories.ts';
 import { errorMessage, shellQuote } from '../../lib/text.ts';
 import { classifyComparison, describeMetricComparison } from './answer.ts';
 import { markFinished } from '../outcome/unfinished.ts';
+import {
+  type ExperimentControl,
+  type ExperimentResult,
+  sendNote,
+  sendResult,
+  wrapped,
+} from '../control.ts';
 
 /** The parsed options of `gong compare`, including those inherited from `gong run`. */
 export interface CompareFlags extends Omit<RunFlags, 'duration' | 'rate'>, MethodFlags {
@@ -63,7 +67,8 @@ export interface CompareFlags extends Omit<RunFlags, 'duration' | 'rate'>, Metho
 export async function runCompareCommand(
   directories: readonly string[],
   request: SeriesCommandLine<CompareFlags>,
-): Promise<ExitCode> {
+  control: ExperimentControl,
+): Promise<ExperimentResult> {
   const { flags } = request;
   const precision = parsePrecision(flags.precision);
   const { baseline, markdown } = flags;
@@ -78,24 +83,27 @@ export async function runCompareCommand(
   if (markdown !== undefined && flags.dryRun !== true)
     await createOutputDirectory('--markdown', markdown);
   if (directories.length > 0)
-    return reportStoredRuns(await compareDirectories(directories, flags, precision), flags);
+    return reportStoredRuns(
+      await compareDirectories(directories, flags, precision, control),
+      flags,
+      control,
+    );
   const maxTime = { text: flags.maxTime, ns: parseDurationFlag('--max-time', flags.maxTime) };
-  const view = new SeriesProgressView(flags);
   const { plan, baselineRuns, problems } =
     baseline === undefined
       ? { plan: await planComparison(request), baselineRuns: undefined, problems: [] }
-      : await planWithBaseline(baseline, request);
-  view.print(describeComparisonPlan(plan, flags));
+      : await planWithBaseline(baseline, request, control);
+  sendNote(control, describeComparisonPlan(plan, flags));
   for (const warning of [...(plan.warnings ?? []), ...mergeSettingWarnings(plan.variants)])
-    view.print(`warning: ${warning}\n`);
+    sendNote(control, `warning: ${warning}\n`);
   if (flags.dryRun === true) {
-    for (const { text } of problems) view.print(`warning: ${text}\n`);
-    return EXIT.pass;
+    for (const { text } of problems) sendNote(control, `warning: ${text}\n`);
+    return { exit: EXIT.pass };
   }
   const isRecording = baseline !== undefined && baselineRuns === undefined;
   if (baseline === undefined) for (const { config } of plan.variants) locateProgram(config);
   if (isRecording) await createOutputDirectory('--baseline', baseline);
-  using series = new SeriesRunner(request, view, plan.metrics);
+  const series = new SeriesRunner(request, control, plan.metrics);
   const options = { plan, precision, maxTime, baseline: baselineRuns };
   return isRecording
     ? await recordBaseline(series, options, { file: baseline, flags })
@@ -106,7 +114,8 @@ async function runComparison(
   series: SeriesRunner,
   options: ComparisonOptions & { readonly problems: readonly FailureReason[] },
   { flags, argv }: SeriesCommandLine<CompareFlags>,
-): Promise<ExitCode> {
+): Promise<ExperimentResult> {
+  const { control } = series;
   const { plan, baseline, problems } = options;
   const seed = baseline?.seed ?? flags.seed ?? randomSeed();
   const location = { resultsDir: flags.resultsDir, seed, startedAt: new Date() };
@@ -118,7 +127,7 @@ async function runComparison(
   };
   const outcome = decideComparisonOutcome(result, [
     ...problems,
-    ...listInterruptFailures(series.signals.exit),
+    ...listInterruptFailures(interruptExit(control.signal)),
   ]);
   const document = buildComparisonDocument(result, { directory: root, outcome });
   const command = ['npx', 'gong', ...argv].map(shellQuote).join(' ');
@@ -126,24 +135,29 @@ async function runComparison(
   const save = (name: string, text: string): Promise<void> =>
     writeAtomically(join(root, name), text);
   const files = 'comparison.html, comparison.md, junit.xml, runs.csv';
-  return publishReports(outcome, [
+  const exit = await publishReports(control, outcome, [
     async () => {
       await writeJson(join(root, 'comparison.json'), document);
       await save('comparison.md', formatComparisonMarkdown(result, outcome, command));
       await save('comparison.html', await renderComparisonPage(document, root));
-      rememberPage(join(root, 'comparison.html'));
+      control.onEvent({ type: 'page', file: join(root, 'comparison.html') });
       await save('runs.csv', formatRunsCsv(result.names, plan.metrics, result.runs));
       await save('junit.xml', outcomeJunit(outcome, { command: 'compare', startedAt }));
       await markFinished(root);
     },
-    () => printComparison(result, outcome, flags, root),
+    () => sendComparison(control, result, document, flags),
     () => appendToJobSummary(join(root, 'comparison.md')),
-    () => series.view.print(`runs and reports (${files}): ${root}\n`),
+    () => sendNote(control, `runs and reports (${files}): ${root}\n`),
   ]);
+  return { exit, json: document };
 }
 
 /** The comparison only reads its inputs, so a read-only results directory costs only the page. */
-async function reportStoredRuns(result: ComparisonResult, flags: CompareFlags): Promise<ExitCode> {
+async function reportStoredRuns(
+  result: ComparisonResult,
+  flags: CompareFlags,
+  control: ExperimentControl,
+): Promise<ExperimentResult> {
   const outcome = decideComparisonOutcome(result, []);
   let directory: string | null = null;
   let note = '';
@@ -154,32 +168,30 @@ async function reportStoredRuns(result: ComparisonResult, flags: CompareFlags): 
       await writeJson(join(root, 'comparison.json'), document);
       const page = join(root, 'comparison.html');
       await writeAtomically(page, await renderComparisonPage(document, root));
-      rememberPage(page);
+      control.onEvent({ type: 'page', file: page });
       [directory, note] = [root, `page: ${page}\n`];
     }
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     note = `warning: comparison.html was not written: ${error.message}: ${error.why}\n`;
   }
-  return publishReports(outcome, [
-    () => printComparison(result, outcome, flags, directory),
-    () => void process.stderr.write(note),
+  const document = buildComparisonDocument(result, { directory, outcome });
+  const exit = await publishReports(control, outcome, [
+    () => sendComparison(control, result, document, flags),
+    () => sendNote(control, note),
   ]);
+  return { exit, json: document };
 }
 
-async function printComparison(
+async function sendComparison(
+  control: ExperimentControl,
   result: ComparisonResult,
-  outcome: OverallOutcome,
+  document: ComparisonDocument,
   flags: CompareFlags,
-  directory: string | null,
 ): Promise<void> {
-  process.stdout.write(
-    flags.json === true
-      ? `${JSON.stringify(buildComparisonDocument(result, { directory, outcome }))}\n`
-      : formatForTerminal(formatComparisonText(result, outcome), process.stdout),
-  );
+  sendResult(control, document, wrapped(formatComparisonText(result, document)));
   if (flags.markdown !== undefined) {
-    await writeAtomically(flags.markdown, formatComparisonMarkdown(result, outcome, undefined));
+    await writeAtomically(flags.markdown, formatComparisonMarkdown(result, document, undefined));
   }
 }
 

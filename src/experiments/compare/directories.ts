@@ -14,6 +14,7 @@ import { usageError } from '../../lib/failure-message.ts';
 import type { CompareFlags } from './compare.ts';
 import { readMeasuredRun } from './measured-run.ts';
 import { selectMetrics } from './plan.ts';
+import type { ExperimentControl } from '../control.ts';
 
 const PAIR_START_DISTANCE_MS_MAX = 2000;
 
@@ -31,6 +32,7 @@ export async function compareDirectories(
   directories: readonly string[],
   flags: CompareFlags,
   precision: number,
+  control: ExperimentControl,
 ): Promise<ComparisonResult> {
   const [first, second] = directories;
   if (first === undefined || second === undefined || directories.length > 2) {
@@ -51,7 +53,7 @@ export async function compareDirectories(
   }
   const groups = [await readRunGroup(first), await readRunGroup(second)] as const;
   const manifests = groups.flatMap(({ runs }) => runs.map(({ manifest }) => manifest));
-  rejectIncomparableRuns(manifests, flags.force === true);
+  rejectIncomparableRuns(manifests, flags.force === true, control);
   const unit = manifests.some(({ cluster }) => cluster === 'endpoints') ? 'time-block' : 'cluster';
   const shared = { precision, pairNs: undefined, unit } as const;
   if (manifests.every(({ workload }) => workload === BENCH_WORKLOAD_NAME)) {

@@ -13,6 +13,7 @@ import { exitCodeName } from '../../report/index.ts';
 import { sanitizeLine } from '../../report/markdown.ts';
 import { decideOutcome, hasExcusedViolations } from '../outcome/outcome.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
+import { type ExperimentControl, sendNote } from '../control.ts';
 
 /** A comparison stops after this many failed runs of a variant, or if its first run fails. */
 const FAILED_RUNS_MAX = 3;
@@ -40,7 +41,7 @@ export async function runPairsUntilConclusive(
   location: PairLocation,
 ): Promise<ComparisonResult> {
   const { plan, precision, maxTime, baseline } = options;
-  const { signals, view } = series;
+  const { control } = series;
   const [base, other] = plan.variants;
   const runs: MeasuredRun[] = [];
   const beganMs = performance.now();
@@ -61,18 +62,23 @@ export async function runPairsUntilConclusive(
   await markUnfinished(location.root, 'comparison');
   for (let pair = 1; ; pair++) {
     if (pair > (baseline?.runs.length ?? Infinity)) return ended({ type: 'all-read' });
-    if (signals.exit !== undefined) return ended({ type: 'interrupted' });
+    if (control.signal.aborted) return ended({ type: 'interrupted' });
     for await (const finished of performPair(series, options, location, pair)) {
       const kept = finished.filter((run) => series.shouldKeepRun(run));
       runs.push(...kept);
-      await reportNewFindings(view, location.root, { names: [base.name, other.name], runs }, kept);
-      if (signals.exit !== undefined) return ended({ type: 'interrupted' });
+      await reportNewFindings(
+        control,
+        location.root,
+        { names: [base.name, other.name], runs },
+        kept,
+      );
+      if (control.signal.aborted) return ended({ type: 'interrupted' });
       const failing = finished.find(({ variant }) => variantKeepsFailing(runs, variant));
       if (failing !== undefined) return ended({ type: 'failed', variant: failing.variant });
     }
     pairNs = elapsedNs() / pair;
     const result = ended({ type: 'known' });
-    view.print(`pair ${pair}  ${describeVerdict(result)}\n`);
+    sendNote(control, `pair ${pair}  ${describeVerdict(result)}\n`);
     const { isDone, answer } = result.report.primary.comparison;
     if (isDone) return answer === 'unknown' ? ended({ type: 'too-many' }) : result;
     if (elapsedNs() >= maxTime.ns) return ended({ type: 'time', maxTime: maxTime.text });
@@ -81,7 +87,7 @@ export async function runPairsUntilConclusive(
 
 /** Saves and prints the failures of runs that have just ended, so that a kill cannot lose them. */
 export async function reportNewFindings(
-  view: SeriesRunner['view'],
+  control: ExperimentControl,
   root: string,
   { names, runs }: { readonly names: readonly string[]; readonly runs: readonly MeasuredRun[] },
   added: readonly MeasuredRun[],
@@ -92,7 +98,10 @@ export async function reportNewFindings(
   await markUnfinished(root, 'comparison', decideOutcome(all));
   for (const { variant, exit, why, directory } of failed) {
     const line = [`${exitCodeName(exit)} in ${names[variant]}`, why].filter(Boolean).join(': ');
-    view.print(`${sanitizeLine(line)}\n${directory === null ? '' : `  run: ${directory}\n`}`);
+    sendNote(
+      control,
+      `${sanitizeLine(line)}\n${directory === null ? '' : `  run: ${directory}\n`}`,
+    );
   }
 }
 

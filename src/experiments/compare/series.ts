@@ -4,16 +4,21 @@ import { countRequiredPorts } from '../../clusters/local/ports.ts';
 import { systemClock } from '../../harness/system-clock.ts';
 import { createPairMembers } from './pair-controller.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
-import { exitCodeOf, formatErrorForTerminal } from '../../lib/failure-message.ts';
-import { installShutdownHandlers, type ShutdownSignalHandle } from '../../lib/processes/signals.ts';
+import { exitCodeOf } from '../../lib/failure-message.ts';
 import { toRunError } from '../../report/text/print-failure.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts';
 import { type PerformRunFunction, performRun, type RunHooks } from '../run/run.ts';
 import type { MeasuredRun } from './comparison-report.ts';
-import { type SeriesProgressView, INTERRUPT_MESSAGE } from './live.ts';
+import {
+  INTERRUPT_MESSAGE,
+  createRunView,
+  type ProgressLabel,
+  sendSeriesProgress,
+} from './live.ts';
 import { readMeasuredRun } from './measured-run.ts';
 import { isThroughputMetric, type MetricDefinition } from './metrics.ts';
 import { makeRandom } from '../../lib/prng.ts';
+import { type ExperimentControl, sendStart, sendProgress, withoutResults } from '../control.ts';
 
 interface PlannedPairRun {
   /** 0 is the reference variant and 1 the candidate. */
@@ -80,34 +85,27 @@ export interface SeriesRunSpec extends Pick<MeasuredRun, 'variant' | 'pair' | 's
   readonly resultsDir: string;
 }
 
-/** The label of the progress line. `table` holds the results so far, drawn above it. */
-export interface ProgressLabel {
-  readonly title: string;
-  readonly table?: readonly string[];
-}
-
-/** Performs and measures the runs of a series, and handles signals until it is disposed. */
-export class SeriesRunner implements Disposable {
-  readonly signals: ShutdownSignalHandle;
-  readonly view: SeriesProgressView;
+/** Performs and measures the runs of a series. */
+export class SeriesRunner {
+  readonly control: ExperimentControl;
   readonly #perform: PerformRunFunction;
   readonly #metrics: readonly MetricDefinition[];
 
   constructor(
     request: SeriesCommandLine,
-    view: SeriesProgressView,
+    control: ExperimentControl,
     metrics: readonly MetricDefinition[],
   ) {
-    this.signals = installShutdownHandlers(INTERRUPT_MESSAGE, (text) => view.print(text));
-    this.view = view;
+    sendStart(control, INTERRUPT_MESSAGE);
+    this.control = control;
     this.#perform = request.perform ?? performRun;
     this.#metrics = metrics;
   }
 
   /** Performs one run on a fresh cluster. If it throws, the error is printed and has no metrics. */
-  measureRun(run: SeriesRunSpec, { title, table }: ProgressLabel): Promise<MeasuredRun> {
+  measureRun(run: SeriesRunSpec, label: ProgressLabel): Promise<MeasuredRun> {
     return this.#performAndMeasure(run, {
-      view: this.view.createRunView(title, table),
+      view: createRunView(this.control, label),
       seeksOverlap: true,
     });
   }
@@ -115,10 +113,13 @@ export class SeriesRunner implements Disposable {
   /** Performs two runs at once, each on a fresh cluster. Returns them in the given order. */
   async measureSimultaneously(
     [first, second]: readonly [SeriesRunSpec, SeriesRunSpec],
-    { title, table }: ProgressLabel,
+    label: ProgressLabel,
   ): Promise<readonly [MeasuredRun, MeasuredRun]> {
     const { durationNs, load } = first.template.config;
-    using view = this.view.createPairView(title, table);
+    const onPhase = (phase: string): void => sendSeriesProgress(this.control, label, phase);
+    onPhase('starting the clusters');
+    // The phase of the pair replaces the progress of its runs.
+    const view = { progress: () => {}, stage: () => {} };
     const members = createPairMembers({
       clock: systemClock(),
       random: makeRandom(first.seed).fork('turns'),
@@ -126,18 +127,18 @@ export class SeriesRunner implements Disposable {
       ratePerSecond: load.ratePerSecond,
       // With --rate, --metric rate means the achieved share of that rate.
       measuresThroughput: !isThroughputMetric(this.#metrics[0]?.name ?? ''),
-      onPhase: (phase) => view.showPhase(phase),
+      onPhase,
     });
     const perform = (run: SeriesRunSpec, i: 0 | 1): Promise<MeasuredRun> => {
       const { loadController, leave } = members[i];
       // A sweep runs its reference beside a second copy.
       const scope = `${run.variant}-${first.variant === second.variant ? i : 0}`;
-      return this.#performAndMeasure(run, { view: view.ofRun, loadController }, scope).finally(
-        leave,
-      );
+      return this.#performAndMeasure(run, { view, loadController }, scope).finally(leave);
     };
     const template = withSeparatePorts(second.template, first.template.config);
-    return await Promise.all([perform(first, 0), perform({ ...second, template }, 1)]);
+    const runs = await Promise.all([perform(first, 0), perform({ ...second, template }, 1)]);
+    sendProgress(this.control, []);
+    return runs;
   }
 
   async #performAndMeasure(
@@ -152,15 +153,18 @@ export class SeriesRunner implements Disposable {
       return { variant, pair, seed, ...unknown, exit, kept: null, values: {}, why };
     };
     try {
-      const { exit, directory } = await this.#perform({
-        flags: { ...flags, seed, resultsDir, ...(moduleScope !== undefined && { moduleScope }) },
-        argv: ['run', ...args, '--seed', seed],
-        hooks: { ...hooks, isQuiet: true, signals: this.signals },
-      });
+      const { exit, directory } = await this.#perform(
+        {
+          flags: { ...flags, seed, resultsDir, ...(moduleScope !== undefined && { moduleScope }) },
+          argv: ['run', ...args, '--seed', seed],
+          hooks: { ...hooks, isQuiet: true },
+        },
+        withoutResults(this.control),
+      );
       if (directory === undefined) return unmeasured(exit, null);
       return await readMeasuredRun(directory, { variant, pair }, this.#metrics, exit);
     } catch (error) {
-      this.view.print(formatErrorForTerminal(error));
+      this.control.onEvent({ type: 'error', error });
       const { code, what } = toRunError(error);
       return unmeasured(exitCodeOf(error), `${code} ${what}`);
     }
@@ -168,11 +172,7 @@ export class SeriesRunner implements Disposable {
 
   /** Returns whether a run counts. After a signal, only a violation or a crash still does. */
   shouldKeepRun({ exit }: MeasuredRun): boolean {
-    return this.signals.exit === undefined || exit === EXIT.violation || exit === EXIT.nodeCrashed;
-  }
-
-  [Symbol.dispose](): void {
-    this.signals[Symbol.dispose]();
+    return !this.control.signal.aborted || exit === EXIT.violation || exit === EXIT.nodeCrashed;
   }
 }
 

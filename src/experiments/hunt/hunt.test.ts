@@ -43,7 +43,7 @@ async function hunt(exits: readonly ExitCode[], change: Partial<HuntRequest> = {
     jobs: { min: 1, max: 1 },
     keepGoing: false,
     resultsDir: project.root,
-    signals: { signal: ended.signal, exit: undefined, [Symbol.dispose]: () => {} },
+    signal: ended.signal,
     observer: { trialEnded: () => left.length === 0 && ended.abort(), print: () => {} },
     run: async () => {
       const exit = left.shift() ?? 0;

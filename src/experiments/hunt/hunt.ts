@@ -2,9 +2,8 @@ import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { parseDuration, SECOND } from '../../lib/duration.ts';
-import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
+import { EXIT, type ExitCode, worstExit, interruptExit } from '../../lib/exit-codes.ts';
 import { KeyedSerialQueue } from '../../lib/serial-queue.ts';
-import type { ShutdownSignalHandle } from '../../lib/processes/signals.ts';
 import { describeClusterFinding, exitCodeName } from '../../report/index.ts';
 import { classifyRunExit, type SearchRun, tolerateInconclusiveRuns } from '../outcome/run-class.ts';
 import { countInjectedFaults } from './coverage.ts';
@@ -50,7 +49,7 @@ export interface HuntRequest extends TrialSourceOptions {
   readonly jobs: JobLimits;
   readonly keepGoing: boolean;
   readonly resultsDir: string;
-  readonly signals: ShutdownSignalHandle;
+  readonly signal: AbortSignal;
   readonly observer: HuntObserver;
   /** Replaces `runTrial` in tests. */
   readonly run?: typeof runTrial | undefined;
@@ -123,7 +122,7 @@ class Hunt {
   }
 
   async perform(): Promise<PerformedHunt> {
-    const { jobs, signals, seed, space, defect, resultsDir } = this.#request;
+    const { jobs, signal, seed, space, defect, resultsDir } = this.#request;
     // A hunt can find a violation without a writable results directory.
     this.#directory = await createHuntDirectory(
       { seed, startedAt: this.#startedAt },
@@ -140,7 +139,7 @@ class Hunt {
     const searchNs = this.#elapsedNs();
     const findings = await this.#shrinkFindings();
     // An interruption after a finding only shortens the shrinking.
-    const interruptions = findings.length > 0 ? [] : listInterruptFailures(signals.exit);
+    const interruptions = findings.length > 0 ? [] : listInterruptFailures(interruptExit(signal));
     const decide = () =>
       decideHuntOutcome(this.#counts, this.#runs, [...this.#evidence.problems, ...interruptions]);
     const lastProblem = await this.#reportLastProblem(
@@ -175,8 +174,8 @@ class Hunt {
 
   /** @param isExtra - whether each trial must wait for idle cores */
   async #runTrials(isExtra: boolean): Promise<void> {
-    const { budgetNs, signals } = this.#request;
-    const signal = AbortSignal.any([signals.signal, this.#searchEnded.signal]);
+    const { budgetNs } = this.#request;
+    const signal = AbortSignal.any([this.#request.signal, this.#searchEnded.signal]);
     const admitting = AbortSignal.any([signal, this.#budgetSpent.signal]);
     for (;;) {
       // One at a time, so that each measurement includes the trial that the previous one admitted.
@@ -314,7 +313,7 @@ class Hunt {
   }
 
   async #shrinkFinding(failure: SavedFailure, endNs: number): Promise<HuntFinding> {
-    const { signals, observer, defect, shrinkBudgetNs } = this.#request;
+    const { signal, observer, defect, shrinkBudgetNs } = this.#request;
     const { name, directory, used, result } = failure;
     const shrunk =
       shrinkBudgetNs === 0
@@ -325,8 +324,7 @@ class Hunt {
               jobs: this.#runningMax,
               exit: result.exit,
               trialSeconds: result.seconds,
-              secondsLeft: () =>
-                signals.signal.aborted ? 0 : (endNs - this.#elapsedNs()) / SECOND,
+              secondsLeft: () => (signal.aborted ? 0 : (endNs - this.#elapsedNs()) / SECOND),
               report: (line) => observer.print(`  ${line}`),
             }).then((one) => writeReplayFile(directory, { finding: name, ...one }).then(() => one)),
           );
@@ -346,7 +344,7 @@ class Hunt {
   }
 
   async #repeat(trial: Trial, times: number): Promise<readonly ExitCode[]> {
-    const { signal } = this.#request.signals;
+    const { signal } = this.#request;
     const exits = await awaitAllSettled(
       Array.from({ length: times }, async () => {
         const { result, directory } = await this.#run(trial, signal);
@@ -363,7 +361,7 @@ class Hunt {
     if (this.#lastProblem === undefined) return null;
     const { number, trial, result } = this.#lastProblem;
     const { record, why = exitCodeName(result.exit) } = result;
-    const isSaved = isCause && record !== undefined && this.#request.signals.exit === undefined;
+    const isSaved = isCause && record !== undefined && !this.#request.signal.aborted;
     let directory = this.#trialLog.find((one) => one.number === number)?.directory;
     if (isSaved) directory ??= await this.#evidence.saveTrial(trial, record, true);
     return { why, directory: directory ?? null };

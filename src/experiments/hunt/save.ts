@@ -1,4 +1,3 @@
-import { rememberPage } from '../../report/open-page.ts';
 import { randomBytes } from 'node:crypto';
 import { cp, rename, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -132,7 +131,6 @@ export async function saveHunt(result: HuntResult, directory: string): Promise<s
   await writeJson(path.join(directory, HUNT_FILE), result);
   await markFinished(directory);
   const page = path.join(directory, HUNT_PAGE_FILE);
-  rememberPage(page);
   await writeAtomically(page, await renderStoredHuntPage(directory));
   return page;
 }

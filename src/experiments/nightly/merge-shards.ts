@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { shellQuote } from '../../lib/text.ts';
 import { type ShardMergeEntry, NightlyLog, readLogLines } from './log.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
-import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { appendToJobSummary } from '../run/save.ts';
 import {
@@ -20,7 +20,7 @@ import { joinShards, formatShard } from './join-shards.ts';
 import { addFailureReasons, makeInfraFailureReason } from '../outcome/outcome.ts';
 import type { NightlyFinding, MergeableNightlyResult } from './result.ts';
 import { noNightlyRunError, readShard, type LoadedShardResult } from './read-shard.ts';
-import { type SavedNightlyRun, saveNightlyReports, printNightlyResult } from './save.ts';
+import { type SavedNightlyRun, saveNightlyReports } from './save.ts';
 import { makeDirectory } from '../../report/failure/files.ts';
 
 /** The shards of one nightly run start within this time, which is half of a daily period. */
@@ -37,15 +37,6 @@ interface MergeOptions {
 export function findFirstNightlyRun(directory: string): string | undefined {
   const [source] = findNightlyRuns(directory);
   return source && path.join(source.nights, source.night ?? '');
-}
-
-/** `gong merge` for nightly runs. @throws the errors of `mergeShards` */
-export async function mergeNightlyRuns(
-  directories: readonly string[],
-  flags: MergeOptions & { readonly json?: boolean },
-): Promise<ExitCode> {
-  const { folder, result } = await mergeShards(directories, flags);
-  return printNightlyResult(folder, result, flags.json === true);
 }
 
 /**

@@ -12,8 +12,9 @@ import { startOrResumeNightly } from './run-nightly.ts';
 import { mergeShards } from './merge-shards.ts';
 import type { Shard } from '../sweep/matrix.ts';
 import type { NightlyRunJob, JobRunner } from './run-job.ts';
-import { type SavedNightlyRun, printNightlyResult } from './save.ts';
+import { type SavedNightlyRun, sendNightlyResult } from './save.ts';
 import { listResults } from '../browse/catalog.ts';
+import { recordEvents } from '../../dev/testing/events.ts';
 
 /** The documented order of exit codes, written out so that the oracle shares no code with Gong. */
 const ORDER = [1, 6, 70, 130, 143, 75, 64, 5, 2, 3, 4, 0];
@@ -112,12 +113,7 @@ async function runMachine(
   const countSearches = () => ran.filter(({ job }) => job.purpose === 'search').length;
   for (let start = 0; start < starts; start++) {
     const controller = new AbortController();
-    const signals = {
-      signal: controller.signal,
-      get exit() {
-        return controller.signal.aborted ? (143 as const) : undefined;
-      },
-    };
+    const { signal } = controller;
     const runJob: JobRunner = async (job) => {
       const next = pending.shift() ?? { search: 0, control: 1, isExcused: false, event: 'none' };
       if (next.event === 'kill') throw new Killed();
@@ -141,7 +137,7 @@ async function runMachine(
       shard,
       resultsDir,
       runJob,
-      signals,
+      signal,
       seed: undefined,
       retentionMs: Infinity,
       versionOf: () => 'v',
@@ -159,10 +155,10 @@ async function runMachine(
       if (reported !== countSearches()) exit = worstOf([...demanded, 75]);
       continue;
     }
-    exit = worstOf([...demanded, signals.exit ?? 0]);
+    exit = worstOf([...demanded, signal.aborted ? 130 : 0]);
     reported = countSearches();
     checkReports(saved, exit, ran);
-    if (signals.exit === undefined) break;
+    if (!signal.aborted) break;
   }
   return { ran, exit };
 }
@@ -174,9 +170,11 @@ function checkReports(
 ): void {
   const read = (name: string): string => readFileSync(path.join(folder, name), 'utf8');
   const [markdown, junit, page] = [read('summary.md'), read('junit.xml'), read('index.html')];
-  const terminal = captureTerminal(() =>
-    expect(printNightlyResult(folder, result, false)).toBe(exit),
-  );
+  const control = recordEvents();
+  expect(sendNightlyResult(control, { folder, result }).exit).toBe(exit);
+  const terminal = control.events
+    .map((event) => ('text' in event ? String(event.text) : ''))
+    .join('');
   expect(JSON.parse(read('night.json'))).toEqual(result);
   expect(result.reasons[0]?.exit ?? 0).toBe(exit);
   const excused = result.excused.reduce((sum, each) => sum + each.runs.count, 0);
@@ -196,13 +194,6 @@ function checkReports(
     if (cell === undefined) continue;
     expect(junit).toMatch(new RegExp(`<testcase name="${cell}"[^>]*[^/]>\\s*<(failure|error) `));
   }
-}
-
-function captureTerminal(print: () => void): string {
-  using stdout = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
-  using stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
-  print();
-  return [...stdout.mock.calls, ...stderr.mock.calls].map(([text]) => String(text)).join('');
 }
 
 test('nightly and merge exit with the worst run, and all report formats list the same reasons', async () => {

@@ -32,6 +32,8 @@ function runSuite(
   { name = 's', index = 1, count = 2, version = 'v', isInterrupted = false, facts = pass },
 ) {
   vi.setSystemTime(Date.now() + 60_000);
+  const controller = new AbortController();
+  let runs = 0;
   return startOrResumeNightly({
     suite: { name, file: undefined, budgetNs: 20e9, combinations: COMBINATIONS, skipped: [] },
     shard: { index, count },
@@ -40,8 +42,11 @@ function runSuite(
     retentionMs: Infinity,
     versionOf: () => version,
     buildOf: () => version,
-    runJob: async (job) => ({ facts: facts(job), seconds: 10 }),
-    signals: { signal: new AbortController().signal, exit: isInterrupted ? 143 : undefined },
+    runJob: async (job) => {
+      if (isInterrupted && ++runs === 2) controller.abort();
+      return { facts: facts(job), seconds: 10 };
+    },
+    signal: controller.signal,
     report: () => {},
   });
 }

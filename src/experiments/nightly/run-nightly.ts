@@ -12,14 +12,13 @@ import {
   listInterruptFailures,
 } from '../outcome/outcome.ts';
 import { appendToJobSummary } from '../run/save.ts';
-import { installShutdownHandlers, type ShutdownSignalHandle } from '../../lib/processes/signals.ts';
 import { NightlyScheduler, type SchedulerOptions } from './scheduler.ts';
 import { decideNightlyOutcome } from './outcome.ts';
 import { type NightlyResult, summarizeNightlyRun } from './result.ts';
 import { removeOldResults } from './remove-old.ts';
 import { createChildJobRunner, type JobRunner } from './run-job.ts';
 import {
-  printProgress,
+  sendDefusedNote,
   refreshNightlyPages,
   type SavedNightlyRun,
   saveNightlyReports,
@@ -34,6 +33,8 @@ import { readRunConfig } from '../run/options.ts';
 import { digestInputs } from '../sweep/inputs.ts';
 import type { Shard } from '../sweep/matrix.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
+import { type ExperimentControl, sendStart } from '../control.ts';
+import { interruptExit } from '../../lib/exit-codes.ts';
 
 /** The same command resumes an unfinished nightly run within this time. */
 const RESUME_WINDOW_MS = 24 * 3600 * 1000;
@@ -52,24 +53,27 @@ export interface NightlyOptions extends SuiteRunOptions {
   readonly versionOf: (cell: Combination) => string;
   readonly buildOf?: SchedulerOptions['buildOf'];
   readonly runJob: JobRunner;
-  readonly signals: Pick<ShutdownSignalHandle, 'signal' | 'exit'>;
+  readonly signal: AbortSignal;
   readonly report: (text: string) => void;
 }
 
 /** Runs a suite in child processes, and posts its digest unless a signal interrupts it. */
-export async function runNightlySuite(options: SuiteRunOptions): Promise<SavedNightlyRun> {
+export async function runNightlySuite(
+  options: SuiteRunOptions,
+  control: ExperimentControl,
+): Promise<SavedNightlyRun> {
   const { suite, resultsDir } = options;
   const revision = (await gongRevision()) ?? 'unknown';
   process.env[ARGV_SOURCE_ENV_VAR] = `${suite.file ?? 'gong nightly'}, suite ${suite.name}`;
   const versions = await computeVersionHashes(suite.combinations, revision);
-  using signals = installShutdownHandlers(
-    'healing faults and saving the current run, then stopping the suite',
-  );
-  const sendDigest = takeWebhookFromEnv(printProgress);
+  const { signal } = control;
+  const report = (text: string): void => sendDefusedNote(control, text);
+  sendStart(control, 'healing faults and saving the current run, then stopping the suite');
+  const sendDigest = takeWebhookFromEnv(report);
   const runJob = createChildJobRunner({ resultsDir, suite: suite.name });
-  const nightly = { ...options, ...versions, runJob, signals, report: printProgress };
+  const nightly = { ...options, ...versions, runJob, signal, report };
   const saved = await startOrResumeNightly(nightly);
-  if (signals.exit === undefined) await sendDigest(saved.result);
+  if (!signal.aborted) await sendDigest(saved.result);
   return saved;
 }
 
@@ -79,7 +83,7 @@ export async function runNightlySuite(options: SuiteRunOptions): Promise<SavedNi
  * @throws UserError (`usage`, GONG-E364; `infrastructure`, GONG-E041) before the first run
  */
 export async function startOrResumeNightly(options: NightlyOptions): Promise<SavedNightlyRun> {
-  const { suite, shard, resultsDir, versionOf, buildOf, runJob, signals, report } = options;
+  const { suite, shard, resultsDir, versionOf, buildOf, runJob, signal, report } = options;
   const nights = path.join(resultsDir, 'nights');
   const lock = path.join(nights, `.${suite.name}-${shard.index}-of-${shard.count}`);
   await makeDirectory(lock);
@@ -105,8 +109,8 @@ export async function startOrResumeNightly(options: NightlyOptions): Promise<Sav
     simulatedSeeds: `${suite.name} ${options.seed ?? date}`,
     budgetS: suite.budgetNs / 1e9,
     log,
-    runJob: (job, signal) => saveFindings().then(() => search(job, signal)),
-    signal: signals.signal,
+    runJob: (...job) => saveFindings().then(() => search(...job)),
+    signal,
     report,
   });
   if (resumed !== undefined)
@@ -118,7 +122,7 @@ export async function startOrResumeNightly(options: NightlyOptions): Promise<Sav
   await saveFindings();
   const repeats = await night.listReproductionCommands();
   const { fatalWriteError: abortReason } = night;
-  const signalExit = signals.exit;
+  const signalExit = interruptExit(signal);
   const result = summarizeNightlyRun(log, {
     mark,
     shard,

@@ -1,9 +1,7 @@
-import { rememberPage } from '../../report/open-page.ts';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { NightlyLog } from './log.ts';
 import { writeAtomically, writeJson } from '../../results/atomic-file.ts';
-import type { ExitCode } from '../../lib/exit-codes.ts';
 import { outcomeText } from '../outcome/render.ts';
 import { nightlyJunit } from './junit.ts';
 import { PAGE_FILE, RESULT_FILE } from './find-nightly-runs.ts';
@@ -11,6 +9,7 @@ import { renderNightlyPage, renderStoredNightlyPage } from './page.ts';
 import type { NightlyResult } from './result.ts';
 import { nightlyMarkdown } from './text.ts';
 import { markFinished } from '../outcome/unfinished.ts';
+import { type ExperimentControl, type ExperimentResult, sendNote, sendResult } from '../control.ts';
 
 export interface SavedNightlyRun {
   readonly folder: string;
@@ -29,7 +28,6 @@ export async function saveNightlyReports(
   await writeJson(at('simulated.json'), result.simulated ?? []);
   await writeAtomically(at('summary.md'), nightlyMarkdown(result));
   await writeAtomically(at(PAGE_FILE), await renderNightlyPage(result, log, folder));
-  rememberPage(at(PAGE_FILE));
   await writeAtomically(at('junit.xml'), nightlyJunit(result));
   await markFinished(folder);
 }
@@ -50,17 +48,18 @@ export async function refreshNightlyPages(
   }
 }
 
-/** Writes to stderr, and defuses `##[command]`, which GitHub's runner obeys anywhere. */
-export function printProgress(text: string): void {
-  process.stderr.write(text.replaceAll('##[', '## ['));
+/** Sends a note, and defuses `##[command]`, which GitHub's runner obeys anywhere. */
+export function sendDefusedNote(control: ExperimentControl, text: string): void {
+  sendNote(control, text.replaceAll('##[', '## ['));
 }
 
-export function printNightlyResult(
-  folder: string,
-  result: NightlyResult,
-  isJson: boolean,
-): ExitCode {
-  process.stdout.write(isJson ? `${JSON.stringify(result)}\n` : nightlyMarkdown(result));
-  printProgress(`\n${outcomeText(result)}exit ${result.exit}   ${folder}\n`);
-  return result.exit;
+export function sendNightlyResult(
+  control: ExperimentControl,
+  { folder, result }: SavedNightlyRun,
+): ExperimentResult<NightlyResult> {
+  const file = path.join(folder, PAGE_FILE);
+  if (existsSync(file)) control.onEvent({ type: 'page', file });
+  sendResult(control, result, nightlyMarkdown(result));
+  sendDefusedNote(control, `\n${outcomeText(result)}exit ${result.exit}   ${folder}\n`);
+  return { exit: result.exit, json: result };
 }

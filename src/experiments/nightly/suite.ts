@@ -62,9 +62,13 @@ export interface ResolvedSuite {
 export async function readSuite(
   named: string | undefined,
   flags: { readonly config?: string; readonly budget?: string; readonly only?: string },
+  warn?: (text: string) => void,
 ): Promise<ResolvedSuite> {
   const { config: given, budget, only = '' } = flags;
-  const { config, file } = (await readConfig(given)) ?? { config: DEFAULT_CONFIG, file: undefined };
+  const { config, file } = (await readConfig(given, warn)) ?? {
+    config: DEFAULT_CONFIG,
+    file: undefined,
+  };
   const names = Object.keys(config.suites);
   const name = named ?? (names.length === 1 ? (names[0] ?? 'nightly') : 'nightly');
   const suite = config.suites[name];
@@ -89,7 +93,7 @@ export async function readSuite(
   const skipped: string[] = [];
   const warnings = new Set<string>();
   for (const combination of all) {
-    const run = await tryResolveRunConfig(combination.options);
+    const run = await tryResolveRunConfig(combination.options, warn);
     if (run instanceof UserError) skipped.push(`${combination.id}: ${run.message}`);
     else {
       for (const warning of run.settingWarnings) warnings.add(warning);
@@ -190,11 +194,14 @@ export function estimateRunSeconds({
 }
 
 /** Returns the error for an unsupported workload or fault, and throws any other error. */
-async function tryResolveRunConfig(options: CombinationOptions): Promise<RunConfig | UserError> {
+async function tryResolveRunConfig(
+  options: CombinationOptions,
+  warn?: (text: string) => void,
+): Promise<RunConfig | UserError> {
   try {
     const flags = toRunFlags(options);
     const config = await readRunConfig(flags);
-    await loadExpectFlagFile(flags);
+    await loadExpectFlagFile(flags, warn);
     return config;
   } catch (error) {
     if (error instanceof UserError && UNSUPPORTED_ERROR_CODES.has(error.code)) return error;

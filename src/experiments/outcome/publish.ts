@@ -1,19 +1,20 @@
 import { type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { exitCodeOf } from '../../lib/failure-message.ts';
-import { printAndForwardError } from '../../report/text/print-failure.ts';
 import type { OverallOutcome } from './outcome.ts';
 import { exitCodeName } from '../../report/index.ts';
 import { suiteElement } from '../../report/junit-elements.ts';
 import { serializeXmlDocument } from '../../report/xml.ts';
 import { outcomeJunitSuite } from './render.ts';
+import type { ExperimentControl } from '../control.ts';
 
 /**
- * Saves and prints the reports of a set of runs. A step that fails, for example on a full disk, is
+ * Saves and sends the reports of a set of runs. A step that fails, for example on a full disk, is
  * reported, but it neither stops the other steps nor masks a violation.
  *
  * @returns the exit code of the command
  */
 export async function publishReports(
+  control: ExperimentControl,
   outcome: OverallOutcome,
   steps: readonly (() => void | Promise<void>)[],
 ): Promise<ExitCode> {
@@ -22,7 +23,7 @@ export async function publishReports(
     try {
       await step();
     } catch (error) {
-      printAndForwardError(error);
+      control.onEvent({ type: 'error', error });
       exits.push(exitCodeOf(error));
     }
   }

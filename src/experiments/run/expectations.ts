@@ -77,10 +77,13 @@ export async function readKnownViolationsFile(file: string): Promise<KnownViolat
  *
  * @throws UserError (`usage`): as `readKnownViolationsFile`; GONG-E185 with `--stop-on-violation`
  */
-export async function loadExpectFlagFile(flags: {
-  readonly expect?: string;
-  readonly stopOnViolation?: boolean;
-}): Promise<KnownViolationsFile | undefined> {
+export async function loadExpectFlagFile(
+  flags: {
+    readonly expect?: string;
+    readonly stopOnViolation?: boolean;
+  },
+  warn?: (text: string) => void,
+): Promise<KnownViolationsFile | undefined> {
   if (flags.expect === undefined) return undefined;
   if (flags.stopOnViolation === true) {
     throw usageError({
@@ -96,7 +99,7 @@ export async function loadExpectFlagFile(flags: {
   if (!warned.has(expected.file)) {
     warned.add(expected.file);
     for (const line of warnOfEntriesWithoutKinds(expected.entries, expected.file)) {
-      process.stderr.write(`${escapeToOneLine(line)}\n`);
+      warn?.(`${escapeToOneLine(line)}\n`);
     }
   }
   return expected;

@@ -12,7 +12,6 @@ import type { HarnessStage, RunOptions, UncheckedRunResult } from '../../harness
 import { systemClock } from '../../harness/system-clock.ts';
 import { type LiveHistoryChecker, startRunJudge } from '../../analysis/judge/index.ts';
 import type { IsolationBudget } from '../../analysis/judge/isolation/judge.ts';
-import { rememberPage } from '../../report/open-page.ts';
 import {
   describeNodeExit,
   hasCrashed,
@@ -37,9 +36,8 @@ import { writeJson } from '../../results/atomic-file.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import { exitCodeOfVerdict } from '../../results/verdict-exit.ts';
 import { startCluster, nodesUnreachableError } from './start-cluster.ts';
-import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
+import { EXIT, type ExitCode, worstExit, interruptExit } from '../../lib/exit-codes.ts';
 import { exitCodeOf, formatStack } from '../../lib/failure-message.ts';
-import { printAndForwardError } from '../../report/text/print-failure.ts';
 import { type ViolationAssessment, assessViolations } from './assess-violations.ts';
 import { documentedAnomalies } from './documented-anomalies.ts';
 import { formatUtcDate, type KnownViolationsFile, loadExpectFlagFile } from './expectations.ts';
@@ -53,14 +51,19 @@ import { formatPlantedBugWarning, describeFaults, describePlan } from './text.ts
 import { allowPartitionsOfTwoNodes } from './usable-faults.ts';
 import { makeRunView, type RunProgressDisplay } from './view.ts';
 import { describeDocumentedAnomalies } from './system.ts';
-import {
-  nonDisposingSignals,
-  installShutdownHandlers,
-  type ShutdownSignalHandle,
-} from '../../lib/processes/signals.ts';
-import { describeRunInFull, formatRunSummary, printRunEnding, type RunEnding } from './summary.ts';
+import { describeRunInFull, type RunEnding, sendRunSummary, sendRunEnding } from './summary.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { errorMessage } from '../../lib/text.ts';
+import type { RunJson } from '../../report/json.ts';
+import {
+  type ExperimentControl,
+  type ExperimentResult,
+  type EventText,
+  sendNote,
+  sendResult,
+  sendStart,
+  sendProgress,
+} from '../control.ts';
 
 /** The checker's time budget after an interruption, when the user wants a quick exit. */
 const INTERRUPTED_CHECK_BUDGET_NS = 5_000_000_000;
@@ -89,10 +92,8 @@ export interface RunHooks {
   readonly loadController?: LoadController;
   /** If true, the summary is not printed, because the caller reports several runs together. */
   readonly isQuiet?: boolean;
-  /** Replaces the terminal output of the run, except for error messages. */
+  /** Replaces the plan, the progress and the status line of the run. */
   readonly view?: RunProgressDisplay;
-  /** The signal handlers of a command that performs several runs. */
-  readonly signals?: ShutdownSignalHandle;
 }
 
 export interface RunRequest {
@@ -102,8 +103,7 @@ export interface RunRequest {
   readonly hooks?: RunHooks;
 }
 
-export interface RunExitAndDirectory {
-  readonly exit: ExitCode;
+export interface RunExitAndDirectory extends ExperimentResult<RunJson | Pick<RunConfig, 'plan'>> {
   /** The run directory. A dry run has none. */
   readonly directory?: string;
 }
@@ -111,32 +111,29 @@ export interface RunExitAndDirectory {
 export type PerformRunFunction = typeof performRun;
 
 /** Performs one run, from planning the faults to writing the reports. */
-export async function performRun({
-  flags,
-  argv,
-  hooks = {},
-}: RunRequest): Promise<RunExitAndDirectory> {
+export async function performRun(
+  { flags, argv, hooks = {} }: RunRequest,
+  control: ExperimentControl,
+): Promise<RunExitAndDirectory> {
   const planned = await readRunConfig(flags);
-  const expected = await loadExpectFlagFile(flags);
-  const adopted = await adoptServerReportedSettings(planned, flags, hooks.signals?.signal);
+  const expected = await loadExpectFlagFile(flags, (text) => sendNote(control, text));
+  const adopted = await adoptServerReportedSettings(planned, flags, control.signal);
   const isSimultaneous = hooks.loadController !== undefined;
   const config = isSimultaneous ? tuneForMeasurement(adopted) : adopted;
-  const view = hooks.view ?? makeRunView(process.stderr, flags);
-  const print = (text: string): void => view.print(text);
+  const view = hooks.view ?? makeRunView(control);
   // The defect banner is not wrapped, so that its command can be copied.
   const isDryRun = flags.dryRun === true;
-  const plan =
+  const plan: EventText = (stream) =>
     formatPlantedBugWarning(config, argv) +
-    formatForTerminal(describePlan(config, isDryRun), process.stderr);
+    formatForTerminal(describePlan(config, isDryRun), stream);
   if (isDryRun) {
-    print(plan);
-    if (flags.json === true) process.stdout.write(`${JSON.stringify({ plan: config.plan })}\n`);
-    return { exit: EXIT.pass };
+    sendNote(control, plan);
+    const json = { plan: config.plan };
+    sendResult(control, json);
+    return { exit: EXIT.pass, json };
   }
   if (config.isInContainers) await assertEngineAvailable();
-  using signals = hooks.signals
-    ? nonDisposingSignals(hooks.signals)
-    : installShutdownHandlers(INTERRUPT_MESSAGE, print);
+  sendStart(control, INTERRUPT_MESSAGE);
   // The reports place the log lines of the nodes on the clock of the run by `startedAt`.
   const [startedAt, clock] = [new Date(), systemClock()];
   const paths = await createRunDirWithManifest(config, {
@@ -146,13 +143,15 @@ export async function performRun({
     suite: flags.suite,
     isSimultaneous,
   });
-  if (hooks.view === undefined) print(plan);
+  if (hooks.view === undefined) sendNote(control, plan);
   // A replay must be able to pass at its own rate, because another rate confirms no fix.
   const seeksOverlap = hooks.seeksOverlap ?? flags.schedule !== undefined;
-  const context = { config, paths, signals, hooks: { ...hooks, seeksOverlap }, view, clock };
-  const outcome = await executeAndCheckRun(context).finally(() => view.close());
+  const context = { config, paths, control, hooks: { ...hooks, seeksOverlap }, view, clock };
+  const outcome = await executeAndCheckRun(context);
+  // The other run of a pair may still show progress.
+  if (!isSimultaneous) sendProgress(control, []);
   const assessed = await classifyRunAnomalies(context, outcome, expected, startedAt);
-  return { exit: await reportRun({ ...context, flags, argv, ...assessed }), directory: paths.root };
+  return reportRun({ ...context, flags, argv, ...assessed });
 }
 
 interface RunWithAnomalies extends Partial<ViolationAssessment> {
@@ -161,7 +160,7 @@ interface RunWithAnomalies extends Partial<ViolationAssessment> {
 
 /** Classifies the violations and applies the excuses. If this fails, nothing is excused. */
 async function classifyRunAnomalies(
-  { config, paths, signals }: RunContext,
+  { config, paths, control }: RunContext,
   outcome: RunResultAndVerdict,
   expected: KnownViolationsFile | undefined,
   startedAt: Date,
@@ -173,7 +172,7 @@ async function classifyRunAnomalies(
       run: { target: target.name, workload: workload.name, today: formatUtcDate(startedAt) },
       documented: documentedAnomalies(promise, workload),
       expected,
-      limits: checkerBudget(config, signals),
+      limits: checkerBudget(config, control),
     });
     return { ...assessment, outcome };
   } catch (error) {
@@ -215,7 +214,7 @@ export interface RunResultAndVerdict {
 export interface RunContext {
   readonly config: RunConfig;
   readonly paths: DiscardableRunDir;
-  readonly signals: ShutdownSignalHandle;
+  readonly control: ExperimentControl;
   readonly hooks: RunHooks;
   readonly view: RunProgressDisplay;
   /** Time 0 is the start of the run. */
@@ -229,7 +228,7 @@ export interface RunContext {
  *   removed
  */
 export async function executeAndCheckRun(context: RunContext): Promise<RunResultAndVerdict> {
-  const { config, paths, view, hooks, signals } = context;
+  const { config, paths, view, hooks, control } = context;
   const errors: unknown[] = [];
   const notes: string[] = [];
   const exits: TimestampedNodeExit[] = [];
@@ -238,13 +237,13 @@ export async function executeAndCheckRun(context: RunContext): Promise<RunResult
   let verdict: RunResultAndVerdict['verdict'];
   await using background = startBackgroundChecker(context, (text) => {
     notes.push(text);
-    view.print(`${text}\n`);
+    sendNote(control, `${text}\n`);
   });
   try {
     result = await executeOnCluster(context, background, {
       onNodeExit: (exit) => {
         exits.push(exit);
-        view.print(`${describeNodeExit(exit)}\n`);
+        sendNote(control, `${describeNodeExit(exit)}\n`);
       },
       onFinding: (finding) => void findings.push(finding),
     });
@@ -267,7 +266,7 @@ export async function executeAndCheckRun(context: RunContext): Promise<RunResult
     try {
       view.stage('judge');
       hooks.onStage?.('judge');
-      const budget = checkerBudget(config, signals);
+      const budget = checkerBudget(config, control);
       const judged = await recheckAfterLostWrites(
         await background.verdict(budget),
         result?.statistics?.staleReads,
@@ -310,7 +309,7 @@ function startBackgroundChecker(
 }
 
 async function executeOnCluster(
-  { config, paths, signals, hooks, view, clock }: RunContext,
+  { config, paths, control, hooks, view, clock }: RunContext,
   judge: LiveHistoryChecker,
   listeners: Pick<RunOptions, 'onNodeExit' | 'onFinding'>,
 ): Promise<UncheckedRunResult> {
@@ -334,7 +333,7 @@ async function executeOnCluster(
       loadController: hooks.loadController,
       paths,
       clock,
-      signal: signals.signal,
+      signal: control.signal,
       judge,
       ...(maxDiskBytes !== undefined && {
         disk: { maxBytes: maxDiskBytes, usedBytes: () => measureDiskUsage(directories) },
@@ -343,17 +342,17 @@ async function executeOnCluster(
       onProgress: (progress) => view.progress(progress),
       progressIntervalNs: view.progressIntervalNs,
       onStage: async (stage) => {
-        if (cluster !== undefined && !signals.signal.aborted) {
+        if (cluster !== undefined && !control.signal.aborted) {
           await recordVersions(stage, { manifest: paths.manifest, target, cluster, versions });
         }
         // The times of the faults are printed on the clock of the history, which is known only now.
         if (stage === 'run' && hooks.view === undefined && config.plan.length > 0)
-          view.print(`${describeFaults(config.plan, clock.now()).join('\n')}\n`);
+          sendNote(control, `${describeFaults(config.plan, clock.now()).join('\n')}\n`);
         view.stage(stage);
         hooks.onStage?.(stage);
       },
       up: async (signal) => {
-        const print = (text: string): void => view.print(text);
+        const print = (text: string): void => sendNote(control, text);
         cluster = await startCluster({
           config,
           paths,
@@ -394,21 +393,21 @@ async function makeDataDir(): Promise<string> {
   }
 }
 
-function checkerBudget({ budget }: RunConfig, signals: ShutdownSignalHandle): IsolationBudget {
-  const isInterrupted = signals.exit !== undefined;
+function checkerBudget({ budget }: RunConfig, control: ExperimentControl): IsolationBudget {
+  const isInterrupted = control.signal.aborted;
   const { timeNs } = budget;
   return {
     budgetNs: isInterrupted ? Math.min(timeNs, INTERRUPTED_CHECK_BUDGET_NS) : timeNs,
     memoryBytesMax: budget.memoryBytes,
-    signal: isInterrupted ? undefined : signals.signal,
+    signal: isInterrupted ? undefined : control.signal,
   };
 }
 
-/** Prints the summary before it writes the reports, which can be slow and can fail. */
+/** Sends the summary before it writes the reports, which can be slow and can fail. */
 async function reportRun(
   context: RunContext & RunWithAnomalies & Pick<RunRequest, 'flags' | 'argv'>,
-): Promise<ExitCode> {
-  const { flags, config, paths, signals, outcome, expectations, anomalies, clock, hooks } = context;
+): Promise<RunExitAndDirectory> {
+  const { flags, config, paths, control, outcome, expectations, anomalies, clock, hooks } = context;
   const { program, errors, notes } = outcome;
   const { seed, nodes, target, workload } = config;
   const isDocumented =
@@ -416,8 +415,8 @@ async function reportRun(
     anomalies !== undefined &&
     anomalies.length > 0 &&
     anomalies.every(({ excusedBy }) => excusedBy !== null);
-  const known = decideRunExit(outcome, signals, isDocumented ? { excuses: true } : expectations);
-  const isInterrupted = signals.exit !== undefined;
+  const known = decideRunExit(outcome, control, isDocumented ? { excuses: true } : expectations);
+  const isInterrupted = control.signal.aborted;
   const facts = collectRunFacts({
     ...outcome,
     exit: known,
@@ -447,51 +446,40 @@ async function reportRun(
     return { exit, status, page: isPageWritten ? paths.report : undefined };
   };
   const text = describeRunInFull(run);
-  printErrors(errors, context);
-  const isJson = flags.json === true;
-  const isPrinted = !isJson && hooks.isQuiet !== true;
-  if (isPrinted) {
-    const { stdout } = process;
-    const isVerbose = flags.verbose === true;
-    stdout.write(
-      isVerbose
-        ? formatForTerminal(text, stdout)
-        : formatRunSummary(run, endWith(known, hasPage), stdout),
-    );
-  }
+  sendErrors(errors, context);
+  const isPrinted = flags.json !== true && hooks.isQuiet !== true;
+  if (isPrinted) sendRunSummary(control, run, endWith(known, hasPage), flags.verbose === true);
   const late = await saveReports({
     paths,
     facts,
     time: clock.now(),
-    isJson,
+    control,
     isDiskBounded: config.maxDiskBytes !== undefined,
     html: flags.html !== false,
     isOneOfSeveral: hooks.view !== undefined,
   });
-  printErrors(late, context);
+  sendErrors(late, context);
   const exit = worstExit([known, ...late.map(exitCodeOf)]);
   if (EXITS_THAT_DELETE_NODE_DATA.has(exit))
     await rm(paths.archiveDir, { recursive: true, force: true });
-  if (isJson) {
-    const names = { target: target.name, program, workload: workload.name };
-    const identity = { seed, nodes, plantedBug: plantedBug ?? null, ...names };
-    const reportedFacts = { ...facts, outcome: facts.outcome && { ...facts.outcome, exit } };
-    const json = buildRunJson(reportedFacts, { directory: paths.root, ...identity });
-    process.stdout.write(`${JSON.stringify(json)}\n`);
-  }
+  const names = { target: target.name, program, workload: workload.name };
+  const identity = { seed, nodes, plantedBug: plantedBug ?? null, ...names };
+  const reportedFacts = { ...facts, outcome: facts.outcome && { ...facts.outcome, exit } };
+  const json = buildRunJson(reportedFacts, { directory: paths.root, ...identity });
+  sendResult(control, json);
   const ending = endWith(exit, existsSync(paths.report));
-  if (ending.page !== undefined) rememberPage(ending.page);
-  if (isPrinted) printRunEnding(run, ending);
-  else if (hooks.view === undefined) process.stderr.write(`\n${ending.status}\n`);
+  if (ending.page !== undefined) control.onEvent({ type: 'page', file: ending.page });
+  if (isPrinted) sendRunEnding(control, run, ending);
+  else if (hooks.view === undefined) sendNote(control, `\n${ending.status}\n`);
   const stacks = [...errors, ...late].map(formatStack);
-  appendSummaryToLog(paths, [...notes, text, ...stacks, `exit ${exit}`]);
-  return exit;
+  appendSummaryToLog(context, [...notes, text, ...stacks, `exit ${exit}`]);
+  return { exit, json, directory: paths.root };
 }
 
 /** Returns the exit code of a run, not counting errors in writing its reports. */
 export function decideRunExit(
   { result, verdict, exits, findings, errors }: RunResultAndVerdict,
-  signals: ShutdownSignalHandle,
+  control: ExperimentControl,
   expectations?: Pick<KnownViolationsReport, 'excuses'>,
 ): ExitCode {
   // A wrong command makes nodes exit before they serve.
@@ -499,7 +487,7 @@ export function decideRunExit(
   return worstExit([
     ...errors.map(exitCodeOf),
     ...(verdict === undefined ? [] : [exitCodeOfVerdict(verdict, expectations)]),
-    ...(signals.exit === undefined ? [] : [signals.exit]),
+    interruptExit(control.signal) ?? EXIT.pass,
     ...(hasUsageError ? exits.filter(hasCrashed) : exits).flatMap(exitCodesForNodeExit),
     ...findings.map(exitCodeOfFinding),
     ...((result?.gateFailures.length ?? 0) > 0 ? [EXIT.provedNothing] : []),
@@ -513,22 +501,19 @@ function exitCodesForNodeExit(exit: TimestampedNodeExit): readonly ExitCode[] {
   return exit.explainedBy === undefined ? [EXIT.infrastructure] : [];
 }
 
-export function printErrors(
+export function sendErrors(
   errors: readonly unknown[],
-  { paths, flags }: { readonly paths: RunPaths; readonly flags: Pick<RunFlags, 'verbose'> },
+  { paths, control }: { readonly paths: RunPaths; readonly control: ExperimentControl },
 ): void {
-  for (const error of errors) {
-    printAndForwardError(error, paths.runLog);
-    if (flags.verbose === true) process.stderr.write(formatStack(error));
-  }
+  for (const error of errors) control.onEvent({ type: 'error', error, log: paths.runLog });
 }
 
 /** Appends the summary to `run.log`. It was already printed, so a failure here is not fatal. */
-function appendSummaryToLog(paths: RunPaths, context: readonly string[]): void {
+function appendSummaryToLog({ paths, control }: RunContext, parts: readonly string[]): void {
   try {
     using log = new RunLog(paths.runLog);
-    for (const part of context) if (part !== '') log.appendEntry(part);
+    for (const part of parts) if (part !== '') log.appendEntry(part);
   } catch (error) {
-    printAndForwardError(error);
+    control.onEvent({ type: 'error', error });
   }
 }

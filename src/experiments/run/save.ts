@@ -25,6 +25,7 @@ import { toRunError } from '../../report/text/print-failure.ts';
 import { readDefaultSettings } from './recorded-settings.ts';
 import { writeFailureDirectory } from '../../report/failure/files.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
+import { type ExperimentControl, sendNote } from '../control.ts';
 
 const SKIPPED_REPORTS_NOTE =
   '--max-disk skips ops.csv and report.html; run gong report DIR to write them';
@@ -79,7 +80,7 @@ export async function saveReports(options: {
   readonly paths: RunPaths;
   readonly facts: RunResults;
   readonly time: number;
-  readonly isJson: boolean;
+  readonly control: ExperimentControl;
   /** True with `--max-disk`. Large reports are then skipped, so that the limit holds. */
   readonly isDiskBounded: boolean;
   readonly html: boolean;
@@ -89,7 +90,7 @@ export async function saveReports(options: {
   readonly before?: () => Promise<void>;
   readonly after?: () => Promise<void>;
 }): Promise<unknown[]> {
-  const { paths, facts, time, isJson, isDiskBounded, html, isOneOfSeveral } = options;
+  const { paths, facts, time, control, isDiskBounded, html, isOneOfSeveral } = options;
   const { verdict } = facts;
   const errors: unknown[] = [];
   const attempt = async (step: () => void | Promise<void>): Promise<void> => {
@@ -112,14 +113,13 @@ export async function saveReports(options: {
     });
     const note = isDiskBounded ? SKIPPED_REPORTS_NOTE : opsCsvSkippedNote(record.historyBytes);
     const messages = note === undefined ? problems : [...problems, note];
-    for (const line of messages) process.stderr.write(`${line}\n`);
+    for (const line of messages) sendNote(control, `${line}\n`);
   });
   if (verdict?.valid === false) await attempt(() => writeFailureDirectory(paths, verdict));
   await attempt(() => options.after?.());
   if (isOneOfSeveral !== true) {
-    // GitHub's runner reads both streams, so annotations can avoid corrupting JSON output.
-    const stream = isJson ? process.stderr : process.stdout;
-    if (process.env['GITHUB_ACTIONS'] === 'true') stream.write(githubAnnotations(facts).join(''));
+    if (process.env['GITHUB_ACTIONS'] === 'true')
+      control.onEvent({ type: 'annotations', text: githubAnnotations(facts).join('') });
     await attempt(() => appendToJobSummary(paths.summaryMarkdown));
   }
   // `errors` already says why this may fail.

@@ -3,7 +3,8 @@ import { PassThrough } from 'node:stream';
 import { expect, test } from 'vitest';
 import { openRecordedRun } from '../../dev/testing/recorded-runs.ts';
 import { exitCodeName, type LoadedRunDirectory } from '../../report/index.ts';
-import { describeRunInFull, formatRunSummary, printRunEnding } from './summary.ts';
+import { describeRunInFull, sendRunSummary, sendRunEnding } from './summary.ts';
+import { recordEvents } from '../../dev/testing/events.ts';
 
 /** Returns the output of a run, with both streams in one terminal. */
 function print(results: LoadedRunDirectory, columns?: number): Promise<string> {
@@ -12,8 +13,11 @@ function print(results: LoadedRunDirectory, columns?: number): Promise<string> {
   const status = `exit ${exit} (${exitCodeName(exit)})   seed 1   results/run/1`;
   const ending = { exit, status, page: 'results/run/1/report.html' };
   const run = { results, identity: results.manifest, thresholds: [] };
-  stream.write(formatRunSummary(run, ending, stream));
-  printRunEnding(run, ending, { stdout: stream, stderr: stream });
+  const control = recordEvents();
+  sendRunSummary(control, run, ending, false);
+  sendRunEnding(control, run, ending);
+  for (const { text } of control.events.filter((event) => 'text' in event))
+    stream.write(typeof text === 'string' ? text : text(stream));
   return readText(stream.end());
 }
 

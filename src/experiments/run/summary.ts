@@ -26,6 +26,7 @@ import type { Manifest } from '../../results/manifest.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { formatProgram } from '../../results/program.ts';
 import { describeThresholds, formatThresholdResult } from './threshold-text.ts';
+import { type ExperimentControl, sendNote, sendText, wrapped } from '../control.ts';
 
 const FAILED_RUN_ROWS_MAX = 25;
 const PASSED_RUN_ROWS_MAX = 12;
@@ -74,11 +75,7 @@ export function describeRunInFull({ results, identity, thresholds, promise }: Fi
  * Formats the summary of a run so that it fits on one screen together with the ending: 25 rows for
  * a run that failed or has violations, and 12 rows for any other run.
  */
-export function formatRunSummary(
-  run: FinishedRun,
-  ending: RunEnding,
-  stream: OutputStream,
-): string {
+function formatRunSummary(run: FinishedRun, ending: RunEnding, stream: OutputStream): string {
   const { results, identity } = run;
   const { plantedBug } = identity ?? {};
   const violations = summarizeViolations(results);
@@ -104,16 +101,26 @@ export function formatRunSummary(
   return formatForTerminal(joinLines(fitLines(lines, rowsLeft, rowsOf)), stream);
 }
 
-/** Prints the replay command, the path of the page, the status line and the verdict. */
-export function printRunEnding(
+export function sendRunSummary(
+  control: ExperimentControl,
   run: FinishedRun,
   ending: RunEnding,
-  { stdout, stderr }: Record<'stdout' | 'stderr', OutputStream> = process,
+  isVerbose: boolean,
+): void {
+  if (isVerbose) sendText(control, wrapped(describeRunInFull(run)));
+  else sendText(control, (stream) => formatRunSummary(run, ending, stream));
+}
+
+/** Sends the replay command, the path of the page, the status line and the verdict. */
+export function sendRunEnding(
+  control: ExperimentControl,
+  run: FinishedRun,
+  ending: RunEnding,
 ): void {
   // The command and the path are not wrapped, so that they can be copied.
-  stdout.write(joinLines(listLinks(run, ending)));
-  stderr.write(`${ending.status}\n`);
-  stdout.write(formatForTerminal(joinLines(formatVerdictLines(run.results, ending.exit)), stdout));
+  sendText(control, joinLines(listLinks(run, ending)));
+  sendNote(control, `${ending.status}\n`);
+  sendText(control, wrapped(joinLines(formatVerdictLines(run.results, ending.exit))));
 }
 
 function needsReplay({ verdict }: RunResults, { exit }: RunEnding): boolean {

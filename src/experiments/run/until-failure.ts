@@ -1,13 +1,11 @@
-import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
-import { installShutdownHandlers } from '../../lib/processes/signals.ts';
+import { EXIT, interruptExit } from '../../lib/exit-codes.ts';
 import { plural } from '../../lib/text.ts';
-import { buildReportJson, exitCodeName, readRunRecord } from '../../report/index.ts';
+import { buildReportJson, exitCodeName } from '../../report/index.ts';
 import { classifyRunExit, type SearchRun, tolerateInconclusiveRuns } from '../outcome/run-class.ts';
 import { parseIntegerFlag } from './flag-values.ts';
 import { assessFix, findMeasuredReplay } from './fix-confirmation.ts';
 import type { RunFlags } from './options.ts';
 import { INTERRUPT_MESSAGE, performRun, type PerformRunFunction, type RunRequest } from './run.ts';
-import { printAndForwardError } from '../../report/text/print-failure.ts';
 import { readOptionalRunRecord } from '../outcome/failure-name.ts';
 import {
   decideOutcome,
@@ -18,6 +16,14 @@ import {
 } from '../outcome/outcome.ts';
 import { outcomeText } from '../outcome/render.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
+import {
+  type ExperimentControl,
+  type ExperimentResult,
+  sendNote,
+  sendResult,
+  sendStart,
+  withoutResults,
+} from '../control.ts';
 
 const REPEATS_MAX = 100_000;
 
@@ -36,33 +42,27 @@ export interface RepeatedRunRequest extends RunRequest {
 export async function repeatUntilFailure(
   request: RepeatedRunRequest,
   count: string,
-): Promise<ExitCode> {
+  control: ExperimentControl,
+): Promise<ExperimentResult> {
   const { flags } = request;
   const limit = parseIntegerFlag('--until-failure', count, { min: 1, max: REPEATS_MAX });
-  if (flags.dryRun === true) return (await performRun(request)).exit;
-  const print = (text: string): void => void process.stderr.write(text);
-  using signals = installShutdownHandlers(INTERRUPT_MESSAGE, print);
-  const isJson = flags.json === true;
-  const hooks = { ...request.hooks, signals, isQuiet: isJson };
+  if (flags.dryRun === true) return performRun(request, control);
+  sendStart(control, INTERRUPT_MESSAGE);
   const replay = await findMeasuredReplay(flags, request.parseRunArgs);
   const runs: SearchRun[] = [];
   const problems: FailureReason[] = [];
   let isOver = false;
   try {
-    while (!isOver && runs.length < limit && signals.exit === undefined) {
-      const run = await performAndSummarize({
-        ...request,
-        flags: { ...flags, json: false },
-        hooks,
-      });
+    while (!isOver && runs.length < limit && !control.signal.aborted) {
+      const run = await performAndSummarize(request, withoutResults(control));
       runs.push(run);
       isOver = ['failed', 'aborted'].includes(classifyRunExit(run.exit));
       const excuse = hasExcusedViolations(run) ? ', with excused violations' : '';
-      print(`run ${runs.length} of ${limit}: ${exitCodeName(run.exit)}${excuse}\n\n`);
+      sendNote(control, `run ${runs.length} of ${limit}: ${exitCodeName(run.exit)}${excuse}\n\n`);
     }
   } catch (error) {
     if (runs.length === 0) throw error;
-    printAndForwardError(error);
+    control.onEvent({ type: 'error', error });
     problems.push(errorReason(error));
   }
   const passed = runs.filter(({ exit }) => exit === EXIT.pass).length;
@@ -70,37 +70,32 @@ export async function repeatUntilFailure(
   const isInconclusive = !isOver && 2 * inconclusive > runs.length;
   const outcome = decideOutcome(isInconclusive ? runs : tolerateInconclusiveRuns(runs), [
     ...problems,
-    ...listInterruptFailures(signals.exit),
+    ...listInterruptFailures(interruptExit(control.signal)),
   ]);
   const { exit } = outcome;
   const excused = runs.filter(hasExcusedViolations).length;
   const fix = replay && exit === EXIT.pass ? assessFix(replay, { passed, excused }) : undefined;
   const repeats = { limit, runs: runs.length, passed, inconclusive };
-  const directory = runs.at(-1)?.directory ?? undefined;
-  if (isJson && directory !== undefined) {
-    const {
-      files: _files,
-      missing: _missing,
-      ...last
-    } = buildReportJson(await readRunRecord(directory), []);
-    const confirmsFix = fix?.isConfirmed === true;
-    const document = { ...last, ...outcome, meaning: exitCodeName(exit), repeats, confirmsFix };
-    process.stdout.write(`${JSON.stringify(document)}\n`);
-  } else {
-    const parts = [
-      `${passed} of ${plural(runs.length, 'run')} passed`,
-      ...(inconclusive > 0 ? [`${inconclusive} inconclusive`] : []),
-      ...(isOver ? [`run ${runs.length} ended with ${exit} (${exitCodeName(exit)})`] : []),
-      ...(fix === undefined ? [] : [fix.text]),
-    ];
-    process.stdout.write(`${outcomeText(outcome)}${parts.join('; ')}\n`);
-  }
-  return exit;
+  const confirmsFix = fix?.isConfirmed === true;
+  const last = await readOptionalRunRecord(runs.at(-1)?.directory ?? undefined);
+  const { files: _files, missing: _missing, ...run } = { ...(last && buildReportJson(last, [])) };
+  const json = { ...run, ...outcome, meaning: exitCodeName(exit), repeats, confirmsFix };
+  const parts = [
+    `${passed} of ${plural(runs.length, 'run')} passed`,
+    ...(inconclusive > 0 ? [`${inconclusive} inconclusive`] : []),
+    ...(isOver ? [`run ${runs.length} ended with ${exit} (${exitCodeName(exit)})`] : []),
+    ...(fix === undefined ? [] : [fix.text]),
+  ];
+  sendResult(control, json, `${outcomeText(outcome)}${parts.join('; ')}\n`);
+  return { exit, json };
 }
 
-async function performAndSummarize(request: RepeatedRunRequest): Promise<SearchRun> {
+async function performAndSummarize(
+  request: RepeatedRunRequest,
+  control: ExperimentControl,
+): Promise<SearchRun> {
   const { flags, perform = performRun } = request;
-  const { exit, directory } = await perform(request);
+  const { exit, directory } = await perform(request, control);
   const record = await readOptionalRunRecord(directory);
   const honorsPromise = flags.allowDocumented === true;
   const summary = record && (await summarizeRun(record, { honorsPromise, exit }));

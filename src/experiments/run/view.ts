@@ -1,12 +1,6 @@
-import type { WriteStream } from 'node:tty';
 import type { RunProgress } from '../../harness/progress.ts';
 import { formatDuration } from '../../lib/duration.ts';
-import {
-  progressBar,
-  canRedrawInPlace,
-  RedrawableTerminalLines,
-  type TerminalOutput,
-} from '../../report/text/live-block.ts';
+import { progressBar } from '../../report/text/live-block.ts';
 import type { RunStage } from './run.ts';
 import {
   describeCheckerLag,
@@ -14,6 +8,7 @@ import {
   describeProgress,
   formatSeconds,
 } from './text.ts';
+import { type ExperimentControl, sendProgress } from '../control.ts';
 
 const PROGRESS_BAR_COLUMNS = 24;
 
@@ -29,51 +24,21 @@ const STAGE_LABELS: Readonly<Record<RunStage, string>> = {
 };
 
 export interface RunProgressDisplay {
-  print(text: string): void;
   progress(progress: RunProgress): void;
   stage(stage: RunStage): void;
-  /** Stops drawing progress. Messages are still printed. A second call does nothing. */
-  close(): void;
   /** The interval between progress updates; undefined for the harness's default. */
-  readonly progressIntervalNs?: number;
+  readonly progressIntervalNs?: number | undefined;
 }
 
-/** Returns a view that redraws in place on a terminal, or prints lines otherwise. */
-export function makeRunView(
-  stream: TerminalOutput & Pick<WriteStream, 'isTTY'>,
-  flags: { readonly json?: boolean } = {},
-): RunProgressDisplay {
-  if (canRedrawInPlace(stream, flags)) return createLiveBlockView(stream);
+/** Returns the view of a run that is not part of a series. */
+export function makeRunView(control: ExperimentControl): RunProgressDisplay {
   return {
-    print: (text) => void stream.write(text),
-    progress: (progress) => void stream.write(describeProgress(progress)),
-    stage: (stage) => {
-      if (stage === 'judge') stream.write(`${STAGE_LABELS[stage]}\n`);
-    },
-    close: () => {},
-  };
-}
-
-function createLiveBlockView(screen: TerminalOutput): RunProgressDisplay {
-  const block = new RedrawableTerminalLines(screen);
-  let isOpen = true;
-  let lines: readonly string[] = [];
-  const draw = (next: readonly string[]): void => {
-    lines = next;
-    if (isOpen) block.draw(lines);
-  };
-  return {
-    progressIntervalNs: 1_000_000_000,
-    print: (text) => {
-      block.eraseAndPrint(text);
-      if (lines.length > 0) draw(lines);
-    },
-    progress: (progress) => draw(progressLines(progress)),
-    stage: (stage) => draw([`  ${STAGE_LABELS[stage]}`]),
-    close: () => {
-      isOpen = false;
-      lines = [];
-      block.erase();
+    progressIntervalNs: control.isLive === true ? 1_000_000_000 : undefined,
+    progress: (progress) =>
+      sendProgress(control, progressLines(progress), describeProgress(progress)),
+    stage(stage) {
+      const label = STAGE_LABELS[stage];
+      sendProgress(control, [`  ${label}`], stage === 'judge' ? `${label}\n` : '');
     },
   };
 }

@@ -29,6 +29,7 @@ import {
   type SimContext,
   type TraceFileOptions,
 } from './plan.ts';
+import { sendText } from '../control.ts';
 
 export interface SimFailure {
   readonly scenario: Scenario;
@@ -45,16 +46,16 @@ export async function reportFailure(
   failure: SimFailure,
   source?: SeedOrScheduleFile,
 ): Promise<FailureReport> {
-  const { plan, output } = context;
+  const { plan } = context;
   const files = await writeFailureFiles(context, failure).catch((error: unknown) => {
     if (!(error instanceof UserError)) throw error;
-    output.printError(error);
+    context.onEvent({ type: 'error', error });
     return { directory: null, schedule: null, shrunk: undefined, trace: null, history: null };
   });
   const from = source ?? (files.schedule === null ? undefined : { schedule: files.schedule });
   const again = from === undefined ? 'npx gong sim' : formatReproduceCommand(from, plan);
   const report = { violation: failure.violation, again, ...files };
-  output.printText(describeFailure(report));
+  sendText(context, describeFailure(report));
   return report;
 }
 
@@ -92,7 +93,7 @@ export async function writeHistory(file: string, history: readonly HistoryEvent[
 
 /** Returns undefined with `--no-shrink`, or if a signal arrives before the first result. */
 export async function shrinkFailure(
-  { plan, output, signal }: SimContext,
+  { plan, showStatus, signal }: SimContext,
   { scenario, violation }: SimFailure,
   options: Pick<ShrinkOptions, 'defect' | 'budget'>,
 ): Promise<ShrinkResult | undefined> {
@@ -102,7 +103,7 @@ export async function shrinkFailure(
     signal,
     yieldToEventLoop: makeEventLoopYield(signal),
     onProgress: ({ tried, size: { faults, operations } }) =>
-      output.showStatus(
+      showStatus(
         `shrinking: ${tried} attempts; ${faults} faults and ${operations} operations left`,
       ),
   });

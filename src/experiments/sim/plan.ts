@@ -1,7 +1,7 @@
 import { shellQuote } from '../../lib/text.ts';
-import type { UserError } from '../../lib/user-error.ts';
-import type { ScenarioConstraints, SearchProgress, Scenario } from '../../sim/search/index.ts';
+import type { ScenarioConstraints, Scenario } from '../../sim/search/index.ts';
 import type { TraceLevel } from '../../sim/trace/trace.ts';
+import type { ExperimentControl } from '../control.ts';
 
 export type SimulationMode =
   | { readonly type: 'one'; readonly source: SingleRunSource }
@@ -39,30 +39,10 @@ export interface TraceFileOptions {
 /** The seed or the schedule file that reproduces a run. */
 export type SeedOrScheduleFile = { readonly seed: string } | { readonly schedule: string };
 
-export interface SeedSearchProgress {
-  /** The completed fraction, from 0 to 1. */
-  readonly share: number;
-  /** The total number of seeds. Undefined if a time limit or a finding ends the search. */
-  readonly seeds?: number | undefined;
-  readonly defect?: string;
-}
-
-/** Receives the output of a simulation. Results come as both text and JSON; it prints one form. */
-export interface SimOutputPrinter {
-  readonly printText: (text: string) => void;
-  readonly printJson: (value: object) => void;
-  readonly printNotice: (text: string) => void;
-  /** Prints an error that does not end the command. */
-  readonly printError: (error: UserError) => void;
-  readonly showProgress: (progress: SearchProgress, extent: SeedSearchProgress) => void;
+export interface SimContext extends ExperimentControl {
+  readonly plan: SimCommandOptions;
   /** Shows a line that the next one replaces. `share` is the completed fraction, if known. */
   readonly showStatus: (line: string, share?: number) => void;
-}
-
-export interface SimContext {
-  readonly plan: SimCommandOptions;
-  readonly output: SimOutputPrinter;
-  readonly signal: AbortSignal;
 }
 
 export function* iterateSeeds({ from, to }: SeedRange): Generator<string> {

@@ -5,24 +5,31 @@ import { formatDuration } from '../../lib/duration.ts';
 import { formatProgram } from '../../results/program.ts';
 import { isStalenessMeasurable } from '../../analysis/staleness/files/run-staleness.ts';
 import { LatencyHistogram } from '../../analysis/statistics/latency.ts';
-import { formatForTerminal } from '../../report/text/terminal.ts';
 import { formatTable } from '../../report/text/table.ts';
 import { INTERRUPT_MESSAGE } from '../compare/live.ts';
-import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { EXIT, type ExitCode, interruptExit } from '../../lib/exit-codes.ts';
 import { exitCodeOf, usageError } from '../../lib/failure-message.ts';
 import { requireOneOf } from '../run/flag-values.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
 import { type RunOutcome, decideOutcome, listInterruptFailures } from '../outcome/outcome.ts';
 import { outcomeLines, outcomeText } from '../outcome/render.ts';
-import { printAndForwardError, toRunError } from '../../report/text/print-failure.ts';
+import { toRunError } from '../../report/text/print-failure.ts';
 import { randomSeed, readRunConfig, type RunFlags } from '../run/options.ts';
 import { type PerformRunFunction, performRun } from '../run/run.ts';
-import { installShutdownHandlers } from '../../lib/processes/signals.ts';
 import { formatPercent, plural } from '../../lib/text.ts';
 import { saveStaleReport } from './save.ts';
 import { type MeasuredHistory, STALE_REPORTS_DIRECTORY, toMeasuredHistory } from './stored.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
 import { createUniqueDirectory } from '../../results/run-dir.ts';
+import {
+  type ExperimentControl,
+  type ExperimentResult,
+  sendNote,
+  sendResult,
+  sendStart,
+  wrapped,
+  withoutResults,
+} from '../control.ts';
 
 interface ReadModesFlags extends Omit<RunFlags, 'values' | 'readMode'> {
   readonly readModes: string;
@@ -49,7 +56,7 @@ export interface ReadModeResult {
 }
 
 /**
- * Runs a store once per read mode, with the same load and faults, and prints one table.
+ * Runs a store once per read mode, with the same load and faults, and reports one table.
  *
  * @param argv - the command line, from which each run's recorded command line is derived
  * @returns the worst exit code of the runs. A violation that the read mode allows is excused
@@ -57,8 +64,9 @@ export interface ReadModeResult {
 export async function compareReadModes(
   flags: ReadModesFlags,
   argv: readonly string[],
+  control: ExperimentControl,
   perform: PerformRunFunction = performRun,
-): Promise<ExitCode> {
+): Promise<ExperimentResult> {
   const seed = flags.seed ?? randomSeed();
   const modes = await selectReadModes(flags);
   const results: ReadModeResult[] = [];
@@ -74,20 +82,23 @@ export async function compareReadModes(
     startedAt: new Date(startedAt),
   };
   let folder: string | undefined;
-  using signals = installShutdownHandlers(INTERRUPT_MESSAGE);
+  sendStart(control, INTERRUPT_MESSAGE);
   for (const [i, readMode] of modes.entries()) {
-    if (signals.exit !== undefined) break;
-    process.stderr.write(`\n--read-mode ${readMode}, ${i + 1} of ${modes.length}\n`);
+    if (control.signal.aborted) break;
+    sendNote(control, `\n--read-mode ${readMode}, ${i + 1} of ${modes.length}\n`);
     const subject = `read mode ${readMode}`;
     let why: string | undefined;
-    const { exit, directory } = await perform({
-      flags: buildRunFlags(flags, { readMode, seed }),
-      argv: buildRunArgv(argv, readMode, seed),
-      hooks: { isQuiet: true, signals },
-    }).catch((error: unknown) => {
+    const { exit, directory } = await perform(
+      {
+        flags: buildRunFlags(flags, { readMode, seed }),
+        argv: buildRunArgv(argv, readMode, seed),
+        hooks: { isQuiet: true },
+      },
+      withoutResults(control),
+    ).catch((error: unknown) => {
       // An error in a later run must not mask the violation of an earlier one.
       if (i === 0 || flags.dryRun === true) throw error;
-      printAndForwardError(error);
+      control.onEvent({ type: 'error', error });
       why = `${toRunError(error).code} ${toRunError(error).what}`;
       return { exit: exitCodeOf(error), directory: undefined };
     });
@@ -106,19 +117,17 @@ export async function compareReadModes(
     folder ??= await createUniqueDirectory(location).catch(() => undefined);
     if (folder !== undefined) await markUnfinished(folder, 'stale-reads', decideOutcome(runs));
   }
-  if (flags.dryRun === true) return EXIT.pass;
-  const outcome = decideOutcome(runs, listInterruptFailures(signals.exit));
+  if (flags.dryRun === true) return { exit: EXIT.pass };
+  const outcome = decideOutcome(runs, listInterruptFailures(interruptExit(control.signal)));
   const comparison = buildReadModeTable(results);
   const tested = Array.from(programs, (program) => `tested ${program}`);
   const lines = [...formatTable(comparison), ...caveats, ...tested];
-  process.stdout.write(
-    flags.json === true
-      ? `${JSON.stringify({ schema: 1, seed, ...outcome, programs: [...programs], readModes: results })}\n`
-      : formatForTerminal(`${lines.join('\n')}\n${outcomeText(outcome)}`, process.stdout),
-  );
+  const json = { schema: 1, seed, ...outcome, programs: [...programs], readModes: results };
+  sendResult(control, json, wrapped(`${lines.join('\n')}\n${outcomeText(outcome)}`));
   if (flags.html !== false) {
     const shares = comparison.slice(1).map(([mode, share]) => `${mode} ${share}`);
     await saveStaleReport(
+      control,
       {
         schema: 1,
         startedAt,
@@ -132,8 +141,8 @@ export async function compareReadModes(
       folder ?? location,
     );
   }
-  process.stderr.write(`\nexit ${outcome.exit} (${exitCodeName(outcome.exit)})   all read modes\n`);
-  return outcome.exit;
+  sendNote(control, `\nexit ${outcome.exit} (${exitCodeName(outcome.exit)})   all read modes\n`);
+  return { exit: outcome.exit, json };
 }
 
 /** @throws UserError (`usage`) for invalid run options, or if staleness cannot be measured */

@@ -2,7 +2,7 @@ import { existsSync, globSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { countSweepRuns } from './matrix.ts';
 import { exitOfSweepRun, type SweepRun } from './sweep-run.ts';
-import { type ExitCode, worstExit } from '../../lib/exit-codes.ts';
+import { worstExit } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { makeInfraFailureReason, isRetryableExit } from '../outcome/outcome.ts';
 import {
@@ -12,10 +12,11 @@ import {
   sweepDirectoryPath,
 } from './folder.ts';
 import { changedInputs } from './inputs.ts';
-import { decideSweepOutcome, writeAndPrintSweepReports } from './results.ts';
+import { decideSweepOutcome, publishSweep } from './results.ts';
 import { recoverFinishedRuns } from './resume.ts';
 import { defined } from '../../lib/assert.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
+import { type ExperimentControl, type ExperimentResult, sendNote } from '../control.ts';
 
 type RunsByNumber = Map<number, SweepRun>;
 type ShardPathAndDefinition = { readonly root: string; readonly definition: SweepDefinition };
@@ -37,14 +38,15 @@ export async function runMergeCommand(
   directories: readonly string[],
   flags: MergeFlags,
   argv: readonly string[],
-): Promise<ExitCode> {
+  control: ExperimentControl,
+): Promise<ExperimentResult> {
   const shards = [];
   for (const root of directories.flatMap(findSweeps))
     shards.push({ root, definition: await readSweepDefinition(root) });
   const first = defined(shards[0], 'gong merge was called without a directory');
   const definitions = shards.map(({ definition }) => definition);
   requireSameSweep(first, shards);
-  requireComparableShards(definitions, flags.force === true);
+  requireComparableShards(definitions, flags.force === true, control);
   const isVerified = definitions.every(({ inputs }) => inputs !== undefined);
   const inputs = isVerified ? first.definition.inputs : undefined;
   const definition = { ...first.definition, shard: null, inputs };
@@ -54,18 +56,19 @@ export async function runMergeCommand(
   for (const shard of shards)
     mergeRuns(done, await recoverFinishedRuns(new SweepStore(shard.root), shard.definition));
   const isInput = shards.some((shard) => resolve(shard.root) === resolve(root));
-  if (!isInput && existsSync(root)) await continueOrArchiveEarlierMerge(folder, definition, done);
+  if (!isInput && existsSync(root))
+    await continueOrArchiveEarlierMerge(folder, definition, done, control);
   await folder.initialize(definition);
   await markUnfinished(root, 'sweep', decideSweepOutcome(definition, done));
   for (const [number, run] of done) await folder.saveRun(number, run);
   const cells = countSweepRuns(definition);
   const missing = `${cells - done.size} of ${cells} runs are missing: a shard was not given, or did not finish`;
-  return writeAndPrintSweepReports(root, definition, {
+  return publishSweep(root, definition, {
     done,
     reused: [...done.values()],
     cells,
     argv,
-    isJson: flags.json === true,
+    control,
     problems: done.size < cells ? [makeInfraFailureReason(missing)] : [],
   });
 }
@@ -100,6 +103,7 @@ async function continueOrArchiveEarlierMerge(
   folder: SweepStore,
   definition: SweepDefinition,
   done: RunsByNumber,
+  control: ExperimentControl,
 ): Promise<void> {
   const earlier = await folder.readRuns();
   const before = await readSweepDefinition(folder.root).catch(() => undefined);
@@ -114,7 +118,7 @@ async function continueOrArchiveEarlierMerge(
     numbers.every((number) => !done.has(number) || isSameRun(number));
   if (isContinued) mergeRuns(done, earlier);
   else if (!numbers.every(isSameRun)) {
-    process.stderr.write(`the earlier results were moved to ${await folder.moveToArchive()}\n`);
+    sendNote(control, `the earlier results were moved to ${await folder.moveToArchive()}\n`);
   }
 }
 
@@ -145,11 +149,15 @@ function explainIncomparableShards(definitions: readonly SweepDefinition[]): str
     : `the shards tested different builds of the store: ${changed} differs`;
 }
 
-function requireComparableShards(definitions: readonly SweepDefinition[], isForced: boolean): void {
+function requireComparableShards(
+  definitions: readonly SweepDefinition[],
+  isForced: boolean,
+  control: ExperimentControl,
+): void {
   const why = explainIncomparableShards(definitions);
   if (why === undefined) return;
   if (isForced) {
-    process.stderr.write(`warning: merging although ${why}\n`);
+    sendNote(control, `warning: merging although ${why}\n`);
     return;
   }
   throw usageError({

@@ -1,12 +1,9 @@
-import { rememberPage } from '../../report/open-page.ts';
 import { join } from 'node:path';
 import { shellQuote } from '../../lib/text.ts';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
 import { listCombinations, type SweepDimension } from './matrix.ts';
 import type { MetricDefinition } from '../compare/metrics.ts';
 import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
-import { formatForTerminal } from '../../report/text/terminal.ts';
-import type { ExitCode } from '../../lib/exit-codes.ts';
 import { outcomeJunit, publishReports } from '../outcome/publish.ts';
 import { decideOutcome, type FailureReason, type OverallOutcome } from '../outcome/outcome.ts';
 import { appendToJobSummary } from '../run/save.ts';
@@ -20,13 +17,18 @@ import { renderSweepPage } from './page.ts';
 import { type RunsByNumber, summarizeSweep } from './summary.ts';
 import { markFinished } from '../outcome/unfinished.ts';
 import { buildCombinationLabels } from './sweep-report.ts';
+import {
+  type ExperimentControl,
+  type ExperimentResult,
+  sendNote,
+  sendResult,
+  wrapped,
+} from '../control.ts';
 
 /**
- * Writes `sweep.md`, `sweep.html`, `junit.xml`, `runs.csv` and `result.json`, and prints the result.
- *
- * @returns the exit code of the command
+ * Writes `sweep.md`, `sweep.html`, `junit.xml`, `runs.csv` and `result.json`, and sends the result.
  */
-export async function writeAndPrintSweepReports(
+export async function publishSweep(
   root: string,
   definition: SweepDefinition,
   options: {
@@ -37,11 +39,11 @@ export async function writeAndPrintSweepReports(
     readonly cells: number;
     /** The command line without `gong`. */
     readonly argv: readonly string[];
-    readonly isJson: boolean;
+    readonly control: ExperimentControl;
     readonly problems: readonly FailureReason[];
   },
-): Promise<ExitCode> {
-  const { reused, warnings = [], cells, argv, isJson, problems } = options;
+): Promise<ExperimentResult> {
+  const { reused, warnings = [], cells, argv, control, problems } = options;
   const notes = [describeReusedRunAge(reused), ...warnings].filter((note) => note !== undefined);
   const done = new Map([...options.done].toSorted(([a], [b]) => a - b));
   const result = { ...summarizeSweep(definition, done, cells), notes };
@@ -68,11 +70,8 @@ export async function writeAndPrintSweepReports(
   };
   const command = ['npx', 'gong', ...argv].map(shellQuote).join(' ');
   const startedAt = runs[0]?.startedAt ?? undefined;
-  const text = isJson
-    ? `${JSON.stringify(document)}\n`
-    : formatForTerminal(formatSweepText(result, outcome), process.stdout);
   const save = (name: string, content: string) => writeAtomically(join(root, name), content);
-  return publishReports(outcome, [
+  const exit = await publishReports(control, outcome, [
     async () => {
       await writeJson(join(root, 'result.json'), document);
       await save('runs.csv', formatSweepCsv(definition.dimensions, metrics, done));
@@ -84,18 +83,17 @@ export async function writeAndPrintSweepReports(
           root,
         ),
       );
-      rememberPage(join(root, 'sweep.html'));
+      control.onEvent({ type: 'page', file: join(root, 'sweep.html') });
       await save('junit.xml', outcomeJunit(outcome, { command: 'sweep', startedAt }));
       await markFinished(root);
       await appendToJobSummary(join(root, 'sweep.md'));
     },
     () => {
-      process.stdout.write(text);
-      process.stderr.write(
-        `runs and reports (sweep.html, sweep.md, junit.xml, runs.csv): ${root}\n`,
-      );
+      sendResult(control, document, wrapped(formatSweepText(result, outcome)));
+      sendNote(control, `runs and reports (sweep.html, sweep.md, junit.xml, runs.csv): ${root}\n`);
     },
   ]);
+  return { exit, json: document };
 }
 
 export function decideSweepOutcome(

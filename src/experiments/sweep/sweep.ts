@@ -6,8 +6,7 @@ import { exitOfSweepRun, type SweepRun } from './sweep-run.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { exitCodeName } from '../../report/index.ts';
 import { sanitizeLine } from '../../report/markdown.ts';
-import { SeriesProgressView } from '../compare/live.ts';
-import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { EXIT, interruptExit } from '../../lib/exit-codes.ts';
 import { listInterruptFailures } from '../outcome/outcome.ts';
 import type { RunFlags } from '../run/options.ts';
 import {
@@ -18,13 +17,12 @@ import {
 } from './folder.ts';
 import { lockFolder } from '../run/lock.ts';
 import { planSweep, type SweepPlan } from './plan.ts';
-import { decideSweepOutcome, writeAndPrintSweepReports } from './results.ts';
+import { decideSweepOutcome, publishSweep } from './results.ts';
 import { summarizeSweep } from './summary.ts';
 import { findResumableRuns } from './resume.ts';
 import { formatSweepTable } from './text.ts';
 import {
   planRunPair,
-  type ProgressLabel,
   SeriesRunner,
   type SeriesCommandLine,
   type SeriesRunSpec,
@@ -32,6 +30,8 @@ import {
 import { mergeSettingWarnings } from '../run/unapplied-settings.ts';
 import { defined } from '../../lib/assert.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
+import type { ProgressLabel } from '../compare/live.ts';
+import { type ExperimentControl, type ExperimentResult, sendNote } from '../control.ts';
 
 /** The parsed options of `gong sweep`, including those inherited from `gong run`. */
 export interface SweepFlags extends Omit<RunFlags, 'duration' | 'rate'>, MethodFlags {
@@ -48,7 +48,10 @@ export interface SweepFlags extends Omit<RunFlags, 'duration' | 'rate'>, MethodF
  * does not stop the sweep. The same command line resumes an earlier sweep, unless the store or its
  * settings have changed. Returns the worst exit code of the runs.
  */
-export async function runSweepCommand(request: SeriesCommandLine<SweepFlags>): Promise<ExitCode> {
+export async function runSweepCommand(
+  request: SeriesCommandLine<SweepFlags>,
+  control: ExperimentControl,
+): Promise<ExperimentResult> {
   const { flags, argv } = request;
   const plan = await planSweep(request);
   const planned = buildSweepDefinition(plan);
@@ -57,36 +60,38 @@ export async function runSweepCommand(request: SeriesCommandLine<SweepFlags>): P
   const resumption = await findResumableRuns(folder, { plan, definition: planned }, flags);
   const { done, method, outdated, warning } = resumption;
   const definition = { ...planned, method };
-  const view = new SeriesProgressView(flags);
   const { runs, runNs } = plan;
   const missing = runs.length - done.size;
   const left = missing === 0 ? 'nothing left to run' : `about ${formatDuration(missing * runNs)}`;
   const known = done.size === 0 ? '' : `, ${done.size} already done`;
-  view.print(`gong sweep  ${runs.length} runs${known}: ${left}\n  ${root}\n`);
-  view.print(`  method: ${describeMethodChoice(method === plan.method ? plan : { method })}\n`);
+  sendNote(control, `gong sweep  ${runs.length} runs${known}: ${left}\n  ${root}\n`);
+  sendNote(
+    control,
+    `  method: ${describeMethodChoice(method === plan.method ? plan : { method })}\n`,
+  );
   if (outdated !== undefined)
-    view.print(`  the stored runs are not reused: ${sanitizeLine(outdated)}\n`);
+    sendNote(control, `  the stored runs are not reused: ${sanitizeLine(outdated)}\n`);
   const warnings = [warning ?? [], mergeSettingWarnings(plan.templates)].flat();
-  for (const text of warnings) view.print(`  warning: ${text}\n`);
-  if (flags.dryRun === true) return EXIT.pass;
+  for (const text of warnings) sendNote(control, `  warning: ${text}\n`);
+  if (flags.dryRun === true) return { exit: EXIT.pass };
   if (existsSync(root)) await (await lockFolder(root, 'this sweep'))[Symbol.asyncDispose]();
   if (outdated !== undefined)
-    view.print(`  the stored runs were moved to ${await folder.moveToArchive()}\n`);
+    sendNote(control, `  the stored runs were moved to ${await folder.moveToArchive()}\n`);
   await folder.initialize(definition);
   await using _lock = await lockFolder(root, 'this sweep');
   await markUnfinished(root, 'sweep', decideSweepOutcome(definition, done));
   for (const [number, run] of done) await folder.saveRun(number, run);
   const reused = [...done.values()];
-  using series = new SeriesRunner(request, view, plan.metrics);
+  const series = new SeriesRunner(request, control, plan.metrics);
   await performRemainingRuns(series, { plan, definition, folder, done });
-  return await writeAndPrintSweepReports(root, definition, {
+  return await publishSweep(root, definition, {
     done,
     reused,
     warnings,
     cells: runs.length,
     argv,
-    isJson: flags.json === true,
-    problems: listInterruptFailures(series.signals.exit),
+    control,
+    problems: listInterruptFailures(interruptExit(control.signal)),
   });
 }
 
@@ -106,7 +111,7 @@ async function performRemainingRuns(series: SeriesRunner, state: SweepState): Pr
   let left = formatDuration(missing.length * plan.runNs);
   for (const [i, planned] of missing.entries()) {
     const { number, choices } = planned;
-    if (series.signals.exit !== undefined) return;
+    if (series.control.signal.aborted) return;
     const name = choices.map((choice) => choice.name).join(' ');
     const run = await performSweepRun(series, state, planned, {
       title: `${done.size + 1}/${total}, ${left} left  ${name}`,
@@ -122,7 +127,7 @@ async function performRemainingRuns(series: SeriesRunner, state: SweepState): Pr
     left = formatDuration(eachNs * (missing.length - i - 1));
     const rest = i + 1 < missing.length ? `; ${left} left` : '';
     const status = `${hasMetricValues(run) ? '' : 'FAILED: '}${exitCodeName(exit)}`;
-    series.view.print(`${done.size}/${total}  ${name}  ${status}${rest}\n`);
+    sendNote(series.control, `${done.size}/${total}  ${name}  ${status}${rest}\n`);
   }
 }
 

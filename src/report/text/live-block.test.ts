@@ -4,6 +4,8 @@ import type { RunProgress } from '../../harness/progress.ts';
 import { progressBar, RedrawableTerminalLines } from './live-block.ts';
 import { makeRunView, progressLines } from '../../experiments/run/view.ts';
 import { FakeTerminal } from '../../dev/testing/fake-terminal.ts';
+import { sendNote } from '../../experiments/control.ts';
+import { showEvents } from '../../dev/testing/events.ts';
 
 const PROGRESS = {
   elapsedNs: 12e9,
@@ -17,36 +19,38 @@ const PROGRESS = {
   term: 3,
 } as unknown as RunProgress;
 
-test('the live block is redrawn in place below messages and erased at the end', () => {
+test('the live block is redrawn in place below messages and erased at the end', async () => {
   const terminal = new FakeTerminal(40);
-  const view = makeRunView(terminal);
-  view.print('the plan\n');
-  view.stage('settle');
-  expect(terminal.screenText).toBe('the plan\n  waiting for the cluster to settle');
-  view.progress(PROGRESS);
-  view.print('interrupted: healing\n');
-  expect(terminal.screenText.split('\n').slice(0, 2)).toEqual(['the plan', 'interrupted: healing']);
-  expect(terminal.screenText).toContain('2431 ok/s   p50 3.10 ms   p99 12.0 ms');
-  view.stage('judge');
-  expect(terminal.screenText).toMatch(/^the plan\ninterrupted: healing\n {2}.*history$/);
-  view.close();
+  await showEvents(terminal, (control) => {
+    const view = makeRunView(control);
+    sendNote(control, 'the plan\n');
+    view.stage('settle');
+    expect(terminal.screenText).toBe('the plan\n  waiting for the cluster to settle');
+    view.progress(PROGRESS);
+    sendNote(control, 'interrupted: healing\n');
+    expect(terminal.screenText.split('\n').slice(0, 2)).toEqual([
+      'the plan',
+      'interrupted: healing',
+    ]);
+    expect(terminal.screenText).toContain('2431 ok/s   p50 3.10 ms   p99 12.0 ms');
+    view.stage('judge');
+    expect(terminal.screenText).toMatch(/^the plan\ninterrupted: healing\n {2}.*history$/);
+  });
   expect(terminal.screenText).toBe('the plan\ninterrupted: healing');
   expect(terminal.cursor).toEqual({ row: 2, column: 0 });
-  view.progress(PROGRESS);
-  view.stage('report');
-  view.print('exit 0\n');
-  expect(terminal.screenText).toBe('the plan\ninterrupted: healing\nexit 0');
 });
 
-test('the cursor stays visible at the start of the line below the live block', () => {
+test('the cursor stays visible at the start of the line below the live block', async () => {
   const terminal = new FakeTerminal(60);
-  const view = makeRunView(terminal);
-  view.progress(PROGRESS);
-  expect(terminal.cursor).toEqual({ row: 4, column: 0 });
-  terminal.write('^C\n');
-  view.progress({ ...PROGRESS, elapsedNs: 13e9 });
-  expect(terminal.written).not.toContain('\u001B[?25');
-  expect(terminal.screenText).toContain('13 of 30 s');
+  await showEvents(terminal, (control) => {
+    const view = makeRunView(control);
+    view.progress(PROGRESS);
+    expect(terminal.cursor).toEqual({ row: 4, column: 0 });
+    terminal.write('^C\n');
+    view.progress({ ...PROGRESS, elapsedNs: 13e9 });
+    expect(terminal.written).not.toContain('\u001B[?25');
+    expect(terminal.screenText).toContain('13 of 30 s');
+  });
 });
 
 test('only the last drawn block is on the screen, for any width and content', () => {
@@ -113,17 +117,19 @@ test('a progress bar always has the requested width', () => {
   expect(progressBar(3, 4)).toBe('████');
 });
 
-test('without a terminal, progress is printed as plain lines without escape sequences', () => {
+test('without a terminal, progress is printed as plain lines without escape sequences', async () => {
   let written = '';
-  const view = makeRunView({
+  const terminal = {
     isTTY: false,
     write: (text: string) => (written += text),
+  };
+  await showEvents(terminal, (control) => {
+    const view = makeRunView(control);
+    sendNote(control, 'the plan\n');
+    view.stage('up');
+    view.progress(PROGRESS);
+    view.stage('judge');
   });
-  view.print('the plan\n');
-  view.stage('up');
-  view.progress(PROGRESS);
-  view.stage('judge');
-  view.close();
   expect(written.split('\n')).toEqual([
     'the plan',
     '12 s/30 s  2431 ok/s  p50 3.10 ms  p99 12.0 ms  ok 29172  fail 12  info 3  leader n2  term 3  fault partition:leader-minority on n1, n5',
@@ -132,17 +138,15 @@ test('without a terminal, progress is printed as plain lines without escape sequ
   ]);
 });
 
-test('no live block is drawn with --json or on a dumb terminal', () => {
-  const shows = (flags?: { readonly json: boolean }): boolean => {
+test('no live block is drawn with --json or on a dumb terminal', async () => {
+  const shows = async (flags?: { readonly json: boolean }): Promise<boolean> => {
     const terminal = new FakeTerminal(80);
-    const view = makeRunView(terminal, flags);
-    view.progress(PROGRESS);
-    view.close();
+    await showEvents(terminal, (control) => makeRunView(control).progress(PROGRESS), flags);
     return terminal.written.includes('\u001B');
   };
   onTestFinished(() => void vi.unstubAllEnvs());
   vi.stubEnv('TERM', 'xterm');
-  expect([shows(), shows({ json: true })]).toEqual([true, false]);
+  expect([await shows(), await shows({ json: true })]).toEqual([true, false]);
   vi.stubEnv('TERM', 'dumb');
-  expect(shows()).toBe(false);
+  expect(await shows()).toBe(false);
 });

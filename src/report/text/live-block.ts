@@ -43,6 +43,12 @@ export class RedrawableTerminalLines {
     this.#drawn = [];
   }
 
+  printAbove(text: string): void {
+    const lines = this.#drawn;
+    this.eraseAndPrint(text);
+    if (lines.length > 0) this.draw(lines);
+  }
+
   erase(): void {
     if (this.#drawn.length > 0) this.eraseAndPrint('');
   }

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { format } from 'oxfmt';
 import { formatTable } from '../../../report/text/table.ts';
 import { EXIT } from '../../../lib/exit-codes.ts';
-import { installShutdownHandlers } from '../../../lib/processes/signals.ts';
+import { installShutdownHandlers } from '../../../cli/signals.ts';
 import { ROOT } from '../gong.ts';
 import { stopTaggedProcesses } from '../processes.ts';
 import { TRACK_RECORD_CASES } from './cases.ts';

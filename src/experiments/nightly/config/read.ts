@@ -97,14 +97,15 @@ export interface LoadedConfig {
  * @param named - the value of `--config`; by default the file in the working directory, if any
  * @throws UserError (`usage`) GONG-E380 if the file cannot be loaded, GONG-E381 if it is invalid
  */
-export async function readConfig(named?: string): Promise<LoadedConfig | undefined> {
+export async function readConfig(
+  named?: string,
+  warn?: (text: string) => void,
+): Promise<LoadedConfig | undefined> {
   const [file, ...ignored] = named === undefined ? findConfigs() : [named];
   if (file === undefined) return undefined;
   if (ignored.length > 0) {
     const others = ignored.join(', ');
-    process.stderr.write(
-      `warning: using ${file} and ignoring ${others}; choose one with --config\n`,
-    );
+    warn?.(`warning: using ${file} and ignoring ${others}; choose one with --config\n`);
   }
   const { exported, text } = await loadConfigFile(file);
   const { success, data, error } = CONFIG_SCHEMA.safeParse(exported);

@@ -1,26 +1,18 @@
-import type { EndedTrial, HuntObserver, HuntRequest } from '../../experiments/hunt/hunt.ts';
-import type { HuntFinding, HuntResult, TrialCounts } from '../../experiments/hunt/result.ts';
-import {
-  describeReproduction,
-  describeTrialCounts,
-  describeTrialLoad,
-} from '../../experiments/hunt/text.ts';
-import { formatSeconds } from '../../experiments/run/text.ts';
+import type { EndedTrial, HuntObserver, HuntRequest } from './hunt.ts';
+import type { HuntFinding, HuntResult, TrialCounts } from './result.ts';
+import { describeReproduction, describeTrialCounts, describeTrialLoad } from './text.ts';
+import { formatSeconds } from '../run/text.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import { plural } from '../../lib/text.ts';
 import { exitCodeName } from '../../report/index.ts';
-import {
-  canRedrawInPlace,
-  progressBar,
-  RedrawableTerminalLines,
-  type TerminalOutput,
-} from '../../report/text/live-block.ts';
-import { formatForTerminal } from '../../report/text/terminal.ts';
+import { progressBar } from '../../report/text/live-block.ts';
+import { formatForTerminal, type OutputStream } from '../../report/text/terminal.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
-import { hasExcusedViolations } from '../../experiments/outcome/outcome.ts';
-import { outcomeLines } from '../../experiments/outcome/render.ts';
+import { hasExcusedViolations } from '../outcome/outcome.ts';
+import { outcomeLines } from '../outcome/render.ts';
+import { type ExperimentControl, sendNote, sendProgress } from '../control.ts';
 
 const PROGRESS_BAR_COLUMNS = 24;
 const REDRAW_INTERVAL_MS = 1_000;
@@ -56,23 +48,17 @@ export function describeHuntPlan(
   ].join('\n');
 }
 
-/** Prints one line for each trial. On a terminal, the totals stay below these lines. */
+/** Sends one line for each trial. On a terminal, the totals stay below these lines. */
 export class HuntProgressView implements HuntObserver, Disposable {
-  readonly #stream: TerminalOutput;
+  readonly #control: ExperimentControl;
   readonly #budgetNs: number;
   readonly #startMs = performance.now();
-  readonly #timer: NodeJS.Timeout | undefined;
-  #block: RedrawableTerminalLines | undefined;
+  readonly #timer: NodeJS.Timeout;
   #totals = 'the first trial is running';
 
-  constructor(
-    stream: TerminalOutput & { readonly isTTY?: boolean },
-    options: { readonly budgetNs: number; readonly json: boolean | undefined },
-  ) {
-    this.#stream = stream;
-    this.#budgetNs = options.budgetNs;
-    if (!canRedrawInPlace(stream, options)) return;
-    this.#block = new RedrawableTerminalLines(stream);
+  constructor(control: ExperimentControl, budgetNs: number) {
+    this.#control = control;
+    this.#budgetNs = budgetNs;
     this.#timer = setInterval(() => this.#draw(), REDRAW_INTERVAL_MS).unref();
   }
 
@@ -93,31 +79,24 @@ export class HuntProgressView implements HuntObserver, Disposable {
   }
 
   print(line: string): void {
-    const text = `${escapeToOneLine(line)}\n`;
-    if (this.#block === undefined) this.#stream.write(text);
-    else this.#block.eraseAndPrint(text);
+    sendNote(this.#control, `${escapeToOneLine(line)}\n`);
     this.#draw();
   }
 
-  close(): void {
-    clearInterval(this.#timer);
-    this.#block?.erase();
-    this.#block = undefined;
-  }
-
   [Symbol.dispose](): void {
-    this.close();
+    clearInterval(this.#timer);
+    sendProgress(this.#control, []);
   }
 
   #draw(): void {
     const elapsedNs = (performance.now() - this.#startMs) * 1e6;
     const bar = progressBar(Math.min(1, elapsedNs / this.#budgetNs), PROGRESS_BAR_COLUMNS);
     const time = `${Math.round(elapsedNs / 1e9)} of ${formatSeconds(this.#budgetNs)}`;
-    this.#block?.draw([`  ${bar}  ${time}`, `  ${this.#totals}`]);
+    sendProgress(this.#control, [`  ${bar}  ${time}`, `  ${this.#totals}`]);
   }
 }
 
-export function describeHuntResult(result: HuntResult, stream: NodeJS.WriteStream): string {
+export function describeHuntResult(result: HuntResult, stream: OutputStream): string {
   const { trials, searchNs, states, failoverNs, findings, warning, lastProblem, exit } = result;
   const wrap = (lines: readonly string[]): string =>
     formatForTerminal(lines.map((line) => `${line}\n`).join(''), stream);

@@ -9,17 +9,16 @@ import { describePlantedBug } from '../../results/planted-bug.ts';
 import { findUnrefutedConsistency } from '../../analysis/staleness/unrefuted-consistency.ts';
 import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
-import { type HistoryReadFlags, parseReadFlags } from '../check/read-flags.ts';
-import { formatFieldUsage, toFieldsJson } from '../check/field-usage.ts';
+import { type HistoryReadFlags, parseReadFlags } from '../history/read-flags.ts';
+import { formatFieldUsage, toFieldsJson } from '../history/field-usage.ts';
 import { collectReadingNotes, requireTimeUnit } from './reading-notes.ts';
 import type { LoadedOperations } from '../../analysis/judge/load-operations.ts';
-import { formatForTerminal } from '../../report/text/terminal.ts';
 import { formatTable } from '../../report/text/table.ts';
-import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import type { RunFlags } from '../../experiments/run/options.ts';
-import { toMeasuredHistory } from '../../experiments/stale/stored.ts';
-import type { PerformRunFunction } from '../../experiments/run/run.ts';
+import type { RunFlags } from '../run/options.ts';
+import { toMeasuredHistory } from './stored.ts';
+import type { PerformRunFunction } from '../run/run.ts';
 import { loadOperations } from '../../analysis/judge/analyze.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import type { Manifest } from '../../results/manifest.ts';
@@ -29,7 +28,14 @@ import {
   reportStaleness,
 } from '../../analysis/staleness/files/report-staleness.ts';
 import { findFinalReadsNs, readClusterEvents } from '../../analysis/anomalies/cluster-events.ts';
-import { locateHistory } from '../check/locate.ts';
+import { locateHistory } from '../history/locate.ts';
+import {
+  type ExperimentControl,
+  type ExperimentResult,
+  sendNote,
+  sendResult,
+  wrapped,
+} from '../control.ts';
 
 interface HistoryStalenessResult {
   readonly staleness: StalenessReport;
@@ -61,13 +67,15 @@ export async function runStaleCommand(
   file: string | undefined,
   flags: StaleFlags,
   argv: readonly string[],
+  control: ExperimentControl,
   perform?: PerformRunFunction,
-): Promise<ExitCode> {
+): Promise<ExperimentResult> {
   const { readModes } = flags;
-  if (file !== undefined && readModes === undefined) return reportFileStaleness(file, flags);
+  if (file !== undefined && readModes === undefined)
+    return reportFileStaleness(file, flags, control);
   if (file === undefined && readModes !== undefined) {
-    const { compareReadModes } = await import('../../experiments/stale/read-modes.ts');
-    return compareReadModes({ ...flags, readModes }, argv, perform);
+    const { compareReadModes } = await import('./read-modes.ts');
+    return compareReadModes({ ...flags, readModes }, argv, control, perform);
   }
   throw usageError({
     code: 'GONG-E291',
@@ -80,46 +88,55 @@ export async function runStaleCommand(
   });
 }
 
-async function reportFileStaleness(file: string, flags: StaleFlags): Promise<ExitCode> {
+async function reportFileStaleness(
+  file: string,
+  flags: StaleFlags,
+  control: ExperimentControl,
+): Promise<ExperimentResult> {
   const judge = parseStalenessThresholds(flags.threshold);
   const { staleness, manifest, directory, loaded } = await measureHistoryFile(file, flags);
   const thresholds = judge(staleness);
   const notes = collectReadingNotes(loaded, thresholds);
   const { fields } = loaded.modelled.history;
-  if (flags.verbose === true) process.stderr.write(formatFieldUsage(file, fields));
+  if (flags.verbose === true) sendNote(control, formatFieldUsage(file, fields));
   const plantedBug = manifest?.plantedBug;
-  if (plantedBug !== undefined)
-    process.stderr.write(`${file}: ${describePlantedBug(plantedBug)}\n`);
-  for (const note of notes) process.stderr.write(`${note}\n`);
+  if (plantedBug !== undefined) sendNote(control, `${file}: ${describePlantedBug(plantedBug)}\n`);
+  for (const note of notes) sendNote(control, `${note}\n`);
   const isForeign = manifest === undefined && flags.initial === undefined;
   if (isForeign && staleness.corrupt.some(({ why }) => why === 'never-written')) {
-    process.stderr.write(
+    sendNote(
+      control,
       'if keys had values before the history began, pass --initial VALUE or --initial unknown\n',
     );
   }
-  process.stdout.write(
-    flags.json === true
-      ? `${JSON.stringify({ file, plantedBug: plantedBug ?? null, ...buildStalenessJson(staleness), thresholds, remarks: notes, ...toFieldsJson(fields) })}\n`
-      : formatForTerminal(`${file}\n${formatStaleness(staleness, thresholds)}`, process.stdout),
-  );
+  const json = {
+    file,
+    plantedBug: plantedBug ?? null,
+    ...buildStalenessJson(staleness),
+    thresholds,
+    remarks: notes,
+    ...toFieldsJson(fields),
+  };
+  sendResult(control, json, wrapped(`${file}\n${formatStaleness(staleness, thresholds)}`));
   // The result is printed first, so a full disk cannot suppress it.
   const csv = flags.csv ?? (directory === undefined ? undefined : join(directory, 'stale.csv'));
   if (csv !== undefined) {
     await writeStaleCsv(csv, staleness, plantedBug);
-    process.stderr.write(`all stale reads: ${csv}\n`);
+    sendNote(control, `all stale reads: ${csv}\n`);
   }
   if ((staleness.rows[0]?.reads ?? 0) === 0 && staleness.corrupt.length === 0) {
-    process.stderr.write(formatNoMeasuredReadsError(file));
-    return EXIT.provedNothing;
+    sendNote(control, formatNoMeasuredReadsError(file));
+    return { exit: EXIT.provedNothing, json };
   }
   const exit = thresholds.some(({ kept }) => !kept) ? EXIT.thresholdBroken : EXIT.pass;
-  if (flags.html === false) return exit;
+  if (flags.html === false) return { exit, json };
   // The link `results/latest` will point at another run later.
   const run = directory === undefined ? undefined : realpathSync(directory);
   const history = toMeasuredHistory(staleness, run ?? null);
   const subject = basename(run ?? file);
-  const { saveStaleReport } = await import('../../experiments/stale/save.ts');
+  const { saveStaleReport } = await import('./save.ts');
   await saveStaleReport(
+    control,
     {
       schema: 1,
       startedAt: new Date().toISOString(),
@@ -135,7 +152,7 @@ async function reportFileStaleness(file: string, flags: StaleFlags): Promise<Exi
     },
     run ?? { resultsDir: flags.resultsDir, seed: subject },
   );
-  return exit;
+  return { exit, json };
 }
 
 /** @throws UserError (`usage`, GONG-E171) for a threshold that is not about staleness */

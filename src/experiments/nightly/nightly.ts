@@ -1,11 +1,13 @@
-import { selectShard } from '../../experiments/nightly/combinations.ts';
-import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { selectShard } from './combinations.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { parseRetention } from '../../experiments/nightly/remove-old.ts';
-import { printNightlyResult } from '../../experiments/nightly/save.ts';
-import { readSuite } from '../../experiments/nightly/suite.ts';
-import { runNightlySuite } from '../../experiments/nightly/run-nightly.ts';
-import { parseShard, type Shard } from '../../experiments/sweep/matrix.ts';
+import { parseRetention } from './remove-old.ts';
+import { sendNightlyResult } from './save.ts';
+import { readSuite } from './suite.ts';
+import { runNightlySuite } from './run-nightly.ts';
+import { parseShard, type Shard } from '../sweep/matrix.ts';
+import type { NightlyResult } from './result.ts';
+import { type ExperimentControl, type ExperimentResult, sendNote, sendText } from '../control.ts';
 
 export interface NightlyFlags {
   readonly config?: string;
@@ -29,20 +31,21 @@ export interface NightlyFlags {
 export async function runNightlyCommand(
   named: string | undefined,
   flags: NightlyFlags,
-): Promise<ExitCode> {
+  control: ExperimentControl,
+): Promise<ExperimentResult<NightlyResult>> {
   const shard = parseShardFlag(flags.shard);
   const retentionMs = flags.keep === undefined ? Infinity : parseRetention(flags.keep);
-  const suite = await readSuite(named, flags);
+  const suite = await readSuite(named, flags, (text) => sendNote(control, text));
   const cells = selectShard(suite.combinations, shard);
-  for (const warning of suite.warnings ?? []) process.stderr.write(`warning: ${warning}\n`);
+  for (const warning of suite.warnings ?? []) sendNote(control, `warning: ${warning}\n`);
   if (flags.dryRun === true) {
-    process.stdout.write(cells.map(({ id }) => `${id}\n`).join(''));
-    for (const problem of suite.skipped) process.stderr.write(`skipped: ${problem}\n`);
-    return EXIT.pass;
+    sendText(control, cells.map(({ id }) => `${id}\n`).join(''));
+    for (const problem of suite.skipped) sendNote(control, `skipped: ${problem}\n`);
+    return { exit: EXIT.pass };
   }
   const { resultsDir, seed } = flags;
-  const { folder, result } = await runNightlySuite({ suite, shard, resultsDir, seed, retentionMs });
-  return printNightlyResult(folder, result, flags.json === true);
+  const saved = await runNightlySuite({ suite, shard, resultsDir, seed, retentionMs }, control);
+  return sendNightlyResult(control, saved);
 }
 
 /** @throws UserError (`usage`, GONG-E062) */

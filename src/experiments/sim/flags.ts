@@ -3,14 +3,10 @@ import { SIMULATED_WORKLOADS, constrainForDefect } from '../../sim/search/index.
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { TRACE_LEVELS } from '../../sim/trace/trace.ts';
-import type { SeedRange, SimCommandOptions, SimulationMode } from '../../experiments/sim/plan.ts';
-import { readSimSchedule } from '../../experiments/sim/schedule.ts';
+import type { SeedRange, SimCommandOptions, SimulationMode } from './plan.ts';
+import { readSimSchedule } from './schedule.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import {
-  parseDurationFlag,
-  parseIntegerFlag,
-  requireOneOf,
-} from '../../experiments/run/flag-values.ts';
+import { parseDurationFlag, parseIntegerFlag, requireOneOf } from '../run/flag-values.ts';
 import { workloads } from '../../../workloads/index.ts';
 
 export interface SimFlags {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { UserError } from '../../lib/user-error.ts';
-import { formatReproduceCommand, iterateSeeds } from '../../experiments/sim/plan.ts';
+import { formatReproduceCommand, iterateSeeds } from './plan.ts';
 import { readSimFlags, simTimeWarning, type SimFlags } from './flags.ts';
 
 const FLAGS: SimFlags = { traceLevel: 'story', shrink: true, resultsDir: 'results' };

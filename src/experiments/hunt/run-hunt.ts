@@ -1,22 +1,24 @@
 import { requireNamespaceSupport } from '../../clusters/netns/tools.ts';
 import { assertEngineAvailable } from '../../clusters/docker/engine.ts';
-import { type HuntRequest, performHunt } from '../../experiments/hunt/hunt.ts';
-import { createHuntDirectory, saveHunt } from '../../experiments/hunt/save.ts';
-import {
-  activateDefect,
-  findDefaultJobLimits,
-  resolveSearchSpace,
-} from '../../experiments/hunt/space.ts';
-import { parseDurationFlag, parseIntegerFlag } from '../../experiments/run/flag-values.ts';
-import { parseOverlapFlags, randomSeed, type RunFlags } from '../../experiments/run/options.ts';
-import { REPLAY_VALUE_OPTIONS, type ReplayOptions } from '../../experiments/run/replay-file.ts';
-import { INTERRUPT_MESSAGE } from '../../experiments/run/run.ts';
-import { locateProgram } from '../../experiments/run/tested-program.ts';
-import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { type HuntRequest, performHunt } from './hunt.ts';
+import { createHuntDirectory, saveHunt } from './save.ts';
+import { activateDefect, findDefaultJobLimits, resolveSearchSpace } from './space.ts';
+import { parseDurationFlag, parseIntegerFlag } from '../run/flag-values.ts';
+import { parseOverlapFlags, randomSeed, type RunFlags } from '../run/options.ts';
+import { REPLAY_VALUE_OPTIONS, type ReplayOptions } from '../run/replay-file.ts';
+import { INTERRUPT_MESSAGE } from '../run/run.ts';
+import { locateProgram } from '../run/tested-program.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
 import { formatErrorForTerminal } from '../../lib/failure-message.ts';
-import { installShutdownHandlers } from '../../lib/processes/signals.ts';
-import { formatForTerminal } from '../../report/text/terminal.ts';
-import { describeHuntPlan, describeHuntResult, HuntProgressView } from './text.ts';
+import { describeHuntPlan, describeHuntResult, HuntProgressView } from './terminal.ts';
+import type { HuntResult } from './result.ts';
+import {
+  type ExperimentControl,
+  type ExperimentResult,
+  sendNote,
+  sendResult,
+  wrapped,
+} from '../control.ts';
 
 const JOBS_MAX = 64;
 
@@ -37,8 +39,9 @@ export interface HuntFlags extends Omit<RunFlags, 'nemesis'> {
 export async function runHuntCommand(
   flags: HuntFlags,
   isGiven: (name: string) => boolean,
-  run: HuntRequest['run'],
-): Promise<ExitCode> {
+  control: ExperimentControl,
+  run?: HuntRequest['run'],
+): Promise<ExperimentResult<HuntResult>> {
   const { defect, nemesis, resultsDir, shrinkBudget, seed = randomSeed() } = flags;
   const budgetNs = parseDurationFlag('--budget', flags.budget);
   const shrinkBudgetNs =
@@ -55,14 +58,14 @@ export async function runHuntCommand(
   const jobs =
     typeof count === 'number' ? { min: count, max: count } : findDefaultJobLimits(space.base);
   const plan = describeHuntPlan({ space, seed, budgetNs, jobs });
-  process.stderr.write(formatForTerminal(plan, process.stderr));
-  if (flags.dryRun === true) return EXIT.pass;
+  sendNote(control, wrapped(plan));
+  if (flags.dryRun === true) return { exit: EXIT.pass };
   if (space.base.isInContainers) await assertEngineAvailable();
   if (space.base.isInNamespaces) requireNamespaceSupport();
   // This throws if the program is not installed.
   locateProgram(space.base);
-  using observer = new HuntProgressView(process.stderr, { budgetNs, json: flags.json });
-  using signals = installShutdownHandlers(INTERRUPT_MESSAGE, (text) => observer.print(text.trim()));
+  using observer = new HuntProgressView(control, budgetNs);
+  control.onEvent({ type: 'start', abortNote: `interrupted: ${INTERRUPT_MESSAGE}\n` });
   const { result, directory } = await performHunt({
     ...overlap,
     space,
@@ -74,23 +77,23 @@ export async function runHuntCommand(
     jobs,
     keepGoing: flags.keepGoing === true,
     resultsDir,
-    signals,
+    signal: control.signal,
     observer,
     run,
   });
-  observer.close();
-  process.stdout.write(
-    flags.json === true
-      ? `${JSON.stringify(result)}\n`
-      : describeHuntResult(result, process.stdout),
-  );
-  const save = async (): Promise<string> =>
-    saveHunt(result, directory ?? (await createHuntDirectory(result, resultsDir)));
-  // The result is already printed, so a page that cannot be written does not change the exit code.
-  const saved = await save().then(
-    (page) => `page: ${page}\n`,
-    (error: unknown) => `warning: the page was not written\n${formatErrorForTerminal(error)}`,
-  );
-  process.stderr.write(`\n${saved}exit ${result.exit} (${result.meaning})   seed ${seed}\n`);
-  return result.exit;
+  observer[Symbol.dispose]();
+  sendResult(control, result, (stream) => describeHuntResult(result, stream));
+  try {
+    const file = await saveHunt(
+      result,
+      directory ?? (await createHuntDirectory(result, resultsDir)),
+    );
+    control.onEvent({ type: 'page', file });
+    sendNote(control, `\npage: ${file}\n`);
+  } catch (error) {
+    // The result is already sent, so a page that cannot be written does not change the exit code.
+    sendNote(control, `\nwarning: the page was not written\n${formatErrorForTerminal(error)}`);
+  }
+  sendNote(control, `exit ${result.exit} (${result.meaning})   seed ${seed}\n`);
+  return { exit: result.exit, json: result };
 }

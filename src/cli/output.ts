@@ -1,0 +1,53 @@
+import type { ExitCode } from '../lib/exit-codes.ts';
+import {
+  exitCodeOf,
+  explainError,
+  formatErrorForTerminal,
+  formatStack,
+} from '../lib/failure-message.ts';
+import { SEND_ERRORS_ENV_VAR, toRunError } from '../report/text/print-failure.ts';
+
+/** True while a command with `--json` has printed no JSON. */
+let isJsonDue = false;
+
+export function expectJson(isExpected: boolean): void {
+  isJsonDue = isExpected && process.env[SEND_ERRORS_ENV_VAR] !== '1';
+}
+
+export function printJson(document: object): void {
+  process.stdout.write(`${JSON.stringify(document)}\n`);
+  isJsonDue = false;
+}
+
+/** Prints an error, and sends it to a parent that asked for it. `log` names the stack trace file. */
+export function printError(error: unknown, isVerbose: boolean, log?: string): void {
+  process.stderr.write(formatErrorForTerminal(error, log) + (isVerbose ? formatStack(error) : ''));
+  if (process.env[SEND_ERRORS_ENV_VAR] !== '1') return;
+  // The callback discards the error of a closed channel.
+  process.send?.(toRunError(error), undefined, undefined, () => {});
+}
+
+/** Prints the error that ends a command, also as JSON if that is due. Returns the exit code. */
+export function printFatalError(
+  error: unknown,
+  isVerbose = false,
+  exit: ExitCode = exitCodeOf(error),
+): ExitCode {
+  printError(error, isVerbose);
+  if (isJsonDue) printJson({ schema: 1, exit, error: explainError(error) });
+  return exit;
+}
+
+/** Resolves when stdout and stderr are flushed. Writes to a pipe are asynchronous. */
+export async function flushOutput(): Promise<void> {
+  const streams = [process.stdout, process.stderr];
+  await Promise.all(streams.map((stream) => new Promise((resolve) => stream.write('', resolve))));
+}
+
+/**
+ * Ignores write errors on stdout and stderr. A closed pipe (`gong check … | head`), a full disk or
+ * a lost terminal must not end a run or replace its exit code.
+ */
+export function ignoreOutputErrors(): void {
+  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
+}
