@@ -9,7 +9,7 @@ import { plural } from '../lib/text.ts';
 import { isRunDirectory } from '../report/index.ts';
 import { rememberPage } from './open-page.ts';
 import { JSON_SCHEMA_VERSION } from '../report/json.ts';
-import { readUnfinishedResult, UNFINISHED_TEXT } from '../experiments/browse/unfinished.ts';
+import { readUnfinishedResult, UNFINISHED_TEXT } from '../results/unfinished.ts';
 import { printJson } from './output.ts';
 
 export interface PageFlags {
