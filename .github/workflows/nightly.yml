@@ -35,34 +35,40 @@ jobs:
             results
             !results/latest
           retention-days: 30
-  # The long forms of the scenarios that the per-commit run omits.
-  acceptance:
+  # The long forms of all tests and scenarios, and the performance limits.
+  long-forms:
     runs-on: ubuntu-latest
-    timeout-minutes: 240
+    timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        command:
+          - GONG_RUNS=all npm test
+          - GONG_RUNS=all npm run test:system
+          - npm run bench:limits
+          - npm run acceptance -- all --shard 1/6
+          - npm run acceptance -- all --shard 2/6
+          - npm run acceptance -- all --shard 3/6
+          - npm run acceptance -- all --shard 4/6
+          - npm run acceptance -- all --shard 5/6
+          - npm run acceptance -- all --shard 6/6
+    env:
+      SYSTEMS: kubernetes,consul,zookeeper,nats,redis,valkey,postgres,mariadb
     steps:
+      # The scenario `upgrade` builds a released commit.
       - uses: actions/checkout@v6
-        with: { persist-credentials: false }
+        with: { persist-credentials: false, fetch-depth: 0 }
       - uses: actions/setup-node@v6
         with: { node-version: 24, cache: npm }
+      # Only conda-forge has Kubernetes.
+      - uses: mamba-org/setup-micromamba@v2
       - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends etcd-server python3-pysyncobj go-dqlite golang-go golang-github-hashicorp-raft-boltdb-dev
       - run: npm ci
-      - run: npm run acceptance -- nightly-only
+      - run: node src/cli/gong.mjs target fetch ${SYSTEMS//,/ } etcd@3.4 etcd@3.5
+      # The history collections are not in the repository, so their tests are reported as skipped.
+      - run: ${{ matrix.command }}
         env:
-          GONG_REQUIRE: etcd
-  # Both test tiers with all random cases. The per-commit run uses a fraction of them.
-  tests:
-    runs-on: ubuntu-latest
-    timeout-minutes: 120
-    env:
-      GONG_RUNS: all
-    steps:
-      - uses: actions/checkout@v6
-        with: { persist-credentials: false }
-      - uses: actions/setup-node@v6
-        with: { node-version: 24, cache: npm }
-      - run: npm ci
-      - run: npm test
-      - run: npm run test:system
+          GONG_REQUIRE: etcd,docker,compose,python,go,${{ env.SYSTEMS }}
   # The current node must open the data of the released one.
   upgrade:
     runs-on: ubuntu-latest

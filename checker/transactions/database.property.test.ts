@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { ISOLATION_LEVELS } from '../index.ts';
 import { propertyTestRuns } from '../testing/runs.ts';
 import { impliesLevel, DEFAULT_LEVELS } from './levels.ts';
 import { checkSimulatedDatabase } from './testing/cross-check.ts';
@@ -23,3 +24,8 @@ test.each(CASES)(
     expect([...broken]).toEqual(expect.arrayContaining(breakable));
   },
 );
+
+test.each(ISOLATION_LEVELS)('simulated lists and registers at %s keep that level', (level) => {
+  for (const objects of STORED_OBJECT_TYPES)
+    checkSimulatedDatabase(level, objects, propertyTestRuns(2000, 400));
+});

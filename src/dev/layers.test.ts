@@ -18,6 +18,7 @@ const TOP_FILES = [
   'package.json',
   'package-lock.json',
   'tsconfig.json',
+  'vitest.config.ts',
   'README.md',
   'CHANGELOG.md',
   'LICENSE',
@@ -89,14 +90,15 @@ test('file names are specific and in kebab-case', () => {
 
 test('every source file is imported, started by its path, or a test', () => {
   const named = new Set(edges.map(({ to }) => to));
-  const starters = ['package.json', '.ci/run', 'src/dev/build/bundle-package.ts'].map((name) =>
-    fs.readFileSync(path.join(ROOT, name), 'utf8'),
+  const starters = ['package.json', 'vitest.config.ts', 'src/dev/build/bundle-package.ts'].map(
+    (name) => fs.readFileSync(path.join(ROOT, name), 'utf8'),
   );
   const dead = files.filter(
     (file) =>
       !named.has(file) &&
       !file.endsWith('.test.ts') &&
       !file.includes('/testdata/') &&
+      !/^src\/dev\/(acceptance\/scenarios|benchmarks\/limits)\//.test(file) &&
       !starters.some((text) => text.includes(file)),
   );
   expect(dead).toEqual([]);

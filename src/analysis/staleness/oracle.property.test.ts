@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import { IS_LONG_FORM } from '../../../checker/testing/runs.ts';
 import { crossCheckStaleness } from './testing/cross-check.ts';
 
-// `npm run acceptance -- stale-oracle` runs the long version of this test.
 test('session guarantees, Δ and k agree with brute force and with the checker', () => {
-  const counts = crossCheckStaleness(4_000);
+  const counts = crossCheckStaleness(IS_LONG_FORM ? 30_000 : 4_000);
   const common = ['k = 1', 'k = 2', 'k > 2', 'k: none', 'Δ > 0', 'Δ > 2^53 ns', 'Δ: no times'];
   const verdicts = ['readYourWrites', 'monotonicReads'].flatMap((name) => [
     `${name}: kept`,

@@ -3,7 +3,10 @@ import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { IS_LONG_FORM } from '../../../checker/testing/runs.ts';
+import { generateSerialHistory } from '../../../checker/transactions/testing/draw-history.ts';
 import {
+  STORED_OBJECT_TYPES,
   toJsonLines,
   parseTransactionShorthand,
 } from '../../../checker/transactions/testing/small-history.ts';
@@ -187,6 +190,40 @@ test('a history in which no transaction completed proves nothing', () => {
   expect(error).toContain('GONG-E107');
 });
 
+function expectStrictVerdict(history: string, code: number, text: string): void {
+  const result = gong(['-', '--isolation', 'strict-serializable'], history);
+  expect(result).toMatchObject({ code, out: expect.stringContaining(text) });
+}
+
+test('an empty history proves no isolation level', () => {
+  expectStrictVerdict('', 5, 'NOTHING PROVED');
+});
+
+describe.each(STORED_OBJECT_TYPES)('unusual histories of %s', (objects) => {
+  const build = (transactions: readonly string[]): string =>
+    toJsonLines(parseTransactionShorthand(transactions), objects);
+
+  test('a transaction that never ends has an unknown outcome', () => {
+    const history = build(['?ax1', 'rx', 'rx1']).replace(/.*"info".*\n/, '');
+    expectStrictVerdict(history, 0, '1 with unknown outcome');
+  });
+
+  test('a value that nobody wrote is a violation', () => {
+    expectStrictVerdict(build(['ax1', 'rx1,7']), 1, 'unwritten-element');
+  });
+
+  test('a key with very many versions is decided', () => {
+    const values = Array.from({ length: IS_LONG_FORM ? 1_000_000 : 5000 }, (_, i) => i + 1);
+    const writes = values.map((value) => `1:ax${value}`);
+    expectStrictVerdict(build([...writes, `rx${values.join()}`]), 0, 'KEPT');
+  });
+});
+
+test('a long serial history with blind writes and crashes is decided', () => {
+  const load = { transactions: IS_LONG_FORM ? 100_000 : 5000, processes: 30, keys: 5 };
+  expectStrictVerdict(toJsonLines(generateSerialHistory(1, load), 'registers'), 0, 'KEPT');
+});
+
 const hasCorpus = await isTestDependencyAvailable('corpus');
 describe.runIf(hasCorpus)('example histories from Elle', () => {
   test.each([
@@ -211,6 +248,9 @@ describe.runIf(hasCorpus)('example histories from Elle', () => {
     expect(code).toBe(1);
     const names = anomalies.map((name) => expect.objectContaining({ name }));
     expect(JSON.parse(out)).toMatchObject({ strongest, anomalies: names });
+    const text = gong([path]).out;
+    expect(text).toContain(`satisfied: ${strongest[0]}\n`);
+    expect(text).toContain(`\n${anomalies[0]} `);
     // Standard input is accepted too, whether compressed or not.
     const piped = gong(['-', '--json'], readFileSync(path));
     expect(JSON.parse(piped.out)).toMatchObject({ strongest });

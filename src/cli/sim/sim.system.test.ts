@@ -12,6 +12,8 @@ import {
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
+import { IS_LONG_FORM } from '../../../checker/testing/runs.ts';
+import { traceSeedInWorker } from '../../sim/search/testing/traced-on-thread.ts';
 import { makeDefectOptions, readCorpus, runSeed } from '../../sim/search/index.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { writeHistory } from '../../experiments/sim/failure.ts';
@@ -101,6 +103,83 @@ test('the correct node passes the corpus and a search, which prints its coverage
   expect(run.stdout).toMatch(/coverage {2}\d+ of \d+ counters /);
   expect(run.stdout).toContain('NOTHING BROKEN');
   expect(readdirSync(here.path)).toEqual([]);
+});
+
+test.each(IS_LONG_FORM ? Array.from({ length: 20 }, (_, i) => String(i + 1)) : ['3'])(
+  'seed %s has the same full trace in any process and on any thread',
+  async (seed) => {
+    using here = mkdtempDisposableSync(join(tmpdir(), 'gong-'));
+    const flags = ['--seed', seed, '--sim-time', '20s', '--trace-level', 'full'];
+    const traces = ['a', 'b'].map((name) => {
+      const run = sim(here.path, ...flags, '--trace', join(here.path, name));
+      expect(run.status, run.stderr).toBe(0);
+      return readFileSync(join(here.path, name), 'utf8');
+    });
+    const onThreads = [1, 2].map(() => traceSeedInWorker(seed, { simTimeNs: 20 * SECOND }));
+    expect(new Set([...traces, ...(await Promise.all(onThreads))]).size).toBe(1);
+    expect(traces[0]?.length).toBeGreaterThan(10_000);
+  },
+);
+
+/** Runs a search, checks its exit code, and returns its JSON result. */
+function search(flags: string, exit: number) {
+  using here = mkdtempDisposableSync(join(tmpdir(), 'gong-'));
+  const run = sim(here.path, ...flags.split(' '), '--no-corpus', '--json');
+  expect(run.status, run.stderr).toBe(exit);
+  return JSON.parse(run.stdout);
+}
+
+test('a search has the same result on one thread and on two', () => {
+  const flags = `--seeds 1..${IS_LONG_FORM ? 12 : 4} --sim-time 20s`;
+  const { digest, coverage, events } = search(`${flags} --threads 1`, 0);
+  expect(digest).toMatch(/^[0-9a-f]{16,}$/);
+  expect(search(`${flags} --threads 2`, 0)).toMatchObject({ digest, coverage, events });
+});
+
+/** The coverage counters that each feature of Raft must reach. */
+const COUNTERS_BY_FEATURE = {
+  membership: ['joint-committed', 'learner-caught-up', 'leader-removed-itself'],
+  snapshots: ['snapshot-taken', 'snapshot-installed', 'segment-removed'],
+  transfers: ['transfer-completed', 'transfer-aborted'],
+  leases: ['lease-read-served', 'lease-lapsed-fell-back', 'follower-read-served'],
+  sessions: ['session-opened', 'session-expired', 'session-retry-answered'],
+} as const;
+
+test.each(
+  IS_LONG_FORM
+    ? [
+        { seeds: 500, flags: '--sim-time 120s --nodes 5' },
+        { seeds: 1000, flags: '--sim-time 120s' },
+      ]
+    : [{ seeds: 12, flags: '--sim-time 30s --nodes 5' }],
+)(
+  '$seeds seeds violate no invariant, and report the coverage of each feature',
+  ({ seeds, flags }) => {
+    const found = search(`--seeds 1..${seeds} ${flags}`, 0);
+    // Only the long form reaches every counter.
+    expect(found).toMatchObject({
+      seeds,
+      failure: null,
+      undecided: 0,
+      ...(IS_LONG_FORM && { neverMet: [] }),
+    });
+    expect(Object.keys(found.coverage).length).toBeGreaterThanOrEqual(40);
+    for (const name of Object.values(COUNTERS_BY_FEATURE).flat())
+      expect(found.coverage[name], name).toBeGreaterThanOrEqual(IS_LONG_FORM ? 1 : 0);
+  },
+);
+
+test('leases fail if clocks drift beyond their bound', () => {
+  // The short form omits the first seeds, which pass.
+  const { failure } = search(
+    `--seeds ${IS_LONG_FORM ? 1 : 6}..1000 --drift-beyond-bound --no-shrink`,
+    1,
+  );
+  expect(failure.violation.invariant).toBeOneOf([
+    'lease-exclusive',
+    'read-reflects-acknowledged',
+    'linearizability',
+  ]);
 });
 
 test('gong sim exits with 64 on invalid flags before it runs anything', () => {

@@ -1,22 +1,5 @@
 import { expect, test } from 'vitest';
-import { TaskOrderedPrinter, runConcurrently } from './concurrency.ts';
-
-test('the output of concurrent tasks is printed task by task, in the order of the tasks', () => {
-  const printed: string[] = [];
-  const lines = new TaskOrderedPrinter((line) => printed.push(line));
-  lines.writeLine(1, 'b1');
-  lines.writeLine(0, 'a1');
-  lines.writeLine(2, 'c1');
-  expect(printed).toEqual(['a1']);
-  lines.endTask(1);
-  lines.writeLine(0, 'a2');
-  expect(printed).toEqual(['a1', 'a2']);
-  lines.endTask(0);
-  expect(printed).toEqual(['a1', 'a2', 'b1', 'c1']);
-  lines.writeLine(2, 'c2');
-  lines.endTask(2);
-  expect(printed).toEqual(['a1', 'a2', 'b1', 'c1', 'c2']);
-});
+import { runConcurrently } from './concurrency.ts';
 
 test('runConcurrently starts each item once, in order, and never exceeds the concurrency limit', async () => {
   const started: number[] = [];

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, rmSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
+import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createTaggedEnv } from './processes.ts';
@@ -128,20 +128,10 @@ export function findOutdatedNodeJs(): string | undefined {
   return undefined;
 }
 
-const temporaries = new Set<string>();
-process.on('exit', () => {
-  for (const directory of temporaries) rmSync(directory, { recursive: true, force: true });
-});
+/** The reaper finds the temporary directories of this process by their prefix. */
+export const TEMP_DIRECTORY_PREFIX: string = path.join(tmpdir(), `gong-dev-${process.pid}-`);
 
-/** Creates a directory that is removed on disposal, or when this process exits. */
-export async function createTempDirectory(): Promise<{ readonly path: string } & AsyncDisposable> {
-  const directory = await mkdtemp(path.join(tmpdir(), 'gong-acceptance-'));
-  temporaries.add(directory);
-  return {
-    path: directory,
-    async [Symbol.asyncDispose]() {
-      await rm(directory, { recursive: true, force: true });
-      temporaries.delete(directory);
-    },
-  };
+/** Creates a directory that is removed on disposal, or after the last scenario. */
+export function createTempDirectory(): Promise<{ readonly path: string } & AsyncDisposable> {
+  return mkdtempDisposable(TEMP_DIRECTORY_PREFIX);
 }

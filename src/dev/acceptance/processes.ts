@@ -29,7 +29,7 @@ export function listProcessesInFolder(folder: string): readonly ProcessInfo[] {
   return listProcesses((pid) => readlinkSync(`/proc/${pid}/cwd`).startsWith(folder));
 }
 
-function listProcesses(matches: (pid: string) => boolean): readonly ProcessInfo[] {
+export function listProcesses(matches: (pid: string) => boolean): readonly ProcessInfo[] {
   const found: ProcessInfo[] = [];
   for (const name of readdirSync('/proc')) {
     if (!/^\d+$/.test(name) || Number(name) === process.pid) continue;
@@ -59,7 +59,7 @@ export async function waitUntil(
   }
 }
 
-export function signalTaggedProcesses(id: string, signal: NodeJS.Signals): void {
+function signalTaggedProcesses(id: string, signal: NodeJS.Signals): void {
   for (const { pid } of listTaggedProcesses(id)) {
     try {
       process.kill(pid, signal);

@@ -1,3 +1,5 @@
+import type { TestDependency } from '../testing/needs.ts';
+
 export interface ScenarioContext {
   /** CI runs the short form, which makes the same checks with fewer repetitions. */
   readonly isShort: boolean;
@@ -5,12 +7,20 @@ export interface ScenarioContext {
   readonly id: string;
   /** Logs one observation. */
   readonly log: (line: string) => void;
+  /** Reports that a part cannot run. Unless another part fails, the scenario counts as skipped. */
+  readonly skipPart: (why: string) => void;
+  /** Returns whether the dependency of a part is available, and calls `skipPart` if it is not. */
+  readonly has: (need: TestDependency) => Promise<boolean>;
 }
 
 export interface Scenario {
   readonly name: string;
   /** The guarantee that the scenario tests, in one line. */
   readonly promise: string;
+  /** The scenario is skipped if one of these is missing, or fails if `GONG_REQUIRE` names it. */
+  readonly needs?: readonly TestDependency[];
+  /** Whether the short form takes minutes, and so starts before the others. */
+  readonly startsFirst?: boolean;
   /** Whether the short form needs a nearly idle machine, and so runs apart from the others. */
   readonly isQuiet?: boolean;
   /** The reason why `all --short` omits the scenario. `npm run acceptance -- nightly-only` runs it. */

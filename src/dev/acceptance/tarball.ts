@@ -6,7 +6,7 @@ let installation: Promise<string> | undefined;
 
 /** Builds and packs Gong once for all scenarios, and returns the path of the tarball. */
 export function packTarball(id: string): Promise<string> {
-  // The directory is removed when this process exits.
+  // The directory is removed after the last scenario.
   tarball ??= createTempDirectory().then(async ({ path: directory }) => {
     // A new build would remove `dist/` while other scenarios run it.
     const skipBuild = process.env['GONG_USE_DIST'] === '1' ? '--ignore-scripts' : '';

@@ -12,6 +12,8 @@ const vitest = await startVitest(
   'test',
   ['src/raft/core', 'src/raft/driver'],
   {
+    // The project's configuration turns off Vite's module runner, which loads the mutants.
+    config: false,
     watch: false,
     // With a thread pool, killing this process stops all tests.
     pool: 'threads',

@@ -49,7 +49,6 @@ export const assertion: Scenario = {
   promise:
     'a node that dies by an assertion or logs a fatal line ends the run with exit 6, and its ' +
     'message is on the first screen',
-  nightlyOnly: 'the system test of node crashes checks the exit code and the reports',
   async run({ id, log }) {
     for (const { name, code, members } of STORE_FAILURE_CASES) {
       await using project = await createTempDirectory();

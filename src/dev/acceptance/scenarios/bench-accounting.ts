@@ -58,7 +58,7 @@ export const benchAccounting: Scenario = {
   promise:
     "gong bench reports the counts of a mock's own log, and its percentiles within 10 % or 2 ms, with a " +
     'stall at the start, middle and end: for autocannon, and for its own clients in both loops',
-  nightlyOnly: 'the tests of gong bench check its counts',
+  nightlyOnly: 'it compares measured latencies',
   async run(context) {
     if (context.isShort) {
       // Counts do not depend on the speed of the machine, so the trials can share it.

@@ -12,7 +12,7 @@ export const blindNightly: Scenario = {
   promise:
     'a nightly run whose verdicts are forced to pass exits 5, because it misses its planted ' +
     'bugs; a sound one reports its detection rate',
-  nightlyOnly: 'the tests of the scheduler and of the exit codes cover missed self-tests',
+  nightlyOnly: 'its self-tests must fit into a time budget',
   async run(context) {
     const { isShort, id, log } = context;
     await using results = await createTempDirectory();

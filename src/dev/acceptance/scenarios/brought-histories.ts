@@ -7,7 +7,7 @@ import {
   type SampleHistory,
 } from '../../testing/brought.ts';
 import { BankIsolationChecker } from '../../../analysis/judge/isolation/balances.ts';
-import { USER_HISTORIES_DIR, isDependencyPresent } from '../../testing/needs.ts';
+import { USER_HISTORIES_DIR } from '../../testing/needs.ts';
 import { gong, createTempDirectory } from '../gong.ts';
 import { buildLargeHistories } from '../large-cases.ts';
 import { CLI_REGRESSION_CASES } from '../recorded-cases.ts';
@@ -144,10 +144,10 @@ export const broughtHistories: Scenario = {
 };
 
 /** Runs each case on the project's own input. The long form repeats it on the shared original. */
-async function checkRecordedCases({ id, isShort, log }: ScenarioContext): Promise<void> {
+async function checkRecordedCases({ id, isShort, has, log }: ScenarioContext): Promise<void> {
   await using directory = await createTempDirectory();
   const cases = [...CLI_REGRESSION_CASES, ...buildLargeHistories()];
-  const hasOriginals = !isShort && (await isDependencyPresent('cases', log));
+  const hasOriginals = !isShort && (await has('cases'));
   const runs = prepareCaseRuns(cases, directory.path, hasOriginals);
   const wrong: string[] = [];
   await runConcurrently(runs, availableParallelism(), async (run) => {
@@ -174,8 +174,8 @@ function checkDuplicateAccountOpen({ log }: ScenarioContext): void {
   log('a bank that two transactions opened has lost an update');
 }
 
-async function listSharedCases({ log }: ScenarioContext): Promise<readonly UserHistoryCase[]> {
-  if (!(await isDependencyPresent('cases', log))) return [];
+async function listSharedCases({ has, log }: ScenarioContext): Promise<readonly UserHistoryCase[]> {
+  if (!(await has('cases'))) return [];
   const flagged = Object.values(EXPECTED_RESULTS).map(({ flags }) => flags?.mapping);
   const files = readdirSync(USER_HISTORIES_DIR).filter(
     (file) => file !== 'README.md' && !flagged.includes(file),

@@ -7,7 +7,6 @@ import { ensureImage } from '../../../clusters/docker/images/index.ts';
 import { createRunId } from '../../../clusters/docker/labels.ts';
 import { listRunResources } from '../../../clusters/docker/testing/run-resources.ts';
 import { claimPorts } from '../../../clusters/local/ports.ts';
-import { isDependencyPresent } from '../../testing/needs.ts';
 import {
   createTempDirectory,
   formatProcessResult,
@@ -30,9 +29,8 @@ export const compose: Scenario = {
   promise:
     'etcd from an ordinary Compose file is linearizable, its serializable reads are caught, a ' +
     'running stack of the same file is untouched, and kill -9 leaves nothing',
+  needs: ['docker', 'compose'],
   async run({ isShort, id, log }) {
-    if (!(await isDependencyPresent('docker', log))) return;
-    if (!(await isDependencyPresent('compose', log))) return;
     const engine = await connectEngine();
     await using directory = await createTempDirectory();
     await using claimed = await claimPorts(2);

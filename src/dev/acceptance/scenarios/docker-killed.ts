@@ -3,7 +3,6 @@ import path from 'node:path';
 import { connectEngine, type DockerEngineConnection } from '../../../clusters/docker/engine.ts';
 import { createRunId } from '../../../clusters/docker/labels.ts';
 import { listRunResources } from '../../../clusters/docker/testing/run-resources.ts';
-import { isDependencyPresent } from '../../testing/needs.ts';
 import { GONG_PROGRAM, startProcess, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { waitUntil } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
@@ -19,9 +18,9 @@ export const dockerKilled: Scenario = {
   promise:
     'kill -9 of gong leaves no container, network or volume after 30 s and disturbs no other ' +
     'run; Ctrl-C leaves none on exit',
-  nightlyOnly: 'it waits for the reaper; harness-killed covers a killed run with local nodes',
+  isQuiet: true,
+  needs: ['docker'],
   async run({ isShort, id, log }) {
-    if (!(await isDependencyPresent('docker', log))) return;
     const engine = await connectEngine();
     await using results = await createTempDirectory();
     const [killed, other] = await Promise.all([

@@ -4,7 +4,6 @@ import { listRunResources } from '../../../clusters/docker/testing/run-resources
 import { formatDuration, SECOND } from '../../../lib/duration.ts';
 import { parseClusterLog } from '../../../results/cluster-log.ts';
 import { runPaths } from '../../../results/paths.ts';
-import { isDependencyPresent } from '../../testing/needs.ts';
 import { GONG_PROGRAM, startProcess, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
@@ -18,10 +17,9 @@ export const docker: Scenario = {
     'every kind of fault takes effect on five nodes in containers, for five seeds, and no ' +
     'Docker resource is left; at best the nodes start in 10 s and a partition in 100 ms',
   isQuiet: true,
-  nightlyOnly:
-    'the tests of the Docker cluster inject its faults, and etcd performs runs in containers',
+  nightlyOnly: 'its runs pass their gates only if the nodes recover in time',
+  needs: ['docker'],
   async run({ isShort, id, log }) {
-    if (!(await isDependencyPresent('docker', log))) return;
     const engine = await connectEngine();
     await using results = await createTempDirectory();
     const [ups, cuts]: [number[], number[]] = [[], []];

@@ -1,7 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { isDependencyPresent } from '../../testing/needs.ts';
 import { runConcurrently } from '../concurrency.ts';
 import { createTempDirectory, formatProcessResult, startProcess } from '../gong.ts';
 import { commandOf, EXAMPLES_DIR, listSeeds, runWithProgram } from '../message-programs.ts';
@@ -12,15 +11,13 @@ const PYTHON_LINES_MAX = 50;
 const DRIVER_FAULTS = ['hang', 'crash', 'twice', 'late', 'garbage'];
 /** A misbehaving driver may let a run pass, prove nothing, or end with a usage error. */
 const EXITS_WITHOUT_BLAME = [0, 5, 64];
-const THROUGHPUT_RATIO_MIN = 0.5;
 
 export const drivers: Scenario = {
   name: 'drivers',
   promise:
     'the example drivers in Python, Go and JavaScript pass linearizable reads and find stale ones',
+  needs: ['python', 'go', 'etcd'],
   async run({ isShort, id, log }) {
-    for (const need of ['python', 'go', 'etcd'] as const)
-      if (!(await isDependencyPresent(need, log))) return;
     await using directory = await createTempDirectory();
     const cwd = directory.path;
     const lines = readFileSync(PYTHON_DRIVER, 'utf8').trimEnd().split('\n').length;
@@ -60,7 +57,6 @@ export const brokenDrivers: Scenario = {
   name: 'broken-drivers',
   promise:
     'drivers that hang, crash, respond twice or late, or print garbage never cause a violation',
-  nightlyOnly: 'the tests of the driver target cover each kind of misbehavior',
   async run({ isShort, id, log }) {
     await using directory = await createTempDirectory();
     const flags =
@@ -87,32 +83,5 @@ export const brokenDrivers: Scenario = {
       );
       log(`${fault}: ${counts.toSorted().join(', ')}`);
     }
-  },
-};
-
-export const driverSpeed: Scenario = {
-  name: 'driver-speed',
-  promise: "a Node driver reaches at least half of the built-in client's closed-loop throughput",
-  nightlyOnly: 'it measures time',
-  async run({ id, log }) {
-    await using directory = await createTempDirectory();
-    const measure = async (program: readonly string[]): Promise<number> => {
-      const { stdout } = await runWithProgram(program, '--nodes 3 --duration 5s', {
-        id,
-        cwd: directory.path,
-        exit: 0,
-      });
-      return JSON.parse(stdout).statistics.okPerSecond;
-    };
-    const ratios: number[] = [];
-    for (const pair of listSeeds(3)) {
-      const builtIn = await measure([]);
-      const driven = await measure(['--client', commandOf('driver.mjs')]);
-      log(`pair ${pair}: ${builtIn.toFixed(0)}/s built in, ${driven.toFixed(0)}/s with the driver`);
-      ratios.push(driven / builtIn);
-    }
-    const [, median = 0] = ratios.toSorted((a, b) => a - b);
-    log(`the median ratio is ${(100 * median).toFixed(0)} %`);
-    must(median >= THROUGHPUT_RATIO_MIN, 'the driver is too slow');
   },
 };

@@ -25,7 +25,7 @@ export const durability: Scenario = {
   promise:
     'kill -9 of every node loses no acknowledged write; on a volatile disk, writes are lost ' +
     'only without fsync',
-  nightlyOnly: 'power-failure checks acknowledged writes with and without fsync',
+  isQuiet: true,
   async run({ isShort, log }) {
     const rounds = isShort ? 3 : 200;
     const volatileRounds = isShort ? 2 : 20;
@@ -92,11 +92,13 @@ async function writeAndKill(
   acknowledged: Map<string, number>,
 ): Promise<void> {
   let count = 0;
+  const giveUpMs = performance.now() + 60_000;
+  const isAwaitingFirstWrite = (): boolean => count === 0 && performance.now() < giveUpMs;
   const half = Promise.withResolvers<void>();
   const writers = cluster.nodes
     .flatMap((node) => [node, node])
     .map(async (node, writer) => {
-      for (let i = 0; i < WRITES_PER_ROUND; i++) {
+      for (let i = 0; i < WRITES_PER_ROUND || isAwaitingFirstWrite(); i++) {
         const key = `r${round}-w${writer}-${i}`;
         await using client = target.connect(cluster.url(node), {
           readMode: 'linearizable',

@@ -25,7 +25,6 @@ export const errors: Scenario = {
   promise:
     'every error prints a code, a reason and a fix on one screen, has the right exit code, ' +
     'and leaves no process',
-  nightlyOnly: 'the tests of the commands check their errors',
   async run({ isShort, id, log }) {
     await using directory = await createTempDirectory();
     const results = path.join(directory.path, 'results');

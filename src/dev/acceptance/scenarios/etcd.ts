@@ -1,10 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { isDependencyPresent } from '../../testing/needs.ts';
 import { type ProcessResult, gong, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
-import { checkMinorityStaleRead } from './stale-read.ts';
+import { checkMinorityStaleRead } from '../minority-stale-read.ts';
 
 /** The time limit for a whole command that finds a stale read. */
 const DETECTION_SECONDS_MAX = 60;
@@ -17,8 +16,8 @@ export const etcd: Scenario = {
     'of five',
   // The load lasts only seconds, so a gate may fail on a busy machine.
   isQuiet: true,
+  needs: ['docker'],
   async run({ isShort, id, log }) {
-    if (!(await isDependencyPresent('docker', log))) return;
     await using results = await createTempDirectory();
     const run = async (exit: number, ...args: readonly string[]): Promise<ProcessResult> => {
       const common = ['--target', 'etcd', '--cluster', 'docker', '--results-dir', results.path];

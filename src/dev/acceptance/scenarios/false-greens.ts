@@ -1,6 +1,6 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { USER_HISTORIES_DIR, isDependencyPresent } from '../../testing/needs.ts';
+import { USER_HISTORIES_DIR } from '../../testing/needs.ts';
 import { GONG_PROGRAM, startProcess, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
@@ -65,8 +65,8 @@ export const falseGreens: Scenario = {
   name: 'false-greens',
   promise:
     'nightly, compare, sweep, merge and bench give the right result for stores with known flaws',
+  needs: ['cases'],
   async run({ isShort, id, log }) {
-    if (!(await isDependencyPresent('cases', log))) return;
     const names = readdirSync(CASE_SCRIPTS_DIR).flatMap(
       (file) => /^(?!lib\.)(.*)\.sh$/.exec(file)?.[1] ?? [],
     );

@@ -134,7 +134,7 @@ const GATE_CASES: readonly GateCase[] = [
 export const gates: Scenario = {
   name: 'gates',
   promise: 'for every gate, a run that fails only that gate exits 5 and prints a remedy',
-  nightlyOnly: 'the tests of the harness fail every gate with a simulated clock',
+  isQuiet: true,
   async run({ isShort, id, log }) {
     await using directory = await createTempDirectory();
     const results = ['--results-dir', path.join(directory.path, 'results')];

@@ -2,7 +2,7 @@ import { readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { measureProcess, median, writeGeneratedHistory } from '../../benchmarks/checker/measure.ts';
 import { parseCheckJsonLine } from '../../testing/check-line-schema.ts';
-import { HISTORY_CORPUS_DIR, isDependencyPresent } from '../../testing/needs.ts';
+import { HISTORY_CORPUS_DIR } from '../../testing/needs.ts';
 import { GONG_PROGRAM, gong, startProcess, createTempDirectory } from '../gong.ts';
 import { createTaggedEnv } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
@@ -43,7 +43,6 @@ export const histories: Scenario = {
     'recorded histories keep their verdicts when converted to every format and back; damaged ' +
     'ones are rejected with a reason; EDN is read at a third of the speed of JSON Lines, and ' +
     '1 GB of JSON Lines needs under 4 GiB',
-  nightlyOnly: 'it measures speed and memory; the tests of gong convert cover the conversions',
   async run(context) {
     // The corpus test checks the same verdicts.
     if (!context.isShort) await checkOriginalHistories(context);
@@ -53,8 +52,8 @@ export const histories: Scenario = {
   },
 };
 
-async function listHistories({ isShort, log }: ScenarioContext): Promise<readonly CorpusHistory[]> {
-  if (!(await isDependencyPresent('corpus', log))) return [];
+async function listHistories({ isShort, has }: ScenarioContext): Promise<readonly CorpusHistory[]> {
+  if (!(await has('corpus'))) return [];
   const all: readonly CorpusEntry[] = JSON.parse(
     readFileSync(`${HISTORY_CORPUS_DIR}index.json`, 'utf8'),
   );

@@ -4,7 +4,6 @@ import { connectEngine } from '../../../clusters/docker/engine.ts';
 import { createRunId } from '../../../clusters/docker/labels.ts';
 import { listRunResources } from '../../../clusters/docker/testing/run-resources.ts';
 import type { HuntResult } from '../../../experiments/hunt/result.ts';
-import { isDependencyPresent } from '../../testing/needs.ts';
 import { createTempDirectory, gong, GONG_PROGRAM, ROOT, startProcess } from '../gong.ts';
 import { STORES_DIR } from '../own-stores.ts';
 import { assertNoProcessLeft, listTaggedProcesses, waitUntil } from '../processes.ts';
@@ -84,7 +83,7 @@ export const huntSound: Scenario = {
   promise: 'hunts of 20 minutes find nothing in the reference node and in etcd',
   nightlyOnly: 'a short hunt adds little to the other runs with faults',
   async run(context) {
-    const targets = ['raft', ...((await isDependencyPresent('etcd', context.log)) ? ['etcd'] : [])];
+    const targets = ['raft', ...((await context.has('etcd')) ? ['etcd'] : [])];
     for (const target of selectTargets(targets)) {
       const flags = `--target ${target} --budget ${context.isShort ? '1m' : '20m'} --no-shrink`;
       const { exit, found } = await hunt(flags, path.join(ROOT, 'results'), context);
@@ -97,8 +96,8 @@ export const huntKilled: Scenario = {
   name: 'hunt-killed',
   promise: 'Ctrl-C and kill -9 of a hunt during overlapping faults leave no process or container',
   async run(context) {
-    const { isShort, log } = context;
-    const hasDocker = !isShort && (await isDependencyPresent('docker', log));
+    const { isShort } = context;
+    const hasDocker = !isShort && (await context.has('docker'));
     for (const cluster of hasDocker ? ['local', 'docker'] : ['local']) {
       for (const signal of ['SIGINT', 'SIGKILL'] as const) await stopHunt(cluster, signal, context);
     }

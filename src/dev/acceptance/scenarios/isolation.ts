@@ -2,7 +2,6 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { IsolationLevel, IsolationResult } from '../../../../checker/index.ts';
 import { awaitAllSettled } from '../../../lib/await-all-settled.ts';
-import { isDependencyPresent } from '../../testing/needs.ts';
 import { formatGateFailures, gong, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
@@ -66,10 +65,10 @@ export const isolation: Scenario = {
     'PostgreSQL and MariaDB show the anomalies that each level allows within a minute, and no others; Galera ' +
     'breaks snapshot isolation without faults; raft and etcd stay strictly serializable through ten seeds of faults',
   async run(context) {
-    const { isShort, id, log } = context;
+    const { isShort, id } = context;
     await awaitAllSettled(
       (['postgres', 'mariadb'] as const).map(async (target) => {
-        if (!(await isDependencyPresent(target, log))) return;
+        if (!(await context.has(target))) return;
         const cases = CASES_BY_DATABASE[target].filter(
           ({ isOnlyLong = false }) => !(isShort && isOnlyLong),
         );
@@ -77,7 +76,7 @@ export const isolation: Scenario = {
       }),
     );
     if (!isShort) {
-      const targets = (await isDependencyPresent('etcd', log)) ? ['raft', 'etcd'] : ['raft'];
+      const targets = (await context.has('etcd')) ? ['raft', 'etcd'] : ['raft'];
       await awaitAllSettled(targets.map((target) => checkStrictSerializable(target, context)));
     }
     await assertNoProcessLeft(id);

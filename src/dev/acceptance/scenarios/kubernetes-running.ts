@@ -6,7 +6,6 @@ import { nodeId } from '../../../contracts/names.ts';
 import { defined } from '../../../lib/assert.ts';
 import { ApiConnection, type ApiRequest, type ApiServer } from '../../../targets/kubernetes/api.ts';
 import { KubernetesLauncher } from '../../../targets/kubernetes/launch.ts';
-import { isDependencyPresent } from '../../testing/needs.ts';
 import { createTempDirectory, gong } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
@@ -18,9 +17,9 @@ export const kubernetesRunning: Scenario = {
   promise:
     'an API server that Gong starts is private; a run against a running one uses only the named ' +
     'credentials, saves none of them, and leaves no object behind',
-  nightlyOnly: 'the tests of the target run against a mock API server',
+  nightlyOnly: 'its runs of four seconds need a responsive API server',
+  needs: ['kubernetes'],
   async run({ id, log }) {
-    if (!(await isDependencyPresent('kubernetes', log))) return;
     await using scratch = await createTempDirectory();
     const at = (name: string): string => path.join(scratch.path, name);
     const launcher = new KubernetesLauncher();

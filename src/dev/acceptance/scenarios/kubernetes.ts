@@ -4,7 +4,6 @@ import type { InjectedFault } from '../../../contracts/evidence.ts';
 import type { ReadModeResult } from '../../../experiments/stale/read-modes.ts';
 import type { RunJson } from '../../../report/json.ts';
 import { startMockApiServer } from '../../../targets/kubernetes/testing/mock-api-server.ts';
-import { isDependencyPresent } from '../../testing/needs.ts';
 import { createTempDirectory, gong, readJsonLines } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { buildRunArgs, KUBERNETES_FAULTS, TRACK_RECORD_CASES } from '../track-record/cases.ts';
@@ -18,8 +17,8 @@ export const kubernetes: Scenario = {
     'consistent reads of Kubernetes pass ten seeds with partitions, kills and pauses of both ' +
     'roles; cached reads are found stale five times of five',
   isQuiet: true,
+  needs: ['kubernetes'],
   async run({ isShort, id, log }) {
-    if (!(await isDependencyPresent('kubernetes', log))) return;
     await using results = await createTempDirectory();
     for (const one of TRACK_RECORD_CASES.filter(({ target }) => target === 'kubernetes')) {
       const { name, finding } = one;
@@ -65,7 +64,7 @@ export const kubernetesWatch: Scenario = {
     const { isShort, id, log } = context;
     await using results = await createTempDirectory();
     await checkMockServers(context, results.path);
-    if (!(await isDependencyPresent('kubernetes', log))) return;
+    if (!(await context.has('kubernetes'))) return;
     const common = `run --target kubernetes --nemesis ${KUBERNETES_FAULTS} --duration 35s`;
     for (const [flags, required] of WATCH_CLUSTERS) {
       const totals = { restart: 0, failover: 0, expired: 0, bookmarks: 0 };
@@ -102,8 +101,8 @@ export const kubernetesReadModes: Scenario = {
   name: 'kubernetes-read-modes',
   promise: 'one table shows the cost and the staleness of both read modes of Kubernetes',
   nightlyOnly: 'kubernetes performs a run in each read mode',
+  needs: ['kubernetes'],
   async run({ id, log }) {
-    if (!(await isDependencyPresent('kubernetes', log))) return;
     await using results = await createTempDirectory();
     const args = 'stale --target kubernetes --read-modes all --json'.split(' ');
     const { stdout } = await gong([...args, '--results-dir', results.path], { id, exit: 0 });

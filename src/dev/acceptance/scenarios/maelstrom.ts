@@ -1,20 +1,16 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { maelstromWorkloads } from '../../../../workloads/index.ts';
-import { isDependencyPresent } from '../../testing/needs.ts';
 import { runConcurrently } from '../concurrency.ts';
 import { createTempDirectory, gong } from '../gong.ts';
 import { commandOf, EXAMPLES_DIR, listSeeds, runWithProgram } from '../message-programs.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const VERDICT_SECONDS_MAX = 13;
-const MESSAGES_PER_SECOND_MIN = 20_000;
-
 export const maelstrom: Scenario = {
   name: 'maelstrom',
   promise: 'in each Maelstrom workload a correct node passes and a buggy one is caught',
+  needs: ['python'],
   async run({ isShort, id, log }) {
-    if (!(await isDependencyPresent('python', log))) return;
     await using directory = await createTempDirectory();
     const cwd = directory.path;
     const load = isShort
@@ -74,33 +70,5 @@ export const maelstromRaft: Scenario = {
       0,
     );
     log(`with its log: ${JSON.stringify(trials)} under ${JSON.stringify(faults)}`);
-  },
-};
-
-export const maelstromSpeed: Scenario = {
-  name: 'maelstrom-speed',
-  promise:
-    'a 10 s test of three Python nodes takes at most 13 s, and Gong routes 20,000 messages per second',
-  nightlyOnly: 'it measures time',
-  async run({ id, log }) {
-    if (!(await isDependencyPresent('python', log))) return;
-    await using directory = await createTempDirectory();
-    const options = { id, cwd: directory.path, exit: 0 };
-    const flags = '--node-count 3 --time-limit 10 --rate 100 --nemesis partition';
-    const { seconds } = await gong(
-      ['run', '--bin', commandOf('node.py'), ...flags.split(' ')],
-      options,
-    );
-    log(`the test of 10 s ended after ${seconds.toFixed(1)} s, including its reports`);
-    must(seconds <= VERDICT_SECONDS_MAX, 'the test is too slow');
-    const flood = await runWithProgram(
-      ['--bin', commandOf('flood.mjs')],
-      '-w echo --time-limit 5 --rate 100',
-      options,
-    );
-    // The nodes also send messages before and after the workload, so the whole command is timed.
-    const rate = JSON.parse(flood.stdout).statistics.messages.routed.betweenNodes / flood.seconds;
-    log(`${rate.toFixed(0)} messages per second were routed and logged`);
-    must(rate >= MESSAGES_PER_SECOND_MIN, 'the routing is too slow');
   },
 };

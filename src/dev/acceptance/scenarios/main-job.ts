@@ -1,7 +1,8 @@
-import { existsSync, realpathSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import path from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
-import { ROOT, createTempDirectory, runShellScript, RUN_FROM_SOURCE_ENV } from '../gong.ts';
+import { ROOT, gong, createTempDirectory, runShellScript, RUN_FROM_SOURCE_ENV } from '../gong.ts';
+import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const EXPECTED_RUN_FILES =
@@ -10,7 +11,9 @@ const EXPECTED_RUN_FILES =
 
 export const mainJob: Scenario = {
   name: 'main-job',
-  promise: 'npm ci && npm start passes in under 90 s on a fresh clone; npm ci && npm test passes',
+  promise:
+    'npm ci && npm start passes in under 90 s on a fresh clone; npm ci && npm test passes; ' +
+    'ten seeds of that run pass, each with an election that a fault caused',
   async run({ isShort, id, log }) {
     await using directory = await createTempDirectory();
     const clone = isShort ? ROOT : path.join(directory.path, 'gong');
@@ -27,7 +30,23 @@ export const mainJob: Scenario = {
     const [version = '?'] = started.stdout.split('\n');
     log(`npm start from Node ${version}: ${started.seconds.toFixed(1)} s, every file there`);
     if (isShort) return;
+    for (let seed = 1; seed <= 10; seed++) log(await checkSeed(seed, id));
     const tested = await sh('npm ci --ignore-scripts && npm test', clone);
     log(`npm test: ${/Tests\s.*/.exec(stripVTControlCharacters(tested.stdout))?.[0] ?? ''}`);
   },
 };
+
+/** Checks that a run follows the plan of its seed and forces an election. Returns a summary. */
+async function checkSeed(seed: number, id: string): Promise<string> {
+  await using results = await createTempDirectory();
+  const command = `run --nodes 5 --nemesis partition,kill --seed ${seed} --duration 30s --json`;
+  const args = [...command.split(' '), '--results-dir', results.path];
+  const { plan } = JSON.parse((await gong([...args, '--dry-run'], { id })).stdout);
+  const { faults, directory } = JSON.parse((await gong(args, { id, exit: 0 })).stdout);
+  const elections = faults.filter((fault: { election?: unknown }) => fault.election);
+  must(elections.length > 0, `seed ${seed}: no fault caused an election`);
+  const manifest = JSON.parse(readFileSync(path.join(directory, 'manifest.json'), 'utf8'));
+  must(JSON.stringify(manifest.plan) === JSON.stringify(plan), `seed ${seed} gave two plans`);
+  await assertNoProcessLeft(id);
+  return `seed ${seed}: ${faults.length} faults, ${elections.length} with an election`;
+}

@@ -34,7 +34,7 @@ export const membership: Scenario = {
   promise:
     'ten seeds of membership changes and leadership transfers, with partitions and kills, are ' +
     'linearizable, and so is every workload',
-  nightlyOnly: 'the tests of administrative operations cover membership changes',
+  nightlyOnly: 'its runs pass their gates only if the nodes recover in time',
   async run({ isShort, id, log }) {
     await using results = await createTempDirectory();
     const duration = isShort ? '--duration 20s --nemesis-interval 4s' : '--duration 60s';

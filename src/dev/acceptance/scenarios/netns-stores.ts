@@ -1,7 +1,6 @@
 import { chmod } from 'node:fs/promises';
 import path from 'node:path';
 import type { HuntResult } from '../../../experiments/hunt/result.ts';
-import { isDependencyPresent } from '../../testing/needs.ts';
 import {
   createTempDirectory,
   formatProcessResult,
@@ -43,8 +42,8 @@ export const netnsStores: Scenario = {
     'without root, partitions, loss, kills, pauses and full disks take effect on five unchanged ' +
     'nodes of dqlite, PySyncObj, raft, etcd and PostgreSQL, whose network is up within 500 ms',
   nightlyOnly: 'the tests of the namespaces check every fault, and package runs without root',
+  needs: ['netns'],
   async run({ id, log }) {
-    if (!(await isDependencyPresent('netns', log))) return;
     await using directory = await createTempDirectory();
     const cwd = directory.path;
     await chmod(cwd, 0o777);
@@ -89,8 +88,8 @@ export const netnsHunts: Scenario = {
   name: 'netns-hunts',
   promise: 'hunts of ten minutes in dqlite and in hashicorp/raft end with a finding or a pass',
   nightlyOnly: 'it searches for bugs in other projects',
+  needs: ['netns'],
   async run({ isShort, id, log }) {
-    if (!(await isDependencyPresent('netns', log))) return;
     await using directory = await createTempDirectory();
     await buildHashicorpStore(directory.path, id);
     for (const target of [`${STORES_DIR}/dqlite.ts`, HASHICORP_TARGET]) {

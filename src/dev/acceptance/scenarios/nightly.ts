@@ -12,7 +12,7 @@ export const nightly: Scenario = {
   promise:
     'a nightly run of 3 minutes finds a store that loses one write in 500, and prints a ' +
     'command that reproduces the failure',
-  nightlyOnly: 'the tests of nightly find flaws in a store, and those of hunt reproduce one',
+  nightlyOnly: 'its search must succeed within a time budget',
   async run({ isShort, id, log }) {
     for (let round = 1; round <= (isShort ? 1 : TEST_ROUND_COUNT); round++) {
       await using folder = await createTempDirectory();

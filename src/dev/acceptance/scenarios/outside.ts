@@ -12,7 +12,6 @@ import {
 } from '../../../clusters/docker/labels.ts';
 import { listRunResources } from '../../../clusters/docker/testing/run-resources.ts';
 import { listSocketInodes, readSocketTables } from '../../../clusters/local/port-owner.ts';
-import { isDependencyPresent } from '../../testing/needs.ts';
 import {
   GONG_PROGRAM,
   formatGateFailures,
@@ -33,8 +32,8 @@ export const outside: Scenario = {
   promise:
     'a run in containers opens ports only on loopback, for every form of DOCKER_HOST; from ' +
     'inside a container, Gong reaches its nodes over a shared network',
+  needs: ['docker'],
   async run({ isShort, id, log }) {
-    if (!(await isDependencyPresent('docker', log))) return;
     const engine = await connectEngine();
     await using directory = await createTempDirectory();
     await using stack = new AsyncDisposableStack();

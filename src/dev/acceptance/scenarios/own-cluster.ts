@@ -1,7 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { readCodeBlocks, readNamedCodeBlock } from '../../testing/manual.ts';
-import { isDependencyPresent } from '../../testing/needs.ts';
 import { createTempDirectory, runShellScript } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 import { installTarball } from '../tarball.ts';
@@ -9,8 +8,8 @@ import { installTarball } from '../tarball.ts';
 export const ownCluster: Scenario = {
   name: 'own-cluster',
   promise: "the guide's three-node example runs as printed, and gong hunt finds its bug",
+  needs: ['python'],
   async run({ isShort, id, log }) {
-    if (!(await isDependencyPresent('python', log))) return;
     await using directory = await createTempDirectory();
     await writeFile(path.join(directory.path, 'store.py'), readNamedCodeBlock('store.py'));
     const block = readCodeBlocks('docs/guides/own-cluster.md').find((one) => one.language === 'sh');

@@ -4,7 +4,6 @@ import { connectEngine } from '../../../clusters/docker/engine.ts';
 import { ensureImage } from '../../../clusters/docker/images/index.ts';
 import { createRunId } from '../../../clusters/docker/labels.ts';
 import { listRunResources } from '../../../clusters/docker/testing/run-resources.ts';
-import { isDependencyPresent } from '../../testing/needs.ts';
 import {
   createTempDirectory,
   formatProcessResult,
@@ -29,10 +28,10 @@ export const ownImage: Scenario = {
   promise:
     'partition, kill, loss, disk and power faults take effect on the Dockerfile of a store, and ' +
     'on a static program in an image without any other file; kill -9 leaves nothing',
-  nightlyOnly: 'compose and the tests of the Docker cluster run nodes in containers',
+  nightlyOnly: 'its runs pass their gates only if the nodes recover in time',
+  needs: ['docker'],
   async run(context) {
     const { isShort, id, log } = context;
-    if (!(await isDependencyPresent('docker', log))) return;
     await using directory = await createTempDirectory();
     const engine = await connectEngine();
     const { tag } = await ensureImage(engine, 'raft');

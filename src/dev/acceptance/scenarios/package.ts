@@ -7,7 +7,6 @@ import {
   createTempDirectory,
   LOW_RATE_FLAGS,
 } from '../gong.ts';
-import { isDependencyPresent } from '../../testing/needs.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { installTarball, packTarball } from '../tarball.ts';
 
@@ -26,6 +25,7 @@ export const installedPackage: Scenario = {
   promise:
     "the installed package runs and leaves the project's Node alone, its library and types work " +
     'on Node 20, and target files may use ordinary TypeScript',
+  startsFirst: true,
   async run(context) {
     const { id, isShort, log } = context;
     await using directory = await createTempDirectory();
@@ -46,7 +46,7 @@ export const installedPackage: Scenario = {
     }
     await checkCodeCache(home, context);
     await checkReadOnlyInstall(home, context);
-    if (await isDependencyPresent('docker', log)) {
+    if (await context.has('docker')) {
       await shell(`npx gong ${GONG_RUN} --cluster docker --nodes 1 --duration 5s`, home, id);
       log('nodes in containers: the same');
     }
@@ -158,7 +158,10 @@ async function checkCodeCache(home: string, { id, log }: ScenarioContext): Promi
 }
 
 /** Checks that Gong runs for a user who cannot write to `node_modules`. */
-async function checkReadOnlyInstall(home: string, { id, log }: ScenarioContext): Promise<void> {
+async function checkReadOnlyInstall(
+  home: string,
+  { id, has, log }: ScenarioContext,
+): Promise<void> {
   const results = path.join(path.dirname(home), 'results of nobody');
   await mkdir(results, { mode: 0o777 });
   const isRoot = process.getuid?.() === 0;
@@ -176,7 +179,7 @@ async function checkReadOnlyInstall(home: string, { id, log }: ScenarioContext):
     home,
     id,
   );
-  const isNetns = namespaces.stdout !== '' && (await isDependencyPresent('netns', log));
+  const isNetns = namespaces.stdout !== '' && (await has('netns'));
   const cluster = isNetns ? 'netns' : 'local';
   const gong = 'node node_modules/gong/src/cli/gong.mjs';
   await shell(

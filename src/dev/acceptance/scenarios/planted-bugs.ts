@@ -26,7 +26,7 @@ export const plantedBugs: Scenario = {
   promise:
     `gong run --defect finds each planted bug on real processes within ${DETECTION_SECONDS_MAX} s, every ` +
     'time; the same runs pass without the bug',
-  nightlyOnly: 'the system test of planted bugs finds one on real processes',
+  nightlyOnly: 'it depends on the luck of a search on real processes',
   async run(context) {
     const { isShort, log } = context;
     const all = [...DEFECTS.values()].filter(({ seenWith }) => seenWith !== undefined);

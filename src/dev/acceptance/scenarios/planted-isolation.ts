@@ -15,7 +15,6 @@ const SHORT_FORM_STORES = ['txn-g2-item', 'txn-none'];
 export const plantedIsolation: Scenario = {
   name: 'planted-isolation',
   promise: `gong run --defect finds each store with weaker isolation within ${DETECTION_SECONDS_MAX} s and names the transactions; the correct store passes`,
-  nightlyOnly: 'tests check every planted store, and one of them through gong run',
   async run(context) {
     const { isShort, log } = context;
     await using results = await createTempDirectory();

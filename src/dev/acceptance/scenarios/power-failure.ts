@@ -1,4 +1,3 @@
-import { isDependencyPresent } from '../../testing/needs.ts';
 import { gong, createTempDirectory } from '../gong.ts';
 import { type Scenario } from '../scenario.ts';
 
@@ -15,8 +14,8 @@ export const powerFailure: Scenario = {
   promise:
     'power failures of all nodes lose no acknowledged write; without fsync they lose writes, ' +
     'and Gong detects the loss',
+  needs: ['docker'],
   async run({ isShort, id, log }) {
-    if (!(await isDependencyPresent('docker', log))) return;
     await using results = await createTempDirectory();
     const run = async (fsync: string, duration: string) => {
       const options = ['--duration', duration, '--set', `raft.fsync=${fsync}`];

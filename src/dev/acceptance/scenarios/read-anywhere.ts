@@ -15,7 +15,7 @@ export const readAnywhere: Scenario = {
   promise:
     'reads from every node are linearizable for ten seeds of partitions, kills and pauses, ' +
     'and so are lease reads',
-  nightlyOnly: 'the simulator checks linearizable and lease reads under faults',
+  nightlyOnly: 'its runs pass their gates only if the nodes recover in time',
   async run({ isShort, id, log }) {
     await using results = await createTempDirectory();
     const nodeCount = isShort ? 3 : 5;

@@ -10,7 +10,7 @@ export const readModes: Scenario = {
   promise:
     'one table compares all read modes: only the mode stale returns stale reads, and lease ' +
     'reads at the leader are faster',
-  nightlyOnly: 'a test of gong stale compares read modes, and results performs the stale run',
+  nightlyOnly: 'its runs pass their gates only if the nodes recover in time',
   async run({ isShort, id, log }) {
     await using results = await createTempDirectory();
     const args = 'stale --read-modes all --nemesis partition:leader-minority --json';

@@ -26,6 +26,7 @@ export const released: Scenario = {
   promise:
     'programs written for a release, and data stored by it, work with the installed package ' +
     'and in a checkout',
+  startsFirst: true,
   async run({ id, isShort, log }) {
     const installed = path.join(await installTarball(id), 'gong');
     for (const root of isShort ? [installed] : [installed, ROOT]) {

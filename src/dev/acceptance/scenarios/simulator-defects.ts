@@ -37,7 +37,6 @@ export const simulatorDefects: Scenario = {
   promise:
     'the simulator finds each planted bug within a minute and shrinks its schedule to a ' +
     'quarter; without a bug it finds nothing',
-  nightlyOnly: 'the tests of gong sim find and shrink a bug, and the corpus replays all bugs',
   async run(context) {
     const { isShort, id, log } = context;
     await using results = await createTempDirectory();
@@ -46,8 +45,8 @@ export const simulatorDefects: Scenario = {
       for (const defect of SHORT_FORM_DEFECTS)
         await assertDefectFound(defect, '1..500', where, context);
     else await checkAllDefectsFound(where, context);
-    const duration = isShort ? '5s' : '600s';
-    const clean = await gong(['sim', '--duration', duration, '--json', ...where], { id, exit: 0 });
+    const extent = isShort ? ['--seeds', '1..3', '--no-corpus'] : ['--duration', '600s'];
+    const clean = await gong(['sim', ...extent, '--json', ...where], { id, exit: 0 });
     const { seeds, simulatedNs } = JSON.parse(clean.stdout);
     log(`without one, ${seeds} seeds, ${Math.round(simulatedNs / 1e9)} s simulated: nothing`);
   },

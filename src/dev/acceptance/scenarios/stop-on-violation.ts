@@ -5,6 +5,7 @@ import { readHistory } from '../../../analysis/histories/read.ts';
 import { defined } from '../../../lib/assert.ts';
 import { runPaths } from '../../../results/paths.ts';
 import { gong, createTempDirectory } from '../gong.ts';
+import { checkMinorityStaleRead } from '../minority-stale-read.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const STOP_DELAY_SECONDS_MAX = 15;
@@ -39,6 +40,10 @@ export const stopOnViolation: Scenario = {
         'gong check counts other keys as invalid',
       );
       log(`ended ${seconds.toFixed(1)} s after the first violation, at ${endedEarly.atNs / 1e9} s`);
+      if (isShort) continue;
+      // Without the flag, the same run continues until the minority serves much older values.
+      const whole = [...args.split(' '), '--duration', '30s', '--results-dir', results.path];
+      for (const line of checkMinorityStaleRead(await gong(whole, { id }), isShort)) log(line);
     }
   },
 };

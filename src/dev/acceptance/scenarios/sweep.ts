@@ -10,7 +10,7 @@ export const sweep: Scenario = {
   name: 'sweep',
   promise:
     'a sweep resumes after Ctrl-C and kill -9; merged shards have the same combinations as one sweep',
-  nightlyOnly: 'the tests of gong sweep resume a sweep and merge shards',
+  nightlyOnly: 'its signals must arrive during a run of two seconds',
   async run({ isShort, id, log }) {
     await using results = await createTempDirectory();
     const settings = isShort

@@ -1,4 +1,3 @@
-import { isDependencyPresent } from '../../testing/needs.ts';
 import { gong, ROOT, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 import { TRACK_RECORD_CASES } from '../track-record/cases.ts';
@@ -14,9 +13,8 @@ export const systems: Scenario = {
     'known anomalies of real systems are found within a minute, five times of five; their ' +
     'guarantees hold for ten seeds',
   isQuiet: true,
+  needs: SHORT_MODE_TARGET_NAMES,
   async run({ isShort, id, log }) {
-    for (const need of isShort ? SHORT_MODE_TARGET_NAMES : [])
-      if (!(await isDependencyPresent(need, log))) return;
     const cases = TRACK_RECORD_CASES.filter(
       ({ target, finding }) =>
         !isShort ||
@@ -46,8 +44,8 @@ export const systemsDocker: Scenario = {
     'etcd, Consul, Redis and PostgreSQL run in containers, with the same verdicts as outside',
   isQuiet: true,
   nightlyOnly: 'the scenario etcd and the Docker tests run systems in containers',
+  needs: ['docker'],
   async run({ isShort, id, log }) {
-    if (!(await isDependencyPresent('docker', log))) return;
     await using results = await createTempDirectory();
     for (const [flags, exit] of isShort ? DOCKER_RUN_CASES.slice(0, 1) : DOCKER_RUN_CASES) {
       const flagArgs = `run --cluster docker ${flags} --seed 1 --json --no-html`.split(' ');

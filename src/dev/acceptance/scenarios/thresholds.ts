@@ -13,7 +13,7 @@ interface ThresholdResultJson {
 const PASSING_THRESHOLDS = [
   'p99(*) < 10s',
   'ok > 50%',
-  'unavailable(write) < 5s',
+  'unavailable(write) < 60s',
   'rate(read, steady) > 1/s',
 ];
 const FAILING_THRESHOLD = 'p50(read) < 1us';
@@ -21,7 +21,6 @@ const FAILING_THRESHOLD = 'p50(read) < 1us';
 export const thresholds: Scenario = {
   name: 'thresholds',
   promise: 'satisfied thresholds pass and a broken one exits 3; each is shown with its value',
-  nightlyOnly: 'the tests of thresholds and of exit codes cover them',
   async run({ isShort, id, log }) {
     await using results = await createTempDirectory();
     const runWithThresholds = (exit: number, ...expressions: readonly string[]) => {

@@ -1,7 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { formatDuration } from '../../../lib/duration.ts';
 import type { RunJson } from '../../../report/json.ts';
-import { isDependencyPresent } from '../../testing/needs.ts';
 import { gong, ROOT, createTempDirectory, LOW_RATE_FLAGS, RUN_FROM_SOURCE_ENV } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
@@ -19,13 +18,13 @@ export const upgrade: Scenario = {
     const faults = isShort
       ? `--nemesis rolling:upgrade --nodes 3 --duration 8s --nemesis-interval 3s ${LOW_RATE_FLAGS.join(' ')}`
       : '--nemesis rolling:upgrade,partition --duration 60s';
-    if (await isDependencyPresent('etcd', log)) {
+    if (await context.has('etcd')) {
       for (let seed = 1; seed <= (isShort ? 1 : 5); seed++) {
         await checkUpgrade(`--target etcd --from 3.4 --to 3.5 ${faults} --seed ${seed}`, context);
       }
     }
     if (spawnSync('git', ['cat-file', '-e', RELEASED_COMMIT_HASH], { cwd: ROOT }).status !== 0) {
-      return log(`SKIPPED raft, since this clone does not have the commit ${RELEASED_COMMIT_HASH}`);
+      return context.skipPart(`this clone does not have the commit ${RELEASED_COMMIT_HASH}`);
     }
     const raft = `--from ${RELEASED_COMMIT_HASH} --to HEAD ${faults}`;
     // The keys of `churn` last for the whole run, and the final reads query every node for all of

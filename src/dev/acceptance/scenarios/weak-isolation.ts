@@ -4,10 +4,10 @@ import { OPTIONAL_LEVELS } from '../../../../checker/transactions/levels.ts';
 import { compareWeakLevelsWithBruteForce } from '../../../../checker/transactions/testing/cross-check.ts';
 import { STORED_OBJECT_TYPES } from '../../../../checker/transactions/testing/small-history.ts';
 import { writeGeneratedHistory } from '../../benchmarks/checker/measure.ts';
-import { HISTORY_CORPUS_DIR, isDependencyPresent } from '../../testing/needs.ts';
+import { HISTORY_CORPUS_DIR } from '../../testing/needs.ts';
 import { createTempDirectory, formatProcessResult, gong } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
-import { generateRegisterTransactions } from './register-scale.ts';
+import { generateRegisterTransactions } from '../../benchmarks/limits/register-scale.ts';
 
 /** A file name in AWDIT's tests starts with the strongest of these levels that the history satisfies. */
 const LEVEL_BY_AWDIT_NAME = [
@@ -23,7 +23,7 @@ export const weakIsolation: Scenario = {
   name: 'weak-isolation',
   promise: 'the weak isolation levels agree with AWDIT and with brute force, and scale',
   async run(context) {
-    const hasCorpus = await isDependencyPresent('corpus', context.log);
+    const hasCorpus = await context.has('corpus');
     if (hasCorpus) await checkAwditHistories(context);
     if (context.isShort) return;
     for (const objects of STORED_OBJECT_TYPES) {

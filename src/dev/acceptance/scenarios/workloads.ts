@@ -1,6 +1,5 @@
 import { cp } from 'node:fs/promises';
 import path from 'node:path';
-import { isDependencyPresent } from '../../testing/needs.ts';
 import { formatGateFailures, gong, ROOT, createTempDirectory } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { runConcurrently } from '../concurrency.ts';
@@ -28,12 +27,12 @@ export const workloads: Scenario = {
   // The load lasts only seconds, so a gate may fail on a busy machine.
   isQuiet: true,
   async run(context) {
-    const { isShort, id, log } = context;
+    const { isShort, id } = context;
     const listed = await gong(['workloads', '--json'], { id });
     const { workloads: all }: { workloads: readonly WorkloadJson[] } = JSON.parse(listed.stdout);
     const names = all.filter(({ targets }) => targets.includes('raft')).map(({ name }) => name);
     must(names.length > 0, 'no workload is for the reference store');
-    const hasDocker = await isDependencyPresent('docker', log);
+    const hasDocker = await context.has('docker');
     const clusters = hasDocker ? TESTED_CLUSTER_KINDS : ['local'];
     const chosen = isShort ? sampleCombinations(names) : allCombinations(names, clusters);
     await using results = await createTempDirectory();

@@ -1,28 +1,29 @@
 import { expect, test } from 'vitest';
+import { IS_LONG_FORM } from '../../../../checker/testing/runs.ts';
+import { startProcess } from '../../acceptance/gong.ts';
+import { assertNoProcessLeft } from '../../acceptance/processes.ts';
 import { nodeId } from '../../../raft/core/types.ts';
 import { MemoryDisk } from '../../../raft/driver/testing/memory-disk.ts';
 import { Wal } from '../../../raft/driver/wal.ts';
 import { sendOnNewConnection } from './connection.ts';
-import { fuzzHttp } from './http-target.ts';
-import { fuzzLiars } from './liars-target.ts';
 import { FuzzedProcessCluster } from './live-cluster.ts';
 import { mutateByteCopy } from './mutation.ts';
-import { fuzzPeers } from './peers-target.ts';
-import { fuzzSnapshots } from './snapshots-target.ts';
-import type { FuzzerFunction } from './target.ts';
-import { fuzzWal } from './wal-target.ts';
 
-// These are the short forms of `npm run fuzz`. A failure prints the seed that reproduces it.
-test.each<[string, FuzzerFunction, number, RegExp]>([
-  ['a damaged WAL', fuzzWal, 1000, /refused to start/],
-  ['damaged snapshots', fuzzSnapshots, 150, /the damage reported/],
-  ['Byzantine peer messages', fuzzLiars, 1500, /^rejected: /m],
-  ['malformed streams on the peer port', fuzzPeers, 750, /writes acknowledged/],
-  ['malformed requests on the client port', fuzzHttp, 750, /writes acknowledged/],
-])('the node survives fuzzing with %s', async (_name, fuzz, inputs, happened) => {
-  const report = await fuzz({ inputs, seed: 7 });
-  expect(report.inputs).toBeGreaterThanOrEqual(inputs);
-  expect(Object.keys(report.counts).join('\n')).toMatch(happened);
+// A failure prints the seed that reproduces it.
+test.each([
+  ['a damaged WAL', 'wal', 1000, /refused to start/],
+  ['damaged snapshots', 'snapshots', 150, /the damage reported/],
+  ['Byzantine peer messages', 'liars', 1500, /^liars: \d+ rejected: /m],
+  ['malformed streams on the peer port', 'peers', 750, /writes acknowledged/],
+  ['malformed requests on the client port', 'http', 750, /writes acknowledged/],
+])('the node survives fuzzing with %s', async (_name, target, few, happened) => {
+  const inputs = IS_LONG_FORM ? 100_000 : few;
+  const id = `fuzz-${target}-${process.pid}`;
+  const command = `src/dev/fuzz/raft/main.ts --target ${target} --inputs ${inputs} --seed 7`;
+  const { stdout } = await startProcess(command.split(' '), { id, exit: 0 }).ended;
+  expect(Number(/passed (\d+) inputs/.exec(stdout)?.[1])).toBeGreaterThanOrEqual(inputs);
+  expect(stdout).toMatch(happened);
+  await assertNoProcessLeft(id);
 });
 
 test("the fuzzer's health check detects a node that has exited", async () => {

@@ -1,8 +1,8 @@
 import type { StatsFile } from '../../../analysis/statistics/load.ts';
 import { LatencyHistogram } from '../../../analysis/statistics/latency.ts';
-import { gong, createTempDirectory } from '../gong.ts';
-import { startStore, STORE_TARGET_FILE } from '../external-store.ts';
-import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
+import { gong, createTempDirectory } from '../../acceptance/gong.ts';
+import { startStore, STORE_TARGET_FILE } from '../../acceptance/external-store.ts';
+import { must, type Scenario, type ScenarioContext } from '../../acceptance/scenario.ts';
 
 const STALL_PERIOD_SECONDS = 10;
 const STALL_SECONDS = 2;
@@ -30,7 +30,6 @@ export const openLoop: Scenario = {
     'when a server stalls, the p99 latency of an open loop is the one that its schedule ' +
     'implies, while a closed loop hides the stall',
   isQuiet: true,
-  nightlyOnly: 'it measures time; the tests of the open loop check the same with a simulated clock',
   async run(context) {
     const { isShort, log } = context;
     const closed = await measureLatencyWithStalls(context, ['--concurrency', `${CLIENT_COUNT}`]);

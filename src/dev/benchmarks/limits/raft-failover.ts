@@ -1,15 +1,14 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { startProcess, createTempDirectory } from '../gong.ts';
-import { assertNoProcessLeft } from '../processes.ts';
-import { must, type Scenario } from '../scenario.ts';
+import { startProcess, createTempDirectory } from '../../acceptance/gong.ts';
+import { assertNoProcessLeft } from '../../acceptance/processes.ts';
+import { must, type Scenario } from '../../acceptance/scenario.ts';
 
 export const raftFailover: Scenario = {
   name: 'raft-failover',
   promise:
     'after kill -9 of the leader, the reference node recovers as fast as etcd with equal ' +
     'settings; a leadership transfer takes milliseconds',
-  nightlyOnly: 'it measures speed, which a shared machine cannot check',
   async run({ isShort, id, log }) {
     await using results = await createTempDirectory();
     const json = path.join(results.path, 'figures.json');

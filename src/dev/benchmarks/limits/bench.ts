@@ -1,14 +1,20 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { median } from '../../benchmarks/checker/measure.ts';
+import { median } from '../checker/measure.ts';
 import {
   readCpuSeconds,
   readChildCpuSeconds,
   cpuSecondsOfMachine,
 } from '../../../lib/processes/usage.ts';
-import { type ProcessResult, gong, ROOT, startProcess, createTempDirectory } from '../gong.ts';
-import { assertNoProcessLeft, waitUntil } from '../processes.ts';
-import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
+import {
+  type ProcessResult,
+  gong,
+  ROOT,
+  startProcess,
+  createTempDirectory,
+} from '../../acceptance/gong.ts';
+import { assertNoProcessLeft, waitUntil } from '../../acceptance/processes.ts';
+import { must, type Scenario, type ScenarioContext } from '../../acceptance/scenario.ts';
 import { makeRaftTarget } from '../../../targets/raft/index.ts';
 import { DevCluster } from '../../nodes.ts';
 
@@ -30,7 +36,6 @@ export const bench: Scenario = {
     'gong bench prints its table with the ceiling in under 60 s; its throughput is within 5 % ' +
     'of standalone autocannon on the same node; a violation exits 1, and Ctrl-C 130',
   isQuiet: true,
-  nightlyOnly: 'it measures speed; the tests of gong bench run benchmarks',
   async run(context) {
     await using results = await createTempDirectory();
     const runBench = (args: readonly string[]): Promise<ProcessResult> =>

@@ -3,12 +3,12 @@ import path from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout } from 'node:timers/promises';
-import { generateHistory, type HistoryOptions } from '../../benchmarks/checker/history.ts';
-import { USER_HISTORIES_DIR, isDependencyPresent } from '../../testing/needs.ts';
-import { GONG_PROGRAM, gong, startProcess, createTempDirectory } from '../gong.ts';
-import { buildLargeHistories } from '../large-cases.ts';
-import { prepareCaseRuns } from '../run-case.ts';
-import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
+import { generateHistory, type HistoryOptions } from '../checker/history.ts';
+import { USER_HISTORIES_DIR } from '../../testing/needs.ts';
+import { GONG_PROGRAM, gong, startProcess, createTempDirectory } from '../../acceptance/gong.ts';
+import { buildLargeHistories } from '../../acceptance/large-cases.ts';
+import { prepareCaseRuns } from '../../acceptance/run-case.ts';
+import { must, type Scenario, type ScenarioContext } from '../../acceptance/scenario.ts';
 
 const BUDGET_FLAGS = ['--budget', '2s,256MiB'];
 const CHECK_SECONDS_MAX = 5;
@@ -42,11 +42,10 @@ const HISTORY_OPTIONS_BY_FILE: Readonly<Record<string, HistoryOptions>> = {
 export const budgets: Scenario = {
   name: 'budgets',
   promise: 'a check of any size stops when its budget ends, and on Ctrl-C',
-  nightlyOnly: 'it measures time; brought-histories checks the same inputs',
   async run(context) {
     const { id, isShort, log } = context;
     await using directory = await createTempDirectory();
-    const hasShared = await isDependencyPresent('cases', log);
+    const hasShared = await context.has('cases');
     const commands = prepareCaseRuns(buildLargeHistories(), directory.path, hasShared).map(
       ({ args }) => args,
     );

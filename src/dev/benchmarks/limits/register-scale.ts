@@ -1,7 +1,13 @@
 import path from 'node:path';
-import { HISTORY_CORPUS_DIR, isDependencyPresent } from '../../testing/needs.ts';
-import { createTempDirectory, formatProcessResult, gong, ROOT, runShellScript } from '../gong.ts';
-import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
+import { HISTORY_CORPUS_DIR } from '../../testing/needs.ts';
+import {
+  createTempDirectory,
+  formatProcessResult,
+  gong,
+  ROOT,
+  runShellScript,
+} from '../../acceptance/gong.ts';
+import { must, type Scenario, type ScenarioContext } from '../../acceptance/scenario.ts';
 
 const GENERATOR = path.join(HISTORY_CORPUS_DIR, '../cases/isolation/gen-register-txns.py');
 
@@ -19,10 +25,9 @@ const CASES = [
 export const registerScale: Scenario = {
   name: 'register-scale',
   promise: 'large and unordered histories of register transactions are decided within the budget',
-  nightlyOnly: 'it needs an idle machine for several minutes',
+  needs: ['corpus'],
   async run(context) {
     const { id, log } = context;
-    if (!(await isDependencyPresent('corpus', log))) return;
     await using directory = await createTempDirectory();
     const file = path.join(directory.path, 'history.jsonl');
     for (const [args, level] of CASES) {

@@ -1,18 +1,17 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { register } from '../../../../workloads/register.ts';
-import { median } from '../../benchmarks/checker/measure.ts';
-import { measureLoad } from '../../benchmarks/raft/load.ts';
+import { median } from '../checker/measure.ts';
+import { measureLoad } from '../raft/load.ts';
 import type { Invocation } from '../../../contracts/client.ts';
 import { defined } from '../../../lib/assert.ts';
 import { SECOND } from '../../../lib/duration.ts';
 import { toStoreCall } from '../../../raft/client/calls.ts';
 import { toGatewayRequest } from '../../../targets/etcd/requests.ts';
-import { isDependencyPresent } from '../../testing/needs.ts';
-import { gong, createTempDirectory } from '../gong.ts';
-import { must, type Scenario } from '../scenario.ts';
+import { gong, createTempDirectory } from '../../acceptance/gong.ts';
+import { must, type Scenario } from '../../acceptance/scenario.ts';
 import type { HttpRequest } from '../../../contracts/target.ts';
-import { startEtcdSystem } from '../../benchmarks/raft/system.ts';
+import { startEtcdSystem } from '../raft/system.ts';
 
 /**
  * The required share of the throughput of autocannon, which sends prepared bytes and parses no
@@ -27,9 +26,8 @@ export const etcdRate: Scenario = {
   promise:
     "with one etcd node and no faults, Gong records at least 80 % of autocannon's throughput " +
     'with the same connections and bodies',
-  nightlyOnly: 'it measures speed, which a shared machine cannot check',
+  needs: ['etcd'],
   async run({ isShort, id, log }) {
-    if (!(await isDependencyPresent('etcd', log))) return;
     await using results = await createTempDirectory();
     const directory = path.join(results.path, 'etcd');
     await using etcd = await startEtcdSystem(directory, 1);

@@ -1,15 +1,14 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { startProcess, createTempDirectory } from '../gong.ts';
-import { assertNoProcessLeft } from '../processes.ts';
-import { must, type Scenario } from '../scenario.ts';
+import { startProcess, createTempDirectory } from '../../acceptance/gong.ts';
+import { assertNoProcessLeft } from '../../acceptance/processes.ts';
+import { must, type Scenario } from '../../acceptance/scenario.ts';
 
 export const raftSpeed: Scenario = {
   name: 'raft-speed',
   promise:
     'at 64 connections the reference node batches at least 25 writes per fsync, and its ' +
     'linearizable reads reach three quarters of a bare server; it is also compared with etcd',
-  nightlyOnly: 'it measures speed, which a shared machine cannot check',
   async run({ isShort, id, log }) {
     await using results = await createTempDirectory();
     const json = path.join(results.path, 'figures.json');

@@ -1,10 +1,8 @@
 import { comparePairs } from '../../../analysis/statistics/comparison.ts';
 import { describeRatio } from '../../../experiments/compare/answer.ts';
 import type { ComparisonDocument } from '../../../experiments/compare/document.ts';
-import { createTempDirectory, formatProcessResult, gong } from '../gong.ts';
-import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
-
-const NIGHTLY_ONLY = 'it needs an idle machine for several minutes';
+import { createTempDirectory, formatProcessResult, gong } from '../../acceptance/gong.ts';
+import { must, type Scenario, type ScenarioContext } from '../../acceptance/scenario.ts';
 
 interface SettingPair {
   readonly name: string;
@@ -59,7 +57,6 @@ const DECISION_TRIALS = { count: 5, needed: 4 };
 export const compareSpeed: Scenario = {
   name: 'compare-speed',
   promise: 'gong compare decides a batch delay of 20 ms within 60 s, four times of five',
-  nightlyOnly: NIGHTLY_ONLY,
   async run(context) {
     const countDecisions = async (pair: SettingPair, answer: string): Promise<number> => {
       let decided = 0;
@@ -100,7 +97,6 @@ const REAL_SETTINGS: readonly SettingPair[] = [
 export const compareMethods: Scenario = {
   name: 'compare-methods',
   promise: 'the simultaneous and the sequential method never decide in opposite directions',
-  nightlyOnly: NIGHTLY_ONLY,
   async run(context) {
     for (const pair of REAL_SETTINGS) {
       const answers = new Set<string>();
@@ -125,7 +121,6 @@ export const compareInterference: Scenario = {
   name: 'compare-interference',
   promise:
     'measures how much the other variant of a simultaneous pair slows a cluster of three nodes',
-  nightlyOnly: NIGHTLY_ONLY,
   async run(context) {
     const rounds: ComparisonDocument['runs'][number]['values'][][] = [];
     for (let round = 0; round < INTERFERENCE_ROUNDS; round++) {
@@ -161,7 +156,7 @@ export const compareEtcd: Scenario = {
   name: 'compare-etcd',
   promise:
     'the interval for the median latency of etcd 3.4 against 3.5 is at most 20 points wide within 5 minutes',
-  nightlyOnly: NIGHTLY_ONLY,
+  needs: ['docker'],
   async run(context) {
     const pair = {
       base: 'etcd.containerVersion=3.4',

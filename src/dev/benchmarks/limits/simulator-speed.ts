@@ -1,5 +1,5 @@
-import { startProcess } from '../gong.ts';
-import { must, type Scenario } from '../scenario.ts';
+import { startProcess } from '../../acceptance/gong.ts';
+import { must, type Scenario } from '../../acceptance/scenario.ts';
 
 /** The minimum of simulated seconds per CPU second for five nodes. The goal is 300. */
 const SIMULATION_SPEED_MIN = 150;
@@ -11,7 +11,6 @@ export const simulatorSpeed: Scenario = {
   promise:
     'five nodes with faults, invariants and checker simulate 150 seconds per CPU second, and ' +
     'two cores are 1.6 times as fast',
-  nightlyOnly: 'it measures speed, which a shared machine cannot check',
   async run({ isShort, id, log }) {
     // `npm run bench:sim` and `gong.mjs` use the same flag.
     const flags = ['--no-concurrent-recompilation'];

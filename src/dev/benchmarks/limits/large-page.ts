@@ -2,14 +2,13 @@ import { statSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { addNodeLogs, createLargeRun } from '../../../report/testing/large-run.ts';
 import { openBrowser, openPage } from '../../testing/browser.ts';
-import { gong } from '../gong.ts';
-import { must, type Scenario } from '../scenario.ts';
+import { gong } from '../../acceptance/gong.ts';
+import { must, type Scenario } from '../../acceptance/scenario.ts';
 
 export const largePage: Scenario = {
   name: 'large-page',
   promise:
     'the page of a run with a million operations and 100 MB of node logs is under 5 MB, and opens in 2 s',
-  nightlyOnly: 'it measures time; a test checks the size with a smaller run',
   async run({ id, log }) {
     using run = await createLargeRun(1_000_000);
     addNodeLogs(run.paths, 100e6);

@@ -1,25 +1,7 @@
-import { type ProcessResult, gong, createTempDirectory } from '../gong.ts';
-import { must, type Scenario } from '../scenario.ts';
+import type { ProcessResult } from './gong.ts';
+import { must } from './scenario.ts';
 
 const HALF_A_SECOND_NS = 500_000_000;
-
-export const staleRead: Scenario = {
-  name: 'stale-read',
-  promise:
-    'stale reads from a leader in a minority partition are found and explained, five times of five',
-  nightlyOnly: 'results and stop-on-violation perform the same run',
-  async run({ isShort, id, log }) {
-    await using results = await createTempDirectory();
-    for (let round = 1; round <= (isShort ? 1 : 5); round++) {
-      const args = 'run --nodes 5 --read-mode stale --nemesis partition:leader-minority --json';
-      const ended = await gong(
-        [...args.split(' '), '--duration', isShort ? '15s' : '30s', '--results-dir', results.path],
-        { id },
-      );
-      for (const line of checkMinorityStaleRead(ended, isShort)) log(line);
-    }
-  },
-};
 
 /**
  * Checks that a node on the minority side served a read that missed a much older write of the

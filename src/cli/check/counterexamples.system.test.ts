@@ -1,11 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { MODELS, pair, type HistoryEvent, type Json } from '../../../../checker/index.ts';
-import { generateHistory, type HistoryOptions } from '../../benchmarks/checker/history.ts';
-import { HISTORY_CORPUS_DIR, isDependencyPresent } from '../../testing/needs.ts';
-import { gong, createTempDirectory, readJsonLines } from '../gong.ts';
-import { must, type Scenario } from '../scenario.ts';
+import { expect, test } from 'vitest';
+import { IS_LONG_FORM } from '../../../checker/testing/runs.ts';
+import { MODELS, pair, type HistoryEvent, type Json } from '../../../checker/index.ts';
+import { generateHistory, type HistoryOptions } from '../../dev/benchmarks/checker/history.ts';
+import { HISTORY_CORPUS_DIR } from '../../dev/testing/needs.ts';
+import { isTestDependencyAvailable } from '../../dev/testing/present.ts';
+import { gong, createTempDirectory, readJsonLines } from '../../dev/acceptance/gong.ts';
+import { must } from '../../dev/acceptance/scenario.ts';
 
 interface CounterexampleOperation {
   readonly id: number;
@@ -54,67 +57,57 @@ const FILES_PER_PROCESS = 200;
 /** The largest allowed counterexample for one stale read of a register. */
 const STALE_READ_OPERATIONS_MAX = 12;
 
-export const counterexamples: Scenario = {
-  name: 'counterexamples',
-  promise:
-    'every counterexample is not linearizable, and becomes linearizable if any one operation is weakened',
-  nightlyOnly: 'the counterexample tests check the same corpus and random histories',
-  async run({ id, isShort, log }) {
-    await using directory = await createTempDirectory();
-    const known = (await isDependencyPresent('corpus', log)) ? listInvalidCorpusCases() : [];
-    const cases = [
-      ...known,
-      ...(await generateInvalidHistories(
-        directory.path,
-        isShort ? GENERATED_HISTORY_SPECS.length : 500,
-      )),
-    ];
-    let operations = 0;
-    let largest = 0;
-    let checked = 0;
-    for (const [model, some] of Map.groupBy(cases, (one) => one.model)) {
-      const verdicts = await checkHistoryFiles(
-        some.map(({ file }) => file),
-        ['--model', model],
-        id,
-      );
-      const derived: CounterexampleVariant[] = [];
-      for (const [i, verdict] of verdicts.entries()) {
-        must(verdict.valid === false, `${verdict.file}: ${verdict.valid}`);
-        const events = readJsonLines(verdict.file) as readonly HistoryEvent[];
-        for (const { key, counterexample } of verdict.failures) {
-          const name = `${verdict.file}, key ${key}`;
-          must(counterexample !== null, `${name}: no counterexample`);
-          must(counterexample.isMinimal, `${name}: not minimal`);
-          const size = counterexample.operations.length;
-          must(size <= (some[i]?.operationsMax ?? 0), `${name}: ${size} operations`);
-          operations += size;
-          largest = Math.max(largest, size);
-          checked++;
-          const stem = path.join(directory.path, `derived-${checked}`);
-          derived.push(
-            ...(await writeDerivedHistories(events, counterexample.operations, model, stem)),
-          );
-        }
-      }
-      // The counterexample for a lost queue element has all earlier dequeues: too many for the WGL
-      // search.
-      for (const [engine, few] of Map.groupBy(derived, chooseEngine)) {
-        const files = few.map(({ file }) => file);
-        const results = await checkHistoryFiles(files, ['--model', model, '--engine', engine], id);
-        for (const [at, { file, valid }] of results.entries()) {
-          const expected = few[at]?.valid;
-          must(valid === expected, `${file} is ${valid}, expected ${expected}`);
-        }
-      }
-      log(`${model}: ${verdicts.length} histories, ${derived.length} derived ones as expected`);
-    }
-    must(checked > 0, 'there are counterexamples');
-    log(
-      `${checked} counterexamples of ${(operations / checked).toFixed(1)} operations, at most ${largest}`,
+const hasCorpus = await isTestDependencyAvailable('corpus');
+
+test('every printed counterexample is not linearizable until any one operation is weakened', async () => {
+  const id = `counterexamples-${process.pid}`;
+  await using directory = await createTempDirectory();
+  // In the short form, the test of the corpus evidence checks these histories in process.
+  const known = IS_LONG_FORM && hasCorpus ? listInvalidCorpusCases() : [];
+  const cases = [
+    ...known,
+    ...(await generateInvalidHistories(
+      directory.path,
+      IS_LONG_FORM ? 500 : GENERATED_HISTORY_SPECS.length,
+    )),
+  ];
+  let checked = 0;
+  for (const [model, some] of Map.groupBy(cases, (one) => one.model)) {
+    const verdicts = await checkHistoryFiles(
+      some.map(({ file }) => file),
+      ['--model', model],
+      id,
     );
-  },
-};
+    const derived: CounterexampleVariant[] = [];
+    for (const [i, verdict] of verdicts.entries()) {
+      must(verdict.valid === false, `${verdict.file}: ${verdict.valid}`);
+      const events = readJsonLines(verdict.file) as readonly HistoryEvent[];
+      for (const { key, counterexample } of verdict.failures) {
+        const name = `${verdict.file}, key ${key}`;
+        must(counterexample !== null, `${name}: no counterexample`);
+        must(counterexample.isMinimal, `${name}: not minimal`);
+        const size = counterexample.operations.length;
+        must(size <= (some[i]?.operationsMax ?? 0), `${name}: ${size} operations`);
+        checked++;
+        const stem = path.join(directory.path, `derived-${checked}`);
+        derived.push(
+          ...(await writeDerivedHistories(events, counterexample.operations, model, stem)),
+        );
+      }
+    }
+    // The counterexample for a lost queue element has all earlier dequeues: too many for the WGL
+    // search.
+    for (const [engine, few] of Map.groupBy(derived, chooseEngine)) {
+      const files = few.map(({ file }) => file);
+      const results = await checkHistoryFiles(files, ['--model', model, '--engine', engine], id);
+      for (const [at, { file, valid }] of results.entries()) {
+        const expected = few[at]?.valid;
+        must(valid === expected, `${file} is ${valid}, expected ${expected}`);
+      }
+    }
+  }
+  expect(checked).toBeGreaterThan(0);
+});
 
 function chooseEngine({ events }: CounterexampleVariant): 'wgl' | 'auto' {
   return events <= WGL_ENGINE_EVENTS_MAX ? 'wgl' : 'auto';

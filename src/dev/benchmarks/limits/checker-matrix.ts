@@ -1,8 +1,8 @@
-import { type RowMeasurement, measureRow } from '../../benchmarks/checker/measure-row.ts';
-import { buildBenchmarkRows } from '../../benchmarks/checker/rows.ts';
-import { GONG_PROGRAM, createTempDirectory } from '../gong.ts';
-import { createTaggedEnv } from '../processes.ts';
-import { must, type Scenario } from '../scenario.ts';
+import { type RowMeasurement, measureRow } from '../checker/measure-row.ts';
+import { buildBenchmarkRows } from '../checker/rows.ts';
+import { GONG_PROGRAM, createTempDirectory } from '../../acceptance/gong.ts';
+import { createTaggedEnv } from '../../acceptance/processes.ts';
+import { must, type Scenario } from '../../acceptance/scenario.ts';
 
 /** The required speedup over Porcupine's recorded time, where Porcupine needs more than 0.1 s. */
 const SPEEDUP_VS_PORCUPINE_MIN = 5;
@@ -19,7 +19,6 @@ export const checkerMatrix: Scenario = {
   promise:
     'generated histories of up to a million operations get the right verdict within their time ' +
     'and memory limits',
-  nightlyOnly: 'it measures time; the tests of the benchmark histories check their verdicts',
   async run({ id, isShort, log }) {
     await using directory = await createTempDirectory();
     const all = buildBenchmarkRows(1);

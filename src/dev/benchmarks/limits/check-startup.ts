@@ -1,9 +1,9 @@
 import path from 'node:path';
-import { median, writeGeneratedHistory } from '../../benchmarks/checker/measure.ts';
-import { buildBenchmarkRows } from '../../benchmarks/checker/rows.ts';
-import { createTempDirectory, startProcess } from '../gong.ts';
-import { must, type Scenario } from '../scenario.ts';
-import { installTarball } from '../tarball.ts';
+import { median, writeGeneratedHistory } from '../checker/measure.ts';
+import { buildBenchmarkRows } from '../checker/rows.ts';
+import { createTempDirectory, startProcess } from '../../acceptance/gong.ts';
+import { must, type Scenario } from '../../acceptance/scenario.ts';
+import { installTarball } from '../../acceptance/tarball.ts';
 
 const OVERHEAD_MS_MAX = 80;
 const ROUNDS = 41;
@@ -11,7 +11,6 @@ const ROUNDS = 41;
 export const checkStartup: Scenario = {
   name: 'check-startup',
   promise: `the installed gong check of 1,000 operations needs at most ${OVERHEAD_MS_MAX} ms more than Node`,
-  nightlyOnly: 'it measures time',
   async run({ id, log }) {
     await using directory = await createTempDirectory();
     const program = path.join(await installTarball(id), 'gong/src/cli/gong.mjs');

@@ -8,7 +8,7 @@ import { STORED_OBJECT_TYPES } from './testing/small-history.ts';
 test.each(STORED_OBJECT_TYPES)(
   '%s: the verdict for every isolation level agrees with a brute-force search over orders and schedules',
   (objects) => {
-    const strongest = compareWithBruteForce(objects, propertyTestRuns(5000, 16));
+    const strongest = compareWithBruteForce(objects, propertyTestRuns(20_000, 64));
     // Every distinguishable level was the strongest level of some history.
     expect([...strongest]).toEqual(
       expect.arrayContaining(DEFAULT_LEVELS.filter((level) => level !== 'repeatable-read')),

@@ -1,0 +1,81 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { fileURLToPath } from 'node:url';
+import { beforeAll, describe, test as baseTest } from 'vitest';
+import { isDependencyPresent } from '../testing/needs.ts';
+import { TEMP_DIRECTORY_PREFIX } from './gong.ts';
+import { assertNoProcessLeft, stopTaggedProcesses } from './processes.ts';
+import type { Scenario, ScenarioContext } from './scenario.ts';
+import type { ScenarioSelection } from './selection.ts';
+
+const REAPER_PATH = fileURLToPath(new URL('./reaper.ts', import.meta.url));
+const TIMEOUT_MINUTES = { short: 20, long: 360 };
+const QUIET_CONCURRENCY = 3;
+
+const processTag = (name: string): string => `${name}-${process.pid}`;
+
+const test = baseTest.extend<{ id: string }>({
+  /** The tag of a scenario's processes. They are stopped after a failure or a timeout. */
+  id: async ({ task }, use) => {
+    await use(processTag(task.name));
+    await stopTaggedProcesses(processTag(task.name));
+  },
+});
+
+/**
+ * Defines a test for each scenario. Long forms run one at a time. Short forms mostly wait, so
+ * several run at once; the quiet ones follow in smaller groups.
+ */
+export function defineScenarioTests({ scenarios, isShort }: ScenarioSelection): void {
+  beforeAll(() => startReaper(scenarios.map(({ name }) => processTag(name))));
+  const quiet = scenarios.filter(({ isQuiet }) => isQuiet === true);
+  const groups = [scenarios.filter((scenario) => !quiet.includes(scenario))];
+  while (quiet.length > 0) groups.push(quiet.splice(0, QUIET_CONCURRENCY));
+  const form = isShort ? 'short' : 'long';
+  const options = { concurrent: isShort, timeout: TIMEOUT_MINUTES[form] * 60_000 };
+  for (const group of groups.filter(({ length }) => length > 0)) {
+    describe(`${form} form`, () => {
+      for (const scenario of group) {
+        test(scenario.name, options, async ({ id, skip }) => {
+          const skipped = await runScenario(scenario, id, isShort);
+          skip(skipped.length > 0, skipped.join('; '));
+        });
+      }
+    });
+  }
+}
+
+/** Runs a scenario, and returns the reasons for everything that it skipped. */
+async function runScenario(
+  { name, promise, needs = [], run }: Scenario,
+  id: string,
+  isShort: boolean,
+): Promise<readonly string[]> {
+  const skipped = new Set<string>();
+  const context: ScenarioContext = {
+    id,
+    isShort,
+    log: (line) => void process.stdout.write(`${name}: ${line}\n`),
+    skipPart: (why) => void skipped.add(why),
+    has: (need) => isDependencyPresent(need, context.skipPart),
+  };
+  context.log(promise);
+  const present = await Promise.all(needs.map(context.has));
+  if (present.every(Boolean)) await run(context);
+  await assertNoProcessLeft(id);
+  return [...skipped];
+}
+
+/** Starts the reaper, and returns a function that makes it clean up. */
+function startReaper(ids: readonly string[]): () => Promise<void> {
+  // Its own process group protects the reaper from Ctrl-C.
+  const reaper = spawn(process.execPath, [REAPER_PATH, TEMP_DIRECTORY_PREFIX, ...ids], {
+    detached: true,
+    stdio: ['pipe', 'ignore', 'inherit'],
+  });
+  const ended = once(reaper, 'exit');
+  return async () => {
+    reaper.stdin.end();
+    await ended;
+  };
+}

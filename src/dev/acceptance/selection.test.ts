@@ -1,0 +1,30 @@
+import { expect, test } from 'vitest';
+import { selectScenarios } from './selection.ts';
+
+async function selectNames(...args: readonly string[]): Promise<readonly string[]> {
+  return (await selectScenarios(args)).scenarios.map(({ name }) => name);
+}
+
+test('every scenario runs either for each commit or only nightly, under a unique name', async () => {
+  const perCommit = await selectNames('all', '--short');
+  const all = await selectNames();
+  expect(perCommit.slice(0, 2)).toEqual(['package', 'released']);
+  expect([...perCommit, ...(await selectNames('nightly-only'))].toSorted()).toEqual(all.toSorted());
+  const limits = await selectNames('--limits');
+  expect(limits).toContain('raft-speed');
+  expect(new Set([...all, ...limits]).size).toBe(all.length + limits.length);
+});
+
+test('a name selects only its scenario, even a nightly one in the short form', async () => {
+  expect(await selectNames('docker', 'docker', '--short')).toEqual(['docker']);
+});
+
+test('an unknown name is an error, also beside a known one', async () => {
+  await expect(selectNames('gates', 'gatse')).rejects.toThrow(/unknown scenario gatse;.* gates/);
+});
+
+test('the shards contain each scenario once', async () => {
+  const shards = await Promise.all([1, 2, 3].map((i) => selectNames('--shard', `${i}/3`)));
+  expect(shards.flat().toSorted()).toEqual((await selectNames()).toSorted());
+  await expect(selectNames('--shard', '4/3')).rejects.toThrow('selects no scenario');
+});
