@@ -134,7 +134,8 @@ test('a shape requires election evidence exactly when it deposes the leader and 
   for (const { nemesis, shape } of every) {
     const needsElection = shape.evidence.some(({ isElection }) => isElection === true);
     expect(needsElection).toBe(shape.hitsLeader);
-    const deposes = ['kill', 'power', 'pause', 'partition'].includes(nemesis.kind);
+    const deposes =
+      nemesis.requires === 'processes' || ['power', 'partition'].includes(nemesis.kind);
     const isRemoved = nemesis.kind === 'membership' && shape.shape === 'remove-leader';
     expect(needsElection).toBe((deposes && shape.shape.startsWith('leader')) || isRemoved);
     // With two voters, the remaining node is no quorum unless the other was removed.
