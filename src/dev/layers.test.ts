@@ -3,6 +3,7 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import {
   checkFileName,
+  findImportCycles,
   findImportViolation,
   findBannedPatterns,
   findImportRuleForFile,
@@ -58,6 +59,25 @@ test('src consists of the 13 layers', () => {
 test('every import points downwards and satisfies the import rule of its module', () => {
   expect(edges.flatMap((edge) => findImportViolation(edge) ?? [])).toEqual([]);
   expect(edges.length).toBeGreaterThan(100);
+});
+
+test('no files import each other, even indirectly', () => {
+  expect(findImportCycles(edges)).toEqual([]);
+});
+
+test.each([
+  ['import { a } from FILE', true],
+  ['import type { A } from FILE', true],
+  ['export * from FILE', true],
+  ['await import(FILE)', true],
+  ['new URL(FILE, import.meta.url)', false],
+])('%s can close an import cycle: %s', (code, isCycle) => {
+  const chain = [
+    { from: 'a.ts', to: 'b.ts', isType: false },
+    { from: 'b.ts', to: 'c.ts', isType: false },
+    ...findImports('c.ts', code.replace('FILE', "'./a.ts'")),
+  ];
+  expect(findImportCycles(chain)).toEqual(isCycle ? ['a.ts -> b.ts -> c.ts -> a.ts'] : []);
 });
 
 test('the reference node does not import a planted defect, even indirectly', () => {

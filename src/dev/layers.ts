@@ -179,6 +179,23 @@ export function findImportViolation({
     : undefined;
 }
 
+/** Returns import cycles as `a -> b -> a`, at least one for each group of files that has any. */
+export function findImportCycles(edges: readonly ImportEdge[]): string[] {
+  // Starting a file loads nothing, and a file may refer to the type of its own exports.
+  const imports = Map.groupBy(
+    edges.filter(({ from, to, isStarted }) => isStarted !== true && from !== to),
+    ({ from }) => from,
+  );
+  const visited = new Set<string>();
+  const visit = (file: string, path: readonly string[]): string[] => {
+    if (path.includes(file)) return [[...path.slice(path.indexOf(file)), file].join(' -> ')];
+    if (visited.has(file)) return [];
+    visited.add(file);
+    return (imports.get(file) ?? []).flatMap(({ to }) => visit(to, [...path, file]));
+  };
+  return [...imports.keys()].flatMap((file) => visit(file, []));
+}
+
 /** The cores outside `src/` count as the bottom layer; their own rules restrict them. */
 function layerIndex(file: string): number {
   const [top, folder = ''] = file.split('/');
