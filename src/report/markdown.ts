@@ -5,8 +5,13 @@ const TEXT_LENGTH_MAX = 400;
 
 /** Escapes untrusted text into one line without Markdown, HTML or control characters. */
 export function escapeMarkdown(text: string): string {
+  return escapeWholeMarkdown(truncate(text));
+}
+
+/** Like `escapeMarkdown`, but for text whose length the caller limits. */
+export function escapeWholeMarkdown(text: string): string {
   return (
-    sanitizeLine(truncate(text))
+    sanitizeLine(text)
       .replaceAll(/[\\`*[\]|~]/g, String.raw`\$&`)
       // An underscore between letters has no meaning in Markdown.
       .replaceAll(/(?<![A-Za-z0-9])_|_(?![A-Za-z0-9])/g, String.raw`\_`)
@@ -28,14 +33,18 @@ export function codeBlock(lines: readonly string[], language: string = 'text'): 
 export function markdownTable(
   header: readonly string[],
   rows: readonly (readonly string[])[],
+  alignRight = (column: number): boolean => column > 0,
 ): readonly string[] {
   const cells = [header, ...rows].map((row) => row.map(escapeMarkdown));
   const rule = header.map((_, column) => {
     const width = Math.max(3, ...cells.map((row) => row[column]?.length ?? 0));
-    return (column === 0 ? '' : ':').padStart(width, '-');
+    return (alignRight(column) ? ':' : '').padStart(width, '-');
   });
-  const options = { alignRight: (column: number) => column > 0, indent: '| ', separator: ' | ' };
-  return formatTable(cells.toSpliced(1, 0, rule), options).map((line) => `${line} |`);
+  const options = { alignRight, indent: '| ', separator: ' | ' };
+  return formatTable(
+    cells.toSpliced(1, 0, rule).map((row) => [...row, '']),
+    options,
+  );
 }
 
 /** Truncates text and notes how many characters were removed. */

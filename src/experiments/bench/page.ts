@@ -4,14 +4,9 @@ import { summarizeMeasurements } from '../../analysis/statistics/bench-summary.t
 import { EXIT } from '../../lib/exit-codes.ts';
 import { formatSize } from '../../lib/size.ts';
 import { errorMessage, plural } from '../../lib/text.ts';
-import {
-  buildBenchSummaryTable,
-  describeBenchHeadline,
-  describeRepetitions,
-} from '../../report/bench.ts';
+import { describeBenchHeadline, describeRepetitions } from '../../report/bench.ts';
 import { escapedHtml } from '../../report/html/html.ts';
 import {
-  type Markup,
   renderCharts,
   renderChartsFolded,
   renderFindingBox,
@@ -20,9 +15,9 @@ import {
   renderList,
   renderResultPage,
   renderTable,
-  type ResultPage,
 } from '../../report/html/result-page.ts';
 import { exitCodeName } from '../../report/index.ts';
+import type { Block, Markup, ResultPage } from '../../report/result-page.ts';
 import { toneOfExit } from '../../report/text/exit.ts';
 import { type RunPaths, runPaths } from '../../results/paths.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
@@ -35,7 +30,7 @@ import {
   buildTimeSeriesCharts,
 } from './charts.ts';
 import { type BenchJson, readBenchJson, unreadableBenchError } from './document.ts';
-import { buildMeasurementTables, listBenchNotes } from './text.ts';
+import { buildMeasurementTables, buildSummaryTable, listBenchNotes, toNotesBlock } from './text.ts';
 
 /** More notes than this are folded. */
 const OPEN_NOTE_COUNT_MAX = 8;
@@ -165,15 +160,14 @@ function renderThresholds({ thresholds = [] }: BenchJson): Markup {
   });
 }
 
-function renderSummary(json: BenchJson): readonly Markup[] {
+function renderSummary(json: BenchJson): readonly Block[] {
   const summaries = summarizeMeasurements(json);
   if (summaries.length === 0) return [];
   const isRepeated = summaries.some(({ repetitions }) => repetitions > 1);
-  // In the terminal, a label and the indentation align the notes.
-  const notes = listBenchNotes(json).join('\n').replaceAll(/\n +/g, '; ').split('\n');
-  const list = renderList(notes.map((note) => note.replace(/^(\w+) +/, '$1: ')));
+  const notes = listBenchNotes(json);
+  const list = toNotesBlock(notes);
   return [
-    renderFigures('Summary', buildBenchSummaryTable(summaries), true),
+    buildSummaryTable(summaries),
     isRepeated
       ? escapedHtml`<p class="fact">${describeRepetitions(summaries)}. Bars in the charts are the same intervals.</p>`
       : undefined,
@@ -187,30 +181,9 @@ function renderMeasurements({ figures }: BenchJson): readonly Markup[] {
   if (figures.length === 0) return [];
   const [performance, resources] = buildMeasurementTables(figures);
   return [
-    renderFolded(`All percentiles of ${plural(figures.length, 'measurement')}`, [
-      renderFigures('Measurements', performance, false),
-    ]),
-    renderFolded('CPU and memory of each process', [renderFigures('Resources', resources, false)]),
+    renderFolded(`All percentiles of ${plural(figures.length, 'measurement')}`, [performance]),
+    renderFolded('CPU and memory of each process', [resources]),
   ];
-}
-
-/** Renders a table of the terminal, whose cells after the first begin with a number. */
-function renderFigures(
-  label: string,
-  [header = [], ...rows]: readonly (readonly string[])[],
-  isSortable: boolean,
-): Markup {
-  return renderTable({
-    label,
-    isSortable,
-    columns: header.map((title, i) => ({ title, isNumeric: i > 0 })),
-    rows: rows.map((row) =>
-      row.map((content, i) => {
-        const value = Number.parseFloat(content);
-        return { content, sortValue: i > 0 && Number.isFinite(value) ? value : undefined };
-      }),
-    ),
-  });
 }
 
 function renderFiles({ benchJson, benchCsv, benchSeriesCsv, summaryMarkdown }: RunPaths): Markup {

@@ -5,7 +5,6 @@ import {
   sumCounts,
 } from '../../analysis/statistics/operation-counts.ts';
 import { formatPercent, plural } from '../../lib/text.ts';
-import { formatTable } from '../../report/text/table.ts';
 import {
   describeMeasurement,
   fellBehindTargetRate,
@@ -16,6 +15,7 @@ import {
 } from '../../analysis/statistics/load-measurement.ts';
 import {
   findKneeMeasurement,
+  type MeasurementSummary,
   summarizeMeasurements,
 } from '../../analysis/statistics/bench-summary.ts';
 import { buildBenchSummaryTable, describeRepetitions } from '../../report/bench.ts';
@@ -24,6 +24,8 @@ import { formatSize } from '../../lib/size.ts';
 import type { BenchConfig } from './config.ts';
 import type { BenchResults } from './document.ts';
 import { assertNever } from '../../lib/assert.ts';
+import { type Block, figureTable, type Note, type TableBlock } from '../../report/result-page.ts';
+import { formatBlocksAsText } from '../../report/text/result-page.ts';
 
 /** Above this CPU use by other programs, the results get a warning. */
 const BACKGROUND_LOAD_WARNING_CORES = 0.35;
@@ -73,29 +75,26 @@ export function describeBenchResults(results: BenchResults): string {
   if (figures.length === 0) return 'nothing was measured\n';
   const isRepeated = figures.some(({ repetition = 1 }) => repetition > 1);
   const summaries = summarizeMeasurements(results);
-  const tables = isRepeated
-    ? [
-        ...formatTable(buildBenchSummaryTable(summaries), { alignRight: (column) => column > 0 }),
-        '',
-        `repeat   ${describeRepetitions(summaries)}`,
-      ]
-    : buildMeasurementTables(figures).flatMap((cells) => [
-        ...formatTable(cells, { alignRight: (column) => column > 0 }),
-        '',
-      ]);
-  return `${[...tables, ...listBenchNotes(results)].join('\n')}\n`;
+  const tables = isRepeated ? [buildSummaryTable(summaries)] : buildMeasurementTables(figures);
+  const repeat: readonly Note[] = isRepeated ? [['repeat', describeRepetitions(summaries)]] : [];
+  const notes = toNotesBlock([...repeat, ...listBenchNotes(results)]);
+  return formatBlocksAsText([...tables, notes], { alignRight: (column) => column > 0 });
 }
 
-/** Returns the bottlenecks, knees, errors and caveats. A line without a label continues the previous one. */
+export function toNotesBlock(notes: readonly Note[]): Block {
+  return { type: 'notes', notes, labelWidth: 9 };
+}
+
+/** Returns the bottlenecks, knees, errors and caveats. */
 export function listBenchNotes({
   figures,
   knees,
   unmeasured,
   canaries,
-}: BenchResults): readonly string[] {
+}: BenchResults): readonly Note[] {
   return [
     ...describeBottlenecks(figures),
-    ...knees.map((knee) => describeKnee(knee, figures)),
+    ...knees.map((knee): Note => ['knee', describeKnee(knee, figures)]),
     ...figures.flatMap((one) => [
       ...describeErrors(describeMeasurement(one), one),
       ...(one.ceiling === null
@@ -111,15 +110,21 @@ export function listBenchNotes({
   ];
 }
 
-type Table = readonly (readonly string[])[];
+export function buildSummaryTable(summaries: readonly MeasurementSummary[]): TableBlock {
+  const [header = [], ...rows] = buildBenchSummaryTable(summaries);
+  const cells = summaries.map(({ perSecond, p50Ns, p99Ns, errorRate }, row) => {
+    const values = [undefined, perSecond?.value, p50Ns?.value, p99Ns?.value, errorRate];
+    return values.map((value, i) => ({ content: rows[row]?.[i], sortValue: value ?? undefined }));
+  });
+  return { ...figureTable('Summary', header, cells), isSortable: true };
+}
 
-/** Returns the performance table and the resource table, each with its header row. */
-export function buildMeasurementTables(
-  figures: readonly LoadMeasurement[],
-): readonly [Table, Table] {
+/** Returns the performance table and the resource table. */
+export function buildMeasurementTables(figures: readonly LoadMeasurement[]): readonly TableBlock[] {
+  const performance = figures.flatMap((one) => [buildPerformanceRow(one), ...buildTypeRows(one)]);
   return [
-    omitEmptyColumns(figures.flatMap((one) => [buildPerformanceRow(one), ...buildTypeRows(one)])),
-    omitEmptyColumns(figures.map(buildResourceRow)),
+    omitEmptyColumns('Measurements', performance),
+    omitEmptyColumns('Resources', figures.map(buildResourceRow)),
   ];
 }
 
@@ -178,15 +183,16 @@ function buildResourceRow(figures: LoadMeasurement): TableRow {
   };
 }
 
-function omitEmptyColumns(rows: readonly TableRow[]): Table {
+function omitEmptyColumns(label: string, rows: readonly TableRow[]): TableBlock {
   const names = [...new Set(rows.flatMap((row) => Object.keys(row)))];
   const filled = names.filter((name) => rows.some((row) => (row[name] ?? '') !== ''));
-  return [filled, ...rows.map((row) => filled.map((name) => row[name] ?? ''))];
+  const cells = rows.map((row) => filled.map((name) => row[name]));
+  return figureTable(label, filled, cells);
 }
 
 function describeKnee(knee: ThroughputKnee, figures: readonly LoadMeasurement[]): string {
   const { bound, keptPerSecond, brokenPerSecond, brokenBy } = knee;
-  const subject = `knee     ${describeMeasurement({ ...knee, askedPerSecond: null })}:`;
+  const subject = `${describeMeasurement({ ...knee, askedPerSecond: null })}:`;
   const kept = keptPerSecond === null ? 'not found' : `${keptPerSecond}/s meets ${bound}`;
   const broken = findKneeMeasurement(figures, knee, brokenPerSecond);
   if (broken === undefined) return `${subject} ${kept}, and no rate violated the bound`;
@@ -199,7 +205,7 @@ function describeKnee(knee: ThroughputKnee, figures: readonly LoadMeasurement[])
   return `${subject} ${kept}; ${brokenPerSecond}/s ${why}`;
 }
 
-function describeCaveats(figures: readonly LoadMeasurement[]): readonly string[] {
+function describeCaveats(figures: readonly LoadMeasurement[]): readonly Note[] {
   const errors = figures.reduce((sum, one) => sum + one.errors, 0);
   const othersCores = Math.max(0, ...figures.map((one) => one.othersCores ?? 0));
   return [
@@ -208,7 +214,7 @@ function describeCaveats(figures: readonly LoadMeasurement[]): readonly string[]
       'the leader changed during a measurement, so the store was briefly unavailable',
     othersCores > BACKGROUND_LOAD_WARNING_CORES &&
       `other programs used up to ${othersCores.toFixed(1)} cores: the store is faster on an idle machine`,
-  ].flatMap((note) => (note === false ? [] : `note     ${note}`));
+  ].flatMap((note): Note[] => (note === false ? [] : [['note', note]]));
 }
 
 function formatInteger(value: number): string {
@@ -216,15 +222,13 @@ function formatInteger(value: number): string {
 }
 
 /** One line for each kind of error, below a heading. No lines if all operations succeeded. */
-function describeErrors(subject: string, counts: OperationCounts): readonly string[] {
+function describeErrors(subject: string, counts: OperationCounts): readonly Note[] {
   if (counts.errorKinds.length === 0) return [];
-  return [
-    `errors   ${subject}: ${describeCounts(counts)}`,
-    ...counts.errorKinds.map(({ outcome, kind, count, maxNs }) => {
-      const wait = maxNs < SLOW_ERROR_THRESHOLD_NS ? '' : ` after up to ${formatDuration(maxNs)}`;
-      return `         ${count} ${outcome}${wait}: ${kind}`;
-    }),
-  ];
+  const kinds = counts.errorKinds.map(({ outcome, kind, count, maxNs }) => {
+    const wait = maxNs < SLOW_ERROR_THRESHOLD_NS ? '' : ` after up to ${formatDuration(maxNs)}`;
+    return `${count} ${outcome}${wait}: ${kind}`;
+  });
+  return [['errors', `${subject}: ${describeCounts(counts)}`, ...kinds]];
 }
 
 /** The longest wait for an error, if it shows a stall that no successful operation shows. */
@@ -237,16 +241,16 @@ export function findLongestErrorStallNs({
 }
 
 /** Names the bottleneck of each operation's fastest measurement, grouping equal ones in a line. */
-function describeBottlenecks(figures: readonly LoadMeasurement[]): readonly string[] {
+function describeBottlenecks(figures: readonly LoadMeasurement[]): readonly Note[] {
   const fastest = new Map<string, LoadMeasurement>();
   for (const one of figures) {
     const known = fastest.get(one.operation);
     if (known === undefined || one.perSecond > known.perSecond) fastest.set(one.operation, one);
   }
-  return Array.from(
-    Map.groupBy(fastest.values(), explainBottleneck),
-    ([why, alike]) => `limit    ${alike.map(({ operation }) => operation).join(', ')}: ${why}`,
-  );
+  return Array.from(Map.groupBy(fastest.values(), explainBottleneck), ([why, alike]) => [
+    'limit',
+    `${alike.map(({ operation }) => operation).join(', ')}: ${why}`,
+  ]);
 }
 
 function explainBottleneck(figures: LoadMeasurement): string {

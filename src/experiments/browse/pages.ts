@@ -4,12 +4,12 @@ import { plural } from '../../lib/text.ts';
 import { escapedHtml } from '../../report/html/html.ts';
 import { formatUtcMinute, renderExitCell } from '../../report/html/result-grid.ts';
 import {
-  type Markup,
   renderFolded,
   renderLink,
   renderResultPage,
   renderTable,
 } from '../../report/html/result-page.ts';
+import type { Markup } from '../../report/result-page.ts';
 import {
   DirectoryCache,
   type ListedResult,

@@ -1,17 +1,12 @@
 import { formatDuration } from '../../lib/duration.ts';
 import { SEVERITY_SYMBOLS, type VerdictSeverity } from '../../report/browser/data.ts';
 import { escapedHtml, SafeHtml } from '../../report/html/html.ts';
-import {
-  type Markup,
-  renderLink,
-  renderTable,
-  type TableCell,
-  type TableColumn,
-} from '../../report/html/result-page.ts';
+import { renderLink, renderTable } from '../../report/html/result-page.ts';
 import type { ListedRun } from '../../report/index.ts';
 import { nameOfResult } from './catalog.ts';
 import { classifyRunVerdict, type RunFilter, type RunListPage } from './run-index.ts';
 import { formatListedExit } from '../../report/list.ts';
+import type { Markup, TableCell, TableColumn } from '../../report/result-page.ts';
 
 /** Returns the URL of a file in a result directory, relative to the index page. */
 export function urlOfResultFile(directory: string, file: string): string {

@@ -5,12 +5,12 @@ import type { Chart, ChartPoint } from '../../report/browser/chart-data.ts';
 import { escapedHtml } from '../../report/html/html.ts';
 import { formatUtcMinute } from '../../report/html/result-grid.ts';
 import {
-  type Markup,
   renderCharts,
   renderFindingBox,
   renderLink,
   renderList,
 } from '../../report/html/result-page.ts';
+import type { Markup } from '../../report/result-page.ts';
 import { shortenCommit } from './result-kinds.ts';
 import type { Trend, TrendCommit, TrendPoint, TrendSeries } from './trends.ts';
 

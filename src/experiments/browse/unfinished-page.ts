@@ -1,10 +1,5 @@
 import path from 'node:path';
-import {
-  renderCommand,
-  renderLink,
-  renderList,
-  renderResultPage,
-} from '../../report/html/result-page.ts';
+import { renderLink, renderList, renderResultPage } from '../../report/html/result-page.ts';
 import { linkToExistingFile, linkToRun } from '../../report/html/result-grid.ts';
 import type { UnfinishedResult } from '../../results/unfinished.ts';
 
@@ -35,7 +30,7 @@ export function renderUnfinishedPage(
       {
         id: 'replays',
         title: 'Replay commands',
-        content: replays.map((one) => renderCommand(one)),
+        content: replays.map((command) => ({ type: 'command', command })),
       },
     ],
   });

@@ -202,6 +202,7 @@ function selectLoadMetrics(
         ...rest,
         name: `${name}: ${group.name}`,
         title: `${title} (${group.name})`,
+        ofLoad: { load: group.name, title },
       };
       return { load: group.name, metric, definition, isDeciding: deciding.includes(metric) };
     });

@@ -109,11 +109,6 @@ export function metricValues(
   return runs.flatMap(({ values }) => values[name] ?? []);
 }
 
-/** Returns false for a count that is 0 or unknown in every run. Tables omit such a metric. */
-export function isInformative(metric: MetricDefinition, runs: readonly MeasuredRun[]): boolean {
-  return metric.unit !== 'count' || metricValues(runs, metric).some((value) => value > 0);
-}
-
 function compareMetric(
   runs: readonly MeasuredRun[],
   metric: MetricDefinition,

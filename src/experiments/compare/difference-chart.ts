@@ -22,8 +22,7 @@ export function buildDifferenceCharts(
   metrics: readonly StoredMetricComparison[],
 ): readonly Chart[] {
   const measured = metrics.filter(({ ratio }) => ratio !== null);
-  // The metric of a benchmark is named `p99: write, connections 16`.
-  const byLoad = Map.groupBy(measured, ({ metric }) => /: (.+)$/.exec(metric)?.[1]);
+  const byLoad = Map.groupBy(measured, ({ ofLoad }) => ofLoad?.load);
   const [base, other] = variants.map(({ name }) => name);
   return Array.from(byLoad, ([load, rows]): Chart => {
     const limit = Math.max(SHOWN_CHANGE_MAX, ...rows.map(({ ratio }) => 2 * ((ratio ?? 1) - 1)));
@@ -39,7 +38,7 @@ export function buildDifferenceCharts(
         unit: 'change',
         includes: [-2 * precision, 2 * precision],
       },
-      y: { label: 'metric', categories: rows.map(({ title }) => title.replace(` (${load})`, '')) },
+      y: { label: 'metric', categories: rows.map(({ title, ofLoad }) => ofLoad?.title ?? title) },
       guides: [
         { axis: 'x', from: -precision, to: precision },
         { axis: 'x', from: 0 },

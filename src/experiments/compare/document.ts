@@ -8,23 +8,22 @@ import {
   type SecondaryMetricComparison,
 } from './comparison-report.ts';
 import { type ViolationCounts, countViolations } from './correctness.ts';
-import { sumOperations } from './error-rate.ts';
+import { failsMoreOften, sumOperations } from './error-rate.ts';
 import {
   type ComparisonResult,
   describeResult,
-  type StopReason,
+  describeVerdict,
   findDisqualifiedWinner,
+  listDetailLines,
+  type StopReason,
 } from './result.ts';
 import type { MetricDefinition } from './metrics.ts';
-import { listDetailLines } from './text.ts';
 import type { OverallOutcome } from '../outcome/outcome.ts';
 
 export const COMPARISON_SCHEMA_VERSION = 1;
 
-interface MetricComparisonJson {
+interface MetricComparisonJson extends Omit<MetricDefinition, 'name' | 'of'> {
   readonly metric: string;
-  readonly title: string;
-  readonly unit: MetricDefinition['unit'];
   readonly answer: ComparisonVerdict;
   readonly medians: readonly [number | null, number | null];
   readonly pairs: number;
@@ -37,6 +36,8 @@ interface MetricComparisonJson {
 interface VariantSummaryJson extends ViolationCounts {
   readonly name: string;
   readonly operations: OperationCounts | null;
+  /** True if the error rate is clearly higher than that of the other variant. */
+  readonly failsMoreOften: boolean;
   readonly programs: readonly string[];
 }
 
@@ -45,6 +46,8 @@ export interface ComparisonDocument extends OverallOutcome {
   readonly schema: typeof COMPARISON_SCHEMA_VERSION;
   readonly directory: string | null;
   readonly sentence: string;
+  /** The answer of `sentence`, as a heading. */
+  readonly headline: string;
   /** The lines that the reports print below the metrics. */
   readonly details: readonly string[];
   readonly ended: StopReason['type'];
@@ -70,11 +73,14 @@ export function buildComparisonDocument(
   options: { readonly directory: string | null; readonly outcome: OverallOutcome },
 ): ComparisonDocument {
   const { names, runs, report, precision, ending } = result;
+  const verdict = describeVerdict(result);
+  const startsWithName = findDisqualifiedWinner(result, report.primary) !== undefined;
   return {
     schema: COMPARISON_SCHEMA_VERSION,
     directory: options.directory,
     ...options.outcome,
     sentence: describeResult(result).headline,
+    headline: startsWithName ? verdict : verdict.charAt(0).toUpperCase() + verdict.slice(1),
     details: listDetailLines(result),
     ended: ending.type,
     precision,
@@ -89,6 +95,10 @@ export function buildComparisonDocument(
       name,
       ...countViolations(runs, variant),
       operations: sumOperations(runsOfVariant(runs, variant)),
+      failsMoreOften: failsMoreOften(
+        runsOfVariant(runs, variant),
+        runsOfVariant(runs, 1 - variant),
+      ),
       programs: listTestedPrograms(runsOfVariant(runs, variant)),
     })),
     primary: buildMetricDocument(result, report.primary),
@@ -105,8 +115,8 @@ function buildMetricDocument(
   result: ComparisonResult,
   one: MetricComparison,
 ): MetricComparisonJson {
-  const { name: metric, title, unit } = one.metric;
+  const { name: metric, of: _, ...definition } = one.metric;
   const { pairs, ratio, low, high } = one.comparison;
   const answer = findDisqualifiedWinner(result, one) ? 'cannot tell' : classifyComparison(one);
-  return { metric, title, unit, answer, medians: one.medians, pairs, ratio, low, high };
+  return { metric, ...definition, answer, medians: one.medians, pairs, ratio, low, high };
 }

@@ -19,6 +19,8 @@ export interface MetricDefinition {
   readonly name: string;
   /** The label in reports, such as `median latency`. */
   readonly title: string;
+  /** For a metric of a benchmark: its load, and its title without that load. */
+  readonly ofLoad?: { readonly load: string; readonly title: string } | undefined;
   readonly unit: ThresholdResult['unit'];
   readonly isLowerBetter: boolean;
   /** Returns the value for one run, or null if the run has nothing to measure. */

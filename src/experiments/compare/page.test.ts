@@ -25,8 +25,8 @@ const document = buildComparisonDocument(result, { directory: WRITTEN_AT, outcom
 
 test('the comparison page has the numbers of the JSON and the terminal, and no metric that is always 0', async () => {
   const page = await renderComparisonPage(document, 'absent');
-  const terminal = formatComparisonText(result, outcome).split('\n').slice(1, 3);
-  expect(readTable(page, 'Medians and differences')).toEqual(
+  const terminal = formatComparisonText(result, outcome).split('\n').slice(1, 4);
+  expect(readTable(page, 'Medians and differences').map((row) => row.filter(Boolean))).toEqual(
     terminal.map((line) => line.trim().split(/ {2,}/)),
   );
   const [difference, distribution, ...rest] = readCharts(page).values();

@@ -1,26 +1,15 @@
-import {
-  type Markup,
-  renderChartsFolded,
-  renderList,
-  renderResultPage,
-  renderTable,
-} from '../../report/html/result-page.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
+import { renderChartsFolded, renderResultPage } from '../../report/html/result-page.ts';
 import { exitCodeName } from '../../report/index.ts';
+import { type Block, figureTable } from '../../report/result-page.ts';
 import { toneOfExit } from '../../report/text/exit.ts';
-import { renderOutcomeBox } from '../outcome/render.ts';
+import { outcomeBlock } from '../outcome/render.ts';
 import { describeDifference } from './answer.ts';
 import { describeViolationCounts } from './correctness.ts';
 import { buildDifferenceCharts, toneOfDifference } from './difference-chart.ts';
 import { formatErrorRate } from './error-rate.ts';
-import { isThroughputMetric } from './metrics.ts';
 import { createRunLinker } from './run-links.ts';
-import {
-  buildDistributionChart,
-  metricCell,
-  renderRunTable,
-  type RunSet,
-  type ShownMetric,
-} from './run-views.ts';
+import { buildDistributionChart, metricCell, renderRunTable, type RunSet } from './run-views.ts';
 import {
   readStoredComparison,
   type StoredComparison,
@@ -28,6 +17,8 @@ import {
 } from './stored-comparison.ts';
 
 const OPEN_CHART_COUNT = 6;
+/** Any other exit code reports something more important than the answer, such as a violation. */
+const ANSWER_EXIT_CODES: ReadonlySet<number> = new Set([EXIT.pass, EXIT.unknown, EXIT.regression]);
 
 /** @throws UserError (`usage`, GONG-E354) if `comparison.json` is missing or corrupt */
 export async function renderStoredComparisonPage(directory: string): Promise<string> {
@@ -39,7 +30,7 @@ export function renderComparisonPage(
   comparison: StoredComparison,
   directory: string,
 ): Promise<string> {
-  const { sentence, exit, primary, variants, details, method } = comparison;
+  const { headline, sentence, exit, primary, variants, method } = comparison;
   const names = variants.map(({ name }) => name);
   const set: RunSet = {
     names,
@@ -47,21 +38,14 @@ export function renderComparisonPage(
     noun: comparison.ended === 'benchmarks' ? 'repetition' : 'pair',
     linkTo: createRunLinker({ writtenAt: comparison.directory, directory }),
   };
-  const others = comparison.others.filter(({ metric }) =>
-    set.runs.some(({ values }) => (values[metric] ?? 0) > 0),
-  );
-  const compared = [primary, ...others];
-  const metrics = compared.map(toShownMetric);
+  const compared = listShownComparisons(comparison);
+  const metrics = compared.map((one) => ({ ...one, name: one.metric }));
   const distributions = metrics.map((metric) => buildDistributionChart(metric, set, 'variant'));
-  const violations = variants.map((one) => `${one.name}: ${describeViolationCounts(one)}`);
-  const subject = `${names[1]} against ${names[0]}`;
-  const answer = sentence.replace(`${subject}: `, '');
+  const { outcome, medians, details } = buildComparisonBlocks(comparison);
+  const isAnswer = ANSWER_EXIT_CODES.has(exit);
   return renderResultPage({
-    headline: answer.replace(
-      /^(?:better|worse|no difference|cannot tell)/,
-      (verdict) => verdict.charAt(0).toUpperCase() + verdict.slice(1),
-    ),
-    summary: subject,
+    headline: isAnswer ? headline : `Comparison: ${exitCodeName(exit)}`,
+    summary: isAnswer ? `${names[1]} against ${names[0]}` : sentence,
     tone: toneOfExit(exit),
     facts: [
       `Comparison by ${primary.title}: ${variants.map(({ name, runs }) => `${runs} × ${name}`).join(', ')}${method === undefined ? '' : `; ${method}`}`,
@@ -72,9 +56,9 @@ export function renderComparisonPage(
         id: 'differences',
         title: 'Differences',
         content: [
-          renderOutcomeBox(comparison),
+          outcome,
           ...renderChartsFolded(buildDifferenceCharts(comparison, compared), OPEN_CHART_COUNT),
-          renderMedians(comparison, compared),
+          medians,
         ],
       },
       {
@@ -82,38 +66,46 @@ export function renderComparisonPage(
         title: 'Distributions',
         content: renderChartsFolded(distributions, OPEN_CHART_COUNT),
       },
-      { id: 'details', title: 'Details', content: [renderList(details ?? violations)] },
+      { id: 'details', title: 'Details', content: [details] },
       { id: 'runs', title: 'Runs', content: [renderRunTable(metrics, set)] },
     ],
   });
 }
 
-function toShownMetric({ metric: name, title, unit }: StoredMetricComparison): ShownMetric {
-  // The document does not store the direction.
-  return { name, title, unit, isLowerBetter: !isThroughputMetric(name) && !/^ok\b/.test(name) };
+/** Omits the secondary counts that are 0 everywhere. */
+function listShownComparisons({
+  primary,
+  others,
+  runs,
+}: StoredComparison): readonly StoredMetricComparison[] {
+  const isInformative = ({ metric, unit }: StoredMetricComparison): boolean =>
+    unit !== 'count' || runs.some(({ values }) => (values[metric] ?? 0) > 0);
+  return [primary, ...others.filter(isInformative)];
 }
 
-function renderMedians(
-  { variants }: StoredComparison,
-  compared: readonly StoredMetricComparison[],
-): Markup {
-  const errorRates = variants.map(({ operations = null }) => formatErrorRate(operations));
-  return renderTable({
-    label: 'Medians and differences',
-    columns: [
-      { title: 'median of runs' },
-      ...variants.map(({ name }) => ({ title: name, isNumeric: true })),
-      { title: 'difference', isNumeric: true },
-    ],
-    rows: [
-      ...compared.map((one) => [
+/** Returns the content that every format shows. */
+export function buildComparisonBlocks(
+  comparison: StoredComparison,
+): Record<'outcome' | 'medians' | 'details', Block> {
+  const { variants, details } = comparison;
+  const [base, other] = variants;
+  const lower = base?.failsMoreOften === true ? 'clearly lower' : '';
+  const header = ['median of runs', ...variants.map(({ name }) => name), 'difference'];
+  const violations = variants.map((one) => `${one.name}: ${describeViolationCounts(one)}`);
+  return {
+    outcome: outcomeBlock(comparison),
+    medians: figureTable('Medians and differences', header, [
+      ...listShownComparisons(comparison).map((one) => [
         one.title,
-        ...one.medians.map((median) => metricCell(toShownMetric(one), median)),
+        ...one.medians.map((median) => metricCell(one, median)),
         { content: describeDifference(one), tone: toneOfDifference(one) },
       ]),
-      ...(variants.some(({ operations }) => operations)
-        ? [['error rate of all runs', ...errorRates, '']]
-        : []),
-    ],
-  });
+      [
+        'error rate of all runs',
+        ...variants.map(({ operations = null }) => formatErrorRate(operations)),
+        other?.failsMoreOften === true ? 'clearly higher' : lower,
+      ],
+    ]),
+    details: { type: 'list', items: details ?? violations },
+  };
 }

@@ -190,3 +190,10 @@ function describeStopReason({ ending, report, precision, names, unit }: Comparis
       return assertNever(ending);
   }
 }
+
+/** Returns the lines that every report format prints below the metrics. */
+export function listDetailLines(result: ComparisonResult): readonly string[] {
+  const { errors, correctness, disturbances, programs, method, ending } = describeResult(result);
+  const warnings = (result.warnings ?? []).map((text) => `Warning: ${text}.`);
+  return [...warnings, ...errors, ...correctness, ...disturbances, ...programs, ...method, ending];
+}

@@ -1,14 +1,9 @@
 import { median } from '../../analysis/statistics/center.ts';
 import { toKnownExitCode } from '../../lib/exit-codes.ts';
 import type { Chart, ChartAxis, ChartPoint } from '../../report/browser/chart-data.ts';
-import {
-  type Markup,
-  renderFolded,
-  renderLink,
-  renderTable,
-  type TableCell,
-} from '../../report/html/result-page.ts';
+import { renderFolded, renderLink, renderTable } from '../../report/html/result-page.ts';
 import { exitCodeName } from '../../report/index.ts';
+import type { Markup, TableCell } from '../../report/result-page.ts';
 import { toneOfExit } from '../../report/text/exit.ts';
 import { formatMetricValue } from './answer.ts';
 import type { MeasuredRun } from './comparison-report.ts';
@@ -30,13 +25,17 @@ export interface RunSet {
 /** A table of more runs is folded. */
 const OPEN_RUN_COUNT_MAX = 12;
 
-export function metricAxis({ title, unit, isLowerBetter }: ShownMetric): ChartAxis {
-  const label = `${title}${unit === 'perSecond' && !title.endsWith('per second') ? ' per second' : ''} (${isLowerBetter ? 'lower' : 'higher'} is better)`;
+export function metricAxis({ title, ofLoad, unit, isLowerBetter }: ShownMetric): ChartAxis {
+  // The load of a benchmark would not fit below the axis.
+  const label = `${ofLoad?.title ?? title}${unit === 'perSecond' ? ' per second' : ''} (${isLowerBetter ? 'lower' : 'higher'} is better)`;
   if (unit === 'ns') return { label, unit: 'nanoseconds' };
   return unit === 'ratio' ? { label, unit: 'fraction' } : { label };
 }
 
-export function metricCell(metric: ShownMetric, value: number | null | undefined): TableCell {
+export function metricCell(
+  metric: Pick<ShownMetric, 'unit'>,
+  value: number | null | undefined,
+): TableCell {
   return { content: formatMetricValue(metric, value), sortValue: value ?? undefined };
 }
 
@@ -70,8 +69,7 @@ export function buildDistributionChart(
   });
   return {
     title: metric.title,
-    // The title of a benchmark's metric ends with its load, which would not fit below the axis.
-    x: metricAxis({ ...metric, title: metric.title.replace(/ \(.+\)$/, '') }),
+    x: metricAxis(metric),
     y: { label: rowLabel, categories: names },
     series: [
       { name: 'run', marks: 'dots', points: dots },

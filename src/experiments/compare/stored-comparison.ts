@@ -16,11 +16,14 @@ export type StoredMetricComparison = ComparisonDocument['primary'] & {
 export interface StoredComparison
   extends
     OverallOutcome,
-    Pick<ComparisonDocument, 'directory' | 'sentence' | 'ended' | 'precision' | 'runs'>,
+    Pick<
+      ComparisonDocument,
+      'directory' | 'sentence' | 'headline' | 'ended' | 'precision' | 'runs'
+    >,
     Partial<Pick<ComparisonDocument, 'details' | 'method'>> {
   readonly variants: readonly (ViolationCounts &
     Pick<Variant, 'name'> &
-    Partial<Pick<Variant, 'operations'>>)[];
+    Partial<Pick<Variant, 'operations' | 'failsMoreOften'>>)[];
   readonly primary: StoredMetricComparison;
   readonly others: readonly StoredMetricComparison[];
 }
@@ -55,6 +58,7 @@ const COMPARISON_SCHEMA = z.object({
   schema: z.literal(COMPARISON_SCHEMA_VERSION),
   directory: z.string().nullable(),
   sentence: z.string(),
+  headline: z.string().optional(),
   details: z.array(z.string()).optional(),
   precision: z.number(),
   variants: z.tuple([VARIANT_SCHEMA, VARIANT_SCHEMA]),
@@ -69,11 +73,34 @@ export async function readStoredComparison(directory: string): Promise<StoredCom
     join(directory, 'comparison.json'),
     COMPARISON_SCHEMA,
   );
-  if (document !== undefined) return document;
+  if (document !== undefined)
+    return Object.hasOwn(document, 'headline') ? document : addMissingFields(document);
   throw usageError({
     code: 'GONG-E354',
     what: `cannot read the comparison in ${directory}`,
     why: missing,
     fix: 'pass the directory of a finished gong compare, or repeat the comparison',
   });
+}
+
+/** Older results state the headline, the loads and the directions only in their names and sentences. */
+function addMissingFields(stored: StoredComparison): StoredComparison {
+  const [base, other] = stored.variants.map(({ name }) => name);
+  const headline = stored.sentence
+    .replace(`${other} against ${base}: `, '')
+    .replace(/^(?=better|worse|no difference|cannot tell)./, (letter) => letter.toUpperCase());
+  const complete = (one: StoredMetricComparison): StoredMetricComparison => {
+    // The metric of a benchmark is named `p99: write, connections 16`.
+    const load = /: (.+)$/.exec(one.metric)?.[1];
+    const ofLoad =
+      load === undefined ? undefined : { load, title: one.title.replace(` (${load})`, '') };
+    const title = one.metric === 'rate' ? 'throughput' : one.title;
+    return { ...one, title, ofLoad, isLowerBetter: !/^(?:rate|ok)\b/.test(one.metric) };
+  };
+  return {
+    ...stored,
+    headline,
+    primary: complete(stored.primary),
+    others: stored.others.map(complete),
+  };
 }

@@ -1,7 +1,8 @@
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import type { Chart } from '../../report/browser/chart-data.ts';
 import { escapedHtml } from '../../report/html/html.ts';
-import { type Markup, renderCharts, renderTable } from '../../report/html/result-page.ts';
+import { renderCharts, renderTable } from '../../report/html/result-page.ts';
+import type { Markup } from '../../report/result-page.ts';
 
 /** The contribution of one run to the coverage of a search. */
 export interface RunCoverage {

@@ -1,7 +1,6 @@
 import path from 'node:path';
 import { formatDuration } from '../../lib/duration.ts';
 import { worstExit } from '../../lib/exit-codes.ts';
-import { plural } from '../../lib/text.ts';
 import { escapedHtml, type SafeHtml } from '../../report/html/html.ts';
 import {
   formatUtcMinute,
@@ -14,16 +13,15 @@ import {
   type ResultGrid,
 } from '../../report/html/result-grid.ts';
 import {
-  type Markup,
-  renderCommand,
   renderFindingBox,
   renderLink,
   renderResultPage,
   renderTable,
 } from '../../report/html/result-page.ts';
+import type { Markup } from '../../report/result-page.ts';
 import { toneOfExit } from '../../report/text/exit.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
-import { renderOutcomeBox } from '../outcome/render.ts';
+import { outcomeBlock } from '../outcome/render.ts';
 import { formatSeconds } from '../run/text.ts';
 import { renderCoverage } from './coverage.ts';
 import type { HuntFinding, HuntResult, LoggedTrial } from './result.ts';
@@ -34,7 +32,13 @@ import {
   readHunt,
   type StoredHunt,
 } from './stored.ts';
-import { describeHuntOutcome, describeReproduction, describeTrialCounts } from './text.ts';
+import {
+  buildCoverageNotes,
+  buildFindingContent,
+  describeHuntOutcome,
+  describeInjectedFaults,
+  describeTrialCounts,
+} from './text.ts';
 
 /** @throws UserError (`usage`, GONG-E294) if `hunt.json` cannot be read */
 export async function renderStoredHuntPage(directory: string): Promise<string> {
@@ -58,7 +62,7 @@ export async function renderStoredHuntPage(directory: string): Promise<string> {
         title: 'Findings',
         content: [
           ...findings.map((finding) => renderFinding(finding, directory)),
-          renderOutcomeBox(result),
+          outcomeBlock(result),
         ],
       },
       { id: 'problems', title: 'Problems', content: renderProblems(hunt) },
@@ -66,7 +70,10 @@ export async function renderStoredHuntPage(directory: string): Promise<string> {
       {
         id: 'coverage',
         title: 'Faults and states covered',
-        content: renderCoverage(coverage, { subject: 'load', unit: 'trial' }),
+        content: [
+          buildCoverageNotes(result),
+          ...renderCoverage(coverage, { subject: 'load', unit: 'trial' }),
+        ],
       },
       { id: 'trials', title: 'Trials', content: [renderTrials(hunt)] },
     ],
@@ -74,14 +81,10 @@ export async function renderStoredHuntPage(directory: string): Promise<string> {
 }
 
 function renderFinding(finding: HuntFinding, folder: string): SafeHtml {
-  const { name, sentence, trial, foundNs, directory, faults, trialFaults, reproduction } = finding;
-  const link = renderLink(`trial ${trial}`, linkToRun(folder, directory));
-  const shrunk = faults === trialFaults ? '' : ` of ${trialFaults} planned`;
-  return renderFindingBox('bad', name, [
-    sentence,
-    escapedHtml`<p>Found by ${link} after ${formatSeconds(foundNs)}. This command replays the trial with ${plural(faults, 'fault')}${shrunk}:</p>`,
-    renderCommand(finding.command),
-    reproduction === null ? undefined : `Reproduction rate: ${describeReproduction(reproduction)}.`,
+  return renderFindingBox('bad', finding.name, [
+    ...buildFindingContent(finding, linkToRun(folder, finding.directory)),
+    'This command replays the trial with these faults:',
+    { type: 'command', command: finding.command },
   ]);
 }
 
@@ -145,9 +148,8 @@ function renderTrials({ directory, result }: StoredHunt): Markup {
       { title: 'new states', isNumeric: true },
     ],
     rows: result.trialLog.map((trial) => {
-      const { number, endedNs, exit, load, faults, newStates } = trial;
+      const { number, endedNs, exit, load, newStates } = trial;
       const href = linkToTrial(directory, result, trial);
-      const injected = Object.entries(faults).map(([kind, count]) => `${count} × ${kind}`);
       return [
         {
           content: escapedHtml`<span id="trial-${number}">${renderLink(String(number), href)}</span>`,
@@ -156,7 +158,7 @@ function renderTrials({ directory, result }: StoredHunt): Markup {
         { content: formatSeconds(endedNs), sortValue: endedNs },
         renderExitCell(exit),
         load,
-        injected.join(', ') || 'none',
+        describeInjectedFaults([trial]),
         { content: String(newStates), sortValue: newStates },
       ];
     }),

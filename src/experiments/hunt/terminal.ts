@@ -1,18 +1,27 @@
 import type { EndedTrial, HuntObserver, HuntRequest } from './hunt.ts';
 import type { HuntFinding, HuntResult, TrialCounts } from './result.ts';
-import { describeReproduction, describeTrialCounts, describeTrialLoad } from './text.ts';
+import {
+  buildCoverageNotes,
+  buildFindingContent,
+  describeInjectedFaults,
+  describeTrialCounts,
+  describeTrialLoad,
+} from './text.ts';
 import { formatSeconds } from '../run/text.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import { plural } from '../../lib/text.ts';
 import { exitCodeName } from '../../report/index.ts';
+import type { Block } from '../../report/result-page.ts';
 import { progressBar } from '../../report/text/live-block.ts';
+import { formatBlocksAsText } from '../../report/text/result-page.ts';
 import { formatForTerminal, type OutputStream } from '../../report/text/terminal.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { hasExcusedViolations } from '../outcome/outcome.ts';
 import { outcomeLines } from '../outcome/render.ts';
 import { type ExperimentControl, sendNote, sendProgress } from '../control.ts';
+import { countInjectedFaults } from './coverage.ts';
 
 const PROGRESS_BAR_COLUMNS = 24;
 const REDRAW_INTERVAL_MS = 1_000;
@@ -64,11 +73,8 @@ export class HuntProgressView implements HuntObserver, Disposable {
 
   trialEnded(ended: EndedTrial, totals: TrialCounts & { readonly states: number }): void {
     const { number, trial, result, newStates, elapsedNs } = ended;
-    const kinds = listDistinct(
-      trial.faults.map(({ kind }) => kind),
-      '+',
-    );
-    const faults = kinds === '' ? 'no faults' : `${trial.faults.length} × ${kinds}`;
+    const injected = countInjectedFaults(result.record?.faults ?? []);
+    const faults = describeInjectedFaults([{ faults: injected }]);
     const outcome =
       result.exit === EXIT.pass
         ? `pass${hasExcusedViolations(result) ? ' with excused violations' : ''}, ${plural(newStates, 'new state')}`
@@ -98,28 +104,19 @@ export class HuntProgressView implements HuntObserver, Disposable {
 
 export function describeHuntResult(result: HuntResult, stream: OutputStream): string {
   const { trials, searchNs, states, failoverNs, findings, warning, lastProblem, exit } = result;
-  const wrap = (lines: readonly string[]): string =>
-    formatForTerminal(lines.map((line) => `${line}\n`).join(''), stream);
-  const listCounts = (counts: Readonly<Record<string, number>>): string =>
-    Object.entries(counts)
-      .map(([name, count]) => `${name} ${count}`)
-      .join(', ') || 'none';
+  const wrap = (blocks: readonly Block[]): string =>
+    formatForTerminal(formatBlocksAsText(blocks), stream);
   const failover = failoverNs === null ? '' : `, failover in ${formatDuration(failoverNs)}`;
   const lines = [
     '',
     `${describeTrialCounts(trials)} in ${formatSeconds(searchNs)}, ${plural(states, 'cluster state')}${failover}`,
-    ...(trials.passed === 0
-      ? []
-      : [
-          `passed workloads  ${listCounts(result.workloads)}`,
-          `passed faults     ${listCounts(result.faults)}`,
-        ]),
+    buildCoverageNotes(result),
     ...(warning === null
       ? []
       : [warning, '  this is no finding, because the target does not declare the Raft protocol']),
     ...result.reasons
       .filter((reason) => reason.exit === EXIT.infrastructure)
-      .map(({ text }) => `error: ${escapeToOneLine(text)}`),
+      .map(({ text }) => `error: ${text}`),
     ...outcomeLines({ ...result, reasons: [] }),
     ...result.excused.flatMap(({ directory }) =>
       directory === undefined ? [] : [`  first run: ${directory}`],
@@ -132,7 +129,7 @@ export function describeHuntResult(result: HuntResult, stream: OutputStream): st
   }
   lines.push('', headlineWithoutFinding(result));
   if (lastProblem !== null && exit !== EXIT.pass) {
-    lines.push(`  last problem: ${escapeToOneLine(lastProblem.why)}`);
+    lines.push(`  last problem: ${lastProblem.why}`);
     if (lastProblem.directory !== null) lines.push(`  run: ${lastProblem.directory}`);
   }
   return wrap(lines);
@@ -145,15 +142,7 @@ function headlineWithoutFinding({ exit, excused }: HuntResult): string {
   return `HUNT ENDED EARLY  ${exitCodeName(exit)}`;
 }
 
-function describeFinding(finding: HuntFinding): readonly string[] {
-  const { name, sentence, trial, foundNs, directory, faults, trialFaults, reproduction } = finding;
-  const size = faults === trialFaults ? '' : ` of ${trialFaults} planned`;
-  return [
-    '',
-    `FOUND  ${escapeToOneLine(name)}`,
-    `  ${escapeToOneLine(sentence)}`,
-    `  trial   ${trial}, after ${formatSeconds(foundNs)}: ${directory}/report.html`,
-    `  faults  ${faults}${size}`,
-    ...(reproduction === null ? [] : [`  rate    ${describeReproduction(reproduction)}`]),
-  ];
+function describeFinding(finding: HuntFinding): readonly Block[] {
+  const content = buildFindingContent(finding);
+  return ['', { type: 'finding', tone: 'bad', title: `FOUND  ${finding.name}`, content }];
 }

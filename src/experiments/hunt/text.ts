@@ -1,7 +1,10 @@
 import { EXIT } from '../../lib/exit-codes.ts';
 import { plural } from '../../lib/text.ts';
+import { renderLink } from '../../report/html/result-page.ts';
+import type { Block, Note } from '../../report/result-page.ts';
+import { formatSeconds } from '../run/text.ts';
 import { MEASUREMENT_RUNS, type Reproduction } from './reproduce.ts';
-import type { HuntResult, TrialCounts } from './result.ts';
+import type { HuntFinding, HuntResult, LoggedTrial, TrialCounts } from './result.ts';
 import type { Trial } from './trial.ts';
 
 export function describeTrialLoad({ options: { workload, readMode, sessions } }: Trial): string {
@@ -26,4 +29,35 @@ export function describeReproduction({ runs, failed, passesToConfirm }: Reproduc
   return passesToConfirm === null
     ? `failed 0 of ${runs}, so passing replays would not confirm a fix${hint}`
     : `failed ${failed} of ${runs}; ${passesToConfirm} passes in a row would confirm a fix with 95 % confidence${hint}`;
+}
+
+/** Returns `2 × kill, 1 × pause` for the faults that these trials injected. */
+export function describeInjectedFaults(trials: readonly Pick<LoggedTrial, 'faults'>[]): string {
+  const kinds = new Set(trials.flatMap(({ faults }) => Object.keys(faults)));
+  const count = (kind: string) => trials.reduce((sum, { faults }) => sum + (faults[kind] ?? 0), 0);
+  return Array.from(kinds, (kind) => `${count(kind)} × ${kind}`).join(', ') || 'no faults';
+}
+
+/** Lists the faults of all trials, and then the workloads and faults of the passed ones. */
+export function buildCoverageNotes({ trials, trialLog, workloads, faults }: HuntResult): Block {
+  const listCounts = (counts: HuntResult['faults']): string =>
+    Object.entries(counts)
+      .map(([name, count]) => `${name} ${count}`)
+      .join(', ') || 'none';
+  const notes: Note[] = [['all trials', describeInjectedFaults(trialLog)]];
+  if (trials.passed > 0)
+    notes.push(['passed workloads', listCounts(workloads)], ['passed faults', listCounts(faults)]);
+  return { type: 'notes', notes, labelWidth: 18 };
+}
+
+/** @param href - the link to the report of the trial */
+export function buildFindingContent(finding: HuntFinding, href?: string): readonly Block[] {
+  const { sentence, trial, foundNs, directory, faults, trialFaults, reproduction } = finding;
+  const found = `${trial}, after ${formatSeconds(foundNs)}`;
+  const notes: Note[] = [
+    ['trial', { content: renderLink(found, href), text: `${found}: ${directory}/report.html` }],
+    ['faults', `${faults}${faults === trialFaults ? '' : ` of ${trialFaults} planned`}`],
+  ];
+  if (reproduction !== null) notes.push(['rate', describeReproduction(reproduction)]);
+  return [sentence, { type: 'notes', notes, labelWidth: 8 }];
 }

@@ -1,24 +1,18 @@
 import path from 'node:path';
 import { plural } from '../../lib/text.ts';
-import { escapedHtml, type SafeHtml } from '../../report/html/html.ts';
+import { escapedHtml } from '../../report/html/html.ts';
 import {
   formatUtcMinute,
   linkToRun,
   renderExitCell,
   renderResultGrid,
 } from '../../report/html/result-grid.ts';
-import {
-  type Markup,
-  renderCommand,
-  renderFindingBox,
-  renderLink,
-  renderList,
-  renderResultPage,
-  renderTable,
-} from '../../report/html/result-page.ts';
-import { toneOfExit } from '../../report/text/exit.ts';
+import { renderLink, renderResultPage, renderTable } from '../../report/html/result-page.ts';
+import type { Block, Markup, ResultPage } from '../../report/result-page.ts';
+import { exitCodeName, toneOfExit } from '../../report/text/exit.ts';
+import { formatPageAsMarkdown } from '../../report/text/result-page.ts';
 import { renderCoverage, type RunCoverage } from '../hunt/coverage.ts';
-import { renderOutcomeBox } from '../outcome/render.ts';
+import { outcomeBlock } from '../outcome/render.ts';
 import { LOG_FILE } from './find-nightly-runs.ts';
 import { buildNightlyGrid, linkToNight, listNightsUpTo, type LoggedNight } from './grid.ts';
 import { type LoggedRun, NightlyLog } from './log.ts';
@@ -36,6 +30,8 @@ import {
 
 const LISTED_PAST_RUNS_MAX = 60;
 const SHOWN_RUNS_MAX = 20;
+const MARKDOWN_COMBINATIONS_MAX = 200;
+const MARKDOWN_PROBLEMS_MAX = 50;
 
 /** @throws UserError (`usage`, GONG-E294) if `night.json` cannot be read */
 export async function renderStoredNightlyPage(
@@ -51,12 +47,26 @@ export function renderNightlyPage(
   log: Pick<NightlyLog, 'runs' | 'marks'>,
   folder: string,
 ): Promise<string> {
+  return renderResultPage(buildNightlyPage(result, log, folder));
+}
+
+/** Formats a nightly run as Markdown for GitHub's job summary and the terminal. */
+export function nightlyMarkdown(result: NightlyResult): string {
+  // Markdown shows neither the history nor links.
+  return formatPageAsMarkdown(buildNightlyPage(result, { runs: [], marks: [] }, '.'));
+}
+
+function buildNightlyPage(
+  result: NightlyResult,
+  log: Pick<NightlyLog, 'runs' | 'marks'>,
+  folder: string,
+): ResultPage {
   const { suite, startedAt, exit, findings, problems } = result;
   const nights = listNightsUpTo(result, log);
   const [current, ...earlier] = nights;
   const searches = current.runs.filter(({ purpose }) => purpose === 'search');
   const grid = buildNightlyGrid(result, nights, folder);
-  return renderResultPage({
+  return {
     headline: `${suite}, ${startedAt.slice(0, 10)}: ${describeFindingCount(result)}`,
     tone: toneOfExit(exit),
     summary: describeNightlyTotals(result),
@@ -65,40 +75,44 @@ export function renderNightlyPage(
       {
         id: 'findings',
         title: 'Findings',
-        content: findings.map((finding) => renderFinding(finding, folder)),
+        content: findings.map((finding) => buildFinding(finding, folder)),
       },
       {
         id: 'outcome',
         title: 'Outcome',
-        content: [renderOutcomeBox(result), renderList(describeSelfTestCrashes(result))],
+        content: [outcomeBlock(result), ...describeSelfTestCrashes(result)],
       },
-      { id: 'not-run', title: 'Not run', content: [renderList(problems)] },
+      {
+        id: 'not-run',
+        title: 'Not run',
+        content: [{ type: 'list', items: problems, markdownMax: MARKDOWN_PROBLEMS_MAX }],
+      },
       { id: 'grid', title: 'Combinations by date', content: [renderResultGrid(grid, 'run')] },
       {
         id: 'coverage',
         title: 'Faults and states covered',
         content: renderCoverage(listCoverage(searches), { subject: 'combination', unit: 'run' }),
       },
-      { id: 'runs', title: 'Runs', content: [renderCombinations(result, searches, folder)] },
+      { id: 'runs', title: 'Combinations', content: [buildCombinations(result, searches, folder)] },
       { id: 'earlier', title: 'Earlier nightly runs', content: [renderNights(earlier, folder)] },
     ],
-  });
+  };
 }
 
-function renderFinding({ name, sentence, again, runs }: NightlyFinding, folder: string): SafeHtml {
-  const links = runs
-    .slice(0, SHOWN_RUNS_MAX)
-    .map(({ cell, seed, directory }) =>
-      renderLink(`${cell}, seed ${seed}`, linkToRun(folder, directory)),
-    );
+function buildFinding({ name, sentence, again, runs }: NightlyFinding, folder: string): Block {
+  const links = runs.slice(0, SHOWN_RUNS_MAX).map(({ cell, seed, directory }) => ({
+    content: renderLink(`${cell}, seed ${seed}`, linkToRun(folder, directory)),
+    text: `${cell}, seed ${seed}: ${directory ?? 'no directory'}`,
+  }));
   const more = runs.length - links.length;
-  return renderFindingBox('bad', name, [
-    sentence ?? undefined,
+  const content: readonly Block[] = [
+    sentence === null ? undefined : `First occurrence: ${sentence}.`,
     describeReproduction(again),
-    again === null ? undefined : renderCommand(again.command),
+    again === null ? undefined : { type: 'command', command: again.command },
     `Seen in ${plural(runs.length, 'run')}:`,
-    renderList([...links, ...(more > 0 ? [`and ${more} more`] : [])]),
-  ]);
+    { type: 'list', items: [...links, ...(more > 0 ? [`and ${more} more`] : [])] },
+  ];
+  return { type: 'finding', tone: 'bad', title: name, content };
 }
 
 /** Simulated runs and the runs of earlier versions record no coverage. */
@@ -112,24 +126,32 @@ function listCoverage(searches: readonly LoggedRun[]): readonly RunCoverage[] {
   });
 }
 
-function renderCombinations(
+function buildCombinations(
   { cells }: NightlyResult,
   searches: readonly LoggedRun[],
   folder: string,
-): Markup {
+): Block {
   const byCell = Map.groupBy(searches, ({ cell }) => cell);
-  return renderTable({
+  return {
+    type: 'table',
+    markdownMax: MARKDOWN_COMBINATIONS_MAX,
     label: 'Runs of each combination',
     columns: [
       { title: 'combination' },
       { title: 'runs', isNumeric: true },
-      ...['worst result', 'last run (UTC)', 'latest seeds'].map((title) => ({ title })),
+      ...['worst exit', 'last run (UTC)'].map((title) => ({ title })),
+      { title: 'latest seeds', isHtmlOnly: true },
     ],
     rows: cells.map(({ cell, runs, exit, lastAt }, i) => [
-      escapedHtml`<span id="combination-${i + 1}">${cell}</span>`,
+      { content: escapedHtml`<span id="combination-${i + 1}">${cell}</span>`, text: cell },
       String(runs),
-      exit === null ? 'not run' : renderExitCell(exit),
-      escapedHtml`<span class="unbroken">${lastAt === null ? 'never' : formatUtcMinute(lastAt)}</span>`,
+      exit === null
+        ? 'not run'
+        : { ...renderExitCell(exit), text: `${exit} ${exitCodeName(exit)}` },
+      {
+        content: escapedHtml`<span class="unbroken">${lastAt === null ? 'never' : formatUtcMinute(lastAt)}</span>`,
+        text: lastAt?.slice(0, 16) ?? 'never',
+      },
       escapedHtml`${(byCell.get(cell) ?? [])
         .slice(-SHOWN_RUNS_MAX)
         .map(
@@ -138,7 +160,7 @@ function renderCombinations(
         )}`,
     ]),
     isSortable: true,
-  });
+  };
 }
 
 function renderNights(nights: readonly LoggedNight[], folder: string): Markup {

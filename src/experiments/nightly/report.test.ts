@@ -4,8 +4,8 @@ import { validateJunit } from '../../report/testing/junit-schemas.ts';
 import { STRING_NEEDING_ESCAPES } from '../../report/testing/sample-run.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { nightlyJunit } from './junit.ts';
+import { nightlyMarkdown } from './page.ts';
 import type { NightlyResult } from './result.ts';
-import { nightlyMarkdown } from './text.ts';
 
 const RUN: LoggedRun = {
   type: 'run',

@@ -5,9 +5,8 @@ import { writeAtomically, writeJson } from '../../results/atomic-file.ts';
 import { outcomeText } from '../outcome/render.ts';
 import { nightlyJunit } from './junit.ts';
 import { PAGE_FILE, RESULT_FILE } from './find-nightly-runs.ts';
-import { renderNightlyPage, renderStoredNightlyPage } from './page.ts';
+import { nightlyMarkdown, renderNightlyPage, renderStoredNightlyPage } from './page.ts';
 import type { NightlyResult } from './result.ts';
-import { nightlyMarkdown } from './text.ts';
 import { markFinished } from '../outcome/unfinished.ts';
 import { type ExperimentControl, type ExperimentResult, sendNote, sendResult } from '../control.ts';
 

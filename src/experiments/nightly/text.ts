@@ -1,27 +1,10 @@
 import { plural } from '../../lib/text.ts';
 import { SELF_TEST_SEED_COUNT } from './simulated.ts';
 import { exitCodeName } from '../../report/index.ts';
-import { codeBlock, escapeMarkdown } from '../../report/markdown.ts';
 import { formatProgram } from '../../results/program.ts';
 import { clopperPearsonInterval } from '../../analysis/statistics/proportion.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
-import { outcomeMarkdown } from '../outcome/render.ts';
 import type { NightlyFinding, NightlyResult } from './result.ts';
-
-const LISTED_RUNS_MAX = 5;
-const LISTED_COMBINATIONS_MAX = 200;
-const LISTED_PROBLEMS_MAX = 50;
-
-/** Formats a nightly run as Markdown for GitHub's job summary and the terminal. */
-export function nightlyMarkdown(result: NightlyResult): string {
-  const sections = [
-    formatHeadline(result),
-    ...result.findings.map(formatFindingSection),
-    formatNotRunSection(result),
-    formatCombinationTable(result),
-  ].filter((lines) => lines.length > 0);
-  return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
-}
 
 export function describeFindingCount({ findings }: NightlyResult): string {
   return findings.length === 0 ? 'nothing found' : plural(findings.length, 'finding');
@@ -34,22 +17,6 @@ export function describeNightlyTotals({ exit, seconds, cells: all }: NightlyResu
     `${plural(runs, 'run')} covering ${ran} of ${plural(all.length, 'combination')} in ` +
     `${formatElapsedSeconds(seconds)}; exit ${exit}, ${exitCodeName(exit)}.`
   );
-}
-
-function formatHeadline(result: NightlyResult): readonly string[] {
-  const { suite, startedAt } = result;
-  return [
-    `# ${escapeMarkdown(`${suite}, ${startedAt.slice(0, 10)}`)}: ${describeFindingCount(result)}`,
-    '',
-    describeNightlyTotals(result),
-    '',
-    ...outcomeMarkdown(result),
-    describeSelfTests(result),
-    ...[...describeSelfTestCrashes(result), ...describePrograms(result)].flatMap((line) => [
-      '',
-      escapeMarkdown(line),
-    ]),
-  ];
 }
 
 /** Describes each store crash in a self-test. The lines are also JUnit test case names. */
@@ -111,26 +78,6 @@ function describeSelfTestCaveats(result: NightlyResult): readonly string[] {
   ];
 }
 
-function formatFindingSection({ name, sentence, runs, again }: NightlyFinding): readonly string[] {
-  const seen = runs
-    .slice(0, LISTED_RUNS_MAX)
-    .map(({ cell, seed, directory }) =>
-      escapeMarkdown(`${cell}, seed ${seed}: ${directory ?? 'no directory'}`),
-    );
-  const more = runs.length > LISTED_RUNS_MAX ? [`- and ${runs.length - LISTED_RUNS_MAX} more`] : [];
-  return [
-    `## ${escapeMarkdown(name)}`,
-    '',
-    // At the start of a line, the store's text could be a workflow command or a heading.
-    ...(sentence === null ? [] : [`First occurrence: ${escapeMarkdown(sentence)}.`, '']),
-    describeReproduction(again),
-    ...(again === null ? [] : ['', ...codeBlock([again.command], 'sh')]),
-    '',
-    ...seen.map((line) => `- ${line}`),
-    ...more,
-  ];
-}
-
 /** Returns the sentence that introduces the reproduction command of a finding. */
 export function describeReproduction(again: NightlyFinding['again']): string {
   if (again === null) return 'No command to reproduce this finding is available.';
@@ -139,20 +86,6 @@ export function describeReproduction(again: NightlyFinding['again']): string {
   return again.failed > 0
     ? `Reproduced in ${again.failed} of ${again.runs} runs ${again.how}:`
     : `Not reproduced in ${plural(again.runs, 'run')} ${again.how}:`;
-}
-
-function formatNotRunSection({ problems: notRun }: NightlyResult): readonly string[] {
-  const items = notRun.slice(0, LISTED_PROBLEMS_MAX).map((line) => `- ${escapeMarkdown(line)}`);
-  return items.length === 0 ? [] : ['## Not run', '', ...items];
-}
-
-function formatCombinationTable({ cells: all }: NightlyResult): readonly string[] {
-  const rows = all.slice(0, LISTED_COMBINATIONS_MAX).map(({ cell, runs, exit, lastAt }) => {
-    const ended = exit === null ? '' : `${exit} ${exitCodeName(exit)}`;
-    return `| ${escapeMarkdown(cell)} | ${runs} | ${ended} | ${lastAt?.slice(0, 16) ?? 'never'} |`;
-  });
-  const head = ['| combination | runs | worst exit | last run |', '| --- | ---: | --- | --- |'];
-  return ['## Combinations', '', ...head, ...rows];
 }
 
 function formatElapsedSeconds(seconds: number): string {

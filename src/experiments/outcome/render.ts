@@ -1,11 +1,10 @@
 import { exitCodeName } from '../../report/index.ts';
 import type { JunitTestSuite, TestCase } from '../../report/junit-elements.ts';
-import { escapeMarkdown, sanitizeLine, truncate } from '../../report/markdown.ts';
-import { type SafeHtml, escapedHtml } from '../../report/html/html.ts';
-import { renderFindingBox } from '../../report/html/result-page.ts';
+import { sanitizeLine, truncate } from '../../report/markdown.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import type { ExcusedRunsSummary, FailureReason, OverallOutcome } from './outcome.ts';
 import { plural } from '../../lib/text.ts';
+import type { Block } from '../../report/result-page.ts';
 import { STORE_FAILURE_EXIT_CODES, toneOfExit } from '../../report/text/exit.ts';
 
 /** Returns `exit 3 (threshold broken): new, 6 of 8 runs: threshold p99 < 400ms failed: 603 ms`. */
@@ -35,29 +34,13 @@ export function outcomeText(outcome: OverallOutcome): string {
     .join('');
 }
 
-/** Returns a Markdown list followed by a blank line, or no lines if there is nothing to report. */
-export function outcomeMarkdown(outcome: OverallOutcome): readonly string[] {
-  const items = outcomeLines(outcome).map((line) => `- ${escapeMarkdown(line)}`);
-  return items.length === 0 ? [] : [...items, ''];
-}
-
-export function outcomeHtml(outcome: OverallOutcome): SafeHtml {
-  const items = outcomeLines(outcome).map((line) => escapedHtml`<li>${line}</li>`);
-  return items.length === 0
-    ? escapedHtml``
-    : escapedHtml`<ul id="outcome">
-        ${items}
-      </ul>`;
-}
-
-/** Renders the reasons and the excused violations in a box; undefined if there are none. */
-export function renderOutcomeBox(outcome: OverallOutcome): SafeHtml | undefined {
-  if (outcomeLines(outcome).length === 0) return undefined;
+/** Returns the reasons and the excused violations for a page; undefined if there are none. */
+export function outcomeBlock(outcome: OverallOutcome): Block {
+  const items = outcomeLines(outcome);
+  if (items.length === 0) return undefined;
   const isPassed = outcome.exit === EXIT.pass;
   const title = isPassed ? 'Excused violations' : `Reasons for exit code ${outcome.exit}`;
-  return renderFindingBox(isPassed ? 'doubt' : toneOfExit(outcome.exit), title, [
-    outcomeHtml(outcome),
-  ]);
+  return { type: 'outcome', tone: isPassed ? 'doubt' : toneOfExit(outcome.exit), title, items };
 }
 
 /** Returns a failed test per reason (or one passed test) and a skipped test per excused subject. */

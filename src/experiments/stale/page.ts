@@ -2,7 +2,6 @@ import { EXIT, toKnownExitCode } from '../../lib/exit-codes.ts';
 import { escapedHtml } from '../../report/html/html.ts';
 import { formatUtcMinute, linkToRun } from '../../report/html/result-grid.ts';
 import {
-  type Markup,
   renderCharts,
   renderFolded,
   renderLink,
@@ -16,6 +15,7 @@ import {
   formatBinRange,
 } from '../../report/html/stale-probability.ts';
 import { exitCodeName } from '../../report/index.ts';
+import { figureTable, type Markup } from '../../report/result-page.ts';
 import { toneOfExit } from '../../report/text/exit.ts';
 import { type MeasuredHistory, readStaleReport } from './stored.ts';
 
@@ -88,8 +88,7 @@ function renderFigures(
   label: string,
   [header = [], ...rows]: readonly (readonly string[])[],
 ): Markup {
-  const columns = header.map((title, i) => ({ title, isNumeric: i > 0 }));
-  return renderTable({ label, columns, rows });
+  return renderTable(figureTable(label, header, rows));
 }
 
 function renderTitledList(title: string, lines: readonly string[]): Markup {

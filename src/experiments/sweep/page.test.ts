@@ -3,10 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readCharts, readTable } from '../../dev/testing/page-content.ts';
-import { renderStoredSweepPage, renderSweepPage } from './page.ts';
+import { formatSweepTable, renderStoredSweepPage, renderSweepPage } from './page.ts';
 import type { FinishedSweep } from './stored-sweep.ts';
 import { sampleSweep } from './testing/sample-sweep.ts';
-import { formatSweepTable } from './text.ts';
 import { findTradeOff } from './trade-off.ts';
 
 const MARKUP = '"><img src=x>';

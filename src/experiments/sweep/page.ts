@@ -1,40 +1,45 @@
-import { errorRateOf } from '../../analysis/statistics/operation-counts.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { plural, shellQuote } from '../../lib/text.ts';
-import {
-  type Markup,
-  renderChartsFolded,
-  renderList,
-  renderResultPage,
-  renderTable,
-  type TableCell,
-} from '../../report/html/result-page.ts';
+import { renderChartsFolded, renderList, renderResultPage } from '../../report/html/result-page.ts';
 import { exitCodeName } from '../../report/index.ts';
+import type { Block, Markup } from '../../report/result-page.ts';
 import { toneOfExit } from '../../report/text/exit.ts';
-import { formatErrorRate } from '../compare/error-rate.ts';
+import { formatBlocksAsMarkdown, formatBlocksAsText } from '../../report/text/result-page.ts';
 import { createRunLinker } from '../compare/run-links.ts';
-import {
-  buildDistributionChart,
-  metricCell,
-  renderRunTable,
-  type RunSet,
-} from '../compare/run-views.ts';
-import { renderOutcomeBox } from '../outcome/render.ts';
+import { buildDistributionChart, renderRunTable, type RunSet } from '../compare/run-views.ts';
+import type { OverallOutcome } from '../outcome/outcome.ts';
+import { outcomeBlock } from '../outcome/render.ts';
 import { type FinishedSweep, readFinishedSweep } from './stored-sweep.ts';
-import type { CombinationReport } from './sweep-report.ts';
 import { includeFailedReferences } from './sweep-run.ts';
-import {
-  buildDifferenceTables,
-  describeSweepDetails,
-  listShownMetrics,
-  type SweepResult,
-} from './text.ts';
-import {
-  buildTradeOffCharts,
-  findTradeOff,
-  numberCombination,
-  type TradeOff,
-} from './trade-off.ts';
+import { buildDifferenceTables, buildMedianTable } from './tables.ts';
+import { describeSweepDetails, listShownMetrics, type SweepResult } from './text.ts';
+import { buildTradeOffCharts, findTradeOff, numberCombination } from './trade-off.ts';
+
+export function formatSweepText(result: SweepResult, outcome: OverallOutcome): string {
+  return formatBlocksAsText(listSummaryBlocks(result, outcome));
+}
+
+export function formatSweepTable(result: SweepResult): readonly string[] {
+  return formatBlocksAsText([buildMedianTable(result)])
+    .trimEnd()
+    .split('\n');
+}
+
+export function formatSweepMarkdown(
+  result: SweepResult,
+  outcome: OverallOutcome,
+  command: string,
+): string {
+  return formatBlocksAsMarkdown([
+    ...listSummaryBlocks(result, outcome),
+    { type: 'command', command },
+  ]);
+}
+
+function listSummaryBlocks(result: SweepResult, outcome: OverallOutcome): readonly Block[] {
+  const tables = [buildMedianTable(result), ...buildDifferenceTables(result)];
+  return [outcomeBlock(outcome), ...tables, { type: 'list', items: describeSweepDetails(result) }];
+}
 
 /** @throws UserError (`usage`) if `sweep.json` or `result.json` is missing or corrupt */
 export async function renderStoredSweepPage(directory: string): Promise<string> {
@@ -47,7 +52,6 @@ export function renderSweepPage(sweep: FinishedSweep, directory: string): Promis
   const { combinations, done, cells } = result;
   const { shard, words, machine } = definition;
   const metrics = listShownMetrics(result).map(({ metric }) => metric);
-  const tradeOff = findTradeOff(result);
   const set: RunSet = {
     // The values identify a combination, and the names of its settings would not fit on an axis.
     names: combinations.map(
@@ -69,10 +73,10 @@ export function renderSweepPage(sweep: FinishedSweep, directory: string): Promis
       {
         id: 'combinations',
         title: 'Combinations',
-        content: [renderOutcomeBox(outcome), renderCombinations(result, tradeOff)],
+        content: [outcomeBlock(outcome), buildMedianTable(result)],
       },
-      { id: 'trade-off', title: 'Trade-off', content: renderTradeOff(result, tradeOff) },
-      { id: 'differences', title: 'Differences', content: renderDifferences(result) },
+      { id: 'trade-off', title: 'Trade-off', content: renderTradeOff(result) },
+      { id: 'differences', title: 'Differences', content: buildDifferenceTables(result) },
       {
         id: 'distributions',
         title: 'Distributions',
@@ -107,46 +111,8 @@ function omitOverriddenDefaults(words: readonly string[]): readonly string[] {
   );
 }
 
-function renderCombinations(result: SweepResult, { front }: TradeOff): Markup {
-  const shown = listShownMetrics(result);
-  const numeric = ['runs', 'errors', ...shown.map(({ metric }) => metric.title)];
-  return renderTable({
-    label: 'Medians of each combination',
-    isSortable: true,
-    columns: [
-      { title: 'combination' },
-      { title: 'status' },
-      ...numeric.map((title) => ({ title, isNumeric: true })),
-    ],
-    rows: result.combinations.map((one) => [
-      `${numberCombination(result, one)} ${one.name}`,
-      describeStatus(one, front.has(one)),
-      { content: String(one.correctness.runs), sortValue: one.correctness.runs },
-      {
-        content: formatErrorRate(one.operations),
-        sortValue: one.operations === null ? undefined : errorRateOf(one.operations),
-      },
-      ...shown.map(({ metric, index }) => metricCell(metric, one.spreads[index]?.middle)),
-    ]),
-  });
-}
-
-function describeStatus(one: CombinationReport, isOnFront: boolean): TableCell {
-  const { correctness, failed, disqualified, isWinner } = one;
-  const merits = [isWinner && 'winner', isOnFront && 'Pareto front'].filter(
-    (mark) => mark !== false,
-  );
-  const flaws = [
-    correctness.violated > 0 && `${correctness.violated} VIOLATED`,
-    failed > 0 && `${failed} FAILED`,
-    disqualified !== null && 'disqualified',
-  ].filter((mark) => mark !== false);
-  const content = correctness.runs === 0 ? 'not run' : [...merits, ...flaws].join(', ');
-  if (flaws.length > 0) return { content, tone: 'bad' };
-  return { content, tone: merits.length > 0 ? 'good' : undefined };
-}
-
-function renderTradeOff(result: SweepResult, tradeOff: TradeOff): readonly Markup[] {
+function renderTradeOff(result: SweepResult): readonly Markup[] {
+  const tradeOff = findTradeOff(result);
   const charts = buildTradeOffCharts(result, tradeOff);
   if (charts.length === 0) return [];
   const titles = new Intl.ListFormat('en').format(tradeOff.metrics.map(({ title }) => title));
@@ -154,17 +120,4 @@ function renderTradeOff(result: SweepResult, tradeOff: TradeOff): readonly Marku
     `The Pareto front has the combinations that no other one beats in one metric without losing in another: ${titles}. It is based on the medians, and is not tested for significance.`,
     ...renderChartsFolded(charts),
   ];
-}
-
-function renderDifferences(result: SweepResult): readonly Markup[] {
-  const isMeasured = result.combinations.some(({ ratios }) =>
-    ratios.some(({ ratio }) => ratio !== null),
-  );
-  return (isMeasured ? buildDifferenceTables(result) : []).map(([header = [], ...rows]) =>
-    renderTable({
-      label: `Differences ${header[0]}`,
-      columns: header.map((title, i) => ({ title, isNumeric: i > 0 })),
-      rows,
-    }),
-  );
 }

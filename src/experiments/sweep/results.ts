@@ -9,11 +9,10 @@ import { decideOutcome, type FailureReason, type OverallOutcome } from '../outco
 import { appendToJobSummary } from '../run/save.ts';
 import type { SweepDefinition } from './folder.ts';
 import { includeFailedReferences } from './sweep-run.ts';
-import { formatSweepMarkdown, formatSweepText } from './text.ts';
 import { stringify } from 'csv-stringify/sync';
 import { escapeSpreadsheetFormula } from '../../report/csv-cells.ts';
 import { runCsvFields, runCsvHeader } from '../compare/runs-csv.ts';
-import { renderSweepPage } from './page.ts';
+import { formatSweepMarkdown, formatSweepText, renderSweepPage } from './page.ts';
 import { type RunsByNumber, summarizeSweep } from './summary.ts';
 import { markFinished } from '../outcome/unfinished.ts';
 import { buildCombinationLabels } from './sweep-report.ts';

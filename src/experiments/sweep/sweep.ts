@@ -20,7 +20,6 @@ import { planSweep, type SweepPlan } from './plan.ts';
 import { decideSweepOutcome, publishSweep } from './results.ts';
 import { summarizeSweep } from './summary.ts';
 import { findResumableRuns } from './resume.ts';
-import { formatSweepTable } from './text.ts';
 import {
   planRunPair,
   SeriesRunner,
@@ -32,6 +31,7 @@ import { defined } from '../../lib/assert.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
 import type { ProgressLabel } from '../compare/live.ts';
 import { type ExperimentControl, type ExperimentResult, sendNote } from '../control.ts';
+import { formatSweepTable } from './page.ts';
 
 /** The parsed options of `gong sweep`, including those inherited from `gong run`. */
 export interface SweepFlags extends Omit<RunFlags, 'duration' | 'rate'>, MethodFlags {

@@ -1,14 +1,8 @@
 import { INTERVAL_SAMPLES_MIN } from '../../analysis/statistics/center.ts';
 import { formatErrorSummary } from '../../analysis/statistics/operation-counts.ts';
-import { describeRatio, formatMetricValue } from '../compare/answer.ts';
 import { type ComparisonResult, describeMethod } from '../compare/result.ts';
-import { formatErrorRate } from '../compare/error-rate.ts';
 import type { MetricDefinition } from '../compare/metrics.ts';
 import { type CombinationReport, selectParetoMetrics } from './sweep-report.ts';
-import { codeBlock, escapeMarkdown, markdownTable } from '../../report/markdown.ts';
-import { formatTable } from '../../report/text/table.ts';
-import type { OverallOutcome } from '../outcome/outcome.ts';
-import { outcomeMarkdown, outcomeText } from '../outcome/render.ts';
 
 export interface SweepResult extends Pick<ComparisonResult, 'method' | 'unit'> {
   /** The first metric decides the winner. */
@@ -20,100 +14,6 @@ export interface SweepResult extends Pick<ComparisonResult, 'method' | 'unit'> {
   readonly programs: readonly string[];
   /** Notes on the age and reliability of results that were reused from an earlier command. */
   readonly notes?: readonly string[];
-}
-
-export function formatSweepText(result: SweepResult, outcome: OverallOutcome): string {
-  const tables = buildTables(result).flatMap((table) => [...formatTable(table), '']);
-  const lines = [...tables, ...describeSweepDetails(result)];
-  return `${lines.join('\n')}\n${outcomeText(outcome)}`;
-}
-
-export function formatSweepTable(result: SweepResult): readonly string[] {
-  return formatTable(buildMedianTable(result));
-}
-
-export function formatSweepMarkdown(
-  result: SweepResult,
-  outcome: OverallOutcome,
-  command: string,
-): string {
-  return [
-    ...outcomeMarkdown(outcome),
-    ...buildTables(result).flatMap(([header = [], ...rows]) => [
-      ...markdownTable(header, rows),
-      '',
-    ]),
-    ...describeSweepDetails(result).map((line) => `- ${escapeMarkdown(line)}`),
-    '',
-    ...codeBlock([command], 'sh'),
-    '',
-  ].join('\n');
-}
-
-type Table = readonly (readonly string[])[];
-
-/** Returns the medians, and then the differences from each reference. */
-function buildTables(result: SweepResult): readonly Table[] {
-  return [buildMedianTable(result), ...buildDifferenceTables(result)];
-}
-
-/** Returns one table for each reference, with its header row. */
-export function buildDifferenceTables(result: SweepResult): readonly Table[] {
-  const shown = listShownMetrics(result);
-  const compared = result.combinations.filter(({ reference }) => reference !== null);
-  return Array.from(
-    Map.groupBy(compared, ({ reference }) => reference),
-    ([reference, alike]) => [
-      [`against ${reference}`, ...shown.map(({ metric }) => metric.title)],
-      ...alike.map((one) => [
-        markWinner(one),
-        ...shown.map(({ index }) => {
-          const ratio = one.ratios[index];
-          return ratio === undefined ? '-' : describeRatio(ratio, '');
-        }),
-      ]),
-    ],
-  );
-}
-
-/** Omits the counts that are 0 everywhere. */
-export function listShownMetrics({
-  metrics,
-  combinations,
-}: SweepResult): readonly { readonly metric: MetricDefinition; readonly index: number }[] {
-  return metrics
-    .map((metric, index) => ({ metric, index }))
-    .filter(
-      ({ metric, index }) =>
-        metric.unit !== 'count' ||
-        combinations.some(({ spreads }) => (spreads[index]?.max ?? 0) > 0),
-    );
-}
-
-function markWinner({ name, isWinner }: CombinationReport): string {
-  return `${isWinner ? '* ' : '  '}${name}`;
-}
-
-function buildMedianTable(result: SweepResult): Table {
-  const shown = listShownMetrics(result);
-  const rows = result.combinations.map((one) => {
-    const { correctness, failed, spreads, operations } = one;
-    const { runs, violated } = correctness;
-    const marks = [
-      ...(violated === 0 ? [] : [`${violated} VIOLATED`]),
-      ...(failed === 0 ? [] : [`${failed} FAILED`]),
-    ];
-    return [
-      markWinner(one),
-      [String(runs), ...marks].join(', '),
-      formatErrorRate(operations),
-      ...shown.map(({ metric, index }) => formatMetricValue(metric, spreads[index]?.middle)),
-    ];
-  });
-  return [
-    ['median of runs', 'runs', 'errors', ...shown.map(({ metric }) => metric.title)],
-    ...rows,
-  ];
 }
 
 /** Names the winner of each load and, if metrics trade off against each other, the Pareto front. */
@@ -166,4 +66,18 @@ export function describeSweepDetails(result: SweepResult): readonly string[] {
           'the intervals of a metric hold jointly with 95 % confidence; a larger --repeat narrows them',
         ]),
   ];
+}
+
+/** Omits the counts that are 0 everywhere. */
+export function listShownMetrics({
+  metrics,
+  combinations,
+}: SweepResult): readonly { readonly metric: MetricDefinition; readonly index: number }[] {
+  return metrics
+    .map((metric, index) => ({ metric, index }))
+    .filter(
+      ({ metric, index }) =>
+        metric.unit !== 'count' ||
+        combinations.some(({ spreads }) => (spreads[index]?.max ?? 0) > 0),
+    );
 }

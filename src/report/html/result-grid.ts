@@ -3,9 +3,10 @@ import path from 'node:path';
 import { toKnownExitCode } from '../../lib/exit-codes.ts';
 import { plural } from '../../lib/text.ts';
 import { SEVERITY_SYMBOLS } from '../browser/data.ts';
+import type { TableCell } from '../result-page.ts';
 import { exitCodeName, toneOfExit } from '../text/exit.ts';
 import { escapedHtml, type SafeHtml } from './html.ts';
-import { renderTable, type TableCell } from './result-page.ts';
+import { renderTable } from './result-page.ts';
 
 /** The number of dates that a grid shows. */
 export const GRID_COLUMNS_MAX = 14;

@@ -1,35 +1,24 @@
+import { assertNever } from '../../lib/assert.ts';
 import type { Chart } from '../browser/chart-data.ts';
 import { SEVERITY_SYMBOLS, type VerdictSeverity } from '../browser/data.ts';
+import {
+  type Block,
+  type Cell,
+  type Markup,
+  type PageSection,
+  type ResultPage,
+  type ResultTable,
+  toTableCell,
+} from '../result-page.ts';
 import { escapedHtml, SafeHtml } from './html.ts';
 import { renderHtmlPage } from './shell.ts';
-
-/** A string is escaped. `undefined` renders nothing. */
-export type Markup = SafeHtml | string | undefined;
-
-/** A page of any result other than a run. It has the design and the script of `report.html`. */
-export interface ResultPage {
-  readonly headline: string;
-  /** The colour and symbol of the headline. A page without a verdict has none. */
-  readonly tone?: VerdictSeverity;
-  /** The main statement, directly below the headline. */
-  readonly summary?: Markup;
-  /** Lines in small print that describe the setup. */
-  readonly facts?: readonly Markup[];
-  /** A section without content is omitted. */
-  readonly sections: readonly PageSection[];
-}
-
-export interface PageSection {
-  /** Not `data`, which the script of the page takes for the data of a run. */
-  readonly id: string;
-  readonly title: string;
-  readonly content: readonly Markup[];
-}
 
 /** Renders a self-contained page with a header, links to its sections, and the sections. */
 export async function renderResultPage(page: ResultPage): Promise<string> {
   const { headline, tone, summary, facts = [] } = page;
-  const sections = page.sections.filter(({ content }) => content.some((one) => one !== undefined));
+  const sections = page.sections
+    .map((section) => ({ ...section, content: section.content.map(renderBlock) }))
+    .filter(({ content }) => content.some((one) => one !== undefined));
   const links = sections.map(({ id, title }) => renderLink(title, `#${id}`));
   const body = escapedHtml`<header class="${tone}">
 <h1>${tone && renderSymbol(tone)}${headline}</h1>
@@ -44,14 +33,37 @@ ${links.length > 1 ? escapedHtml`<nav aria-label="Sections of this page">${links
 }
 
 function renderSection({ id, title, content }: PageSection): SafeHtml {
-  const parts = content.map((part) =>
-    typeof part === 'string' ? escapedHtml`<p>${part}</p>` : part,
-  );
   return escapedHtml`<section id="${id}" aria-labelledby="${id}-title">
 <h2 id="${id}-title">${title}</h2>
-${parts}
+${content.map(renderBlock)}
 </section>
 `;
+}
+
+function renderBlock(block: Block): SafeHtml | undefined {
+  if (block === undefined || block instanceof SafeHtml) return block;
+  if (typeof block === 'string') return escapedHtml`<p>${block}</p>`;
+  switch (block.type) {
+    case 'table':
+      return renderTable(block);
+    case 'list':
+      return renderList(block.items);
+    case 'notes':
+      return renderList(
+        block.notes.map(
+          ([label, ...all]) =>
+            escapedHtml`${label}${all.map((one, i) => [i === 0 ? ': ' : '; ', toTableCell(one).content])}`,
+        ),
+      );
+    case 'command':
+      return escapedHtml`<div class="command"><code>${block.command}</code></div>`;
+    case 'finding':
+      return renderFindingBox(block.tone, block.title, block.content);
+    case 'outcome':
+      return renderFindingBox(block.tone, block.title, [renderList(block.items)]);
+    default:
+      return assertNever(block);
+  }
 }
 
 function renderSymbol(tone: VerdictSeverity): SafeHtml {
@@ -64,30 +76,22 @@ export function renderLink(text: Markup, href: string | undefined): SafeHtml {
 }
 
 /** Returns undefined if there are no items. */
-export function renderList(items: readonly Markup[]): SafeHtml | undefined {
+export function renderList(items: readonly Cell[]): SafeHtml | undefined {
   if (items.length === 0) return undefined;
-  return escapedHtml`<ul>${items.map((item) => escapedHtml`<li>${item}</li>`)}</ul>`;
-}
-
-/** Renders a command with a copy button. */
-export function renderCommand(command: string): SafeHtml {
-  return escapedHtml`<div class="command"><code>${command}</code></div>`;
+  return escapedHtml`<ul>${items.map((item) => escapedHtml`<li>${toTableCell(item).content}</li>`)}</ul>`;
 }
 
 export function renderFindingBox(
   tone: VerdictSeverity,
   title: string,
-  content: readonly Markup[],
+  content: readonly Block[],
 ): SafeHtml {
-  const parts = content.map((part) =>
-    typeof part === 'string' ? escapedHtml`<p>${part}</p>` : part,
-  );
-  return escapedHtml`<div class="finding ${tone}"><h3>${renderSymbol(tone)}${title}</h3>${parts}</div>`;
+  return escapedHtml`<div class="finding ${tone}"><h3>${renderSymbol(tone)}${title}</h3>${content.map(renderBlock)}</div>`;
 }
 
 /** Renders content that stays hidden until the reader expands it. */
-export function renderFolded(summary: string, content: readonly Markup[]): SafeHtml {
-  return escapedHtml`<details><summary>${summary}</summary>${content}</details>`;
+export function renderFolded(summary: string, content: readonly Block[]): SafeHtml {
+  return escapedHtml`<details><summary>${summary}</summary>${content.map(renderBlock)}</details>`;
 }
 
 /** Renders charts in a grid. Charts without points are omitted; undefined if none remains. */
@@ -115,28 +119,6 @@ export function renderChartsFolded(charts: readonly Chart[], openCount = 4): rea
   ];
 }
 
-export interface TableColumn {
-  readonly title: string;
-  /** Numbers are aligned to the right and never wrap. */
-  readonly isNumeric?: boolean;
-}
-
-export interface TableCell {
-  readonly content: Markup;
-  readonly tone?: VerdictSeverity | undefined;
-  /** The value by which a sortable table orders the cell. The default is its text. */
-  readonly sortValue?: number | undefined;
-}
-
-export interface ResultTable {
-  /** The accessible name, which must be unique on the page. */
-  readonly label: string;
-  readonly columns: readonly TableColumn[];
-  /** The first cell of each row is its header. */
-  readonly rows: readonly (readonly (TableCell | Markup)[])[];
-  readonly isSortable?: boolean;
-}
-
 /** Renders a table in a scrollable region; undefined if there are no rows. */
 export function renderTable({
   label,
@@ -151,8 +133,7 @@ export function renderTable({
   );
   const body = rows.map((row) => {
     const cells = row.map((cell, i) => {
-      const isPlain = typeof cell !== 'object' || cell instanceof SafeHtml;
-      const { content, tone, sortValue }: TableCell = isPlain ? { content: cell } : cell;
+      const { content, tone, sortValue } = toTableCell(cell);
       const sort = sortValue === undefined ? '' : escapedHtml` data-sort="${sortValue}"`;
       const attributes = escapedHtml`class="${styleOf(i)} ${tone}"${sort}`;
       return i === 0

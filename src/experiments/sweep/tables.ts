@@ -1,0 +1,74 @@
+import { errorRateOf } from '../../analysis/statistics/operation-counts.ts';
+import { figureTable, type TableBlock, type TableCell } from '../../report/result-page.ts';
+import { describeRatio } from '../compare/answer.ts';
+import { formatErrorRate } from '../compare/error-rate.ts';
+import { metricCell } from '../compare/run-views.ts';
+import type { CombinationReport } from './sweep-report.ts';
+import { listShownMetrics, type SweepResult } from './text.ts';
+import { findTradeOff, numberCombination } from './trade-off.ts';
+
+export function buildMedianTable(result: SweepResult): TableBlock {
+  const shown = listShownMetrics(result);
+  const { front } = findTradeOff(result);
+  const numeric = ['runs', 'errors', ...shown.map(({ metric }) => metric.title)];
+  return {
+    type: 'table',
+    label: 'Medians of each combination',
+    isSortable: true,
+    columns: [
+      { title: 'median of runs' },
+      { title: 'status', isHtmlOnly: true },
+      ...numeric.map((title) => ({ title, isNumeric: true })),
+    ],
+    rows: result.combinations.map((one) => {
+      const { runs } = one.correctness;
+      return [
+        { content: `${numberCombination(result, one)} ${one.name}`, text: markWinner(one) },
+        describeStatus(one, front.has(one)),
+        { content: String(runs), text: [runs, ...listFailures(one)].join(', '), sortValue: runs },
+        {
+          content: formatErrorRate(one.operations),
+          sortValue: one.operations === null ? undefined : errorRateOf(one.operations),
+        },
+        ...shown.map(({ metric, index }) => metricCell(metric, one.spreads[index]?.middle)),
+      ];
+    }),
+  };
+}
+
+function listFailures({ correctness: { violated }, failed }: CombinationReport): readonly string[] {
+  const marks = [violated > 0 && `${violated} VIOLATED`, failed > 0 && `${failed} FAILED`];
+  return marks.filter((mark) => mark !== false);
+}
+
+function describeStatus(one: CombinationReport, isOnFront: boolean): TableCell {
+  const merits = [...(one.isWinner ? ['winner'] : []), ...(isOnFront ? ['Pareto front'] : [])];
+  const flaws = [...listFailures(one), ...(one.disqualified === null ? [] : ['disqualified'])];
+  const content = one.correctness.runs === 0 ? 'not run' : [...merits, ...flaws].join(', ');
+  if (flaws.length > 0) return { content, tone: 'bad' };
+  return { content, tone: merits.length > 0 ? 'good' : undefined };
+}
+
+/** Returns one table for each reference, or none if no difference was measured. */
+export function buildDifferenceTables(result: SweepResult): readonly TableBlock[] {
+  const shown = listShownMetrics(result);
+  const compared = result.combinations.filter(({ reference }) => reference !== null);
+  if (compared.every(({ ratios }) => ratios.every(({ ratio }) => ratio === null))) return [];
+  return [...Map.groupBy(compared, ({ reference }) => reference)].map(([reference, alike]) =>
+    figureTable(
+      `Differences against ${reference}`,
+      [`against ${reference}`, ...shown.map(({ metric }) => metric.title)],
+      alike.map((one) => [
+        markWinner(one),
+        ...shown.map(({ index }) => {
+          const ratio = one.ratios[index];
+          return ratio === undefined ? '-' : describeRatio(ratio, '');
+        }),
+      ]),
+    ),
+  );
+}
+
+function markWinner({ name, isWinner }: CombinationReport): string {
+  return `${isWinner ? '* ' : '  '}${name}`;
+}
