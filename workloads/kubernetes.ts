@@ -157,9 +157,8 @@ class NamespaceOperationSource implements OperationSource {
     this.#clientByProcess.delete(process);
     if (completion.type === 'ok') this.#handleOkResponse(client, invocation, completion);
     // After any other error, the informer resumes from its revision.
-    else if (f === 'watch' && completion.error.includes('compacted'))
-      this.#informers.delete(client);
-    else if (completion.error.includes('lease not found')) {
+    else if (f === 'watch' && completion.missing === 'revision') this.#informers.delete(client);
+    else if (completion.missing === 'lease') {
       const named = (value as { readonly lease?: Json } | null)?.lease;
       this.#leases = this.#leases.filter(({ lease }) => lease !== named);
     }

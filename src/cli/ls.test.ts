@@ -109,3 +109,8 @@ test('gong ls does not show a run without operations as valid', () => {
   expect(empty).toMatch(/:07 +nothing /);
   expect(sound).toMatch(/:07 +valid /);
 });
+
+test('gong ls marks the cut in a very long cell', () => {
+  const [, line] = renderLines(undefined, [{ ...RUN, nemesis: `${'kill,'.repeat(60)}pause` }]);
+  expect(line).toMatch(/ kill,\S+…\S+,pause /);
+});

@@ -227,5 +227,6 @@ function formatDurationCell(ns: number | null): string {
 /** Replaces control characters, because names come from untrusted files. */
 function sanitizeCell(cell: string): string {
   // oxlint-disable-next-line no-control-regex -- the pattern must match control characters
-  return cell.replaceAll(/[\u0000-\u001F\u007F-\u009F]/g, '?').slice(0, 200);
+  const text = cell.replaceAll(/[\u0000-\u001F\u007F-\u009F]/g, '?');
+  return truncateMiddle(text, 200);
 }

@@ -20,15 +20,21 @@ export type Completion =
   /** The operation certainly did not happen: it was never sent, or the response says so. */
   | ({
       readonly type: 'fail';
-      readonly error: string;
       /** True for a watch that reported no error, but delivered nothing. */
       readonly isStalled?: boolean;
-    } & ServedByMetadata)
+    } & StoreError &
+      ServedByMetadata)
   /**
    * The operation may have happened or may happen later: a timeout, reset, empty response or bare
    * 5xx.
    */
-  | ({ readonly type: 'info'; readonly error: string } & ServedByMetadata);
+  | ({ readonly type: 'info' } & StoreError & ServedByMetadata);
+
+export interface StoreError {
+  readonly error: string;
+  /** Set if the store no longer has the revision or the lease that the request names. */
+  readonly missing?: 'revision' | 'lease';
+}
 
 /**
  * A logical client with one connection to one node. It runs one operation at a time and never

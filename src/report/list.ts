@@ -48,7 +48,7 @@ export async function listResultDirectories(resultsDir: string): Promise<readonl
 }
 
 /** Lists subdirectories without links such as `latest`. An unreadable directory is empty. */
-async function listSubdirectories(path: string): Promise<readonly string[]> {
+export async function listSubdirectories(path: string): Promise<readonly string[]> {
   const entries = await readdir(path, { withFileTypes: true }).catch(() => []);
   return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
 }
@@ -59,10 +59,17 @@ const RUN_MARKER_FILES = ((): readonly string[] => {
   return [manifest, history, cluster];
 })();
 
-/** The check is synchronous, because tens of thousands of promises would take seconds. */
-export function isRunDirectory(directory: string): boolean {
+/**
+ * The check is synchronous, because tens of thousands of promises would take seconds.
+ *
+ * @param markers - the files of which the caller needs at least one
+ */
+export function isRunDirectory(
+  directory: string,
+  markers: readonly string[] = RUN_MARKER_FILES,
+): boolean {
   try {
-    return RUN_MARKER_FILES.some(
+    return markers.some(
       (name) => statSync(join(directory, name), { throwIfNoEntry: false })?.isFile() === true,
     );
   } catch {

@@ -61,6 +61,8 @@ export interface Diagnosis {
   readonly line: number | null;
   /** Statements about the nodes and the operations, each taken from the files of the run. */
   readonly facts: readonly string[];
+  /** The facts that `summary` does not state. Absent in older results. */
+  readonly furtherFacts?: readonly string[];
   /** The `fault` indexes of the faults that were active between the operations. */
   readonly faults: readonly number[];
   /** A frequent cause of the pattern. Unlike the facts, it is not an observation. */

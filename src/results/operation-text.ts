@@ -30,3 +30,11 @@ function formatTimeSpan(operation: ReportedOperation, form?: InstantForm): strin
     returnTime === null ? 'never completed' : `to ${formatTimeSinceStart(returnTime, form)}`;
   return `${formatTimeSinceStart(invokeTime, form)} ${until}, ${line}`;
 }
+
+/** Returns the call and its result without the key. Diagnoses and older results store no label. */
+export function labelOperation(
+  { label, description }: Pick<ReportedOperation, 'label' | 'description'>,
+  key: string | null,
+): string {
+  return key === null ? description : (label ?? description.replace(` of ${key}`, ''));
+}

@@ -36,6 +36,8 @@ export interface ReportedOperation {
   readonly key: string | null;
   /** A readable description, such as `read of k17 → 3`. */
   readonly description: string;
+  /** The description without the key, such as `read → 3`. Absent in older results. */
+  readonly label?: string;
   readonly input: Json;
   readonly output: Json;
   readonly outcome: 'ok' | 'info';

@@ -139,7 +139,7 @@ function listRunDirectories(directory: string): readonly string[] {
     );
     level = [];
     for (const each of below.slice(0, left)) {
-      if (isRunDirectory(each)) runs.push(each);
+      if (containsHistory(each)) runs.push(each);
       else level.push(each);
     }
     left -= below.length;
@@ -147,7 +147,8 @@ function listRunDirectories(directory: string): readonly string[] {
   return runs.toSorted();
 }
 
-function isRunDirectory(directory: string): boolean {
+/** Also accepts the directories of other tools, such as Jepsen. */
+function containsHistory(directory: string): boolean {
   return (
     selectHistoryFile(listDirectoryEntries(directory).map(({ name }) => name)) !== undefined ||
     listEtcdClientFiles(directory).length > 0

@@ -173,6 +173,7 @@ function toReportedOperation(
     f: operation.f,
     key: operation.key ?? null,
     description: model.describe(operation),
+    label: model.describe({ ...operation, key: undefined }),
     input: operation.input,
     output: operation.output,
     outcome: operation.outcome,

@@ -16,6 +16,7 @@ import {
 } from '../../raft/client/session-client.ts';
 import { Simulation } from '../../sim/simulation.ts';
 import { type OperationResult, InMemoryStore } from '../../../workloads/testing/objects.ts';
+import { toStoreError } from '../../targets/store-error.ts';
 
 export interface InMemoryHistoryOptions {
   readonly seed: string;
@@ -176,7 +177,7 @@ class LossyNetworkStore {
 }
 
 function toCompletion(ended: AttemptOutcome): Completion {
-  if (ended.type === 'refused') return { type: 'fail', error: ended.error };
+  if (ended.type === 'refused') return { type: 'fail', ...toStoreError(ended.error) };
   if (ended.type !== 'ok') return { type: 'info', error: ended.error };
   const value: Json = ended.value;
   return { type: 'ok', value, ...(ended.applied ? {} : { applied: false }) };

@@ -1,6 +1,5 @@
-import { existsSync, globSync, realpathSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { cp, readFile, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { sumCounts } from '../../analysis/statistics/operation-counts.ts';
 import { defined } from '../../lib/assert.ts';
@@ -10,6 +9,7 @@ import { escapeToOneLine } from '../../lib/one-line.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { exitCodeName, readRunRecord } from '../../report/index.ts';
 import { toRunError } from '../../report/text/print-failure.ts';
+import { findShards } from '../../results/find-shards.ts';
 import { type Manifest, readManifest, updateManifest } from '../../results/manifest.ts';
 import { runPaths } from '../../results/paths.ts';
 import { BENCH_SUITE_NAME, createRunDir } from '../../results/run-dir.ts';
@@ -47,13 +47,9 @@ const SHARED_SETTINGS = [
 const DERIVED_FILE_PATTERN =
   /\/(?:histograms|bench\.(?:json|html)|report\.html|junit\.xml|summary\.md|cluster\.jsonl)$/;
 
-/** Returns the directory if it has a benchmark, or else the benchmarks up to three levels below it. */
+/** Returns the directory if it has a benchmark, or else the benchmarks below it. */
 export function findBenchmarks(directory: string): readonly string[] {
-  if (existsSync(runPaths(directory).benchJson)) return [directory];
-  const found = globSync('{*,*/*,*/*/*}/bench.json', { cwd: directory });
-  // `latest` links to one of the others.
-  const roots = found.map((file) => join(directory, dirname(file))).toSorted();
-  return [...new Map(roots.toReversed().map((root) => [realpathSync(root), root])).values()];
+  return findShards(directory, (one) => existsSync(runPaths(one).benchJson));
 }
 
 /**

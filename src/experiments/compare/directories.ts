@@ -1,4 +1,3 @@
-import { readdir, stat } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import { BENCH_WORKLOAD_NAME } from '../../report/bench.ts';
 import { type BenchmarkComparison, compareBenchmarks } from './benchmarks.ts';
@@ -6,11 +5,11 @@ import { nameGroupsBySettings, rejectIncomparableRuns } from './comparable.ts';
 import { compareRuns, type MeasuredRun } from './comparison-report.ts';
 import type { ComparisonResult } from './result.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
-import { listRunDirectories } from '../../report/index.ts';
 import { type Manifest, readManifest } from '../../results/manifest.ts';
 import { runPaths } from '../../results/paths.ts';
 import { namedWorkloads } from '../../../workloads/index.ts';
 import { usageError } from '../../lib/failure-message.ts';
+import { isRunDirectory, listRunDirectories, listSubdirectories } from '../../report/list.ts';
 import type { CompareFlags } from './compare.ts';
 import { readMeasuredRun } from './measured-run.ts';
 import { selectMetrics } from './plan.ts';
@@ -146,17 +145,9 @@ async function readRunGroup(directory: string): Promise<NamedRunDirectories> {
 
 /** Returns the directory if it is a run, or else the runs in it or in its suites. */
 export async function findRunDirectories(directory: string): Promise<readonly string[]> {
-  if (await isRunDirectory(directory)) return [directory];
-  const entries = await readdir(directory, { withFileTypes: true }).catch(() => []);
-  const runs: string[] = [];
-  for (const entry of entries) {
-    const inside = join(directory, entry.name);
-    if (entry.isDirectory() && (await isRunDirectory(inside))) runs.push(inside);
-  }
+  const isRun = (one: string): boolean => isRunDirectory(one, [runPaths('').manifest]);
+  if (isRun(directory)) return [directory];
+  const inside = (await listSubdirectories(directory)).map((name) => join(directory, name));
+  const runs = inside.filter(isRun);
   return runs.length > 0 ? runs : listRunDirectories(directory);
-}
-
-async function isRunDirectory(directory: string): Promise<boolean> {
-  const entry = await stat(runPaths(directory).manifest).catch(() => undefined);
-  return entry?.isFile() === true;
 }

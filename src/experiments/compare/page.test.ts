@@ -65,3 +65,32 @@ test.for([
     code: 'GONG-E354',
   });
 });
+
+test.for([
+  [2, 'Cannot tell'],
+  [1, 'Comparison: violation'],
+  [6, 'Comparison: node crashed'],
+] as const)(
+  'with exit code %i, an undecided comparison has the headline "%s"',
+  async ([exit, headline]) => {
+    const undecided = sampleComparison({ times: 0.8, pairs: 2 });
+    const own = buildComparisonDocument(undecided, {
+      directory: null,
+      outcome: { ...outcome, exit },
+    });
+    expect(await renderComparisonPage(own, 'absent')).toMatch(
+      new RegExp(`<h1>.*</span>${headline}`),
+    );
+  },
+);
+
+test('an older comparison without a headline and directions has the same page', async () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'gong-page-'));
+  const older = JSON.stringify(document, (key, value: unknown) =>
+    ['headline', 'isLowerBetter'].includes(key) ? undefined : value,
+  );
+  writeFileSync(join(directory.path, 'comparison.json'), older);
+  expect(await renderStoredComparisonPage(directory.path)).toBe(
+    await renderComparisonPage(document, directory.path),
+  );
+});

@@ -1,5 +1,6 @@
-import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import path from 'node:path';
+import { findShards, isDirectory, listDirectoryEntries } from '../../results/find-shards.ts';
 import { RESULT_PAGES } from '../../results/paths.ts';
 import { readLogLines } from './log.ts';
 
@@ -7,7 +8,6 @@ export const RESULT_FILE = 'night.json';
 export const PAGE_FILE: string = RESULT_PAGES.nightly;
 export const LOG_FILE = 'log.jsonl';
 export const NIGHTLY_RUNS_DIRECTORY = 'nights';
-const DIRECTORY_DEPTH_MAX = 6;
 
 export interface NightlyRunLocation {
   /** The directory that contains the log and the directories of the nightly runs. */
@@ -24,33 +24,22 @@ export function findNightlyRuns(directory: string): readonly NightlyRunLocation[
   if (existsSync(path.join(directory, RESULT_FILE)) || isUnfinishedRun(directory)) {
     return [{ ...toNightlyRunLocation(directory), isNamed: true }];
   }
-  const found = searchNightlyRuns(directory, DIRECTORY_DEPTH_MAX, new Set());
+  const found = findShards(directory, (one) => locateNightlyRun(one).length > 0).flatMap(
+    locateNightlyRun,
+  );
   // The output of an earlier merge may lie beside the shards.
   const shards = found.filter((source) => !isMergeOutput(source));
   return shards.length > 0 ? shards : found;
 }
 
-function searchNightlyRuns(
-  directory: string,
-  depth: number,
-  seen: Set<string>,
-): readonly NightlyRunLocation[] {
-  if (!isDirectory(directory)) return [];
-  const real = realpathSync(directory);
-  if (seen.has(real) || existsSync(path.join(directory, 'sweep.json'))) return [];
-  seen.add(real);
+function locateNightlyRun(directory: string): readonly NightlyRunLocation[] {
   if (existsSync(path.join(directory, RESULT_FILE))) return [toNightlyRunLocation(directory)];
   const nights = [directory, path.join(directory, NIGHTLY_RUNS_DIRECTORY)].find(
     containsNightlyRuns,
   );
-  if (nights !== undefined) {
-    const [night, ...otherNights] = findLatestNightlyRuns(nights);
-    return [{ nights, night, otherNights, isNamed: false }];
-  }
-  if (depth === 0) return [];
-  return listDirectoryEntries(directory)
-    .filter((name) => !name.startsWith('.') && name !== 'node_modules')
-    .flatMap((name) => searchNightlyRuns(path.join(directory, name), depth - 1, seen));
+  if (nights === undefined) return [];
+  const [night, ...otherNights] = findLatestNightlyRuns(nights);
+  return [{ nights, night, otherNights, isNamed: false }];
 }
 
 function toNightlyRunLocation(directory: string): NightlyRunLocation {
@@ -99,17 +88,4 @@ function listRunsWithReport(nights: string): readonly string[] {
   return listDirectoryEntries(nights).filter((name) =>
     existsSync(path.join(nights, name, RESULT_FILE)),
   );
-}
-
-/** A directory that cannot be read counts as empty, so its shard is reported as missing. */
-function listDirectoryEntries(directory: string): readonly string[] {
-  try {
-    return readdirSync(directory).toSorted();
-  } catch {
-    return [];
-  }
-}
-
-function isDirectory(name: string): boolean {
-  return existsSync(name) && statSync(name).isDirectory();
 }

@@ -17,6 +17,7 @@ import { usageError } from '../../lib/failure-message.ts';
 import type { InputDigests } from './inputs.ts';
 import type { SweepPlan } from './plan.ts';
 import { errorMessage } from '../../lib/text.ts';
+import { ARCHIVED_SWEEPS_SUITE } from '../../results/find-shards.ts';
 
 const SWEEP_SCHEMA_VERSION = 1;
 const SWEEP_DEFINITION_SCHEMA = z.object({ schema: z.literal(SWEEP_SCHEMA_VERSION) });
@@ -120,7 +121,7 @@ export class SweepStore {
   /** Moves the directory away, so that new results do not overwrite it. Returns the new path. */
   async moveToArchive(): Promise<string> {
     // A sibling would match `results/sweep/*`, and be merged by mistake.
-    const parent = join(dirname(this.root), '..', 'sweep-earlier');
+    const parent = join(dirname(this.root), '..', ARCHIVED_SWEEPS_SUITE);
     const timestamp = new Date().toISOString().replaceAll(/[-:.]/g, '');
     const aside = join(parent, `${basename(this.root)}-${timestamp}`);
     await makeDirectories(parent);

@@ -1,5 +1,5 @@
-import { existsSync, globSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { countSweepRuns } from './matrix.ts';
 import { exitOfSweepRun, type SweepRun } from './sweep-run.ts';
 import { worstExit } from '../../lib/exit-codes.ts';
@@ -15,6 +15,7 @@ import { changedInputs } from './inputs.ts';
 import { decideSweepOutcome, publishSweep } from './results.ts';
 import { recoverFinishedRuns } from './resume.ts';
 import { defined } from '../../lib/assert.ts';
+import { findShards, isSweepDirectory } from '../../results/find-shards.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
 import { type ExperimentControl, type ExperimentResult, sendNote } from '../control.ts';
 
@@ -75,14 +76,14 @@ export async function runMergeCommand(
 
 /** Returns the sweeps in a directory, searching results directories and CI artifacts below it. */
 function findSweeps(directory: string): readonly string[] {
-  const below = ['sweep.json', '*/sweep.json', '{sweep,*/sweep,*/*/sweep}/*/sweep.json']
-    .map((pattern) => globSync(pattern, { cwd: directory }).toSorted())
-    .find((files) => files.length > 0);
-  return below?.map((file) => join(directory, dirname(file))) ?? [directory];
+  const found = findShards(directory, isSweepDirectory);
+  // Shards that were copied into the directory hide the sweeps of a results directory beside them.
+  const copied = found.filter((root) => resolve(root, '..') === resolve(directory));
+  return [copied, found].find((roots) => roots.length > 0) ?? [directory];
 }
 
 export function hasSweep(directory: string): boolean {
-  return findSweeps(directory).some((root) => existsSync(join(root, 'sweep.json')));
+  return findSweeps(directory).some(isSweepDirectory);
 }
 
 /** If a run has two results, the worse one counts, but a retry replaces an infrastructure error. */

@@ -1,6 +1,6 @@
 import type { InstantForm } from '../../../checker/index.ts';
 import { formatTimeSinceStart } from '../../lib/duration.ts';
-import { formatProcess } from '../../results/operation-text.ts';
+import { formatProcess, labelOperation } from '../../results/operation-text.ts';
 import type { ReportedOperation, CounterexampleOperation } from '../../results/verdict.ts';
 
 export interface OperationBar {
@@ -103,8 +103,7 @@ export function returnTimestampOf(operation: ReportedOperation): TimestampOrLine
 
 /** Returns the label of a bar: the call and its result, without the key that all bars share. */
 export function formatBarLabel({ operation }: OperationBar): string {
-  const { description, key } = operation;
-  return key === null ? description : description.replace(` of ${key}`, '');
+  return labelOperation(operation, operation.key);
 }
 
 /** Formats timestamps as `0.010 s`, with more digits if needed to distinguish them. */

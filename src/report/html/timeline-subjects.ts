@@ -1,5 +1,6 @@
 import { plural } from '../../lib/text.ts';
 import type { Diagnosis } from '../../results/diagnosis.ts';
+import { labelOperation } from '../../results/operation-text.ts';
 import type {
   CounterexampleOperation,
   NonLinearizableKeyReport,
@@ -28,11 +29,6 @@ export function listTimelineSubjects({
   ];
 }
 
-/** All operations of a timeline have the same key, so their labels omit it. */
-function labelOf(description: string, key: string | null): string {
-  return truncateAndSanitize(key === null ? description : description.replace(` of ${key}`, ''));
-}
-
 function toDiagnosisSubject({
   title,
   key,
@@ -50,7 +46,7 @@ function toDiagnosisSubject({
     named: new Map(
       operations.map((one) => [
         one.line - 1,
-        { text: labelOf(one.description, key), isProof: true },
+        { text: truncateAndSanitize(labelOperation(one, key)), isProof: true },
       ]),
     ),
     synthetic: [],
@@ -61,8 +57,8 @@ function toKeySubject(failure: NonLinearizableKeyReport): TimelineSubject {
   const { key, couldNotPlace, stuck, counterexample } = failure;
   const parts = (counterexample?.operations ?? []).slice(-COUNTEREXAMPLE_OPS_MAX);
   const placed = stuck.lastPlaced.slice(-LAST_LINEARIZED_OPS_MAX);
-  const entry = ({ id, description }: ReportedOperation, role: Partial<TimelineOperation> = {}) =>
-    [id, { text: labelOf(description, key), ...role }] as const;
+  const entry = (one: ReportedOperation, role: Partial<TimelineOperation> = {}) =>
+    [one.id, { text: truncateAndSanitize(labelOperation(one, key)), ...role }] as const;
   return {
     key,
     label: truncateAndSanitize(formatKeyLabel(key)),
@@ -82,12 +78,12 @@ function toKeySubject(failure: NonLinearizableKeyReport): TimelineSubject {
 }
 
 function toSyntheticOperation(part: CounterexampleOperation): TimelineOperation {
-  const { id, key, description, outcome, returnIndex, isWeak } = part;
+  const { id, key, outcome, returnIndex, isWeak } = part;
   return {
     line: -1 - Math.abs(id),
     client: 'before',
     process: null,
-    text: labelOf(description, key),
+    text: truncateAndSanitize(labelOperation(part, key)),
     node: 'synthetic',
     outcome,
     begin: id,

@@ -25,8 +25,8 @@ export function formatDiagnosisCounts({ counts, isExcused }: Diagnosis): string 
 }
 
 /** Returns the facts that the summary of the diagnosis does not contain. */
-export function listFurtherFacts({ facts, summary }: Diagnosis): readonly string[] {
-  return facts.filter((fact) => !summary.includes(fact));
+export function listFurtherFacts({ furtherFacts, facts, summary }: Diagnosis): readonly string[] {
+  return furtherFacts ?? facts.filter((fact) => !summary.includes(fact));
 }
 
 /** Describes the faults that were active between the operations of a diagnosis. */

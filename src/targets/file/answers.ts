@@ -4,6 +4,7 @@ import type { Json } from '../../../checker/index.ts';
 import type { Completion, Invocation } from '../../contracts/client.ts';
 import { isMultiKeyTransaction } from '../key-prefix.ts';
 import { isRecord, parseRespondingNode } from '../responses.ts';
+import { toStoreError } from '../store-error.ts';
 import { formatError } from './error-text.ts';
 import { isJson, type WrittenTypeTracker } from './values.ts';
 
@@ -34,7 +35,7 @@ export function validateAnswer(
   const served = parseRespondingNode(response);
   const { type, error } = response;
   if (type === 'fail' || type === 'info') {
-    return { type, error: formatError(error), ...served };
+    return { type, ...toStoreError(formatError(error)), ...served };
   }
   if (type !== 'ok') throw bad("must have the type 'ok', 'fail' or 'info'");
   const value = validateResultValue(invocation, response['value'], written, bad);

@@ -4,6 +4,7 @@ import type { ClientDefinition } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { isRecord } from '../responses.ts';
+import { toStoreError } from '../store-error.ts';
 import { describeInvocation, validateAnswer } from './answers.ts';
 import { formatError, firstLine, formatValue } from './error-text.ts';
 import { UserCodeTimeoutError, type UserCodeBoundary } from './user-code.ts';
@@ -60,12 +61,12 @@ export class ContractCheckingClient implements Client {
       await this[Symbol.asyncDispose]();
       // Compare by name, because the target file may have its own copy of the class.
       if (error instanceof Error && error.name === 'NeverSentError') {
-        return { type: 'fail', error: formatError(error) };
+        return { type: 'fail', ...toStoreError(formatError(error)) };
       }
       if (error instanceof UserCodeTimeoutError) {
         return { type: 'info', error: 'timed out: the client ignored its deadline' };
       }
-      return { type: 'info', error: formatError(error) };
+      return { type: 'info', ...toStoreError(formatError(error)) };
     } finally {
       // Yield to the event loop, or a client that never waits would starve all others.
       if (!hasTurned()) await immediate();

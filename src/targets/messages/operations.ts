@@ -14,6 +14,7 @@ import {
 import { type AnswerContext, describeInvocation, validateAnswer } from '../file/answers.ts';
 import { isMultiKeyTransaction } from '../key-prefix.ts';
 import { parseRespondingNode } from '../responses.ts';
+import { toStoreError } from '../store-error.ts';
 
 /** The field with the result of each function that has one. */
 const RESULT_FIELDS: ReadonlyMap<string, string> = new Map([
@@ -116,7 +117,10 @@ function interpretError(invocation: Invocation, body: MessageBody, model: string
     if (isDeclined && CONDITIONAL_FUNCTIONS.includes(f) && !isMultiKeyTransaction(invocation))
       return { type: 'ok', value: isAbsent ? ABSENT_KEY_RESULT : value, applied: false };
   }
-  return { type: DEFINITE_ERROR_NAMES.has(code) ? 'fail' : 'info', error: formatErrorBody(body) };
+  return {
+    type: DEFINITE_ERROR_NAMES.has(code) ? 'fail' : 'info',
+    ...toStoreError(formatErrorBody(body)),
+  };
 }
 
 function absentValue(model: string): Json {

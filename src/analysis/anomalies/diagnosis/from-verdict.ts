@@ -37,6 +37,7 @@ export function tallyFromCounterexample(
       operations: [],
       line: null,
       facts: [],
+      furtherFacts: [],
       faults: [],
     };
     return { name: 'undiagnosed', count, rank: -Infinity, example: () => example };

@@ -13,7 +13,15 @@ const LISTED_FAULTS_MAX = 10;
 
 export type DiagnosisExample = Pick<
   Diagnosis,
-  'anomaly' | 'key' | 'summary' | 'explanation' | 'operations' | 'line' | 'facts' | 'faults'
+  | 'anomaly'
+  | 'key'
+  | 'summary'
+  | 'explanation'
+  | 'operations'
+  | 'line'
+  | 'facts'
+  | 'furtherFacts'
+  | 'faults'
 >;
 
 /** The violations of one kind that fit one pattern. */
@@ -148,11 +156,13 @@ export function describeMatch(
   match: PatternMatch,
   fullExplanation: string,
   furtherFacts: readonly string[] = [],
-): Pick<Diagnosis, 'summary' | 'explanation' | 'facts'> {
+): Pick<Diagnosis, 'summary' | 'explanation' | 'facts' | 'furtherFacts'> {
   const explanation = shorten(fullExplanation, EXPLANATION_LENGTH_MAX);
   const facts = match.facts();
-  const summary = (match.isContext === true ? undefined : facts[0]) ?? explanation;
-  return { summary, explanation, facts: [...facts, ...furtherFacts] };
+  const leading = match.isContext === true ? undefined : facts[0];
+  const all = [...facts, ...furtherFacts];
+  const further = all.slice(leading === undefined ? 0 : 1);
+  return { summary: leading ?? explanation, explanation, facts: all, furtherFacts: further };
 }
 
 export function mergeTallies(a: DiagnosisTally | undefined, b: DiagnosisTally): DiagnosisTally {

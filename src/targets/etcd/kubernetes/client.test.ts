@@ -73,5 +73,9 @@ test.each([
 ])('a watch fails when %s was compacted', async (_, result) => {
   const { invoke } = await setUpClient((socket) => socket.write(STREAM + chunk(result)));
   const error = 'the revisions that the watch needs were compacted';
-  expect(await invoke('watch', { after: 4, until: 5 })).toEqual({ type: 'fail', error });
+  expect(await invoke('watch', { after: 4, until: 5 })).toEqual({
+    type: 'fail',
+    error,
+    missing: 'revision',
+  });
 });

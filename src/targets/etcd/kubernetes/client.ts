@@ -6,6 +6,7 @@ import type {
 } from '../../../contracts/client.ts';
 import { Connection } from '../../http/connection.ts';
 import type { JsonObject } from '../../responses.ts';
+import { toStoreError } from '../../store-error.ts';
 import { type EtcdCredentials, authHeaders } from '../access.ts';
 import { asObject, type JsonGatewayClient, asNumber, asObjects } from '../gateway.ts';
 import { prefixRange } from '../requests.ts';
@@ -47,7 +48,7 @@ export class KubernetesClient implements Client {
       return { type: 'ok', ...parseResponse(result.response), ...served(result.response) };
     // A list has no side effects. Reporting `fail` keeps the client and its watches open.
     const isCertain = result.type === 'refused' || invocation.f === 'list';
-    return { type: isCertain ? 'fail' : 'info', error: result.error };
+    return { type: isCertain ? 'fail' : 'info', ...toStoreError(result.error) };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -122,7 +123,7 @@ class Informer implements AsyncDisposable {
     const last = events.at(-1);
     // A watch has no side effects, and without events it proves nothing, so it counts as failed.
     if (last === undefined)
-      return { type: 'fail', error: this.#ended ?? 'timed out waiting for an event' };
+      return { type: 'fail', ...toStoreError(this.#ended ?? 'timed out waiting for an event') };
     this.#position = last.mod;
     return { type: 'ok', value: events };
   }

@@ -1,0 +1,15 @@
+import { expect, test } from 'vitest';
+import { createDiscardingStream } from '../../dev/testing/fake-terminal.ts';
+import { ScratchProject } from '../../dev/testing/scratch-project.ts';
+import { writeHunt } from '../browse/testing/sample-results.ts';
+import { renderStoredHuntPage } from './page.ts';
+import { readHunt } from './stored.ts';
+import { describeHuntResult } from './terminal.ts';
+
+test('the terminal and the page count the same faults, including those of a failed trial', async () => {
+  using project = new ScratchProject();
+  const directory = await writeHunt(project.root, 11, 'failed', { faults: { kill: 2 } });
+  const text = describeHuntResult(readHunt(directory).result, createDiscardingStream());
+  for (const output of [text, await renderStoredHuntPage(directory)])
+    expect(output).toMatch(/all trials:? +4 × kill[^]*passed faults:? +kill 2/);
+});
