@@ -1,6 +1,4 @@
 import { assertNever } from '../../lib/assert.ts';
-import type { Chart } from '../browser/chart-data.ts';
-import { SEVERITY_SYMBOLS, type VerdictSeverity } from '../browser/data.ts';
 import {
   type Block,
   type Cell,
@@ -10,6 +8,8 @@ import {
   type ResultTable,
   toTableCell,
 } from '../result-page.ts';
+import type { Chart, VerdictSeverity } from '../browser/chart-data.ts';
+import { SEVERITY_SYMBOLS } from '../browser/data.ts';
 import { escapedHtml, SafeHtml } from './html.ts';
 import { renderHtmlPage } from './shell.ts';
 
