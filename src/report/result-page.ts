@@ -1,4 +1,4 @@
-import type { VerdictSeverity } from './browser/data.ts';
+import type { VerdictSeverity } from './browser/chart-data.ts';
 import type { SafeHtml } from './html/html.ts';
 
 /** A string is escaped. Only HTML shows `SafeHtml`, and `undefined` renders nothing. */

@@ -23,9 +23,9 @@ const result = sampleComparison({
 const outcome = decideComparisonOutcome(result, []);
 const document = buildComparisonDocument(result, { directory: WRITTEN_AT, outcome });
 
-test('the comparison page has the numbers of the JSON and the terminal, and no metric that is always 0', async () => {
+test('the comparison page has the numbers of the JSON and the terminal, and no count that is always 0', async () => {
   const page = await renderComparisonPage(document, 'absent');
-  const terminal = formatComparisonText(result, outcome).split('\n').slice(1, 4);
+  const terminal = formatComparisonText(result, outcome).split('\n').slice(1, 7);
   expect(readTable(page, 'Medians and differences').map((row) => row.filter(Boolean))).toEqual(
     terminal.map((line) => line.trim().split(/ {2,}/)),
   );

@@ -83,7 +83,7 @@ export async function renderStoredHuntPage(directory: string): Promise<string> {
 function renderFinding(finding: HuntFinding, folder: string): SafeHtml {
   return renderFindingBox('bad', finding.name, [
     ...buildFindingContent(finding, linkToRun(folder, finding.directory)),
-    'This command replays the trial with these faults:',
+    'This command replays the finding:',
     { type: 'command', command: finding.command },
   ]);
 }
