@@ -39,18 +39,37 @@ if (pinned !== undefined) {
 
 /** @param {NodeJS.ErrnoException} error */
 function cannotLoad(error) {
-  const isUnbuilt = !isClone && !fs.existsSync(program);
+  if (!isClone && !fs.existsSync(program)) {
+    fail(USAGE, {
+      code: 'GONG-E002',
+      what: 'this installation of Gong was never built',
+      why: 'a package from a git URL is built by an install script, and install scripts were disabled',
+      fix: "allow Gong's install script, or install the tarball that npm pack creates in a clone",
+    });
+  }
+  const repair = isClone ? "run npm ci in Gong's directory" : 'reinstall Gong';
+  fail(BUG, {
+    code: 'GONG-E070',
+    what: `Gong failed to load: ${error.message}`,
+    why: "one of Gong's files is missing or corrupt",
+    fix: `${repair}; if that does not help, please report a bug`,
+  });
+}
+
+/**
+ * Prints an error as `printFatalError` does, which cannot be loaded here, and exits.
+ *
+ * @param {number} exit
+ * @param {{ code: string, what: string, why: string, fix: string }} error
+ * @returns {never}
+ */
+function fail(exit, error) {
   process.stderr.write(
-    isUnbuilt
-      ? 'GONG-E002  this installation of Gong was never built\n  why   a package from a git URL ' +
-          "is built by an install script, and install scripts were disabled\n  fix   allow Gong's " +
-          'install script, or install the tarball that npm pack creates in a clone\n'
-      : `GONG-E070  Gong failed to load: ${error.message}\n  why   one of Gong's files is ` +
-          'missing or corrupt\n  fix   ' +
-          `${isClone ? "run npm ci in Gong's directory" : 'reinstall Gong'}; if that does not ` +
-          'help, please report a bug\n',
+    `${error.code}  ${error.what}\n  why   ${error.why}\n  fix   ${error.fix}\n`,
   );
-  process.exit(isUnbuilt ? USAGE : BUG);
+  if (process.argv.includes('--json'))
+    process.stdout.write(`${JSON.stringify({ schema: 1, exit, error })}\n`);
+  process.exit(exit);
 }
 
 /**
@@ -146,12 +165,12 @@ async function providePinned() {
   const result = await (await import('./runtime/install.mjs')).installRuntime({ isOptional });
   if ('runtime' in result) return result.runtime;
   if (isOptional) return undefined;
-  process.stderr.write(
-    `GONG-E001  Node ${process.versions.node} is too old, and Gong could not install Node ` +
-      `${PINNED_MAJOR}\n  why   ${result.why}\n  fix   ${result.fix ? `${result.fix}; or ` : ''}` +
-      `use Node ${OLDEST_MAJOR} or newer\n`,
-  );
-  return process.exit(USAGE);
+  return fail(USAGE, {
+    code: 'GONG-E001',
+    what: `Node ${process.versions.node} is too old, and Gong could not install Node ${PINNED_MAJOR}`,
+    why: result.why,
+    fix: `${result.fix ? `${result.fix}; or ` : ''}use Node ${OLDEST_MAJOR} or newer`,
+  });
 }
 
 /** @param {string} runtime */
@@ -198,9 +217,9 @@ async function runChild(runtime, args) {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
     process.on(signal, () => child.kill(signal));
   }
-  child.on('error', (error) => {
-    process.stderr.write(`GONG-E001  cannot start the pinned Node runtime: ${error.message}\n`);
-    process.exit(75);
+  child.on('error', ({ message: why }) => {
+    const what = 'cannot start the pinned Node runtime';
+    fail(75, { code: 'GONG-E001', what, why, fix: 'try again, or reinstall Gong' });
   });
   child.on('exit', (code, signal) => {
     // Re-raising the signal would exit with 0, because the listeners above would catch it.

@@ -119,7 +119,7 @@ function addCommands(
       flags.dryRun !== true && (flags.endpoints ?? flags.kubeconfig) === undefined;
     if (flags.cluster !== 'netns' || !startsNodes || !IN_PROCESS_COMMANDS.has(command.name()))
       return;
-    const { enterNamespaces } = await import('../experiments/run/namespaces.ts');
+    const { enterNamespaces } = await import('./namespaces.ts');
     await enterNamespaces(command === run ? flags : undefined);
   });
   program.helpCommand('help [command]', 'show the help of a command');

@@ -1,6 +1,7 @@
+import type { ChildProcess } from 'node:child_process';
 import { type ExitCode, TERMINATED, interruptExit } from '../lib/exit-codes.ts';
 
-export const SHUTDOWN_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+const SHUTDOWN_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 /** A terminal may deliver Ctrl-C twice, so a second signal within this time is ignored. */
 const DUPLICATE_SIGNAL_WINDOW_MS = 1000;
@@ -46,4 +47,9 @@ export function installShutdownHandlers(consequence: string): ShutdownSignalHand
     },
     [Symbol.dispose]: () => handlers[Symbol.dispose](),
   };
+}
+
+/** Ctrl-C in a terminal then reaches the child twice, which it treats as one signal. */
+export function forwardSignals(child: ChildProcess): void {
+  for (const name of SHUTDOWN_SIGNALS) process.on(name, () => child.kill(name));
 }

@@ -3,6 +3,7 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import {
   checkFileName,
+  controlsProcess,
   findImportViolation,
   findBannedPatterns,
   findImportRuleForFile,
@@ -73,6 +74,32 @@ test('no core uses a clock, a timer or global randomness, and no file silences t
     .filter((file) => !SELF.includes(file))
     .flatMap((file) => findBannedPatterns(file, text.get(file) ?? ''));
   expect(found).toEqual([]);
+});
+
+test('only src/cli and the code of child processes print, handle signals or exit', () => {
+  const isCaller = (file: string) => /^src\/(cli|dev)\/|\.test\.ts$|\/test(ing|data)\//.test(file);
+  const imports = Map.groupBy(
+    edges.filter(({ isStarted, isType }) => isStarted !== true && !isType),
+    ({ from }) => from,
+  );
+  const loaded = new Set(['src/cli/main.ts', 'checker/index.ts']);
+  for (const file of loaded) for (const { to } of imports.get(file) ?? []) loaded.add(to);
+  expect(loaded).toContain('src/experiments/hunt/hunt.ts');
+  const found = [...loaded].filter(
+    (file) => !isCaller(file) && controlsProcess(text.get(file) ?? ''),
+  );
+  expect(found).toEqual([]);
+});
+
+test.each([
+  'process.stderr.write(text);',
+  'const { stdout } = process;',
+  'console.warn(text);',
+  "process.once('SIGINT', stop);",
+  'process.on(name, stop);',
+  'process.exit(0);',
+])('the source check sees that %s controls the process', (source) => {
+  expect(controlsProcess(source)).toBe(true);
 });
 
 test('only system tests depend on Docker, a real system or a browser', () => {

@@ -214,6 +214,14 @@ export function findBannedPatterns(file: string, source: string): string[] {
   ].map(({ why }) => `${file} ${why}`);
 }
 
+const PROCESS_CONTROL_PATTERN =
+  /\bprocess\.(?:stdout|stderr|exit\(|exitCode|emitWarning)|\bprocess\.(?:on|once|\w+Listener)\((?!'(?:exit|message)')|\bconsole\.\w+\(|\bstd(?:out|err)\b.*= process\b(?!\.)|'node:process'/;
+
+/** Returns whether code prints, handles signals or exits, which only the owner of a process may do. */
+export function controlsProcess(source: string): boolean {
+  return PROCESS_CONTROL_PATTERN.test(source.replaceAll(/^\s*(?:\/\/|\/?\*).*$/gm, ''));
+}
+
 export function checkFileName(file: string): string | undefined {
   if (/(^|\/)(utils?|helpers?|common|misc)(\.|\/|$)/.test(file)) {
     return `${file} has a generic name: name it after its content`;

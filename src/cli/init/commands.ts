@@ -1,5 +1,6 @@
 import type { CommandContext } from '../run-args.ts';
-import type { InitFlags } from './init.ts';
+import type { InitFlags } from '../../experiments/init/init.ts';
+import { executeExperiment } from '../execute.ts';
 
 export function addInitCommand({ program, setExit }: CommandContext): void {
   program
@@ -29,7 +30,8 @@ export function addInitCommand({ program, setExit }: CommandContext): void {
     .option('--yes', 'accept the defaults without prompting')
     .option('--no-check', 'skip the first test run')
     .action(async (flags: InitFlags) => {
-      const { runInitCommand } = await import('./init.ts');
-      setExit(await runInitCommand(flags));
+      const { runInitCommand } = await import('../../experiments/init/init.ts');
+      const terminal = await import('./terminal.ts');
+      setExit(await executeExperiment({}, (control) => runInitCommand(flags, control, terminal)));
     });
 }

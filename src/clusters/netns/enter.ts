@@ -2,7 +2,7 @@
  * Clients must reach the nodes at their real addresses, to follow redirects for example. A command
  * therefore runs itself again in new namespaces, and the first process stays outside.
  */
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readlinkSync } from 'node:fs';
 import { constants } from 'node:os';
@@ -25,7 +25,7 @@ export function isInsideNamespaces(): boolean {
  *
  * @throws UserError (`infrastructure`, GONG-E217)
  */
-export async function rerunInNamespaces(): Promise<number> {
+export async function rerunInNamespaces(onSpawn?: (child: ChildProcess) => void): Promise<number> {
   const { unshareFlags } = requireNamespaceSupport();
   const command = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
   const child = spawn('unshare', [...unshareFlags, ...command], {
@@ -33,10 +33,7 @@ export async function rerunInNamespaces(): Promise<number> {
     stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
     env: { ...process.env, [OUTER_NETNS_ENV_VAR]: readOwnNetns() },
   });
-  // Ctrl-C in a terminal reaches the child twice, which it treats as one signal.
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-    process.on(signal, () => child.kill(signal));
-  }
+  onSpawn?.(child);
   // Any other message is an error report for the parent of this process.
   serveHelperRequests(child, (message) => process.send?.(message, undefined, undefined, () => {}));
   const [code, signal] = (await once(child, 'close')) as [number, NodeJS.Signals | null];

@@ -95,6 +95,11 @@ export function formatProcessResult({ code, stderr, stdout }: ProcessResult): st
   return `exit ${code}\n${stderr}\n${gates || stdout.slice(0, OUTPUT_CHARACTERS_MAX)}`;
 }
 
+/** Returns whether the output of `--json` has a result, and not only an error. */
+export function hasJsonResult(stdout: string): boolean {
+  return stdout !== '' && !/^\{"schema":1,"exit":\d+,"error":/.test(stdout);
+}
+
 /** Parses a JSON Lines file without Gong's own reader. */
 export function readJsonLines(file: string): readonly unknown[] {
   const lines = readFileSync(file, 'utf8').split('\n');

@@ -116,7 +116,10 @@ test('with --keep-going, a hunt reports each distinct finding once and exits wit
 test('a hunt ends after a usage error, or after three trials that could not start', async () => {
   expect(await hunt([64, 0, 0])).toMatchObject({ exit: 64, trials: { passed: 0 } });
   expect(await hunt([75, 75, 75, 0])).toMatchObject({ exit: 75, trials: { passed: 0 } });
-  expect(await hunt([0, 75, 0, 75, 0, 75, 0])).toMatchObject({ exit: 0 });
+  expect(await hunt([0, 75, 0, 75, 0, 75, 0])).toMatchObject({
+    reasons: [{ exit: 130 }],
+    trials: { passed: 4 },
+  });
 });
 
 test('a violation in a parallel trial counts although a lesser finding has ended the search', async () => {

@@ -8,7 +8,7 @@ import {
 } from '../../testing/brought.ts';
 import { BankIsolationChecker } from '../../../analysis/judge/isolation/balances.ts';
 import { USER_HISTORIES_DIR, isDependencyPresent } from '../../testing/needs.ts';
-import { gong, createTempDirectory } from '../gong.ts';
+import { gong, createTempDirectory, hasJsonResult } from '../gong.ts';
 import { buildLargeHistories } from '../large-cases.ts';
 import { CLI_REGRESSION_CASES } from '../recorded-cases.ts';
 import { hasExpectedResult, prepareCaseRuns } from '../run-case.ts';
@@ -243,7 +243,10 @@ async function checkInBatches(
       const flags = first === undefined ? [] : buildFlags(first);
       const { stdout, stderr } = await gong(['check', '--json', ...files, ...flags], { id });
       const lines = stdout.trimEnd().split('\n');
-      must(stdout !== '' && lines.length === files.length, `a file has no verdict\n${stderr}`);
+      must(
+        hasJsonResult(stdout) && lines.length === files.length,
+        `a file has no verdict\n${stderr}`,
+      );
       for (const [i, one] of some.entries()) {
         const line = lines[i] ?? '';
         const { valid, remarks = [], failures = [] }: CheckJsonLine = JSON.parse(line);

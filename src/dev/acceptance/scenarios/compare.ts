@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { ComparisonDocument } from '../../../experiments/compare/document.ts';
-import { gong, createTempDirectory } from '../gong.ts';
+import { gong, createTempDirectory, hasJsonResult } from '../gong.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
@@ -48,7 +48,7 @@ export const compare: Scenario = {
     );
     const options = ['--metric', 'p50(write)', '--json', '--results-dir', results.path];
     const again = await gong(['compare', ...folders, ...options], { id });
-    must(again.stdout !== '', again.stderr);
+    must(hasJsonResult(again.stdout), again.stderr);
     const { primary } = JSON.parse(again.stdout) as ComparisonDocument;
     must(
       JSON.stringify(primary) === JSON.stringify(found.primary),

@@ -3,7 +3,13 @@ import { findInCatalog } from '../../../targets/install/catalog.ts';
 import type { RunJson } from '../../../report/json.ts';
 import { formatAnomalyCount, describeAnomaly } from '../../../report/text/anomalies.ts';
 import { formatProgram } from '../../../results/program.ts';
-import { type ProcessResult, formatGateFailures, gong, createTempDirectory } from '../gong.ts';
+import {
+  type ProcessResult,
+  formatGateFailures,
+  gong,
+  createTempDirectory,
+  hasJsonResult,
+} from '../gong.ts';
 import { must, type Scenario, selectTargets } from '../scenario.ts';
 
 const DEFAULT_RUN_COUNT = 5;
@@ -54,7 +60,7 @@ function assessRunResult({ code, stdout, stderr }: ProcessResult): {
   summary: string;
   failure?: string;
 } {
-  if (stdout === '') return { summary: 'no result', failure: stderr };
+  if (!hasJsonResult(stdout)) return { summary: 'no result', failure: stderr };
   const { target, program, verdict, anomalies }: RunJson = JSON.parse(stdout);
   const summary = `${formatProgram({ target: target ?? '', program })}, ${verdict?.completed} operations`;
   const found = anomalies ?? [];

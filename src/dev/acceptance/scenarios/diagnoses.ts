@@ -8,7 +8,7 @@ import {
 } from '../../testing/expected-diagnoses.ts';
 import { saveRecordedRun } from '../../testing/recorded-runs.ts';
 import { runConcurrently } from '../concurrency.ts';
-import { createTempDirectory, gong } from '../gong.ts';
+import { createTempDirectory, gong, hasJsonResult } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 import { buildRunArgs, TRACK_RECORD_CASES } from '../track-record/cases.ts';
 
@@ -46,7 +46,7 @@ export const diagnoses: Scenario = {
         [...args, '--results-dir', results.path, '--json', '--no-html'],
         { id },
       );
-      must(stdout !== '', stderr);
+      must(hasJsonResult(stdout), stderr);
       const run = JSON.parse(stdout) as RunJson;
       const found = run.diagnoses ?? [];
       const rating = rateDiagnoses(found, expected);

@@ -5,7 +5,14 @@ import { createRunId } from '../../../clusters/docker/labels.ts';
 import { listRunResources } from '../../../clusters/docker/testing/run-resources.ts';
 import type { HuntResult } from '../../../experiments/hunt/result.ts';
 import { isDependencyPresent } from '../../testing/needs.ts';
-import { createTempDirectory, gong, GONG_PROGRAM, ROOT, startProcess } from '../gong.ts';
+import {
+  createTempDirectory,
+  gong,
+  GONG_PROGRAM,
+  ROOT,
+  startProcess,
+  hasJsonResult,
+} from '../gong.ts';
 import { STORES_DIR } from '../own-stores.ts';
 import { assertNoProcessLeft, listTaggedProcesses, waitUntil } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext, selectTargets } from '../scenario.ts';
@@ -18,7 +25,7 @@ const WAIT_MS = 180_000;
 async function hunt(flags: string, resultsDir: string, { id, log }: ScenarioContext) {
   const args = ['hunt', ...flags.split(' '), '--results-dir', resultsDir, '--json'];
   const { stdout, stderr } = await gong(args, { id });
-  must(stdout !== '', stderr);
+  must(hasJsonResult(stdout), stderr);
   const result: HuntResult = JSON.parse(stdout);
   const [found] = result.findings;
   const outcome =

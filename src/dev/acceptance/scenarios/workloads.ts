@@ -1,7 +1,7 @@
 import { cp } from 'node:fs/promises';
 import path from 'node:path';
 import { isDependencyPresent } from '../../testing/needs.ts';
-import { formatGateFailures, gong, ROOT, createTempDirectory } from '../gong.ts';
+import { formatGateFailures, gong, ROOT, createTempDirectory, hasJsonResult } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { runConcurrently } from '../concurrency.ts';
 
@@ -94,7 +94,7 @@ async function runCombination(
   const command = `gong ${args.join(' ')} --seed ${seed}`;
   const errors = `${formatGateFailures(stdout)}\n${stderr.slice(-2_000)}`;
   // A run without output has no directory.
-  if (stdout === '') return `${command} ended with ${code}\n${errors}`;
+  if (!hasJsonResult(stdout)) return `${command} ended with ${code}\n${errors}`;
   const { directory } = JSON.parse(stdout);
   const copy = path.join('results/workloads', path.basename(directory));
   await cp(directory, path.join(ROOT, copy), { recursive: true });

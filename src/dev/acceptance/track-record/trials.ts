@@ -2,7 +2,7 @@ import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { RunJson } from '../../../report/json.ts';
-import { formatGateFailures, gong } from '../gong.ts';
+import { formatGateFailures, gong, hasJsonResult } from '../gong.ts';
 import { assertNoProcessLeft, listProcessesInFolder, waitUntil } from '../processes.ts';
 import { must } from '../scenario.ts';
 import { runConcurrently } from '../concurrency.ts';
@@ -78,7 +78,7 @@ async function runTrial(
   const { code, stdout, stderr, seconds } = await gong(args, { id, env: { TMPDIR: scratch } });
   const left = await listLeftoverResources(scratch);
   await rm(scratch, { recursive: true, force: true });
-  const run: RunJson | undefined = stdout === '' ? undefined : JSON.parse(stdout);
+  const run: RunJson | undefined = hasJsonResult(stdout) ? JSON.parse(stdout) : undefined;
   const { finding } = of;
   const problems = [...left];
   if (code !== (finding === undefined || finding.isAllowed === true ? 0 : 1) || !run?.verdict) {

@@ -40,7 +40,7 @@ export async function recordPair(
     execFile(process.execPath, args, (_, ...output) => resolve(output));
   });
   const seconds = (performance.now() - beganMs) / 1000;
-  const { runs } = JSON.parse(stdout || '{"runs":[]}') as ComparisonDocument;
+  const { runs = [] } = JSON.parse(stdout || '{}') as Partial<ComparisonDocument>;
   const valuesOf = (variant: string): RecordedPair['base'] => {
     const run = runs.find((one) => one.variant === variant);
     if (run?.exit !== 0) throw new Error(`the run of ${variant} failed: ${run?.why ?? stderr}`);

@@ -3,7 +3,12 @@ import { parseArgs } from 'node:util';
 import type { HuntResult } from '../../../experiments/hunt/result.ts';
 import { DEFECTS } from '../../../raft/defects/index.ts';
 import { markdownTable } from '../../../report/markdown.ts';
-import { createTempDirectory, formatProcessResult, gong } from '../../acceptance/gong.ts';
+import {
+  createTempDirectory,
+  formatProcessResult,
+  gong,
+  hasJsonResult,
+} from '../../acceptance/gong.ts';
 
 /** The number of bugs that a complete run must find. */
 const FOUND_MIN = 20;
@@ -20,7 +25,7 @@ for (const name of names) {
   const args = ['hunt', '--defect', name, '--budget', values.budget, '--seed', values.seed];
   args.push('--no-shrink', '--json', '--results-dir', results.path);
   const ended = await gong(args, { id: `detection-${process.pid}` });
-  if (ended.stdout === '') throw new Error(`${name}: ${formatProcessResult(ended)}`);
+  if (!hasJsonResult(ended.stdout)) throw new Error(`${name}: ${formatProcessResult(ended)}`);
   const { findings, trials, exit }: HuntResult = JSON.parse(ended.stdout);
   const [found] = findings;
   const row =

@@ -1,5 +1,6 @@
-import { isInsideNamespaces, rerunInNamespaces } from '../../clusters/netns/enter.ts';
-import type { RunFlags } from './options.ts';
+import { isInsideNamespaces, rerunInNamespaces } from '../clusters/netns/enter.ts';
+import type { RunFlags } from '../experiments/run/options.ts';
+import { forwardSignals } from './signals.ts';
 
 /**
  * Runs this command again in the namespaces of `--cluster netns`, and exits with its exit code.
@@ -10,10 +11,10 @@ import type { RunFlags } from './options.ts';
 export async function enterNamespaces(run: RunFlags | undefined): Promise<void> {
   if (isInsideNamespaces()) return;
   if (run?.from !== undefined) {
-    const { readRunConfig } = await import('./options.ts');
-    const { prepareVersions } = await import('./start-cluster.ts');
+    const { readRunConfig } = await import('../experiments/run/options.ts');
+    const { prepareVersions } = await import('../experiments/run/start-cluster.ts');
     const print = (text: string): void => void process.stderr.write(text);
     await prepareVersions(await readRunConfig(run), new AbortController().signal, print);
   }
-  process.exit(await rerunInNamespaces());
+  process.exit(await rerunInNamespaces(forwardSignals));
 }

@@ -1,29 +1,28 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { createInterface } from 'node:readline/promises';
+import type { Interface } from 'node:readline/promises';
 import { shellQuote } from '../../lib/text.ts';
-import { findConfigs } from '../../experiments/nightly/config/read.ts';
-import { optionsToArgs, stringifyOptions } from '../../experiments/nightly/combinations.ts';
+import { findConfigs } from '../nightly/config/read.ts';
+import { optionsToArgs, stringifyOptions } from '../nightly/combinations.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
-import { EXIT, type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
-import { requireOneOf } from '../../experiments/run/flag-values.ts';
+import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { requireOneOf } from '../run/flag-values.ts';
 import {
   computeBudgetMinutes,
   generateConfigFile,
   type StarterSuiteOptions,
-} from '../../experiments/init/config-file.ts';
-import { parseRequestTemplate, parseStatusTemplate } from '../../experiments/init/request-form.ts';
+} from './config-file.ts';
+import { parseRequestTemplate, parseStatusTemplate } from './request-form.ts';
 import {
   buildStarterSuite,
   DEFAULT_STORE_ADDRESS,
   type PlacementFlags,
   resolvePlacement,
   TARGET_MODULE_FILE_NAME,
-} from '../../experiments/init/suite.ts';
-import { generateTargetFile } from '../../experiments/init/target-file.ts';
-import { type CiService, CI_WORKFLOW_TEMPLATES } from '../../experiments/init/workflow.ts';
+} from './suite.ts';
+import { generateTargetFile } from './target-file.ts';
+import { type CiService, CI_WORKFLOW_TEMPLATES } from './workflow.ts';
+import { type ExperimentControl, type ExperimentResult, sendNote, sendText } from '../control.ts';
 
 export interface InitFlags extends PlacementFlags {
   readonly address?: string;
@@ -33,6 +32,12 @@ export interface InitFlags extends PlacementFlags {
   readonly ci: string;
   readonly yes?: boolean;
   readonly check: boolean;
+}
+
+/** The steps that take over the user's terminal. Without them, nothing is asked and nothing is run. */
+interface InitTerminal {
+  openPrompt(): Interface | undefined;
+  runFirstTest(suite: StarterSuiteOptions): Promise<ExitCode>;
 }
 
 const CONFIG_FILE = 'gong.config.ts';
@@ -50,21 +55,25 @@ const SETUP_PROMPTS = {
 } as const;
 
 /** `gong init`: writes the files for nightly tests and returns the exit code of a first run. */
-export async function runInitCommand(flags: InitFlags): Promise<ExitCode> {
+export async function runInitCommand(
+  flags: InitFlags,
+  control: ExperimentControl,
+  user?: InitTerminal,
+): Promise<ExperimentResult> {
   const services = Object.keys(CI_WORKFLOW_TEMPLATES) as CiService[];
   const ci = flags.ci === 'none' ? undefined : requireOneOf('--ci', flags.ci, services);
   // This rejects wrong options before the user answers questions, one of which is the address.
   const placement = await resolvePlacement(flags, flags.address ?? DEFAULT_STORE_ADDRESS);
-  const answered = await collectSetupAnswers(flags, placement.isEtcd === true).catch(
+  const answered = await collectSetupAnswers(flags, placement.isEtcd === true, user).catch(
     (error: unknown) => {
       // The user pressed Ctrl-C, or the input ended.
       if (error instanceof Error && error.name === 'AbortError') return undefined;
       throw error;
     },
   );
-  if (answered === undefined) {
-    process.stderr.write('\nnothing was written\n');
-    return EXIT.interrupted;
+  if (answered === undefined || control.signal.aborted) {
+    sendNote(control, '\nnothing was written\n');
+    return { exit: EXIT.interrupted };
   }
   const { address, read, write, isEtcdStore } = answered;
   const suite = buildStarterSuite(await resolvePlacement(flags, address), isEtcdStore);
@@ -88,27 +97,31 @@ export async function runInitCommand(flags: InitFlags): Promise<ExitCode> {
     ...(workflow === undefined ? [] : [{ path: workflow.path, text: workflow.generate(sizing) }]),
   ];
   if (isEtcdStore)
-    process.stdout.write(
+    sendText(
+      control,
       `found etcd ${flags.compose === undefined ? `at ${address}` : `in ${flags.compose}`}\n`,
     );
-  for (const file of files) process.stdout.write(`${writeIfAbsent(file.path, file.text)}\n`);
-  if (existing !== undefined) process.stdout.write(formatExistingConfigWarning(existing, suite));
-  if (workflow?.note !== undefined) process.stdout.write(`${workflow.note}\n`);
-  if (flags.check) process.stdout.write('\nstarting a first run of 10 s:\n');
-  const exit = flags.check ? await runFirstTest(suite) : EXIT.pass;
+  for (const file of files) sendText(control, `${writeIfAbsent(file.path, file.text)}\n`);
+  if (existing !== undefined) sendText(control, formatExistingConfigWarning(existing, suite));
+  if (workflow?.note !== undefined) sendText(control, `${workflow.note}\n`);
+  const isChecked = flags.check && user !== undefined;
+  if (isChecked) sendText(control, '\nstarting a first run of 10 s:\n');
+  const exit = isChecked ? await user.runFirstTest(suite) : EXIT.pass;
   if (exit === EXIT.violation && !isEtcdStore)
-    process.stdout.write(
+    sendText(
+      control,
       `\nif every read returned null, check the path of the read in ${TARGET_MODULE_FILE_NAME}\n`,
     );
   const { basePort, ...options } = suite.options;
   // A hunt chooses its own ports.
   if (exit === EXIT.pass && placement.nodes > 0 && basePort === undefined) {
     const args = ['--target', suite.target, ...optionsToArgs(stringifyOptions(options))];
-    process.stdout.write(
+    sendText(
+      control,
       `\nnext, search for bugs under faults: npx gong hunt ${args.map(shellQuote).join(' ')}\n`,
     );
   }
-  return exit;
+  return { exit };
 }
 
 function formatExistingConfigWarning(file: string, initial: StarterSuiteOptions): string {
@@ -125,11 +138,12 @@ interface SetupAnswers extends Record<keyof typeof DEFAULT_PROMPT_ANSWERS, strin
 }
 
 /** Takes each setting from its flag, otherwise from a prompt, otherwise from the default. */
-async function collectSetupAnswers(flags: InitFlags, hasEtcdImage: boolean): Promise<SetupAnswers> {
-  const isInteractive = flags.yes !== true && process.stdin.isTTY;
-  using terminal = isInteractive
-    ? createInterface({ input: process.stdin, output: process.stderr })
-    : undefined;
+async function collectSetupAnswers(
+  flags: InitFlags,
+  hasEtcdImage: boolean,
+  user: InitTerminal | undefined,
+): Promise<SetupAnswers> {
+  using terminal = flags.yes === true ? undefined : user?.openPrompt();
   const prompt = async (name: keyof typeof DEFAULT_PROMPT_ANSWERS): Promise<string | undefined> => {
     if (flags[name] !== undefined || terminal === undefined) return flags[name];
     const answer = await terminal.question(
@@ -166,25 +180,6 @@ function writeIfAbsent(file: string, text: string): string {
       return `kept ${file} (already exists); delete the file to generate it from these options`;
     throw makeFileWriteError(file, cause);
   }
-}
-
-async function runFirstTest({
-  target,
-  workloads,
-  options,
-}: StarterSuiteOptions): Promise<ExitCode> {
-  const args = optionsToArgs(stringifyOptions(options));
-  const [, entryPoint = ''] = process.argv;
-  const run = ['run', '--target', target, '--workload', workloads[0], ...args, '--duration', '10s'];
-  const child = spawn(process.execPath, [entryPoint, ...run], {
-    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
-  });
-  // Ctrl-C in a terminal also reaches the child, which shuts down cleanly.
-  const wait = (): void => {};
-  process.on('SIGINT', wait);
-  const [code] = (await once(child, 'exit')) as [number | null];
-  process.off('SIGINT', wait);
-  return toKnownExitCode(code);
 }
 
 const ETCD_PROBE_TIMEOUT_MS = 2000;

@@ -1,0 +1,30 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createInterface, type Interface } from 'node:readline/promises';
+import { optionsToArgs, stringifyOptions } from '../../experiments/nightly/combinations.ts';
+import { type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
+import type { StarterSuiteOptions } from '../../experiments/init/config-file.ts';
+
+export function openPrompt(): Interface | undefined {
+  const { stdin: input, stderr: output } = process;
+  return input.isTTY ? createInterface({ input, output }) : undefined;
+}
+
+export async function runFirstTest({
+  target,
+  workloads,
+  options,
+}: StarterSuiteOptions): Promise<ExitCode> {
+  const args = optionsToArgs(stringifyOptions(options));
+  const [, entryPoint = ''] = process.argv;
+  const run = ['run', '--target', target, '--workload', workloads[0], ...args, '--duration', '10s'];
+  const child = spawn(process.execPath, [entryPoint, ...run], {
+    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+  });
+  // Ctrl-C in a terminal also reaches the child, which shuts down cleanly.
+  const wait = (): void => {};
+  process.on('SIGINT', wait);
+  const [code] = (await once(child, 'exit')) as [number | null];
+  process.off('SIGINT', wait);
+  return toKnownExitCode(code);
+}
