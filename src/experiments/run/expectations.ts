@@ -11,7 +11,7 @@ import type {
   KnownViolationEntry,
 } from '../../results/expectations.ts';
 import { readTextFile } from '../../results/text-file.ts';
-import { findFaultNameProblem } from './documented-anomalies.ts';
+import { findFaultOrEffectProblem } from './documented-anomalies.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { FileErrorWithPosition, parseJsonWithPositions } from '../../results/json-document.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
@@ -77,10 +77,13 @@ export async function readKnownViolationsFile(file: string): Promise<KnownViolat
  *
  * @throws UserError (`usage`): as `readKnownViolationsFile`; GONG-E185 with `--stop-on-violation`
  */
-export async function loadExpectFlagFile(flags: {
-  readonly expect?: string;
-  readonly stopOnViolation?: boolean;
-}): Promise<KnownViolationsFile | undefined> {
+export async function loadExpectFlagFile(
+  flags: {
+    readonly expect?: string;
+    readonly stopOnViolation?: boolean;
+  },
+  warn?: (text: string) => void,
+): Promise<KnownViolationsFile | undefined> {
   if (flags.expect === undefined) return undefined;
   if (flags.stopOnViolation === true) {
     throw usageError({
@@ -96,7 +99,7 @@ export async function loadExpectFlagFile(flags: {
   if (!warned.has(expected.file)) {
     warned.add(expected.file);
     for (const line of warnOfEntriesWithoutKinds(expected.entries, expected.file)) {
-      process.stderr.write(`${escapeToOneLine(line)}\n`);
+      warn?.(`${escapeToOneLine(line)}\n`);
     }
   }
   return expected;
@@ -122,7 +125,7 @@ function parseKnownViolation(entry: ValueNode, location: string): KnownViolation
     }
     if (fields.has(field)) throw new FileErrorWithPosition(name.loc.start, `${at} appears twice`);
     if (field === 'kinds' || field === 'faults') {
-      const findProblem = field === 'kinds' ? findAnomalyKindProblem : findFaultNameProblem;
+      const findProblem = field === 'kinds' ? findAnomalyKindProblem : findFaultOrEffectProblem;
       fields.set(field, readValidatedNames(value, at, findProblem));
       continue;
     }

@@ -1,0 +1,260 @@
+import { existsSync, realpathSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { evaluateStaleness } from '../../harness/threshold-result.ts';
+import { parseThreshold, STALENESS_STATISTICS } from '../../harness/threshold.ts';
+import { writeStaleCsv } from '../../report/stale-csv.ts';
+import { formatStalenessReport } from '../../report/text/stale-reads.ts';
+import { describeThreshold } from '../../report/thresholds.ts';
+import { describePlantedBug } from '../../results/planted-bug.ts';
+import { findUnrefutedConsistency } from '../../analysis/staleness/unrefuted-consistency.ts';
+import type { StalenessReport } from '../../analysis/staleness/report.ts';
+import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
+import { type HistoryReadFlags, parseReadFlags } from '../history/read-flags.ts';
+import { formatFieldUsage, toFieldsJson } from '../history/field-usage.ts';
+import { collectReadingNotes, requireTimeUnit } from './reading-notes.ts';
+import type { LoadedOperations } from '../../analysis/judge/load-operations.ts';
+import { formatTable } from '../../report/text/table.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import type { RunFlags } from '../run/options.ts';
+import { toMeasuredHistory } from './stored.ts';
+import type { PerformRunFunction } from '../run/run.ts';
+import { loadOperations } from '../../analysis/judge/analyze.ts';
+import type { UserError } from '../../lib/user-error.ts';
+import type { Manifest } from '../../results/manifest.ts';
+import { NodeStateTimeline } from '../../analysis/staleness/files/node-states.ts';
+import {
+  findRegisterModel,
+  reportStaleness,
+} from '../../analysis/staleness/files/report-staleness.ts';
+import { findFinalReadsNs, readClusterEvents } from '../../analysis/anomalies/cluster-events.ts';
+import { locateHistory } from '../history/locate.ts';
+import {
+  type ExperimentControl,
+  type ExperimentResult,
+  sendNote,
+  sendResult,
+  wrapped,
+} from '../control.ts';
+
+interface HistoryStalenessResult {
+  readonly staleness: StalenessReport;
+  /** Undefined unless the history belongs to a run. */
+  readonly manifest: Manifest | undefined;
+  /** The run directory. Undefined for a plain history file or an archive. */
+  readonly directory: string | undefined;
+  readonly loaded: LoadedOperations;
+}
+
+/** The parsed options of `gong stale`, including those inherited from `gong run`. */
+export interface StaleFlags extends HistoryReadFlags, Omit<RunFlags, 'values' | 'readMode'> {
+  readonly model?: string;
+  readonly csv?: string;
+  /** Comma-separated read modes, or `all`. */
+  readonly readModes?: string;
+}
+
+/** The JSON output lists at most this many reads. `stale.csv` lists all of them. */
+const JSON_LISTED_READS_MAX = 100;
+
+/**
+ * Implements `gong stale`: measures read staleness in a history, or compares read modes.
+ *
+ * @returns for a history: 0 even if reads were stale, 3 if a threshold failed, 5 if no read could
+ *   be measured, and never 1, because only `gong check` reports violations
+ */
+export async function runStaleCommand(
+  file: string | undefined,
+  flags: StaleFlags,
+  argv: readonly string[],
+  control: ExperimentControl,
+  perform?: PerformRunFunction,
+): Promise<ExperimentResult> {
+  const { readModes } = flags;
+  if (file !== undefined && readModes === undefined)
+    return reportFileStaleness(file, flags, control);
+  if (file === undefined && readModes !== undefined) {
+    const { compareReadModes } = await import('./read-modes.ts');
+    return compareReadModes({ ...flags, readModes }, argv, control, perform);
+  }
+  throw usageError({
+    code: 'GONG-E291',
+    what:
+      file === undefined
+        ? 'gong stale needs a history file or --read-modes'
+        : `--read-modes cannot be used with the history ${file}`,
+    why: 'gong stale either measures a recorded history or runs a store in several read modes',
+    fix: 'for example gong stale results/latest, or gong stale --read-modes all',
+  });
+}
+
+async function reportFileStaleness(
+  file: string,
+  flags: StaleFlags,
+  control: ExperimentControl,
+): Promise<ExperimentResult> {
+  const judge = parseStalenessThresholds(flags.threshold);
+  const { staleness, manifest, directory, loaded } = await measureHistoryFile(file, flags);
+  const thresholds = judge(staleness);
+  const notes = collectReadingNotes(loaded, thresholds);
+  const { fields } = loaded.modelled.history;
+  if (flags.verbose === true) sendNote(control, formatFieldUsage(file, fields));
+  const plantedBug = manifest?.plantedBug;
+  if (plantedBug !== undefined) sendNote(control, `${file}: ${describePlantedBug(plantedBug)}\n`);
+  for (const note of notes) sendNote(control, `${note}\n`);
+  const isForeign = manifest === undefined && flags.initial === undefined;
+  if (isForeign && staleness.corrupt.some(({ why }) => why === 'never-written')) {
+    sendNote(
+      control,
+      'if keys had values before the history began, pass --initial VALUE or --initial unknown\n',
+    );
+  }
+  const json = {
+    file,
+    plantedBug: plantedBug ?? null,
+    ...buildStalenessJson(staleness),
+    thresholds,
+    remarks: notes,
+    ...toFieldsJson(fields),
+  };
+  sendResult(control, json, wrapped(`${file}\n${formatStaleness(staleness, thresholds)}`));
+  // The result is printed first, so a full disk cannot suppress it.
+  const csv = flags.csv ?? (directory === undefined ? undefined : join(directory, 'stale.csv'));
+  if (csv !== undefined) {
+    await writeStaleCsv(csv, staleness, plantedBug);
+    sendNote(control, `all stale reads: ${csv}\n`);
+  }
+  if ((staleness.rows[0]?.reads ?? 0) === 0 && staleness.corrupt.length === 0) {
+    sendNote(control, formatNoMeasuredReadsError(file));
+    return { exit: EXIT.provedNothing, json };
+  }
+  const exit = thresholds.some(({ kept }) => !kept) ? EXIT.thresholdBroken : EXIT.pass;
+  if (flags.html === false) return { exit, json };
+  // The link `results/latest` will point at another run later.
+  const run = directory === undefined ? undefined : realpathSync(directory);
+  const history = toMeasuredHistory(staleness, run ?? null);
+  const subject = basename(run ?? file);
+  const { saveStaleReport } = await import('./save.ts');
+  await saveStaleReport(
+    control,
+    {
+      schema: 1,
+      startedAt: new Date().toISOString(),
+      exit,
+      subject,
+      summary: history.headline,
+      notes: [
+        ...(plantedBug === undefined ? [] : [describePlantedBug(plantedBug)]),
+        ...notes,
+        ...thresholds.map((result) => `Threshold ${describeThreshold(result)}`),
+      ],
+      histories: [history],
+    },
+    run ?? { resultsDir: flags.resultsDir, seed: subject },
+  );
+  return { exit, json };
+}
+
+/** @throws UserError (`usage`, GONG-E171) for a threshold that is not about staleness */
+function parseStalenessThresholds(
+  texts: readonly string[],
+): (staleness: StalenessReport) => readonly ThresholdResult[] {
+  const parsed = texts.map((text) => {
+    const result = parseThreshold(text, []);
+    const metric = result.ok ? result.threshold.metric : undefined;
+    if (result.ok && metric?.type === 'staleness') return { threshold: result.threshold, metric };
+    throw usageError({
+      code: 'GONG-E171',
+      what: `--threshold '${text}' is not a staleness threshold`,
+      why: result.ok
+        ? 'other metrics are available only in gong run'
+        : `expected at position ${result.problem.position}: ${result.problem.expected}`,
+      fix:
+        "for example --threshold 'staleness(max) < 200ms' or 'versions(max) < 2'; the " +
+        `statistics are ${STALENESS_STATISTICS.join(', ')}`,
+    });
+  });
+  return (staleness) =>
+    parsed.map(({ threshold, metric }) => evaluateStaleness(threshold, metric, staleness));
+}
+
+function formatStaleness(report: StalenessReport, thresholds: readonly ThresholdResult[]): string {
+  const { headline, header, rows, properties, worst } = formatStalenessReport(report);
+  const lines = [
+    headline,
+    ...(rows.length === 0 ? [] : formatTable([header, ...rows])).map((line) => `  ${line}`),
+    ...properties,
+    ...(worst.length === 0 ? [] : ['Stalest reads:', ...worst.map((line) => `  ${line}`)]),
+    ...thresholds.map((result) => `threshold  ${describeThreshold(result)}`),
+  ];
+  return `${lines.join('\n')}\n`;
+}
+
+/** Builds the JSON output. Its size is bounded, however many reads were stale or corrupt. */
+function buildStalenessJson(report: StalenessReport) {
+  const { stale, corrupt, possiblyStale: _bounds, conflictAgesNs: _ages, ...rest } = report;
+  const worst = stale.toSorted(
+    (a, b) => (b.lateNs ?? b.versionsBehind) - (a.lateNs ?? a.versionsBehind),
+  );
+  return {
+    ...rest,
+    stillPossible: findUnrefutedConsistency(report),
+    stale: { total: stale.length, worst: worst.slice(0, JSON_LISTED_READS_MAX) },
+    corrupt: { total: corrupt.length, first: corrupt.slice(0, JSON_LISTED_READS_MAX) },
+  };
+}
+
+function formatNoMeasuredReadsError(file: string): string {
+  return (
+    `GONG-E292  no read in ${file} could be measured\n  why   no read succeeded, or every ` +
+    'value was written more than once\n  fix   measure a history in which every write has a ' +
+    'unique value\n'
+  );
+}
+
+/**
+ * Loads a history file or run directory and measures the staleness of its reads.
+ *
+ * @throws UserError (`usage`) as `gong check` does; GONG-E290 if the model is not a register
+ */
+async function measureHistoryFile(
+  file: string,
+  flags: StaleFlags,
+): Promise<HistoryStalenessResult> {
+  const options = { model: flags.model, reading: await parseReadFlags(flags) };
+  const { path, manifestPath, manifest, run } = await locateHistory(file, options);
+  const directory =
+    manifestPath !== undefined && existsSync(manifestPath) ? dirname(manifestPath) : undefined;
+  // `gong stale` has no --budget option.
+  const limits = { budgetNs: Infinity, memoryBytesMax: Infinity };
+  const loaded = await loadOperations({ ...options, ...limits, name: path, paths: [path], run });
+  if (typeof loaded === 'string') throw notMeasurableError(file, loaded);
+  requireTimeUnit(loaded, flags.threshold);
+  const { history, model: checked } = loaded.modelled;
+  const model = findRegisterModel(checked);
+  if (model === undefined) throw notMeasurableError(file, checked.name);
+  const readMode = manifest?.config['readMode'];
+  const events =
+    manifestPath === undefined
+      ? []
+      : await readClusterEvents(join(dirname(manifestPath), 'cluster.jsonl'));
+  const staleness = reportStaleness(history, model, {
+    readMode: typeof readMode === 'string' ? readMode : null,
+    nodes:
+      directory === undefined
+        ? undefined
+        : await NodeStateTimeline.read(join(directory, 'cluster.jsonl')),
+    firstStates: options.reading.firstStates,
+    finalReadsNs: findFinalReadsNs(events),
+  });
+  return { staleness, manifest, directory, loaded };
+}
+
+function notMeasurableError(file: string, model: string): UserError {
+  return usageError({
+    code: 'GONG-E290',
+    what: `cannot measure read staleness in ${file}`,
+    why: `staleness is defined only for registers, and the history uses the model ${model}`,
+    fix: 'use the register, kv or staleness workload, or check this history with gong check',
+  });
+}
