@@ -1,16 +1,23 @@
 import { expect, test } from 'vitest';
-import { addImpliedArgs } from './implied-args.ts';
+import { translateMaelstromFlags } from './maelstrom-aliases.ts';
+import { parseStoredArgs, optionsToArgs } from '../lib/options/command-line.ts';
+import { addImpliedOptions } from '../experiments/run/implied-options.ts';
 
-const translate = async (line: string) => (await addImpliedArgs(line.split(' '))).join(' ');
+async function translate(line: string): Promise<string> {
+  const { words, options } = parseStoredArgs(
+    await translateMaelstromFlags(line.split(/(?<!>=) (?!>=)/)),
+  );
+  return [...words, ...optionsToArgs(addImpliedOptions(options))].join(' ');
+}
 
 test.each([
   [
     'run -w echo --bin x --node-count=1 --time-limit 10 --log-net-send',
-    'run --workload echo --bin x --nodes 1 --duration 10s --operation-timeout 5000ms',
+    'run --bin x --nodes 1 --workload echo --duration 10s --operation-timeout 5000ms',
   ],
   [
     'run --bin x --rate 2.5 --nemesis-interval 3 --latency 200',
-    'run --bin x --rate 2.5/s --nemesis-interval 3s --latency 200 --operation-timeout 2000ms',
+    'run --bin x --latency 200 --rate 2.5/s --operation-timeout 2000ms --nemesis-interval 3s',
   ],
   [
     'run --bin x --rate 5/s --operation-timeout 9s',

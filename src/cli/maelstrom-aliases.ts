@@ -1,29 +1,21 @@
 /** Translates the flags of `maelstrom test`, so that its command lines work unchanged. */
-import { MILLISECOND, parseDuration } from '../../lib/duration.ts';
-import { usageError } from '../../lib/failure-message.ts';
+import { usageError } from '../lib/failure-message.ts';
+import { parseStoredArgs } from '../lib/options/command-line.ts';
+import { withUnit } from '../experiments/run/flag-values.ts';
 
 const NUMBER_PATTERN = /^\d+(?:\.\d+)?$/;
+const COMMANDS_WITH_ALIASES = ['run', 'hunt', 'compare', 'sweep'];
 const IGNORED_SWITCHES = ['--log-net-send', '--log-net-recv'];
 
 interface AliasContext {
   readonly command: string;
-  readonly workload: string | undefined;
-  readonly hasBin: boolean;
+  readonly args: readonly string[];
 }
 
 type Alias = (
   value: string,
   context: AliasContext,
 ) => Promise<readonly string[]> | readonly string[];
-
-function withUnit(value: string, unit: string): string {
-  return NUMBER_PATTERN.test(value) ? `${value}${unit}` : value;
-}
-
-/** A number without a unit stays an error for other stores. */
-function addUnitWithBin(flag: string, unit: string): [string, Alias] {
-  return [flag, (value, { hasBin }) => [flag, hasBin ? withUnit(value, unit) : value]];
-}
 
 const ALIASES: ReadonlyMap<string, Alias> = new Map<string, Alias>([
   ['-w', (value) => ['--workload', value]],
@@ -32,8 +24,6 @@ const ALIASES: ReadonlyMap<string, Alias> = new Map<string, Alias>([
     '--time-limit',
     (value, { command }) => [command === 'hunt' ? '--budget' : '--duration', withUnit(value, 's')],
   ],
-  addUnitWithBin('--rate', '/s'),
-  addUnitWithBin('--nemesis-interval', 's'),
   ['--consistency-models', translateConsistencyModels],
   ['--availability', translateAvailability],
   ['--key-count', (value) => ['--set', `workload.keys=${value}`]],
@@ -44,36 +34,27 @@ const ALIASES: ReadonlyMap<string, Alias> = new Map<string, Alias>([
 ]);
 
 /**
- * Replaces Maelstrom's flags by Gong's, and adds Maelstrom's timeout for `--bin`.
+ * Replaces Maelstrom's flags by Gong's.
  *
- * @param given - returns the value of a flag on the command line
  * @throws UserError (`usage`, GONG-E062)
  */
-export async function translateMaelstromFlags(
-  [command = '', ...args]: readonly string[],
-  given: (flag: string) => string | undefined,
-): Promise<readonly string[]> {
-  const workload = given('--workload') ?? given('-w');
-  const context = { command, workload, hasBin: given('--bin') !== undefined };
+export async function translateMaelstromFlags(argv: readonly string[]): Promise<readonly string[]> {
+  const [command = '', ...args] = argv;
+  if (!COMMANDS_WITH_ALIASES.includes(command)) return argv;
   const translated = [command];
   for (let i = 0; i < args.length; i++) {
     const arg = args[i] ?? '';
     const [, flag = arg, attached] = /^(--[^=]+)=(.*)$/s.exec(arg) ?? [];
     const [alias, value] = [ALIASES.get(flag), attached ?? args[i + 1]];
-    const words = value === undefined ? undefined : await alias?.(value, context);
-    if (words === undefined || (words[0] === flag && words[1] === value)) {
+    const words = value === undefined ? undefined : await alias?.(value, { command, args });
+    if (words === undefined) {
       if (!IGNORED_SWITCHES.includes(arg)) translated.push(arg);
       continue;
     }
     translated.push(...words);
     if (attached === undefined) i++;
   }
-  if (!context.hasBin || given('--operation-timeout') !== undefined) return translated;
-  const latencyMs = (parseDuration(withUnit(given('--latency') ?? '0', 'ms')) ?? 0) / MILLISECOND;
-  const isLinKv =
-    workload === undefined ? !translated.includes('--isolation') : workload === 'lin-kv';
-  const timeoutMs = Math.max(isLinKv ? 1000 : 5000, 10 * latencyMs);
-  return [...translated, '--operation-timeout', `${Math.ceil(timeoutMs)}ms`];
+  return translated;
 }
 
 function invalidAliasError(flag: string, value: string, why: string, example: string): Error {
@@ -83,14 +64,17 @@ function invalidAliasError(flag: string, value: string, why: string, example: st
 
 async function translateConsistencyModels(
   value: string,
-  { workload }: AliasContext,
+  { args }: AliasContext,
 ): Promise<readonly string[]> {
+  const { workload } = parseStoredArgs(
+    args.map((arg) => (arg === '-w' ? '--workload' : arg)),
+  ).options;
   // The other workloads have one model.
   if (workload !== undefined && ['lin-kv', 'unique-ids', 'echo'].includes(workload)) return [];
   const names = value.split(',').map((name) => name.trim());
   if (names.length === 1) return ['--isolation', value];
-  const { parseLevel } = await import('../../../checker/startup.ts');
-  const { includesIsolation } = await import('../../../checker/index.ts');
+  const { parseLevel } = await import('../../checker/startup.ts');
+  const { includesIsolation } = await import('../../checker/index.ts');
   const levels = names.map(parseLevel);
   const strongest = levels.find((one) =>
     levels.every((other) => one && other && includesIsolation(one, other)),

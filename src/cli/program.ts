@@ -2,7 +2,7 @@ import { Argument, type Command, Option } from 'commander';
 import { addCompareCommand } from './compare/commands.ts';
 import { addBenchCommand } from './bench/commands.ts';
 import { type Shell, SHELLS } from './completion/shells.ts';
-import { addImpliedArgs } from '../experiments/run/implied-args.ts';
+import { translateMaelstromFlags } from './maelstrom-aliases.ts';
 import type { DoctorFlags } from '../experiments/doctor/doctor.ts';
 import type { ExitCode } from '../lib/exit-codes.ts';
 import {
@@ -18,23 +18,20 @@ import { addNightlyCommand } from './nightly/commands.ts';
 import { parseAndRun } from './parser.ts';
 import type { ReportFlags } from './report.ts';
 import type { RunHooks } from '../experiments/run/run.ts';
-import type { RunFlags } from '../experiments/run/options.ts';
 import type { ServeFlags } from './serve.ts';
-import { addRunCommand } from './run-command.ts';
 import { addSimCommand } from './sim/commands.ts';
 import { addStaleCommand } from './stale/commands.ts';
 import { addSweepCommand } from './sweep/commands.ts';
 import {
   type CommandContext,
-  createOpenOption,
-  FULL_RESULT_HELP,
   JSON_HELP,
   type JsonFlag,
-  parseRunArgs,
   type RunSubstitutes,
   VERBOSE_HELP,
 } from './run-args.ts';
 import { executeExperiment } from './execute.ts';
+import { listOptionsIn } from '../lib/options/values.ts';
+import { createFlag, addFlags, readGivenOptions } from '../lib/options/command-line.ts';
 
 /**
  * Runs one command line and returns its exit code. Commands are loaded on demand, so `gong --help`
@@ -49,16 +46,17 @@ export async function runProgram(
 ): Promise<ExitCode> {
   const names = await loadValidNamesForHelp(argv);
   return parseAndRun(argv, async (program, setExit) => {
-    const args = await addImpliedArgs(argv);
+    const args = await translateMaelstromFlags(argv);
     addCommands(program, args, hooks, names, setExit);
-    return args;
+    // Without a name, the error of --defect lists the planted bugs.
+    return args[0] === 'run' && args.at(-1) === '--defect' ? [...args, ''] : args;
   });
 }
 
 type CliRunHooks = RunHooks & RunSubstitutes;
 
-/** The commands that run their clients in this process. The others start `gong run`. */
-const IN_PROCESS_COMMANDS = new Set(['run', 'bench', 'compare', 'sweep', 'stale']);
+/** Like `gong run`, these commands run their clients in this process. */
+const IN_PROCESS_COMMANDS = new Set(['bench', 'compare', 'sweep', 'stale']);
 
 function addCommands(
   program: Command,
@@ -68,29 +66,14 @@ function addCommands(
   setExit: CommandContext['setExit'],
 ): void {
   program.commandsGroup('Run tests:');
-  const run: Command = addRunCommand(program).action(async (flags: RunFlags) => {
-    const { untilFailure } = flags;
-    if (untilFailure !== undefined) {
-      const { repeatUntilFailure } = await import('../experiments/run/until-failure.ts');
-      const request = {
-        flags,
-        argv,
-        hooks,
-        perform: hooks.perform,
-        parseRunArgs: (args: readonly string[]) => parseRunArgs(run, args),
-      };
-      return setExit(
-        await executeExperiment(flags, (control) =>
-          repeatUntilFailure(request, untilFailure, control),
-        ),
-      );
-    }
-    const { performRun } = await import('../experiments/run/run.ts');
-    setExit(
-      await executeExperiment(flags, (control) => performRun({ flags, argv, hooks }, control)),
-    );
+  const run = program
+    .command('run')
+    .description('run a workload against a cluster, inject faults, and check the history');
+  addFlags(run, listOptionsIn('run')).action(async () => {
+    const { runRunCommand } = await import('./run.ts');
+    setExit(await runRunCommand(readGivenOptions(run), argv, hooks));
   });
-  const context = { ...hooks, program, run, argv, setExit };
+  const context = { ...hooks, program, argv, setExit };
   addHuntCommand(context);
   addNightlyCommand(context);
   addSimCommand(context);
@@ -114,13 +97,9 @@ function addCommands(
     await (await import('./open-page.ts')).openInBrowser();
   });
   program.hook('preAction', async (_, command) => {
-    const flags = command.opts<RunFlags>();
-    const startsNodes =
-      flags.dryRun !== true && (flags.endpoints ?? flags.kubeconfig) === undefined;
-    if (flags.cluster !== 'netns' || !startsNodes || !IN_PROCESS_COMMANDS.has(command.name()))
-      return;
+    if (!IN_PROCESS_COMMANDS.has(command.name())) return;
     const { enterNamespaces } = await import('./namespaces.ts');
-    await enterNamespaces(command === run ? flags : undefined);
+    await enterNamespaces(readGivenOptions(command), { command: 'gong', argv });
   });
   program.helpCommand('help [command]', 'show the help of a command');
 }
@@ -144,9 +123,9 @@ function addStoredRunCommands({ program, setExit }: CommandContext): void {
     .argument('<dir>', 'directory of a result, such as results/latest; with --site, of all results')
     .option('--site <dir>', 'write the pages of gong serve to this directory as static files')
     .option('--no-html', 'do not write HTML pages')
-    .addOption(createOpenOption())
+    .addOption(createFlag('open'))
     .option('--json', JSON_HELP)
-    .option('--verbose', FULL_RESULT_HELP)
+    .addOption(createFlag('verbose'))
     .action(async (directory: string, flags: ReportFlags) => {
       const { runReportCommand } = await import('./report.ts');
       setExit(await runReportCommand(directory, flags));
@@ -156,7 +135,7 @@ function addStoredRunCommands({ program, setExit }: CommandContext): void {
     .description('serve stored results and their pages to a local browser')
     .option('--results-dir <dir>', 'directory to read results from', 'results')
     .option('--port <n>', 'port to listen on at 127.0.0.1; 0 selects a free port', '4664')
-    .addOption(createOpenOption())
+    .addOption(createFlag('open'))
     .option('--verbose', VERBOSE_HELP)
     .action(async (flags: ServeFlags) => {
       const { runServeCommand } = await import('./serve.ts');

@@ -54,7 +54,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   core('nemesis', [WORKLOAD_GENERATOR_PATH, CONTRACTS_DIR, LIB_DIR]),
 
   core(LIB_DIR, []),
-  ...['threads', 'processes', 'modules', 'log-tail.ts'].map((name) => ({
+  ...['threads', 'processes', 'modules', 'options', 'log-tail.ts'].map((name) => ({
     path: `${LIB_DIR}/${name}`,
     imports: [LIB_DIR],
   })),

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { LatencyHistogram } from '../analysis/statistics/latency.ts';
 import { runPaths } from '../results/paths.ts';
-import { parseSetFlags } from './command-line.ts';
+import { readRecordedOptions } from './command-line.ts';
 import { listRuns } from './list.ts';
 import { createSampleRunDirectory, SAMPLE_STATISTICS } from './testing/sample-run.ts';
 
@@ -84,5 +84,5 @@ test('a missing results directory lists no runs', async () => {
 
 test('--set values are parsed in both flag forms, and the last value of a name wins', () => {
   const argv = 'gong run --set a=1 --set=b=x=y --nodes 3 --set a=2'.split(' ');
-  expect(parseSetFlags(argv)).toEqual(['a=2', 'b=x=y']);
+  expect(readRecordedOptions({ argv, seed: '1' }).set).toEqual(['a=2', 'b=x=y']);
 });

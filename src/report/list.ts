@@ -8,7 +8,7 @@ import { SIM_SUITE_NAME } from '../results/run-dir.ts';
 import { LatencyHistogram } from '../analysis/statistics/latency.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
 import { exitCodeName } from './text/exit.ts';
-import { parseSetFlags } from './command-line.ts';
+import { readRecordedOptions } from './command-line.ts';
 import { BENCH_WORKLOAD_NAME, findFastestMeasurement } from './bench.ts';
 import { readBenchmark, readStatistics, readVerdict } from './documents.ts';
 import { JSON_SCHEMA_VERSION, type ListedRun, type RunListJson } from './json.ts';
@@ -99,7 +99,7 @@ export async function readListedRun(directory: string): Promise<ListedRun> {
     plantedBug: manifest?.plantedBug ?? null,
     nodes: manifest?.nodes ?? null,
     nemesis: typeof nemesis === 'string' ? nemesis : null,
-    set: parseSetFlags(manifest?.argv ?? []),
+    set: (manifest && readRecordedOptions(manifest).set) ?? [],
     ...(await readPerformance(paths, manifest, statistics)),
     durationNs: statistics === undefined ? null : statistics.endNs - statistics.startNs,
     seed: manifest?.seed ?? null,

@@ -8,6 +8,7 @@ import { UserError } from '../lib/user-error.ts';
 import type { TestedProgram } from './program.ts';
 import { writeJson } from './atomic-file.ts';
 import type { Weakness } from '../contracts/anomaly.ts';
+import type { GivenOptions } from '../lib/options/values.ts';
 
 export const MANIFEST_SCHEMA_VERSION = 1;
 
@@ -27,6 +28,8 @@ export interface Manifest {
   /** The commit of Gong's checkout, with `-dirty` if it was modified; null outside a checkout. */
   readonly revision: string | null;
   readonly argv: readonly string[];
+  /** The options that were set, also by a planted bug or a replay file. Absent in older runs. */
+  readonly options?: GivenOptions;
   /** The origin of a generated `argv`, such as `gong.config.ts, suite nightly`. */
   readonly argvFrom?: string;
   /** The start time in ISO 8601 format. */

@@ -1,14 +1,8 @@
 import type { BenchFlags } from '../../experiments/bench/config.ts';
-import {
-  createOpenOption,
-  CLIENT_HELP,
-  type CommandContext,
-  JSON_HELP,
-  KUBECONFIG_HELP,
-  repeatableOption,
-  START_HELP,
-} from '../run-args.ts';
+import { type CommandContext, repeatableOption } from '../run-args.ts';
 import { executeExperiment } from '../execute.ts';
+import { listOptionsIn } from '../../lib/options/values.ts';
+import { addFlags } from '../../lib/options/command-line.ts';
 
 export function addBenchCommand({
   program,
@@ -16,21 +10,9 @@ export function addBenchCommand({
   executeRepetition,
   setExit,
 }: CommandContext): void {
-  program
+  const bench = program
     .command('bench')
     .description('measure throughput and latency without faults, while checking linearizability')
-    .option(
-      '--target <name>',
-      'system under test: a built-in name, one version such as postgres@18, or a file such as ./my-target.ts',
-      'raft',
-    )
-    .option('--client <command>', CLIENT_HELP)
-    .option('--start <command>', START_HELP)
-    .option('--defect <name>', 'enable a planted bug in every node')
-    .option('--endpoints <urls>', 'comma-separated URLs of a cluster that is already running')
-    .option('--kubeconfig <file>', KUBECONFIG_HELP)
-    .option('--nodes <n>', 'number of nodes (default: 3 unless the target needs another number)')
-    .addOption(repeatableOption('--set <name=value>', 'change a target setting; repeatable'))
     .option(
       '--operations <list>',
       'write, read, read:MODE, reads (in every mode), mixed:90/10 (reads/writes), cas, txn, ycsb-a to ycsb-f',
@@ -83,21 +65,20 @@ export function addBenchCommand({
       '--commit <id>',
       'commit to record with the results (default: the commit of the working directory)',
     )
-    .option('--no-ceiling', 'skip the baseline measurement against a bare HTTP server')
-    .option('--read-mode <mode>', 'read mode for the load and for the checked clients')
-    .option('--base-port <port>', 'use consecutive ports from this one instead of free ports')
-    .option('--seed <seed>', 'random seed, to repeat the same operations')
-    .option('--dry-run', 'print the plan without starting anything')
-    .option('--results-dir <dir>', 'parent directory of the run directories', 'results')
-    .option('--json', JSON_HELP)
-    .addOption(createOpenOption())
-    .option('--verbose', 'print more details on standard error')
-    .action(async (flags: BenchFlags) => {
-      const { runBench } = await import('../../experiments/bench/bench.ts');
-      setExit(
-        await executeExperiment(flags, (control) =>
-          runBench(flags, argv, control, executeRepetition),
-        ),
-      );
-    });
+    .option('--no-ceiling', 'skip the baseline measurement against a bare HTTP server');
+  addFlags(bench, listOptionsIn('bench'), {
+    defect: 'enable a planted bug in every node',
+    nodes: 'number of nodes (default: 3 unless the target needs another number)',
+    readMode: 'read mode for the load and for the checked clients',
+    seed: 'random seed, to repeat the same operations',
+    verbose: 'print more details on standard error',
+    set: 'change a target setting; repeatable',
+  }).action(async (flags: BenchFlags) => {
+    const { runBench } = await import('../../experiments/bench/bench.ts');
+    setExit(
+      await executeExperiment(flags, (control) =>
+        runBench(flags, argv, control, executeRepetition),
+      ),
+    );
+  });
 }

@@ -1,7 +1,8 @@
 import { type Command, Option } from 'commander';
 import type { CheckFlags } from './check.ts';
 import type { ConvertFlags } from '../convert/convert.ts';
-import { type CommandContext, createAllowOption, type JsonFlag } from '../run-args.ts';
+import type { CommandContext, JsonFlag } from '../run-args.ts';
+import { createFlag } from '../../lib/options/command-line.ts';
 
 /** The lists of valid names that the help of the history commands shows. */
 export interface ValidNamesForHelp {
@@ -86,7 +87,7 @@ export function addCheckCommand(
       'isolation level that list or register transactions must satisfy, such as ' +
         'snapshot-isolation (default: strict-serializable)',
     )
-    .addOption(createAllowOption())
+    .addOption(createFlag('allow'))
     .option('--merge', 'merge all files into one history, ordered by timestamp')
     .option(
       '--clock-error <time>',

@@ -1,18 +1,18 @@
 import type { CompareFlags } from '../../experiments/compare/compare.ts';
 import {
   type CommandContext,
-  inheritRunOptions,
   JSON_HELP,
-  buildMultiRunRequest,
   repeatableOption,
   SEQUENTIAL_HELP,
   SIMULTANEOUS_HELP,
   VERBOSE_HELP,
 } from '../run-args.ts';
 import { executeExperiment } from '../execute.ts';
+import { listOptionsIn } from '../../lib/options/values.ts';
+import { addFlags, readGivenOptions } from '../../lib/options/command-line.ts';
 
 export function addCompareCommand(context: CommandContext): void {
-  const { program, run, setExit } = context;
+  const { program, argv, perform, setExit } = context;
   const compare = program
     .command('compare')
     .description('compare the performance of two configurations with paired runs')
@@ -56,12 +56,13 @@ export function addCompareCommand(context: CommandContext): void {
     .option('--force', 'compare stored runs even if their machine, version or load differs')
     .option('--json', JSON_HELP)
     .option('--verbose', VERBOSE_HELP);
-  inheritRunOptions(compare, run);
+  addFlags(compare, listOptionsIn('series'));
   const endpointLists: string[] = [];
   compare.on('option:endpoints', (list: string) => endpointLists.push(list));
   compare.action(async (directories: readonly string[], flags: CompareFlags) => {
     const { runCompareCommand } = await import('../../experiments/compare/compare.ts');
-    const request = buildMultiRunRequest(context, compare, { ...flags, endpointLists });
+    const options = readGivenOptions(compare);
+    const request = { flags: { ...flags, endpointLists }, options, argv, perform };
     setExit(
       await executeExperiment(flags, (control) => runCompareCommand(directories, request, control)),
     );

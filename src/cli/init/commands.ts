@@ -1,9 +1,10 @@
 import type { CommandContext } from '../run-args.ts';
 import type { InitFlags } from '../../experiments/init/init.ts';
 import { executeExperiment } from '../execute.ts';
+import { addFlags } from '../../lib/options/command-line.ts';
 
 export function addInitCommand({ program, setExit }: CommandContext): void {
-  program
+  const init = program
     .command('init')
     .description('set up nightly tests of an HTTP store in your repository')
     .option('--address <url>', 'URL of the store (default: http://127.0.0.1:8080)')
@@ -12,20 +13,14 @@ export function addInitCommand({ program, setExit }: CommandContext): void {
     .option(
       '--status <request>',
       "request that returns a node's role and term: 'GET /status .role .term'",
-    )
-    .option(
-      '--start <command>',
+    );
+  addFlags(init, ['start', 'nodes', 'cluster', 'compose', 'services', 'ports', 'egress'], {
+    start:
       'command that starts one node, with the placeholders {id}, {index}, {host}, {port}, {peerPort}, {data}, {peers}, {members} and {clientUrls}',
-    )
-    .option('--nodes <n>', 'number of nodes that --start starts (default: 1)')
-    .option('--cluster <kind>', 'where --start starts the nodes: local or netns (default: local)')
-    .option('--compose <file>', 'start the nodes from this Compose file instead of a command')
-    .option('--services <names>', 'with --compose: the comma-separated services that are the nodes')
-    .option('--ports <client,peer>', "with --compose: the nodes' ports inside the containers")
-    .option(
-      '--egress <subnets>',
-      'with --compose: the outside addresses that the services may reach',
-    )
+    nodes: 'number of nodes that --start starts (default: 1)',
+    cluster: 'where --start starts the nodes: local or netns (default: local)',
+    compose: 'start the nodes from this Compose file instead of a command',
+  })
     .option('--ci <service>', 'also write a CI workflow: github, gitlab', 'none')
     .option('--yes', 'accept the defaults without prompting')
     .option('--no-check', 'skip the first test run')

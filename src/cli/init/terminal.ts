@@ -1,9 +1,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface, type Interface } from 'node:readline/promises';
-import { optionsToArgs, stringifyOptions } from '../../experiments/nightly/combinations.ts';
+import { stringifyOptions } from '../../experiments/nightly/combinations.ts';
 import { type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
 import type { StarterSuiteOptions } from '../../experiments/init/config-file.ts';
+import { buildChildArgs } from '../../experiments/run/child-run.ts';
 
 export function openPrompt(): Interface | undefined {
   const { stdin: input, stderr: output } = process;
@@ -15,10 +16,8 @@ export async function runFirstTest({
   workloads,
   options,
 }: StarterSuiteOptions): Promise<ExitCode> {
-  const args = optionsToArgs(stringifyOptions(options));
-  const [, entryPoint = ''] = process.argv;
-  const run = ['run', '--target', target, '--workload', workloads[0], ...args, '--duration', '10s'];
-  const child = spawn(process.execPath, [entryPoint, ...run], {
+  const run = { ...stringifyOptions(options), target, workload: workloads[0], duration: '10s' };
+  const child = spawn(process.execPath, buildChildArgs({ command: 'run', options: run }), {
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   });
   // Ctrl-C in a terminal also reaches the child, which shuts down cleanly.

@@ -1,6 +1,7 @@
-import { createOpenOption, type CommandContext } from '../run-args.ts';
+import type { CommandContext } from '../run-args.ts';
 import type { NightlyFlags } from '../../experiments/nightly/nightly.ts';
 import { executeExperiment } from '../execute.ts';
+import { createFlag } from '../../lib/options/command-line.ts';
 
 export function addNightlyCommand({ program, setExit }: CommandContext): void {
   program
@@ -16,7 +17,7 @@ export function addNightlyCommand({ program, setExit }: CommandContext): void {
     .option('--dry-run', 'list the combinations without running them')
     .option('--results-dir <dir>', 'directory for the results', 'results')
     .option('--json', 'print the result as JSON')
-    .addOption(createOpenOption())
+    .addOption(createFlag('open'))
     .option('--verbose', 'print details to standard error')
     .action(async (suite: string | undefined, flags: NightlyFlags) => {
       const { runNightlyCommand } = await import('../../experiments/nightly/nightly.ts');

@@ -1,29 +1,15 @@
 import { addInputOptions, type ValidNamesForHelp } from '../check/commands.ts';
 import type { StaleFlags } from '../../experiments/stale/stale.ts';
-import {
-  type CommandContext,
-  inheritRunOptions,
-  JSON_HELP,
-  repeatableOption,
-  VERBOSE_HELP,
-} from '../run-args.ts';
+import { type CommandContext, JSON_HELP, repeatableOption, VERBOSE_HELP } from '../run-args.ts';
 import { executeExperiment } from '../execute.ts';
-
-/** `gong stale` measures reads instead of checking them, and it needs unique written values. */
-const OMITTED_RUN_OPTIONS = [
-  '--defect',
-  '--values',
-  '--read-mode',
-  '--expect',
-  '--stop-on-violation',
-  '--no-stop-on-violation',
-];
+import { listOptionsIn } from '../../lib/options/values.ts';
+import { addFlags, readGivenOptions } from '../../lib/options/command-line.ts';
 
 export function addStaleCommand(
   context: CommandContext,
   names: ValidNamesForHelp | undefined,
 ): void {
-  const { program, run, argv, perform, setExit } = context;
+  const { program, perform, setExit } = context;
   const stale = program
     .command('stale')
     .description('measure read staleness in a recorded history, or compare read modes')
@@ -49,12 +35,12 @@ export function addStaleCommand(
         'same load and faults and compare them; the options of gong run below apply to these ' +
         'runs',
     );
-  inheritRunOptions(stale, run, OMITTED_RUN_OPTIONS);
+  addFlags(stale, listOptionsIn('stale'));
   stale.action(async (file: string | undefined, flags: StaleFlags) => {
     const { runStaleCommand } = await import('../../experiments/stale/stale.ts');
     setExit(
       await executeExperiment(flags, (control) =>
-        runStaleCommand(file, flags, argv, control, perform),
+        runStaleCommand(file, flags, readGivenOptions(stale), control, perform),
       ),
     );
   });

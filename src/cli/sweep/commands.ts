@@ -1,20 +1,19 @@
-import { DEFAULT_RUN_FLAGS } from '../../experiments/run/defaults.ts';
 import type { MergeFlags } from '../../experiments/sweep/merge.ts';
 import type { SweepFlags } from '../../experiments/sweep/sweep.ts';
 import {
   type CommandContext,
-  inheritRunOptions,
   JSON_HELP,
-  buildMultiRunRequest,
   repeatableOption,
   SEQUENTIAL_HELP,
   SIMULTANEOUS_HELP,
   VERBOSE_HELP,
 } from '../run-args.ts';
 import { executeExperiment } from '../execute.ts';
+import { DEFAULT_RUN_FLAGS, listOptionsIn } from '../../lib/options/values.ts';
+import { addFlags, readGivenOptions } from '../../lib/options/command-line.ts';
 
 export function addSweepCommand(context: CommandContext): void {
-  const { program, run, argv, setExit } = context;
+  const { program, perform, argv, setExit } = context;
   const sweep = program
     .command('sweep')
     .description('compare every combination of several settings with the first one')
@@ -50,10 +49,10 @@ export function addSweepCommand(context: CommandContext): void {
     .option('--force', 'allow more than 1000 runs')
     .option('--json', JSON_HELP)
     .option('--verbose', VERBOSE_HELP);
-  inheritRunOptions(sweep, run);
+  addFlags(sweep, listOptionsIn('series'));
   sweep.action(async (flags: SweepFlags) => {
     const { runSweepCommand } = await import('../../experiments/sweep/sweep.ts');
-    const request = buildMultiRunRequest(context, sweep, flags);
+    const request = { flags, options: readGivenOptions(sweep), argv, perform };
     setExit(await executeExperiment(flags, (control) => runSweepCommand(request, control)));
   });
   program

@@ -21,13 +21,16 @@ export function isInsideNamespaces(): boolean {
 }
 
 /**
- * Runs the command line of this process in new namespaces, and returns its exit code.
+ * Runs Node with these arguments in new namespaces, and returns its exit code.
  *
  * @throws UserError (`infrastructure`, GONG-E217)
  */
-export async function rerunInNamespaces(onSpawn?: (child: ChildProcess) => void): Promise<number> {
+export async function rerunInNamespaces(
+  args: readonly string[],
+  onSpawn?: (child: ChildProcess) => void,
+): Promise<number> {
   const { unshareFlags } = requireNamespaceSupport();
-  const command = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
+  const command = [process.execPath, ...process.execArgv, ...args];
   const child = spawn('unshare', [...unshareFlags, ...command], {
     // The IPC channel closes when this process is killed, and the child then exits.
     stdio: ['inherit', 'inherit', 'inherit', 'ipc'],

@@ -33,7 +33,13 @@ export async function saveRecordedRun(directory: string, name: string): Promise<
   const { paths, manifest, statistics, verdict, outcome } = await addAnomaliesToOutcome(
     await readRunRecord(directory),
   );
-  const { argv, config, program, ...rest } = defined(manifest, 'the run has a manifest');
+  const {
+    argv,
+    options: _options,
+    config,
+    program,
+    ...rest
+  } = defined(manifest, 'the run has a manifest');
   const keys = new Set([
     ...(outcome?.diagnoses ?? []).slice(0, KEYS_MAX - 1).map(({ key }) => key),
     'k0',

@@ -1,5 +1,5 @@
 import type { RunFlags } from '../../experiments/run/options.ts';
-import { DEFAULT_RUN_FLAGS } from '../../experiments/run/defaults.ts';
+import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
 
 /** The parsed flags of `gong run --workload register --seed 7`. */
 export const SAMPLE_PARSED_RUN_FLAGS: RunFlags = {

@@ -24,7 +24,6 @@ import {
   tuneForMeasurement,
 } from '../run/options.ts';
 import { adoptServerReportedSettings } from '../run/server-settings.ts';
-import { DEFAULT_RUN_FLAGS } from '../run/defaults.ts';
 import { TARGETS } from '../../targets/index.ts';
 import { splitVersion } from '../../targets/install/catalog.ts';
 import { CANARY_CLIENT_COUNT, createCanaryWorkload } from './canaries.ts';
@@ -32,20 +31,14 @@ import { parseMaxErrorRate } from './error-rate.ts';
 import { parseOperations } from './operations-flag.ts';
 import { parseShardFlags, type ShardFlags, type ShardSettings } from './shard-flags.ts';
 import { parseBenchThresholds } from './thresholds.ts';
+import {
+  type NamesIn,
+  DEFAULT_RUN_FLAGS,
+  listOptionsIn,
+  pickOptions,
+} from '../../lib/options/values.ts';
 
-type ClusterFlagName =
-  | 'target'
-  | 'client'
-  | 'start'
-  | 'defect'
-  | 'endpoints'
-  | 'kubeconfig'
-  | 'nodes'
-  | 'set'
-  | 'basePort';
-type OtherRunFlagName = 'readMode' | 'seed' | 'dryRun' | 'resultsDir' | 'json' | 'verbose';
-
-export interface BenchFlags extends Pick<RunFlags, ClusterFlagName | OtherRunFlagName>, ShardFlags {
+export interface BenchFlags extends Pick<RunFlags, NamesIn<'bench'>>, ShardFlags {
   readonly operations: string;
   readonly keys: string;
   readonly distribution?: string;
@@ -179,32 +172,19 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
 }
 
 function toRunFlags(flags: BenchFlags): RunFlags {
-  const { target, client, start, endpoints, kubeconfig, defect, readMode, basePort } = flags;
-  const { seed, set, resultsDir } = flags;
+  const { target, start, endpoints, kubeconfig, compose } = flags;
   const builtIn = TARGETS.get(splitVersion(target).target)?.();
   // A store that defaults to one node is measured with one, because its standbys serve stale reads.
   const keepsOwnDefault = builtIn?.nodesDefault?.({}) === 1 || builtIn?.roles !== undefined;
   const needsDefault =
-    (endpoints ?? kubeconfig ?? start) === undefined && builtIn !== undefined && !keepsOwnDefault;
+    (endpoints ?? kubeconfig ?? start ?? compose) === undefined &&
+    builtIn !== undefined &&
+    !keepsOwnDefault;
   const nodes = flags.nodes ?? (needsDefault ? DEFAULT_NODE_COUNT : undefined);
-  const given = {
-    target,
-    client,
-    start,
-    set,
-    resultsDir,
-    defect,
-    endpoints,
-    kubeconfig,
-    nodes,
-    readMode,
-    basePort,
-    seed,
-  };
-  const present = Object.entries(given).filter(([, value]) => value !== undefined);
   return {
     ...DEFAULT_RUN_FLAGS,
-    ...Object.fromEntries(present),
+    ...pickOptions(flags, listOptionsIn('bench')),
+    ...(nodes !== undefined && { nodes }),
     concurrency: String(CANARY_CLIENT_COUNT),
   };
 }

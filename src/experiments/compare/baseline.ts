@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { hasMetricValues, type MeasuredRun } from './comparison-report.ts';
 import type { MetricDefinition } from './metrics.ts';
 import {
-  buildSharedArgs,
+  listSharedOptions,
   createRunTemplate,
   planRunPair,
   type SeriesRunner,
@@ -39,6 +39,7 @@ import { plural } from '../../lib/text.ts';
 import { randomSeed } from '../run/options.ts';
 import { markFinished, markUnfinished } from '../outcome/unfinished.ts';
 import { type ExperimentControl, type ExperimentResult, sendResult } from '../control.ts';
+import { optionsToArgs } from '../../lib/options/command-line.ts';
 
 /** The number of runs in a baseline. This many pairs usually resolve a small difference. */
 const BASELINE_RUN_COUNT = 50;
@@ -71,7 +72,7 @@ export async function planWithBaseline(
     });
   }
   if (flags.simultaneous === true) throw simultaneousRunsError('the runs of a baseline are stored');
-  const template = await createRunTemplate(request, buildSharedArgs(request, flags.set));
+  const template = await createRunTemplate(listSharedOptions(request, flags.set));
   const { config } = template;
   const metrics = selectMetrics(flags.metric, config.plan.length > 0, config.workload.functions);
   const now = { ...template, name: 'now' };
@@ -178,8 +179,9 @@ export async function recordBaseline(
 }
 
 function buildBaselineManifest(template: VariantRunOptions, startedAt: Date): Promise<Manifest> {
-  const { config, flags, args } = template;
-  return buildManifest(config, { flags, argv: args, startedAt, suite: COMPARE_SUITE_NAME });
+  const { config, flags, options } = template;
+  const argv = ['run', ...optionsToArgs(options)];
+  return buildManifest(config, { flags, options, argv, startedAt, suite: COMPARE_SUITE_NAME });
 }
 
 function describeSavedBaseline(file: string, count: number): string {

@@ -2,8 +2,9 @@ import type { Json } from '../../../checker/index.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { flagOfOption } from '../run/flag-values.ts';
 import { type ExperimentControl, sendNote } from '../control.ts';
+import { OPTION_SPECS, collectOptions, listOptionsAffecting } from '../../lib/options/values.ts';
+import { flagOfOption } from '../../lib/options/command-line.ts';
 
 /** A property that must be equal in all compared runs but is not. */
 export interface MismatchedRunProperty {
@@ -13,16 +14,7 @@ export interface MismatchedRunProperty {
 
 /** The keys of `manifest.json` that define the load of a run. */
 const LOAD_SETTING_KEYS = [
-  'duration',
-  'concurrency',
-  'rate',
-  'operationTimeout',
-  'workload',
-  'keyOps',
-  'values',
-  'nemesis',
-  'nemesisInterval',
-  'schedule',
+  ...listOptionsAffecting('load', 'faults'),
   'operations',
   'connections',
   'keys',
@@ -32,6 +24,13 @@ const LOAD_SETTING_KEYS = [
   'warmup',
   'allNodes',
 ] as const;
+
+/** A manifest lacks the options that were not set and have no default. Its `workload` holds settings. */
+const UNSET_VALUES: Readonly<Record<string, Json | undefined>> = {
+  ...collectOptions((name) => (OPTION_SPECS[name].default === undefined ? null : undefined)),
+  workload: undefined,
+  faultsAtOnce: 1,
+};
 
 /** Compared runs may differ in settings, but not in machine, versions or load. */
 const MUST_MATCH_PROPERTIES: readonly (readonly [string, (run: Manifest) => Json | undefined])[] = [
@@ -48,7 +47,7 @@ const MUST_MATCH_PROPERTIES: readonly (readonly [string, (run: Manifest) => Json
     (name) =>
       [
         flagOfOption(name === 'valueBytes' ? 'valueSize' : name),
-        (run: Manifest) => run.config[name],
+        (run: Manifest) => (run.config[name] === undefined ? UNSET_VALUES[name] : run.config[name]),
       ] as const,
   ),
 ];

@@ -10,7 +10,7 @@ import {
 import { usageError } from '../../lib/failure-message.ts';
 import type { CompareFlags } from './compare.ts';
 import {
-  buildSharedArgs,
+  listSharedOptions,
   createRunTemplate,
   type VariantRunOptions,
   type SeriesCommandLine,
@@ -35,10 +35,10 @@ export async function planComparison(
   const { flags } = request;
   const { common, variants, warnings } = readVariants(flags);
   const planBoth = async (seconds?: number): Promise<ComparisonPlan['variants']> => {
-    const shared = buildSharedArgs(request, common, seconds);
+    const shared = listSharedOptions(request, common, seconds);
     const plan = async ({ name, words }: NamedRunArgs): Promise<PlannedVariant> => ({
       name,
-      ...(await createRunTemplate(request, [...shared, ...words])),
+      ...(await createRunTemplate(shared, words)),
     });
     return [await plan(variants[0]), await plan(variants[1])];
   };

@@ -7,7 +7,7 @@ import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { exitCodeOf } from '../../lib/failure-message.ts';
 import { toRunError } from '../../report/text/print-failure.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts';
-import { type PerformRunFunction, performRun, type RunHooks } from '../run/run.ts';
+import { type PerformRunFunction, performRun, type RunHooks, resolveRunFlags } from '../run/run.ts';
 import type { MeasuredRun } from './comparison-report.ts';
 import {
   INTERRUPT_MESSAGE,
@@ -19,6 +19,14 @@ import { readMeasuredRun } from './measured-run.ts';
 import { isThroughputMetric, type MetricDefinition } from './metrics.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { type ExperimentControl, sendStart, sendProgress, withoutResults } from '../control.ts';
+import {
+  type GivenOptions,
+  pickOptions,
+  omitOptions,
+  mergeOptions,
+} from '../../lib/options/values.ts';
+import { parseRunArgs } from '../../lib/options/command-line.ts';
+import { addMaelstromDefaults } from '../run/implied-options.ts';
 
 interface PlannedPairRun {
   /** 0 is the reference variant and 1 the candidate. */
@@ -36,48 +44,53 @@ export interface SeriesCommandLine<Flags extends FaultAndMetricFlags = FaultAndM
   readonly flags: Flags;
   /** The whole command line without `gong`. */
   readonly argv: readonly string[];
-  /** The arguments that are passed on to every run. */
-  readonly runArgs: readonly string[];
-  readonly parseRunArgs: (args: readonly string[]) => RunFlags;
+  /** The options of a run that the user has set. */
+  readonly options: GivenOptions;
   /** Replaces `performRun` in tests. */
   readonly perform?: PerformRunFunction | undefined;
 }
 
 /** The validated options of a variant. Its runs differ only in seed and results directory. */
 export interface VariantRunOptions {
-  /** The arguments of `gong run` that the manifest of each run records. */
-  readonly args: readonly string[];
+  readonly options: GivenOptions;
   readonly flags: RunFlags;
   readonly config: RunConfig;
 }
 
+/** @param words - the arguments of a variant, as the user wrote them */
 export async function createRunTemplate(
-  { parseRunArgs }: SeriesCommandLine,
-  args: readonly string[],
+  shared: readonly GivenOptions[],
+  words: readonly string[] = [],
 ): Promise<VariantRunOptions> {
-  const flags = parseRunArgs(args);
-  return { args, flags, config: await readRunConfig({ ...flags, seed: '0' }) };
+  const options = mergeOptions(...shared, parseRunArgs(words));
+  const flags = resolveRunFlags({ options });
+  return { options, flags, config: await readRunConfig({ ...flags, seed: '0' }) };
 }
 
+/** A series applies these options itself instead of passing them on to its runs. */
+const UNFORWARDED_OPTIONS = ['set', 'seed', 'resultsDir', 'dryRun', 'json', 'open'] as const;
+
 /**
- * Returns the arguments common to all variants. They are part of the sweep id, in this order.
+ * Returns the layers of options common to all variants. The sweep id depends on their order.
  *
  * @param seconds - the default duration of a run without faults
  */
-export function buildSharedArgs(
+export function listSharedOptions(
   request: SeriesCommandLine,
   settings: readonly string[],
   seconds = 5,
-): string[] {
+): readonly GivenOptions[] {
   const { target, nemesis, schedule, metric = '' } = request.flags;
   // Use the shortest duration that fits the faults: many short runs beat a few long ones.
   const planned = nemesis === 'none' ? seconds : Math.max(12, 6 * nemesis.split(',').length);
   const duration = `${schedule === undefined ? planned : 30}s`;
   // Throughput can be compared only in a closed loop.
   const isHeavy = TARGETS.get(splitVersion(target).target)?.().isHeavy === true;
-  const rate = isThroughputMetric(metric) ? [] : ['--rate', isHeavy ? '30/s' : '200/s'];
-  const sets = settings.flatMap((setting) => ['--set', setting]);
-  return ['--no-html', '--duration', duration, ...rate, ...request.runArgs, ...sets];
+  const rate = isThroughputMetric(metric) ? {} : { rate: isHeavy ? '30/s' : '200/s' };
+  const given = omitOptions(addMaelstromDefaults(request.options), UNFORWARDED_OPTIONS);
+  const first = ['duration', 'rate', 'verbose'] as const;
+  const forwarded = [pickOptions(given, first), omitOptions(given, first)];
+  return [{ html: false }, { duration, ...rate }, ...forwarded, { set: settings }];
 }
 
 export interface SeriesRunSpec extends Pick<MeasuredRun, 'variant' | 'pair' | 'seed'> {
@@ -147,7 +160,6 @@ export class SeriesRunner {
     moduleScope?: string,
   ): Promise<MeasuredRun> {
     const { variant, pair, seed, resultsDir } = run;
-    const { args, flags } = run.template;
     const unmeasured = (exit: ExitCode, why: string | null): MeasuredRun => {
       const unknown = { directory: null, startedAt: null };
       return { variant, pair, seed, ...unknown, exit, kept: null, values: {}, why };
@@ -155,8 +167,8 @@ export class SeriesRunner {
     try {
       const { exit, directory } = await this.#perform(
         {
-          flags: { ...flags, seed, resultsDir, ...(moduleScope !== undefined && { moduleScope }) },
-          argv: ['run', ...args, '--seed', seed],
+          options: { ...run.template.options, seed },
+          unrecorded: { resultsDir, ...(moduleScope !== undefined && { moduleScope }) },
           hooks: { ...hooks, isQuiet: true },
         },
         withoutResults(this.control),
@@ -181,7 +193,7 @@ function withSeparatePorts(template: VariantRunOptions, first: RunConfig): Varia
   const { basePort, nodes, spares } = first;
   if (basePort === undefined || basePort !== template.config.basePort) return template;
   const next = String(basePort + countRequiredPorts(nodes + spares));
-  return { ...template, flags: { ...template.flags, basePort: next } };
+  return { ...template, options: { ...template.options, basePort: next } };
 }
 
 /**

@@ -1,5 +1,6 @@
 import { splitArgs } from '../../lib/text.ts';
 import { splitSetting } from '../run/flag-values.ts';
+import { parseStoredArgs } from '../../lib/options/command-line.ts';
 
 export interface NamedRunArgs {
   readonly name: string;
@@ -49,12 +50,7 @@ export function parseVariant(text: string): NamedRunArgs | undefined {
   const [, name = '', rest = ''] = match ?? [];
   if (match === null) return undefined;
   const words = splitArgs(rest);
-  const bug = findDefectArg(words);
+  // The name includes the planted bug, so that nobody mistakes the variant for the real store.
+  const bug = parseStoredArgs(words).options.defect;
   return { name: bug === undefined ? name : `${name} (planted bug ${bug})`, words };
-}
-
-/** The variant's name includes its planted bug, so that nobody mistakes it for the real store. */
-function findDefectArg(words: readonly string[]): string | undefined {
-  const at = words.findIndex((arg) => /^--defect(=|$)/.test(arg));
-  return at < 0 ? undefined : (words[at]?.split('=')[1] ?? words[at + 1]);
 }

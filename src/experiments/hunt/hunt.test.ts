@@ -5,13 +5,13 @@ import { SECOND } from '../../lib/duration.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import { readRunRecord } from '../../report/index.ts';
 import { createSampleRunDirectory } from '../../report/testing/sample-run.ts';
-import { addImpliedArgs } from '../run/implied-args.ts';
 import type { ReplayOptions } from '../run/replay-file.ts';
 import { type HuntRequest, performHunt } from './hunt.ts';
 import { decideHuntOutcome } from './result.ts';
 import { resolveSearchSpace } from './space.ts';
 import type { Trial } from './trial.ts';
 import { TrialSource } from './trial-source.ts';
+import { addImpliedOptions } from '../run/implied-options.ts';
 
 const spaceOf = (options: ReplayOptions, nemesis?: string) =>
   resolveSearchSpace({ options, nemesis, defect: undefined });
@@ -103,9 +103,10 @@ test('a hunt stops at its first finding, and writes a file whose options gong ru
   expect([exit, trials]).toEqual([1, { passed: 1, failed: 1, inconclusive: 1 }]);
   const file = findings[0]?.replayFile ?? '';
   const { options } = JSON.parse(readFileSync(file, 'utf8'));
-  const args = await addImpliedArgs(['run', '--schedule', file, '--nodes=7']);
-  expect(args.join(' ')).toContain(`--workload ${options.workload}`);
-  expect(args.filter((arg) => arg.startsWith('--nodes'))).toEqual(['--nodes=7']);
+  expect(addImpliedOptions({ schedule: file, nodes: '7' })).toMatchObject({
+    workload: options.workload,
+    nodes: '7',
+  });
 });
 
 test('with --keep-going, a hunt reports each distinct finding once and exits with the worst', async () => {

@@ -5,7 +5,6 @@ import { createHuntDirectory, saveHunt } from './save.ts';
 import { activateDefect, findDefaultJobLimits, resolveSearchSpace } from './space.ts';
 import { parseDurationFlag, parseIntegerFlag } from '../run/flag-values.ts';
 import { parseOverlapFlags, randomSeed, type RunFlags } from '../run/options.ts';
-import { REPLAY_VALUE_OPTIONS, type ReplayOptions } from '../run/replay-file.ts';
 import { INTERRUPT_MESSAGE } from '../run/run.ts';
 import { locateProgram } from '../run/tested-program.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
@@ -19,6 +18,8 @@ import {
   sendResult,
   wrapped,
 } from '../control.ts';
+import { type GivenOptions, listOptionsIn, pickOptions } from '../../lib/options/values.ts';
+import { addMaelstromDefaults } from '../run/implied-options.ts';
 
 const JOBS_MAX = 64;
 
@@ -33,12 +34,12 @@ export interface HuntFlags extends Omit<RunFlags, 'nemesis'> {
 /**
  * `gong hunt`: searches for bugs in a store.
  *
- * @param isGiven - whether the user passed the option with this camel-case name
+ * @param given - the options that the user has set; the trials draw the others
  * @throws UserError (`usage`, `infrastructure`)
  */
 export async function runHuntCommand(
   flags: HuntFlags,
-  isGiven: (name: string) => boolean,
+  given: GivenOptions,
   control: ExperimentControl,
   run?: HuntRequest['run'],
 ): Promise<ExperimentResult<HuntResult>> {
@@ -47,12 +48,8 @@ export async function runHuntCommand(
   const shrinkBudgetNs =
     shrinkBudget === undefined ? undefined : parseDurationFlag('--shrink-budget', shrinkBudget);
   const overlap = parseOverlapFlags(flags);
-  const names = [...REPLAY_VALUE_OPTIONS, 'set', 'protocolChecks', 'sessions'] as const;
-  const given: ReplayOptions = {
-    target: flags.target,
-    ...Object.fromEntries(names.filter(isGiven).map((name) => [name, flags[name]])),
-  };
-  const options = activateDefect(given, defect);
+  const fixed = pickOptions(pickOptions(given, listOptionsIn('hunt')), listOptionsIn('replay'));
+  const options = activateDefect(addMaelstromDefaults({ target: flags.target, ...fixed }), defect);
   const space = await resolveSearchSpace({ options, defect, nemesis });
   const count = flags.jobs && parseIntegerFlag('--jobs', flags.jobs, { min: 1, max: JOBS_MAX });
   const jobs =

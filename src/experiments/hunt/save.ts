@@ -17,10 +17,12 @@ import type { HuntResult } from './result.ts';
 import { HUNT_FILE, HUNT_PAGE_FILE, HUNTS_DIRECTORY } from './stored.ts';
 import { toReplayFile, type Trial } from './trial.ts';
 import { markFinished } from '../outcome/unfinished.ts';
+import { pickOptions } from '../../lib/options/values.ts';
+import { optionsToArgs } from '../../lib/options/command-line.ts';
 
 /** Returns the arguments of `gong` that replay a file. A planted bug is never part of the file. */
 function replayArgs(file: string, defect: string | undefined): readonly string[] {
-  return ['run', '--schedule', file, ...(defect === undefined ? [] : ['--defect', defect])];
+  return ['run', ...optionsToArgs({ schedule: file }), ...optionsToArgs(defect ? { defect } : {})];
 }
 
 /**
@@ -72,7 +74,12 @@ export async function writeTrialReports(
   if (manifest !== undefined) {
     const argv = ['gong', ...replayArgs(schedule, manifest.plantedBug)];
     const config = { ...manifest.config, schedule };
-    await writeManifest(paths.manifest, { ...manifest, argv, config });
+    const options = {
+      ...trial.options,
+      ...pickOptions(manifest.options ?? {}, ['defect']),
+      schedule,
+    };
+    await writeManifest(paths.manifest, { ...manifest, argv, options, config });
   }
   const defaultSettings = await readDefaultSettings(manifest);
   await regenerateReports(await readRunRecord(paths.root), { html, defaultSettings });

@@ -7,13 +7,13 @@ import type { Workload } from '../../contracts/workload.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
-import { DEFAULT_RUN_FLAGS } from '../run/defaults.ts';
 import { documentedAnomalies } from '../run/documented-anomalies.ts';
 import { loadExpectFlagFile } from '../run/expectations.ts';
 import { readRunConfig, type RunConfig } from '../run/options.ts';
 import type { ReplayOptions } from '../run/replay-file.ts';
 import { listDrawableFaults } from './drawable-faults.ts';
 import type { DrawableFault } from './schedules.ts';
+import { DEFAULT_RUN_FLAGS, mergeOptions } from '../../lib/options/values.ts';
 
 /** Small clusters start sooner, and fewer faults take their quorum. Some bugs need five nodes. */
 const NODE_COUNTS = [3, 3, 3, 5];
@@ -51,9 +51,7 @@ export interface SearchSpace {
 
 /** Adds the options without which a planted bug is inactive. The user's options take precedence. */
 export function activateDefect(options: ReplayOptions, defect: string | undefined): ReplayOptions {
-  const { activeWith } = DEFECTS.get(defect ?? '') ?? {};
-  const set = [...(activeWith?.set ?? []), ...(options.set ?? [])];
-  return { ...activeWith, ...options, ...(set.length > 0 && { set }) };
+  return mergeOptions(DEFECTS.get(defect ?? '')?.activeWith, options);
 }
 
 /**

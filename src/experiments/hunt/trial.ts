@@ -4,6 +4,7 @@ import { FINAL_RECOVERY_NS } from '../../harness/faults/plan.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { EXIT, type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
 import { listRunDirectories, type LoadedRunDirectory } from '../../report/index.ts';
+import type { RunJson } from '../../report/json.ts';
 import { writeJson } from '../../results/atomic-file.ts';
 import { type NamedFailure, nameFailures, readOptionalRunRecord } from '../outcome/failure-name.ts';
 import type { RunOutcome } from '../outcome/outcome.ts';
@@ -74,23 +75,25 @@ export async function runTrial(
     readonly needsFinalReads?: boolean;
   },
   signal: AbortSignal,
-  runChild: (
-    args: readonly string[],
-    signal: AbortSignal,
-  ) => Promise<ChildRunResult> = runInChildProcess,
+  runChild: typeof runInChildProcess<RunJson> = runInChildProcess,
 ): Promise<TrialResult> {
   const { directory, defect, needsFinalReads = false } = context;
   const file = path.join(directory, 'trial.json');
   await mkdir(directory, { recursive: true });
   await writeJson(file, toReplayFile(trial));
-  const args = ['run', '--schedule', file, '--results-dir', directory, '--suite', 'hunt'];
-  args.push('--no-html', '--budget', TRIAL_CHECKER_BUDGET);
-  if (defect !== undefined) args.push('--defect', defect);
   // The first violation may be an expected one.
   const honorsPromise = trial.options.allowDocumented === true;
   const expectsViolations = honorsPromise || trial.options.expect !== undefined;
-  if (!expectsViolations && !needsFinalReads) args.push('--stop-on-violation');
-  const run = await runChild(args, signal);
+  const options = {
+    schedule: file,
+    resultsDir: directory,
+    suite: 'hunt',
+    html: false,
+    budget: TRIAL_CHECKER_BUDGET,
+    stopOnViolation: !expectsViolations && !needsFinalReads,
+    ...(defect !== undefined && { defect }),
+  };
+  const run = await runChild('run', options, signal);
   // A killed run prints no result, but may have saved a violation.
   const [saved] = run.exit === null ? await listRunDirectories(directory) : [];
   const record = await readOptionalRunRecord(run.result?.directory ?? saved);

@@ -3,7 +3,7 @@ import path from 'node:path';
 import type { Interface } from 'node:readline/promises';
 import { shellQuote } from '../../lib/text.ts';
 import { findConfigs } from '../nightly/config/read.ts';
-import { optionsToArgs, stringifyOptions } from '../nightly/combinations.ts';
+import { stringifyOptions } from '../nightly/combinations.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { requireOneOf } from '../run/flag-values.ts';
@@ -23,6 +23,7 @@ import {
 import { generateTargetFile } from './target-file.ts';
 import { type CiService, CI_WORKFLOW_TEMPLATES } from './workflow.ts';
 import { type ExperimentControl, type ExperimentResult, sendNote, sendText } from '../control.ts';
+import { optionsToArgs } from '../../lib/options/command-line.ts';
 
 export interface InitFlags extends PlacementFlags {
   readonly address?: string;

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { expandSuite, selectShard, optionsToArgs } from './combinations.ts';
+import { expandSuite, selectShard } from './combinations.ts';
+import { optionsToArgs } from '../../lib/options/command-line.ts';
 
 const defaults = async () => ({ workloads: ['register'], nemeses: ['none', 'kill'] });
 

@@ -1,7 +1,8 @@
 import type { RunOptions, SuiteConfig, SuiteTarget } from './config/config.ts';
 import type { SimulatedRunsAndSeeds } from './simulated.ts';
+import type { SimFlags } from '../sim/flags.ts';
 import type { DrawableFault } from '../hunt/schedules.ts';
-import { flagOfOption } from '../run/flag-values.ts';
+import type { GivenOptions } from '../../lib/options/values.ts';
 
 /** One combination of target, workload, faults and settings in a suite. */
 export interface Combination {
@@ -18,7 +19,7 @@ export interface Combination {
   readonly drawableFaults?: readonly DrawableFault[];
 }
 
-export type CombinationOptions = Readonly<Record<string, string | readonly string[]>>;
+export type CombinationOptions = GivenOptions & Partial<SimFlags>;
 
 /** The workloads and faults to use for a target if the suite lists none. */
 export interface DefaultWorkloadsAndFaults {
@@ -50,7 +51,10 @@ export async function expandSuite(
           combinations.push({
             id: [target, workload, nemesis, ...set].join(' '),
             target,
-            options: { ...base, workload, nemesis, ...(set.length === 0 ? {} : { set }) },
+            options: {
+              ...withNemesis({ ...base, workload }, nemesis),
+              ...(set.length === 0 ? {} : { set }),
+            },
           });
         }
       }
@@ -83,18 +87,14 @@ export function stringifyOptions(options: RunOptions = {}): CombinationOptions {
   return Object.fromEntries(
     Object.entries(options)
       .filter(([, value]) => value !== undefined)
-      .map(([name, value]: [string, string | number | readonly string[]]) => [
-        name,
-        typeof value === 'number' ? String(value) : value,
-      ]),
+      .map(([name, value]) => [name, typeof value === 'number' ? String(value) : value]),
   );
 }
 
-/** Converts options to command-line arguments: `readMode` becomes `--read-mode`. */
-export function optionsToArgs(options: CombinationOptions): readonly string[] {
-  return Object.entries(options).flatMap(([name, value]) =>
-    [value].flat().flatMap((one) => [flagOfOption(name), one]),
-  );
+/** A suite's options for generated faults do not apply to its combinations without faults. */
+export function withNemesis(options: CombinationOptions, nemesis: string): CombinationOptions {
+  const { faultsAtOnce: _count, faultDuration: _duration, ...others } = options;
+  return { ...(nemesis === 'none' && options.schedule === undefined ? others : options), nemesis };
 }
 
 /**

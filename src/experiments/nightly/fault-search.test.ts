@@ -33,12 +33,12 @@ test('later runs get a drawn schedule, a failed seed repeats it, and an inconclu
   /** Returns the schedule of each attempt; undefined for an ordinary plan. */
   const perform = async (seed: string, ...exits: number[]) => {
     const files: (string | undefined)[] = [];
-    const runJob = async ({ args }: NightlyRunJob) => {
-      files.push(args.includes('--schedule') ? args.at(-1) : undefined);
+    const runJob = async ({ options }: NightlyRunJob) => {
+      files.push(options.schedule);
       return { facts: { exit: exits.shift() ?? null }, seconds: 1 };
     };
     const options = { folder: project.root, combinations, runs: () => runs };
-    const job = { cell, seed, purpose: 'search', args: [], why: '' } as const;
+    const job = { cell, seed, purpose: 'search', options: {}, why: '' } as const;
     const { facts } = await withFaultSearch(runJob, options)(job, new AbortController().signal);
     runs.push({ ...facts, cell: cell.id, seed, purpose: 'search' } as LoggedRun);
     return files.map((file) => file && readScheduleFile(file).faults);

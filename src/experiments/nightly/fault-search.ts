@@ -9,9 +9,10 @@ import { makeFileWriteError } from '../../results/write-error.ts';
 import { DEFAULT_FAULTS_AT_ONCE, faultTimeUnitNs, type TrialFault } from '../hunt/schedules.ts';
 import { ScheduleSearch } from '../hunt/search.ts';
 import { toScheduleFile } from '../hunt/trial.ts';
-import { type Combination, optionsToArgs } from './combinations.ts';
+import type { Combination } from './combinations.ts';
 import type { LoggedRun } from './log.ts';
 import type { JobResult, JobRunner, NightlyRunJob } from './run-job.ts';
+import { replaceFaults } from '../../lib/options/values.ts';
 
 interface FaultSearchOptions {
   /** The directory of the nightly run, which receives the schedule files. */
@@ -78,8 +79,7 @@ async function toScheduledJob(
     throw makeFileWriteError(file, cause);
   });
   await writeJson(file, toScheduleFile(schedule, true));
-  const { nemesis: _nemesis, ...options } = job.cell.options;
-  return { ...job, args: optionsToArgs({ ...options, schedule: file }) };
+  return { ...job, options: replaceFaults(job.cell.options, file) };
 }
 
 function addSearchFacts(

@@ -27,11 +27,11 @@ test('a violation that needs its fault is reproduced by a schedule that targets 
   };
 
   const simple = await repeats.nextReproduction(FINDING, true);
-  expect(simple?.args).toEqual(['--target', 'raft', '--seed', '7', '--nemesis', 'none']);
+  expect(simple?.options).toEqual({ target: 'raft', seed: '7', nemesis: 'none' });
   for (let i = 0; i < 8; i++) runs.push(again('without faults', 0));
   const whole = await repeats.nextReproduction(FINDING, true);
   expect(whole).toMatchObject({ marks: { faultSubset: [1] } });
-  const file = whole?.args.at(-1) ?? '';
+  const file = whole?.options.schedule ?? '';
   expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual({
     schema: 1,
     faults: [{ kind: 'partition', shape: 'leader-minority', atNs: 1e9, durationNs: 6e9 }],

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
-import { type Combination, optionsToArgs } from './combinations.ts';
+import type { Combination } from './combinations.ts';
 import { isViolationOrCrashExit, type LoggedRun } from './log.ts';
 import {
   chooseBestReproduction,
@@ -17,12 +17,13 @@ import { buildReportJson } from '../../report/index.ts';
 import { findViolatingOperations } from '../../results/verdict.ts';
 import { type FailureKind, readOptionalRunRecord } from '../outcome/failure-name.ts';
 import { writeJson } from '../../results/atomic-file.ts';
-import { shellQuote } from '../../lib/text.ts';
 import { kindToReproduce } from '../outcome/recurrence.ts';
 import { listDecidingRuns } from './findings.ts';
 import type { ReproductionCommand } from './result.ts';
 import { assessRun } from './run-facts.ts';
 import type { NightlyRunJob } from './run-job.ts';
+import { replaceFaults } from '../../lib/options/values.ts';
+import { formatCommand } from '../../lib/options/command-line.ts';
 
 type InjectedFault = Extract<FaultRecord, { readonly outcome: 'injected' }>;
 
@@ -68,11 +69,11 @@ export class ReproductionPlanner {
     const { next, known } = chooseNextReproduction(failed, this.#listRepeats(failed));
     if (next === undefined || (known !== undefined && !mayMinimize)) return undefined;
     const { cell, run, wanted, all } = failed;
-    const { args, schedule } = await this.#writeSchedule(failed, next);
+    const { options, schedule } = await this.#writeSchedule(failed, next);
     const attempt = describeAttempt(next, all);
     const marks = { finding, attempt, faultSubset: next, schedule };
     const why = `trying to reproduce the finding ${attempt}`;
-    return { cell, seed: run.seed, purpose: 'repeat', args, why, wanted, marks };
+    return { cell, seed: run.seed, purpose: 'repeat', options, why, wanted, marks };
   }
 
   /** Returns the best reproduction if the run still exists. @throws UserError GONG-E041 */
@@ -81,8 +82,8 @@ export class ReproductionPlanner {
     if (failed === undefined) return undefined;
     const repeats = this.#listRepeats(failed);
     const best = chooseBestReproduction(failed, repeats);
-    const { args } = await this.#writeSchedule(failed, best);
-    const command = ['npx gong run', ...args.map(shellQuote)].join(' ');
+    const { options } = await this.#writeSchedule(failed, best);
+    const command = formatCommand(options);
     return { command, how: describeAttempt(best, failed.all), ...countRepeats(repeats, best) };
   }
 
@@ -120,11 +121,10 @@ export class ReproductionPlanner {
     return failed;
   }
 
-  /** Returns the arguments of `gong run`, and the planned faults if the search drew them. */
+  /** Returns the options of `gong run`, and the planned faults if the search drew them. */
   async #writeSchedule({ run, cell, injected }: FailedRun, some: FaultSubset) {
-    const { nemesis: _nemesis, ...rest } = cell.options;
-    const args = [...optionsToArgs(rest), '--seed', run.seed];
-    if (some.length === 0) return { args: [...args, '--nemesis', 'none'] };
+    const seeded = { ...cell.options, seed: run.seed };
+    if (some.length === 0) return { options: replaceFaults(seeded) };
     const chosen = injected.filter((_, i) => some.includes(i + 1));
     const schedule = run.schedule?.filter((_, i) => chosen.some(({ fault }) => fault === i));
     const content =
@@ -136,7 +136,7 @@ export class ReproductionPlanner {
     const name = `finding-${digest}-${some.length}-of-${injected.length}-faults.json`;
     const file = path.join(this.#options.folder, name);
     await writeJson(file, content);
-    return { args: [...args, '--schedule', file], schedule };
+    return { options: replaceFaults(seeded, file), schedule };
   }
 }
 

@@ -15,14 +15,15 @@ import {
 import { readDefaultSettings } from '../run/recorded-settings.ts';
 import { simulationLogFields } from './simulated-runs.ts';
 import type { RunJson } from '../../report/json.ts';
+import type { CombinationOptions } from './combinations.ts';
 
 /** The error code of a failed write, such as on a full disk. Every further run would fail too. */
 export const WRITE_FAILED_ERROR_CODE = 'GONG-E041';
 
 export interface NightlyRunJob extends RunIntent {
   readonly seed: string;
-  /** The arguments of `gong run` or `gong sim`, without the results directory. */
-  readonly args: readonly string[];
+  /** The options of `gong run` or `gong sim`, without the results directory. */
+  readonly options: CombinationOptions;
   readonly why: string;
 }
 
@@ -76,18 +77,17 @@ async function runJobInDirectory(
   { resultsDir, suite }: { readonly resultsDir: string; readonly suite: string },
   signal: AbortSignal,
 ): Promise<JobResult> {
-  const { cell, seed, purpose, args } = job;
-  const childArgs = [...args, '--results-dir', resultsDir];
+  const { cell, seed, purpose } = job;
+  const options = { ...job.options, resultsDir };
   if (cell.simulated !== undefined) {
-    const run = await runInChildProcess<SearchJson>(['sim', ...childArgs], signal);
+    const run = await runInChildProcess<SearchJson>('sim', options, signal);
     return toJobResult(run, { ...logFieldsFromExit(run), ...simulationLogFields(job, run) });
   }
-  if (!args.includes('--seed')) childArgs.push('--seed', seed);
-  childArgs.push(...(purpose === 'search' ? ['--suite', suite] : ['--no-html']));
+  const output = purpose === 'search' ? { suite } : { html: false };
   // With known failures, the first violation need not be the planted one. A repeat needs its final
   // reads, which tell a lost write from a stale read.
-  if (purpose === 'control' && !args.includes('--expect')) childArgs.push('--stop-on-violation');
-  const run = await runInChildProcess(['run', ...childArgs], signal);
+  if (purpose === 'control' && options.expect === undefined) options.stopOnViolation = true;
+  const run = await runInChildProcess('run', { seed, ...options, ...output }, signal);
   return toJobResult(run, await readRunLogFields(job, run));
 }
 

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import path from 'node:path';
 import { errorMessage, plural } from '../../lib/text.ts';
 import { withFaultSearch } from './fault-search.ts';
-import { type Combination, optionsToArgs, selectShard } from './combinations.ts';
+import { type Combination, selectShard } from './combinations.ts';
 import { NightlyLog, type NightlyStartOrEndEntry } from './log.ts';
 import { exitCodeOf, formatErrorForTerminal } from '../../lib/failure-message.ts';
 import { lockFolder } from '../run/lock.ts';
@@ -230,7 +230,7 @@ export async function computeVersionHashes(
 async function hashTargetVersion(cells: readonly Combination[], revision: string): Promise<string> {
   const runs = [];
   for (const { options } of cells) {
-    runs.push({ config: await readRunConfig(toRunFlags(options)), args: optionsToArgs(options) });
+    runs.push({ config: await readRunConfig(toRunFlags(options)), options });
   }
   const isBuiltIn = runs.some(({ config }) => !config.isUserTarget);
   try {

@@ -1,6 +1,6 @@
 import { readFile, rm } from 'node:fs/promises';
 import { UserError } from '../../lib/user-error.ts';
-import { type Combination, optionsToArgs } from './combinations.ts';
+import type { Combination } from './combinations.ts';
 import { chooseNextRun } from './choose.ts';
 import { isSelfTestDue } from './detection-rate.ts';
 import { groupRunsByFinding } from './findings.ts';
@@ -11,7 +11,7 @@ import { ReproductionPlanner } from './finding-repeats.ts';
 import { isUnplantedStoreCrash, evaluateSelfTests } from './self-test-results.ts';
 import type { NightlySummaryInputs, NightlyFinding } from './result.ts';
 import { WRITE_FAILED_ERROR_CODE, type NightlyRunJob, type JobRunner } from './run-job.ts';
-import { nextSeedRange, simulationArgs } from './simulated-runs.ts';
+import { nextSeedRange, simulationOptions } from './simulated-runs.ts';
 import { estimateRunSeconds } from './suite.ts';
 import { runPaths } from '../../results/paths.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
@@ -208,9 +208,9 @@ export class NightlyScheduler {
     );
     const control = chooseSelfTest(candidates, log.runs, { night: name, seed });
     if (control === undefined) return undefined;
-    const { cell, args, ...marks } = control;
+    const { cell, options, ...marks } = control;
     const why = `self-test with the planted bug ${marks.plantedBug}`;
-    return { cell, seed, purpose: 'control', args, why, marks };
+    return { cell, seed, purpose: 'control', options, why, marks };
   }
 
   async #nextReproductionJob(
@@ -300,9 +300,8 @@ function countsAfterTargetChange(run: LoggedRun): boolean {
 }
 
 function createBugSearchJob(cell: Combination, seed: string, why: string): NightlyRunJob {
-  const args =
-    cell.simulated === undefined ? optionsToArgs(cell.options) : simulationArgs(cell, seed);
-  return { cell, seed, purpose: 'search', args, why };
+  const options = cell.simulated === undefined ? cell.options : simulationOptions(cell, seed);
+  return { cell, seed, purpose: 'search', options, why };
 }
 
 /** Deletes the large files of a passed run, keeping its statistics, verdict and outcome. */

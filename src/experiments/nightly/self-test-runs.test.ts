@@ -5,7 +5,6 @@ import type { Combination } from './combinations.ts';
 import type { LoggedRun } from './log.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { CLIENT_BUGS } from '../../targets/client-bugs.ts';
-import { SKIP_DEFECT_ARGS_ENV_VAR, addImpliedArgs } from '../run/implied-args.ts';
 import { FLAWED_TARGET_PATH, ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { chooseSelfTest } from './self-test-runs.ts';
 import { evaluateSelfTests } from './self-test-results.ts';
@@ -59,16 +58,8 @@ test('a self-test run has the workload, faults and options of its combination', 
   const cells = [{ id: 'c', target: 'raft', options: { ...options, expect: 'k' }, plantedBugs }];
   // The first planted bug must not depend on the timing of a fault.
   expect(chooseSelfTest(cells, [], NOW)).toMatchObject({ plantedIn: 'client' });
-  const { args = [] } = chooseSelfTest(cells, [selfTestRun('client-loses-writes', 1)], NOW) ?? {};
-  expect(args.join(' ')).toBe(
-    '--nodes 5 --rate 70/s --nemesis partition --workload kv --expect k --defect stale-leader-read',
-  );
-  process.env[SKIP_DEFECT_ARGS_ENV_VAR] = '1';
-  try {
-    expect(await addImpliedArgs(['run', ...args])).toEqual(['run', ...args]);
-  } finally {
-    delete process.env[SKIP_DEFECT_ARGS_ENV_VAR];
-  }
+  const next = chooseSelfTest(cells, [selfTestRun('client-loses-writes', 1)], NOW);
+  expect(next?.options).toEqual({ ...options, expect: 'k', defect: 'stale-leader-read' });
 });
 
 test('detection rates of node bugs and client bugs are compared with earlier results separately', () => {

@@ -1,12 +1,7 @@
 import type { Workload } from '../../contracts/workload.ts';
 import { listDrawableFaults } from '../hunt/drawable-faults.ts';
 import type { DrawableFault } from '../hunt/schedules.ts';
-import {
-  type Combination,
-  type CombinationOptions,
-  isReferenceTarget,
-  optionsToArgs,
-} from './combinations.ts';
+import { type Combination, isReferenceTarget, type CombinationOptions } from './combinations.ts';
 import type { LoggedRun } from './log.ts';
 import { selfTestSeedRange } from './simulated.ts';
 import {
@@ -22,7 +17,7 @@ export interface PlantedBugRunSpec {
   readonly cell: Combination;
   readonly plantedBug: string;
   readonly plantedIn: NonNullable<LoggedRun['plantedIn']>;
-  readonly args: readonly string[];
+  readonly options: CombinationOptions;
 }
 
 /** The properties of a combination that decide whether a bug can have an effect. */
@@ -152,11 +147,11 @@ export function chooseSelfTest(
   if (next === undefined) return undefined;
   const { cell, plantedBug } = next;
   const isSimulated = cell.simulated !== undefined;
-  const seeds = isSimulated ? ['--seeds', selfTestSeedRange(seed), '--no-shrink'] : [];
+  const seeds = isSimulated ? { seeds: selfTestSeedRange(seed), shrink: false } : {};
   return {
     cell,
     plantedBug,
     plantedIn: isSimulated ? 'simulator' : CLIENT_BUGS.has(plantedBug) ? 'client' : 'node',
-    args: [...optionsToArgs(cell.options), ...seeds, '--defect', plantedBug],
+    options: { ...cell.options, ...seeds, defect: plantedBug },
   };
 }

@@ -4,7 +4,7 @@ import type { LoggedRun } from './log.ts';
 import { seedRanges } from './simulated.ts';
 import { nodeId } from '../../raft/core/types.ts';
 import type { SearchJson } from '../../sim/search/text.ts';
-import { nextSeedRange, simulationLogFields, simulationArgs } from './simulated-runs.ts';
+import { nextSeedRange, simulationLogFields, simulationOptions } from './simulated-runs.ts';
 
 const COMBINATION: Combination = {
   id: 'raft kv simulated',
@@ -27,8 +27,8 @@ test('a nightly run searches each simulated seed range once', () => {
 });
 
 test('a simulated violation becomes a finding with its seed and reproduction command', () => {
-  const args = simulationArgs(COMBINATION, '5..7');
-  expect(args.join(' ')).toBe('--sim-time 60s --workload kv --seeds 5..7 --no-corpus');
+  const options = simulationOptions(COMBINATION, '5..7');
+  expect(options).toEqual({ simTime: '60s', workload: 'kv', seeds: '5..7', corpus: false });
   const text = 'n1 and n2 lead in term 3.';
   const violation = {
     invariant: 'election-safety',
@@ -45,7 +45,7 @@ test('a simulated violation becomes a finding with its seed and reproduction com
   };
   const result = { digest: 'abc', failure } as unknown as SearchJson;
   const run = { exit: 1, result, errors: [], seconds: 1 };
-  const marks = simulationLogFields({ cell: COMBINATION, purpose: 'search', args }, run);
+  const marks = simulationLogFields({ cell: COMBINATION, purpose: 'search', options }, run);
   expect(marks).toEqual({
     seeds: '5..7',
     digest: 'abc',
@@ -55,8 +55,8 @@ test('a simulated violation becomes a finding with its seed and reproduction com
     seed: '6',
     directory: 'results/sim/a',
   });
-  expect(simulationArgs(COMBINATION, '6')).toContain('6..6');
+  expect(simulationOptions(COMBINATION, '6')).toContain('6..6');
   // A detected planted bug is not a finding.
-  const control = simulationLogFields({ cell: COMBINATION, purpose: 'control', args }, run);
+  const control = simulationLogFields({ cell: COMBINATION, purpose: 'control', options }, run);
   expect(control).toEqual({ seeds: '5..7' });
 });

@@ -1,4 +1,4 @@
-import { type Combination, optionsToArgs } from './combinations.ts';
+import type { Combination, CombinationOptions } from './combinations.ts';
 import type { LoggedRun } from './log.ts';
 import { seedRanges } from './simulated.ts';
 import type { SearchJson } from '../../sim/search/text.ts';
@@ -17,18 +17,18 @@ export function nextSeedRange(
   return seedRanges(cell, night).find((range) => !done.has(range));
 }
 
-/** Builds the arguments of `gong sim`. `seeds` is a range, or a single seed that failed before. */
-export function simulationArgs({ options }: Combination, seeds: string): readonly string[] {
+/** Builds the options of `gong sim`. `seeds` is a range, or a single seed that failed before. */
+export function simulationOptions({ options }: Combination, seeds: string): CombinationOptions {
   const range = seeds.includes('..') ? seeds : `${seeds}..${seeds}`;
   // The corpus gives the same results in every run, so it is skipped.
-  return [...optionsToArgs(options), '--seeds', range, '--no-corpus'];
+  return { ...options, seeds: range, corpus: false };
 }
 
 export function simulationLogFields(
-  { cell, purpose, args }: Pick<NightlyRunJob, 'cell' | 'purpose' | 'args'>,
+  { cell, purpose, options }: Pick<NightlyRunJob, 'cell' | 'purpose' | 'options'>,
   run: ChildRunResult<SearchJson>,
 ): Partial<LoggedRun> {
-  const seeds = args[args.indexOf('--seeds') + 1] ?? '';
+  const seeds = options.seeds ?? '';
   return { seeds, ...(purpose === 'search' ? readSimulationResult(cell, run) : {}) };
 }
 

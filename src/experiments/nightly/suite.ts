@@ -7,6 +7,7 @@ import {
   type Combination,
   type CombinationOptions,
   expandSuite,
+  withNemesis,
   type DefaultWorkloadsAndFaults,
 } from './combinations.ts';
 import {
@@ -21,8 +22,9 @@ import { loadExpectFlagFile } from '../run/expectations.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { parseDurationFlag, requireOneOf } from '../run/flag-values.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts';
-import { DEFAULT_RUN_FLAGS } from '../run/defaults.ts';
 import { listApplicablePlantedBugs, listSimulatedBugs } from './self-test-runs.ts';
+import { DEFAULT_RUN_FLAGS, listOptionsAffecting } from '../../lib/options/values.ts';
+import { addReplayOptions } from '../run/replay-file.ts';
 
 /** The configuration that applies if there is no configuration file. */
 const DEFAULT_CONFIG: GongConfig = { suites: { nightly: {} } };
@@ -210,7 +212,7 @@ async function tryResolveRunConfig(
 }
 
 export function toRunFlags(options: CombinationOptions): RunFlags {
-  return { ...DEFAULT_RUN_FLAGS, ...options, seed: '0' };
+  return { ...DEFAULT_RUN_FLAGS, ...(addReplayOptions(options) ?? options), seed: '0' };
 }
 
 /** Returns the faults for the search, unless the combination has none or restricts their plan. */
@@ -219,7 +221,8 @@ function findDrawableFaults(
   run: RunConfig,
 ): Pick<Combination, 'drawableFaults'> {
   const nemesis = String(options['nemesis']);
-  const isPlanned = ['schedule', 'nemesisInterval', 'threshold'].some((name) => name in options);
+  const restricting = [...listOptionsAffecting('faults'), 'threshold'];
+  const isPlanned = restricting.some((name) => name !== 'nemesis' && name in options);
   if (nemesis === 'none' || nemesis.includes(':') || isPlanned) return {};
   return { drawableFaults: listDrawableFaults(run, nemesis, run.spares) };
 }
@@ -228,14 +231,14 @@ function findDrawableFaults(
 async function findDefaultWorkloadAndFaults(
   options: CombinationOptions,
 ): Promise<DefaultWorkloadsAndFaults> {
-  const { workload, target } = await readRunConfig(toRunFlags(options));
+  const { workload, target } = await readRunConfig(toRunFlags(withNemesis(options, 'none')));
   const survived = target.survives ?? DEFAULT_SURVIVED_FAULTS;
   const ofKinds = DEFAULT_SURVIVED_FAULTS.map((kind) =>
     survived.filter((spec) => spec.split(':')[0] === kind).join(','),
   ).filter((specs) => specs !== '');
   const nemeses: string[] = [];
   for (const nemesis of new Set(['none', ...ofKinds, ofKinds.join(',') || 'none'])) {
-    const flags = toRunFlags({ ...options, workload: workload.name, nemesis });
+    const flags = toRunFlags(withNemesis({ ...options, workload: workload.name }, nemesis));
     const config = await readRunConfig(flags).catch(() => undefined);
     if (config !== undefined) nemeses.push(nemesis);
   }

@@ -1,11 +1,29 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { getCompileCacheDir } from 'node:module';
+import { dirname } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { text } from 'node:stream/consumers';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import type { RunJson } from '../../report/json.ts';
 import type { HarnessErrorRecord } from '../../results/cluster-log.ts';
 import { SEND_ERRORS_ENV_VAR } from '../../report/text/print-failure.ts';
-import { SKIP_DEFECT_ARGS_ENV_VAR } from './implied-args.ts';
+import type { SimFlags } from '../sim/flags.ts';
+import type { GivenOptions } from '../../lib/options/values.ts';
+
+/** `run` does not add the options that expose a planted bug. `gong` runs a whole command line. */
+export type ChildRequest =
+  | { readonly command: 'run'; readonly options: GivenOptions }
+  | { readonly command: 'sim'; readonly options: Partial<SimFlags> }
+  | { readonly command: 'gong'; readonly argv: readonly string[] };
+
+/** Returns the arguments of `node`. Credentials are no options; they stay in the environment. */
+export function buildChildArgs(request: ChildRequest): readonly string[] {
+  const entryPoint = fileURLToPath(new URL('../../cli/child.ts', import.meta.url));
+  // Node appends a subdirectory for its version to the directory of the cache.
+  const cache = getCompileCacheDir();
+  return [entryPoint, JSON.stringify(request), ...(cache ? [dirname(cache)] : [])];
+}
 
 export interface ChildRunResult<Result = RunJson> {
   /** Null if the child was killed by a signal. */
@@ -19,16 +37,16 @@ export interface ChildRunResult<Result = RunJson> {
 /**
  * Runs a Gong command in a child process, so that a crash of one run cannot stop the suite.
  *
- * @param args - the arguments after `gong`, without `--json`
  * @param signal - interrupts the child like Ctrl-C: it heals faults, stops and saves its results
  */
 export async function runInChildProcess<Result = RunJson>(
-  args: readonly string[],
+  command: 'run' | 'sim',
+  options: GivenOptions & Partial<SimFlags>,
   signal: AbortSignal,
 ): Promise<ChildRunResult<Result>> {
   const startMs = performance.now();
-  const [, entryPoint = ''] = process.argv;
-  const child = spawn(process.execPath, [entryPoint, ...args, '--json'], {
+  const args = buildChildArgs({ command, options: { ...options, json: true } });
+  const child = spawn(process.execPath, args, {
     // The IPC channel carries the child's errors. It closes when this process is killed, and the child then ends.
     stdio: ['ignore', 'pipe', 'ignore', 'ipc'],
     // Otherwise every child would write its own CI annotations and job summary.
@@ -37,8 +55,6 @@ export async function runInChildProcess<Result = RunJson>(
       GITHUB_ACTIONS: '',
       GITHUB_STEP_SUMMARY: '',
       [SEND_ERRORS_ENV_VAR]: '1',
-      // A self-test run uses only the suite's options, not the defaults of its planted bug.
-      [SKIP_DEFECT_ARGS_ENV_VAR]: '1',
     },
   });
   const interrupt = (): void => void child.kill('SIGINT');

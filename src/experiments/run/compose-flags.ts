@@ -5,8 +5,9 @@ import type { Target } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
 import { NODE_COUNT_MAX } from './endpoints-flag.ts';
-import { flagOfOption, parseIntegerFlag } from './flag-values.ts';
+import { parseIntegerFlag } from './flag-values.ts';
 import { nemeses } from '../../../nemesis/index.ts';
+import { flagOfOption } from '../../lib/options/command-line.ts';
 
 export interface ComposeFlags {
   readonly compose?: string;

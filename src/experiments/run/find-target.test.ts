@@ -4,8 +4,8 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import { buildSampleRequest } from '../../clusters/launch-request.ts';
 import { commandOf } from '../../dev/acceptance/message-programs.ts';
-import { DEFAULT_RUN_FLAGS } from './defaults.ts';
 import { readRunConfig, type RunFlags } from './options.ts';
+import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
 
 const client = commandOf('driver.mjs');
 const bin = commandOf('flood.mjs');

@@ -11,9 +11,10 @@ import { isExecutable } from '../../targets/install/command.ts';
 import { loadDriverTarget, omitClientMembers } from '../../targets/messages/driver-target.ts';
 import { buildStartMembers, prefixLastCommandWithExec } from '../../targets/start-command.ts';
 import { adaptTargetToUserNodes } from './compose-flags.ts';
-import { DEFAULT_RUN_FLAGS } from './defaults.ts';
-import { flagOfOption, splitSetting } from './flag-values.ts';
+import { splitSetting } from './flag-values.ts';
 import type { SystemUnderTestFlags } from './system.ts';
+import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
+import { flagOfOption } from '../../lib/options/command-line.ts';
 
 export interface FoundTarget {
   readonly target: Target;

@@ -1,40 +1,18 @@
 import { isDeepStrictEqual } from 'node:util';
-import { flagOfOption } from './flag-values.ts';
-import { addImpliedArgs } from './implied-args.ts';
+import { addImpliedOptions } from './implied-options.ts';
 import { isWorkloadSetting } from './load-flags.ts';
-import type { RunFlags } from './options.ts';
 import { readReplayFile } from './replay-file.ts';
+import {
+  type GivenOptions,
+  OPTION_NAMES,
+  DEFAULT_RUN_FLAGS,
+  listOptionsAffecting,
+  pickOptions,
+} from '../../lib/options/values.ts';
+import { flagOfOption } from '../../lib/options/command-line.ts';
 
-/**
- * The options that cannot hide a failure other than by fixing it. A change of any other option,
- * including one that is added later, invalidates the measured failure rate of a replay.
- */
-const NEUTRAL_OPTIONS: ReadonlySet<string> = new Set<keyof RunFlags | 'open'>([
-  // The store under test.
-  'target',
-  'client',
-  'start',
-  'bin',
-  'defect',
-  'endpoints',
-  'kubeconfig',
-  'compose',
-  'services',
-  'ports',
-  'basePort',
-  // Limits that never turn a failure into a pass.
-  'untilFailure',
-  'stopOnViolation',
-  'budget',
-  // The output.
-  'resultsDir',
-  'suite',
-  'html',
-  'open',
-  'json',
-  'verbose',
-  'logStderr',
-]);
+/** The other options cannot hide a failure other than by fixing it. */
+const TEST_OPTIONS = listOptionsAffecting('setup', 'load', 'faults', 'checks');
 
 export interface MeasuredReplay {
   readonly passesToConfirm: number;
@@ -43,26 +21,22 @@ export interface MeasuredReplay {
 }
 
 /** Returns undefined unless the run replays a failure whose rate a hunt has measured. */
-export async function findMeasuredReplay(
-  flags: RunFlags,
-  parseRunArgs: (args: readonly string[]) => RunFlags,
-): Promise<MeasuredReplay | undefined> {
+export function findMeasuredReplay(flags: GivenOptions): MeasuredReplay | undefined {
   const { schedule } = flags;
-  const passesToConfirm =
-    schedule === undefined ? undefined : readReplayFile(schedule)?.passesToConfirm;
+  if (schedule === undefined) return undefined;
+  const passesToConfirm = readReplayFile(schedule)?.passesToConfirm;
   if (passesToConfirm === undefined) return undefined;
-  const [, ...args] = await addImpliedArgs(['run', `--schedule=${schedule}`]);
-  const [measured, given] = [listTestOptions(parseRunArgs(args)), listTestOptions(flags)];
-  const changedFlags = Object.keys({ ...measured, ...given })
-    .filter((name) => !isDeepStrictEqual(measured[name], given[name]))
-    .map((name) => flagOfOption(name).replace('--', given[name] === false ? '--no-' : '--'));
+  const measured = pickTestOptions(addImpliedOptions({ schedule }));
+  const given = pickTestOptions(flags);
+  const changed = OPTION_NAMES.filter((name) => !isDeepStrictEqual(measured[name], given[name]));
+  const changedFlags = changed.map((name) => flagOfOption(name, given[name] === false));
   return { passesToConfirm, changedFlags };
 }
 
-function listTestOptions(flags: RunFlags): Readonly<Record<string, unknown>> {
+function pickTestOptions(options: GivenOptions): GivenOptions {
+  const flags = { ...DEFAULT_RUN_FLAGS, ...options };
   // A setting of the store may be the fix.
-  const all = { ...flags, set: flags.set.filter(isWorkloadSetting) };
-  return Object.fromEntries(Object.entries(all).filter(([name]) => !NEUTRAL_OPTIONS.has(name)));
+  return { ...pickOptions(flags, TEST_OPTIONS), set: flags.set.filter(isWorkloadSetting) };
 }
 
 /** Decides whether replays without a failure confirm a fix. The counts are numbers of runs. */

@@ -99,7 +99,7 @@ export function splitSetting(pair: string): [name: string, value: string] {
   return [pair.slice(0, at), pair.slice(at + 1)];
 }
 
-/** Converts an option name to its flag: `readMode` becomes `--read-mode`. */
-export function flagOfOption(name: string): string {
-  return `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+/** Appends the unit to a bare number. */
+export function withUnit(value: string, unit: string): string {
+  return /^\d+(?:\.\d+)?$/.test(value) ? `${value}${unit}` : value;
 }

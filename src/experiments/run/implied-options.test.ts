@@ -1,8 +1,10 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
-import { addImpliedArgs } from './implied-args.ts';
+import { runWithCapturedOutput } from '../../dev/testing/captured.ts';
 import { runProgram } from '../../cli/program.ts';
+import { parseRunArgs } from '../../lib/options/command-line.ts';
+import { addImpliedOptions } from './implied-options.ts';
 
 // The timeout is long because the first test loads all modules of `gong run`.
 vi.setConfig({ testTimeout: 120_000 });
@@ -12,26 +14,17 @@ const EXPOSING_FLAGS = defined(
   'the flags of the defect',
 ).split(' ');
 
-test("the flags that expose a planted bug are inserted before the user's flags", async () => {
-  const own = ['--nodes', '5', '--defect=forwarded-twice'];
-  expect(await addImpliedArgs(['run', ...own])).toEqual([
-    'run',
-    ...EXPOSING_FLAGS,
-    '--stop-on-violation',
-    ...own,
-  ]);
-  // An already expanded command line is not expanded again.
-  const written = await addImpliedArgs(['run', ...own]);
-  expect(await addImpliedArgs(written)).toEqual(written);
-  const scheduled = ['--defect', 'forwarded-twice', '--schedule', 'faults.json'];
-  const args = await addImpliedArgs(['run', ...scheduled]);
-  expect(args.slice(1 + EXPOSING_FLAGS.length, -scheduled.length)).toContain('none');
+test("the user's options replace those that expose a planted bug", () => {
+  const own = { nodes: '7', defect: 'forwarded-twice', stopOnViolation: false };
+  const options = addImpliedOptions(own);
+  expect(options).toEqual({ ...parseRunArgs(EXPOSING_FLAGS), ...own });
+  expect(addImpliedOptions(options)).toEqual(options);
+  const scheduled = addImpliedOptions({ defect: 'stale-leader-read', schedule: 'faults.json' });
+  expect([scheduled.nemesis, scheduled.stopOnViolation]).toEqual([undefined, true]);
 });
 
-test('a command line without gong run --defect is left unchanged', async () => {
-  for (const line of [['run', '--nodes', '3'], ['sim', '--defect', 'vote-twice'], []]) {
-    expect(await addImpliedArgs(line)).toEqual(line);
-  }
+test('options without a planted bug are left unchanged', () => {
+  expect(addImpliedOptions({ nodes: '3' })).toEqual({ nodes: '3' });
 });
 
 test.each([
@@ -40,10 +33,8 @@ test.each([
   { words: ['--defect='] },
   { words: ['--defect', 'vote-thrice'] },
 ])('$words fails with an error that lists all planted bugs', async ({ words: args }) => {
-  await expect(addImpliedArgs(['run', ...args])).rejects.toMatchObject({
-    code: 'GONG-E063',
-    why: expect.stringContaining('forwarded-twice'),
-  });
+  const { stderr } = await runWithCapturedOutput(['run', ...args], () => expect.unreachable());
+  expect(stderr).toMatch(/GONG-E063.*forwarded-twice/s);
 });
 
 const CLIENT_VISIBLE_DEFECTS = [...DEFECTS.values()].filter(

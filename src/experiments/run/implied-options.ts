@@ -1,12 +1,12 @@
 import { MILLISECOND, parseDuration } from '../../lib/duration.ts';
 import { splitArgs } from '../../lib/text.ts';
-import { parseRunArgs } from '../../options/command-line.ts';
-import { type GivenOptions, mergeOptions, omitOptions } from '../../options/values.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { CLIENT_BUGS } from '../../targets/client-bugs.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
 import { requireOneOf, withUnit } from './flag-values.ts';
 import { addReplayOptions } from './replay-file.ts';
+import { type GivenOptions, mergeOptions, replaceFaults } from '../../lib/options/values.ts';
+import { parseRunArgs } from '../../lib/options/command-line.ts';
 
 /**
  * Adds the options of the replay file, or else those that expose the planted bug, and then the
@@ -28,7 +28,7 @@ function addDefectOptions(given: GivenOptions): GivenOptions {
     ? { workload: store.workload }
     : parseRunArgs(splitArgs(DEFECTS.get(name)?.seenWith ?? ''));
   // --schedule cannot be combined with --nemesis.
-  const usable = schedule === undefined ? exposing : omitOptions(exposing, ['nemesis']);
+  const usable = schedule === undefined ? exposing : replaceFaults(exposing, schedule);
   return mergeOptions(usable, { stopOnViolation: true }, given);
 }
 

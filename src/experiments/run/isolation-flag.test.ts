@@ -3,9 +3,9 @@ import { listAppend } from '../../../workloads/isolation.ts';
 import { makeRaftTarget } from '../../targets/raft/index.ts';
 import { selectIsolationCheck, applyIsolationFlag } from './isolation-flag.ts';
 import { readRunConfig, type RunFlags } from './options.ts';
-import { DEFAULT_RUN_FLAGS } from './defaults.ts';
 import { describeDocumentedAnomalies } from './system.ts';
 import { findWorkloadMismatch } from '../../targets/workload-compatibility.ts';
+import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
 
 const WITH_LEVELS = {
   ...makeRaftTarget(),

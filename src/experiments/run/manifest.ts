@@ -6,9 +6,12 @@ import { gongRevision } from './revision.ts';
 import type { RunConfig, RunFlags } from './options.ts';
 import { collectEffectiveSettings } from './recorded-settings.ts';
 import { locateProgram } from './tested-program.ts';
+import type { GivenOptions } from '../../lib/options/values.ts';
+import { parseStoredArgs } from '../../lib/options/command-line.ts';
 
 export interface ManifestInputs {
   readonly flags: RunFlags;
+  readonly options?: GivenOptions;
   /** The command line without `gong`. */
   readonly argv: readonly string[];
   readonly startedAt: Date;
@@ -35,6 +38,7 @@ export async function buildManifest(config: RunConfig, run: ManifestInputs): Pro
     machine: describeHardware(),
     revision: await gongRevision(),
     argv: ['gong', ...argv],
+    options: run.options ?? parseStoredArgs(argv).options,
     ...(argvFrom === undefined ? undefined : { argvFrom }),
     startedAt: startedAt.toISOString(),
     suite,

@@ -29,20 +29,10 @@ import {
   requireOneOf,
   parseSizeFlag,
 } from './flag-values.ts';
-import {
-  isWorkloadSetting,
-  type ClientLoadFlags,
-  parseLoadFlags,
-  parseOperationTimeout,
-} from './load-flags.ts';
+import { isWorkloadSetting, parseLoadFlags, parseOperationTimeout } from './load-flags.ts';
 import { requireMaelstromWorkload } from './maelstrom-flags.ts';
 import { listFaultScripts } from './scripts.ts';
-import {
-  selectModel,
-  loadSystemUnderTest,
-  type SystemUnderTest,
-  type SystemUnderTestFlags,
-} from './system.ts';
+import { selectModel, loadSystemUnderTest, type SystemUnderTest } from './system.ts';
 import { parseThresholdFlags } from './threshold-flags.ts';
 import {
   dropUnsupportedShapes,
@@ -50,44 +40,14 @@ import {
   requireKnownRoles,
   requireSupportedFault,
 } from './usable-faults.ts';
-import { type UpgradeVersionFlags, parseVersionFlags } from './version-flags.ts';
+import { parseVersionFlags } from './version-flags.ts';
 import { INVENTED_VALUES_BUG } from '../../targets/client-bugs.ts';
 import { plantedStoreConflictError } from '../../targets/planted/index.ts';
 import { addSessions } from '../../targets/workload-compatibility.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
+import type { RunFlags } from '../../lib/options/values.ts';
 
-/** The options of `gong run`, as parsed from the command line but not yet validated. */
-export interface RunFlags extends SystemUnderTestFlags, UpgradeVersionFlags, ClientLoadFlags {
-  readonly nemesis: string;
-  /** If undefined, a default workload that the target supports is used. */
-  readonly workload?: string;
-  readonly sessions?: boolean;
-  readonly duration: string;
-  readonly operationTimeout: string;
-  readonly nemesisInterval: string;
-  readonly faultsAtOnce?: string;
-  readonly faultDuration?: string;
-  readonly schedule?: string;
-  readonly spares?: string;
-  readonly readFrom: string;
-  readonly threshold: readonly string[];
-  readonly seed?: string;
-  readonly budget: string;
-  readonly expect?: string;
-  readonly stopOnViolation?: boolean;
-  readonly protocolChecks?: boolean;
-  readonly progressTimeout?: string;
-  readonly untilFailure?: string;
-  readonly allowDocumented?: boolean;
-  readonly maxDisk?: string;
-  readonly html?: boolean;
-  readonly dryRun?: boolean;
-  readonly resultsDir: string;
-  /** The subdirectory of the results directory that holds the run. */
-  readonly suite: string;
-  readonly json?: boolean;
-  readonly verbose?: boolean;
-}
+export type { RunFlags };
 
 /** The validated configuration of a run, including its fault plan. */
 export interface RunConfig extends SystemUnderTest {

@@ -2,48 +2,50 @@ import type { Manifest } from '../../results/manifest.ts';
 import { workloads } from '../../../workloads/index.ts';
 import { TARGETS } from '../../targets/index.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from './options.ts';
-import { DEFAULT_RUN_FLAGS } from './defaults.ts';
+import {
+  type OptionName,
+  DEFAULT_RUN_FLAGS,
+  listOptionsAffecting,
+  omitOptions,
+} from '../../lib/options/values.ts';
 
-const PROGRAM_OPTIONS = ['client', 'start', 'kubeconfig', 'bin', 'latency', 'latencyDist'] as const;
+/** The manifest has these options in other fields, or under other names. */
+const RECORDED_ELSEWHERE: readonly OptionName[] = [
+  'target',
+  'defect',
+  'cluster',
+  'nodes',
+  'isolation',
+  'allow',
+  'seed',
+  'set',
+  'threshold',
+];
 
 /** Returns the effective value of every option, for `manifest.json`. */
 export function collectEffectiveSettings(flags: RunFlags, config: RunConfig): Manifest['config'] {
   return {
-    duration: flags.duration,
+    ...omitOptions(flags, [...RECORDED_ELSEWHERE, ...listOptionsAffecting('invocation')]),
     concurrency: config.load.concurrency,
     rate: flags.rate ?? null,
-    operationTimeout: flags.operationTimeout,
     workload: config.load.settings ?? {},
-    ...(flags.sessions === true && { sessions: true }),
     keyOps: config.load.keyOps,
     values: config.load.values ?? null,
-    nemesis: flags.nemesis,
-    nemesisInterval: flags.nemesisInterval,
     ...(flags.faultsAtOnce !== undefined && { faultsAtOnce: Number(flags.faultsAtOnce) }),
-    ...(flags.faultDuration !== undefined && { faultDuration: flags.faultDuration }),
-    ...(flags.progressTimeout !== undefined && { progressTimeout: flags.progressTimeout }),
-    ...(!config.checksProtocol && { protocolChecks: false }),
     schedule: flags.schedule ?? null,
-    ...(flags.from === undefined ? {} : { from: flags.from, to: flags.to ?? null }),
     ...(config.namedVersion !== undefined && { version: config.namedVersion }),
     thresholds: flags.threshold,
     readMode: config.readMode,
     readFrom: config.readFrom,
     spares: config.spares,
     basePort: config.basePort ?? null,
-    budget: flags.budget,
     stopOnViolation: config.stopOnViolation,
     maxDisk: flags.maxDisk ?? null,
     endpoints: config.endpoints ?? null,
     ...(flags.compose !== undefined && {
-      compose: flags.compose,
       services: config.compose?.nodes.map(({ service }) => service) ?? [],
     }),
-    ...Object.fromEntries(
-      PROGRAM_OPTIONS.flatMap((name) => (flags[name] === undefined ? [] : [[name, flags[name]]])),
-    ),
     keyPrefix: config.keyPrefix ?? null,
-    hookTimeout: flags.hookTimeout,
     promises: (config.isolation && config.promise.isolation) ?? config.promise.consistency,
     ...config.serverSettings,
     ...config.settings,

@@ -3,51 +3,17 @@ import { basename, dirname, join } from 'node:path';
 import { z } from 'zod';
 import { invalidScheduleError } from '../../harness/faults/schedule-file.ts';
 import { readTextFile } from '../../results/text-file.ts';
-import { flagOfOption } from './flag-values.ts';
+import {
+  type GivenOptions,
+  type NamesIn,
+  OPTION_SPECS,
+  OPTION_NAMES,
+  listOptionsIn,
+  omitOptions,
+  mergeOptions,
+} from '../../lib/options/values.ts';
 
-/** The options of `gong run` that a replay file may hold and that have one value. */
-export const REPLAY_VALUE_OPTIONS = [
-  'target',
-  'client',
-  'start',
-  'bin',
-  'latency',
-  'latencyDist',
-  'cluster',
-  'endpoints',
-  'kubeconfig',
-  'compose',
-  'services',
-  'ports',
-  'dataDir',
-  'egress',
-  'nodes',
-  'spares',
-  'workload',
-  'duration',
-  'concurrency',
-  'rate',
-  'operationTimeout',
-  'keyOps',
-  'values',
-  'readMode',
-  'readFrom',
-  'isolation',
-  'allow',
-  'hookTimeout',
-  'progressTimeout',
-  'expect',
-  'seed',
-] as const;
-
-export type ReplayOptions = {
-  readonly [Name in (typeof REPLAY_VALUE_OPTIONS)[number]]?: string;
-} & {
-  readonly set?: readonly string[];
-  readonly sessions?: boolean;
-  readonly protocolChecks?: boolean;
-  readonly allowDocumented?: boolean;
-};
+export type ReplayOptions = Pick<GivenOptions, NamesIn<'replay'>>;
 
 const VALUE_SCHEMA = z.union(
   [z.string().refine((text) => !text.includes('\0')), z.number().transform(String)],
@@ -55,13 +21,15 @@ const VALUE_SCHEMA = z.union(
     error: 'expected a string or a number',
   },
 );
-const OPTIONS_SCHEMA = z.strictObject({
-  ...Object.fromEntries(REPLAY_VALUE_OPTIONS.map((name) => [name, VALUE_SCHEMA.optional()])),
-  set: z.array(z.string()).optional(),
-  sessions: z.boolean().optional(),
-  protocolChecks: z.boolean().optional(),
-  allowDocumented: z.boolean().optional(),
-});
+const OPTIONS_SCHEMA = z.strictObject(
+  Object.fromEntries(
+    listOptionsIn('replay').map((name) => {
+      const { type, value } = OPTION_SPECS[name];
+      const single = value === undefined ? z.boolean() : VALUE_SCHEMA;
+      return [name, (type === 'list' ? z.array(z.string()) : single).optional()];
+    }),
+  ),
+);
 const REPLAY_FILE_SCHEMA = z.looseObject({
   options: z.unknown().refine((value) => value !== undefined),
   reproduction: z.object({ passesToConfirm: z.number() }).optional().catch(undefined),
@@ -102,42 +70,15 @@ export function readReplayFile(schedule: string): ReplayFile | undefined {
   throw invalidScheduleError(`${path}, ${location}`, issue?.message ?? '');
 }
 
-/**
- * Converts the options of a replay file to arguments, without those that the user's flags replace.
- *
- * @param given - returns the value of a flag on the command line
- */
-export function replayOptionsToArgs(
-  options: ReplayOptions,
-  given: (flag: string) => string | undefined,
-): readonly string[] {
-  const { set = [], sessions = false, protocolChecks = true, allowDocumented = false } = options;
-  const isReplaced = (name: string): boolean =>
-    given(flagOfOption(name)) !== undefined ||
-    ((given('--endpoints') ?? given('--kubeconfig')) !== undefined &&
-      [
-        'nodes',
-        'spares',
-        'cluster',
-        'start',
-        'compose',
-        'services',
-        'ports',
-        'dataDir',
-        'egress',
-      ].includes(name));
+/** Adds the options of the replay file that `schedule` names. Returns undefined without one. */
+export function addReplayOptions(given: GivenOptions): GivenOptions | undefined {
+  const stored = given.schedule === undefined ? undefined : readReplayFile(given.schedule)?.options;
+  if (stored === undefined) return undefined;
+  const isRunning = (given.endpoints ?? given.kubeconfig) !== undefined;
+  const replaced = OPTION_NAMES.filter((name) => isRunning && OPTION_SPECS[name].startsNodes);
+  if (given.allow !== undefined) replaced.push('allow');
   // Another workload may lack the settings of the recorded one.
-  const isOtherWorkload = ![undefined, options.workload].includes(given('--workload'));
-  return [
-    ...REPLAY_VALUE_OPTIONS.flatMap((name) => {
-      const value = options[name];
-      return value === undefined || isReplaced(name) ? [] : [flagOfOption(name), value];
-    }),
-    ...set
-      .filter((pair) => !isOtherWorkload || !pair.startsWith('workload.'))
-      .flatMap((pair) => ['--set', pair]),
-    ...(sessions ? ['--sessions'] : []),
-    ...(protocolChecks ? [] : ['--no-protocol-checks']),
-    ...(allowDocumented ? ['--allow-documented'] : []),
-  ];
+  const isSameWorkload = [undefined, stored.workload].includes(given.workload);
+  const set = (stored.set ?? []).filter((pair) => isSameWorkload || !pair.startsWith('workload.'));
+  return mergeOptions(omitOptions({ ...stored, set }, replaced), given);
 }

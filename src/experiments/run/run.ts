@@ -64,6 +64,8 @@ import {
   sendStart,
   sendProgress,
 } from '../control.ts';
+import { type GivenOptions, DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
+import { optionsToArgs } from '../../lib/options/command-line.ts';
 
 /** The checker's time budget after an interruption, when the user wants a quick exit. */
 const INTERRUPTED_CHECK_BUDGET_NS = 5_000_000_000;
@@ -97,10 +99,17 @@ export interface RunHooks {
 }
 
 export interface RunRequest {
-  readonly flags: RunFlags;
-  /** The command line to record in the manifest, without `gong`. */
-  readonly argv: readonly string[];
+  /** The manifest records these options, and replay commands are rendered from them. */
+  readonly options: GivenOptions;
+  /** Applies to this run, but not to its replays. */
+  readonly unrecorded?: Partial<RunFlags>;
+  /** The command line for the manifest, without `gong`. By default, it is rendered. */
+  readonly argv?: readonly string[] | undefined;
   readonly hooks?: RunHooks;
+}
+
+export function resolveRunFlags({ options, unrecorded }: RunRequest): RunFlags {
+  return { ...DEFAULT_RUN_FLAGS, ...options, ...unrecorded };
 }
 
 export interface RunExitAndDirectory extends ExperimentResult<RunJson | Pick<RunConfig, 'plan'>> {
@@ -112,9 +121,11 @@ export type PerformRunFunction = typeof performRun;
 
 /** Performs one run, from planning the faults to writing the reports. */
 export async function performRun(
-  { flags, argv, hooks = {} }: RunRequest,
+  request: RunRequest,
   control: ExperimentControl,
 ): Promise<RunExitAndDirectory> {
+  const { options, argv = ['run', ...optionsToArgs(options)], hooks = {} } = request;
+  const flags = resolveRunFlags(request);
   const planned = await readRunConfig(flags);
   const expected = await loadExpectFlagFile(flags, (text) => sendNote(control, text));
   const adopted = await adoptServerReportedSettings(planned, flags, control.signal);
@@ -138,6 +149,7 @@ export async function performRun(
   const [startedAt, clock] = [new Date(), systemClock()];
   const paths = await createRunDirWithManifest(config, {
     flags,
+    options,
     argv,
     startedAt,
     suite: flags.suite,
@@ -405,7 +417,7 @@ function checkerBudget({ budget }: RunConfig, control: ExperimentControl): Isola
 
 /** Sends the summary before it writes the reports, which can be slow and can fail. */
 async function reportRun(
-  context: RunContext & RunWithAnomalies & Pick<RunRequest, 'flags' | 'argv'>,
+  context: RunContext & RunWithAnomalies & Pick<ManifestInputs, 'flags' | 'argv'>,
 ): Promise<RunExitAndDirectory> {
   const { flags, config, paths, control, outcome, expectations, anomalies, clock, hooks } = context;
   const { program, errors, notes } = outcome;

@@ -4,8 +4,13 @@ import { buildReportJson, exitCodeName } from '../../report/index.ts';
 import { classifyRunExit, type SearchRun, tolerateInconclusiveRuns } from '../outcome/run-class.ts';
 import { parseIntegerFlag } from './flag-values.ts';
 import { assessFix, findMeasuredReplay } from './fix-confirmation.ts';
-import type { RunFlags } from './options.ts';
-import { INTERRUPT_MESSAGE, performRun, type PerformRunFunction, type RunRequest } from './run.ts';
+import {
+  INTERRUPT_MESSAGE,
+  performRun,
+  type PerformRunFunction,
+  type RunRequest,
+  resolveRunFlags,
+} from './run.ts';
 import { readOptionalRunRecord } from '../outcome/failure-name.ts';
 import {
   decideOutcome,
@@ -28,7 +33,6 @@ import {
 const REPEATS_MAX = 100_000;
 
 export interface RepeatedRunRequest extends RunRequest {
-  readonly parseRunArgs: (args: readonly string[]) => RunFlags;
   /** Replaces `performRun` in tests. */
   readonly perform?: PerformRunFunction | undefined;
 }
@@ -44,11 +48,11 @@ export async function repeatUntilFailure(
   count: string,
   control: ExperimentControl,
 ): Promise<ExperimentResult> {
-  const { flags } = request;
+  const flags = resolveRunFlags(request);
   const limit = parseIntegerFlag('--until-failure', count, { min: 1, max: REPEATS_MAX });
   if (flags.dryRun === true) return performRun(request, control);
   sendStart(control, INTERRUPT_MESSAGE);
-  const replay = await findMeasuredReplay(flags, request.parseRunArgs);
+  const replay = findMeasuredReplay(flags);
   const runs: SearchRun[] = [];
   const problems: FailureReason[] = [];
   let isOver = false;
@@ -94,7 +98,8 @@ async function performAndSummarize(
   request: RepeatedRunRequest,
   control: ExperimentControl,
 ): Promise<SearchRun> {
-  const { flags, perform = performRun } = request;
+  const { perform = performRun } = request;
+  const flags = resolveRunFlags(request);
   const { exit, directory } = await perform(request, control);
   const record = await readOptionalRunRecord(directory);
   const honorsPromise = flags.allowDocumented === true;

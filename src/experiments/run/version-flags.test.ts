@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { readRunConfig, type RunFlags } from './options.ts';
-import { DEFAULT_RUN_FLAGS } from './defaults.ts';
 import { collectEffectiveSettings } from './recorded-settings.ts';
+import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
 
 const UPGRADE = {
   ...DEFAULT_RUN_FLAGS,

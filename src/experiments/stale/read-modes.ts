@@ -30,6 +30,12 @@ import {
   wrapped,
   withoutResults,
 } from '../control.ts';
+import {
+  type GivenOptions,
+  listOptionsIn,
+  pickOptions,
+  omitOptions,
+} from '../../lib/options/values.ts';
 
 interface ReadModesFlags extends Omit<RunFlags, 'values' | 'readMode'> {
   readonly readModes: string;
@@ -58,16 +64,17 @@ export interface ReadModeResult {
 /**
  * Runs a store once per read mode, with the same load and faults, and reports one table.
  *
- * @param argv - the command line, from which each run's recorded command line is derived
+ * @param given - the options that the user has set, which each run records
  * @returns the worst exit code of the runs. A violation that the read mode allows is excused
  */
 export async function compareReadModes(
   flags: ReadModesFlags,
-  argv: readonly string[],
+  given: GivenOptions,
   control: ExperimentControl,
   perform: PerformRunFunction = performRun,
 ): Promise<ExperimentResult> {
   const seed = flags.seed ?? randomSeed();
+  const shared = omitOptions(pickOptions(given, listOptionsIn('stale')), ['json']);
   const modes = await selectReadModes(flags);
   const results: ReadModeResult[] = [];
   const startedAt = new Date().toISOString();
@@ -90,8 +97,7 @@ export async function compareReadModes(
     let why: string | undefined;
     const { exit, directory } = await perform(
       {
-        flags: buildRunFlags(flags, { readMode, seed }),
-        argv: buildRunArgv(argv, readMode, seed),
+        options: { ...shared, readMode, seed },
         hooks: { isQuiet: true },
       },
       withoutResults(control),
@@ -176,17 +182,6 @@ function buildRunFlags(
 ): RunFlags {
   const { json: _json, values: _values, readModes: _readModes, ...rest } = flags;
   return { ...rest, ...overrides, stopOnViolation: false };
-}
-
-/** Returns the equivalent `gong run` command line, which the run's reports show. */
-function buildRunArgv(argv: readonly string[], readMode: string, seed: string): readonly string[] {
-  const options = argv.slice(argv.indexOf('stale') + 1);
-  const args = options.filter(
-    (arg, i) =>
-      !/^--(?:read-modes|seed|json)(?:=|$)/.test(arg) &&
-      !/^--(?:read-modes|seed)$/.test(options[i - 1] ?? ''),
-  );
-  return ['run', ...args, '--read-mode', readMode, '--seed', seed];
 }
 
 async function summarizeReadMode(

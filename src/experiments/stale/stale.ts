@@ -36,6 +36,7 @@ import {
   sendResult,
   wrapped,
 } from '../control.ts';
+import type { GivenOptions } from '../../lib/options/values.ts';
 
 interface HistoryStalenessResult {
   readonly staleness: StalenessReport;
@@ -66,7 +67,7 @@ const JSON_LISTED_READS_MAX = 100;
 export async function runStaleCommand(
   file: string | undefined,
   flags: StaleFlags,
-  argv: readonly string[],
+  given: GivenOptions,
   control: ExperimentControl,
   perform?: PerformRunFunction,
 ): Promise<ExperimentResult> {
@@ -75,7 +76,7 @@ export async function runStaleCommand(
     return reportFileStaleness(file, flags, control);
   if (file === undefined && readModes !== undefined) {
     const { compareReadModes } = await import('./read-modes.ts');
-    return compareReadModes({ ...flags, readModes }, argv, control, perform);
+    return compareReadModes({ ...flags, readModes }, given, control, perform);
   }
   throw usageError({
     code: 'GONG-E291',

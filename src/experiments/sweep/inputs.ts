@@ -8,13 +8,15 @@ import { isExecutable, resolveExecutablePath } from '../../targets/install/comma
 import { gongRevision } from '../run/revision.ts';
 import type { RunConfig } from '../run/options.ts';
 import { locateProgram } from '../run/tested-program.ts';
+import type { GivenOptions } from '../../lib/options/values.ts';
+import { optionsToArgs } from '../../lib/options/command-line.ts';
 
 /** The SHA-256 of each input that sweep results depend on besides the command line, by name. */
 export type InputDigests = Readonly<Record<string, string>>;
 
 export interface RunConfigAndArgs {
   readonly config: RunConfig;
-  readonly args: readonly string[];
+  readonly options: GivenOptions;
 }
 
 /** Scripts are searched for the names of further files, such as the modules that they import. */
@@ -86,10 +88,11 @@ export function changedInputs(before: InputDigests, now: InputDigests): readonly
   return [...new Set([...missingFrom(now, before), ...missingFrom(before, now)])];
 }
 
-function findCommandLineFiles({ config, args: words }: RunConfigAndArgs): {
+function findCommandLineFiles({ config, options }: RunConfigAndArgs): {
   readonly files: readonly string[];
   readonly hasProgram: boolean;
 } {
+  const words = optionsToArgs(options);
   const isLocal = config.endpoints === undefined && !config.isInContainers;
   const isUserImage =
     config.compose !== undefined || (config.isInContainers && config.isUserTarget);

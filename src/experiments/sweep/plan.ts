@@ -22,11 +22,12 @@ import { parseIntegerFlag, splitSetting } from '../run/flag-values.ts';
 import { digestInputs, type InputDigests } from './inputs.ts';
 import type { SweepFlags } from './sweep.ts';
 import {
-  buildSharedArgs,
+  listSharedOptions,
   createRunTemplate,
   type VariantRunOptions,
   type SeriesCommandLine,
 } from '../compare/series.ts';
+import { optionsToArgs } from '../../lib/options/command-line.ts';
 
 /** A sweep with more runs is probably a mistake, or should be sharded. */
 const SWEEP_RUNS_MAX = 1000;
@@ -60,15 +61,16 @@ export async function planSweep(request: SeriesCommandLine<SweepFlags>): Promise
   const { common, dimensions } = parseSweepDimensions(flags);
   const matrix = { dimensions, repeat };
   const count = Math.ceil(countSweepRuns(matrix) / (shard?.count ?? 1));
-  const sharedArgs = buildSharedArgs(request, common);
+  const shared = listSharedOptions(request, common);
+  const sharedArgs = shared.flatMap(optionsToArgs);
   if (count > SWEEP_RUNS_MAX && flags.force !== true) {
-    const { config } = await createRunTemplate(request, sharedArgs);
+    const { config } = await createRunTemplate(shared);
     throw tooManyRunsError(count, count * (config.durationNs + RUN_OVERHEAD_NS));
   }
   const templates: VariantRunOptions[] = [];
   for (const choices of listCombinations(dimensions)) {
-    const args = [...sharedArgs, ...choices.flatMap((choice) => choice.words)];
-    templates.push(await createRunTemplate(request, args));
+    const args = choices.flatMap((choice) => choice.words);
+    templates.push(await createRunTemplate(shared, args));
   }
   const configs = templates.map(({ config }) => config);
   const references = findReferences(listCombinations(dimensions).map(buildCombinationLabels));

@@ -4,6 +4,7 @@ import { listCombinations } from './matrix.ts';
 import { buildCombinationLabels, buildCombinationReports } from './sweep-report.ts';
 import type { SweepRun } from './sweep-run.ts';
 import type { SweepResult } from './text.ts';
+import { parseStoredArgs } from '../../lib/options/command-line.ts';
 
 export type RunsByNumber = ReadonlyMap<number, SweepRun>;
 
@@ -28,8 +29,7 @@ export function summarizeSweep(
     ...words,
     ...dimensions.flatMap(({ choices }) => choices.flatMap((one) => one.words)),
   ];
-  const unit = args.some((arg) => /^--(endpoints|kubeconfig)(=|$)/.test(arg))
-    ? 'time-block'
-    : 'cluster';
+  const { endpoints, kubeconfig } = parseStoredArgs(args).options;
+  const unit = (endpoints ?? kubeconfig) !== undefined ? 'time-block' : 'cluster';
   return { metrics, combinations, cells, done: done.size, repeat, programs, method, unit };
 }

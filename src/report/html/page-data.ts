@@ -12,7 +12,7 @@ import {
   formatFaultSource,
   formatManifestOptionValue,
   withoutDefectFlag,
-  withoutFaultFlags,
+  readRecordedOptions,
 } from '../command-line.ts';
 import type { LoadedRunDirectory } from '../record.ts';
 import { cachedRunStaleness } from '../run-staleness.ts';
@@ -36,6 +36,7 @@ import { serializeElement } from '../xml.ts';
 import { describeOptionalCounts } from '../text/messages.ts';
 import { describeRunExit } from '../text/run-details.ts';
 import { RUN_PHASES } from '../../analysis/statistics/phase.ts';
+import { replaceFaults } from '../../lib/options/values.ts';
 
 const TABLE_ROWS_MAX = 100;
 
@@ -186,15 +187,15 @@ function listReproduceCommands({
   faults,
 }: LoadedRunDirectory): readonly SuggestedCommand[] {
   const commands: SuggestedCommand[] = [];
-  const suggest = (about: string, run: Pick<Manifest, 'argv' | 'seed'>): void => {
+  const suggest = (about: string, run: Pick<Manifest, 'argv' | 'options' | 'seed'>): void => {
     commands.push({ about, command: truncateAndSanitize(formatRunCommand(run), 4_000) });
   };
   if (manifest !== undefined) suggest('repeat the run with the same fault plan', manifest);
   if (manifest !== undefined && faults.length > 0) {
-    const { argv, seed } = withoutFaultFlags(manifest);
+    const options = readRecordedOptions(manifest);
     const about = 'repeat the run with the same faults, nodes and times; DIR is this directory';
-    suggest(about, { argv: [...argv.slice(0, -2), '--schedule', 'DIR'], seed });
-    suggest('repeat the run without faults', { argv, seed });
+    suggest(about, { ...manifest, options: replaceFaults(options, 'DIR') });
+    suggest('repeat the run without faults', { ...manifest, options: replaceFaults(options) });
   }
   if (manifest?.plantedBug !== undefined)
     suggest('repeat the run without the planted bug', withoutDefectFlag(manifest));

@@ -1,3 +1,5 @@
+import type { GivenOptions, NamesIn, NamesWith } from '../../../lib/options/values.ts';
+
 /** The contents of `gong.config.ts` or `gong.config.json`. */
 export interface GongConfig {
   /** The suites by name. By default, `gong nightly` runs the suite `nightly`, or the only suite. */
@@ -37,42 +39,12 @@ export interface SuiteTarget {
 }
 
 /** The options of `gong run`, with camel-case names: `--read-mode` is `readMode`. */
-export interface RunOptions {
-  readonly client?: string | undefined;
-  readonly start?: string | undefined;
-  readonly bin?: string | undefined;
-  readonly latency?: string | number | undefined;
-  readonly latencyDist?: string | undefined;
-  readonly cluster?: string | undefined;
-  readonly endpoints?: string | undefined;
-  readonly kubeconfig?: string | undefined;
-  readonly compose?: string | undefined;
-  readonly services?: string | undefined;
-  readonly dataDir?: string | undefined;
-  readonly egress?: string | undefined;
-  readonly ports?: string | number | undefined;
-  readonly nodes?: string | number | undefined;
-  readonly duration?: string | undefined;
-  readonly concurrency?: string | number | undefined;
-  readonly rate?: string | undefined;
-  readonly operationTimeout?: string | undefined;
-  readonly keyOps?: string | number | undefined;
-  readonly values?: string | number | undefined;
-  readonly nemesisInterval?: string | undefined;
-  readonly from?: string | undefined;
-  readonly to?: string | undefined;
-  readonly hookTimeout?: string | undefined;
-  readonly basePort?: string | number | undefined;
-  readonly spares?: string | number | undefined;
-  readonly readMode?: string | undefined;
-  readonly isolation?: string | undefined;
-  readonly readFrom?: string | undefined;
-  readonly threshold?: readonly string[] | undefined;
-  readonly budget?: string | undefined;
-  /** The path of a file of known failures. */
-  readonly expect?: string | undefined;
-  readonly maxDisk?: string | undefined;
-}
+export type RunOptions = {
+  readonly [Name in NamesIn<'suite'>]?:
+    | GivenOptions[Name]
+    | (Name extends NamesWith<{ type: 'number' }> ? number : undefined)
+    | undefined;
+};
 
 /** Returns its argument unchanged. It gives editors the type for completion and checking. */
 export function defineConfig(config: GongConfig): GongConfig {

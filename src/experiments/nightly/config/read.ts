@@ -6,45 +6,33 @@ import { readAsUtf8 } from '../../../results/text-file.ts';
 import { loadModule } from '../../../lib/modules/load-module.ts';
 import type { GongConfig } from './config.ts';
 import { usageError } from '../../../lib/failure-message.ts';
+import { type OptionName, OPTION_SPECS, listOptionsIn } from '../../../lib/options/values.ts';
 
 const nonEmptyString = z.string().min(1);
 const number = z.union([nonEmptyString, z.number()]);
 
-const options = z.strictObject({
-  client: nonEmptyString.optional(),
-  start: nonEmptyString.optional(),
-  bin: nonEmptyString.optional(),
-  latency: number.optional(),
-  latencyDist: nonEmptyString.optional(),
-  cluster: nonEmptyString.optional(),
-  endpoints: nonEmptyString.optional(),
-  kubeconfig: nonEmptyString.optional(),
-  compose: nonEmptyString.optional(),
-  services: nonEmptyString.optional(),
-  dataDir: nonEmptyString.optional(),
-  egress: nonEmptyString.optional(),
-  ports: number.optional(),
-  nodes: number.optional(),
-  duration: nonEmptyString.optional(),
-  concurrency: number.optional(),
-  rate: nonEmptyString.optional(),
-  operationTimeout: nonEmptyString.optional(),
-  keyOps: number.optional(),
-  values: number.optional(),
-  nemesisInterval: nonEmptyString.optional(),
-  from: nonEmptyString.optional(),
-  to: nonEmptyString.optional(),
-  hookTimeout: nonEmptyString.optional(),
-  basePort: number.optional(),
-  spares: number.optional(),
-  readMode: nonEmptyString.optional(),
-  isolation: nonEmptyString.optional(),
-  readFrom: nonEmptyString.optional(),
-  threshold: z.array(nonEmptyString).optional(),
-  budget: nonEmptyString.optional(),
-  expect: nonEmptyString.optional(),
-  maxDisk: nonEmptyString.optional(),
-});
+/** Stored nightly logs hash the parsed options in this order. A new option needs no entry. */
+const HASHED_ORDER = (
+  'client start bin latency latencyDist cluster endpoints kubeconfig compose services dataDir ' +
+  'egress ports nodes duration concurrency rate operationTimeout keyOps values nemesisInterval ' +
+  'from to hookTimeout basePort spares readMode isolation readFrom threshold budget expect ' +
+  'maxDisk'
+).split(' ');
+
+const options = z.strictObject(
+  Object.fromEntries(
+    listOptionsIn('suite')
+      .toSorted((a, b) => HASHED_ORDER.indexOf(a) - HASHED_ORDER.indexOf(b))
+      .map((name) => [name, schemaOfOption(name).optional()]),
+  ),
+);
+
+function schemaOfOption(name: OptionName): z.ZodType {
+  const { type, value } = OPTION_SPECS[name];
+  if (value === undefined) return z.boolean();
+  if (type === 'list') return z.array(nonEmptyString);
+  return type === 'number' ? number : nonEmptyString;
+}
 
 const settings = z.array(z.record(z.string(), number)).min(1);
 

@@ -1,6 +1,13 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { shellQuote } from '../lib/text.ts';
-import { collectOptions, type GivenOptions, mergeOptions, OPTION_NAMES, OPTION_SPECS, type OptionName } from './values.ts';
+import { shellQuote } from '../text.ts';
+import {
+  collectOptions,
+  type GivenOptions,
+  mergeOptions,
+  OPTION_NAMES,
+  OPTION_SPECS,
+  type OptionName,
+} from './values.ts';
 
 /** Converts an option name to its flag: `readMode` becomes `--read-mode`. */
 export function flagOfOption(name: string, isNegated = false): string {

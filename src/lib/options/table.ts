@@ -1,0 +1,397 @@
+/**
+ * What an option changes:
+ *
+ * - `store`: the store under test. A replay with another value can confirm a fix.
+ * - `setup`: how the store is deployed and used. Compared runs may differ in it.
+ * - `load`, `faults`: what the store must handle. Compared runs must not differ in it.
+ * - `checks`: what counts as a failure.
+ * - `limits`: when Gong stops, without turning a failure into a pass.
+ * - `invocation`: only the command, such as its output.
+ */
+export type OptionEffect =
+  | 'store'
+  | 'setup'
+  | 'load'
+  | 'faults'
+  | 'checks'
+  | 'limits'
+  | 'invocation';
+
+/** The commands and files that take options of a run, and the kinds of option that each lacks. */
+export const EXCLUDED_EFFECTS = {
+  run: [],
+  hunt: [],
+  /** `gong compare` and `gong sweep`. */
+  series: [],
+  stale: [],
+  bench: ['load', 'faults', 'checks', 'limits'],
+  /** The property `options` in `gong.config.ts`. */
+  suite: ['invocation'],
+  /** A replay file, which lists its faults. */
+  replay: ['faults', 'invocation'],
+} as const;
+
+export type OptionScope = keyof typeof EXCLUDED_EFFECTS;
+
+export interface OptionSpec {
+  /** The placeholder in the help. An option without one is a boolean. */
+  readonly value?: string;
+  /**
+   * A value is text. A suite may write a `number` without quotes. A `list` has an element for each
+   * use of the flag, and each use adds to comma-separated `names`.
+   */
+  readonly type?: 'number' | 'list' | 'names';
+  readonly default?: string;
+  readonly affects: OptionEffect;
+  /** The scopes that lack the option, besides those that exclude its effect. */
+  readonly notIn?: readonly OptionScope[];
+  /** Marks an option about starting nodes, which a replay against a running cluster drops. */
+  readonly startsNodes?: true;
+  /** The flag `--name` exists if it has `help`, and `--no-name` if it has `negatedHelp`. */
+  readonly help?: string;
+  readonly negatedHelp?: string;
+}
+
+/**
+ * The options of a run, as `OptionSpec`s. Their types are derived from this table, so with
+ * `isolatedDeclarations` it may contain only literals. Sweep ids depend on the order: add an option
+ * anywhere, but move none. No option may take a secret, because run directories record them all.
+ */
+export const RUN_OPTIONS = {
+  target: {
+    value: '<name>',
+    default: 'raft',
+    affects: 'store',
+    notIn: ['suite'],
+    help: 'system under test: a name from gong target ls, one version such as postgres@18, or a target file such as ./my-target.ts',
+  },
+  client: {
+    value: '<command>',
+    affects: 'store',
+    help: 'client driver: a program in any language that performs the operations',
+  },
+  start: {
+    value: '<command>',
+    affects: 'store',
+    startsNodes: true,
+    help: 'shell command that starts a node, with placeholders such as {port}, {data} and {peers}',
+  },
+  bin: {
+    value: '<command>',
+    affects: 'store',
+    notIn: ['bench'],
+    help: "test a program that speaks Maelstrom's protocol; Maelstrom's flags work as aliases",
+  },
+  latency: {
+    value: '<ms>',
+    type: 'number',
+    affects: 'setup',
+    notIn: ['bench'],
+    help: 'with --bin: mean latency of the messages between nodes (default: 0)',
+  },
+  latencyDist: {
+    value: '<name>',
+    affects: 'setup',
+    notIn: ['bench'],
+    help: 'with --bin: constant, uniform or exponential latency (default: constant)',
+  },
+  logStderr: {
+    affects: 'invocation',
+    notIn: ['hunt', 'bench'],
+    help: "with --bin: print the nodes' standard error",
+  },
+  defect: {
+    value: '<name>',
+    affects: 'store',
+    notIn: ['series', 'stale', 'suite', 'replay'],
+    help: 'plant a known bug and add the flags that expose it; flags that you pass take precedence',
+  },
+  cluster: {
+    value: '<kind>',
+    default: 'local',
+    affects: 'setup',
+    startsNodes: true,
+    help: 'where to start the nodes: local, netns or docker',
+  },
+  endpoints: {
+    value: '<urls>',
+    affects: 'store',
+    help: 'test a running cluster instead of starting one: comma-separated node URLs',
+  },
+  kubeconfig: {
+    value: '<file>',
+    affects: 'store',
+    help: 'with --target kubernetes: test the running cluster of this kubeconfig file',
+  },
+  compose: {
+    value: '<file>',
+    affects: 'store',
+    startsNodes: true,
+    help: 'start a private copy of the stack in this Compose file',
+  },
+  services: {
+    value: '<names>',
+    affects: 'store',
+    startsNodes: true,
+    help: 'with --compose: the comma-separated services that are the nodes (default: all, if they have one image)',
+  },
+  ports: {
+    value: '<client,peer>',
+    type: 'number',
+    affects: 'store',
+    startsNodes: true,
+    help: "with --compose: the nodes' client port and optionally their peer port, inside the containers (default: each service's first port)",
+  },
+  dataDir: {
+    value: '<path>',
+    affects: 'setup',
+    startsNodes: true,
+    help: "with --compose: the nodes' data directory, which gets the disk faults (default: inferred from the mounts and the image)",
+  },
+  egress: {
+    value: '<subnets>',
+    affects: 'setup',
+    startsNodes: true,
+    help: 'with --compose: comma-separated IPv4 addresses or subnets outside the stack that its services may reach, or none (default: public web servers)',
+  },
+  nodes: {
+    value: '<n>',
+    type: 'number',
+    affects: 'setup',
+    startsNodes: true,
+    help: 'number of nodes (default: 5 unless the target has its own default; required to start the nodes of a target file)',
+  },
+  workload: {
+    value: '<name>',
+    affects: 'load',
+    notIn: ['suite'],
+    help: 'workload to run, from gong workloads (default: register, or another workload that the target supports)',
+  },
+  duration: {
+    value: '<time>',
+    default: '30s',
+    affects: 'load',
+    notIn: ['hunt'],
+    help: 'how long the workload runs',
+  },
+  concurrency: {
+    value: '<n>',
+    type: 'number',
+    default: '10',
+    affects: 'load',
+    help: 'number of clients, or 2n for two per node; with --rate, the maximum number of operations in flight',
+  },
+  rate: {
+    value: '<n/s>',
+    affects: 'load',
+    help: 'start operations at a fixed rate, such as 500/s (open loop); latency is measured from the scheduled start',
+  },
+  operationTimeout: {
+    value: '<time>',
+    default: '1.5s',
+    affects: 'load',
+    help: 'how long a client waits for a response; with --bin, as long as in Maelstrom',
+  },
+  keyOps: {
+    value: '<n>',
+    type: 'number',
+    default: '200',
+    affects: 'load',
+    help: 'number of operations on a key before a new key replaces it',
+  },
+  values: {
+    value: '<n>',
+    type: 'number',
+    affects: 'load',
+    notIn: ['stale'],
+    help: 'write values from 0 to n-1 instead of unique values',
+  },
+  nemesis: {
+    value: '<kinds>',
+    default: 'none',
+    affects: 'faults',
+    notIn: ['suite'],
+    help: 'comma-separated faults from gong nemeses, such as partition,kill or partition:leader-minority',
+  },
+  nemesisInterval: {
+    value: '<time>',
+    default: '5s',
+    affects: 'faults',
+    notIn: ['hunt'],
+    help: 'time from one fault to the next',
+  },
+  faultsAtOnce: {
+    value: '<n>',
+    type: 'number',
+    affects: 'faults',
+    help: 'let up to this many faults overlap; each of n sequences has one fault per interval (default: 1)',
+  },
+  faultDuration: {
+    value: '<range>',
+    affects: 'faults',
+    help: 'duration of each fault, such as 2..8s (default: a share of the interval)',
+  },
+  hookTimeout: {
+    value: '<time>',
+    default: '30s',
+    affects: 'setup',
+    notIn: ['bench'],
+    help: 'timeout for each call of a fault script (--nemesis exec:FILE)',
+  },
+  schedule: {
+    value: '<file>',
+    affects: 'faults',
+    notIn: ['hunt'],
+    help: 'replay the faults of a run directory or a schedule file, or a replay file of gong hunt',
+  },
+  from: {
+    value: '<version>',
+    affects: 'setup',
+    notIn: ['hunt', 'bench'],
+    help: 'version that the nodes start with, for --nemesis rolling:upgrade or rolling:downgrade',
+  },
+  to: {
+    value: '<version>',
+    affects: 'setup',
+    notIn: ['hunt', 'bench'],
+    help: 'version that --nemesis rolling:upgrade or rolling:downgrade moves the nodes to',
+  },
+  threshold: {
+    value: '<condition>',
+    type: 'list',
+    affects: 'checks',
+    notIn: ['hunt'],
+    help: "exit with 3 unless the condition holds, such as 'p99(read) < 50ms', 'unavailable < 3s', 'ok(write) > 99%', 'staleness(max) < 200ms', 'versions(max) < 2'; repeatable",
+  },
+  spares: {
+    value: '<n>',
+    type: 'number',
+    affects: 'setup',
+    notIn: ['bench'],
+    startsNodes: true,
+    help: 'number of extra nodes that membership faults can add (default: 2 with such faults, otherwise 0)',
+  },
+  readMode: {
+    value: '<mode>',
+    affects: 'setup',
+    notIn: ['stale'],
+    help: "read mode of the target, such as linearizable, lease or stale (default: the target's first mode)",
+  },
+  sessions: {
+    affects: 'setup',
+    notIn: ['bench'],
+    help: 'resend unanswered writes within client sessions, with any workload',
+  },
+  isolation: {
+    value: '<level>',
+    affects: 'setup',
+    notIn: ['bench'],
+    help: 'transaction isolation level: one that the target offers, or one below its guaranteed level',
+  },
+  allow: {
+    value: '<anomalies>',
+    type: 'names',
+    affects: 'checks',
+    help: 'comma-separated transaction anomalies to tolerate, such as G2-item; they are still reported',
+  },
+  readFrom: {
+    value: '<whom>',
+    default: 'any',
+    affects: 'setup',
+    notIn: ['bench'],
+    help: 'nodes that clients send reads to: any, leader or follower',
+  },
+  set: {
+    value: '<name=value>',
+    type: 'list',
+    affects: 'store',
+    notIn: ['suite'],
+    help: 'change a target setting, or a workload setting as workload.NAME=VALUE; repeatable',
+  },
+  basePort: {
+    value: '<port>',
+    type: 'number',
+    affects: 'store',
+    notIn: ['hunt'],
+    startsNodes: true,
+    help: 'assign node ports from this one up, instead of free ports',
+  },
+  seed: {
+    value: '<seed>',
+    type: 'number',
+    affects: 'setup',
+    notIn: ['suite'],
+    help: 'seed for the fault plan and the generated operations',
+  },
+  budget: {
+    value: '<time,size>',
+    default: '60s,2GiB',
+    affects: 'limits',
+    notIn: ['hunt'],
+    help: 'time and memory limits of the checker',
+  },
+  expect: {
+    value: '<file>',
+    affects: 'checks',
+    notIn: ['stale'],
+    help: 'JSON file of known violations that do not fail the run',
+  },
+  allowDocumented: {
+    affects: 'checks',
+    notIn: ['hunt', 'series', 'stale', 'suite'],
+    help: 'do not fail for anomalies that the target documents',
+  },
+  stopOnViolation: {
+    affects: 'limits',
+    notIn: ['hunt', 'stale'],
+    help: 'stop the run at the first violation (default with --defect)',
+    negatedHelp: 'continue after a violation, even with --defect',
+  },
+  untilFailure: {
+    value: '<n>',
+    type: 'number',
+    affects: 'invocation',
+    notIn: ['hunt', 'series', 'stale', 'bench'],
+    help: 'repeat the run until it fails, at most this many times',
+  },
+  protocolChecks: {
+    affects: 'checks',
+    negatedHelp: 'do not check the roles and terms that the nodes report',
+  },
+  progressTimeout: {
+    value: '<time>',
+    affects: 'checks',
+    help: 'exit with 3 if no read or no write succeeds for this long although a majority is healthy',
+  },
+  maxDisk: {
+    value: '<size>',
+    affects: 'checks',
+    notIn: ['hunt'],
+    help: 'stop the run before it writes more than this, such as 2GiB',
+  },
+  html: {
+    affects: 'invocation',
+    notIn: ['hunt', 'series', 'bench'],
+    negatedHelp: 'do not write report.html',
+  },
+  open: { affects: 'invocation', help: 'open the page of the result in the browser' },
+  dryRun: { affects: 'invocation', help: 'print the plan and exit without starting anything' },
+  resultsDir: {
+    value: '<dir>',
+    default: 'results',
+    affects: 'invocation',
+    help: 'directory to write results to',
+  },
+  suite: {
+    value: '<name>',
+    default: 'run',
+    affects: 'invocation',
+    notIn: ['hunt', 'series', 'bench'],
+    help: 'subdirectory of the results directory to store the run in',
+  },
+  json: { affects: 'invocation', help: 'print the result as JSON on standard output' },
+  verbose: {
+    affects: 'invocation',
+    help: 'print all measurements and evidence, and the stack traces of errors',
+  },
+} as const;
