@@ -7,7 +7,11 @@ import {
 } from '../../report/testing/sample-run.ts';
 import { createRunDir } from '../../results/run-dir.ts';
 import { toKnownExitCode } from '../../lib/exit-codes.ts';
-import type { PerformRunFunction, RunExitAndDirectory } from '../../experiments/run/run.ts';
+import {
+  type PerformRunFunction,
+  type RunExitAndDirectory,
+  resolveRunFlags,
+} from '../../experiments/run/run.ts';
 import { runTrial } from '../../experiments/hunt/trial.ts';
 import type { RunFlags } from '../../experiments/run/options.ts';
 import type { RunJson } from '../../report/json.ts';
@@ -66,7 +70,7 @@ export class FakeRunPerformer implements Disposable {
   readonly #templates = new Map<string, string>();
   readonly #stack = new DisposableStack();
 
-  readonly perform: PerformRunFunction = ({ flags }) => this.#performNext(flags);
+  readonly perform: PerformRunFunction = (request) => this.#performNext(resolveRunFlags(request));
 
   /** Replaces only the child process of a trial. */
   readonly runTrial: typeof runTrial = (trial, context, signal) => {

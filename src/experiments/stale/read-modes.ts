@@ -15,7 +15,7 @@ import { type RunOutcome, decideOutcome, listInterruptFailures } from '../outcom
 import { outcomeLines, outcomeText } from '../outcome/render.ts';
 import { toRunError } from '../../report/text/print-failure.ts';
 import { randomSeed, readRunConfig, type RunFlags } from '../run/options.ts';
-import { type PerformRunFunction, performRun } from '../run/run.ts';
+import { type PerformRunFunction, performRun, resolveRunFlags } from '../run/run.ts';
 import { formatPercent, plural } from '../../lib/text.ts';
 import { saveStaleReport } from './save.ts';
 import { type MeasuredHistory, STALE_REPORTS_DIRECTORY, toMeasuredHistory } from './stored.ts';
@@ -161,7 +161,8 @@ async function selectReadModes(flags: ReadModesFlags): Promise<readonly string[]
       fix: "test one mode: gong run --read-mode MODE --threshold 'staleness(max) < 200ms'",
     });
   }
-  const { target, workload } = await readRunConfig(buildRunFlags(flags, { seed: '0' }));
+  const options = pickOptions(flags, listOptionsIn('stale'));
+  const { target, workload } = await readRunConfig(resolveRunFlags({ options }));
   if (!isStalenessMeasurable(workload)) {
     throw usageError({
       code: 'GONG-E290',
@@ -174,14 +175,6 @@ async function selectReadModes(flags: ReadModesFlags): Promise<readonly string[]
   if (named.join() === 'all') return target.readModes;
   for (const mode of named) requireOneOf('--read-modes', mode, ['all', ...target.readModes]);
   return [...new Set(named)];
-}
-
-function buildRunFlags(
-  flags: ReadModesFlags,
-  overrides: { readonly readMode?: string; readonly seed: string },
-): RunFlags {
-  const { json: _json, values: _values, readModes: _readModes, ...rest } = flags;
-  return { ...rest, ...overrides, stopOnViolation: false };
 }
 
 async function summarizeReadMode(
