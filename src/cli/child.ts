@@ -1,6 +1,6 @@
 // The entry point of a child run. Its arguments come from `buildChildArgs`.
 import { enableCompileCache } from 'node:module';
-import { type ChildRequest, buildChildArgs } from '../experiments/run/child-run.ts';
+import type { ChildRequest } from '../experiments/run/child-run.ts';
 import type { ExitCode } from '../lib/exit-codes.ts';
 import { executeExperiment } from './execute.ts';
 import { printFatalError } from './output.ts';

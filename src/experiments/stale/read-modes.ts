@@ -161,7 +161,7 @@ async function selectReadModes(flags: ReadModesFlags): Promise<readonly string[]
       fix: "test one mode: gong run --read-mode MODE --threshold 'staleness(max) < 200ms'",
     });
   }
-  const options = pickOptions(flags, listOptionsIn('stale'));
+  const { values: _values, ...options } = flags;
   const { target, workload } = await readRunConfig(resolveRunFlags({ options }));
   if (!isStalenessMeasurable(workload)) {
     throw usageError({

@@ -11,7 +11,7 @@ import { removeDataDirectory } from '../../local/data-directory.ts';
 import { isInsideNamespaces, rerunInNamespaces } from '../enter.ts';
 import { launchNetnsCluster } from '../launch.ts';
 
-if (!isInsideNamespaces()) process.exit(await rerunInNamespaces());
+if (!isInsideNamespaces()) process.exit(await rerunInNamespaces(process.argv.slice(1)));
 
 const NODE_PROGRAM = fileURLToPath(new URL('./message-node.ts', import.meta.url));
 const WAIT_MS = 120_000;

@@ -5,7 +5,7 @@ import { PacketFilter } from '../../packets/packet-filter.ts';
 import { isInsideNamespaces, rerunInNamespaces } from '../enter.ts';
 import { createNodeNetwork } from '../network.ts';
 
-if (!isInsideNamespaces()) process.exit(await rerunInNamespaces());
+if (!isInsideNamespaces()) process.exit(await rerunInNamespaces(process.argv.slice(1)));
 
 const beganMs = performance.now();
 const network = await createNodeNetwork(['n1', 'n2', 'n3', 'n4', 'n5'].map(nodeId));
