@@ -54,7 +54,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   core('nemesis', [WORKLOAD_GENERATOR_PATH, CONTRACTS_DIR, LIB_DIR]),
 
   core(LIB_DIR, []),
-  ...['threads', 'processes', 'modules', 'log-tail.ts'].map((name) => ({
+  ...['threads', 'processes', 'modules', 'apt', 'log-tail.ts'].map((name) => ({
     path: `${LIB_DIR}/${name}`,
     imports: [LIB_DIR],
   })),
@@ -83,7 +83,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     path: 'src/targets/install',
-    imports: [...TARGET_ALLOWED_IMPORTS, 'src/clusters/docker/images'],
+    imports: [...TARGET_ALLOWED_IMPORTS, 'src/clusters/docker/images/bundle.ts'],
   },
   { path: 'src/targets/planted', imports: [...TARGET_ALLOWED_IMPORTS, 'checker', 'src/raft/kv'] },
   {

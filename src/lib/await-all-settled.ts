@@ -6,3 +6,8 @@ export async function awaitAllSettled<T>(tasks: readonly Promise<T>[]): Promise<
   await Promise.allSettled(tasks);
   return Promise.all(tasks);
 }
+
+export async function isPromiseFulfilled(promise: Promise<unknown>): Promise<boolean> {
+  const [{ status }] = await Promise.allSettled([promise]);
+  return status === 'fulfilled';
+}

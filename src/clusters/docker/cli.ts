@@ -1,6 +1,7 @@
-import { execFile } from 'node:child_process';
+import type { ExecFileException } from 'node:child_process';
 import { stripVTControlCharacters } from 'node:util';
 import { escapeToOneLine } from '../../lib/one-line.ts';
+import { runCommand } from '../../lib/processes/command.ts';
 import type { DockerEngineConnection } from './engine.ts';
 
 const OUTPUT_LINES_MAX = 8;
@@ -8,7 +9,7 @@ const OUTPUT_LINES_MAX = 8;
 export interface DockerCommandResult {
   readonly outcome: 'ok' | 'failed' | 'not-installed';
   readonly stdout: string;
-  /** The last lines of the output, indented to fit below the reason of an error. */
+  /** The last lines of a failed command, indented to fit below the reason of an error. */
   readonly tail: string;
 }
 
@@ -31,18 +32,17 @@ export async function runDockerCommand(
 ): Promise<DockerCommandResult> {
   const scheme = engine?.address.startsWith('/') === true ? 'unix' : 'tcp';
   const host = engine && { DOCKER_HOST: `${scheme}://${engine.address}`, DOCKER_CONTEXT: '' };
-  const options = { env: { ...process.env, ...host }, maxBuffer: 2 ** 28, signal };
-  const { promise, resolve } = Promise.withResolvers<DockerCommandResult>();
-  const child = execFile(program, args, options, (error, stdout, stderr) => {
-    const outcome = error === null ? 'ok' : error.code === 'ENOENT' ? 'not-installed' : 'failed';
+  // A Compose file may refer to the user's locale.
+  const env = { ...host, LC_ALL: process.env['LC_ALL'] };
+  try {
+    const stdout = await runCommand(program, args, { env, input, signal });
+    return { outcome: 'ok', stdout, tail: '' };
+  } catch (error) {
+    signal?.throwIfAborted();
+    const { code, stdout = '', stderr = '' } = error as ExecFileException;
     const lines = stripVTControlCharacters(`${stdout}\n${stderr}`).split(/[\r\n]+/);
     const last = lines.filter((line) => line.trim() !== '').slice(-OUTPUT_LINES_MAX);
     const tail = last.map((line) => `\n        | ${escapeToOneLine(line.slice(0, 600))}`).join('');
-    resolve({ outcome, stdout, tail });
-  });
-  // The program may exit without reading its input.
-  child.stdin?.on('error', () => {}).end(input);
-  const result = await promise;
-  signal?.throwIfAborted();
-  return result;
+    return { outcome: code === 'ENOENT' ? 'not-installed' : 'failed', stdout, tail };
+  }
 }

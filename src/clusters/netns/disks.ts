@@ -1,7 +1,6 @@
-import { execFile } from 'node:child_process';
 import { mkdir, open, rm, statfs } from 'node:fs/promises';
 import path from 'node:path';
-import { promisify } from 'node:util';
+import { runCommand } from '../../lib/processes/command.ts';
 import type { ActiveDiskFault, DataLocator, DiskFailureMode } from '../../contracts/cluster.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import { assert } from '../../lib/assert.ts';
@@ -22,7 +21,7 @@ const PROBE_BYTES = 2 ** 20;
 const SHRINK_ATTEMPTS = 5;
 
 const mount = async (...args: readonly string[]): Promise<void> =>
-  void (await promisify(execFile)('setsid', ['mount', ...args]));
+  void (await runCommand('setsid', ['mount', ...args]));
 
 /** Gong's own files are beside the node's data directory, which is a subdirectory of this disk. */
 const diskPath = (dataDir: string, node: NodeId): string => path.join(dataDir, `${node}.disk`);

@@ -1,4 +1,5 @@
-import { execFile, spawnSync } from 'node:child_process';
+import { type ExecFileException, spawnSync } from 'node:child_process';
+import { runCommand } from '../../lib/processes/command.ts';
 import { UserError } from '../../lib/user-error.ts';
 
 const SCRIPT_TIMEOUT_MS = 60_000;
@@ -26,15 +27,11 @@ function toolEnvironment(): NodeJS.ProcessEnv {
  */
 export function runScript(script: string, netns?: string): Promise<string> {
   const shell = ['sh', '-ec', script];
-  const [command = '', ...args] =
-    netns === undefined ? shell : ['nsenter', `--net=${netns}`, ...shell];
-  const options = { env: toolEnvironment(), timeout: SCRIPT_TIMEOUT_MS };
-  return new Promise((resolve, reject) => {
-    // The script has its own session, so that Ctrl-C does not interrupt a heal.
-    execFile('setsid', [command, ...args], options, (error, stdout, stderr) => {
-      if (error === null) resolve(stdout);
-      else reject(new Error(stderr.trim() || error.message, { cause: error }));
-    });
+  const command = netns === undefined ? shell : ['nsenter', `--net=${netns}`, ...shell];
+  const options = { env: toolEnvironment(), timeoutMs: SCRIPT_TIMEOUT_MS };
+  // The script has its own session, so that Ctrl-C does not interrupt a heal.
+  return runCommand('setsid', command, options).catch((cause: ExecFileException) => {
+    throw new Error(cause.stderr?.trim() || cause.message, { cause });
   });
 }
 

@@ -1,7 +1,7 @@
 /** Copies of the apt configuration of other systems. No host name in them can be resolved. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { DEFAULT_DEBIAN_MIRROR } from '../../clusters/docker/images/debian-mirror.ts';
+import { DEFAULT_DEBIAN_MIRROR } from '../../lib/apt/debian-mirror.ts';
 
 export interface AptLayout {
   readonly name: string;

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { bundleProgram } from '../../clusters/docker/images/bundle.ts';
-import { runCommand } from '../../clusters/docker/images/command.ts';
+import { runCommand } from '../../lib/processes/command.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { FetchOptions } from './fetch.ts';
 import { programsCacheDirectory } from './find.ts';
@@ -28,8 +28,8 @@ export async function buildProgramAtCommit(
   const scratch = await mkdtemp(`${built}-`);
   try {
     const archive = path.join(scratch, 'sources.tar');
-    await runCommand('git', ['-C', root, 'archive', `--output=${archive}`, hash], signal);
-    await runCommand('tar', ['-xf', archive, '-C', scratch], signal);
+    await runCommand('git', ['-C', root, 'archive', `--output=${archive}`, hash], { signal });
+    await runCommand('tar', ['-xf', archive, '-C', scratch], { signal });
     await symlink(path.join(root, 'node_modules'), path.join(scratch, 'node_modules'));
     const unfinished = path.join(scratch, 'built.mjs');
     await writeFile(unfinished, await bundleProgram(pathToFileURL(path.join(scratch, source))));

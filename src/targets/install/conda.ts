@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, rename } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import path from 'node:path';
-import { runCommand } from '../../clusters/docker/images/command.ts';
+import { runCommand } from '../../lib/processes/command.ts';
 import { errorMessage } from '../../lib/text.ts';
 import type { CondaSource, ServerPackageSpec } from './catalog.ts';
 import type { FetchOptions } from './fetch.ts';
@@ -39,13 +39,14 @@ export async function installCondaPackage(
         [variable, process.env[variable] ?? path.join(homedir(), name)] as const,
     )
     .filter(([, file]) => existsSync(file));
-  await runCommand('micromamba', args, signal, {
+  const env = {
     // micromamba lists every prefix in the home directory. The user's proxy and mirror still apply.
     HOME: scratch,
     ...Object.fromEntries(userSettings),
     XDG_CACHE_HOME: scratch,
     CONDA_PKGS_DIRS: path.join(scratch, 'packages'),
-  });
+  };
+  await runCommand('micromamba', args, { signal, env });
   if (!isSelfContained) return;
   await mkdir(path.join(root, 'bin'), { recursive: true });
   await rename(path.join(prefix, 'bin', command), path.join(root, 'bin', command));

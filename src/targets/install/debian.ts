@@ -1,7 +1,7 @@
 import { globSync } from 'node:fs';
 import { mkdir, readdir, readlink, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { type AptGet, extractPackages, openDebianSuite } from '../../clusters/docker/images/apt.ts';
+import { type AptGet, extractPackages, openDebianSuite } from '../../lib/apt/apt.ts';
 import type { DebianSource } from './catalog.ts';
 import type { FetchOptions } from './fetch.ts';
 import { LAUNCH_SCRIPTS_SUBDIR, listLibraryDirectories } from './find.ts';

@@ -1,6 +1,6 @@
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
-import { describeAptFailure } from '../../clusters/docker/images/apt.ts';
+import { describeAptFailure } from '../../lib/apt/apt.ts';
 import { defined } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { PackageSource, ServerPackageSpec } from './catalog.ts';

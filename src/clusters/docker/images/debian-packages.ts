@@ -2,8 +2,14 @@ import { existsSync } from 'node:fs';
 import { mkdir, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { UserError } from '../../../lib/user-error.ts';
-import { describeAptFailure, extractPackages, openApt, openDebianSuite } from './apt.ts';
-import { runCommand, isPromiseFulfilled } from './command.ts';
+import {
+  describeAptFailure,
+  extractPackages,
+  openApt,
+  openDebianSuite,
+} from '../../../lib/apt/apt.ts';
+import { isPromiseFulfilled } from '../../../lib/await-all-settled.ts';
+import { runCommand } from '../../../lib/processes/command.ts';
 
 /** The Debian packages that an image needs. */
 export interface DebianPackageSelection {

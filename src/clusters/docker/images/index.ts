@@ -6,7 +6,7 @@ import { UserError } from '../../../lib/user-error.ts';
 import type { DockerEngineConnection } from '../engine.ts';
 import { isAlive } from '../../local/proc.ts';
 import { bundleProgram } from './bundle.ts';
-import { isPromiseFulfilled } from './command.ts';
+import { isPromiseFulfilled } from '../../../lib/await-all-settled.ts';
 import { buildFromPackages } from './from-packages.ts';
 import { toAbortSignalOption, streamTarToEngine } from './image-archive.ts';
 import { type ImageName, type Recipe, recipeFor, RECIPES } from './recipes.ts';

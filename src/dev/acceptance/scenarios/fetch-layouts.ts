@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { chmodSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { findDebianMirror } from '../../../clusters/docker/images/debian-mirror.ts';
+import { findDebianMirror } from '../../../lib/apt/debian-mirror.ts';
 import { listAptLayouts, writeAptLayout } from '../../testing/apt-layouts.ts';
 import { createTempDirectory, GONG_PROGRAM, startProcess } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';

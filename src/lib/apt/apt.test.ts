@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { listAptLayouts, writeAptLayout } from '../../../dev/testing/apt-layouts.ts';
+import { listAptLayouts, writeAptLayout } from '../../dev/testing/apt-layouts.ts';
 import { openDebianSuite } from './apt.ts';
 import { DEFAULT_DEBIAN_MIRROR, findDebianMirror } from './debian-mirror.ts';
 

@@ -1,4 +1,4 @@
-import { runCommand } from './command.ts';
+import { runCommand } from '../processes/command.ts';
 
 export const DEFAULT_DEBIAN_MIRROR = 'http://deb.debian.org/debian';
 
@@ -29,7 +29,7 @@ async function listSources(
     ['Identifier: Packages', 'Component: main', ...selection],
   ].flat();
   // A malformed source on this machine must not prevent the download.
-  const lines = await runCommand('apt-get', args, signal).catch(() => '');
+  const lines = await runCommand('apt-get', args, { signal }).catch(() => '');
   signal?.throwIfAborted();
   return Array.from(
     lines.matchAll(/^(?!cdrom:)(\S+?)\/? (\S+)$/gm),

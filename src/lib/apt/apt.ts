@@ -1,8 +1,8 @@
 /** Downloads Debian's packages with apt, without privileges and without changing the machine. */
 import { glob, mkdir, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { errorMessage } from '../../../lib/text.ts';
-import { runCommand } from './command.ts';
+import { errorMessage } from '../text.ts';
+import { runCommand } from '../processes/command.ts';
 import { DEBIAN_ARCHIVE_KEYS } from './debian-keys.ts';
 import { DEFAULT_DEBIAN_MIRROR, findDebianMirror } from './debian-mirror.ts';
 
@@ -33,9 +33,10 @@ export async function openApt(
     'Acquire::Retries=2',
     'Acquire::http::Timeout=20',
   ].flatMap((option) => ['-o', option]);
+  const env = { DEBIAN_FRONTEND: 'noninteractive', ...variables };
   // `apt-get download` writes to its working directory.
   return (...args) =>
-    runCommand('env', [`--chdir=${archives}`, 'apt-get', ...args, ...flags], signal, variables);
+    runCommand('env', [`--chdir=${archives}`, 'apt-get', ...args, ...flags], { signal, env });
 }
 
 /**
@@ -78,7 +79,7 @@ async function writeAptState(state: string, signal: AbortSignal | undefined): Pr
   for (const name of ['lists/partial', 'apt.conf.d', 'preferences.d', 'sources.list.d', keys])
     await mkdir(path.resolve(state, name), { recursive: true });
   await writeFile(path.join(keys, 'gong.asc'), DEBIAN_ARCHIVE_KEYS);
-  const host = (await runCommand('apt-config', ['dump'], signal)).split('\n');
+  const host = (await runCommand('apt-config', ['dump'], { signal })).split('\n');
   const read = (name: string): string =>
     host.find((line) => line.startsWith(`${name} "`))?.split('"')[1] ?? '';
   const ofHost = (name: string): string => path.resolve(read('Dir'), read('Dir::Etc'), read(name));
@@ -106,7 +107,7 @@ export async function extractPackages(
   signal: AbortSignal | undefined,
 ): Promise<void> {
   for await (const name of glob('archives/*.deb', { cwd: scratch })) {
-    await runCommand('dpkg-deb', ['--extract', path.join(scratch, name), root], signal);
+    await runCommand('dpkg-deb', ['--extract', path.join(scratch, name), root], { signal });
     await rm(path.join(scratch, name));
   }
 }
