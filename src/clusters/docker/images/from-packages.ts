@@ -23,7 +23,7 @@ import { isPromiseFulfilled } from '../../../lib/await-all-settled.ts';
 import { runCommand } from '../../../lib/processes/command.ts';
 import { unpackPackages } from './debian-packages.ts';
 import { type Layer, hashLayer, loadImage, packLayer } from './image-archive.ts';
-import type { BuildContext, ImageInputs } from './index.ts';
+import type { BuildContext, ImageInputs } from './build-context.ts';
 
 /** Builds an image without a registry, from Debian packages, this Node and Gong's programs. */
 export async function buildFromPackages(

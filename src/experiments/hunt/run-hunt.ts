@@ -1,0 +1,99 @@
+import { requireNamespaceSupport } from '../../clusters/netns/tools.ts';
+import { assertEngineAvailable } from '../../clusters/docker/engine.ts';
+import { type HuntRequest, performHunt } from './hunt.ts';
+import { createHuntDirectory, saveHunt } from './save.ts';
+import { activateDefect, findDefaultJobLimits, resolveSearchSpace } from './space.ts';
+import { parseDurationFlag, parseIntegerFlag } from '../run/flag-values.ts';
+import { parseOverlapFlags, randomSeed, type RunFlags } from '../run/options.ts';
+import { REPLAY_VALUE_OPTIONS, type ReplayOptions } from '../run/replay-file.ts';
+import { INTERRUPT_MESSAGE } from '../run/run.ts';
+import { locateProgram } from '../run/tested-program.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
+import { formatErrorForTerminal } from '../../lib/failure-message.ts';
+import { describeHuntPlan, describeHuntResult, HuntProgressView } from './terminal.ts';
+import type { HuntResult } from './result.ts';
+import {
+  type ExperimentControl,
+  type ExperimentResult,
+  sendNote,
+  sendResult,
+  wrapped,
+} from '../control.ts';
+
+const JOBS_MAX = 64;
+
+export interface HuntFlags extends Omit<RunFlags, 'nemesis'> {
+  readonly nemesis?: string;
+  readonly keepGoing?: boolean;
+  readonly jobs?: string;
+  readonly shrink: boolean;
+  readonly shrinkBudget?: string;
+}
+
+/**
+ * `gong hunt`: searches for bugs in a store.
+ *
+ * @param isGiven - whether the user passed the option with this camel-case name
+ * @throws UserError (`usage`, `infrastructure`)
+ */
+export async function runHuntCommand(
+  flags: HuntFlags,
+  isGiven: (name: string) => boolean,
+  control: ExperimentControl,
+  run?: HuntRequest['run'],
+): Promise<ExperimentResult<HuntResult>> {
+  const { defect, nemesis, resultsDir, shrinkBudget, seed = randomSeed() } = flags;
+  const budgetNs = parseDurationFlag('--budget', flags.budget);
+  const shrinkBudgetNs =
+    shrinkBudget === undefined ? undefined : parseDurationFlag('--shrink-budget', shrinkBudget);
+  const overlap = parseOverlapFlags(flags);
+  const names = [...REPLAY_VALUE_OPTIONS, 'set', 'protocolChecks', 'sessions'] as const;
+  const given: ReplayOptions = {
+    target: flags.target,
+    ...Object.fromEntries(names.filter(isGiven).map((name) => [name, flags[name]])),
+  };
+  const options = activateDefect(given, defect);
+  const space = await resolveSearchSpace({ options, defect, nemesis });
+  const count = flags.jobs && parseIntegerFlag('--jobs', flags.jobs, { min: 1, max: JOBS_MAX });
+  const jobs =
+    typeof count === 'number' ? { min: count, max: count } : findDefaultJobLimits(space.base);
+  const plan = describeHuntPlan({ space, seed, budgetNs, jobs });
+  sendNote(control, wrapped(plan));
+  if (flags.dryRun === true) return { exit: EXIT.pass };
+  if (space.base.isInContainers) await assertEngineAvailable();
+  if (space.base.isInNamespaces) requireNamespaceSupport();
+  // This throws if the program is not installed.
+  locateProgram(space.base);
+  using observer = new HuntProgressView(control, budgetNs);
+  control.onEvent({ type: 'start', abortNote: `interrupted: ${INTERRUPT_MESSAGE}\n` });
+  const { result, directory } = await performHunt({
+    ...overlap,
+    space,
+    seed,
+    options,
+    defect,
+    budgetNs,
+    shrinkBudgetNs: flags.shrink ? shrinkBudgetNs : 0,
+    jobs,
+    keepGoing: flags.keepGoing === true,
+    resultsDir,
+    signal: control.signal,
+    observer,
+    run,
+  });
+  observer[Symbol.dispose]();
+  sendResult(control, result, (stream) => describeHuntResult(result, stream));
+  try {
+    const file = await saveHunt(
+      result,
+      directory ?? (await createHuntDirectory(result, resultsDir)),
+    );
+    control.onEvent({ type: 'page', file });
+    sendNote(control, `\npage: ${file}\n`);
+  } catch (error) {
+    // The result is already sent, so a page that cannot be written does not change the exit code.
+    sendNote(control, `\nwarning: the page was not written\n${formatErrorForTerminal(error)}`);
+  }
+  sendNote(control, `exit ${result.exit} (${result.meaning})   seed ${seed}\n`);
+  return { exit: result.exit, json: result };
+}
