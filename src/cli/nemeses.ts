@@ -2,7 +2,8 @@ import type { Capability } from '../contracts/cluster.ts';
 import type { Nemesis, NemesisShape } from '../contracts/nemesis.ts';
 import { nemeses } from '../../nemesis/index.ts';
 import { formatTable } from '../report/text/table.ts';
-import { CLUSTER_KINDS, type ClusterKind } from '../experiments/run/clusters.ts';
+import { CLUSTER_KINDS } from '../experiments/run/cluster-kinds/index.ts';
+import type { ClusterKindSummary } from '../experiments/run/cluster-kinds/kind.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { requireOneOf } from '../experiments/run/flag-values.ts';
 import type { JsonFlag } from './run-args.ts';
@@ -23,7 +24,7 @@ export function runNemesesCommand(kind: string | undefined, flags: JsonFlag): Ex
   return EXIT.pass;
 }
 
-type ClusterKindsByName = ReadonlyMap<string, ClusterKind>;
+type ClusterKindsByName = ReadonlyMap<string, ClusterKindSummary>;
 type NemesisShapeSummary = Pick<NemesisShape, 'shape' | 'about' | 'nodesMin' | 'hitsLeader'> & {
   /** The names of the observations that prove that the fault took effect. */
   readonly evidence: readonly string[];

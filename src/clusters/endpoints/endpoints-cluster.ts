@@ -1,9 +1,6 @@
-import type { Capability, Cluster } from '../../contracts/cluster.ts';
+import type { Cluster } from '../../contracts/cluster.ts';
 import { nodeId, type NodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
-
-/** An external cluster supports only faults that the user's scripts inject. */
-export const ENDPOINTS_CAPABILITIES: readonly Capability[] = ['hooks'];
 
 /** Wraps a cluster that Gong neither starts nor stops. Nodes are named n1, n2, … by URL order. */
 export function endpointsCluster(urls: readonly string[]): Cluster {

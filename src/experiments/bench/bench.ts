@@ -71,6 +71,7 @@ export async function runBench(
     sendResult(control, json);
     return { exit: EXIT.pass, json };
   }
+  await run.clusterKind.requireAvailable?.();
   sendStart(control, 'stopping and saving results (interrupt again to exit immediately)');
   const commit = flags.commit ?? (await findCommit());
   const series = { flags, argv, control, commit, plan, execute };

@@ -169,7 +169,11 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
       flags.threshold ?? [],
       operations.map(({ name }) => name),
     ),
-    ...parseShardFlags(flags, { repetitions, isKneeSearch: flags.knee !== undefined }),
+    ...parseShardFlags(
+      flags,
+      { repetitions, isKneeSearch: flags.knee !== undefined },
+      config.clusterKind,
+    ),
     ratePerSecond: flags.rate === undefined ? undefined : parseRateFlag('--rate', flags.rate),
     knee:
       flags.knee === undefined ? undefined : { ...parseKneeLatencyBound(flags.knee), maxErrorRate },

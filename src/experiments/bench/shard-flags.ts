@@ -1,12 +1,11 @@
 import { usageError } from '../../lib/failure-message.ts';
+import type { ClusterKind } from '../run/cluster-kinds/kind.ts';
 import type { Shard } from '../sweep/matrix.ts';
 import { parseShardFlag } from '../sweep/plan.ts';
 
 export interface ShardFlags {
   readonly shard?: string;
   readonly startAt?: string;
-  readonly endpoints?: string;
-  readonly kubeconfig?: string;
 }
 
 export interface ShardSettings {
@@ -22,13 +21,13 @@ const START_DISTANCE_MS_MAX = { past: 10 * 60_000, future: 24 * 3_600_000 };
 export function parseShardFlags(
   flags: ShardFlags,
   load: { readonly repetitions: number; readonly isKneeSearch: boolean },
+  { startsNodes }: ClusterKind,
 ): ShardSettings {
   const shard = flags.shard === undefined ? undefined : parseShardFlag(flags.shard);
-  const isLocal = (flags.endpoints ?? flags.kubeconfig) === undefined;
-  if (shard !== undefined && (isLocal || flags.startAt === undefined)) {
+  if (shard !== undefined && (startsNodes || flags.startAt === undefined)) {
     throw usageError({
       code: 'GONG-E316',
-      what: `--shard requires ${isLocal ? '--endpoints' : '--start-at'}`,
+      what: `--shard requires ${startsNodes ? '--endpoints' : '--start-at'}`,
       why: 'all shards of a benchmark must load the same cluster at the same time',
       fix: 'pass the same --endpoints and --start-at to every shard',
     });

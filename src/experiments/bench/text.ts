@@ -34,8 +34,7 @@ const LATENCY_COLUMNS = ['p50', 'p90', 'p99', 'p999', 'max'] as const;
 export function describeBenchPlan(config: BenchConfig): string {
   const { run, operations, connections, data, measuredMs, ratePerSecond, knee } = config;
   const { warmUpMs, repetitions, shard, startAtMs } = config;
-  const { nodes, target, endpoints, seed } = run;
-  const where = endpoints === undefined ? 'on this machine' : `at ${endpoints.join(', ')}`;
+  const { nodes, target, clusterKind, seed } = run;
   const pace =
     knee !== undefined
       ? `open loop, raising the rate until it violates ${knee.text}`
@@ -44,7 +43,7 @@ export function describeBenchPlan(config: BenchConfig): string {
         : `open loop at ${ratePerSecond}/s`;
   return [
     `gong bench  seed ${seed}`,
-    `  cluster   ${plural(nodes, `${target.name} node`)} ${where}, no faults`,
+    `  cluster   ${clusterKind.describe(plural(nodes, `${target.name} node`), run)}, no faults`,
     `  load      ${operations.map(({ name }) => name).join(', ')}; ${pace}; ${connections.join(', ')} connections to ${config.usesAllNodes ? 'all nodes' : 'one node'}`,
     `  data      ${data.keys} keys, ${data.distribution}; values of ${formatSize(data.valueBytes)}`,
     `  each      ${formatDuration(measuredMs * 1e6)}${config.hasCeiling ? ', and half as long on a bare HTTP server' : ''}`,

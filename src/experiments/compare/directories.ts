@@ -14,6 +14,7 @@ import type { CompareFlags } from './compare.ts';
 import { readMeasuredRun } from './measured-run.ts';
 import { selectMetrics } from './plan.ts';
 import type { ExperimentControl } from '../control.ts';
+import { CLUSTER_KINDS } from '../run/cluster-kinds/index.ts';
 
 const PAIR_START_DISTANCE_MS_MAX = 2000;
 
@@ -53,7 +54,10 @@ export async function compareDirectories(
   const groups = [await readRunGroup(first), await readRunGroup(second)] as const;
   const manifests = groups.flatMap(({ runs }) => runs.map(({ manifest }) => manifest));
   rejectIncomparableRuns(manifests, flags.force === true, control);
-  const unit = manifests.some(({ cluster }) => cluster === 'endpoints') ? 'time-block' : 'cluster';
+  const isShared = manifests.some(
+    ({ cluster }) => CLUSTER_KINDS.get(cluster)?.startsNodes === false,
+  );
+  const unit = isShared ? 'time-block' : 'cluster';
   const shared = { precision, pairNs: undefined, unit } as const;
   if (manifests.every(({ workload }) => workload === BENCH_WORKLOAD_NAME)) {
     const pathsOf = ({ runs }: NamedRunDirectories) => runs.map(({ directory }) => directory);

@@ -57,13 +57,12 @@ function explainObstacle(pair: readonly VariantRunOptions[]): string | undefined
   if (configs.some(({ plan }) => plan.length > 0)) return 'the runs have faults';
   const loads = configs.map(({ durationNs, load }) => `${durationNs} ${load.ratePerSecond}`);
   if (new Set(loads).size > 1) return 'the variants differ in --duration or --rate';
-  if (configs.some(({ isInNamespaces, compose }) => isInNamespaces || compose !== undefined))
-    return '--cluster netns and --compose support one cluster at a time';
-  return undefined;
+  const exclusive = configs.find(({ clusterKind }) => clusterKind.isExclusive === true);
+  return exclusive && `${exclusive.clusterKind.flag} supports one cluster at a time`;
 }
 
 function mayUseFixedResources({ config, flags }: VariantRunOptions): boolean {
-  if (config.endpoints !== undefined) return false;
+  if (!config.clusterKind.startsNodes) return false;
   // A start command replaces the launch function that a target file has vouched for.
   if ((flags.start ?? flags.bin) !== undefined) return true;
   return config.isUserTarget && config.target.simultaneous !== true;

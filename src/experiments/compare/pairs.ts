@@ -55,7 +55,7 @@ export async function runPairsUntilConclusive(
     ending,
     pairNs,
     method: plan.method,
-    unit: plan.variants.some(({ config }) => config.endpoints !== undefined)
+    unit: plan.variants.some(({ config }) => !config.clusterKind.startsNodes)
       ? 'time-block'
       : 'cluster',
   });

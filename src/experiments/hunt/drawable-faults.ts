@@ -24,7 +24,7 @@ const ASSUMED_SPARES = 2;
 export function listDrawableFaults(
   system: Pick<
     SystemUnderTest,
-    'target' | 'capabilities' | 'unsupportedFaults' | 'isInContainers' | 'nodes'
+    'target' | 'capabilities' | 'unsupportedFaults' | 'clusterKind' | 'nodes'
   >,
   named?: string,
   spares: number = ASSUMED_SPARES,

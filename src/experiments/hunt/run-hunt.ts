@@ -1,5 +1,3 @@
-import { requireNamespaceSupport } from '../../clusters/netns/tools.ts';
-import { assertEngineAvailable } from '../../clusters/docker/engine.ts';
 import { type HuntRequest, performHunt } from './hunt.ts';
 import { createHuntDirectory, saveHunt } from './save.ts';
 import { activateDefect, findDefaultJobLimits, resolveSearchSpace } from './space.ts';
@@ -60,8 +58,7 @@ export async function runHuntCommand(
   const plan = describeHuntPlan({ space, seed, budgetNs, jobs });
   sendNote(control, wrapped(plan));
   if (flags.dryRun === true) return { exit: EXIT.pass };
-  if (space.base.isInContainers) await assertEngineAvailable();
-  if (space.base.isInNamespaces) requireNamespaceSupport();
+  await space.base.clusterKind.requireAvailable?.();
   // This throws if the program is not installed.
   locateProgram(space.base);
   using observer = new HuntProgressView(control, budgetNs);

@@ -70,8 +70,7 @@ export async function resolveSearchSpace(choices: HuntChoices): Promise<SearchSp
   await loadExpectFlagFile(flags);
   const isSizeOpen =
     options.nodes === undefined &&
-    base.endpoints === undefined &&
-    base.compose === undefined &&
+    base.clusterKind.nodeCount === undefined &&
     base.target.nodesDefault === undefined &&
     !base.isUserTarget;
   const spares = options.spares === undefined ? undefined : base.spares;
@@ -81,7 +80,7 @@ export async function resolveSearchSpace(choices: HuntChoices): Promise<SearchSp
       ? []
       : listDrawableFaults({ ...base, nodes }, nemesis, spares),
   }));
-  const size = base.endpoints === undefined ? { nodes: String(clusters[0]?.nodes) } : {};
+  const size = base.clusterKind.startsNodes ? { nodes: String(clusters[0]?.nodes) } : {};
   const found = await listWorkloadChoices(base, choices, (change) =>
     resolve({ ...size, ...change }),
   );
@@ -155,11 +154,11 @@ export interface JobLimits {
 
 /** Returns how many trials can run at once without disturbing each other. */
 export function findDefaultJobLimits(config: RunConfig): JobLimits {
-  const sharesMachine =
-    config.isUserTarget && !config.isInContainers && config.maelstrom === undefined;
-  if (config.endpoints !== undefined || (sharesMachine && !usesAssignedResources(config)))
+  const { clusterKind } = config;
+  const sharesMachine = config.isUserTarget && clusterKind.isolatesRuns !== true;
+  if (!clusterKind.startsNodes || (sharesMachine && !usesAssignedResources(config)))
     return { min: 1, max: 1 };
-  const isHeavy = config.isInContainers || config.target.isHeavy === true;
+  const isHeavy = clusterKind.isHeavy === true || config.target.isHeavy === true;
   const cores = availableParallelism() / (isHeavy ? CORES_PER_HEAVY_JOB : 1);
   const min = Math.max(1, Math.min(JOBS_MAX, Math.floor(cores)));
   return { min, max: isHeavy ? min : Math.min(JOBS_MAX, 2 * min) };

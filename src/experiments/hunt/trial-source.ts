@@ -82,12 +82,12 @@ export class TrialSource {
       ? defined(space.clusters[0], 'no cluster')
       : random.pick(space.clusters);
     const choice = this.#drawWorkload(isFirst, random);
-    const { target, workload, readMode, endpoints } = choice.config;
+    const { target, workload, readMode, clusterKind } = choice.config;
     const measuring = isFirst ? planFailoverFault(cluster) : undefined;
     const faults = measuring ?? this.#drawFaults(cluster, lengthNsMax, random);
     const mayUseSessions = !isFirst && target.hasSessions === true;
     const drawn: ReplayOptions = {
-      ...(endpoints === undefined && { nodes: String(cluster.nodes) }),
+      ...(clusterKind.startsNodes && { nodes: String(cluster.nodes) }),
       workload: workload.name,
       readMode,
       ...(mayUseSessions && random.float() < SESSIONS_PROBABILITY && { sessions: true }),
@@ -197,8 +197,8 @@ export class TrialSource {
 
   /** Running nodes have their own settings. */
   #commonSettings(): Readonly<Record<string, string>> {
-    const { target, endpoints } = this.#options.space.base;
-    return this.#withoutUserSettings(endpoints === undefined ? target.huntSettings?.always : {});
+    const { target, clusterKind } = this.#options.space.base;
+    return this.#withoutUserSettings(clusterKind.startsNodes ? target.huntSettings?.always : {});
   }
 
   /** The settings of a group depend on each other, so a user's value replaces the whole group. */
@@ -215,10 +215,10 @@ export class TrialSource {
     readShare: number | undefined,
     random: SeededRandomGenerator,
   ): readonly string[] {
-    const { target, workload, endpoints } = config;
+    const { target, workload, clusterKind } = config;
     const common = this.#commonSettings();
     const { always = {}, sometimes = [] } = target.huntSettings ?? {};
-    const groups = (readShare === undefined || endpoints !== undefined ? [] : sometimes)
+    const groups = (readShare === undefined || !clusterKind.startsNodes ? [] : sometimes)
       // A variation of the common settings may not suit the user's values.
       .filter((group) => Object.keys(group).every((name) => name in always === name in common))
       .filter(() => random.float() < OPTIONAL_SETTINGS_PROBABILITY)

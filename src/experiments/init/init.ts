@@ -23,6 +23,7 @@ import {
 import { generateTargetFile } from './target-file.ts';
 import { type CiService, CI_WORKFLOW_TEMPLATES } from './workflow.ts';
 import { type ExperimentControl, type ExperimentResult, sendNote, sendText } from '../control.ts';
+import { STARTABLE_CLUSTERS } from '../run/cluster-kinds/index.ts';
 
 export interface InitFlags extends PlacementFlags {
   readonly address?: string;
@@ -80,7 +81,7 @@ export async function runInitCommand(
   const workflow = ci && CI_WORKFLOW_TEMPLATES[ci];
   const sizing = {
     budgetMinutes: computeBudgetMinutes(suite),
-    usesNamespaces: flags.cluster === 'netns',
+    usesNamespaces: STARTABLE_CLUSTERS.get(flags.cluster ?? '')?.namespaces !== undefined,
   };
   const store = {
     read: parseRequestTemplate('--read', read),

@@ -4,6 +4,8 @@ import { readComposeFlags } from '../run/compose-flags.ts';
 import { NODE_COUNT_MAX } from '../run/endpoints-flag.ts';
 import { parseIntegerFlag, requireOneOf } from '../run/flag-values.ts';
 import type { StarterSuiteOptions } from './config-file.ts';
+import { STARTABLE_CLUSTERS } from '../run/cluster-kinds/index.ts';
+import { LOCAL_CLUSTER_KIND } from '../run/cluster-kinds/local.ts';
 
 export const TARGET_MODULE_FILE_NAME = 'gong-target.ts';
 export const DEFAULT_STORE_ADDRESS = 'http://127.0.0.1:8080';
@@ -38,7 +40,7 @@ function placementError(what: string, why: string, fix: string): Error {
 
 /** @throws UserError (`usage`) */
 export async function resolvePlacement(flags: PlacementFlags, address: string): Promise<Placement> {
-  const { start, compose, ports, egress, cluster = 'local' } = flags;
+  const { start, compose, ports, egress, cluster = LOCAL_CLUSTER_KIND.name } = flags;
   if (!/^https?:\/\//.test(address) || !URL.canParse(address)) {
     throw placementError(
       `--address ${address} is not an HTTP URL`,
@@ -46,7 +48,8 @@ export async function resolvePlacement(flags: PlacementFlags, address: string): 
       `for example --address ${DEFAULT_STORE_ADDRESS}; for other protocols see docs/guides/own-store.md`,
     );
   }
-  requireOneOf('--cluster', cluster, ['local', 'netns']);
+  const kinds = new Map([...STARTABLE_CLUSTERS].filter(([, one]) => one.runsLocalPrograms));
+  const kind = kinds.get(requireOneOf('--cluster', cluster, kinds.keys()));
   if (start !== undefined && compose !== undefined)
     throw placementError(
       '--start cannot be used with --compose',
@@ -84,8 +87,8 @@ function placeStartedNodes(
   const nodes = parseIntegerFlag('--nodes', count, { min: 1, max: NODE_COUNT_MAX });
   const used = listPlaceholders(start);
   const port = Number(new URL(address).port || 80);
-  if (cluster === 'local') requireSeparateNodes(start, nodes, port);
-  const options = { nodes, ...(cluster === 'netns' && { cluster }) };
+  if (kind?.sharesAddress === true) requireSeparateNodes(start, nodes, port);
+  const options = { nodes, ...(kind !== LOCAL_CLUSTER_KIND && { cluster }) };
   if (used.includes('port')) return { options, nodes };
   if (port <= BASE_PORT_RANGE.min || port > BASE_PORT_RANGE.max) {
     throw placementError(

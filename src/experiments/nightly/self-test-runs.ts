@@ -88,9 +88,9 @@ export function listApplicablePlantedBugs(
   options: CombinationOptions,
   config: RunConfig,
 ): readonly string[] {
-  const { workload, nodes, readMode, readFrom, target, endpoints, isInContainers } = config;
+  const { workload, nodes, readMode, readFrom, target, clusterKind } = config;
   const ofClients = listClientBugs(config);
-  if (!isReferenceTarget(options) || isInContainers || endpoints !== undefined) return ofClients;
+  if (!isReferenceTarget(options) || !clusterKind.runsLocalPrograms) return ofClients;
   const traits: BugTriggerConditions = {
     workload,
     nodes,

@@ -6,7 +6,6 @@ import { usageError } from '../../lib/failure-message.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
 import { NODE_COUNT_MAX } from './endpoints-flag.ts';
 import { flagOfOption, parseIntegerFlag } from './flag-values.ts';
-import { nemeses } from '../../../nemesis/index.ts';
 
 export interface ComposeFlags {
   readonly compose?: string;
@@ -45,8 +44,8 @@ export async function readComposeFlags(flags: ComposeFlags): Promise<ComposeStac
       'pass --compose compose.yaml',
     );
   }
-  if (flags.endpoints !== undefined || flags.cluster === 'netns') {
-    const other = flags.endpoints === undefined ? '--cluster netns' : '--endpoints';
+  if (flags.endpoints !== undefined || !['local', 'docker'].includes(flags.cluster)) {
+    const other = flags.endpoints === undefined ? `--cluster ${flags.cluster}` : '--endpoints';
     throw conflictError(
       `--compose cannot be used with ${other}`,
       'Gong starts its own copy of the stack in containers',
@@ -110,11 +109,7 @@ function parseEgressSubnet(text: string): string {
  *
  * @throws UserError (`usage`, GONG-E221) if the target's guarantee depends on that configuration
  */
-export function adaptTargetToUserNodes(
-  target: Target,
-  flag: '--compose' | '--start',
-  isFile: boolean,
-): Target {
+export function adaptTargetToUserNodes(target: Target, flag: string, isFile: boolean): Target {
   if (target.readServerSettings !== undefined || target.withSettings !== undefined) {
     throw conflictError(
       `${flag} cannot be used with ${target.name}`,
@@ -125,20 +120,4 @@ export function adaptTargetToUserNodes(
   const ofBuiltIn = ['admin', ...(flag === '--start' ? ['bootstrap', 'versions'] : [])];
   const omitted = ['damage', 'huntSettings', 'container', ...(isFile ? [] : ofBuiltIn)];
   return { ...target, ...Object.fromEntries(omitted.map((name) => [name, undefined])) };
-}
-
-/** Returns the reason for each fault that this stack cannot have. */
-export function listFaultsWithoutStackSupport(stack: ComposeStack): readonly [string, string][] {
-  const withoutData = stack.nodes.find(({ dataMount }) => dataMount === undefined)?.service;
-  const noDisk = `Gong found no data directory of the service ${withoutData}; --data-dir must name one that is neither in memory nor shared with another node`;
-  const noPort = 'a delay needs the peer port of the nodes, as in --ports 2379,2380';
-  return [
-    ...(withoutData === undefined
-      ? []
-      : [...nemeses.values()]
-          .filter(({ requires }) => requires === 'disks' || requires === 'wipe')
-          .map(({ kind }): [string, string] => [kind, noDisk])),
-    ...(stack.peerPort === undefined ? [['slow', noPort] as [string, string]] : []),
-    ['membership', 'a Compose file has no spare nodes'],
-  ];
 }

@@ -10,6 +10,7 @@ import { findInCatalog, listVersions, splitVersion } from '../../targets/install
 import { isExecutable } from '../../targets/install/command.ts';
 import { loadDriverTarget, omitClientMembers } from '../../targets/messages/driver-target.ts';
 import { buildStartMembers, prefixLastCommandWithExec } from '../../targets/start-command.ts';
+import type { ClusterKind } from './cluster-kinds/kind.ts';
 import { adaptTargetToUserNodes } from './compose-flags.ts';
 import { DEFAULT_RUN_FLAGS } from './defaults.ts';
 import { flagOfOption, splitSetting } from './flag-values.ts';
@@ -28,9 +29,11 @@ export interface FoundTarget {
 /** @throws UserError (`usage`) */
 export async function findTarget(
   flags: SystemUnderTestFlags,
+  kind: ClusterKind,
   builtIn?: Target,
 ): Promise<FoundTarget> {
-  const { client, start, endpoints, compose, isolation = null } = flags;
+  if (kind.loadTarget !== undefined) return { ...(await kind.loadTarget()), isUserTarget: true };
+  const { client, start, isolation = null } = flags;
   if (start !== undefined)
     refuseOptions(
       flags,
@@ -38,7 +41,7 @@ export async function findTarget(
       ['endpoints', 'compose'],
       'both options say where the nodes run',
     );
-  const hasUserNodes = (start ?? endpoints ?? compose) !== undefined;
+  const hasUserNodes = start !== undefined || !kind.startsNodes || kind.isUserConfigured === true;
   const isDefault = flags.target === DEFAULT_RUN_FLAGS.target;
   if (isDefault && start !== undefined && client === undefined) {
     throw usageError({
@@ -68,8 +71,8 @@ export async function findTarget(
   const base = file?.driver?.declared ?? omitClientMembers(named ?? {});
   const driver = spec && (await loadDriverTarget({ spec, isolation, settings }, base));
   let target = driver?.target ?? named ?? makeBuiltInTarget(flags.target);
-  if (compose !== undefined)
-    target = adaptTargetToUserNodes(target, '--compose', file !== undefined);
+  if (kind.isUserConfigured === true)
+    target = adaptTargetToUserNodes(target, kind.flag, file !== undefined);
   if (start !== undefined) {
     const adapted = adaptTargetToUserNodes(target, '--start', file !== undefined);
     target = { ...adapted, ...buildStartMembers(start, (given) => adapted.resolveSettings(given)) };
@@ -77,13 +80,13 @@ export async function findTarget(
   return {
     target,
     isUserTarget: file !== undefined || isDriverAlone || start !== undefined,
-    namedVersion: file === undefined ? parseNamedVersion(flags) : undefined,
+    namedVersion: file === undefined ? parseNamedVersion(flags, kind) : undefined,
     uncaughtError: () => file?.code.uncaughtError ?? driver?.protocolError(),
   };
 }
 
 /** @throws UserError (`usage`, GONG-E760) for an unknown version, or nodes that Gong does not choose */
-function parseNamedVersion(flags: SystemUnderTestFlags): string | undefined {
+function parseNamedVersion(flags: SystemUnderTestFlags, kind: ClusterKind): string | undefined {
   const { target, version } = splitVersion(flags.target);
   if (version === undefined) return undefined;
   const refuse = (why: string, fix: string): Error =>
@@ -103,10 +106,8 @@ function parseNamedVersion(flags: SystemUnderTestFlags): string | undefined {
           `pass a version such as --target ${target}@${known.at(-1)}`,
         );
   }
-  const option = (['endpoints', 'kubeconfig', 'start', 'compose'] as const).find(
-    (one) => flags[one] !== undefined,
-  );
-  const conflict = option ? flagOfOption(option) : flags.cluster === 'docker' && '--cluster docker';
+  const option = (['kubeconfig', 'start'] as const).find((one) => flags[one] !== undefined);
+  const conflict = option ? flagOfOption(option) : !kind.runsLocalPrograms && kind.flag;
   if (conflict === false) return program.version;
   throw refuse(
     `with ${conflict}, the nodes do not run a fetched program`,

@@ -27,6 +27,7 @@ export interface MaelstromOptions {
   readonly spec: LaunchSpec;
   readonly latency: MessageLatency;
   readonly printsStderr: boolean;
+  readonly loadTarget: () => Promise<FoundTarget>;
 }
 
 /**
@@ -61,8 +62,10 @@ export function readMaelstromFlags(flags: SystemUnderTestFlags): MaelstromOption
     'Gong starts Maelstrom nodes locally and routes their messages',
   );
   const text = /^\d+(?:\.\d+)?$/.test(latency) ? `${latency}ms` : latency;
+  const spec = parseProgramFlag('--bin', bin);
   return {
-    spec: parseProgramFlag('--bin', bin),
+    spec,
+    loadTarget: () => findMaelstromTarget(flags, spec),
     latency: {
       meanNs: parseDuration(text) ?? parseDurationFlag('--latency', text),
       distribution: requireOneOf('--latency-dist', latencyDist, LATENCY_DISTRIBUTIONS),
@@ -76,9 +79,9 @@ export function readMaelstromFlags(flags: SystemUnderTestFlags): MaelstromOption
  *
  * @throws UserError (`usage`): GONG-E035, GONG-E610 or GONG-E612
  */
-export async function findMaelstromTarget(
+async function findMaelstromTarget(
   { bin = '', nodes = String(MAELSTROM_NODE_COUNT) }: SystemUnderTestFlags,
-  { spec }: MaelstromOptions,
+  spec: LaunchSpec,
 ): Promise<FoundTarget> {
   const count = parseIntegerFlag('--nodes', nodes, { min: 1, max: NODE_COUNT_MAX });
   const words = spec.args.length === 0 ? [bin] : splitArgs(bin);

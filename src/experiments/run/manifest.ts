@@ -43,11 +43,7 @@ export async function buildManifest(config: RunConfig, run: ManifestInputs): Pro
     target: config.target.name,
     program: locateProgram(config),
     ...(config.defect === undefined ? undefined : { plantedBug: config.defect.name }),
-    cluster: config.isInContainers
-      ? 'docker'
-      : config.endpoints === undefined
-        ? flags.cluster
-        : 'endpoints',
+    cluster: config.clusterKind.name,
     nodes: config.nodes,
     workload: config.workload.name,
     model: config.model,

@@ -1,6 +1,5 @@
 import { randomInt } from 'node:crypto';
 import type { UpgradeVersionPair } from '../../contracts/machine.ts';
-import { nameMaelstromNodes } from '../../clusters/messages/launch.ts';
 import { nodeId } from '../../contracts/names.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 import type { Target } from '../../contracts/target.ts';
@@ -178,7 +177,10 @@ export async function readRunConfig(
     budget: parseBudgetFlag('--budget', flags.budget),
     stopOnViolation: flags.stopOnViolation === true,
     checksProtocol: flags.protocolChecks !== false,
-    checksSetup: system.isUserTarget || (flags.compose ?? flags.client) !== undefined,
+    checksSetup:
+      system.isUserTarget ||
+      system.clusterKind.isUserConfigured === true ||
+      flags.client !== undefined,
     progressTimeoutNs:
       flags.progressTimeout === undefined
         ? undefined
@@ -249,10 +251,10 @@ function whyNoStalenessMetric(model: string, values: string | undefined): string
   return values === undefined ? undefined : 'values are written more than once (--values)';
 }
 
-/** Returns the startup timeouts. Nodes start slowly on a busy host, and more so in Docker. */
-function startupTimeouts(system: SystemUnderTest): Partial<RunTimeouts> {
-  if (system.endpoints !== undefined) return {};
-  const ns = system.target.startNsMax ?? (system.isInContainers ? 60 * SECOND : undefined);
+/** Returns the startup timeouts. Nodes start slowly on a busy host. */
+function startupTimeouts({ target, clusterKind }: SystemUnderTest): Partial<RunTimeouts> {
+  if (!clusterKind.startsNodes) return {};
+  const ns = target.startNsMax ?? clusterKind.startTimeoutNs;
   return ns === undefined ? { settleNs: 30 * SECOND } : { settleNs: ns, settleAgainNs: ns };
 }
 
@@ -264,9 +266,9 @@ function buildFaultPlan(
   const { capabilities, spares, seed, durationNs, target } = run;
   const compatible = adaptShapesToTarget(target, nemeses, nemesis);
   const intervalNs = parseDurationFlag('--nemesis-interval', nemesisInterval);
-  const nodes = run.maelstrom
-    ? nameMaelstromNodes(run.nodes)
-    : Array.from({ length: run.nodes + spares }, (_, i) => nodeId(`n${i + 1}`));
+  const nodes =
+    run.clusterKind.nameNodes?.(run.nodes) ??
+    Array.from({ length: run.nodes + spares }, (_, i) => nodeId(`n${i + 1}`));
   const common = { nemeses: compatible, capabilities, spares, seed, durationNs };
   const overlap = parseOverlapFlags(flags);
   const isOverlapGiven = flags.faultsAtOnce !== undefined || flags.faultDuration !== undefined;
@@ -333,7 +335,7 @@ const SPARE_NODES_MAX = 4;
 /** Returns the value of `--spares`, or a default if the run has membership faults. */
 function countSpareNodes(
   { spares, nemesis, schedule }: RunFlags,
-  { endpoints, capabilities, target }: SystemUnderTest,
+  { clusterKind, capabilities, target }: SystemUnderTest,
 ): number {
   const canChange = capabilities.has('membership');
   if (spares === undefined) {
@@ -346,7 +348,7 @@ function countSpareNodes(
   if (count === 0 || canChange) return count;
   throw usageError({
     code: 'GONG-E165',
-    what: `--spares ${spares} cannot be used with ${endpoints === undefined ? target.name : '--endpoints'}`,
+    what: `--spares ${spares} cannot be used with ${clusterKind.startsNodes ? target.name : clusterKind.flag}`,
     why: 'spare nodes are useful only if Gong can change the cluster membership',
     fix: 'remove --spares',
   });

@@ -4,7 +4,15 @@ import { TARGETS } from '../../targets/index.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from './options.ts';
 import { DEFAULT_RUN_FLAGS } from './defaults.ts';
 
-const PROGRAM_OPTIONS = ['client', 'start', 'kubeconfig', 'bin', 'latency', 'latencyDist'] as const;
+const PROGRAM_OPTIONS = [
+  'compose',
+  'client',
+  'start',
+  'kubeconfig',
+  'bin',
+  'latency',
+  'latencyDist',
+] as const;
 
 /** Returns the effective value of every option, for `manifest.json`. */
 export function collectEffectiveSettings(flags: RunFlags, config: RunConfig): Manifest['config'] {
@@ -34,11 +42,8 @@ export function collectEffectiveSettings(flags: RunFlags, config: RunConfig): Ma
     budget: flags.budget,
     stopOnViolation: config.stopOnViolation,
     maxDisk: flags.maxDisk ?? null,
-    endpoints: config.endpoints ?? null,
-    ...(flags.compose !== undefined && {
-      compose: flags.compose,
-      services: config.compose?.nodes.map(({ service }) => service) ?? [],
-    }),
+    endpoints: null,
+    ...config.clusterKind.recordedSettings,
     ...Object.fromEntries(
       PROGRAM_OPTIONS.flatMap((name) => (flags[name] === undefined ? [] : [[name, flags[name]]])),
     ),

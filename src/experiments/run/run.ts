@@ -4,7 +4,6 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { removeDataDirectory } from '../../clusters/local/data-directory.ts';
-import { assertEngineAvailable } from '../../clusters/docker/engine.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { Cluster } from '../../contracts/cluster.ts';
 import { executeRun } from '../../harness/run.ts';
@@ -132,7 +131,7 @@ export async function performRun(
     sendResult(control, json);
     return { exit: EXIT.pass, json };
   }
-  if (config.isInContainers) await assertEngineAvailable();
+  await config.clusterKind.requireAvailable?.();
   sendStart(control, INTERRUPT_MESSAGE);
   // The reports place the log lines of the nodes on the clock of the run by `startedAt`.
   const [startedAt, clock] = [new Date(), systemClock()];
@@ -250,7 +249,7 @@ export async function executeAndCheckRun(context: RunContext): Promise<RunResult
     // A run that stops at a violation does not wait for the cluster to recover.
     const awaitedRecovery = !result.interrupted && result.endedEarly?.type !== 'violation';
     const hasRecovered = result.settledAgain || !awaitedRecovery;
-    if (config.endpoints !== undefined && !hasRecovered)
+    if (!config.clusterKind.startsNodes && !hasRecovered)
       errors.push(nodesUnreachableError(result.silentNodes));
   } catch (error) {
     if (isMissingProgramError(error)) {
@@ -315,8 +314,7 @@ async function executeOnCluster(
 ): Promise<UncheckedRunResult> {
   const { maxDiskBytes, target, versions } = config;
   let cluster: Cluster | undefined;
-  const isOnThisMachine = config.endpoints === undefined && !config.isInContainers;
-  const dataDir = isOnThisMachine ? await makeDataDir() : undefined;
+  const dataDir = config.clusterKind.runsLocalPrograms ? await makeDataDir() : undefined;
   const directories = [paths.root, ...(dataDir === undefined ? [] : [dataDir])];
   // Remove the data on any exit. If this process is killed, the supervisor removes it.
   const remove = (): void => {

@@ -20,8 +20,8 @@ export async function adoptServerReportedSettings(
   flags: RunFlags,
   signal?: AbortSignal,
 ): Promise<RunConfig> {
-  const { target, endpoints, explicitSettings, readMode, seed } = config;
-  if (endpoints === undefined || target.readServerSettings === undefined) return config;
+  const { target, clusterKind, endpoints = [], explicitSettings, readMode, seed } = config;
+  if (clusterKind.startsNodes || target.readServerSettings === undefined) return config;
   if (flags.dryRun === true) return config;
   const request = { endpoints, explicitSettings, readMode, timeoutNs: ATTEMPT_TIMEOUT_NS };
   const { settleNs } = { ...DEFAULT_RUN_TIMEOUTS, ...config.limits };

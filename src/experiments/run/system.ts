@@ -4,8 +4,6 @@ import type { IsolationLevel } from '../../../checker/index.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import { isFaultEffect } from '../../contracts/fault-effects.ts';
 import { adminCapabilities } from '../../clusters/admin-operations.ts';
-import type { ComposeStack } from '../../clusters/docker/compose/stack.ts';
-import { probeNamespaceSupport } from '../../clusters/netns/tools.ts';
 import type { Capability } from '../../contracts/cluster.ts';
 import type { ConsistencyPromise, Target } from '../../contracts/target.ts';
 import type { Workload } from '../../contracts/workload.ts';
@@ -22,29 +20,14 @@ import { makePlantedTarget } from '../../targets/planted/index.ts';
 import { PLANTED_STORES, type IsolationBugDefinition } from '../../targets/planted/stores.ts';
 import { makeRaftTarget } from '../../targets/raft/index.ts';
 import { requireSeparateNodes } from '../../targets/start-command.ts';
-import {
-  TARGET_DEPENDENT_CAPABILITIES,
-  type ClusterKind,
-  EXTERNAL_CLUSTER_KIND,
-  LOCAL_CLUSTER_KIND,
-  MESSAGE_CLUSTER_KIND,
-  STARTABLE_CLUSTERS,
-} from './clusters.ts';
-import {
-  type ComposeFlags,
-  listFaultsWithoutStackSupport,
-  readComposeFlags,
-} from './compose-flags.ts';
+import { selectClusterKind } from './cluster-kinds/index.ts';
+import type { ClusterKind } from './cluster-kinds/kind.ts';
+import type { ComposeFlags } from './compose-flags.ts';
 import { NODE_COUNT_MAX, readEndpoints, resolveEndpoints } from './endpoints-flag.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { parseDurationFlag, parseIntegerFlag, requireOneOf, splitSetting } from './flag-values.ts';
 import { findTarget, type FoundTarget } from './find-target.ts';
-import {
-  findMaelstromTarget,
-  type MaelstromFlags,
-  type MaelstromOptions,
-  readMaelstromFlags,
-} from './maelstrom-flags.ts';
+import type { MaelstromFlags } from './maelstrom-flags.ts';
 import { documentedAnomalies, requireKnownFaults } from './documented-anomalies.ts';
 import {
   selectIsolationCheck,
@@ -74,17 +57,12 @@ export interface SystemUnderTestFlags extends ComposeFlags, MaelstromFlags {
 type PlantedBug = Defect | ClientBug | IsolationBugDefinition;
 
 export interface SystemUnderTest extends WorkloadChoice, FoundTarget {
-  /** Undefined without `--bin`. */
-  readonly maelstrom: MaelstromOptions | undefined;
+  readonly clusterKind: ClusterKind;
   /** The bug planted in every node or in the clients, if any. */
   readonly defect: PlantedBug | undefined;
   readonly nodes: number;
   /** The node URLs of a running cluster; undefined if Gong starts the cluster. */
   readonly endpoints: readonly string[] | undefined;
-  /** The stack of `--compose`, whose services are the nodes. */
-  readonly compose: ComposeStack | undefined;
-  readonly isInContainers: boolean;
-  readonly isInNamespaces: boolean;
   readonly capabilities: ReadonlySet<Capability>;
   /** See `ClusterKind.unsupportedFaults`. */
   readonly unsupportedFaults: ReadonlyMap<string, string>;
@@ -121,23 +99,17 @@ export async function loadSystemUnderTest(
   workload: Workload | undefined,
   fromServers: Readonly<Record<string, string>> = {},
 ): Promise<SystemUnderTest> {
-  requireOneOf('--cluster', flags.cluster, STARTABLE_CLUSTERS.keys());
-  const maelstrom = readMaelstromFlags(flags);
-  const compose = await readComposeFlags(flags);
-  const kind = compose === undefined ? flags.cluster : 'docker';
-  const cluster = maelstrom
-    ? MESSAGE_CLUSTER_KIND
-    : (STARTABLE_CLUSTERS.get(kind) ?? LOCAL_CLUSTER_KIND);
   const listed = readEndpoints(flags);
+  const requested = await selectClusterKind(flags, listed);
   const hookTimeoutNs = parseDurationFlag('--hook-timeout', flags.hookTimeout);
-  const defect = parseDefectFlag({ ...flags, cluster: kind });
-  const { target, uncaughtError, isUserTarget, namedVersion } = await (maelstrom === undefined
-    ? findTarget(flags, createPlantedBugTarget(defect))
-    : findMaelstromTarget(flags, maelstrom));
+  const defect = parseDefectFlag(flags, requested);
+  const found = await findTarget(flags, requested, createPlantedBugTarget(defect));
+  const { target, isUserTarget } = found;
   const given = Object.fromEntries(flags.set.map(splitSetting));
   const endpoints = await resolveEndpoints(flags, target, { endpoints: listed, settings: given });
-  if (endpoints === undefined && compose === undefined)
-    requireLaunchableTarget(flags, target, isUserTarget);
+  // Only the target can find the endpoints in a kubeconfig file.
+  const clusterKind = endpoints === listed ? requested : await selectClusterKind(flags, endpoints);
+  requireLaunchableTarget(flags, clusterKind, found);
   const readMode = flags.readMode ?? target.readModes[0] ?? '';
   requireOneOf('--read-mode', readMode, target.readModes);
   const explicitSettings = applyIsolationFlag(target, given, flags.isolation);
@@ -145,42 +117,34 @@ export async function loadSystemUnderTest(
   const settings = Object.fromEntries(
     resolved.map(([name, value]) => [name, fromServers[name] ?? value]),
   );
-  const serverSettings = endpoints === undefined ? undefined : fromServers;
+  const serverSettings = clusterKind.startsNodes ? undefined : fromServers;
   const count = flags.nodes ?? String(target.nodesDefault?.(settings) ?? DEFAULT_NODE_COUNT);
-  const nodes =
-    (endpoints ?? compose?.nodes)?.length ?? parseIntegerFlag('--nodes', count, NODE_COUNT_BOUNDS);
-  if (flags.start !== undefined && kind === 'local')
+  const nodes = clusterKind.nodeCount ?? parseIntegerFlag('--nodes', count, NODE_COUNT_BOUNDS);
+  if (flags.start !== undefined && clusterKind.sharesAddress === true)
     requireSeparateNodes(flags.start, nodes, flags.basePort);
   const context = { readMode, settings, nodes, ...(serverSettings && { serverSettings }) };
   const compatible = chooseWorkload(target, target.promises(context), workload);
   const promise = target.promises({ ...context, model: compatible.workload.model });
   requireKnownFaults(promise, target);
-  // A store that Gong did not start empty may still hold the keys of an earlier run.
-  const mayHaveKeys = isUserTarget ? maelstrom === undefined : (endpoints ?? compose) !== undefined;
+  const { mayHaveKeys = isUserTarget } = clusterKind;
   // Simultaneous runs and the shards of a benchmark may start in the same millisecond.
   const unique = `${Date.now().toString(36)}${randomBytes(3).toString('hex')}`;
   const keyPrefix = mayHaveKeys ? `gong-${unique}-` : undefined;
-  const ready = configureTarget(target, { settings, endpoints, nodes });
-  const isInNamespaces = endpoints === undefined && flags.cluster === 'netns';
+  const ready = configureTarget(target, { settings, endpoints, nodes, clusterKind });
   const prefixed = keyPrefix === undefined ? ready : withKeyPrefix(ready, keyPrefix);
   return {
     ...compatible,
+    ...found,
     target: defect && isClientBug(defect) ? withClientBug(prefixed, defect) : prefixed,
-    isUserTarget,
-    namedVersion,
-    maelstrom,
+    clusterKind,
     defect,
     nodes,
     endpoints,
-    compose,
-    isInContainers: endpoints === undefined && kind === 'docker',
-    isInNamespaces,
     unsupportedFaults: new Map([
-      ...(cluster.unsupportedFaults ?? []),
-      ...(isInNamespaces ? listFaultsWithoutKernelSupport() : []),
-      ...(compose === undefined ? [] : listFaultsWithoutStackSupport(compose)),
+      ...(clusterKind.unsupportedFaults ?? []),
+      ...(clusterKind.probeUnsupportedFaults?.() ?? []),
     ]),
-    capabilities: supportedCapabilities(endpoints ? EXTERNAL_CLUSTER_KIND : cluster, target),
+    capabilities: supportedCapabilities(clusterKind, target),
     readMode,
     settings,
     explicitSettings,
@@ -190,28 +154,19 @@ export async function loadSystemUnderTest(
     ...selectIsolationCheck({ target, promise, ...compatible }, flags),
     keyPrefix,
     hookTimeoutNs,
-    uncaughtError,
   };
-}
-
-function listFaultsWithoutKernelSupport(): readonly [string, string][] {
-  const support = probeNamespaceSupport();
-  const lacksNetem = 'hasNetem' in support && !support.hasNetem;
-  return lacksNetem
-    ? [['slow', '--cluster netns delays packets with netem, which this kernel lacks']]
-    : [];
 }
 
 /** Configures the target for this run. Throws a usage error if its roles need more nodes. */
 function configureTarget(
   found: Target,
-  { settings, endpoints, nodes }: Pick<SystemUnderTest, 'settings' | 'endpoints' | 'nodes'>,
+  run: Pick<SystemUnderTest, 'settings' | 'endpoints' | 'nodes' | 'clusterKind'>,
 ): Target {
-  const target = found.withSettings?.(settings, endpoints) ?? found;
+  const target = found.withSettings?.(run.settings, run.endpoints) ?? found;
   if (target.roles === undefined) return target;
   // Endpoints list only the nodes that serve clients.
-  if (endpoints !== undefined) return { ...target, roles: undefined };
-  listRolesByPosition(target.roles, nodes);
+  if (!run.clusterKind.startsNodes) return { ...target, roles: undefined };
+  listRolesByPosition(target.roles, run.nodes);
   return target;
 }
 
@@ -220,17 +175,16 @@ function supportedCapabilities(
   { capabilities }: ClusterKind,
   target: Target,
 ): ReadonlySet<Capability> {
-  const known = new Set<Capability>([
-    ...adminCapabilities(target),
-    ...(target.damage === undefined ? [] : (['damage'] as const)),
-    ...(target.survives?.some((name) => nemeses.get(name.split(':')[0] ?? '')?.requires === 'wipe')
-      ? (['wipe'] as const)
-      : []),
-    ...(hasLibcClock(target) ? (['clocks'] as const) : []),
-  ]);
-  return new Set(
-    [...capabilities].filter((one) => !TARGET_DEPENDENT_CAPABILITIES.has(one) || known.has(one)),
-  );
+  const admin = new Set(adminCapabilities(target));
+  const { damage, survives = [] } = target;
+  const ofTarget: Partial<Record<Capability, boolean>> = {
+    membership: admin.has('membership'),
+    leadership: admin.has('leadership'),
+    damage: damage !== undefined,
+    wipe: survives.some((name) => nemeses.get(name.split(':')[0] ?? '')?.requires === 'wipe'),
+    clocks: hasLibcClock(target),
+  };
+  return new Set([...capabilities].filter((one) => ofTarget[one] !== false));
 }
 
 function hasLibcClock({ container }: Target): boolean {
@@ -238,8 +192,8 @@ function hasLibcClock({ container }: Target): boolean {
 }
 
 /** @throws UserError (`usage`): GONG-E063 for an unknown bug, GONG-E280 if it cannot be planted */
-function parseDefectFlag(flags: SystemUnderTestFlags): PlantedBug | undefined {
-  const { defect: name, target, cluster, endpoints } = flags;
+function parseDefectFlag(flags: SystemUnderTestFlags, kind: ClusterKind): PlantedBug | undefined {
+  const { defect: name, target } = flags;
   if (name === undefined) return undefined;
   requireOneOf('--defect', name, [
     ...DEFECTS.keys(),
@@ -250,10 +204,8 @@ function parseDefectFlag(flags: SystemUnderTestFlags): PlantedBug | undefined {
   if (ofClients !== undefined) return ofClients;
   const conflict = [
     target === 'raft' ? undefined : `--target ${target}`,
-    endpoints === undefined ? undefined : '--endpoints',
+    kind.runsLocalPrograms && kind.loadTarget === undefined ? undefined : kind.flag,
     flags.start === undefined ? undefined : '--start',
-    flags.bin === undefined ? undefined : '--bin',
-    cluster !== 'docker' ? undefined : `--cluster ${cluster}`,
   ].find((word) => word !== undefined);
   if (conflict === undefined) return DEFECTS.get(name) ?? PLANTED_STORES.get(name);
   throw usageError({
@@ -279,28 +231,11 @@ function createPlantedBugTarget(bug: PlantedBug | undefined): Target | undefined
 
 function requireLaunchableTarget(
   flags: SystemUnderTestFlags,
-  target: Target,
-  isUserTarget: boolean,
+  kind: ClusterKind,
+  { target, isUserTarget }: FoundTarget,
 ): void {
-  if (flags.cluster === 'docker' && target.container === undefined) {
-    throw usageError({
-      code: 'GONG-E210',
-      what: `--cluster docker cannot be used with ${target.name}`,
-      why: 'the target does not define a container',
-      fix: isUserTarget
-        ? 'add container to the target file, or pass --compose FILE; see docs/guides/own-cluster.md'
-        : 'use --cluster local, or test a running cluster with --endpoints URL,…',
-    });
-  }
-  if (flags.cluster === 'netns' && target.needsLinkProxies === true) {
-    throw usageError({
-      code: 'GONG-E210',
-      what: `--cluster netns cannot be used with ${target.name}`,
-      why: "the target routes its connections through Gong's link proxies",
-      fix: 'use --cluster local',
-    });
-  }
-  if (flags.cluster !== 'docker' && target.launch === undefined) {
+  kind.requireTarget?.(target, isUserTarget);
+  if (kind.runsLocalPrograms && target.launch === undefined) {
     throw usageError({
       code: 'GONG-E149',
       what: `Gong cannot start ${target.name}`,
@@ -311,7 +246,7 @@ function requireLaunchableTarget(
           : 'pass --cluster docker',
     });
   }
-  if (!isUserTarget || flags.nodes !== undefined || target.nodesDefault !== undefined) return;
+  if (!isUserTarget || (kind.nodeCount ?? flags.nodes ?? target.nodesDefault) !== undefined) return;
   throw usageError({
     code: 'GONG-E149',
     what: `--target ${flags.target} requires --nodes`,

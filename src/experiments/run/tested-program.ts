@@ -23,7 +23,7 @@ export function locateProgram(config: RunConfig): TestedProgram {
     target: { name },
     namedVersion,
   } = config;
-  const isLocal = config.endpoints === undefined && !config.isInContainers;
+  const isLocal = config.clusterKind.runsLocalPrograms;
   // An upgrade fetches its two programs itself.
   const isInstalled = isLocal && config.versions === undefined && !config.isUserTarget;
   if (!isInstalled || findInCatalog(name) === undefined) return { name, version: null, path: null };
@@ -45,12 +45,6 @@ export function isMissingProgramError(error: unknown): boolean {
     MISSING_PROGRAM_ERROR_CODES.has(error.code) &&
     error.log === undefined
   );
-}
-
-/** Adds the executable of a target file's nodes to the manifest. @throws UserError (GONG-E041) */
-export async function recordProgramPath(manifest: string, path: string): Promise<void> {
-  const { program } = await readManifest(manifest);
-  if (program !== undefined) await updateManifest(manifest, { program: { ...program, path } });
 }
 
 interface VersionRecordingContext extends Pick<RunConfig, 'target' | 'versions'> {

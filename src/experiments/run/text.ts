@@ -75,22 +75,9 @@ function describeReadMode({ readMode, readFrom }: RunConfig): string {
 }
 
 function describeCluster(config: RunConfig): string {
-  const { endpoints, nodes, spares, target, isInContainers } = config;
+  const { nodes, spares, target, clusterKind } = config;
   const beside = spares === 0 ? '' : ` and ${spares} spare`;
-  const count = `${plural(nodes, `${target.name} node`)}${beside}`;
-  if (endpoints !== undefined) return `${count}, already running: ${endpoints.join(', ')}`;
-  const services = config.compose?.nodes.map(
-    ({ service, clientPort, dataMount }, i) =>
-      `n${i + 1} is ${service}:${clientPort}${dataMount === undefined ? '' : ` (data in ${dataMount.target})`}`,
-  );
-  if (services !== undefined)
-    return `${count} in a copy of the Compose stack: ${services.join(', ')}`;
-  if (config.maelstrom !== undefined)
-    return `${plural(nodes, 'Maelstrom node')} on this machine, with routed messages`;
-  if (config.isInNamespaces) return `${count}, one network namespace each`;
-  return isInContainers
-    ? `${count}, one container each`
-    : `${count} on this machine, with proxied links`;
+  return clusterKind.describe(`${plural(nodes, `${target.name} node`)}${beside}`, config);
 }
 
 /** Formats a line of the log. Its times are on the clock of the run, like those of the faults. */

@@ -4,7 +4,7 @@ import { roleOfShape } from '../../harness/faults/selection.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { SystemUnderTest } from './system.ts';
 
-type ClusterLimits = Pick<SystemUnderTest, 'unsupportedFaults' | 'isInContainers'>;
+type ClusterLimits = Pick<SystemUnderTest, 'unsupportedFaults' | 'clusterKind'>;
 type NemesesByKind = ReadonlyMap<string, Nemesis>;
 
 /**
@@ -26,7 +26,7 @@ export function dropUnsupportedShapes(
 
 /** @param spec - `kind` or `kind:shape` */
 export function requireSupportedFault(
-  { unsupportedFaults, isInContainers }: ClusterLimits,
+  { unsupportedFaults, clusterKind }: ClusterLimits,
   spec: string,
 ): void {
   const why = unsupportedFaults.get(spec) ?? unsupportedFaults.get(spec.split(':', 1)[0] ?? '');
@@ -35,7 +35,7 @@ export function requireSupportedFault(
     code: 'GONG-E024',
     what: `this cluster does not support ${spec} faults`,
     why,
-    fix: `remove ${spec}, or ${isInContainers ? 'change the stack or its options' : 'pass --cluster docker'}`,
+    fix: `remove ${spec}, or ${clusterKind.unsupportedFaultFix ?? 'pass --cluster docker'}`,
   });
 }
 

@@ -11,10 +11,7 @@ export interface UpgradeVersionFlags {
   readonly to?: string;
 }
 
-type VersionChangeRunContext = Pick<
-  SystemUnderTest,
-  'target' | 'namedVersion' | 'endpoints' | 'isInContainers'
-> & {
+type VersionChangeRunContext = Pick<SystemUnderTest, 'target' | 'namedVersion' | 'clusterKind'> & {
   readonly spares: number;
   readonly plan: readonly PlannedFault[];
 };
@@ -88,12 +85,12 @@ export function parseVersionFlags(
 
 function requireLocalCluster(
   faultName: string,
-  { isInContainers, spares }: VersionChangeRunContext,
+  { clusterKind, spares }: VersionChangeRunContext,
 ): void {
-  if (isInContainers) {
+  if (!clusterKind.runsLocalPrograms) {
     throw versionUsageError(
-      `${faultName} does not work with --cluster docker`,
-      'the image of an existing container cannot be changed',
+      `${faultName} does not work with ${clusterKind.flag}`,
+      'Gong can replace the program of a node only if it runs as a local process',
       'pass --cluster local',
     );
   }

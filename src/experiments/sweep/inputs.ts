@@ -53,7 +53,9 @@ export async function digestInputs(runs: readonly RunConfigAndArgs[]): Promise<I
   if (named.some(({ hasProgram }) => !hasProgram))
     inputs[UNKNOWN_PROGRAM_INPUT_NAME] = sha256Hex(UNKNOWN_PROGRAM_INPUT_NAME);
   // Gong builds its images, and the node in them, from its own sources.
-  if (runs.some(({ config }) => config.isInContainers)) {
+  if (
+    runs.some(({ config: { clusterKind: kind } }) => kind.startsNodes && !kind.runsLocalPrograms)
+  ) {
     inputs['the revision of Gong'] = sha256Hex(String(await gongRevision()));
   }
   for (const file of files) {
@@ -90,9 +92,8 @@ function findCommandLineFiles({ config, args: words }: RunConfigAndArgs): {
   readonly files: readonly string[];
   readonly hasProgram: boolean;
 } {
-  const isLocal = config.endpoints === undefined && !config.isInContainers;
-  const isUserImage =
-    config.compose !== undefined || (config.isInContainers && config.isUserTarget);
+  const { startsNodes, runsLocalPrograms: isLocal, isUserConfigured = false } = config.clusterKind;
+  const isUserImage = isUserConfigured || (!isLocal && config.isUserTarget);
   const installed = locateProgram(config).path;
   // Launching other built-in targets prepares data directories, and `installed` is their program.
   const samplesLaunch = isLocal && (config.isUserTarget || config.target.name === 'raft');
@@ -114,9 +115,7 @@ function findCommandLineFiles({ config, args: words }: RunConfigAndArgs): {
   return {
     files: [...candidates(words, '.').filter(isHashableInputFile), ...ofLaunch, ...programs],
     hasProgram:
-      config.endpoints === undefined &&
-      !isUserImage &&
-      (!samplesLaunch || (launch !== undefined && !isIndirect)),
+      startsNodes && !isUserImage && (!samplesLaunch || (launch !== undefined && !isIndirect)),
   };
 }
 

@@ -1,0 +1,78 @@
+import { randomBytes } from 'node:crypto';
+import { lookUpEffects } from '../../../../nemesis/index.ts';
+import type { ComposeStack } from '../../../clusters/docker/compose/stack.ts';
+import { assertEngineAvailable } from '../../../clusters/docker/engine.ts';
+import { createRunId } from '../../../clusters/docker/labels.ts';
+import type { Cluster } from '../../../contracts/cluster.ts';
+import { defined } from '../../../lib/assert.ts';
+import { SECOND } from '../../../lib/duration.ts';
+import { usageError } from '../../../lib/failure-message.ts';
+import { recordContainerImages } from '../../../results/manifest.ts';
+import type { ClusterKind, LaunchContext } from './kind.ts';
+import { LOCAL_CLUSTER_KIND } from './local.ts';
+
+export const DOCKER_CLUSTER_KIND: ClusterKind = {
+  name: 'docker',
+  flag: '--cluster docker',
+  about:
+    'Docker containers (--cluster docker); membership, leadership, damage and wipe faults need ' +
+    'support from the target; clock faults need nodes that read the time through libc',
+  capabilities: new Set([
+    ...LOCAL_CLUSTER_KIND.capabilities,
+    'loss',
+    'disks',
+    'clocks',
+    'resources',
+  ]),
+  startsNodes: true,
+  runsLocalPrograms: false,
+  isolatesRuns: true,
+  isHeavy: true,
+  startTimeoutNs: 60 * SECOND,
+  requireTarget({ name, container }, isUserTarget) {
+    if (container !== undefined) return;
+    throw usageError({
+      code: 'GONG-E210',
+      what: `--cluster docker cannot be used with ${name}`,
+      why: 'the target does not define a container',
+      fix: isUserTarget
+        ? 'add container to the target file, or pass --compose FILE; see docs/guides/own-cluster.md'
+        : 'use --cluster local, or test a running cluster with --endpoints URL,…',
+    });
+  },
+  requireAvailable: assertEngineAvailable,
+  describe: (nodes) => `${nodes}, one container each`,
+  launch: launchContainers,
+};
+
+/** @param stack - replaces the target's container */
+export async function launchContainers(
+  { config, uses, paths, signal, print, isSimultaneous }: LaunchContext,
+  stack?: ComposeStack,
+): Promise<Cluster> {
+  const { target, nodes, spares, settings, seed, basePort, maxDiskBytes, promise } = config;
+  // The nodes' data is not worth archiving if the read mode allows violations, or if `--max-disk`
+  // leaves no room at the end of the run.
+  const archivesData = maxDiskBytes === undefined && promise.consistency === 'linearizable';
+  // The Docker client is slow to load, and most runs do not need it.
+  const { launchDockerCluster } = await import('../../../clusters/docker/launch.ts');
+  return launchDockerCluster({
+    container: stack ?? defined(target.container, 'the target defines no container'),
+    nodes,
+    spares,
+    logDir: paths.logsDir,
+    archiveDir: archivesData ? paths.archiveDir : undefined,
+    settings,
+    // The runs of a simultaneous pair have the same seed and the same process.
+    clusterId: createRunId(isSimultaneous ? `${randomBytes(3).toString('hex')}-${seed}` : seed),
+    uses,
+    // A user's store may use any port and protocol, but only proxies can delay traffic.
+    filtersPackets:
+      config.checksSetup && !config.plan.flatMap(lookUpEffects).includes('adds-latency'),
+    basePort,
+    signal,
+    onImages: (images) => recordContainerImages(paths.manifest, images),
+    warn: (text) => print(`warning: ${text}\n`),
+    reportProgress: (line) => print(`image ${line}\n`),
+  });
+}

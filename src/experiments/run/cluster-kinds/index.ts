@@ -1,0 +1,49 @@
+import { defined } from '../../../lib/assert.ts';
+import { readComposeFlags } from '../compose-flags.ts';
+import { requireOneOf } from '../flag-values.ts';
+import { readMaelstromFlags } from '../maelstrom-flags.ts';
+import type { SystemUnderTestFlags } from '../system.ts';
+import { createComposeKind } from './compose.ts';
+import { DOCKER_CLUSTER_KIND } from './docker.ts';
+import { createEndpointsKind } from './endpoints.ts';
+import type { ClusterKind, ClusterKindSummary } from './kind.ts';
+import { LOCAL_CLUSTER_KIND } from './local.ts';
+import { createMaelstromKind, MAELSTROM_SUMMARY } from './maelstrom.ts';
+import { NETNS_CLUSTER_KIND } from './netns.ts';
+import { SIMULATED_CLUSTER_KIND } from './simulated.ts';
+
+const byName = <Kind extends ClusterKindSummary>(kinds: readonly Kind[]): Map<string, Kind> =>
+  new Map(kinds.map((kind) => [kind.name, kind]));
+
+/** The values of `--cluster`. */
+export const STARTABLE_CLUSTERS: ReadonlyMap<string, ClusterKind> = byName([
+  LOCAL_CLUSTER_KIND,
+  DOCKER_CLUSTER_KIND,
+  NETNS_CLUSTER_KIND,
+]);
+
+export const CLUSTER_KINDS: ReadonlyMap<string, ClusterKindSummary> = byName([
+  ...STARTABLE_CLUSTERS.values(),
+  createEndpointsKind([]),
+  MAELSTROM_SUMMARY,
+  SIMULATED_CLUSTER_KIND,
+]);
+
+/**
+ * Returns the kind that the options select.
+ *
+ * @param endpoints - the URLs of a running cluster
+ * @throws UserError (`usage`)
+ */
+export async function selectClusterKind(
+  flags: SystemUnderTestFlags,
+  endpoints: readonly string[] | undefined,
+): Promise<ClusterKind> {
+  const name = requireOneOf('--cluster', flags.cluster, STARTABLE_CLUSTERS.keys());
+  const maelstrom = readMaelstromFlags(flags);
+  const stack = await readComposeFlags(flags);
+  if (endpoints !== undefined) return createEndpointsKind(endpoints);
+  if (maelstrom !== undefined) return createMaelstromKind(maelstrom);
+  if (stack !== undefined) return createComposeKind(stack);
+  return defined(STARTABLE_CLUSTERS.get(name), `unknown cluster kind ${name}`);
+}

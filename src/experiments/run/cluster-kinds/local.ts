@@ -1,0 +1,77 @@
+import path from 'node:path';
+import { launchLocalCluster, type LocalClusterOptions } from '../../../clusters/local/launch.ts';
+import type { Cluster } from '../../../contracts/cluster.ts';
+import { defined } from '../../../lib/assert.ts';
+import { readManifest, updateManifest } from '../../../results/manifest.ts';
+import { resolveExecutablePath } from '../../../targets/install/command.ts';
+import type { ClusterKind, LaunchContext } from './kind.ts';
+
+export const LOCAL_CLUSTER_KIND: ClusterKind = {
+  name: 'local',
+  flag: '--cluster local',
+  about:
+    'local processes with proxied links (--cluster local); membership, leadership, damage and wipe ' +
+    'faults need support from the target',
+  capabilities: new Set([
+    'processes',
+    'links',
+    'hooks',
+    'membership',
+    'leadership',
+    'damage',
+    'wipe',
+    'bandwidth',
+    'restarts',
+  ]),
+  startsNodes: true,
+  runsLocalPrograms: true,
+  sharesAddress: true,
+  describe: (nodes, { hasDirectLinks }) =>
+    `${nodes} on this machine${hasDirectLinks === true ? '' : ', with proxied links'}`,
+  launch: (context) => launchProcesses(context, launchLocalCluster),
+};
+
+/** Passes the target's commands to `launch`, and records the program that they run. */
+export async function launchProcesses(
+  { config, paths, dataDir, signal }: LaunchContext,
+  launch: (options: LocalClusterOptions) => Promise<Cluster>,
+): Promise<Cluster> {
+  const { target, isUserTarget, namedVersion: version, seed } = config;
+  const directory = defined(dataDir, 'a local cluster has no data directory');
+  const executables = new Set<string>();
+  await using started = new AsyncDisposableStack();
+  const options: LocalClusterOptions = {
+    target: {
+      launch(request) {
+        const versioned = version === undefined ? request : { ...request, version };
+        const spec = defined(target.launch?.(versioned), 'the target has no launch function');
+        const kind = isUserTarget ? 'usage' : 'infrastructure';
+        executables.add(resolveExecutablePath(spec, kind));
+        if (spec.restart !== undefined) resolveExecutablePath(spec.restart, kind);
+        return spec;
+      },
+    },
+    nodes: config.nodes,
+    spares: config.spares,
+    dataDir: directory,
+    logDir: paths.logsDir,
+    settings: config.settings,
+    versions: config.versions,
+    hasDirectLinks: config.hasDirectLinks,
+    clusterId: `gong-${seed}-${path.basename(directory).slice(-6).toLowerCase()}`,
+    basePort: config.basePort,
+    removeOnExit: [directory],
+    signal,
+  };
+  const cluster = started.use(await launch(options));
+  // A built-in target may be launched by a wrapper, and its program is already recorded.
+  const [executable] = isUserTarget && executables.size === 1 ? executables : [];
+  // The shell of a command is not the tested program.
+  if (executable !== undefined && path.basename(executable) !== 'sh') {
+    const { program } = await readManifest(paths.manifest);
+    if (program !== undefined)
+      await updateManifest(paths.manifest, { program: { ...program, path: executable } });
+  }
+  started.move();
+  return cluster;
+}

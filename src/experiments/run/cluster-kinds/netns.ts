@@ -1,0 +1,46 @@
+import { isInsideNamespaces, rerunInNamespaces } from '../../../clusters/netns/enter.ts';
+import { launchNetnsCluster } from '../../../clusters/netns/launch.ts';
+import { probeNamespaceSupport, requireNamespaceSupport } from '../../../clusters/netns/tools.ts';
+import { usageError } from '../../../lib/failure-message.ts';
+import type { ClusterKind } from './kind.ts';
+import { launchProcesses, LOCAL_CLUSTER_KIND } from './local.ts';
+
+export const NETNS_CLUSTER_KIND: ClusterKind = {
+  name: 'netns',
+  flag: '--cluster netns',
+  about:
+    'local processes in network namespaces (--cluster netns, Linux); as local, but also loss and ' +
+    'full or read-only disks; slow links need netem in the kernel',
+  capabilities: new Set([...LOCAL_CLUSTER_KIND.capabilities, 'loss', 'disks']),
+  unsupportedFaults: new Map(
+    ['power', 'disk:slow', 'disk:slow-leader', 'disk:slow-all'].map((name) => [
+      name,
+      'the disks of --cluster netns are in memory',
+    ]),
+  ),
+  startsNodes: true,
+  runsLocalPrograms: true,
+  isExclusive: true,
+  namespaces: { isInside: isInsideNamespaces, rerun: rerunInNamespaces },
+  probeUnsupportedFaults() {
+    const support = probeNamespaceSupport();
+    return 'hasNetem' in support && !support.hasNetem
+      ? [['slow', '--cluster netns delays packets with netem, which this kernel lacks']]
+      : [];
+  },
+  requireTarget({ name, needsLinkProxies }) {
+    if (needsLinkProxies !== true) return;
+    throw usageError({
+      code: 'GONG-E210',
+      what: `--cluster netns cannot be used with ${name}`,
+      why: "the target routes its connections through Gong's link proxies",
+      fix: 'use --cluster local',
+    });
+  },
+  requireAvailable() {
+    if (!isInsideNamespaces()) requireNamespaceSupport();
+  },
+  describe: (nodes) => `${nodes}, one network namespace each`,
+  launch: (context) =>
+    launchProcesses(context, (options) => launchNetnsCluster(options, context.uses.has('disks'))),
+};
