@@ -1,7 +1,6 @@
-import type { ExecFileException } from 'node:child_process';
 import { stripVTControlCharacters } from 'node:util';
 import { escapeToOneLine } from '../../lib/one-line.ts';
-import { runCommand } from '../../lib/processes/command.ts';
+import { type CommandError, runCommand } from '../../lib/processes/command.ts';
 import type { DockerEngineConnection } from './engine.ts';
 
 const OUTPUT_LINES_MAX = 8;
@@ -39,7 +38,7 @@ export async function runDockerCommand(
     return { outcome: 'ok', stdout, tail: '' };
   } catch (error) {
     signal?.throwIfAborted();
-    const { code, stdout = '', stderr = '' } = error as ExecFileException;
+    const { code, stdout = '', stderr = '' } = error as CommandError;
     const lines = stripVTControlCharacters(`${stdout}\n${stderr}`).split(/[\r\n]+/);
     const last = lines.filter((line) => line.trim() !== '').slice(-OUTPUT_LINES_MAX);
     const tail = last.map((line) => `\n        | ${escapeToOneLine(line.slice(0, 600))}`).join('');

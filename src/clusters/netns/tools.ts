@@ -1,5 +1,5 @@
-import { type ExecFileException, spawnSync } from 'node:child_process';
-import { runCommand } from '../../lib/processes/command.ts';
+import { spawnSync } from 'node:child_process';
+import { type CommandError, runCommand } from '../../lib/processes/command.ts';
 import { UserError } from '../../lib/user-error.ts';
 
 const SCRIPT_TIMEOUT_MS = 60_000;
@@ -30,7 +30,7 @@ export function runScript(script: string, netns?: string): Promise<string> {
   const command = netns === undefined ? shell : ['nsenter', `--net=${netns}`, ...shell];
   const options = { env: toolEnvironment(), timeoutMs: SCRIPT_TIMEOUT_MS };
   // The script has its own session, so that Ctrl-C does not interrupt a heal.
-  return runCommand('setsid', command, options).catch((cause: ExecFileException) => {
+  return runCommand('setsid', command, options).catch((cause: CommandError) => {
     throw new Error(cause.stderr?.trim() || cause.message, { cause });
   });
 }

@@ -48,8 +48,10 @@ export async function resolvePlacement(flags: PlacementFlags, address: string): 
       `for example --address ${DEFAULT_STORE_ADDRESS}; for other protocols see docs/guides/own-store.md`,
     );
   }
-  const kinds = new Map([...STARTABLE_CLUSTERS].filter(([, one]) => one.runsLocalPrograms));
-  const kind = kinds.get(requireOneOf('--cluster', cluster, kinds.keys()));
+  const local = [...STARTABLE_CLUSTERS.values()]
+    .filter((kind) => kind.runsLocalPrograms)
+    .map(({ name }) => name);
+  requireOneOf('--cluster', cluster, local);
   if (start !== undefined && compose !== undefined)
     throw placementError(
       '--start cannot be used with --compose',
@@ -87,8 +89,9 @@ function placeStartedNodes(
   const nodes = parseIntegerFlag('--nodes', count, { min: 1, max: NODE_COUNT_MAX });
   const used = listPlaceholders(start);
   const port = Number(new URL(address).port || 80);
-  if (kind?.sharesAddress === true) requireSeparateNodes(start, nodes, port);
-  const options = { nodes, ...(kind !== LOCAL_CLUSTER_KIND && { cluster }) };
+  if (STARTABLE_CLUSTERS.get(cluster)?.sharesAddress === true)
+    requireSeparateNodes(start, nodes, port);
+  const options = { nodes, ...(cluster !== LOCAL_CLUSTER_KIND.name && { cluster }) };
   if (used.includes('port')) return { options, nodes };
   if (port <= BASE_PORT_RANGE.min || port > BASE_PORT_RANGE.max) {
     throw placementError(

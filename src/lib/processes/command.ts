@@ -13,10 +13,13 @@ export interface CommandOptions {
   readonly timeoutMs?: number;
 }
 
+/** `code` is the exit code, or a system error such as ENOENT. */
+export type CommandError = Error & { code?: number | string; stdout?: string; stderr?: string };
+
 /**
  * Runs a local program and returns its stdout.
  *
- * @throws ExecFileException with the program's `stdout` and `stderr`
+ * @throws CommandError
  */
 export async function runCommand(
   program: string,
