@@ -12,9 +12,10 @@ import { loadDriverTarget, omitClientMembers } from '../../targets/messages/driv
 import { buildStartMembers, prefixLastCommandWithExec } from '../../targets/start-command.ts';
 import type { ClusterKind } from './cluster-kinds/kind.ts';
 import { adaptTargetToUserNodes } from './compose-flags.ts';
-import { DEFAULT_RUN_FLAGS } from './defaults.ts';
-import { flagOfOption, splitSetting } from './flag-values.ts';
+import { splitSetting } from './flag-values.ts';
 import type { SystemUnderTestFlags } from './system.ts';
+import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
+import { flagOfOption } from '../../lib/options/command-line.ts';
 
 export interface FoundTarget {
   readonly target: Target;
