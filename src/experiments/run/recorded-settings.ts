@@ -41,10 +41,8 @@ export function collectEffectiveSettings(flags: RunFlags, config: RunConfig): Ma
     basePort: config.basePort ?? null,
     stopOnViolation: config.stopOnViolation,
     maxDisk: flags.maxDisk ?? null,
-    endpoints: config.endpoints ?? null,
-    ...(flags.compose !== undefined && {
-      services: config.compose?.nodes.map(({ service }) => service) ?? [],
-    }),
+    endpoints: null,
+    ...config.clusterKind.recordedSettings,
     keyPrefix: config.keyPrefix ?? null,
     promises: (config.isolation && config.promise.isolation) ?? config.promise.consistency,
     ...config.serverSettings,
