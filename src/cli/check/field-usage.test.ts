@@ -35,7 +35,7 @@ async function run(
     check: () => runCheckCommand([file], { ...defaults, ...flags }),
     stale: () =>
       executeExperiment(flags, (control) =>
-        runStaleCommand(file, { threshold: {}, html: false, ...flags } as StaleFlags, [], control),
+        runStaleCommand(file, { threshold: [], html: false, ...flags } as StaleFlags, {}, control),
       ),
     convert: () => runConvertCommand([file], { output: join(folder.path, 'out'), ...flags }),
   };

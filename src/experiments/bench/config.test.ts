@@ -7,6 +7,7 @@ vi.setConfig({ testTimeout: 120_000 });
 
 const FLAGS: BenchFlags = {
   target: 'raft',
+  cluster: 'local',
   set: [],
   operations: 'write,read',
   keys: '1000',
