@@ -24,7 +24,7 @@ test("a suite expands to all combinations, with the target's defaults for omitte
     'mine register kill a=1 b=x',
   ]);
   expect(optionsToArgs(cells.at(-1)?.options ?? {}).join(' ')).toBe(
-    '--nodes 1 --duration 5s --target ./s.ts --workload register --nemesis kill --set a=1 --set b=x',
+    '--target ./s.ts --nodes 1 --workload register --duration 5s --nemesis kill --set a=1 --set b=x',
   );
 });
 
@@ -33,15 +33,4 @@ test('each combination belongs to exactly one shard', async () => {
   const parts = [1, 2, 3, 4].map((index) => selectShard(cells, { index, count: 4 }));
   expect(parts.flat().toSorted((a, b) => cells.indexOf(a) - cells.indexOf(b))).toEqual(cells);
   expect(parts.map(({ length }) => length)).toEqual([2, 2, 1, 1]);
-});
-
-test('camel-case option names are converted to flags', () => {
-  expect(optionsToArgs({ readMode: 'stale', threshold: ['a', 'b'] })).toEqual([
-    '--read-mode',
-    'stale',
-    '--threshold',
-    'a',
-    '--threshold',
-    'b',
-  ]);
 });

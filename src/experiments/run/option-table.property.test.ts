@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { execFileSync } from 'node:child_process';
 import fc from 'fast-check';
-import { afterAll, expect, test, vi } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
 import { formatRunCommand, readRecordedOptions } from '../../report/command-line.ts';
 import { readManifest, writeManifest } from '../../results/manifest.ts';
 import { findManifestMismatches } from '../compare/comparable.ts';
@@ -30,8 +30,6 @@ import {
 } from '../../lib/options/command-line.ts';
 import { addReplayOptions } from './replay-file.ts';
 import { resolveRunFlags } from './run.ts';
-
-vi.mock('./revision.ts', () => ({ gongRevision: () => Promise.resolve(null) }));
 
 const directory = mkdtempSync(path.join(tmpdir(), 'gong-options-'));
 const file = path.join(directory, 'file.json');
