@@ -27,6 +27,7 @@ import {
   formatManifestOptionValue,
   withoutDefectFlag,
 } from './command-line.ts';
+import { describeNodes } from '../results/manifest.ts';
 import { describeClusterFinding, runHeadline } from './cluster-findings.ts';
 import { describePlantedBug } from '../results/planted-bug.ts';
 import { formatProgram } from '../results/program.ts';
@@ -95,13 +96,12 @@ function headlineSection(record: LoadedRunDirectory): readonly string[] {
     lines.push('', `**${escapeMarkdown(describePlantedBug(manifest.plantedBug))}.**`);
   }
   if (manifest !== undefined) {
-    const { target, cluster, nodes, workload, seed, config, startedAt, gong, node } = manifest;
-    const where = cluster === 'docker' ? ' in containers' : '';
+    const { workload, seed, config, startedAt, gong, node } = manifest;
     const option = (name: string): string =>
       escapeMarkdown(formatManifestOptionValue(config, name));
     lines.push(
       '',
-      `${escapeMarkdown(workload)} on ${nodes} ${escapeMarkdown(target)} nodes${where} for ${option('duration')}, ` +
+      `${escapeMarkdown(workload)} on ${escapeMarkdown(describeNodes(manifest))} for ${option('duration')}, ` +
         `reads ${option('readMode')}, ${escapeMarkdown(formatFaultSource(config))}, seed ${escapeMarkdown(seed)}.`,
       `Tested ${escapeMarkdown(formatProgram(manifest))}.`,
       `Started ${escapeMarkdown(startedAt)}; Gong ${escapeMarkdown(gong)}, Node ${escapeMarkdown(node)}.`,

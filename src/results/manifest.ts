@@ -157,3 +157,8 @@ export async function gitRevision(directory: string): Promise<string | null> {
     return null;
   }
 }
+
+/** Describes the nodes of a stored run, such as "3 etcd nodes in containers". */
+export function describeNodes({ nodes, target, cluster }: Manifest): string {
+  return `${nodes} ${target} nodes${cluster === 'docker' ? ' in containers' : ''}`;
+}

@@ -37,6 +37,7 @@ import {
   listOptionsIn,
   pickOptions,
 } from '../../lib/options/values.ts';
+import { namesUserNodes } from '../run/cluster-kinds/index.ts';
 
 export interface BenchFlags extends Pick<RunFlags, NamesIn<'bench'>>, ShardFlags {
   readonly operations: string;
@@ -176,14 +177,10 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
 }
 
 function toRunFlags(flags: BenchFlags): RunFlags {
-  const { target, start, endpoints, kubeconfig, compose } = flags;
-  const builtIn = TARGETS.get(splitVersion(target).target)?.();
+  const builtIn = TARGETS.get(splitVersion(flags.target).target)?.();
   // A store that defaults to one node is measured with one, because its standbys serve stale reads.
   const keepsOwnDefault = builtIn?.nodesDefault?.({}) === 1 || builtIn?.roles !== undefined;
-  const needsDefault =
-    (endpoints ?? kubeconfig ?? start ?? compose) === undefined &&
-    builtIn !== undefined &&
-    !keepsOwnDefault;
+  const needsDefault = !namesUserNodes(flags) && builtIn !== undefined && !keepsOwnDefault;
   const nodes = flags.nodes ?? (needsDefault ? DEFAULT_NODE_COUNT : undefined);
   return {
     ...DEFAULT_RUN_FLAGS,

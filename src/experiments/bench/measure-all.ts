@@ -48,7 +48,7 @@ export async function runAllMeasurements(
   const { run, operations, data, startAtMs, warmUpMs } = config;
   const { figures, knees, unmeasured } = measured;
   const beganNs = clock.now();
-  const store = new BenchCluster(run.target, cluster);
+  const store = new BenchCluster(run.target, cluster, run.clusterKind.runsLocalPrograms);
   const prepared: PrepareOptions = { store, operations, data, clock, signal, unmeasured };
   measured.loadPhase = await populateKeys(prepared, log);
   if (signal.aborted) return;

@@ -3,6 +3,7 @@ import type { SimulatedRunsAndSeeds } from './simulated.ts';
 import type { SimFlags } from '../sim/flags.ts';
 import type { DrawableFault } from '../hunt/schedules.ts';
 import type { GivenOptions } from '../../lib/options/values.ts';
+import { namesUserNodes } from '../run/cluster-kinds/index.ts';
 
 /** One combination of target, workload, faults and settings in a suite. */
 export interface Combination {
@@ -71,8 +72,8 @@ export function listSuiteTargets({
 }: SuiteConfig): readonly NamedSuiteTarget[] {
   return targets.map((entry) => {
     const own: SuiteTarget = typeof entry === 'string' ? { target: entry } : entry;
-    const { bin, client, start, endpoints, compose } = { ...options, ...own.options };
-    const isUserStore = (bin ?? (client && (start ?? endpoints ?? compose))) !== undefined;
+    const given = { ...options, ...own.options };
+    const isUserStore = (given.bin ?? given.client) !== undefined && namesUserNodes(given);
     const name = own.name ?? own.target ?? (isUserStore ? 'store' : 'raft');
     return { ...own, target: own.target ?? 'raft', name };
   });

@@ -13,7 +13,7 @@ import { buildStartMembers, prefixLastCommandWithExec } from '../../targets/star
 import type { ClusterKind } from './cluster-kinds/kind.ts';
 import { adaptTargetToUserNodes } from './compose-flags.ts';
 import { splitSetting } from './flag-values.ts';
-import type { SystemUnderTestFlags } from './system.ts';
+import type { SystemUnderTestFlags } from './system-flags.ts';
 import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
 import { flagOfOption } from '../../lib/options/command-line.ts';
 

@@ -11,17 +11,10 @@ import { createMaelstromTarget, MAELSTROM_NODE_COUNT } from '../../targets/messa
 import { NODE_COUNT_MAX } from './endpoints-flag.ts';
 import { type FoundTarget, parseProgramFlag, refuseOptions } from './find-target.ts';
 import { parseDurationFlag, parseIntegerFlag, requireOneOf } from './flag-values.ts';
-import type { SystemUnderTestFlags } from './system.ts';
+import type { SystemUnderTestFlags } from './system-flags.ts';
 
 /** Maelstrom's workloads that Gong has no checker for. */
 const UNSUPPORTED_WORKLOADS = ['broadcast', 'g-set', 'g-counter', 'pn-counter', 'kafka'];
-
-export interface MaelstromFlags {
-  readonly bin?: string;
-  readonly latency?: string;
-  readonly latencyDist?: string;
-  readonly logStderr?: boolean;
-}
 
 export interface MaelstromOptions {
   readonly spec: LaunchSpec;

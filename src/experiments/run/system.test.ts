@@ -8,12 +8,8 @@ import { defined } from '../../lib/assert.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 import { makeRaftTarget } from '../../targets/raft/index.ts';
 import { listFaultScripts } from './scripts.ts';
-import {
-  describeDocumentedAnomalies,
-  selectModel,
-  loadSystemUnderTest,
-  type SystemUnderTestFlags,
-} from './system.ts';
+import { describeDocumentedAnomalies, selectModel, loadSystemUnderTest } from './system.ts';
+import type { SystemUnderTestFlags } from './system-flags.ts';
 import { adaptShapesToTarget } from './usable-faults.ts';
 
 const register = defined(workloads.get('register'), 'the register workload');

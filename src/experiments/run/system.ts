@@ -22,12 +22,11 @@ import { makeRaftTarget } from '../../targets/raft/index.ts';
 import { requireSeparateNodes } from '../../targets/start-command.ts';
 import { selectClusterKind } from './cluster-kinds/index.ts';
 import type { ClusterKind } from './cluster-kinds/kind.ts';
-import type { ComposeFlags } from './compose-flags.ts';
+import type { SystemUnderTestFlags } from './system-flags.ts';
 import { NODE_COUNT_MAX, readEndpoints, resolveEndpoints } from './endpoints-flag.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { parseDurationFlag, parseIntegerFlag, requireOneOf, splitSetting } from './flag-values.ts';
 import { findTarget, type FoundTarget } from './find-target.ts';
-import type { MaelstromFlags } from './maelstrom-flags.ts';
 import { documentedAnomalies, requireKnownFaults } from './documented-anomalies.ts';
 import {
   selectIsolationCheck,
@@ -36,23 +35,6 @@ import {
 } from './isolation-flag.ts';
 import { describeUnappliedSettings } from './unapplied-settings.ts';
 import { type WorkloadChoice, chooseWorkload } from '../../targets/workload-compatibility.ts';
-
-/** The options of `gong run` that select the system under test and where it runs. */
-export interface SystemUnderTestFlags extends ComposeFlags, MaelstromFlags {
-  readonly target: string;
-  readonly client?: string;
-  readonly start?: string;
-  readonly kubeconfig?: string;
-  readonly defect?: string;
-  readonly readMode?: string;
-  readonly isolation?: string;
-  readonly allow?: string;
-  readonly set: readonly string[];
-  readonly basePort?: string;
-  readonly hookTimeout: string;
-  /** Set by comparisons: runs with different scopes share no module of a target file. */
-  readonly moduleScope?: string;
-}
 
 type PlantedBug = Defect | ClientBug | IsolationBugDefinition;
 

@@ -1,5 +1,6 @@
 import type { Target } from '../../contracts/target.ts';
-import type { SystemUnderTest, SystemUnderTestFlags } from './system.ts';
+import type { SystemUnderTest } from './system.ts';
+import type { SystemUnderTestFlags } from './system-flags.ts';
 
 /** Returns a warning for each `--set` that cannot reach the nodes, and that no client is known to apply. */
 export function describeUnappliedSettings(

@@ -79,20 +79,17 @@ export const RUN_OPTIONS = {
   bin: {
     value: '<command>',
     affects: 'store',
-    notIn: ['bench'],
     help: "test a program that speaks Maelstrom's protocol; Maelstrom's flags work as aliases",
   },
   latency: {
     value: '<ms>',
     type: 'number',
     affects: 'setup',
-    notIn: ['bench'],
     help: 'with --bin: mean latency of the messages between nodes (default: 0)',
   },
   latencyDist: {
     value: '<name>',
     affects: 'setup',
-    notIn: ['bench'],
     help: 'with --bin: constant, uniform or exponential latency (default: constant)',
   },
   logStderr: {

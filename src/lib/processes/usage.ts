@@ -39,6 +39,15 @@ export function readChildCpuSeconds(pid: number): number {
   return childCpuSeconds(readStatFields(`/proc/${pid}/stat`));
 }
 
+/** Returns whether a process is in a PID namespace below this one, as those of a container are. */
+export function isInNestedPidNamespace(pid: number): boolean {
+  try {
+    return /^NSpid:\t\d+\t\d/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'));
+  } catch {
+    return false;
+  }
+}
+
 /** The CPU time of all processes of the machine, including steal time. Linux only. */
 export function cpuSecondsOfMachine(): number {
   const [user, nice, system, , , irq, softirq, steal] = readMachineTicks();

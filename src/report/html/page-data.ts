@@ -30,7 +30,7 @@ import { truncateAndSanitize } from './texts.ts';
 import { isolationHtml } from '../isolation/documents.ts';
 import { formatTransactionCounts } from '../isolation/wording.ts';
 import type { Json } from '../../../checker/index.ts';
-import type { Manifest } from '../../results/manifest.ts';
+import { describeNodes, type Manifest } from '../../results/manifest.ts';
 import { renderMessageDiagram } from '../failure/message-diagram.ts';
 import { serializeElement } from '../xml.ts';
 import { describeOptionalCounts } from '../text/messages.ts';
@@ -123,10 +123,9 @@ function formatRunHeaderFacts({ manifest, statistics }: LoadedRunDirectory): rea
   const facts: string[] = [];
   if (manifest?.plantedBug !== undefined) facts.push(describePlantedBug(manifest.plantedBug));
   if (manifest !== undefined) {
-    const { target, cluster, nodes, workload, seed, config, startedAt, gong } = manifest;
-    const where = cluster === 'docker' ? ' in containers' : '';
+    const { workload, seed, config, startedAt, gong } = manifest;
     facts.push(
-      `${workload} on ${nodes} ${target} nodes${where} for ${formatManifestOptionValue(config, 'duration')}, ` +
+      `${workload} on ${describeNodes(manifest)} for ${formatManifestOptionValue(config, 'duration')}, ` +
         `reads ${formatManifestOptionValue(config, 'readMode')}, ${formatFaultSource(config)}`,
       `tested ${formatProgram(manifest)}, seed ${seed}, started ${startedAt}, Gong ${gong}`,
     );

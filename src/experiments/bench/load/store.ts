@@ -3,6 +3,7 @@ import type { NodeId } from '../../../contracts/names.ts';
 import type { Target } from '../../../contracts/target.ts';
 import { defined } from '../../../lib/assert.ts';
 import { SECOND } from '../../../lib/duration.ts';
+import { isInNestedPidNamespace } from '../../../lib/processes/usage.ts';
 import { assignRoles, selectServingNodes } from '../../../lib/roles.ts';
 
 const PROBE_TIMEOUT_NS = 2 * SECOND;
@@ -10,10 +11,12 @@ const PROBE_TIMEOUT_NS = 2 * SECOND;
 export class BenchCluster {
   readonly target: Target;
   readonly #cluster: Cluster;
+  readonly #hasLocalPids: boolean;
 
-  constructor(target: Target, cluster: Cluster) {
+  constructor(target: Target, cluster: Cluster, hasLocalPids: boolean) {
     this.target = target;
     this.#cluster = cluster;
+    this.#hasLocalPids = hasLocalPids;
   }
 
   url(node: NodeId): string {
@@ -45,7 +48,9 @@ export class BenchCluster {
     return new Map(
       nodes.flatMap((node): [NodeId, number][] => {
         const pid = processes?.pid(node);
-        return pid === undefined ? [] : [[node, pid]];
+        if (pid === undefined) return [];
+        // If the container engine has other pids than Gong, this one is an unrelated process.
+        return this.#hasLocalPids || isInNestedPidNamespace(pid) ? [[node, pid]] : [];
       }),
     );
   }

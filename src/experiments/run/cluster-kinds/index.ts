@@ -2,7 +2,7 @@ import { defined } from '../../../lib/assert.ts';
 import { readComposeFlags } from '../compose-flags.ts';
 import { requireOneOf } from '../flag-values.ts';
 import { readMaelstromFlags } from '../maelstrom-flags.ts';
-import type { SystemUnderTestFlags } from '../system.ts';
+import type { SystemUnderTestFlags } from '../system-flags.ts';
 import { createComposeKind } from './compose.ts';
 import { DOCKER_CLUSTER_KIND } from './docker.ts';
 import { createEndpointsKind } from './endpoints.ts';
@@ -28,6 +28,20 @@ export const CLUSTER_KINDS: ReadonlyMap<string, ClusterKindSummary> = byName([
   MAELSTROM_SUMMARY,
   SIMULATED_CLUSTER_KIND,
 ]);
+
+/** Returns the kind that `--cluster` names, or undefined if the options name a running cluster. */
+export function findStartedKind(flags: SystemUnderTestFlags): ClusterKind | undefined {
+  const isRunning = (flags.endpoints ?? flags.kubeconfig) !== undefined;
+  return isRunning ? undefined : STARTABLE_CLUSTERS.get(flags.cluster);
+}
+
+/** Returns whether the options name the user's own nodes, without loading any file. */
+export function namesUserNodes(options: {
+  readonly [Name in keyof SystemUnderTestFlags]?: unknown;
+}): boolean {
+  const { start, bin, compose, endpoints, kubeconfig } = options;
+  return (start ?? bin ?? compose ?? endpoints ?? kubeconfig) !== undefined;
+}
 
 /**
  * Returns the kind that the options select.

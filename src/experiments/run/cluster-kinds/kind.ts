@@ -1,4 +1,4 @@
-import type { ChildProcess } from 'node:child_process';
+import type { rerunInNamespaces } from '../../../clusters/netns/enter.ts';
 import type { Clock } from '../../../contracts/clock.ts';
 import type { Capability, Cluster } from '../../../contracts/cluster.ts';
 import type { UpgradeVersionPair } from '../../../contracts/machine.ts';
@@ -49,7 +49,7 @@ export interface ClusterKind extends ClusterKindSummary {
   /** Present if the clients reach the nodes only from a process in new namespaces. */
   readonly namespaces?: {
     readonly isInside: () => boolean;
-    readonly rerun: (onSpawn: (child: ChildProcess) => void) => Promise<number>;
+    readonly rerun: typeof rerunInNamespaces;
   };
   /** Returns the additions to `unsupportedFaults` on this machine. */
   probeUnsupportedFaults?(): readonly (readonly [string, string])[];
