@@ -127,7 +127,7 @@ test('a merge with a missing shard names the shard and exits with 75', () => {
   const { status, stdout } = merge('missing', ...shards);
   expect(status).toBe(75);
   expect(stdout).toContain('shard 3/4 is missing');
-  expect(stdout).toContain('| c | 0 |');
+  expect(stdout).toMatch(/^\| c +\| +0 \| not run/m);
 });
 
 test('gong merge rejects duplicate shards, shards of other suites and empty directories', () => {
