@@ -39,9 +39,9 @@ export interface KeyEncoding {
 
 export const STRING_KEYS: KeyEncoding = { encode: (key) => key, decode: (key) => key };
 
-/** The key `k17` of a history is 17 for a Maelstrom node. */
+/** The key `k17` of a history is 17 for a Maelstrom node. The keys of a benchmark stay strings. */
 export const INTEGER_KEYS: KeyEncoding = {
-  encode: (key) => Number(key.slice(1)),
+  encode: (key) => (Number.isNaN(Number(key.slice(1))) ? key : Number(key.slice(1))),
   decode: (key) => (typeof key === 'number' ? `k${key}` : key),
 };
 
