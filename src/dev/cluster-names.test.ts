@@ -11,7 +11,7 @@ const TESTS_FOR_KIND = [
   String.raw`(?:cluster|[kK]ind\??\.name) [!=]== ${NAME}`,
   String.raw`[kK]ind\??\.flag [!=]==|[kK]ind [!=]== \w+_CLUSTER_KIND`,
   String.raw`(?:[!=]== |case |\[)'(?:docker|netns)'|${NAME}\]\.includes\([\w.]*cluster`,
-  String.raw`${OPTION}\)?\s+(?:[!=]== undefined|&&|\?\?? )|if \(!?[\w.]*${OPTION}\)`,
+  String.raw`${OPTION}(?:\)? [!=]== undefined|\s+(?:&&|\?\?? ))|if \(!?[\w.]*${OPTION}\)`,
 ].map((source) => new RegExp(source));
 
 const EXEMPT = [

@@ -10,6 +10,13 @@ interface EndpointFlags {
   readonly basePort?: string;
 }
 
+export function namesRunningCluster(options: {
+  endpoints?: unknown;
+  kubeconfig?: unknown;
+}): boolean {
+  return (options.endpoints ?? options.kubeconfig) !== undefined;
+}
+
 /**
  * Returns the URLs of the running cluster that `--endpoints` or `--kubeconfig` names, and lets the
  * target load its credentials.

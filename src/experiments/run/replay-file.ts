@@ -12,6 +12,7 @@ import {
   omitOptions,
   mergeOptions,
 } from '../../lib/options/values.ts';
+import { namesRunningCluster } from './endpoints-flag.ts';
 
 export type ReplayOptions = Pick<GivenOptions, NamesIn<'replay'>>;
 
@@ -74,7 +75,7 @@ export function readReplayFile(schedule: string): ReplayFile | undefined {
 export function addReplayOptions(given: GivenOptions): GivenOptions | undefined {
   const stored = given.schedule === undefined ? undefined : readReplayFile(given.schedule)?.options;
   if (stored === undefined) return undefined;
-  const isRunning = (given.endpoints ?? given.kubeconfig) !== undefined;
+  const isRunning = namesRunningCluster(given);
   const replaced = OPTION_NAMES.filter((name) => isRunning && OPTION_SPECS[name].startsNodes);
   if (given.allow !== undefined) replaced.push('allow');
   // Another workload may lack the settings of the recorded one.

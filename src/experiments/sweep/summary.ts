@@ -5,6 +5,7 @@ import { buildCombinationLabels, buildCombinationReports } from './sweep-report.
 import type { SweepRun } from './sweep-run.ts';
 import type { SweepResult } from './text.ts';
 import { parseStoredArgs } from '../../lib/options/command-line.ts';
+import { namesRunningCluster } from '../run/endpoints-flag.ts';
 
 export type RunsByNumber = ReadonlyMap<number, SweepRun>;
 
@@ -29,7 +30,6 @@ export function summarizeSweep(
     ...words,
     ...dimensions.flatMap(({ choices }) => choices.flatMap((one) => one.words)),
   ];
-  const { endpoints, kubeconfig } = parseStoredArgs(args).options;
-  const unit = (endpoints ?? kubeconfig) !== undefined ? 'time-block' : 'cluster';
+  const unit = namesRunningCluster(parseStoredArgs(args).options) ? 'time-block' : 'cluster';
   return { metrics, combinations, cells, done: done.size, repeat, programs, method, unit };
 }

@@ -11,6 +11,7 @@ import { LOCAL_CLUSTER_KIND } from './local.ts';
 import { createMaelstromKind, MAELSTROM_SUMMARY } from './maelstrom.ts';
 import { NETNS_CLUSTER_KIND } from './netns.ts';
 import { SIMULATED_CLUSTER_KIND } from './simulated.ts';
+import { namesRunningCluster } from '../endpoints-flag.ts';
 
 const byName = <Kind extends ClusterKindSummary>(kinds: readonly Kind[]): Map<string, Kind> =>
   new Map(kinds.map((kind) => [kind.name, kind]));
@@ -31,16 +32,16 @@ export const CLUSTER_KINDS: ReadonlyMap<string, ClusterKindSummary> = byName([
 
 /** Returns the kind that `--cluster` names, or undefined if the options name a running cluster. */
 export function findStartedKind(flags: SystemUnderTestFlags): ClusterKind | undefined {
-  const isRunning = (flags.endpoints ?? flags.kubeconfig) !== undefined;
-  return isRunning ? undefined : STARTABLE_CLUSTERS.get(flags.cluster);
+  return namesRunningCluster(flags) ? undefined : STARTABLE_CLUSTERS.get(flags.cluster);
 }
 
 /** Returns whether the options name the user's own nodes, without loading any file. */
 export function namesUserNodes(options: {
   readonly [Name in keyof SystemUnderTestFlags]?: unknown;
 }): boolean {
-  const { start, bin, compose, endpoints, kubeconfig } = options;
-  return (start ?? bin ?? compose ?? endpoints ?? kubeconfig) !== undefined;
+  return (
+    (options.start ?? options.bin ?? options.compose) !== undefined || namesRunningCluster(options)
+  );
 }
 
 /**
