@@ -51,6 +51,11 @@ test('an ambiguous anomaly is merged with a definite one only within the same co
   });
 });
 
+test('a symptom is not merged with a lost write if its own run shows stale reads', () => {
+  const stale = { ...violation('set', 'stale-or-lost'), kind: 'stale-read' } as const;
+  expect(groupRunsByFinding([stale, violation('set', 'lost-write')])).toHaveLength(2);
+});
+
 test('the symptoms of lost writes form one finding', () => {
   const symptoms = [violation('register', 'stale-or-lost'), violation('register', 'lost-update')];
   expect(countByName(...symptoms)).toEqual({

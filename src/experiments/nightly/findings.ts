@@ -1,4 +1,4 @@
-import { CAUSES_BY_SYMPTOM } from '../outcome/recurrence.ts';
+import { CAUSES_BY_SYMPTOM, mayStandFor } from '../outcome/recurrence.ts';
 import type { LoggedRun } from './log.ts';
 
 /** Runs that failed in the same way: one target, workload and kind of anomaly, or one fatal line. */
@@ -33,6 +33,7 @@ function findRunWithCausingAnomaly(
 ): LoggedRun | undefined {
   const causes = run.anomaly === undefined ? [] : (CAUSES_BY_SYMPTOM[run.anomaly] ?? []);
   return causes
+    .filter((cause) => run.kind === undefined || mayStandFor(run.kind, cause))
     .map((cause) => searches.find(({ cell, anomaly }) => cell === run.cell && anomaly === cause))
     .find((found) => found !== undefined);
 }

@@ -5,7 +5,7 @@ import type { TestedProgram } from '../../results/program.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import type { TrialFault } from '../hunt/schedules.ts';
 import type { FaultSubset } from '../hunt/shrink.ts';
-import type { NamedFailure } from '../outcome/failure-name.ts';
+import type { FailureKind, NamedFailure } from '../outcome/failure-name.ts';
 import type { Recurrence } from '../outcome/recurrence.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 
@@ -38,6 +38,8 @@ export interface LoggedRun {
   readonly finding?: string;
   /** The most serious kind of violation that `--expect` does not cover. */
   readonly anomaly?: AnomalyKind;
+  /** The kind of the finding: the cause of `anomaly`, if the run shows it. Older logs lack it. */
+  readonly kind?: FailureKind | undefined;
   /** The violations that `--expect` covers. */
   readonly excused?: readonly {
     readonly kind: AnomalyKind;

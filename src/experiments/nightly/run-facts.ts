@@ -11,7 +11,7 @@ import {
   nameFailures,
   readOptionalRunRecord,
 } from '../outcome/failure-name.ts';
-import { judgeRepeat } from '../outcome/recurrence.ts';
+import { judgeRepeat, kindToReproduce } from '../outcome/recurrence.ts';
 import { type RunExitAndAnomalies, summarizeRun } from '../outcome/summarize-run.ts';
 import { type ChildRunResult, describeFirstError } from '../run/child-run.ts';
 
@@ -67,6 +67,7 @@ export async function readRunLogFields(
   return {
     ...(failures[0] ??
       (exit !== EXIT.pass && { sentence: describeFirstError(run) ?? why ?? undefined })),
+    kind: kindToReproduce(failures),
     exit: exit === toKnownExitCode(run.exit) ? run.exit : exit,
     ...(program && { program: { target: cell.target, ...program } }),
     ...(record && { ...kept, ...(await readCoverage(record)) }),

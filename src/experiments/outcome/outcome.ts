@@ -20,8 +20,6 @@ export interface RunOutcome {
   readonly directory?: string | null | undefined;
   /** Runs with the same task are attempts at the same work. Absent if the run is never retried. */
   readonly task?: string | undefined;
-  /** True for a self-test or shrinking run, which fails on purpose. */
-  readonly isAuxiliary?: boolean | undefined;
   readonly excused?: readonly ExcusedAnomalyCount[] | undefined;
 }
 
@@ -75,7 +73,7 @@ export function decideOutcome(
   runs: readonly RunOutcome[],
   problems: readonly FailureReason[] = [],
 ): OverallOutcome {
-  const counted = dropRetriedRuns(runs.filter(({ isAuxiliary }) => isAuxiliary !== true));
+  const counted = dropRetriedRuns(runs);
   const subjects = [...Map.groupBy(counted, ({ subject }) => subject)];
   const all = [
     ...subjects.flatMap(([subject, own]) => collectFailureReasons(subject, own)),

@@ -32,7 +32,7 @@ export function judgeRepeat(
   return { recurrence: other === undefined ? 'absent' : 'other-finding', other };
 }
 
-function mayStandFor(kind: FailureKind, definite: FailureKind): boolean {
+export function mayStandFor(kind: FailureKind, definite: FailureKind): boolean {
   // A violation is unclassified only if stale reads do not explain it.
   const unclassified = ANOMALY_KINDS.filter((one) => one !== 'stale-read');
   const causes = kind === 'other' ? unclassified : (CAUSES_BY_SYMPTOM[kind] ?? []);
