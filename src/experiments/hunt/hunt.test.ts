@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
+import { FakeRunPerformer } from '../../dev/testing/scripted-runs.ts';
 import { SECOND } from '../../lib/duration.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import { readRunRecord } from '../../report/index.ts';
@@ -111,6 +112,22 @@ test('a hunt stops at its first finding, and writes a file whose options gong ru
 test('with --keep-going, a hunt reports each distinct finding once and exits with the worst', async () => {
   const { exit, findings } = await hunt([3, 6, 0, 6], { keepGoing: true });
   expect([exit, findings.map(({ trial }) => trial)]).toEqual([6, [1, 2]]);
+});
+
+test('a violation in a repeat of a crash is saved as a finding, and is neither a recurrence nor a pass', async () => {
+  using runs = new FakeRunPerformer();
+  // The trial, the attempt without faults, and the first runs of the measurement.
+  runs.next = ['crash', 'violation', 'crash', 'violation', 'violation'];
+  const { exit, findings } = await hunt([0], {
+    run: runs.runTrial,
+    shrinkBudgetNs: 3_600 * SECOND,
+  });
+  expect(exit).toBe(1);
+  expect(findings).toMatchObject([
+    { exit: 6, faults: 1, reproduction: { failed: 1, runs: 8, otherFindings: 2 } },
+    { exit: 1, faults: 0, reproduction: null },
+  ]);
+  expect((await readRunRecord(findings[1]?.directory ?? '')).verdict?.valid).toBe(false);
 });
 
 test('a hunt ends after a usage error, or after three trials that could not start', async () => {
