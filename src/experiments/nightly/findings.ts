@@ -15,16 +15,18 @@ export function listDecidingRuns(runs: readonly LoggedRun[]): readonly LoggedRun
   );
 }
 
-/** Groups the runs by finding. The finding with the most runs comes first. */
+/** Groups the runs by finding. The finding with the most search runs comes first. */
 export function groupRunsByFinding(runs: readonly LoggedRun[]): readonly FailedRunGroup[] {
   const searches = listDecidingRuns(runs);
   const grouped = Map.groupBy(
     searches,
     (run) => (findRunWithCausingAnomaly(run, searches) ?? run).finding,
   );
+  const countSearches = (group: FailedRunGroup): number =>
+    group.runs.filter(({ purpose }) => purpose === 'search').length;
   return [...grouped]
     .flatMap(([name, own]) => (name === undefined ? [] : [{ name, runs: own }]))
-    .toSorted((a, b) => b.runs.length - a.runs.length);
+    .toSorted((a, b) => countSearches(b) - countSearches(a));
 }
 
 function findRunWithCausingAnomaly(
