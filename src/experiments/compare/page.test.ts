@@ -23,10 +23,10 @@ const result = sampleComparison({
 const outcome = decideComparisonOutcome(result, []);
 const document = buildComparisonDocument(result, { directory: WRITTEN_AT, outcome });
 
-test('the comparison page has the numbers of the JSON and the terminal, and no metric that is always 0', async () => {
+test('the comparison page has the numbers of the JSON and the terminal, and no count that is always 0', async () => {
   const page = await renderComparisonPage(document, 'absent');
-  const terminal = formatComparisonText(result, outcome).split('\n').slice(1, 3);
-  expect(readTable(page, 'Medians and differences')).toEqual(
+  const terminal = formatComparisonText(result, outcome).split('\n').slice(1, 7);
+  expect(readTable(page, 'Medians and differences').map((row) => row.filter(Boolean))).toEqual(
     terminal.map((line) => line.trim().split(/ {2,}/)),
   );
   const [difference, distribution, ...rest] = readCharts(page).values();
@@ -64,4 +64,33 @@ test.for([
   await expect(renderStoredComparisonPage(directory.path)).rejects.toMatchObject({
     code: 'GONG-E354',
   });
+});
+
+test.for([
+  [2, 'Cannot tell'],
+  [1, 'Comparison: violation'],
+  [6, 'Comparison: node crashed'],
+] as const)(
+  'with exit code %i, an undecided comparison has the headline "%s"',
+  async ([exit, headline]) => {
+    const undecided = sampleComparison({ times: 0.8, pairs: 2 });
+    const own = buildComparisonDocument(undecided, {
+      directory: null,
+      outcome: { ...outcome, exit },
+    });
+    expect(await renderComparisonPage(own, 'absent')).toMatch(
+      new RegExp(`<h1>.*</span>${headline}`),
+    );
+  },
+);
+
+test('an older comparison without a headline and directions has the same page', async () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'gong-page-'));
+  const older = JSON.stringify(document, (key, value: unknown) =>
+    ['headline', 'isLowerBetter'].includes(key) ? undefined : value,
+  );
+  writeFileSync(join(directory.path, 'comparison.json'), older);
+  expect(await renderStoredComparisonPage(directory.path)).toBe(
+    await renderComparisonPage(document, directory.path),
+  );
 });

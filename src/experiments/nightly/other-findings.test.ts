@@ -40,4 +40,5 @@ test('a violation in the repeats of a crash is a finding of its own, and decides
   expect(result.findings[1]?.runs[0]?.directory).toBe(stale.paths.root);
   const read = (file: string): string => readFileSync(path.join(folder, file), 'utf8');
   for (const file of ['summary.md', 'junit.xml', 'index.html']) expect(read(file)).toContain(name);
+  expect(read('summary.md')).toContain('is undecided, because 8 runs had another finding');
 });
