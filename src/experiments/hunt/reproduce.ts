@@ -74,7 +74,9 @@ export async function shrinkAndMeasure(
     const results = await repeat(trialWith(faults), times);
     repeats.push(...results.map((recurrence) => ({ faults, recurrence })));
     const counts = countRepeats(repeats, faults);
-    report(`${label}: failed ${counts.failed} of ${counts.runs}`);
+    const { failed, runs, otherFindings } = counts;
+    const others = otherFindings === undefined ? '' : `, and ${otherFindings} with another finding`;
+    report(`${label}: failed ${failed} of ${runs}${others}`);
     return counts;
   };
 
