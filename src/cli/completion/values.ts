@@ -14,6 +14,8 @@ import { PLANTED_STORES } from '../../targets/planted/stores.ts';
 import { TRACE_LEVELS } from '../../sim/trace/trace.ts';
 import { STARTABLE_CLUSTERS } from '../../experiments/run/cluster-kinds/index.ts';
 import { TARGETS } from '../../targets/index.ts';
+import { type OptionName, listOptionsIn } from '../../lib/options/values.ts';
+import { flagOfOption } from '../../lib/options/command-line.ts';
 
 /**
  * Returns the completions for each option and argument, keyed like `run --workload` or
@@ -33,28 +35,28 @@ export function listCompletions(): ReadonlyMap<string, readonly string[]> {
     ),
   ];
   const readModes = targets.flatMap((target) => target.readModes);
-  const ofRuns: Readonly<Record<string, readonly string[]>> = {
-    '--target': [...TARGETS.keys()],
-    '--cluster': [...STARTABLE_CLUSTERS.keys()],
-    '--workload': [...namedWorkloads.keys()],
-    '--nemesis': ['none', ...nemesisWords],
-    '--read-from': READ_ROUTING_MODES,
-    '--set': settings.map((name) => `${name}=`),
+  const ofRuns: Partial<Record<OptionName, readonly string[]>> = {
+    target: [...TARGETS.keys()],
+    cluster: [...STARTABLE_CLUSTERS.keys()],
+    workload: [...namedWorkloads.keys()],
+    nemesis: ['none', ...nemesisWords],
+    defect: [...DEFECTS.keys(), ...CLIENT_BUGS.keys(), ...PLANTED_STORES.keys()],
+    isolation: ALL_ISOLATION_LEVELS,
+    allow: TOLERABLE_ANOMALIES,
+    readMode: readModes,
+    readFrom: READ_ROUTING_MODES,
+    set: settings.map((name) => `${name}=`),
   };
+  const shared = (['run', 'hunt', 'compare', 'sweep', 'stale', 'bench'] as const).flatMap((verb) =>
+    listOptionsIn(verb === 'compare' || verb === 'sweep' ? 'series' : verb)
+      .filter((name) => name in ofRuns)
+      .map((name) => [`${verb} ${flagOfOption(name)}`, ofRuns[name]]),
+  );
   const completions: Readonly<Record<string, Iterable<string>>> = {
-    ...Object.fromEntries([
-      ...['run', 'compare', 'sweep', 'stale'].flatMap((verb) =>
-        Object.entries(ofRuns).map(([option, words]) => [`${verb} ${option}`, words]),
-      ),
-      ...['run', 'compare', 'sweep', 'bench'].map((verb) => [`${verb} --read-mode`, readModes]),
-    ]),
-    'run --defect': [...DEFECTS.keys(), ...CLIENT_BUGS.keys(), ...PLANTED_STORES.keys()],
-    'run --isolation': ALL_ISOLATION_LEVELS,
-    'run --allow': TOLERABLE_ANOMALIES,
+    ...Object.fromEntries(shared),
     'check --isolation': ALL_ISOLATION_LEVELS,
     'check --allow': TOLERABLE_ANOMALIES,
     'compare --metric': ['p50', 'p99', 'cpu', 'rate', 'unavailable', 'leaderless', 'elections'],
-    'bench --target': TARGETS.keys(),
     'bench --defect': [...DEFECTS.keys(), ...CLIENT_BUGS.keys()],
     'bench --operations': [
       'write',

@@ -6,6 +6,7 @@ import { parseIntegerFlag, requireOneOf } from '../run/flag-values.ts';
 import type { StarterSuiteOptions } from './config-file.ts';
 import { STARTABLE_CLUSTERS } from '../run/cluster-kinds/index.ts';
 import { LOCAL_CLUSTER_KIND } from '../run/cluster-kinds/local.ts';
+import type { GivenOptions } from '../../lib/options/values.ts';
 
 export const TARGET_MODULE_FILE_NAME = 'gong-target.ts';
 export const DEFAULT_STORE_ADDRESS = 'http://127.0.0.1:8080';
@@ -15,15 +16,10 @@ const BASE_PORT_RANGE = { min: 1024, max: 32_767 };
 const PARTITION_NODES_MIN = 3;
 
 /** The options of `gong init` that say where the nodes run. */
-export interface PlacementFlags {
-  readonly start?: string;
-  readonly nodes?: string;
-  readonly cluster?: string;
-  readonly compose?: string;
-  readonly services?: string;
-  readonly ports?: string;
-  readonly egress?: string;
-}
+export type PlacementFlags = Pick<
+  GivenOptions,
+  'start' | 'nodes' | 'cluster' | 'compose' | 'services' | 'ports' | 'egress'
+>;
 
 export interface Placement {
   /** The options of `gong run`. */

@@ -55,7 +55,7 @@ test('a simulated violation becomes a finding with its seed and reproduction com
     seed: '6',
     directory: 'results/sim/a',
   });
-  expect(simulationOptions(COMBINATION, '6')).toContain('6..6');
+  expect(simulationOptions(COMBINATION, '6').seeds).toBe('6..6');
   // A detected planted bug is not a finding.
   const control = simulationLogFields({ cell: COMBINATION, purpose: 'control', options }, run);
   expect(control).toEqual({ seeds: '5..7' });

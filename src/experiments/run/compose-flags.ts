@@ -7,17 +7,7 @@ import { getOrCreate } from '../../lib/get-or-create.ts';
 import { NODE_COUNT_MAX } from './endpoints-flag.ts';
 import { parseIntegerFlag } from './flag-values.ts';
 import { flagOfOption } from '../../lib/options/command-line.ts';
-
-export interface ComposeFlags {
-  readonly compose?: string;
-  readonly services?: string;
-  readonly ports?: string;
-  readonly dataDir?: string;
-  readonly egress?: string;
-  readonly cluster: string;
-  readonly endpoints?: string;
-  readonly nodes?: string;
-}
+import type { GivenOptions, RunFlags } from '../../lib/options/values.ts';
 
 /** A hunt resolves dozens of configurations, and each call of Compose takes a while. */
 const loadedStacks = new Map<string, Promise<ComposeStack>>();
@@ -32,7 +22,9 @@ function conflictError(what: string, why: string, fix: string): Error {
  *
  * @throws UserError (`usage`): GONG-E220 for the file, GONG-E221 for conflicting options
  */
-export async function readComposeFlags(flags: ComposeFlags): Promise<ComposeStack | undefined> {
+export async function readComposeFlags(
+  flags: GivenOptions & Pick<RunFlags, 'cluster'>,
+): Promise<ComposeStack | undefined> {
   const { compose: file, services, ports, nodes } = flags;
   if (file === undefined) {
     const option = (['services', 'ports', 'dataDir', 'egress'] as const).find(

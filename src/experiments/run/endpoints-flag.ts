@@ -1,14 +1,8 @@
 import type { ClusterAccessArgs, Target } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
+import type { GivenOptions } from '../../lib/options/values.ts';
 
 export const NODE_COUNT_MAX = 15;
-
-interface EndpointFlags {
-  readonly endpoints?: string;
-  readonly kubeconfig?: string;
-  readonly nodes?: string;
-  readonly basePort?: string;
-}
 
 /**
  * Returns the URLs of the running cluster that `--endpoints` or `--kubeconfig` names, and lets the
@@ -17,7 +11,7 @@ interface EndpointFlags {
  * @throws UserError (`usage`)
  */
 export async function resolveEndpoints(
-  flags: EndpointFlags & { readonly cluster: string },
+  flags: GivenOptions & { readonly cluster: string },
   target: Target,
   request: Omit<ClusterAccessArgs, 'kubeconfig'>,
 ): Promise<readonly string[] | undefined> {
@@ -38,7 +32,7 @@ export async function resolveEndpoints(
 }
 
 /** Parses the comma-separated URLs of `--endpoints`. Returns undefined if the option is absent. */
-export function readEndpoints(flags: EndpointFlags): readonly string[] | undefined {
+export function readEndpoints(flags: GivenOptions): readonly string[] | undefined {
   if (flags.endpoints === undefined) return undefined;
   const urls = flags.endpoints.split(',').map((url) => url.trim());
   const bad = urls.find((url) => !/^[a-z][a-z0-9+.-]*:\/\/[^/\s]/i.test(url) || !URL.canParse(url));

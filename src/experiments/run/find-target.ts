@@ -13,8 +13,7 @@ import { buildStartMembers, prefixLastCommandWithExec } from '../../targets/star
 import type { ClusterKind } from './cluster-kinds/kind.ts';
 import { adaptTargetToUserNodes } from './compose-flags.ts';
 import { splitSetting } from './flag-values.ts';
-import type { SystemUnderTestFlags } from './system-flags.ts';
-import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
+import { DEFAULT_RUN_FLAGS, type RunFlags } from '../../lib/options/values.ts';
 import { flagOfOption } from '../../lib/options/command-line.ts';
 
 export interface FoundTarget {
@@ -29,7 +28,7 @@ export interface FoundTarget {
 
 /** @throws UserError (`usage`) */
 export async function findTarget(
-  flags: SystemUnderTestFlags,
+  flags: RunFlags,
   kind: ClusterKind,
   builtIn?: Target,
 ): Promise<FoundTarget> {
@@ -87,7 +86,7 @@ export async function findTarget(
 }
 
 /** @throws UserError (`usage`, GONG-E760) for an unknown version, or nodes that Gong does not choose */
-function parseNamedVersion(flags: SystemUnderTestFlags, kind: ClusterKind): string | undefined {
+function parseNamedVersion(flags: RunFlags, kind: ClusterKind): string | undefined {
   const { target, version } = splitVersion(flags.target);
   if (version === undefined) return undefined;
   const refuse = (why: string, fix: string): Error =>
@@ -148,9 +147,9 @@ export function parseProgramFlag(flag: string, text: string): LaunchSpec {
 
 /** @throws UserError (`usage`, GONG-E614) if one of the options differs from its default */
 export function refuseOptions(
-  flags: SystemUnderTestFlags,
+  flags: RunFlags,
   flag: string,
-  names: readonly (keyof SystemUnderTestFlags)[],
+  names: readonly (keyof RunFlags)[],
   why: string,
 ): void {
   const name = names.find((one) => flags[one] !== DEFAULT_RUN_FLAGS[one]);

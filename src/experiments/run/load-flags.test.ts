@@ -1,12 +1,11 @@
 import { expect, test } from 'vitest';
 import { register } from '../../../workloads/register.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { type ClientLoadFlags, parseLoadFlags, parseOperationTimeout } from './load-flags.ts';
+import { parseLoadFlags, parseOperationTimeout } from './load-flags.ts';
+import { DEFAULT_RUN_FLAGS, type RunFlags } from '../../lib/options/values.ts';
 
-const FLAGS: ClientLoadFlags = { concurrency: '10', keyOps: '200', set: [] };
-
-const read = (change: Partial<ClientLoadFlags>) =>
-  parseLoadFlags({ ...FLAGS, ...change }, register);
+const read = (change: Partial<RunFlags>) =>
+  parseLoadFlags({ ...DEFAULT_RUN_FLAGS, ...change }, register);
 
 function codeOf(parse: () => unknown): string {
   try {
@@ -33,7 +32,7 @@ test('workload settings are separated from target settings in --set', () => {
   expect(read({ set }).settings).toEqual({ readShare: 0.9, keys: 8 });
 });
 
-test.each<[string, Partial<ClientLoadFlags>]>([
+test.each<[string, Partial<RunFlags>]>([
   ['GONG-E062', { rate: '0/s' }],
   ['GONG-E062', { keyOps: '0' }],
   ['GONG-E062', { concurrency: '0' }],

@@ -4,30 +4,19 @@ import { SECOND } from '../../lib/duration.ts';
 import { resolveWorkloadSettings } from '../../../workloads/index.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { parseDurationFlag, parseIntegerFlag, parseRateFlag, splitSetting } from './flag-values.ts';
+import type { RunFlags } from '../../lib/options/values.ts';
 
 const CONCURRENCY_MAX = 10_000;
 /** Node.js timers overflow after about 24 days. */
 const OPERATION_TIMEOUT_NS_MAX = 24 * 24 * 3600 * SECOND;
 const WORKLOAD_SETTING_PREFIX = 'workload.';
 
-export interface ClientLoadFlags {
-  readonly concurrency: string;
-  readonly keyOps: string;
-  readonly values?: string;
-  readonly rate?: string;
-  readonly set: readonly string[];
-}
-
 /**
  * Parses the options that define the client load.
  *
  * @throws UserError (`usage`): GONG-E161 for a bad workload setting, GONG-E062 for a bad value
  */
-export function parseLoadFlags(
-  flags: ClientLoadFlags,
-  workload: Workload,
-  nodes = 1,
-): ClientLoadSettings {
+export function parseLoadFlags(flags: RunFlags, workload: Workload, nodes = 1): ClientLoadSettings {
   const { keyOps, values, rate } = flags;
   const concurrency = flags.concurrency.replace(/^(\d+)n$/, (_, each) =>
     String(Number(each) * nodes),

@@ -11,7 +11,7 @@ import { createMaelstromTarget, MAELSTROM_NODE_COUNT } from '../../targets/messa
 import { NODE_COUNT_MAX } from './endpoints-flag.ts';
 import { type FoundTarget, parseProgramFlag, refuseOptions } from './find-target.ts';
 import { parseDurationFlag, parseIntegerFlag, requireOneOf } from './flag-values.ts';
-import type { SystemUnderTestFlags } from './system-flags.ts';
+import type { RunFlags } from '../../lib/options/values.ts';
 
 /** Maelstrom's workloads that Gong has no checker for. */
 const UNSUPPORTED_WORKLOADS = ['broadcast', 'g-set', 'g-counter', 'pn-counter', 'kafka'];
@@ -28,7 +28,7 @@ export interface MaelstromOptions {
  *
  * @throws UserError (`usage`)
  */
-export function readMaelstromFlags(flags: SystemUnderTestFlags): MaelstromOptions | undefined {
+export function readMaelstromFlags(flags: RunFlags): MaelstromOptions | undefined {
   const { bin, latency = '0', latencyDist = 'constant', logStderr = false } = flags;
   if (bin === undefined) {
     if ((flags.latency ?? flags.latencyDist ?? flags.logStderr) === undefined) return undefined;
@@ -73,7 +73,7 @@ export function readMaelstromFlags(flags: SystemUnderTestFlags): MaelstromOption
  * @throws UserError (`usage`): GONG-E035, GONG-E610 or GONG-E612
  */
 async function findMaelstromTarget(
-  { bin = '', nodes = String(MAELSTROM_NODE_COUNT) }: SystemUnderTestFlags,
+  { bin = '', nodes = String(MAELSTROM_NODE_COUNT) }: RunFlags,
   spec: LaunchSpec,
 ): Promise<FoundTarget> {
   const count = parseIntegerFlag('--nodes', nodes, { min: 1, max: NODE_COUNT_MAX });

@@ -9,8 +9,8 @@ import type { PlannedFault } from '../../contracts/nemesis.ts';
 import { makeRaftTarget } from '../../targets/raft/index.ts';
 import { listFaultScripts } from './scripts.ts';
 import { describeDocumentedAnomalies, selectModel, loadSystemUnderTest } from './system.ts';
-import type { SystemUnderTestFlags } from './system-flags.ts';
 import { adaptShapesToTarget } from './usable-faults.ts';
+import { DEFAULT_RUN_FLAGS, type RunFlags } from '../../lib/options/values.ts';
 
 const register = defined(workloads.get('register'), 'the register workload');
 const staleness = defined(workloads.get('staleness'), 'the staleness workload');
@@ -46,20 +46,13 @@ beforeAll(() => {
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 /** Builds the flags. `@/` in the target stands for this test's temporary directory. */
-function flags(change: Partial<SystemUnderTestFlags>): SystemUnderTestFlags {
+function flags(change: Partial<RunFlags>): RunFlags {
   const here = (text: string): string => text.replaceAll('@/', `${directory}/`);
-  const all = {
-    target: 'raft',
-    cluster: 'local',
-    set: [],
-    hookTimeout: '30s',
-    ...change,
-  };
+  const all = { ...DEFAULT_RUN_FLAGS, ...change };
   return { ...all, target: here(all.target) };
 }
 
-const read = (change: Partial<SystemUnderTestFlags>) =>
-  loadSystemUnderTest(flags(change), register);
+const read = (change: Partial<RunFlags>) => loadSystemUnderTest(flags(change), register);
 
 test('the default system is five local Raft nodes without a key prefix', async () => {
   const system = await read({});
@@ -71,7 +64,7 @@ test('the default system is five local Raft nodes without a key prefix', async (
 });
 
 test('clock faults are available only in containers, for nodes that read the time through libc', async () => {
-  const canJump = async (change: Partial<SystemUnderTestFlags>): Promise<boolean> =>
+  const canJump = async (change: Partial<RunFlags>): Promise<boolean> =>
     (await read(change)).capabilities.has('clocks');
   expect(await canJump({ cluster: 'docker' })).toBe(true);
   expect(await canJump({ cluster: 'local' })).toBe(false);
@@ -116,7 +109,7 @@ test('the fault scripts of a plan are listed once each and must be executable fi
   }
 });
 
-test.each<[Partial<SystemUnderTestFlags>, string]>([
+test.each<[Partial<RunFlags>, string]>([
   [{ target: '@/plain.mjs' }, 'GONG-E149'],
   [{ target: '@/launched.mjs' }, 'GONG-E149'],
   [{ endpoints: 'localhost:80' }, 'GONG-E149'],

@@ -22,7 +22,6 @@ import { makeRaftTarget } from '../../targets/raft/index.ts';
 import { requireSeparateNodes } from '../../targets/start-command.ts';
 import { selectClusterKind } from './cluster-kinds/index.ts';
 import type { ClusterKind } from './cluster-kinds/kind.ts';
-import type { SystemUnderTestFlags } from './system-flags.ts';
 import { NODE_COUNT_MAX, readEndpoints, resolveEndpoints } from './endpoints-flag.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { parseDurationFlag, parseIntegerFlag, requireOneOf, splitSetting } from './flag-values.ts';
@@ -35,6 +34,7 @@ import {
 } from './isolation-flag.ts';
 import { describeUnappliedSettings } from './unapplied-settings.ts';
 import { type WorkloadChoice, chooseWorkload } from '../../targets/workload-compatibility.ts';
+import type { RunFlags } from '../../lib/options/values.ts';
 
 type PlantedBug = Defect | ClientBug | IsolationBugDefinition;
 
@@ -77,7 +77,7 @@ const NODE_COUNT_BOUNDS = { min: 1, max: NODE_COUNT_MAX };
  * @throws UserError (`usage`)
  */
 export async function loadSystemUnderTest(
-  flags: SystemUnderTestFlags,
+  flags: RunFlags,
   workload: Workload | undefined,
   fromServers: Readonly<Record<string, string>> = {},
 ): Promise<SystemUnderTest> {
@@ -174,7 +174,7 @@ function hasLibcClock({ container }: Target): boolean {
 }
 
 /** @throws UserError (`usage`): GONG-E063 for an unknown bug, GONG-E280 if it cannot be planted */
-function parseDefectFlag(flags: SystemUnderTestFlags, kind: ClusterKind): PlantedBug | undefined {
+function parseDefectFlag(flags: RunFlags, kind: ClusterKind): PlantedBug | undefined {
   const { defect: name, target } = flags;
   if (name === undefined) return undefined;
   requireOneOf('--defect', name, [
@@ -212,7 +212,7 @@ function createPlantedBugTarget(bug: PlantedBug | undefined): Target | undefined
 }
 
 function requireLaunchableTarget(
-  flags: SystemUnderTestFlags,
+  flags: RunFlags,
   kind: ClusterKind,
   { target, isUserTarget }: FoundTarget,
 ): void {

@@ -1,12 +1,12 @@
 import type { Target } from '../../contracts/target.ts';
 import type { SystemUnderTest } from './system.ts';
-import type { SystemUnderTestFlags } from './system-flags.ts';
+import type { RunFlags } from '../../lib/options/values.ts';
 
 /** Returns a warning for each `--set` that cannot reach the nodes, and that no client is known to apply. */
 export function describeUnappliedSettings(
   { clientSettings }: Target,
   names: readonly string[],
-  flags: SystemUnderTestFlags,
+  flags: RunFlags,
 ): readonly string[] {
   const option = (['endpoints', 'kubeconfig', 'compose', 'start'] as const).find(
     (one) => flags[one] !== undefined,

@@ -4,12 +4,7 @@ import { isVersionChangeStep } from '../../../nemesis/version-steps.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { requireOneOf } from './flag-values.ts';
 import type { SystemUnderTest } from './system.ts';
-
-export interface UpgradeVersionFlags {
-  readonly from?: string;
-  /** The version that `rolling:upgrade` or `rolling:downgrade` moves the nodes to. */
-  readonly to?: string;
-}
+import type { GivenOptions } from '../../lib/options/values.ts';
 
 type VersionChangeRunContext = Pick<SystemUnderTest, 'target' | 'namedVersion' | 'clusterKind'> & {
   readonly spares: number;
@@ -23,7 +18,7 @@ type VersionChangeRunContext = Pick<SystemUnderTest, 'target' | 'namedVersion' |
  *   for an unknown version
  */
 export function parseVersionFlags(
-  { from, to }: UpgradeVersionFlags,
+  { from, to }: GivenOptions,
   run: VersionChangeRunContext,
 ): UpgradeVersionPair | undefined {
   const { name, versions } = run.target;

@@ -129,7 +129,7 @@ async function stopHunt(
     const starts = history && readFileSync(history, 'utf8').match(/"phase":"start"/g);
     return (starts?.length ?? 0) >= 2;
   });
-  const trial = listTaggedProcesses(id).find(({ command }) => command.includes('--schedule'));
+  const trial = listTaggedProcesses(id).find(({ command }) => command.includes('"schedule"'));
   run.child.kill(signal);
   const { code } = await run.ended;
   must(signal === 'SIGKILL' || code === 130, `exit ${code} after ${signal}`);

@@ -2,7 +2,6 @@ import { defined } from '../../../lib/assert.ts';
 import { readComposeFlags } from '../compose-flags.ts';
 import { requireOneOf } from '../flag-values.ts';
 import { readMaelstromFlags } from '../maelstrom-flags.ts';
-import type { SystemUnderTestFlags } from '../system-flags.ts';
 import { createComposeKind } from './compose.ts';
 import { DOCKER_CLUSTER_KIND } from './docker.ts';
 import { createEndpointsKind } from './endpoints.ts';
@@ -11,6 +10,7 @@ import { LOCAL_CLUSTER_KIND } from './local.ts';
 import { createMaelstromKind, MAELSTROM_SUMMARY } from './maelstrom.ts';
 import { NETNS_CLUSTER_KIND } from './netns.ts';
 import { SIMULATED_CLUSTER_KIND } from './simulated.ts';
+import type { RunFlags } from '../../../lib/options/values.ts';
 
 const byName = <Kind extends ClusterKindSummary>(kinds: readonly Kind[]): Map<string, Kind> =>
   new Map(kinds.map((kind) => [kind.name, kind]));
@@ -30,14 +30,14 @@ export const CLUSTER_KINDS: ReadonlyMap<string, ClusterKindSummary> = byName([
 ]);
 
 /** Returns the kind that `--cluster` names, or undefined if the options name a running cluster. */
-export function findStartedKind(flags: SystemUnderTestFlags): ClusterKind | undefined {
+export function findStartedKind(flags: RunFlags): ClusterKind | undefined {
   const isRunning = (flags.endpoints ?? flags.kubeconfig) !== undefined;
   return isRunning ? undefined : STARTABLE_CLUSTERS.get(flags.cluster);
 }
 
 /** Returns whether the options name the user's own nodes, without loading any file. */
 export function namesUserNodes(options: {
-  readonly [Name in keyof SystemUnderTestFlags]?: unknown;
+  readonly [Name in keyof RunFlags]?: unknown;
 }): boolean {
   const { start, bin, compose, endpoints, kubeconfig } = options;
   return (start ?? bin ?? compose ?? endpoints ?? kubeconfig) !== undefined;
@@ -50,7 +50,7 @@ export function namesUserNodes(options: {
  * @throws UserError (`usage`)
  */
 export async function selectClusterKind(
-  flags: SystemUnderTestFlags,
+  flags: RunFlags,
   endpoints: readonly string[] | undefined,
 ): Promise<ClusterKind> {
   const name = requireOneOf('--cluster', flags.cluster, STARTABLE_CLUSTERS.keys());
