@@ -158,11 +158,11 @@ function supportedCapabilities(
   target: Target,
 ): ReadonlySet<Capability> {
   const admin = new Set(adminCapabilities(target));
-  const { damage, survives = [] } = target;
+  const { survives = [] } = target;
   const ofTarget: Partial<Record<Capability, boolean>> = {
     membership: admin.has('membership'),
     leadership: admin.has('leadership'),
-    damage: damage !== undefined,
+    damage: target.damage !== undefined,
     wipe: survives.some((name) => nemeses.get(name.split(':')[0] ?? '')?.requires === 'wipe'),
     clocks: hasLibcClock(target),
   };
@@ -228,7 +228,8 @@ function requireLaunchableTarget(
           : 'pass --cluster docker',
     });
   }
-  if (!isUserTarget || (kind.nodeCount ?? flags.nodes ?? target.nodesDefault) !== undefined) return;
+  const hasCount = (kind.nodeCount ?? flags.nodes) !== undefined;
+  if (!isUserTarget || hasCount || target.nodesDefault !== undefined) return;
   throw usageError({
     code: 'GONG-E149',
     what: `--target ${flags.target} requires --nodes`,
