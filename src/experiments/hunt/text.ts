@@ -22,9 +22,13 @@ export function describeTrialCounts({ passed, failed, inconclusive }: TrialCount
   return `${total} (${passed} passed, ${failed} failed, ${inconclusive} inconclusive)`;
 }
 
-export function describeReproduction({ runs, failed, passesToConfirm }: Reproduction): string {
+export function describeReproduction(reproduction: Reproduction): string {
+  const { runs, failed, otherFindings = 0, passesToConfirm } = reproduction;
+  const isShort = runs + otherFindings < MEASUREMENT_RUNS;
   const hint =
-    runs < MEASUREMENT_RUNS ? ' (a longer --shrink-budget would measure the rate better)' : '';
+    (otherFindings > 0
+      ? `; not counted: ${plural(otherFindings, 'run')} with another finding`
+      : '') + (isShort ? ' (a longer --shrink-budget would measure the rate better)' : '');
   if (runs === 0) return `not measured${hint}`;
   return passesToConfirm === null
     ? `failed 0 of ${runs}, so passing replays would not confirm a fix${hint}`

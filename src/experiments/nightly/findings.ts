@@ -1,4 +1,4 @@
-import { CAUSES_BY_SYMPTOM } from '../outcome/recurrence.ts';
+import { CAUSES_BY_SYMPTOM, mayStandFor } from '../outcome/recurrence.ts';
 import type { LoggedRun } from './log.ts';
 
 /** Runs that failed in the same way: one target, workload and kind of anomaly, or one fatal line. */
@@ -15,16 +15,18 @@ export function listDecidingRuns(runs: readonly LoggedRun[]): readonly LoggedRun
   );
 }
 
-/** Groups the runs by finding. The finding with the most runs comes first. */
+/** Groups the runs by finding. The finding with the most search runs comes first. */
 export function groupRunsByFinding(runs: readonly LoggedRun[]): readonly FailedRunGroup[] {
   const searches = listDecidingRuns(runs);
   const grouped = Map.groupBy(
     searches,
     (run) => (findRunWithCausingAnomaly(run, searches) ?? run).finding,
   );
+  const countSearches = (group: FailedRunGroup): number =>
+    group.runs.filter(({ purpose }) => purpose === 'search').length;
   return [...grouped]
     .flatMap(([name, own]) => (name === undefined ? [] : [{ name, runs: own }]))
-    .toSorted((a, b) => b.runs.length - a.runs.length);
+    .toSorted((a, b) => countSearches(b) - countSearches(a));
 }
 
 function findRunWithCausingAnomaly(
@@ -33,6 +35,7 @@ function findRunWithCausingAnomaly(
 ): LoggedRun | undefined {
   const causes = run.anomaly === undefined ? [] : (CAUSES_BY_SYMPTOM[run.anomaly] ?? []);
   return causes
+    .filter((cause) => run.kind === undefined || mayStandFor(run.kind, cause))
     .map((cause) => searches.find(({ cell, anomaly }) => cell === run.cell && anomaly === cause))
     .find((found) => found !== undefined);
 }

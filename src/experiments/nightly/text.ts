@@ -81,11 +81,16 @@ function describeSelfTestCaveats(result: NightlyResult): readonly string[] {
 /** Returns the sentence that introduces the reproduction command of a finding. */
 export function describeReproduction(again: NightlyFinding['again']): string {
   if (again === null) return 'No command to reproduce this finding is available.';
-  if (again.runs === 0)
+  const { runs, failed, otherFindings = 0, how } = again;
+  const others = `${plural(otherFindings, 'run')} had another finding`;
+  if (runs === 0 && otherFindings > 0)
+    return `Reproduction ${how} is undecided, because ${others}:`;
+  if (runs === 0)
     return 'The time budget ended before a reproduction was attempted. To attempt one, run:';
-  return again.failed > 0
-    ? `Reproduced in ${again.failed} of ${again.runs} runs ${again.how}:`
-    : `Not reproduced in ${plural(again.runs, 'run')} ${again.how}:`;
+  const rest = otherFindings > 0 ? `; a further ${others}` : '';
+  return failed > 0
+    ? `Reproduced in ${failed} of ${runs} runs ${how}${rest}:`
+    : `Not reproduced in ${plural(runs, 'run')} ${how}${rest}:`;
 }
 
 function formatElapsedSeconds(seconds: number): string {
