@@ -4,6 +4,13 @@ import type { GivenOptions } from '../../lib/options/values.ts';
 
 export const NODE_COUNT_MAX = 15;
 
+export function namesRunningCluster(options: {
+  endpoints?: unknown;
+  kubeconfig?: unknown;
+}): boolean {
+  return (options.endpoints ?? options.kubeconfig) !== undefined;
+}
+
 /**
  * Returns the URLs of the running cluster that `--endpoints` or `--kubeconfig` names, and lets the
  * target load its credentials.
