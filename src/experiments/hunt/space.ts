@@ -7,13 +7,13 @@ import type { Workload } from '../../contracts/workload.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
-import { DEFAULT_RUN_FLAGS } from '../run/defaults.ts';
 import { documentedAnomalies } from '../run/documented-anomalies.ts';
 import { loadExpectFlagFile } from '../run/expectations.ts';
 import { readRunConfig, type RunConfig } from '../run/options.ts';
 import type { ReplayOptions } from '../run/replay-file.ts';
 import { listDrawableFaults } from './drawable-faults.ts';
 import type { DrawableFault } from './schedules.ts';
+import { DEFAULT_RUN_FLAGS, mergeOptions } from '../../lib/options/values.ts';
 
 /** Small clusters start sooner, and fewer faults take their quorum. Some bugs need five nodes. */
 const NODE_COUNTS = [3, 3, 3, 5];
@@ -51,9 +51,7 @@ export interface SearchSpace {
 
 /** Adds the options without which a planted bug is inactive. The user's options take precedence. */
 export function activateDefect(options: ReplayOptions, defect: string | undefined): ReplayOptions {
-  const { activeWith } = DEFECTS.get(defect ?? '') ?? {};
-  const set = [...(activeWith?.set ?? []), ...(options.set ?? [])];
-  return { ...activeWith, ...options, ...(set.length > 0 && { set }) };
+  return mergeOptions(DEFECTS.get(defect ?? '')?.activeWith, options);
 }
 
 /**
@@ -70,8 +68,7 @@ export async function resolveSearchSpace(choices: HuntChoices): Promise<SearchSp
   await loadExpectFlagFile(flags);
   const isSizeOpen =
     options.nodes === undefined &&
-    base.endpoints === undefined &&
-    base.compose === undefined &&
+    base.clusterKind.nodeCount === undefined &&
     base.target.nodesDefault === undefined &&
     !base.isUserTarget;
   const spares = options.spares === undefined ? undefined : base.spares;
@@ -81,7 +78,7 @@ export async function resolveSearchSpace(choices: HuntChoices): Promise<SearchSp
       ? []
       : listDrawableFaults({ ...base, nodes }, nemesis, spares),
   }));
-  const size = base.endpoints === undefined ? { nodes: String(clusters[0]?.nodes) } : {};
+  const size = base.clusterKind.startsNodes ? { nodes: String(clusters[0]?.nodes) } : {};
   const found = await listWorkloadChoices(base, choices, (change) =>
     resolve({ ...size, ...change }),
   );
@@ -155,11 +152,11 @@ export interface JobLimits {
 
 /** Returns how many trials can run at once without disturbing each other. */
 export function findDefaultJobLimits(config: RunConfig): JobLimits {
-  const sharesMachine =
-    config.isUserTarget && !config.isInContainers && config.maelstrom === undefined;
-  if (config.endpoints !== undefined || (sharesMachine && !usesAssignedResources(config)))
+  const { clusterKind } = config;
+  const sharesMachine = config.isUserTarget && clusterKind.isolatesRuns !== true;
+  if (!clusterKind.startsNodes || (sharesMachine && !usesAssignedResources(config)))
     return { min: 1, max: 1 };
-  const isHeavy = config.isInContainers || config.target.isHeavy === true;
+  const isHeavy = clusterKind.isHeavy === true || config.target.isHeavy === true;
   const cores = availableParallelism() / (isHeavy ? CORES_PER_HEAVY_JOB : 1);
   const min = Math.max(1, Math.min(JOBS_MAX, Math.floor(cores)));
   return { min, max: isHeavy ? min : Math.min(JOBS_MAX, 2 * min) };

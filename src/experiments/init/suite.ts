@@ -4,6 +4,9 @@ import { readComposeFlags } from '../run/compose-flags.ts';
 import { NODE_COUNT_MAX } from '../run/endpoints-flag.ts';
 import { parseIntegerFlag, requireOneOf } from '../run/flag-values.ts';
 import type { StarterSuiteOptions } from './config-file.ts';
+import { STARTABLE_CLUSTERS } from '../run/cluster-kinds/index.ts';
+import { LOCAL_CLUSTER_KIND } from '../run/cluster-kinds/local.ts';
+import type { GivenOptions } from '../../lib/options/values.ts';
 
 export const TARGET_MODULE_FILE_NAME = 'gong-target.ts';
 export const DEFAULT_STORE_ADDRESS = 'http://127.0.0.1:8080';
@@ -13,15 +16,10 @@ const BASE_PORT_RANGE = { min: 1024, max: 32_767 };
 const PARTITION_NODES_MIN = 3;
 
 /** The options of `gong init` that say where the nodes run. */
-export interface PlacementFlags {
-  readonly start?: string;
-  readonly nodes?: string;
-  readonly cluster?: string;
-  readonly compose?: string;
-  readonly services?: string;
-  readonly ports?: string;
-  readonly egress?: string;
-}
+export type PlacementFlags = Pick<
+  GivenOptions,
+  'start' | 'nodes' | 'cluster' | 'compose' | 'services' | 'ports' | 'egress'
+>;
 
 export interface Placement {
   /** The options of `gong run`. */
@@ -38,7 +36,7 @@ function placementError(what: string, why: string, fix: string): Error {
 
 /** @throws UserError (`usage`) */
 export async function resolvePlacement(flags: PlacementFlags, address: string): Promise<Placement> {
-  const { start, compose, ports, egress, cluster = 'local' } = flags;
+  const { start, compose, ports, egress, cluster = LOCAL_CLUSTER_KIND.name } = flags;
   if (!/^https?:\/\//.test(address) || !URL.canParse(address)) {
     throw placementError(
       `--address ${address} is not an HTTP URL`,
@@ -46,7 +44,10 @@ export async function resolvePlacement(flags: PlacementFlags, address: string): 
       `for example --address ${DEFAULT_STORE_ADDRESS}; for other protocols see docs/guides/own-store.md`,
     );
   }
-  requireOneOf('--cluster', cluster, ['local', 'netns']);
+  const local = [...STARTABLE_CLUSTERS.values()]
+    .filter((kind) => kind.runsLocalPrograms)
+    .map(({ name }) => name);
+  requireOneOf('--cluster', cluster, local);
   if (start !== undefined && compose !== undefined)
     throw placementError(
       '--start cannot be used with --compose',
@@ -84,8 +85,9 @@ function placeStartedNodes(
   const nodes = parseIntegerFlag('--nodes', count, { min: 1, max: NODE_COUNT_MAX });
   const used = listPlaceholders(start);
   const port = Number(new URL(address).port || 80);
-  if (cluster === 'local') requireSeparateNodes(start, nodes, port);
-  const options = { nodes, ...(cluster === 'netns' && { cluster }) };
+  if (STARTABLE_CLUSTERS.get(cluster)?.sharesAddress === true)
+    requireSeparateNodes(start, nodes, port);
+  const options = { nodes, ...(cluster !== LOCAL_CLUSTER_KIND.name && { cluster }) };
   if (used.includes('port')) return { options, nodes };
   if (port <= BASE_PORT_RANGE.min || port > BASE_PORT_RANGE.max) {
     throw placementError(

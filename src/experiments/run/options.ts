@@ -1,6 +1,5 @@
 import { randomInt } from 'node:crypto';
 import type { UpgradeVersionPair } from '../../contracts/machine.ts';
-import { nameMaelstromNodes } from '../../clusters/messages/launch.ts';
 import { nodeId } from '../../contracts/names.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 import type { Target } from '../../contracts/target.ts';
@@ -29,20 +28,10 @@ import {
   requireOneOf,
   parseSizeFlag,
 } from './flag-values.ts';
-import {
-  isWorkloadSetting,
-  type ClientLoadFlags,
-  parseLoadFlags,
-  parseOperationTimeout,
-} from './load-flags.ts';
+import { isWorkloadSetting, parseLoadFlags, parseOperationTimeout } from './load-flags.ts';
 import { requireMaelstromWorkload } from './maelstrom-flags.ts';
 import { listFaultScripts } from './scripts.ts';
-import {
-  selectModel,
-  loadSystemUnderTest,
-  type SystemUnderTest,
-  type SystemUnderTestFlags,
-} from './system.ts';
+import { selectModel, loadSystemUnderTest, type SystemUnderTest } from './system.ts';
 import { parseThresholdFlags } from './threshold-flags.ts';
 import {
   dropUnsupportedShapes,
@@ -50,44 +39,14 @@ import {
   requireKnownRoles,
   requireSupportedFault,
 } from './usable-faults.ts';
-import { type UpgradeVersionFlags, parseVersionFlags } from './version-flags.ts';
+import { parseVersionFlags } from './version-flags.ts';
 import { INVENTED_VALUES_BUG } from '../../targets/client-bugs.ts';
 import { plantedStoreConflictError } from '../../targets/planted/index.ts';
 import { addSessions } from '../../targets/workload-compatibility.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
+import type { RunFlags } from '../../lib/options/values.ts';
 
-/** The options of `gong run`, as parsed from the command line but not yet validated. */
-export interface RunFlags extends SystemUnderTestFlags, UpgradeVersionFlags, ClientLoadFlags {
-  readonly nemesis: string;
-  /** If undefined, a default workload that the target supports is used. */
-  readonly workload?: string;
-  readonly sessions?: boolean;
-  readonly duration: string;
-  readonly operationTimeout: string;
-  readonly nemesisInterval: string;
-  readonly faultsAtOnce?: string;
-  readonly faultDuration?: string;
-  readonly schedule?: string;
-  readonly spares?: string;
-  readonly readFrom: string;
-  readonly threshold: readonly string[];
-  readonly seed?: string;
-  readonly budget: string;
-  readonly expect?: string;
-  readonly stopOnViolation?: boolean;
-  readonly protocolChecks?: boolean;
-  readonly progressTimeout?: string;
-  readonly untilFailure?: string;
-  readonly allowDocumented?: boolean;
-  readonly maxDisk?: string;
-  readonly html?: boolean;
-  readonly dryRun?: boolean;
-  readonly resultsDir: string;
-  /** The subdirectory of the results directory that holds the run. */
-  readonly suite: string;
-  readonly json?: boolean;
-  readonly verbose?: boolean;
-}
+export type { RunFlags };
 
 /** The validated configuration of a run, including its fault plan. */
 export interface RunConfig extends SystemUnderTest {
@@ -178,7 +137,10 @@ export async function readRunConfig(
     budget: parseBudgetFlag('--budget', flags.budget),
     stopOnViolation: flags.stopOnViolation === true,
     checksProtocol: flags.protocolChecks !== false,
-    checksSetup: system.isUserTarget || (flags.compose ?? flags.client) !== undefined,
+    checksSetup:
+      system.isUserTarget ||
+      system.clusterKind.isUserConfigured === true ||
+      flags.client !== undefined,
     progressTimeoutNs:
       flags.progressTimeout === undefined
         ? undefined
@@ -249,10 +211,10 @@ function whyNoStalenessMetric(model: string, values: string | undefined): string
   return values === undefined ? undefined : 'values are written more than once (--values)';
 }
 
-/** Returns the startup timeouts. Nodes start slowly on a busy host, and more so in Docker. */
-function startupTimeouts(system: SystemUnderTest): Partial<RunTimeouts> {
-  if (system.endpoints !== undefined) return {};
-  const ns = system.target.startNsMax ?? (system.isInContainers ? 60 * SECOND : undefined);
+/** Returns the startup timeouts. Nodes start slowly on a busy host. */
+function startupTimeouts({ target, clusterKind }: SystemUnderTest): Partial<RunTimeouts> {
+  if (!clusterKind.startsNodes) return {};
+  const ns = target.startNsMax ?? clusterKind.startTimeoutNs;
   return ns === undefined ? { settleNs: 30 * SECOND } : { settleNs: ns, settleAgainNs: ns };
 }
 
@@ -264,9 +226,9 @@ function buildFaultPlan(
   const { capabilities, spares, seed, durationNs, target } = run;
   const compatible = adaptShapesToTarget(target, nemeses, nemesis);
   const intervalNs = parseDurationFlag('--nemesis-interval', nemesisInterval);
-  const nodes = run.maelstrom
-    ? nameMaelstromNodes(run.nodes)
-    : Array.from({ length: run.nodes + spares }, (_, i) => nodeId(`n${i + 1}`));
+  const nodes =
+    run.clusterKind.nameNodes?.(run.nodes) ??
+    Array.from({ length: run.nodes + spares }, (_, i) => nodeId(`n${i + 1}`));
   const common = { nemeses: compatible, capabilities, spares, seed, durationNs };
   const overlap = parseOverlapFlags(flags);
   const isOverlapGiven = flags.faultsAtOnce !== undefined || flags.faultDuration !== undefined;
@@ -333,7 +295,7 @@ const SPARE_NODES_MAX = 4;
 /** Returns the value of `--spares`, or a default if the run has membership faults. */
 function countSpareNodes(
   { spares, nemesis, schedule }: RunFlags,
-  { endpoints, capabilities, target }: SystemUnderTest,
+  { clusterKind, capabilities, target }: SystemUnderTest,
 ): number {
   const canChange = capabilities.has('membership');
   if (spares === undefined) {
@@ -346,7 +308,7 @@ function countSpareNodes(
   if (count === 0 || canChange) return count;
   throw usageError({
     code: 'GONG-E165',
-    what: `--spares ${spares} cannot be used with ${endpoints === undefined ? target.name : '--endpoints'}`,
+    what: `--spares ${spares} cannot be used with ${clusterKind.startsNodes ? target.name : clusterKind.flag}`,
     why: 'spare nodes are useful only if Gong can change the cluster membership',
     fix: 'remove --spares',
   });

@@ -4,7 +4,6 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { removeDataDirectory } from '../../clusters/local/data-directory.ts';
-import { assertEngineAvailable } from '../../clusters/docker/engine.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { Cluster } from '../../contracts/cluster.ts';
 import { executeRun } from '../../harness/run.ts';
@@ -64,6 +63,8 @@ import {
   sendStart,
   sendProgress,
 } from '../control.ts';
+import { type GivenOptions, DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
+import { optionsToArgs } from '../../lib/options/command-line.ts';
 
 /** The checker's time budget after an interruption, when the user wants a quick exit. */
 const INTERRUPTED_CHECK_BUDGET_NS = 5_000_000_000;
@@ -97,10 +98,17 @@ export interface RunHooks {
 }
 
 export interface RunRequest {
-  readonly flags: RunFlags;
-  /** The command line to record in the manifest, without `gong`. */
-  readonly argv: readonly string[];
+  /** The manifest records these options, and replay commands are rendered from them. */
+  readonly options: GivenOptions;
+  /** Applies to this run, but not to its replays. */
+  readonly unrecorded?: Partial<RunFlags>;
+  /** The command line for the manifest, without `gong`. By default, it is rendered. */
+  readonly argv?: readonly string[] | undefined;
   readonly hooks?: RunHooks;
+}
+
+export function resolveRunFlags({ options, unrecorded }: RunRequest): RunFlags {
+  return { ...DEFAULT_RUN_FLAGS, ...options, ...unrecorded };
 }
 
 export interface RunExitAndDirectory extends ExperimentResult<RunJson | Pick<RunConfig, 'plan'>> {
@@ -112,9 +120,11 @@ export type PerformRunFunction = typeof performRun;
 
 /** Performs one run, from planning the faults to writing the reports. */
 export async function performRun(
-  { flags, argv, hooks = {} }: RunRequest,
+  request: RunRequest,
   control: ExperimentControl,
 ): Promise<RunExitAndDirectory> {
+  const { options, argv = ['run', ...optionsToArgs(options)], hooks = {} } = request;
+  const flags = resolveRunFlags(request);
   const planned = await readRunConfig(flags);
   const expected = await loadExpectFlagFile(flags, (text) => sendNote(control, text));
   const adopted = await adoptServerReportedSettings(planned, flags, control.signal);
@@ -132,12 +142,13 @@ export async function performRun(
     sendResult(control, json);
     return { exit: EXIT.pass, json };
   }
-  if (config.isInContainers) await assertEngineAvailable();
+  await config.clusterKind.requireAvailable?.();
   sendStart(control, INTERRUPT_MESSAGE);
   // The reports place the log lines of the nodes on the clock of the run by `startedAt`.
   const [startedAt, clock] = [new Date(), systemClock()];
   const paths = await createRunDirWithManifest(config, {
     flags,
+    options,
     argv,
     startedAt,
     suite: flags.suite,
@@ -250,7 +261,7 @@ export async function executeAndCheckRun(context: RunContext): Promise<RunResult
     // A run that stops at a violation does not wait for the cluster to recover.
     const awaitedRecovery = !result.interrupted && result.endedEarly?.type !== 'violation';
     const hasRecovered = result.settledAgain || !awaitedRecovery;
-    if (config.endpoints !== undefined && !hasRecovered)
+    if (!config.clusterKind.startsNodes && !hasRecovered)
       errors.push(nodesUnreachableError(result.silentNodes));
   } catch (error) {
     if (isMissingProgramError(error)) {
@@ -315,8 +326,7 @@ async function executeOnCluster(
 ): Promise<UncheckedRunResult> {
   const { maxDiskBytes, target, versions } = config;
   let cluster: Cluster | undefined;
-  const isOnThisMachine = config.endpoints === undefined && !config.isInContainers;
-  const dataDir = isOnThisMachine ? await makeDataDir() : undefined;
+  const dataDir = config.clusterKind.runsLocalPrograms ? await makeDataDir() : undefined;
   const directories = [paths.root, ...(dataDir === undefined ? [] : [dataDir])];
   // Remove the data on any exit. If this process is killed, the supervisor removes it.
   const remove = (): void => {
@@ -405,7 +415,7 @@ function checkerBudget({ budget }: RunConfig, control: ExperimentControl): Isola
 
 /** Sends the summary before it writes the reports, which can be slow and can fail. */
 async function reportRun(
-  context: RunContext & RunWithAnomalies & Pick<RunRequest, 'flags' | 'argv'>,
+  context: RunContext & RunWithAnomalies & Pick<ManifestInputs, 'flags' | 'argv'>,
 ): Promise<RunExitAndDirectory> {
   const { flags, config, paths, control, outcome, expectations, anomalies, clock, hooks } = context;
   const { program, errors, notes } = outcome;

@@ -4,17 +4,9 @@ import { isVersionChangeStep } from '../../../nemesis/version-steps.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { requireOneOf } from './flag-values.ts';
 import type { SystemUnderTest } from './system.ts';
+import type { GivenOptions } from '../../lib/options/values.ts';
 
-export interface UpgradeVersionFlags {
-  readonly from?: string;
-  /** The version that `rolling:upgrade` or `rolling:downgrade` moves the nodes to. */
-  readonly to?: string;
-}
-
-type VersionChangeRunContext = Pick<
-  SystemUnderTest,
-  'target' | 'namedVersion' | 'endpoints' | 'isInContainers'
-> & {
+type VersionChangeRunContext = Pick<SystemUnderTest, 'target' | 'namedVersion' | 'clusterKind'> & {
   readonly spares: number;
   readonly plan: readonly PlannedFault[];
 };
@@ -26,7 +18,7 @@ type VersionChangeRunContext = Pick<
  *   for an unknown version
  */
 export function parseVersionFlags(
-  { from, to }: UpgradeVersionFlags,
+  { from, to }: GivenOptions,
   run: VersionChangeRunContext,
 ): UpgradeVersionPair | undefined {
   const { name, versions } = run.target;
@@ -88,12 +80,12 @@ export function parseVersionFlags(
 
 function requireLocalCluster(
   faultName: string,
-  { isInContainers, spares }: VersionChangeRunContext,
+  { clusterKind, spares }: VersionChangeRunContext,
 ): void {
-  if (isInContainers) {
+  if (!clusterKind.runsLocalPrograms) {
     throw versionUsageError(
-      `${faultName} does not work with --cluster docker`,
-      'the image of an existing container cannot be changed',
+      `${faultName} does not work with ${clusterKind.flag}`,
+      'Gong can replace the program of a node only if it runs as a local process',
       'pass --cluster local',
     );
   }

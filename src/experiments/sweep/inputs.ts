@@ -8,13 +8,15 @@ import { isExecutable, resolveExecutablePath } from '../../targets/install/comma
 import { gongRevision } from '../run/revision.ts';
 import type { RunConfig } from '../run/options.ts';
 import { locateProgram } from '../run/tested-program.ts';
+import type { GivenOptions } from '../../lib/options/values.ts';
+import { optionsToArgs } from '../../lib/options/command-line.ts';
 
 /** The SHA-256 of each input that sweep results depend on besides the command line, by name. */
 export type InputDigests = Readonly<Record<string, string>>;
 
 export interface RunConfigAndArgs {
   readonly config: RunConfig;
-  readonly args: readonly string[];
+  readonly options: GivenOptions;
 }
 
 /** Scripts are searched for the names of further files, such as the modules that they import. */
@@ -53,7 +55,9 @@ export async function digestInputs(runs: readonly RunConfigAndArgs[]): Promise<I
   if (named.some(({ hasProgram }) => !hasProgram))
     inputs[UNKNOWN_PROGRAM_INPUT_NAME] = sha256Hex(UNKNOWN_PROGRAM_INPUT_NAME);
   // Gong builds its images, and the node in them, from its own sources.
-  if (runs.some(({ config }) => config.isInContainers)) {
+  if (
+    runs.some(({ config: { clusterKind: kind } }) => kind.startsNodes && !kind.runsLocalPrograms)
+  ) {
     inputs['the revision of Gong'] = sha256Hex(String(await gongRevision()));
   }
   for (const file of files) {
@@ -86,13 +90,13 @@ export function changedInputs(before: InputDigests, now: InputDigests): readonly
   return [...new Set([...missingFrom(now, before), ...missingFrom(before, now)])];
 }
 
-function findCommandLineFiles({ config, args: words }: RunConfigAndArgs): {
+function findCommandLineFiles({ config, options }: RunConfigAndArgs): {
   readonly files: readonly string[];
   readonly hasProgram: boolean;
 } {
-  const isLocal = config.endpoints === undefined && !config.isInContainers;
-  const isUserImage =
-    config.compose !== undefined || (config.isInContainers && config.isUserTarget);
+  const words = optionsToArgs(options);
+  const { startsNodes, runsLocalPrograms: isLocal, isUserConfigured = false } = config.clusterKind;
+  const isUserImage = isUserConfigured || (!isLocal && config.isUserTarget);
   const installed = locateProgram(config).path;
   // Launching other built-in targets prepares data directories, and `installed` is their program.
   const samplesLaunch = isLocal && (config.isUserTarget || config.target.name === 'raft');
@@ -114,9 +118,7 @@ function findCommandLineFiles({ config, args: words }: RunConfigAndArgs): {
   return {
     files: [...candidates(words, '.').filter(isHashableInputFile), ...ofLaunch, ...programs],
     hasProgram:
-      config.endpoints === undefined &&
-      !isUserImage &&
-      (!samplesLaunch || (launch !== undefined && !isIndirect)),
+      startsNodes && !isUserImage && (!samplesLaunch || (launch !== undefined && !isIndirect)),
   };
 }
 
