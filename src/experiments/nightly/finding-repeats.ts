@@ -24,6 +24,7 @@ import { assessRun } from './run-facts.ts';
 import type { NightlyRunJob } from './run-job.ts';
 import { replaceFaults } from '../../lib/options/values.ts';
 import { formatCommand } from '../../lib/options/command-line.ts';
+import { addReplayOptions } from '../run/replay-file.ts';
 
 type InjectedFault = Extract<FaultRecord, { readonly outcome: 'injected' }>;
 
@@ -123,7 +124,7 @@ export class ReproductionPlanner {
 
   /** Returns the options of `gong run`, and the planned faults if the search drew them. */
   async #writeSchedule({ run, cell, injected }: FailedRun, some: FaultSubset) {
-    const seeded = { ...cell.options, seed: run.seed };
+    const seeded = { ...(addReplayOptions(cell.options) ?? cell.options), seed: run.seed };
     if (some.length === 0) return { options: replaceFaults(seeded) };
     const chosen = injected.filter((_, i) => some.includes(i + 1));
     const schedule = run.schedule?.filter((_, i) => chosen.some(({ fault }) => fault === i));

@@ -65,7 +65,7 @@ export function readReplayFile(schedule: string): ReplayFile | undefined {
   if (file === undefined) return undefined;
   const { data, error } = OPTIONS_SCHEMA.safeParse(file.options);
   if (data !== undefined)
-    return { options: data as ReplayOptions, passesToConfirm: file.reproduction?.passesToConfirm };
+    return { options: data, passesToConfirm: file.reproduction?.passesToConfirm };
   const [issue] = error.issues;
   const location = ['options', ...(issue?.path ?? [])].map(String).join('.');
   throw invalidScheduleError(`${path}, ${location}`, issue?.message ?? '');

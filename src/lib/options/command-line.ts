@@ -89,7 +89,7 @@ export function optionsToArgs(options: GivenOptions): readonly string[] {
   return OPTION_NAMES.flatMap((name) => {
     const value = options[name] ?? [];
     if (typeof value !== 'boolean')
-      return [value].flat().flatMap((one) => [flagOfOption(name), `${one}`]);
+      return [value].flat().flatMap((one) => [flagOfOption(name), one]);
     const { help, negatedHelp } = OPTION_SPECS[name];
     return (value ? help : negatedHelp) === undefined ? [] : [flagOfOption(name, !value)];
   });

@@ -64,9 +64,10 @@ export function omitOptions(options: GivenOptions, names: readonly OptionName[])
 /** Later options replace earlier ones, but lists add up. A setting keeps only its last value. */
 export function mergeOptions(...layers: readonly (GivenOptions | undefined)[]): GivenOptions {
   return collectOptions((name) => {
-    const { type } = OPTION_SPECS[name];
+    const { type, value } = OPTION_SPECS[name];
     const values = layers.flatMap((layer) => layer?.[name] ?? []);
-    if (values.length === 0 || (type !== 'list' && type !== 'names')) return values.at(-1);
+    if (values.length === 0 || value === undefined) return values.at(-1);
+    if (type !== 'list' && type !== 'names') return String(values.at(-1));
     const keyOf = (text: string) => (name === 'set' ? text.split('=')[0] : text);
     const distinct = [...new Map(values.map(String).map((text) => [keyOf(text), text])).values()];
     return type === 'list' ? distinct : distinct.join(',');
