@@ -11,22 +11,16 @@ import { createMaelstromTarget, MAELSTROM_NODE_COUNT } from '../../targets/messa
 import { NODE_COUNT_MAX } from './endpoints-flag.ts';
 import { type FoundTarget, parseProgramFlag, refuseOptions } from './find-target.ts';
 import { parseDurationFlag, parseIntegerFlag, requireOneOf } from './flag-values.ts';
-import type { SystemUnderTestFlags } from './system.ts';
+import type { RunFlags } from '../../lib/options/values.ts';
 
 /** Maelstrom's workloads that Gong has no checker for. */
 const UNSUPPORTED_WORKLOADS = ['broadcast', 'g-set', 'g-counter', 'pn-counter', 'kafka'];
-
-export interface MaelstromFlags {
-  readonly bin?: string;
-  readonly latency?: string;
-  readonly latencyDist?: string;
-  readonly logStderr?: boolean;
-}
 
 export interface MaelstromOptions {
   readonly spec: LaunchSpec;
   readonly latency: MessageLatency;
   readonly printsStderr: boolean;
+  readonly loadTarget: () => Promise<FoundTarget>;
 }
 
 /**
@@ -34,7 +28,7 @@ export interface MaelstromOptions {
  *
  * @throws UserError (`usage`)
  */
-export function readMaelstromFlags(flags: SystemUnderTestFlags): MaelstromOptions | undefined {
+export function readMaelstromFlags(flags: RunFlags): MaelstromOptions | undefined {
   const { bin, latency = '0', latencyDist = 'constant', logStderr = false } = flags;
   if (bin === undefined) {
     if ((flags.latency ?? flags.latencyDist ?? flags.logStderr) === undefined) return undefined;
@@ -61,8 +55,10 @@ export function readMaelstromFlags(flags: SystemUnderTestFlags): MaelstromOption
     'Gong starts Maelstrom nodes locally and routes their messages',
   );
   const text = /^\d+(?:\.\d+)?$/.test(latency) ? `${latency}ms` : latency;
+  const spec = parseProgramFlag('--bin', bin);
   return {
-    spec: parseProgramFlag('--bin', bin),
+    spec,
+    loadTarget: () => findMaelstromTarget(flags, spec),
     latency: {
       meanNs: parseDuration(text) ?? parseDurationFlag('--latency', text),
       distribution: requireOneOf('--latency-dist', latencyDist, LATENCY_DISTRIBUTIONS),
@@ -76,9 +72,9 @@ export function readMaelstromFlags(flags: SystemUnderTestFlags): MaelstromOption
  *
  * @throws UserError (`usage`): GONG-E035, GONG-E610 or GONG-E612
  */
-export async function findMaelstromTarget(
-  { bin = '', nodes = String(MAELSTROM_NODE_COUNT) }: SystemUnderTestFlags,
-  { spec }: MaelstromOptions,
+async function findMaelstromTarget(
+  { bin = '', nodes = String(MAELSTROM_NODE_COUNT) }: RunFlags,
+  spec: LaunchSpec,
 ): Promise<FoundTarget> {
   const count = parseIntegerFlag('--nodes', nodes, { min: 1, max: NODE_COUNT_MAX });
   const words = spec.args.length === 0 ? [bin] : splitArgs(bin);

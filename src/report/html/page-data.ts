@@ -12,7 +12,7 @@ import {
   formatFaultSource,
   formatManifestOptionValue,
   withoutDefectFlag,
-  withoutFaultFlags,
+  readRecordedOptions,
 } from '../command-line.ts';
 import type { LoadedRunDirectory } from '../record.ts';
 import { cachedRunStaleness } from '../run-staleness.ts';
@@ -30,12 +30,13 @@ import { truncateAndSanitize } from './texts.ts';
 import { isolationHtml } from '../isolation/documents.ts';
 import { formatTransactionCounts } from '../isolation/wording.ts';
 import type { Json } from '../../../checker/index.ts';
-import type { Manifest } from '../../results/manifest.ts';
+import { describeNodes, type Manifest } from '../../results/manifest.ts';
 import { renderMessageDiagram } from '../failure/message-diagram.ts';
 import { serializeElement } from '../xml.ts';
 import { describeOptionalCounts } from '../text/messages.ts';
 import { describeRunExit } from '../text/run-details.ts';
 import { RUN_PHASES } from '../../analysis/statistics/phase.ts';
+import { replaceFaults } from '../../lib/options/values.ts';
 
 const TABLE_ROWS_MAX = 100;
 
@@ -122,10 +123,9 @@ function formatRunHeaderFacts({ manifest, statistics }: LoadedRunDirectory): rea
   const facts: string[] = [];
   if (manifest?.plantedBug !== undefined) facts.push(describePlantedBug(manifest.plantedBug));
   if (manifest !== undefined) {
-    const { target, cluster, nodes, workload, seed, config, startedAt, gong } = manifest;
-    const where = cluster === 'docker' ? ' in containers' : '';
+    const { workload, seed, config, startedAt, gong } = manifest;
     facts.push(
-      `${workload} on ${nodes} ${target} nodes${where} for ${formatManifestOptionValue(config, 'duration')}, ` +
+      `${workload} on ${describeNodes(manifest)} for ${formatManifestOptionValue(config, 'duration')}, ` +
         `reads ${formatManifestOptionValue(config, 'readMode')}, ${formatFaultSource(config)}`,
       `tested ${formatProgram(manifest)}, seed ${seed}, started ${startedAt}, Gong ${gong}`,
     );
@@ -186,15 +186,15 @@ function listReproduceCommands({
   faults,
 }: LoadedRunDirectory): readonly SuggestedCommand[] {
   const commands: SuggestedCommand[] = [];
-  const suggest = (about: string, run: Pick<Manifest, 'argv' | 'seed'>): void => {
+  const suggest = (about: string, run: Pick<Manifest, 'argv' | 'options' | 'seed'>): void => {
     commands.push({ about, command: truncateAndSanitize(formatRunCommand(run), 4_000) });
   };
   if (manifest !== undefined) suggest('repeat the run with the same fault plan', manifest);
   if (manifest !== undefined && faults.length > 0) {
-    const { argv, seed } = withoutFaultFlags(manifest);
+    const options = readRecordedOptions(manifest);
     const about = 'repeat the run with the same faults, nodes and times; DIR is this directory';
-    suggest(about, { argv: [...argv.slice(0, -2), '--schedule', 'DIR'], seed });
-    suggest('repeat the run without faults', { argv, seed });
+    suggest(about, { ...manifest, options: replaceFaults(options, 'DIR') });
+    suggest('repeat the run without faults', { ...manifest, options: replaceFaults(options) });
   }
   if (manifest?.plantedBug !== undefined)
     suggest('repeat the run without the planted bug', withoutDefectFlag(manifest));
