@@ -1,4 +1,4 @@
-import type { CompareFlags } from '../../experiments/compare/compare.ts';
+import type { CompareFlags } from '../../experiments/compare/plan.ts';
 import {
   type CommandContext,
   JSON_HELP,

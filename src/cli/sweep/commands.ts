@@ -1,5 +1,5 @@
 import type { MergeFlags } from '../../experiments/sweep/merge.ts';
-import type { SweepFlags } from '../../experiments/sweep/sweep.ts';
+import type { SweepFlags } from '../../experiments/sweep/plan.ts';
 import {
   type CommandContext,
   JSON_HELP,

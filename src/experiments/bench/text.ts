@@ -26,6 +26,7 @@ import type { BenchResults } from './document.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { type Block, figureTable, type Note, type TableBlock } from '../../report/result-page.ts';
 import { formatBlocksAsText } from '../../report/text/result-page.ts';
+import { findLongestErrorStallNs } from './thresholds.ts';
 
 /** Above this CPU use by other programs, the results get a warning. */
 const BACKGROUND_LOAD_WARNING_CORES = 0.35;
@@ -228,15 +229,6 @@ function describeErrors(subject: string, counts: OperationCounts): readonly Note
     return `${count} ${outcome}${wait}: ${kind}`;
   });
   return [['errors', `${subject}: ${describeCounts(counts)}`, ...kinds]];
-}
-
-/** The longest wait for an error, if it shows a stall that no successful operation shows. */
-export function findLongestErrorStallNs({
-  errorKinds,
-  latency,
-}: LoadMeasurement): number | undefined {
-  const longestNs = Math.max(0, ...errorKinds.map(({ maxNs }) => maxNs));
-  return longestNs >= SLOW_ERROR_THRESHOLD_NS && longestNs > latency.maxNs ? longestNs : undefined;
 }
 
 /** Names the bottleneck of each operation's fastest measurement, grouping equal ones in a line. */

@@ -16,7 +16,7 @@ import {
 import { usageError } from '../../lib/failure-message.ts';
 import { plural } from '../../lib/text.ts';
 import { invalidThresholdError } from '../run/threshold-flags.ts';
-import { findLongestErrorStallNs } from './text.ts';
+import { SLOW_ERROR_THRESHOLD_NS } from '../../analysis/statistics/operation-counts.ts';
 
 /** The metrics that a benchmark measures. `f` is an entry of `--operations`. */
 export type BenchMetric = Exclude<Metric, { readonly type: 'staleness' | 'unavailable' }>;
@@ -147,4 +147,13 @@ export function measureOnce(metric: BenchMetric, one: LoadMeasurement): number {
   if (metric.type !== 'latency') return metric.type === 'ok' ? 1 - one.errorRate : one.errorRate;
   const stallNs = metric.statistic === 'max' ? findLongestErrorStallNs(one) : undefined;
   return stallNs ?? one.latency[`${metric.statistic}Ns`];
+}
+
+/** The longest wait for an error, if it shows a stall that no successful operation shows. */
+export function findLongestErrorStallNs({
+  errorKinds,
+  latency,
+}: LoadMeasurement): number | undefined {
+  const longestNs = Math.max(0, ...errorKinds.map(({ maxNs }) => maxNs));
+  return longestNs >= SLOW_ERROR_THRESHOLD_NS && longestNs > latency.maxNs ? longestNs : undefined;
 }

@@ -1,4 +1,3 @@
-import type { MethodFlags } from './method.ts';
 import { access, constants, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import {
@@ -10,7 +9,7 @@ import { makeDirectories } from '../../results/make-directories.ts';
 import { createComparisonDir, createStoredComparisonDir } from '../../results/run-dir.ts';
 import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
 import { EXIT, interruptExit } from '../../lib/exit-codes.ts';
-import { mergeSettingWarnings } from '../run/unapplied-settings.ts';
+import { mergeSettingWarnings } from '../run/system.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { parseDurationFlag, parsePercentage } from '../run/flag-values.ts';
@@ -21,13 +20,13 @@ import {
   type OverallOutcome,
 } from '../outcome/outcome.ts';
 import { publishReports, outcomeJunit } from '../outcome/publish.ts';
-import { randomSeed, type RunFlags } from '../run/options.ts';
+import { randomSeed } from '../run/options.ts';
 import { appendToJobSummary } from '../run/save.ts';
 import { locateProgram } from '../run/tested-program.ts';
 import { buildComparisonDocument, type ComparisonDocument } from './document.ts';
 import { formatComparisonMarkdown, formatComparisonText, describeComparisonPlan } from './text.ts';
 import { runPairsUntilConclusive, type ComparisonOptions } from './pairs.ts';
-import { planComparison } from './plan.ts';
+import { planComparison, type CompareFlags } from './plan.ts';
 import { SeriesRunner, type SeriesCommandLine } from './series.ts';
 import { renderComparisonPage } from './page.ts';
 import { formatRunsCsv } from './runs-csv.ts';
@@ -43,20 +42,6 @@ import {
   sendResult,
   wrapped,
 } from '../control.ts';
-
-/** The parsed options of `gong compare`, including those inherited from `gong run`. */
-export interface CompareFlags extends Omit<RunFlags, 'duration' | 'rate'>, MethodFlags {
-  /** The value of each `--endpoints`, in order. */
-  readonly endpointLists?: readonly string[];
-  readonly variant: readonly string[];
-  readonly metric?: string;
-  readonly precision: string;
-  readonly maxTime: string;
-  readonly markdown?: string;
-  readonly force?: boolean;
-  readonly baseline?: string;
-  readonly updateBaseline?: boolean;
-}
 
 /**
  * Implements `gong compare`: measures pairs of runs of two variants until the result is conclusive, or

@@ -10,9 +10,8 @@ import { runPaths } from '../../results/paths.ts';
 import { namedWorkloads } from '../../../workloads/index.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { isRunDirectory, listRunDirectories, listSubdirectories } from '../../report/list.ts';
-import type { CompareFlags } from './compare.ts';
 import { readMeasuredRun } from './measured-run.ts';
-import { selectMetrics } from './plan.ts';
+import { selectMetrics, type CompareFlags } from './plan.ts';
 import type { ExperimentControl } from '../control.ts';
 import { CLUSTER_KINDS } from '../run/cluster-kinds/index.ts';
 

@@ -1,4 +1,4 @@
-import { chooseMethod, type MethodChoice } from './method.ts';
+import { chooseMethod, type MethodChoice, type MethodFlags } from './method.ts';
 import { type MetricDefinition, parseMetricName, defaultMetrics } from './metrics.ts';
 import {
   parseVariant,
@@ -8,13 +8,13 @@ import {
   variantOfSetting,
 } from './variants.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import type { CompareFlags } from './compare.ts';
 import {
   listSharedOptions,
   createRunTemplate,
   type VariantRunOptions,
   type SeriesCommandLine,
 } from './series.ts';
+import type { RunFlags } from '../run/options.ts';
 
 export type PlannedVariant = VariantRunOptions & { readonly name: string };
 
@@ -27,6 +27,20 @@ export interface ComparisonPlan extends MethodChoice {
 
 /** Simultaneous runs differ mainly between clusters, so more pairs are better than longer ones. */
 const SIMULTANEOUS_RUN_SECONDS = 2;
+
+/** The parsed options of `gong compare`, including those inherited from `gong run`. */
+export interface CompareFlags extends Omit<RunFlags, 'duration' | 'rate'>, MethodFlags {
+  /** The value of each `--endpoints`, in order. */
+  readonly endpointLists?: readonly string[];
+  readonly variant: readonly string[];
+  readonly metric?: string;
+  readonly precision: string;
+  readonly maxTime: string;
+  readonly markdown?: string;
+  readonly force?: boolean;
+  readonly baseline?: string;
+  readonly updateBaseline?: boolean;
+}
 
 /** @throws UserError (`usage`) unless there are exactly two variants with valid run options */
 export async function planComparison(

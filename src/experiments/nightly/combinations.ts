@@ -1,5 +1,4 @@
 import type { RunOptions, SuiteConfig, SuiteTarget } from './config/config.ts';
-import type { SimulatedRunsAndSeeds } from './simulated.ts';
 import type { SimFlags } from '../sim/flags.ts';
 import type { DrawableFault } from '../hunt/schedules.ts';
 import type { GivenOptions } from '../../lib/options/values.ts';
@@ -26,6 +25,12 @@ export type CombinationOptions = GivenOptions & Partial<SimFlags>;
 export interface DefaultWorkloadsAndFaults {
   readonly workloads: readonly string[];
   readonly nemeses: readonly string[];
+}
+
+/** The amount of simulation for one combination in one nightly run. */
+export interface SimulatedRunsAndSeeds {
+  readonly runs: number;
+  readonly seedsPerRun: number;
 }
 
 /** Expands a suite into combinations. `defaultsOf` supplies omitted workloads and faults. */

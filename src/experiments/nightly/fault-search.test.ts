@@ -4,7 +4,7 @@ import { readScheduleFile } from '../../harness/faults/schedule-file.ts';
 import { defined } from '../../lib/assert.ts';
 import { withFaultSearch } from './fault-search.ts';
 import type { LoggedRun } from './log.ts';
-import type { NightlyRunJob } from './run-job.ts';
+import type { NightlyRunJob } from './job.ts';
 import { readSuite } from './suite.ts';
 
 async function readCombinations(project: ScratchProject, suite: object) {

@@ -11,7 +11,8 @@ import { ScheduleSearch } from '../hunt/search.ts';
 import { toScheduleFile } from '../hunt/trial.ts';
 import type { Combination } from './combinations.ts';
 import type { LoggedRun } from './log.ts';
-import type { JobResult, JobRunner, NightlyRunJob } from './run-job.ts';
+import type { NightlyRunJob } from './job.ts';
+import type { JobResult, JobRunner } from './run-job.ts';
 import { replaceFaults } from '../../lib/options/values.ts';
 
 interface FaultSearchOptions {

@@ -21,7 +21,7 @@ import { kindToReproduce } from '../outcome/recurrence.ts';
 import { listDecidingRuns } from './findings.ts';
 import type { ReproductionCommand } from './result.ts';
 import { assessRun } from './run-facts.ts';
-import type { NightlyRunJob } from './run-job.ts';
+import type { NightlyRunJob } from './job.ts';
 import { replaceFaults } from '../../lib/options/values.ts';
 import { formatCommand } from '../../lib/options/command-line.ts';
 import { addReplayOptions } from '../run/replay-file.ts';

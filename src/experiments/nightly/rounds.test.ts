@@ -5,7 +5,7 @@ import { FLAWED_TARGET_PATH, ScratchProject } from '../../dev/testing/scratch-pr
 import { computeVersionHashes, startOrResumeNightly } from './run-nightly.ts';
 import { mergeShards } from './merge-shards.ts';
 import type { RunLogFields } from './run-facts.ts';
-import type { NightlyRunJob } from './run-job.ts';
+import type { NightlyRunJob } from './job.ts';
 
 const COMBINATIONS = ['a', 'b'].map((id) => ({
   id,

@@ -6,26 +6,14 @@ import type { SearchJson } from '../../sim/search/text.ts';
 import { type ChildRunResult, runInChildProcess } from '../run/child-run.ts';
 import { readRunRecord } from '../../report/index.ts';
 import { regenerateReports } from '../../report/write.ts';
-import {
-  logFieldsFromExit,
-  readRunLogFields,
-  type RunIntent,
-  type RunLogFields,
-} from './run-facts.ts';
+import { logFieldsFromExit, readRunLogFields, type RunLogFields } from './run-facts.ts';
 import { readDefaultSettings } from '../run/recorded-settings.ts';
 import { simulationLogFields } from './simulated-runs.ts';
 import type { RunJson } from '../../report/json.ts';
-import type { CombinationOptions } from './combinations.ts';
+import type { NightlyRunJob } from './job.ts';
 
 /** The error code of a failed write, such as on a full disk. Every further run would fail too. */
 export const WRITE_FAILED_ERROR_CODE = 'GONG-E041';
-
-export interface NightlyRunJob extends RunIntent {
-  readonly seed: string;
-  /** The options of `gong run` or `gong sim`, without the results directory. */
-  readonly options: CombinationOptions;
-  readonly why: string;
-}
 
 export interface JobResult {
   readonly facts: RunLogFields;

@@ -3,7 +3,7 @@ import type { LoggedRun } from './log.ts';
 import { seedRanges } from './simulated.ts';
 import type { SearchJson } from '../../sim/search/text.ts';
 import { type ChildRunResult, describeFirstError } from '../run/child-run.ts';
-import type { NightlyRunJob } from './run-job.ts';
+import type { NightlyRunJob } from './job.ts';
 
 /** Returns the next seed range that a combination has not searched yet, if any. */
 export function nextSeedRange(

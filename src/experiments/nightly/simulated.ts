@@ -5,6 +5,7 @@ import {
   isReferenceTarget,
   listSuiteTargets,
   stringifyOptions,
+  type SimulatedRunsAndSeeds,
 } from './combinations.ts';
 
 /** A small budget lowers this, down to the minimum. */
@@ -16,12 +17,6 @@ const SEEDS_PER_RUN_MAX = 10;
 const SIMULATED_S_PER_REAL_S = 40;
 /** The number of seeds for a self-test. The first few usually detect the planted bug. */
 export const SELF_TEST_SEED_COUNT = 100;
-
-/** The amount of simulation for one combination in one nightly run. */
-export interface SimulatedRunsAndSeeds {
-  readonly runs: number;
-  readonly seedsPerRun: number;
-}
 
 /**
  * Returns one simulated combination per workload, if the suite includes the reference node.

@@ -7,7 +7,7 @@ import { removeDataDirectory } from '../../clusters/local/data-directory.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { Cluster } from '../../contracts/cluster.ts';
 import { executeRun } from '../../harness/run.ts';
-import type { HarnessStage, RunOptions, UncheckedRunResult } from '../../harness/run-options.ts';
+import type { RunOptions, UncheckedRunResult } from '../../harness/run-options.ts';
 import { systemClock } from '../../harness/system-clock.ts';
 import { type LiveHistoryChecker, startRunJudge } from '../../analysis/judge/index.ts';
 import type { IsolationBudget } from '../../analysis/judge/isolation/judge.ts';
@@ -48,7 +48,7 @@ import { isMissingProgramError, recordVersions } from './tested-program.ts';
 import { adoptServerReportedSettings } from './server-settings.ts';
 import { formatPlantedBugWarning, describeFaults, describePlan } from './text.ts';
 import { allowPartitionsOfTwoNodes } from './usable-faults.ts';
-import { makeRunView, type RunProgressDisplay } from './view.ts';
+import { makeRunView, type RunProgressDisplay, type RunStage } from './view.ts';
 import { describeDocumentedAnomalies } from './system.ts';
 import { describeRunInFull, type RunEnding, sendRunSummary, sendRunEnding } from './summary.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
@@ -71,8 +71,6 @@ const INTERRUPTED_CHECK_BUDGET_NS = 5_000_000_000;
 
 export const INTERRUPT_MESSAGE: string =
   'healing faults, stopping and saving results (interrupt again to exit immediately)';
-
-export type RunStage = HarnessStage | 'judge' | 'report';
 
 /** The nodes' archived data is deleted after these exit codes. Only a failed run needs it. */
 const EXITS_THAT_DELETE_NODE_DATA: ReadonlySet<ExitCode> = new Set([

@@ -267,3 +267,10 @@ export function describeDocumentedAnomalies(
   });
   return descriptions.length === 0 ? undefined : descriptions.join('; and ');
 }
+
+/** Returns the distinct warnings of several runs. */
+export function mergeSettingWarnings(
+  runs: readonly { readonly config: SystemUnderTest }[],
+): readonly string[] {
+  return [...new Set(runs.flatMap(({ config }) => config.settingWarnings))];
+}

@@ -1,5 +1,4 @@
 import type { Target } from '../../contracts/target.ts';
-import type { SystemUnderTest } from './system.ts';
 import type { RunFlags } from '../../lib/options/values.ts';
 
 /** Returns a warning for each `--set` that cannot reach the nodes, and that no client is known to apply. */
@@ -20,11 +19,4 @@ export function describeUnappliedSettings(
     .filter((name) => clientSettings?.includes(name) !== true)
     .filter((name) => flags.start?.includes(`{set.${name}}`) !== true)
     .map((name) => `--set ${name} does not configure the servers of --${option}, so ${effect}`);
-}
-
-/** Returns the distinct warnings of several runs. */
-export function mergeSettingWarnings(
-  runs: readonly { readonly config: SystemUnderTest }[],
-): readonly string[] {
-  return [...new Set(runs.flatMap(({ config }) => config.settingWarnings))];
 }

@@ -1,7 +1,6 @@
 import type { RunProgress } from '../../harness/progress.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { progressBar } from '../../report/text/live-block.ts';
-import type { RunStage } from './run.ts';
 import {
   describeCheckerLag,
   describeFaultsInProgress,
@@ -9,6 +8,7 @@ import {
   formatSeconds,
 } from './text.ts';
 import { type ExperimentControl, sendProgress } from '../control.ts';
+import type { HarnessStage } from '../../harness/run-options.ts';
 
 const PROGRESS_BAR_COLUMNS = 24;
 
@@ -29,6 +29,8 @@ export interface RunProgressDisplay {
   /** The interval between progress updates; undefined for the harness's default. */
   readonly progressIntervalNs?: number | undefined;
 }
+
+export type RunStage = HarnessStage | 'judge' | 'report';
 
 /** Returns the view of a run that is not part of a series. */
 export function makeRunView(control: ExperimentControl): RunProgressDisplay {

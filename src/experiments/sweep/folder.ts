@@ -4,22 +4,18 @@ import { readdir, readFile, rename } from 'node:fs/promises';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { z } from 'zod';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
-import type { ComparisonMethod } from '../compare/method.ts';
 import type { MetricDefinition } from '../compare/metrics.ts';
 import { selectMetrics } from '../compare/plan.ts';
 import type { SweepRun } from './sweep-run.ts';
-import type { SweepDimension, Shard } from './matrix.ts';
 import { describeHardware } from '../../results/machine.ts';
 import { makeDirectories } from '../../results/make-directories.ts';
 import { writeJson } from '../../results/atomic-file.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import type { InputDigests } from './inputs.ts';
-import type { SweepPlan } from './plan.ts';
+import { type SweepPlan, SWEEP_SCHEMA_VERSION, type SweepDefinition } from './plan.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { ARCHIVED_SWEEPS_SUITE } from '../../results/find-shards.ts';
 
-const SWEEP_SCHEMA_VERSION = 1;
 const SWEEP_DEFINITION_SCHEMA = z.object({ schema: z.literal(SWEEP_SCHEMA_VERSION) });
 const MEASURED_RUN_SCHEMA = z.object({
   variant: z.int(),
@@ -29,26 +25,6 @@ const MEASURED_RUN_SCHEMA = z.object({
   values: z.instanceof(Object),
 });
 const STORED_RUN_SCHEMA = MEASURED_RUN_SCHEMA.extend({ reference: MEASURED_RUN_SCHEMA.optional() });
-
-/** The format of `sweep.json`. Shards of one sweep differ only in `shard` and `machine`. */
-export interface SweepDefinition {
-  readonly schema: typeof SWEEP_SCHEMA_VERSION;
-  /** A hash of the arguments, dimensions, repetitions, seed and metric. */
-  readonly id: string;
-  readonly words: readonly string[];
-  readonly dimensions: readonly SweepDimension[];
-  readonly repeat: number;
-  readonly seed: string;
-  readonly hasFaults: boolean;
-  /** The value of `--metric`, and the operations of the workload that it may name. */
-  readonly metric?: { readonly name: string; readonly functions: readonly string[] } | undefined;
-  /** Absent in older sweeps, which are sequential. */
-  readonly method?: ComparisonMethod | undefined;
-  readonly shard: Shard | null;
-  readonly machine: string;
-  /** Absent if any stored run comes from a version of Gong that did not record its inputs. */
-  readonly inputs?: InputDigests | undefined;
-}
 
 export function buildSweepDefinition(plan: SweepPlan): SweepDefinition {
   const {

@@ -5,12 +5,8 @@ import { exitOfSweepRun, type SweepRun } from './sweep-run.ts';
 import { worstExit } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { makeInfraFailureReason, isRetryableExit } from '../outcome/outcome.ts';
-import {
-  readSweepDefinition,
-  SweepStore,
-  type SweepDefinition,
-  sweepDirectoryPath,
-} from './folder.ts';
+import type { SweepDefinition } from './plan.ts';
+import { readSweepDefinition, SweepStore, sweepDirectoryPath } from './folder.ts';
 import { changedInputs } from './inputs.ts';
 import { decideSweepOutcome, publishSweep } from './results.ts';
 import { recoverFinishedRuns } from './resume.ts';

@@ -1,6 +1,10 @@
-import { chooseMethod, type MethodChoice } from '../compare/method.ts';
+import {
+  chooseMethod,
+  type MethodChoice,
+  type MethodFlags,
+  type ComparisonMethod,
+} from '../compare/method.ts';
 import type { MetricDefinition } from '../compare/metrics.ts';
-import type { SweepDefinition } from './folder.ts';
 import { buildCombinationLabels, findReferences } from './sweep-report.ts';
 import {
   type PlannedSweepRun,
@@ -20,7 +24,6 @@ import { parseVariantOrThrow, selectMetrics } from '../compare/plan.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { parseIntegerFlag, splitSetting } from '../run/flag-values.ts';
 import { digestInputs, type InputDigests } from './inputs.ts';
-import type { SweepFlags } from './sweep.ts';
 import {
   listSharedOptions,
   createRunTemplate,
@@ -28,6 +31,7 @@ import {
   type SeriesCommandLine,
 } from '../compare/series.ts';
 import { optionsToArgs } from '../../lib/options/command-line.ts';
+import type { RunFlags } from '../run/options.ts';
 
 /** A sweep with more runs is probably a mistake, or should be sharded. */
 const SWEEP_RUNS_MAX = 1000;
@@ -51,6 +55,16 @@ export interface SweepPlan
   readonly metrics: readonly MetricDefinition[];
   readonly runNs: number;
   readonly inputs: InputDigests;
+}
+
+/** The parsed options of `gong sweep`, including those inherited from `gong run`. */
+export interface SweepFlags extends Omit<RunFlags, 'duration' | 'rate'>, MethodFlags {
+  readonly metric?: string;
+  readonly variant: readonly string[];
+  readonly repeat: string;
+  readonly shard?: string;
+  readonly force?: boolean;
+  readonly fresh?: boolean;
 }
 
 /** @throws UserError (`usage`) if the sweep or the run options of any combination are invalid */
@@ -162,4 +176,26 @@ function tooManyRunsError(count: number, ns: number): Error {
     why: `a sweep runs every combination, and more than ${SWEEP_RUNS_MAX} runs are usually a mistake`,
     fix: 'use fewer values, split the sweep with --shard 1/N, or pass --force',
   });
+}
+
+export const SWEEP_SCHEMA_VERSION = 1;
+
+/** The format of `sweep.json`. Shards of one sweep differ only in `shard` and `machine`. */
+export interface SweepDefinition {
+  readonly schema: typeof SWEEP_SCHEMA_VERSION;
+  /** A hash of the arguments, dimensions, repetitions, seed and metric. */
+  readonly id: string;
+  readonly words: readonly string[];
+  readonly dimensions: readonly SweepDimension[];
+  readonly repeat: number;
+  readonly seed: string;
+  readonly hasFaults: boolean;
+  /** The value of `--metric`, and the operations of the workload that it may name. */
+  readonly metric?: { readonly name: string; readonly functions: readonly string[] } | undefined;
+  /** Absent in older sweeps, which are sequential. */
+  readonly method?: ComparisonMethod | undefined;
+  readonly shard: Shard | null;
+  readonly machine: string;
+  /** Absent if any stored run comes from a version of Gong that did not record its inputs. */
+  readonly inputs?: InputDigests | undefined;
 }

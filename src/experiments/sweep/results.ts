@@ -7,7 +7,7 @@ import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
 import { outcomeJunit, publishReports } from '../outcome/publish.ts';
 import { decideOutcome, type FailureReason, type OverallOutcome } from '../outcome/outcome.ts';
 import { appendToJobSummary } from '../run/save.ts';
-import type { SweepDefinition } from './folder.ts';
+import type { SweepDefinition } from './plan.ts';
 import { includeFailedReferences } from './sweep-run.ts';
 import { stringify } from 'csv-stringify/sync';
 import { escapeSpreadsheetFormula } from '../../report/csv-cells.ts';

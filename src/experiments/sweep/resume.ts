@@ -8,15 +8,9 @@ import { findRunDirectories } from '../compare/directories.ts';
 import { readMeasuredRun } from '../compare/measured-run.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { isRetryableExit } from '../outcome/outcome.ts';
-import {
-  listSweepMetrics,
-  readSweepDefinition,
-  type SweepStore,
-  type SweepDefinition,
-} from './folder.ts';
+import { listSweepMetrics, readSweepDefinition, type SweepStore } from './folder.ts';
 import { changedInputs, inputsIncludeProgram } from './inputs.ts';
-import type { SweepPlan } from './plan.ts';
-import type { SweepFlags } from './sweep.ts';
+import type { SweepPlan, SweepFlags, SweepDefinition } from './plan.ts';
 
 const LISTED_CHANGES_MAX = 5;
 

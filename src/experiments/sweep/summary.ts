@@ -1,5 +1,6 @@
 import { listTestedPrograms } from '../compare/comparison-report.ts';
-import { listSweepMetrics, type SweepDefinition } from './folder.ts';
+import type { SweepDefinition } from './plan.ts';
+import { listSweepMetrics } from './folder.ts';
 import { listCombinations } from './matrix.ts';
 import { buildCombinationLabels, buildCombinationReports } from './sweep-report.ts';
 import type { SweepRun } from './sweep-run.ts';

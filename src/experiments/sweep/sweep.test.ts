@@ -4,7 +4,8 @@ import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
 import { dimensionOfSetting } from './matrix.ts';
-import { SweepStore, type SweepDefinition } from './folder.ts';
+import type { SweepDefinition } from './plan.ts';
+import { SweepStore } from './folder.ts';
 import { runWithCapturedOutput } from '../../dev/testing/captured.ts';
 
 const MATRIX = ['--set', 'raft.fsync=always,interval', '--set', 'raft.batchDelay=0ms,2ms'];

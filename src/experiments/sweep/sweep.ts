@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { hasMetricValues } from '../compare/comparison-report.ts';
-import { describeMethodChoice, type MethodFlags } from '../compare/method.ts';
+import { describeMethodChoice } from '../compare/method.ts';
 import type { PlannedSweepRun } from './matrix.ts';
 import { exitOfSweepRun, type SweepRun } from './sweep-run.ts';
 import { formatDuration } from '../../lib/duration.ts';
@@ -8,15 +8,9 @@ import { exitCodeName } from '../../report/index.ts';
 import { sanitizeLine } from '../../report/markdown.ts';
 import { EXIT, interruptExit } from '../../lib/exit-codes.ts';
 import { listInterruptFailures } from '../outcome/outcome.ts';
-import type { RunFlags } from '../run/options.ts';
-import {
-  buildSweepDefinition,
-  SweepStore,
-  type SweepDefinition,
-  sweepDirectoryPath,
-} from './folder.ts';
+import { buildSweepDefinition, SweepStore, sweepDirectoryPath } from './folder.ts';
 import { lockFolder } from '../run/lock.ts';
-import { planSweep, type SweepPlan } from './plan.ts';
+import { planSweep, type SweepPlan, type SweepFlags, type SweepDefinition } from './plan.ts';
 import { decideSweepOutcome, publishSweep } from './results.ts';
 import { summarizeSweep } from './summary.ts';
 import { findResumableRuns } from './resume.ts';
@@ -26,22 +20,12 @@ import {
   type SeriesCommandLine,
   type SeriesRunSpec,
 } from '../compare/series.ts';
-import { mergeSettingWarnings } from '../run/unapplied-settings.ts';
+import { mergeSettingWarnings } from '../run/system.ts';
 import { defined } from '../../lib/assert.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
 import type { ProgressLabel } from '../compare/live.ts';
 import { type ExperimentControl, type ExperimentResult, sendNote } from '../control.ts';
 import { formatSweepTable } from './page.ts';
-
-/** The parsed options of `gong sweep`, including those inherited from `gong run`. */
-export interface SweepFlags extends Omit<RunFlags, 'duration' | 'rate'>, MethodFlags {
-  readonly metric?: string;
-  readonly variant: readonly string[];
-  readonly repeat: string;
-  readonly shard?: string;
-  readonly force?: boolean;
-  readonly fresh?: boolean;
-}
 
 /**
  * Implements `gong sweep`: compares every combination with the first one. A failed run

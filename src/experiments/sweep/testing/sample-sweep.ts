@@ -1,5 +1,5 @@
 import { decideOutcome } from '../../outcome/outcome.ts';
-import type { SweepDefinition } from '../folder.ts';
+import type { SweepDefinition } from '../plan.ts';
 import type { FinishedSweep } from '../stored-sweep.ts';
 import { summarizeSweep } from '../summary.ts';
 import type { SweepRun } from '../sweep-run.ts';
