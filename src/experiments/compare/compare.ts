@@ -91,8 +91,8 @@ export async function runCompareCommand(
   const series = new SeriesRunner(request, control, plan.metrics);
   const options = { plan, precision, maxTime, baseline: baselineRuns };
   return isRecording
-    ? await recordBaseline(series, options, { file: baseline, flags })
-    : await runComparison(series, { ...options, problems }, request);
+    ? recordBaseline(series, options, { file: baseline, flags })
+    : runComparison(series, { ...options, problems }, request);
 }
 
 async function runComparison(

@@ -89,7 +89,7 @@ export function listApplicablePlantedBugs(
   const traits: BugTriggerConditions = {
     workload,
     nodes,
-    faults: listDrawableFaults(config, String(options['nemesis'] ?? 'none'), config.spares),
+    faults: listDrawableFaults(config, options.nemesis ?? 'none', config.spares),
     confirmsReads: readMode === target.readModes[0] && readFrom !== 'follower',
   };
   const ofNodes = Object.entries({ ...BUGS_NEEDING_NO_FAULT, ...FAULT_TRIGGERED_BUGS });
