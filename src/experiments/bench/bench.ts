@@ -80,7 +80,7 @@ export async function runBench(
   while (last.hasSuccessor === true && hasValidFigures(decideBenchResult(last).exit)) {
     const errors = await saveEarlierRepetition(last, 'unfinished');
     sendErrors(errors, last);
-    if (errors.length > 0) return await reportBench({ ...last, problems: errors.map(errorReason) });
+    if (errors.length > 0) return reportBench({ ...last, problems: errors.map(errorReason) });
     earlier.push(last);
     // Each repetition needs its own counters and its own key prefix.
     const next = await readBenchConfig({ ...flags, seed: run.seed });
