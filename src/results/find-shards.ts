@@ -1,5 +1,6 @@
-import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
+import { isDirectory, listDirectoryEntries } from '../lib/directories.ts';
 
 const SHARD_DEPTH_MAX = 6;
 /** The suite to which outdated sweeps are moved, so that no merge includes them. */
@@ -20,6 +21,7 @@ export function findShards(
     if (isShard(directory)) return [directory];
     if (depth === SHARD_DEPTH_MAX || isSweepDirectory(directory)) return [];
     return listDirectoryEntries(directory)
+      .map(({ name }) => name)
       .filter(
         (name) => !name.startsWith('.') && !['node_modules', ARCHIVED_SWEEPS_SUITE].includes(name),
       )
@@ -30,17 +32,4 @@ export function findShards(
 
 export function isSweepDirectory(directory: string): boolean {
   return existsSync(join(directory, 'sweep.json'));
-}
-
-/** A directory that cannot be read counts as empty, so its shard is reported as missing. */
-export function listDirectoryEntries(directory: string): readonly string[] {
-  try {
-    return readdirSync(directory).toSorted();
-  } catch {
-    return [];
-  }
-}
-
-export function isDirectory(name: string): boolean {
-  return existsSync(name) && statSync(name).isDirectory();
 }

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, statSync, type Dirent } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { usageError } from '../../lib/failure-message.ts';
 import type { UserError } from '../../lib/user-error.ts';
@@ -6,6 +6,7 @@ import { readLeadingBytes, openDecompressedFile, toReadError } from './byte-sour
 import { detectArchiveKind, ARCHIVE_SNIFF_BYTES } from './compression.ts';
 import { selectHistoryFile } from './run-names.ts';
 import { type PathInsideArchive, type HistoryLocation, severalHistoriesError } from './location.ts';
+import { listDirectoryEntries } from '../../lib/directories.ts';
 
 export const STDIN_PATH = '-';
 
@@ -139,14 +140,6 @@ function containsHistory(directory: string): boolean {
 }
 
 /** Lists a directory. Returns no entries if it cannot be read. */
-function listDirectoryEntries(directory: string): readonly Dirent[] {
-  try {
-    return readdirSync(directory, { withFileTypes: true });
-  } catch {
-    return [];
-  }
-}
-
 function noHistoryError(directory: string): UserError {
   return usageError({
     code: 'GONG-E273',

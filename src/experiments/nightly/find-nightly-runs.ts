@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { findShards, isDirectory, listDirectoryEntries } from '../../results/find-shards.ts';
+import { isDirectory, listDirectoryEntries } from '../../lib/directories.ts';
+import { findShards } from '../../results/find-shards.ts';
 import { RESULT_PAGES } from '../../results/paths.ts';
 import { readLogLines } from './log.ts';
 
@@ -85,7 +86,7 @@ function isMergeOutput({ nights, night = '' }: NightlyRunLocation): boolean {
 }
 
 function listRunsWithReport(nights: string): readonly string[] {
-  return listDirectoryEntries(nights).filter((name) =>
-    existsSync(path.join(nights, name, RESULT_FILE)),
-  );
+  return listDirectoryEntries(nights)
+    .map(({ name }) => name)
+    .filter((name) => existsSync(path.join(nights, name, RESULT_FILE)));
 }

@@ -1,6 +1,7 @@
-import { type Dirent, readdirSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import path from 'node:path';
 import { type ComposeMount, type ComposeProject, unescapeDollars } from './project.ts';
+import { listDirectoryEntries } from '../../../lib/directories.ts';
 
 export function findTmpfsOptions(
   { model }: ComposeProject,
@@ -34,7 +35,9 @@ const UNSEARCHED_DIRECTORY = /^\/(?:proc|sys)(?:\/|$)|\/(?:\.git|node_modules)$/
 export function findSocketBelow({ source = '' }: ComposeMount): string | undefined {
   const directories = [path.resolve(unescapeDollars(source))];
   for (const directory of directories) {
-    for (const entry of UNSEARCHED_DIRECTORY.test(directory) ? [] : listEntries(directory)) {
+    for (const entry of UNSEARCHED_DIRECTORY.test(directory)
+      ? []
+      : listDirectoryEntries(directory)) {
       const file = path.join(directory, entry.name);
       if (entry.isSocket() || entry.isFIFO()) return file;
       if (entry.isDirectory()) directories.push(file);
@@ -44,14 +47,6 @@ export function findSocketBelow({ source = '' }: ComposeMount): string | undefin
 }
 
 /** A file and an unreadable directory have no entries. */
-function listEntries(directory: string): readonly Dirent[] {
-  try {
-    return readdirSync(directory, { withFileTypes: true });
-  } catch {
-    return [];
-  }
-}
-
 /** A read-only mount of a path that another service writes must show that service's copy. */
 export function classifySharedMount({ model }: ComposeProject, mount: ComposeMount): MountKind {
   const kinds = Object.values(model.services)
