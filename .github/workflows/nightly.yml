@@ -46,6 +46,9 @@ jobs:
           - GONG_RUNS=all npm test
           - GONG_RUNS=all npm run test:system
           - npm run bench:limits
+          - npm run bench:raft
+          - npm run bench:failover
+          - npm run bench:sim
           - npm run acceptance -- all --shard 1/6
           - npm run acceptance -- all --shard 2/6
           - npm run acceptance -- all --shard 3/6

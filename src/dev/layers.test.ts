@@ -124,7 +124,7 @@ test.each([
 });
 
 test('only system tests depend on Docker, a real system or a browser', () => {
-  const dependency = /\bpresent\((?!'corpus'|'cases')|\bhasEngine\b/;
+  const dependency = /\bisTestDependencyAvailable\((?!'corpus'|'cases')|\bhasEngine\b/;
   const found = files.filter(
     (file) => /(?<!\.system)\.test\.ts$/.test(file) && dependency.test(text.get(file) ?? ''),
   );

@@ -11,7 +11,7 @@ test('every scenario runs either for each commit or only nightly, under a unique
   expect(perCommit.slice(0, 2)).toEqual(['package', 'released']);
   expect([...perCommit, ...(await selectNames('nightly-only'))].toSorted()).toEqual(all.toSorted());
   const limits = await selectNames('--limits');
-  expect(limits).toContain('raft-speed');
+  expect(limits).toContain('driver-speed');
   expect(new Set([...all, ...limits]).size).toBe(all.length + limits.length);
 });
 
@@ -21,6 +21,10 @@ test('a name selects only its scenario, even a nightly one in the short form', a
 
 test('an unknown name is an error, also beside a known one', async () => {
   await expect(selectNames('gates', 'gatse')).rejects.toThrow(/unknown scenario gatse;.* gates/);
+});
+
+test('a performance limit has no short form', async () => {
+  await expect(selectNames('driver-speed', '--short')).rejects.toThrow('no short form');
 });
 
 test('the shards contain each scenario once', async () => {

@@ -25,7 +25,7 @@ export async function selectScenarios(args: readonly string[]): Promise<Scenario
     allowPositionals: true,
   });
   const scenarios = await importScenarios('scenarios');
-  const limits = (await importScenarios('../benchmarks/limits')).map(skipAfterShortForm);
+  const limits = await importScenarios('../benchmarks/limits');
   const all = scenarios.filter(({ nightlyOnly }) => !values.short || nightlyOnly === undefined);
   const byName = Map.groupBy([...scenarios, ...limits], ({ name }) => name)
     .set('all', values.limits === true ? limits : all)
@@ -41,6 +41,8 @@ export async function selectScenarios(args: readonly string[]): Promise<Scenario
     );
     return found;
   });
+  const hasLimit = chosen.some((one) => limits.includes(one));
+  must(!values.short || !hasLimit, 'a performance limit has no short form; remove --short');
   const first = chosen.filter(({ startsFirst }) => startsFirst === true);
   const [shard = 0, shards = 0] = values.shard.split('/').map(Number);
   const share = [...new Set([...first, ...chosen])].filter((_, i) => i % shards === shard - 1);
@@ -54,15 +56,4 @@ async function importScenarios(folder: string): Promise<Scenario[]> {
   const files = globSync('*.ts', { cwd }).toSorted();
   const modules: object[] = await Promise.all(files.map((file) => import(path.join(cwd, file))));
   return modules.flatMap(Object.values).filter((value) => typeof value.run === 'function');
-}
-
-/** A short measurement can fail, but it must not count as a limit that was met. */
-function skipAfterShortForm(limit: Scenario): Scenario {
-  return {
-    ...limit,
-    run(context) {
-      if (context.isShort) context.skipPart('only the long form establishes a performance limit');
-      return limit.run(context);
-    },
-  };
 }

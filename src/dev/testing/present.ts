@@ -5,7 +5,7 @@ import { isDependencyRequired, type TestDependency, whyDependencyMissing } from 
  * Returns whether a dependency of a test file is available:
  *
  * ```ts
- * const hasDocker = await present('docker');
+ * const hasDocker = await isTestDependencyAvailable('docker');
  * describe.runIf(hasDocker)('a cluster in containers', () => { … });
  * ```
  *

@@ -4,7 +4,6 @@ import { sumCounts } from '../../../analysis/statistics/operation-counts.ts';
 import type { BenchJson } from '../../../experiments/bench/document.ts';
 import { awaitAllSettled } from '../../../lib/await-all-settled.ts';
 import { createTempDirectory, formatProcessResult, gong } from '../gong.ts';
-import { assertNoProcessLeft } from '../processes.ts';
 import { startRaftApiMock } from '../raft-api-mock.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { comparePercentiles } from './bench-accounting.ts';
@@ -45,7 +44,6 @@ export const benchShards: Scenario = {
   async run(context) {
     for (const trial of context.isShort ? [SHORT_TRIAL] : LONG_TRIALS)
       await runTrial(trial, context);
-    await assertNoProcessLeft(context.id);
   },
 };
 

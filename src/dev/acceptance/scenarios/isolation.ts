@@ -3,7 +3,6 @@ import path from 'node:path';
 import type { IsolationLevel, IsolationResult } from '../../../../checker/index.ts';
 import { awaitAllSettled } from '../../../lib/await-all-settled.ts';
 import { formatGateFailures, gong, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
-import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const DETECTION_SECONDS_MAX = 60;
@@ -65,7 +64,7 @@ export const isolation: Scenario = {
     'PostgreSQL and MariaDB show the anomalies that each level allows within a minute, and no others; Galera ' +
     'breaks snapshot isolation without faults; raft and etcd stay strictly serializable through ten seeds of faults',
   async run(context) {
-    const { isShort, id } = context;
+    const { isShort } = context;
     await awaitAllSettled(
       (['postgres', 'mariadb'] as const).map(async (target) => {
         if (!(await context.has(target))) return;
@@ -79,7 +78,6 @@ export const isolation: Scenario = {
       const targets = (await context.has('etcd')) ? ['raft', 'etcd'] : ['raft'];
       await awaitAllSettled(targets.map((target) => checkStrictSerializable(target, context)));
     }
-    await assertNoProcessLeft(id);
   },
 };
 

@@ -34,28 +34,24 @@ export const bench: Scenario = {
   name: 'bench',
   promise:
     'gong bench prints its table with the ceiling in under 60 s; its throughput is within 5 % ' +
-    'of standalone autocannon on the same node; a violation exits 1, and Ctrl-C 130',
-  isQuiet: true,
+    'of standalone autocannon on the same node; Ctrl-C exits with 130',
   async run(context) {
     await using results = await createTempDirectory();
     const runBench = (args: readonly string[]): Promise<ProcessResult> =>
       gong(['bench', ...args, '--results-dir', results.path], { id: context.id });
     await checkBenchResultTable(context, runBench);
-    await checkBenchFindsPlantedBug(context, runBench);
     await checkInterruption(context, results.path);
-    if (!context.isShort) {
-      await compareWithAutocannon(context, runBench, path.join(results.path, 'nodes'));
-    }
+    await compareWithAutocannon(context, runBench, path.join(results.path, 'nodes'));
   },
 };
 
 type BenchCommandRunner = (args: readonly string[]) => Promise<ProcessResult>;
 
 async function checkBenchResultTable(
-  { isShort, id, log }: ScenarioContext,
+  { id, log }: ScenarioContext,
   runBench: BenchCommandRunner,
 ): Promise<void> {
-  const ended = await runBench(['--nodes', '3', ...(isShort ? SHORT_LOAD_FLAGS : [])]);
+  const ended = await runBench(['--nodes', '3']);
   must(ended.code === 0, `ended with ${ended.code}\n${ended.stdout}${ended.stderr}`);
   for (const line of ended.stdout.trimEnd().split('\n')) log(line);
   must(/^operation .*ceiling\/s/.test(ended.stdout), 'the table has no ceiling');
@@ -68,20 +64,8 @@ async function checkBenchResultTable(
     'bench.csv does not have one row for each measurement',
   );
   log(`${ended.seconds.toFixed(1)} s in all`);
-  must(isShort || ended.seconds < BENCH_SECONDS_MAX, `it took more than ${BENCH_SECONDS_MAX} s`);
+  must(ended.seconds < BENCH_SECONDS_MAX, `it took more than ${BENCH_SECONDS_MAX} s`);
   await assertNoProcessLeft(id);
-}
-
-async function checkBenchFindsPlantedBug(
-  { log }: ScenarioContext,
-  runBench: BenchCommandRunner,
-): Promise<void> {
-  const planted = ['--defect', 'client-reads-old-values', '--operations', 'read', '--no-ceiling'];
-  const ended = await runBench([...planted, ...SHORT_LOAD_FLAGS]);
-  must(ended.code === 1, `a planted bug ended with ${ended.code}\n${ended.stdout}${ended.stderr}`);
-  const line = ended.stdout.split('\n').find((one) => one.startsWith('NO RESULT'));
-  must(line !== undefined, `the output does not report the violation\n${ended.stdout}`);
-  log(`exit 1  ${line}`);
 }
 
 async function checkInterruption({ id, log }: ScenarioContext, results: string): Promise<void> {

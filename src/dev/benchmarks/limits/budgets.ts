@@ -39,12 +39,11 @@ const HISTORY_OPTIONS_BY_FILE: Readonly<Record<string, HistoryOptions>> = {
   },
 };
 
-/** The long form checks times and needs a quiet machine. The short form checks only exit codes. */
 export const budgets: Scenario = {
   name: 'budgets',
   promise: 'a check of any size stops when its budget ends, and on Ctrl-C',
   async run(context) {
-    const { id, isShort, log } = context;
+    const { id, log } = context;
     await using directory = await createTempDirectory();
     const hasShared = await context.has('cases');
     const commands = prepareCaseRuns(buildLargeHistories(), directory.path, hasShared).map(
@@ -56,7 +55,7 @@ export const budgets: Scenario = {
         path.join(USER_HISTORIES_DIR, '../recorded/hard-alternating-reads.jsonl.gz'),
       ]);
     }
-    for (const [name, options] of isShort ? [] : Object.entries(HISTORY_OPTIONS_BY_FILE)) {
+    for (const [name, options] of Object.entries(HISTORY_OPTIONS_BY_FILE)) {
       const file = path.join(directory.path, name);
       await pipeline(Readable.from(generateHistory(options)), createWriteStream(file));
       commands.push(['check', file]);
@@ -67,7 +66,6 @@ export const budgets: Scenario = {
       const { code, seconds, stderr } = await gong([...args, ...BUDGET_FLAGS], { id });
       log(`${name}: exit ${code} after ${seconds.toFixed(1)} s`);
       must(ALLOWED_EXIT_CODES.includes(code), `exit ${code}\n${stderr}`);
-      if (isShort) continue;
       must(seconds <= CHECK_SECONDS_MAX, `it took more than ${CHECK_SECONDS_MAX} s`);
       await interruptCheckRepeatedly(args, context);
     }

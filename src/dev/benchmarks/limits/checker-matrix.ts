@@ -10,27 +10,19 @@ const PORCUPINE_SECONDS_MIN = 0.1;
 /** The timeout after which Porcupine counted as having given up. */
 const PORCUPINE_SECONDS_MAX = 60;
 
-/**
- * The long form checks times and needs a quiet machine. The short form checks only the verdicts of
- * a third of the small rows.
- */
 export const checkerMatrix: Scenario = {
   name: 'checker-ladder',
   promise:
     'generated histories of up to a million operations get the right verdict within their time ' +
     'and memory limits',
-  async run({ id, isShort, log }) {
+  async run({ id, log }) {
     await using directory = await createTempDirectory();
-    const all = buildBenchmarkRows(1);
-    const small = all.filter(({ options, isOpen }) => options.operations <= 10_000 && !isOpen);
-    // This selection alternates between valid and invalid histories.
-    const rows = isShort ? small.filter((_, i) => i % 3 === 0) : all;
     const broken: string[] = [];
-    for (const row of rows) {
+    for (const row of buildBenchmarkRows(1)) {
       const measured = await measureRow(row, {
         command: [process.execPath, GONG_PROGRAM],
         directory: directory.path,
-        rounds: isShort || row.isOpen ? 1 : 5,
+        rounds: row.isOpen ? 1 : 5,
         budget: '60s,2GiB',
         env: createTaggedEnv(id),
       });
@@ -38,7 +30,6 @@ export const checkerMatrix: Scenario = {
       const { verdict } = measured;
       const isRight = verdict === String(row.valid) || (row.isOpen && verdict === 'unknown');
       must(isRight, `${row.name}: ${verdict}`);
-      if (isShort) continue;
       const { limit, porcupineSeconds = 0 } = row;
       if (limit !== undefined && measured.seconds >= limit.seconds) {
         broken.push(`${row.name}: ${measured.seconds.toFixed(2)} s, limit ${limit.seconds} s`);

@@ -27,13 +27,13 @@ export const etcdRate: Scenario = {
     "with one etcd node and no faults, Gong records at least 80 % of autocannon's throughput " +
     'with the same connections and bodies',
   needs: ['etcd'],
-  async run({ isShort, id, log }) {
+  async run({ id, log }) {
     await using results = await createTempDirectory();
     const directory = path.join(results.path, 'etcd');
     await using etcd = await startEtcdSystem(directory, 1);
     const url = await etcd.leaderUrl();
-    const seconds = isShort ? 2 : 8;
-    const leadIn = isShort ? 3 : WARM_UP_SECONDS;
+    const seconds = 8;
+    const leadIn = WARM_UP_SECONDS;
 
     const record = async (connections: number): Promise<RunRateAndInvocations> => {
       const duration = `${leadIn + seconds}s`;
@@ -54,10 +54,10 @@ export const etcdRate: Scenario = {
       return measured.requestsPerSecond;
     };
 
-    for (const connections of isShort ? [10] : [10, 64]) {
+    for (const connections of [10, 64]) {
       const { invocations } = await record(connections);
       const pairs: { readonly ours: number; readonly theirs: number }[] = [];
-      for (let turn = 0; turn < (isShort ? 1 : 5); turn++) {
+      for (let turn = 0; turn < 5; turn++) {
         // The order of the two measurements alternates.
         const before = turn % 2 === 0 ? undefined : await send(connections, invocations);
         const { perSecond: ours } = await record(connections);
@@ -71,7 +71,7 @@ export const etcdRate: Scenario = {
           `(${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)})`,
       );
       must(
-        isShort || median(ratios) >= THROUGHPUT_RATIO_MIN,
+        median(ratios) >= THROUGHPUT_RATIO_MIN,
         `less than ${THROUGHPUT_RATIO_MIN} of autocannon's rate`,
       );
     }

@@ -13,11 +13,6 @@ const STALL_SECONDS = 2;
 const STORE_SERVICE_TIME_MS = 4;
 const CLIENT_COUNT = 4;
 const LATENCY_DEVIATION_MAX = 0.05;
-/**
- * In the short form, p99 must exceed this share of the stall in an open loop, and stay below it in
- * a closed loop.
- */
-const P99_STALL_RATIO_THRESHOLD = 0.5;
 
 interface LatencyMeasurement {
   readonly stats: StatsFile;
@@ -29,9 +24,8 @@ export const openLoop: Scenario = {
   promise:
     'when a server stalls, the p99 latency of an open loop is the one that its schedule ' +
     'implies, while a closed loop hides the stall',
-  isQuiet: true,
   async run(context) {
-    const { isShort, log } = context;
+    const { log } = context;
     const closed = await measureLatencyWithStalls(context, ['--concurrency', `${CLIENT_COUNT}`]);
     // The closed loop makes no progress in a stall, so its rate is scaled to the time without
     // stalls.
@@ -40,7 +34,7 @@ export const openLoop: Scenario = {
     log(
       `closed loop: ${Math.round(closedRate)}/s, p99 ${formatP99(closed)}, which hides the stalls`,
     );
-    const hiddenSeconds = STALL_SECONDS * (isShort ? P99_STALL_RATIO_THRESHOLD : 0.1);
+    const hiddenSeconds = STALL_SECONDS * 0.1;
     must(closed.p99Seconds < hiddenSeconds, `the closed loop shows a p99 of ${formatP99(closed)}`);
 
     const half = Math.floor(closedRate / 2);
@@ -51,7 +45,6 @@ export const openLoop: Scenario = {
       concurrency: CLIENT_COUNT,
       drainRate: closedRate,
     });
-    if (isShort) return;
     const enough = Math.ceil(half * STALL_SECONDS * 1.3);
     await compareOpenAndClosedLoop(context, {
       rate: half,
@@ -82,13 +75,7 @@ async function compareOpenAndClosedLoop(
       `${implied.toFixed(3)} s, ${(deviation * 100).toFixed(1)} % off; ` +
       `at most ${(lateNs.max / 1e9).toFixed(2)} s late, ${neverStarted} never started`,
   );
-  if (context.isShort) {
-    // A shared machine adds stalls of its own, so the short form checks only a lower bound.
-    must(
-      open.p99Seconds >= P99_STALL_RATIO_THRESHOLD * STALL_SECONDS,
-      'the open loop hides the stalls, too',
-    );
-  } else must(deviation <= LATENCY_DEVIATION_MAX, 'more than 5 % off');
+  must(deviation <= LATENCY_DEVIATION_MAX, 'more than 5 % off');
 }
 
 /**

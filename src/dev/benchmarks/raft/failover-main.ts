@@ -130,5 +130,8 @@ mkdirSync(path.dirname(values.json), { recursive: true });
 const byName = Object.fromEntries([...taken].map(([nodes, found]) => [nodes.name, found]));
 writeFileSync(values.json, `${JSON.stringify({ milliseconds: byName, test }, null, 1)}\n`);
 print(values.json);
-const isWhole = [...taken.values()].every(({ refused }) => refused.length === 0);
+const isWhole = [...taken.values()].every(
+  (times) => times.kills.length >= kills && times.transfers.length >= transfers,
+);
+if (!isWhole) print('MISSED some measurements failed, or did not start within --minutes');
 process.exitCode = isLonger || !isWhole ? 1 : 0;

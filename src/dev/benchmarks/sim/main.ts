@@ -23,6 +23,9 @@ const simTimeNs = Number(values.seconds ?? (values.short ? 20 : 120)) * SECOND;
 const seeds = Array.from({ length: seedCount }, (_, i) => String(i + 1));
 /** With five nodes, a run is long enough that thread startup is negligible. */
 const SPEEDUP_TEST_NODE_COUNT = 5;
+/** The minimum of simulated seconds per CPU second for five nodes. The goal is 300. */
+const SIMULATION_SPEED_MIN = 150;
+const TWO_CORE_SPEEDUP_MIN = 1.6;
 
 const print = (text: string): void => {
   if (!values.json) process.stdout.write(`${text}\n`);
@@ -68,3 +71,8 @@ print(
 if (!threads.isRestricted)
   print('taskset is missing: the single-thread run also used part of the second core');
 if (values.json) process.stdout.write(`${JSON.stringify({ rows, threads })}\n`);
+const isSlow = rows.some((row) => row.nodes === 5 && row.simulatedPerCpu < SIMULATION_SPEED_MIN);
+if (!values.short && (isSlow || threads.gain < TWO_CORE_SPEEDUP_MIN)) {
+  print(`MISSED a speed of ${SIMULATION_SPEED_MIN} and a speedup of ${TWO_CORE_SPEEDUP_MIN}`);
+  process.exitCode = 1;
+}
