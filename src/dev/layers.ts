@@ -54,10 +54,12 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   core('nemesis', [WORKLOAD_GENERATOR_PATH, CONTRACTS_DIR, LIB_DIR]),
 
   core(LIB_DIR, []),
-  ...['threads', 'processes', 'modules', 'options', 'apt', 'log-tail.ts'].map((name) => ({
-    path: `${LIB_DIR}/${name}`,
-    imports: [LIB_DIR],
-  })),
+  ...['threads', 'processes', 'modules', 'options', 'apt', 'directories.ts', 'log-tail.ts'].map(
+    (name) => ({
+      path: `${LIB_DIR}/${name}`,
+      imports: [LIB_DIR],
+    }),
+  ),
   { ...core(CONTRACTS_DIR, [LIB_DIR, 'checker']), typesOnly: true },
   {
     ...core('src/analysis/statistics', [LIB_DIR, 'src/analysis/staleness/report.ts']),

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { lookUpEffects } from '../../nemesis/index.ts';
 import type { PromiseContext, Target } from '../contracts/target.ts';
 import { makeConsulTarget } from './consul/index.ts';
 import { makeEtcdTarget } from './etcd/index.ts';
@@ -24,8 +25,9 @@ type Name = keyof typeof TARGETS;
 /** Returns the anomalies that a target's guarantee allows under this kind of fault. */
 function allowedKinds(name: Name, context: PromiseContext, fault: string = 'kill'): string {
   const promise = TARGETS[name].promises(context);
+  const effects = lookUpEffects({ kind: fault, shape: 'one' });
   const weaknesses = (promise.weaknesses ?? []).filter(
-    ({ faults }) => faults?.includes(fault) ?? true,
+    ({ faults }) => faults === undefined || effects.some((effect) => faults.includes(effect)),
   );
   const all = [...(promise.consistency === 'weaker' ? [promise] : []), ...weaknesses];
   return [...new Set(all.flatMap(({ allows }): readonly string[] => allows ?? ['unnamed']))]

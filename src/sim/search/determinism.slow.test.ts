@@ -27,6 +27,8 @@ const SIMULATED = [
 
 /** The paths that manage threads, files and wall-clock budgets outside the simulation. */
 const SHELL = [
+  'src/lib/apt/',
+  'src/lib/directories.ts',
   'src/lib/log-tail.ts',
   'src/lib/modules/',
   'src/lib/processes/',

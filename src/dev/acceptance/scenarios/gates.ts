@@ -165,7 +165,7 @@ export const gates: Scenario = {
           : await startProcess([PLANTED_NEMESIS_PATH, one.nemesisDefect, ...args], { id }).ended;
       await assertNoProcessLeft(id);
       try {
-        log(checkOnlyGateFails(one, ended));
+        log(checkOnlyGateFails(one, ended, isShort));
       } catch (error) {
         // The remaining cases still run, because repeating the scenario takes minutes.
         broken.push(errorMessage(error));
@@ -180,14 +180,17 @@ export const gates: Scenario = {
 function checkOnlyGateFails(
   { gate, args, nemesisDefect = 'no defect' }: GateCase,
   ended: ProcessResult,
+  isShort: boolean,
 ): string {
   const about = `${gate.source} with ${args} (${nemesisDefect})`;
   must(ended.code === 5, `${about} ended with ${ended.code}\n${ended.stdout}\n${ended.stderr}`);
   const { gateFailures } = JSON.parse(ended.stdout);
   const names: string[] = gateFailures.map((failure: { gate: string }) => failure.gate);
   const others = names.filter((name) => !gate.test(name));
-  must(names.length > 0 && others.length === 0, `${about}: ${JSON.stringify(gateFailures)}`);
-  const [{ sentence: message }] = gateFailures;
+  // The short form shares the machine, whose load can make further gates fail.
+  const isExpected = names.length > others.length && (isShort || others.length === 0);
+  must(isExpected, `${about}: ${JSON.stringify(gateFailures)}`);
+  const message = gateFailures[names.findIndex((name) => gate.test(name))].sentence;
   must(/\bexpected .+: .+/.test(message), `${about} prints no remedy: ${message}`);
   return `${names.join(', ')}: ${message}`;
 }
