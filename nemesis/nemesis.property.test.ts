@@ -105,6 +105,16 @@ test('the same seed chooses the same victims, and a resolved fault survives a JS
   );
 });
 
+test('the partitions that allow two nodes cut a link between them', () => {
+  const view = { nodes: named(2), voters: named(2), leader: undefined };
+  const small = every.filter(({ shape }) => shape.nodesMinWithoutQuorum === 2);
+  expect(small.map(({ shape }) => shape.shape)).toEqual(['one', 'one-way']);
+  for (const { shape } of small) {
+    const { value } = defined(shape.resolve(view, makeRandom('1')), 'no leader is needed');
+    expect(readAffectedLinks('partition', value)).not.toEqual([]);
+  }
+});
+
 test('only shapes that depend on the leader stay unresolved while no leader is known', () => {
   const view = { nodes: named(7), voters: named(5), leader: undefined };
   for (const { nemesis, shape } of all) {

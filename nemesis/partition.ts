@@ -131,7 +131,6 @@ const PARTIAL_PARTITIONS: readonly NemesisShape[] = [
     about: 'two random sides, connected only through one bridge node',
     hitsLeader: false,
     nodesMin: 3,
-    nodesMinWithoutQuorum: 2,
     evidence: [linksCut],
     resolve({ voters, leader, hasLeader = false, onlyFollowersDial = false }, random) {
       // The leader must be known so that it is not chosen as the bridge. Otherwise no traffic would
@@ -156,6 +155,7 @@ const PARTIAL_PARTITIONS: readonly NemesisShape[] = [
     about: 'cuts either the outgoing or the incoming links of one random node',
     hitsLeader: false,
     nodesMin: 3,
+    nodesMinWithoutQuorum: 2,
     evidence: [linksCut],
     resolve({ nodes, voters, leader, onlyFollowersDial = false }, random) {
       if (onlyFollowersDial && leader === undefined) return undefined;

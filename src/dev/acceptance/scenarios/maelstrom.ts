@@ -33,7 +33,7 @@ export const maelstrom: Scenario = {
       );
     }
     const twoNodes =
-      '-w unique-ids --node-count 2 --time-limit 5 --rate 100 --availability total --nemesis partition --nemesis-interval 2';
+      '-w unique-ids --node-count 2 --time-limit 5 --rate 100 --availability total --nemesis partition --nemesis-interval 2 --seed 1';
     await runWithProgram(['--bin', commandOf('node.py')], twoNodes, { id, cwd, exit: 0 });
     log('two nodes stay available during a partition');
     const example = ['--bin', commandOf(path.join(EXAMPLES_DIR, 'primary_node.py'))];
