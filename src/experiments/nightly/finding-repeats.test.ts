@@ -15,7 +15,7 @@ test('a violation that needs its fault is reproduced by a schedule that targets 
   const base = { type: 'run', night: 'n', cell: 'c', seed: '7', at: '', seconds: 1 } as const;
   const search = { ...base, purpose: 'search', exit: 1, version: 'v', finding: FINDING } as const;
   const runs: LoggedRun[] = [{ ...search, directory: run.paths.root }];
-  const options = { target: 'raft', nemesis: 'partition:leader-minority' };
+  const options = { target: 'raft', nemesis: 'partition:leader-minority', duration: '10m' };
   const repeats = new ReproductionPlanner({
     combinations: [{ id: 'c', target: 'raft', options }],
     folder,
@@ -27,10 +27,12 @@ test('a violation that needs its fault is reproduced by a schedule that targets 
   };
 
   const simple = await repeats.nextReproduction(FINDING, true);
-  expect(simple?.options).toEqual({ target: 'raft', seed: '7', nemesis: 'none' });
+  // The violation came within seconds, so the attempt without faults is short.
+  const duration = expect.stringMatching(/^\d\ds$/);
+  expect(simple?.options).toEqual({ target: 'raft', seed: '7', nemesis: 'none', duration });
   for (let i = 0; i < 8; i++) runs.push(again('without faults', 0));
   const whole = await repeats.nextReproduction(FINDING, true);
-  expect(whole).toMatchObject({ marks: { faultSubset: [1] } });
+  expect(whole).toMatchObject({ marks: { faultSubset: [1] }, options: { duration: '10m' } });
   const file = whole?.options.schedule ?? '';
   expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual({
     schema: 1,

@@ -25,17 +25,23 @@ import type { NightlyRunJob } from './job.ts';
 import { replaceFaults } from '../../lib/options/values.ts';
 import { formatCommand } from '../../lib/options/command-line.ts';
 import { addReplayOptions } from '../run/replay-file.ts';
+import { parseDuration, SECOND } from '../../lib/duration.ts';
 
 type InjectedFault = Extract<FaultRecord, { readonly outcome: 'injected' }>;
 
 /** The history and the cluster log record the same fault within this time of each other. */
 const FAULT_START_TOLERANCE_NS = 1_000_000_000;
+/** A repeat without faults lasts this multiple of the time until the original's first violation. */
+const REPEAT_DURATION_FACTOR = 4;
+const REPEAT_SECONDS_MIN = 10;
 
 interface FailedRun extends FailedRunFaults {
   readonly run: LoggedRun;
   readonly cell: Combination;
   readonly wanted: FailureKind | undefined;
   readonly injected: readonly InjectedFault[];
+  /** Infinite if the finding has no violating operation. */
+  readonly firstViolationNs: number;
 }
 
 interface ReproducerOptions {
@@ -70,7 +76,8 @@ export class ReproductionPlanner {
     const { next, known } = chooseNextReproduction(failed, this.#listRepeats(failed));
     if (next === undefined || (known !== undefined && !mayMinimize)) return undefined;
     const { cell, run, wanted, all } = failed;
-    const { options, schedule } = await this.#writeSchedule(failed, next);
+    const { options: whole, schedule } = await this.#writeSchedule(failed, next);
+    const options = { ...whole, ...(next.length === 0 && shortenDuration(failed)) };
     const attempt = describeAttempt(next, all);
     const marks = { finding, attempt, faultSubset: next, schedule };
     const why = `trying to reproduce the finding ${attempt}`;
@@ -106,7 +113,9 @@ export class ReproductionPlanner {
     if (run === undefined || cell === undefined || record === undefined) return undefined;
     const { faults, verdict } = buildReportJson(record, []);
     const injected = faults.flatMap((fault) => (fault.outcome === 'injected' ? [fault] : []));
-    const [culprit] = verdict === null ? [] : findViolatingOperations(verdict);
+    const violations = verdict === null ? [] : findViolatingOperations(verdict);
+    const [culprit] = violations;
+    const times = violations.map(({ operation }) => operation.returnTime ?? Infinity);
     const isInForce = (fault: InjectedFault): boolean =>
       (culprit?.faults ?? []).some(
         ({ kind, startTime }) =>
@@ -117,7 +126,15 @@ export class ReproductionPlanner {
     const { failures } = await assessRun(cell, record, run.exit);
     // The finding of a repeat may be a crash that came with a violation.
     const wanted = kindToReproduce(failures.filter(({ exit }) => exit === run.exit));
-    const failed = { run, cell, wanted, injected, all, active };
+    const failed = {
+      run,
+      cell,
+      wanted,
+      injected,
+      all,
+      active,
+      firstViolationNs: Math.min(...times),
+    };
     this.#failed.set(finding, failed);
     return failed;
   }
@@ -139,6 +156,14 @@ export class ReproductionPlanner {
     await writeJson(file, content);
     return { options: replaceFaults(seeded, file), schedule };
   }
+}
+
+/** A repeat cannot stop at its violation, because its final reads decide the kind of finding. */
+function shortenDuration({ cell, firstViolationNs }: FailedRun): { readonly duration?: string } {
+  const enough = Math.ceil((REPEAT_DURATION_FACTOR * firstViolationNs) / SECOND);
+  const seconds = Math.max(REPEAT_SECONDS_MIN, enough);
+  const wholeNs = parseDuration(cell.options.duration ?? '') ?? 0;
+  return seconds * SECOND < wholeNs ? { duration: `${seconds}s` } : {};
 }
 
 function describeAttempt(some: FaultSubset, all: FaultSubset): string {
