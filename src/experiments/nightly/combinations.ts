@@ -54,8 +54,9 @@ export async function expandSuite(
         for (const settings of own.settings ?? suite.settings ?? [{}]) {
           const set = Object.entries(settings).map(([name, value]) => `${name}=${value}`);
           const target = own.name;
+          const faults = nemesis === 'none' && base.schedule !== undefined ? 'schedule' : nemesis;
           combinations.push({
-            id: [target, workload, nemesis, ...set].join(' '),
+            id: [target, workload, faults, ...set].join(' '),
             target,
             options: {
               ...withNemesis({ ...base, workload }, nemesis),

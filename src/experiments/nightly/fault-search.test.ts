@@ -22,6 +22,29 @@ test('only a suite that names no faults gets them from the search', async () => 
   expect(await searched({ nemeses: ['kill'] })).toEqual([]);
 });
 
+test.each([{ faultDuration: '500' }, { faultsAtOnce: 0 }])(
+  'the invalid option %j is an error, and does not remove the default faults',
+  async (options) => {
+    using project = new ScratchProject();
+    await expect(readCombinations(project, { options })).rejects.toMatchObject({ kind: 'usage' });
+  },
+);
+
+test('default faults that do not fit the duration cause a warning', async () => {
+  using project = new ScratchProject();
+  const suites = { nightly: { options: { duration: '1s' } } };
+  const config = project.writeJson('gong.config.json', { suites });
+  expect((await readSuite(undefined, { config })).warnings?.join()).toContain('--nemesis kill');
+});
+
+test('a combination with a schedule is not named as one without faults', async () => {
+  using project = new ScratchProject();
+  const faults = [{ kind: 'kill', shape: 'one', at: '2s', duration: '1s' }];
+  const schedule = project.writeJson('faults.json', { schema: 1, faults });
+  const found = await readCombinations(project, { options: { schedule }, simulated: false });
+  expect(found.map(({ id }) => id)).toEqual(['raft register schedule']);
+});
+
 test('later runs get a drawn schedule, a failed seed repeats it, and an inconclusive one is replaced', async () => {
   using project = new ScratchProject();
   const combinations = await readCombinations(project, {});

@@ -88,12 +88,14 @@ export async function readSuite(
   for (const workload of suite.workloads ?? [])
     requireOneOf('workload', workload, namedWorkloads.keys());
   const budgetNs = parseDurationFlag('--budget', budget ?? suite.budget ?? DEFAULT_TIME_BUDGET);
+  const warnings = new Set<string>();
   const all = deduplicateCombinations(
-    await expandSuite(applyDefaultDuration(suite, budgetNs), findDefaultWorkloadAndFaults),
+    await expandSuite(applyDefaultDuration(suite, budgetNs), (options) =>
+      findDefaultWorkloadAndFaults(options, (warning) => void warnings.add(warning)),
+    ),
   );
   const combinations: Combination[] = [];
   const skipped: string[] = [];
-  const warnings = new Set<string>();
   for (const combination of all) {
     const run = await tryResolveRunConfig(combination.options, warn);
     if (run instanceof UserError) skipped.push(`${combination.id}: ${run.message}`);
@@ -230,16 +232,22 @@ function findDrawableFaults(
 /** Returns the target's default workload, and the default faults that it supports and survives. */
 async function findDefaultWorkloadAndFaults(
   options: CombinationOptions,
+  warn: (warning: string) => void,
 ): Promise<DefaultWorkloadsAndFaults> {
-  const { workload, target } = await readRunConfig(toRunFlags(withNemesis(options, 'none')));
+  // An invalid fault option must fail in its combination, and not remove the fault.
+  const plain = withNemesis(options, 'none');
+  const { workload, target } = await readRunConfig(toRunFlags(plain));
   const survived = target.survives ?? DEFAULT_SURVIVED_FAULTS;
   const ofKinds = DEFAULT_SURVIVED_FAULTS.map((kind) =>
     survived.filter((spec) => spec.split(':')[0] === kind).join(','),
   ).filter((specs) => specs !== '');
   const nemeses: string[] = [];
   for (const nemesis of new Set(['none', ...ofKinds, ofKinds.join(',') || 'none'])) {
-    const flags = toRunFlags(withNemesis({ ...options, workload: workload.name }, nemesis));
-    const config = await readRunConfig(flags).catch(() => undefined);
+    const flags = toRunFlags({ ...plain, workload: workload.name, nemesis });
+    const config = await readRunConfig(flags).catch((error: unknown) => {
+      if (error instanceof UserError && error.code === 'GONG-E022')
+        warn(`default faults are omitted: ${error.message}`);
+    });
     if (config !== undefined) nemeses.push(nemesis);
   }
   return { workloads: [workload.name], nemeses };
