@@ -48,7 +48,9 @@ export async function runHuntCommand(
   const overlap = parseOverlapFlags(flags);
   const fixed = pickOptions(pickOptions(given, listOptionsIn('hunt')), listOptionsIn('replay'));
   const options = activateDefect(addMaelstromDefaults({ target: flags.target, ...fixed }), defect);
-  const space = await resolveSearchSpace({ options, defect, nemesis });
+  const space = await resolveSearchSpace({ options, defect, nemesis }, (text) =>
+    sendNote(control, text),
+  );
   const count = flags.jobs && parseIntegerFlag('--jobs', flags.jobs, { min: 1, max: JOBS_MAX });
   const jobs =
     typeof count === 'number' ? { min: count, max: count } : findDefaultJobLimits(space.base);

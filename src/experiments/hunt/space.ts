@@ -59,13 +59,16 @@ export function activateDefect(options: ReplayOptions, defect: string | undefine
  *
  * @throws UserError (`usage`) as `gong run` does for the user's options
  */
-export async function resolveSearchSpace(choices: HuntChoices): Promise<SearchSpace> {
+export async function resolveSearchSpace(
+  choices: HuntChoices,
+  warn?: (text: string) => void,
+): Promise<SearchSpace> {
   const { options, defect, nemesis } = choices;
   const flags = { ...DEFAULT_RUN_FLAGS, ...options, ...(defect !== undefined && { defect }) };
   const resolve = (change: ReplayOptions): Promise<RunConfig> =>
     readRunConfig({ ...flags, ...change });
   const base = await resolveBaseRun(resolve, options);
-  await loadExpectFlagFile(flags);
+  await loadExpectFlagFile(flags, warn);
   const isSizeOpen =
     options.nodes === undefined &&
     base.clusterKind.nodeCount === undefined &&
