@@ -11,7 +11,14 @@ import type { Trap } from './protocol.ts';
 const RARITY_FACTOR = 10;
 /** Rare sites are many, so some faults skip them. A random kill tests the others, but no error does. */
 const FREQUENT_FIRST_PROBABILITY = { crash: 0.2, error: 0.6 };
-const WAIT_MS = { rare: 1_500, untested: 300, any: 3_000, named: 10_000, recovery: 5_000 };
+const WAIT_MS = {
+  rename: 5_000,
+  rare: 1_500,
+  untested: 300,
+  any: 3_000,
+  named: 10_000,
+  recovery: 5_000,
+};
 
 /** A trap, and how long the fault waits for it before it tries the next one. */
 export interface TrapStage {
@@ -30,6 +37,8 @@ const listPoints = (sites: readonly SiteUsage[]): readonly string[] =>
  */
 export class SiteChooser {
   readonly #tested = new Set<string>();
+  /** The renames for which a crash of several nodes has waited. */
+  readonly #awaitedRenames = new Set<string>();
 
   listStages(request: SiteFaultRequest, sites: readonly SiteUsage[]): readonly TrapStage[] {
     const { action, point, random, isInRecovery = false } = request;
@@ -60,9 +69,28 @@ export class SiteChooser {
     const testedRare = tested.filter((one) => !frequent.includes(one));
     const rare = stage(WAIT_MS.rare, [...frequent, ...tested], testedRare);
     const untested = stage(WAIT_MS.untested, tested, frequent);
-    return random.float() < FREQUENT_FIRST_PROBABILITY[error === undefined ? 'crash' : 'error']
-      ? [untested, fallback]
-      : [rare, untested, fallback];
+    const skipsRare =
+      random.float() < FREQUENT_FIRST_PROBABILITY[error === undefined ? 'crash' : 'error'];
+    const rename = this.#chooseRenameStage(request, sites);
+    return [...rename, ...(skipsRare ? [] : [rare]), untested, fallback];
+  }
+
+  /**
+   * A rename commits a new file, and recovery must then reconcile the other files with it. Replicas
+   * repair the mistake of a single node, so each rename also gets a crash of several nodes.
+   */
+  #chooseRenameStage(
+    { action, nodes, random }: SiteFaultRequest,
+    sites: readonly SiteUsage[],
+  ): readonly TrapStage[] {
+    const renames = sites.filter(
+      ({ site, isOrdinary }) =>
+        isOrdinary && site.startsWith('rename ') && !this.#awaitedRenames.has(site),
+    );
+    if (action !== 'kill' || nodes.length < 2 || renames.length === 0) return [];
+    const only = { site: random.pick(renames).site, moment: 'after' } as const;
+    this.#awaitedRenames.add(only.site);
+    return [{ trap: { only, moments: [], skipped: [] }, waitMs: WAIT_MS.rename, exhausted: [] }];
   }
 
   /** @param hit - undefined if the stage has timed out */

@@ -72,3 +72,26 @@ test('a fault skips frequent and tested points at first, and any point in the en
   chooser.recordStage(defined(stages[0], 'no stage'), undefined);
   expect(listStages()[0]?.trap.skipped).toEqual(['before write wal', 'after write wal']);
 });
+
+test('a crash of several nodes waits once for each rename, even for a tested one', () => {
+  const sites = [
+    { site: 'write wal', count: 9, isOrdinary: true },
+    { site: 'rename snap', count: 9, isOrdinary: true },
+    { site: 'rename lock', count: 1, isOrdinary: false },
+  ];
+  const chooser = new SiteChooser();
+  const findFirstPoint = (...names: string[]) =>
+    chooser.listStages(
+      {
+        nodes: names.map(nodeId),
+        action: 'kill',
+        tested: ['after rename snap'],
+        random: makeRandom(1),
+        signal: AbortSignal.abort(),
+      },
+      sites,
+    )[0]?.trap.only;
+  expect(findFirstPoint('n1')).toBeUndefined();
+  expect(findFirstPoint('n1', 'n2')).toEqual({ site: 'rename snap', moment: 'after' });
+  expect(findFirstPoint('n1', 'n2')).toBeUndefined();
+});

@@ -47,7 +47,10 @@ export function describeFailurePlace(run: RunResults): readonly string[] {
     .filter(({ seen }) => seen.length > 0);
   // The first fault after the acknowledgement of a write is the one that can have lost it.
   const suspects = failure.node === undefined ? (run.outcome?.diagnoses?.[0]?.faults ?? []) : [];
-  const last = faults.find(({ fault }) => suspects.includes(fault.fault)) ?? faults.at(-1);
+  const last =
+    faults.find(({ fault }) => suspects.includes(fault.fault)) ??
+    faults.find(({ fault }) => fault.startedNs > (failure.fromNs ?? Infinity)) ??
+    faults.at(-1);
   const seen = last?.seen ?? [run.storage?.firstStart ?? []].flat().filter(isOfNode);
   const first = seen.find(({ hit }) => hit !== undefined) ?? seen[0];
   if (first === undefined) return [];
@@ -61,24 +64,34 @@ export function describeFailurePlace(run: RunResults): readonly string[] {
   ];
 }
 
+interface FirstFailure {
+  /** The completion of the first operation in the proof of a violation. */
+  readonly fromNs?: number;
+  readonly atNs: number;
+  readonly node?: string;
+  readonly text: string;
+}
+
 function findFirstFailure({
   exits,
   verdict,
   outcome,
   findings,
-}: RunResults):
-  | { readonly atNs: number; readonly node?: string; readonly text: string }
-  | undefined {
+}: RunResults): FirstFailure | undefined {
   if (verdict?.valid === false) {
     const { anomalies = [], diagnoses = [] } = outcome ?? {};
     const lost = anomalies
       .filter(({ kind }) => kind === 'lost-write')
       .reduce((sum, one) => sum + one.count, 0);
     // A write that is lost was acknowledged before the fault, so the observer gives the time.
-    const times = diagnoses[0]?.operations.map((one) => one.returnTime ?? one.invokeTime) ?? [];
+    const diagnosed = diagnoses[0]?.operations ?? [];
+    const proof = verdict.failures[0]?.counterexample?.operations.filter((one) => !one.isWeak);
+    const times = (diagnosed.length > 0 ? diagnosed : (proof ?? [])).flatMap(
+      (one) => one.returnTime ?? one.invokeTime ?? [],
+    );
     const atNs = times.length === 0 ? Infinity : Math.max(...times);
     const text = `${plural(lost, 'acknowledged write')} ${lost === 1 ? 'was' : 'were'} lost in this run`;
-    return { atNs, text: lost > 0 ? text : 'a violation followed' };
+    return { fromNs: Math.min(...times), atNs, text: lost > 0 ? text : 'a violation followed' };
   }
   const violation = findings.find(({ severity }) => severity === 'violation');
   if (violation !== undefined) return { atNs: violation.atNs, text: 'a violation followed' };

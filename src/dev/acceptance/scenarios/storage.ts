@@ -219,6 +219,8 @@ export const storageHunts: Scenario = {
         log(
           `  ${one.name} after ${Math.round(one.foundNs / 1e9)} s; ${one.place?.[0]}: ${one.directory}`,
         );
+      const isAtRename = /was killed after `rename dump/.test(findings[0]?.place?.[0] ?? '');
+      must(name !== 'pysyncobj' || isAtRename, 'the finding is not the loss at the rename');
     }
   },
 };

@@ -47,6 +47,7 @@ class Registers(SyncObj):
             journalFile=f"{launch['dataDir']}/journal",
             fullDumpFile=f"{launch['dataDir']}/dump",
             connectionRetryTime=0.2,
+            logCompactionMinEntries=int(launch["settings"]["snapshotEvery"]),
         )
         peers = [describe(peer["id"], peer["host"], peer["port"]) for peer in launch["peers"]]
         super().__init__(describe(launch["node"], launch["host"], launch["peerPort"]), peers, config)
