@@ -21,11 +21,19 @@ export function startHeartbeatRound(state: CoreState): void {
   state.round += 1;
   state.wantedRound = state.round;
   const { roundTimes, nowNs } = state;
-  const { electionTimeout, heartbeatIntervalNs } = state.config;
+  const { heartbeatIntervalNs } = state.config;
   const lastNs = roundTimes.at(-1)?.openedNs ?? -Infinity;
   if (nowNs - lastNs < heartbeatIntervalNs / LEASE_TIMESTAMPS_PER_HEARTBEAT) return;
   roundTimes.push({ round: state.round, openedNs: nowNs });
-  while ((roundTimes[0]?.openedNs ?? nowNs) < nowNs - electionTimeout.minNs) roundTimes.shift();
+  while (roundTimes.length > 1 && isTooOldForLease(state, roundTimes[0]?.openedNs ?? nowNs))
+    roundTimes.shift();
+}
+
+/** Whether no response to a round that started at `sentNs` could still grant a lease. */
+function isTooOldForLease({ config, rules, nowNs }: CoreState, sentNs: number): boolean {
+  const { minNs } = config.electionTimeout;
+  const longest = { patienceNs: minNs, electionTimeoutNsMin: minNs, clockDriftPpm: 0 };
+  return rules.leaseEndNs({ sentNs, ...longest }) < nowNs;
 }
 
 /**
