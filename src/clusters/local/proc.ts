@@ -124,7 +124,7 @@ export async function killAndWait(identity: ProcessIdentity, limitMs: number): P
 }
 
 /** Sends a signal and ignores that the process may no longer exist. */
-export function trySignal(pid: number, signal: NodeJS.Signals): void {
+function trySignal(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch (error) {

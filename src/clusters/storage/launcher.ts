@@ -20,7 +20,7 @@ if (command === undefined) {
 
 // The node's variables, such as NODE_OPTIONS, must not affect this process.
 const env = JSON.parse(process.env['GONG_NODE_ENV'] ?? '{}') as NodeJS.ProcessEnv;
-sendDescriptor(WATCHER_SOCKET, `${node} ${process.pid}`, installFilter());
+sendDescriptor(WATCHER_SOCKET, node ?? '', installFilter());
 closeSync(WATCHER_SOCKET);
 // Node.js ignores these signals, and the program would inherit that.
 restoreDefaultHandler(constants.signals.SIGPIPE);

@@ -84,8 +84,7 @@ export class SiteChooser {
     sites: readonly SiteUsage[],
   ): readonly TrapStage[] {
     const renames = sites.filter(
-      ({ site, isOrdinary }) =>
-        isOrdinary && site.startsWith('rename ') && !this.#awaitedRenames.has(site),
+      ({ site }) => site.startsWith('rename ') && !this.#awaitedRenames.has(site),
     );
     if (action !== 'kill' || nodes.length < 2 || renames.length === 0) return [];
     const only = { site: random.pick(renames).site, moment: 'after' } as const;

@@ -77,7 +77,6 @@ test('a crash of several nodes waits once for each rename, even for a tested one
   const sites = [
     { site: 'write wal', count: 9, isOrdinary: true },
     { site: 'rename snap', count: 9, isOrdinary: true },
-    { site: 'rename lock', count: 1, isOrdinary: false },
   ];
   const chooser = new SiteChooser();
   const findFirstPoint = (...names: string[]) =>

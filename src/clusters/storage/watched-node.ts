@@ -12,7 +12,6 @@ import {
 import { assertNever, defined } from '../../lib/assert.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { errorMessage } from '../../lib/text.ts';
-import { trySignal } from '../local/proc.ts';
 import { RunningNameChange, waitUntilStopped } from './call-completion.ts';
 import { decodeCall, usesFileNames } from './decode.ts';
 import { canFailWith, countFittingBytes } from './disk-errors.ts';
@@ -32,7 +31,6 @@ class OvertakenCall extends Error {}
 
 /** One start of a node: a process and its descendants, which share a filter. */
 interface ProcessTree {
-  readonly pid: number;
   readonly isFirst: boolean;
   readonly nameSite: (event: FileEvent) => string;
   state: 'running' | 'frozen' | 'dead';
@@ -118,10 +116,9 @@ export class WatchedNode {
     };
   }
 
-  addListener(listener: number, pid: number): void {
+  addListener(listener: number): void {
     const nameSite = this.#catalog.createNamer(this.#root);
     this.#trees.set(listener, {
-      pid,
       nameSite,
       isFirst: this.#starts++ === 0,
       state: 'running',
@@ -238,8 +235,8 @@ export class WatchedNode {
       }
       this.#freeze();
       if (point.moment === 'before') return void tree.held.push(call);
-      // Changes to mapped files need no call, so the processes must stop too.
-      trySignal(-tree.pid, 'SIGSTOP');
+      // Changes to mapped files need no call, so the caller must stop. The other processes of the node
+      // cannot learn that the call has ended, and may drive the other victims to the same site.
       signalThread(call, SIGSTOP);
     }
     this.#remember({ site, moment: 'after', operation }, event);

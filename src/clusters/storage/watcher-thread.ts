@@ -51,10 +51,9 @@ function execute({ nodes: names, command }: WatcherRequest): WatcherResponse {
 function readInbox(): boolean {
   const { text, fd } = receiveDescriptor(inbox);
   if (fd >= 0) {
-    const [name = '', pid] = text.split(' ');
-    const node = getNode(nodeId(name));
+    const node = getNode(nodeId(text));
     preferSameCore(fd);
-    node.addListener(fd, Number(pid));
+    node.addListener(fd);
     owners.set(fd, node);
     return true;
   }

@@ -219,7 +219,8 @@ export const storageHunts: Scenario = {
         log(
           `  ${one.name} after ${Math.round(one.foundNs / 1e9)} s; ${one.place?.[0]}: ${one.directory}`,
         );
-      const isAtRename = /was killed after `rename dump/.test(findings[0]?.place?.[0] ?? '');
+      // The second line lists the last file operations of the victim.
+      const isAtRename = /rename dump[.\d]*\.tmp$/.test(findings[0]?.place?.[1] ?? '');
       must(name !== 'pysyncobj' || isAtRename, 'the finding is not the loss at the rename');
     }
   },
