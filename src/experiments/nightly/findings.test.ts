@@ -23,6 +23,12 @@ test('crashes that differ only in addresses and numbers get the same name', () =
   expect(second).toBe(first);
 });
 
+test('the name of a crash omits the random name of a temporary directory', () => {
+  expect(buildCrashSignature('store', 'cannot read /tmp/gong-aB3xYz/n2/node-id')).toBe(
+    'store: a node crashed: cannot read /tmp/gong-#/n#/node-id',
+  );
+});
+
 test.each([
   '2026/12/28 09:41:07.123456 ',
   '2026-12-28T09:41:07.123Z ',

@@ -121,6 +121,7 @@ export function nameViolation(violation: {
 export function buildCrashSignature(target: string, fatalLine: string = ''): string {
   const pattern = fatalLine
     .replace(LEADING_TIMESTAMP_PATTERN, '')
+    .replaceAll(/\/gong-[\dA-Za-z]{6}\b/g, '/gong-#') // a temporary directory
     .replaceAll(/0x[\da-f]+|\d+/gi, '#')
     .trim();
   return `${target}: a node crashed${pattern === '' ? '' : `: ${pattern.slice(0, FATAL_LINE_LENGTH_MAX)}`}`;
