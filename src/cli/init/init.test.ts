@@ -73,3 +73,12 @@ test('a command that finds two configuration files names the one that it uses', 
     'using gong.config.ts and ignoring gong.config.json',
   );
 });
+
+test('in a Go project, the workflow builds the store, and gong init names the missing npm files', () => {
+  using project = new ScratchProject();
+  project.write('go.mod', 'module store\n');
+  const flags = ['--start', './store --port {port}', '--ci', 'github', '--yes', '--no-check'];
+  const { stdout } = project.runGong('init', ...flags);
+  expect(stdout).toMatch(/needs package.json and package-lock.json. Run npm init -y/);
+  expect(project.read('.github/workflows/gong.yml')).toContain('- run: go build -o ./store .\n');
+});

@@ -12,6 +12,7 @@ import {
   generateConfigFile,
   type StarterSuiteOptions,
 } from './config-file.ts';
+import { guessBuildCommand, listWorkflowNeeds } from './project.ts';
 import { parseRequestTemplate, parseStatusTemplate } from './request-form.ts';
 import {
   buildStarterSuite,
@@ -83,6 +84,7 @@ export async function runInitCommand(
   const sizing = {
     budgetMinutes: computeBudgetMinutes(suite),
     usesNamespaces: STARTABLE_CLUSTERS.get(flags.cluster ?? '')?.namespaces !== undefined,
+    buildCommand: flags.start === undefined ? undefined : guessBuildCommand(flags.start),
   };
   const store = {
     read: parseRequestTemplate('--read', read),
@@ -106,6 +108,9 @@ export async function runInitCommand(
   for (const file of files) sendText(control, `${writeIfAbsent(file.path, file.text)}\n`);
   if (existing !== undefined) sendText(control, formatExistingConfigWarning(existing, suite));
   if (workflow?.note !== undefined) sendText(control, `${workflow.note}\n`);
+  const build = { isNeeded: flags.start !== undefined, command: sizing.buildCommand };
+  for (const need of workflow === undefined ? [] : listWorkflowNeeds(workflow.path, build))
+    sendText(control, `note: ${need}\n`);
   const isChecked = flags.check && user !== undefined;
   if (isChecked) sendText(control, '\nstarting a first run of 10 s:\n');
   const exit = isChecked ? await user.runFirstTest(suite) : EXIT.pass;

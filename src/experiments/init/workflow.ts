@@ -2,6 +2,8 @@ export interface WorkflowInputs {
   /** The budget of the nightly suite. A generated suite is small enough for one machine. */
   readonly budgetMinutes: number;
   readonly usesNamespaces: boolean;
+  /** The command that builds the store, if it is known. */
+  readonly buildCommand?: string | undefined;
 }
 
 export type CiService = 'github' | 'gitlab';
@@ -22,10 +24,17 @@ const FETCH_STEP_HINT = `
       # If a suite starts a built-in system, download it first:
       # - run: npx gong target fetch etcd`;
 
+/** @param step - the start of a step, with its indentation */
+function formatBuildStep(command: string | undefined, step: string): string {
+  if (command !== undefined) return `\n${step}${command}`;
+  const indent = ' '.repeat(step.indexOf('-'));
+  return `\n${indent}# If Gong starts your store, build it first:\n${indent}# ${step.trimStart()}make`;
+}
+
 export const CI_WORKFLOW_TEMPLATES: Readonly<Record<CiService, WorkflowTemplate>> = {
   github: {
     path: '.github/workflows/gong.yml',
-    generate: ({ budgetMinutes, usesNamespaces }) => `name: gong
+    generate: ({ budgetMinutes, usesNamespaces, buildCommand }) => `name: gong
 on:
   pull_request:
   schedule:
@@ -42,7 +51,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with: { node-version: 24, cache: npm }
-      - run: npm ci${usesNamespaces ? ALLOW_NAMESPACES_STEP : ''}${FETCH_STEP_HINT}
+      - run: npm ci${usesNamespaces ? ALLOW_NAMESPACES_STEP : ''}${FETCH_STEP_HINT}${formatBuildStep(buildCommand, '      - run: ')}
       - run: npx gong nightly --budget 3m
       - uses: actions/upload-artifact@v6
         if: failure()
@@ -59,7 +68,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with: { node-version: 24, cache: npm }
-      - run: npm ci${usesNamespaces ? ALLOW_NAMESPACES_STEP : ''}${FETCH_STEP_HINT}
+      - run: npm ci${usesNamespaces ? ALLOW_NAMESPACES_STEP : ''}${FETCH_STEP_HINT}${formatBuildStep(buildCommand, '      - run: ')}
       # The log of earlier nightly runs determines which tests run first.
       - uses: actions/cache/restore@v5
         with:
@@ -88,6 +97,7 @@ jobs:
 its first lines show how to choose another stage, or merge request pipelines`,
     generate: ({
       budgetMinutes,
+      buildCommand,
     }) => `# These jobs run in the stage "test". If your "stages:" has no "test", set the input "stage".
 # In .gitlab-ci.yml:
 #   include:
@@ -117,7 +127,7 @@ gong-quick:
   rules:
     - if: $CI_PIPELINE_SOURCE == "$[[ inputs.pipeline ]]" && $CI_COMMIT_TAG == null
   script:
-    - npm ci
+    - npm ci${formatBuildStep(buildCommand, '    - ')}
     - npx gong nightly --budget 3m
 gong-night:
   extends: .gong
@@ -130,7 +140,7 @@ gong-night:
     paths: [results/nights/log.jsonl]
     when: always
   script:
-    - npm ci
+    - npm ci${formatBuildStep(buildCommand, '    - ')}
     - npx gong nightly
 `,
   },

@@ -21,6 +21,8 @@ export type HttpExchangeResult =
       readonly body: string;
       /** The `Location` header of a redirect. */
       readonly location?: string;
+      /** Names and values alternate. */
+      readonly rawHeaders?: readonly string[];
     }
   /** No byte of the request was sent, and none will be. `isUntrusted`: the certificate was rejected. */
   | { readonly type: 'never-sent'; readonly error: string; readonly isUntrusted?: true }
@@ -50,6 +52,7 @@ interface PendingRequest {
   isSent: boolean;
   status: number;
   location?: string | undefined;
+  rawHeaders?: readonly string[];
   bytes: number;
   readonly chunks: Buffer[];
 }
@@ -67,6 +70,7 @@ export class Connection implements AsyncDisposable {
   /** The request text after the path. Some servers must normalize unconventional header case. */
   readonly #versionAndHost: string;
   readonly #tls: TlsOptions;
+  readonly #keepsHeaders: boolean;
   #socket: net.Socket | undefined;
   /** The response parser of the current socket. */
   #parser: Parser | undefined;
@@ -77,7 +81,12 @@ export class Connection implements AsyncDisposable {
    * @param tlsOptions - by default Node's CAs and no client certificate
    * @throws TypeError for an invalid URL
    */
-  constructor(url: string, tlsOptions: TlsOptions = {}) {
+  constructor(
+    url: string,
+    tlsOptions: TlsOptions = {},
+    { keepsHeaders = false }: { keepsHeaders?: boolean } = {},
+  ) {
+    this.#keepsHeaders = keepsHeaders;
     this.#url = new URL(url);
     this.#tls = tlsOptions;
     this.#versionAndHost = ` HTTP/1.1\r\nHost: ${this.#url.host}\r\n`;
@@ -185,6 +194,7 @@ export class Connection implements AsyncDisposable {
       if (this.#pending === undefined)
         return this.#failPendingRequest('the server sent a second response to one request');
       this.#pending.status = statusCode;
+      if (this.#keepsHeaders) this.#pending.rawHeaders = headers;
       keepsAlive = shouldKeepAlive;
       if (statusCode < 300 || statusCode >= 400) return;
       // Names and values alternate.
@@ -201,8 +211,9 @@ export class Connection implements AsyncDisposable {
       if (!keepsAlive) this.#closeSocket();
       const [only = Buffer.alloc(0)] = pending.chunks;
       const body = pending.chunks.length > 1 ? Buffer.concat(pending.chunks) : only;
-      const { status, location } = pending;
-      const answer = { type: 'answer', status, body: body.toString('utf8') } as const;
+      const { status, location, rawHeaders } = pending;
+      const plain = { type: 'answer', status, body: body.toString('utf8') } as const;
+      const answer = rawHeaders === undefined ? plain : { ...plain, rawHeaders };
       this.#settlePendingRequest(location === undefined ? answer : { ...answer, location });
     };
     return parser;

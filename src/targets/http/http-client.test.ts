@@ -29,12 +29,18 @@ async function serve(handle: (socket: net.Socket, request: number) => void): Pro
   return `http://127.0.0.1:${typeof address === 'object' ? address?.port : 0}`;
 }
 
-test('HttpClient returns the status and body of a response, even for an error status', async () => {
+test('HttpClient returns the status, headers and body of a response, even for an error status', async () => {
   const url = await serve((socket) => {
-    socket.write('HTTP/1.1 500 X\r\ncontent-length: 2\r\n\r\nno');
+    socket.write(
+      'HTTP/1.1 500 X\r\nETag: "7"\r\nVary: a\r\nvary: b\r\ncontent-length: 2\r\n\r\nno',
+    );
   });
   await using client = new HttpClient(url);
-  expect(await client.request(GET, GENEROUS_TIMEOUT_NS)).toEqual({ status: 500, body: 'no' });
+  expect(await client.request(GET, GENEROUS_TIMEOUT_NS)).toEqual({
+    status: 500,
+    body: 'no',
+    headers: { etag: '"7"', vary: 'a, b', 'content-length': '2' },
+  });
 });
 
 test('a refused connection throws NeverSentError', async () => {
@@ -54,7 +60,7 @@ test('a lost connection or timeout is not a NeverSentError, and the next request
   const late = client.request(GET, SECOND);
   await expect(late).rejects.toThrow('timed out waiting for a response');
   await expect(late).rejects.not.toBeInstanceOf(NeverSentError);
-  expect(await client.request(GET, GENEROUS_TIMEOUT_NS)).toEqual({ status: 200, body: '3' });
+  expect(await client.request(GET, GENEROUS_TIMEOUT_NS)).toMatchObject({ status: 200, body: '3' });
 });
 
 test("the base URL's path is prepended to each request path", async () => {
@@ -113,8 +119,8 @@ test('a redirect is followed only on request, and only if it left the request un
     });
     return await http.request({ method: 'PUT', path: '/x', body: '1' }, GENEROUS_TIMEOUT_NS);
   };
-  expect(await send(307, true)).toEqual({ status: 200, body: 'ok' });
-  expect(await send(307, false)).toEqual({ status: 307, body: '' });
+  expect(await send(307, true)).toMatchObject({ status: 200, body: 'ok' });
+  expect(await send(307, false)).toMatchObject({ status: 307, body: '' });
   expect(await send(303, true)).toMatchObject({ status: 303 });
   expect(await send(302, true)).toMatchObject({ status: 302 });
   expect(await send(307, true, '/again')).toMatchObject({ status: 307 });

@@ -6,7 +6,20 @@ import { redirectTargets, responseListener } from './request-context.ts';
 export interface HttpAnswer {
   readonly status: number;
   readonly body: string;
+  /** The names are in lower case. The values of a repeated header are joined by commas. `request` always sets the field. */
+  readonly headers?: Readonly<Record<string, string>>;
 }
+
+function parseHeaders(raw: readonly string[]): Record<string, string> {
+  const headers = new Map<string, string>();
+  for (let i = 0; i < raw.length; i += 2) {
+    const [name, value] = [(raw[i] ?? '').toLowerCase(), raw[i + 1] ?? ''];
+    headers.set(name, headers.has(name) ? `${headers.get(name)}, ${value}` : value);
+  }
+  return Object.fromEntries(headers);
+}
+
+const openConnection = (url: string): Connection => new Connection(url, {}, { keepsHeaders: true });
 
 /**
  * Signals that no byte of a request was or will be sent. A client error with this name is recorded
@@ -54,7 +67,7 @@ export class HttpClient implements AsyncDisposable {
     if (protocol !== 'http:' && protocol !== 'https:') {
       throw new TypeError(`${url} is not an HTTP URL`);
     }
-    this.#connection = new Connection(url);
+    this.#connection = openConnection(url);
     this.#base = pathname.replace(/\/+$/, '');
     this.#origin = origin;
     this.#followsRedirects = options.followRedirects === true;
@@ -67,7 +80,7 @@ export class HttpClient implements AsyncDisposable {
    * @throws NeverSentError when the request was certainly not sent
    * @throws Error when it may have been sent: the connection was lost or the response timed out
    */
-  async request(request: HttpRequest, deadlineNs: number): Promise<HttpAnswer> {
+  async request(request: HttpRequest, deadlineNs: number): Promise<Required<HttpAnswer>> {
     const endMs = performance.now() + deadlineNs / MILLISECOND;
     let [origin, path, leftNs] = [this.#origin, `${this.#base}${request.path}`, deadlineNs];
     for (let redirects = 0; ; redirects++) {
@@ -75,22 +88,23 @@ export class HttpClient implements AsyncDisposable {
       const result = await this.#connectTo(origin).sendAndReadResponse(sent, leftNs);
       if (result.type === 'never-sent') throw new NeverSentError(result.error);
       if (result.type === 'maybe-sent') throw new Error(result.error);
-      const { status, body, location } = result;
+      const { status, body, location, rawHeaders = [] } = result;
+      const answer = { status, body, headers: parseHeaders(rawHeaders) };
       responseListener.getStore()?.(sent, status);
-      if (location === undefined || !this.#followsRedirects) return { status, body };
+      if (location === undefined || !this.#followsRedirects) return answer;
       const next = URL.canParse(location, origin + path) ? new URL(location, origin + path) : null;
       const isUnexecuted =
         [301, 307, 308].includes(status) || (status === 302 && request.method === 'GET');
       leftNs = (endMs - performance.now()) * MILLISECOND;
       const canFollow = isUnexecuted && redirects < REDIRECTS_MAX && leftNs > 0;
-      if (!canFollow || next === null || !/^https?:$/.test(next.protocol)) return { status, body };
+      if (!canFollow || next === null || !/^https?:$/.test(next.protocol)) return answer;
       [origin, path] = [resolveRedirect(next), next.pathname + next.search];
     }
   }
 
   #connectTo(origin: string): Connection {
     if (origin === this.#origin) return this.#connection;
-    const connection = this.#redirected.get(origin) ?? new Connection(origin);
+    const connection = this.#redirected.get(origin) ?? openConnection(origin);
     this.#redirected.set(origin, connection);
     return connection;
   }
