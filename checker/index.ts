@@ -24,6 +24,7 @@ export type { Progress, StaleRead, Step, Stuck, UnknownReason } from './lineariz
 // Models: take one from `MODELS`, or write an `OwnModel` and convert it with `modelOf`.
 export { checkModel, inferModel, ModelFault, modelOf, MODELS } from './linearizability.ts';
 export type { Call, Model, Outcome, OwnModel } from './linearizability.ts';
+export type { ModelName } from './api/model-names.ts';
 export type { CheckModelOptions, ModelLaw, ModelProblem } from './linearizability.ts';
 
 // Reading and writing histories.

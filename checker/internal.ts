@@ -26,4 +26,7 @@ export { strictMultiRegister } from './models/multi-register.ts';
 export { ABSENT_KEY_RESULT } from './models/register.ts';
 export { followsInSession, withProcessPerSession } from './sessions.ts';
 export { canonicalJson, asArrayOrEmpty, asObjectOrEmpty } from './history/json.ts';
+export { copyAsJson } from './history/non-json.ts';
+export { toStrictModel } from './models/strict-model.ts';
+export { startDefaultBudget } from './api/default-budget.ts';
 export { failedRowsOfKey } from './history/failed.ts';

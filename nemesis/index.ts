@@ -5,6 +5,7 @@ import { bandwidth } from './bandwidth.ts';
 import { clock } from './clock.ts';
 import { cpu } from './cpu.ts';
 import { crashPoint } from './crash-point.ts';
+import { CUSTOM_FAULT_SHAPE } from './custom.ts';
 import { damage } from './damage.ts';
 import { disk } from './disk.ts';
 import { exec } from './exec.ts';
@@ -49,6 +50,7 @@ export function lookUpEffects(fault: Pick<PlannedFault, 'kind' | 'shape'>): read
 export const evidence: ReadonlyMap<string, EvidenceRequirement> = new Map(
   [...nemeses.values()]
     .flatMap((nemesis) => [...nemesis.shapes, nemesis.buildShapeFromName?.('') ?? []].flat())
+    .concat(CUSTOM_FAULT_SHAPE)
     .flatMap((shape) => shape.evidence)
     .map((one) => [one.name, one]),
 );

@@ -9,6 +9,7 @@ import type { Operation } from '../history/history.ts';
 import type { Columns, Table } from '../history/table.ts';
 import type { Model } from '../models/model.ts';
 import type { Budget, KeyVerdict, Verdict, StaleRead } from '../verdict.ts';
+import { startDefaultBudget } from './default-budget.ts';
 import { describeInvalidField, requireValidHistory, selectValid } from './validation.ts';
 
 /**
@@ -30,12 +31,13 @@ export function findMalformed(
  * time. An empty history is valid but proves nothing, so callers should test for it.
  *
  * @param operations - ordered by invocation
+ * @param budget - by default, 60 s and 2 GiB
  * @throws TypeError if an operation is invalid for the model, or has a value that is not JSON
  */
 export function checkHistory(
   operations: readonly Operation[],
   model: Model,
-  budget: Budget,
+  budget: Budget = startDefaultBudget(),
   { refused }: CheckOptions = {},
 ): Verdict {
   requireValidHistory(operations, model);

@@ -1,3 +1,5 @@
+import type { Json } from './history.ts';
+
 /** Deeper values are taken for circular. */
 const DEPTH_MAX = 1000;
 
@@ -38,4 +40,16 @@ function hasPrivateFields(prototype: object | null): boolean {
     /this\.#\w+\b(?!\()/.test(String(prototype.constructor)) ||
     hasPrivateFields(Object.getPrototypeOf(prototype) as object | null)
   );
+}
+
+/** Copies a value as a history would store it. `nonJson` names a part that it could not store. */
+export function copyAsJson(given: unknown): { readonly value: Json; readonly nonJson?: string } {
+  let nonJson = findNonJson(given ?? null);
+  if (nonJson !== undefined) return { value: null, nonJson };
+  // JSON would turn an infinity into null.
+  const text = JSON.stringify(given ?? null, (_, member: unknown) => {
+    if (member === Infinity || member === -Infinity) nonJson = 'an infinite number';
+    return member;
+  });
+  return nonJson === undefined ? { value: JSON.parse(text) as Json } : { value: null, nonJson };
 }

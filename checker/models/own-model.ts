@@ -31,12 +31,12 @@ export interface Outcome<State> {
  *
  * States must never be mutated. They must be JSON values unless the model defines `equal` and `hash`.
  */
-export interface OwnModel<State> {
+export interface OwnModel<State, F extends string = string> {
   readonly name: string;
   /** A one-line description for reports. */
   readonly about?: string;
   /** The supported values of `f`. */
-  readonly functions: readonly string[];
+  readonly functions: readonly F[];
   readonly initial: State;
   /**
    * Returns all possible outcomes of a call; a deterministic model returns at most one. An empty
@@ -218,7 +218,13 @@ function matchesResponse(outcome: Outcome<unknown>, operation: Operation): boole
   if (operation.outcome === 'info') return true;
   if (applied !== operation.applied) return false;
   if (output === undefined) return true;
-  if (typeof output === 'function') return output(operation.output);
+  if (typeof output === 'function') {
+    const matches: unknown = output(operation.output);
+    // A promise would accept every response.
+    if (typeof (matches as PromiseLike<unknown> | null)?.then === 'function')
+      throw new Error('the predicate returns a promise, expected true or false');
+    return Boolean(matches);
+  }
   if (sameJson(output, operation.output)) return true;
   // A recorded response lacks the members that are undefined.
   return (

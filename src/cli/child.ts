@@ -4,7 +4,7 @@ import type { ChildRequest } from '../experiments/run/child-run.ts';
 import type { ExitCode } from '../lib/exit-codes.ts';
 
 // Node exits with 1 when a static import fails, which the parent would count as a violation.
-const [{ printFatalError }, { runAsProcess }] = await Promise.all([
+const [{ printFatalError, sendMessagesToCaller }, { runAsProcess }] = await Promise.all([
   import('./output.ts'),
   import('./process.ts'),
 ]).catch((error: unknown) => {
@@ -13,6 +13,7 @@ const [{ printFatalError }, { runAsProcess }] = await Promise.all([
 });
 
 async function performRequest(request: ChildRequest): Promise<ExitCode> {
+  if (request.hasCaller === true) sendMessagesToCaller();
   if (request.command === 'gong') return (await import('./program.ts')).runProgram(request.argv);
   if (request.command === 'run') return (await import('./run.ts')).runAsChild(request.options);
   const { executeExperiment } = await import('./execute.ts');

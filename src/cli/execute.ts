@@ -10,7 +10,7 @@ import type {
   ExperimentEvent,
   EventText,
 } from '../experiments/control.ts';
-import { printJson, printError } from './output.ts';
+import { hasCaller, printJson, printError, sendToCaller } from './output.ts';
 
 const render = (text: EventText, stream: OutputStream): string =>
   typeof text === 'string' ? text : text(stream);
@@ -36,15 +36,19 @@ export async function executeExperiment(
         return block.printAbove(render(event.text, stderr));
       case 'progress':
         return isLive ? block.draw(event.lines) : stderr.write(event.logText);
-      case 'text':
+      case 'text': {
         block.erase();
-        return isJson || stdout.write(render(event.text, stdout));
+        if (isJson) return undefined;
+        const text = render(event.text, stdout);
+        return sendToCaller({ type: 'text', text }) || stdout.write(text);
+      }
       case 'result':
-        return isJson ? printJson(event.json) : undefined;
+        return isJson || hasCaller() ? printJson(event.json) : undefined;
       case 'annotations':
         // GitHub's runner reads both streams, so annotations can avoid corrupting JSON output.
         return (isJson ? stderr : stdout).write(event.text);
       case 'page':
+        sendToCaller(event);
         return rememberPage(event.file);
       case 'error':
         block.erase();

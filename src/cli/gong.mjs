@@ -177,7 +177,7 @@ async function providePinned() {
 async function runPinned(runtime) {
   const args = [
     ...process.execArgv,
-    ...v8FlagsFor(process.argv[2]),
+    ...v8FlagsFor(process.argv[process.argv[2] === '--call' ? 3 : 2]),
     entryPoint,
     ...process.argv.slice(2),
   ];

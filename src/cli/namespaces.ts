@@ -1,4 +1,5 @@
 import { findStartedKind } from '../experiments/run/cluster-kinds/index.ts';
+import { hasCaller } from './output.ts';
 import { forwardSignals } from './signals.ts';
 import { type GivenOptions, DEFAULT_RUN_FLAGS } from '../lib/options/values.ts';
 import { type ChildRequest, buildChildArgs } from '../experiments/run/child-run.ts';
@@ -23,5 +24,7 @@ export async function enterNamespaces(
     const print = (text: string): void => void process.stderr.write(text);
     await prepareVersions(await readRunConfig(flags), new AbortController().signal, print);
   }
-  process.exit(await namespaces.rerun(buildChildArgs(request), forwardSignals));
+  process.exit(
+    await namespaces.rerun(buildChildArgs({ ...request, hasCaller: hasCaller() }), forwardSignals),
+  );
 }

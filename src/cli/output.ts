@@ -1,3 +1,4 @@
+import { type CallMessage, MESSAGE_PREFIX } from '../lib/call-protocol.ts';
 import type { ExitCode } from '../lib/exit-codes.ts';
 import {
   exitCodeOf,
@@ -14,14 +15,35 @@ export function expectJson(isExpected: boolean): void {
   isJsonDue = isExpected && process.env[SEND_ERRORS_ENV_VAR] !== '1';
 }
 
+let isCalled = false;
+
+/** From now on, a function of the library receives the results and errors of this process. */
+export function sendMessagesToCaller(): void {
+  isCalled = true;
+}
+
+export function hasCaller(): boolean {
+  return isCalled;
+}
+
+/** Returns false if this process has no caller. */
+export function sendToCaller(message: CallMessage): boolean {
+  // A user's file may have left a line unfinished.
+  if (isCalled) process.stdout.write(`\n${MESSAGE_PREFIX}${JSON.stringify(message)}\n`);
+  return isCalled;
+}
+
 export function printJson(document: object): void {
-  process.stdout.write(`${JSON.stringify(document)}\n`);
+  if (!sendToCaller({ type: 'result', json: document }))
+    process.stdout.write(`${JSON.stringify(document)}\n`);
   isJsonDue = false;
 }
 
 /** Prints an error, and sends it to a parent that asked for it. `log` names the stack trace file. */
 export function printError(error: unknown, isVerbose: boolean, log?: string): void {
-  process.stderr.write(formatErrorForTerminal(error, log) + (isVerbose ? formatStack(error) : ''));
+  const text = formatErrorForTerminal(error, log) + (isVerbose ? formatStack(error) : '');
+  process.stderr.write(text);
+  sendToCaller({ type: 'error', exit: exitCodeOf(error), code: explainError(error).code, text });
   if (process.env[SEND_ERRORS_ENV_VAR] !== '1') return;
   // The callback discards the error of a closed channel.
   process.send?.(toRunError(error), undefined, undefined, () => {});

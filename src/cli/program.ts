@@ -58,7 +58,7 @@ type CliRunHooks = RunHooks & RunSubstitutes;
 /** Like `gong run`, these commands run their clients in this process. */
 const IN_PROCESS_COMMANDS = new Set(['bench', 'compare', 'sweep', 'stale']);
 
-function addCommands(
+export function addCommands(
   program: Command,
   argv: readonly string[],
   hooks: CliRunHooks,
@@ -122,6 +122,7 @@ function addStoredRunCommands({ program, setExit }: CommandContext): void {
     .description('regenerate the reports of a result, or write all results as a static site')
     .argument('<dir>', 'directory of a result, such as results/latest; with --site, of all results')
     .option('--site <dir>', 'write the pages of gong serve to this directory as static files')
+    .option('--workload <file>', 'workload file whose model checks a run that has no verdict')
     .option('--no-html', 'do not write HTML pages')
     .addOption(createFlag('open'))
     .option('--json', JSON_HELP)

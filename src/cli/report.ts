@@ -7,6 +7,10 @@ import {
 import { existsSync } from 'node:fs';
 import { rememberPage } from './open-page.ts';
 import { addStalenessSummary } from '../report/run-staleness.ts';
+import { analyzeHistory } from '../analysis/judge/analyze.ts';
+import type { LoadedRunDirectory } from '../report/record.ts';
+import { writeJson } from '../results/atomic-file.ts';
+import { toStoredVerdict } from '../results/nothing-proved.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { readDefaultSettings } from '../experiments/run/recorded-settings.ts';
 import { regenerateReports } from '../report/write.ts';
@@ -22,6 +26,7 @@ import { printJson } from './output.ts';
 
 export interface ReportFlags {
   readonly site?: string;
+  readonly workload?: string;
   readonly html?: boolean;
   readonly json?: boolean;
   readonly verbose?: boolean;
@@ -36,7 +41,7 @@ export interface ReportFlags {
 export async function runReportCommand(directory: string, flags: ReportFlags): Promise<ExitCode> {
   if (flags.site !== undefined) return exportSite(directory, flags.site, flags);
   if (holdsOtherResult(directory)) return reportOtherResult(directory, flags);
-  const record = await addAnomaliesToOutcome(await readRunRecord(directory));
+  const record = await addAnomaliesToOutcome(await readWithVerdict(directory, flags.workload));
   const { outcome, manifest, paths } = record;
   const { problems, keepsReports, ...written } = await regenerateReports(record, {
     html: flags.html !== false,
@@ -70,4 +75,14 @@ export async function runReportCommand(directory: string, flags: ReportFlags): P
     sendRunEnding(control, run, ending);
     return { exit: EXIT.pass };
   });
+}
+
+/** A run has no verdict if its custom model has failed. An existing verdict is never replaced. */
+async function readWithVerdict(directory: string, model?: string): Promise<LoadedRunDirectory> {
+  const record = await readRunRecord(directory);
+  const { history, verdict } = record.paths;
+  if (model === undefined || existsSync(verdict)) return record;
+  const analysis = await analyzeHistory({ name: history, paths: [history], model });
+  if (analysis.type === 'model') await writeJson(verdict, toStoredVerdict(analysis.verdict));
+  return readRunRecord(directory);
 }

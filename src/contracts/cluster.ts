@@ -440,6 +440,8 @@ export type Capability =
   | 'wipe';
 
 export function hasCapability(cluster: Cluster, capability: Capability): boolean {
+  // A custom fault needs no control, and the scripts of a plan are always attached.
+  if (capability === 'hooks') return true;
   if (capability === 'loss') return cluster.links?.dropPackets !== undefined;
   if (capability === 'bandwidth') return cluster.links?.throttle !== undefined;
   if (capability === 'wipe') return cluster.files !== undefined;

@@ -34,6 +34,17 @@ export const FAULT_EFFECTS = [
 
 export type FaultEffect = (typeof FAULT_EFFECTS)[number];
 
+/** The effects that a custom fault may declare. The others need victims that Gong has chosen. */
+export const CUSTOM_FAULT_EFFECTS = [
+  'may-crash-node',
+  'may-restart-node',
+  'may-pause-node',
+  'provokes-fatal-errors',
+  'may-lose-unsynced-data',
+  'may-erase-state',
+  'moves-leader',
+] as const;
+
 const IMPLIED_EFFECTS: Partial<Record<FaultEffect, FaultEffect>> = {
   'crashes-node': 'may-crash-node',
   'may-crash-node': 'may-restart-node',

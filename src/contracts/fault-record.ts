@@ -1,6 +1,7 @@
 import type { Json } from '../../checker/index.ts';
 import type { RolesByNode } from '../lib/roles.ts';
 import type { AdminOperationRecord, DiskObservation, FaultScriptCallResult } from './cluster.ts';
+import type { CustomFaultReport } from './custom-nemesis.ts';
 import type { FaultEffect } from './fault-effects.ts';
 import type { NodeObservation } from './machine.ts';
 
@@ -175,6 +176,7 @@ export type FaultRecord = FaultIdentity &
         readonly links?: LinkEvidence;
         /** For a script fault, each invocation of the script with its output. */
         readonly hook?: readonly FaultScriptCallResult[];
+        readonly custom?: CustomFaultReport;
         /** The last observed voters when the injection began. */
         readonly voters?: readonly string[];
         /** For a membership change or leadership transfer, the admin requests that were sent. */

@@ -9,6 +9,7 @@ import type {
   Capability,
   Cluster,
 } from './cluster.ts';
+import type { CustomFaultReport } from './custom-nemesis.ts';
 import type { ActiveObservedFault } from './machine.ts';
 import type { EvidenceRequirement } from './evidence.ts';
 import type { FaultEffect } from './fault-effects.ts';
@@ -20,12 +21,16 @@ export type ActiveFault = AsyncDisposable &
   Partial<Omit<ActiveObservedFault & ActiveScriptFault & ActiveDiskFault & AdminFault, symbol>> & {
     /** The additions to the fault's value that only the injection could determine. */
     readonly parameters?: Readonly<Record<string, Json>>;
+    readonly custom?: CustomFaultReport;
+    /** The effects that the fault has had in addition to the declared ones. */
+    readonly furtherEffects?: readonly FaultEffect[];
   };
 
 export interface InjectionContext {
   readonly planned: PlannedFault;
   /** Ends an injection that waits for the store. */
   readonly signal: AbortSignal;
+  readonly view: () => ClusterView;
 }
 
 /** A planned fault whose victims are not yet chosen. The same seed gives the same plan. */
@@ -147,6 +152,8 @@ export interface Nemesis {
   ): Promise<ActiveFault>;
   /** Undoes every remaining fault of this kind. Called at the end of every run. */
   healAll(cluster: Cluster): Promise<void>;
+  /** Returns true if an active fault explains the exit of a node, and will start that node again. */
+  absorbExit?(node: NodeId): boolean;
   /** Throws if the fault's value is invalid. Links are validated separately. */
   validateFault?(fault: ResolvedFault): void;
   /** Returns the fault with this mean delay. Absent if the fault has no delay. */

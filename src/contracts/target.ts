@@ -159,6 +159,8 @@ export interface ConnectOptions {
   readonly inSessions: boolean;
   /** See `Workload.resource`. */
   readonly resource?: string;
+  /** See `Workload.resultFunctions`. */
+  readonly resultFunctions?: readonly string[];
 }
 
 /** The options that a target file's `connect` receives. `gong/target` exports them as `ConnectOptions`. */
@@ -478,6 +480,8 @@ export interface Target {
    * seconds to restart. Hunts and comparisons then use less load, and hunts space their faults.
    */
   readonly isHeavy?: boolean;
+  /** True if the user's code performs the operations, so that a workload may define their meaning. */
+  readonly hasCustomClients?: boolean;
   /** True if each client needs a process. */
   readonly hasCostlyClients?: boolean;
   /** Absent if only the target's own clients can talk to it. */

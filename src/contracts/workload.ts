@@ -96,7 +96,7 @@ export interface Workload {
   readonly about: string;
   /** A short description of the bugs that the workload can find. */
   readonly finds: string;
-  /** The name of the checker model for this workload. */
+  /** The name of the checker model for this workload, or the path of the file with a custom one. */
   readonly model: string;
   /**
    * The model to use if the target does not promise linearizable reads and staleness is measured.
@@ -115,6 +115,10 @@ export interface Workload {
   readonly functions: readonly string[];
   /** The functions that may change the object. Their unavailability is measured separately. */
   readonly mutations: readonly string[];
+  /** For a custom model: the functions whose result a client must report. */
+  readonly resultFunctions?: readonly string[];
+  /** Set if the workload cannot read the state of a key: the steps that a run therefore omits. */
+  readonly omission?: string;
   /** Whether every operation must succeed, unless a fault keeps a node from responding. */
   readonly needsEveryResponse?: boolean;
   readonly gates?: readonly WorkloadGate[];

@@ -52,9 +52,9 @@ function findImports(from: string, source: string): ImportEdge[] {
   return found;
 }
 
-test('src consists of the 13 layers', () => {
+test('src consists of the 14 layers', () => {
   expect(fs.readdirSync(path.join(ROOT, 'src')).toSorted()).toEqual(LAYERS.toSorted());
-  expect(LAYERS).toHaveLength(13);
+  expect(LAYERS).toHaveLength(14);
 });
 
 test('every import points downwards and satisfies the import rule of its module', () => {

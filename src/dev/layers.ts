@@ -2,6 +2,7 @@
 export const LAYERS: readonly string[] = [
   'dev',
   'cli',
+  'library',
   'experiments',
   'sim',
   'report',
@@ -47,7 +48,9 @@ const core = (path: string, imports: readonly string[]): ImportRule => ({
 });
 
 export const IMPORT_RULES: readonly ImportRule[] = [
-  ...['dev', 'cli', 'experiments', 'analysis', 'results'].map((name) => ({ path: `src/${name}` })),
+  ...['dev', 'cli', 'library', 'experiments', 'analysis', 'results'].map((name) => ({
+    path: `src/${name}`,
+  })),
   core('checker', []),
   core(WORKLOAD_GENERATOR_PATH, [CONTRACTS_DIR, LIB_DIR, 'checker']),
   core('workloads', [WORKLOAD_GENERATOR_PATH, CONTRACTS_DIR, LIB_DIR, 'checker']),

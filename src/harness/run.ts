@@ -374,8 +374,9 @@ class RunSession {
 
   get #connectOptions(): ConnectOptions {
     const { readMode, workload } = this.#options;
-    const { model, inSessions = false, resource } = workload;
-    return { readMode, model, inSessions, ...(resource !== undefined && { resource }) };
+    const { model, inSessions = false, resource, resultFunctions } = workload;
+    const options = { readMode, model, inSessions, ...(resultFunctions && { resultFunctions }) };
+    return { ...options, ...(resource !== undefined && { resource }) };
   }
 
   #snapshot(): RunStatisticsSnapshot | undefined {

@@ -8,6 +8,7 @@ import type { AnomalyKindTally } from './anomalies.ts';
 import type { AuditRecord } from './audit.ts';
 import type { Diagnosis } from './diagnosis.ts';
 import type { KnownViolationsReport } from './expectations.ts';
+import type { NodeExitDetails } from './node-exit.ts';
 import { LineWriter } from './line-writer.ts';
 import type { PLANTED_BUG_EVENT_NAME } from './planted-bug.ts';
 import { readCompleteLines } from './complete-lines.ts';
@@ -51,32 +52,7 @@ export interface ClusterFinding {
   readonly statuses: readonly ConfirmedStatus[];
 }
 
-/** An unexpected exit of a node's process. */
-export interface NodeExitDetails {
-  readonly node: string;
-  /** Code and signal are both null if the exit was not observed. */
-  readonly code: number | null;
-  readonly signal: string | null;
-  /**
-   * Set if the node had been ready and no fault explains the exit (exit code 6). Absent in older
-   * runs.
-   */
-  readonly finding?: typeof NODE_CRASHED;
-  /** An active fault that may have caused the exit, such as `exec:./cut.sh`. */
-  readonly explainedBy?: string;
-  /** The node's last log lines, truncated and safe to print. */
-  readonly lastLines?: readonly string[];
-  /** The log line that identifies the failure, such as a failed assertion. */
-  readonly fatalLine?: string;
-  /** True if the node only logged a line that its target treats as fatal, and did not exit. */
-  readonly isLoggedOnly?: boolean;
-}
-
-/** The name of the finding that a node exited unexpectedly after it had become ready. */
-export const NODE_CRASHED = 'node-crashed' as const;
-
-/** An unexpected exit with its time, in nanoseconds since the run began. */
-export type TimestampedNodeExit = NodeExitDetails & { readonly atNs: number };
+export { NODE_CRASHED, type NodeExitDetails, type TimestampedNodeExit } from './node-exit.ts';
 
 /** An error outside the system under test, as it was reported to the user. */
 export interface HarnessErrorRecord {

@@ -1,5 +1,5 @@
 import type { EngineName, InstantForm, Json, UnknownReason } from '../../checker/index.ts';
-import type { TimestampedNodeExit } from './cluster-log.ts';
+import type { TimestampedNodeExit } from './node-exit.ts';
 import type { RunIsolationResult } from './run-isolation.ts';
 
 /** The interval of the history during which a fault was active. */

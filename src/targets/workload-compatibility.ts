@@ -3,6 +3,7 @@ import type { Workload } from '../contracts/workload.ts';
 import { defined } from '../lib/assert.ts';
 import type { UserError } from '../lib/user-error.ts';
 import { namedWorkloads, workloads } from '../../workloads/index.ts';
+import { isModulePath } from '../lib/module-path.ts';
 import { usageError } from '../lib/failure-message.ts';
 
 const WORKLOAD_DEFAULT = defined(workloads.get('register'), 'the default workload is missing');
@@ -67,6 +68,13 @@ export function findWorkloadMismatch(
     const what = `${target.name} does not support --workload ${workload.name}`;
     return usageError({ code: 'GONG-E147', what, why, fix });
   };
+  const hasCustomModel = isModulePath(workload.model);
+  if (hasCustomModel && target.hasCustomClients !== true) {
+    return unsupported(
+      'the workload has a custom model, whose operations a built-in client cannot perform',
+      'pass a target file as --target, or a driver as --client',
+    );
+  }
   const missing = workload.functions.filter((f) => !target.functions.includes(f));
   if (missing.length > 0) {
     return unsupported(
@@ -91,7 +99,7 @@ export function findWorkloadMismatch(
       `if its clients support these transactions, return models: ['${workload.model}'] from promises`,
     );
   }
-  if (models === undefined || models.includes(workload.model)) return undefined;
+  if (models === undefined || hasCustomModel || models.includes(workload.model)) return undefined;
   return usageError({
     code: 'GONG-E147',
     what: `${target.name} cannot be checked with --workload ${workload.name}`,

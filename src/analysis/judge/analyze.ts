@@ -1,5 +1,6 @@
 // The entry point for analyzing a recorded history. Modules are loaded lazily, because most
 // histories are small and startup time dominates.
+import { usageError } from '../../lib/failure-message.ts';
 import { isModulePath } from '../../lib/module-path.ts';
 import { unlessAborted } from '../../lib/unless-aborted.ts';
 import type { HistoryCheckMode } from '../../results/interpretation.ts';
@@ -31,6 +32,8 @@ export async function analyzeHistory(request: AnalysisRequest): Promise<HistoryA
     return analyzeRunTransactions(known, request);
   }
   if (choice.model !== undefined && isModulePath(choice.model)) {
+    // SAFETY: a stored run may come from anywhere, so it must never select the code that runs.
+    if (known !== undefined) throw unnamedWorkloadError(request.name, choice.model);
     const { judgeWithCustomModel } = await import('./custom-model-judge.ts');
     return judgeWithCustomModel(choice.model, request);
   }
@@ -105,6 +108,15 @@ export async function loadOperations(
   await using logs = new HistoryFiles(request, new AnalysisBudget(request), choice);
   const loaded = await loadHistory(logs, makeLoadRequest(request, choice));
   return loaded.type === 'operations' ? loaded : 'transactions';
+}
+
+function unnamedWorkloadError(history: string, file: string): Error {
+  return usageError({
+    code: 'GONG-E784',
+    what: `${history} needs the model of the workload ${file}`,
+    why: 'Gong executes only the files that the command line names',
+    fix: 'pass the path of that file as --workload',
+  });
 }
 
 const SYNCHRONIZED_CLOCKS_NOTE =

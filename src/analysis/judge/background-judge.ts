@@ -5,6 +5,8 @@ import {
   DEFAULT_TIME_BUDGET_NS,
   MEMORY_BYTES_MAX,
 } from './analysis-budget.ts';
+import { isModulePath } from '../../lib/module-path.ts';
+import { createWatchCounters, judgeWithCustomModel, startWatchdog } from './custom-model-judge.ts';
 import { judgeFile } from './judge.ts';
 import type { LiveProgressCounts, FirstLiveViolation } from './live-judge.ts';
 import type { JudgeVerdict, NonLinearizableKeyReport } from '../../results/verdict.ts';
@@ -24,6 +26,8 @@ export interface LiveThreadProtocol extends ThreadProtocol {
     readonly model: string;
     /** Whether to check keys before they are finished. */
     readonly isWatching: boolean;
+    /** See `CustomModelThreadProtocol`. */
+    readonly watch: Int32Array;
   };
   readonly question: void;
   readonly answer: JudgeVerdict;
@@ -88,6 +92,7 @@ export class BackgroundJudge implements AsyncDisposable {
   readonly #rescan = new AsyncDisposableStack();
   /** The thread's verdict, or undefined if the thread failed. */
   readonly #judged: Promise<JudgeVerdict | undefined>;
+  readonly #watch = createWatchCounters();
   readonly #violated = new AbortController();
   /** Aborts when a violation is found. */
   readonly violated: AbortSignal = this.#violated.signal;
@@ -107,7 +112,7 @@ export class BackgroundJudge implements AsyncDisposable {
     this.#thread = new WorkerThreadClient(program, {
       name: 'judge',
       heapMebibytesMax,
-      data: { path, model, isWatching },
+      data: { path, model, isWatching, watch: this.#watch },
       onProgress: (progress) => this.#handleProgress(progress),
     });
     this.#judged = this.#requestVerdict();
@@ -137,11 +142,8 @@ export class BackgroundJudge implements AsyncDisposable {
     signal?.addEventListener('abort', interrupt);
     this.#thread.notify({ type: 'end', budgetNs, memoryBytesMax });
     try {
-      const { path, model } = this.#options;
       await this.#rescan.disposeAsync();
-      const live = await this.#judged;
-      const verdict =
-        live ?? (await judgeFile(path, { ...options, model, isHinting: false })).verdict;
+      const verdict = (await this.#judged) ?? (await this.#judgeWholeFile(options));
       return this.#failure === undefined ? verdict : addLiveViolation(verdict, this.#failure);
     } finally {
       signal?.removeEventListener('abort', interrupt);
@@ -156,6 +158,8 @@ export class BackgroundJudge implements AsyncDisposable {
   async #requestVerdict(): Promise<JudgeVerdict | undefined> {
     // Stop the thread after its response to free its memory.
     await using thread = this.#thread;
+    const isCustom = isModulePath(this.#options.model);
+    using _guard = isCustom ? startWatchdog(this.#watch, () => thread.setResponseTimeout(0)) : null;
     try {
       return await thread.request();
     } catch (error) {
@@ -163,6 +167,14 @@ export class BackgroundJudge implements AsyncDisposable {
       if (this.#options.isWatching === true) void this.#rescanUntilViolation();
       return undefined;
     }
+  }
+
+  async #judgeWholeFile(limits: FinalCheckLimits): Promise<JudgeVerdict> {
+    const { path, model } = this.#options;
+    const judged = isModulePath(model)
+      ? judgeWithCustomModel(model, { ...limits, name: path, paths: [path] })
+      : judgeFile(path, { ...limits, model, isHinting: false });
+    return (await judged).verdict;
   }
 
   async #rescanUntilViolation(): Promise<void> {

@@ -20,6 +20,7 @@ import {
 import { parseLevel, normalizeName } from '../../../checker/startup.ts';
 import type { InitialStates, LoadedHistory } from '../histories/read.ts';
 import { defined } from '../../lib/assert.ts';
+import { withErrorLocation } from '../../lib/modules/error-location.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import { acceptsInitialStates } from './initial-states.ts';
@@ -116,7 +117,8 @@ export function modelFailureToUserError(
   if (!(cause instanceof ModelFault)) return cause;
   const where =
     cause.operation === undefined ? name : formatLocation(name, history, cause.operation);
-  return customModelFailureError({ where, model: model.name, why: cause.message, cause });
+  const why = withErrorLocation(cause.message, cause.cause, model.name);
+  return customModelFailureError({ where, model: model.name, why, cause });
 }
 
 export function createLineMapper({ lines }: LoadedHistory): EventIndexToLine {

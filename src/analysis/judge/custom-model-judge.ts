@@ -1,3 +1,4 @@
+import type { ModelWatch } from '../../../checker/index.ts';
 import { STDIN_PATH } from '../histories/source.ts';
 import { SECOND } from '../../lib/duration.ts';
 import {
@@ -33,7 +34,24 @@ export interface CustomModelThreadProtocol extends ThreadProtocol {
  * Indexes into `watch`: the id + 1 of the operation in progress (0 between calls), and a call
  * count.
  */
-export const WATCHDOG_SLOT_INDEXES = { operation: 0, calls: 1 } as const;
+const WATCHDOG_SLOT_INDEXES = { operation: 0, calls: 1 } as const;
+
+export function createWatchCounters(): Int32Array {
+  return new Int32Array(new SharedArrayBuffer(8));
+}
+
+/** Writes the calls of a custom model to the counters that `startWatchdog` reads. */
+export function reportModelCalls(watch: Int32Array): ModelWatch {
+  return {
+    enter(operation) {
+      Atomics.store(watch, WATCHDOG_SLOT_INDEXES.operation, operation + 1);
+      Atomics.add(watch, WATCHDOG_SLOT_INDEXES.calls, 1);
+    },
+    leave() {
+      Atomics.store(watch, WATCHDOG_SLOT_INDEXES.operation, 0);
+    },
+  };
+}
 
 const MODEL_THREAD_URL = new URL('./custom-model-thread.ts', import.meta.url);
 /** Models return within microseconds, so a call that takes this long is an infinite loop. */
@@ -64,7 +82,7 @@ export async function judgeWithCustomModel(
   }: CustomModelOptions,
 ): Promise<ModelVerdictResult> {
   const { name } = request;
-  const watch = new Int32Array(new SharedArrayBuffer(8));
+  const watch = createWatchCounters();
   await using thread = new WorkerThreadClient<CustomModelThreadProtocol>(MODEL_THREAD_URL, {
     name: 'custom model checker',
     hasStdin: request.paths.includes(STDIN_PATH),
@@ -77,7 +95,7 @@ export async function judgeWithCustomModel(
   const interrupt = (): void => thread.notify('interrupt');
   if (signal?.aborted === true) interrupt();
   signal?.addEventListener('abort', interrupt);
-  const guard = startWatchdog(watch, answerLimitNs, () => thread.setResponseTimeout(0));
+  const guard = startWatchdog(watch, () => thread.setResponseTimeout(0), answerLimitNs);
   try {
     return await thread.request({ model, request, watch });
   } catch (error) {
@@ -98,7 +116,11 @@ export async function judgeWithCustomModel(
 }
 
 /** Calls `late` when a single call of the model takes longer than the limit. */
-function startWatchdog(watch: Int32Array, limitNs: number, late: () => void): NodeJS.Timeout {
+export function startWatchdog(
+  watch: Int32Array,
+  late: () => void,
+  limitNs: number = MODEL_CALL_TIMEOUT_NS,
+): NodeJS.Timeout {
   let calls = -1;
   let since = 0;
   return setInterval(() => {

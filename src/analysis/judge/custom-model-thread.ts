@@ -3,7 +3,7 @@ import { assert } from '../../lib/assert.ts';
 import { WorkerRequestServer } from '../../lib/threads/host.ts';
 import { analyzeWithChosenCheck } from './analyze.ts';
 import { loadModelFile } from './model-file.ts';
-import { WATCHDOG_SLOT_INDEXES, type CustomModelThreadProtocol } from './custom-model-judge.ts';
+import { reportModelCalls, type CustomModelThreadProtocol } from './custom-model-judge.ts';
 
 const host = new WorkerRequestServer<CustomModelThreadProtocol>();
 const interruption = new AbortController();
@@ -22,15 +22,7 @@ async function checkWithCustomModel({
   request,
   watch,
 }: CustomModelThreadProtocol['question']): Promise<CustomModelThreadProtocol['answer']> {
-  const own = await loadModelFile(model, {
-    enter(operation) {
-      Atomics.store(watch, WATCHDOG_SLOT_INDEXES.operation, operation + 1);
-      Atomics.add(watch, WATCHDOG_SLOT_INDEXES.calls, 1);
-    },
-    leave() {
-      Atomics.store(watch, WATCHDOG_SLOT_INDEXES.operation, 0);
-    },
-  });
+  const own = await loadModelFile(model, reportModelCalls(watch));
   const analysis = await analyzeWithChosenCheck(
     { model: own },
     {

@@ -7,8 +7,9 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { WorkerRequestServer } from '../../lib/threads/host.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { monotonicNs as now, YIELD_INTERVAL_NS } from './analysis-budget.ts';
-import { findModel } from './choose-model.ts';
+import { reportModelCalls } from './custom-model-judge.ts';
 import { LiveJudge } from './live-judge.ts';
+import { loadRunModel } from './model-file.ts';
 import type { LiveThreadProtocol } from './background-judge.ts';
 
 const READ_CHUNK_BYTES = 256 * 1024;
@@ -27,13 +28,13 @@ const CHECKER_NICENESS = 5;
 const OS_NICENESS_MAX = 19;
 
 const host = new WorkerRequestServer<LiveThreadProtocol>();
-const { path, model, isWatching } = host.data;
+const { path, model, isWatching, watch } = host.data;
 const interruption = new AbortController();
 const received: { end?: Extract<LiveThreadProtocol['notice'], { type: 'end' }> } = {};
 let wake = new AbortController();
 
 const judge = new LiveJudge({
-  model: findModel(model),
+  model: await loadRunModel(model, reportModelCalls(watch)),
   now,
   isWatching,
   onViolation: (violation, failure) =>

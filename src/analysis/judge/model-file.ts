@@ -1,19 +1,28 @@
 import { statSync } from 'node:fs';
 import path from 'node:path';
-import { ModelFault, modelOf, type Model, type ModelWatch } from '../../../checker/index.ts';
+import {
+  ModelFault,
+  modelOf,
+  type Model,
+  type ModelWatch,
+  type OwnModel,
+} from '../../../checker/index.ts';
+import { toStrictModel } from '../../../checker/internal.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import { type LoadedModule, loadModule } from '../../lib/modules/load-module.ts';
+import { isModulePath } from '../../lib/module-path.ts';
+import { findModel } from './choose-model.ts';
 
-/** Resolves `gong/checker` to this installation, wherever the model file is located. */
-const MODULE_IMPORT_ALIASES: ReadonlyMap<string, string> = new Map([
-  ['gong/checker', new URL('../../../checker/index.ts', import.meta.url).href],
-]);
+/** Loads the model of a run: a built-in one by its name, or that of a workload file. */
+export async function loadRunModel(model: string, watch?: ModelWatch): Promise<Model> {
+  return isModulePath(model) ? loadModelFile(model, watch) : findModel(model);
+}
 
 /**
- * Loads a custom model, as for `--model ./my-model.ts`, from the export `model` or the default
- * export.
+ * Loads a custom model, as for `--model ./my-model.ts`, from the export `workload` or `model`, or
+ * from the default export.
  *
  * @throws UserError GONG-E265 if the file cannot be loaded, GONG-E266 if it exports no valid model
  */
@@ -24,15 +33,44 @@ export async function loadModelFile(modelPath: string, watch?: ModelWatch): Prom
   }
   let loaded: LoadedModule;
   try {
-    loaded = await loadModule(file, MODULE_IMPORT_ALIASES);
+    loaded = await loadModule(file);
   } catch (cause) {
     throw modelLoadError(modelPath, errorMessage(cause), cause);
   }
-  const exported = loaded['model'] ?? loaded['default'];
+  const workload = [loaded['workload'], loaded['default']].find(
+    (one) => typeof one === 'object' && one !== null && 'operations' in one && 'model' in one,
+  );
+  return workload === undefined
+    ? toModel(modelPath, loaded['model'] ?? loaded['default'], watch)
+    : toWorkloadModel(modelPath, workload.model, watch);
+}
+
+/**
+ * Converts the `model` of a workload file. A custom model is named by the path of that file, so that
+ * no report takes it for a built-in model of the same name.
+ *
+ * @throws UserError GONG-E105 for an unknown name, GONG-E266 for an invalid model
+ */
+export function toWorkloadModel(file: string, exported: unknown, watch?: ModelWatch): Model {
+  if (typeof exported === 'string') return findModel(exported);
+  const model = toModel(file, exported, watch, toStrictModel);
+  if (model.keyOf === undefined) return { ...model, name: file };
+  throw invalidModelError(
+    file,
+    'the model of a workload must not have keyOf, because Gong supplies the keys; the state is that of one key',
+  );
+}
+
+function toModel(
+  modelPath: string,
+  exported: unknown,
+  watch: ModelWatch | undefined,
+  adapt = (own: OwnModel<unknown>) => own,
+): Model {
   const wrong = validateModelExport(exported);
   if (wrong !== undefined) throw invalidModelError(modelPath, wrong);
   try {
-    return modelOf(exported as Parameters<typeof modelOf>[0], watch);
+    return modelOf(adapt(exported as OwnModel<unknown>), watch);
   } catch (cause) {
     if (cause instanceof ModelFault) throw invalidModelError(modelPath, cause.message);
     throw cause;

@@ -1,13 +1,8 @@
-import {
-  build,
-  decodeFromCompressedBase64,
-  encodeIntoCompressedBase64,
-  type Histogram,
-} from 'hdr-histogram-js';
+import { decodeFromCompressedBase64, encodeIntoCompressedBase64 } from 'hdr-histogram-js';
+import { emptyHistogram } from './histogram.ts';
 
 /** The histogram's resolution is one microsecond; a loopback round trip takes tens of them. */
 const HISTOGRAM_RESOLUTION_NS = 1_000;
-const SIGNIFICANT_DIGITS = 3;
 
 /** Latency statistics to three significant digits. All are zero if `count` is 0. */
 export interface LatencySummary {
@@ -114,15 +109,4 @@ export class LatencyHistogram {
   reset(): void {
     this.#histogram.reset();
   }
-}
-
-/** Creates an HDR histogram of integers with three significant digits. */
-export function emptyHistogram(): Histogram {
-  return build({
-    autoResize: true,
-    lowestDiscernibleValue: 1,
-    highestTrackableValue: 10_000_000,
-    numberOfSignificantValueDigits: SIGNIFICANT_DIGITS,
-    useWebAssembly: false,
-  });
 }

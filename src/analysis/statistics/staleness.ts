@@ -1,6 +1,7 @@
 import { encodeIntoCompressedBase64 } from 'hdr-histogram-js';
 import { countValuesBelow } from '../../lib/binary-search.ts';
-import { emptyHistogram, LatencyHistogram, type LatencySummary } from './latency.ts';
+import { emptyHistogram } from './histogram.ts';
+import { LatencyHistogram, type LatencySummary } from './latency.ts';
 
 /** Quantiles of the number of versions that stale reads were behind. */
 export interface VersionLagQuantiles {

@@ -1,3 +1,4 @@
+import { Option } from 'commander';
 import type { BenchFlags } from '../../experiments/bench/config.ts';
 import { type CommandContext, repeatableOption } from '../run-args.ts';
 import { executeExperiment } from '../execute.ts';
@@ -17,6 +18,12 @@ export function addBenchCommand({
       '--operations <list>',
       'write, read, read:MODE, reads (in every mode), mixed:90/10 (reads/writes), cas, txn, ycsb-a to ycsb-f',
       'write,read',
+    )
+    .addOption(
+      new Option(
+        '--workload <file>',
+        'measure and check the operations of a workload file, such as ./seats.ts',
+      ).conflicts(['operations', 'keys', 'distribution', 'valueSize', 'shard']),
     )
     .option(
       '--connections <list>',

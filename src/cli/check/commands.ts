@@ -61,6 +61,11 @@ export function addCheckCommand(
       '--model <name>',
       `model to check against: ${names?.models ?? ''}, list-append, rw-register, or ./your-own.ts`,
     )
+    .addOption(
+      new Option('--workload <file>', 'check against the model of this workload file').conflicts(
+        'model',
+      ),
+    )
     .option(
       '--expect <file>',
       'file of known failures that do not count as violations (run directories only)',
@@ -105,9 +110,9 @@ export function addCheckCommand(
     )
     .option('--json', 'print one line of JSON per file')
     .option('--verbose', 'print details to standard error')
-    .action(async (files: string[], flags: CheckFlags) => {
+    .action(async (files: string[], { workload, ...flags }: CheckFlags & { workload?: string }) => {
       const { runCheckCommand } = await import('./check.ts');
-      setExit(await runCheckCommand(files, flags));
+      setExit(await runCheckCommand(files, { ...flags, ...(workload && { model: workload }) }));
     });
 }
 

@@ -105,7 +105,7 @@ test('the compatibility check notices an unknown flag', async () => {
 
 test('every export of the package is an entry point that the kits record', () => {
   const subpaths = Object.keys(packageJson.exports).filter((name) => name !== './package.json');
-  expect(subpaths.map((name) => name.replace('./', 'gong/'))).toEqual(Object.keys(ENTRY_POINTS));
+  expect(subpaths.map((name) => name.replace('.', 'gong'))).toEqual(Object.keys(ENTRY_POINTS));
 });
 
 test('the comparison of JSON documents reports removed fields, changed types and changed values, but not new fields', () => {

@@ -23,6 +23,8 @@ export interface PublicSurface {
 
 /** The source file of each public entry point. */
 export const ENTRY_POINTS: Readonly<Record<string, string>> = {
+  gong: 'src/library/index.ts',
+  'gong/test': 'src/library/test.ts',
   'gong/checker': 'checker/index.ts',
   'gong/config': 'src/experiments/nightly/config/kit.ts',
   'gong/target': 'src/targets/kit.ts',

@@ -10,6 +10,8 @@ import { dependencyBundleName, writeLicences } from './built-in.ts';
 /** The public entry points, and their names in `dist/`. */
 const ENTRY_POINTS: ReadonlyMap<string, string> = new Map([
   ['src/cli/main.ts', 'main'],
+  ['src/library/index.ts', 'index'],
+  ['src/library/test.ts', 'test'],
   ['checker/index.ts', 'checker'],
   ['src/experiments/nightly/config/kit.ts', 'config'],
   ['src/targets/kit.ts', 'target'],
@@ -17,9 +19,10 @@ const ENTRY_POINTS: ReadonlyMap<string, string> = new Map([
 
 /**
  * `new URL('./thread.ts', import.meta.url)` names a thread, process or module. With a trailing
- * slash it names a data folder.
+ * slash it names a data folder. An `.mjs` file is published as it is.
  */
-const IMPORT_META_URL_PATTERN = /new URL\(\s*'(\.[^']+(?:\.ts|\/))',\s*import\.meta\.url,?\s*\)/g;
+const IMPORT_META_URL_PATTERN =
+  /new URL\(\s*'(\.[^']+(?:\.ts|\.mjs|\/))',\s*import\.meta\.url,?\s*\)/g;
 
 /** This use of `import.meta` is part of a banner for another bundle, and is correct there. */
 const ALLOWED_IMPORT_META_USE = 'createRequire(import.meta.url)';
@@ -46,6 +49,7 @@ export async function bundlePackage(options: PackageOptions): Promise<void> {
     const files = await bundleEntries(options, entries);
     if (entries.size === known) {
       for (const { path: file, contents } of files) writeFileSync(file, contents);
+      await writeCommonJsLibrary(options, entries);
       return writeCheckScript(options, entries);
     }
     // Newly found files are entries of the next round, and may name further files.
@@ -79,6 +83,29 @@ async function bundleEntries(
     ],
   });
   return outputFiles;
+}
+
+/** Bundles `gong` and `gong/test` again, for test runners that load only CommonJS, such as Jest. */
+async function writeCommonJsLibrary(
+  options: PackageOptions,
+  entries: Map<string, string>,
+): Promise<void> {
+  await build({
+    absWorkingDir: options.root,
+    entryPoints: ['src/library/index.ts', 'src/library/test.ts'],
+    outdir: options.outdir,
+    outExtension: { '.js': '.cjs' },
+    bundle: true,
+    format: 'cjs',
+    platform: 'node',
+    target: 'node20',
+    define: { 'import.meta.url': 'bundleUrl' },
+    banner: {
+      js: `'use strict';\nconst bundleUrl = require('node:url').pathToFileURL(__filename);`,
+    },
+    logLevel: 'warning',
+    plugins: [rewriteFileUrlsPlugin(options, entries)],
+  });
 }
 
 /**
@@ -152,6 +179,7 @@ function rewriteFileUrlsPlugin(
         const contents = text.replaceAll(IMPORT_META_URL_PATTERN, (_, specifier: string) => {
           const found = path.resolve(path.dirname(file), specifier);
           const source = path.relative(root, found);
+          if (source.endsWith('.mjs')) return `new URL('../${source}', import.meta.url)`;
           const name = entries.get(source) ?? source.replace(/\.ts$/, '').replaceAll(path.sep, '-');
           if (specifier.endsWith('/')) {
             cpSync(found, path.join(outdir, name), { recursive: true });

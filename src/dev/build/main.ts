@@ -1,13 +1,15 @@
 // Builds the published package in dist/: npm run build
 import { execFileSync } from 'node:child_process';
-import { rmSync } from 'node:fs';
+import { globSync, rmSync } from 'node:fs';
 import path from 'node:path';
+import packageJson from '../../../package.json' with { type: 'json' };
 import { gitRevision } from '../../results/manifest.ts';
 import { bundlePackage } from './bundle-package.ts';
 import { writeDependencyBundle, type BundledDependency } from './built-in.ts';
 
 const REPO_ROOT = path.resolve(import.meta.dirname, '../../..');
 const DIST_DIR = path.join(REPO_ROOT, 'dist');
+const TSC = path.join(REPO_ROOT, 'node_modules/typescript/bin/tsc');
 
 /**
  * Gong uses only the Docker client of testcontainers. As a dependency, it would add 110 packages
@@ -33,12 +35,19 @@ await Promise.all([
   }),
   ...BUNDLED_DEPENDENCIES.map((builtIn) => writeDependencyBundle(REPO_ROOT, DIST_DIR, builtIn)),
 ]);
-execFileSync(
-  process.execPath,
-  [
-    path.join(REPO_ROOT, 'node_modules/typescript/bin/tsc'),
-    '--project',
-    path.join(import.meta.dirname, 'tsconfig.json'),
-  ],
-  { stdio: 'inherit' },
-);
+const project = path.join(import.meta.dirname, 'tsconfig.json');
+execFileSync(process.execPath, [TSC, '--project', project], { stdio: 'inherit' });
+removeUnusedDeclarations();
+
+/** The compiler declares every module that the entry points load, but their types need only a few. */
+function removeUnusedDeclarations(): void {
+  const roots = Object.values(packageJson.exports).flatMap((one) =>
+    typeof one === 'string' ? [] : one.types,
+  );
+  const args = [TSC, '--ignoreConfig', '--listFilesOnly', '--module', 'nodenext', ...roots];
+  const listed = execFileSync(process.execPath, args, { cwd: REPO_ROOT, encoding: 'utf8' });
+  const used = new Set(listed.split('\n').map((file) => path.resolve(REPO_ROOT, file)));
+  for (const file of globSync('types/**/*.d.ts', { cwd: DIST_DIR })) {
+    if (!used.has(path.join(DIST_DIR, file))) rmSync(path.join(DIST_DIR, file));
+  }
+}

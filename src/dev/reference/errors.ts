@@ -61,6 +61,9 @@ const ERROR_TEXT_OVERRIDES: Readonly<Record<string, string>> = {
   'GONG-E621': 'the kubeconfig file or the credentials of a Kubernetes cluster are unusable',
   'GONG-E624': 'the target kubernetes does not support an operation of the workload',
   'GONG-E520': '--from and --to do not match the faults or the target',
+  'GONG-E780': 'a workload file has an invalid definition or model',
+  'GONG-E781': 'the code of a workload file threw an exception or did not return',
+  'GONG-E785': 'a function of the library has an unknown option or an invalid argument',
 };
 
 /** Collects the messages of every error code that the product's sources mention. */

@@ -199,6 +199,7 @@ async function runRepetition(
       nodes: run.nodes,
       plantedBug: run.defect?.name ?? null,
       ...config.data,
+      ...(flags.workload !== undefined && { workload: flags.workload }),
       maxErrorRate: config.maxErrorRate,
       shard: shard
         ? { ...shard, startAt: new Date(startAtMs).toISOString(), thresholds: texts }
@@ -272,6 +273,7 @@ function benchSettingsForManifest(config: BenchConfig): Manifest['config'] {
     operations: operations.map(({ name }) => name),
     connections,
     ...data,
+    ...(config.workloadLoad && { workloadFile: config.workloadLoad.workload.name }),
     rate: ratePerSecond === undefined ? null : `${ratePerSecond}/s`,
     knee: knee?.text ?? null,
     maxErrorRate: config.maxErrorRate,

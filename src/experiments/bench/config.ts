@@ -28,7 +28,9 @@ import { TARGETS } from '../../targets/index.ts';
 import { splitVersion } from '../../targets/install/catalog.ts';
 import { CANARY_CLIENT_COUNT, createCanaryWorkload } from './canaries.ts';
 import { parseMaxErrorRate } from './error-rate.ts';
-import { parseOperations } from './operations-flag.ts';
+import { WorkloadLoad } from './load/workload-load.ts';
+import { isModulePath } from '../../lib/module-path.ts';
+import { parseOperations, toWorkloadMix } from './operations-flag.ts';
 import { parseShardFlags, type ShardFlags, type ShardSettings } from './shard-flags.ts';
 import { parseBenchThresholds } from './thresholds.ts';
 import {
@@ -39,7 +41,7 @@ import {
 } from '../../lib/options/values.ts';
 import { namesUserNodes } from '../run/cluster-kinds/index.ts';
 
-export interface BenchFlags extends Pick<RunFlags, NamesIn<'bench'>>, ShardFlags {
+export interface BenchFlags extends Pick<RunFlags, NamesIn<'bench'> | 'workload'>, ShardFlags {
   readonly operations: string;
   readonly keys: string;
   readonly distribution?: string;
@@ -66,6 +68,8 @@ export interface BenchConfig extends ShardSettings {
   /** Counts the operations that the canary clients have completed, excluding their final reads. */
   readonly canaryCounts: () => OperationCounts;
   readonly operations: readonly BenchOperation[];
+  /** Set by `--workload`, whose mix is then the only operation. */
+  readonly workloadLoad: WorkloadLoad | undefined;
   readonly connections: readonly number[];
   readonly data: KeySpaceSettings;
   readonly measuredMs: number;
@@ -115,7 +119,8 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
     .map((text) =>
       parseIntegerFlag('--connections', text.trim(), { min: 1, max: CONNECTIONS_MAX }),
     );
-  const operations = parseOperations(flags.operations, config);
+  const isCustom = flags.workload !== undefined;
+  const operations = isCustom ? [toWorkloadMix(config)] : parseOperations(flags.operations, config);
   const defaults = operations.some(({ type }) => type === 'ycsb')
     ? YCSB_DEFAULT_DATA
     : DEFAULT_DATA;
@@ -129,7 +134,7 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
   const hasPreparedRequests =
     config.target.requests !== undefined &&
     keys <= PREPARED_KEYS_MAX &&
-    operations.some(({ type }) => type !== 'ycsb');
+    operations.some(({ type }) => type !== 'ycsb' && type !== 'workload');
   const maxErrorRate = parseMaxErrorRate(
     flags.maxErrorRate ??
       (flags.knee === undefined ? DEFAULT_MAX_ERROR_RATE : KNEE_SEARCH_MAX_ERROR_RATE),
@@ -149,6 +154,7 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
     canaryCounts: () => canaries.counts(),
     runFlags,
     operations,
+    workloadLoad: isCustom ? new WorkloadLoad(config.workload, config.load) : undefined,
     connections: [...new Set(connections)],
     data: {
       keys,
@@ -177,6 +183,14 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
 }
 
 function toRunFlags(flags: BenchFlags): RunFlags {
+  if (flags.workload !== undefined && !isModulePath(flags.workload)) {
+    throw usageError({
+      code: 'GONG-E310',
+      what: `gong bench cannot measure the workload ${flags.workload}`,
+      why: '--workload takes the path of a workload file here',
+      fix: 'pass a file such as ./seats.ts, or choose built-in operations with --operations',
+    });
+  }
   const builtIn = TARGETS.get(splitVersion(flags.target).target)?.();
   // A store that defaults to one node is measured with one, because its standbys serve stale reads.
   const keepsOwnDefault = builtIn?.nodesDefault?.({}) === 1 || builtIn?.roles !== undefined;
@@ -184,7 +198,7 @@ function toRunFlags(flags: BenchFlags): RunFlags {
   const nodes = flags.nodes ?? (needsDefault ? DEFAULT_NODE_COUNT : undefined);
   return {
     ...DEFAULT_RUN_FLAGS,
-    ...pickOptions(flags, listOptionsIn('bench')),
+    ...pickOptions(flags, [...listOptionsIn('bench'), 'workload']),
     ...(nodes !== undefined && { nodes }),
     concurrency: String(CANARY_CLIENT_COUNT),
   };

@@ -44,6 +44,8 @@ export interface BenchShard extends Shard {
 
 /** The content of `bench.json` and `--json`. Durations are nanoseconds; missing is null. */
 export interface BenchJson extends BenchResults, Partial<OverallOutcome> {
+  /** The file of `--workload`, which replaces the key space and its values. */
+  readonly workload?: string;
   readonly schema: typeof BENCH_SCHEMA_VERSION;
   readonly exit: ExitCode;
   readonly meaning: string;

@@ -2,6 +2,7 @@ import { YCSB_WORKLOADS } from './load/ycsb.ts';
 import type { BenchOperation } from './load/operations.ts';
 import type { Target } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
+import type { RunConfig } from '../run/options.ts';
 import type { SystemUnderTest } from '../run/system.ts';
 
 /** The models under which operations can be measured, in order of preference. */
@@ -61,6 +62,14 @@ export function parseOperations(
       fix: 'choose other operations, for example --operations write,read',
     });
   });
+}
+
+/** Returns the operation that stands for all functions of a custom workload. */
+export function toWorkloadMix({ workload, readMode, load }: RunConfig): BenchOperation {
+  const weigh = (functions: readonly string[]): number =>
+    functions.reduce((sum, f) => sum + (load.settings?.[`weight.${f}`] ?? 1), 0);
+  const readShare = 1 - weigh(workload.mutations) / weigh(workload.functions);
+  return { name: 'workload', type: 'workload', model: workload.model, readMode, readShare };
 }
 
 function parseOperationName(

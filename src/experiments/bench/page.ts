@@ -126,14 +126,26 @@ function describeCanaries(verdict: BenchJson['verdict']): string {
 }
 
 function describeSetup(json: BenchJson): readonly Markup[] {
-  const { nodes, keys, distribution, valueBytes, seed, commit, plantedBug, shard, mergedFrom } =
-    json;
+  const {
+    nodes,
+    workload,
+    keys,
+    distribution,
+    valueBytes,
+    seed,
+    commit,
+    plantedBug,
+    shard,
+    mergedFrom,
+  } = json;
   return [
     plantedBug === null
       ? undefined
       : escapedHtml`<strong>${describePlantedBug(plantedBug)}</strong>`,
     `Benchmark of ${formatProgram(json)} on ${plural(nodes, 'node')}${commit ? `, commit ${commit}` : ''}`,
-    `${plural(keys, 'key')}, ${distribution}; values of ${formatSize(valueBytes)}; seed ${seed}`,
+    workload === undefined
+      ? `${plural(keys, 'key')}, ${distribution}; values of ${formatSize(valueBytes)}; seed ${seed}`
+      : `workload ${workload}; seed ${seed}`,
     shard
       ? `This is shard ${shard.index} of ${shard.count}: a part of the load. gong merge adds the shards.`
       : undefined,

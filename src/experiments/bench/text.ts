@@ -46,7 +46,9 @@ export function describeBenchPlan(config: BenchConfig): string {
     `gong bench  seed ${seed}`,
     `  cluster   ${clusterKind.describe(plural(nodes, `${target.name} node`), run)}, no faults`,
     `  load      ${operations.map(({ name }) => name).join(', ')}; ${pace}; ${connections.join(', ')} connections to ${config.usesAllNodes ? 'all nodes' : 'one node'}`,
-    `  data      ${data.keys} keys, ${data.distribution}; values of ${formatSize(data.valueBytes)}`,
+    config.workloadLoad === undefined
+      ? `  data      ${data.keys} keys, ${data.distribution}; values of ${formatSize(data.valueBytes)}`
+      : `  workload  ${config.workloadLoad.workload.name}`,
     `  each      ${formatDuration(measuredMs * 1e6)}${config.hasCeiling ? ', and half as long on a bare HTTP server' : ''}`,
     `  warm-up   ${warmUpMs === 0 ? 'none' : `${formatDuration(warmUpMs * 1e6)} for each operation`}`,
     ...(repetitions === 1 ? [] : [`  repeat    ${repetitions} times`]),

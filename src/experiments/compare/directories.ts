@@ -74,7 +74,7 @@ export async function compareDirectories(
     };
   }
   const hasFaults = manifests.some(({ plan }) => plan.length > 0);
-  const functions = namedWorkloads.get(manifests[0]?.workload ?? '')?.functions ?? [];
+  const functions = manifests.slice(0, 1).flatMap(listFunctions);
   const metrics = selectMetrics(flags.metric, hasFaults, functions);
   const runs: MeasuredRun[] = [];
   for (const [variant, group] of groups.entries()) {
@@ -86,6 +86,15 @@ export async function compareDirectories(
   const names = nameRunGroups(groups, [first, second]);
   const method = wereSimultaneous(groups) ? 'simultaneous' : 'sequential';
   return { ...shared, names, runs, report, ending: { type: 'all-read' }, method };
+}
+
+/** The file of a custom workload must not be loaded, but the manifest has a weight for each function. */
+function listFunctions({ workload, config }: Manifest): readonly string[] {
+  const settings = Object.keys(config['workload'] ?? {});
+  return (
+    namedWorkloads.get(workload)?.functions ??
+    settings.flatMap((name) => /^weight\.(.+)/s.exec(name)?.[1] ?? [])
+  );
 }
 
 /** Returns abbreviated commits, if each side has one commit and they differ. */

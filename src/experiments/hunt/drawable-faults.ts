@@ -15,7 +15,7 @@ const ASSUMED_SPARES = 2;
 
 type FaultSystem = Pick<
   SystemUnderTest,
-  'target' | 'capabilities' | 'unsupportedFaults' | 'clusterKind' | 'nodes'
+  'target' | 'nemeses' | 'capabilities' | 'unsupportedFaults' | 'clusterKind' | 'nodes'
 >;
 
 /**
@@ -34,7 +34,7 @@ export function listDrawableFaults(
   const select = (specs: string): readonly DrawableFault[] => {
     const usable = adaptShapesToTarget(
       target,
-      dropUnsupportedShapes(system, nemeses, specs),
+      dropUnsupportedShapes(system, system.nemeses, specs),
       specs,
     );
     return selectNemeses({

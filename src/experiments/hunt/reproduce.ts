@@ -11,6 +11,7 @@ import {
   countRepeats,
   type FaultSubset,
   type Repeat,
+  type Reproduction,
   type ReproductionCounts,
 } from './shrink.ts';
 import { withoutTestedPoints } from './site-memory.ts';
@@ -24,11 +25,6 @@ const UNLUCKY_PASSES = 4;
 const RECENT_FAULTS = 2;
 /** Removed faults leave gaps, which are shortened to the longest remaining fault or to this time. */
 const GAP_NS_MIN = 2 * SECOND;
-
-export interface Reproduction extends ReproductionCounts {
-  /** The consecutive passes that would confirm a fix; null if the failure did not recur. */
-  readonly passesToConfirm: number | null;
-}
 
 export interface ReproduceOptions {
   /** Runs a trial several times at once, and returns the results of the completed runs. */

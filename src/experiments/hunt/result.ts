@@ -2,7 +2,7 @@ import type { ExitCode } from '../../lib/exit-codes.ts';
 import type { AuditOmission } from '../../results/audit.ts';
 import type { FindingDiagnosis } from '../../results/diagnosis.ts';
 import type { SiteCoverage } from '../../results/storage-coverage.ts';
-import type { Reproduction } from './reproduce.ts';
+import type { Reproduction } from './shrink.ts';
 import {
   decideOutcome,
   type FailureReason,

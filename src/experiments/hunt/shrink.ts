@@ -23,6 +23,11 @@ export interface ReproductionCounts {
   readonly otherFindings?: number;
 }
 
+export interface Reproduction extends ReproductionCounts {
+  /** The consecutive passes that would confirm a fix; null if the failure did not recur. */
+  readonly passesToConfirm: number | null;
+}
+
 /** An attempt works if it reproduces the failure `required` times within `runsMax` runs. */
 export interface ShrinkPolicy {
   readonly runsMax: number;

@@ -8,6 +8,7 @@ import { UserError } from '../../lib/user-error.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
 import { classifiesEffectsOfLosses } from '../../analysis/anomalies/classify-key.ts';
+import { addCustomNemeses } from '../run/custom-nemesis.ts';
 import { documentedAnomalies } from '../run/documented-anomalies.ts';
 import { loadExpectFlagFile } from '../run/expectations.ts';
 import { readRunConfig, type RunConfig } from '../run/options.ts';
@@ -72,7 +73,10 @@ export async function resolveSearchSpace(
   const flags = { ...DEFAULT_RUN_FLAGS, ...options, ...(defect !== undefined && { defect }) };
   const resolve = (change: ReplayOptions): Promise<RunConfig> =>
     readRunConfig({ ...flags, ...change });
-  const base = await resolveBaseRun(resolve, options);
+  const base = await addCustomNemeses(
+    await resolveBaseRun(resolve, options),
+    nemesis?.split(',') ?? [],
+  );
   await loadExpectFlagFile(flags, warn);
   const isSizeOpen =
     options.nodes === undefined &&

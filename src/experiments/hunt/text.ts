@@ -6,7 +6,8 @@ import { describeSiteCoverage, describeUnobservedFiles } from '../../report/text
 import { renderLink } from '../../report/html/result-page.ts';
 import type { Block, Note } from '../../report/result-page.ts';
 import { formatSeconds } from '../run/text.ts';
-import { MEASUREMENT_RUNS, type Reproduction } from './reproduce.ts';
+import { MEASUREMENT_RUNS } from './reproduce.ts';
+import type { Reproduction } from './shrink.ts';
 import type {
   HuntFinding,
   HuntResult,
@@ -122,9 +123,14 @@ export function buildFindingContent(finding: HuntFinding, href?: string): readon
   const notes: Note[] = [
     ...(place === undefined ? [] : [['place', place, ...operations] as const]),
     ['trial', { content: renderLink(found, href), text: `${found}: ${directory}/report.html` }],
-    ['faults', `${faults}${faults === trialFaults ? '' : ` of ${trialFaults} planned`}`],
+    [
+      'faults',
+      `${faults}${faults === trialFaults ? '' : ` of ${trialFaults} planned`}${faults === 0 ? '; an audit injects faults of its own' : ''}`,
+    ],
   ];
   if (reproduction !== null) notes.push(['rate', describeReproduction(reproduction)]);
   const diagnosed = diagnosis ? describeDiagnosisWithCause(diagnosis) : [];
-  return [...diagnosed, sentence, { type: 'notes', notes, labelWidth: 8 }];
+  // The diagnosis of an unclassified violation quotes the sentence.
+  const isQuoted = diagnosed.some((line) => typeof line === 'string' && line.includes(sentence));
+  return [...diagnosed, ...(isQuoted ? [] : [sentence]), { type: 'notes', notes, labelWidth: 8 }];
 }

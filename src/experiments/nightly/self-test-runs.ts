@@ -10,6 +10,7 @@ import {
   READ_FUNCTIONS,
   WRITE_FUNCTIONS,
 } from '../../targets/client-bugs.ts';
+import { isModulePath } from '../../lib/module-path.ts';
 import type { RunConfig } from '../run/options.ts';
 
 /** A self-test run: one combination of the suite with a planted bug that the run must detect. */
@@ -102,6 +103,8 @@ export function listSimulatedBugs(workload: Workload | undefined): readonly stri
 }
 
 function listClientBugs({ workload, model }: RunConfig): readonly string[] {
+  // A planted client bug imitates the results of built-in functions.
+  if (isModulePath(model)) return [];
   if (workload.functions.includes('txn')) return [INVENTED_VALUES_BUG.name];
   // A workload's model for lagging reads accepts stale values, so it cannot detect stale reads.
   const rejectsOldReads = workloadHasReads(workload) && model === workload.model;

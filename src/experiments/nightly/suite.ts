@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { GongConfig, SuiteConfig } from './config/config.ts';
 import { readConfig } from './config/read.ts';
 import { formatDuration, parseDuration, SECOND } from '../../lib/duration.ts';
+import { isModulePath } from '../../lib/module-path.ts';
 import { UserError } from '../../lib/user-error.ts';
 import {
   type Combination,
@@ -87,7 +88,7 @@ export async function readSuite(
     });
   }
   for (const workload of suite.workloads ?? [])
-    requireOneOf('workload', workload, namedWorkloads.keys());
+    if (!isModulePath(workload)) requireOneOf('workload', workload, namedWorkloads.keys());
   const budgetNs = parseDurationFlag('--budget', budget ?? suite.budget ?? DEFAULT_TIME_BUDGET);
   const warnings = new Set<string>();
   const all = deduplicateCombinations(

@@ -31,6 +31,11 @@ export function planAudit(
 ): AuditPlan {
   const { target, nodes, clusterKind, promise, workload } = system;
   const { weaknesses, hasWeakReads } = documentedAnomalies(promise, workload);
+  if (workload.omission !== undefined) {
+    const why = workload.omission;
+    const omitted = (['change-leader', 'restart'] as const).map((step) => ({ step, why }));
+    return { isolation: undefined, restart: undefined, omitted, hasWeakReads };
+  }
   const own = known.filter((one) => one.target === target.name && one.workload === workload.name);
   const findExcuse: ExcuseFinder = (fault) => {
     const isActivated = (faults: readonly string[] | undefined): boolean =>

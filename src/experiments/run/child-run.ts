@@ -12,10 +12,11 @@ import type { SimFlags } from '../sim/flags.ts';
 import type { GivenOptions } from '../../lib/options/values.ts';
 
 /** `run` does not add the options that expose a planted bug. `gong` runs a whole command line. */
-export type ChildRequest =
+export type ChildRequest = { readonly hasCaller?: boolean } & (
   | { readonly command: 'run'; readonly options: GivenOptions }
   | { readonly command: 'sim'; readonly options: Partial<SimFlags> }
-  | { readonly command: 'gong'; readonly argv: readonly string[] };
+  | { readonly command: 'gong'; readonly argv: readonly string[] }
+);
 
 /** Returns the arguments of `node`. Credentials are no options; they stay in the environment. */
 export function buildChildArgs(request: ChildRequest): readonly string[] {

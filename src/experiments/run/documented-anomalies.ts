@@ -5,6 +5,7 @@ import { FAULT_EFFECTS, isFaultEffect } from '../../contracts/fault-effects.ts';
 import type { ConsistencyPromise, Target } from '../../contracts/target.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import type { DocumentedAnomalies } from '../../results/manifest.ts';
+import { isModulePath } from '../../lib/module-path.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
 /** Returns the anomalies that the target's consistency promise allows for this workload. */
@@ -41,9 +42,12 @@ function findFaultNameProblem(name: string): string | undefined {
   return `the shapes of ${kind} are ${shapes.join(', ')}`;
 }
 
-/** Like `findFaultNameProblem`, but also accepts an effect. */
+/** Like `findFaultNameProblem`, but also accepts an effect or a custom fault. */
 export function findFaultOrEffectProblem(name: string): string | undefined {
-  const why = isFaultEffect(name) ? undefined : findFaultNameProblem(name);
+  const why =
+    isFaultEffect(name) || isModulePath(name.split(':')[0] ?? '')
+      ? undefined
+      : findFaultNameProblem(name);
   return why && `${why}; the effects are ${FAULT_EFFECTS.join(', ')}`;
 }
 

@@ -2,6 +2,7 @@ import type { Workload } from '../../contracts/workload.ts';
 import type { ClientLoadSettings } from '../../harness/controlled-load.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { resolveWorkloadSettings } from '../../../workloads/index.ts';
+import { isModulePath } from '../../lib/module-path.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { parseDurationFlag, parseIntegerFlag, parseRateFlag, splitSetting } from './flag-values.ts';
 import type { RunFlags } from '../../lib/options/values.ts';
@@ -21,11 +22,14 @@ export function parseLoadFlags(flags: RunFlags, workload: Workload, nodes = 1): 
   const concurrency = flags.concurrency.replace(/^(\d+)n$/, (_, each) =>
     String(Number(each) * nodes),
   );
-  if (values !== undefined && workload.isolationBy === 'dependencies') {
+  const isCustom = isModulePath(workload.name);
+  if (values !== undefined && (isCustom || workload.isolationBy === 'dependencies')) {
     throw usageError({
       code: 'GONG-E503',
       what: `--values cannot be used with the workload ${workload.name}`,
-      why: 'the checker needs unique values to determine which transaction a read observed',
+      why: isCustom
+        ? 'the file draws the inputs'
+        : 'the checker needs unique values to determine which transaction a read observed',
       fix: 'remove --values',
     });
   }

@@ -24,6 +24,9 @@ import { nemeses } from '../../../nemesis/index.ts';
 import { normalizeName } from '../../../checker/startup.ts';
 import { namedWorkloads } from '../../../workloads/index.ts';
 import { isStalenessMeasurable } from '../../analysis/staleness/files/run-staleness.ts';
+import { isModulePath } from '../../lib/module-path.ts';
+import { addCustomNemeses } from './custom-nemesis.ts';
+import { loadWorkloadFile } from './custom-workload.ts';
 import { planAudit } from './audit-plan.ts';
 import { readKnownViolationsFile } from './expectations.ts';
 import { documentedAnomalies } from './documented-anomalies.ts';
@@ -99,10 +102,14 @@ export async function readRunConfig(
   flags: RunFlags,
   serverSettings?: Readonly<Record<string, string>>,
 ): Promise<RunConfig> {
-  const requested = findRequestedWorkload(flags);
+  const { workload: file = '', bin, moduleScope } = flags;
+  const isCustom = isModulePath(file) && bin === undefined;
+  const custom = isCustom ? await loadWorkloadFile(file, moduleScope) : undefined;
+  const requested = custom?.workload ?? findRequestedWorkload(flags);
   validateSuiteName(flags.suite);
   const set = flags.set.filter((pair) => !isWorkloadSetting(pair));
-  const system = await loadSystemUnderTest({ ...flags, set }, requested, serverSettings);
+  const loaded = await loadSystemUnderTest({ ...flags, set }, requested, serverSettings);
+  const system = await addCustomNemeses(loaded, listRequestedFaults(flags), moduleScope);
   const workload = flags.sessions === true ? addSessions(system) : system.workload;
   const load = parseLoadFlags(flags, workload, system.nodes);
   const durationNs = parseDurationFlag('--duration', flags.duration);
@@ -111,7 +118,7 @@ export async function readRunConfig(
   const plan = buildFaultPlan(flags, { ...system, spares, seed, durationNs });
   requireKnownRoles(system.target, plan);
   requireCompatibleDefect(system, plan.length > 0);
-  const scripts = listFaultScripts(plan, nemeses);
+  const scripts = listFaultScripts(plan, system.nemeses);
   const thresholds = parseThresholdFlags(flags.threshold, {
     functions: workload.functions,
     workload: workload.name,
@@ -123,6 +130,7 @@ export async function readRunConfig(
     .map(({ limit }) => limit);
   return {
     ...system,
+    uncaughtError: () => system.uncaughtError() ?? custom?.code.uncaughtError,
     workload,
     model: selectModel(workload, system.promise),
     durationNs,
@@ -270,7 +278,7 @@ function buildFaultPlan(
 ): readonly PlannedFault[] {
   const { nemesis, nemesisInterval, schedule } = flags;
   const { capabilities, spares, seed, durationNs, target } = run;
-  const compatible = adaptShapesToTarget(target, nemeses, nemesis);
+  const compatible = adaptShapesToTarget(target, run.nemeses, nemesis);
   const intervalNs = parseDurationFlag('--nemesis-interval', nemesisInterval);
   const nodes =
     run.clusterKind.nameNodes?.(run.nodes) ??
@@ -364,6 +372,11 @@ function countSpareNodes(
     why: 'spare nodes are useful only if Gong can change the cluster membership',
     fix: 'remove --spares',
   });
+}
+
+function listRequestedFaults({ nemesis, auditFaults = '', schedule }: RunFlags): readonly string[] {
+  const scheduled = schedule === undefined ? [] : readScheduledFaultKinds(schedule);
+  return [...nemesis.split(','), ...auditFaults.split(','), ...scheduled];
 }
 
 /** Ignores an invalid schedule, which `buildFaultPlan` rejects later. */

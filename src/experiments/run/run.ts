@@ -20,7 +20,6 @@ import {
   buildRunJson,
 } from '../../report/index.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { nemeses } from '../../../nemesis/index.ts';
 import type { ClusterFinding, TimestampedNodeExit } from '../../results/cluster-log.ts';
 import { toStoredVerdict } from '../../results/nothing-proved.ts';
 import type { KnownViolationsReport } from '../../results/expectations.ts';
@@ -84,7 +83,7 @@ const EXITS_THAT_DELETE_NODE_DATA: ReadonlySet<ExitCode> = new Set([
 export interface RunHooks {
   readonly onStage?: (stage: RunStage) => void;
   /** Replaces the fault implementations. The plan is still generated from the built-in ones. */
-  readonly nemeses?: typeof nemeses;
+  readonly nemeses?: RunConfig['nemeses'];
   /** A task that runs alongside the clients. The clients stop when it finishes. */
   readonly beside?: (cluster: Cluster, signal: AbortSignal) => Promise<void>;
   readonly seeksOverlap?: boolean;
@@ -241,7 +240,7 @@ export interface RunContext {
 export async function executeAndCheckRun(context: RunContext): Promise<RunResultAndVerdict> {
   const { config, paths, view, hooks, control } = context;
   const errors: unknown[] = [];
-  const notes: string[] = [];
+  const notes = [config.workload.omission ?? []].flat();
   const exits: TimestampedNodeExit[] = [];
   const findings: ClusterFinding[] = [];
   let result: UncheckedRunResult | undefined;
@@ -348,7 +347,7 @@ async function executeOnCluster(
     return await executeRun({
       ...config,
       plantedBug: config.defect?.name,
-      nemeses: hooks.nemeses ?? allowPartitionsOfTwoNodes(target, nemeses),
+      nemeses: hooks.nemeses ?? allowPartitionsOfTwoNodes(target, config.nemeses),
       concurrentTask: hooks.beside,
       seeksOverlap: hooks.seeksOverlap,
       loadController: hooks.loadController,

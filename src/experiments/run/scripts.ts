@@ -11,7 +11,7 @@ export function listFaultScripts(
   plan: readonly PlannedFault[],
   nemeses: ReadonlyMap<string, Nemesis>,
 ): readonly string[] {
-  const hooked = plan.filter(({ kind }) => nemeses.get(kind)?.requires === 'hooks');
+  const hooked = plan.filter(({ kind }) => nemeses.get(kind)?.buildShapeFromName !== undefined);
   const scripts = [...new Set(hooked.map(({ shape }) => shape))];
   for (const script of scripts) {
     const why = findScriptProblem(script);

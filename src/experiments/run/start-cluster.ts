@@ -2,11 +2,12 @@ import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { withDataCorruption } from '../../clusters/damage.ts';
 import { FaultScriptRunner, withFaultScripts } from '../../clusters/endpoints/hooks.ts';
+import { extendCluster } from '../../clusters/extend-cluster.ts';
 import { withRestarts } from '../../clusters/restarts.ts';
 import { withAdminOperations } from '../../clusters/admin-operations.ts';
 import type { Cluster } from '../../contracts/cluster.ts';
+import type { Nemesis } from '../../contracts/nemesis.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { nemeses } from '../../../nemesis/index.ts';
 import type { LaunchContext } from './cluster-kinds/kind.ts';
 import type { RunConfig } from './options.ts';
 
@@ -17,11 +18,15 @@ export interface StartClusterOptions extends Omit<LaunchContext, 'uses'> {
 /** Starts or connects to the cluster, and attaches the fault scripts of the plan. */
 export async function startCluster(options: StartClusterOptions): Promise<Cluster> {
   const { config, paths, clock, signal, print } = options;
-  const { target, clusterKind, plan, audit } = config;
+  const { target, clusterKind, plan, audit, nemeses } = config;
   await prepareVersions(config, signal, print);
   const faults = [...plan, audit?.isolation ?? [], audit?.restart ?? []].flat();
   const uses = new Set(faults.flatMap(({ kind }) => nemeses.get(kind)?.requires ?? []));
-  const baseCluster = await clusterKind.launch({ ...options, uses });
+  const absorbing = [...nemeses.values()].filter((one) => one.absorbExit !== undefined);
+  // A custom fault may cut links.
+  if (absorbing.length > 0) uses.add('links');
+  const launched = await clusterKind.launch({ ...options, uses });
+  const baseCluster = absorbing.length === 0 ? launched : withoutAbsorbedExits(launched, absorbing);
   const parts = { target, clock, signal };
   const cluster = clusterKind.startsNodes
     ? withRestarts(withAdminOperations(withDataCorruption(baseCluster, parts), parts), parts)
@@ -43,6 +48,15 @@ export async function startCluster(options: StartClusterOptions): Promise<Cluste
     await cluster[Symbol.asyncDispose]();
     throw error;
   }
+}
+
+function withoutAbsorbedExits(cluster: Cluster, nemeses: readonly Nemesis[]): Cluster {
+  return extendCluster(cluster, {
+    onUnexpectedExit: (listener) =>
+      cluster.onUnexpectedExit((exit) => {
+        if (!nemeses.some((one) => one.absorbExit?.(exit.node))) listener(exit);
+      }),
+  });
 }
 
 /** Fetches or builds both versions of an upgrade. */

@@ -5,6 +5,7 @@ import { nemeses } from '../../../nemesis/index.ts';
 import { isFaultEffect } from '../../contracts/fault-effects.ts';
 import { adminCapabilities } from '../../clusters/admin-operations.ts';
 import type { Capability } from '../../contracts/cluster.ts';
+import type { Nemesis } from '../../contracts/nemesis.ts';
 import type { ConsistencyPromise, Target } from '../../contracts/target.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import { listRolesByPosition } from '../../lib/roles.ts';
@@ -46,6 +47,8 @@ export interface SystemUnderTest extends WorkloadChoice, FoundTarget {
   /** The node URLs of a running cluster; undefined if Gong starts the cluster. */
   readonly endpoints: readonly string[] | undefined;
   readonly capabilities: ReadonlySet<Capability>;
+  /** The built-in nemeses, and the custom ones that the run names. */
+  readonly nemeses: ReadonlyMap<string, Nemesis>;
   /** See `ClusterKind.unsupportedFaults`. */
   readonly unsupportedFaults: ReadonlyMap<string, string>;
   readonly readMode: string;
@@ -128,6 +131,7 @@ export async function loadSystemUnderTest(
       ...(clusterKind.probeUnsupportedFaults?.() ?? []),
     ]),
     capabilities: supportedCapabilities(clusterKind, target),
+    nemeses,
     readMode,
     settings,
     explicitSettings,

@@ -34,7 +34,9 @@ export function describePlan(config: RunConfig, isDryRun: boolean): string {
     ...(config.isolation === undefined
       ? []
       : [`  isolation checked at ${config.isolation}${formatTolerance(config)}`]),
-    ...listRunWarnings(config).map((warning) => `  note      ${warning}`),
+    ...[...listRunWarnings(config), config.workload.omission ?? []]
+      .flat()
+      .map((warning) => `  note      ${warning}`),
     ...(promise === undefined ? [] : [`  guarantee ${promise}`]),
     ...(isDryRun || plan.length === 0 ? describeFaults(plan) : []),
     ...(config.storageModel === 'ext4' ? [] : [`  storage   model ${config.storageModel}`]),

@@ -21,13 +21,13 @@ function setUp() {
       if (error !== undefined) throw error;
     },
   });
-  const { hooks: _hooks, ...cluster } = new FakeStore(new SimulatedClock(), 3).cluster();
+  const { disks: _disks, ...cluster } = new FakeStore(new SimulatedClock(), 3).cluster();
   return { healed, nemesis, cluster: cluster as Cluster };
 }
 
 test('the final heal skips nemeses that the cluster does not support', async () => {
   const { healed, nemesis, cluster } = setUp();
-  await healEverything(cluster, [nemesis('a', 'links'), nemesis('b', 'hooks')]);
+  await healEverything(cluster, [nemesis('a', 'links'), nemesis('b', 'disks')]);
   expect(healed).toEqual(['a']);
 });
 

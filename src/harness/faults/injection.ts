@@ -195,8 +195,9 @@ export class FaultInjection {
     const requestedNs = clock.now();
     phases?.recordFaultStart(fault, `${planned.kind}:${planned.shape}`, requestedNs);
     healing.defer(() => phases?.recordFaultHeal(fault, clock.now()));
+    const context = { planned, signal, view: () => this.#observeCluster() };
     const injected = await this.#runFaultStep('take effect', () =>
-      nemesis.inject(cluster, resolved, planned.shape, clock, { planned, signal }),
+      nemesis.inject(cluster, resolved, planned.shape, clock, context),
     );
     this.#observed = injected;
     healing.defer(async () => {
@@ -237,6 +238,12 @@ export class FaultInjection {
     return true;
   }
 
+  /** While faults overlap, the last known leader may be down. */
+  #observeCluster(): ClusterView {
+    const { observer } = this.#ports;
+    return { ...observer.view(), leader: observer.apparentLeader() };
+  }
+
   get #value(): Json {
     const { value } = this.#faultTarget.resolved;
     return isJsonObject(value) ? { ...value, ...this.#observed?.parameters } : value;
@@ -250,8 +257,10 @@ export class FaultInjection {
   #buildFaultRecord(seen: FaultTimesAndEvidence): PartialInjectionRecord {
     const { victims, leader } = this.#faultTarget.resolved;
     const pidsAfter = this.#victimPids();
+    const { custom, furtherEffects = [] } = this.#observed ?? {};
     return {
       ...pickFaultIdentityFields(this.#step),
+      effects: [...new Set([...this.#step.effects, ...furtherEffects])],
       outcome: 'injected',
       victims,
       leader: leader ?? null,
@@ -277,6 +286,7 @@ export class FaultInjection {
       ...(seen.links && { links: seen.links }),
       ...seen.admin,
       ...this.#actions,
+      ...(custom && { custom }),
       ...(this.#observed?.seen && { seen: [...this.#observed.seen] }),
     };
   }

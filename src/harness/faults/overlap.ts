@@ -19,6 +19,11 @@ const ADMIN_CAPABILITIES: ReadonlySet<Capability> = new Set<Capability>([
 
 type Fault = Pick<PlannedFaultWithNemesis, 'nemesis' | 'effects'>;
 
+/** Returns whether a fault may kill and pause nodes, as a custom fault can. */
+export function controlsProcesses(requires: Capability): boolean {
+  return requires === 'processes' || requires === 'hooks';
+}
+
 /**
  * Returns whether two faults must not be active together, given their effects and capabilities.
  * Link faults compose, and `SharedProcessControl` lets kills and pauses compose.
@@ -30,7 +35,7 @@ export function areInConflict(first: Fault, second: Fault): boolean {
     (a === 'hooks' && b === 'hooks') ||
     (ADMIN_CAPABILITIES.has(a) && ADMIN_CAPABILITIES.has(b)) ||
     (NODE_CONTROLLING_CAPABILITIES.has(a) &&
-      (b === 'processes' || NODE_CONTROLLING_CAPABILITIES.has(b)));
+      (controlsProcesses(b) || NODE_CONTROLLING_CAPABILITIES.has(b)));
   return excludes(one, other) || excludes(other, one);
 }
 
@@ -63,7 +68,7 @@ export class SharedProcessControl {
     const { processes } = cluster;
     if (processes === undefined) return cluster;
     return {
-      nodes: cluster.nodes,
+      ...cluster,
       processes: this.#controlFor(fault, processes),
       url: (node) => cluster.url(node),
       onUnexpectedExit: (listener) => cluster.onUnexpectedExit(listener),

@@ -17,7 +17,7 @@ import {
 } from './injection.ts';
 import { LeaderAimer } from './aim.ts';
 import type { FailoverHistory } from './goal-pursuit.ts';
-import { areInConflict, SharedProcessControl } from './overlap.ts';
+import { areInConflict, controlsProcesses, SharedProcessControl } from './overlap.ts';
 import { FINAL_RECOVERY_NS } from './plan.ts';
 import { findShape } from './selection.ts';
 import { FaultTriggers } from './triggers.ts';
@@ -353,7 +353,7 @@ export class NemesisRunner {
     const atRisk = nemesis.requires === 'hooks' ? cluster.nodes : victims;
     const changesMembers = effects.includes('changes-members');
     using _unchecked = erasesState ? onStateAtRisk?.(atRisk, changesMembers) : undefined;
-    const isShared = planned.lane !== undefined && nemesis.requires === 'processes';
+    const isShared = planned.lane !== undefined && controlsProcesses(nemesis.requires);
     const ports = isShared ? { ...options, cluster: this.#processes.clusterFor(fault) } : options;
     const injection = new FaultInjection(ports, step, hit, this.#failovers);
     this.#started.add(active);

@@ -42,7 +42,7 @@ export function suggestSupportedCluster(
   capabilities: ReadonlySet<Capability>,
 ): string {
   if (capabilities.size === 1 && capabilities.has('hooks'))
-    return `remove ${kind}, or let Gong start the nodes; a running cluster supports only --nemesis exec:FILE`;
+    return `remove ${kind}, or let Gong start the nodes; a running cluster supports only custom faults, such as --nemesis ./fault.ts or exec:./fault.sh`;
   if (requires === 'loss') return `remove ${kind}, or pass --cluster docker or --cluster netns`;
   if (requires === 'resources') return `remove ${kind}, or pass --cluster docker`;
   if (requires === 'messages') return `remove ${kind}; only Maelstrom nodes (--bin) support it`;
@@ -101,7 +101,7 @@ function parseNemesisEntry(
     throw faultUsageError('GONG-E021', {
       what: `unknown fault kind ${JSON.stringify(kind)}`,
       why: `the fault kinds are ${[...nemeses.keys()].join(', ')}`,
-      fix: 'use one of these kinds, for example --nemesis partition,kill:leader',
+      fix: 'use one of these kinds, for example --nemesis partition,kill:leader, or the path of a custom fault',
     });
   }
   if (!capabilities.has(nemesis.requires)) {

@@ -7,21 +7,24 @@ import { runInModuleScope, shareModule } from './module-scope.ts';
 
 export type LoadedModule = Readonly<Record<string, unknown>>;
 
+/** Resolves Gong's entry points to this installation, wherever the user's file is. */
+const PROVIDED_MODULES: ReadonlyMap<string, string> = new Map([
+  ['gong', new URL('../../library/index.ts', import.meta.url).href],
+  ['gong/checker', new URL('../../../checker/index.ts', import.meta.url).href],
+  ['gong/config', new URL('../../experiments/nightly/config/kit.ts', import.meta.url).href],
+  ['gong/target', new URL('../../targets/kit.ts', import.meta.url).href],
+]);
+
 /**
  * Loads a user's JavaScript or TypeScript file, such as a target or a model. Node's loader handles
  * most files. The rest go through tsx: enums, decorators, extensionless imports, tsconfig `paths`,
  * types imported as values, and ES modules in a CommonJS package, as `npm init -y` creates.
  *
- * @param provided - the URLs of Gong's modules, by the specifier under which the file may import
- *   them
  * @throws the file's own error, or the reason why neither loader can load it
  */
-export async function loadModule(
-  file: string,
-  provided: ReadonlyMap<string, string>,
-): Promise<LoadedModule> {
-  registerProvidedModules(provided);
-  for (const url of provided.values()) await shareModule(url);
+export async function loadModule(file: string): Promise<LoadedModule> {
+  registerProvidedModules();
+  for (const url of PROVIDED_MODULES.values()) await shareModule(url);
   if (hasUpperCaseExtension(file)) await registerUpperCaseExtensionFile(file);
   const url = pathToFileURL(file).href;
   if (file.endsWith('.ts') && isInCommonJsPackage(url)) return loadWithTsx(file);
@@ -30,24 +33,23 @@ export async function loadModule(
   } catch (error) {
     if (!shouldRetryWithTsx(error)) throw error;
     // The failed import may have left these modules half loaded, and tsx cannot require such a module.
-    await Promise.all(Array.from(provided.values(), (one) => import(one)));
+    await Promise.all(Array.from(PROVIDED_MODULES.values(), (one) => import(one)));
     return loadWithTsx(file);
   }
 }
 
-const providedUrls = new Map<string, string>();
+let areModulesProvided = false;
 
 /** Registers module specifiers permanently, because a user's file may import them lazily. */
-function registerProvidedModules(modules: ReadonlyMap<string, string>): void {
-  if (providedUrls.size === 0) {
-    registerHooks({
-      resolve(specifier, context, next) {
-        const url = providedUrls.get(specifier);
-        return url === undefined ? next(specifier, context) : { url, shortCircuit: true };
-      },
-    });
-  }
-  for (const [name, url] of modules) providedUrls.set(name, url);
+function registerProvidedModules(): void {
+  if (areModulesProvided) return;
+  areModulesProvided = true;
+  registerHooks({
+    resolve(specifier, context, next) {
+      const url = PROVIDED_MODULES.get(specifier);
+      return url === undefined ? next(specifier, context) : { url, shortCircuit: true };
+    },
+  });
 }
 
 async function loadWithTsx(file: string): Promise<LoadedModule> {

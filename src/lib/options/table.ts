@@ -162,7 +162,7 @@ export const RUN_OPTIONS = {
     value: '<name>',
     affects: 'load',
     notIn: ['suite'],
-    help: 'workload to run, from gong workloads (default: register, or another workload that the target supports)',
+    help: 'workload to run, from gong workloads, or a workload file such as ./seats.ts (default: register, or another workload that the target supports)',
   },
   duration: {
     value: '<time>',
@@ -208,7 +208,7 @@ export const RUN_OPTIONS = {
     default: 'none',
     affects: 'faults',
     notIn: ['suite'],
-    help: 'comma-separated faults from gong nemeses, such as partition,kill or partition:leader-minority',
+    help: 'comma-separated faults from gong nemeses, such as partition,kill or partition:leader-minority, or fault files such as ./step-down.ts',
   },
   nemesisInterval: {
     value: '<time>',
@@ -233,7 +233,7 @@ export const RUN_OPTIONS = {
     default: '30s',
     affects: 'setup',
     notIn: ['bench'],
-    help: 'timeout for each call of a fault script (--nemesis exec:FILE)',
+    help: 'timeout for each call of a custom fault (--nemesis ./FILE.ts or exec:FILE)',
   },
   schedule: {
     value: '<file>',

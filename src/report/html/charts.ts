@@ -1,3 +1,4 @@
+import { CUSTOM_FAULT_BAND } from '../../../nemesis/custom.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import type {
   ChartData,
@@ -56,7 +57,7 @@ export function buildChartData(
 }
 
 function faultColours(kind: string): Pick<ChartFaultBand, 'light' | 'dark'> {
-  const { light, dark } = nemeses.get(kind)?.band ?? { light: '#57606a', dark: '#9da7b3' };
+  const { light, dark } = nemeses.get(kind)?.band ?? CUSTOM_FAULT_BAND;
   return { light, dark };
 }
 

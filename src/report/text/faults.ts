@@ -24,7 +24,9 @@ export function describeFault(fault: FaultRecord): string {
   const seen = [
     fault.isAudit === true
       ? 'part of the audit'
-      : `${fail + info} operations on the affected nodes did not succeed`,
+      : fault.custom === undefined
+        ? `${fail + info} operations on the affected nodes did not succeed`
+        : 'a custom fault',
     fault.onlyReads === true ? 'they got only reads' : undefined,
     delayed > 0 ? `${delayed} were delayed` : undefined,
     ...fault.required.flatMap((name) => evidence.get(name)?.describeObserved?.(fault) ?? []),

@@ -1,7 +1,9 @@
 /** Validates the answers of a user's client. A mistake in the client must not look like a violation. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Json } from '../../../checker/index.ts';
+import { copyAsJson } from '../../../checker/internal.ts';
 import type { Completion, Invocation } from '../../contracts/client.ts';
+import { isModulePath } from '../../lib/module-path.ts';
 import { isMultiKeyTransaction } from '../key-prefix.ts';
 import { isRecord, parseRespondingNode } from '../responses.ts';
 import { toStoreError } from '../store-error.ts';
@@ -16,6 +18,8 @@ const LOCK_FUNCTIONS: readonly string[] = ['acquire', 'renew', 'release'];
 export interface AnswerContext {
   readonly model: string;
   readonly written: WrittenTypeTracker;
+  /** See `Workload.resultFunctions`. */
+  readonly resultFunctions?: readonly string[] | undefined;
 }
 
 /** Formats an invocation as in `write 3 of k1`. */
@@ -28,7 +32,7 @@ export function describeInvocation({ f, key, value }: Invocation): string {
 export function validateAnswer(
   invocation: Invocation,
   response: unknown,
-  { model, written }: AnswerContext,
+  { model, written, resultFunctions }: AnswerContext,
   bad: (why: string) => Error,
 ): Completion {
   if (!isRecord(response)) throw bad('must be an object with a type');
@@ -38,6 +42,8 @@ export function validateAnswer(
     return { type, ...toStoreError(formatError(error)), ...served };
   }
   if (type !== 'ok') throw bad("must have the type 'ok', 'fail' or 'info'");
+  if (isModulePath(model))
+    return { ...readCustomResult(invocation, response, resultFunctions, bad), ...served };
   const value = validateResultValue(invocation, response['value'], written, bad);
   // The transaction's condition did not hold.
   if (invocation.f === 'txn' && response['applied'] === false) {
@@ -55,6 +61,21 @@ export function validateAnswer(
   if (invocation.f !== 'cas') return { type, value, ...served };
   if (typeof applied !== 'boolean') throw bad('must include applied: true or applied: false');
   return { type, value, ...(applied ? {} : { applied }), ...served };
+}
+
+/** Under a custom model, no function has a built-in meaning. */
+function readCustomResult(
+  { f }: Invocation,
+  { value, applied = true }: Readonly<Record<string, unknown>>,
+  resultFunctions: readonly string[] | undefined,
+  bad: (why: string) => Error,
+): Completion {
+  if (typeof applied !== 'boolean') throw bad('must have applied: true or applied: false');
+  if (value === undefined && applied && resultFunctions?.includes(f) === true)
+    throw bad('must have a value, because the model expects one; use null for no value');
+  const { value: copy, nonJson } = copyAsJson(value);
+  if (nonJson !== undefined) throw bad(`must have a JSON value, but contains ${nonJson}`);
+  return { type: 'ok', value: copy, ...(applied ? {} : { applied }) };
 }
 
 function validateResultValue(

@@ -5,10 +5,9 @@ import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { isRecord } from '../responses.ts';
 import { toStoreError } from '../store-error.ts';
-import { describeInvocation, validateAnswer } from './answers.ts';
+import { type AnswerContext, describeInvocation, validateAnswer } from './answers.ts';
 import { formatError, firstLine, formatValue } from './error-text.ts';
 import { UserCodeTimeoutError, type UserCodeBoundary } from './user-code.ts';
-import type { WrittenTypeTracker } from './values.ts';
 
 /** How far a client may overrun its deadline before it is abandoned. */
 const DEADLINE_GRACE_MS = 500;
@@ -18,21 +17,14 @@ const CLOSE_TIMEOUT_MS = 1_000;
 export class ContractCheckingClient implements Client {
   readonly #code: UserCodeBoundary;
   readonly #connect: () => unknown;
-  readonly #written: WrittenTypeTracker;
-  readonly #model: string;
+  readonly #context: AnswerContext;
   #client: ClientDefinition | undefined;
 
   /** @param connect - called during the first operation, and counts towards its deadline */
-  constructor(
-    code: UserCodeBoundary,
-    connect: () => unknown,
-    written: WrittenTypeTracker,
-    model: string,
-  ) {
+  constructor(code: UserCodeBoundary, connect: () => unknown, context: AnswerContext) {
     this.#code = code;
     this.#connect = connect;
-    this.#written = written;
-    this.#model = model;
+    this.#context = context;
   }
 
   /**
@@ -52,7 +44,7 @@ export class ContractCheckingClient implements Client {
       return { type: 'fail', error: 'timed out while connecting' };
     const hasTurned = makeEventLoopTurnDetector();
     let response: unknown;
-    this.#written.recordWrittenValue(invocation.value);
+    this.#context.written.recordWrittenValue(invocation.value);
     try {
       response = await this.#code.runWithTimeout(leftMs + DEADLINE_GRACE_MS, () =>
         client.invoke(invocation, leftMs * MILLISECOND),
@@ -71,9 +63,8 @@ export class ContractCheckingClient implements Client {
       // Yield to the event loop, or a client that never waits would starve all others.
       if (!hasTurned()) await immediate();
     }
-    const context = { model: this.#model, written: this.#written };
     const invalid = (why: string): Error => this.#invalidResultError(invocation, why, response);
-    return validateAnswer(invocation, response, context, invalid);
+    return validateAnswer(invocation, response, this.#context, invalid);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

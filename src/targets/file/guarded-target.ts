@@ -55,6 +55,7 @@ export function wrapWithContractChecks(
     name: definition.name ?? setup.name,
     readModes: [...(definition.readModes ?? ['default'])],
     functions: [...(definition.functions ?? [])],
+    hasCustomClients: true,
     hasLeader,
     roles,
     answersAlone,
@@ -82,7 +83,7 @@ export function wrapWithContractChecks(
     },
     connect(url, options, nodeUrls) {
       const connect = () => definition.connect?.(url, { ...options, settings: { ...runSettings } });
-      const client = new ContractCheckingClient(code, connect, written, options.model);
+      const client = new ContractCheckingClient(code, connect, { ...options, written });
       if (nodeUrls === undefined) return client;
       return {
         invoke: (...args) => redirectTargets.run(nodeUrls, () => client.invoke(...args)),

@@ -13,10 +13,13 @@ import { UserCodeTimeoutError, UserCodeBoundary } from './user-code.ts';
 
 const IMPORT_TIMEOUT_MS = 10_000;
 
-/** Resolves `gong/target` to this installation of Gong, wherever the target file is. */
-const MODULE_ALIASES: ReadonlyMap<string, string> = new Map([
-  ['gong/target', new URL('../kit.ts', import.meta.url).href],
-]);
+/** The name of the export of each kind of user's file, and the guide that describes it. */
+const GUIDES = {
+  target: 'own-store',
+  workload: 'custom-workloads',
+  nemesis: 'custom-workloads',
+} as const;
+type ExportName = keyof typeof GUIDES;
 
 /** Returns whether a `--target` value is a file path instead of a built-in target's name. */
 export function isTargetFileSpecifier(specifier: string): boolean {
@@ -49,33 +52,9 @@ export async function loadTargetFile(
   specifier: string,
   moduleScope?: string,
 ): Promise<LoadedTarget> {
-  const file = path.resolve(specifier);
-  const found = statSync(file, { throwIfNoEntry: false });
-  if (found?.isFile() !== true) {
-    const why =
-      found === undefined
-        ? 'the file does not exist (relative to the working directory)'
-        : 'the path is not a file';
-    throw loadError(specifier, why, 'pass a file that exports a target');
-  }
-  const code = new UserCodeBoundary(specifier, moduleScope);
-  let loaded: LoadedModule;
-  try {
-    loaded = await code.runWithTimeout(IMPORT_TIMEOUT_MS, async () =>
-      loadModule(file, MODULE_ALIASES),
-    );
-  } catch (error) {
-    const why =
-      error instanceof UserCodeTimeoutError
-        ? `loading did not finish within ${IMPORT_TIMEOUT_MS / 1000} s; a top-level await in the module may be stuck`
-        : formatErrorWithLine(error, file);
-    throw loadError(specifier, why, 'correct the file or its imports', error);
-  }
-  code.rethrowUncaughtError();
-  const exported = 'target' in loaded ? loaded['target'] : defaultExport(loaded);
-  if (exported === undefined) throw noTargetError(specifier, Object.keys(loaded));
+  const { exported, code } = await loadUserExport(specifier, 'target', moduleScope);
   const definition = validateTargetDefinition(specifier, exported);
-  const name = path.basename(file).replace(/\.[a-z]+$/i, '');
+  const name = path.basename(specifier).replace(/\.[a-z]+$/i, '');
   const target = wrapWithContractChecks(definition, { code, name });
   if (!usesDriver(definition)) return { target, code };
   const spec = new GuardedLauncher(definition, code).readDriverSpec(definition.client);
@@ -85,11 +64,48 @@ export async function loadTargetFile(
   return { target, code, driver: { spec, declared: Object.fromEntries(members) } };
 }
 
-function loadError(specifier: string, why: string, fix: string, cause?: unknown): UserError {
+/**
+ * Loads the named or the default export of a user's file.
+ *
+ * @throws UserError (`usage`): GONG-E141 load failure, GONG-E142 no such export, GONG-E146 uncaught
+ *   error
+ */
+export async function loadUserExport(
+  specifier: string,
+  name: ExportName,
+  moduleScope?: string,
+): Promise<{ readonly exported: unknown; readonly code: UserCodeBoundary }> {
+  const file = path.resolve(specifier);
+  const found = statSync(file, { throwIfNoEntry: false });
+  if (found?.isFile() !== true) {
+    const why =
+      found === undefined
+        ? 'the file does not exist (relative to the working directory)'
+        : 'the path is not a file';
+    throw loadError(`${name} ${specifier}`, why, `pass a file that exports a ${name}`);
+  }
+  const code = new UserCodeBoundary(specifier, moduleScope);
+  let loaded: LoadedModule;
+  try {
+    loaded = await code.runWithTimeout(IMPORT_TIMEOUT_MS, async () => loadModule(file));
+  } catch (error) {
+    const why =
+      error instanceof UserCodeTimeoutError
+        ? `loading did not finish within ${IMPORT_TIMEOUT_MS / 1000} s; a top-level await in the module may be stuck`
+        : formatErrorWithLine(error, file);
+    throw loadError(`${name} ${specifier}`, why, 'correct the file or its imports', error);
+  }
+  code.rethrowUncaughtError();
+  const exported = name in loaded ? loaded[name] : defaultExport(loaded);
+  if (exported === undefined) throw noExportError(specifier, name, Object.keys(loaded));
+  return { exported, code };
+}
+
+function loadError(subject: string, why: string, fix: string, cause?: unknown): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E141',
-    what: `cannot load the target ${specifier}`,
+    what: `cannot load the ${subject}`,
     why,
     fix,
     cause,
@@ -111,7 +127,7 @@ function defaultExport(loaded: Readonly<Record<string, unknown>>): unknown {
   return isNothing && Object.keys(exported).length === 0 ? undefined : exported;
 }
 
-function noTargetError(specifier: string, names: readonly string[]): UserError {
+function noExportError(specifier: string, wanted: ExportName, names: readonly string[]): UserError {
   // Node adds these two exports to a CommonJS module.
   const exportNames = names.includes('module.exports')
     ? names.filter((name) => name !== 'module.exports' && name !== 'default')
@@ -119,11 +135,11 @@ function noTargetError(specifier: string, names: readonly string[]): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E142',
-    what: `${specifier} exports no target`,
+    what: `${specifier} exports no ${wanted}`,
     why:
       exportNames.length === 0
         ? 'the file has no exports'
         : `the file exports ${exportNames.join(', ')}`,
-    fix: 'add the export: export const target = { … }; see docs/guides/own-store.md',
+    fix: `add the export: export const ${wanted} = { … }; see docs/guides/${GUIDES[wanted]}.md`,
   });
 }

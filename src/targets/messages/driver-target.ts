@@ -53,6 +53,7 @@ export async function loadDriverTarget(
     needsLeader: () => needsLeader,
     resolveSettings: (settings) => settings,
     ...nodes,
+    hasCustomClients: true,
     hasCostlyClients: concurrency === 1,
     async probe(...args) {
       getAttached();
@@ -67,7 +68,7 @@ export async function loadDriverTarget(
     prepareClients: (...args) => getAttached().pool.prepare(...args),
     connect(url, options) {
       const connection = getAttached().pool.connect(url, options);
-      const context = { model: options.model, written, keys: STRING_KEYS };
+      const context = { ...options, written, keys: STRING_KEYS };
       return {
         async invoke(invocation, deadlineNs) {
           getAttached();

@@ -11,6 +11,7 @@ import {
   parseExactBody,
   type RequestOutcome,
 } from '../../lib/message.ts';
+import { isModulePath } from '../../lib/module-path.ts';
 import { type AnswerContext, describeInvocation, validateAnswer } from '../file/answers.ts';
 import { isMultiKeyTransaction } from '../key-prefix.ts';
 import { parseRespondingNode } from '../responses.ts';
@@ -53,6 +54,8 @@ export function toRequestBody(invocation: Invocation, context: OperationContext)
   const { f: type, key, value } = invocation;
   const { keys, written } = context;
   written.recordWrittenValue(value);
+  if (isModulePath(context.model))
+    return { type, key: keys.encode(key ?? ''), ...(value !== null && { value }) };
   if (type === 'echo') return { type, echo: value };
   if (type === 'generate') return { type };
   if (isMultiKeyTransaction(invocation))
@@ -86,6 +89,8 @@ export function toCompletion(
   if (body['type'] === 'error')
     return { ...interpretError(invocation, body, context.model), ...served };
   if (body['type'] !== `${f}_ok`) throw invalid(`must have the type ${f}_ok or error`);
+  if (isModulePath(context.model))
+    return { ...validateAnswer(invocation, { ...body, type: 'ok' }, context, invalid), ...served };
   const applied = body['applied'] !== false;
   const isUnvalidated = context.model === UNVALIDATED_MODEL;
   const field = isUnvalidated ? 'value' : applied ? RESULT_FIELDS.get(f) : undefined;
@@ -110,7 +115,7 @@ export function toCompletion(
 function interpretError(invocation: Invocation, body: MessageBody, model: string): Completion {
   const { f, value } = invocation;
   const { code } = body;
-  if (model !== UNVALIDATED_MODEL) {
+  if (model !== UNVALIDATED_MODEL && !isModulePath(model)) {
     const isAbsent = code === ERROR_CODE.keyDoesNotExist;
     if (isAbsent && READ_FUNCTIONS.includes(f)) return { type: 'ok', value: absentValue(model) };
     const isDeclined = code === ERROR_CODE.preconditionFailed || (isAbsent && f === 'cas');

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { Client, Completion, Invocation } from '../../../contracts/client.ts';
 import type { Clock } from '../../../contracts/clock.ts';
 import type { NodeId } from '../../../contracts/names.ts';
-import type { OperationSource } from '../../../contracts/workload.ts';
+import type { NextOperationRequest, OperationSource } from '../../../contracts/workload.ts';
 import { runGeneratorOnClients } from '../../../harness/interpreter/interpreter.ts';
 import {
   createClosedLoopPacer,
@@ -27,7 +27,7 @@ interface ClientPoolOptions {
 }
 
 export interface ClientLoadOptions extends ClientPoolOptions, LoadTiming {
-  readonly draw: () => Invocation;
+  readonly draw: (request: NextOperationRequest) => Invocation;
   /** Called for each successful operation after the lead-in. */
   readonly onSuccess?: ((f: string, latencyNs: number) => void) | undefined;
   /** The rate of an open loop (latency counts from the due time); undefined for a closed one. */
@@ -45,7 +45,7 @@ export async function generateClientLoad(options: ClientLoadOptions): Promise<Lo
     ratePerSecond === undefined ? undefined : new OpenLoopSchedule(options, ratePerSecond);
   const stop = new AbortController();
   const clients = runClientPool(options, {
-    source: { next: () => ({ type: 'invoke', invocation: draw() }) },
+    source: { next: (request) => ({ type: 'invoke', invocation: draw(request) }) },
     pace: schedule?.pace ?? createClosedLoopPacer(),
     pauseAfterFailNs: schedule === undefined ? PAUSE_AFTER_FAIL_NS : 0,
     timeoutNs,

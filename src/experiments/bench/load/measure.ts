@@ -3,7 +3,7 @@ import type { Clock } from '../../../contracts/clock.ts';
 import type { NodeId } from '../../../contracts/names.ts';
 import type { HttpRequest } from '../../../contracts/target.ts';
 import { makeRandom, type SeededRandomGenerator } from '../../../lib/prng.ts';
-import { generateClientLoad } from './client-load.ts';
+import { type ClientLoadOptions, generateClientLoad } from './client-load.ts';
 import { type LoadTiming, sleepUnlessAborted } from './load-timing.ts';
 import { LatencyHistogram } from '../../../analysis/statistics/latency.ts';
 import {
@@ -21,6 +21,7 @@ import {
 import { prepareBenchClients } from './prepare.ts';
 import type { LoadSchedule } from './schedule.ts';
 import type { BenchCluster } from './store.ts';
+import type { WorkloadLoad } from './workload-load.ts';
 import { YCSB_WORKLOADS, type YcsbKeySpace } from './ycsb.ts';
 
 export interface BenchCombination {
@@ -36,6 +37,7 @@ export interface MeasureOptions extends Pick<LoadTiming, 'leadInMs' | 'measuredM
   readonly sender: LoadGeneratorProcess;
   readonly data: KeySpaceSettings;
   readonly ycsb: YcsbKeySpace;
+  readonly workloadLoad?: WorkloadLoad | undefined;
   /** Whether the connections go to all nodes in turn, instead of the leader. */
   readonly usesAllNodes: boolean;
   readonly schedule: LoadSchedule | undefined;
@@ -135,7 +137,7 @@ type ConnectionRequestsProvider = (connection: number) => readonly HttpRequest[]
 
 async function generateLoad(
   { operation, connections, ratePerSecond }: BenchCombination,
-  { store, sender, data, ycsb, clock, seed }: MeasureOptions,
+  { store, sender, data, ycsb, workloadLoad, clock, seed }: MeasureOptions,
   nodes: readonly NodeId[],
   requestsOf: ConnectionRequestsProvider | undefined,
   time: LoadTiming,
@@ -149,20 +151,32 @@ async function generateLoad(
   const load = { ...time, clock, nodes, connections, ratePerSecond };
   const connect = (node: NodeId): Client =>
     store.target.connect(store.url(node), { model, readMode, inSessions: false });
+  if (workloadLoad !== undefined) {
+    const draw = workloadLoad.createSampler(connections, random);
+    return generateLoadByType(workloadLoad.workload.functions, { ...load, connect, draw });
+  }
   const workload = YCSB_WORKLOADS.get(operation.name);
   if (workload === undefined) {
     const draw = createOperationSampler(operation, data);
     return generateClientLoad({ ...load, connect, draw: () => draw(random) });
   }
   const draw = ycsb.createSampler(workload);
-  const types = [workload.read, workload.change];
+  return generateLoadByType([workload.read, workload.change], {
+    ...load,
+    connect: (node) => ycsb.wrapClient(connect(node)),
+    draw: () => draw(random),
+  });
+}
+
+async function generateLoadByType(
+  types: readonly string[],
+  load: ClientLoadOptions,
+): Promise<LoadResult & Pick<LoadMeasurement, 'latencyByType'>> {
   const histograms = new Map<string, LatencyHistogram>(
     types.map((f) => [f, new LatencyHistogram()]),
   );
   const seen = await generateClientLoad({
     ...load,
-    connect: (node) => ycsb.wrapClient(connect(node)),
-    draw: () => draw(random),
     onSuccess: (f, latencyNs) => histograms.get(f)?.record(latencyNs),
   });
   const used = [...histograms].filter(([, { count }]) => count > 0);
@@ -175,8 +189,8 @@ function prepareRequests(
   { store, data, seed }: MeasureOptions,
 ): ConnectionRequestsProvider | undefined {
   const { requests } = store.target;
-  if (requests === undefined || operation.type === 'ycsb' || data.keys > PREPARED_KEYS_MAX)
-    return undefined;
+  const needsClients = operation.type === 'ycsb' || operation.type === 'workload';
+  if (requests === undefined || needsClients || data.keys > PREPARED_KEYS_MAX) return undefined;
   const draw = createOperationSampler(operation, data);
   const count = Math.min(
     Math.max(PREPARED_REQUEST_COUNT, data.keys),

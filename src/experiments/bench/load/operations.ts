@@ -5,7 +5,7 @@ import { type KeyDistribution, createKeySampler } from './keys.ts';
 export interface BenchOperation {
   /** The name on the command line and in tables, such as `read:stale`. */
   readonly name: string;
-  readonly type: 'write' | 'read' | 'mixed' | 'cas' | 'txn' | 'ycsb';
+  readonly type: 'write' | 'read' | 'mixed' | 'cas' | 'txn' | 'ycsb' | 'workload';
   /** The checker's model, as in `ConnectOptions`. */
   readonly model: string;
   readonly readMode: string;

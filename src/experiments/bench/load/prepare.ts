@@ -44,7 +44,7 @@ const RESPONSE_SAMPLE_COUNT = 64;
 /**
  * Writes every key once, so that reads find a value.
  *
- * @returns null for transactions, which write their own keys
+ * @returns null for transactions and custom workloads, which write their own keys
  * @throws UserError (`infrastructure`, GONG-E314) if the store accepts no writes, or stops doing so
  */
 export async function populateKeys(
@@ -52,7 +52,7 @@ export async function populateKeys(
   log: (text: string) => void,
 ): Promise<LoadPhase | null> {
   const { store, operations, data, clock, signal, unmeasured } = prepared;
-  const writer = operations.find(({ type }) => type !== 'txn');
+  const writer = operations.find(({ type }) => type !== 'txn' && type !== 'workload');
   if (writer === undefined) return null;
   log(`writing ${data.keys} keys\n`);
   const leader = await store.findLeader();

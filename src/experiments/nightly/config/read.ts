@@ -67,8 +67,6 @@ const CONFIG_PROPERTY_NAMES: readonly string[] = [
   ...Object.keys(target.shape),
   ...Object.keys(options.shape),
 ];
-const CONFIG_IMPORT_MAP = new Map([['gong/config', new URL('./kit.ts', import.meta.url).href]]);
-
 /** The configuration file names, in order of precedence. */
 const CONFIG_FILES = ['ts', 'mts', 'js', 'mjs', 'json'].map(
   (extension) => `gong.config.${extension}`,
@@ -122,7 +120,7 @@ async function loadConfigFile(
   try {
     const text = readAsUtf8(file).toString();
     if (file.toLowerCase().endsWith('.json')) return { exported: JSON.parse(text), text };
-    const module = await loadModule(path.resolve(file), CONFIG_IMPORT_MAP);
+    const module = await loadModule(path.resolve(file));
     const exported = module['default'] ?? module['config'];
     if (exported === undefined)
       throw new Error('the file has no default export and no export named config');

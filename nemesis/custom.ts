@@ -1,0 +1,41 @@
+import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
+import type { ChartBandStyle, NemesisShape } from '../src/contracts/nemesis.ts';
+
+const SEED_MAX = 2 ** 31 - 1;
+
+export const CUSTOM_FAULT_BAND: ChartBandStyle = {
+  label: 'custom',
+  light: '#7d4f96',
+  dark: '#c9a0dc',
+};
+
+/** Evidence that `inject` has returned, and that `evidence` has confirmed its effect. */
+export const customEffect: EvidenceRequirement = {
+  name: 'custom-effect',
+  describeMissing({ custom }) {
+    if (custom?.error !== undefined)
+      return `expected inject to reach the store, but it failed (${custom.error}): check the URL of its request`;
+    return custom?.hasEvidence === false
+      ? 'expected evidence to return true, but it did not: check that inject has an effect, or raise --hook-timeout'
+      : undefined;
+  },
+  isObservedBeforeHeal: () => true,
+  describeObserved: ({ custom }) => [
+    ...(custom?.actions ?? []),
+    ...(custom?.error === undefined ? [] : [`inject failed (${custom.error})`]),
+    ...(custom?.hasEvidence === true ? ['its evidence appeared'] : []),
+  ],
+};
+
+/** The only shape of a fault such as `--nemesis ./step-down.ts`, whose code chooses the victims. */
+export const CUSTOM_FAULT_SHAPE: NemesisShape = {
+  shape: 'custom',
+  about: 'the file defines the fault',
+  hitsLeader: false,
+  nodesMin: 1,
+  evidence: [customEffect],
+  resolve: ({ hasLeader, leader }, random) =>
+    hasLeader === true && leader === undefined
+      ? undefined
+      : { victims: [], leader: undefined, value: { seed: String(random.integer(1, SEED_MAX)) } },
+};

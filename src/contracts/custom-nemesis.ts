@@ -1,0 +1,52 @@
+import type { SeededRandomGenerator } from '../lib/prng.ts';
+import type { CUSTOM_FAULT_EFFECTS } from './fault-effects.ts';
+
+export interface FaultNode {
+  /** A name such as `n1`. */
+  readonly id: string;
+  /** The base URL for clients. */
+  readonly url: string;
+}
+
+/** The controls of a cluster that Gong has started. The heal undoes all their effects. */
+export interface FaultControls {
+  /** Sends SIGKILL, and resolves when the process has exited. */
+  kill(node: FaultNode): Promise<void>;
+  /** Starts a killed node with its data. */
+  start(node: FaultNode): Promise<void>;
+  pause(node: FaultNode): Promise<void>;
+  resume(node: FaultNode): Promise<void>;
+  /** Cuts all links between these nodes and the others. Clients still reach every node. */
+  isolate(...nodes: readonly FaultNode[]): Promise<void>;
+}
+
+export interface FaultContext {
+  readonly nodes: readonly FaultNode[];
+  /** The leader at the time of the call. Undefined if the target has none, or during an election. */
+  readonly leader: FaultNode | undefined;
+  /** A replay gets the same numbers. */
+  readonly random: SeededRandomGenerator;
+  readonly cluster: FaultControls;
+}
+
+/** The export `nemesis` of a file such as `--nemesis ./step-down.ts`. */
+export interface NemesisDefinition<Injected = unknown> {
+  /** Starts the fault. `evidence` and `heal` receive the result. */
+  inject(context: FaultContext): Injected | Promise<Injected>;
+  /** Ends the fault. It also runs after `inject` has failed, and may run several times. */
+  heal?(context: FaultContext, injected: Injected | undefined): unknown;
+  /** Returns true once the fault has had its effect. A run without this evidence proves nothing. */
+  evidence?(context: FaultContext, injected: Injected): boolean | Promise<boolean>;
+  /** The effects that the fault has without the controls of `cluster`. */
+  readonly effects?: readonly (typeof CUSTOM_FAULT_EFFECTS)[number][];
+}
+
+/** The record of a custom fault. */
+export interface CustomFaultReport {
+  /** The calls of the cluster's controls, such as `kill n2`. */
+  readonly actions: readonly string[];
+  /** Why `inject` did not reach the store, if it did not. */
+  readonly error?: string;
+  /** Absent if the fault declares no evidence. */
+  readonly hasEvidence?: boolean;
+}

@@ -1,0 +1,178 @@
+/** Loads and checks a file such as `--workload ./seats.ts`. */
+import { Script } from 'node:vm';
+import {
+  checkModel,
+  type Model,
+  type ModelProblem,
+  type Operation,
+  type OwnModel,
+} from '../../../checker/index.ts';
+import { copyAsJson, toStrictModel } from '../../../checker/internal.ts';
+import {
+  buildCustomWorkload,
+  type CustomWorkloadSpec,
+  drawSampleOperations,
+  WEIGHT_BOUNDS,
+} from '../../../workloads/custom.ts';
+import {
+  exploreCustomModel,
+  type ModelTraits,
+  readBuiltInTraits,
+} from '../../../workloads/model-traits.ts';
+import { toWorkloadModel } from '../../analysis/judge/model-file.ts';
+import type { WorkloadDefinition } from '../../contracts/custom-workload.ts';
+import type { Workload } from '../../contracts/workload.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import { withErrorLocation } from '../../lib/modules/error-location.ts';
+import { UserError } from '../../lib/user-error.ts';
+import { formatError, formatValue } from '../../targets/file/error-text.ts';
+import { loadUserExport } from '../../targets/file/load.ts';
+import type { UserCodeBoundary } from '../../targets/file/user-code.ts';
+import { isRecord } from '../../targets/responses.ts';
+
+const MEMBERS = ['model', 'operations', 'weights', 'finalRead'];
+const CHECK_TIMEOUT_MS = 10_000;
+const GUIDE = 'see docs/guides/custom-workloads.md';
+
+export interface LoadedWorkload {
+  readonly workload: Workload;
+  readonly code: UserCodeBoundary;
+}
+
+/**
+ * @throws UserError (`usage`): the errors of `loadUserExport`, GONG-E780 for an invalid definition or
+ *   model, GONG-E781 if the file's code throws or hangs
+ */
+export async function loadWorkloadFile(file: string, scope?: string): Promise<LoadedWorkload> {
+  const { exported, code } = await loadUserExport(file, 'workload', scope);
+  const problem = findDefinitionProblem(exported);
+  if (problem !== undefined) throw invalidWorkloadError(file, problem);
+  const definition = exported as WorkloadDefinition;
+  const check = (): Workload => code.run(() => buildCheckedWorkload(definition, code));
+  try {
+    const options = { timeout: CHECK_TIMEOUT_MS };
+    return { workload: new Script('check()').runInNewContext({ check }, options), code };
+  } catch (error) {
+    if (error instanceof UserError) throw error;
+    const isLate = isRecord(error) && error['code'] === 'ERR_SCRIPT_EXECUTION_TIMEOUT';
+    const why = isLate
+      ? `the sample operations did not finish within ${CHECK_TIMEOUT_MS / 1000} s; look for an endless loop`
+      : withErrorLocation(formatError(error), error, file);
+    throw codeError(file, 'the model failed on a sample operation', why, error);
+  }
+}
+
+function findDefinitionProblem(exported: unknown): string | undefined {
+  if (!isRecord(exported)) return 'the export must be the result of defineWorkload({ … })';
+  const unknown = Object.keys(exported).find((name) => !MEMBERS.includes(name));
+  if (unknown !== undefined)
+    return `unknown member ${unknown}; the members of a workload are ${MEMBERS.join(', ')}`;
+  const { model, operations, weights = {}, finalRead } = exported;
+  if (model === undefined) return 'the workload lacks a model';
+  const entries = isRecord(operations) ? Object.entries(operations) : [];
+  if (entries.length === 0 || entries.some(([, draw]) => typeof draw !== 'function'))
+    return 'operations must be an object of functions, such as { list: () => null }';
+  if (!isRecord(weights)) return 'weights must be an object of numbers, such as { list: 3 }';
+  const names: readonly unknown[] = entries.map(([f]) => f);
+  const stranger = [...Object.keys(weights), ...(finalRead === undefined ? [] : [finalRead])].find(
+    (f) => !names.includes(f),
+  );
+  if (stranger !== undefined)
+    return `${stranger === finalRead ? 'finalRead' : 'weights'} names ${formatValue(stranger)}, but the operations are ${names.join(', ')}`;
+  const { min, max } = WEIGHT_BOUNDS;
+  const isWeight = (value: unknown): boolean =>
+    typeof value === 'number' && value >= min && value <= max;
+  return Object.values(weights).every(isWeight)
+    ? undefined
+    : `each weight must be a number from ${min} to ${max}`;
+}
+
+function buildCheckedWorkload(definition: WorkloadDefinition, code: UserCodeBoundary): Workload {
+  const { file } = code;
+  const { operations, weights, finalRead } = definition;
+  const weightOf = new Map(Object.entries(weights ?? {}));
+  const spec: CustomWorkloadSpec = {
+    name: file,
+    model: toWorkloadModel(file, definition.model),
+    weights: new Map(Object.keys(operations).map((f) => [f, weightOf.get(f) ?? 1])),
+    finalRead,
+    drawInput(f, context) {
+      const input = callOperation(code, f, () => operations[f]?.(context) ?? null);
+      const { value, nonJson } = copyAsJson(input);
+      if (nonJson === undefined) return value;
+      const why = `the result contains ${nonJson}, but an input must be JSON`;
+      throw codeError(file, `operations.${f} returned an invalid input`, why);
+    },
+  };
+  const samples = drawSampleOperations(spec);
+  requireWellFormed(file, spec.model, samples);
+  const { model } = definition;
+  const traits =
+    typeof model === 'string'
+      ? readBuiltInTraits(spec.model, samples)
+      : exploreCheckedModel(file, model, samples);
+  if (traits.mutations.size === 0)
+    throw invalidWorkloadError(
+      file,
+      'no operation changes the state, so a run would prove nothing',
+    );
+  if (traits.observesState) return buildCustomWorkload(spec, traits);
+  throw invalidWorkloadError(
+    file,
+    'no result depends on the state, so a run would prove nothing; add a read, whose output is the state',
+  );
+}
+
+function callOperation(code: UserCodeBoundary, f: string, draw: () => unknown): unknown {
+  try {
+    return code.run(draw);
+  } catch (error) {
+    const why = withErrorLocation(formatError(error), error, code.file);
+    throw codeError(code.file, `operations.${f} threw an error`, why, error);
+  }
+}
+
+function requireWellFormed(file: string, model: Model, samples: readonly Operation[]): void {
+  const foreign = samples.find(({ f }) => !model.functions.includes(f));
+  const problem =
+    foreign === undefined
+      ? samples.map((one) => model.malformed(one)).find((one) => one !== undefined)
+      : `operations has ${foreign.f}, but the functions of the model are ${model.functions.join(', ')}`;
+  if (problem !== undefined) throw invalidWorkloadError(file, problem);
+}
+
+function exploreCheckedModel(
+  file: string,
+  own: OwnModel<unknown>,
+  samples: readonly Operation[],
+): ModelTraits {
+  const calls = samples.map(({ f, input, process }) => ({
+    f,
+    input,
+    process: own.seesProcess === true ? process : undefined,
+  }));
+  const copies = calls.map(({ f, input, process }) => ({
+    f,
+    input: structuredClone(input),
+    ...(process !== undefined && { process }),
+  }));
+  // A workload may use only some functions of its model.
+  const problems = checkModel(own, copies).filter(({ law }) => law !== 'functions');
+  const isThrown = ({ law, message }: ModelProblem): boolean =>
+    law === 'step' && / throws/.test(message);
+  const explore = (): ModelTraits => exploreCustomModel(toStrictModel(own), calls);
+  // The exploration repeats an exception with its stack trace.
+  if (problems.length > 0 && problems.every(isThrown)) explore();
+  if (problems[0] === undefined) return explore();
+  throw invalidWorkloadError(file, `in the model, ${problems[0].message}`);
+}
+
+function invalidWorkloadError(file: string, why: string): UserError {
+  const what = `${file} does not export a valid workload`;
+  return usageError({ code: 'GONG-E780', what, why, fix: `correct the file; ${GUIDE}` });
+}
+
+function codeError(file: string, what: string, why: string, cause?: unknown): UserError {
+  const fix = `correct the function; ${GUIDE}`;
+  return usageError({ code: 'GONG-E781', what: `${file}: ${what}`, why, fix, cause });
+}
