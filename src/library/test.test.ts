@@ -21,10 +21,10 @@ function recordCalls(...calls: readonly Call[]) {
     try {
       outcome = { returned: history.record(f, input, call, options) };
     } catch (error) {
+      if (error !== result) throw error;
       outcome = { thrown: error };
     }
-    expect(outcome.returned ?? outcome.thrown ?? null).toBe(result ?? null);
-    expect('thrown' in outcome).toBe(result instanceof Error);
+    expect(outcome).toEqual(result instanceof Error ? { thrown: result } : { returned: result });
   }
   return history;
 }
