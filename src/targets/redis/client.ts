@@ -28,10 +28,10 @@ export function connectTo(
       if (call === undefined || command === undefined)
         throw unsupportedOperationError(invocation, model, UNSUPPORTED_OP_ERROR_CONTEXT);
       const isCompared = call.type === 'command' && call.command.type === 'cas';
-      const leftNs = makeRemainingTimeGetter(deadlineNs);
+      const leftNs = wait > 0 ? makeRemainingTimeGetter(deadlineNs) : undefined;
       const result = await connection.sendAndReadReply(command, deadlineNs);
       const attempted = toAttemptOutcome(result, isCompared);
-      if (wait > 0 && call.type === 'command' && attempted.type === 'ok' && attempted.applied) {
+      if (leftNs && call.type === 'command' && attempted.type === 'ok' && attempted.applied) {
         const error = await waitForReplicas(connection, wait, leftNs());
         // The primary has applied the write, but a failover may lose it.
         if (error !== undefined) return { type: 'info', error };

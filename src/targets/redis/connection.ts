@@ -5,6 +5,8 @@ import type { TcpAddress } from '../relay/tcp.ts';
 import { encodeCommand, readReply, type Reply } from './reply.ts';
 
 const DEFAULT_PORT = 6379;
+/** All sockets read into this buffer, which saves an allocation and a stream event per response. */
+const READ_BUFFER = Buffer.allocUnsafeSlow(64 * 1024);
 
 /** The result of one request. */
 export type RequestResult =
@@ -28,7 +30,8 @@ interface PendingRequest {
 export class Connection implements AsyncDisposable {
   readonly #address: TcpAddress;
   #socket: Socket | undefined;
-  #received: Buffer = Buffer.alloc(0);
+  /** The start of an incomplete reply. */
+  #received: Buffer | undefined;
   #pending: PendingRequest | undefined;
 
   /** @param url - such as `redis://127.0.0.1:6379`; the scheme is ignored */
@@ -59,12 +62,19 @@ export class Connection implements AsyncDisposable {
   }
 
   #openSocket(): Socket {
-    const socket = connect({ ...this.#address, noDelay: true });
-    this.#received = Buffer.alloc(0);
+    const callback = (bytes: number): boolean => {
+      if (isCurrent()) this.#receiveChunk(READ_BUFFER.subarray(0, bytes));
+      return true;
+    };
+    const socket = connect({
+      ...this.#address,
+      noDelay: true,
+      onread: { buffer: READ_BUFFER, callback },
+    });
+    this.#received = undefined;
     // Ignore events from a socket that has been discarded.
     const isCurrent = (): boolean => this.#socket === socket;
     socket.once('connect', () => isCurrent() && this.#writePendingRequest());
-    socket.on('data', (chunk: Buffer) => isCurrent() && this.#receiveChunk(chunk));
     const fail = (why: string) => isCurrent() && this.#failPendingRequest(why);
     socket.on('error', (error) => fail(error.message || error.name));
     socket.on('close', () => fail('the server closed the connection'));
@@ -80,12 +90,15 @@ export class Connection implements AsyncDisposable {
 
   #receiveChunk(chunk: Buffer): void {
     if (this.#pending === undefined) return this.#failPendingRequest('unsolicited response');
-    this.#received = Buffer.concat([this.#received, chunk]);
-    const frame = readReply(this.#received);
-    if (frame === undefined) return;
+    const received = this.#received === undefined ? chunk : Buffer.concat([this.#received, chunk]);
+    const frame = readReply(received);
+    this.#received = undefined;
+    if (frame === undefined) {
+      this.#received = received === chunk ? Buffer.from(chunk) : received;
+      return;
+    }
     if (frame === 'malformed') return this.#failPendingRequest('invalid Redis response');
-    const isAll = frame.bytes === this.#received.length;
-    this.#received = Buffer.alloc(0);
+    const isAll = frame.bytes === received.length;
     if (!isAll) return this.#failPendingRequest('the server sent a second response to one request');
     this.#settlePendingRequest({ type: 'reply', reply: frame.reply });
   }

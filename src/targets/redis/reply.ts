@@ -10,24 +10,28 @@ export function isErrorReply(reply: Reply): reply is ErrorReply {
   return typeof reply === 'object' && reply !== null && 'refusal' in reply;
 }
 
+const [CARRIAGE_RETURN, LINE_FEED, DIGIT_ZERO] = [0x0d, 0x0a, 0x30];
+
 /** A reply with its encoded length. */
 type ParsedReply = { readonly reply: Reply; readonly bytes: number } | 'malformed' | undefined;
 
 /** Parses one reply from the start of the buffer. Returns undefined while it is incomplete. */
 export function readReply(from: Buffer): ParsedReply {
-  const end = from.indexOf('\r\n');
-  if (end < 0) return undefined;
-  const line = from.toString('utf8', 1, end);
+  // The line is short, so a loop is faster than the native `indexOf` and `toString`.
+  let end = 0;
+  while (end < from.length && (from[end] !== CARRIAGE_RETURN || from[end + 1] !== LINE_FEED)) end++;
+  if (end === from.length) return undefined;
+  const type = String.fromCharCode(from[0] ?? 0);
   const bytes = end + 2;
-  switch (from.toString('latin1', 0, 1)) {
+  if (type === '$') return readBulkString(from, parseLength(from, end), bytes);
+  const line = from.toString('utf8', 1, end);
+  switch (type) {
     case '+':
       return { reply: line, bytes };
     case '-':
       return { reply: { refusal: line }, bytes };
     case ':':
       return /^-?\d+$/.test(line) ? { reply: Number(line), bytes } : 'malformed';
-    case '$':
-      return readBulkString(from, line, bytes);
     case '*':
       return readArrayReply(from, line, bytes);
     default:
@@ -35,11 +39,22 @@ export function readReply(from: Buffer): ParsedReply {
   }
 }
 
+/** Parses the integer between the type and `end`. Returns NaN for any other text. */
+function parseLength(from: Buffer, end: number): number {
+  let length = end > 1 ? 0 : NaN;
+  for (let i = 1; i < end; i++) {
+    const digit = (from[i] ?? 0) - DIGIT_ZERO;
+    if (digit < 0 || digit > 9) return from.toString('latin1', 1, end) === '-1' ? -1 : NaN;
+    length = 10 * length + digit;
+  }
+  return length;
+}
+
 /** Parses a bulk string. A length of -1 means null. */
-function readBulkString(from: Buffer, length: string, start: number): ParsedReply {
-  if (length === '-1') return { reply: null, bytes: start };
-  if (!/^\d+$/.test(length)) return 'malformed';
-  const end = start + Number(length);
+function readBulkString(from: Buffer, length: number, start: number): ParsedReply {
+  if (length === -1) return { reply: null, bytes: start };
+  if (Number.isNaN(length)) return 'malformed';
+  const end = start + length;
   if (from.length < end + 2) return undefined;
   return { reply: from.toString('utf8', start, end), bytes: end + 2 };
 }
@@ -60,6 +75,7 @@ function readArrayReply(from: Buffer, length: string, start: number): ParsedRepl
 }
 
 export function encodeCommand(args: readonly string[]): string {
-  const options = args.map((arg) => `$${Buffer.byteLength(arg)}\r\n${arg}\r\n`);
-  return `*${args.length}\r\n${options.join('')}`;
+  let text = `*${args.length}\r\n`;
+  for (const arg of args) text += `$${Buffer.byteLength(arg)}\r\n${arg}\r\n`;
+  return text;
 }
