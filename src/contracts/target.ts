@@ -2,7 +2,7 @@ import type { AnomalyKind, Weakness } from './anomaly.ts';
 import type { IsolationLevel, Json } from '../../checker/index.ts';
 import type { MessageCounts } from '../lib/message.ts';
 import type { NodeRole } from '../lib/roles.ts';
-import type { Client, Invocation, ServedByMetadata } from './client.ts';
+import type { Client, Completion, Invocation, ServedByMetadata } from './client.ts';
 import type { AdminOutcome, Cluster, MembershipConfig, NodeFiles } from './cluster.ts';
 import type { NodeId } from './names.ts';
 
@@ -176,6 +176,8 @@ export interface ClientContext {
   readonly settings: Readonly<Record<string, string>>;
   /** The options of the workload's clients. */
   readonly options: ConnectOptions;
+  /** A value of the type that another process has written, and that reads may therefore return. */
+  readonly priorValue?: string;
 }
 
 /** The resources that the clients of one run share. */
@@ -259,13 +261,19 @@ export interface HttpRequest {
  */
 export interface TargetRequestBuilder {
   /**
-   * Returns the HTTP request for an operation. It is sent repeatedly, and status 200 counts as
-   * success. Undefined if a single request is not enough, for example because clients must log in.
+   * Returns the HTTP request for an operation. Any status but 200 counts as an
+   * error. Undefined if a single request is not enough, for example because clients must log in.
    */
   buildRequest(
     invocation: Invocation,
     options: Pick<ConnectOptions, 'readMode' | 'model'>,
   ): HttpRequest | undefined;
+  /** Returns the completion for the body of a response with status 200. */
+  parseResponse(
+    invocation: Invocation,
+    body: string,
+    options: Pick<ConnectOptions, 'readMode' | 'model'>,
+  ): Completion;
 }
 
 /**

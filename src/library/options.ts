@@ -36,6 +36,7 @@ export interface BenchOptions
     Optional<{
       operations: string;
       connections: Count;
+      workers: Count;
       warmup: string;
       repeat: Count;
       keys: Count;

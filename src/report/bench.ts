@@ -24,12 +24,13 @@ export interface StoredBenchmark extends BenchMeasurements {
 /** Returns the header and one row for each load, with the intervals of repeated measurements. */
 export function buildBenchSummaryTable(summaries: readonly MeasurementSummary[]): string[][] {
   return [
-    ['measurement', 'done/s', 'p50 ms', 'p99 ms', 'error rate'],
-    ...summaries.map(({ name, perSecond, p50Ns, p99Ns, errorRate }) => [
+    ['measurement', 'done/s', 'p50 ms', 'p99 ms', 'error rate', 'limit'],
+    ...summaries.map(({ name, perSecond, p50Ns, p99Ns, errorRate, limit = 'unknown' }) => [
       name,
       formatEstimate(perSecond, (value) => value.toFixed(0)),
       ...[p50Ns, p99Ns].map((one) => formatEstimate(one, (ns) => (ns / 1e6).toFixed(2))),
       errorRate === null ? '-' : formatPercent(errorRate),
+      limit,
     ]),
   ];
 }
@@ -59,9 +60,10 @@ export function findFastestMeasurement(bench: BenchMeasurements): MeasurementSum
 export function describeBenchHeadline(bench: BenchMeasurements): string {
   const fastest = findFastestMeasurement(bench);
   if (fastest === undefined) return 'Nothing was measured';
-  const { name, perSecond, p99Ns } = fastest;
+  const { name, perSecond, p99Ns, limit } = fastest;
   if (perSecond === null)
     return bench.knees.length > 0 ? 'No knee was found' : 'No throughput was measured';
   const latency = p99Ns === null ? '' : ` at p99 ${formatDuration(p99Ns.value)}`;
-  return `${perSecond.value.toFixed(0)} operations/s${latency} (${name})`;
+  const caveat = limit === 'generator' ? ', limited by the load generator' : '';
+  return `${perSecond.value.toFixed(0)} operations/s${latency} (${name})${caveat}`;
 }

@@ -12,7 +12,10 @@ test('withKeyPrefix adds the prefix to every key and changes nothing else', asyn
     functions: ['read'],
     promises: () => ({ consistency: 'linearizable' }),
     resolveSettings: (settings) => settings,
-    requests: { buildRequest: ({ key }) => ({ method: 'GET', path: `/${key}` }) },
+    requests: {
+      buildRequest: ({ key }) => ({ method: 'GET', path: `/${key}` }),
+      parseResponse: () => ({ type: 'ok', value: 1 }),
+    },
     probe: async () => ({}),
     connect: () => ({
       async invoke(invocation) {

@@ -20,15 +20,19 @@ export function withKeyPrefix(target: Target, prefix: string): Target {
       requests: {
         buildRequest: (invocation, options) =>
           requests.buildRequest(addPrefix(invocation), options),
+        parseResponse: (invocation, body, options) =>
+          requests.parseResponse(addPrefix(invocation), body, options),
       },
     }),
     connect(...args) {
       const client = target.connect(...args);
       return {
-        async invoke(invocation, deadlineNs) {
-          const completion = await client.invoke(addPrefix(invocation), deadlineNs);
-          if (completion.type !== 'ok' || !isMultiKeyTransaction(invocation)) return completion;
-          return { ...completion, value: renameKeys(completion.value, removePrefix) };
+        invoke(invocation, deadlineNs) {
+          const completed = client.invoke(addPrefix(invocation), deadlineNs);
+          if (!isMultiKeyTransaction(invocation)) return completed;
+          return completed.then((one) =>
+            one.type === 'ok' ? { ...one, value: renameKeys(one.value, removePrefix) } : one,
+          );
         },
         [Symbol.asyncDispose]: () => client[Symbol.asyncDispose](),
       };

@@ -2,7 +2,9 @@ import { estimateCenter, intervalHalfWidth } from './center.ts';
 import { SIGNIFICANCE_LEVEL } from './comparison.ts';
 import {
   describeLoad,
+  findThroughputLimit,
   type LoadMeasurement,
+  type ThroughputLimit,
   type ThroughputKnee,
   withOperationCounts,
 } from './load-measurement.ts';
@@ -107,6 +109,16 @@ export interface MeasurementSummary extends Pick<
   readonly p50Ns: Estimate | null;
   readonly p99Ns: Estimate | null;
   readonly errorRate: number | null;
+  /** Absent in older results. */
+  readonly limit?: ThroughputLimit;
+}
+
+/** The generator is named if it has limited any repetition. */
+function findCommonLimit({ repetitions }: MeasurementGroup): ThroughputLimit {
+  const limits = new Set(repetitions.map((one) => one && findThroughputLimit(one)));
+  if (limits.has('generator')) return 'generator';
+  const [only = 'unknown'] = limits;
+  return limits.size === 1 ? only : 'unknown';
 }
 
 export function summarizeMeasurements(results: BenchMeasurements): readonly MeasurementSummary[] {
@@ -119,5 +131,6 @@ export function summarizeMeasurements(results: BenchMeasurements): readonly Meas
     p50Ns: estimateOverRepetitions(group, ({ latency }) => latency.p50Ns),
     p99Ns: estimateOverRepetitions(group, ({ latency }) => latency.p99Ns),
     errorRate: pooledErrorRate(group),
+    limit: findCommonLimit(group),
   }));
 }

@@ -11,14 +11,14 @@ export interface ResourceUse {
 }
 
 export type Bottleneck =
-  /** A thread of the load generator was always busy. */
+  /** A thread of the load generator was always busy, or the generator used most of a saturated machine. */
   | { readonly type: 'generator' }
   | { readonly type: 'server'; readonly node: string }
   /** All cores were in use, by any program. */
   | { readonly type: 'machine' }
   /** No process was saturated: the limit was the disk, the network or the requested rate. */
   | { readonly type: 'waiting' }
-  /** The system does not report CPU use per process. */
+  /** The generator was not saturated, and the CPU use of the nodes is not known. */
   | { readonly type: 'unknown' };
 
 /**
@@ -44,6 +44,8 @@ export interface LoadMeasurement extends OperationCounts {
   readonly series?: LoadTimeSeries;
   /** For a YCSB workload: the latency of each operation type, such as `insert`. */
   readonly latencyByType?: Readonly<Record<string, LatencySummary>>;
+  /** In an open loop: the part of the latency that the load generator's timers have added. */
+  readonly startDelay?: LatencySummary;
   /** `failed + unanswered`. */
   readonly errors: number;
   /** `errors / started`, from 0 to 1. */
@@ -150,19 +152,37 @@ export function fellBehindTargetRate(figures: LoadMeasurement): boolean {
 /** A thread that is busy for at least this share of the time is the bottleneck. */
 const SATURATED_CPU_SHARE = 0.9;
 
-/** @param usage.machineCores - the cores in use by all programs; undefined if unknown */
+/**
+ * @param usage.machineCores - the cores in use by all programs; undefined if unknown
+ * @param usage.runnableShare - the largest share of the time for which a generator thread did not sleep
+ */
 export function findBottleneck(usage: {
   readonly nodes: Readonly<Record<string, ResourceUse>>;
   readonly generator: ResourceUse;
+  readonly runnableShare?: number;
   readonly machineCores: number | undefined;
   readonly cores: number;
 }): Bottleneck {
-  const { nodes, generator, machineCores, cores } = usage;
-  if (generator.busiestThread >= SATURATED_CPU_SHARE) return { type: 'generator' };
-  const busy = Object.entries(nodes).find(
-    ([, { busiestThread }]) => busiestThread >= SATURATED_CPU_SHARE,
-  );
+  const { nodes, generator, runnableShare = 0, machineCores, cores } = usage;
+  if (Math.max(generator.busiestThread, runnableShare) >= SATURATED_CPU_SHARE)
+    return { type: 'generator' };
+  const observed = Object.entries(nodes);
+  const busy = observed.find(([, { busiestThread }]) => busiestThread >= SATURATED_CPU_SHARE);
   if (busy !== undefined) return { type: 'server', node: busy[0] };
   if (machineCores === undefined) return { type: 'unknown' };
-  return { type: machineCores >= SATURATED_CPU_SHARE * cores ? 'machine' : 'waiting' };
+  if (machineCores >= SATURATED_CPU_SHARE * cores)
+    return { type: generator.cores > machineCores / 2 ? 'generator' : 'machine' };
+  return { type: observed.length === 0 ? 'unknown' : 'waiting' };
+}
+
+/** The bottleneck of a measurement, or `rate` for an open loop that has reached its rate. */
+export type ThroughputLimit = Bottleneck['type'] | 'rate';
+
+export function findThroughputLimit(figures: LoadMeasurement): ThroughputLimit {
+  const { limit, askedPerSecond, nodes } = figures;
+  // A saturated generator distorts the latencies even at the requested rate.
+  if (limit.type !== 'waiting' && limit.type !== 'unknown') return limit.type;
+  if (askedPerSecond !== null && !fellBehindTargetRate(figures)) return 'rate';
+  // Earlier releases recorded `waiting` although they had observed no node.
+  return Object.keys(nodes).length === 0 ? 'unknown' : limit.type;
 }

@@ -111,6 +111,26 @@ function buildStep(
   };
 }
 
+/** Adds time series that began together. After an interruption, their lengths may differ. */
+export function addSimultaneousSeries(all: readonly LoadTimeSeries[]): LoadTimeSeries {
+  const timed = all.flatMap(({ steps }) => steps.slice(0, -1));
+  const late = all.flatMap(({ steps }) => steps.slice(-1));
+  const steps = [...Map.groupBy(timed, ({ atMs }) => atMs).values(), late].map((parts) => {
+    const max = (field: 'atMs' | 'durationMs' | 'maxNs'): number =>
+      Math.max(...parts.map((part) => part[field]));
+    const time = { atMs: max('atMs'), durationMs: max('durationMs') };
+    return buildStep(time, sumCounts(parts), mergeLatencies(parts), max('maxNs'));
+  });
+  const startMs = Math.min(...all.map((one) => one.startMs));
+  return { startMs, stepMs: all[0]?.stepMs ?? 0, steps };
+}
+
+function mergeLatencies(steps: readonly LoadSeriesStep[]): SparseBucketCounts {
+  return steps
+    .map(({ histogram }) => decodeCounts(histogram))
+    .reduce(mergeCounts, EMPTY_BUCKET_COUNTS);
+}
+
 /** The sum of several time series over the time that all of them cover. */
 export interface CommonTime {
   readonly series: LoadTimeSeries;
@@ -136,9 +156,7 @@ export function addCommonTime(all: readonly LoadTimeSeries[]): CommonTime | unde
   const latency = new LatencyHistogram();
   const steps = common.map((group) => {
     const parts = group.map(({ step }) => step);
-    const latencies = parts
-      .map(({ histogram }) => decodeCounts(histogram))
-      .reduce(mergeCounts, EMPTY_BUCKET_COUNTS);
+    const latencies = mergeLatencies(parts);
     const maxNs = Math.max(...parts.map((part) => part.maxNs));
     for (let i = 0; i < latencies.length; i += 2) {
       const latencyNs = Math.min(bucketUpperBoundNs(latencies[i] ?? 0), maxNs);

@@ -29,6 +29,10 @@ export function addBenchCommand({
       '--connections <list>',
       'comma-separated connection counts, measured in turn (default: 1,16,64)',
     )
+    .option(
+      '--workers <n>',
+      'processes that share the connections and the rate (default: as the cores allow; 1 for a target file or driver)',
+    )
     .option('--duration <time>', 'duration of each measurement', '2s')
     .option('--warmup <time>', 'duration of the unmeasured load of each operation (default: 1.5s)')
     .option(

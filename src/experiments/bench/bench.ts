@@ -26,9 +26,11 @@ import type { RunProgressDisplay } from '../run/view.ts';
 import type { Shard } from '../sweep/matrix.ts';
 import { type BenchConfig, type BenchFlags, readBenchConfig } from './config.ts';
 import { BENCH_SCHEMA_VERSION, type BenchResults, hasValidFigures } from './document.ts';
-import { checkErrorRate, checkLoadPhase } from './error-rate.ts';
+import { checkErrorRate, checkLoadPhase, checkReads } from './error-rate.ts';
 import { OPERATION_TIMEOUT_NS } from './load/ledger.ts';
 import type { BenchResultsAccumulator } from './load/matrix.ts';
+import { LOAD_VERSION } from './load/operations.ts';
+import { sumWrongReads } from './load/read-verifier.ts';
 import { checkSchedule } from './load/schedule.ts';
 import { runAllMeasurements } from './measure-all.ts';
 import { decideBenchResult } from './outcome.ts';
@@ -199,6 +201,8 @@ async function runRepetition(
       nodes: run.nodes,
       plantedBug: run.defect?.name ?? null,
       ...config.data,
+      loadVersion: LOAD_VERSION,
+      workers: config.workers,
       ...(flags.workload !== undefined && { workload: flags.workload }),
       maxErrorRate: config.maxErrorRate,
       shard: shard
@@ -231,6 +235,7 @@ function addRepetition(
     knees: [...(earlier?.knees ?? []), ...numbered(results.knees)],
     unmeasured: sumCounts(all.map(({ unmeasured }) => unmeasured)),
     canaries: sumCounts(all.map(({ canaries }) => canaries)),
+    wrongReads: sumWrongReads(all.map(({ wrongReads }) => wrongReads)),
   };
 }
 
@@ -257,6 +262,7 @@ function listFailedGates(
   const { maxErrorRate, knee, startAtMs, operations, connections, measuredMs } = config;
   const count = operations.length * connections.length;
   return [
+    checkReads(results, maxErrorRate),
     checkErrorRate(results, { maxErrorRate, isKneeSearch: knee !== undefined }),
     checkLoadPhase(results, maxErrorRate),
     startAtMs === undefined || readyMs === undefined
@@ -273,7 +279,9 @@ function benchSettingsForManifest(config: BenchConfig): Manifest['config'] {
     operations: operations.map(({ name }) => name),
     connections,
     ...data,
-    ...(config.workloadLoad && { workloadFile: config.workloadLoad.workload.name }),
+    ...(config.workloadFile !== undefined && { workloadFile: config.workloadFile }),
+    loadVersion: LOAD_VERSION,
+    workers: config.workers,
     rate: ratePerSecond === undefined ? null : `${ratePerSecond}/s`,
     knee: knee?.text ?? null,
     maxErrorRate: config.maxErrorRate,

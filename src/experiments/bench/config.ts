@@ -4,7 +4,6 @@ import {
 } from '../../analysis/statistics/operation-counts.ts';
 import { KEY_DISTRIBUTIONS } from './load/keys.ts';
 import { type LatencyBound, LATENCY_QUANTILES } from './load/knee.ts';
-import { PREPARED_KEYS_MAX } from './load/measure.ts';
 import { KEY_COUNT_MAX, type KeySpaceSettings, type BenchOperation } from './load/operations.ts';
 import type { Threshold } from '../../harness/threshold.ts';
 import { DEFAULT_RUN_TIMEOUTS } from '../../harness/run-options.ts';
@@ -28,11 +27,12 @@ import { TARGETS } from '../../targets/index.ts';
 import { splitVersion } from '../../targets/install/catalog.ts';
 import { CANARY_CLIENT_COUNT, createCanaryWorkload } from './canaries.ts';
 import { parseMaxErrorRate } from './error-rate.ts';
-import { WorkloadLoad } from './load/workload-load.ts';
+import type { Workload } from '../../contracts/workload.ts';
 import { isModulePath } from '../../lib/module-path.ts';
 import { parseOperations, toWorkloadMix } from './operations-flag.ts';
 import { parseShardFlags, type ShardFlags, type ShardSettings } from './shard-flags.ts';
 import { parseBenchThresholds } from './thresholds.ts';
+import { parseWorkersFlag, type WorkerSettings } from './workers-flag.ts';
 import {
   type NamesIn,
   DEFAULT_RUN_FLAGS,
@@ -57,9 +57,10 @@ export interface BenchFlags extends Pick<RunFlags, NamesIn<'bench'> | 'workload'
   readonly repeat?: string;
   readonly allNodes?: boolean;
   readonly commit?: string;
+  readonly workers?: string;
 }
 
-export interface BenchConfig extends ShardSettings {
+export interface BenchConfig extends ShardSettings, WorkerSettings {
   readonly run: RunConfig;
   /** The `gong run` flags that would start the same cluster. */
   readonly runFlags: RunFlags;
@@ -68,8 +69,10 @@ export interface BenchConfig extends ShardSettings {
   /** Counts the operations that the canary clients have completed, excluding their final reads. */
   readonly canaryCounts: () => OperationCounts;
   readonly operations: readonly BenchOperation[];
+  /** The workload without the throttle of the canary clients. */
+  readonly workload: Workload;
   /** Set by `--workload`, whose mix is then the only operation. */
-  readonly workloadLoad: WorkloadLoad | undefined;
+  readonly workloadFile: string | undefined;
   readonly connections: readonly number[];
   readonly data: KeySpaceSettings;
   readonly measuredMs: number;
@@ -106,7 +109,7 @@ const IN_FLIGHT_BYTES_MAX = 128 * 2 ** 20;
  *
  * @throws UserError (`usage`): the errors of `gong run`, GONG-E310 and GONG-E311 (operations),
  *   GONG-E312 (value size), GONG-E313 (knee), GONG-E315 (memory), GONG-E540 (error rate), and those of
- *   `parseBenchThresholds` and `parseShardFlags`
+ *   `parseBenchThresholds`, `parseShardFlags` and `parseWorkersFlag`
  */
 export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
   const runFlags = toRunFlags(flags);
@@ -133,7 +136,6 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
   });
   const hasPreparedRequests =
     config.target.requests !== undefined &&
-    keys <= PREPARED_KEYS_MAX &&
     operations.some(({ type }) => type !== 'ycsb' && type !== 'workload');
   const maxErrorRate = parseMaxErrorRate(
     flags.maxErrorRate ??
@@ -154,7 +156,9 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
     canaryCounts: () => canaries.counts(),
     runFlags,
     operations,
-    workloadLoad: isCustom ? new WorkloadLoad(config.workload, config.load) : undefined,
+    workload: config.workload,
+    workloadFile: isCustom ? config.workload.name : undefined,
+    ...parseWorkersFlag(flags.workers, config),
     connections: [...new Set(connections)],
     data: {
       keys,

@@ -8,6 +8,7 @@ import {
 import type { MeasurementSummary } from '../../analysis/statistics/bench-summary.ts';
 import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
 import type { LoadPhase } from './load/prepare.ts';
+import type { WrongReads } from './load/read-verifier.ts';
 import type { Shard } from '../sweep/matrix.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { UserError } from '../../lib/user-error.ts';
@@ -32,6 +33,8 @@ export interface BenchResults {
   readonly canaries: OperationCounts;
   /** Null without initial writes. Absent in older results. */
   readonly loadPhase?: LoadPhase | null;
+  /** Absent if there were none. */
+  readonly wrongReads?: WrongReads | undefined;
 }
 
 /** The place of a benchmark among the shards that load one cluster. */
@@ -60,6 +63,9 @@ export interface BenchJson extends BenchResults, Partial<OverallOutcome> {
   readonly keys: number;
   readonly distribution: string;
   readonly valueBytes: number;
+  /** See `LOAD_VERSION`. Results of version 1 lack this field and `workers`. */
+  readonly loadVersion?: number;
+  readonly workers?: number;
   /** A fraction from 0 to 1. */
   readonly maxErrorRate: number;
   /** The reasons for exit code 5. */

@@ -5,7 +5,8 @@ import {
 } from '../../analysis/statistics/load-measurement.ts';
 import type { SanityCheckFailure } from '../../results/cluster-log.ts';
 import { describeCounts, errorRateOf } from '../../analysis/statistics/operation-counts.ts';
-import { formatPercent } from '../../lib/text.ts';
+import { escapeToOneLine } from '../../lib/one-line.ts';
+import { formatPercent, plural } from '../../lib/text.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { BenchResults } from './document.ts';
 import { parsePercentage } from '../run/flag-values.ts';
@@ -75,5 +76,20 @@ export function checkLoadPhase(
     sentence:
       `More than ${formatPercent(limit)} of the initial writes failed: ${describeCounts(loadPhase)}. ` +
       'The measurements therefore used keys without a value. Fix the errors, or raise --max-error-rate',
+  };
+}
+
+/** Evaluates the `bench-wrong-reads` gate. A store that drops values does less work than it should. */
+export function checkReads(
+  { wrongReads }: Pick<BenchResults, 'wrongReads'>,
+  maxErrorRate: number,
+): SanityCheckFailure | undefined {
+  if (wrongReads === undefined || maxErrorRate === 1) return undefined;
+  return {
+    gate: 'bench-wrong-reads',
+    sentence:
+      `${plural(wrongReads.count, 'read')} returned a foreign value, or no value after an acknowledged write. ` +
+      `For example, ${escapeToOneLine(wrongReads.example)}. The store or its client loses or alters values, which are strings ` +
+      'of --value-size. For a cache that evicts keys, pass --max-error-rate 100%',
   };
 }

@@ -50,19 +50,28 @@ export function buildExports({
 }: Pick<BenchJson, 'summary'>): Readonly<Record<string, unknown>> {
   return {
     'bencher.json': Object.fromEntries(summary.map((one) => [one.name, toBencherMeasures(one)])),
-    'github-throughput.json': summary.flatMap(({ name, perSecond }) =>
-      toGithubEntry(name, 'ops/s', perSecond, 1),
+    'github-throughput.json': summary.flatMap(({ name, perSecond, limit }) =>
+      toGithubEntry({ name, limit }, 'ops/s', perSecond, 1),
     ),
-    'github-latency.json': summary.flatMap(({ name, p50Ns, p99Ns }) => [
-      ...toGithubEntry(`${name}, p50`, 'ms', p50Ns, 1e6),
-      ...toGithubEntry(`${name}, p99`, 'ms', p99Ns, 1e6),
+    'github-latency.json': summary.flatMap(({ name, p50Ns, p99Ns, limit }) => [
+      ...toGithubEntry({ name: `${name}, p50`, limit }, 'ms', p50Ns, 1e6),
+      ...toGithubEntry({ name: `${name}, p99`, limit }, 'ms', p99Ns, 1e6),
     ]),
   };
 }
 
-/** Bencher's built-in measures `throughput` and `latency` are in operations per second and nanoseconds. */
-function toBencherMeasures({ perSecond, p50Ns, p99Ns }: MeasurementSummary): object {
-  const measures = { throughput: perSecond, latency: p50Ns, 'latency-p99': p99Ns };
+/**
+ * Bencher's built-in measures `throughput` and `latency` are in operations per second and nanoseconds.
+ * The format has only numbers, so `generator-limited` is 1 or 0.
+ */
+function toBencherMeasures({ perSecond, p50Ns, p99Ns, limit }: MeasurementSummary): object {
+  const limited = perSecond && { value: Number(limit === 'generator'), low: null, high: null };
+  const measures = {
+    throughput: perSecond,
+    latency: p50Ns,
+    'latency-p99': p99Ns,
+    'generator-limited': limited,
+  };
   return Object.fromEntries(
     Object.entries(measures).flatMap(([measure, estimate]) => {
       if (estimate === null) return [];
@@ -74,7 +83,7 @@ function toBencherMeasures({ perSecond, p50Ns, p99Ns }: MeasurementSummary): obj
 
 /** Returns an entry for the custom tools of github-action-benchmark, unless there is no value. */
 function toGithubEntry(
-  name: string,
+  { name, limit = 'unknown' }: { name: string; limit: MeasurementSummary['limit'] },
   unit: string,
   estimate: Estimate | null,
   divisor: number,
@@ -83,5 +92,5 @@ function toGithubEntry(
   const scale = (value: number): number => Number((value / divisor).toFixed(3));
   const { value, low, high } = estimate;
   const range = low === null || high === null ? {} : { range: `${scale(low)} to ${scale(high)}` };
-  return [{ name, unit, value: scale(value), ...range }];
+  return [{ name, unit, value: scale(value), ...range, extra: `limit: ${limit}` }];
 }

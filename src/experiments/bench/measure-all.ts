@@ -1,11 +1,15 @@
+import { join } from 'node:path';
 import { startBareServer } from './load/ceiling.ts';
 import { type BenchResultsAccumulator, measureMatrix } from './load/matrix.ts';
-import { LoadGeneratorProcess } from './load/load-process.ts';
+import { LoadGenerator } from './load/generator.ts';
+import { LoadProcess } from './load/load-process.ts';
+import { OperationStream } from './load/operations.ts';
+import { sumWrongReads } from './load/read-verifier.ts';
 import { captureCannedResponses, populateKeys, type PrepareOptions } from './load/prepare.ts';
 import { sleepUnlessAborted } from './load/load-timing.ts';
 import { LoadSchedule, PREPARATION_MS } from './load/schedule.ts';
 import { BenchCluster } from './load/store.ts';
-import { YcsbKeySpace } from './load/ycsb.ts';
+import { WorkerPool } from './load/workers.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { Cluster } from '../../contracts/cluster.ts';
 import { defined } from '../../lib/assert.ts';
@@ -49,10 +53,17 @@ export async function runAllMeasurements(
   const { figures, knees, unmeasured } = measured;
   const beganNs = clock.now();
   const store = new BenchCluster(run.target, cluster, run.clusterKind.runsLocalPrograms);
-  const prepared: PrepareOptions = { store, operations, data, clock, signal, unmeasured };
-  measured.loadPhase = await populateKeys(prepared, log);
-  if (signal.aborted) return;
   await using owned = new AsyncDisposableStack();
+  const { keyPrefix, serverSettings, seed } = run;
+  const recipe = { flags: { ...config.runFlags, seed }, keyPrefix, serverSettings };
+  const processes = Array.from({ length: config.hasWorkerProcesses ? config.workers : 0 }, () =>
+    owned.use(new LoadProcess(recipe)),
+  );
+  const stream = new OperationStream(data, operations, `${seed}/load phase`);
+  const prepared: PrepareOptions = { store, operations, stream, clock, signal, unmeasured };
+  const unwrittenKeys: string[] = [];
+  measured.loadPhase = await populateKeys(prepared, log, unwrittenKeys);
+  if (signal.aborted) return;
   const answers = config.hasCeiling ? await captureCannedResponses(prepared) : undefined;
   let ceilingUrl: string | undefined;
   if (answers !== undefined) {
@@ -60,19 +71,24 @@ export async function runAllMeasurements(
     const port = defined(ports[0], 'no port was claimed for the bare server');
     ceilingUrl = owned.use(await startBareServer({ directory: paths.logsDir, port, answers })).url;
   }
-  const sender = owned.use(new LoadGeneratorProcess());
-  await sender.ready;
+  const setup = { count: config.workers, data, operations, urls: store.listUrls(), unwrittenKeys };
+  for (const [index, worker] of processes.entries())
+    await worker.setUp({ ...setup, index }, join(paths.logsDir, `worker-${index + 1}`));
+  const pool = new WorkerPool(
+    processes.length > 0
+      ? processes
+      : [new LoadGenerator({ ...run, workload: config.workload }, { ...setup, index: 0 })],
+  );
   measured.readyMs = Date.now();
   if (startAtMs !== undefined) await waitForStart(startAtMs, { config, log }, signal);
   if (warmUpMs > 0) log('warming up\n');
   await measureMatrix({
     ...config,
     ...prepared,
-    sender,
-    ycsb: new YcsbKeySpace(data),
+    pool,
+    onWrongReads: (found) => (measured.wrongReads = sumWrongReads([measured.wrongReads, found])),
     schedule:
       startAtMs === undefined ? undefined : new LoadSchedule(startAtMs, staggerMsOf(config)),
-    seed: run.seed,
     ceilingUrl,
     leadInMs: MEASUREMENT_LEAD_IN_MS,
     knees,

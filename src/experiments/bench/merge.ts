@@ -20,6 +20,7 @@ import type { MergeFlags } from '../sweep/merge.ts';
 import { addShardMeasurements } from './add-shards.ts';
 import { type BenchJson, type BenchShard, readBenchJson } from './document.ts';
 import { checkErrorRate } from './error-rate.ts';
+import { sumWrongReads } from './load/read-verifier.ts';
 import { reportBench } from './report.ts';
 import { parseBenchThresholds } from './thresholds.ts';
 import type { ExperimentControl, ExperimentResult } from '../control.ts';
@@ -41,6 +42,7 @@ const SHARED_SETTINGS = [
   'distribution',
   'valueBytes',
   'allNodes',
+  'loadVersion',
   'readMode',
 ];
 /** `gong merge` writes these files anew. */
@@ -149,6 +151,7 @@ export async function mergeBenchShards(
       unmeasured: sumCounts([...all.map(({ unmeasured }) => unmeasured), excluded]),
       canaries: sumCounts(all.map(({ canaries }) => canaries)),
       loadPhase: null,
+      wrongReads: sumWrongReads(all.map(({ wrongReads }) => wrongReads)),
       shard: null,
       mergedFrom: shards.map(({ directory }) => directory),
     },

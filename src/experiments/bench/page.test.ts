@@ -101,6 +101,7 @@ test('a released benchmark gets all charts except the time series', async () => 
     '6.15',
     '20.86',
     '0 %',
+    'waiting',
   ]);
   expect([...readCharts(page).keys()]).toEqual([
     'Throughput against connections',

@@ -8,6 +8,7 @@ import { formatPercent, plural } from '../../lib/text.ts';
 import {
   describeMeasurement,
   fellBehindTargetRate,
+  findThroughputLimit,
   type LoadMeasurement,
   type OverloadReason,
   type ThroughputKnee,
@@ -46,11 +47,12 @@ export function describeBenchPlan(config: BenchConfig): string {
     `gong bench  seed ${seed}`,
     `  cluster   ${clusterKind.describe(plural(nodes, `${target.name} node`), run)}, no faults`,
     `  load      ${operations.map(({ name }) => name).join(', ')}; ${pace}; ${connections.join(', ')} connections to ${config.usesAllNodes ? 'all nodes' : 'one node'}`,
-    config.workloadLoad === undefined
+    config.workloadFile === undefined
       ? `  data      ${data.keys} keys, ${data.distribution}; values of ${formatSize(data.valueBytes)}`
-      : `  workload  ${config.workloadLoad.workload.name}`,
+      : `  workload  ${config.workloadFile}`,
     `  each      ${formatDuration(measuredMs * 1e6)}${config.hasCeiling ? ', and half as long on a bare HTTP server' : ''}`,
     `  warm-up   ${warmUpMs === 0 ? 'none' : `${formatDuration(warmUpMs * 1e6)} for each operation`}`,
+    ...(config.workers === 1 ? [] : [`  workers   ${config.workers} processes`]),
     ...(repetitions === 1 ? [] : [`  repeat    ${repetitions} times`]),
     ...(shard === undefined
       ? []
@@ -96,6 +98,7 @@ export function listBenchNotes({
 }: BenchResults): readonly Note[] {
   return [
     ...describeBottlenecks(figures),
+    ...describeStartDelay(figures),
     ...knees.map((knee): Note => ['knee', describeKnee(knee, figures)]),
     ...figures.flatMap((one) => [
       ...describeErrors(describeMeasurement(one), one),
@@ -115,7 +118,7 @@ export function listBenchNotes({
 export function buildSummaryTable(summaries: readonly MeasurementSummary[]): TableBlock {
   const [header = [], ...rows] = buildBenchSummaryTable(summaries);
   const cells = summaries.map(({ perSecond, p50Ns, p99Ns, errorRate }, row) => {
-    const values = [undefined, perSecond?.value, p50Ns?.value, p99Ns?.value, errorRate];
+    const values = [undefined, perSecond?.value, p50Ns?.value, p99Ns?.value, errorRate, undefined];
     return values.map((value, i) => ({ content: rows[row]?.[i], sortValue: value ?? undefined }));
   });
   return { ...figureTable('Summary', header, cells), isSortable: true };
@@ -246,28 +249,37 @@ function describeBottlenecks(figures: readonly LoadMeasurement[]): readonly Note
   ]);
 }
 
+function describeStartDelay(figures: readonly LoadMeasurement[]): readonly Note[] {
+  const delays = figures.flatMap(({ startDelay }) => (startDelay?.count ? [startDelay] : []));
+  if (delays.length === 0) return [];
+  const worst = (name: 'p50Ns' | 'p99Ns'): string =>
+    formatDuration(Math.max(...delays.map((one) => one[name])));
+  const delay = `p50 ${worst('p50Ns')}, p99 ${worst('p99Ns')}`;
+  return [['timers', `the latencies include the load generator's start delay of up to ${delay}`]];
+}
+
 function explainBottleneck(figures: LoadMeasurement): string {
-  const { limit, askedPerSecond } = figures;
-  switch (limit.type) {
+  const { limit } = figures;
+  const type = findThroughputLimit(figures);
+  const backlog = fellBehindTargetRate(figures)
+    ? 'a backlog built up: the store stalled, or the rate needs more --connections'
+    : undefined;
+  switch (type) {
     case 'generator':
-      return 'the load generator is saturated: throughput is understated and latency overstated';
+      return 'the load generator is saturated: throughput is understated and latency overstated. More --workers help if cores are idle';
     case 'server':
-      return `the server is saturated: a thread of ${limit.node} is always busy`;
+      return `the server is saturated: a thread of ${'node' in limit ? limit.node : 'a node'} is always busy`;
     case 'machine':
       return 'the machine is saturated: this or other programs use all cores';
+    case 'rate':
+      return 'the requested rate was reached';
     case 'waiting':
-      if (fellBehindTargetRate(figures)) {
-        return (
-          'no process is saturated, but a backlog built up: the store stalled, or the rate ' +
-          'needs more --connections'
-        );
-      }
-      return askedPerSecond !== null
-        ? 'no process is saturated: the requested rate was reached'
-        : 'no process is saturated: operations wait for disk, network or other nodes';
+      return backlog === undefined
+        ? 'no process is saturated: operations wait for disk, network or other nodes'
+        : `no process is saturated, but ${backlog}`;
     case 'unknown':
-      return 'unknown: this system does not report CPU use per process';
+      return `unknown: Gong cannot observe the CPU use of the nodes${backlog === undefined ? '' : `; ${backlog}`}`;
     default:
-      return assertNever(limit);
+      return assertNever(type);
   }
 }

@@ -146,13 +146,15 @@ test('the exports have the estimate of each load, and its interval from three re
         throughput: { value: 900 },
         latency: { value: 1e6 },
         'latency-p99': { value: 1e6 },
+        'generator-limited': { value: 0 },
       },
     },
-    'github-throughput.json': [{ name, unit: 'ops/s', value: 900 }],
+    'github-throughput.json': [{ name, unit: 'ops/s', value: 900, extra: 'limit: waiting' }],
     'github-latency.json': ['p50', 'p99'].map((p) => ({
       name: `${name}, ${p}`,
       unit: 'ms',
       value: 1,
+      extra: 'limit: waiting',
     })),
   });
   // The logarithms have the standard error 0.0579, and t(2) is 4.303.

@@ -25,7 +25,7 @@ type BenchmarkLinker = (directory: string) => string;
 export function renderTrends(trends: readonly Trend[], linkTo: BenchmarkLinker): readonly Markup[] {
   if (trends.length === 0) return [];
   return [
-    escapedHtml`<p class="fact">Each trend covers one target, machine and set of settings. Bars are 95 % confidence intervals. A regression is marked only between commits that have an interval, which takes ${INTERVAL_SAMPLES_MIN} repetitions (gong bench --repeat).</p>`,
+    escapedHtml`<p class="fact">Each trend covers one target, machine and set of settings. Bars are 95 % confidence intervals. A regression is marked only between commits that have an interval, which takes ${INTERVAL_SAMPLES_MIN} repetitions (gong bench --repeat), and the same version of the load.</p>`,
     ...trends.flatMap((trend) => {
       const first = Math.max(0, trend.commits.length - SHOWN_COMMITS_MAX);
       const series = trend.series.map((one) => ({
@@ -93,18 +93,23 @@ function chartSeries(
   const isRate = metric === 'throughput';
   const format = (value: number): string =>
     isRate ? `${value.toFixed(0)} ok/s` : formatDuration(value);
-  const toChartPoint = ({ at, value, low, high, samples, regression }: TrendPoint): ChartPoint => {
+  const toChartPoint = (point: TrendPoint, i: number): ChartPoint => {
+    const { at, value, low, high, samples, regression, loadVersion } = point;
     const commit = commits[at];
     const hasInterval = low !== null && high !== null;
     const interval = hasInterval ? `${format(low)} to ${format(high)}` : 'no interval';
-    const label = regression && `regression ${formatChange(regression.ratio)}`;
+    const hasNewLoad = loadVersion !== (points[i - 1] ?? point).loadVersion;
+    const label = regression
+      ? `regression ${formatChange(regression.ratio)}`
+      : hasNewLoad && `load version ${loadVersion}`;
     return {
       x: at - first,
       y: value,
       description: `${nameCommit(commit)}: ${format(value)} (${interval}; ${plural(samples.length, 'repetition')})${label ? `, ${label}` : ''}`,
       ...(commit && { href: linkTo(commit.directory) }),
       ...(hasInterval && { yInterval: [low, high] }),
-      ...(label && { tone: 'bad', label }),
+      ...(label && { label }),
+      ...(regression && { tone: 'bad' }),
     };
   };
   return {

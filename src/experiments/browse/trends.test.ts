@@ -87,3 +87,9 @@ test('a new revision of Gong and a new key prefix continue the trend', async () 
     'a b<a',
   ]);
 });
+
+test('a new version of the load continues the trend, but is no regression', async () => {
+  const manifest = { config: { ...SAMPLE_MANIFEST.config, loadVersion: 2, workers: 1 } };
+  const later = { commit: 'b', rates: SLOW, loadVersion: 2, manifest };
+  expect(await listTrends(...commits(FAST), later)).toEqual(['a b']);
+});

@@ -23,6 +23,8 @@ const IGNORED_SETTINGS: ReadonlySet<string> = new Set([
   'keyPrefix',
   'basePort',
   'maxDisk',
+  // A trend marks the change of the load instead.
+  'loadVersion',
 ]);
 
 /** A benchmark that counts for a trend. */
@@ -32,6 +34,8 @@ export interface TrendBenchmark {
   readonly commit: string | null;
   /** The version that the servers reported. One commit may be measured with several versions. */
   readonly version?: string | null | undefined;
+  /** See `LOAD_VERSION`; 1 if absent. */
+  readonly loadVersion?: number | undefined;
   /** Everything that must be equal in the benchmarks of one trend, by name. */
   readonly setup: Readonly<Record<string, string>>;
   readonly groups: readonly MeasurementGroup[];
@@ -62,6 +66,7 @@ export interface TrendPoint extends Estimate {
   readonly at: number;
   readonly samples: readonly number[];
   readonly regression?: Regression;
+  readonly loadVersion: number;
 }
 
 /** A significant change for the worse. The ratio and its bounds are new value / old value. */
@@ -87,6 +92,7 @@ export async function readTrendBenchmark(directory: string): Promise<TrendBenchm
       startedAt: new Date(startMs ?? manifest.startedAt).toISOString(),
       commit: typeof json.commit === 'string' && json.commit !== '' ? json.commit : null,
       version: manifest.program?.version,
+      loadVersion: json.loadVersion,
       setup: describeSetup(manifest),
       groups: groupMeasurements(json),
     };
@@ -101,6 +107,8 @@ function describeSetup(manifest: Manifest): TrendBenchmark['setup'] {
   const program = manifest.program?.name === target ? null : (manifest.program?.name ?? null);
   const all = Object.entries({
     ...config,
+    // Older benchmarks have no such setting, and one worker.
+    workers: config['workers'] === 1 ? null : (config['workers'] ?? null),
     target,
     program,
     nodes,
@@ -133,7 +141,9 @@ function buildTrend(benchmarks: readonly TrendBenchmark[]): Trend {
   const distinct = new Map(benchmarks.map((one) => [one.startedAt, one])).values();
   // Without a clean commit, two benchmarks may have measured different code.
   const byCommit = Map.groupBy(distinct, (one) =>
-    one.commit === null || one.commit.endsWith('-dirty') ? one : `${one.commit} ${one.version}`,
+    one.commit === null || one.commit.endsWith('-dirty')
+      ? one
+      : `${one.commit} ${one.version} ${one.loadVersion}`,
   );
   const pooled = [...byCommit.values()];
   const loads = new Map(benchmarks.flatMap(({ groups }) => groups).map((one) => [one.name, one]));
@@ -146,7 +156,8 @@ function buildTrend(benchmarks: readonly TrendBenchmark[]): Trend {
       const estimate =
         groups.length === 0 ? null : estimateOverRepetitions({ ...load, repetitions }, valueOf);
       const samples = repetitions.flatMap((one) => (one === undefined ? [] : [valueOf(one)]));
-      return estimate === null ? [] : [{ ...estimate, at, samples }];
+      const loadVersion = own[0]?.loadVersion ?? 1;
+      return estimate === null ? [] : [{ ...estimate, at, samples, loadVersion }];
     });
     // The measurements of one commit share the error rate (Bonferroni).
     const alpha = SIGNIFICANCE_LEVEL / loads.size;
@@ -170,7 +181,9 @@ function markRegressions(
   alpha: number,
 ): readonly TrendPoint[] {
   return points.map((point, i) => {
-    const base = points.slice(0, i).findLast(({ low }) => low !== null);
+    const base = points
+      .slice(0, i)
+      .findLast(({ low, loadVersion }) => low !== null && loadVersion === point.loadVersion);
     if (base === undefined || point.low === null) return point;
     const options = { precision: PRECISION, alpha };
     const { answer, ratio, low, high } = compareSamples(base.samples, point.samples, options);

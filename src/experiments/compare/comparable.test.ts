@@ -30,3 +30,14 @@ test('groups of runs are named by a differing setting only if it is constant wit
   expect(nameGroupsBySettings([always, never], [never])).toBeUndefined();
   expect(nameGroupsBySettings([always], [always])).toBeUndefined();
 });
+
+test('a benchmark without a version of its load has version 1', () => {
+  const config = { ...SAMPLE_MANIFEST.config, operations: ['read'] };
+  const runs = [config, { ...config, loadVersion: 2 }].map((one) => ({
+    ...SAMPLE_MANIFEST,
+    config: one,
+  }));
+  expect(findManifestMismatches(runs)).toEqual([
+    { name: 'version of the benchmark load', values: ['1', '2'] },
+  ]);
+});

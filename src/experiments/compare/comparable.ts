@@ -23,6 +23,7 @@ const LOAD_SETTING_KEYS = [
   'knee',
   'warmup',
   'allNodes',
+  'workers',
 ] as const;
 
 /** A manifest lacks the options that were not set and have no default. Its `workload` holds settings. */
@@ -31,6 +32,11 @@ const UNSET_VALUES: Readonly<Record<string, Json | undefined>> = {
   workload: undefined,
   faultsAtOnce: 1,
 };
+
+/** Returns undefined unless the run is a benchmark. Version 1 was not recorded. */
+function findLoadVersion({ config }: Manifest): Json | undefined {
+  return config['operations'] === undefined ? undefined : (config['loadVersion'] ?? 1);
+}
 
 /** Compared runs may differ in settings, but not in machine, versions or load. */
 const MUST_MATCH_PROPERTIES: readonly (readonly [string, (run: Manifest) => Json | undefined])[] = [
@@ -42,6 +48,7 @@ const MUST_MATCH_PROPERTIES: readonly (readonly [string, (run: Manifest) => Json
   ['cluster', ({ cluster }) => cluster],
   ['method', ({ isSimultaneous }) => (isSimultaneous === true ? 'simultaneous' : 'sequential')],
   ['workload', ({ workload }) => workload],
+  ['version of the benchmark load', findLoadVersion],
   ['number of merged shards', ({ config }) => config['shards'] ?? 1],
   ...LOAD_SETTING_KEYS.map(
     (name) =>
@@ -75,7 +82,7 @@ export function nameGroupsBySettings(
   const all = [...base, ...other];
   const names = new Set(all.flatMap(({ config }) => Object.keys(config)));
   // The key prefix is random, so it differs between any two runs.
-  const load = new Set<string>([...LOAD_SETTING_KEYS, 'keyPrefix']);
+  const load = new Set<string>([...LOAD_SETTING_KEYS, 'keyPrefix', 'loadVersion']);
   const differing = [...names].filter(
     (name) => !load.has(name) && listDistinctSettingValues(all, name).length > 1,
   );

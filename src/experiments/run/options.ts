@@ -101,6 +101,7 @@ export interface RunConfig extends SystemUnderTest {
 export async function readRunConfig(
   flags: RunFlags,
   serverSettings?: Readonly<Record<string, string>>,
+  keyPrefix?: string,
 ): Promise<RunConfig> {
   const { workload: file = '', bin, moduleScope } = flags;
   const isCustom = isModulePath(file) && bin === undefined;
@@ -108,7 +109,7 @@ export async function readRunConfig(
   const requested = custom?.workload ?? findRequestedWorkload(flags);
   validateSuiteName(flags.suite);
   const set = flags.set.filter((pair) => !isWorkloadSetting(pair));
-  const loaded = await loadSystemUnderTest({ ...flags, set }, requested, serverSettings);
+  const loaded = await loadSystemUnderTest({ ...flags, set }, requested, serverSettings, keyPrefix);
   const system = await addCustomNemeses(loaded, listRequestedFaults(flags), moduleScope);
   const workload = flags.sessions === true ? addSessions(system) : system.workload;
   const load = parseLoadFlags(flags, workload, system.nodes);

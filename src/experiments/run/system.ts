@@ -78,12 +78,14 @@ const NODE_COUNT_BOUNDS = { min: 1, max: NODE_COUNT_MAX };
  *
  * @param workload - undefined to use the default workload
  * @param fromServers - the result of `Target.readServerSettings`
+ * @param sharedKeyPrefix - the prefix of another process, whose keys this one uses
  * @throws UserError (`usage`)
  */
 export async function loadSystemUnderTest(
   flags: RunFlags,
   workload: Workload | undefined,
   fromServers: Readonly<Record<string, string>> = {},
+  sharedKeyPrefix?: string,
 ): Promise<SystemUnderTest> {
   const listed = readEndpoints(flags);
   const requested = await selectClusterKind(flags, listed);
@@ -115,7 +117,7 @@ export async function loadSystemUnderTest(
   const { mayHaveKeys = isUserTarget } = clusterKind;
   // Simultaneous runs and the shards of a benchmark may start in the same millisecond.
   const unique = `${Date.now().toString(36)}${randomBytes(3).toString('hex')}`;
-  const keyPrefix = mayHaveKeys ? `gong-${unique}-` : undefined;
+  const keyPrefix = sharedKeyPrefix ?? (mayHaveKeys ? `gong-${unique}-` : undefined);
   const ready = configureTarget(target, { settings, endpoints, nodes, clusterKind });
   const prefixed = keyPrefix === undefined ? ready : withKeyPrefix(ready, keyPrefix);
   return {

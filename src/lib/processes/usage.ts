@@ -119,6 +119,26 @@ export function readUsage(pids: readonly number[]): ProcessUsage | undefined {
   return memoryBytes === 0 ? undefined : { cpuSeconds, threadSeconds, memoryBytes };
 }
 
+/**
+ * Returns the time for which each thread has been running or has waited for a core. A thread that never
+ * sleeps is saturated, even if other programs take most of its core. Empty without scheduler statistics.
+ */
+export function readRunnableSeconds(pids: readonly number[]): ReadonlyMap<string, number> {
+  const seconds = new Map<string, number>();
+  for (const pid of pids) {
+    try {
+      for (const thread of readdirSync(`/proc/${pid}/task`)) {
+        const text = readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8');
+        const [runningNs = 0, waitingNs = 0] = text.split(' ').map(Number);
+        seconds.set(thread, (runningNs + waitingNs) / 1e9);
+      }
+    } catch {
+      // The process or thread has exited in the meantime.
+    }
+  }
+  return seconds;
+}
+
 function parseStatusBytes(status: string, field: RegExp): number | undefined {
   const kibibytes = field.exec(status)?.[1];
   return kibibytes === undefined ? undefined : Number(kibibytes) * KIBIBYTE;

@@ -17,6 +17,7 @@ import {
   readCredentials,
   explainAccessError,
 } from './access.ts';
+import { parseGatewayResponse } from './gateway-response.ts';
 import { makeEtcdAdmin } from './admin.ts';
 import { connectTo } from './client.ts';
 import {
@@ -104,6 +105,7 @@ export function makeEtcdTarget(nodes: LaunchedNodeUrls = new LaunchedNodeUrls())
         access.user === undefined && access.tls === undefined
           ? toHttpRequest(invocation, options)
           : undefined,
+      parseResponse: parseGatewayResponse,
     },
     readLogSyncCount: (url, timeoutNs) => readMetric(url, FSYNC_COUNT_METRIC, timeoutNs),
   };

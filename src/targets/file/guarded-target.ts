@@ -77,7 +77,8 @@ export function wrapWithContractChecks(
     }),
     probe: (url, timeoutNs, isStrict = false) =>
       probeNodeStatus(file, { url, role: launcher.roleAt(url), isStrict }, timeoutNs),
-    attach({ settings }) {
+    attach({ settings, priorValue = null }) {
+      written.recordWrittenValue(priorValue);
       runSettings = settings;
       return { [Symbol.asyncDispose]: async () => {} };
     },

@@ -67,8 +67,7 @@ interface PendingRequest {
  */
 export class Connection implements AsyncDisposable {
   readonly #url: URL;
-  /** The request text after the path. Some servers must normalize unconventional header case. */
-  readonly #versionAndHost: string;
+  readonly #host: string;
   readonly #tls: TlsOptions;
   readonly #keepsHeaders: boolean;
   #socket: net.Socket | undefined;
@@ -89,7 +88,7 @@ export class Connection implements AsyncDisposable {
     this.#keepsHeaders = keepsHeaders;
     this.#url = new URL(url);
     this.#tls = tlsOptions;
-    this.#versionAndHost = ` HTTP/1.1\r\nHost: ${this.#url.host}\r\n`;
+    this.#host = this.#url.host;
   }
 
   /**
@@ -106,7 +105,7 @@ export class Connection implements AsyncDisposable {
     assert(this.#pending === undefined, 'a request was sent while another was pending');
     let text: string;
     try {
-      text = this.#serializeRequest(request);
+      text = serializeRequest(request, this.#host);
     } catch (error) {
       return Promise.resolve({ type: 'never-sent', error: String(error) });
     }
@@ -135,17 +134,6 @@ export class Connection implements AsyncDisposable {
     this.#failPendingRequest('the client closed the connection');
     if (socket === undefined || socket.closed) return;
     await new Promise<void>((resolve) => void socket.once('close', () => resolve()));
-  }
-
-  #serializeRequest({ method, path, headers, body }: HttpRequest): string {
-    if (!path.startsWith('/') || INVALID_PATH_CHARS.test(path)) {
-      throw new TypeError(`${JSON.stringify(path)} is not a valid HTTP path`);
-    }
-    const head = `${method} ${path}${this.#versionAndHost}${headers === undefined ? '' : formatHeaders(headers)}`;
-    if (body === undefined) return `${head}\r\n`;
-    const isTyped = headers !== undefined && /^content-type:/im.test(head);
-    const type = isTyped ? '' : 'Content-Type: application/json\r\n';
-    return `${head}${type}Content-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
   }
 
   #openSocket(): net.Socket {
@@ -262,6 +250,25 @@ export class Connection implements AsyncDisposable {
     clearTimeout(pending?.timer);
     pending?.resolve(exchange);
   }
+}
+
+/**
+ * Returns the text of a request. Some servers must normalize unconventional header case.
+ *
+ * @throws TypeError for an invalid path or header
+ */
+export function serializeRequest(
+  { method, path, headers, body }: HttpRequest,
+  host: string,
+): string {
+  if (!path.startsWith('/') || INVALID_PATH_CHARS.test(path)) {
+    throw new TypeError(`${JSON.stringify(path)} is not a valid HTTP path`);
+  }
+  const head = `${method} ${path} HTTP/1.1\r\nHost: ${host}\r\n${headers === undefined ? '' : formatHeaders(headers)}`;
+  if (body === undefined) return `${head}\r\n`;
+  const isTyped = headers !== undefined && /^content-type:/im.test(head);
+  const type = isTyped ? '' : 'Content-Type: application/json\r\n';
+  return `${head}${type}Content-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
 }
 
 /** @throws TypeError for an invalid header name or value */

@@ -60,6 +60,7 @@ export async function loadDriverTarget(
       return nodes.probe === undefined ? probeByDriver(...args) : nodes.probe(...args);
     },
     attach(context) {
+      written.recordWrittenValue(context.priorValue ?? null);
       mkdirSync(context.logDir, { recursive: true });
       const pool = new DriverPool({ ...request, ...context, concurrency });
       attached = { pool, options: context.options };

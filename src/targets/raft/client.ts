@@ -46,6 +46,13 @@ export function connectTo(url: string, { readMode, model, inSessions }: ConnectO
   };
 }
 
+/** Returns the completion for the body of a response with status 200. */
+export function parseCompletion(model: string, invocation: Invocation, body: string): Completion {
+  const response = { type: 'answer', status: 200, body } as const;
+  const outcome = toAttemptOutcome(requireStoreCall(model, invocation), response);
+  return outcomeToCompletion(model, invocation, outcome);
+}
+
 /** @throws UserError (`usage`, GONG-E054) */
 function requireStoreCall(model: string, invocation: Invocation): Call {
   const call = toStoreCall(model, invocation);

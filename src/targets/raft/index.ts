@@ -28,7 +28,7 @@ import {
 import { Connection, type HttpExchangeResult } from '../http/connection.ts';
 import { type JsonObject, parseJsonObject, parseMembers } from '../responses.ts';
 import { hasOwnAddress } from '../relay/announced.ts';
-import { connectTo } from './client.ts';
+import { connectTo, parseCompletion } from './client.ts';
 import { chooseFileCorruption } from './damage.ts';
 import { readMetric } from '../http/metrics.ts';
 import { toHttpRequest } from './requests.ts';
@@ -117,6 +117,7 @@ export function makeRaftTarget(
         const call = toStoreCall(model, invocation);
         return call && toHttpRequest(call, { readMode, stamp: undefined });
       },
+      parseResponse: (invocation, body, { model }) => parseCompletion(model, invocation, body),
     },
     readLogSyncCount: (url, timeoutNs) =>
       readMetric(url, 'gong_raft_fsync_seconds_count', timeoutNs),

@@ -1,3 +1,4 @@
+import { defined } from '../../../lib/assert.ts';
 import { readCpuSeconds, cpuSecondsOfMachine } from '../../../lib/processes/usage.ts';
 import { generateHttpLoad } from '../../../experiments/bench/load/http-load.ts';
 import type { Operation, BenchmarkedStore } from './system.ts';
@@ -45,11 +46,15 @@ export async function measureLoad(
   let before = readCpuAndWallTimes(system);
   let after = before;
   let syncedMs = 0;
+  const sent: number[] = [];
   const { latency, seconds, completed, counts, leadIn } = await generateHttpLoad({
     urls: [await system.leaderUrl()],
     connections,
-    requestsOf: (connection) =>
-      isDivided ? requests.filter((_, i) => i % connections === connection) : requests,
+    nextRequest(connection) {
+      const turn = (sent[connection] = (sent[connection] ?? -1) + 1);
+      const index = isDivided ? turn * connections + connection : turn;
+      return { request: defined(requests[index % requests.length], 'there is no request') };
+    },
     leadInMs,
     measuredMs,
     async begin() {

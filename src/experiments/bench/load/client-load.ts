@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { LatencyHistogram } from '../../../analysis/statistics/latency.ts';
 import type { Client, Completion, Invocation } from '../../../contracts/client.ts';
 import type { Clock } from '../../../contracts/clock.ts';
 import type { NodeId } from '../../../contracts/names.ts';
@@ -41,8 +42,15 @@ export interface ClientLoadOptions extends ClientPoolOptions, LoadTiming {
 export async function generateClientLoad(options: ClientLoadOptions): Promise<LoadResult> {
   const { clock, draw, ratePerSecond, timeoutNs = OPERATION_TIMEOUT_NS } = options;
   const ledger = new LoadOutcomeRecorder(options);
+  const startDelay = new LatencyHistogram();
   const schedule =
-    ratePerSecond === undefined ? undefined : new OpenLoopSchedule(options, ratePerSecond);
+    ratePerSecond === undefined
+      ? undefined
+      : new OpenLoopSchedule(
+          options,
+          ratePerSecond,
+          (ns) => ledger.hasStarted && startDelay.record(ns),
+        );
   const stop = new AbortController();
   const clients = runClientPool(options, {
     source: { next: (request) => ({ type: 'invoke', invocation: draw(request) }) },
@@ -84,14 +92,14 @@ export async function generateClientLoad(options: ClientLoadOptions): Promise<Lo
   await clients;
   const backlog = schedule?.findUnsentBacklog(ledger.sentCount);
   if (backlog !== undefined) ledger.recordUnsent(backlog.count, stoppedNs - backlog.firstDueNs);
-  return ledger.buildResult();
+  return { ...ledger.buildResult(), ...(schedule && { startDelay }) };
 }
 
 /** Performs each invocation once, and reports its outcome. */
 export async function performInvocations(
   options: ClientPoolOptions & {
     readonly signal: AbortSignal;
-    readonly onCompleted: (completion: Completion, waitedNs: number) => void;
+    readonly onCompleted: (completion: Completion, waitedNs: number, sent: Invocation) => void;
   },
   invocations: Iterator<Invocation, void>,
 ): Promise<void> {
@@ -107,7 +115,8 @@ export async function performInvocations(
     pauseAfterFailNs: PAUSE_AFTER_FAIL_NS,
     timeoutNs: OPERATION_TIMEOUT_NS,
     signal,
-    onCompleted: ({ invokedNs }, completion) => onCompleted(completion, clock.now() - invokedNs),
+    onCompleted: ({ invokedNs, invocation }, completion) =>
+      onCompleted(completion, clock.now() - invokedNs, invocation),
   });
 }
 
@@ -158,7 +167,12 @@ class OpenLoopSchedule {
   readonly #drained = new AbortController();
   #endNs = Infinity;
 
-  constructor({ clock, connections }: ClientPoolOptions, ratePerSecond: number) {
+  /** @param onTimer - receives the lateness of a timer that has started an operation */
+  constructor(
+    { clock, connections }: ClientPoolOptions,
+    ratePerSecond: number,
+    onTimer: (lateNs: number) => unknown,
+  ) {
     this.#clock = clock;
     this.#ratePerSecond = ratePerSecond;
     this.#beganNs = clock.now();
@@ -170,7 +184,10 @@ class OpenLoopSchedule {
       waitForNextStart: async (stop) => {
         if (!isWatching) stop.addEventListener('abort', () => this.#wake.abort());
         isWatching = true;
+        const freeNs = clock.now();
         const dueNs = await endless.waitForNextStart(this.#wake.signal);
+        if (dueNs !== undefined && dueNs > freeNs && !this.#wake.signal.aborted)
+          onTimer(clock.now() - dueNs);
         if ((dueNs ?? 0) < this.#endNs || stop.aborted) return dueNs;
         if (++idleClients === connections) this.#drained.abort();
         await once(stop, 'abort');

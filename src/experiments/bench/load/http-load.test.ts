@@ -15,8 +15,9 @@ async function serve(respond: http.RequestListener): Promise<string> {
 
 const TIME = { leadInMs: 20, measuredMs: 200 };
 
-test('each HTTP connection cycles through its own requests', async () => {
+test('each HTTP connection sends its own sequence of requests', async () => {
   const received = new Set<string>();
+  const sent = [0, 0];
   const url = await serve((request, response) => {
     received.add(`${request.method} ${request.url}`);
     request.resume().on('end', () => response.end('{}'));
@@ -25,10 +26,11 @@ test('each HTTP connection cycles through its own requests', async () => {
     ...TIME,
     urls: [url],
     connections: 2,
-    requestsOf: (connection) => [
-      { method: 'GET', path: `/${connection}` },
-      { method: 'PUT', path: `/${connection}`, body: '1' },
-    ],
+    nextRequest(connection) {
+      const isRead = (sent[connection] = (sent[connection] ?? 0) + 1) % 2 === 1;
+      const path = `/${connection}`;
+      return { request: isRead ? { method: 'GET', path } : { method: 'PUT', path, body: '1' } };
+    },
   });
   expect([...received].toSorted()).toEqual(['GET /0', 'GET /1', 'PUT /0', 'PUT /1']);
   expect(seen.counts.errorKinds).toEqual([]);
@@ -42,12 +44,13 @@ test('the connections are assigned to several nodes in turn', async () => {
       serve(({ url = '' }, response) => response.end(paths.add(url) && '{}')),
     ),
   );
-  const requestsOf = (connection: number) => [{ method: 'GET', path: `/${connection}` }] as const;
-  await generateHttpLoad({ ...TIME, urls, connections: 3, requestsOf });
+  const nextRequest = (connection: number) =>
+    ({ request: { method: 'GET', path: `/${connection}` } }) as const;
+  await generateHttpLoad({ ...TIME, urls, connections: 3, nextRequest });
   expect(received.map((paths) => [...paths].toSorted())).toEqual([['/0', '/2'], ['/1']]);
 });
 
-const requestsOf = () => [{ method: 'GET', path: '/' }] as const;
+const nextRequest = () => ({ request: { method: 'GET', path: '/' } }) as const;
 
 /** Loads a server from one connection until it has received `count` requests. */
 async function loadFor(
@@ -66,7 +69,7 @@ async function loadFor(
     signal: stop.signal,
     urls: [url],
     connections: 1,
-    requestsOf,
+    nextRequest,
   });
   return { ...seen, all: sumCounts([seen.leadIn, seen.counts]), received };
 }
@@ -125,7 +128,7 @@ test('requests in flight at the end of a load are awaited and counted', async ()
   const ended = Promise.withResolvers<void>();
   const url = await serve((_, response) => void ended.promise.then(() => response.end()));
   const end = (): void => ended.resolve();
-  const seen = await generateHttpLoad({ ...TIME, end, urls: [url], connections: 3, requestsOf });
+  const seen = await generateHttpLoad({ ...TIME, end, urls: [url], connections: 3, nextRequest });
   expect(seen).toMatchObject({ completed: 0, counts: { started: 3, succeeded: 3 } });
   expect(seen.latency.summary().minNs).toBeGreaterThan(0.9 * TIME.measuredMs * 1e6);
 });
@@ -137,7 +140,7 @@ test('requests that time out after the measured interval count as unanswered', a
     ...time,
     urls: [url],
     connections: 3,
-    requestsOf,
+    nextRequest,
   });
   expect(counts).toMatchObject({ succeeded: 0, failed: 0, errorKinds: [{ kind: 'timeout' }] });
   expect(counts.unanswered).toBeGreaterThanOrEqual(3);
@@ -154,7 +157,7 @@ test('aborting an HTTP load ends it immediately and keeps its results', async ()
     signal: interrupted.signal,
     urls: [url],
     connections: 1,
-    requestsOf,
+    nextRequest,
   });
   expect(seen.latency.count).toBeGreaterThan(0);
 });

@@ -2,6 +2,7 @@ import type { EventEmitter } from 'node:events';
 import autocannon from 'autocannon';
 import type { HttpRequest } from '../../../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
+import { serializeRequest } from '../../../targets/http/connection.ts';
 import { type LoadTiming, runMeasuredInterval } from './load-timing.ts';
 import { type LoadResult, LoadOutcomeRecorder, OPERATION_TIMEOUT_NS } from './ledger.ts';
 
@@ -13,16 +14,29 @@ interface AutocannonInternals extends EventEmitter {
   /** Opens a socket and sends a request: at the start, and after a close, an error or a timeout. */
   _connect(): void;
   _doRequest(): void;
+  /** Returns the next request as it is written to the socket. */
+  getRequestBuffer(): string;
+  readonly requestIterator: {
+    nextRequest(): void;
+    /** Receives each complete response, just before the event `response`. */
+    recordBody(request: unknown, status: number, body: string): void;
+  };
   _destroyConnection(): void;
   destroy(): void;
+}
+
+export interface CheckedRequest {
+  readonly request: HttpRequest;
+  /** Returns the error message if the body of a response with status 200 is wrong. */
+  readonly findError?: (body: string) => string | undefined;
 }
 
 export interface HttpLoadOptions extends LoadTiming {
   /** The connections are assigned to these nodes in turn. */
   readonly urls: readonly string[];
   readonly connections: number;
-  /** Returns the requests that a connection, numbered from 0, sends in a loop. */
-  readonly requestsOf: (connection: number) => readonly HttpRequest[];
+  /** Returns the request that a connection, numbered from 0, sends next. */
+  readonly nextRequest: (connection: number) => CheckedRequest;
 }
 
 const AUTOCANNON_DURATION_MARGIN_S = 24 * 3600;
@@ -52,7 +66,7 @@ function startAutocannon(
   url: string,
   connections: readonly number[],
   ledger: LoadOutcomeRecorder,
-  { requestsOf, leadInMs, measuredMs, timeoutNs = OPERATION_TIMEOUT_NS }: HttpLoadOptions,
+  { nextRequest, leadInMs, measuredMs, timeoutNs = OPERATION_TIMEOUT_NS }: HttpLoadOptions,
 ): { readonly instance: autocannon.Instance; readonly done: Promise<unknown> } {
   let opened = 0;
   const done = Promise.withResolvers<autocannon.Result>();
@@ -63,8 +77,9 @@ function startAutocannon(
       url,
       connections: connections.length,
       setupClient(client) {
-        client.setRequests(requestsOf(connections[opened++] ?? 0).map(toAutocannonRequest));
-        trackClientRequests(client, ledger);
+        const connection = connections[opened++] ?? 0;
+        const findError = supplyRequests(client, url, () => nextRequest(connection));
+        trackClientRequests(client, ledger, findError);
       },
       timeout: timeoutNs / SECOND,
       // Never reached: autocannon ends when all of its clients have stopped.
@@ -77,10 +92,28 @@ function startAutocannon(
   return { instance, done: done.promise };
 }
 
-/** Returns a copy, because autocannon mutates the requests that it is given. */
-function toAutocannonRequest({ headers, ...request }: HttpRequest): autocannon.Request {
-  const type = request.body === undefined ? {} : { 'content-type': 'application/json' };
-  return { ...request, headers: { ...type, ...headers } };
+/**
+ * Makes one autocannon client send a new request each time. The options `setupRequest` and
+ * `onResponse` would copy all options and headers for every request.
+ *
+ * @returns a function that checks the last response
+ */
+function supplyRequests(
+  client: autocannon.Client,
+  url: string,
+  next: () => CheckedRequest,
+): () => string | undefined {
+  const internals = client as unknown as AutocannonInternals;
+  const { host } = new URL(url);
+  let sent: CheckedRequest | undefined;
+  let received = '';
+  internals.getRequestBuffer = () => {
+    sent = next();
+    return serializeRequest(sent.request, host);
+  };
+  internals.requestIterator.nextRequest = () => {};
+  internals.requestIterator.recordBody = (_request, _status, body) => void (received = body);
+  return () => sent?.findError?.(received);
 }
 
 /**
@@ -90,7 +123,11 @@ function toAutocannonRequest({ headers, ...request }: HttpRequest): autocannon.R
  * closes a connection, it reports nothing, keeps the lost request in its queue, and times every later
  * response from an earlier request. It also ignores `Connection: close`.
  */
-function trackClientRequests(client: autocannon.Client, ledger: LoadOutcomeRecorder): void {
+function trackClientRequests(
+  client: autocannon.Client,
+  ledger: LoadOutcomeRecorder,
+  findError: () => string | undefined,
+): void {
   const internals = client as unknown as AutocannonInternals;
   const connect = internals._connect.bind(client);
   const send = internals._doRequest.bind(client);
@@ -107,7 +144,8 @@ function trackClientRequests(client: autocannon.Client, ledger: LoadOutcomeRecor
     isClosing = !shouldKeepAlive;
   });
   internals.on('response', (status: number, _bytes: number, latencyMs: number) => {
-    if (status !== 200) return fail(`HTTP ${status}`);
+    const error = status === 200 ? findError() : `HTTP ${status}`;
+    if (error !== undefined) return fail(error);
     ledger.recordSuccess(latencyMs * MILLISECOND);
     sentMs = undefined;
   });

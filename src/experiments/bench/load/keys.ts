@@ -31,3 +31,25 @@ export function drawZipfian(random: SeededRandomGenerator, count: number): numbe
     if (area >= integral(rank + 0.5) - rank ** -ZIPFIAN_EXPONENT) return rank - 1;
   }
 }
+
+/** YCSB draws ranks from this many items, whatever the number of keys. */
+const SCRAMBLED_RANK_COUNT = 10_000_000_000;
+
+/**
+ * Draws a key number like YCSB's `ScrambledZipfianGenerator`, which hashes a rank with 64-bit FNV-1a.
+ * The most frequent rank gets one operation in 26.
+ */
+export function drawScrambledZipfian(random: SeededRandomGenerator, keys: number): number {
+  const rank = BigInt(drawZipfian(random, SCRAMBLED_RANK_COUNT));
+  let bits = 0xcbf29ce484222325n;
+  for (let shift = 0n; shift < 64n; shift += 8n)
+    bits = BigInt.asIntN(64, (bits ^ ((rank >> shift) & 0xffn)) * 0x100000001b3n);
+  return Number((bits < 0n ? -bits : bits) % BigInt(keys));
+}
+
+/** A permutation of the 32-bit integers that separates neighbors: the finalizer of MurmurHash3. */
+export function hashKeyNumber(key: number): number {
+  const first = Math.imul(key ^ (key >>> 16), 0x85ebca6b);
+  const second = Math.imul(first ^ (first >>> 13), 0xc2b2ae35);
+  return (second ^ (second >>> 16)) >>> 0;
+}

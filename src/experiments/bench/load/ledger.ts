@@ -31,6 +31,8 @@ export interface LoadResult {
   readonly slowErrorTimeShare: number;
   /** Operations that ended before the measured interval. */
   readonly leadIn: OperationCounts;
+  /** In an open loop: how late the timers started the operations that had a free connection. */
+  readonly startDelay?: LatencyHistogram;
 }
 
 /**

@@ -1,12 +1,24 @@
-// The entry point of the child process that `LoadGeneratorProcess` starts.
-import { defined } from '../../../lib/assert.ts';
-import { generateHttpLoad } from './http-load.ts';
-import type { LoadProcessMessage, HttpLoadJob, LoadProcessCommand } from './load-process.ts';
+// The entry point of the child process that `LoadProcess` starts.
+import type { NodeId } from '../../../contracts/names.ts';
+import { assertNever, defined } from '../../../lib/assert.ts';
+import { readRunConfig, type RunConfig } from '../../run/options.ts';
+import { LoadGenerator, toConnectOptions } from './generator.ts';
+import {
+  type EncodedResult,
+  encodeError,
+  encodeResult,
+  type LoadProcessCommand,
+  type LoadProcessMessage,
+  type LoadRequest,
+} from './load-protocol.ts';
 
+const owned = new AsyncDisposableStack();
+let config: RunConfig | undefined;
+let generator: LoadGenerator | undefined;
 let stopped = new AbortController();
 let go = Promise.withResolvers<void>();
 
-const send = (message: LoadProcessMessage): void => void process.send?.(message);
+const send = (message: LoadProcessMessage): void => void process.send?.(message, () => {});
 
 async function notifyParentAndWait(type: 'begin' | 'end'): Promise<void> {
   go = Promise.withResolvers();
@@ -14,27 +26,63 @@ async function notifyParentAndWait(type: 'begin' | 'end'): Promise<void> {
   await go.promise;
 }
 
-async function runRequestedLoad({ requests, ...job }: HttpLoadJob): Promise<void> {
-  stopped = new AbortController();
-  const { latency, ...seen } = await generateHttpLoad({
-    connections: requests.length,
-    requestsOf: (connection) =>
-      defined(requests[connection], 'a connection has no prepared requests'),
-    ...job,
-    signal: stopped.signal,
-    begin: () => notifyParentAndWait('begin'),
-    end: () => notifyParentAndWait('end'),
-  });
-  send({ type: 'seen', seen, histogram: latency.encode() });
+async function perform(request: LoadRequest): Promise<EncodedResult | undefined> {
+  switch (request.type) {
+    case 'open': {
+      const { flags, serverSettings, keyPrefix } = request.recipe;
+      config = await readRunConfig(flags, serverSettings, keyPrefix);
+      return undefined;
+    }
+    case 'setup': {
+      const { setup, logDir } = request;
+      const run = defined(config, 'the target was not loaded');
+      const cluster = {
+        nodes: [...setup.urls.keys()],
+        spares: [],
+        url: (node: NodeId) => setup.urls.get(node) ?? '',
+        onUnexpectedExit: () => {},
+        [Symbol.asyncDispose]: async () => {},
+      };
+      const first = defined(setup.operations[0], 'there is no operation');
+      const context = { cluster, logDir, settings: run.settings, options: toConnectOptions(first) };
+      // The parent has written strings, unless each worker has the keys of its own workload.
+      owned.use(
+        run.target.attach?.(first.type === 'workload' ? context : { ...context, priorValue: '' }),
+      );
+      generator = new LoadGenerator(run, setup);
+      return undefined;
+    }
+    case 'prepare':
+      await defined(generator, 'there was no setup').prepare(request.job);
+      return undefined;
+    case 'run': {
+      stopped = new AbortController();
+      const result = await defined(generator, 'there was no setup').run(request.job, {
+        ...request.time,
+        signal: stopped.signal,
+        begin: () => notifyParentAndWait('begin'),
+        end: () => notifyParentAndWait('end'),
+      });
+      const escaped = config?.uncaughtError();
+      if (escaped !== undefined) throw escaped;
+      return encodeResult(result);
+    }
+    default:
+      return assertNever(request);
+  }
 }
 
 process.on('message', (message: LoadProcessCommand) => {
   if (message.type === 'go') return go.resolve();
   if (message.type === 'stop') return stopped.abort();
-  runRequestedLoad(message.request).catch((error: Error) => send({ type: 'failed', error }));
+  perform(message).then(
+    (result) => send({ type: 'done', result }),
+    (error: unknown) => send({ type: 'failed', error: encodeError(error) }),
+  );
 });
-// The parent process has exited.
-process.on('disconnect', () => process.exit());
+// The parent has finished or exited. The disposal stops the processes of a driver.
+const exit = (): void => void owned.disposeAsync().finally(() => process.exit());
+if (process.connected) process.on('disconnect', exit);
+else exit();
 // Ctrl-C reaches every process in the terminal, but the parent decides when to stop.
 process.on('SIGINT', () => {});
-send({ type: 'ready' });

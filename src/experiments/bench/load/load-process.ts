@@ -1,9 +1,17 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import type { HttpRequest } from '../../../contracts/target.ts';
-import { LatencyHistogram } from '../../../analysis/statistics/latency.ts';
-import type { HttpLoadOptions } from './http-load.ts';
-import { type LoadResult, OPERATION_TIMEOUT_NS } from './ledger.ts';
+import { defined } from '../../../lib/assert.ts';
+import type { GeneratorSetup, JobResult, LoadJob, LoadWorker } from './generator.ts';
+import {
+  decodeError,
+  decodeResult,
+  type EncodedResult,
+  type LoadProcessCommand,
+  type LoadProcessMessage,
+  type LoadRequest,
+  type TargetRecipe,
+} from './load-protocol.ts';
+import type { LoadTiming } from './load-timing.ts';
 
 const LOAD_PROCESS_ENTRY_URL = new URL('./load-process-main.ts', import.meta.url);
 /**
@@ -16,107 +24,91 @@ const NO_MEMORY_REDUCER_FLAG = '--no-memory-reducer';
 /** autocannon's timer causes this harmless warning when a request times out. */
 const NO_TIMEOUT_WARNING_FLAG = '--disable-warning=TimeoutNegativeWarning';
 
-export interface HttpLoadJob extends Pick<
-  HttpLoadOptions,
-  'urls' | 'leadInMs' | 'measuredMs' | 'startAtMs'
-> {
-  readonly requests: readonly (readonly HttpRequest[])[];
-  readonly timeoutNs: number;
-}
-
-export type LoadProcessCommand =
-  | { readonly type: 'load'; readonly request: HttpLoadJob }
-  /** The parent has run its `begin` or `end` callback. */
-  | { readonly type: 'go' }
-  | { readonly type: 'stop' };
-
-export type LoadProcessMessage =
-  | { readonly type: 'ready' }
-  /** The measured interval is about to start or has just ended. The child waits for `go`. */
-  | { readonly type: 'begin' | 'end' }
-  | {
-      readonly type: 'seen';
-      readonly seen: Omit<LoadResult, 'latency'>;
-      readonly histogram: string;
-    }
-  | { readonly type: 'failed'; readonly error: Error };
+/** The time that a child gets to stop the processes of its driver. */
+const EXIT_TIMEOUT_MS = 5000;
 
 /**
- * Runs `generateHttpLoad` in a dedicated process, so that other work cannot delay it. The process is
- * reused for all measurements, which keeps its code JIT-compiled.
+ * Runs a `LoadGenerator` in a dedicated process, so that other work cannot delay it. The process is
+ * reused for all measurements, which keeps its code JIT-compiled. Calls must not overlap, and they
+ * reject if the process exits.
  */
-export class LoadGeneratorProcess implements AsyncDisposable {
+export class LoadProcess implements LoadWorker, AsyncDisposable {
   readonly #child: ChildProcess;
   readonly #exited: Promise<unknown>;
-  /** Resolves when the process has loaded its code, or has ended. Until then it competes for the CPU. */
-  readonly ready: Promise<unknown>;
+  readonly #opened: Promise<unknown>;
 
-  constructor() {
+  /** Starts to load the target at once, because that competes for the CPU. */
+  constructor(recipe: TargetRecipe) {
     this.#child = fork(LOAD_PROCESS_ENTRY_URL, {
       execArgv: [NO_PARALLEL_GC_FLAG, NO_MEMORY_REDUCER_FLAG, NO_TIMEOUT_WARNING_FLAG],
       serialization: 'advanced',
-      stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
+      // The output of a target file must not mix with that of --json.
+      stdio: ['ignore', 2, 'inherit', 'ipc'],
     });
     this.#exited = once(this.#child, 'exit');
-    this.ready = Promise.race([once(this.#child, 'message'), this.#exited]);
+    this.#opened = this.#request({ type: 'open', recipe });
+    // `setUp` reports a failure.
+    this.#opened.catch(() => {});
   }
 
   get pid(): number | undefined {
     return this.#child.pid;
   }
 
-  /** Runs one load; calls must not overlap. Rejects if the process exits or the load fails. */
-  async runLoad(options: HttpLoadOptions): Promise<LoadResult> {
-    const { urls, connections, requestsOf, leadInMs, measuredMs, startAtMs, signal } = options;
-    const { timeoutNs = OPERATION_TIMEOUT_NS } = options;
-    const requests = Array.from({ length: connections }, (_, i) => requestsOf(i));
-    const seen = Promise.withResolvers<LoadResult>();
+  /** @param logDir - the directory for the logs of a driver */
+  async setUp(setup: GeneratorSetup, logDir: string): Promise<void> {
+    await this.#opened;
+    await this.#request({ type: 'setup', setup, logDir });
+  }
+
+  async prepare(job: LoadJob): Promise<void> {
+    await this.#request({ type: 'prepare', job });
+  }
+
+  async run(job: LoadJob, timing: LoadTiming): Promise<JobResult> {
+    const { leadInMs, measuredMs, startAtMs } = timing;
+    const time = { leadInMs, measuredMs, startAtMs };
+    const result = await this.#request({ type: 'run', job, time }, timing);
+    return decodeResult(defined(result, 'a load has no result'));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    using _timer = setTimeout(() => this.#child.kill('SIGKILL'), EXIT_TIMEOUT_MS);
+    if (this.#child.connected) this.#child.disconnect();
+    await this.#exited;
+  }
+
+  async #request(
+    request: LoadRequest,
+    callbacks: Pick<LoadTiming, 'begin' | 'end' | 'signal'> = {},
+  ): Promise<EncodedResult | undefined> {
+    const { signal } = callbacks;
+    const response = Promise.withResolvers<EncodedResult | undefined>();
     const onMessage = (message: LoadProcessMessage): void => {
-      switch (message.type) {
-        case 'ready':
-          return;
-        case 'begin':
-        case 'end':
-          void Promise.resolve(options[message.type]?.()).then(
-            () => this.#sendToChild({ type: 'go' }),
-            seen.reject,
-          );
-          return;
-        case 'seen':
-          return seen.resolve({
-            ...message.seen,
-            latency: LatencyHistogram.decode(message.histogram),
-          });
-        case 'failed':
-          return seen.reject(message.error);
-      }
+      if (message.type === 'done') return response.resolve(message.result);
+      if (message.type === 'failed') return response.reject(decodeError(message.error));
+      Promise.resolve(callbacks[message.type]?.()).then(
+        () => this.#sendToChild({ type: 'go' }),
+        response.reject,
+      );
     };
     const stop = (): void => this.#sendToChild({ type: 'stop' });
-    const lost = (): void => seen.reject(new Error('the load generator exited unexpectedly'));
+    const lost = (): void => response.reject(new Error('the load generator exited unexpectedly'));
+    this.#exited.then(lost, response.reject);
     this.#child.on('message', onMessage);
-    this.#child.once('exit', lost);
     signal?.addEventListener('abort', stop);
     try {
-      this.#sendToChild({
-        type: 'load',
-        request: { urls, requests, leadInMs, measuredMs, startAtMs, timeoutNs },
-      });
+      this.#sendToChild(request);
       if (signal?.aborted === true) stop();
-      return await seen.promise;
+      return await response.promise;
     } finally {
       this.#child.off('message', onMessage);
-      this.#child.off('exit', lost);
       signal?.removeEventListener('abort', stop);
     }
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#child.kill('SIGKILL');
-    await this.#exited;
-  }
-
   #sendToChild(message: LoadProcessCommand): void {
-    // If the child has exited, the pending load is rejected by the exit handler.
-    if (this.#child.connected) this.#child.send(message);
+    // If the child has exited, the pending request is rejected by the exit handler.
+    if (this.#child.connected) this.#child.send(message, () => {});
   }
 }

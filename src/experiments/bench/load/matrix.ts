@@ -7,6 +7,7 @@ import { type LatencyBound, KneeSearch } from './knee.ts';
 import { type BenchCombination, measureCombination, type MeasureOptions } from './measure.ts';
 import type { BenchOperation } from './operations.ts';
 import type { LoadPhase } from './prepare.ts';
+import type { WrongReads } from './read-verifier.ts';
 
 /** Collects the results while the load runs, so that they survive an error. */
 export interface BenchResultsAccumulator {
@@ -15,6 +16,8 @@ export interface BenchResultsAccumulator {
   /** Counts the operations that belong to no reported measurement, such as those of the warm-up. */
   readonly unmeasured: OperationCounter;
   loadPhase: LoadPhase | null;
+  /** Includes those of the warm-up. */
+  wrongReads?: WrongReads | undefined;
   /** The Unix time at which the process was ready to start its first load. */
   readyMs: number;
 }

@@ -1,6 +1,10 @@
 import type { Invocation } from '../../../contracts/client.ts';
-import type { SeededRandomGenerator } from '../../../lib/prng.ts';
-import { type KeyDistribution, createKeySampler } from './keys.ts';
+import { makeRandom, type SeededRandomGenerator } from '../../../lib/prng.ts';
+import { type KeyDistribution, createKeySampler, hashKeyNumber } from './keys.ts';
+import { deriveValuePair, ValueGenerator } from './values.ts';
+
+/** Increases with every change of the keys or values that makes earlier results incomparable. */
+export const LOAD_VERSION = 2;
 
 export interface BenchOperation {
   /** The name on the command line and in tables, such as `read:stale`. */
@@ -21,43 +25,80 @@ export interface KeySpaceSettings {
 
 export const KEY_COUNT_MAX = 10_000_000;
 
-/** The prefix separates these keys from those of the canary clients. */
-export const keyName = (key: number): string => `bench-${key}`;
 /** Transactions use separate keys, which all belong to this group. */
 const TRANSACTION_KEY_GROUP_NAME = 'bench-txn';
 
-export function createOperationSampler(
-  { type, readShare }: BenchOperation,
-  { keys, distribution, valueBytes }: KeySpaceSettings,
-): (random: SeededRandomGenerator) => Invocation {
-  const drawKey = createKeySampler(keys, distribution);
-  const values = twoValuesOfSize(valueBytes);
-  return (random) => {
-    const key = keyName(drawKey(random));
-    if (type === 'txn') {
-      const other = keyName(drawKey(random));
-      const parts = [
-        ['r', key, null],
-        ['w', other, random.pick(values)],
-      ];
-      return { f: 'txn', key: TRANSACTION_KEY_GROUP_NAME, value: parts };
+/** A compare-and-set must know the possible values, so other operations must not write its keys. */
+const casKeyName = (key: number): string => `bench-cas-${key}`;
+
+/**
+ * A seeded stream of keys and values. All samplers continue this stream, because a store could serve
+ * a repeated one from its cache.
+ */
+export class OperationStream {
+  readonly data: KeySpaceSettings;
+  readonly random: SeededRandomGenerator;
+  readonly values: ValueGenerator;
+  readonly #types: ReadonlySet<BenchOperation['type']>;
+  readonly #hasHashedKeys: boolean;
+
+  /** @param operations - all operations of the benchmark, which share the keys */
+  constructor(data: KeySpaceSettings, operations: readonly BenchOperation[], seed: string) {
+    this.data = data;
+    this.random = makeRandom(seed);
+    this.values = new ValueGenerator(data.valueBytes, seed);
+    this.#types = new Set(operations.map(({ type }) => type));
+    // YCSB inserts its records in hashed order.
+    this.#hasHashedKeys = this.#types.has('ycsb');
+  }
+
+  /** The prefix separates these keys from those of the canary clients. */
+  keyName(key: number): string {
+    return `bench-${this.#hasHashedKeys ? hashKeyNumber(key) : key}`;
+  }
+
+  createSampler({ type, readShare }: BenchOperation): () => Invocation {
+    const { data, random, values } = this;
+    const drawKey = createKeySampler(data.keys, data.distribution);
+    return () => {
+      if (type === 'cas') {
+        const key = casKeyName(drawKey(random));
+        // The key holds one of the two values, so half of the operations apply in any order.
+        return { f: 'cas', key, value: random.shuffle(deriveValuePair(key, data.valueBytes)) };
+      }
+      const key = this.keyName(drawKey(random));
+      if (type === 'txn') {
+        const other = this.keyName(drawKey(random));
+        const parts = [
+          ['r', key, null],
+          ['w', other, values.nextValue(other)],
+        ];
+        return { f: 'txn', key: TRANSACTION_KEY_GROUP_NAME, value: parts };
+      }
+      if (random.float() < readShare) return { f: 'read', key, value: null };
+      return { f: 'write', key, value: values.nextValue(key) };
+    };
+  }
+
+  /** The number of writes of the load phase. Transactions and workloads write their own keys. */
+  countInitialWrites(): number {
+    return this.data.keys * (Number(this.#hasRecords()) + Number(this.#types.has('cas')));
+  }
+
+  /** Writes each key once, so that every read finds a value. */
+  *initialWrites(): Generator<Invocation, void> {
+    const { keys, valueBytes } = this.data;
+    for (let i = 0; i < (this.#hasRecords() ? keys : 0); i++) {
+      const key = this.keyName(i);
+      yield { f: 'write', key, value: this.values.nextValue(key) };
     }
-    // Each key holds one of two values, so a precomputed CAS succeeds half of the time.
-    if (type === 'cas') return { f: 'cas', key, value: random.shuffle(values) };
-    if (random.float() < readShare) return { f: 'read', key, value: null };
-    return { f: 'write', key, value: random.pick(values) };
-  };
-}
+    for (let i = 0; i < (this.#types.has('cas') ? keys : 0); i++) {
+      const key = casKeyName(i);
+      yield { f: 'write', key, value: deriveValuePair(key, valueBytes)[0] };
+    }
+  }
 
-/** Writes each key once, so that every read finds a value. */
-export function* initialKeyWrites({
-  keys,
-  valueBytes,
-}: KeySpaceSettings): Generator<Invocation, void> {
-  const [value = ''] = twoValuesOfSize(valueBytes);
-  for (let key = 0; key < keys; key++) yield { f: 'write', key: keyName(key), value };
-}
-
-export function twoValuesOfSize(bytes: number): readonly string[] {
-  return ['a'.repeat(bytes), 'b'.repeat(bytes)];
+  #hasRecords(): boolean {
+    return !this.#types.isDisjointFrom(new Set(['write', 'read', 'mixed', 'ycsb']));
+  }
 }

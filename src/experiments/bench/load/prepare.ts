@@ -1,8 +1,7 @@
-import type { Completion } from '../../../contracts/client.ts';
+import type { Completion, Invocation } from '../../../contracts/client.ts';
 import type { Clock } from '../../../contracts/clock.ts';
 import type { HttpRequest } from '../../../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
-import { makeRandom } from '../../../lib/prng.ts';
 import { UserError } from '../../../lib/user-error.ts';
 import type { CannedResponses } from './ceiling.ts';
 import { performInvocations } from './client-load.ts';
@@ -11,18 +10,14 @@ import {
   OperationCounter,
 } from '../../../analysis/statistics/operation-counts.ts';
 import { OPERATION_TIMEOUT_NS } from './ledger.ts';
-import {
-  type KeySpaceSettings,
-  initialKeyWrites,
-  type BenchOperation,
-  createOperationSampler,
-} from './operations.ts';
+import { findRequestBuilder, toConnectOptions } from './generator.ts';
+import type { BenchOperation, OperationStream } from './operations.ts';
 import type { BenchCluster } from './store.ts';
 
 export interface PrepareOptions {
   readonly store: BenchCluster;
   readonly operations: readonly BenchOperation[];
-  readonly data: KeySpaceSettings;
+  readonly stream: OperationStream;
   readonly clock: Clock;
   readonly signal: AbortSignal;
   readonly unmeasured: OperationCounter;
@@ -44,47 +39,54 @@ const RESPONSE_SAMPLE_COUNT = 64;
 /**
  * Writes every key once, so that reads find a value.
  *
+ * @param unwrittenKeys - receives the keys whose write was not acknowledged
  * @returns null for transactions and custom workloads, which write their own keys
  * @throws UserError (`infrastructure`, GONG-E314) if the store accepts no writes, or stops doing so
  */
 export async function populateKeys(
   prepared: PrepareOptions,
   log: (text: string) => void,
+  unwrittenKeys: string[],
 ): Promise<LoadPhase | null> {
-  const { store, operations, data, clock, signal, unmeasured } = prepared;
+  const { store, operations, stream, clock, signal, unmeasured } = prepared;
   const writer = operations.find(({ type }) => type !== 'txn' && type !== 'workload');
   if (writer === undefined) return null;
-  log(`writing ${data.keys} keys\n`);
+  const keys = stream.countInitialWrites();
+  log(`writing ${keys} keys\n`);
   const leader = await store.findLeader();
-  const { model, readMode } = writer;
+  const options = toConnectOptions(writer);
   const most =
     store.target.hasCostlyClients === true ? COSTLY_CONNECTION_COUNT : SETUP_CONNECTION_COUNT;
-  const connections = Math.min(most, data.keys);
-  await prepareBenchClients(store, store.url(leader), writer, connections);
+  const connections = Math.min(most, keys);
+  await store.target.prepareClients?.(store.url(leader), options, connections);
   const tally = new OperationCounter(OPERATION_TIMEOUT_NS);
   const refused = new AbortController();
   const beganNs = clock.now();
   let [consecutiveErrors, loggedNs] = [0, beganNs];
-  const onCompleted = (completion: Completion, waitedNs: number): void => {
+  const onCompleted = (
+    completion: Completion,
+    waitedNs: number,
+    { key = '' }: Invocation,
+  ): void => {
     if (completion.type === 'ok') tally.recordSuccess();
     else tally.recordError(completion.error, waitedNs);
+    if (completion.type !== 'ok') unwrittenKeys.push(key);
     consecutiveErrors = completion.type === 'ok' ? 0 : consecutiveErrors + 1;
     if (consecutiveErrors >= CONSECUTIVE_ERRORS_MAX) refused.abort();
     if (clock.now() - loggedNs < PROGRESS_INTERVAL_NS) return;
     loggedNs = clock.now();
-    log(`  ${tally.counts().succeeded} of ${data.keys} keys are written\n`);
+    log(`  ${tally.counts().succeeded} of ${keys} keys are written\n`);
   };
   await performInvocations(
     {
       clock,
       nodes: [leader],
-      connect: (node) =>
-        store.target.connect(store.url(node), { model, readMode, inSessions: false }),
+      connect: (node) => store.target.connect(store.url(node), options),
       connections,
       signal: AbortSignal.any([signal, refused.signal]),
       onCompleted,
     },
-    initialKeyWrites(data),
+    stream.initialWrites(),
   );
   const counts = tally.counts();
   unmeasured.add(counts);
@@ -94,36 +96,24 @@ export async function populateKeys(
   throw new UserError({
     kind: 'infrastructure',
     code: 'GONG-E314',
-    what: `${store.target.name} accepted ${accepted} of the ${data.keys} initial writes`,
+    what: `${store.target.name} accepted ${accepted} of the ${keys} initial writes`,
     why: `the most frequent error was: ${counts.errorKinds[0]?.kind}`,
     fix: 'check the node logs; fewer --keys or a smaller --value-size may help',
   });
-}
-
-/** Starts the processes of a client driver, so that their start is not measured. */
-export async function prepareBenchClients(
-  { target }: BenchCluster,
-  url: string,
-  { model, readMode }: BenchOperation,
-  connections: number,
-): Promise<void> {
-  await target.prepareClients?.(url, { model, readMode, inSessions: false }, connections);
 }
 
 /** Samples the store's responses for the bare server; undefined without HTTP requests. */
 export async function captureCannedResponses(
   prepared: PrepareOptions,
 ): Promise<CannedResponses | undefined> {
-  const { store, operations, data, signal } = prepared;
-  const { requests } = store.target;
-  if (requests === undefined) return undefined;
+  const { store, operations, stream, signal } = prepared;
   const url = store.url(await store.findLeader());
   const answers: Record<string, string> = {};
   for (const operation of operations.filter(({ type }) => type !== 'ycsb')) {
-    const draw = createOperationSampler(operation, data);
-    const random = makeRandom('answers');
+    const requests = findRequestBuilder(store.target, { operation, ratePerSecond: undefined });
+    const draw = stream.createSampler(operation);
     for (let i = 0; i < RESPONSE_SAMPLE_COUNT && !signal.aborted; i++) {
-      const request = requests.buildRequest(draw(random), operation);
+      const request = requests?.buildRequest(draw(), operation);
       if (request === undefined) return undefined;
       const { method, path } = request;
       // A response is stored by method and path, and by method for paths that contain a key.

@@ -23,6 +23,10 @@ export class BenchCluster {
     return this.#cluster.url(node);
   }
 
+  listUrls(): ReadonlyMap<NodeId, string> {
+    return new Map(this.#cluster.nodes.map((node) => [node, this.url(node)]));
+  }
+
   listServingNodes(): readonly NodeId[] {
     return selectServingNodes(this.#cluster.nodes, assignRoles(this.target.roles, this.#cluster));
   }

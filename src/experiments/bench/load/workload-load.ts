@@ -10,12 +10,14 @@ import type { SeededRandomGenerator } from '../../../lib/prng.ts';
 
 /** Draws the operations of a workload. Each measurement begins with keys in their initial state. */
 export class WorkloadLoad {
-  readonly workload: Workload;
+  readonly #workload: Workload;
   readonly #options: WorkloadOptions;
+  readonly #worker: number;
   #measurements = 0;
 
-  constructor(workload: Workload, options: WorkloadOptions) {
-    this.workload = workload;
+  constructor(workload: Workload, options: WorkloadOptions, worker: number) {
+    this.#workload = workload;
+    this.#worker = worker;
     this.#options = options;
   }
 
@@ -23,9 +25,9 @@ export class WorkloadLoad {
     concurrency: number,
     random: SeededRandomGenerator,
   ): (request: NextOperationRequest) => Invocation {
-    const generator = this.workload.generator({ ...this.#options, concurrency }, random);
+    const generator = this.#workload.generator({ ...this.#options, concurrency }, random);
     // The prefix also separates these keys from those of the canary clients.
-    const prefix = `bench-${this.#measurements++}-`;
+    const prefix = `bench-${this.#worker}-${this.#measurements++}-`;
     return (request) => {
       const decision = generator.next(request);
       assert(decision.type === 'invoke', 'a custom workload never waits or ends');

@@ -1,8 +1,8 @@
 import type { Client, Completion, Invocation } from '../../../contracts/client.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
-import type { SeededRandomGenerator } from '../../../lib/prng.ts';
-import { createKeySampler, drawZipfian } from './keys.ts';
-import { type KeySpaceSettings, keyName, twoValuesOfSize } from './operations.ts';
+import { drawScrambledZipfian, drawZipfian } from './keys.ts';
+import type { OperationStream } from './operations.ts';
+import type { ReadVerifier } from './read-verifier.ts';
 
 export interface YcsbWorkload {
   readonly read: 'read' | 'scan';
@@ -24,41 +24,46 @@ export const YCSB_WORKLOADS: ReadonlyMap<string, YcsbWorkload> = new Map<string,
 ]);
 
 const SCAN_LENGTH_MAX = 100;
-/** A prime above every key count. Multiplying by it spreads the popular keys over the key space. */
-const SCRAMBLING_PRIME = 15_485_863;
 
-/** The operations of the YCSB workloads. All measurements of a benchmark share the inserted keys. */
+/** The operations of the YCSB workloads. All measurements of a worker share the inserted keys. */
 export class YcsbKeySpace {
-  readonly #data: KeySpaceSettings;
-  readonly #values: readonly string[];
-  /** The number of each key whose insert has not completed, in ascending order. */
+  readonly #stream: OperationStream;
+  readonly #verifier: ReadVerifier;
+  readonly #worker: { readonly index: number; readonly count: number };
+  /** The position of each key whose insert has not completed, in ascending order. */
   readonly #inserting = new Map<string, number>();
+  /** The number of keys that this worker knows: those of the load phase, and then its own. */
   #allocated: number;
 
-  constructor(data: KeySpaceSettings) {
-    this.#data = data;
-    this.#values = twoValuesOfSize(data.valueBytes);
-    this.#allocated = data.keys;
+  constructor(
+    stream: OperationStream,
+    verifier: ReadVerifier,
+    worker: { readonly index: number; readonly count: number },
+  ) {
+    this.#stream = stream;
+    this.#verifier = verifier;
+    this.#worker = worker;
+    this.#allocated = stream.data.keys;
   }
 
   /** Returns invocations that only a client of `wrapClient` can perform. */
-  createSampler(workload: YcsbWorkload): (random: SeededRandomGenerator) => Invocation {
-    const { keys, distribution } = this.#data;
-    const drawRank = createKeySampler(keys, distribution);
-    const drawKey = (random: SeededRandomGenerator): string => {
-      if (workload.readsLatest !== true)
-        return keyName((drawRank(random) * SCRAMBLING_PRIME) % keys);
-      const [stored = this.#allocated] = this.#inserting.values();
-      return keyName(stored - 1 - drawZipfian(random, stored));
+  createSampler({ read, readShare, change, readsLatest }: YcsbWorkload): () => Invocation {
+    const { data, random, values } = this.#stream;
+    const drawPosition = (): number => {
+      if (readsLatest === true) {
+        const [stored = this.#allocated] = this.#inserting.values();
+        return stored - 1 - drawZipfian(random, stored);
+      }
+      const isUniform = data.distribution === 'uniform';
+      return isUniform ? random.integer(0, data.keys - 1) : drawScrambledZipfian(random, data.keys);
     };
-    return (random) => {
-      const { read, readShare, change } = workload;
+    return () => {
       if (random.float() >= readShare) {
-        const key = change === 'insert' ? this.#allocateKey() : drawKey(random);
-        return { f: change, key, value: random.pick(this.#values) };
+        const key = change === 'insert' ? this.#allocateKey() : this.#keyAt(drawPosition());
+        return { f: change, key, value: values.nextValue(key) };
       }
       const value = read === 'scan' ? random.integer(1, SCAN_LENGTH_MAX) : null;
-      return { f: read, key: drawKey(random), value };
+      return { f: read, key: this.#keyAt(drawPosition()), value };
     };
   }
 
@@ -77,6 +82,7 @@ export class YcsbKeySpace {
         if (leftNs <= 0) return { type: 'fail', error: 'the read used up the time limit' };
       }
       const written = await client.invoke({ ...invocation, f: 'write' }, leftNs);
+      if (f === 'insert' && written.type !== 'ok') this.#verifier.markUnwritten(key);
       this.#inserting.delete(key);
       return written;
     };
@@ -84,9 +90,18 @@ export class YcsbKeySpace {
   }
 
   #allocateKey(): string {
-    const key = keyName(this.#allocated);
+    const key = this.#keyAt(this.#allocated);
     this.#inserting.set(key, this.#allocated++);
     return key;
+  }
+
+  /** The workers insert keys with interleaved numbers. */
+  #keyAt(position: number): string {
+    const { keys } = this.#stream.data;
+    const { index, count } = this.#worker;
+    return this.#stream.keyName(
+      position < keys ? position : keys + (position - keys) * count + index,
+    );
   }
 }
 

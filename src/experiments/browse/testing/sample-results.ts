@@ -36,6 +36,7 @@ export interface SampleBenchmark {
   readonly commit: string | null;
   /** The throughput of each repetition. */
   readonly rates: readonly number[];
+  readonly loadVersion?: number;
   readonly latencyNs?: number;
   readonly askedPerSecond?: number;
   readonly exit?: ExitCode;
@@ -57,7 +58,14 @@ export function writeBenchmarks(results: string, all: readonly SampleBenchmark[]
     );
     return writeFiles(path.join(results, 'bench', `202611${10 + i}T000000Z-1`), {
       'manifest.json': { ...SAMPLE_MANIFEST, ...one.manifest },
-      'bench.json': { ...sampleBench([]), summary: undefined, figures, commit, exit },
+      'bench.json': {
+        ...sampleBench([]),
+        summary: undefined,
+        figures,
+        commit,
+        exit,
+        loadVersion: one.loadVersion,
+      },
     });
   });
 }

@@ -1,0 +1,184 @@
+import { LatencyHistogram } from '../../../analysis/statistics/latency.ts';
+import type { Client, Invocation } from '../../../contracts/client.ts';
+import type { NodeId } from '../../../contracts/names.ts';
+import type { ConnectOptions, TargetRequestBuilder } from '../../../contracts/target.ts';
+import { systemClock } from '../../../harness/system-clock.ts';
+import { defined } from '../../../lib/assert.ts';
+import { documentedAnomalies } from '../../run/documented-anomalies.ts';
+import type { RunConfig } from '../../run/options.ts';
+import { type ClientLoadOptions, generateClientLoad } from './client-load.ts';
+import { type CheckedRequest, generateHttpLoad } from './http-load.ts';
+import type { LoadResult } from './ledger.ts';
+import { type LoadTiming, sleepUnlessAborted } from './load-timing.ts';
+import { type BenchOperation, type KeySpaceSettings, OperationStream } from './operations.ts';
+import { ReadVerifier, type WrongReads } from './read-verifier.ts';
+import { WorkloadLoad } from './workload-load.ts';
+import { YCSB_WORKLOADS, YcsbKeySpace } from './ycsb.ts';
+
+/** The state that all loads of one worker share. It is plain data, for another process. */
+export interface GeneratorSetup {
+  /** The number of this worker, from 0, and the number of all workers. */
+  readonly index: number;
+  readonly count: number;
+  readonly data: KeySpaceSettings;
+  readonly operations: readonly BenchOperation[];
+  readonly urls: ReadonlyMap<NodeId, string>;
+  /** The keys for which the load phase got no acknowledgement. */
+  readonly unwrittenKeys: readonly string[];
+}
+
+/** One worker's share of a load. */
+export interface LoadJob {
+  readonly operation: BenchOperation;
+  /** The node of each connection. */
+  readonly nodes: readonly NodeId[];
+  /** The rate of an open loop; undefined for a closed loop. */
+  readonly ratePerSecond: number | undefined;
+  /** The delay of the first operation, which interleaves the open loops of several workers. */
+  readonly delayMs: number;
+  /** The URL of the bare server, if it replaces the nodes. */
+  readonly ceilingUrl?: string | undefined;
+}
+
+export interface JobResult extends LoadResult {
+  /** Only for a load with several types of operation. */
+  readonly latencyByType?: ReadonlyMap<string, LatencyHistogram>;
+  readonly wrongReads: WrongReads | undefined;
+}
+
+/** Generates loads, one at a time. */
+export interface LoadWorker {
+  /** Starts the processes of a client driver, so that their start is not measured. */
+  prepare(job: LoadJob): Promise<void>;
+  run(job: LoadJob, time: LoadTiming): Promise<JobResult>;
+}
+
+export function toConnectOptions({ model, readMode }: BenchOperation): ConnectOptions {
+  return { model, readMode, inSessions: false };
+}
+
+/**
+ * Returns the request builder if autocannon generates this load. An open loop uses the target's
+ * clients, which know each operation's scheduled time. autocannon would send each second's requests
+ * in a burst and estimate the latencies afterwards.
+ */
+export function findRequestBuilder(
+  { requests }: Pick<RunConfig['target'], 'requests'>,
+  { operation, ratePerSecond }: Pick<LoadJob, 'operation' | 'ratePerSecond'>,
+): TargetRequestBuilder | undefined {
+  const { type } = operation;
+  if (ratePerSecond !== undefined || type === 'ycsb' || type === 'workload') return undefined;
+  const sample = { f: type === 'txn' ? 'txn' : 'read', key: 'k', value: [['r', 'k', null]] };
+  return requests?.buildRequest(sample, operation) && requests;
+}
+
+/** Generates load in the current process. */
+export class LoadGenerator implements LoadWorker {
+  readonly #run: RunConfig;
+  readonly #setup: GeneratorSetup;
+  readonly #stream: OperationStream;
+  readonly #verifier: ReadVerifier;
+  readonly #ycsb: YcsbKeySpace;
+  readonly #workloadLoad: WorkloadLoad;
+
+  constructor(run: RunConfig, setup: GeneratorSetup) {
+    const { data, operations, index, unwrittenKeys } = setup;
+    this.#run = run;
+    this.#setup = setup;
+    this.#stream = new OperationStream(data, operations, `${run.seed}/worker ${index}`);
+    this.#verifier = new ReadVerifier(data.valueBytes, unwrittenKeys);
+    this.#ycsb = new YcsbKeySpace(this.#stream, this.#verifier, setup);
+    this.#workloadLoad = new WorkloadLoad(run.workload, run.load, index);
+  }
+
+  async prepare({ operation, nodes }: LoadJob): Promise<void> {
+    const options = toConnectOptions(operation);
+    for (const [node, { length }] of Map.groupBy(nodes, (one) => one))
+      await this.#run.target.prepareClients?.(this.#urlOf(node), options, length);
+  }
+
+  async run(job: LoadJob, time: LoadTiming): Promise<JobResult> {
+    if (job.delayMs > 0) await sleepUnlessAborted(job.delayMs, time.signal);
+    const requests = findRequestBuilder(this.#run.target, job);
+    const seen = await (requests === undefined
+      ? this.#runClients(job, time)
+      : this.#runAutocannon(job, time, requests));
+    return { ...seen, wrongReads: this.#verifier.takeWrongReads() };
+  }
+
+  #runAutocannon(
+    { operation, nodes, ceilingUrl }: LoadJob,
+    time: LoadTiming,
+    requests: TargetRequestBuilder,
+  ): Promise<LoadResult> {
+    const isCeiling = ceilingUrl !== undefined;
+    const { data, operations } = this.#setup;
+    // The bare server must not advance the stream of the store, and its responses are canned.
+    const stream = isCeiling ? new OperationStream(data, operations, 'ceiling') : this.#stream;
+    const draw = stream.createSampler(operation);
+    const mayBeStale = this.#mayBeStale(operation);
+    const nextRequest = (): CheckedRequest => {
+      const invocation = draw();
+      const request = defined(requests.buildRequest(invocation, operation), 'no HTTP request');
+      const check = this.#verifier.prepareCheck(invocation, mayBeStale);
+      if (check === undefined) return { request };
+      const findError = (body: string): string | undefined => {
+        const completion = requests.parseResponse(invocation, body, operation);
+        if (isCeiling) return undefined;
+        return completion.type === 'ok' ? check(completion.value) : completion.error;
+      };
+      return { request, findError };
+    };
+    const urls = nodes.map((node) => ceilingUrl ?? this.#urlOf(node));
+    return generateHttpLoad({ ...time, urls, connections: nodes.length, nextRequest });
+  }
+
+  #runClients(
+    { operation, nodes, ratePerSecond }: LoadJob,
+    time: LoadTiming,
+  ): Promise<Omit<JobResult, 'wrongReads'>> {
+    const { target, workload } = this.#run;
+    const load = { ...time, clock: systemClock(), nodes, connections: nodes.length, ratePerSecond };
+    const open = (node: NodeId): Client =>
+      target.connect(this.#urlOf(node), toConnectOptions(operation));
+    if (operation.type === 'workload') {
+      const draw = this.#workloadLoad.createSampler(nodes.length, this.#stream.random);
+      return generateLoadByType(workload.functions, { ...load, connect: open, draw });
+    }
+    const mayBeStale = this.#mayBeStale(operation);
+    const connect = (node: NodeId): Client => this.#verifier.wrapClient(open(node), mayBeStale);
+    const mix = YCSB_WORKLOADS.get(operation.name);
+    const draw: () => Invocation =
+      mix === undefined ? this.#stream.createSampler(operation) : this.#ycsb.createSampler(mix);
+    if (mix === undefined) return generateClientLoad({ ...load, connect, draw });
+    return generateLoadByType([mix.read, mix.change], {
+      ...load,
+      connect: (node) => this.#ycsb.wrapClient(connect(node)),
+      draw,
+    });
+  }
+
+  /** Whether the read mode allows stale reads without any fault. */
+  #mayBeStale({ readMode, model }: BenchOperation): boolean {
+    const { target, settings, nodes, serverSettings, workload } = this.#run;
+    const promise = target.promises({ readMode, model, settings, nodes, serverSettings });
+    const weaknesses = (promise.weaknesses ?? []).filter(({ faults }) => faults === undefined);
+    return documentedAnomalies({ ...promise, weaknesses }, workload).hasWeakReads;
+  }
+
+  #urlOf(node: NodeId): string {
+    return defined(this.#setup.urls.get(node), 'a load names an unknown node');
+  }
+}
+
+async function generateLoadByType(
+  types: readonly string[],
+  load: ClientLoadOptions,
+): Promise<Omit<JobResult, 'wrongReads'>> {
+  const latencyByType = new Map(types.map((f) => [f, new LatencyHistogram()]));
+  const seen = await generateClientLoad({
+    ...load,
+    onSuccess: (f, latencyNs) => latencyByType.get(f)?.record(latencyNs),
+  });
+  return { ...seen, latencyByType };
+}

@@ -1,0 +1,73 @@
+/** The messages between a `LoadProcess` and its child, which are structured clones. */
+import { LatencyHistogram } from '../../../analysis/statistics/latency.ts';
+import { UserError, type UserErrorOptions } from '../../../lib/user-error.ts';
+import type { RunConfig, RunFlags } from '../../run/options.ts';
+import type { GeneratorSetup, JobResult, LoadJob } from './generator.ts';
+import type { LoadTiming } from './load-timing.ts';
+
+/** The input from which a child rebuilds the target of its parent. */
+export interface TargetRecipe extends Pick<RunConfig, 'keyPrefix' | 'serverSettings'> {
+  readonly flags: RunFlags;
+}
+
+/** The child responds to each request with `done` or `failed`. */
+export type LoadRequest =
+  | { readonly type: 'open'; readonly recipe: TargetRecipe }
+  | { readonly type: 'setup'; readonly setup: GeneratorSetup; readonly logDir: string }
+  | { readonly type: 'prepare'; readonly job: LoadJob }
+  | {
+      readonly type: 'run';
+      readonly job: LoadJob;
+      readonly time: Pick<LoadTiming, 'leadInMs' | 'measuredMs' | 'startAtMs'>;
+    };
+
+export type LoadProcessCommand =
+  | LoadRequest
+  /** The parent has run its `begin` or `end` callback. */
+  | { readonly type: 'go' }
+  | { readonly type: 'stop' };
+
+export type LoadProcessMessage =
+  /** The measured interval is about to start or has just ended. The child waits for `go`. */
+  | { readonly type: 'begin' | 'end' }
+  | { readonly type: 'done'; readonly result: EncodedResult | undefined }
+  | { readonly type: 'failed'; readonly error: Error | UserErrorOptions };
+
+export interface EncodedResult extends Omit<JobResult, 'latency' | 'startDelay' | 'latencyByType'> {
+  readonly latency: string;
+  readonly startDelay: string | undefined;
+  readonly latencyByType: readonly (readonly [string, string])[] | undefined;
+}
+
+export function encodeResult(result: JobResult): EncodedResult {
+  const { latency, startDelay, latencyByType } = result;
+  return {
+    ...result,
+    latency: latency.encode(),
+    startDelay: startDelay?.encode(),
+    latencyByType: latencyByType && Array.from(latencyByType, ([f, one]) => [f, one.encode()]),
+  };
+}
+
+export function decodeResult(encoded: EncodedResult): JobResult {
+  const { latency, startDelay, latencyByType, ...rest } = encoded;
+  const byType = latencyByType?.map(([f, text]) => [f, LatencyHistogram.decode(text)] as const);
+  return {
+    ...rest,
+    latency: LatencyHistogram.decode(latency),
+    ...(startDelay !== undefined && { startDelay: LatencyHistogram.decode(startDelay) }),
+    ...(byType && { latencyByType: new Map(byType) }),
+  };
+}
+
+/** A structured clone of a `UserError` would lose its class and its fields. */
+export function encodeError(error: unknown): Error | UserErrorOptions {
+  if (!(error instanceof UserError))
+    return error instanceof Error ? error : new Error(String(error));
+  const { kind, code, message, why, fix, log } = error;
+  return { kind, code, what: message, why, fix, log };
+}
+
+export function decodeError(error: Error | UserErrorOptions): Error {
+  return 'what' in error ? new UserError(error) : error;
+}
