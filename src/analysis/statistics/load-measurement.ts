@@ -151,6 +151,8 @@ export function fellBehindTargetRate(figures: LoadMeasurement): boolean {
 
 /** A thread that is busy for at least this share of the time is the bottleneck. */
 const SATURATED_CPU_SHARE = 0.9;
+/** A thread that never sleeps and still gets less than this is limited by the machine. */
+const STARVED_CPU_SHARE = 0.2;
 
 /**
  * @param usage.machineCores - the cores in use by all programs; undefined if unknown
@@ -164,7 +166,8 @@ export function findBottleneck(usage: {
   readonly cores: number;
 }): Bottleneck {
   const { nodes, generator, runnableShare = 0, machineCores, cores } = usage;
-  if (Math.max(generator.busiestThread, runnableShare) >= SATURATED_CPU_SHARE)
+  const isStarved = generator.busiestThread < STARVED_CPU_SHARE;
+  if (Math.max(generator.busiestThread, isStarved ? 0 : runnableShare) >= SATURATED_CPU_SHARE)
     return { type: 'generator' };
   const observed = Object.entries(nodes);
   const busy = observed.find(([, { busiestThread }]) => busiestThread >= SATURATED_CPU_SHARE);

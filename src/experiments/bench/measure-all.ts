@@ -4,6 +4,7 @@ import { type BenchResultsAccumulator, measureMatrix } from './load/matrix.ts';
 import { LoadGenerator } from './load/generator.ts';
 import { LoadProcess } from './load/load-process.ts';
 import { OperationStream } from './load/operations.ts';
+import { readBackKeys } from './load/read-back.ts';
 import { sumWrongReads } from './load/read-verifier.ts';
 import { captureCannedResponses, populateKeys, type PrepareOptions } from './load/prepare.ts';
 import { sleepUnlessAborted } from './load/load-timing.ts';
@@ -12,6 +13,7 @@ import { BenchCluster } from './load/store.ts';
 import { WorkerPool } from './load/workers.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { Cluster } from '../../contracts/cluster.ts';
+import { waitForAbort } from '../../harness/interpreter/interpreter.ts';
 import { defined } from '../../lib/assert.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { RunPaths } from '../../results/paths.ts';
@@ -72,8 +74,12 @@ export async function runAllMeasurements(
     ceilingUrl = owned.use(await startBareServer({ directory: paths.logsDir, port, answers })).url;
   }
   const setup = { count: config.workers, data, operations, urls: store.listUrls(), unwrittenKeys };
-  for (const [index, worker] of processes.entries())
-    await worker.setUp({ ...setup, index }, join(paths.logsDir, `worker-${index + 1}`));
+  if (processes.length > 1) log(`starting ${processes.length} workers\n`);
+  const starts = processes.map((worker, index) =>
+    worker.setUp({ ...setup, index }, join(paths.logsDir, `worker-${index + 1}`)),
+  );
+  await Promise.race([Promise.all(starts), waitForAbort(signal)]);
+  if (signal.aborted) return;
   const pool = new WorkerPool(
     processes.length > 0
       ? processes
@@ -97,6 +103,11 @@ export async function runAllMeasurements(
       log(formatProgressLine(one));
     },
   });
+  if (!signal.aborted)
+    measured.wrongReads = sumWrongReads([
+      measured.wrongReads,
+      await readBackKeys(prepared, run, unwrittenKeys),
+    ]);
   const missingNs = CANARY_FULL_RATE_NS_MIN - operations.length * warmUpMs * MILLISECOND;
   await clock.sleep(Math.max(0, missingNs, beganNs + CANARY_DURATION_NS_MIN - clock.now()), signal);
 }

@@ -58,7 +58,7 @@ test('two workers send fresh keys and values at the total rate, and report their
   expect(result).toMatchObject({ exit: 0, loadVersion: 2, workers: 2 });
   const counts = [result.unmeasured, ...result.figures.flatMap((one) => [one, one.leadIn])];
   expect(counts.reduce((sum, { succeeded }) => sum + succeeded, 0)).toBe(log.length);
-  const reads = sent('GET');
+  const reads = sent('GET').filter(({ key }) => !key.includes('cas'));
   // A uniform stream has this many distinct keys. A measurement that repeats the warm-up has half as many.
   const distinct = 2000 * (1 - Math.exp(-reads.length / 2000));
   expect(new Set(reads.map(({ key }) => key)).size).toBeGreaterThan(0.9 * distinct);
@@ -78,4 +78,10 @@ test('a store that keeps no record fails the gate bench-wrong-reads', async () =
   const { result, sent } = await measure({ operations: 'ycsb-b', keys: 20 }, 500);
   expect(result).toMatchObject({ exit: 5, wrongReads: { count: sent('GET').length } });
   expect(result.gateFailures.map(({ gate }) => gate)).toContain('bench-wrong-reads');
+});
+
+test('a store that discards the writes of a load without reads fails the same gate', async () => {
+  const { result, sent } = await measure({ operations: 'write', keys: 20, warmup: '0' }, 50);
+  expect(sent('GET')).toHaveLength(1);
+  expect(result).toMatchObject({ exit: 5, gateFailures: [{ gate: 'bench-wrong-reads' }] });
 });

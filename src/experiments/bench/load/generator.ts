@@ -72,6 +72,14 @@ export function findRequestBuilder(
   return requests?.buildRequest(sample, operation) && requests;
 }
 
+/** Whether the read mode allows stale reads without any fault. */
+export function mayReadStale(run: RunConfig, { readMode, model }: BenchOperation): boolean {
+  const { target, settings, nodes, serverSettings, workload } = run;
+  const promise = target.promises({ readMode, model, settings, nodes, serverSettings });
+  const weaknesses = (promise.weaknesses ?? []).filter(({ faults }) => faults === undefined);
+  return documentedAnomalies({ ...promise, weaknesses }, workload).hasWeakReads;
+}
+
 /** Generates load in the current process. */
 export class LoadGenerator implements LoadWorker {
   readonly #run: RunConfig;
@@ -116,7 +124,7 @@ export class LoadGenerator implements LoadWorker {
     // The bare server must not advance the stream of the store, and its responses are canned.
     const stream = isCeiling ? new OperationStream(data, operations, 'ceiling') : this.#stream;
     const draw = stream.createSampler(operation);
-    const mayBeStale = this.#mayBeStale(operation);
+    const mayBeStale = mayReadStale(this.#run, operation);
     const nextRequest = (): CheckedRequest => {
       const invocation = draw();
       const request = defined(requests.buildRequest(invocation, operation), 'no HTTP request');
@@ -145,7 +153,7 @@ export class LoadGenerator implements LoadWorker {
       const draw = this.#workloadLoad.createSampler(nodes.length, this.#stream.random);
       return generateLoadByType(workload.functions, { ...load, connect: open, draw });
     }
-    const mayBeStale = this.#mayBeStale(operation);
+    const mayBeStale = mayReadStale(this.#run, operation);
     const connect = (node: NodeId): Client => this.#verifier.wrapClient(open(node), mayBeStale);
     const mix = YCSB_WORKLOADS.get(operation.name);
     const draw: () => Invocation =
@@ -156,14 +164,6 @@ export class LoadGenerator implements LoadWorker {
       connect: (node) => this.#ycsb.wrapClient(connect(node)),
       draw,
     });
-  }
-
-  /** Whether the read mode allows stale reads without any fault. */
-  #mayBeStale({ readMode, model }: BenchOperation): boolean {
-    const { target, settings, nodes, serverSettings, workload } = this.#run;
-    const promise = target.promises({ readMode, model, settings, nodes, serverSettings });
-    const weaknesses = (promise.weaknesses ?? []).filter(({ faults }) => faults === undefined);
-    return documentedAnomalies({ ...promise, weaknesses }, workload).hasWeakReads;
   }
 
   #urlOf(node: NodeId): string {

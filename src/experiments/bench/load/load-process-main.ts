@@ -1,12 +1,15 @@
 // The entry point of the child process that `LoadProcess` starts.
+import { Worker } from 'node:worker_threads';
 import type { NodeId } from '../../../contracts/names.ts';
 import { assertNever, defined } from '../../../lib/assert.ts';
+import { recordUncaughtUserCodeError } from '../../../targets/file/user-code.ts';
 import { readRunConfig, type RunConfig } from '../../run/options.ts';
 import { LoadGenerator, toConnectOptions } from './generator.ts';
 import {
   type EncodedResult,
   encodeError,
   encodeResult,
+  HEARTBEAT_INTERVAL_MS,
   type LoadProcessCommand,
   type LoadProcessMessage,
   type LoadRequest,
@@ -24,6 +27,13 @@ async function notifyParentAndWait(type: 'begin' | 'end'): Promise<void> {
   go = Promise.withResolvers();
   send({ type });
   await go.promise;
+}
+
+/** The user's code may block the event loop, so another thread kills this process without its parent. */
+function exitWithParent(): void {
+  const kill = "setTimeout(() => process.kill(process.pid, 'SIGKILL'), 3000)";
+  const script = `setInterval(() => process.ppid !== ${process.ppid} && ${kill}, 1000)`;
+  new Worker(script, { eval: true, execArgv: [] }).unref();
 }
 
 async function perform(request: LoadRequest): Promise<EncodedResult | undefined> {
@@ -49,6 +59,7 @@ async function perform(request: LoadRequest): Promise<EncodedResult | undefined>
       owned.use(
         run.target.attach?.(first.type === 'workload' ? context : { ...context, priorValue: '' }),
       );
+      if (run.target.hasCustomClients === true || first.type === 'workload') exitWithParent();
       generator = new LoadGenerator(run, setup);
       return undefined;
     }
@@ -84,5 +95,11 @@ process.on('message', (message: LoadProcessCommand) => {
 const exit = (): void => void owned.disposeAsync().finally(() => process.exit());
 if (process.connected) process.on('disconnect', exit);
 else exit();
-// Ctrl-C reaches every process in the terminal, but the parent decides when to stop.
-process.on('SIGINT', () => {});
+setInterval(() => send({ type: 'heartbeat' }), HEARTBEAT_INTERVAL_MS);
+
+function reportUncaughtError(error: unknown): void {
+  const known = recordUncaughtUserCodeError(error) ? config?.uncaughtError() : undefined;
+  send({ type: 'failed', error: encodeError(known ?? error) });
+}
+process.on('uncaughtException', reportUncaughtError);
+process.on('unhandledRejection', reportUncaughtError);

@@ -95,7 +95,10 @@ test('the counts of several workers match the log of the store, and no load repe
 test('a load is rejected if its process is killed', async () => {
   const { workers, run } = await start(1);
   process.kill(workers[0]?.pid ?? NaN, 'SIGKILL');
-  await expect(run()).rejects.toThrow('the load generator exited');
+  await expect(run()).rejects.toMatchObject({
+    code: 'GONG-E791',
+    why: 'it has exited with SIGKILL',
+  });
 });
 
 test('a usage error of a load process keeps its code', async () => {

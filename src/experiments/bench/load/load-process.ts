@@ -1,11 +1,13 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { defined } from '../../../lib/assert.ts';
+import { UserError } from '../../../lib/user-error.ts';
 import type { GeneratorSetup, JobResult, LoadJob, LoadWorker } from './generator.ts';
 import {
   decodeError,
   decodeResult,
   type EncodedResult,
+  HEARTBEAT_INTERVAL_MS,
   type LoadProcessCommand,
   type LoadProcessMessage,
   type LoadRequest,
@@ -26,6 +28,8 @@ const NO_TIMEOUT_WARNING_FLAG = '--disable-warning=TimeoutNegativeWarning';
 
 /** The time that a child gets to stop the processes of its driver. */
 const EXIT_TIMEOUT_MS = 5000;
+/** A child is blocked after this many missed heartbeats. A suspension of Gong counts as one. */
+const MISSED_HEARTBEATS_MAX = 30;
 
 /**
  * Runs a `LoadGenerator` in a dedicated process, so that other work cannot delay it. The process is
@@ -42,6 +46,8 @@ export class LoadProcess implements LoadWorker, AsyncDisposable {
     this.#child = fork(LOAD_PROCESS_ENTRY_URL, {
       execArgv: [NO_PARALLEL_GC_FLAG, NO_MEMORY_REDUCER_FLAG, NO_TIMEOUT_WARNING_FLAG],
       serialization: 'advanced',
+      // Ctrl-C must reach only the parent, which decides when to stop.
+      detached: true,
       // The output of a target file must not mix with that of --json.
       stdio: ['ignore', 2, 'inherit', 'ipc'],
     });
@@ -84,7 +90,16 @@ export class LoadProcess implements LoadWorker, AsyncDisposable {
   ): Promise<EncodedResult | undefined> {
     const { signal } = callbacks;
     const response = Promise.withResolvers<EncodedResult | undefined>();
+    let missed = 0;
+    // A child sends no heartbeat while it loads its code.
+    using _watch = setInterval(() => {
+      if (request.type === 'open' || ++missed <= MISSED_HEARTBEATS_MAX) return;
+      response.reject(lostWorkerError(`it has been blocked for ${MISSED_HEARTBEATS_MAX} s`));
+      this.#child.kill('SIGKILL');
+    }, HEARTBEAT_INTERVAL_MS);
     const onMessage = (message: LoadProcessMessage): void => {
+      missed = 0;
+      if (message.type === 'heartbeat') return;
       if (message.type === 'done') return response.resolve(message.result);
       if (message.type === 'failed') return response.reject(decodeError(message.error));
       Promise.resolve(callbacks[message.type]?.()).then(
@@ -93,7 +108,10 @@ export class LoadProcess implements LoadWorker, AsyncDisposable {
       );
     };
     const stop = (): void => this.#sendToChild({ type: 'stop' });
-    const lost = (): void => response.reject(new Error('the load generator exited unexpectedly'));
+    const lost = (): void => {
+      const { signalCode, exitCode } = this.#child;
+      response.reject(lostWorkerError(`it has exited with ${signalCode ?? `code ${exitCode}`}`));
+    };
     this.#exited.then(lost, response.reject);
     this.#child.on('message', onMessage);
     signal?.addEventListener('abort', stop);
@@ -111,4 +129,14 @@ export class LoadProcess implements LoadWorker, AsyncDisposable {
     // If the child has exited, the pending request is rejected by the exit handler.
     if (this.#child.connected) this.#child.send(message, () => {});
   }
+}
+
+function lostWorkerError(why: string): UserError {
+  return new UserError({
+    kind: 'infrastructure',
+    code: 'GONG-E791',
+    what: 'a worker process of the load generator was lost',
+    why,
+    fix: 'check that the client neither blocks nor exits its process, and that the machine has enough memory for --workers',
+  });
 }

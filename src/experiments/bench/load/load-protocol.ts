@@ -30,8 +30,12 @@ export type LoadProcessCommand =
 export type LoadProcessMessage =
   /** The measured interval is about to start or has just ended. The child waits for `go`. */
   | { readonly type: 'begin' | 'end' }
+  /** The child's event loop is running. */
+  | { readonly type: 'heartbeat' }
   | { readonly type: 'done'; readonly result: EncodedResult | undefined }
   | { readonly type: 'failed'; readonly error: Error | UserErrorOptions };
+
+export const HEARTBEAT_INTERVAL_MS = 1000;
 
 export interface EncodedResult extends Omit<JobResult, 'latency' | 'startDelay' | 'latencyByType'> {
   readonly latency: string;

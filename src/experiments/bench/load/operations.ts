@@ -98,6 +98,18 @@ export class OperationStream {
     }
   }
 
+  /** Returns evenly spaced keys of each group that the load phase writes and no operation reads. */
+  sampleUnreadKeys(countMax: number): readonly string[] {
+    const { keys } = this.data;
+    const count = Math.min(countMax, keys);
+    const numbers = Array.from({ length: count }, (_, i) => Math.floor((i * keys) / count));
+    const isRead = !this.#types.isDisjointFrom(new Set(['read', 'mixed', 'ycsb']));
+    return [
+      ...(this.#types.has('write') && !isRead ? numbers.map((key) => this.keyName(key)) : []),
+      ...(this.#types.has('cas') ? numbers.map(casKeyName) : []),
+    ];
+  }
+
   #hasRecords(): boolean {
     return !this.#types.isDisjointFrom(new Set(['write', 'read', 'mixed', 'ycsb']));
   }

@@ -35,10 +35,15 @@ test('very short values are checked only for presence', () => {
   expect([check?.(7), check?.(null)]).toEqual([undefined, expect.stringMatching(/no value/)]);
 });
 
-test('the read of a transaction may find no value, but not a foreign one', () => {
-  const check = new ReadVerifier(20, []).prepareCheck({ f: 'txn', key: 'g', value: [] }, false);
-  const errors = [null, values.nextValue('a'), values.nextValue('b')].map((value) =>
-    check?.([['r', 'a', value]]),
+test('a transaction must find a value once an earlier transaction has written the key', () => {
+  const verifier = new ReadVerifier(20, []);
+  const steps = [
+    ['r', 'a', null],
+    ['w', 'a', 'x'],
+  ];
+  const errors = [null, values.nextValue('a'), values.nextValue('b'), null].map((value) =>
+    verifier.prepareCheck({ f: 'txn', key: 'g', value: steps }, false)?.([['r', 'a', value]]),
   );
-  expect(errors).toEqual([undefined, undefined, expect.stringMatching(/never written/)]);
+  const [foreign, missing] = [/never written/, /no value/].map((one) => expect.stringMatching(one));
+  expect(errors).toEqual([undefined, undefined, foreign, missing]);
 });

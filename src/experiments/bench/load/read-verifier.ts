@@ -22,12 +22,15 @@ export function sumWrongReads(all: readonly (WrongReads | undefined)[]): WrongRe
 export type ResultCheck = (result: Json) => string | undefined;
 
 const EXAMPLE_VALUE_LENGTH_MAX = 40;
+const COMMITTED_KEYS_MAX = 100_000;
 
 /** Checks the measured reads in constant time. It does not detect an old value of the right key. */
 export class ReadVerifier {
   readonly #valueBytes: number;
   /** The keys whose first write was not acknowledged. A read of any other key must find a value. */
   readonly #unwritten: Set<string>;
+  /** The first keys that transactions have written. The load phase does not write these. */
+  readonly #committed = new Set<string>();
   #wrongReads: WrongReads | undefined;
 
   constructor(valueBytes: number, unwritten: Iterable<string>) {
@@ -47,12 +50,12 @@ export class ReadVerifier {
   }
 
   /** Must be called before the operation is sent. Returns undefined if the result does not matter. */
-  prepareCheck({ f, key = '' }: Invocation, mayBeStale: boolean): ResultCheck | undefined {
+  prepareCheck({ f, key = '', value }: Invocation, mayBeStale: boolean): ResultCheck | undefined {
     if (f === 'read') {
       const mustExist = !mayBeStale && !this.#unwritten.has(key);
       return (result) => this.#checkValue(key, result, mustExist);
     }
-    if (f === 'txn') return (result) => this.#checkTransaction(result);
+    if (f === 'txn') return this.#prepareTransactionCheck(value, mayBeStale);
     if (f !== 'write' || !this.#unwritten.has(key)) return undefined;
     return () => void this.#unwritten.delete(key);
   }
@@ -70,18 +73,35 @@ export class ReadVerifier {
     };
   }
 
-  /** The first step of a measured transaction reads a key that the load phase has not written. */
-  #checkTransaction(steps: Json): string | undefined {
-    const read: Json = Array.isArray(steps) ? steps[0] : null;
-    if (!Array.isArray(read)) return undefined;
-    return this.#checkValue(String(read[1]), read[2] ?? null, false);
+  /** A measured transaction reads one key, and then writes one. */
+  #prepareTransactionCheck(steps: Json, mayBeStale: boolean): ResultCheck {
+    const [read = '', written = ''] = [0, 1].map((step) => readStepPart(steps, step, 1) as string);
+    const mustExist = !mayBeStale && this.#committed.has(read);
+    return (result) => {
+      if (this.#committed.size < COMMITTED_KEYS_MAX) this.#committed.add(written);
+      return this.#checkValue(read, readStepPart(result, 0, 2), mustExist);
+    };
   }
 
   #checkValue(key: string, value: Json, mustExist: boolean): string | undefined {
     if (value === null ? !mustExist : isValueOfKey(value, key, this.#valueBytes)) return undefined;
-    const shown = JSON.stringify(value).slice(0, EXAMPLE_VALUE_LENGTH_MAX);
-    const example = `${key} ${value === null ? 'had no value' : `had the foreign value ${shown}`}`;
+    const example = `the key ending in ${key} had ${this.#describeValue(value)}`;
     this.#wrongReads = sumWrongReads([this.#wrongReads, { count: 1, example }]);
     return value === null ? MISSING_VALUE_ERROR : FOREIGN_VALUE_ERROR;
   }
+
+  #describeValue(value: Json): string {
+    if (value === null) return 'no value';
+    if (typeof value !== 'string')
+      return `a value that is no string: ${JSON.stringify(value).slice(0, EXAMPLE_VALUE_LENGTH_MAX)}`;
+    return value.length === this.#valueBytes
+      ? 'an altered value, or that of another key'
+      : `${value.length} characters instead of ${this.#valueBytes}`;
+  }
+}
+
+/** Returns an element of a step of a transaction, such as the key of `["r", "k", null]`. */
+function readStepPart(steps: Json, step: number, part: number): Json {
+  const found: Json = Array.isArray(steps) ? steps[step] : null;
+  return Array.isArray(found) ? (found[part] ?? null) : null;
 }
