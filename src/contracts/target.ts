@@ -260,6 +260,8 @@ export interface HttpRequest {
  * clients.
  */
 export interface TargetRequestBuilder {
+  /** Returns false if the settings of the run rule out all prepared requests. */
+  isAvailable?(): boolean;
   /**
    * Returns the HTTP request for an operation. Any status but 200 counts as an
    * error. Undefined if a single request is not enough, for example because clients must log in.
@@ -456,6 +458,10 @@ export interface Target {
    * `--endpoints`. Undefined if they are unknown.
    */
   readonly clientSettings?: readonly string[] | undefined;
+  /** The defaults of `gong bench` that differ from those of other commands, for nodes that Gong configures. */
+  readonly benchSettings?: Readonly<Record<string, string>>;
+  /** Names the protocol of the clients in the results, if the target has several. */
+  clientProtocol?(settings: Readonly<Record<string, string>>): string;
   /** Returns warnings, shown before the run, about valid but probably unintended settings. */
   settingWarnings?(settings: Readonly<Record<string, string>>, nodes?: number): readonly string[];
   /** The maximum time from a node's start until it serves, for stores that start slowly. */

@@ -9,10 +9,12 @@ export interface TestedProgram {
   readonly version: string | null;
   /** The executable that Gong started; null for `--endpoints`, containers, upgrades and Gong's own node. */
   readonly path: string | null;
+  /** The protocol of Gong's clients, if the target has several: `gRPC` or `JSON gateway`. */
+  readonly protocol?: string;
 }
 
 /**
- * Formats a program as `etcd 3.4.23 (/usr/bin/etcd)` or `etcd, version unknown`, without escaping.
+ * Formats a program as `etcd 3.4.23 (/usr/bin/etcd) via gRPC` or `etcd, version unknown`, without escaping.
  *
  * @param run - a manifest or the JSON of a run; older runs have no `program`
  */
@@ -20,7 +22,8 @@ export function formatProgram(run: {
   readonly target: string;
   readonly program?: TestedProgram | null | undefined;
 }): string {
-  const { name = run.target, version = null, path = null } = run.program ?? {};
+  const { name = run.target, version = null, path = null, protocol } = run.program ?? {};
   const text = version === null ? `${name}, version unknown` : `${name} ${version}`;
-  return path === null ? text : `${text} (${path})`;
+  const located = path === null ? text : `${text} (${path})`;
+  return protocol === undefined ? located : `${located} via ${protocol}`;
 }

@@ -13,10 +13,11 @@ const TSC = path.join(REPO_ROOT, 'node_modules/typescript/bin/tsc');
 
 /**
  * Gong uses only the Docker client of testcontainers. As a dependency, it would add 110 packages
- * and 36 MB. The other two consist of 140 modules, which would slow the start of most commands.
+ * and 36 MB. The others consist of many modules, which would slow the start of most commands.
  */
 const BUNDLED_DEPENDENCIES: readonly BundledDependency[] = [
   { name: 'testcontainers', exports: ['getContainerRuntimeClient'], optional: ['cpu-features'] },
+  { name: 'protobufjs', exports: ['default'], optional: [] },
   { name: 'zod', exports: ['z'], optional: [] },
   {
     name: 'hdr-histogram-js',

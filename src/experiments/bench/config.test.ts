@@ -34,6 +34,20 @@ test('gong bench defaults to three directly linked nodes, 1, 16 and 64 connectio
   expect(config.run).toMatchObject({ nodes: 3, hasDirectLinks: true, plan: [] });
 });
 
+test.each([
+  [{}, 'grpc'],
+  [{ set: ['etcd.protocol=gateway'] }, 'gateway'],
+  [{ endpoints: 'http://127.0.0.1:1' }, 'gateway'],
+  [{ endpoints: 'http://127.0.0.1:1', set: ['etcd.protocol=grpc'] }, 'grpc'],
+])('gong bench --target etcd with %j uses the protocol %s', async (flags, protocol) => {
+  const { run, hasCeiling } = await readBenchConfig({ ...FLAGS, target: 'etcd', ...flags });
+  expect(run.settings['etcd.protocol']).toBe(protocol);
+  expect(run.settingWarnings).toEqual([]);
+  // Prepared requests and the bare server use HTTP/1.1, and would measure the gateway.
+  expect(run.target.requests !== undefined).toBe(protocol === 'gateway');
+  expect(hasCeiling).toBe(protocol === 'gateway');
+});
+
 test('--operations is parsed, expanded and deduplicated', async () => {
   expect(await operations('read, mixed:75/25,read')).toEqual([
     ['read', 'read', 'linearizable', 1],

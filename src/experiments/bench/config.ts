@@ -200,10 +200,15 @@ function toRunFlags(flags: BenchFlags): RunFlags {
   const keepsOwnDefault = builtIn?.nodesDefault?.({}) === 1 || builtIn?.roles !== undefined;
   const needsDefault = !namesUserNodes(flags) && builtIn !== undefined && !keepsOwnDefault;
   const nodes = flags.nodes ?? (needsDefault ? DEFAULT_NODE_COUNT : undefined);
+  const isBuiltInOnly = !namesUserNodes(flags) && flags.client === undefined;
+  const defaults = Object.entries((isBuiltInOnly && builtIn?.benchSettings) || {})
+    .filter(([name]) => !flags.set.some((pair) => pair.startsWith(`${name}=`)))
+    .map(([name, value]) => `${name}=${value}`);
   return {
     ...DEFAULT_RUN_FLAGS,
     ...pickOptions(flags, [...listOptionsIn('bench'), 'workload']),
     ...(nodes !== undefined && { nodes }),
+    set: [...defaults, ...flags.set],
     concurrency: String(CANARY_CLIENT_COUNT),
   };
 }

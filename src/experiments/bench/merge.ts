@@ -191,6 +191,7 @@ function requireOneBenchmark(first: StoredShard, shards: readonly StoredShard[])
     '--start-at': startAt,
     'number of shards': count,
     target: manifest.target,
+    protocol: manifest.program?.protocol,
     ...Object.fromEntries(SHARED_SETTINGS.map((name) => [name, manifest.config[name]])),
   });
   for (const [i, shard] of shards.entries()) {

@@ -30,6 +30,7 @@ export async function buildManifest(config: RunConfig, run: ManifestInputs): Pro
   const { seed, plan } = config;
   const { flags, argv, startedAt, suite } = run;
   const argvFrom = process.env[ARGV_SOURCE_ENV_VAR];
+  const protocol = config.target.clientProtocol?.(config.settings);
   return {
     schema: MANIFEST_SCHEMA_VERSION,
     gong: packageJson.version,
@@ -45,7 +46,7 @@ export async function buildManifest(config: RunConfig, run: ManifestInputs): Pro
     ...(run.isSimultaneous === true && { isSimultaneous: true }),
     seed,
     target: config.target.name,
-    program: locateProgram(config),
+    program: { ...locateProgram(config), ...(protocol !== undefined && { protocol }) },
     ...(config.defect === undefined ? undefined : { plantedBug: config.defect.name }),
     cluster: config.clusterKind.name,
     nodes: config.nodes,

@@ -151,7 +151,9 @@ function configureTarget(
   found: Target,
   run: Pick<SystemUnderTest, 'settings' | 'endpoints' | 'nodes' | 'clusterKind'>,
 ): Target {
-  const configured = found.withSettings?.(run.settings, run.endpoints) ?? found;
+  const specialized = found.withSettings?.(run.settings, run.endpoints) ?? found;
+  const { requests, ...withoutRequests } = specialized;
+  const configured = requests?.isAvailable?.() === false ? withoutRequests : specialized;
   const further = configured.survivesWith?.(run.settings, run.nodes) ?? [];
   const survives = [...(configured.survives ?? DEFAULT_SURVIVED_FAULTS), ...further];
   const target = further.length === 0 ? configured : { ...configured, survives };

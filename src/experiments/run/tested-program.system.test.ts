@@ -74,6 +74,7 @@ describe.runIf(await isTestDependencyAvailable('etcd'))('the tested version of e
       name: 'etcd',
       version: expect.stringMatching(/^3\.\d+\.\d+$/),
       path: expect.stringMatching(/\/etcd$/),
+      protocol: 'JSON gateway',
     });
   });
 });

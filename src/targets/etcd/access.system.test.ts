@@ -109,10 +109,15 @@ describe.runIf(await isTestDependencyAvailable('etcd'))(
       const send = (f: string, value: Json) => client.invoke({ f, key: 'k', value }, 20 * SECOND);
       expect(await send('append', 1)).toMatchObject({ type: 'ok' });
       expect(await send('watch', null)).toMatchObject({ type: 'ok', value: [1] });
+      const grpcSettings = { ...as('root'), 'etcd.protocol': 'grpc' };
+      await using grpc = targetWith(grpcSettings).connect(url, options);
+      const read = () => grpc.invoke({ f: 'read', key: 'k', value: null }, 20 * SECOND);
+      expect(await read()).toMatchObject({ type: 'ok', value: [1] });
       // A restarted member may have forgotten its auth tokens.
       await restart();
       await vi.waitFor(async () => {
         expect(await send('watch', null)).toMatchObject({ type: 'ok', value: [1] });
+        expect(await read()).toMatchObject({ type: 'ok', value: [1] });
       }, WAIT);
     });
 
@@ -137,6 +142,17 @@ describe.runIf(await isTestDependencyAvailable('etcd'))(
       await using client = target.connect(url, options);
       const written = await client.invoke({ f: 'write', key: 'k', value: 1 }, 20 * SECOND);
       expect(written).toMatchObject({ type: 'ok' });
+
+      const writeByGrpc = async (settings: Readonly<Record<string, string>>) => {
+        await using grpc = targetWith({ ...settings, 'etcd.protocol': 'grpc' }).connect(
+          url,
+          options,
+        );
+        return await grpc.invoke({ f: 'write', key: 'k', value: 2 }, 20 * SECOND);
+      };
+      expect(await writeByGrpc(own)).toMatchObject({ type: 'ok' });
+      expect(await writeByGrpc(cacert)).toMatchObject({ type: 'fail' });
+      expect(await writeByGrpc({})).toMatchObject({ type: 'fail' });
 
       const plain = await target.probe(url.replace('https', 'http'), 20 * SECOND);
       expect(plain).toMatchObject({ failure: expect.stringContaining('https://') as unknown });

@@ -5,7 +5,7 @@ import { type AttemptOutcome, outcomeToCompletion } from '../../raft/client/sess
 import { unsupportedOperationError } from '../unsupported-operation.ts';
 import type { JsonObject } from '../responses.ts';
 import type { EtcdCredentials } from './access.ts';
-import { JsonGatewayClient, asNumber, asObjects, fromBase64 } from './gateway.ts';
+import { type EtcdApiClient, asNumber, asObjects, fromBase64 } from './gateway.ts';
 import { KubernetesClient } from './kubernetes/client.ts';
 import { headerOf, type MemberIdNameMap } from './members.ts';
 import {
@@ -25,12 +25,13 @@ const UNSUPPORTED_OP_ERROR_CONTEXT = {
   models: SUPPORTED_MODELS,
 };
 
+/** @param gateway - sends all requests except watches, with either protocol; the client closes it */
 export function connectTo(
   url: string,
+  gateway: EtcdApiClient,
   { readMode, model }: ConnectOptions,
   { names, access }: { readonly names: MemberIdNameMap; readonly access: EtcdCredentials },
 ): Client {
-  const gateway = new JsonGatewayClient(url, access);
   const isSerializable = readMode === 'serializable';
   const served = (response: JsonObject): ServedByMetadata => parseRespondingNode(response, names);
   if (model === 'kubernetes') {
@@ -102,7 +103,7 @@ export function connectTo(
 }
 
 async function sendGatewayRequest(
-  gateway: JsonGatewayClient,
+  gateway: EtcdApiClient,
   request: GatewayRequest,
   deadlineNs: number,
   served: (response: JsonObject) => ServedByMetadata,

@@ -3,7 +3,7 @@ import { isRecord, type JsonObject, tryParseJson } from '../responses.ts';
 import { type EtcdCredentials, authHeaders, anonymousCredentials, type User } from './access.ts';
 import { NOT_A_MEMBER_ERROR } from './standby.ts';
 
-/** The result of one request to etcd's JSON gateway. */
+/** The result of one request, in the form of etcd's JSON gateway. */
 export type GatewayResult =
   | { readonly type: 'answer'; readonly response: JsonObject }
   | GatewayFailure;
@@ -17,47 +17,72 @@ export interface GatewayFailure {
 }
 
 /**
- * A client for one node's JSON gateway. It connects lazily, sends one request at a time and never
- * retries. The gateway does not retry a request that etcd may have started either.
+ * A client for one node's v3 API. It connects lazily, sends one request at a time and never
+ * retries. With either protocol, paths and messages have the form that the JSON gateway defines.
  */
-export class JsonGatewayClient implements AsyncDisposable {
-  readonly #url: string;
-  readonly #access: EtcdCredentials;
-  readonly #connection: Connection;
+export abstract class EtcdApiClient implements AsyncDisposable {
+  protected readonly url: string;
+  protected readonly access: EtcdCredentials;
 
-  /** @param access - by default, the client is anonymous */
-  constructor(url: string, access: EtcdCredentials = anonymousCredentials()) {
-    this.#url = url;
-    this.#access = access;
-    this.#connection = new Connection(url, access.tls);
+  constructor(url: string, access: EtcdCredentials) {
+    this.url = url;
+    this.access = access;
   }
 
   /** @param deadlineNs - the timeout, relative to now */
   async send(path: string, body: object, deadlineNs: number): Promise<GatewayResult> {
-    const { user, tokens } = this.#access;
-    if (user === undefined || tokens.has(this.#url)) return this.#post(path, body, deadlineNs);
+    const { user, tokens } = this.access;
+    if (user === undefined || tokens.has(this.url)) return this.sendOnce(path, body, deadlineNs);
     const startedMs = performance.now();
     const refusal = await this.#logIn(user, deadlineNs);
     if (refusal !== undefined) return refusal;
     const leftNs = deadlineNs - (performance.now() - startedMs) * 1e6;
     if (leftNs <= 0) return { type: 'refused', error: 'timed out while logging in' };
-    return this.#post(path, body, leftNs);
+    return this.sendOnce(path, body, leftNs);
   }
 
   /** Gets an auth token. A failure is definite, because the actual request is not sent. */
   async #logIn({ name, password }: User, deadlineNs: number): Promise<GatewayResult | undefined> {
-    const { tokens } = this.#access;
-    const result = await this.#post('/v3/auth/authenticate', { name, password }, deadlineNs);
+    const { tokens } = this.access;
+    const result = await this.sendOnce('/v3/auth/authenticate', { name, password }, deadlineNs);
     if (result.type === 'answer') {
       const { token } = result.response;
-      tokens.set(this.#url, typeof token === 'string' ? token : '');
-    } else if (result.error.includes('authentication is not enabled')) tokens.set(this.#url, '');
+      tokens.set(this.url, typeof token === 'string' ? token : '');
+    } else if (result.error.includes('authentication is not enabled')) tokens.set(this.url, '');
     else return { ...result, type: 'refused', error: `login failed: ${result.error}` };
     return undefined;
   }
 
-  async #post(path: string, body: object, deadlineNs: number): Promise<GatewayResult> {
-    const headers = authHeaders(this.#access, this.#url);
+  /** Classifies an error response by etcd's message, because no status code proves a failure. */
+  protected classifyError(status: string, text: unknown): GatewayFailure {
+    // The next request logs in again.
+    if (INVALID_TOKEN_ERRORS.has(text)) this.access.tokens.delete(this.url);
+    const error = `${status} ${JSON.stringify(text ?? null)}`;
+    return { type: DEFINITE_ERRORS.has(text) ? 'refused' : 'unknown', error };
+  }
+
+  /** Sends one request with the node's current auth token. */
+  protected abstract sendOnce(
+    path: string,
+    body: object,
+    deadlineNs: number,
+  ): Promise<GatewayResult>;
+
+  abstract [Symbol.asyncDispose](): Promise<void>;
+}
+
+/** A client with its own connection. The gateway does not retry a request that etcd may have started. */
+export class JsonGatewayClient extends EtcdApiClient {
+  readonly #connection: Connection;
+
+  /** @param access - by default, the client is anonymous */
+  constructor(url: string, access: EtcdCredentials = anonymousCredentials()) {
+    super(url, access);
+    this.#connection = new Connection(url, access.tls);
+  }
+
+  protected async sendOnce(path: string, body: object, deadlineNs: number): Promise<GatewayResult> {
+    const headers = authHeaders(this.access, this.url);
     const request = { method: 'POST', path, headers, body: JSON.stringify(body) } as const;
     const result = await this.#connection.sendAndReadResponse(request, deadlineNs);
     if (result.type !== 'answer') {
@@ -70,11 +95,7 @@ export class JsonGatewayClient implements AsyncDisposable {
     }
     if (result.status === 200) return { type: 'answer', response };
     // etcd 3.4 and 3.5 set both fields; later versions set only `message`.
-    const text = response['message'] ?? response['error'];
-    const error = `${result.status} ${JSON.stringify(text ?? null)}`;
-    // The next request logs in again.
-    if (INVALID_TOKEN_ERRORS.has(text)) this.#access.tokens.delete(this.#url);
-    return { type: DEFINITE_ERRORS.has(text) ? 'refused' : 'unknown', error };
+    return this.classifyError(String(result.status), response['message'] ?? response['error']);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -27,10 +27,11 @@ import {
   asNumber,
   toBase64,
 } from './gateway.ts';
+import { GrpcClientPool } from './grpc.ts';
 import { etcdLaunchSpec, resolveEtcdEnvironment } from './launch.ts';
 import { headerOf, LaunchedNodeUrls, MemberIdNameMap } from './members.ts';
 import { SUPPORTED_FUNCTIONS, SUPPORTED_MODELS, toGatewayRequest } from './requests.ts';
-import { parseSettings, resolveSettings } from './settings.ts';
+import { AUTH_SETTING_NAMES, parseSettings, resolveSettings } from './settings.ts';
 import { STANDBY_STATUS_FIELD } from './standby.ts';
 
 const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
@@ -52,11 +53,16 @@ const FATAL_LOG_PATTERNS: readonly RegExp[] = [
 
 export type EtcdTarget = Target & LaunchableTarget;
 
-/** Creates the target for etcd 3.4 and later, which uses the JSON gateway of the v3 API. */
+/** Creates the target for etcd 3.4 and later. Probes, watches and admin requests always use the JSON gateway. */
 export function makeEtcdTarget(nodes: LaunchedNodeUrls = new LaunchedNodeUrls()): EtcdTarget {
   const names = new MemberIdNameMap();
   const admitted = new Set<string>();
   let access = anonymousCredentials();
+  /** Undefined if the clients use the gateway. */
+  let grpc: GrpcClientPool | undefined;
+  // A prepared request cannot carry a login or a client certificate.
+  const canPrepareRequests = (): boolean =>
+    grpc === undefined && access.user === undefined && access.tls === undefined;
   return {
     name: 'etcd',
     readModes: ['linearizable', 'serializable'],
@@ -87,10 +93,14 @@ export function makeEtcdTarget(nodes: LaunchedNodeUrls = new LaunchedNodeUrls())
       launch: (request) =>
         etcdLaunchSpec(request, { nodes, wrapper: ['node', '/gong/etcd-keeper.mjs'] }),
     },
-    clientSettings: ['etcd.user', 'etcd.passwordFile', 'etcd.cert', 'etcd.key', 'etcd.cacert'],
+    clientSettings: ['etcd.protocol', ...AUTH_SETTING_NAMES],
+    benchSettings: { 'etcd.protocol': 'grpc' },
+    clientProtocol: (settings) => (settings['etcd.protocol'] === 'grpc' ? 'gRPC' : 'JSON gateway'),
     resolveSettings(settings) {
       // Store the credentials now, because clients and probes do not receive settings.
-      access = readCredentials(parseSettings(settings));
+      const parsed = parseSettings(settings);
+      access = readCredentials(parsed);
+      grpc = parsed.protocol === 'grpc' ? new GrpcClientPool(access) : undefined;
       return resolveSettings(settings);
     },
     // A follower's randomized timeout is at most twice the configured value.
@@ -98,13 +108,14 @@ export function makeEtcdTarget(nodes: LaunchedNodeUrls = new LaunchedNodeUrls())
     probe: (url, timeoutNs) =>
       probeMemberStatus(url, timeoutNs, { names, nodes, access, admitted }),
     admin: makeEtcdAdmin(names, nodes),
-    connect: (url, options) => connectTo(url, options, { names, access }),
+    connect(url, options) {
+      const api = grpc?.connect(url) ?? new JsonGatewayClient(url, access);
+      return connectTo(url, api, options, { names, access });
+    },
     requests: {
-      // A prepared request cannot carry a login or a client certificate.
+      isAvailable: canPrepareRequests,
       buildRequest: (invocation, options) =>
-        access.user === undefined && access.tls === undefined
-          ? toHttpRequest(invocation, options)
-          : undefined,
+        canPrepareRequests() ? toHttpRequest(invocation, options) : undefined,
       parseResponse: parseGatewayResponse,
     },
     readLogSyncCount: (url, timeoutNs) => readMetric(url, FSYNC_COUNT_METRIC, timeoutNs),

@@ -19,11 +19,12 @@ import { headerOf } from './members.ts';
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
 const [n1, n2, n3] = ['n1', 'n2', 'n3'].map(nodeId) as [NodeId, NodeId, NodeId];
-const target = makeEtcdTarget();
 
-describe.runIf(await isTestDependencyAvailable('etcd'))(
-  'a local etcd cluster of three members',
-  () => {
+describe.runIf(await isTestDependencyAvailable('etcd')).each(['gateway', 'grpc'])(
+  'a local etcd cluster of three members, with etcd.protocol=%s',
+  (protocol) => {
+    const target = makeEtcdTarget();
+    target.resolveSettings({ 'etcd.protocol': protocol });
     const directory = mkdtempSync(join(tmpdir(), 'gong-etcd-'));
     const closing = new AsyncDisposableStack();
     let cluster: Cluster;

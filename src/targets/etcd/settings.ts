@@ -18,6 +18,7 @@ export interface EtcdSettings {
   readonly preVote: boolean;
   readonly quotaBytes: number;
   readonly containerVersion: '3.4' | '3.5';
+  readonly protocol: 'gateway' | 'grpc';
   /** The credential settings are empty strings by default. */
   readonly user: string;
   /** The remaining settings are file paths. */
@@ -77,6 +78,11 @@ const SETTING_DEFINITIONS = {
     type: choiceParser(['3.4', '3.5']),
     default: '3.5',
     help: 'the etcd version in containers; local clusters use the installed version',
+  },
+  protocol: {
+    type: choiceParser(['gateway', 'grpc']),
+    default: 'gateway',
+    help: "the protocol of the clients: etcd's JSON gateway, or gRPC",
   },
   ...AUTH_SETTING_DEFINITIONS,
 };

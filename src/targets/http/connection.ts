@@ -137,16 +137,11 @@ export class Connection implements AsyncDisposable {
   }
 
   #openSocket(): net.Socket {
-    const { protocol, hostname, port } = this.#url;
-    const host = hostname.replace(/^\[|\]$/g, '');
-    const isSecure = protocol === 'https:';
-    const at = { host, port: Number(port || (isSecure ? 443 : 80)), noDelay: true };
-    const name = net.isIP(host) === 0 ? { servername: host } : {};
-    const socket = isSecure ? tls.connect({ ...at, ...name, ...this.#tls }) : net.connect(at);
+    const socket = openSocket(this.#url, this.#tls);
     const parser = this.#createResponseParser(socket);
     this.#parser = parser;
     const isCurrent = (): boolean => this.#socket === socket;
-    socket.once(isSecure ? 'secureConnect' : 'connect', () => {
+    socket.once(socket instanceof tls.TLSSocket ? 'secureConnect' : 'connect', () => {
       if (isCurrent()) this.#writePendingRequest(socket);
     });
     socket.on('data', (chunk: Buffer) => {
@@ -271,6 +266,18 @@ export function serializeRequest(
   return `${head}${type}Content-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
 }
 
+/** Connects to the host of an `http:` or `https:` URL. Only the latter uses the TLS options. */
+export function openSocket(
+  { protocol, hostname, port }: URL,
+  tlsOptions: tls.ConnectionOptions,
+): net.Socket {
+  const host = hostname.replace(/^\[|\]$/g, '');
+  const isSecure = protocol === 'https:';
+  const at = { host, port: Number(port || (isSecure ? 443 : 80)), noDelay: true };
+  const name = net.isIP(host) === 0 ? { servername: host } : {};
+  return isSecure ? tls.connect({ ...at, ...name, ...tlsOptions }) : net.connect(at);
+}
+
 /** @throws TypeError for an invalid header name or value */
 function formatHeaders(headers: Readonly<Record<string, string>>): string {
   let lines = '';
@@ -283,7 +290,7 @@ function formatHeaders(headers: Readonly<Record<string, string>>): string {
 }
 
 /** When all addresses of a host fail, Node emits an AggregateError with an empty message. */
-function describeSocketError(error: Error): string {
+export function describeSocketError(error: Error): string {
   const errors: readonly unknown[] = error instanceof AggregateError ? error.errors : [];
   const messages = [error, ...errors].map(errorMessage).filter((text) => text !== '');
   return messages.join(', ') || error.name;

@@ -13,6 +13,7 @@ import { RESOURCES_BY_NAME } from './objects.ts';
 import { ApiServerProber } from './probe.ts';
 import {
   ACCESS_SETTING_NAMES,
+  ETCD_PROTOCOL_SETTING,
   parseSettings,
   resolveOwnSettings,
   splitSettings,
@@ -73,6 +74,7 @@ export function makeKubernetesTarget(): Target & LaunchableTarget {
         ...etcd.resolveSettings(splitSettings(settings).etcd),
       };
       const applies = (name: string): boolean =>
+        name !== ETCD_PROTOCOL_SETTING &&
         ACCESS_SETTING_NAMES.includes(name) === (running !== undefined);
       return Object.fromEntries(Object.entries(all).filter(([name]) => applies(name)));
     },

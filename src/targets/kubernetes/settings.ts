@@ -1,3 +1,4 @@
+import { usageError } from '../../lib/failure-message.ts';
 import {
   BOOLEAN_PARSER,
   durationParser,
@@ -23,6 +24,9 @@ export interface AccessSettings {
 export const ACCESS_SETTING_NAMES: readonly string[] = ['context', 'tokenFile', 'cacert'].map(
   (name) => `kubernetes.${name}`,
 );
+
+/** This setting configures the clients of the etcd target, which a Kubernetes run does not have. */
+export const ETCD_PROTOCOL_SETTING = 'etcd.protocol';
 
 const parser = defineSettings<LaunchSettings & AccessSettings>(
   'kubernetes',
@@ -74,5 +78,13 @@ export function parseSettings(settings: UnparsedSettingValues): LaunchSettings &
 
 /** @throws UserError (`usage`, GONG-E620) */
 export function resolveOwnSettings(settings: UnparsedSettingValues): UnparsedSettingValues {
+  if (settings[ETCD_PROTOCOL_SETTING] !== undefined) {
+    throw usageError({
+      code: 'GONG-E620',
+      what: `${ETCD_PROTOCOL_SETTING} does not apply to kubernetes`,
+      why: 'the clients connect to the API servers, not to etcd',
+      fix: 'remove the setting',
+    });
+  }
   return parser.resolve(splitSettings(settings).own);
 }

@@ -95,6 +95,7 @@ export function omitClientMembers({
   hasSessions: _hasSessions,
   isolation: _isolation,
   requests: _requests,
+  clientProtocol: _clientProtocol,
   readServerSettings: _readServerSettings,
   ...others
 }: Partial<Target>): Partial<Target> {

@@ -8,7 +8,7 @@ import { Connection } from '../../http/connection.ts';
 import type { JsonObject } from '../../responses.ts';
 import { toStoreError } from '../../store-error.ts';
 import { type EtcdCredentials, authHeaders } from '../access.ts';
-import { asObject, type JsonGatewayClient, asNumber, asObjects } from '../gateway.ts';
+import { asObject, type EtcdApiClient, asNumber, asObjects } from '../gateway.ts';
 import { prefixRange } from '../requests.ts';
 import { streamWatch } from '../watch-stream.ts';
 import { toKubernetesRequest, type StoredObject, parseStoredObject } from './requests.ts';
@@ -20,7 +20,7 @@ export interface KubernetesClientOptions {
   readonly url: string;
   readonly access: EtcdCredentials;
   /** The client takes ownership of the gateway and closes it. */
-  readonly gateway: JsonGatewayClient;
+  readonly gateway: EtcdApiClient;
   readonly isSerializable: boolean;
   readonly served: (response: JsonObject) => ServedByMetadata;
 }

@@ -1,0 +1,71 @@
+import { getOrCreate } from '../../lib/get-or-create.ts';
+import { errorMessage } from '../../lib/text.ts';
+import { type GrpcCall, GrpcChannel } from '../http/grpc-channel.ts';
+import type { EtcdCredentials } from './access.ts';
+import { EtcdApiClient, type GatewayResult } from './gateway.ts';
+import type * as GrpcMethods from './grpc-methods.ts';
+
+/** The channel to one node, and the number of open clients that use it. */
+interface SharedChannel {
+  readonly channel: GrpcChannel;
+  clients: number;
+}
+
+/** Protocol Buffers are loaded on first use, which saves other commands their start-up time. */
+let methods: typeof GrpcMethods | undefined;
+
+/**
+ * Creates gRPC clients. All clients of a node share one connection, like the goroutines of a
+ * program that uses etcd's Go client. A connection for each client would double etcd's CPU time.
+ */
+export class GrpcClientPool {
+  readonly #access: EtcdCredentials;
+  readonly #channels = new Map<string, SharedChannel>();
+
+  constructor(access: EtcdCredentials) {
+    this.#access = access;
+  }
+
+  connect(url: string): EtcdApiClient {
+    const create = () => ({ channel: new GrpcChannel(url, this.#access.tls), clients: 0 });
+    return new GrpcClient(url, this.#access, getOrCreate(this.#channels, url, create));
+  }
+}
+
+class GrpcClient extends EtcdApiClient {
+  readonly #shared: SharedChannel;
+  #latestCall: GrpcCall | undefined;
+  #isClosed = false;
+
+  constructor(url: string, access: EtcdCredentials, shared: SharedChannel) {
+    super(url, access);
+    this.#shared = shared;
+    shared.clients++;
+  }
+
+  protected async sendOnce(path: string, body: object, deadlineNs: number): Promise<GatewayResult> {
+    methods ??= await import('./grpc-methods.ts');
+    if (this.#isClosed) return { type: 'refused', error: 'the client closed the connection' };
+    const method = methods.grpcMethodOf(path);
+    const token = this.access.tokens.get(this.url) ?? '';
+    const metadata = token === '' ? {} : { token };
+    const request = { path: method.path, metadata, message: method.encode(body) };
+    this.#latestCall = this.#shared.channel.call(request, deadlineNs);
+    const result = await this.#latestCall.result;
+    if (result.type === 'status') return this.classifyError(`gRPC ${result.code}`, result.text);
+    if (result.type !== 'answer')
+      return { type: result.type === 'never-sent' ? 'refused' : 'unknown', error: result.error };
+    try {
+      return { type: 'answer', response: method.decode(result.message) };
+    } catch (error) {
+      return { type: 'unknown', error: `invalid gRPC response: ${errorMessage(error)}` };
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#latestCall?.cancel();
+    if (--this.#shared.clients === 0) this.#shared.channel.disconnect();
+  }
+}
