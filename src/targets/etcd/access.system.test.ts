@@ -151,8 +151,9 @@ describe.runIf(await isTestDependencyAvailable('etcd'))(
         return await grpc.invoke({ f: 'write', key: 'k', value: 2 }, 20 * SECOND);
       };
       expect(await writeByGrpc(own)).toMatchObject({ type: 'ok' });
-      expect(await writeByGrpc(cacert)).toMatchObject({ type: 'fail' });
-      expect(await writeByGrpc({})).toMatchObject({ type: 'fail' });
+      const rejected = { type: 'fail', error: expect.stringContaining('no gRPC connection') };
+      expect(await writeByGrpc(cacert)).toEqual(rejected);
+      expect(await writeByGrpc({})).toEqual(rejected);
 
       const plain = await target.probe(url.replace('https', 'http'), 20 * SECOND);
       expect(plain).toMatchObject({ failure: expect.stringContaining('https://') as unknown });

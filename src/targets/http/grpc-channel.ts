@@ -99,7 +99,9 @@ class GrpcConnection {
       for (const call of this.#pending) this.#send(call);
     });
     this.#session.on('goaway', () => this.retire());
-    this.#session.on('error', (error: Error) => this.#failAll(describeSocketError(error)));
+    // After a TLS alert, the session reports the error only once the socket is closed.
+    for (const source of [this.#socket, this.#session])
+      source.on('error', (error: Error) => this.#failAll(describeSocketError(error)));
     this.#session.on('close', () => this.#failAll('the connection was closed'));
   }
 
