@@ -151,7 +151,7 @@ describe.runIf(await isTestDependencyAvailable('etcd'))(
         return await grpc.invoke({ f: 'write', key: 'k', value: 2 }, 20 * SECOND);
       };
       expect(await writeByGrpc(own)).toMatchObject({ type: 'ok' });
-      const rejected = { type: 'fail', error: expect.stringContaining('no gRPC connection') };
+      const rejected = { type: 'fail', error: expect.stringContaining('no HTTP/2 connection') };
       expect(await writeByGrpc(cacert)).toEqual(rejected);
       expect(await writeByGrpc({})).toEqual(rejected);
 

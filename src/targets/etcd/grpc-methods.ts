@@ -10,7 +10,7 @@ const MESSAGE_DEFINITIONS = `
 syntax = "proto3";
 
 message ResponseHeader {
-  uint64 cluster_id = 1; uint64 member_id = 2; int64 revision = 3; uint64 raft_term = 4;
+  uint64 member_id = 2; int64 revision = 3; uint64 raft_term = 4;
 }
 message KeyValue {
   bytes key = 1; int64 create_revision = 2; int64 mod_revision = 3; int64 version = 4;

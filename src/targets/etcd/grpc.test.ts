@@ -7,6 +7,9 @@ import { SECOND } from '../../lib/duration.ts';
 import { httpResponse, startRawServer } from '../testing/raw-server.ts';
 import { makeEtcdTarget } from './index.ts';
 
+// The timeouts allow for a busy machine.
+vi.setConfig({ testTimeout: 120_000 });
+
 const WRITE = { f: 'write', key: 'k', value: 5 };
 const GENEROUS_TIMEOUT_NS = 60 * SECOND;
 const WAIT = { timeout: 60_000 };
@@ -36,7 +39,7 @@ async function startFakeEtcd(handle: (stream: Stream, path: string) => void, set
   const sessions: http2.ServerHttp2Session[] = [];
   const server = http2.createServer();
   server.on('session', (session) => sessions.push(session));
-  server.on('stream', (stream: Stream, { ':path': path = '', token }) => {
+  server.on('stream', (stream: Stream, { ':path': path = '', authorization: token }) => {
     stream.on('error', () => {});
     const chunks: Buffer[] = [];
     stream.on('data', (chunk: Buffer) => chunks.push(chunk));
@@ -118,7 +121,7 @@ test.each<[string, (stream: Stream) => void]>([
 
 test('a timeout moves later writes to a new connection, and does not end the other writes', async () => {
   const { requests, sessions, connect } = await startFakeEtcd((stream) => {
-    if (sessions.length === 2) respond(stream);
+    if (sessions.length === 2 && stream.session === sessions[1]) respond(stream);
   });
   await using patient = connect();
   await using hasty = connect();
@@ -141,7 +144,7 @@ test('closing a client ends its pending write as unknown', async () => {
   const pending = write(client);
   await vi.waitFor(() => expect(requests).toHaveLength(1), WAIT);
   await client[Symbol.asyncDispose]();
-  expect(await pending).toEqual({ type: 'info', error: 'the client cancelled the call' });
+  expect(await pending).toEqual({ type: 'info', error: 'the client cancelled the request' });
 });
 
 test('a write fails without being sent unless the server completes the HTTP/2 handshake', async () => {

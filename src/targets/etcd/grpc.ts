@@ -47,9 +47,8 @@ class GrpcClient extends EtcdApiClient {
     methods ??= await import('./grpc-methods.ts');
     if (this.#isClosed) return { type: 'refused', error: 'the client closed the connection' };
     const method = methods.grpcMethodOf(path);
-    const token = this.access.tokens.get(this.url) ?? '';
-    const metadata = token === '' ? {} : { token };
-    const request = { path: method.path, metadata, message: method.encode(body) };
+    const authorization = this.access.tokens.get(this.url) ?? '';
+    const request = { path: method.path, authorization, message: method.encode(body) };
     this.#latestCall = this.#shared.channel.call(request, deadlineNs);
     const result = await this.#latestCall.result;
     if (result.type === 'status') return this.classifyError(`gRPC ${result.code}`, result.text);
