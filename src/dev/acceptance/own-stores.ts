@@ -18,13 +18,19 @@ export const GO_RAFT_BUILD_ENV: NodeJS.ProcessEnv = {
   GOFLAGS: '-buildvcs=false',
   CGO_ENABLED: '0',
 };
+/** Debian installs its Go libraries here. */
+export const DEBIAN_GOPATH = '/usr/share/gocode';
+export const DEBIAN_GO_BUILD_ENV: NodeJS.ProcessEnv = {
+  GOPATH: DEBIAN_GOPATH,
+  GO111MODULE: 'off',
+  CGO_ENABLED: '0',
+};
 
 /** Builds the hashicorp/raft store in a directory: a static program, and a Dockerfile for it. */
 export async function buildHashicorpStore(directory: string, id: string): Promise<void> {
-  // Debian's Go libraries are in this GOPATH.
-  const env = { GOPATH: '/usr/share/gocode', GO111MODULE: 'off', CGO_ENABLED: '0' };
   const args = ['build', '-o', 'store', path.join(STORES_DIR, 'hashicorp/main.go')];
-  await startProcess(args, { id, command: 'go', cwd: directory, env, exit: 0 }).ended;
+  await startProcess(args, { id, command: 'go', cwd: directory, env: DEBIAN_GO_BUILD_ENV, exit: 0 })
+    .ended;
   await writeFile(path.join(directory, '.dockerignore'), 'results\n');
   await writeFile(
     path.join(directory, 'Dockerfile'),
