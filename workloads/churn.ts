@@ -50,6 +50,7 @@ export const churn: Workload = {
   model: 'register',
   functions: ['read', 'write'],
   mutations: ['write'],
+  hasPermanentKeys: true,
   settings: [READ_SHARE_SETTING, REGISTER_COUNT_SETTING],
   effects: registerEffects,
   finalReadsFor: finalRead,

@@ -3,11 +3,13 @@ import type { Invocation } from '../src/contracts/client.ts';
 import type {
   ReadOrWriteEffect,
   Generator,
+  KeyEpochs,
   Workload,
   WorkloadOptions,
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
 import { defined } from '../src/lib/assert.ts';
+import { epochKeyName } from '../src/lib/epoch-keys.ts';
 import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { KEY_COUNT_SETTING, READ_SHARE_SETTING } from './keys.ts';
 import { settingValue } from './settings.ts';
@@ -60,7 +62,7 @@ const RANDOM_TXN_WORKLOAD_BASE: Pick<IsolationWorkloadSpec, 'settings' | 'draw'>
 
 /**
  * Creates a workload of multi-key transactions. No value is written twice to a key, so a read
- * identifies the transaction that it saw. Every written key is read at the end.
+ * identifies the transaction that it saw. Every key of the last epoch is read at the end.
  */
 function makeIsolationWorkload({ draw, settings, ...named }: IsolationWorkloadSpec): Workload {
   const writeKind = named.model === 'list-append' ? 'append' : 'w';
@@ -76,9 +78,10 @@ function makeIsolationWorkload({ draw, settings, ...named }: IsolationWorkloadSp
       const keys = new RotatingKeyTxnBuilder(writeKind, options);
       return {
         next: () => ({ type: 'invoke', invocation: keys.buildTransaction(draw(options, random)) }),
-        finalReads: () => keys.finalReads(),
+        finalReads: () => keys.listReads(),
         // Transactions connect the keys, so no key can be checked alone.
         takeFinishedKeys: () => [],
+        epochs: keys,
       };
     },
   };
@@ -100,10 +103,12 @@ interface ActiveKey {
 }
 
 /** Maps slots to keys, assigns the written values, and replaces exhausted keys. */
-class RotatingKeyTxnBuilder {
+class RotatingKeyTxnBuilder implements KeyEpochs {
   readonly #writeKind: string;
   readonly #options: WorkloadOptions;
   readonly #bySlot = new Map<number, ActiveKey>();
+  /** The number of keys of each epoch that has ended, and of the current one. */
+  readonly #endedCounts: number[] = [];
   #count = 0;
 
   constructor(writeKind: string, options: WorkloadOptions) {
@@ -122,9 +127,16 @@ class RotatingKeyTxnBuilder {
     return { f: 'txn', value };
   }
 
-  /** Reads every key, the newest first. */
-  finalReads(): readonly Invocation[] {
-    const names = Array.from({ length: this.#count }, (_, i) => `k${this.#count - 1 - i}`);
+  endEpoch(): void {
+    this.#endedCounts.push(this.#count);
+    this.#count = 0;
+    this.#bySlot.clear();
+  }
+
+  /** Reads every key of an epoch, the newest first. The default is the current epoch. */
+  listReads(epoch = this.#endedCounts.length): readonly Invocation[] {
+    const count = this.#endedCounts[epoch] ?? this.#count;
+    const names = Array.from({ length: count }, (_, i) => epochKeyName(epoch, count - 1 - i));
     return Array.from({ length: Math.ceil(names.length / KEYS_PER_FINAL_READ) }, (_, i) =>
       readAllKeysTxn(names.slice(i * KEYS_PER_FINAL_READ, (i + 1) * KEYS_PER_FINAL_READ)),
     );
@@ -134,7 +146,8 @@ class RotatingKeyTxnBuilder {
     const { writes = Infinity, accesses = Infinity } = this.#bySlot.get(slot) ?? {};
     const writesMax = settingValue(this.#options, WRITES_PER_KEY_SETTING);
     if (writes < writesMax && accesses < this.#options.keyOps) return;
-    this.#bySlot.set(slot, { name: `k${this.#count++}`, writes: 0, accesses: 0 });
+    const name = epochKeyName(this.#endedCounts.length, this.#count++);
+    this.#bySlot.set(slot, { name, writes: 0, accesses: 0 });
   }
 }
 

@@ -93,6 +93,7 @@ function makeKeylessWorkload(
     ...named,
     model: named.name,
     burstSize: BURST.length,
+    hasPermanentKeys: true,
     finalReadsFor: () => [],
     generator() {
       let count = 0;

@@ -42,6 +42,7 @@ export const staleness: Workload = {
   functions: ['read', 'cas'],
   mutations: ['cas'],
   countsUp: true,
+  hasPermanentKeys: true,
   effects: registerEffects,
   finalReadsFor: finalRead,
   generator: ({ concurrency }, random) => new StalenessOpGenerator(concurrency, random),

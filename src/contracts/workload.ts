@@ -70,6 +70,16 @@ export interface Generator extends OperationSource {
   takeFinishedKeys(): readonly string[];
   /** Returns the numbers of notable events, by names such as `resumedWatches`, for the results. */
   countEvents?(): WorkloadEventCounts;
+  /** Present if transactions connect the keys, so that they can only retire together. */
+  readonly epochs?: KeyEpochs;
+}
+
+/** Divides the keys of a run into epochs. No transaction uses the keys of two epochs. */
+export interface KeyEpochs {
+  /** Retires all keys. `next` and `finalReads` then use only the keys of the next epoch. */
+  endEpoch(): void;
+  /** Returns reads of all keys of an epoch. Epochs count from 0. */
+  listReads(epoch: number): readonly Invocation[];
 }
 
 export type WorkloadEventCounts = Readonly<Record<string, number>>;
@@ -119,6 +129,8 @@ export interface Workload {
   readonly resultFunctions?: readonly string[];
   /** Set if the workload cannot read the state of a key: the steps that a run therefore omits. */
   readonly omission?: string;
+  /** Whether the keys stay in use for the whole run, so that the checker can free none of them. */
+  readonly hasPermanentKeys?: boolean;
   /** Whether every operation must succeed, unless a fault keeps a node from responding. */
   readonly needsEveryResponse?: boolean;
   readonly gates?: readonly WorkloadGate[];

@@ -19,6 +19,7 @@ import {
 import { StalenessTracker } from '../analysis/statistics/staleness.ts';
 import { KeyContentionCounter } from './contention.ts';
 import { ControlledLoad } from './controlled-load.ts';
+import type { EpochSchedule } from './epochs.ts';
 import { VictimOperationCounter } from './faults/victim-operations.ts';
 import type { SanityCheckInput } from './gates/gates.ts';
 import { runGeneratorOnClients } from './interpreter/interpreter.ts';
@@ -59,6 +60,7 @@ export interface WorkloadStageOptions {
   readonly cluster: Cluster;
   readonly observer: ClusterStatusPoller;
   readonly keys: FinishedKeyTracker;
+  readonly epochs: EpochSchedule | undefined;
   /** The generator from which the workload draws its operations. */
   readonly random: ReseedableRandomGenerator;
   readonly recorder: HistoryRecorder;
@@ -194,6 +196,10 @@ export class WorkloadStage {
       faults,
       clients,
       this.#reserved?.run(end),
+      this.#context.epochs?.runReader(
+        { ...ports, router: this.#router, lastHealNs: () => this.#findLastHealNs() },
+        end,
+      ),
       this.#liveness?.run(end),
       this.#setup?.run(end),
       this.#reportProgress(end),
@@ -207,6 +213,10 @@ export class WorkloadStage {
 
   get #loadMeter(): LoadMeter {
     return this.#controlled?.measured?.meter ?? this.#load;
+  }
+
+  #findLastHealNs(): number | undefined {
+    return this.faultIntervals.findLast(({ healedNs }) => healedNs !== null)?.healedNs ?? undefined;
   }
 
   #isUnderFault(nowNs: number): boolean {

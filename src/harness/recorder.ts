@@ -28,6 +28,7 @@ export class HistoryRecorder implements OperationRecorder {
   readonly #sink: LineSink;
   readonly #onFinished: (operation: FinishedOperation) => void;
   #index = 0;
+  #bytes = 0;
 
   constructor(options: {
     readonly clock: Clock;
@@ -45,6 +46,11 @@ export class HistoryRecorder implements OperationRecorder {
     return this.#index;
   }
 
+  /** The approximate size of the operations recorded so far. */
+  get byteCount(): number {
+    return this.#bytes;
+  }
+
   invoke(operation: OperationToInvoke): StartedOperation {
     const invokedNs = this.#clock.now();
     const { process, node, invocation, intendedNs = invokedNs } = operation;
@@ -52,7 +58,7 @@ export class HistoryRecorder implements OperationRecorder {
     line += `,"node":${stringifyValue(node)}`;
     // Latency counts from the intended start, and must be computable from the history alone.
     if (intendedNs !== invokedNs) line += `,"intended":${intendedNs}`;
-    this.#sink.append(`${line}}`);
+    this.#closeAndAppend(line);
     return { process, node, invocation, intendedNs, invokedNs };
   }
 
@@ -71,7 +77,7 @@ export class HistoryRecorder implements OperationRecorder {
     if (completion.appliedIndex !== undefined) {
       line += `,"appliedIndex":${stringifyValue(completion.appliedIndex)}`;
     }
-    this.#sink.append(`${line}}`);
+    this.#closeAndAppend(line);
     this.#onFinished({ ...operation, completion, completedNs });
   }
 
@@ -81,6 +87,11 @@ export class HistoryRecorder implements OperationRecorder {
     const head = `{"index":${this.#index++},"time":${time},"type":"info","process":"nemesis"`;
     this.#sink.append(`${head},"f":${stringifyValue(f)},"value":${stringifyValue(value)}}`);
     return time;
+  }
+
+  #closeAndAppend(line: string): void {
+    this.#bytes += line.length + '}\n'.length;
+    this.#sink.append(`${line}}`);
   }
 
   #formatEventPrefix(

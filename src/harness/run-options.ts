@@ -4,7 +4,11 @@ import type { Cluster } from '../contracts/cluster.ts';
 import type { Nemesis, PlannedFault } from '../contracts/nemesis.ts';
 import type { Target } from '../contracts/target.ts';
 import type { Workload } from '../contracts/workload.ts';
-import type { LiveProgressCounts, FirstLiveViolation } from '../analysis/judge/index.ts';
+import type {
+  EpochChecking,
+  LiveProgressCounts,
+  FirstLiveViolation,
+} from '../analysis/judge/index.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
 import type {
@@ -18,6 +22,7 @@ import type { LoadGenerationStats } from '../analysis/statistics/load.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
 import type { StorageUsage } from '../contracts/storage.ts';
 import type { AuditRecord } from '../results/audit.ts';
+import type { EpochReadCoverage } from '../results/run-isolation.ts';
 import type { AuditPlan } from './audit.ts';
 import type { DiskBudget } from './disk-budget.ts';
 import type { ReadRoutingMode } from './interpreter/placement.ts';
@@ -60,6 +65,8 @@ export const DEFAULT_RUN_TIMEOUTS: RunTimeouts = {
 export interface BackgroundChecker {
   /** Reports that no operation on the key starts at or after this zero-based history line. */
   markKeyFinished(key: string, line: number): void;
+  /** Present if the checker holds the history as a whole, unless the run divides it into epochs. */
+  readonly epochs?: EpochChecking | undefined;
   /** The checker's progress. Undefined if the history can be checked only as a whole. */
   readonly counts: LiveProgressCounts | undefined;
   /** The first violation found. Always undefined unless a violation should end the run. */
@@ -157,6 +164,8 @@ export interface UncheckedRunResult {
   readonly load: LoadGenerationStats | undefined;
   /** The number of lines in the history. */
   readonly events: number;
+  /** Undefined unless the run was divided into epochs. */
+  readonly epochs?: EpochReadCoverage | undefined;
   readonly faults: readonly FaultRecord[];
   /** Undefined if the run had no audit, or ended before it. */
   readonly audit: AuditRecord | undefined;

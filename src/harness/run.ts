@@ -3,6 +3,7 @@ import { type Capability, type Cluster, hasCapability } from '../contracts/clust
 import type { NodeId } from '../contracts/names.ts';
 import type { Nemesis } from '../contracts/nemesis.ts';
 import type { AttachedClients, ConnectOptions } from '../contracts/target.ts';
+import type { KeyEpochs } from '../contracts/workload.ts';
 import { awaitAllSettled } from '../lib/await-all-settled.ts';
 import { unwrapSuppressedError } from '../lib/first-error.ts';
 import { makeRandom, makeReseedableRandom, type ReseedableRandomGenerator } from '../lib/prng.ts';
@@ -30,6 +31,7 @@ import { Audit, type AuditOptions } from './audit.ts';
 import { listLeaderFunctions } from './client-router.ts';
 import { WorkloadStage } from './client-stage.ts';
 import { EarlyStopMonitor } from './early-end.ts';
+import { EpochSchedule, isEpochReader } from './epochs.ts';
 import { FinishedKeyTracker } from './finished-keys.ts';
 import { runSanityChecks } from './gates/gates.ts';
 import { listPassedGates } from './gates/applicable.ts';
@@ -94,6 +96,8 @@ class RunSession {
   readonly #stopOrFailure: AbortSignal;
   readonly #random: ReseedableRandomGenerator;
   readonly #keys: FinishedKeyTracker;
+  /** Undefined unless the workload and the checker support epochs. */
+  readonly #epochs: EpochSchedule | undefined;
   readonly #losses: LostWriteProber;
   readonly #exits: NodeExitTracker;
   readonly #protocol: ProtocolChecker | undefined;
@@ -123,7 +127,7 @@ class RunSession {
       onFinished: (operation) => {
         // The clients may finish the key, so the prober must know the operation first.
         this.#losses.trackFinishedOperation(operation);
-        this.#clients?.recordFinishedOperation(operation);
+        if (!isEpochReader(operation.process)) this.#clients?.recordFinishedOperation(operation);
       },
     });
     const { workload, load, seed, judge, disk, clock } = options;
@@ -138,8 +142,11 @@ class RunSession {
       release: (key) => judge.markKeyFinished(key, this.#recorder.eventCount),
     });
     this.#random = makeReseedableRandom(makeRandom(seed).fork('workload'));
-    this.#keys = new FinishedKeyTracker(workload.generator(load, this.#random), (key) =>
-      this.#losses.finishKey(key),
+    const generator = workload.generator(load, this.#random);
+    this.#epochs = this.#createEpochSchedule(generator.epochs);
+    this.#keys = new FinishedKeyTracker(
+      this.#epochs?.wrapGenerator(generator) ?? generator,
+      (key) => this.#losses.finishKey(key),
     );
     const onEnd = (end: EarlyStopReason): void => files.log.appendEntry(`ends early: ${end.type}`);
     this.#early = new EarlyStopMonitor({ clock, judge, disk, onEnd });
@@ -148,6 +155,25 @@ class RunSession {
       options.checksProtocol === false || options.target.reportsLaggingTerm === true
         ? undefined
         : new ProtocolChecker(options.target.protocol === 'raft', (one) => this.#report(one));
+  }
+
+  #createEpochSchedule(keys: KeyEpochs | undefined): EpochSchedule | undefined {
+    const { judge, durationNs, seed, loadController } = this.#options;
+    const { epochs } = judge;
+    // A check during the run would disturb the measurements of a controlled load.
+    if (keys === undefined || epochs === undefined || loadController !== undefined)
+      return undefined;
+    return new EpochSchedule({
+      keys,
+      capacityBytes: epochs.capacityBytes,
+      durationNs,
+      historyBytes: () => this.#recorder.byteCount,
+      random: makeRandom(seed).fork('epochs'),
+      onFirstEnd: () => {
+        this.#files.log.appendEntry('the history will exceed --budget, so it is checked in epochs');
+        epochs.begin();
+      },
+    });
   }
 
   async run(): Promise<UncheckedRunResult> {
@@ -190,6 +216,7 @@ class RunSession {
       statistics,
       load: this.#clients?.getLoadGenerationStats(),
       events: this.#recorder.eventCount,
+      epochs: this.#epochs?.describeCoverage(finalAnswers.some(({ ok, reads }) => ok === reads)),
       faults: this.#clients?.faults() ?? [],
       audit: this.#audit,
       gateFailures,
@@ -335,6 +362,7 @@ class RunSession {
       cluster,
       observer,
       keys: this.#keys,
+      epochs: this.#epochs,
       random: this.#random,
       recorder: this.#recorder,
       ports: this.#clientDependencies(cluster),

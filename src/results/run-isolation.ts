@@ -6,6 +6,22 @@ export interface RunIsolationResult extends IsolationResult {
    * level is true and `strongest` is empty.
    */
   readonly by: 'dependencies' | 'balances';
+  /** Present if the history was checked in epochs. `gong check` reports only their numbers. */
+  readonly epochs?: EpochCounts & Partial<EpochReadCoverage>;
+}
+
+interface EpochCounts {
+  readonly total: number;
+  /** The number of epochs whose transactions were all checked. */
+  readonly checked: number;
+}
+
+/** The keys of each epoch are read after its end. These counts concern the further reads. */
+export interface EpochReadCoverage {
+  /** How often the keys of an old epoch were read again while the clients ran. */
+  readonly repeatedReads: number;
+  /** The number of epochs that the final reads covered. */
+  readonly readAtEnd: number;
 }
 
 /** Returns the anomalies that violate the run's isolation level, worst first. */

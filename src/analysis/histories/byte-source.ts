@@ -61,7 +61,7 @@ async function openFifo(path: string): Promise<ByteSource> {
   return byteSourceFromStream(new Socket({ fd, readable: true, writable: false }));
 }
 
-function byteSourceFromBytes(bytes: Uint8Array): ByteSource {
+export function byteSourceFromBytes(bytes: Uint8Array): ByteSource {
   let position = 0;
   return {
     size: bytes.length,

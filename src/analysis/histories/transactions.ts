@@ -20,6 +20,7 @@ export interface TransactionReadResult {
   readonly fields: FieldReport | undefined;
 }
 
+type TransactionInput = Pick<RewindableHistoryInput, 'path' | 'source'>;
 type TransactionReadOptions = Pick<ReadHistoryOptions, 'signal' | 'onRead'>;
 
 /**
@@ -28,7 +29,7 @@ type TransactionReadOptions = Pick<ReadHistoryOptions, 'signal' | 'onRead'>;
  * @throws UserError like `readHistory`; GONG-E391 if the operations are not transactions
  */
 export async function readTransactions(
-  input: RewindableHistoryInput,
+  input: TransactionInput,
   options: TransactionReadOptions,
 ): Promise<TransactionReadResult> {
   const fast = await readTransactionsFast(input, options);
@@ -43,7 +44,7 @@ export async function readTransactions(
 
 /** Reads transactions with the fast reader. Returns undefined if that reader declines the file. */
 export async function readTransactionsFast(
-  input: RewindableHistoryInput,
+  input: TransactionInput,
   { signal, onRead }: TransactionReadOptions,
 ): Promise<TransactionReadResult | undefined> {
   const reader = new FastTransactionReader();

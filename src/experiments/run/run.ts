@@ -285,7 +285,7 @@ export async function executeAndCheckRun(context: RunContext): Promise<RunResult
         paths,
         { ...budget, model: config.workload.model },
       );
-      verdict = { ...judged, nodeCrashes: exits.filter(hasCrashed) };
+      verdict = { ...addEpochCoverage(judged, result), nodeCrashes: exits.filter(hasCrashed) };
       const first = config.versions?.first;
       if (first !== undefined && result !== undefined) {
         verdict = await annotateNodeVersions(
@@ -315,6 +315,13 @@ export async function executeAndCheckRun(context: RunContext): Promise<RunResult
     errors,
     notes,
   };
+}
+
+function addEpochCoverage(verdict: JudgeVerdict, result?: UncheckedRunResult): JudgeVerdict {
+  const { transactions } = verdict;
+  if (transactions?.epochs === undefined) return verdict;
+  const epochs = { ...transactions.epochs, ...result?.epochs };
+  return { ...verdict, transactions: { ...transactions, epochs } };
 }
 
 function startBackgroundChecker(

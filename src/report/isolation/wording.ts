@@ -3,7 +3,8 @@ import type { IsolationResult, ReportedAnomaly, ReportedEdge } from '../../../ch
 import { ALL_ISOLATION_LEVELS } from '../../../checker/startup.ts';
 import type { UnknownReason } from '../../../checker/transactions/index.ts';
 
-/** Longer lists of explanations or transactions lose their middle. */
+/** Longer lists of explanations or transactions lose their middle. */ import type { RunIsolationResult } from '../../results/run-isolation.ts';
+
 const LIST_LINES_MAX = 12;
 
 export function isolationHeadline({ valid, completed }: IsolationResult): string {
@@ -17,7 +18,9 @@ export function formatTransactionCounts({ completed, crashed, failed }: Isolatio
 }
 
 /** Returns one line each for the strongest levels, the undecided levels and the anomaly names. */
-export function summarizeIsolation(result: IsolationResult): readonly string[] {
+export function summarizeIsolation(
+  result: IsolationResult & Pick<RunIsolationResult, 'epochs'>,
+): readonly string[] {
   const { anomalies, caveat, isolation, unproven } = result;
   const lines = caveat === undefined ? describeSatisfiedLevels(result) : [caveat];
   const verbOf = (anomaly: ReportedAnomaly): string =>
@@ -30,7 +33,16 @@ export function summarizeIsolation(result: IsolationResult): readonly string[] {
         'them too, or select a weaker level',
     );
   }
+  if (result.epochs !== undefined) lines.push(describeEpochs(result.epochs));
   return lines;
+}
+
+function describeEpochs(epochs: NonNullable<RunIsolationResult['epochs']>): string {
+  const { total, checked, repeatedReads, readAtEnd } = epochs;
+  const counts = `checked in epochs: ${checked} of ${total}`;
+  if (repeatedReads === undefined || readAtEnd === undefined) return counts;
+  const reads = `${counts}. Old epochs were read again ${plural(repeatedReads, 'time')} during the run, and ${readAtEnd} of ${total} were read at its end`;
+  return readAtEnd >= total ? reads : `${reads}; a later loss in the others would go unnoticed`;
 }
 
 const RAISE_BUDGET_HINT = 'Select one level with --isolation and raise --budget';

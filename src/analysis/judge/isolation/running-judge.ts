@@ -5,7 +5,8 @@ import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { formatWorstAnomaly } from '../../../results/run-isolation.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
 import type { FirstLiveViolation } from '../live-judge.ts';
-import { type IsolationBudget, judgeRunIsolation } from './judge.ts';
+import { wholeHistoryBytesMax } from './capacity.ts';
+import { type IsolationBudget, IsolationThread, judgeRunIsolation } from './judge.ts';
 import { type FoundAnomalies, type IsolationCheckSpec, partialVerdict } from './verdict.ts';
 
 /** The pause between live checks, as a multiple of the duration of the last check. */
@@ -25,35 +26,48 @@ export interface IsolationJudgeOptions {
   readonly note: (text: string) => void;
 }
 
+export interface EpochChecking {
+  /** The size of the longest history that can be checked as a whole. */
+  readonly capacityBytes: number;
+  /** Reports that the first epoch has ended. */
+  begin(): void;
+}
+
 /**
- * Checks a run with transactions. Transactions span keys, so the history is checked as a whole. An
- * anomaly in a growing history is final: pending transactions count as indeterminate, and their
- * outcomes can only add information.
+ * Checks a run with transactions. Transactions span keys, so the history is checked as a whole, or
+ * in epochs. An anomaly in a growing history is final: pending transactions count as indeterminate,
+ * and their outcomes can only add information.
  */
 export class LiveIsolationJudge implements AsyncDisposable {
   readonly #task: IsolationCheckSpec;
+  readonly #options: IsolationJudgeOptions;
   readonly #violated = new AbortController();
   readonly #ended = new AbortController();
-  readonly #watching: Promise<void> | undefined;
-  /** The result of the live check that found `violation`. */
+  #watching: Promise<void> | undefined;
+  /** Undefined until the first epoch ends. */
+  #epochThread: IsolationThread | undefined;
+  /** The result of the latest live check that found a violation. */
   #seen: FoundAnomalies | undefined;
   violation: FirstLiveViolation | undefined;
   readonly violated: AbortSignal = this.#violated.signal;
   readonly counts: undefined = undefined;
+  readonly epochs: EpochChecking | undefined;
 
   constructor(task: IsolationCheckSpec, options: IsolationJudgeOptions) {
     this.#task = task;
-    if (!options.isWatching) return;
-    this.#watching = this.#checkPeriodically(options).catch((error: unknown) => {
-      if (this.#ended.signal.aborted) return;
-      options.note(
-        `live checking failed, so transactions are checked only at the end of the run: ${String(error)}`,
-      );
-    });
+    this.#options = options;
+    const { isWatching, memoryBytesMax } = options;
+    const capacityBytes = wholeHistoryBytesMax(task.model, memoryBytesMax);
+    const begin = (): void => {
+      this.#epochThread = new IsolationThread(task, memoryBytesMax);
+      this.#startLiveChecks();
+    };
+    this.epochs = task.by === 'dependencies' ? { capacityBytes, begin } : undefined;
+    if (isWatching) this.#startLiveChecks();
   }
 
   get hasViolation(): boolean {
-    return this.violation !== undefined;
+    return this.#seen !== undefined;
   }
 
   /** Does nothing, because a cycle of transactions may pass through a finished key. */
@@ -61,14 +75,17 @@ export class LiveIsolationJudge implements AsyncDisposable {
 
   /** Checks the complete file. A violation found live counts even if the budget runs out. */
   async verdict(budget: IsolationBudget): Promise<JudgeVerdict> {
-    await this[Symbol.asyncDispose]();
-    const verdict = await judgeRunIsolation(this.#task, budget);
+    await this.#endLiveChecks();
+    await using thread = this.#epochThread;
+    const verdict = await (thread?.isAlive === true
+      ? thread.judge(budget)
+      : judgeRunIsolation(this.#task, budget));
     if (this.#seen === undefined || verdict.valid === false) return verdict;
     // Later reads can reveal that an anomaly is of a tolerated kind.
     if (verdict.valid === true && this.#task.allow !== undefined) return verdict;
     assert(
       verdict.valid === 'unknown',
-      `the final check missed a violation that live checking found: ${this.violation?.sentence}`,
+      `the final check missed a violation that live checking found: ${this.#seen.anomalies[0]?.name}`,
     );
     const why = verdict.unknown[0]?.reason;
     const reason = why === 'memory' || why === 'interrupted' ? why : 'time';
@@ -76,26 +93,48 @@ export class LiveIsolationJudge implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.#endLiveChecks();
+    await this.#epochThread?.[Symbol.asyncDispose]();
+  }
+
+  async #endLiveChecks(): Promise<void> {
     this.#ended.abort();
+    this.#epochThread?.endLiveChecks();
     await this.#watching;
   }
 
-  async #checkPeriodically({ now, memoryBytesMax }: IsolationJudgeOptions): Promise<void> {
+  #startLiveChecks(): void {
+    this.#watching ??= this.#checkPeriodically().catch((error: unknown) => {
+      if (this.#ended.signal.aborted) return;
+      this.#options.note(
+        `live checking failed, so transactions are checked only at the end of the run: ${String(error)}`,
+      );
+    });
+  }
+
+  async #checkPeriodically(): Promise<void> {
+    const { now, memoryBytesMax, isWatching } = this.#options;
     const { signal } = this.#ended;
-    const limits = { freeReadNs: Infinity, memoryBytesMax, signal };
+    const limits = { freeReadNs: Infinity, memoryBytesMax };
     let budgetNs = LIVE_CHECK_BUDGET_NS;
     for (let restNs = CHECK_PAUSE_NS_MIN; this.violation === undefined;) {
       await setTimeout(restNs / MILLISECOND, undefined, { signal });
       if (!existsSync(this.#task.path)) continue;
       const time = now();
-      const verdict = await judgeRunIsolation(this.#task, { ...limits, budgetNs });
+      const thread = this.#epochThread;
+      const verdict = await (thread === undefined
+        ? judgeRunIsolation(this.#task, { ...limits, budgetNs, signal })
+        : thread.judge({ ...limits, budgetNs }, isWatching ? 'all-epochs' : 'old-epochs'));
+      if (thread?.isAlive === false) throw new Error('an epoch exceeded the limits of --budget');
       budgetNs = LIVE_CHECK_BUDGET_NS + BUDGET_TO_READ_TIME_RATIO * verdict.readNs;
       const checkNs = verdict.readNs + verdict.elapsedNs;
-      restNs = Math.max(CHECK_PAUSE_NS_MIN, PAUSE_TO_CHECK_TIME_RATIO * checkNs);
+      // A longer pause would only postpone the check of the epochs.
+      const pauseNs = this.#epochThread === undefined ? PAUSE_TO_CHECK_TIME_RATIO * checkNs : 0;
+      restNs = Math.max(CHECK_PAUSE_NS_MIN, pauseNs);
       const sentence = formatWorstAnomaly(verdict.transactions);
       if (sentence === undefined) continue;
       this.#seen = verdict.transactions;
-      this.violation = { key: null, sentence, time };
+      if (isWatching) this.violation = { key: null, sentence, time };
     }
     this.#violated.abort();
   }
