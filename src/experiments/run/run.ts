@@ -41,6 +41,7 @@ import { type ViolationAssessment, assessViolations } from './assess-violations.
 import { documentedAnomalies } from './documented-anomalies.ts';
 import { formatUtcDate, type KnownViolationsFile, loadExpectFlagFile } from './expectations.ts';
 import { readRunConfig, type RunConfig, type RunFlags, tuneForMeasurement } from './options.ts';
+import { forecastHistorySize, GrowthForecast } from './forecast.ts';
 import { buildManifest, type ManifestInputs } from './manifest.ts';
 import { recheckAfterLostWrites } from './recheck-losses.ts';
 import { collectRunFacts, saveReports } from './save.ts';
@@ -131,9 +132,10 @@ export async function performRun(
   const view = hooks.view ?? makeRunView(control);
   // The defect banner is not wrapped, so that its command can be copied.
   const isDryRun = flags.dryRun === true;
+  const disk = await forecastHistorySize(config, flags.resultsDir);
   const plan: EventText = (stream) =>
     formatPlantedBugWarning(config, argv) +
-    formatForTerminal(describePlan(config, isDryRun), stream);
+    formatForTerminal(describePlan(config, isDryRun, disk), stream);
   if (isDryRun) {
     sendNote(control, plan);
     const json = { plan: config.plan };
@@ -345,6 +347,12 @@ async function executeOnCluster(
   let cluster: Cluster | undefined;
   const dataDir = config.clusterKind.runsLocalPrograms ? await makeDataDir() : undefined;
   const directories = [paths.root, ...(dataDir === undefined ? [] : [dataDir])];
+  const note = (text: string): void => sendNote(control, `${text}\n`);
+  // A run with a task of its own does not last for `durationNs`.
+  const forecast =
+    (hooks.beside ?? hooks.loadController) === undefined
+      ? new GrowthForecast({ config, history: paths.history, directories, note })
+      : undefined;
   // Remove the data on any exit. If this process is killed, the supervisor removes it.
   const remove = (): void => {
     if (dataDir !== undefined) removeDataDirectory(dataDir);
@@ -366,7 +374,11 @@ async function executeOnCluster(
         disk: { maxBytes: maxDiskBytes, usedBytes: () => measureDiskUsage(directories) },
       }),
       ...listeners,
-      onProgress: (progress) => view.progress(progress),
+      onProgress: (progress) => {
+        view.progress(progress);
+        // A prediction is only advice, so its failure must not end the run.
+        forecast?.observe(progress.elapsedNs).catch(() => undefined);
+      },
       progressIntervalNs: view.progressIntervalNs,
       onStage: async (stage) => {
         if (cluster !== undefined && !control.signal.aborted) {

@@ -19,7 +19,7 @@ const LISTED_FAULTS_MAX = 20;
 const NORMAL_CHECKER_LAG_NS = 3_000_000_000;
 
 /** A real run lists its faults later, when the start of the workload is known. */
-export function describePlan(config: RunConfig, isDryRun: boolean): string {
+export function describePlan(config: RunConfig, isDryRun: boolean, diskForecast?: string): string {
   const { load, plan, thresholds } = config;
   const promise = describeDocumentedAnomalies(config);
   const pace =
@@ -37,6 +37,7 @@ export function describePlan(config: RunConfig, isDryRun: boolean): string {
     ...[...listRunWarnings(config), config.workload.omission ?? []]
       .flat()
       .map((warning) => `  note      ${warning}`),
+    ...(diskForecast === undefined ? [] : [`  disk      ${diskForecast}`]),
     ...(promise === undefined ? [] : [`  guarantee ${promise}`]),
     ...(isDryRun || plan.length === 0 ? describeFaults(plan) : []),
     ...(config.storageModel === 'ext4' ? [] : [`  storage   model ${config.storageModel}`]),

@@ -16,8 +16,21 @@ test.each<[RegExp, Partial<RunFlags>]>([
   [/^--rate .* 9 operations/, { rate: '0.3/s' }],
   [/^--operation-timeout is shorter/, { operationTimeout: '999us' }],
   [/--max-disk/, { maxDisk: '7MiB' }],
+  [
+    /^churn .* 2000 operations.s .* after about 81 min/,
+    { workload: 'churn', duration: '8h', rate: '2000/s' },
+  ],
+  [/^bank is checked as a whole/, { workload: 'bank', isolation: 'serializable', duration: '1h' }],
   [/leader/, { set: ['raft.electionTimeout=150..300ms'] }],
 ])('the warning %s is produced for %j', async (warning, change) => {
   const config = await readRunConfig({ ...SAMPLE_PARSED_RUN_FLAGS, ...change });
   expect(listRunWarnings(config)).toEqual([expect.stringMatching(warning)]);
 });
+
+test.each(['register', 'set', 'list-append', 'bank'])(
+  '%s can run for a night',
+  async (workload) => {
+    const config = await readRunConfig({ ...SAMPLE_PARSED_RUN_FLAGS, workload, duration: '8h' });
+    expect(listRunWarnings(config)).toEqual([]);
+  },
+);

@@ -3,6 +3,7 @@ import {
   hasFaultDuringMixedVersions,
 } from '../../../nemesis/version-steps.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { warnOfUncheckableLength } from './forecast.ts';
 import type { RunConfig } from './options.ts';
 
 /** A run with fewer operations is unlikely to find anything. */
@@ -16,7 +17,9 @@ const RUN_DISK_USAGE_BYTES_MIN = 8 * MEBIBYTE;
 
 type WarningRelevantConfig = Pick<
   RunConfig,
+  | 'budget'
   | 'durationNs'
+  | 'isolation'
   | 'limits'
   | 'load'
   | 'maxDiskBytes'
@@ -26,6 +29,7 @@ type WarningRelevantConfig = Pick<
   | 'settingWarnings'
   | 'spares'
   | 'target'
+  | 'workload'
   | 'workloadNote'
 >;
 
@@ -57,5 +61,6 @@ export function listRunWarnings(config: WarningRelevantConfig): readonly string[
       'no other fault occurs while versions are mixed; increase --duration to make room for one',
     maxDiskBytes < RUN_DISK_USAGE_BYTES_MIN &&
       `even a short run writes ${RUN_DISK_USAGE_BYTES_MIN / MEBIBYTE} MiB, so --max-disk will stop this run early`,
+    warnOfUncheckableLength(config),
   ].filter((warning) => typeof warning === 'string');
 }

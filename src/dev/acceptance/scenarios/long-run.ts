@@ -1,7 +1,8 @@
-import { createReadStream, readFileSync, statSync } from 'node:fs';
+import { createReadStream, statSync } from 'node:fs';
 import { runPaths } from '../../../results/paths.ts';
-import { GONG_PROGRAM, type StartedProcess, startProcess, createTempDirectory } from '../gong.ts';
+import { GONG_PROGRAM, startProcess, createTempDirectory } from '../gong.ts';
 import { startStore, STORE_TARGET_FILE } from '../external-store.ts';
+import { pollPeakMemory } from '../peak-memory.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 type EventType = 'invoke' | 'ok' | 'info' | 'fail';
@@ -49,22 +50,6 @@ export const longRun: Scenario = {
     must(ok <= atServer && atServer <= ok + info, 'the server and the history do not agree');
   },
 };
-
-/** Polls the kernel's record of peak memory until the process exits, and returns it in bytes. */
-async function pollPeakMemory({ child, ended }: StartedProcess): Promise<number> {
-  let peak = 0;
-  while (child.exitCode === null && child.signalCode === null) {
-    try {
-      const status = readFileSync(`/proc/${child.pid}/status`, 'utf8');
-      peak = Math.max(peak, Number(/^VmHWM:\s+(\d+) kB/m.exec(status)?.[1] ?? 0) * 1024);
-    } catch {
-      // The process has just exited.
-    }
-    await Promise.race([ended, new Promise((resolve) => setTimeout(resolve, 1000))]);
-  }
-  must(peak > 0, 'its memory could not be read');
-  return peak;
-}
 
 /** Counts client events by type, independently of Gong's own reader. */
 async function countEventsByType(file: string): Promise<Readonly<Record<EventType, number>>> {
