@@ -20,8 +20,8 @@ import {
 const UNSETTLED_EPOCHS = 2;
 
 interface EpochCheck {
-  /** The size of the epoch when it was checked. */
-  readonly bytes: number;
+  /** The size of the epoch when it was checked. Undefined if an interrupted check must be repeated. */
+  readonly bytes: number | undefined;
   readonly result: IsolationResult;
   /** Set if the epoch exceeds the memory limit, so that only a prefix was checked. */
   readonly isTooLarge: boolean;
@@ -126,7 +126,6 @@ export class EpochChecker {
 
   async #check(epoch: number, allowance: AnalysisBudget): Promise<IsolationResult> {
     const { path, model } = this.#task;
-    const bytes = this.#index.epochs.get(epoch)?.bytes ?? 0;
     const bytesMax = wholeHistoryBytesMax(model, allowance.memoryBytesMax);
     const lines = await runCooperatively(this.#index.read(epoch, bytesMax), allowance);
     const name = `epoch ${epoch + 1} of ${path}`;
@@ -148,6 +147,8 @@ export class EpochChecker {
     // A check that runs out of time must not erase a violation.
     const isErased = earlier?.valid === false && latest.valid === 'unknown';
     const result = isErased ? earlier : this.#shareExamples(latest);
+    const isInterrupted = allowance.signal?.aborted === true;
+    const bytes = isInterrupted ? undefined : this.#index.epochs.get(epoch)?.bytes;
     this.#checks.set(epoch, { bytes, result, isTooLarge: !lines.isWhole });
     return result;
   }

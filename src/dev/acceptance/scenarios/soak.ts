@@ -12,7 +12,7 @@ const VERDICT_SECONDS_MAX = 15;
 const STOP_SECONDS_MAX = 60;
 const RATE_PER_SECOND_MIN = 2000;
 /** The requested rate leaves room for the time in which the node is down. */
-const LOAD_FLAGS = '--rate 2500/s --nemesis kill';
+const LOAD_FLAGS = '--rate 2500/s --nemesis kill --nemesis-interval 30s --fault-duration 1..2s';
 /** An epoch has about 150 transactions, so even a busy machine completes several. */
 const SHORT_FLAGS = '--concurrency 4 --budget 60s,512KiB';
 
