@@ -43,8 +43,8 @@ export const target: TargetDefinition = {
     args: [STORE_PROGRAM_PATH, String(clientPort), dataDir, JSON.stringify(settings)],
   }),
   async probe(url, timeoutNs) {
-    const { call, close } = openConnection(url);
-    await call({ f: 'ping' }, timeoutNs).finally(close);
+    const connection = openConnection(url);
+    await connection.call({ f: 'ping' }, timeoutNs).finally(connection.close);
     return {};
   },
   connect(url, { model }) {

@@ -1,12 +1,12 @@
 import { statSync } from 'node:fs';
-import path from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { runPaths } from '../../../results/paths.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
-import { createTempDirectory, GONG_PROGRAM, gong, ROOT, startProcess } from '../gong.ts';
+import { createTempDirectory, GONG_PROGRAM, gong, startProcess } from '../gong.ts';
 import { pollPeakMemory } from '../peak-memory.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
-const TARGET_FILE = path.join(ROOT, 'src/dev/testing/durable-target.ts');
+const TARGET_FILE = fileURLToPath(new URL('../../testing/durable-target.ts', import.meta.url));
 const MEMORY_RATIO_MAX = 1.3;
 const VERDICT_SECONDS_MAX = 15;
 const STOP_SECONDS_MAX = 60;
