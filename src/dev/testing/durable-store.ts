@@ -38,6 +38,7 @@ const database = new DatabaseSync(join(directory, 'store.db'));
 // A killed process leaves the page cache intact, so the store needs no sync.
 database.exec(`
   PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = OFF;
+  PRAGMA wal_autocheckpoint = 32;
   CREATE TABLE IF NOT EXISTS cells (key TEXT PRIMARY KEY, value TEXT, written INTEGER)`);
 const select = database.prepare('SELECT value FROM cells WHERE key = ? AND written > ?');
 const replace = database.prepare('REPLACE INTO cells VALUES (?, ?, ?)');

@@ -13,7 +13,7 @@ const STOP_SECONDS_MAX = 60;
 const RATE_PER_SECOND_MIN = 2000;
 /** The requested rate leaves room for the time in which the node is down. */
 const LOAD_FLAGS = '--rate 2500/s --nemesis kill --nemesis-interval 30s --fault-duration 1..2s';
-/** An epoch has about 150 transactions, so even a busy machine completes several. */
+/** An epoch has about 150 transactions. */
 const SHORT_FLAGS = '--concurrency 4 --budget 60s,512KiB';
 
 interface SoakRun {
@@ -58,9 +58,10 @@ function transactionFlags({ isShort }: ScenarioContext): string {
 
 async function checkLateCommits(run: RunFunction, context: ScenarioContext): Promise<void> {
   const { isShort, id, log } = context;
-  // A late commit arrives after the keys of its epoch were read.
+  // A late commit arrives after the keys of its epoch were read. The disk limit ends the short run,
+  // so that it has several epochs at any speed.
   const flags = isShort
-    ? '--duration 5s --set lateEvery=50 --set lateBy=400'
+    ? '--duration 10m --max-disk 3MiB --set lateEvery=50 --set lateBy=400'
     : '--duration 3m --set lateEvery=1000 --set lateBy=40000';
   const { directory, verdict } = await run(`${transactionFlags(context)} ${flags}`, 0);
   const epochs = verdict.transactions?.epochs;
