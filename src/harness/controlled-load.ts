@@ -20,12 +20,22 @@ export interface ClosedLoopSample {
   readonly busyNs: number;
 }
 
+export interface ClosedLoopTurn {
+  readonly leadInNs: number;
+  readonly durationNs: number;
+}
+
 /** The clients of a run, as the controller of a simultaneous comparison sees them. */
 export interface LoadControls {
   /** Aborts if the run ends early. The methods then have no effect. */
   readonly signal: AbortSignal;
   /** Runs a closed loop for this time, and then waits for the operations in flight. */
   runSlice(durationNs: number): Promise<ClosedLoopSample>;
+  /**
+   * Measures the throughput in a continuous closed loop, after an unmeasured lead-in. In a run
+   * without a fixed rate, this turn is the measured interval.
+   */
+  runTurn(turn: ClosedLoopTurn): Promise<void>;
   /** Makes one operation of an open loop due now. */
   scheduleOperation(): void;
   /** Cancels the operations that no client has started, and waits for those in flight. */
@@ -36,7 +46,7 @@ export interface LoadControls {
   beginMeasurement(): void;
 }
 
-/** Generates the load of a run. The clients stop, and the measured interval ends, when it resolves. */
+/** Generates the load of a run. The clients stop when it resolves. */
 export type LoadController = (controls: LoadControls) => Promise<void>;
 
 export interface ControlledLoadOptions {
@@ -84,8 +94,8 @@ export class ControlledLoad implements LoadControls {
   #ok = 0;
   #drawn = 0;
   #warmUp: RunStatisticsSnapshot['warmUp'];
-  /** The closed-loop slices since the warm-up, and the operations before the measured interval. */
-  #slices: ClosedLoopSample = { ok: 0, busyNs: 0 };
+  #turn: (ClosedLoopSample & { readonly endNs: number }) | undefined;
+  /** The operations between the warm-up and the measured interval. */
   readonly #unmeasured: OperationCounter;
   #measured: MeasuredInterval | undefined;
 
@@ -125,9 +135,15 @@ export class ControlledLoad implements LoadControls {
     await this.#options.clock.sleep(durationNs, this.signal);
     this.pace.setClosedLoop(false);
     await this.drain();
-    const slice = { ok: this.#ok - before.ok, busyNs: this.pace.sampleBusyNs() - before.busyNs };
-    if (this.#warmUp !== undefined) this.#slices = addSamples(this.#slices, slice);
-    return slice;
+    return { ok: this.#ok - before.ok, busyNs: this.pace.sampleBusyNs() - before.busyNs };
+  }
+
+  async runTurn({ leadInNs, durationNs }: ClosedLoopTurn): Promise<void> {
+    const { clock, load } = this.#options;
+    await this.runSlice(leadInNs);
+    if (load.ratePerSecond === undefined) this.beginMeasurement();
+    this.#turn = { ...(await this.runSlice(durationNs)), endNs: clock.now() };
+    this.#measured?.meter.markEnd(this.#turn.endNs);
   }
 
   scheduleOperation(): void {
@@ -178,17 +194,18 @@ export class ControlledLoad implements LoadControls {
 
   /** Returns the statistics of the measured interval; undefined if it has not begun. */
   snapshot(endNs: number): RunStatisticsSnapshot | undefined {
-    const [measured, warmUp, slices] = [this.#measured, this.#warmUp, this.#slices];
+    const [measured, warmUp, turn] = [this.#measured, this.#warmUp, this.#turn];
     if (measured === undefined || warmUp === undefined) return undefined;
-    if (this.#options.load.ratePerSecond === undefined) {
-      const idleNs = Math.max(0, Math.round(endNs - measured.beganNs - slices.busyNs));
-      return { ...measured.statistics.snapshot(endNs, idleNs), warmUp };
+    if (this.#options.load.ratePerSecond === undefined && turn !== undefined) {
+      const idleNs = Math.max(0, Math.round(turn.endNs - measured.beganNs - turn.busyNs));
+      return { ...measured.statistics.snapshot(turn.endNs, idleNs), warmUp };
     }
-    const closedLoop = { okPerSecond: throughputOf(slices), counts: this.#unmeasured.counts() };
     return {
       ...measured.statistics.snapshot(endNs),
       warmUp,
-      ...(slices.busyNs > 0 && { closedLoop }),
+      ...(turn && {
+        closedLoop: { okPerSecond: throughputOf(turn), counts: this.#unmeasured.counts() },
+      }),
     };
   }
 }

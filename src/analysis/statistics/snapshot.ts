@@ -110,7 +110,7 @@ export interface RunStatisticsSnapshot {
    * measured interval.
    */
   readonly warmUp?: { readonly durationNs: number; readonly hasSettled: boolean };
-  /** The closed-loop slices that such a run adds to an interval at a fixed rate. */
+  /** The closed-loop turn that such a run adds to an interval at a fixed rate. */
   readonly closedLoop?: { readonly okPerSecond: number; readonly counts: OperationCounts };
   /** Empty if no thresholds were requested, or if the run was interrupted or failed. */
   readonly thresholds: readonly ThresholdResult[];

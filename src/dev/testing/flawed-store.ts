@@ -12,6 +12,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 interface StoreFlawSettings {
   /** The latency of every request. */
   readonly delayMs?: string;
+  /** The additional latency of a write. */
+  readonly writeMs?: string;
+  /** A token bucket admits `limit` requests per second, and saves up to `burst` unused tokens. */
+  readonly limit?: string;
+  readonly burst?: string;
+  /** A file that gets the Unix time in milliseconds and the method of each answered request. */
+  readonly log?: string;
   /** A slow request takes `slowMs`. */
   readonly slowEvery?: string;
   readonly slowMs?: string;
@@ -52,6 +59,16 @@ function isFlawDue(count: number, period: string | undefined): boolean {
   return period !== undefined && count % Number(period) === 0;
 }
 
+let nextTokenMs = 0;
+
+/** Takes a token from the bucket, and returns how long the request must wait for it. */
+function takeToken(): number {
+  if (flaws.limit === undefined) return 0;
+  const [nowMs, gapMs] = [performance.now(), 1000 / Number(flaws.limit)];
+  nextTokenMs = Math.max(nextTokenMs, nowMs - gapMs * Number(flaws.burst ?? 0)) + gapMs;
+  return Math.max(0, nextTokenMs - nowMs);
+}
+
 /** Applies a request, and returns the response body of a read or an increment. */
 function applyRequest(method: string, key: string, body: string): string {
   const [current, previous] = versions.get(key) ?? [];
@@ -75,7 +92,9 @@ async function handleHttpRequest(
     return;
   }
   const delayMs = isFlawDue(count, flaws.slowEvery) ? flaws.slowMs : flaws.delayMs;
-  const [body] = await Promise.all([text(request), sleep(Number(delayMs ?? 2))]);
+  const extraMs = takeToken() + Number(method === 'PUT' ? (flaws.writeMs ?? 0) : 0);
+  const [body] = await Promise.all([text(request), sleep(Number(delayMs ?? 2) + extraMs)]);
+  if (flaws.log !== undefined) appendFileSync(flaws.log, `${Date.now()} ${method}\n`);
   response.end(applyRequest(method, url, body));
 }
 

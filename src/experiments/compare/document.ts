@@ -14,6 +14,7 @@ import {
   describeResult,
   describeVerdict,
   findDisqualifiedWinner,
+  findQualifiedTradeOff,
   listDetailLines,
   type StopReason,
 } from './result.ts';
@@ -65,6 +66,8 @@ export interface ComparisonDocument extends OverallOutcome {
   /** The secondary metrics. Their significance is corrected for multiple comparisons. */
   readonly others: readonly (MetricComparisonJson &
     Omit<SecondaryMetricComparison, keyof MetricComparison>)[];
+  /** The names of the significantly better and worse metrics; absent unless there are both. */
+  readonly tradeOff?: Readonly<Record<'better' | 'worse', readonly string[]>>;
   readonly runs: readonly (Omit<MeasuredRun, 'variant'> & { readonly variant: string })[];
 }
 
@@ -75,6 +78,8 @@ export function buildComparisonDocument(
   const { names, runs, report, precision, ending } = result;
   const verdict = describeVerdict(result);
   const startsWithName = findDisqualifiedWinner(result, report.primary) !== undefined;
+  const tradeOff = findQualifiedTradeOff(result);
+  const nameOf = ({ metric }: MetricComparison): string => metric.name;
   return {
     schema: COMPARISON_SCHEMA_VERSION,
     directory: options.directory,
@@ -107,6 +112,9 @@ export function buildComparisonDocument(
       isSignificant: one.isSignificant,
       hasEnoughPairs: one.hasEnoughPairs,
     })),
+    ...(tradeOff && {
+      tradeOff: { better: tradeOff.better.map(nameOf), worse: tradeOff.worse.map(nameOf) },
+    }),
     runs: runs.map((run) => ({ ...run, variant: names[run.variant] ?? '' })),
   };
 }

@@ -102,6 +102,17 @@ export function toComparedMetric(metric: ClientMetric): MetricDefinition {
   };
 }
 
+/** Returns the metric of one type of operation. */
+export function medianLatencyOf(f: string): MetricDefinition {
+  const metric = toComparedMetric({ type: 'latency', f, statistic: 'p50' });
+  return { ...metric, title: `median ${f} latency` };
+}
+
+/** Returns whether a metric name such as `p50(read)` denotes the median of one type of operation. */
+export function isMedianOfOneType(name: string): boolean {
+  return name.startsWith('p50(');
+}
+
 /**
  * Returns the geometric mean of the median latencies of the operation types, weighted by their
  * counts. With half reads and half writes, the median of all operations lies in the gap between

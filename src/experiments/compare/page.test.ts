@@ -16,7 +16,7 @@ const result = sampleComparison({
   pairs: 20,
   names: ['old', MARKUP],
   change: ({ values, variant, pair }) => ({
-    values: { ...values, elections: 0 },
+    values: { ...values, p99: 70e6, elections: 0 },
     directory: `${WRITTEN_AT}/${variant}/#${pair}`,
   }),
 });
@@ -29,10 +29,10 @@ test('the comparison page has the numbers of the JSON and the terminal, and no c
   expect(readTable(page, 'Medians and differences').map((row) => row.filter(Boolean))).toEqual(
     terminal.map((line) => line.trim().split(/ {2,}/)),
   );
-  const [difference, distribution, ...rest] = readCharts(page).values();
+  const [difference, distribution, , ...rest] = readCharts(page).values();
   const { ratio, low, high, medians } = document.primary;
   const [x, ...xInterval] = [ratio, low, high].map((one) => Number(one) - 1);
-  expect(difference?.series[0]?.points).toMatchObject([{ x, xInterval, tone: 'good' }]);
+  expect(difference?.series[0]?.points).toMatchObject([{ x, xInterval, tone: 'good' }, { x: 0 }]);
   expect(difference?.guides).toContainEqual({ axis: 'x', from: -0.05, to: 0.05 });
   expect(distribution?.series.map(({ points }) => points.map((point) => point.x))).toEqual([
     document.runs.map(({ values }) => values['p50']),

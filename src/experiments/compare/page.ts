@@ -8,6 +8,7 @@ import { describeDifference } from './answer.ts';
 import { describeViolationCounts } from './correctness.ts';
 import { buildDifferenceCharts, toneOfDifference } from './difference-chart.ts';
 import { formatErrorRate } from './error-rate.ts';
+import { isMedianOfOneType } from './metrics.ts';
 import { createRunLinker } from './run-links.ts';
 import { buildDistributionChart, metricCell, renderRunTable, type RunSet } from './run-views.ts';
 import {
@@ -72,14 +73,15 @@ export function renderComparisonPage(
   });
 }
 
-/** Omits the secondary counts that are 0 everywhere. */
+/** Omits the secondary counts that are 0 everywhere, and types of operation that never succeeded. */
 function listShownComparisons({
   primary,
   others,
   runs,
 }: StoredComparison): readonly StoredMetricComparison[] {
   const isInformative = ({ metric, unit }: StoredMetricComparison): boolean =>
-    unit !== 'count' || runs.some(({ values }) => (values[metric] ?? 0) > 0);
+    (unit !== 'count' && !isMedianOfOneType(metric)) ||
+    runs.some(({ values }) => (values[metric] ?? 0) > 0);
   return [primary, ...others.filter(isInformative)];
 }
 

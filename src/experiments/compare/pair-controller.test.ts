@@ -7,7 +7,7 @@ import { createPairMembers } from './pair-controller.ts';
 
 interface LoadEvent {
   readonly side: number;
-  readonly type: 'slice' | 'operation' | 'settled' | 'unsettled' | 'measure';
+  readonly type: 'slice' | 'turn' | 'operation' | 'settled' | 'unsettled' | 'measure';
   readonly atMs: number;
 }
 
@@ -36,6 +36,10 @@ async function runPair(options: {
         await clock.sleep(busyNs);
         return { ok: throughputOf(slices++), busyNs };
       },
+      async runTurn({ leadInNs, durationNs }) {
+        note('turn');
+        await clock.sleep(leadInNs + durationNs);
+      },
       scheduleOperation: () => note('operation'),
       drain: async () => {},
       endWarmUp: (hasSettled) => note(hasSettled ? 'settled' : 'unsettled'),
@@ -52,18 +56,30 @@ const afterMeasure = (events: readonly LoadEvent[]) =>
   events.slice(events.findLastIndex(({ type }) => type === 'measure') + 1);
 
 test.for([
-  ['requests at a fixed rate', { ratePerSecond: 50 }, 'operation', 50, 10],
-  ['slices of a closed loop', {}, 'slice', 10, 100],
-] as const)('%s alternate evenly and in random order', async ([, load, type, count, spacingMs]) => {
-  const measured = afterMeasure(await runPair(load));
-  expect(measured.map((event) => event.type)).toEqual(
-    Array.from({ length: 2 * count }, () => type),
+  ['the primary metric', {}, 2000],
+  ['a secondary metric', { ratePerSecond: 50 }, 400],
+] as const)('throughput as %s is measured in one turn per variant', async ([, load, turnMs]) => {
+  const events = await runPair(load);
+  const [first, second, ...rest] = events.slice(
+    events.findLastIndex(({ type }) => type === 'settled') + 1,
   );
+  expect(first).toMatchObject({ type: 'turn' });
+  expect(second).toEqual({
+    type: 'turn',
+    side: 1 - (first?.side ?? NaN),
+    atMs: expect.closeTo((first?.atMs ?? NaN) + turnMs, -1),
+  });
+  expect(rest.filter(({ type }) => type === 'slice' || type === 'turn')).toEqual([]);
+});
+
+test('requests at a fixed rate alternate evenly and in random order', async () => {
+  const measured = afterMeasure(await runPair({ ratePerSecond: 50 }));
+  expect(measured.map(({ type }) => type)).toEqual(Array.from({ length: 100 }, () => 'operation'));
   const firsts = measured.filter((_, i) => i % 2 === 0).map(({ side }) => side);
   expect(measured.filter((_, i) => i % 2 === 1).map(({ side }) => 1 - side)).toEqual(firsts);
   expect(new Set(firsts).size).toBe(2);
   for (const [i, { atMs }] of measured.entries())
-    expect(atMs - (measured[0]?.atMs ?? NaN)).toBeCloseTo(i * spacingMs, -0.5);
+    expect(atMs - (measured[0]?.atMs ?? NaN)).toBeCloseTo(i * 10, -0.5);
 });
 
 test('the warm-up lasts until the throughput stops growing, and reports if it never does', async () => {

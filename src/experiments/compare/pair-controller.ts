@@ -16,9 +16,11 @@ const WARM_UP_WINDOW_SLICES = 4;
 /** A variant has settled if a window exceeds the best earlier window by at most this factor. */
 const SETTLED_GROWTH_MAX = 1.1;
 const WARM_UP_NS_MAX = 10 * SECOND;
-/** Beside an interval at a fixed rate, each variant gets slices for this share of the duration. */
+/** Beside an interval at a fixed rate, each variant gets a turn for this share of the duration. */
 const SECONDARY_THROUGHPUT_SHARE = 0.2;
-/** The pause in which the nodes finish the background work of the slices. */
+/** The unmeasured start of a turn is as long as its measured part, up to this limit. */
+const LEAD_IN_NS_MAX = SECOND;
+/** The pause in which the nodes finish the background work of the turns. */
 const QUIET_PERIOD_NS = 100 * MILLISECOND;
 
 export interface PairControllerOptions {
@@ -28,7 +30,7 @@ export interface PairControllerOptions {
   readonly durationNs: number;
   /** The rate for each variant; undefined for a closed loop. */
   readonly ratePerSecond: number | undefined;
-  /** Whether closed-loop slices precede an interval at a fixed rate. */
+  /** Whether closed-loop turns precede an interval at a fixed rate. */
   readonly measuresThroughput: boolean;
   readonly onPhase: (phase: string) => void;
 }
@@ -42,7 +44,7 @@ export interface PairMember {
 
 /**
  * Generates the load of two runs so that both experience the same noise of the machine: requests
- * alternate at a fixed rate, and a closed loop alternates in short slices.
+ * alternate at a fixed rate, and closed loops follow each other directly.
  *
  * @see Bulej et al. 2020, Duet benchmarking: improving measurement accuracy in the cloud
  */
@@ -78,11 +80,10 @@ async function measurePair(
   for (const side of sides) side.endWarmUp(hasSettled);
   onPhase('measuring');
   if (ratePerSecond === undefined) {
-    for (const side of sides) side.beginMeasurement();
-    await alternateSlices(sides, durationNs, options);
+    await takeTurns(sides, durationNs, options);
   } else {
     if (options.measuresThroughput)
-      await alternateSlices(sides, SECONDARY_THROUGHPUT_SHARE * durationNs, options);
+      await takeTurns(sides, SECONDARY_THROUGHPUT_SHARE * durationNs, options);
     await clock.sleep(QUIET_PERIOD_NS);
     for (const side of sides) side.beginMeasurement();
     await interleaveOperations(sides, ratePerSecond, options);
@@ -121,14 +122,27 @@ async function alternateSlices(
   durationNs: number,
   { clock, random }: PairControllerOptions,
 ): Promise<readonly ClosedLoopSample[]> {
-  const sliceNs = Math.min(SLICE_NS, durationNs);
   const endNs = clock.now() + sides.length * durationNs;
   const totals = sides.map((side) => ({ side, sample: { ok: 0, busyNs: 0 } }));
   do {
     for (const total of random.shuffle(totals))
-      total.sample = addSamples(total.sample, await total.side.runSlice(sliceNs));
-  } while (clock.now() + sliceNs < endNs && !haveEnded(sides));
+      total.sample = addSamples(total.sample, await total.side.runSlice(SLICE_NS));
+  } while (clock.now() + SLICE_NS < endNs && !haveEnded(sides));
   return totals.map(({ sample }) => sample);
+}
+
+/**
+ * Gives each variant one continuous closed loop, in random order. Short slices would measure bursts
+ * instead of throughput: an idle store refills its rate limiter and drains its queues. The lead-in
+ * uses up that reserve.
+ */
+async function takeTurns(
+  sides: readonly LoadControls[],
+  durationNs: number,
+  { random }: PairControllerOptions,
+): Promise<void> {
+  const leadInNs = Math.min(LEAD_IN_NS_MAX, durationNs);
+  for (const side of random.shuffle(sides)) await side.runTurn({ leadInNs, durationNs });
 }
 
 /** Schedules one operation per variant in each period, evenly spaced and in random order. */

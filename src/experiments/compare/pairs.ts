@@ -7,6 +7,7 @@ import {
 import { planRunPair, type SeriesRunner, type SeriesRunSpec } from './series.ts';
 import { type ComparisonResult, describeVerdict, type StopReason } from './result.ts';
 import type { ComparisonPlan } from './plan.ts';
+import { isTradeOffSuspected } from './trade-off.ts';
 import type { BaselineRuns } from './baseline-file.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { exitCodeName } from '../../report/index.ts';
@@ -80,8 +81,10 @@ export async function runPairsUntilConclusive(
     const result = ended({ type: 'known' });
     sendNote(control, `pair ${pair}  ${describeVerdict(result)}\n`);
     const { isDone, answer } = result.report.primary.comparison;
-    if (isDone) return answer === 'unknown' ? ended({ type: 'too-many' }) : result;
-    if (elapsedNs() >= maxTime.ns) return ended({ type: 'time', maxTime: maxTime.text });
+    const isTimeUp = elapsedNs() >= maxTime.ns;
+    if (isDone && (isTimeUp || !isTradeOffSuspected(result.report)))
+      return answer === 'unknown' ? ended({ type: 'too-many' }) : result;
+    if (isTimeUp) return ended({ type: 'time', maxTime: maxTime.text });
   }
 }
 

@@ -1,5 +1,10 @@
 import { chooseMethod, type MethodChoice, type MethodFlags } from './method.ts';
-import { type MetricDefinition, parseMetricName, defaultMetrics } from './metrics.ts';
+import {
+  type MetricDefinition,
+  parseMetricName,
+  defaultMetrics,
+  medianLatencyOf,
+} from './metrics.ts';
 import {
   parseVariant,
   splitCommonAndVariedSettings,
@@ -135,8 +140,19 @@ function readVariants({ set, variant: texts, endpointLists = [] }: CompareFlags)
   return { common, variants: [base, other], warnings };
 }
 
-/** Returns the `--metric` metric followed by the defaults. Throws GONG-E344 if it is unknown. */
+/** Returns the overall metrics, followed by the median latency of each type of operation. */
 export function selectMetrics(
+  named: string | undefined,
+  hasFaults: boolean,
+  functions: readonly string[],
+): ComparisonPlan['metrics'] {
+  const overall = selectOverallMetrics(named, hasFaults, functions);
+  const ofTypes = functions.length > 1 ? functions.map(medianLatencyOf) : [];
+  return [...overall, ...ofTypes.filter(({ name }) => name !== overall[0].name)];
+}
+
+/** Returns the `--metric` metric followed by the defaults. Throws GONG-E344 if it is unknown. */
+export function selectOverallMetrics(
   named: string | undefined,
   hasFaults: boolean,
   functions: readonly string[],

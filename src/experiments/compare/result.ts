@@ -17,6 +17,7 @@ import {
   findDisqualifyingReason,
 } from './correctness.ts';
 import { failsMoreOften, sumOperations } from './error-rate.ts';
+import { describeTradeOff, findTradeOff, type TradeOff } from './trade-off.ts';
 import { plural } from '../../lib/text.ts';
 
 export type StopReason =
@@ -121,7 +122,7 @@ function describeDisturbances({ names, runs, report }: ComparisonResult): readon
   ];
 }
 
-/** Formats the answer, taking disqualifications and error rates into account. */
+/** Formats the answer, taking disqualifications, error rates and trade-offs into account. */
 export function describeVerdict(result: ComparisonResult): string {
   const { names, report, pairNs } = result;
   const { primary } = report;
@@ -131,7 +132,17 @@ export function describeVerdict(result: ComparisonResult): string {
   }
   const errors =
     classifyComparison(primary) === 'worse' ? undefined : describeErrorRegression(result);
-  return errors === undefined ? describeMetricComparison(primary, pairNs) : `worse: ${errors}`;
+  if (errors !== undefined) return `worse: ${errors}`;
+  const answer = describeMetricComparison(primary, pairNs);
+  const tradeOff = findQualifiedTradeOff(result);
+  return tradeOff === undefined ? answer : `${answer}; ${describeTradeOff(tradeOff, primary)}`;
+}
+
+/** A disqualified variant is not better in any metric, so it offers no trade-off. */
+export function findQualifiedTradeOff(result: ComparisonResult): TradeOff | undefined {
+  const tradeOff = findTradeOff(result.report);
+  const metrics = Object.values(tradeOff ?? {}).flat();
+  return metrics.some((one) => findDisqualifiedWinner(result, one)) ? undefined : tradeOff;
 }
 
 /** The variance of an error rate cannot be estimated from fewer runs. */

@@ -5,7 +5,7 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import { z } from 'zod';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
 import type { MetricDefinition } from '../compare/metrics.ts';
-import { selectMetrics } from '../compare/plan.ts';
+import { selectOverallMetrics } from '../compare/plan.ts';
 import type { SweepRun } from './sweep-run.ts';
 import { describeHardware } from '../../results/machine.ts';
 import { makeDirectories } from '../../results/make-directories.ts';
@@ -57,7 +57,7 @@ export function listSweepMetrics({
   metric,
   hasFaults,
 }: SweepDefinition): readonly MetricDefinition[] {
-  return selectMetrics(metric?.name, hasFaults, metric?.functions ?? []);
+  return selectOverallMetrics(metric?.name, hasFaults, metric?.functions ?? []);
 }
 
 /** Returns `results/sweep/<id>` plus the shard. The same command line gets the same path. */

@@ -20,7 +20,7 @@ import {
 } from './matrix.ts';
 import { splitCommonAndVariedSettings } from '../compare/variants.ts';
 import { formatDuration, SECOND } from '../../lib/duration.ts';
-import { parseVariantOrThrow, selectMetrics } from '../compare/plan.ts';
+import { parseVariantOrThrow, selectOverallMetrics } from '../compare/plan.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { parseIntegerFlag, splitSetting } from '../run/flag-values.ts';
 import { digestInputs, type InputDigests } from './inputs.ts';
@@ -37,7 +37,7 @@ import type { RunFlags } from '../run/options.ts';
 const SWEEP_RUNS_MAX = 1000;
 /** The estimated time per run for starting the nodes and checking the history. */
 const RUN_OVERHEAD_NS = 6 * SECOND;
-/** A simultaneous run also includes a warm-up and closed-loop slices. */
+/** A simultaneous run also includes a warm-up and a closed-loop turn. */
 const SIMULTANEOUS_TIME_FACTOR = 1.3;
 
 /** The plan of a sweep. The same command line always yields the same plan. */
@@ -106,7 +106,7 @@ export async function planSweep(request: SeriesCommandLine<SweepFlags>): Promise
   const runs = shard === undefined ? all : selectShardRuns(all, shard);
   const hasFaults = configs.some(({ plan }) => plan.length > 0);
   const functions = configs[0]?.workload.functions ?? [];
-  const metrics = selectMetrics(flags.metric, hasFaults, functions);
+  const metrics = selectOverallMetrics(flags.metric, hasFaults, functions);
   const metric = flags.metric === undefined ? undefined : { name: metrics[0].name, functions };
   return {
     ...matrix,
