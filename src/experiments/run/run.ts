@@ -36,7 +36,7 @@ import { formatForTerminal } from '../../report/text/terminal.ts';
 import { exitCodeOfVerdict } from '../../results/verdict-exit.ts';
 import { startCluster, nodesUnreachableError } from './start-cluster.ts';
 import { EXIT, type ExitCode, worstExit, interruptExit } from '../../lib/exit-codes.ts';
-import { exitCodeOf, formatStack } from '../../lib/failure-message.ts';
+import { exitCodeOf, formatErrorForTerminal, formatStack } from '../../lib/failure-message.ts';
 import { type ViolationAssessment, assessViolations } from './assess-violations.ts';
 import { documentedAnomalies } from './documented-anomalies.ts';
 import { formatUtcDate, type KnownViolationsFile, loadExpectFlagFile } from './expectations.ts';
@@ -510,7 +510,7 @@ async function reportRun(
   if (ending.page !== undefined) control.onEvent({ type: 'page', file: ending.page });
   if (isPrinted) sendRunEnding(control, run, ending);
   else if (hooks.view === undefined) sendNote(control, `\n${ending.status}\n`);
-  const stacks = [...errors, ...late].map(formatStack);
+  const stacks = [...errors, ...late].map((one) => formatErrorForTerminal(one) + formatStack(one));
   appendSummaryToLog(context, [...notes, text, ...stacks, `exit ${exit}`]);
   return { exit, json, directory: paths.root };
 }

@@ -105,10 +105,15 @@ export function describeProgress(progress: RunProgress): string {
   // Term 0 means that the store reports no terms, so no leader is shown.
   const leader =
     progress.term === 0 ? '' : `  leader ${progress.leader ?? '?'}  term ${progress.term}`;
+  const latency =
+    progress.okPerSecond > 0
+      ? `  p50 ${formatDuration(progress.p50Ns)}  p99 ${formatDuration(progress.p99Ns)}`
+      : '';
+  // Faults and their recovery may prolong a run.
+  const totalNs = Math.max(progress.totalNs, progress.elapsedNs);
   return (
-    `${formatSeconds(beganNs + progress.elapsedNs)}/${formatSeconds(beganNs + progress.totalNs)}` +
-    `  ${Math.round(progress.okPerSecond)} ok/s` +
-    `  p50 ${formatDuration(progress.p50Ns)}  p99 ${formatDuration(progress.p99Ns)}` +
+    `${formatSeconds(beganNs + progress.elapsedNs)}/${formatSeconds(beganNs + totalNs)}` +
+    `  ${Math.round(progress.okPerSecond)} ok/s${latency}` +
     `  ok ${counts.ok}  fail ${counts.fail}  info ${counts.info}` +
     `${leader}${fault}${describeCheckerLag(progress, beganNs)}\n`
   );

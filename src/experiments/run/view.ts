@@ -58,7 +58,7 @@ export function progressLines(progress: RunProgress): readonly string[] {
       ? `p50 ${formatDuration(p50Ns)}   p99 ${formatDuration(p99Ns)}`
       : 'no successful operations';
   return [
-    `  ${progressBar(share, PROGRESS_BAR_COLUMNS)}  ${Math.round(elapsedNs / 1e9)} of ${formatSeconds(totalNs)}${describeCheckerLag(progress)}`,
+    `  ${progressBar(share, PROGRESS_BAR_COLUMNS)}  ${Math.round(elapsedNs / 1e9)} of ${formatSeconds(Math.max(totalNs, elapsedNs))}${describeCheckerLag(progress)}`,
     `  ${Math.round(okPerSecond)} ok/s   ${latency}`,
     `  ok ${counts.ok}   fail ${counts.fail}   info ${counts.info}`,
     `  ${leadership}${describeFaultsInProgress(progress)}`,

@@ -461,3 +461,19 @@ test('only a fault that stops a node excuses a missing response that the workloa
   expect(isFailed(completeFault, 'fault')).toBe(false);
   expect(isFailed({ ...cut, links }, 'fault')).toBe(true);
 });
+
+test('no gate advises another load while one type of operation always fails', () => {
+  const failures = runSanityChecks({
+    ...NO_ERRORS,
+    evidence,
+    functions: ['write', 'cas'],
+    okCount: (f) => (f === 'write' ? 0 : 20),
+    unappliedCount: () => 20,
+    contention: { overlaps: 0, readsOfOthers: 0 },
+    faults: [],
+    lastError: (f) => (f === 'write' ? 'timeout' : undefined),
+  });
+  expect(failures).toHaveLength(4);
+  for (const { sentence } of failures) expect(sentence).not.toMatch(/--duration|--concurrency/);
+  expect(failures.at(-1)?.sentence).toContain('why no write succeeded');
+});

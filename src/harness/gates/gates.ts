@@ -80,8 +80,8 @@ function checkOperationGates(input: SanityCheckInput): SanityCheckFailure[] {
       gate: `enough-${f}`,
       sentence:
         `expected at least ${least} successful ${f} operations, saw ${okCount(f)} of ${total} ` +
-        `in total${describeLastError(f)}: increase --duration, or check history.jsonl for why operations ` +
-        'fail',
+        `in total${describeLastError(f)}: ${alwaysFails(input, f) ? '' : 'increase --duration, or '}` +
+        'check history.jsonl for why operations fail',
     }));
   // A store that applies no CAS has not shown that its CAS works.
   const neverApplied = functions
@@ -90,7 +90,7 @@ function checkOperationGates(input: SanityCheckInput): SanityCheckFailure[] {
       gate: `applied-${f}`,
       sentence:
         `expected at least one ${f} to take effect, but all ${okCount(f)} found an unexpected ` +
-        'value: increase --duration, or reduce --concurrency',
+        `value: ${advise(input, 'increase --duration, or reduce --concurrency')}`,
     }));
   // A fault on the links between nodes does not keep a node from responding.
   const mayStopNodes = input.faults.some(
@@ -111,25 +111,33 @@ function checkOperationGates(input: SanityCheckInput): SanityCheckFailure[] {
   return [...tooFew, ...neverApplied, ...unanswered];
 }
 
-function checkContentionGates({
-  contention,
-  transactions,
-}: SanityCheckInput): SanityCheckFailure[] {
+function alwaysFails({ okCount, lastError }: SanityCheckInput, f: string): boolean {
+  return okCount(f) === 0 && lastError(f) !== undefined;
+}
+
+/** A different load does not help while one type of operation always fails. */
+function advise(input: SanityCheckInput, changeOfLoad: string): string {
+  const failing = input.functions.find((f) => alwaysFails(input, f));
+  return failing === undefined ? changeOfLoad : `first find out why no ${failing} succeeded`;
+}
+
+function checkContentionGates(input: SanityCheckInput): SanityCheckFailure[] {
+  const { contention, transactions } = input;
   const failures: SanityCheckFailure[] = [];
   if (contention?.overlaps === 0) {
     failures.push({
       gate: 'overlap',
       sentence:
         'expected concurrent operations of different clients on the same key, saw none: ' +
-        'sequential operations test little; increase --concurrency, --rate or --key-ops',
+        `sequential operations test little; ${advise(input, 'increase --concurrency, --rate or --key-ops')}`,
     });
   }
   if (contention?.readsOfOthers === 0) {
     failures.push({
       gate: 'reads-of-others',
       sentence:
-        'expected at least one read of a value that another client wrote, saw none: increase ' +
-        '--duration or --key-ops',
+        'expected at least one read of a value that another client wrote, saw none: ' +
+        advise(input, 'increase --duration or --key-ops'),
     });
   }
   if (transactions?.hasOverlap === false) {
@@ -137,15 +145,15 @@ function checkContentionGates({
       gate: 'transactions-overlap',
       sentence:
         'expected two concurrent committed transactions on the same key, at least one writing ' +
-        'it, saw none: isolation was not tested; increase --concurrency or --rate',
+        `it, saw none: isolation was not tested; ${advise(input, 'increase --concurrency or --rate')}`,
     });
   }
   if (transactions?.hasReadOfOther === false) {
     failures.push({
       gate: 'transactions-see-others',
       sentence:
-        "expected a committed transaction to read another client's write, saw none: increase " +
-        '--concurrency or --duration',
+        "expected a committed transaction to read another client's write, saw none: " +
+        advise(input, 'increase --concurrency or --duration'),
     });
   }
   return failures;

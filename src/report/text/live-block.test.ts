@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { describeProgress } from '../../experiments/run/text.ts';
 import type { RunProgress } from '../../harness/progress.ts';
 import { progressBar, RedrawableTerminalLines } from './live-block.ts';
 import { makeRunView, progressLines } from '../../experiments/run/view.ts';
@@ -38,6 +39,12 @@ test('the live block is redrawn in place below messages and erased at the end', 
   });
   expect(terminal.screenText).toBe('the plan\ninterrupted: healing');
   expect(terminal.cursor).toEqual({ row: 2, column: 0 });
+});
+
+test('a progress line has no latency without operations, and no time beyond its total', () => {
+  expect(describeProgress({ ...PROGRESS, elapsedNs: 33e9, okPerSecond: 0, p50Ns: 0 })).toMatch(
+    /^33 s\/33 s {2}0 ok\/s {2}ok 29172/,
+  );
 });
 
 test('the cursor stays visible at the start of the line below the live block', async () => {

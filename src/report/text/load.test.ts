@@ -36,6 +36,9 @@ test('a missed rate is reported with the utilization of the clients', () => {
       'operations never started and are missing from the latencies',
   );
   expect(describeLoad({ ...short, clientsBusyShare: 0.5 })[1]).toContain('busy 50 % of the time;');
+  expect(describeLoad({ ...short, clientsBusyShare: 0.99 }, 10_000)[1]).toContain(
+    '(99 % of the time), because 10000 operations got no response;',
+  );
   const slow = { ...short, generatorCpuShare: 0.97 };
   expect(describeLoad(slow)[0]).toContain('97 % of a core');
   expect(describeLoad(slow)[2]).toContain('bottleneck');

@@ -17,6 +17,8 @@ const SATURATED_CPU_SHARE = 0.9;
 const BUSY_CLIENTS_THRESHOLD_RATIO = 0.9;
 /** A smaller shortfall counts as reaching the requested rate. */
 const RATE_SHORTFALL_TOLERANCE = 0.01;
+/** With more unanswered operations, the clients mainly wait for timeouts, and more clients do not help. */
+const UNANSWERED_SHARE_MAX = 0.1;
 const PRE_CRASH_FAULTS_SHOWN_MAX = 3;
 
 /** Formats the measurements and faults of a run. The verdict is printed separately. */
@@ -26,7 +28,7 @@ export function describeMeasurements(facts: RunResults): string {
   const lines = facts.exits.filter(hasCrashed).slice(0, 1).map(describeNodeExit);
   if (outcome?.endedEarly) lines.push(describeEarlyStop(outcome.endedEarly));
   if (statistics !== undefined) lines.push(...describeStatistics(statistics));
-  if (load !== undefined) lines.push(...describeLoad(load));
+  if (load !== undefined) lines.push(...describeLoad(load, statistics?.operations.info));
   const others = facts.exits.filter((exit) => !hasCrashed(exit));
   lines.push(...facts.faults.map(describeFault), ...others.map(describeNodeExit));
   const untested = describeUntestedFailover(facts.faults);
@@ -103,8 +105,12 @@ export function describeKnownFailures(applied: KnownViolationsReport | undefined
   return lines.join('') + (applied.excuses ? excused : '');
 }
 
-/** Describes the generated load and any shortfall from the requested rate. */
-export function describeLoad(load: LoadGenerationStats): string[] {
+/**
+ * Describes the generated load and any shortfall from the requested rate.
+ *
+ * @param unanswered - the number of operations with unknown outcome
+ */
+export function describeLoad(load: LoadGenerationStats, unanswered = 0): string[] {
   const { askedPerSecond, startedPerSecond, lateNs, generatorCpuShare } = load;
   const late =
     askedPerSecond === null
@@ -114,7 +120,7 @@ export function describeLoad(load: LoadGenerationStats): string[] {
   return [
     `load  ${formatRate(startedPerSecond)} started${late}; the generator used ` +
       `${formatPercent(generatorCpuShare, 0)} of a core`,
-    ...(isBelowRequestedRate(load) ? [describeRateShortfall(load)] : []),
+    ...(isBelowRequestedRate(load) ? [describeRateShortfall(load, unanswered)] : []),
     ...(isSaturated
       ? ['  the load generator was the bottleneck: latencies include its own queueing']
       : []),
@@ -125,12 +131,15 @@ function isBelowRequestedRate(load: LoadGenerationStats): boolean {
   return load.due !== null && countUnsentOperations(load) > load.due * RATE_SHORTFALL_TOLERANCE;
 }
 
-function describeRateShortfall(load: LoadGenerationStats): string {
+function describeRateShortfall(load: LoadGenerationStats, unanswered: number): string {
   const { askedPerSecond, startedPerSecond, neverStarted, clientsBusyShare, concurrency } = load;
+  const remedy =
+    unanswered > UNANSWERED_SHARE_MAX * load.started
+      ? `because ${plural(unanswered, 'operation')} got no response`
+      : `so a higher --concurrency (now ${concurrency}) may help if the store has spare capacity`;
   const clients =
     clientsBusyShare >= BUSY_CLIENTS_THRESHOLD_RATIO
-      ? `all clients were busy (${formatPercent(clientsBusyShare, 0)} of the time), so a higher ` +
-        `--concurrency (now ${concurrency}) may help if the store has spare capacity`
+      ? `all clients were busy (${formatPercent(clientsBusyShare, 0)} of the time), ${remedy}`
       : `the clients were busy ${formatPercent(clientsBusyShare, 0)} of the time`;
   return (
     `  requested ${formatRate(askedPerSecond ?? 0)}, started ${formatRate(startedPerSecond)}: ` +

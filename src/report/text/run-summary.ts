@@ -26,7 +26,9 @@ export function summarizeMeasurements(run: RunResults): readonly SummaryLine[] {
   const { load, outcome, exits, faults, audit } = run;
   const untested = run.verdict?.valid === false ? undefined : describeUntestedFailover(faults);
   const warnings = [
-    ...(load === undefined ? [] : describeLoad(load).slice(1)).map((line) => line.trim()),
+    ...(load === undefined ? [] : describeLoad(load, run.statistics?.operations.info).slice(1)).map(
+      (line) => line.trim(),
+    ),
     ...(outcome?.endedEarly?.type === 'disk' ? [describeEarlyStop(outcome.endedEarly)] : []),
     ...exits.filter((exit) => !hasCrashed(exit)).map(describeNodeExit),
     ...(outcome?.silentNodes.length

@@ -1,10 +1,11 @@
 /** The maximum length of an error in a history, because a store may respond with a whole page. */
 const ERROR_LENGTH_MAX = 300;
+const JOINED_LENGTH_MAX = 1500;
 
 /** Formats any thrown value as one line of bounded length. Never throws. */
-export function formatError(error: unknown): string {
+export function formatError(error: unknown, shorten: (text: string) => string = firstLine): string {
   try {
-    return firstLine(error instanceof Error ? formatNameAndMessage(error) : formatValue(error));
+    return shorten(error instanceof Error ? formatNameAndMessage(error) : formatValue(error));
   } catch {
     // A getter of the error threw.
     return '(unprintable error)';
@@ -15,6 +16,12 @@ export function formatError(error: unknown): string {
 export function firstLine(text: string): string {
   const [line = ''] = text.trimStart().split('\n', 1);
   return line.length > ERROR_LENGTH_MAX ? `${line.slice(0, ERROR_LENGTH_MAX)}…` : line;
+}
+
+/** Joins all lines, for an error that occurs once: a response in XML or JSON names its cause late. */
+export function joinLines(text: string): string {
+  const line = text.trim().replaceAll(/\s+/g, ' ');
+  return line.length > JOINED_LENGTH_MAX ? `${line.slice(0, JOINED_LENGTH_MAX)}…` : line;
 }
 
 /** Formats any value for a message. Never throws. */

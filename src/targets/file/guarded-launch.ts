@@ -18,7 +18,7 @@ import { splitArgs } from '../../lib/text.ts';
 import { isRecord } from '../responses.ts';
 import { mapNodesToRoleNames } from '../roles.ts';
 import { isArgumentList, isStringRecord } from './definition.ts';
-import { formatError, isProgrammingError } from './error-text.ts';
+import { formatError, isProgrammingError, joinLines } from './error-text.ts';
 import { requireExistingPath, resolveLaunchPaths, type SearchDirectories } from './launch-paths.ts';
 import { callUserFunction, targetFileError, type UserCodeBoundary } from './user-code.ts';
 
@@ -154,7 +154,7 @@ export class GuardedLauncher {
       await this.#code.runWithTimeout(timeoutNs / MILLISECOND, run, signal);
       return undefined;
     } catch (error) {
-      const failure = `bootstrap failed: ${formatError(error)}`;
+      const failure = `bootstrap failed: ${formatError(error, joinLines)}`;
       return { failure, isMistake: isProgrammingError(error) };
     }
   }
