@@ -8,6 +8,7 @@ import { INTERVAL_SAMPLES_MIN } from '../analysis/statistics/center.ts';
 import type { ThresholdResult } from '../analysis/statistics/snapshot.ts';
 import { formatDuration } from '../lib/duration.ts';
 import { formatPercent } from '../lib/text.ts';
+import type { Manifest } from '../results/manifest.ts';
 
 /** The workload of the canary clients. A separate name keeps reports from presenting it as the load. */
 export const BENCH_WORKLOAD_NAME = 'bench-canaries';
@@ -56,9 +57,32 @@ export function findFastestMeasurement(bench: BenchMeasurements): MeasurementSum
   )[0];
 }
 
-/** Returns `1121 operations/s at p99 20.9 ms (write, connections 8)` for the fastest load. */
-export function describeBenchHeadline(bench: BenchMeasurements): string {
-  const fastest = findFastestMeasurement(bench);
+/** Returns the operations such as `read:stale`, whose read mode the canary clients did not use. */
+export function listUncheckedReadModes(
+  { figures }: BenchMeasurements,
+  manifest: Pick<Manifest, 'config'> | undefined,
+): readonly string[] {
+  const isUnchecked = (operation: string): boolean =>
+    operation.startsWith('read:') && operation.slice(5) !== manifest?.config['readMode'];
+  return [...new Set(figures.map(({ operation }) => operation))].filter(isUnchecked);
+}
+
+/**
+ * Returns `1121 operations/s at p99 20.9 ms (write, connections 8)` for the fastest load. The verdict
+ * on the canary clients follows the headline, so a load in their read mode is preferred.
+ */
+export function describeBenchHeadline(
+  bench: BenchMeasurements,
+  manifest: Pick<Manifest, 'config'> | undefined,
+): string {
+  const unchecked = listUncheckedReadModes(bench, manifest);
+  const isChecked = ({ operation }: { readonly operation: string }): boolean =>
+    !unchecked.includes(operation);
+  const checked = {
+    figures: bench.figures.filter(isChecked),
+    knees: bench.knees.filter(isChecked),
+  };
+  const fastest = findFastestMeasurement(checked) ?? findFastestMeasurement(bench);
   if (fastest === undefined) return 'Nothing was measured';
   const { name, perSecond, p99Ns, limit } = fastest;
   if (perSecond === null)

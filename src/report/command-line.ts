@@ -26,9 +26,23 @@ export function formatManifestOptionValue(config: Manifest['config'], name: stri
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
-/** Describes the source of a run's faults, such as `nemesis kill`. */
-export function formatFaultSource(config: Manifest['config']): string {
-  return typeof config['schedule'] === 'string'
-    ? 'scheduled faults'
-    : `nemesis ${formatManifestOptionValue(config, 'nemesis')}`;
+/** Returns the faults of a schedule in the form of `--nemesis`; undefined without such faults. */
+export function formatScheduledFaults({ config, plan }: Manifest): string | undefined {
+  if (typeof config?.['schedule'] !== 'string' || plan.length === 0) return undefined;
+  return [...new Set(plan.map(({ kind, shape }) => `${kind}:${shape}`))].join(',');
+}
+
+/** Describes the faults and the settings of a run, such as `nemesis kill, set w=1`. */
+export function formatFaultsAndSettings(manifest: Manifest): string {
+  const scheduled = formatScheduledFaults(manifest);
+  const faults =
+    scheduled === undefined
+      ? `nemesis ${formatManifestOptionValue(manifest.config, 'nemesis')}`
+      : `scheduled faults ${scheduled}`;
+  return faults + formatSettings(readRecordedOptions(manifest).set);
+}
+
+/** Returns a suffix such as `, set w=1`, which is empty without settings. */
+export function formatSettings(set: readonly string[] = []): string {
+  return set.length === 0 ? '' : `, set ${set.join(' ')}`;
 }

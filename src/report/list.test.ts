@@ -5,7 +5,11 @@ import { LatencyHistogram } from '../analysis/statistics/latency.ts';
 import { runPaths } from '../results/paths.ts';
 import { readRecordedOptions } from './command-line.ts';
 import { listRuns } from './list.ts';
-import { createSampleRunDirectory, SAMPLE_STATISTICS } from './testing/sample-run.ts';
+import {
+  createSampleRunDirectory,
+  SAMPLE_MANIFEST,
+  SAMPLE_STATISTICS,
+} from './testing/sample-run.ts';
 
 test('runs are listed newest first, despite partial, corrupt and unrelated directories', async () => {
   using run = await createSampleRunDirectory({ isStale: true });
@@ -85,4 +89,15 @@ test('a missing results directory lists no runs', async () => {
 test('--set values are parsed in both flag forms, and the last value of a name wins', () => {
   const argv = 'gong run --set a=1 --set=b=x=y --nodes 3 --set a=2'.split(' ');
   expect(readRecordedOptions({ argv, seed: '1' }).set).toEqual(['a=2', 'b=x=y']);
+});
+
+test('a run with a schedule is listed with its faults and settings', async () => {
+  using run = await createSampleRunDirectory();
+  const plan = ['leader', 'leader', 'ring'].map((shape) => ({ kind: 'partition', shape }));
+  const config = { nemesis: 'none', schedule: 'trial.json' };
+  const manifest = { ...SAMPLE_MANIFEST, config, plan, options: { set: ['w=1'] } };
+  writeFileSync(run.paths.manifest, JSON.stringify(manifest));
+  expect((await listRuns(join(run.paths.root, '../..'), 1)).runs).toMatchObject([
+    { nemesis: 'partition:leader,partition:ring', set: ['w=1'] },
+  ]);
 });

@@ -8,7 +8,7 @@ import { SIM_SUITE_NAME } from '../results/run-dir.ts';
 import { LatencyHistogram } from '../analysis/statistics/latency.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
 import { exitCodeName } from './text/exit.ts';
-import { readRecordedOptions } from './command-line.ts';
+import { formatScheduledFaults, readRecordedOptions } from './command-line.ts';
 import { BENCH_WORKLOAD_NAME, findFastestMeasurement } from './bench.ts';
 import { readBenchmark, readStatistics, readVerdict } from './documents.ts';
 import { JSON_SCHEMA_VERSION, type ListedRun, type RunListJson } from './json.ts';
@@ -84,7 +84,7 @@ export async function readListedRun(directory: string): Promise<ListedRun> {
   const verdict = (await readVerdict(paths)).document;
   const statistics = (await readStatistics(paths)).document;
   const outcome = await readRunOutcome(paths.cluster);
-  const nemesis = manifest?.config?.['nemesis'];
+  const nemesis = manifest && (formatScheduledFaults(manifest) ?? manifest.config?.['nemesis']);
   return {
     directory,
     startedAt: manifest?.startedAt ?? null,

@@ -23,7 +23,7 @@ import type { ReportFileWriter } from './format.ts';
 import { writeAtomically } from '../results/atomic-file.ts';
 import type { LoadedRunDirectory } from './record.ts';
 import {
-  formatFaultSource,
+  formatFaultsAndSettings,
   formatRunCommand,
   formatManifestOptionValue,
   withoutDefectFlag,
@@ -90,7 +90,7 @@ function headlineSection(record: LoadedRunDirectory): readonly string[] {
   const items =
     record.bench === undefined || verdict?.valid === false
       ? runHeadline(record)
-      : `${describeBenchHeadline(record.bench)}; canary clients: ${runHeadline(record)}`;
+      : `${describeBenchHeadline(record.bench, manifest)}; canary clients: ${runHeadline(record)}`;
   const known = outcome?.expectations?.excuses === true ? ', known failure' : '';
 
   const lines = [`# Gong: ${escapeMarkdown(items)}${known} (${describeRunExit(record)})`];
@@ -104,7 +104,7 @@ function headlineSection(record: LoadedRunDirectory): readonly string[] {
     lines.push(
       '',
       `${escapeMarkdown(workload)} on ${escapeMarkdown(describeNodes(manifest))} for ${option('duration')}, ` +
-        `reads ${option('readMode')}, ${escapeMarkdown(formatFaultSource(config))}, seed ${escapeMarkdown(seed)}.`,
+        `reads ${option('readMode')}, ${escapeMarkdown(formatFaultsAndSettings(manifest))}, seed ${escapeMarkdown(seed)}.`,
       `Tested ${escapeMarkdown(formatProgram(manifest))}.`,
       `Started ${escapeMarkdown(startedAt)}; Gong ${escapeMarkdown(gong)}, Node ${escapeMarkdown(node)}.`,
     );

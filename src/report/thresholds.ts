@@ -1,4 +1,5 @@
 import type { ThresholdResult } from '../analysis/statistics/snapshot.ts';
+import type { ThresholdLine } from './browser/data.ts';
 import type { RunResults } from './record.ts';
 
 /** Returns the threshold results in command-line order. */
@@ -13,3 +14,18 @@ export function listThresholdResults({
 export function describeThreshold({ text, shown, kept }: ThresholdResult): string {
   return `${kept ? 'passed' : 'BROKEN'}  ${text}: ${shown}`;
 }
+
+/** Returns the thresholds on a quantity that a chart of a run shows. */
+export function listThresholdLines(results: readonly ThresholdResult[]): readonly ThresholdLine[] {
+  return results.flatMap(({ text, limit, kept }) => {
+    const found = CHARTED_METRICS.find(([, pattern]) => pattern.test(text));
+    return found === undefined || limit <= 0 ? [] : [{ chart: found[0], limit, text, kept }];
+  });
+}
+
+/** The throughput chart has no line for a single type of operation. */
+const CHARTED_METRICS = [
+  ['latency', /^(?:p\d+|max|mean)\b/],
+  ['throughput', /^rate\s*(?:[<>]|\(\s*\*)/],
+  ['staleness', /^staleness\b/],
+] as const;

@@ -8,10 +8,17 @@ import {
 import { LatencyHistogram } from '../../analysis/statistics/latency.ts';
 import type { LoadMeasurement } from '../../analysis/statistics/load-measurement.ts';
 import type { LoadSeriesStep } from '../../analysis/statistics/load-series.ts';
-import { parseThreshold } from '../../harness/threshold.ts';
+import { ANY_OPERATION_WILDCARD, type Metric, parseThreshold } from '../../harness/threshold.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { plural } from '../../lib/text.ts';
-import type { Chart, ChartAxis, ChartPoint, ChartSeries } from '../../report/browser/chart-data.ts';
+import type { StoredBenchmark } from '../../report/bench.ts';
+import type {
+  Chart,
+  ChartAxis,
+  ChartGuide,
+  ChartPoint,
+  ChartSeries,
+} from '../../report/browser/chart-data.ts';
 import { LATENCY_QUANTILES, type Quantile } from './load/knee.ts';
 
 /** More lines would repeat their colours. */
@@ -19,10 +26,8 @@ const SERIES_COUNT_MAX = 8;
 const THROUGHPUT_AXIS: ChartAxis = { label: 'operations/s', includes: [0] };
 const LATENCY_AXIS = { unit: 'nanoseconds', isLogarithmic: true } as const;
 
-/** Returns no chart for a single load, which the headline already states. */
-export function buildThroughputCharts(bench: BenchMeasurements): readonly Chart[] {
+export function buildThroughputCharts(bench: StoredBenchmark): readonly Chart[] {
   const groups = groupMeasurements(bench);
-  if (groups.length < 2) return [];
   const series = groupByOperation(groups).map(([name, loads]): ChartSeries => ({
     name,
     marks: 'line-and-dots',
@@ -38,11 +43,13 @@ export function buildThroughputCharts(bench: BenchMeasurements): readonly Chart[
       : 'Successful operations';
   const note = `${meaning}${isLogarithmic ? ', on a logarithmic scale' : ''}.`;
   const axes = { x: connectionsAxis(groups), y: { ...THROUGHPUT_AXIS, isLogarithmic } };
-  return [{ title: 'Throughput against connections', note, isWide: true, ...axes, series }];
+  const guides = drawThresholds(bench, isRate);
+  return [{ title: 'Throughput against connections', note, isWide: true, ...axes, series, guides }];
 }
 
 /** Returns a chart for the median and one for the tail: p99, or the quantile of the knee's bound. */
-export function buildLatencyCharts({ figures, knees }: BenchMeasurements): readonly Chart[] {
+export function buildLatencyCharts(bench: StoredBenchmark): readonly Chart[] {
+  const { figures, knees } = bench;
   const isSearch = knees.length > 0;
   // Without the knees, each rate of a search is a load of its own.
   const loads = groupMeasurements({ figures, knees: [] }).toSorted(
@@ -61,8 +68,12 @@ export function buildLatencyCharts({ figures, knees }: BenchMeasurements): reado
       : 'One point for each number of connections.',
     x: THROUGHPUT_AXIS,
     y: { ...LATENCY_AXIS, label: `${quantile} latency` },
-    guides:
-      bound?.quantile === quantile ? [{ axis: 'y', from: bound.limitNs, label: bound.text }] : [],
+    guides: [
+      ...(bound?.quantile === quantile
+        ? [{ axis: 'y', from: bound.limitNs, label: bound.text } as const]
+        : []),
+      ...drawThresholds(bench, isLatency(quantile)),
+    ],
     series: Array.from(lines, ([name, line]): ChartSeries => {
       const kept = knees.flatMap((knee) =>
         nameSearch(knee) === name ? (knee.keptPerSecond ?? []) : [],
@@ -101,6 +112,33 @@ function plotLatency(
   ];
 }
 
+/** Returns a line for each threshold on the charted metric, of one operation or of any. */
+function drawThresholds(
+  { thresholds = [], figures }: StoredBenchmark,
+  isCharted: (metric: Metric) => boolean,
+  operation?: string,
+): readonly ChartGuide[] {
+  const operations = figures.map((one) => one.operation);
+  return thresholds.flatMap(({ text, limit, kept }) => {
+    const parsed = parseThreshold(text, operations);
+    const metric = parsed.ok ? parsed.threshold.metric : undefined;
+    if (metric === undefined || !('f' in metric) || !isCharted(metric)) return [];
+    if (operation !== undefined && ![operation, ANY_OPERATION_WILDCARD].includes(metric.f))
+      return [];
+    return [{ axis: 'y', from: limit, label: kept ? text : `${text} (broken)` } as const];
+  });
+}
+
+function isRate({ type }: Metric): boolean {
+  return type === 'rate';
+}
+
+/** Without a quantile, the test accepts every statistic of the latency. */
+function isLatency(quantile?: Quantile): (metric: Metric) => boolean {
+  return (metric) =>
+    metric.type === 'latency' && (quantile ?? metric.statistic) === metric.statistic;
+}
+
 function parseBound(
   text: string,
 ): { readonly text: string; readonly quantile: Quantile; readonly limitNs: number } | undefined {
@@ -114,7 +152,7 @@ function parseBound(
 }
 
 /** Returns one chart for each operation. A line has the latencies of all repetitions of a load. */
-export function buildSpectrumCharts(bench: BenchMeasurements): readonly Chart[] {
+export function buildSpectrumCharts(bench: StoredBenchmark): readonly Chart[] {
   return groupByOperation(groupMeasurements(bench)).map(([operation, loads]) => ({
     title: `Percentile spectrum: ${operation}`,
     ...describeSelection(loads, bench, []),
@@ -125,6 +163,7 @@ export function buildSpectrumCharts(bench: BenchMeasurements): readonly Chart[] 
       ticks: [1, 2, 10, 100, 1e3, 1e4, 1e5, 1e6],
     },
     y: { ...LATENCY_AXIS, label: 'latency' },
+    guides: drawThresholds(bench, isLatency(), operation),
     series: drawLines(loads, (measurements) => {
       const merged = new LatencyHistogram();
       for (const { histogram } of measurements) merged.merge(LatencyHistogram.decode(histogram));
@@ -138,7 +177,7 @@ export function buildSpectrumCharts(bench: BenchMeasurements): readonly Chart[] 
 }
 
 /** Returns the throughput and the p99 latency of each operation over time. */
-export function buildTimeSeriesCharts(bench: BenchMeasurements): readonly Chart[] {
+export function buildTimeSeriesCharts(bench: StoredBenchmark): readonly Chart[] {
   return groupByOperation(groupMeasurements(bench)).flatMap(([operation, loads]) => {
     const isRepeated = loads.some(({ repetitions }) => repetitions.length > 1);
     const shared = {
@@ -159,12 +198,14 @@ export function buildTimeSeriesCharts(bench: BenchMeasurements): readonly Chart[
         ...shared,
         title: `Throughput over time: ${operation}`,
         y: THROUGHPUT_AXIS,
+        guides: drawThresholds(bench, isRate, operation),
         series: plot(({ succeeded, durationMs }) => Math.round((1000 * succeeded) / durationMs)),
       },
       {
         ...shared,
         title: `p99 latency over time: ${operation}`,
         y: { ...LATENCY_AXIS, label: 'p99 latency' },
+        guides: drawThresholds(bench, isLatency('p99'), operation),
         series: plot(({ p99Ns }) => p99Ns),
       },
     ];

@@ -93,6 +93,42 @@ test('a violation replaces the throughput in the headline, and report.html is li
   expect(await renderBenchPage(violated, paths)).toMatch(/<h1>.*No result: [^]*href="report.html"/);
 });
 
+test('a broken threshold is the headline, and a line in the charts of its operation', async () => {
+  const result = { value: 2e6, unit: 'ns', shown: 'p99(write) 2 ms' } as const;
+  const thresholds = [
+    { ...result, text: 'rate > 50/s', limit: 50, kept: true },
+    { ...result, text: 'p99(write) < 1ms', limit: 1e6, kept: false },
+  ];
+  const page = await render({ ...bench, exit: 3, thresholds });
+  expect(page).toMatch(
+    /class="bad">\n<h1>.*Threshold p99\(write\) &lt; 1ms broken: p99\(write\) 2 ms/,
+  );
+  const lines = [...readCharts(page)].flatMap(([title, { guides = [] }]) =>
+    guides.map(({ from }) => [title, from]),
+  );
+  expect(lines).toEqual([
+    ['Throughput against connections', 50],
+    ['p99 latency against throughput', 1e6],
+    ['Percentile spectrum: write', 1e6],
+    ['Throughput over time: write', 50],
+    ['p99 latency over time: write', 1e6],
+    ['Throughput over time: read', 50],
+  ]);
+  expect(await render({ ...bench, exit: 6 })).toMatch(/<h1>.*Benchmark: node crashed</);
+});
+
+test('the headline prefers a load whose read mode the canary clients tested', async () => {
+  const page = await render(sampleBench(['read', 'read:stale']));
+  expect(page).toMatch(/<h1>.*\(read, connections 16\)/);
+  expect(page).toContain('did not test the read mode of read:stale');
+});
+
+test('a benchmark of one connection count has no lines of a single point', async () => {
+  const titles = [...readCharts(await render(sampleBench(['write', 'read'], [16]))).keys()];
+  expect(titles.filter((title) => !/^Percentile|over time/.test(title))).toEqual([]);
+  expect(titles).toHaveLength(6);
+});
+
 test('a released benchmark gets all charts except the time series', async () => {
   const page = await renderStoredBenchPage(join(import.meta.dirname, 'testdata/released'));
   expect(readTable(page, 'Summary')[2]).toEqual([

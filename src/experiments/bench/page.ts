@@ -4,7 +4,11 @@ import { summarizeMeasurements } from '../../analysis/statistics/bench-summary.t
 import { EXIT } from '../../lib/exit-codes.ts';
 import { formatSize } from '../../lib/size.ts';
 import { errorMessage, plural } from '../../lib/text.ts';
-import { describeBenchHeadline, describeRepetitions } from '../../report/bench.ts';
+import {
+  describeBenchHeadline,
+  describeRepetitions,
+  listUncheckedReadModes,
+} from '../../report/bench.ts';
 import { escapedHtml } from '../../report/html/html.ts';
 import {
   renderCharts,
@@ -19,6 +23,7 @@ import {
 import { exitCodeName } from '../../report/index.ts';
 import type { Block, Markup, ResultPage } from '../../report/result-page.ts';
 import { toneOfExit } from '../../report/text/exit.ts';
+import { type Manifest, readManifest } from '../../results/manifest.ts';
 import { type RunPaths, runPaths } from '../../results/paths.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { formatProgram } from '../../results/program.ts';
@@ -39,9 +44,10 @@ const OPEN_NOTE_COUNT_MAX = 8;
 export async function renderStoredBenchPage(directory: string): Promise<string> {
   const paths = runPaths(directory);
   const json = await readBenchJson(paths);
+  const manifest = await readOptionalManifest(paths);
   let page: ResultPage;
   try {
-    page = buildBenchPage(json, paths);
+    page = buildBenchPage(json, paths, manifest);
   } catch (error) {
     // Reading checks only the fields of the summary. A damaged histogram, for example, fails here.
     throw unreadableBenchError(paths, `bench.json is corrupt: ${errorMessage(error)}`);
@@ -50,19 +56,23 @@ export async function renderStoredBenchPage(directory: string): Promise<string> 
 }
 
 /** Renders `bench.html`. It links only to the files that exist in `paths`. */
-export function renderBenchPage(json: BenchJson, paths: RunPaths): Promise<string> {
-  return renderResultPage(buildBenchPage(json, paths));
+export async function renderBenchPage(json: BenchJson, paths: RunPaths): Promise<string> {
+  return renderResultPage(buildBenchPage(json, paths, await readOptionalManifest(paths)));
 }
 
-function buildBenchPage(json: BenchJson, paths: RunPaths): ResultPage {
-  const isViolated = json.verdict?.valid === false;
+function readOptionalManifest(paths: RunPaths): Promise<Manifest | undefined> {
+  return readManifest(paths.manifest).catch(() => undefined);
+}
 
+function buildBenchPage(
+  json: BenchJson,
+  paths: RunPaths,
+  manifest: Manifest | undefined,
+): ResultPage {
   return {
-    headline: isViolated
-      ? 'No result: the store violated linearizability under this load'
-      : describeBenchHeadline(json),
-    tone: toneOfExit(json.exit),
-    summary: renderVerdict(json, paths),
+    headline: describeFailure(json) ?? describeBenchHeadline(json, manifest),
+    tone: json.unfinished === true && json.exit === EXIT.pass ? 'doubt' : toneOfExit(json.exit),
+    summary: renderVerdict(json, paths, listUncheckedReadModes(json, manifest)),
     facts: describeSetup(json),
     sections: [
       {
@@ -95,9 +105,21 @@ function buildBenchPage(json: BenchJson, paths: RunPaths): ResultPage {
   };
 }
 
+/** Returns the reason for the exit code; undefined if the benchmark passed. */
+function describeFailure({ exit, verdict, thresholds = [] }: BenchJson): string | undefined {
+  if (verdict?.valid === false)
+    return 'No result: the store violated linearizability under this load';
+  if (exit === EXIT.pass) return undefined;
+  const broken = thresholds.find(({ kept }) => !kept);
+  return exit === EXIT.thresholdBroken && broken !== undefined
+    ? `Threshold ${broken.text} broken: ${broken.shown}`
+    : `Benchmark: ${exitCodeName(exit)}`;
+}
+
 function renderVerdict(
   { exit, verdict, thresholds = [], interrupted, unfinished = false }: BenchJson,
   paths: RunPaths,
+  uncheckedReads: readonly string[],
 ): Markup {
   const broken = thresholds.filter(({ kept }) => !kept).length;
   const count = plural(thresholds.length, 'threshold');
@@ -108,6 +130,8 @@ function renderVerdict(
     interrupted && 'The benchmark is incomplete.',
     thresholds.length > 0 && (broken === 0 ? `${count} passed.` : `${broken} of ${count} broken.`),
     describeCanaries(verdict),
+    uncheckedReads.length > 0 &&
+      `The canary clients did not test the read mode of ${uncheckedReads.join(' or ')}.`,
   ];
   const report = existsSync(paths.report)
     ? renderLink('Report on the canary clients', basename(paths.report))

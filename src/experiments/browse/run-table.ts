@@ -1,4 +1,6 @@
 import { formatDuration } from '../../lib/duration.ts';
+import { EXIT, toKnownExitCode } from '../../lib/exit-codes.ts';
+import { toneOfExit } from '../../report/text/exit.ts';
 import type { VerdictSeverity } from '../../report/browser/chart-data.ts';
 import { SEVERITY_SYMBOLS } from '../../report/browser/data.ts';
 import { escapedHtml, SafeHtml } from '../../report/html/html.ts';
@@ -86,7 +88,7 @@ function numberColumn(
 
 const RUN_COLUMNS: readonly RunColumn[] = [
   { title: 'verdict', cell: renderVerdictCell },
-  { title: 'exit', cell: (run) => unbroken(formatListedExit(run)) },
+  { title: 'exit', cell: renderExitOfRun },
   { title: 'workload', cell: ({ workload }) => unbroken(workload ?? '?') },
   {
     title: 'target',
@@ -132,5 +134,19 @@ function renderVerdictCell(run: ListedRun): TableCell {
     none: ['doubt', 'no verdict'],
   };
   const [tone, label] = labels[classifyRunVerdict(run)];
+  // A valid history does not make a failed run good.
+  return tone === 'good' && run.exit !== EXIT.pass
+    ? { content: unbroken(label) }
+    : markCell(tone, label);
+}
+
+function renderExitOfRun(run: ListedRun): TableCell {
+  const { exit } = run;
+  const text = formatListedExit(run);
+  if (exit === EXIT.pass) return { content: unbroken(text) };
+  return markCell(exit === null ? 'doubt' : toneOfExit(toKnownExitCode(exit)), text);
+}
+
+function markCell(tone: VerdictSeverity, label: string): TableCell {
   return { content: unbroken(`${SEVERITY_SYMBOLS[tone]} ${label}`), tone };
 }

@@ -159,6 +159,7 @@ class Hunt {
       seed,
       target: space.base.target.name,
       plantedBug: defect ?? null,
+      set: this.#request.options.set ?? [],
       searchNs,
       trials: this.#counts,
       trialLog: this.#trialLog,

@@ -100,6 +100,8 @@ export interface HuntResult extends OverallOutcome {
   readonly seed: string;
   readonly target: string;
   readonly plantedBug: string | null;
+  /** The values of `--set`. Absent in older results. */
+  readonly set?: readonly string[];
   /** The duration of the search, without shrinking. */
   readonly searchNs: number;
   readonly trials: TrialCounts;

@@ -1,4 +1,5 @@
 import { EXIT, toKnownExitCode } from '../../lib/exit-codes.ts';
+import type { ChartGuide } from '../../report/browser/chart-data.ts';
 import { escapedHtml } from '../../report/html/html.ts';
 import { formatUtcMinute, linkToRun } from '../../report/html/result-grid.ts';
 import {
@@ -17,12 +18,21 @@ import {
 import { exitCodeName } from '../../report/index.ts';
 import { figureTable, type Markup } from '../../report/result-page.ts';
 import { toneOfExit } from '../../report/text/exit.ts';
+import { listThresholdLines } from '../../report/thresholds.ts';
 import { type MeasuredHistory, readStaleReport } from './stored.ts';
 
 /** @throws UserError (`usage`, GONG-E294) if `stale.json` cannot be read */
 export async function renderStoredStalePage(directory: string): Promise<string> {
-  const { subject, summary, startedAt, exit, notes, comparison, histories } =
-    readStaleReport(directory);
+  const {
+    subject,
+    summary,
+    startedAt,
+    exit,
+    notes,
+    comparison,
+    histories,
+    thresholds = [],
+  } = readStaleReport(directory);
   const byMode = chartStaleCurves(
     'Probability of a stale read, by read mode',
     histories.map(({ readMode, timeSinceWrite: [all] }) => ({
@@ -30,8 +40,14 @@ export async function renderStoredStalePage(directory: string): Promise<string> 
       bins: all?.bins ?? [],
     })),
   );
+  // A stale read is at least as late as the time since the newest write.
+  const guides = listThresholdLines(thresholds).map(({ limit, text, kept }): ChartGuide => ({
+    axis: 'x',
+    from: limit,
+    label: kept ? text : `${text} (broken)`,
+  }));
   return renderResultPage({
-    headline: `Stale reads: ${subject}`,
+    headline: `Stale reads: ${exit === EXIT.pass ? '' : `${exitCodeName(exit)} in `}${subject}`,
     // A measurement that succeeded is no verdict on the store.
     ...(exit !== EXIT.pass && { tone: toneOfExit(toKnownExitCode(exit)) }),
     summary,
@@ -50,19 +66,23 @@ export async function renderStoredStalePage(directory: string): Promise<string> 
       ...histories.map((history, i) => ({
         id: `history-${i + 1}`,
         title: history.readMode === null ? 'Reads' : `Read mode ${history.readMode}`,
-        content: [comparison && history.headline, ...renderHistory(history, directory)],
+        content: [comparison && history.headline, ...renderHistory(history, directory, guides)],
       })),
     ],
   });
 }
 
-function renderHistory(history: MeasuredHistory, folder: string): readonly Markup[] {
+function renderHistory(
+  history: MeasuredHistory,
+  folder: string,
+  guides: readonly ChartGuide[],
+): readonly Markup[] {
   const { readMode, directory, header, rows, properties, worst, timeSinceWrite } = history;
   const mode = readMode === null ? '' : `, read mode ${readMode}`;
   const href = linkToRun(folder, directory);
   const counts = renderFigures(`Stale reads by time since the write${mode}`, listBins(history));
   return [
-    renderCharts([buildStaleProbabilityChart({ timeSinceWrite })]) ??
+    renderCharts([{ ...buildStaleProbabilityChart({ timeSinceWrite }), guides }]) ??
       'There is no chart, because the history has no timestamps or too few reads after a write.',
     counts && renderFolded('Counts by time since the write', [counts]),
     renderFigures(`Stale reads by node${mode}`, [header, ...rows]),

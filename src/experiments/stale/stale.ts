@@ -153,6 +153,7 @@ async function reportFileStaleness(
         ...notes,
         ...thresholds.map((result) => `Threshold ${describeThreshold(result)}`),
       ],
+      thresholds,
       histories: [history],
     },
     run ?? { resultsDir: flags.resultsDir, seed: subject },

@@ -1,6 +1,7 @@
 import path from 'node:path';
 import { z } from 'zod';
 import type { StalenessReport } from '../../analysis/staleness/report.ts';
+import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
 import { formatStalenessReport, type StaleReadsText } from '../../report/text/stale-reads.ts';
 import { RESULT_PAGES } from '../../results/paths.ts';
 import { readStoredResult } from '../../results/stored-result.ts';
@@ -20,6 +21,8 @@ export interface StoredStaleReport {
   readonly summary: string;
   /** The planted bug, the tested programs, the thresholds and the reasons for the exit code. */
   readonly notes: readonly string[];
+  /** Absent in older results, and with `--read-modes`. */
+  readonly thresholds?: readonly ThresholdResult[];
   /** With `--read-modes`: the header and the rows of the comparison. */
   readonly comparison?: readonly (readonly string[])[];
   readonly histories: readonly MeasuredHistory[];
@@ -46,6 +49,7 @@ const STORED_REPORT_SCHEMA = z.looseObject({
   subject: z.string(),
   summary: z.string(),
   notes: z.array(z.string()),
+  thresholds: z.array(z.looseObject({ text: z.string(), limit: z.number() })).optional(),
   histories: z.array(z.looseObject({ timeSinceWrite: z.array(z.unknown()) })),
 });
 

@@ -122,6 +122,15 @@ export interface ChartFaultBand {
 
 export const OPERATION_OUTCOMES = ['ok', 'fail', 'info'] as const;
 
+/** A threshold that a chart draws as a horizontal line. */
+export interface ThresholdLine {
+  readonly chart: 'latency' | 'throughput' | 'staleness';
+  /** In nanoseconds, or in operations per second. */
+  readonly limit: number;
+  readonly text: string;
+  readonly kept: boolean;
+}
+
 export interface ChartData {
   readonly startNs: number;
   readonly endNs: number;
@@ -138,6 +147,7 @@ export interface ChartData {
   readonly staleReads: StaleReadPoints | null;
   readonly lanes: readonly NodeRoleTimeline[];
   readonly unavailable: readonly OutageInterval[];
+  readonly thresholds: readonly ThresholdLine[];
   /** A selection of the lines in the logs of the nodes, in the order of their times. */
   readonly logLines?: readonly NodeLogLine[];
   /** The number of log lines that `logLines` omits. */
@@ -246,6 +256,8 @@ export interface ViolationTimelineData {
     readonly victims: readonly string[];
     readonly begin: number;
     readonly end: number | null;
+    readonly beginNs: number;
+    readonly endNs: number | null;
   }[];
 }
 

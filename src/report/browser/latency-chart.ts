@@ -11,6 +11,7 @@ import { logarithmicAxes, type TimeChart } from './axes.ts';
 import { addMarkerToPath, markerSymbol } from './marks.ts';
 import { drawClipped, nearestPoint } from './points.ts';
 import { readCssColourVariable } from './theme.ts';
+import { drawThresholdLines, selectThresholds } from './threshold-lines.ts';
 
 const CHART_HEIGHT_PX = 300;
 const OUTCOME_LABELS = { ok: 'ok', fail: 'failed', info: 'outcome unknown' } as const;
@@ -66,6 +67,7 @@ export function latencyChart(charts: ChartData, all: readonly ChartData[]): Time
             if (density !== null) drawLatencyHeatmap(plot, density);
           },
         ],
+        draw: [(plot) => drawThresholdLines(plot, selectThresholds(charts, 'latency'))],
       },
     },
     onCursor: (plot) =>
@@ -88,6 +90,7 @@ function latencyAxisRange(all: readonly ChartData[]): [number, number] {
     for (const row of density?.row ?? []) take(1e3 * 10 ** (row / (density?.rowsPerDecade ?? 1)));
   }
   if (high === 0) return [1e5, 1e9];
+  for (const { limit } of all.flatMap((one) => selectThresholds(one, 'latency'))) take(limit);
   return [low / 1.3, high * 1.5];
 }
 

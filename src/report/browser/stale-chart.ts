@@ -6,18 +6,17 @@ import { logarithmicAxes, type TimeChart } from './axes.ts';
 import { addMarkerToPath, markerSymbol } from './marks.ts';
 import { drawClipped, nearestPoint } from './points.ts';
 import { readCssColourVariable } from './theme.ts';
+import { drawThresholdLines, selectThresholds } from './threshold-lines.ts';
 
 const CHART_HEIGHT_PX = 160;
 
 /** Draws the staleness of each stale read over time, with one marker shape per node. */
-export function createStaleReadsChart({
-  staleReads,
-  startNs,
-  endNs,
-}: ChartData): TimeChart | undefined {
+export function createStaleReadsChart(charts: ChartData): TimeChart | undefined {
+  const { staleReads, startNs, endNs } = charts;
   if (staleReads === null) return undefined;
   const { nodes, lateUs, leftOut } = staleReads;
-  const [low, high] = lateUs.reduce(
+  const thresholds = selectThresholds(charts, 'staleness');
+  const [low, high] = [...lateUs, ...thresholds.map(({ limit }) => limit / 1e3)].reduce(
     ([min, max], us) => [Math.min(min, us), Math.max(max, us)],
     [Infinity, 1],
   );
@@ -40,7 +39,10 @@ export function createStaleReadsChart({
       scales: { y: { distr: 3, range: [(Math.max(1, low) * 1e3) / 1.5, high * 1.5e3] } },
       axes: logarithmicAxes('staleness'),
       series: [{}, { points: { show: false } }],
-      hooks: { drawAxes: [(plot) => drawStaleReads(plot, staleReads)] },
+      hooks: {
+        drawAxes: [(plot) => drawStaleReads(plot, staleReads)],
+        draw: [(plot) => drawThresholdLines(plot, thresholds)],
+      },
     },
     onCursor: (plot) => {
       const found = nearestPoint(plot, staleReads.timeUs, lateUs);

@@ -3,6 +3,7 @@ import { createChartAxes, type TimeChart } from './axes.ts';
 import type { ChartData } from './data.ts';
 import { createHtmlElement } from './dom.ts';
 import { readCssColourVariable } from './theme.ts';
+import { drawThresholdLines, selectThresholds } from './threshold-lines.ts';
 import { timeRangeToCanvasX } from './points.ts';
 
 const CHART_HEIGHT_PX = 180;
@@ -18,7 +19,8 @@ export function throughputChart(
   if (counts.ok.length === 0) return undefined;
   const perSecond = (some: readonly number[]): number[] =>
     some.map((count) => count / (widthNs / 1e9));
-  const most = Math.max(...all.map(peakThroughput));
+  const limits = all.flatMap((one) => selectThresholds(one, 'throughput'));
+  const most = Math.max(...all.map(peakThroughput), ...limits.map(({ limit }) => limit));
   const data = [perSecond(counts.ok), perSecond(counts.fail), perSecond(counts.info)] as const;
   return {
     title: 'Throughput',
@@ -54,7 +56,12 @@ export function throughputChart(
           points: { show: false },
         },
       ],
-      hooks: { draw: [(plot) => drawOutageStrips(plot, unavailable)] },
+      hooks: {
+        draw: [
+          (plot) => drawOutageStrips(plot, unavailable),
+          (plot) => drawThresholdLines(plot, selectThresholds(charts, 'throughput')),
+        ],
+      },
     },
     onCursor: (plot) => {
       const i = plot.cursor.idx ?? -1;

@@ -130,19 +130,32 @@ export function layoutTimeline(violation: ViolationTimelineData, step: number): 
       isKeyOperation,
     };
   });
+  const instants = [...listEventTimes(violation)]
+    .map(([position, timeNs]) => ({ timeNs, x: xOf(position) }))
+    .toSorted((a, b) => a.x - b.x);
   return {
     width,
     height: bottom + 6,
     bars,
-    instants: [...listEventTimes(violation)]
-      .map(([position, timeNs]) => ({ timeNs, x: xOf(position) }))
-      .toSorted((a, b) => a.x - b.x),
+    instants,
     lanes: [...lanes].map(([name, lane]) => ({ name, ...lane })),
-    faults: faults.map(({ name, victims, begin, end }) => {
-      const x = begin <= (xs[0]?.[0] ?? 0) ? 0 : xOf(begin);
-      return { name, victims, x, width: (end === null ? width : xOf(end)) - x };
+    faults: faults.map(({ name, victims, beginNs, endNs }) => {
+      const x = xOfTime(instants, beginNs, width);
+      return { name, victims, x, width: xOfTime(instants, endNs ?? Infinity, width) - x };
     }),
   };
+}
+
+/** Interpolates between the drawn events. An earlier or later time lies at the edge of the timeline. */
+export function xOfTime(
+  instants: TimelineLayout['instants'],
+  timeNs: number,
+  width: number,
+): number {
+  const next = instants.findIndex((instant) => instant.timeNs >= timeNs);
+  const [a, b] = [instants[next - 1], instants[next]];
+  if (a === undefined || b === undefined) return next < 0 ? width : 0;
+  return a.x + ((b.x - a.x) * (timeNs - a.timeNs)) / (b.timeNs - a.timeNs);
 }
 
 /** Assigns one lane per client. Lanes with highlighted operations come first and are taller. */

@@ -1,7 +1,7 @@
 import { formatTimeSinceStart } from '../../lib/duration.ts';
 import type { ChartData, RoleInterval } from './data.ts';
 import { createSvgElement } from './dom.ts';
-import type { TimelineLayout } from './timeline-layout.ts';
+import { type TimelineLayout, xOfTime } from './timeline-layout.ts';
 
 const NODE_LANE_HEIGHT_PX = 24;
 const AXIS_HEIGHT_PX = 40;
@@ -26,12 +26,7 @@ export function drawNodeLanes(
   const { instants } = layout;
   const { lanes: nodes = [], logLines = [] } = charts ?? {};
   const [firstNs = 0, lastNs = 0] = [instants[0]?.timeNs, instants.at(-1)?.timeNs];
-  const xOf = (timeNs: number): number => {
-    const next = instants.findIndex((instant) => instant.timeNs >= timeNs);
-    const [a, b] = [instants[next - 1], instants[next]];
-    if (a === undefined || b === undefined) return next < 0 ? width : 0;
-    return a.x + ((b.x - a.x) * (timeNs - a.timeNs)) / (b.timeNs - a.timeNs);
-  };
+  const xOf = (timeNs: number): number => xOfTime(instants, timeNs, width);
   const lanes = nodes.map(({ node }, i) => ({
     name: node,
     y: layout.height + i * NODE_LANE_HEIGHT_PX,

@@ -37,7 +37,13 @@ export function drawTimeline(parts: TimelineOptions): HTMLElement {
     'svg',
     { ...sizeOf(width), role: 'group', 'aria-label': hint },
     hatchPattern(),
-    ...layout.faults.flatMap((fault) => drawFaultBand(fault, layout.height)),
+    ...layout.faults.flatMap((fault, i) =>
+      drawFaultBand(
+        fault,
+        layout.height,
+        layout.faults.slice(i + 1).find(({ x }) => x > fault.x)?.x ?? width,
+      ),
+    ),
     ...lanes.map(({ y }) =>
       createSvgElement('line', { x1: 0, x2: width, y1: y, y2: y, class: 'rule' }),
     ),
@@ -101,15 +107,22 @@ function drawOperationBar(bar: TimelineBar, isChosen: boolean): SVGGElement {
   );
 }
 
+/** @param nextX - the start of the next band, at which the label is cut off */
 function drawFaultBand(
   { name, victims, x, width }: TimelineLayout['faults'][number],
   height: number,
+  nextX: number,
 ): readonly SVGElement[] {
   if (width <= 0) return [];
   const on = victims.length === 0 ? '' : ` on ${victims.join(', ')}`;
   return [
     createSvgElement('rect', { x, y: 0, width, height, class: 'fault' }),
-    createSvgElement('text', { x: x + 6, y: 14, class: 'fault-name' }, `${name}${on}`),
+    createSvgElement(
+      'svg',
+      { x, width: Math.max(0, nextX - x - 2), height: 20 },
+      createSvgElement('title', {}, `${name}${on}`),
+      createSvgElement('text', { x: 6, y: 14, class: 'fault-name' }, `${name}${on}`),
+    ),
   ];
 }
 

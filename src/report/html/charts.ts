@@ -17,6 +17,7 @@ import type { RunStatisticsSnapshot } from '../../analysis/statistics/snapshot.t
 import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import type { LoadedRunDirectory } from '../record.ts';
 import { describeFault, formatVictims } from '../text/faults.ts';
+import { listThresholdLines } from '../thresholds.ts';
 import type { FaultSpan } from './fault-spans.ts';
 import type { HistoryScanResult } from './history-pass.ts';
 import { buildStalePoints } from './stale-reads.ts';
@@ -53,6 +54,10 @@ export function buildChartData(
     staleReads: staleness === undefined ? null : buildStalePoints(staleness),
     lanes,
     unavailable: statistics === undefined ? [] : listOutages(statistics),
+    thresholds: listThresholdLines(statistics?.thresholds ?? []).map((line) => ({
+      ...line,
+      text: truncateAndSanitize(line.text, 80),
+    })),
   };
 }
 

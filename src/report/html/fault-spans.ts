@@ -44,7 +44,7 @@ export function recordFaultEvent(spans: FaultSpan[], event: HistoryEvent): void 
 }
 
 export function toTimelineFault(span: FaultSpan): ViolationTimelineData['faults'][number] {
-  const { fault, kind, name, victims, begin, end } = span;
+  const { fault, kind, name, victims, begin, end, beginNs, endNs } = span;
   const number = fault === undefined ? undefined : `fault ${fault + 1}`;
   const fullName = truncateAndSanitize(number === undefined ? name : `${number}, ${name}`, 80);
   return {
@@ -53,5 +53,7 @@ export function toTimelineFault(span: FaultSpan): ViolationTimelineData['faults'
     victims,
     begin,
     end,
+    beginNs,
+    endNs,
   };
 }

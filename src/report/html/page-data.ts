@@ -9,7 +9,7 @@ import { formatProgram } from '../../results/program.ts';
 import { runHeadline } from '../cluster-findings.ts';
 import {
   formatRunCommand,
-  formatFaultSource,
+  formatFaultsAndSettings,
   formatManifestOptionValue,
   withoutDefectFlag,
   readRecordedOptions,
@@ -34,6 +34,9 @@ import { describeNodes, type Manifest } from '../../results/manifest.ts';
 import { renderMessageDiagram } from '../failure/message-diagram.ts';
 import { serializeElement } from '../xml.ts';
 import { describeOptionalCounts } from '../text/messages.ts';
+import { toneOfExit } from '../text/exit.ts';
+import { formatVerdictLines } from '../text/run-summary.ts';
+import { toKnownExitCode } from '../../lib/exit-codes.ts';
 import { describeRunExit } from '../text/run-details.ts';
 import { RUN_PHASES } from '../../analysis/statistics/phase.ts';
 import { replaceFaults } from '../../lib/options/values.ts';
@@ -54,7 +57,7 @@ export async function buildPageData(
   const { violations, problem } = pass;
   const { staleness } = await cachedRunStaleness(record);
   const diagram = await renderMessageDiagram(paths, verdict);
-  const verdictText = runHeadline(record);
+  const verdictText = chooseHeadline(record);
   const [diagnosis] = record.outcome?.diagnoses ?? [];
   const observer =
     diagnosis?.operations.find(({ line }) => line === diagnosis.line) ??
@@ -94,10 +97,16 @@ function countKeysWithoutTimeline({ verdict }: LoadedRunDirectory): number {
   return verdict.keys.invalid - Math.min(SHOWN_KEYS_MAX, verdict.failures.length);
 }
 
+/** Returns the last line of the terminal output, which names the reason for the exit code. */
+function chooseHeadline(record: LoadedRunDirectory): string {
+  const reason = record.outcome && formatVerdictLines(record, record.outcome.exit).at(-1);
+  return reason ?? runHeadline(record);
+}
+
 function verdictSeverityOf({ findings, verdict, outcome }: LoadedRunDirectory): VerdictSeverity {
   if (findings.some(({ severity }) => severity !== 'warning')) return 'bad';
   if (verdict?.valid === false && outcome?.expectations?.excuses !== true) return 'bad';
-  return outcome?.exit === 0 ? 'good' : outcome?.exit === 6 ? 'bad' : 'doubt';
+  return outcome === undefined ? 'doubt' : toneOfExit(toKnownExitCode(outcome.exit));
 }
 
 function describeVerdict(record: LoadedRunDirectory): string {
@@ -126,7 +135,7 @@ function formatRunHeaderFacts({ manifest, statistics }: LoadedRunDirectory): rea
     const { workload, seed, config, startedAt, gong } = manifest;
     facts.push(
       `${workload} on ${describeNodes(manifest)} for ${formatManifestOptionValue(config, 'duration')}, ` +
-        `reads ${formatManifestOptionValue(config, 'readMode')}, ${formatFaultSource(config)}`,
+        `reads ${formatManifestOptionValue(config, 'readMode')}, ${formatFaultsAndSettings(manifest)}`,
       `tested ${formatProgram(manifest)}, seed ${seed}, started ${startedAt}, Gong ${gong}`,
     );
   }

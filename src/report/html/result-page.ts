@@ -94,11 +94,17 @@ export function renderFolded(summary: string, content: readonly Block[]): SafeHt
   return escapedHtml`<details><summary>${summary}</summary>${content.map(renderBlock)}</details>`;
 }
 
-/** Renders charts in a grid. Charts without points are omitted; undefined if none remains. */
+/** A single dot, or lines of one point each, show nothing that a table does not. */
+export function hasSeveralPoints({ series }: Chart): boolean {
+  const dots = series.flatMap(({ marks, points }) => (marks === 'dots' ? points : []));
+  return dots.length > 1 || series.some(({ points }) => points.length > 1);
+}
+
+/** Renders the charts that have several points in a grid; undefined if there is none. */
 export function renderCharts(charts: readonly Chart[]): SafeHtml | undefined {
   const figures = charts
+    .filter(hasSeveralPoints)
     .map((chart) => ({ ...chart, series: chart.series.filter(({ points }) => points.length > 0) }))
-    .filter(({ series }) => series.length > 0)
     .map(
       (chart) =>
         escapedHtml`<figure class="${chart.isWide === true ? 'chart wide' : 'chart'}" data-chart="${JSON.stringify(chart)}">
@@ -110,7 +116,7 @@ export function renderCharts(charts: readonly Chart[]): SafeHtml | undefined {
 
 /** Like `renderCharts`, but folds the charts after the first `openCount`. */
 export function renderChartsFolded(charts: readonly Chart[], openCount = 4): readonly Markup[] {
-  const drawn = charts.filter(({ series }) => series.some(({ points }) => points.length > 0));
+  const drawn = charts.filter(hasSeveralPoints);
   const rest = drawn.slice(openCount);
   if (rest.length < 2) return [renderCharts(drawn)];
   return [

@@ -1,6 +1,7 @@
 import type { StaleReadPoints, StaleReadsSectionData } from '../browser/data.ts';
 import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import { formatStalenessReport, deviatesFromSingleCopy } from '../text/stale-reads.ts';
+import { hasSeveralPoints } from './result-page.ts';
 import { buildStaleProbabilityChart } from './stale-probability.ts';
 import { truncateAndSanitize } from './texts.ts';
 
@@ -20,7 +21,7 @@ export function buildStaleReadsSection(report: StalenessReport): StaleReadsSecti
     headline: truncateAndSanitize(headline, 1_000),
     table: isAny && rows.length > 0 ? table : null,
     properties: isAny ? properties.map((line) => truncateAndSanitize(line, 1_000)) : [],
-    chart: isAny && series.length > 0 ? { ...chart, series } : null,
+    chart: isAny && hasSeveralPoints(chart) ? { ...chart, series } : null,
     worst: worst.map((line) => truncateAndSanitize(line, 1_000)),
   };
 }
