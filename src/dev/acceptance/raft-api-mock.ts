@@ -38,7 +38,7 @@ const MOCK_LEADER_STATUS = {
   commitIndex: 1,
   lastApplied: 1,
 };
-const BENCH_KEY_PATTERN = /bench-\d+$/;
+const BENCH_KEY_PATTERN = /bench-(?:cas-)?\d+$/;
 
 /**
  * A linearizable store with the HTTP API of the reference node. `behaviour` applies to the keys of the

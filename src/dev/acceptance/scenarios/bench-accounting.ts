@@ -130,7 +130,8 @@ async function checkBenchAccounting(
   assertLoggedCounts(
     `${title}, warm-up`,
     unmeasured,
-    mock.loads.slice(0, STALL_TEST_CASES.length).flat(),
+    // The last load reads the keys of `cas` back.
+    mock.loads.toSpliced(STALL_TEST_CASES.length, STALL_TEST_CASES.length).flat(),
   );
   return STALL_TEST_CASES.flatMap(({ stall }, i) => {
     const subject = `${title}, stall at the ${stall}`;
