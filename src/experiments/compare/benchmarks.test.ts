@@ -85,3 +85,10 @@ test('the errors of one load are not diluted by the operations of another', asyn
   expect(ending).toMatchObject({ errorsOf: 'write, connections 16' });
   expect(runs.at(-1)?.operations).toMatchObject({ started: 1000, failed: 40 });
 });
+
+test('a comparison names the loads that the load generator has limited', async () => {
+  const { ending } = await compareStored(BASE, BASE, undefined, (one) =>
+    one.operation === 'read' ? { ...one, limit: { type: 'generator' } } : one,
+  );
+  expect(ending).toMatchObject({ generatorLimited: ['read, connections 16'] });
+});

@@ -125,10 +125,19 @@ export async function compareBenchmarks(
   const primary = defined(deciding.toSorted(compareSeverity)[0], 'no metric decides');
   const others = compared.filter((one) => one !== primary).map(asSecondary);
   const commits = sides.map((side) => [...new Set(side.flatMap(({ json }) => json.commit ?? []))]);
+  const limited = [...base, ...other].filter((group) =>
+    group.repetitions.some((one) => one?.limit.type === 'generator'),
+  );
+  const generatorLimited = [...new Set(limited.map(({ name }) => name))];
   return {
     runs,
     report: { primary, others, disturbed: [] },
-    ending: { type: 'benchmarks', loads, errorsOf },
+    ending: {
+      type: 'benchmarks',
+      loads,
+      errorsOf,
+      ...(limited.length > 0 && { generatorLimited }),
+    },
     commits,
   };
 }

@@ -30,7 +30,13 @@ export type StopReason =
   /** All stored runs were used. */
   | { readonly type: 'all-read' }
   /** Stored benchmarks were compared. `errorsOf` names the load to which the error rates are limited. */
-  | { readonly type: 'benchmarks'; readonly loads: number; readonly errorsOf: string | undefined }
+  | {
+      readonly type: 'benchmarks';
+      readonly loads: number;
+      readonly errorsOf: string | undefined;
+      /** The loads whose throughput the load generator has limited in some repetition. */
+      readonly generatorLimited?: readonly string[];
+    }
   /** The runs of this variant keep failing. */
   | { readonly type: 'failed'; readonly variant: number };
 
@@ -191,6 +197,8 @@ function describeStopReason({ ending, report, precision, names, unit }: Comparis
           `an interval needs a value from every repetition, and ${INTERVAL_SAMPLES_MIN} repetitions on each side (gong bench --repeat)`,
         ending.loads > 1 && `the worst of ${ending.loads} measurements decides`,
         ending.errorsOf !== undefined && `the error rates are those of ${ending.errorsOf}`,
+        ending.generatorLimited !== undefined &&
+          `the load generator limited ${ending.generatorLimited.join(' and ')}, which can hide a difference`,
         'a change of the machine between the benchmarks is part of the difference',
       ]
         .filter((part) => part !== false)

@@ -1,6 +1,6 @@
 import { stringify } from 'csv-stringify/sync';
 import type { MeasuredRun } from './comparison-report.ts';
-import type { MetricDefinition } from './metrics.ts';
+import { isMedianOfOneType, type MetricDefinition } from './metrics.ts';
 import { escapeSpreadsheetFormula } from '../../report/csv-cells.ts';
 
 /** Formats `runs.csv`, with one row per run. Times are in nanoseconds, shares from 0 to 1. */
@@ -24,14 +24,14 @@ export function runCsvHeader(metrics: readonly MetricDefinition[]): readonly str
   const titles = metrics.map(({ name, unit }) =>
     escapeSpreadsheetFormula(`${name}${unit === 'ns' ? '_ns' : ''}`),
   );
+  const at = countLeadingMetrics(metrics);
   return [
     'seed',
     'started_at',
     'exit',
     'violated',
     'directory',
-    ...titles,
-    ...OPERATION_COUNT_COLUMNS,
+    ...titles.toSpliced(at, 0, ...OPERATION_COUNT_COLUMNS),
   ];
 }
 
@@ -39,13 +39,21 @@ export function runCsvFields(
   run: MeasuredRun,
   metrics: readonly MetricDefinition[],
 ): readonly unknown[] {
+  const counts = OPERATION_COUNT_COLUMNS.map((name) => run.operations?.[name] ?? '');
   return [
     escapeSpreadsheetFormula(run.seed),
     run.startedAt ?? '',
     run.exit,
     run.kept === null ? '' : String(!run.kept),
     escapeSpreadsheetFormula(run.directory),
-    ...metrics.map(({ name }) => run.values[name] ?? ''),
-    ...OPERATION_COUNT_COLUMNS.map((name) => run.operations?.[name] ?? ''),
+    ...metrics
+      .map(({ name }) => run.values[name] ?? '')
+      .toSpliced(countLeadingMetrics(metrics), 0, ...counts),
   ];
+}
+
+/** The medians of the operation types follow the counts, because programs may read columns by position. */
+function countLeadingMetrics(metrics: readonly MetricDefinition[]): number {
+  const first = metrics.findIndex(({ name }, i) => i > 0 && isMedianOfOneType(name));
+  return first === -1 ? metrics.length : first;
 }
