@@ -1,6 +1,39 @@
 import type { SeededRandomGenerator } from '../../../lib/prng.ts';
 import type { SimulatedOperation, InvocationContext, SimulatedObject } from './simulated-object.ts';
 
+/** The element that a queue or a stack skips. It may come back once the skipping take has ended. */
+export class LostElement {
+  readonly #comesBack: boolean;
+  #value: string | undefined;
+  #skippedBy: SimulatedOperation | undefined;
+  #skippedAt = Infinity;
+
+  constructor(comesBack: boolean = false) {
+    this.#comesBack = comesBack;
+  }
+
+  get isChosen(): boolean {
+    return this.#skippedBy !== undefined;
+  }
+
+  choose(value: string, skippedBy: SimulatedOperation): void {
+    this.#value = value;
+    this.#skippedBy = skippedBy;
+  }
+
+  onCallEnded(call: SimulatedOperation, position: number): void {
+    if (this.#comesBack && call === this.#skippedBy) this.#skippedAt = position;
+  }
+
+  /** Makes the element the result of a take, if it is time. */
+  tryReturnTo(take: SimulatedOperation): boolean {
+    if (take.invokedAt < this.#skippedAt) return false;
+    take.output = this.#value;
+    this.#skippedAt = Infinity;
+    return true;
+  }
+}
+
 /** A FIFO queue of unique values. Its planted violation is a lost element. */
 export class SimulatedQueue implements SimulatedObject {
   readonly #random: SeededRandomGenerator;
@@ -10,9 +43,10 @@ export class SimulatedQueue implements SimulatedObject {
   #head = 0;
   #next = 1;
   #isPlanting = false;
-  #hasLost = false;
+  readonly #lost: LostElement;
 
-  constructor(random: SeededRandomGenerator) {
+  constructor(random: SeededRandomGenerator, lost: LostElement) {
+    this.#lost = lost;
     this.#random = random;
   }
 
@@ -31,7 +65,8 @@ export class SimulatedQueue implements SimulatedObject {
       this.#elements.push({ value: Number(call.input), call });
       return true;
     }
-    if (this.#isPlanting) this.#dropOldestElement();
+    if (this.#lost.tryReturnTo(call)) return true;
+    if (this.#isPlanting) this.#dropOldestElement(call);
     const element = this.#elements[this.#head];
     if (element !== undefined) this.#head++;
     call.output = element === undefined ? 'null' : String(element.value);
@@ -40,17 +75,71 @@ export class SimulatedQueue implements SimulatedObject {
   }
 
   onCallEnded(call: SimulatedOperation, position: number): void {
+    this.#lost.onCallEnded(call, position);
     if (call.f === 'enqueue' && !call.isCrashed) this.#returned.set(call, position);
   }
 
   /** Drops the oldest element, if the next one was certainly enqueued after it. */
-  #dropOldestElement(): void {
+  #dropOldestElement(dequeue: SimulatedOperation): void {
     const [first, second] = [this.#elements[this.#head], this.#elements[this.#head + 1]];
-    if (this.#hasLost || first === undefined || second === undefined) return;
+    if (this.#lost.isChosen || first === undefined || second === undefined) return;
     const returned = this.#returned.get(first.call);
     if (returned === undefined || returned >= second.call.invokedAt) return;
-    this.#hasLost = true;
+    this.#lost.choose(first.call.input, dequeue);
     this.#head++;
+  }
+}
+
+/** A stack of unique values. Its planted violation is a lost element. */
+export class SimulatedStack implements SimulatedObject {
+  readonly #random: SeededRandomGenerator;
+  /** The pushes of the elements, from the bottom to the top. */
+  readonly #pushes: SimulatedOperation[] = [];
+  /** The completion position of each acknowledged push. */
+  readonly #returned = new WeakMap<SimulatedOperation, number>();
+  #next = 1;
+  #isPlanting = false;
+  readonly #lost: LostElement;
+
+  constructor(random: SeededRandomGenerator, lost: LostElement) {
+    this.#lost = lost;
+    this.#random = random;
+  }
+
+  startCall({ position, isCrashed, isPlanting }: InvocationContext): SimulatedOperation {
+    this.#isPlanting ||= isPlanting;
+    // The probabilities hold the depth at about 50 elements.
+    return this.#random.float() < (this.#pushes.length < 50 ? 0.6 : 0.4)
+      ? newCall('push', String(this.#next++), position, isCrashed)
+      : newCall('pop', 'null', position, isCrashed);
+  }
+
+  tryTakeEffect(call: SimulatedOperation): boolean {
+    if (call.f === 'push') {
+      call.output = call.input;
+      this.#pushes.push(call);
+      return true;
+    }
+    if (this.#lost.tryReturnTo(call)) return true;
+    if (this.#isPlanting && !this.#lost.isChosen) this.#dropTopElement(call);
+    call.output = this.#pushes.pop()?.input ?? 'null';
+    return true;
+  }
+
+  onCallEnded(call: SimulatedOperation, position: number): void {
+    this.#lost.onCallEnded(call, position);
+    if (call.f === 'push' && !call.isCrashed) this.#returned.set(call, position);
+  }
+
+  /** Drops the top element, if it was certainly pushed after the next one and before the pop. */
+  #dropTopElement(pop: SimulatedOperation): void {
+    const [top, next] = [this.#pushes.at(-1), this.#pushes.at(-2)];
+    if (top === undefined || next === undefined) return;
+    const precedes = (a: SimulatedOperation, b: SimulatedOperation): boolean =>
+      (this.#returned.get(a) ?? Infinity) < b.invokedAt;
+    if (!precedes(next, top) || !precedes(top, pop)) return;
+    this.#lost.choose(top.input, pop);
+    this.#pushes.pop();
   }
 }
 
@@ -164,7 +253,7 @@ export class SimulatedLock implements SimulatedObject {
   }
 }
 
-function newCall(
+export function newCall(
   f: string,
   input: string,
   invokedAt: number,

@@ -46,6 +46,10 @@ describe.each([
   ],
   ['crashes', 'cas-register', { object: 'register', casShare: 0.3, values: 5, crashRate: 0.05 }],
   ['a queue', 'queue', { object: 'queue' }],
+  ['a stack', 'stack', { object: 'stack' }],
+  ['a queue that reorders', 'queue', { object: 'queue', isReordered: true }],
+  ['a stack that reorders', 'stack', { object: 'stack', isReordered: true }],
+  ['put, get and delete', 'kv', { object: 'kv' }],
   ['a set', 'set', { object: 'set', readShare: 0.05 }],
   ['a lock', 'mutex', { object: 'lock' }],
 ] as const)('a generated history with %s', (_, model, shape) => {

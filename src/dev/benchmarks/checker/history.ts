@@ -1,6 +1,13 @@
 import { assertNever } from '../../../lib/assert.ts';
 import { makeRandom, type SeededRandomGenerator } from '../../../lib/prng.ts';
-import { SimulatedLock, SimulatedQueue, SimulatedSet } from './collections.ts';
+import {
+  LostElement,
+  SimulatedLock,
+  SimulatedQueue,
+  SimulatedSet,
+  SimulatedStack,
+} from './collections.ts';
+import { SimulatedKeyValueStore } from './key-value-store.ts';
 import { createRegister } from './register-violations.ts';
 import { generateTransactions } from './transactions.ts';
 import {
@@ -113,7 +120,7 @@ class HistoryGenerator {
       } else if (call.output === undefined && !this.#isCallLost(call)) {
         if (!simulated.tryTakeEffect(call)) continue;
       } else {
-        this.#completeOperation(client, call, key);
+        this.#completeOperation(client, call, call.key ?? key);
         simulated.onCallEnded(call, this.#position - 1);
         client.call = undefined;
         underWay--;
@@ -133,7 +140,7 @@ class HistoryGenerator {
     object: KeyedSimulatedObject,
     number: number,
   ): boolean {
-    const { simulated, key, isChosen } = object;
+    const { simulated, isChosen } = object;
     const { crashRate = 0, violationAt = Infinity, operations } = this.#options;
     const call = simulated.startCall({
       client: number,
@@ -142,6 +149,7 @@ class HistoryGenerator {
       isPlanting: isChosen && this.#invoked >= violationAt * operations,
     });
     if (call === undefined) return false;
+    const { key = object.key } = call;
     this.#invoked++;
     client.call = call;
     this.#appendEventLine('invoke', client, key, call.f, call.input, false);
@@ -245,8 +253,12 @@ function createSimulatedObject(
   switch (options.object) {
     case 'register':
       return createRegister(options, random);
+    case 'kv':
+      return new SimulatedKeyValueStore(random, options.storeKeys ?? 1);
     case 'queue':
-      return new SimulatedQueue(random);
+      return new SimulatedQueue(random, new LostElement(options.isReordered));
+    case 'stack':
+      return new SimulatedStack(random, new LostElement(options.isReordered));
     case 'set':
       return new SimulatedSet(random, options.readShare ?? 0.0001);
     case 'lock':

@@ -41,7 +41,7 @@ async function readBaseline(): Promise<ReadonlyMap<string, RowMeasurement>> {
 }
 
 const columns = [
-  ['history', 38],
+  ['history', 44],
   ['verdict', 8],
   ['engine', 14],
   ['whole s', 8],

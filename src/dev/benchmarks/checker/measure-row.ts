@@ -102,7 +102,9 @@ export async function measureRow(
 
 const MODEL_BY_OBJECT_TYPE = {
   register: 'cas-register',
+  kv: 'kv',
   queue: 'queue',
+  stack: 'stack',
   set: 'set',
   lock: 'mutex',
   // Isolation checks need no model.

@@ -108,6 +108,21 @@ const BENCHMARK_ROW_TEMPLATES: readonly BenchmarkCaseTemplate[] = [
     limit: resourceLimits(3),
     porcupine: [9.5, NaN],
   },
+  {
+    name: 'large: kv 100k keys x 10',
+    options: { object: 'kv', operations: 1000 * K, clients: 10, storeKeys: 100 * K },
+  },
+  ...(['queue', 'stack'] as const).flatMap((object): BenchmarkCaseTemplate[] => {
+    const options = { object, operations: 1000 * K, clients: 10 };
+    return [
+      { name: `large: ${object} 1M`, options },
+      {
+        name: `large: ${object} 1M reordered`,
+        options: { ...options, isReordered: true },
+        violations: [0.5, 0.99],
+      },
+    ];
+  }),
   ...(['table', 'table of events'] as const).map((layout): BenchmarkCaseTemplate => ({
     name: `${layout} 10M`,
     options: { ...register, operations: 10_000 * K, clients: 10, keys: 100, layout },

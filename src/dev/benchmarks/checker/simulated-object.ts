@@ -2,7 +2,7 @@ export const REGISTER_VIOLATIONS = ['alternating reads', 'stale read', 'lost wri
 
 /** The options of a generated history. Equal options give equal histories. */
 export interface HistoryOptions {
-  readonly object: 'register' | 'queue' | 'set' | 'lock' | 'transactions';
+  readonly object: 'register' | 'kv' | 'queue' | 'stack' | 'set' | 'lock' | 'transactions';
   readonly seed: number;
   /** The number of invocations, over all keys. */
   readonly operations: number;
@@ -10,6 +10,8 @@ export interface HistoryOptions {
   readonly clients: number;
   /** The number of independent objects. The default, 0, means one object without a key. */
   readonly keys?: number;
+  /** The number of keys in a `kv` store (default 1). All clients share them. */
+  readonly storeKeys?: number;
   /** Register values are drawn from 1 to this number. By default every write has a unique value. */
   readonly values?: number;
   /** The share of CAS on a register (default 0). Reads and writes share the rest evenly. */
@@ -27,6 +29,8 @@ export interface HistoryOptions {
   readonly violationAt?: number;
   /** The kind of violation in a register with few values (default `stale read`). */
   readonly violation?: (typeof REGISTER_VIOLATIONS)[number];
+  /** Whether a queue or a stack returns its lost element a little later, out of order. */
+  readonly isReordered?: boolean;
   /**
    * The file format: foreign JSON Lines, a CSV row for each event, or a CSV row for each operation.
    * CSV cannot express `applied: false`. The default is Gong's own format.
@@ -36,6 +40,8 @@ export interface HistoryOptions {
 
 export interface SimulatedOperation {
   readonly f: string;
+  /** The key, if the object has several. */
+  readonly key?: string;
   /** The argument, as JSON text. */
   readonly input: string;
   /** The position of the invocation in the history. */
