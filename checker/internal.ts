@@ -1,4 +1,5 @@
 // Exports for Gong's own commands. They are not part of the package `gong/checker`.
+export { findSmallWitness, SMALL_HISTORY_OPS_MAX } from './engines/small-search.ts';
 export { canUseStrictReader } from './format/column-reader.ts';
 export { SET_READ_MESSAGE } from './format/edn/set-reads.ts';
 export { isStrictJsonl } from './format/strict-jsonl.ts';

@@ -152,3 +152,24 @@ test('an interruption makes all unchecked keys unknown', async () => {
     expect(interrupted.length).toBeLessThanOrEqual(left);
   }
 });
+
+describe('a history with many small keys', () => {
+  const many = { ...CERTAIN_VIOLATION, operations: 12_000, keys: 1_200, crashRate: 0.02 };
+
+  test('every key gets the verdict of the full search, and is counted once', async () => {
+    const history = generateKeyedHistory({ ...many, plant: { kind: 'stale-read', at: 0.5 } });
+    let last: unknown;
+    const proved = await decide(history, { threads: 0 }, { onProgress: (now) => (last = now) });
+    const searched = await decide(history, { threads: 0 }, { engine: 'wgl' });
+    expect(summarizeVerdicts(proved)).toEqual(summarizeVerdicts(searched));
+    const keysTotal = history.parts.length;
+    expect(keysTotal).toBeGreaterThan(1_000);
+    expect(last).toEqual({ keysDecided: keysTotal, keysTotal, keysInvalid: 1 });
+  });
+
+  test('no key is valid if the check was interrupted before it began', async () => {
+    const signal = AbortSignal.abort();
+    const proved = await decide(generateKeyedHistory(many), { threads: 0 }, { signal });
+    expect(new Set(proved.map(({ verdict }) => verdict.valid))).toEqual(new Set(['unknown']));
+  });
+});

@@ -1,5 +1,11 @@
 import { setImmediate } from 'node:timers/promises';
-import { GRACE_NS, type GroupedColumns, type Model } from '../../../checker/linearizability.ts';
+import { SMALL_HISTORY_OPS_MAX } from '../../../checker/internal.ts';
+import {
+  GRACE_NS,
+  MODELS,
+  type GroupedColumns,
+  type Model,
+} from '../../../checker/linearizability.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { YIELD_INTERVAL_NS } from './analysis-budget.ts';
@@ -8,6 +14,7 @@ import type { CheckerThreadPool, PoolOptions } from './pool.ts';
 import {
   needsMoreTime,
   checkAndVerifyKey,
+  checkSmallKey,
   mergeKeyResults,
   makeUnsearchedResult,
   type VerifiedKeyVerdict,
@@ -53,6 +60,8 @@ export interface DecideOptions extends KeyCheckOptions {
 
 /** The minimum work that justifies worker threads: about twice a thread's startup time. */
 const WORKER_START_DELAY_NS = 60 * MILLISECOND;
+/** With fewer keys, the fixed cost of each key adds up to little. */
+const MANY_KEYS_MIN = 1_000;
 /** The fraction of the time budget for the first round. A lone key gets the entire budget. */
 const FIRST_ROUND_BUDGET_SHARE = 0.25;
 /** A key is retried only if its new time share exceeds the previous one by this factor. */
@@ -65,6 +74,9 @@ const RETRY_BUDGET_GROWTH_MIN = 1.5;
  *    starve the others. Large keys go first, so that no thread is left with one at the end.
  * 2. Undecided keys share the remaining time equally, smallest first; unused time goes to the rest.
  * 3. Keys that ran out of memory while sharing it with other keys are retried alone.
+ *
+ * If there are many keys, the calling thread first tries a short search on each small key. That
+ * costs less than the setup of an engine or a message from a worker.
  *
  * Keys still queued shortly after the deadline become `unknown`. The number of threads affects the
  * verdict only for keys that run out of time or memory.
@@ -82,7 +94,8 @@ class KeyCheckScheduler implements Disposable {
   readonly #parts: readonly KeyPartition[];
   readonly #model: Model;
   readonly #options: DecideOptions;
-  readonly #begin: number;
+  /** The start of the first round. */
+  #begin: number;
   readonly #proved: (VerifiedKeyVerdict | undefined)[];
   /** The time that each key was given in its last round, in nanoseconds. */
   readonly #shares: Float64Array;
@@ -119,7 +132,9 @@ class KeyCheckScheduler implements Disposable {
 
   async runAllRounds(): Promise<readonly VerifiedKeyVerdict[]> {
     const { now, deadlineNs, memoryBytesMax } = this.#options;
-    const keys = this.#parts.map((_, key) => key);
+    await this.#checkSmallKeys();
+    const all = this.#parts.map((_, key) => key);
+    const keys = all.filter((key) => this.#proved[key] === undefined);
     const isOnly = keys.length === 1;
     const first = isOnly
       ? deadlineNs
@@ -153,7 +168,31 @@ class KeyCheckScheduler implements Disposable {
       this.#isPoolPossible = false;
       await this.#runRound(alone, { deadlineNs, memory: memoryBytesMax, isBySize: false });
     }
-    return keys.map((key) => this.#getKeyResult(key));
+    return all.map((key) => this.#getKeyResult(key));
+  }
+
+  async #checkSmallKeys(): Promise<void> {
+    const { now, deadlineNs, engine } = this.#options;
+    const model = this.#model;
+    // The steps of a custom model may take any time, and the short search cannot be interrupted.
+    const isBuiltIn = MODELS.get(model.name) === model;
+    if (this.#parts.length < MANY_KEYS_MIN || engine !== undefined || !isBuiltIn) return;
+    for (const [key, part] of this.#parts.entries()) {
+      if (part.operations > SMALL_HISTORY_OPS_MAX) continue;
+      const time = now();
+      if (time >= deadlineNs || this.#isInterrupted()) break;
+      const proved = checkSmallKey(part.table(), model, now, this.#options);
+      if (proved !== undefined) {
+        this.#proved[key] = proved;
+        this.#keysDecided++;
+      }
+      if (time < this.#yieldAtNs) continue;
+      this.#reportProgress();
+      await setImmediate();
+      this.#yieldAtNs = now() + YIELD_INTERVAL_NS;
+    }
+    this.#reportProgress();
+    this.#begin = now();
   }
 
   async #runRound(keys: readonly number[], limits: KeyCheckRoundLimits): Promise<void> {
@@ -268,6 +307,10 @@ class KeyCheckScheduler implements Disposable {
       this.#keysDecided++;
       if (proved.verdict.valid === false) this.#keysInvalid++;
     }
+    this.#reportProgress();
+  }
+
+  #reportProgress(): void {
     const keysTotal = this.#parts.length;
     const { onProgress } = this.#options;
     onProgress?.({ keysDecided: this.#keysDecided, keysTotal, keysInvalid: this.#keysInvalid });

@@ -41,6 +41,6 @@ export function getKeyTable({ columns, starts }: GroupedColumns, key: number): T
 /** Counts the completed operations, given the `return` column of a history. */
 export function countCompletions(returns: Int32Array): number {
   let count = 0;
-  for (const position of returns) if (position !== NEVER) count++;
+  for (let row = 0; row < returns.length; row++) if (returns[row] !== NEVER) count++;
   return count;
 }

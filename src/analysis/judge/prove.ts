@@ -1,6 +1,7 @@
 import {
   decideKey,
   verifyInSlices,
+  verifyWitness,
   withGrace,
   within,
   type Budget,
@@ -10,6 +11,7 @@ import {
   type Step,
   type Table,
 } from '../../../checker/linearizability.ts';
+import { findSmallWitness } from '../../../checker/internal.ts';
 import { SECOND } from '../../lib/duration.ts';
 import type { StopReason } from './analysis-budget.ts';
 import type { KeyPartition } from './key-partition.ts';
@@ -90,6 +92,32 @@ export function* checkAndVerifyKey(
     evidenceNs: finishedNs - decided,
     verifyNs: isReplayed ? budget.now() - finishedNs : 0,
     isCutShort: finishedNs >= budget.deadlineNs,
+  };
+}
+
+/**
+ * Checks a small key with a short search, and replays its witness. Returns undefined if the search
+ * finds none; the key then needs `checkAndVerifyKey`.
+ */
+export function checkSmallKey(
+  table: Table,
+  model: Model,
+  now: () => number,
+  { isVerified = true }: KeyCheckOptions,
+): VerifiedKeyVerdict | undefined {
+  const begin = now();
+  const witness = findSmallWitness(table, model);
+  if (witness === undefined) return undefined;
+  const decided = now();
+  const wrong = isVerified ? verifyWitness(table, model, witness) : undefined;
+  return {
+    verdict: { key: table.key, operations: table.size, valid: true, engine: 'wgl', witness },
+    isVerified: isVerified && wrong === undefined,
+    wrong,
+    decideNs: decided - begin,
+    evidenceNs: 0,
+    verifyNs: isVerified ? now() - decided : 0,
+    isCutShort: false,
   };
 }
 
