@@ -55,26 +55,6 @@ import type { PutTakePairHistory, BestRefutationTracker } from './pairs.ts';
  * take that found the container empty can choose an open point independently.
  */
 
-/** Returns, for each rank, the crashed takes invoked before it minus the values due by then. */
-function countSpareCrashedTakes(pairs: PutTakePairHistory, need: Int32Array): Int32Array {
-  const { crashedTakes, table, size, takeRow } = pairs;
-  const slack = new Int32Array(table.events.length + 1);
-  for (let i = 0; i < crashedTakes.length; i++) {
-    const after = (table.invoke[crashedTakes[i] as number] as number) + 1;
-    slack[after] = (slack[after] as number) + 1;
-  }
-  for (let value = 0; value < size; value++) {
-    const rank = need[value] as number;
-    if (takeRow[value] === NONE && rank !== NEVER) slack[rank] = (slack[rank] as number) - 1;
-  }
-  let sum = 0;
-  for (let x = 0; x < slack.length; x++) {
-    sum += slack[x] as number;
-    slack[x] = sum;
-  }
-  return slack;
-}
-
 /**
  * Returns the first rank at which there are too few crashed takes to remove the values that must be
  * gone, or NONE if there are always enough.
@@ -83,7 +63,14 @@ function countSpareCrashedTakes(pairs: PutTakePairHistory, need: Int32Array): In
  *   ignored.
  */
 export function findCrashedTakeShortage(pairs: PutTakePairHistory, need: Int32Array): number {
-  return countSpareCrashedTakes(pairs, need).findIndex((slack) => slack < 0);
+  const { crashedTakes, table, size, takeRow } = pairs;
+  const deadlines: number[] = [];
+  for (let value = 0; value < size; value++) {
+    if (takeRow[value] === NONE && need[value] !== NEVER) deadlines.push(need[value] as number);
+  }
+  const isMissed = (deadline: number, i: number): boolean =>
+    i >= crashedTakes.length || (table.invoke[crashedTakes[i] as number] as number) >= deadline;
+  return Int32Array.from(deadlines).sort().find(isMissed) ?? NONE;
 }
 
 /**

@@ -1,6 +1,6 @@
 import { NEVER } from '../../history/table.ts';
 import { NONE } from '../numbering.ts';
-import { sortUniqueRows } from '../wgl/slots.ts';
+import { lastReturnRank, sortUniqueRows } from '../wgl/slots.ts';
 import type { PutTakePairHistory } from './pairs.ts';
 
 /*
@@ -36,18 +36,19 @@ import type { PutTakePairHistory } from './pairs.ts';
  */
 
 /**
- * Counts the values that are certainly in the container at each point. A value that no completed
- * take returned is not counted if a crashed take may have removed it.
+ * Counts the values that are certainly in the container at each point until the last empty take has
+ * returned. A value that no completed take returned is not counted if a crashed take may have
+ * removed it.
  */
 export function countValuesCertainlyPresent(pairs: PutTakePairHistory): Int32Array {
   const { putReturn, takeInvoke, takeRow, crashedTakes } = pairs;
-  const points = pairs.table.events.length;
+  const points = lastReturnRank(pairs.table, pairs.empties);
   const counts = new Int32Array(points);
   const canVanish = crashedTakes.length > 0;
   for (let value = 0; value < pairs.size; value++) {
     const begin = putReturn[value] as number;
     const end = takeInvoke[value] as number;
-    if (begin >= end || (canVanish && takeRow[value] === NONE)) continue;
+    if (begin >= end || begin >= points || (canVanish && takeRow[value] === NONE)) continue;
     counts[begin] = (counts[begin] as number) + 1;
     if (end < points) counts[end] = (counts[end] as number) - 1;
   }
@@ -78,8 +79,7 @@ export function linearizeEmptyTakes(
   counts: Int32Array,
 ): EmptyTakePoints | number {
   const { empties, table } = pairs;
-  const points = counts.length;
-  const rowAt = new Int32Array(points).fill(NONE);
+  const rowAt = new Int32Array(table.events.length).fill(NONE);
   const nextRow = new Int32Array(empties.length === 0 ? 0 : table.size).fill(NONE);
   if (empties.length === 0) return { rowAt, nextRow };
   const nextOpen = indexNextPossiblyEmptyPoints(counts);
@@ -124,7 +124,7 @@ export function buildEmptyTakeConflict(
 ): { readonly byRank: number; readonly rows: readonly number[] } {
   const { putReturn, takeInvoke, takeRow, putRow, takeReturn, table } = pairs;
   const end = table.return[row] as number;
-  const rows = new Set([row]);
+  const rows = [row];
   let byRank = end;
   let needsAllTakes = false;
   const lasting = findLongestPresentValues(pairs, end);
@@ -135,32 +135,38 @@ export function buildEmptyTakeConflict(
       value = lasting.untaken;
       needsAllTakes = true;
     }
-    rows.add(putRow[value] as number);
+    rows.push(putRow[value] as number);
     byRank = Math.max(byRank, putReturn[value] as number);
     if (takeRow[value] !== NONE) {
-      rows.add(takeRow[value] as number);
+      rows.push(takeRow[value] as number);
       byRank = Math.max(byRank, takeReturn[value] as number);
     }
     point = takeInvoke[value] as number;
   }
   if (needsAllTakes) {
     for (const taker of completedTakesInvokedBefore(pairs, end)) {
-      rows.add(taker);
+      rows.push(taker);
       byRank = Math.max(byRank, table.return[taker] as number);
     }
   }
   return { byRank, rows: sortUniqueRows(rows) };
 }
 
-/** Returns the completed takes that were invoked before `rank`. */
-export function completedTakesInvokedBefore(
-  pairs: PutTakePairHistory,
-  rank: number,
-): readonly number[] {
-  const { takeRow, empties, table } = pairs;
-  const begins = (row: number): boolean =>
-    row !== NONE && (table.invoke[row] as number) < rank && table.isCompleted(row);
-  return [...takeRow.filter(begins), ...empties.filter(begins)];
+/** Returns the ascending rows of the completed takes that were invoked before `rank`. */
+export function completedTakesInvokedBefore(pairs: PutTakePairHistory, rank: number): number[] {
+  const { takeRow, empties, valueOf, table } = pairs;
+  const rows: number[] = [];
+  let empty = 0;
+  for (let row = 0; row < table.size && (table.invoke[row] as number) < rank; row++) {
+    const value = valueOf[row] as number;
+    if (value !== NONE) {
+      if (takeRow[value] === row && table.isCompleted(row)) rows.push(row);
+    } else if (empties[empty] === row) {
+      rows.push(row);
+      empty++;
+    }
+  }
+  return rows;
 }
 
 /**

@@ -51,15 +51,18 @@ export class RangeMinimumTree {
       if ((low & 1) === 1) this.#addToSubtree(low++, amount);
       if ((high & 1) === 1) this.#addToSubtree(--high, amount);
     }
-    this.#updateAncestors(first);
-    this.#updateAncestors(last);
+    for (low = first >>> 1, high = last >>> 1; low !== high; low >>>= 1, high >>>= 1) {
+      this.#updateNode(low);
+      this.#updateNode(high);
+    }
+    for (; low > 0; low >>>= 1) this.#updateNode(low);
   }
 
   /** Excludes the number at `index` from all minimum queries. */
   remove(index: number): void {
-    const node = index + this.#leaves;
-    this.#least[node] = REMOVED_LEAF_VALUE;
-    this.#updateAncestors(node);
+    const leaf = index + this.#leaves;
+    this.#least[leaf] = REMOVED_LEAF_VALUE;
+    for (let node = leaf >>> 1; node > 0 && this.#updateNode(node);) node >>>= 1;
   }
 
   /** Returns the minimum of the range [begin, end), which must not be empty. */
@@ -88,12 +91,13 @@ export class RangeMinimumTree {
     this.#added[node] = (this.#added[node] as number) + amount;
   }
 
-  #updateAncestors(leaf: number): void {
+  /** Recomputes the minimum of an inner node. Returns whether it changed. */
+  #updateNode(node: number): boolean {
     const least = this.#least;
-    for (let node = leaf >>> 1; node > 0; node >>>= 1) {
-      least[node] =
-        Math.min(least[2 * node] as number, least[2 * node + 1] as number) +
-        (this.#added[node] as number);
-    }
+    const before = least[node] as number;
+    least[node] =
+      Math.min(least[2 * node] as number, least[2 * node + 1] as number) +
+      (this.#added[node] as number);
+    return least[node] !== before;
   }
 }

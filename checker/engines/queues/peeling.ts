@@ -98,6 +98,9 @@ export function* removeUnblockedValues(
   return { values: values.subarray(0, peeled), putPoint, takePoint, stuck };
 }
 
+/** More than the number of values in any history that fits in memory. */
+const NEVER_OPEN = 0x3000_0000;
+
 /** The events of the chosen values, renumbered. Point i lies right after event i. */
 interface SelectedValueEvents {
   /** The rank of each event in the whole history. */
@@ -105,42 +108,54 @@ interface SelectedValueEvents {
   readonly valueAt: Int32Array;
   /** For an invocation: the index of its completion, or else the event count. Otherwise 0. */
   readonly endOf: Int32Array;
-  /** The number of values that are certainly on the stack at each point. */
+  /**
+   * The number of values that are certainly on the stack at each point. Only the last point of a
+   * run of invocations matters: it is open whenever the points back to the run's start or up to the
+   * next invocation are, and lies in all of their intervals. The others have NEVER_OPEN.
+   */
   readonly inside: Int32Array;
   /** Each value is certainly on the stack during [putReturn, takeInvoke). */
   readonly putReturn: Int32Array;
   readonly takeInvoke: Int32Array;
 }
 
-function renumberEvents(pairs: PutTakePairHistory, chosen: Int32Array): SelectedValueEvents {
+/** Below this share of all values, sorting their events is faster than scanning the history. */
+const SORTED_VALUES_SHARE_MAX = 1 / 32;
+
+/** Returns the ascending ranks of the events of the chosen values. */
+function listEventRanks(pairs: PutTakePairHistory, chosen: Int32Array): Int32Array {
   const { putInvoke, putReturn, takeInvoke, takeReturn, table } = pairs;
-  const ranks = table.events.length;
-  const owner = new Int32Array(ranks).fill(NONE);
+  const ranks = new Int32Array(4 * chosen.length);
   let count = 0;
-  const assignEvent = (rank: number, value: number): void => {
-    if (rank === NEVER) return;
-    owner[rank] = value;
-    count++;
-  };
-  for (let i = 0; i < chosen.length; i++) {
-    const value = chosen[i] as number;
-    assignEvent(putInvoke[value] as number, value);
-    assignEvent(putReturn[value] as number, value);
-    assignEvent(takeInvoke[value] as number, value);
-    assignEvent(takeReturn[value] as number, value);
+  for (const ofValue of [putInvoke, putReturn, takeInvoke, takeReturn]) {
+    for (let i = 0; i < chosen.length; i++) {
+      const rank = ofValue[chosen[i] as number] as number;
+      if (rank !== NEVER) ranks[count++] = rank;
+    }
   }
-  const rankOf = new Int32Array(count);
+  if (chosen.length < SORTED_VALUES_SHARE_MAX * pairs.size) return ranks.subarray(0, count).sort();
+  const isChosen = new Uint8Array(table.events.length);
+  for (let i = 0; i < count; i++) isChosen[ranks[i] as number] = 1;
+  for (let rank = 0, at = 0; at < count && rank < isChosen.length; rank++) {
+    ranks[at] = rank;
+    at += isChosen[rank] as number;
+  }
+  return ranks.subarray(0, count);
+}
+
+function renumberEvents(pairs: PutTakePairHistory, chosen: Int32Array): SelectedValueEvents {
+  const { putInvoke, putReturn, takeInvoke, valueOf, table } = pairs;
+  const rankOf = listEventRanks(pairs, chosen);
+  const count = rankOf.length;
   const valueAt = new Int32Array(count);
   const endOf = new Int32Array(count);
   const inside = new Int32Array(count);
   const begin = new Int32Array(pairs.size);
   const local = { putReturn: new Int32Array(pairs.size), takeInvoke: new Int32Array(pairs.size) };
-  let at = 0;
   let insideNow = 0;
-  for (let rank = 0; rank < ranks; rank++) {
-    const value = owner[rank] as number;
-    if (value === NONE) continue;
-    rankOf[at] = rank;
+  for (let at = 0; at < count; at++) {
+    const rank = rankOf[at] as number;
+    const value = valueOf[(table.events[rank] as number) >>> 1] as number;
     valueAt[at] = value;
     if (rank === putInvoke[value]) begin[value] = at;
     else if (rank === putReturn[value]) {
@@ -154,7 +169,9 @@ function renumberEvents(pairs: PutTakePairHistory, chosen: Int32Array): Selected
       local.takeInvoke[value] = at;
       insideNow--;
     } else endOf[begin[value] as number] = at;
-    inside[at++] = insideNow;
+    const isInvocation = rank === putInvoke[value] || rank === takeInvoke[value];
+    if (isInvocation && at > 0) inside[at - 1] = NEVER_OPEN;
+    inside[at] = isInvocation ? insideNow : NEVER_OPEN;
   }
   return { rankOf, valueAt, endOf, inside, ...local };
 }

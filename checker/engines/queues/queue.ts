@@ -121,10 +121,10 @@ function reportCrashedTakeShortage(
   refutation: BestRefutationTracker,
 ): void {
   const { putRow, takeRow, table } = pairs;
-  const rows = new Set(completedTakesInvokedBefore(pairs, shortage));
+  const rows = completedTakesInvokedBefore(pairs, shortage);
   for (let value = 0; value < pairs.size; value++) {
     if (takeRow[value] !== NONE || (need[value] as number) > shortage) continue;
-    rows.add(putRow[value] as number);
+    rows.push(putRow[value] as number);
   }
   const conflict = sortUniqueRows(rows);
   refutation.keepBetterRefutation(lastReturnRank(table, conflict), conflict);

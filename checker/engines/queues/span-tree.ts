@@ -32,16 +32,19 @@ export class IntervalTree {
         if ((latest[found] as number) <= point) found++;
       }
       latest[found] = 0;
-      for (let above = found >>> 1; above > 0; above >>>= 1) this.#updateNode(above);
+      for (let above = found >>> 1; above > 0 && this.#updateNode(above);) above >>>= 1;
       return found - this.#leaves;
     }
     return NONE;
   }
 
-  #updateNode(node: number): void {
+  /** Recomputes an inner node. Returns whether it changed. */
+  #updateNode(node: number): boolean {
     const latest = this.#latest;
+    const before = latest[node] as number;
     const left = latest[2 * node] as number;
     const right = latest[2 * node + 1] as number;
     latest[node] = left > right ? left : right;
+    return latest[node] !== before;
   }
 }

@@ -97,29 +97,41 @@ function* decideWithCrashedPops(
   pairs: PutTakePairHistory,
   budget: Budget,
 ): Generator<Slice, Decision> {
+  if (pairs.table.size >= LARGE_HISTORY_ROWS) {
+    // The first assignment usually gives a witness, which saves the attempt to refute.
+    const first = (yield* within(budget, assignCrashedPops(pairs, 1)))?.result;
+    if (first === undefined) return unknownDecision('time');
+    if (first.type === 'linearizable') return first;
+    unassignCrashedTakes(pairs);
+  }
   const { takeRow } = pairs;
   const taken = valuesCertainlyOnStack(pairs).filter((value) => takeRow[value] !== NONE);
   const stuck = (yield* within(budget, removeUnblockedValues(pairs, taken)))?.result.stuck;
   if (stuck === undefined) return unknownDecision('time');
   if (stuck.length > 0) return yield* shrinkConflict(pairs, stuck, budget);
-  return (yield* within(budget, assignCrashedPops(pairs)))?.result ?? unknownDecision('time');
+  const assigning = assignCrashedPops(pairs, CRASHED_POP_ASSIGNMENT_ATTEMPTS_MAX);
+  return (yield* within(budget, assigning))?.result ?? unknownDecision('time');
 }
 
-/** Decides a history whose completed pops have a legal order on their own. */
-function* assignCrashedPops(pairs: PutTakePairHistory): Generator<Slice, Decision> {
+/** Tries to decide a history by assigning values to its crashed pops. */
+function* assignCrashedPops(
+  pairs: PutTakePairHistory,
+  attempts: number,
+): Generator<Slice, Decision> {
   const need = computePopDeadlines(pairs);
   if (findCrashedTakeShortage(pairs, need) !== NONE) {
     return { type: 'not-linearizable', byRank: undefined, conflict: undefined };
   }
   const empty = resolveEmptyTakes(pairs, new BestRefutationTracker());
   if ('type' in empty) return empty;
-  for (let round = 0; round < CRASHED_POP_ASSIGNMENT_ATTEMPTS_MAX; round++) {
+  for (let attempt = 1; ; attempt++) {
     const deadlines = need.slice();
     if (!assignCrashedTakes(pairs, deadlines, empty.rowAt)) break;
     const peeled = yield* removeUnblockedValues(pairs, valuesCertainlyOnStack(pairs));
     if (peeled.stuck.length === 0) {
       return { type: 'linearizable', order: buildLinearization(pairs, empty, peeled) };
     }
+    if (attempt === attempts) break;
     if (!(yield* requirePopsOfBlockingValues(pairs, peeled.stuck, need))) break;
     unassignCrashedTakes(pairs);
   }
@@ -263,10 +275,14 @@ function buildLinearization(
   return line.toRowArray();
 }
 
+/** The length of the first prefix that `shrinkConflict` tries. */
+const SHORT_PREFIX_VALUES = 256;
+
 /**
  * Shrinks a non-linearizable set of values to a small conflict by bisection. Each round finds the
  * shortest prefix of the remaining values, sorted by take, that has no legal order together with
- * the values found so far. The last value of that prefix is necessary.
+ * the values found so far. The last value of that prefix is necessary. Values without a take are
+ * considered only if the others have a legal order, because they make the conflict long.
  */
 function* shrinkConflict(
   pairs: PutTakePairHistory,
@@ -274,7 +290,11 @@ function* shrinkConflict(
   budget: Budget,
 ): Generator<Slice, Decision> {
   const { takeReturn, takeRow, putRow, table } = pairs;
-  let rest = stuck.toSorted((a, b) => (takeReturn[a] as number) - (takeReturn[b] as number));
+  const untaken = stuck.filter((value) => takeRow[value] === NONE);
+  let rest: Int32Array = sortByTakeReturn(pairs, stuck);
+  if (untaken.length > 0 && (yield* removeUnblockedValues(pairs, rest)).stuck.length === 0) {
+    rest = concatInt32Arrays(untaken, rest);
+  }
   let needed: Int32Array = new Int32Array(0);
   let isStuck = false;
   while (!isStuck && budget.now() < budget.deadlineNs) {
@@ -283,7 +303,8 @@ function* shrinkConflict(
     // Invariant: together with `needed`, the first `high` values are illegal and the first `low`
     // are legal.
     while (low + 1 < high) {
-      const middle = (low + high) >>> 1;
+      // A violation blocks the values after it, so short prefixes are likely to suffice.
+      const middle = Math.min((low + high) >>> 1, 2 * low + SHORT_PREFIX_VALUES);
       const tried = concatInt32Arrays(needed, rest.subarray(0, middle));
       if ((yield* removeUnblockedValues(pairs, tried)).stuck.length > 0) high = middle;
       else low = middle;
@@ -314,6 +335,13 @@ function* shrinkConflict(
     for (const row of completedTakesInvokedBefore(pairs, latest)) rows.push(row);
   }
   return refutationFromConflict(table, sortUniqueRows(rows));
+}
+
+/** Returns those of the values that a completed take returned, in the order of the completions. */
+function sortByTakeReturn(pairs: PutTakePairHistory, values: Int32Array): Int32Array {
+  const { takeReturn, valueOf, table } = pairs;
+  const ranks = values.map((value) => takeReturn[value] as number).filter((rank) => rank !== NEVER);
+  return ranks.sort().map((rank) => valueOf[(table.events[rank] as number) >>> 1] as number);
 }
 
 function concatInt32Arrays(a: Int32Array, b: Int32Array): Int32Array {

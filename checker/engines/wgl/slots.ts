@@ -83,8 +83,11 @@ export function refutationFromConflict(table: Table, conflict: readonly number[]
   return { type: 'not-linearizable', byRank: lastReturnRank(table, conflict), conflict };
 }
 
-export function lastReturnRank(table: Table, rows: readonly number[]): number {
-  return rows.reduce((last, row) => Math.max(last, table.return[row] as number), 0);
+export function lastReturnRank(table: Table, rows: ArrayLike<number>): number {
+  let last = 0;
+  for (let i = 0; i < rows.length; i++)
+    last = Math.max(last, table.return[rows[i] as number] as number);
+  return last;
 }
 
 /** Wraps a decision that is already known as the work of an engine. */
@@ -99,7 +102,13 @@ export function unknownDecision(reason: UnknownReason, provenRank: number = 0): 
 }
 
 export function sortUniqueRows(rows: Iterable<number>): number[] {
-  return [...new Set(rows)].sort((a, b) => a - b);
+  // A conflict may have a million rows, and a typed array sorts them without a comparator.
+  const sorted = Int32Array.from(rows).sort();
+  const unique: number[] = [];
+  for (let i = 0; i < sorted.length; i++) {
+    if (i === 0 || sorted[i] !== sorted[i - 1]) unique.push(sorted[i] as number);
+  }
+  return unique;
 }
 
 /** @param bytesPerRow - the memory that the engine allocates. The default suits linear engines. */
