@@ -190,6 +190,9 @@ export class CounterexampleMinimizer {
 
   *#checkSubset(strong: readonly number[]): Generator<Slice, SubsetCheckResult | undefined> {
     const sorted = [...strong].sort((a, b) => a - b);
+    // The search for the relevant operations scans all rows, however few it finds.
+    if (this.#weakening.overwrites === undefined)
+      this.#effort.spend(this.#weakening.table.size >>> 6);
     return yield* this.#checkWithWeakOps(sorted, this.#weakening.relevantWeakRows(sorted));
   }
 

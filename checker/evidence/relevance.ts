@@ -33,7 +33,8 @@ export const SET_AND_LIST_FUNCTIONS: Partial<
  * - *Queue, bag, stack*: remove a weak insertion of a value that no strong operation took, together
  *   with any weak take of that copy. The other values keep their order, and the container is still
  *   empty where it was. If no value can then be inserted more often than strong operations take it,
- *   a legal order leaves no value for weak takes, so those can be omitted too.
+ *   a legal order leaves no value for weak takes, so those can be omitted too. If n insertions are
+ *   left over, the first n weak takes suffice: they are interchangeable and have no deadline.
  * - *Multi-register*: if a weak mutation writes no value that a strong operation read from the same
  *   register, nothing reads its registers before their next write, so the order stays legal without
  *   it.
@@ -102,6 +103,9 @@ function relevantMultiRegisterOps(
   return weak.filter((row) => registers(row, true).some((written) => read.has(written)));
 }
 
+/** This many weak takes are kept even if fewer suffice, so that small counterexamples show all. */
+const KEPT_WEAK_TAKES_MIN = 256;
+
 function relevantQueueOrStackOps(
   table: Table,
   strong: readonly number[],
@@ -123,8 +127,14 @@ function relevantQueueOrStackOps(
       add(output[row] as number, 1);
     }
   }
-  const retained = weak.filter((row) => f[row] !== puts || taken.has(input[row] as number));
-  for (const row of retained) if (f[row] === puts) add(input[row] as number, -1);
-  for (const count of balance.values()) if (count < 0) return retained;
-  return retained.filter((row) => f[row] === puts);
+  const insertions = weak.filter((row) => f[row] === puts && taken.has(input[row] as number));
+  for (const row of insertions) add(input[row] as number, -1);
+  let leftOver = 0;
+  for (const count of balance.values()) leftOver += Math.max(0, -count);
+  if (leftOver === 0) return insertions;
+  const takes: number[] = [];
+  for (const row of weak) {
+    if (f[row] !== puts && takes.push(row) >= Math.max(leftOver, KEPT_WEAK_TAKES_MIN)) break;
+  }
+  return [...insertions, ...takes].sort((a, b) => a - b);
 }

@@ -7,6 +7,7 @@ import type { Model } from '../models/model.ts';
 import type { Table } from '../history/table.ts';
 import { suffixAfterCut, suffixWithOverlappingWrite } from './cut-suffix.ts';
 import type { KnownStateCut } from './configurations.ts';
+import { QUEUE_AND_STACK_FUNCTIONS } from './relevance.ts';
 import { StateTransitionCache } from './state-graph.ts';
 import type { WorkBudget } from './work-budget.ts';
 import type { StaleRead } from '../verdict.ts';
@@ -24,6 +25,8 @@ const CUT_SEARCH_BUDGET_SHARE = 0.4;
 const PREFERRED_CUT_DISTANCE_MAX = 200;
 /** A write shortage with a larger conflict rarely gives a counterexample that fits on a screen. */
 const SMALL_CONFLICT_OPS_MAX = 20;
+/** A larger conflict in a container gives a counterexample that is too large to report. */
+const CONTAINER_CONFLICT_OPS_MAX = 4_000;
 
 /** The known facts about a violation, which guide the search for a counterexample. */
 export interface CounterexampleSearchHints extends Pick<NotLinearizable, 'conflict' | 'shortage'> {
@@ -67,6 +70,10 @@ export type MinimizerInputGenerator = (
  * - The history after a cut. This helps if values repeat: any write of a value may then explain a
  *   read of it, so a counterexample from the start of the history would keep almost everything.
  * - All completed operations.
+ *
+ * If a container lost an element, the conflict has every earlier take, because each could have
+ * removed the element if its outcome were unknown. Minimization cannot shrink that. So instead of a
+ * large conflict and all operations, only the latest operations are tried.
  */
 export function listMinimizerInputSources(
   table: Table,
@@ -96,6 +103,11 @@ export function listMinimizerInputSources(
       return minimizerInputsAfterCuts(found, table, model, known);
     });
     if (first === 0) break;
+  }
+  const isContainer = (model.structure ?? '') in QUEUE_AND_STACK_FUNCTIONS;
+  if (isContainer && (conflict?.length ?? 0) > CONTAINER_CONFLICT_OPS_MAX) {
+    const latest = (): number[] => rowsCompletedByRank(table, byRank, CONTAINER_CONFLICT_OPS_MAX);
+    return [...stages, fromWhole(latest, false)];
   }
   if (conflict !== undefined && conflict.length > 0) {
     const isLargeShortage = shortage !== undefined && conflict.length > SMALL_CONFLICT_OPS_MAX;
@@ -159,10 +171,10 @@ function rowsAroundStaleRead({ table, overwrites }: WeakenedHistory, stale: Stal
 }
 
 /** Returns the operations that had completed by a rank, latest first. */
-function rowsCompletedByRank(table: Table, byRank?: number): number[] {
+function rowsCompletedByRank(table: Table, byRank?: number, countMax = Infinity): number[] {
   const { events } = table;
   const rows: number[] = [];
-  for (let rank = byRank ?? events.length - 1; rank >= 0; rank--) {
+  for (let rank = byRank ?? events.length - 1; rank >= 0 && rows.length < countMax; rank--) {
     const event = events[rank] as number;
     if ((event & 1) === 1) rows.push(event >>> 1);
   }

@@ -16,6 +16,7 @@ import { Phrases } from './phrases.ts';
 import { formatOnlyFailedWriters } from './failed-writes.ts';
 import { REPLAYED_OPS_PER_YIELD } from './verify-witness.ts';
 import { asOpen, takeHistoryPrefix } from './weakening.ts';
+import { tightenContainerRefutation } from './container-refutation.ts';
 import { FullKeyHistory } from './full-key-history.ts';
 
 const LISTED_CONCURRENT_OPS_MAX = 50;
@@ -36,7 +37,7 @@ export function* locateFirstViolation(
   table: Table,
   model: Model,
   budget: Budget,
-  { byRank: provedBy, orderBefore, provenRank = 0 }: ViolationRankBounds,
+  { byRank: provedBy, conflict, orderBefore, provenRank = 0 }: ViolationRankBounds,
 ): Generator<Slice, Stuck> {
   const effort = WorkBudget.forBisection(budget, table.size);
   const context = { table, model, effort };
@@ -55,7 +56,8 @@ export function* locateFirstViolation(
   }
   // Invariant: the first `low` completions are linearizable (see `order`), the first `high` are
   // not.
-  let high = provedBy === undefined ? completions.length : completions.indexOf(provedBy) + 1;
+  const bound = provedBy && (yield* tightenContainerRefutation(context, provedBy, conflict));
+  let high = bound === undefined ? completions.length : completions.indexOf(bound) + 1;
   const proven = completions.findLastIndex((rank) => rank < provenRank) + 1;
   let low = Math.min(proven, high - 1);
   let order: PrefixLinearization | undefined;
@@ -88,7 +90,8 @@ export function* locateFirstViolation(
 }
 
 /** An engine's bounds on where the history stops being linearizable. */
-type ViolationRankBounds = Pick<NotLinearizable, 'byRank' | 'orderBefore' | 'provenRank'>;
+type ViolationRankBounds = Pick<NotLinearizable, 'byRank' | 'orderBefore' | 'provenRank'> &
+  Partial<Pick<NotLinearizable, 'conflict'>>;
 
 /** A legal order, as rows of a table that may hold only a prefix of the history. */
 interface PrefixLinearization {
@@ -196,7 +199,7 @@ function* describeConcurrentOps(
   reject: (operation: Operation) => string | undefined,
 ): Generator<Slice, readonly Candidate[]> {
   const isPlaced = new Uint8Array(order?.table.size ?? 0);
-  for (const each of order?.rows ?? []) isPlaced[each] = 1;
+  order?.rows.forEach((each) => (isPlaced[each] = 1));
   const found: Candidate[] = [];
   for (const operation of concurrent) {
     const at = order?.table.rowOf(operation.id);

@@ -186,11 +186,14 @@ export function asOpen(operation: Operation): Operation {
 /** Returns the history before the rank `end`. Operations that complete later are pending. */
 export function takeHistoryPrefix(table: Table, end: number, model: Model): Table {
   const cursor = new Cursor(table.columns);
-  const rows: number[] = [];
-  for (let row = 0; row < table.size && (table.invoke[row] as number) < end; row++) {
-    const isPending = (table.return[row] as number) >= end;
-    if (!isPending || !model.isReadOnly(cursor.at(row))) rows.push(row);
+  const { invoke, return: returns } = table;
+  const rows = new Int32Array(Math.min(table.size, end));
+  let count = 0;
+  for (let row = 0; row < table.size && (invoke[row] as number) < end; row++) {
+    const isPending = (returns[row] as number) >= end;
+    if (!isPending || !model.isReadOnly(cursor.at(row))) rows[count++] = row;
   }
-  const { return: returns } = table;
-  return table.select(rows, (row) => returns[row] !== NEVER && (returns[row] as number) >= end);
+  const isWeak = (row: number): boolean =>
+    returns[row] !== NEVER && (returns[row] as number) >= end;
+  return table.select(rows.subarray(0, count), isWeak);
 }
