@@ -28,6 +28,11 @@ interface PendingRequest {
  * response. It sends one request at a time and never retries, unlike npm clients.
  */
 export class Connection implements AsyncDisposable {
+  /**
+   * The requests of one turn of the event loop are written together. Otherwise the server sleeps
+   * between them, and waking it costs more than the rest of a request.
+   */
+  static #unwritten: Connection[] = [];
   readonly #address: TcpAddress;
   #socket: Socket | undefined;
   /** The start of an incomplete reply. */
@@ -49,7 +54,7 @@ export class Connection implements AsyncDisposable {
     const timer = setTimeout(onTimeout, deadlineNs / MILLISECOND);
     this.#pending = { request: encodeCommand(args), resolve, timer, isSent: false };
     if (this.#socket === undefined) this.#socket = this.#openSocket();
-    else this.#writePendingRequest();
+    else if (Connection.#unwritten.push(this) === 1) setImmediate(Connection.#writeAll);
     return promise;
   }
 
@@ -59,6 +64,13 @@ export class Connection implements AsyncDisposable {
     this.#failPendingRequest('the client closed the connection');
     if (socket === undefined || socket.closed) return;
     await new Promise<void>((resolve) => void socket.once('close', () => resolve()));
+  }
+
+  static #writeAll(): void {
+    const connections = Connection.#unwritten;
+    Connection.#unwritten = [];
+    for (const one of connections)
+      if (one.#socket?.connecting === false) one.#writePendingRequest();
   }
 
   #openSocket(): Socket {
@@ -82,14 +94,14 @@ export class Connection implements AsyncDisposable {
   }
 
   #writePendingRequest(): void {
-    if (this.#pending === undefined) return;
+    if (this.#pending === undefined || this.#pending.isSent) return;
     // From here on, any failure leaves the outcome unknown.
     this.#pending.isSent = true;
     this.#socket?.write(this.#pending.request);
   }
 
   #receiveChunk(chunk: Buffer): void {
-    if (this.#pending === undefined) return this.#failPendingRequest('unsolicited response');
+    if (this.#pending?.isSent !== true) return this.#failPendingRequest('unsolicited response');
     const received = this.#received === undefined ? chunk : Buffer.concat([this.#received, chunk]);
     const frame = readReply(received);
     this.#received = undefined;
