@@ -201,6 +201,9 @@ const COMPILED = {
   'stale-read.ts': 'checker/testing/examples/stale-read.ts',
   'lost-update.ts': 'checker/testing/examples/lost-update.ts',
   'check-account.ts': 'checker/testing/examples/check-account.ts',
+  'seats.ts': 'docs/examples/booking/seats.ts',
+  'step-down.ts': 'docs/examples/booking/step-down.ts',
+  'booking.test.ts': 'docs/examples/booking/booking.test.ts',
 };
 
 test('every TypeScript example in the manual matches a type-checked file', () => {

@@ -80,8 +80,9 @@ test('gong bench measures a Compose stack', async ({ skip }) => {
 test('gong bench sends distinct keys to a Maelstrom node', async () => {
   const file = path.join(createDirectory(), 'store.mjs');
   writeFileSync(file, MAELSTROM_NODE);
-  const messages = (await bench('local', '--bin', `'${process.execPath}' '${file}'`))(
-    'messages.jsonl',
-  );
+  // A closed loop would rotate the message log at a random point.
+  const messages = (
+    await bench('local', '--rate', '100/s', '--bin', `'${process.execPath}' '${file}'`)
+  )('messages.jsonl');
   expect(new Set(messages.match(/"key":(?:null|"[^"]*")/g)).size).toBe(3);
 });

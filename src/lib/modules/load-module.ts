@@ -20,11 +20,16 @@ const PROVIDED_MODULES: ReadonlyMap<string, string> = new Map([
  * most files. The rest go through tsx: enums, decorators, extensionless imports, tsconfig `paths`,
  * types imported as values, and ES modules in a CommonJS package, as `npm init -y` creates.
  *
+ * @param provided - the URLs of Gong's modules, by the specifier under which the file may import
+ *   them
  * @throws the file's own error, or the reason why neither loader can load it
  */
-export async function loadModule(file: string): Promise<LoadedModule> {
-  registerProvidedModules();
-  for (const url of PROVIDED_MODULES.values()) await shareModule(url);
+export async function loadModule(
+  file: string,
+  provided: ReadonlyMap<string, string> = PROVIDED_MODULES,
+): Promise<LoadedModule> {
+  registerProvidedModules(provided);
+  for (const url of provided.values()) await shareModule(url);
   if (hasUpperCaseExtension(file)) await registerUpperCaseExtensionFile(file);
   const url = pathToFileURL(file).href;
   if (file.endsWith('.ts') && isInCommonJsPackage(url)) return loadWithTsx(file);
@@ -33,23 +38,24 @@ export async function loadModule(file: string): Promise<LoadedModule> {
   } catch (error) {
     if (!shouldRetryWithTsx(error)) throw error;
     // The failed import may have left these modules half loaded, and tsx cannot require such a module.
-    await Promise.all(Array.from(PROVIDED_MODULES.values(), (one) => import(one)));
+    await Promise.all(Array.from(provided.values(), (one) => import(one)));
     return loadWithTsx(file);
   }
 }
 
-let areModulesProvided = false;
+const providedUrls = new Map<string, string>();
 
 /** Registers module specifiers permanently, because a user's file may import them lazily. */
-function registerProvidedModules(): void {
-  if (areModulesProvided) return;
-  areModulesProvided = true;
-  registerHooks({
-    resolve(specifier, context, next) {
-      const url = PROVIDED_MODULES.get(specifier);
-      return url === undefined ? next(specifier, context) : { url, shortCircuit: true };
-    },
-  });
+function registerProvidedModules(modules: ReadonlyMap<string, string>): void {
+  if (providedUrls.size === 0) {
+    registerHooks({
+      resolve(specifier, context, next) {
+        const url = providedUrls.get(specifier);
+        return url === undefined ? next(specifier, context) : { url, shortCircuit: true };
+      },
+    });
+  }
+  for (const [name, url] of modules) providedUrls.set(name, url);
 }
 
 async function loadWithTsx(file: string): Promise<LoadedModule> {

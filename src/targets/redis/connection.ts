@@ -66,7 +66,7 @@ export class Connection implements AsyncDisposable {
     await new Promise<void>((resolve) => void socket.once('close', () => resolve()));
   }
 
-  static #writeAll(): void {
+  static #writeAll(this: void): void {
     const connections = Connection.#unwritten;
     Connection.#unwritten = [];
     for (const one of connections)
