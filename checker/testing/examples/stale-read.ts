@@ -12,7 +12,5 @@ const events: readonly HistoryEvent[] = [
 const history = pair(events);
 const model = MODELS.get('register');
 if (!history.ok || model === undefined) throw new Error('invalid history or unknown model');
-const now = (): number => performance.now() * 1e6;
-const budget = { now, deadlineNs: now() + 10e9, memoryBytesMax: 2 ** 30 };
-const { valid, keys } = checkHistory(history.history.operations, model, budget);
+const { valid, keys } = checkHistory(history.history.operations, model);
 console.log(valid, ...keys.map((key) => (key.valid === false ? key.sentence : key.valid)));
