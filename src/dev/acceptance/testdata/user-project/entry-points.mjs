@@ -69,7 +69,10 @@ const answer = await http.request(
   { method: 'GET', path: '/old', headers: { 'x-name': 'gong' } },
   120e9,
 );
-assert.deepEqual(answer, { status: 200, body: 'gong' });
+assert.deepEqual(
+  [answer.status, answer.body, answer.headers['content-length']],
+  [200, 'gong', '4'],
+);
 await http.close();
 server.close();
 
