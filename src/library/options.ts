@@ -57,7 +57,7 @@ export interface CompareOptions
     TableOptions<Exclude<NamesIn<'series'>, 'endpoints'>>,
     CallControl,
     Optional<{
-      /** Two directories with stored results, in place of new runs. */
+      /** Two directories with stored results, instead of new runs. */
       directories: readonly string[];
       endpoints: string | readonly string[];
       variant: readonly string[];

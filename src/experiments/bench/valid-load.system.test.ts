@@ -13,7 +13,7 @@ vi.setConfig({ testTimeout: 300_000 });
 const TARGET = path.resolve(import.meta.dirname, '../../targets/testdata/my-target.ts');
 
 /** Measures a store that logs the requests of the load, and drops every value above a size. */
-async function measure(options: BenchOptions, valueBytesMax = Infinity) {
+async function measure(options: BenchOptions, valueBytesMax = Infinity, refusedReads = 0) {
   const values = new Map<string, string>();
   const log: { method: string; key: string; isChange: boolean }[] = [];
   const server = createServer(({ method = '', url = '' }, response) => {
@@ -25,6 +25,8 @@ async function measure(options: BenchOptions, valueBytesMax = Infinity) {
       if (applied) values.set(key, cas.to);
       if (method === 'PUT' && body.length <= valueBytesMax) values.set(key, body);
       if (key.includes('bench')) log.push({ method, key, isChange: values.get(key) !== before });
+      if (method === 'GET' && key.includes('bench') && refusedReads-- > 0)
+        return response.writeHead(503).end();
       if (method === 'PUT') return response.writeHead(204).end();
       if (method === 'POST') return response.end(JSON.stringify({ applied }));
       return response.writeHead(route === 'kv' && before === undefined ? 404 : 200).end(before);
@@ -80,8 +82,8 @@ test('a store that keeps no record fails the gate bench-wrong-reads', async () =
   expect(result.gateFailures.map(({ gate }) => gate)).toContain('bench-wrong-reads');
 });
 
-test('a store that discards the writes of a load without reads fails the same gate', async () => {
-  const { result, sent } = await measure({ operations: 'write', keys: 20, warmup: '0' }, 50);
-  expect(sent('GET')).toHaveLength(1);
+test('a store that discards the writes of a load without reads fails the same gate, also after a refused read', async () => {
+  const { result, sent } = await measure({ operations: 'write', keys: 20, warmup: '0' }, 50, 1);
+  expect(sent('GET')).toHaveLength(2);
   expect(result).toMatchObject({ exit: 5, gateFailures: [{ gate: 'bench-wrong-reads' }] });
 });

@@ -20,7 +20,7 @@ import { CustomFaultControls } from './custom-controls.ts';
 const POLL_INTERVAL_NS = 50 * MILLISECOND;
 /** A replay starts the fault at its recorded time, at which an election may be in progress. */
 const LEADER_WAIT_NS = 5 * SECOND;
-/** A node that the fault has told to exit gets this long to do so before the heal. */
+/** The time before the heal in which a node may exit at the request of the fault. */
 const EXIT_WAIT_NS = 500 * MILLISECOND;
 /** The share of `--hook-timeout` for which a fault waits for its evidence. */
 const EVIDENCE_WAIT_SHARE = 1 / 3;

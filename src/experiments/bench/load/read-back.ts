@@ -2,6 +2,7 @@ import type { Invocation } from '../../../contracts/client.ts';
 import type { RunConfig } from '../../run/options.ts';
 import { performInvocations } from './client-load.ts';
 import { mayReadStale, toConnectOptions } from './generator.ts';
+import { OPERATION_TIMEOUT_NS } from './ledger.ts';
 import type { PrepareOptions } from './prepare.ts';
 import { ReadVerifier, type WrongReads } from './read-verifier.ts';
 
@@ -22,7 +23,8 @@ export async function readBackKeys(
     return undefined;
   const verifier = new ReadVerifier(stream.data.valueBytes, unwrittenKeys);
   const reads = keys.map((key): Invocation => ({ f: 'read', key, value: null }));
-  const failed = new AbortController();
+  const decided = new AbortController();
+  let wrongReads: WrongReads | undefined;
   await performInvocations(
     {
       clock,
@@ -33,15 +35,16 @@ export async function readBackKeys(
           mayReadStale(run, writer),
         ),
       connections: 1,
-      signal: AbortSignal.any([signal, failed.signal]),
+      signal: AbortSignal.any([signal, decided.signal]),
       onCompleted(completion, waitedNs) {
         if (completion.type === 'ok') return unmeasured.recordSuccess();
         unmeasured.recordError(completion.error, waitedNs);
-        // One wrong read decides, and a store that is down would make every read time out.
-        failed.abort();
+        wrongReads = verifier.takeWrongReads();
+        // A store that is down would make every remaining read time out.
+        if (wrongReads !== undefined || waitedNs >= OPERATION_TIMEOUT_NS / 2) decided.abort();
       },
     },
     reads.values(),
   );
-  return verifier.takeWrongReads();
+  return wrongReads;
 }
