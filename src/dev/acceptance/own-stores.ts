@@ -2,6 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
+import { DEBIAN_GOPATH } from '../testing/needs.ts';
 import { ROOT, startProcess } from './gong.ts';
 import { must } from './scenario.ts';
 
@@ -18,8 +19,6 @@ export const GO_RAFT_BUILD_ENV: NodeJS.ProcessEnv = {
   GOFLAGS: '-buildvcs=false',
   CGO_ENABLED: '0',
 };
-/** Debian installs its Go libraries here. */
-export const DEBIAN_GOPATH = '/usr/share/gocode';
 export const DEBIAN_GO_BUILD_ENV: NodeJS.ProcessEnv = {
   GOPATH: DEBIAN_GOPATH,
   GO111MODULE: 'off',

@@ -36,14 +36,14 @@ export function must(condition: boolean, message: string): asserts condition {
   if (!condition) throw new Error(message);
 }
 
-/** Makes `of` attempts with new seeds, and throws unless at least `least` succeed. */
+/** Makes up to `of` attempts with new seeds, and throws unless `least` of them succeed. */
 export async function requireSuccesses(
   [least, of]: readonly [number, number],
   attempt: (seed: number) => Promise<boolean>,
 ): Promise<void> {
   const firstSeed = randomInt(1e9);
   let count = 0;
-  for (let i = 0; i < of; i++) if (await attempt(firstSeed + i)) count++;
+  for (let i = 0; i < of && count < least; i++) if (await attempt(firstSeed + i)) count++;
   must(count >= least, `only ${count} of ${of} attempts succeeded`);
 }
 

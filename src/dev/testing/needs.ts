@@ -27,6 +27,9 @@ export type TestDependency =
   | 'cockroachdb'
   | 'python'
   | 'go'
+  | 'pysyncobj'
+  | 'dqlite'
+  | 'hashicorp'
   | 'docker'
   | 'compose'
   | 'netns'
@@ -46,6 +49,9 @@ export const HISTORY_CORPUS_DIR: string = fileURLToPath(
 export const USER_HISTORIES_DIR: string = fileURLToPath(
   new URL('../../../../shared/cases/histories/', import.meta.url),
 );
+
+/** Debian installs its Go libraries here. */
+export const DEBIAN_GOPATH = '/usr/share/gocode';
 
 /** Finds Chromium on the PATH. */
 export function chromiumPath(): string | undefined {
@@ -83,6 +89,18 @@ const DEPENDENCY_PROBES: Readonly<
     spawnSync('go', ['version']).status === 0
       ? undefined
       : 'Go is not installed (Debian: golang-go)',
+  pysyncobj: () =>
+    spawnSync('/usr/bin/python3', ['-c', 'import pysyncobj']).status === 0
+      ? undefined
+      : 'PySyncObj is not installed (Debian: python3-pysyncobj)',
+  dqlite: () =>
+    spawnSync('sh', ['-c', 'command -v dqlite-demo']).status === 0
+      ? undefined
+      : 'dqlite is not installed (Debian: go-dqlite)',
+  hashicorp: () =>
+    existsSync(join(DEBIAN_GOPATH, 'src/github.com/hashicorp/raft-boltdb'))
+      ? DEPENDENCY_PROBES.go()
+      : 'hashicorp/raft is not installed (Debian: golang-github-hashicorp-raft-boltdb-dev)',
   docker: whyDockerMissing,
   compose: () => findComposeProgram().then(() => undefined, errorMessage),
   netns() {

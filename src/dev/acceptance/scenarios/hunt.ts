@@ -53,12 +53,13 @@ export const huntStores: Scenario = {
     'gong hunt finds the lost term and the lost writes of PySyncObj and the long lease of a ' +
     'primary/backup store, and its replay file tells the broken store from the fixed one',
   nightlyOnly: 'it measures how soon a random search succeeds',
+  needs: ['pysyncobj'],
   isLengthy: true,
   async run(context) {
-    const { id, log } = context;
+    const { id, isShort, log } = context;
     await using results = await createTempDirectory();
     const search = (flags: string) => hunt(flags, results.path, context);
-    await requireSuccesses([9, 10], async (seed) => {
+    await requireSuccesses(isShort ? [1, 2] : [9, 10], async (seed) => {
       // The store fails over after 1 s, so this lease leaves stale reads a window of 300 ms.
       const flags = `${LEASE_STORE} --set lease=1.3 --budget 60s --no-shrink --seed ${seed}`;
       return (await search(flags)).exit === 1;
@@ -71,17 +72,17 @@ export const huntStores: Scenario = {
       ['2', 1],
       ['0.8', 0],
     ] as const) {
-      await requireSuccesses([4, 5], async () => {
+      await requireSuccesses(isShort ? [1, 2] : [4, 5], async () => {
         const { code, stdout } = await gong([...replay, '--set', `lease=${lease}`], { id });
         log(`replay with a lease of ${lease} s: ${stdout.trimEnd().split('\n').at(-1)}`);
         return code === exit;
       });
     }
-    await requireSuccesses([9, 10], async (seed) => {
+    await requireSuccesses(isShort ? [1, 2] : [9, 10], async (seed) => {
       const { found } = await search(`${PYSYNCOBJ} --budget 60s --no-shrink --seed ${seed}`);
       return found?.name.includes('violates Raft') === true;
     });
-    await requireSuccesses([4, 5], async (seed) => {
+    await requireSuccesses(isShort ? [1, 2] : [4, 5], async (seed) => {
       const { found } = await search(
         `${PYSYNCOBJ} --budget 5m --shrink-budget 1m --no-protocol-checks --seed ${seed}`,
       );

@@ -42,7 +42,7 @@ export const netnsStores: Scenario = {
     'without root, partitions, loss, kills, pauses and full disks take effect on five unchanged ' +
     'nodes of dqlite, PySyncObj, raft, etcd and PostgreSQL, whose network is up within 500 ms',
   nightlyOnly: 'the tests of the namespaces check every fault, and package runs without root',
-  needs: ['netns'],
+  needs: ['netns', 'dqlite', 'pysyncobj', 'etcd'],
   async run({ id, log }) {
     await using directory = await createTempDirectory();
     const cwd = directory.path;
@@ -88,7 +88,7 @@ export const netnsHunts: Scenario = {
   name: 'netns-hunts',
   promise: 'hunts of ten minutes in dqlite and in hashicorp/raft end with a finding or a pass',
   nightlyOnly: 'it searches for bugs in other projects',
-  needs: ['netns'],
+  needs: ['netns', 'dqlite', 'hashicorp'],
   isLengthy: true,
   async run({ isShort, id, log }) {
     await using directory = await createTempDirectory();

@@ -62,6 +62,7 @@ export const ownImage: Scenario = {
     log('kill -9 during a fault: nothing left');
     await runWithFaults(quorum, 'bandwidth,reset,pause,cpu', directory.path, context);
     await runWithFaults(quorum, 'slow,partition', directory.path, context);
+    if (!(await context.has('hashicorp'))) return;
     await buildHashicorpStore(directory.path, id);
     await runWithFaults(HASHICORP_TARGET, ALL_FAULTS, directory.path, context);
   },

@@ -187,7 +187,17 @@ export const storageHunts: Scenario = {
     'a hunt with crash points finds the lost writes of PySyncObj within five minutes, and hunts ' +
     'of ten minutes with storage faults end with a finding or a pass in six other systems',
   nightlyOnly: 'it searches for bugs in other projects',
-  needs: ['seccomp'],
+  needs: [
+    'seccomp',
+    'netns',
+    'pysyncobj',
+    'etcd',
+    'zookeeper',
+    'nats',
+    'consul',
+    'dqlite',
+    'hashicorp',
+  ],
   isLengthy: true,
   async run({ isShort, id, log }) {
     await using directory = await createTempDirectory();
