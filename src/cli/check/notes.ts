@@ -1,4 +1,5 @@
 import type { StopReason } from '../../analysis/judge/analysis-budget.ts';
+import { plural } from '../../lib/text.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
 const STOP_REASON_MESSAGES: Readonly<Record<StopReason, readonly [why: string, fix: string]>> = {
@@ -23,8 +24,8 @@ export function formatEmptyHistoryError(
   { operations, failed }: Pick<JudgeVerdict, 'operations' | 'failed'>,
 ): string {
   return (
-    `GONG-E107  ${file} proves nothing\n  why   none of its ${operations + failed} operations ` +
-    'succeeded\n  fix   pass a history that contains successful operations\n'
+    `GONG-E107  ${file} proves nothing\n  why   it has ${plural(operations + failed, 'operation')}, ` +
+    'and none succeeded\n  fix   pass a history that contains successful operations\n'
   );
 }
 

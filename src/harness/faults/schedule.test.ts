@@ -376,6 +376,7 @@ test('overlap, a trigger or exact timing gives every scheduled fault its own lan
   expect(read(writeSchedule({ ...kill, on: 'election', wait: '2s' }))).toMatchObject([
     { lane: 0, on: 'election', waitNs: 2 * SECOND },
   ]);
+  expect(lanesOf(writeSchedule({ ...kill, after: '1s' }))).toEqual([0]);
 });
 
 test('an unknown trigger or timing is rejected', () => {

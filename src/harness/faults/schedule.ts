@@ -35,7 +35,7 @@ export interface ScheduleLoadOptions {
 /**
  * Converts a schedule file into a plan, in time order. Faults that name their nodes hit exactly
  * those nodes at exactly their times. The others are resolved as with `--nemesis`, unless the file
- * has exact timing, overlapping faults, triggers or lanes: then every fault without a lane gets its own.
+ * has exact timing, overlapping faults, triggers, `after` or lanes: then every fault without a lane gets its own.
  *
  * @throws UserError (`usage`): GONG-E122 for an invalid file, GONG-E123 for an unknown kind or
  *   shape, GONG-E124 for an unsupported fault, GONG-E125 for an unknown node, GONG-E126 if the run
@@ -51,8 +51,9 @@ export function loadScheduleAsFaultPlan(request: ScheduleLoadOptions): readonly 
       ({ victims, kind, shape }) => victims !== undefined && isAtSite(request, kind, shape),
     ) ||
     inOrder.some(
-      ({ on, lane, atNs, durationNs }, i) =>
-        (on ?? lane) !== undefined || atNs + durationNs > (inOrder[i + 1]?.atNs ?? Infinity),
+      ({ on, afterNs, lane, atNs, durationNs }, i) =>
+        (on ?? afterNs ?? lane) !== undefined ||
+        atNs + durationNs > (inOrder[i + 1]?.atNs ?? Infinity),
     );
   const firstFreeLane = inOrder.reduce((max, { lane = -1 }) => Math.max(max, lane + 1), 0);
   const plan = inOrder.map((fault, position) => ({
