@@ -180,6 +180,37 @@ test('integers too large for a double stay distinct', () => {
   expect(new Set(values).size).toBe(3);
 });
 
+const formatTimedWrites = (first: string, times: readonly bigint[]): string =>
+  [
+    'process,type,f,value,start,end',
+    `0,info,write,0,${first},`,
+    ...times.map((time, i) => `${i + 1},ok,write,${i + 1},${time},${time + 1n}`),
+  ].join('\n');
+
+test.each([
+  ['0', 1_700_000_000_000_000_001n],
+  ['9223372036854775807', 1n],
+  ['7'.repeat(29), 1n],
+])('intervals keep their order after the distant first time %s', (first, time) => {
+  const { events } = parseHistoryInFormat('csv', formatTimedWrites(first, [time + 2n, time]));
+  expect(events.filter(({ value }) => value !== 0)).toMatchObject([
+    { type: 'invoke', value: 2 },
+    { type: 'ok', value: 2 },
+    { type: 'invoke', value: 1 },
+    { type: 'ok', value: 1 },
+  ]);
+});
+
+test.each([
+  ['7'.repeat(31), 1n, 2],
+  ['1', 10n ** 400n, 3],
+])('a time that is too large to be ordered is rejected (%#)', (first, time, line) => {
+  expect(parseHistoryInFormat('csv', formatTimedWrites(first, [time])).error).toMatchObject({
+    line,
+    message: expect.stringContaining('expected a number or a date'),
+  });
+});
+
 test('a mapping translates field, function and type names and sets the time unit', () => {
   const mapping: Mapping = {
     fields: { process: 'client', f: 'request.op', value: 'request.arg', start: 'at', end: 'until' },

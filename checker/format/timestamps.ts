@@ -8,7 +8,10 @@ export type TimeUnit = keyof typeof NS_PER_TIME_UNIT;
 export const TIME_UNITS: readonly TimeUnit[] = ['ns', 'us', 'ms', 's'];
 const DAY_LENGTH_NS = 86_400e9;
 
-/** An exact timestamp in the file's unit: whole units since the origin, plus a fraction. */
+/**
+ * An exact timestamp in the file's unit: whole units since the origin, plus a fraction. Above 2^53,
+ * `rest` also contains the rounding error of `whole`.
+ */
 export interface Timestamp {
   readonly whole: number;
   readonly rest: number;
@@ -153,7 +156,8 @@ export class TimestampParser {
   }
 
   /**
-   * Parses a number, date, duration or time of day. Returns undefined for any other value.
+   * Parses a number, date, duration or time of day. Returns undefined for any other value, and for
+   * a number that is too large.
    *
    * @throws EntryError if the value is ambiguous; the message names the option to set
    */
@@ -169,11 +173,16 @@ export class TimestampParser {
       );
     }
     if (this.#origin === undefined) {
+      if (Math.abs(Number(whole)) > ORIGIN_MAX) return undefined;
       this.#origin = isNumber && !this.#isSince1970 && whole < EXACT_TIMESTAMP_MAX ? 0n : whole;
       this.#originBillions = Number(this.#origin / NS_PER_SECOND);
       this.#originRest = Number(this.#origin % NS_PER_SECOND);
     }
-    return { whole: Number(whole - this.#origin), rest };
+    const exact = whole - this.#origin;
+    const rounded = Number(exact);
+    if (Number.isSafeInteger(rounded)) return { whole: rounded, rest };
+    if (!Number.isFinite(rounded)) return undefined;
+    return { whole: rounded, rest: Number(exact - BigInt(rounded)) + rest };
   }
 
   /** Converts billions·10⁹ + rest to units since the origin; NaN if it needs the full parser. */
@@ -256,6 +265,8 @@ const NS_PER_DAY = 86_400n * NS_PER_SECOND;
 const MIDNIGHT_ROLLOVER_NS_MIN = 18n * 3600n * NS_PER_SECOND;
 /** Larger numbers are stored relative to the first one, because a double would lose precision. */
 const EXACT_TIMESTAMP_MAX = 10n ** 15n;
+/** At a greater distance from the origin, two doubles cannot distinguish adjacent times. */
+const ORIGIN_MAX = 1e30;
 
 /** Whether an end time is a placeholder for "never": 0, -1, a maximal integer or year 1. */
 function isNoEndPlaceholder(value: Json | undefined): boolean {
