@@ -124,6 +124,7 @@ test.each([
   ['f,value\nread,"1\n2', 2, 'unterminated quoted field'],
   ['f,value\nread,"1"2\n', 2, 'unexpected text after a quoted field'],
   ['f,value\nread,1"2"\n', 2, 'unexpected quote in an unquoted field'],
+  ['f,value\n["a"],1"2"\n', 2, 'unexpected quote in an unquoted field'],
   ['f,start,end\nread,5,3\n', 2, 'end is "3", before start ("5")'],
   ['f,start,end\nread,now,3\n', 2, 'start is "now", expected a number or a date'],
   [

@@ -23,6 +23,8 @@ export class RowSplitter {
   #row: CsvCell[] = [];
   /** The text of the current cell so far. */
   #cell = '';
+  /** Whether `#cell` is known to start like a list or object. A test at every quote would take quadratic time. */
+  #isCollection = false;
   #length = 0;
   #state: 'begin' | 'plain' | 'quoted' | 'after-quote' | 'after-cell' = 'begin';
   /** Whether the last character was a carriage return, which a line feed may follow. */
@@ -131,7 +133,8 @@ export class RowSplitter {
         return at + 1;
       case 'plain':
         // An unquoted list or object may contain quotes.
-        if (!/^\s*[[{(#]/.test(this.#cell)) {
+        this.#isCollection ||= /^\s*[[{(#]/.test(this.#cell);
+        if (!this.#isCollection) {
           return this.#createRowError('unexpected quote in an unquoted field');
         }
         this.#appendToCell('"');
@@ -152,6 +155,7 @@ export class RowSplitter {
   #endCell(): void {
     this.#row.push({ text: this.#cell, isQuoted: this.#state.startsWith('after') });
     this.#cell = '';
+    this.#isCollection = false;
     this.#length++;
     this.#state = 'begin';
   }

@@ -11,6 +11,7 @@ const NATIVE_LOADER_FLAGS = [
 export const checkerAlone: Scenario = {
   name: 'checker-alone',
   promise: 'a copy of checker/ type-checks, passes its tests, and runs the example of its README',
+  isLengthy: true,
   async run({ id, isShort, log }) {
     await using directory = await createTempDirectory();
     const home = path.join(directory.path, 'checker');
