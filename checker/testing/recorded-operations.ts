@@ -44,8 +44,9 @@ export function writtenValueOf({ f, input }: RecordedOp): Json | undefined {
 }
 
 /** Returns the value that the operation read, took or expected, if any. */
-export function observedValueOf({ f, input, output }: RecordedOp): Json | undefined {
+export function observedValueOf({ f, input, output, type, applied }: RecordedOp): Json | undefined {
   if (f === 'cas') return (input as readonly Json[])[0];
+  if (f === 'delete' && type === 'ok' && !applied) return null;
   return ['read', 'get', 'dequeue', 'pop'].includes(f) ? output : undefined;
 }
 
