@@ -63,7 +63,6 @@ export const isolation: Scenario = {
   promise:
     'PostgreSQL and MariaDB show the anomalies that each level allows within a minute, and no others; Galera ' +
     'breaks snapshot isolation without faults; raft and etcd stay strictly serializable through ten seeds of faults',
-  isLengthy: true,
   async run(context) {
     const { isShort } = context;
     await awaitAllSettled(

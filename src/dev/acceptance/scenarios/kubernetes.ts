@@ -18,7 +18,6 @@ export const kubernetes: Scenario = {
     'roles; cached reads are found stale five times of five',
   isQuiet: true,
   needs: ['kubernetes'],
-  isLengthy: true,
   async run({ isShort, id, log }) {
     await using results = await createTempDirectory();
     for (const one of TRACK_RECORD_CASES.filter(({ target }) => target === 'kubernetes')) {

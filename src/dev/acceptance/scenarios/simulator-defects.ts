@@ -37,6 +37,7 @@ export const simulatorDefects: Scenario = {
   promise:
     'the simulator finds each planted bug within a minute and shrinks its schedule to a ' +
     'quarter; without a bug it finds nothing',
+  isLengthy: true,
   async run(context) {
     const { isShort, id, log } = context;
     await using results = await createTempDirectory();
