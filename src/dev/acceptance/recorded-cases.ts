@@ -339,7 +339,7 @@ export const CLI_REGRESSION_CASES: readonly CliRegressionCase[] = [
     claim: 'a history without a completed operation has the verdict unknown',
     command: 'check FILE --json',
     exit: 5,
-    expected: /^(?=.*"valid":"unknown")(?=.*its 2 operations)/s,
+    expected: /^(?=.*"valid":"unknown")(?=.*has 2 operations)/s,
     shared: ['recorded/nothing-completed.edn'],
     own: buildEdnHistoryFile(
       '0 invoke txn [[:append 1 1]]',
