@@ -21,6 +21,7 @@ const NODE_20 = `node-linux-${process.arch}@20.20.2`;
 const VITEST = 'node ../node_modules/vitest/vitest.mjs run';
 const GONG = 'node ../node_modules/gong/src/cli/gong.mjs';
 const BOOKING = '--target ./target.ts --workload ./seats.ts';
+const SEARCH_RUNS_MAX = 5;
 
 /** Runs a command in the directory of an example, and returns its exit code and all its output. */
 type Shell = (example: string, command: string) => Promise<{ exit: number; output: string }>;
@@ -166,8 +167,11 @@ async function checkClusterTests(
 /** The audit makes the outdated follower lead, if the fault has not. */
 async function checkCustomFault(shell: Shell, home: string): Promise<void> {
   const run = `${GONG} run ${BOOKING} --rate 100/s --duration 8s --audit --json`;
-  const { output } = await shell('booking', `${run} --nemesis ./step-down.ts`);
-  const found: RunJson = JSON.parse(findResultLine(output));
+  const search = async (): Promise<RunJson> =>
+    JSON.parse(findResultLine((await shell('booking', `${run} --nemesis ./step-down.ts`)).output));
+  let found = await search();
+  // The bug loses a booking only if a follower that missed one becomes the leader.
+  for (let runs = 1; found.exit === 0 && runs < SEARCH_RUNS_MAX; runs++) found = await search();
   must(found.exit === 1, `the run exited with ${found.exit}`);
   const page = await readFile(path.join(home, 'booking', found.directory, 'report.html'), 'utf8');
   must(page.includes('./step-down.ts:custom'), 'the page lacks the fault');
