@@ -265,7 +265,7 @@ const NS_PER_DAY = 86_400n * NS_PER_SECOND;
 const MIDNIGHT_ROLLOVER_NS_MIN = 18n * 3600n * NS_PER_SECOND;
 /** Larger numbers are stored relative to the first one, because a double would lose precision. */
 const EXACT_TIMESTAMP_MAX = 10n ** 15n;
-/** At a greater distance from the origin, two doubles cannot distinguish adjacent times. */
+/** The limit of a first time. Beyond it, two doubles cannot distinguish adjacent small times. */
 const ORIGIN_MAX = 1e30;
 
 /** Whether an end time is a placeholder for "never": 0, -1, a maximal integer or year 1. */
