@@ -84,7 +84,7 @@ export const huntStores: Scenario = {
     });
     await requireSuccesses(isShort ? [1, 2] : [4, 5], async (seed) => {
       const { found } = await search(
-        `${PYSYNCOBJ} --budget 5m --shrink-budget 1m --no-protocol-checks --seed ${seed}`,
+        `${PYSYNCOBJ} --budget 5m --shrink-budget 2m --no-protocol-checks --seed ${seed}`,
       );
       return found?.exit === 1 && found.faults <= SHRUNK_FAULTS_MAX;
     });
