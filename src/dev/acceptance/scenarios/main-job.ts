@@ -20,8 +20,9 @@ export const mainJob: Scenario = {
   async run({ isShort, id, log }) {
     await using directory = await createTempDirectory();
     const clone = isShort ? ROOT : path.join(directory.path, 'gong');
-    const sh = (script: string, cwd: string) =>
-      runShellScript(script, cwd, id, RUN_FROM_SOURCE_ENV);
+    // A fresh clone lacks `../shared`, so its tests must be allowed to skip.
+    const env = { ...RUN_FROM_SOURCE_ENV, GONG_REQUIRE: '' };
+    const sh = (script: string, cwd: string) => runShellScript(script, cwd, id, env);
     if (!isShort) await sh(`git clone -q ${ROOT} ${clone}`, directory.path);
     const install = isShort ? '' : 'npm ci && ';
     const started = await sh(`node --version && ${install}npm start`, clone);
