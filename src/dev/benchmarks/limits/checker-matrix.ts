@@ -1,6 +1,7 @@
 import { type RowMeasurement, measureRow } from '../checker/measure-row.ts';
+import { median } from '../checker/measure.ts';
 import { buildBenchmarkRows } from '../checker/rows.ts';
-import { GONG_PROGRAM, createTempDirectory } from '../../acceptance/gong.ts';
+import { GONG_PROGRAM, createTempDirectory, startProcess } from '../../acceptance/gong.ts';
 import { createTaggedEnv } from '../../acceptance/processes.ts';
 import { must, type Scenario } from '../../acceptance/scenario.ts';
 
@@ -9,6 +10,11 @@ const SPEEDUP_VS_PORCUPINE_MIN = 5;
 const PORCUPINE_SECONDS_MIN = 0.1;
 /** The timeout after which Porcupine counted as having given up. */
 const PORCUPINE_SECONDS_MAX = 60;
+/** The start of Node on the machine for which the time limits were set. */
+const REFERENCE_NODE_START_SECONDS = 0.034;
+const ROUNDS = 5;
+/** A row with a limit of this length is measured once. */
+const LONG_LIMIT_SECONDS = 60;
 
 export const checkerMatrix: Scenario = {
   name: 'checker-ladder',
@@ -19,19 +25,21 @@ export const checkerMatrix: Scenario = {
     await using directory = await createTempDirectory();
     const broken: string[] = [];
     for (const row of buildBenchmarkRows(1)) {
+      const { limit, porcupineSeconds = 0 } = row;
+      const isLong = row.isOpen || (limit?.seconds ?? 0) >= LONG_LIMIT_SECONDS;
       const measured = await measureRow(row, {
         command: [process.execPath, GONG_PROGRAM],
         directory: directory.path,
-        rounds: row.isOpen ? 1 : 5,
+        rounds: isLong ? 1 : ROUNDS,
         budget: '60s,2GiB',
         env: createTaggedEnv(id),
       });
-      log(formatMeasurement(measured));
+      const slowdown = await measureSlowdown(id);
+      log(`${formatMeasurement(measured)}; time limits × ${slowdown.toFixed(2)}`);
       const { verdict } = measured;
       const isRight = verdict === String(row.valid) || (row.isOpen && verdict === 'unknown');
       must(isRight, `${row.name}: ${verdict}`);
-      const { limit, porcupineSeconds = 0 } = row;
-      if (limit !== undefined && measured.seconds >= limit.seconds) {
+      if (limit !== undefined && measured.seconds >= slowdown * limit.seconds) {
         broken.push(`${row.name}: ${measured.seconds.toFixed(2)} s, limit ${limit.seconds} s`);
       }
       if (limit !== undefined && measured.mebibytes >= limit.mebibytes) {
@@ -39,7 +47,7 @@ export const checkerMatrix: Scenario = {
       }
       if (porcupineSeconds <= PORCUPINE_SECONDS_MIN || row.isOpen) continue;
       const least = Math.min(porcupineSeconds, PORCUPINE_SECONDS_MAX) / SPEEDUP_VS_PORCUPINE_MIN;
-      if (measured.decideSeconds > least) {
+      if (measured.decideSeconds > slowdown * least) {
         broken.push(
           `${row.name}: decided in ${measured.decideSeconds.toFixed(3)} s, not ${least} s`,
         );
@@ -48,6 +56,14 @@ export const checkerMatrix: Scenario = {
     must(broken.length === 0, broken.join('; '));
   },
 };
+
+/** Returns the factor by which this machine is now slower than the reference machine, at least 1. */
+async function measureSlowdown(id: string): Promise<number> {
+  const seconds: number[] = [];
+  for (let round = 0; round < ROUNDS; round++)
+    seconds.push((await startProcess(['-e', ''], { id, exit: 0 }).ended).seconds);
+  return Math.max(1, median(seconds) / REFERENCE_NODE_START_SECONDS);
+}
 
 function formatMeasurement(measured: RowMeasurement): string {
   const { row, verdict, engine, seconds, decideSeconds, mebibytes } = measured;
