@@ -18,8 +18,10 @@ export const checkStartup: Scenario = {
     const file = path.join(directory.path, 'history.jsonl');
     const measureMs = async (...args: readonly string[]): Promise<number> =>
       1000 * (await startProcess(args, { id, exit: 0 }).ended).seconds;
+    // Crashed operations need a search that takes as long as Node's start. `checker-ladder` limits it.
     const rows = buildBenchmarkRows(1).filter(
-      ({ options, valid }) => valid && options.operations === 1000 && options.clients <= 10,
+      ({ options, valid }) =>
+        valid && options.operations === 1000 && options.clients <= 10 && !options.crashRate,
     );
     must(rows.length > 0, 'the benchmark has no history of 1,000 operations');
     const slow: string[] = [];
