@@ -20,10 +20,11 @@ import { DevCluster } from '../../nodes.ts';
 
 const BENCH_SECONDS_MAX = 60;
 const THROUGHPUT_DEVIATION_MAX = 0.05;
-const MEASUREMENT_PAIR_COUNT = 5;
+/** On a shared host, the ratio of one pair varies by 20 % even if no other program runs. */
+const MEASUREMENT_PAIR_COUNT = 15;
 /** The duration of each measurement. */
 const MEASUREMENT_SECONDS = 4;
-const MEASUREMENT_PAIRS_MAX = 15;
+const MEASUREMENT_PAIRS_MAX = 25;
 const WARM_UP_SECONDS = 15;
 /** A pair counts as undisturbed if other programs used less than this share of a core. */
 const BACKGROUND_CORES_MAX = 0.35;
