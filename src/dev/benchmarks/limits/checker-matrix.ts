@@ -10,7 +10,7 @@ const SPEEDUP_VS_PORCUPINE_MIN = 5;
 const PORCUPINE_SECONDS_MIN = 0.1;
 /** The timeout after which Porcupine counted as having given up. */
 const PORCUPINE_SECONDS_MAX = 60;
-/** The start of Node on the machine for which the time limits were set. */
+/** The start time of Node on the faster host in the benchmarks of release f3bc6c83. */
 const REFERENCE_NODE_START_SECONDS = 0.034;
 const ROUNDS = 5;
 /** A row with a limit of this length is measured once. */
@@ -39,17 +39,21 @@ export const checkerMatrix: Scenario = {
       const { verdict } = measured;
       const isRight = verdict === String(row.valid) || (row.isOpen && verdict === 'unknown');
       must(isRight, `${row.name}: ${verdict}`);
-      if (limit !== undefined && measured.seconds >= slowdown * limit.seconds) {
-        broken.push(`${row.name}: ${measured.seconds.toFixed(2)} s, limit ${limit.seconds} s`);
+      const secondsMax = slowdown * (limit?.seconds ?? Infinity);
+      if (measured.seconds >= secondsMax) {
+        broken.push(
+          `${row.name}: ${measured.seconds.toFixed(2)} s, limit ${secondsMax.toFixed(2)} s`,
+        );
       }
       if (limit !== undefined && measured.mebibytes >= limit.mebibytes) {
         broken.push(`${row.name}: ${measured.mebibytes.toFixed(0)} MiB of ${limit.mebibytes}`);
       }
       if (porcupineSeconds <= PORCUPINE_SECONDS_MIN || row.isOpen) continue;
-      const least = Math.min(porcupineSeconds, PORCUPINE_SECONDS_MAX) / SPEEDUP_VS_PORCUPINE_MIN;
-      if (measured.decideSeconds > slowdown * least) {
+      const least =
+        (slowdown * Math.min(porcupineSeconds, PORCUPINE_SECONDS_MAX)) / SPEEDUP_VS_PORCUPINE_MIN;
+      if (measured.decideSeconds > least) {
         broken.push(
-          `${row.name}: decided in ${measured.decideSeconds.toFixed(3)} s, not ${least} s`,
+          `${row.name}: decided in ${measured.decideSeconds.toFixed(3)} s, not ${least.toFixed(3)} s`,
         );
       }
     }
