@@ -89,6 +89,29 @@ test('HTTP errors are counted by status and excluded from the latency', async ()
   expect(latency.count).toBe(0);
 });
 
+test('each body is checked against its own request, although all headers are equal', async () => {
+  const stop = new AbortController();
+  let [sent, received] = [0, 0];
+  const url = await serve(({ url: path = '' }, response) => {
+    if (++received === 50) stop.abort();
+    response.sendDate = false;
+    response.end(received % 10 === 0 ? '/wrong' : path);
+  });
+  const { leadIn, counts } = await generateHttpLoad({
+    leadInMs: 0,
+    measuredMs: 3_600_000,
+    signal: stop.signal,
+    urls: [url],
+    connections: 1,
+    nextRequest() {
+      const path = `/${10_000 + sent++}`;
+      const findError = (body: string) => (body === path ? undefined : 'wrong body');
+      return { request: { method: 'GET', path }, findError };
+    },
+  });
+  expect(sumCounts([leadIn, counts])).toMatchObject({ started: 50, succeeded: 45, failed: 5 });
+});
+
 test.each<[string, (response: http.ServerResponse) => void]>([
   ['closes', (response) => response.socket?.end()],
   ['resets', (response) => response.socket?.resetAndDestroy()],

@@ -1,26 +1,25 @@
 import type { EventEmitter } from 'node:events';
+import type { Socket } from 'node:net';
 import autocannon from 'autocannon';
 import type { HttpRequest } from '../../../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { serializeRequest } from '../../../targets/http/connection.ts';
 import { type LoadTiming, runMeasuredInterval } from './load-timing.ts';
 import { type LoadResult, LoadOutcomeRecorder, OPERATION_TIMEOUT_NS } from './ledger.ts';
+import { receiveResponses, type ResponseHeader, type ResponseParser } from './responses.ts';
 
 /** The members of `lib/httpClient.js` that Gong relies on. `package.json` pins autocannon's version. */
 interface AutocannonInternals extends EventEmitter {
   /** Undefined before the first connection. */
-  readonly conn: unknown;
-  readonly parser: { initialize(type: 'RESPONSE'): void };
+  readonly conn: Socket | undefined;
+  readonly parser: ResponseParser;
+  readonly destroyed: boolean;
+  /** The timeout of a request, in milliseconds, and its timer. */
+  readonly timeout: number;
+  readonly timeoutTicker: { reschedule(ms: number): void };
   /** Opens a socket and sends a request: at the start, and after a close, an error or a timeout. */
   _connect(): void;
   _doRequest(): void;
-  /** Returns the next request as it is written to the socket. */
-  getRequestBuffer(): string;
-  readonly requestIterator: {
-    nextRequest(): void;
-    /** Receives each complete response, just before the event `response`. */
-    recordBody(request: unknown, status: number, body: string): void;
-  };
   _destroyConnection(): void;
   destroy(): void;
 }
@@ -68,6 +67,7 @@ function startAutocannon(
   ledger: LoadOutcomeRecorder,
   { nextRequest, leadInMs, measuredMs, timeoutNs = OPERATION_TIMEOUT_NS }: HttpLoadOptions,
 ): { readonly instance: autocannon.Instance; readonly done: Promise<unknown> } {
+  const { host } = new URL(url);
   let opened = 0;
   const done = Promise.withResolvers<autocannon.Result>();
   // A rejection is handled where the promise is awaited.
@@ -78,8 +78,7 @@ function startAutocannon(
       connections: connections.length,
       setupClient(client) {
         const connection = connections[opened++] ?? 0;
-        const findError = supplyRequests(client, url, () => nextRequest(connection));
-        trackClientRequests(client, ledger, findError);
+        trackClientRequests(client, { host, ledger, next: () => nextRequest(connection) });
       },
       timeout: timeoutNs / SECOND,
       // Never reached: autocannon ends when all of its clients have stopped.
@@ -92,69 +91,55 @@ function startAutocannon(
   return { instance, done: done.promise };
 }
 
-/**
- * Makes one autocannon client send a new request each time. The options `setupRequest` and
- * `onResponse` would copy all options and headers for every request.
- *
- * @returns a function that checks the last response
- */
-function supplyRequests(
-  client: autocannon.Client,
-  url: string,
-  next: () => CheckedRequest,
-): () => string | undefined {
-  const internals = client as unknown as AutocannonInternals;
-  const { host } = new URL(url);
-  let sent: CheckedRequest | undefined;
-  let received = '';
-  internals.getRequestBuffer = () => {
-    sent = next();
-    return serializeRequest(sent.request, host);
-  };
-  internals.requestIterator.nextRequest = () => {};
-  internals.requestIterator.recordBody = (_request, _status, body) => void (received = body);
-  return () => sent?.findError?.(received);
+interface ClientContext {
+  readonly host: string;
+  readonly ledger: LoadOutcomeRecorder;
+  readonly next: () => CheckedRequest;
 }
 
 /**
- * Makes one autocannon client report every request to the ledger, and stop after its last response.
+ * Makes one autocannon client send a new request each time, report every request to the ledger, and
+ * stop after its last response.
  *
- * autocannon 9 has no option for either. It drops the requests in flight when it stops. When a server
- * closes a connection, it reports nothing, keeps the lost request in its queue, and times every later
- * response from an earlier request. It also ignores `Connection: close`.
+ * autocannon 9 has no suitable options. `setupRequest` and `onResponse` copy all options and headers
+ * for every request. autocannon drops the requests in flight when it stops. When a server closes a
+ * connection, it reports nothing, keeps the lost request in its queue, and times every later response
+ * from an earlier request. It also ignores `Connection: close`.
  */
 function trackClientRequests(
   client: autocannon.Client,
-  ledger: LoadOutcomeRecorder,
-  findError: () => string | undefined,
+  { host, ledger, next }: ClientContext,
 ): void {
   const internals = client as unknown as AutocannonInternals;
   const connect = internals._connect.bind(client);
-  const send = internals._doRequest.bind(client);
   /** Undefined while no request is in flight. */
-  let sentMs: number | undefined;
+  let sent: CheckedRequest | undefined;
+  let sentMs = 0;
   let isClosing = false;
 
   const fail = (message: string): void => {
-    if (sentMs === undefined) return;
+    if (sent === undefined) return;
     ledger.recordError(message, (performance.now() - sentMs) * MILLISECOND);
-    sentMs = undefined;
+    sent = undefined;
   };
-  internals.on('headers', ({ shouldKeepAlive }: { readonly shouldKeepAlive: boolean }) => {
+  const onResponse = ({ statusCode, shouldKeepAlive }: ResponseHeader, body: string): void => {
+    if (internals.destroyed) return;
+    const latencyNs = (performance.now() - sentMs) * MILLISECOND;
+    const error = statusCode === 200 ? sent?.findError?.(body) : `HTTP ${statusCode}`;
+    if (error === undefined) ledger.recordSuccess(latencyNs);
+    else fail(error);
+    sent = undefined;
     isClosing = !shouldKeepAlive;
-  });
-  internals.on('response', (status: number, _bytes: number, latencyMs: number) => {
-    const error = status === 200 ? findError() : `HTTP ${status}`;
-    if (error !== undefined) return fail(error);
-    ledger.recordSuccess(latencyMs * MILLISECOND);
-    sentMs = undefined;
-  });
+    internals._doRequest();
+  };
   internals.on('connError', (error: NodeJS.ErrnoException) => fail(error.code ?? error.message));
 
   internals._connect = () => {
     // The ledger recognizes a timeout by the time that has passed.
     fail('connection closed');
-    if (internals.conn !== undefined) {
+    // autocannon installs its own handlers between `setupClient` and the first connection.
+    if (internals.conn === undefined) receiveResponses(internals.parser, onResponse);
+    else {
       internals._destroyConnection();
       // The rest of a truncated response must not be read from the next connection.
       internals.parser.initialize('RESPONSE');
@@ -166,8 +151,11 @@ function trackClientRequests(
   internals._doRequest = () => {
     if (ledger.isDraining) return internals.destroy();
     if (isClosing) return internals._connect();
+    sent = next();
+    const text = serializeRequest(sent.request, host);
     ledger.recordSent();
     sentMs = performance.now();
-    send();
+    internals.conn?.write(text);
+    internals.timeoutTicker.reschedule(internals.timeout);
   };
 }

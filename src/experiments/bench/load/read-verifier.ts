@@ -52,11 +52,11 @@ export class ReadVerifier {
   /** Must be called before the operation is sent. Returns undefined if the result does not matter. */
   prepareCheck({ f, key = '', value }: Invocation, mayBeStale: boolean): ResultCheck | undefined {
     if (f === 'read') {
-      const mustExist = !mayBeStale && !this.#unwritten.has(key);
+      const mustExist = !mayBeStale && !this.#isUnwritten(key);
       return (result) => this.#checkValue(key, result, mustExist);
     }
     if (f === 'txn') return this.#prepareTransactionCheck(value, mayBeStale);
-    if (f !== 'write' || !this.#unwritten.has(key)) return undefined;
+    if (f !== 'write' || !this.#isUnwritten(key)) return undefined;
     return () => void this.#unwritten.delete(key);
   }
 
@@ -71,6 +71,11 @@ export class ReadVerifier {
       },
       [Symbol.asyncDispose]: () => client[Symbol.asyncDispose](),
     };
+  }
+
+  /** The set is usually empty, and a lookup would hash every key. */
+  #isUnwritten(key: string): boolean {
+    return this.#unwritten.size > 0 && this.#unwritten.has(key);
   }
 
   /** A measured transaction reads one key, and then writes one. */
