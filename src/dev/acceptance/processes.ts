@@ -60,12 +60,14 @@ export async function waitUntil(
 }
 
 function signalTaggedProcesses(id: string, signal: NodeJS.Signals): void {
-  for (const { pid } of listTaggedProcesses(id)) {
-    try {
-      process.kill(pid, signal);
-    } catch {
-      // The process has already exited.
-    }
+  for (const { pid } of listTaggedProcesses(id)) sendSignal(pid, signal);
+}
+
+export function sendSignal(pid: number, signal: NodeJS.Signals): void {
+  try {
+    process.kill(pid, signal);
+  } catch {
+    // The process has already exited.
   }
 }
 
