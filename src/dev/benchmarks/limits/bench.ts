@@ -1,9 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { median } from '../checker/measure.ts';
-import { defined } from '../../../lib/assert.ts';
-import { ProcessTree } from '../../../lib/processes/tree.ts';
+import { runInTimeSlices } from '../time-slices.ts';
 import {
   type ProcessResult,
   gong,
@@ -13,7 +11,7 @@ import {
   startProcess,
   createTempDirectory,
 } from '../../acceptance/gong.ts';
-import { assertNoProcessLeft, sendSignal, waitUntil } from '../../acceptance/processes.ts';
+import { assertNoProcessLeft, waitUntil } from '../../acceptance/processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../../acceptance/scenario.ts';
 import { makeRaftTarget } from '../../../targets/raft/index.ts';
 import { DevCluster } from '../../nodes.ts';
@@ -25,7 +23,6 @@ const THROUGHPUT_RATIO_MAX = 1.15;
 const ROUND_COUNT = 5;
 const MEASUREMENT_SECONDS = 10;
 const WARM_UP_SECONDS = 3;
-const TIME_SLICE_MS = 100;
 const CONNECTION_COUNT = '16';
 const SHORT_LOAD_FLAGS = ['--connections', '8', '--duration', '500ms'];
 
@@ -124,36 +121,6 @@ async function compareWithAutocannon({ id, log }: ScenarioContext, results: stri
       `the ratio is not between ${THROUGHPUT_RATIO_MIN} and ${THROUGHPUT_RATIO_MAX}`,
     );
   }
-}
-
-/**
- * Suspends two programs in turn until both have exited, so that each runs for half of the time.
- *
- * The speed of a shared host changes within seconds. The ratio of two consecutive measurements
- * therefore varies by 20 %, and that of two interleaved ones by 3 %.
- */
-async function runInTimeSlices(
-  first: StartedProcess,
-  second: StartedProcess,
-): Promise<[ProcessResult, ProcessResult]> {
-  const ended = Promise.all([first.ended, second.ended]);
-  const isOver = ended.then(() => true);
-  let [running, suspended] = [listProcessTree(first), listProcessTree(second)];
-  try {
-    // The turns continue after the first exit, or the other program would get more time.
-    do {
-      [running, suspended] = [suspended, running];
-      for (const pid of suspended) sendSignal(pid, 'SIGSTOP');
-      for (const pid of running) sendSignal(pid, 'SIGCONT');
-    } while (!(await Promise.race([isOver, sleep(TIME_SLICE_MS, false)])));
-  } finally {
-    for (const pid of suspended) sendSignal(pid, 'SIGCONT');
-  }
-  return ended;
-}
-
-function listProcessTree({ child }: StartedProcess): readonly number[] {
-  return new ProcessTree(defined(child.pid, 'the program did not start')).members();
 }
 
 function startAutocannon(operation: 'read' | 'write', leader: string, id: string): StartedProcess {

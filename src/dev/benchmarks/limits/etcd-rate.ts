@@ -1,14 +1,20 @@
-import { readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { register } from '../../../../workloads/register.ts';
 import { median } from '../checker/measure.ts';
-import { measureLoad } from '../raft/load.ts';
+import { runInTimeSlices } from '../time-slices.ts';
 import type { Invocation } from '../../../contracts/client.ts';
 import { defined } from '../../../lib/assert.ts';
 import { SECOND } from '../../../lib/duration.ts';
 import { toStoreCall } from '../../../raft/client/calls.ts';
 import { toGatewayRequest } from '../../../targets/etcd/requests.ts';
-import { gong, createTempDirectory } from '../../acceptance/gong.ts';
+import {
+  createTempDirectory,
+  GONG_PROGRAM,
+  type ProcessResult,
+  type StartedProcess,
+  startProcess,
+} from '../../acceptance/gong.ts';
 import { must, type Scenario } from '../../acceptance/scenario.ts';
 import type { HttpRequest } from '../../../contracts/target.ts';
 import { startEtcdSystem } from '../raft/system.ts';
@@ -19,7 +25,10 @@ import { startEtcdSystem } from '../raft/system.ts';
  */
 const THROUGHPUT_RATIO_MIN = 0.8;
 /** The time for connection setup and JIT compilation, which is long on a busy core. */
-const WARM_UP_SECONDS = 12;
+const WARM_UP_SECONDS = 20;
+const MEASUREMENT_SECONDS = 12;
+const ROUND_COUNT = 3;
+const AUTOCANNON_PROGRAM = path.join(import.meta.dirname, '../etcd/autocannon-main.ts');
 
 export const etcdRate: Scenario = {
   name: 'etcd-rate',
@@ -32,36 +41,31 @@ export const etcdRate: Scenario = {
     const directory = path.join(results.path, 'etcd');
     await using etcd = await startEtcdSystem(directory, 1);
     const url = await etcd.leaderUrl();
-    const seconds = 8;
+    const seconds = MEASUREMENT_SECONDS;
     const leadIn = WARM_UP_SECONDS;
 
-    const record = async (connections: number): Promise<RunRateAndInvocations> => {
+    const startGong = (connections: number): StartedProcess => {
       const duration = `${leadIn + seconds}s`;
       const load = ['--concurrency', String(connections), '--duration', duration];
       const args = ['run', '--target', 'etcd', '--endpoints', url, ...load, '--json'];
-      const ended = await gong([...args, '--results-dir', results.path], { id, exit: 0 });
-      return readRecordedRun(JSON.parse(ended.stdout).directory, { leadIn, seconds });
+      return startProcess([GONG_PROGRAM, ...args, '--results-dir', results.path], { id, exit: 0 });
     };
-    let sent = 0;
-    const send = async (connections: number, invocations: readonly Invocation[]) => {
-      const times = { leadInMs: 1_000 * leadIn, measuredMs: 1_000 * seconds };
-      // Fresh keys make each compare-and-set find the same value as in the recorded run.
-      const prefix = `sent-${++sent}/`;
-      const system = { ...etcd, requestsFor: () => invocations.map(makeRequestBuilder(prefix)) };
-      const load = { operation: 'linearizable read', connections, isDivided: true } as const;
-      const measured = await measureLoad(system, { ...load, ...times });
-      must(measured.failures === 0, `${measured.failures} of autocannon's requests failed`);
-      return measured.requestsPerSecond;
-    };
+    const readRun = ({ stdout }: ProcessResult): Promise<RunRateAndInvocations> =>
+      readRecordedRun(JSON.parse(stdout).directory, { leadIn, seconds });
+    const file = path.join(results.path, 'autocannon.json');
 
     for (const connections of [10, 64]) {
-      const { invocations } = await record(connections);
+      const { invocations } = await readRun(await startGong(connections).ended);
       const pairs: { readonly ours: number; readonly theirs: number }[] = [];
-      for (let turn = 0; turn < 5; turn++) {
-        // The order of the two measurements alternates.
-        const before = turn % 2 === 0 ? undefined : await send(connections, invocations);
-        const { perSecond: ours } = await record(connections);
-        pairs.push({ ours, theirs: before ?? (await send(connections, invocations)) });
+      while (pairs.length < ROUND_COUNT) {
+        // Fresh keys make each compare-and-set find the same value as in the recorded run.
+        const requests = invocations.map(makeRequestBuilder(`${connections}-${pairs.length}/`));
+        await writeFile(file, JSON.stringify({ url, connections, leadIn, seconds, requests }));
+        const [ours, theirs] = await runInTimeSlices(
+          startGong(connections),
+          startProcess([AUTOCANNON_PROGRAM, file], { id, exit: 0 }),
+        );
+        pairs.push({ ours: (await readRun(ours)).perSecond, theirs: JSON.parse(theirs.stdout) });
       }
       const ratios = pairs.map(({ ours, theirs }) => ours / theirs);
       const of = (numbers: readonly number[]): string => median(numbers).toFixed(0);

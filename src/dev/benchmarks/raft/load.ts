@@ -9,11 +9,6 @@ export interface LoadOptions {
   /** The duration of load before the measured interval. */
   readonly leadInMs: number;
   readonly measuredMs: number;
-  /**
-   * Whether the requests are divided among the connections. By default each connection sends all of
-   * them.
-   */
-  readonly isDivided?: boolean;
 }
 
 export interface Measurement {
@@ -37,7 +32,7 @@ export async function measureLoad(
   system: BenchmarkedStore,
   options: LoadOptions,
 ): Promise<Measurement> {
-  const { operation, connections, leadInMs, measuredMs, isDivided = false } = options;
+  const { operation, connections, leadInMs, measuredMs } = options;
   const requests = system.requestsFor(operation);
   const syncs = (): Promise<number | undefined> | undefined =>
     operation === 'write' ? system.readFsyncCount() : undefined;
@@ -52,8 +47,7 @@ export async function measureLoad(
     connections,
     nextRequest(connection) {
       const turn = (sent[connection] = (sent[connection] ?? -1) + 1);
-      const index = isDivided ? turn * connections + connection : turn;
-      return { request: defined(requests[index % requests.length], 'there is no request') };
+      return { request: defined(requests[turn % requests.length], 'there is no request') };
     },
     leadInMs,
     measuredMs,
