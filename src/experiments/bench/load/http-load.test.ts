@@ -119,6 +119,11 @@ test.each<[string, (response: http.ServerResponse) => void]>([
     'truncates',
     (response) => response.socket?.end('HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{'),
   ],
+  ['sends invalid HTTP on', (response) => response.socket?.write('nonsense\r\n')],
+  [
+    'sends two responses on',
+    (response) => response.socket?.write('HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n'.repeat(2)),
+  ],
 ])('a server that %s a connection fails exactly that request', async (_, lose) => {
   const { all, received } = await loadFor(20, (response, i) =>
     i % 5 === 0 ? lose(response) : response.end(),
@@ -127,9 +132,13 @@ test.each<[string, (response: http.ServerResponse) => void]>([
   expect(all).toMatchObject({ started: 20, succeeded: 16, failed: 4, unanswered: 0 });
 });
 
-test('a response with Connection: close does not lose a request', async () => {
+test.each<[string, (response: http.ServerResponse) => void]>([
+  ['with Connection: close', (response) => response.writeHead(200, { connection: 'close' }).end()],
+  ['without a length', (response) => response.socket?.end('HTTP/1.1 200 OK\r\n\r\n{}')],
+  ['after a 1xx response', (response) => response.writeProcessing(() => response.end())],
+])('a response %s does not lose a request', async (_, respond) => {
   const { all } = await loadFor(20, (response, i) =>
-    response.writeHead(200, i % 5 === 0 ? { connection: 'close' } : {}).end(),
+    i % 5 === 0 ? respond(response) : response.end(),
   );
   expect(all).toMatchObject({ started: 20, succeeded: 20 });
 });

@@ -6,14 +6,14 @@ import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { serializeRequest } from '../../../targets/http/connection.ts';
 import { type LoadTiming, runMeasuredInterval } from './load-timing.ts';
 import { type LoadResult, LoadOutcomeRecorder, OPERATION_TIMEOUT_NS } from './ledger.ts';
-import { receiveResponses, type ResponseHeader, type ResponseParser } from './responses.ts';
+import { type LoadResponse, ResponseReader } from './responses.ts';
 
 /** The members of `lib/httpClient.js` that Gong relies on. `package.json` pins autocannon's version. */
 interface AutocannonInternals extends EventEmitter {
   /** Undefined before the first connection. */
   readonly conn: Socket | undefined;
-  readonly parser: ResponseParser;
-  readonly destroyed: boolean;
+  /** Receives each chunk from the socket. */
+  readonly parser: { execute(chunk: Buffer): void };
   /** The timeout of a request, in milliseconds, and its timer. */
   readonly timeout: number;
   readonly timeoutTicker: { reschedule(ms: number): void };
@@ -112,6 +112,7 @@ function trackClientRequests(
 ): void {
   const internals = client as unknown as AutocannonInternals;
   const connect = internals._connect.bind(client);
+  const reader = new ResponseReader();
   /** Undefined while no request is in flight. */
   let sent: CheckedRequest | undefined;
   let sentMs = 0;
@@ -122,27 +123,33 @@ function trackClientRequests(
     ledger.recordError(message, (performance.now() - sentMs) * MILLISECOND);
     sent = undefined;
   };
-  const onResponse = ({ statusCode, shouldKeepAlive }: ResponseHeader, body: string): void => {
-    if (internals.destroyed) return;
+  const record = (response: LoadResponse | Error): void => {
+    isClosing = response instanceof Error || !response.shouldKeepAlive;
+    if (response instanceof Error) return fail(`invalid HTTP response: ${response.message}`);
     const latencyNs = (performance.now() - sentMs) * MILLISECOND;
+    const { statusCode, body } = response;
     const error = statusCode === 200 ? sent?.findError?.(body) : `HTTP ${statusCode}`;
-    if (error === undefined) ledger.recordSuccess(latencyNs);
-    else fail(error);
+    if (error !== undefined) return fail(error);
+    ledger.recordSuccess(latencyNs);
     sent = undefined;
-    isClosing = !shouldKeepAlive;
+  };
+  internals.parser.execute = (chunk) => {
+    const response = sent && reader.read(chunk);
+    if (response === undefined) return;
+    record(response);
     internals._doRequest();
   };
   internals.on('connError', (error: NodeJS.ErrnoException) => fail(error.code ?? error.message));
 
   internals._connect = () => {
+    const last = internals.conn?.readableEnded === true ? reader.finish() : undefined;
+    if (last !== undefined) record(last);
     // The ledger recognizes a timeout by the time that has passed.
     fail('connection closed');
-    // autocannon installs its own handlers between `setupClient` and the first connection.
-    if (internals.conn === undefined) receiveResponses(internals.parser, onResponse);
-    else {
+    if (internals.conn !== undefined) {
       internals._destroyConnection();
       // The rest of a truncated response must not be read from the next connection.
-      internals.parser.initialize('RESPONSE');
+      reader.reset();
       if (ledger.isDraining) return internals.destroy();
     }
     isClosing = false;

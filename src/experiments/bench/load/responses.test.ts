@@ -1,19 +1,18 @@
 import * as fc from 'fast-check';
 import { HTTPParser } from 'http-parser-js';
-import { expect, test, vi } from 'vitest';
-import { receiveResponses, type ResponseParser } from './responses.ts';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { ResponseReader } from './responses.ts';
 
 function createReceiver() {
-  const parser = new HTTPParser(HTTPParser.RESPONSE);
-  const parseHeader = vi.spyOn(parser, 'parseHeader');
+  const reader = new ResponseReader();
   const received: unknown[] = [];
-  receiveResponses(parser as unknown as ResponseParser, ({ statusCode, shouldKeepAlive }, body) =>
-    received.push({ statusCode, shouldKeepAlive, body }),
-  );
   const feed = (...chunks: (string | Buffer)[]) => {
-    for (const chunk of chunks) parser.execute(Buffer.from(chunk));
+    for (const chunk of chunks) {
+      const response = reader.read(Buffer.from(chunk));
+      if (response !== undefined) received.push(response);
+    }
   };
-  return { feed, received, parseHeader };
+  return { feed, received };
 }
 
 function format({ statusCode = 200, shouldKeepAlive = true, body = '', isChunked = false }) {
@@ -28,9 +27,10 @@ function format({ statusCode = 200, shouldKeepAlive = true, body = '', isChunked
 }
 
 test('a repeated header is parsed only once', () => {
-  const { feed, received, parseHeader } = createReceiver();
+  const { feed, received } = createReceiver();
   feed(format({ body: 'a' }), format({ body: 'bb' }));
-  parseHeader.mockClear();
+  const parseHeader = vi.spyOn(HTTPParser.prototype, 'parseHeader');
+  onTestFinished(() => parseHeader.mockRestore());
   feed(format({ body: 'c' }), format({ body: 'dd' }));
   expect(received).toMatchObject(['a', 'bb', 'c', 'dd'].map((body) => ({ body })));
   expect(parseHeader).not.toHaveBeenCalled();
@@ -55,16 +55,19 @@ test('the responses do not depend on how their bytes are divided into chunks', (
   fc.assert(
     fc.property(sequence, (all) => {
       const { feed, received } = createReceiver();
-      let rest = Buffer.alloc(0);
-      for (const [one, positions, isJoinedWithNext] of all) {
-        const bytes = Buffer.concat([rest, Buffer.from(format(one))]);
+      for (const [one, positions, hasInterim] of all) {
+        const bytes = Buffer.from(`${hasInterim ? 'HTTP/1.1 103 X\r\n\r\n' : ''}${format(one)}`);
         const starts = [0, ...positions.toSorted((a, b) => a - b)];
         const chunks = starts.map((start, i) => bytes.subarray(start, starts[i + 1]));
-        rest = (isJoinedWithNext && chunks.pop()) || Buffer.alloc(0);
-        feed(...chunks);
+        feed(...chunks.filter(({ length }) => length > 0));
       }
-      feed(rest);
-      expect(all.map(([one]) => one)).toMatchObject(received);
+      expect(received).toEqual(
+        all.map(([{ statusCode, shouldKeepAlive, body }]) => ({
+          statusCode,
+          shouldKeepAlive,
+          body,
+        })),
+      );
     }),
   );
 });

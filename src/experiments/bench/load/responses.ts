@@ -1,77 +1,93 @@
-/** Reads the HTTP responses of a closed loop with little CPU time. */
 import { HTTPParser } from 'http-parser-js';
 
-export interface ResponseHeader {
+export interface LoadResponse {
   readonly statusCode: number;
   readonly shouldKeepAlive: boolean;
+  readonly body: string;
 }
 
-/** The members of `http-parser-js` that Gong relies on. */
-export interface ResponseParser {
-  readonly state: string;
-  /** The incomplete line at the end of the last chunk. */
-  readonly line: string;
-  [HTTPParser.kOnHeadersComplete]: (header: ResponseHeader) => void;
-  [HTTPParser.kOnBody]: (chunk: Buffer, start: number, length: number) => void;
-  [HTTPParser.kOnMessageComplete]: () => void;
-  execute(chunk: Buffer): unknown;
-  initialize(type: 'RESPONSE'): void;
-}
+type ResponseHeader = Omit<LoadResponse, 'body'>;
 
-interface CachedHeader {
+interface CachedHeader extends ResponseHeader {
   /** The status line and the header fields, including the empty line. */
   readonly bytes: Buffer;
-  readonly header: ResponseHeader;
 }
 
 const END_OF_HEADER = '\r\n\r\n';
 const CACHED_HEADERS_MAX = 64;
 
 /**
- * Makes a parser pass each complete response to `onResponse`.
+ * Reads the HTTP responses of one connection without pipelining.
  *
  * Under load, almost every response arrives in one chunk and repeats the header of an earlier one.
  * Such a header is not parsed again, which saves a fifth of the generator's CPU time.
  */
-export function receiveResponses(
-  parser: ResponseParser,
-  onResponse: (header: ResponseHeader, body: string) => void,
-): void {
-  let header: ResponseHeader | undefined;
-  let parts: Buffer[] = [];
-  parser[HTTPParser.kOnHeadersComplete] = (parsed) => {
-    header = parsed;
-    parts = [];
-  };
-  parser[HTTPParser.kOnBody] = (chunk, start, length) =>
-    void parts.push(chunk.subarray(start, start + length));
-  parser[HTTPParser.kOnMessageComplete] = () => {
-    if (header !== undefined) onResponse(header, Buffer.concat(parts).toString());
-  };
+export class ResponseReader {
+  readonly #parser = new HTTPParser(HTTPParser.RESPONSE);
+  readonly #cacheByResponseLength = new Map<number, CachedHeader>();
+  /** The responses that the current chunk has completed. */
+  readonly #completed: LoadResponse[] = [];
+  #isBetweenResponses = true;
 
-  const execute = parser.execute.bind(parser);
-  const cacheByResponseLength = new Map<number, CachedHeader>();
-  parser.execute = (chunk) => {
-    if (parser.state !== 'RESPONSE_LINE' || parser.line !== '') return execute(chunk);
-    const cached = cacheByResponseLength.get(chunk.length);
-    if (cached?.bytes.compare(chunk, 0, cached.bytes.length) === 0)
-      return onResponse(cached.header, chunk.toString('utf8', cached.bytes.length));
-    const isValid = execute(chunk) === chunk.length;
-    const bytes = isValid ? findHeaderOfWholeResponse(chunk) : undefined;
-    if (bytes === undefined || header === undefined) return undefined;
-    if (cacheByResponseLength.size >= CACHED_HEADERS_MAX) cacheByResponseLength.clear();
-    return void cacheByResponseLength.set(chunk.length, { bytes, header });
-  };
-}
+  constructor() {
+    let header: ResponseHeader = { statusCode: 0, shouldKeepAlive: false };
+    let parts: Buffer[] = [];
+    this.#parser[HTTPParser.kOnHeadersComplete] = ({ statusCode, shouldKeepAlive }) => {
+      header = { statusCode, shouldKeepAlive };
+      parts = [];
+    };
+    this.#parser[HTTPParser.kOnBody] = (chunk, start, length) =>
+      void parts.push(chunk.subarray(start, start + length));
+    this.#parser[HTTPParser.kOnMessageComplete] = () => {
+      // After a 1xx response, the final response is still to come.
+      if (header.statusCode >= 200)
+        this.#completed.push({ ...header, body: Buffer.concat(parts).toString() });
+    };
+  }
 
-/** Returns a copy of the header if the chunk is exactly one response with a `Content-Length`. */
-function findHeaderOfWholeResponse(chunk: Buffer): Buffer | undefined {
-  const end = chunk.indexOf(END_OF_HEADER);
-  if (end === -1) return undefined;
-  const bytes = chunk.subarray(0, end + END_OF_HEADER.length);
-  const text = bytes.toString('latin1').toLowerCase();
-  const isWhole =
-    text.includes(`\r\ncontent-length: ${chunk.length - bytes.length}\r\n`) &&
-    !text.includes('\ntransfer-encoding:');
-  return isWhole ? Buffer.from(bytes) : undefined;
+  /** Returns the response that the chunk completes, or an error if the connection is unusable. */
+  read(chunk: Buffer): LoadResponse | Error | undefined {
+    const isFirstChunk = this.#isBetweenResponses;
+    const cached = isFirstChunk ? this.#cacheByResponseLength.get(chunk.length) : undefined;
+    if (cached?.bytes.compare(chunk, 0, cached.bytes.length) === 0) {
+      const { statusCode, shouldKeepAlive, bytes } = cached;
+      return { statusCode, shouldKeepAlive, body: chunk.toString('utf8', bytes.length) };
+    }
+    this.#isBetweenResponses = false;
+    const parsed = this.#parser.execute(chunk);
+    const [response, second] = this.#completed.splice(0);
+    if (parsed instanceof Error) return parsed;
+    if (second !== undefined) return new Error('a second response to one request');
+    if (response === undefined) return undefined;
+    this.reset();
+    if (isFirstChunk) this.#cacheHeader(chunk, response);
+    return response;
+  }
+
+  /** Returns a response without a length, which ends when the server closes the connection. */
+  finish(): LoadResponse | undefined {
+    this.#parser.finish();
+    return this.#completed.pop();
+  }
+
+  /** Discards an incomplete response. */
+  reset(): void {
+    this.#parser.initialize(HTTPParser.RESPONSE);
+    this.#isBetweenResponses = true;
+  }
+
+  /** Caches the header if the rest of the chunk is exactly the body, with a `Content-Length`. */
+  #cacheHeader(chunk: Buffer, { statusCode, shouldKeepAlive, body }: LoadResponse): void {
+    const length = Buffer.byteLength(body);
+    const bytes = chunk.subarray(0, Math.max(0, chunk.length - length));
+    const text = bytes.toString('latin1').toLowerCase();
+    const isWhole =
+      text.indexOf(END_OF_HEADER) === text.length - END_OF_HEADER.length &&
+      text.includes(`\r\ncontent-length: ${length}\r\n`) &&
+      !text.includes('\ntransfer-encoding:');
+    if (!isWhole) return;
+    const cache = this.#cacheByResponseLength;
+    if (cache.size >= CACHED_HEADERS_MAX) cache.clear();
+    cache.set(chunk.length, { statusCode, shouldKeepAlive, bytes: Buffer.from(bytes) });
+  }
 }
