@@ -1,5 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { register } from '../../../../workloads/register.ts';
 import { median } from '../checker/measure.ts';
 import { runInTimeSlices } from '../time-slices.ts';
@@ -28,7 +29,7 @@ const THROUGHPUT_RATIO_MIN = 0.8;
 const WARM_UP_SECONDS = 20;
 const MEASUREMENT_SECONDS = 12;
 const ROUND_COUNT = 3;
-const AUTOCANNON_PROGRAM = path.join(import.meta.dirname, '../etcd/autocannon-main.ts');
+const AUTOCANNON_PROGRAM = fileURLToPath(new URL('../etcd/autocannon-main.ts', import.meta.url));
 
 export const etcdRate: Scenario = {
   name: 'etcd-rate',
