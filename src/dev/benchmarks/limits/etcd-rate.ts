@@ -6,7 +6,7 @@ import { median } from '../checker/measure.ts';
 import { runInTimeSlices } from '../time-slices.ts';
 import type { Invocation } from '../../../contracts/client.ts';
 import { defined } from '../../../lib/assert.ts';
-import { SECOND } from '../../../lib/duration.ts';
+import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { toStoreCall } from '../../../raft/client/calls.ts';
 import { toGatewayRequest } from '../../../targets/etcd/requests.ts';
 import {
@@ -28,7 +28,9 @@ const THROUGHPUT_RATIO_MIN = 0.8;
 /** The time for connection setup and JIT compilation, which is long on a busy core. */
 const WARM_UP_SECONDS = 20;
 const MEASUREMENT_SECONDS = 12;
-const ROUND_COUNT = 3;
+/** autocannon runs this much longer than Gong, which needs some time to start its clients. */
+const AUTOCANNON_MARGIN_SECONDS = 5;
+const ROUND_COUNT = 5;
 const AUTOCANNON_PROGRAM = fileURLToPath(new URL('../etcd/autocannon-main.ts', import.meta.url));
 
 export const etcdRate: Scenario = {
@@ -61,12 +63,14 @@ export const etcdRate: Scenario = {
       while (pairs.length < ROUND_COUNT) {
         // Fresh keys make each compare-and-set find the same value as in the recorded run.
         const requests = invocations.map(makeRequestBuilder(`${connections}-${pairs.length}/`));
-        await writeFile(file, JSON.stringify({ url, connections, leadIn, seconds, requests }));
+        const load = { url, connections, seconds: leadIn + seconds + AUTOCANNON_MARGIN_SECONDS };
+        await writeFile(file, JSON.stringify({ ...load, requests }));
         const [ours, theirs] = await runInTimeSlices(
           startGong(connections),
           startProcess([AUTOCANNON_PROGRAM, file], { id, exit: 0 }),
         );
-        pairs.push({ ours: (await readRun(ours)).perSecond, theirs: JSON.parse(theirs.stdout) });
+        const { perSecond, startMs } = await readRun(ours);
+        pairs.push({ ours: perSecond, theirs: rateInInterval(JSON.parse(theirs.stdout), startMs) });
       }
       const ratios = pairs.map(({ ours, theirs }) => ours / theirs);
       const of = (numbers: readonly number[]): string => median(numbers).toFixed(0);
@@ -83,7 +87,19 @@ export const etcdRate: Scenario = {
   },
 };
 
+/** Returns the rate of the responses in Gong's measured interval, so that both see the same host. */
+function rateInInterval(timesMs: readonly number[], startMs: number): number {
+  const endMs = startMs + 1000 * MEASUREMENT_SECONDS;
+  must(
+    timesMs.some((ms) => ms < startMs) && timesMs.some((ms) => ms >= endMs),
+    'the load of autocannon does not cover the measured interval',
+  );
+  return timesMs.filter((ms) => ms >= startMs && ms < endMs).length / MEASUREMENT_SECONDS;
+}
+
 interface RunRateAndInvocations {
+  /** The Unix time at which the lead-in ends. */
+  readonly startMs: number;
   /** The rate of completed operations after the lead-in. */
   readonly perSecond: number;
   /** All invocations, in their order. */
@@ -110,7 +126,9 @@ async function readRecordedRun(
     ({ type, time }) => type === 'ok' && time >= fromNs && time < fromNs + seconds * SECOND,
   );
   const invocations = events.filter(({ type }) => type === 'invoke');
-  return { perSecond: counted.length / seconds, invocations };
+  const { startedAt } = JSON.parse(await readFile(path.join(directory, 'manifest.json'), 'utf8'));
+  const startMs = Date.parse(startedAt) + fromNs / MILLISECOND;
+  return { startMs, perSecond: counted.length / seconds, invocations };
 }
 
 function makeRequestBuilder(prefix: string): (invocation: Invocation) => HttpRequest {
