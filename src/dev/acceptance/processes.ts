@@ -79,6 +79,8 @@ const SIGINT_CLEANUP_MS_MAX = 30_000;
  */
 export async function stopTaggedProcesses(id: string): Promise<void> {
   signalTaggedProcesses(id, 'SIGINT');
+  // A suspended process handles SIGINT only after it resumes.
+  signalTaggedProcesses(id, 'SIGCONT');
   await waitUntil(
     'processes to end',
     SIGINT_CLEANUP_MS_MAX,

@@ -10,7 +10,7 @@ const TIME_SLICE_MS = 100;
  * Suspends two programs in turn until both have exited, so that each runs for half of the time.
  *
  * The speed of a shared host changes within seconds. The ratio of two consecutive measurements
- * therefore varies by 20 %, and that of two interleaved ones by 3 %.
+ * therefore varies by 20 %, and that of two interleaved ones by about 5 %.
  */
 export async function runInTimeSlices(
   first: StartedProcess,

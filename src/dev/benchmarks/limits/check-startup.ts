@@ -11,7 +11,7 @@ const ROUNDS = 41;
 
 export const checkStartup: Scenario = {
   name: 'check-startup',
-  promise: `the installed gong check of 1,000 operations takes at most ${START_RATIO_MAX} times as long as the start of Node`,
+  promise: `the installed gong check of 1,000 operations, none crashed, takes at most ${START_RATIO_MAX} times as long as the start of Node`,
   async run({ id, log }) {
     await using directory = await createTempDirectory();
     const program = path.join(await installTarball(id), 'gong/src/cli/gong.mjs');

@@ -44,32 +44,28 @@ export const etcdRate: Scenario = {
     const directory = path.join(results.path, 'etcd');
     await using etcd = await startEtcdSystem(directory, 1);
     const url = await etcd.leaderUrl();
-    const seconds = MEASUREMENT_SECONDS;
-    const leadIn = WARM_UP_SECONDS;
+    const seconds = WARM_UP_SECONDS + MEASUREMENT_SECONDS;
 
     const startGong = (connections: number): StartedProcess => {
-      const duration = `${leadIn + seconds}s`;
-      const load = ['--concurrency', String(connections), '--duration', duration];
+      const load = ['--concurrency', String(connections), '--duration', `${seconds}s`];
       const args = ['run', '--target', 'etcd', '--endpoints', url, ...load, '--json'];
       return startProcess([GONG_PROGRAM, ...args, '--results-dir', results.path], { id, exit: 0 });
     };
-    const readRun = ({ stdout }: ProcessResult): Promise<RunRateAndInvocations> =>
-      readRecordedRun(JSON.parse(stdout).directory, { leadIn, seconds });
     const file = path.join(results.path, 'autocannon.json');
 
     for (const connections of [10, 64]) {
-      const { invocations } = await readRun(await startGong(connections).ended);
+      const { invocations } = await readRecordedRun(await startGong(connections).ended);
       const pairs: { readonly ours: number; readonly theirs: number }[] = [];
       while (pairs.length < ROUND_COUNT) {
         // Fresh keys make each compare-and-set find the same value as in the recorded run.
         const requests = invocations.map(makeRequestBuilder(`${connections}-${pairs.length}/`));
-        const load = { url, connections, seconds: leadIn + seconds + AUTOCANNON_MARGIN_SECONDS };
+        const load = { url, connections, seconds: seconds + AUTOCANNON_MARGIN_SECONDS };
         await writeFile(file, JSON.stringify({ ...load, requests }));
         const [ours, theirs] = await runInTimeSlices(
           startGong(connections),
           startProcess([AUTOCANNON_PROGRAM, file], { id, exit: 0 }),
         );
-        const { perSecond, startMs } = await readRun(ours);
+        const { perSecond, startMs } = await readRecordedRun(ours);
         pairs.push({ ours: perSecond, theirs: rateInInterval(JSON.parse(theirs.stdout), startMs) });
       }
       const ratios = pairs.map(({ ours, theirs }) => ours / theirs);
@@ -87,7 +83,7 @@ export const etcdRate: Scenario = {
   },
 };
 
-/** Returns the rate of the responses in Gong's measured interval, so that both see the same host. */
+/** Returns the rate of autocannon's responses in the interval in which Gong was measured. */
 function rateInInterval(timesMs: readonly number[], startMs: number): number {
   const endMs = startMs + 1000 * MEASUREMENT_SECONDS;
   must(
@@ -98,9 +94,9 @@ function rateInInterval(timesMs: readonly number[], startMs: number): number {
 }
 
 interface RunRateAndInvocations {
-  /** The Unix time at which the lead-in ends. */
+  /** The Unix time at which the warm-up ends. */
   readonly startMs: number;
-  /** The rate of completed operations after the lead-in. */
+  /** The rate of completed operations after the warm-up. */
   readonly perSecond: number;
   /** All invocations, in their order. */
   readonly invocations: readonly Invocation[];
@@ -111,24 +107,23 @@ interface HistoryLine extends Invocation {
   readonly type: string;
 }
 
-/** Reads the throughput and the invocations of a run. Times are in seconds. */
-async function readRecordedRun(
-  directory: string,
-  { leadIn, seconds }: { readonly leadIn: number; readonly seconds: number },
-): Promise<RunRateAndInvocations> {
+/** Reads the throughput and the invocations of a run. */
+async function readRecordedRun({ stdout }: ProcessResult): Promise<RunRateAndInvocations> {
+  const { directory } = JSON.parse(stdout);
   const history = await readFile(path.join(directory, 'history.jsonl'), 'utf8');
   const events = history
     .trimEnd()
     .split('\n')
     .map((line): HistoryLine => JSON.parse(line));
-  const fromNs = defined(events[0], 'clients began').time + leadIn * SECOND;
+  const fromNs = defined(events[0], 'clients began').time + WARM_UP_SECONDS * SECOND;
   const counted = events.filter(
-    ({ type, time }) => type === 'ok' && time >= fromNs && time < fromNs + seconds * SECOND,
+    ({ type, time }) =>
+      type === 'ok' && time >= fromNs && time < fromNs + MEASUREMENT_SECONDS * SECOND,
   );
   const invocations = events.filter(({ type }) => type === 'invoke');
   const { startedAt } = JSON.parse(await readFile(path.join(directory, 'manifest.json'), 'utf8'));
   const startMs = Date.parse(startedAt) + fromNs / MILLISECOND;
-  return { startMs, perSecond: counted.length / seconds, invocations };
+  return { startMs, perSecond: counted.length / MEASUREMENT_SECONDS, invocations };
 }
 
 function makeRequestBuilder(prefix: string): (invocation: Invocation) => HttpRequest {
