@@ -8,7 +8,7 @@ import type { ExitCode } from '../../lib/exit-codes.ts';
 import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
 import { readRunRecord } from '../../report/index.ts';
 import { createSampleRunDirectory } from '../../report/testing/sample-run.ts';
-import { readRunConfig } from '../run/options.ts';
+import { readWorkloadList } from '../run/mixed-config.ts';
 import type { ReplayOptions } from '../run/replay-file.ts';
 import { type HuntRequest, performHunt } from './hunt.ts';
 import { decideHuntOutcome } from './result.ts';
@@ -23,22 +23,32 @@ const spaceOf = (options: ReplayOptions, nemesis?: string) =>
   resolveSearchSpace({ options, nemesis, defect: undefined });
 
 async function drawTrials(options: ReplayOptions, nemesis?: string): Promise<readonly Trial[]> {
-  const source = new TrialSource({ space: await spaceOf(options, nemesis), seed: '1', options });
+  const limits = { budgetNs: 3_600 * SECOND, jobs: { min: 1, max: 1 } };
+  const space = await spaceOf(options, nemesis);
+  const source = new TrialSource({ space, seed: '1', options, ...limits });
   return Array.from({ length: 60 }, () => source.drawTrial(Infinity));
 }
 
-const writeTarget = (project: ScratchProject, survives: readonly string[]) =>
+const writeTarget = (
+  project: ScratchProject,
+  survives: readonly string[],
+  weaknesses: object[] = [],
+) =>
   project.write(
     'store.ts',
     `export const target = {
       functions: ['read', 'write'], nodes: 3, survives: ${JSON.stringify(survives)},
-      promises: () => ({ consistency: 'linearizable' }),
+      promises: () => ({ consistency: 'linearizable', weaknesses: ${JSON.stringify(weaknesses)} }),
       launch: () => ({ command: 'true' }), probe: async () => ({}), connect: () => ({}),
     };`,
   );
 
 const distinct = (trials: readonly Trial[], name: keyof ReplayOptions) =>
-  new Set(trials.map(({ options }) => options[name]));
+  new Set(
+    trials.flatMap(({ options }): unknown =>
+      name === 'workload' ? options.workload?.split(',') : options[name],
+    ),
+  );
 
 /** Performs a hunt whose trials end with the given exit codes, and interrupts it after the last. */
 async function hunt(exits: readonly ExitCode[], change: Partial<HuntRequest> = {}) {
@@ -89,7 +99,9 @@ test('trials use every kind of workload and every linearizable read mode, and no
 test('trials also use workloads with a weaker promise, and excuse what that promise allows', async () => {
   const trials = await drawTrials({ target: 'nats' });
   expect(distinct(trials, 'workload')).toContain('queue');
-  const registers = trials.filter(({ options }) => options.workload === 'register');
+  const registers = trials.filter(({ options }) =>
+    options.workload?.split(',').includes('register'),
+  );
   expect(distinct(registers, 'allowDocumented')).toEqual(new Set([true]));
 });
 
@@ -134,14 +146,78 @@ test.each([
   expect(findDefaultJobLimits((await spaceOf({ target })).base).max > 1).toBe(isParallel);
 });
 
-test('a hunt begins with one trial of each scenario, and then mixes variations and the search', async () => {
+test('a hunt calibrates, and then gives each scenario a turn before it repeats one', async () => {
   const trials = await drawTrials({ target: 'raft' });
   const names = HUNT_SCENARIOS.map(({ name }) => name);
-  const drawn = trials.map(({ scenario }) => scenario);
-  expect(drawn.slice(0, names.length)).toEqual(names);
-  expect(new Set(drawn.slice(names.length))).toEqual(new Set([undefined, ...names]));
+  const drawn = trials.flatMap(({ rounds = [] }) => rounds.flatMap((name) => name ?? []));
+  for (const cycle of [0, 1]) {
+    const turns = drawn.slice(cycle * names.length, (cycle + 1) * names.length);
+    expect(turns.toSorted()).toEqual(names.toSorted());
+  }
+  expect(trials[0]?.rounds).toEqual(['deposed-leader']);
   expect(trials[0]?.faults[0]).toMatchObject({ shape: 'leader', untilFailover: true });
-  expect(distinct(trials, 'audit')).toEqual(new Set([true]));
+  expect(distinct(trials, 'nodes')).toEqual(new Set(['1', '3', '5']));
+});
+
+test('the first trials draw every permitted kind of fault, and some run without the filter', async () => {
+  const { clusters } = await spaceOf({ target: 'raft' });
+  const trials = (await drawTrials({ target: 'raft' })).slice(1, 14);
+  const kindsOf = (faults: readonly { kind: string }[] = []) =>
+    new Set(faults.map(({ kind }) => kind));
+  const drawn = kindsOf(trials.flatMap(({ faults }) => faults));
+  expect([...kindsOf(clusters[0]?.faults).difference(drawn)]).toEqual([]);
+  const filtered = trials.filter(({ faults }) =>
+    faults.some(({ kind }) => ['power', 'disk', 'crash-point'].includes(kind)),
+  );
+  expect(filtered.length).toBeLessThan(trials.length);
+});
+
+test('audits take at most a fifth of the search, and follow the scenario that needs one', async () => {
+  const trials = await drawTrials({ target: 'raft', nodes: '3' });
+  const audited = trials.filter(({ options }) => options.audit);
+  expect(audited.length).toBeGreaterThan(5);
+  expect(audited.length).toBeLessThan(trials.length);
+  const needing = trials.filter(({ rounds }) => rounds?.includes('follower-behind-snapshot'));
+  expect(needing[0]?.rounds?.at(-1)).toBe('follower-behind-snapshot');
+  expect(needing[0]?.options.audit).toBe(true);
+});
+
+test('a trial mixes at most four workloads, and each has a turn before any has its third', async () => {
+  const mixes = (await drawTrials({ target: 'raft' })).map(
+    ({ options }) => options.workload?.split(',') ?? [],
+  );
+  const all = new Set(mixes.flat());
+  expect(Math.max(...mixes.map(({ length }) => length))).toBe(4);
+  expect(new Set(mixes.flat().slice(0, 2 * all.size))).toEqual(all);
+  const named = await drawTrials({ target: 'raft', workload: 'set,register' });
+  expect(new Set(named.map(({ options }) => options.workload))).toEqual(new Set(['set,register']));
+});
+
+test('a trial fits the rest of the budget, and no round may start after it', async () => {
+  const options = { target: 'raft' };
+  const limits = { budgetNs: 60 * SECOND, jobs: { min: 1, max: 1 } };
+  const source = new TrialSource({ space: await spaceOf(options), seed: '1', options, ...limits });
+  source.drawTrial(60 * SECOND);
+  for (const seconds of [5, 12, 20, 35]) {
+    const { faults } = source.drawTrial(seconds * SECOND);
+    const firsts = Map.groupBy(faults, ({ round }) => round)
+      .values()
+      .map(([first]) => first);
+    expect(faults).not.toEqual([]);
+    for (const first of firsts) expect(first?.atNs).toBeLessThan(seconds * SECOND);
+  }
+});
+
+test('half of the trials omit the faults that would activate an excuse', async () => {
+  using project = new ScratchProject();
+  const weakness = { allows: ['lost-write'], faults: ['kill'], note: 'a kill loses writes' };
+  const target = writeTarget(project, ['partition', 'kill'], [weakness]);
+  const trials = await drawTrials({ target });
+  const excusing = trials.filter(({ faults }) =>
+    faults.some(({ kind }) => kind === 'kill' || kind === 'crash-point'),
+  );
+  expect(excusing.length).toBeGreaterThan(20);
+  expect(excusing.length).toBeLessThanOrEqual(30);
 });
 
 test.each([undefined, 'partition', 'kill:one,pause', 'partition:halves,slow'])(
@@ -151,7 +227,8 @@ test.each([undefined, 'partition', 'kill:one,pause', 'partition:halves,slow'])(
     for (const trial of (await drawTrials({ target: 'raft' }, nemesis)).slice(0, 30)) {
       const schedule = project.write('trial.json', JSON.stringify(toReplayFile(trial)));
       const flags = { ...DEFAULT_RUN_FLAGS, ...addImpliedOptions({ schedule }) };
-      const { plan, audit } = await readRunConfig(flags);
+      const [first] = await readWorkloadList(flags);
+      const { plan = [], audit } = first?.config ?? {};
       expect(plan).toMatchObject(trial.faults.map(({ waitNs: _waitNs, ...fault }) => fault));
       const kinds = [...plan, audit?.isolation ?? [], audit?.restart ?? []].flat();
       expect(kinds.filter(({ kind }) => nemesis?.includes(kind) === false)).toEqual([]);
@@ -178,8 +255,8 @@ test('a hunt without findings lists the scenarios and faults that it did not tes
   const result = await hunt([0, 5]);
   expect(result.scenarios?.slice(0, 3)).toMatchObject([
     { name: 'deposed-leader', trials: 1 },
-    { trials: 1, reached: 0 },
     { trials: 0, reached: 0, obstacle: null },
+    { trials: 1, reached: 0 },
   ]);
   const text = describeHuntResult(result, createDiscardingStream());
   expect(text).toMatch(/goal not reached[^]*no passed trial reached the goal[^]*longer --budget/);

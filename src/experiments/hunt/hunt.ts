@@ -4,7 +4,7 @@ import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { appendKeyLocation } from '../../results/key-locations.ts';
 import { DATA_LOSS_ERROR_CODE } from '../run/data-loss.ts';
 import { FULL_STORE_ERROR_CODE } from '../run/full-store.ts';
-import { AUDITED_RECOVERY_NS } from '../../harness/faults/plan.ts';
+import { FINAL_RECOVERY_NS } from '../../harness/faults/plan.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { EXIT, worstExit, interruptExit } from '../../lib/exit-codes.ts';
 import { KeyedSerialQueue } from '../../lib/serial-queue.ts';
@@ -12,7 +12,7 @@ import { describeClusterFinding, exitCodeName } from '../../report/index.ts';
 import { classifyRunExit, type SearchRun, tolerateInconclusiveRuns } from '../outcome/run-class.ts';
 import { countInjectedFaults } from './coverage.ts';
 import { waitForIdleCores } from './idle-cores.ts';
-import { dropUnusedFaults, shrinkAndMeasure } from './reproduce.ts';
+import { dropUnusedFaults, keepFailingWorkload, shrinkAndMeasure } from './reproduce.ts';
 import {
   decideHuntOutcome,
   HUNT_SCHEMA_VERSION,
@@ -22,9 +22,8 @@ import {
   type TrialCounts,
 } from './result.ts';
 import { createHuntDirectory, locateReplay, writeReplayFile } from './save.ts';
-import type { JobLimits } from './space.ts';
-import { hasReachedScenarioGoal, PassedTrials } from './tested.ts';
-import { describeTrialLoad } from './text.ts';
+import { judgeScenarios, PassedTrials } from './tested.ts';
+import { describeTrialLoad, listTrialLoads } from './text.ts';
 import { runTrial, type Trial, type TrialResult } from './trial.ts';
 import { TrialSource, type TrialSourceOptions } from './trial-source.ts';
 import { HuntEvidence } from './evidence.ts';
@@ -40,8 +39,10 @@ import { markUnfinished } from '../outcome/unfinished.ts';
 
 /** No trial starts with less time than this for its faults. */
 const TRIAL_LENGTH_NS_MIN = 3 * SECOND;
-/** The time for startup, recovery, the audit and checking, until trials have shown it. */
-const TRIAL_OVERHEAD_NS = 7 * SECOND;
+/** The time from the start of a trial to its load, until trials have shown it. */
+const TRIAL_STARTUP_NS = 2 * SECOND;
+/** The load ends with the budget. The last trials get this long for their final reads and checks. */
+const GRACE = { leastNs: 45 * SECOND, startups: 5 };
 const BUDGET_POLL_MS = 200;
 /** If this many trials fail to start and none has succeeded, further ones would fail too. */
 const STARTUP_FAILURES_MAX = 3;
@@ -50,10 +51,8 @@ const SHRINK_BUDGET_NS_MIN = 120 * SECOND;
 
 export interface HuntRequest extends TrialSourceOptions {
   readonly defect: string | undefined;
-  readonly budgetNs: number;
   /** The time for shrinking and measuring all findings; 0 to skip both. */
   readonly shrinkBudgetNs: number | undefined;
-  readonly jobs: JobLimits;
   readonly keepGoing: boolean;
   readonly resultsDir: string;
   readonly signal: AbortSignal;
@@ -108,12 +107,13 @@ class Hunt {
   readonly #passed = new PassedTrials();
   /** The first trial of each finding. */
   readonly #failures = new Map<string, SavedFailure>();
+  readonly #notes = new Set<string>();
   readonly #runs: SearchRun[] = [];
   readonly #evidence: HuntEvidence;
   #directory: string | undefined;
   #lastProblem: EndedTrial | undefined;
   #warning: string | null = null;
-  #overheadNs = TRIAL_OVERHEAD_NS;
+  #startupNs = TRIAL_STARTUP_NS;
   #startupFailures = 0;
   #started = 0;
   #running = 0;
@@ -180,11 +180,13 @@ class Hunt {
     return Math.round((performance.now() - this.#startMs) * 1e6);
   }
 
-  /** Interrupts the trials that outlast the budget. A hunt needs one trial with a result. */
+  /** Interrupts the trials that far outlast the budget. A hunt needs one trial with a result. */
   #enforceBudget(): void {
     const { passed, failed, inconclusive } = this.#counts;
-    if (passed + failed + inconclusive > 0 && this.#elapsedNs() >= this.#request.budgetNs)
-      this.#searchEnded.abort();
+    const overrunNs = this.#elapsedNs() - this.#request.budgetNs;
+    const graceNs = Math.max(GRACE.leastNs, GRACE.startups * this.#startupNs);
+    if (overrunNs >= 0) this.#budgetSpent.abort();
+    if (passed + failed + inconclusive > 0 && overrunNs >= graceNs) this.#searchEnded.abort();
   }
 
   /** @param isExtra - whether each trial must wait for idle cores */
@@ -195,7 +197,7 @@ class Hunt {
     for (;;) {
       // One at a time, so that each measurement includes the trial that the previous one admitted.
       if (isExtra) await this.#queue.run('admit', () => waitForIdleCores(admitting));
-      const leftNs = budgetNs - this.#elapsedNs() - this.#overheadNs;
+      const leftNs = budgetNs - this.#elapsedNs() - this.#startupNs - FINAL_RECOVERY_NS / 2;
       if (leftNs < TRIAL_LENGTH_NS_MIN && this.#started > 0) this.#budgetSpent.abort();
       if (admitting.aborted) return;
       const trial = this.#source.drawTrial(leftNs);
@@ -223,7 +225,10 @@ class Hunt {
     const { manifest, outcome } = result.record ?? {};
     if (manifest !== undefined && this.#directory !== undefined)
       await this.#evidence.attempt(appendKeyLocation(this.#directory, manifest));
-    for (const note of result.record?.outcome?.notes ?? []) this.#request.observer.print(note);
+    for (const note of new Set(outcome?.notes).difference(this.#notes)) {
+      this.#notes.add(note);
+      this.#request.observer.print(note);
+    }
     // A command that has worked is no mistake of the user, for example after a lost race for a port.
     const hasWorked = this.#counts.passed + this.#counts.failed > 0;
     // A refusal to harm a running cluster applies to the later trials too.
@@ -287,11 +292,15 @@ class Hunt {
     const warning = result.record?.findings.find(({ severity }) => severity === 'warning');
     this.#warning ??= warning === undefined ? null : describeClusterFinding(warning);
     this.#counts[type === 'aborted' ? 'inconclusive' : type]++;
+    const scenarios = judgeScenarios(trial, result.record);
+    const loads = listTrialLoads(trial, result);
     this.#trialLog.push({
       number,
-      load: describeTrialLoad(trial),
-      scenario: trial.scenario,
-      hasReachedGoal: hasReachedScenarioGoal(trial, result.record),
+      load: (loads.find(({ exit }) => exit === result.exit) ?? loads[0])?.load ?? '',
+      scenario: scenarios[0]?.name,
+      hasReachedGoal: scenarios[0]?.hasReachedGoal,
+      loads,
+      scenarios,
       exit: result.exit,
       endedNs: ended.elapsedNs,
       faults: countInjectedFaults(result.record?.faults ?? []),
@@ -314,11 +323,8 @@ class Hunt {
   }
 
   #recordPass({ trial, result }: EndedTrial): void {
-    this.#passed.record(trial, result.record);
-    // The clients may have run longer than planned, while faults waited for their goals.
-    const { startNs = 0, endNs = 0 } = result.record?.statistics ?? {};
-    const overheadNs = result.seconds * SECOND - (endNs - startNs);
-    this.#overheadNs = (this.#overheadNs + overheadNs + AUDITED_RECOVERY_NS) / 2;
+    this.#passed.record(trial, result);
+    this.#startupNs = result.record?.statistics?.startNs ?? this.#startupNs;
   }
 
   async #shrinkFindings(): Promise<readonly HuntFinding[]> {
@@ -341,13 +347,14 @@ class Hunt {
 
   /** @param endNs - undefined to report the finding as it is */
   async #shrinkFinding(failure: SavedFailure, endNs: number | undefined): Promise<HuntFinding> {
-    const { signal, observer, defect } = this.#request;
+    const { signal, observer, defect, space } = this.#request;
     const { name, directory, used, result } = failure;
     const shrunk =
       endNs === undefined
         ? undefined
         : await this.#evidence.attempt(
             shrinkAndMeasure(used, {
+              alone: keepFailingWorkload(used, result, space),
               repeat: (one, times) => this.#repeat(result, one, times),
               jobs: this.#runningMax,
               trialSeconds: result.seconds,

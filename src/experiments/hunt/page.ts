@@ -48,7 +48,12 @@ export async function renderStoredHuntPage(directory: string): Promise<string> {
   const { result } = hunt;
   const { target, exit, seed, startedAt, plantedBug, failoverNs, findings, trialLog } = result;
   const grid = buildHuntGrid(hunt, readEarlierHunts(hunt, GRID_COLUMNS_MAX - 1));
-  const coverage = trialLog.map((trial) => ({ ...trial, subject: trial.load }));
+  const coverage = trialLog.map((trial) => ({
+    ...trial,
+    subject: listLoads(trial)
+      .map(({ load }) => load)
+      .join(', '),
+  }));
   const failover = failoverNs === null ? '' : `; failover in ${formatDuration(failoverNs)}`;
   return renderResultPage({
     headline: `Hunt in ${target}: ${describeHuntOutcome(result)}`,
@@ -123,7 +128,9 @@ export function buildHuntGrid(current: StoredHunt, earlier: readonly StoredHunt[
   const hunts = [current, ...earlier];
   const folder = current.directory;
   const cellOf = (hunt: StoredHunt, load: string): GridCell | undefined => {
-    const own = hunt.result.trialLog.filter((trial) => trial.load === load);
+    const own = hunt.result.trialLog.flatMap((trial) =>
+      listLoads(trial).flatMap((one) => (one.load === load ? { ...trial, ...one } : [])),
+    );
     const exit = worstExit(own.map((trial) => trial.exit));
     const worst = own.find((trial) => trial.exit === exit);
     if (worst === undefined) return undefined;
@@ -132,7 +139,9 @@ export function buildHuntGrid(current: StoredHunt, earlier: readonly StoredHunt[
     const href = linkToTrial(folder, hunt.result, worst) ?? page ?? `#trial-${worst.number}`;
     return { exit, runs: own.length, href };
   };
-  const loads = new Set(hunts.flatMap(({ result }) => result.trialLog.map(({ load }) => load)));
+  const loads = new Set(
+    hunts.flatMap(({ result }) => result.trialLog.flatMap(listLoads).map(({ load }) => load)),
+  );
   return {
     dates: hunts.map(({ result }) => result.startedAt),
     rows: [...loads]
@@ -141,8 +150,15 @@ export function buildHuntGrid(current: StoredHunt, earlier: readonly StoredHunt[
   };
 }
 
-function describeScenario({ scenario = 'search', hasReachedGoal }: LoggedTrial): string {
-  return hasReachedGoal === false ? `${scenario} (goal not reached)` : scenario;
+/** Older results have one workload and at most one scenario for each trial. */
+function listLoads({ loads, load, exit }: LoggedTrial): NonNullable<LoggedTrial['loads']> {
+  return loads ?? [{ load, exit }];
+}
+
+function describeScenarios({ scenarios, scenario, hasReachedGoal = true }: LoggedTrial): string {
+  const turns = scenarios ?? (scenario === undefined ? [] : [{ name: scenario, hasReachedGoal }]);
+  const names = turns.map((one) => one.name + (one.hasReachedGoal ? '' : ' (goal not reached)'));
+  return names.join(', ') || 'search';
 }
 
 function renderTrials({ directory, result }: StoredHunt): Markup {
@@ -155,7 +171,7 @@ function renderTrials({ directory, result }: StoredHunt): Markup {
       { title: 'new states', isNumeric: true },
     ],
     rows: result.trialLog.map((trial) => {
-      const { number, endedNs, exit, load, newStates } = trial;
+      const { number, endedNs, exit, newStates } = trial;
       const href = linkToTrial(directory, result, trial);
       return [
         {
@@ -164,8 +180,10 @@ function renderTrials({ directory, result }: StoredHunt): Markup {
         },
         { content: formatSeconds(endedNs), sortValue: endedNs },
         renderExitCell(exit),
-        describeScenario(trial),
-        load,
+        describeScenarios(trial),
+        listLoads(trial)
+          .map(({ load }) => load)
+          .join(', '),
         describeInjectedFaults([trial]),
         { content: String(newStates), sortValue: newStates },
       ];

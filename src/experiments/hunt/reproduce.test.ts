@@ -67,3 +67,26 @@ test('without time, the whole schedule is reported without a rate', async () => 
     reproduction: { runs: 0, failed: 0, passesToConfirm: null },
   });
 });
+
+test('shrinking first tries the last round with the failing workload alone', async () => {
+  const faults = WHOLE.faults.map((fault, i) => ({ ...fault, round: Math.floor(i / 5) }));
+  const tried: Trial[] = [];
+  const { trial } = await shrinkAndMeasure(
+    { ...WHOLE, faults, options: { workload: 'register,set' } },
+    {
+      alone: { workload: 'set' },
+      async repeat(one, times) {
+        tried.push(one);
+        const fails = one.faults.some(({ seed }) => seed === '16');
+        return Array.from({ length: times }, () => (fails ? 'recurred' : 'absent'));
+      },
+      jobs: 2,
+      trialSeconds: 1,
+      secondsLeft: () => 200 - tried.length,
+      report: () => {},
+    },
+  );
+  expect(tried[0]?.faults.map(({ seed }) => seed)).toEqual(['15', '16', '17', '18', '19']);
+  expect(tried[0]?.options).toEqual({ workload: 'set', duration: '11.5s' });
+  expect([trial.options.workload, trial.faults.length]).toEqual(['set', 1]);
+});

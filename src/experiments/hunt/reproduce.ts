@@ -1,7 +1,8 @@
 import { lookUpShape } from '../../../nemesis/index.ts';
 import { lowerConfidenceBound } from '../../analysis/statistics/proportion.ts';
 import { isInjectedFault, toSchedule } from '../../harness/faults/schedule-file.ts';
-import { SECOND } from '../../lib/duration.ts';
+import { parseDuration, SECOND } from '../../lib/duration.ts';
+import { pickOptions } from '../../lib/options/values.ts';
 import { plural } from '../../lib/text.ts';
 import type { LoadedRunDirectory } from '../../report/index.ts';
 import type { Recurrence } from '../outcome/recurrence.ts';
@@ -14,12 +15,23 @@ import {
   type Reproduction,
   type ReproductionCounts,
 } from './shrink.ts';
-import { durationForFaults, type Trial } from './trial.ts';
+import type { SearchSpace } from './space.ts';
+import { detachRound } from './trial-rounds.ts';
+import { selectSettings } from './trial-settings.ts';
+import {
+  durationForFaults,
+  type Trial,
+  TRIAL_WITHOUT_FAULTS_NS,
+  type TrialResult,
+} from './trial.ts';
 
 const CONFIDENCE = 0.95;
 export const MEASUREMENT_RUNS = 10;
 /** A shrunk schedule that passes this often in a row failed by luck, and is abandoned. */
 const UNLUCKY_PASSES = 4;
+const NARROWING_RUNS = 4;
+/** The usual time for the start, the final reads and the check of a run. */
+const TRIAL_OVERHEAD_NS = 5 * SECOND;
 /** The last faults before a failure are tried on their own first. */
 const RECENT_FAULTS = 2;
 /** Removed faults leave gaps, which are shortened to the longest remaining fault or to this time. */
@@ -28,6 +40,8 @@ const GAP_NS_MIN = 2 * SECOND;
 export interface ReproduceOptions {
   /** Runs a trial several times at once, and returns the results of the completed runs. */
   readonly repeat: (trial: Trial, times: number) => Promise<readonly Recurrence[]>;
+  /** The options of the trial with only its failing workload; undefined if it has no other. */
+  readonly alone?: Trial['options'] | undefined;
   readonly jobs: number;
   /** The duration of the failed trial. */
   readonly trialSeconds: number;
@@ -46,10 +60,69 @@ export function countPassesToConfirm(counts: ReproductionCounts): number | null 
 }
 
 /** Removes the faults that had not started when a trial stopped, and names the sites of the others. */
-export function dropUnusedFaults(trial: Trial, { faults, storage }: LoadedRunDirectory): Trial {
+export function dropUnusedFaults(trial: Trial, record: LoadedRunDirectory): Trial {
+  const { faults, storage, statistics } = record;
   const [plan, firstStart] = [trial.faults, storage?.firstStart?.hit];
   const how = { victims: 'planned', plan, firstStart, lookUpShape } as const;
-  return withFaults(trial, toSchedule(faults.filter(isInjectedFault), how).faults);
+  const injected = faults.filter(isInjectedFault);
+  const { startNs = 0, endNs = 0 } = statistics ?? {};
+  // The failure may have needed the time without faults that preceded it.
+  const quietNs = endNs - Math.max(startNs, ...injected.map(({ healedNs }) => healedNs));
+  const { faults: used } = toSchedule(injected, how);
+  return withFaults(trial, used, Math.min(quietNs, plannedQuietNs(trial)));
+}
+
+/** Returns the time from the end of the last fault to the end of the load. */
+function plannedQuietNs({ faults, options }: Trial): number {
+  const endNs = Math.max(0, ...faults.map(({ atNs, durationNs }) => atNs + durationNs));
+  return (parseDuration(options.duration ?? '') ?? 0) - endNs;
+}
+
+/** Returns `ReproduceOptions.alone`. */
+export function keepFailingWorkload(
+  { options }: Trial,
+  result: TrialResult,
+  space: SearchSpace,
+): Trial['options'] | undefined {
+  const names = options.workload?.split(',') ?? [];
+  const workload = result.failures?.[0]?.workload;
+  const config = space.workloads
+    .flat()
+    .find((one) => one.config.workload.name === workload)?.config;
+  if (names.length < 2 || config === undefined) return undefined;
+  return {
+    ...options,
+    workload: config.workload.name,
+    set: selectSettings(options.set ?? [], [config]),
+  };
+}
+
+/** Tries the last round with the failing workload alone, and then each of these two reductions. */
+async function narrowTrial(whole: Trial, options: ReproduceOptions, runs: number): Promise<Trial> {
+  const { alone, repeat, report, secondsLeft, jobs } = options;
+  const { round } = whole.faults.at(-1) ?? {};
+  const last = whole.faults.filter((one) => one.round === round);
+  const ofRound =
+    last.length < whole.faults.length ? withFaults(whole, detachRound(last)) : undefined;
+  const withAlone = (trial: Trial): Trial => ({
+    ...trial,
+    options: { ...alone, ...pickOptions(trial.options, ['duration']) },
+  });
+  const attempts = [
+    ['the last round with one workload', alone && ofRound && withAlone(ofRound)],
+    ['the last round', ofRound],
+    ['one workload', alone && withAlone(whole)],
+  ] as const;
+  const reservedSeconds = secondsLeft() / 2;
+  for (const [label, trial] of attempts) {
+    for (let done = 0; trial && done < runs && secondsLeft() > reservedSeconds; done += jobs) {
+      const results = await repeat(trial, Math.min(jobs, runs));
+      const failed = results.filter((one) => one === 'recurred').length;
+      report(`trying ${label}: failed ${failed} of ${results.length}`);
+      if (failed > 0) return trial;
+    }
+  }
+  return whole;
 }
 
 /**
@@ -57,6 +130,21 @@ export function dropUnusedFaults(trial: Trial, { faults, storage }: LoadedRunDir
  * that selected the schedule are not part of the measurement, which they would bias.
  */
 export async function shrinkAndMeasure(
+  failed: Trial,
+  options: ReproduceOptions,
+): Promise<{ readonly trial: Trial; readonly reproduction: Reproduction }> {
+  const narrow = await narrowTrial(failed, options, NARROWING_RUNS);
+  const seconds = Math.min(options.trialSeconds, estimateSeconds(narrow));
+  const shrunk = await shrinkFaults(narrow, { ...options, trialSeconds: seconds });
+  const wasUnlucky = narrow !== failed && shrunk.reproduction.failed === 0;
+  return wasUnlucky && options.secondsLeft() > 0 ? shrinkFaults(failed, options) : shrunk;
+}
+
+function estimateSeconds({ options }: Trial): number {
+  return ((parseDuration(options.duration ?? '') ?? Infinity) + TRIAL_OVERHEAD_NS) / SECOND;
+}
+
+async function shrinkFaults(
   whole: Trial,
   options: ReproduceOptions,
 ): Promise<{ readonly trial: Trial; readonly reproduction: Reproduction }> {
@@ -111,13 +199,10 @@ export async function shrinkAndMeasure(
   }
 }
 
-function withFaults(trial: Trial, faults: readonly TrialFault[]): Trial {
-  if (faults.length === 0) return { ...trial, faults };
-  return {
-    ...trial,
-    faults,
-    options: { ...trial.options, duration: durationForFaults(faults, trial.options) },
-  };
+function withFaults(trial: Trial, faults: readonly TrialFault[], quietNs = 0): Trial {
+  const leastNs = faults.length === 0 ? TRIAL_WITHOUT_FAULTS_NS : 0;
+  const duration = durationForFaults(faults, trial.options, Math.max(leastNs, quietNs));
+  return { ...trial, faults, options: { ...trial.options, duration } };
 }
 
 function closeGaps(faults: readonly TrialFault[]): readonly TrialFault[] {

@@ -44,15 +44,23 @@ export interface HuntFinding {
   readonly reproduction: Reproduction | null;
 }
 
+export interface ScenarioTurn {
+  readonly name: string;
+  readonly hasReachedGoal: boolean;
+}
+
 /** A trial of the search. The runs that shrink a finding are not logged. */
 export interface LoggedTrial {
   readonly number: number;
-  /** The workload and read mode, such as `register/lease`. */
+  /** The workload and read mode, such as `register/lease`. Of several, the one with the worst result. */
   readonly load: string;
-  /** Absent for a trial of the search. */
+  /** The first scenario; absent if the trial has none. */
   readonly scenario?: string | undefined;
-  /** Whether the trial of a scenario brought about its situation. */
+  /** Whether that scenario brought about its situation. */
   readonly hasReachedGoal?: boolean | undefined;
+  /** All workloads, and all scenarios that started. Older results lack these two fields. */
+  readonly loads?: readonly { readonly load: string; readonly exit: ExitCode }[];
+  readonly scenarios?: readonly ScenarioTurn[];
   readonly exit: ExitCode;
   /** The end of the trial since the start of the hunt. */
   readonly endedNs: number;
@@ -114,7 +122,8 @@ export interface HuntResult extends OverallOutcome {
   /** The passed trials of each workload, and the faults of each kind that they injected. */
   readonly workloads: Readonly<Record<string, number>>;
   readonly faults: Readonly<Record<string, number>>;
-  /** Older results lack the next four fields. */
+  /** Older results lack the next five fields. This one counts the faults above that showed their evidence. */
+  readonly effectiveFaults?: number;
   readonly scenarios?: readonly ScenarioCoverage[];
   readonly audits?: AuditCoverage;
   readonly untestedFaults?: readonly UntestedFault[];

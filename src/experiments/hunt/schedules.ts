@@ -44,9 +44,20 @@ export const isPartition: FaultPredicate = ({ effects }) => effects.includes('cu
 export const isPause: FaultPredicate = ({ effects, requires }) =>
   effects.includes('may-pause-node') && requires === 'processes';
 
+/** The nodes of a run with such a fault run under the system call filter. */
+export const needsFilter: FaultPredicate = ({ requires }) =>
+  requires === 'storage' || requires === 'disks';
+/** An operation of the store, or a user's own fault. */
+const isCustom: FaultPredicate = ({ requires }) => requires === 'hooks';
+
 /** Kills and partitions expose most bugs. Consecutive schedules use them in these combinations. */
-const PRIMARY_MIXES = [[isKill], [isPartition, isKill], [isPartition], []];
-const OTHER_KIND_PROBABILITY = 0.12;
+const PRIMARY_MIXES = [[isPartition, isKill], [isPartition], [isKill], []];
+/** Consecutive schedules take this many of the other kinds in turn. */
+const OTHER_KINDS = 2;
+/** Storage faults wait for their sites, and so lower the density of a schedule. */
+const STORAGE_KIND_PROBABILITY = 0.2;
+/** Without a leader, a store often loses all service to a fault on several nodes. Lost responses leave it in service. */
+const SINGLE_NODE = { probability: 0.7, shapes: ['one', 'one-way', 'mixed'] };
 const WAIT_UNITS = 2;
 /** These faults wait for the store, often far beyond their duration, so a schedule has few. */
 const SLOW_FAULT_LIMITS: ReadonlyMap<FaultEffect, number> = new Map([
@@ -54,7 +65,7 @@ const SLOW_FAULT_LIMITS: ReadonlyMap<FaultEffect, number> = new Map([
   ['changes-members', 3],
 ]);
 /** Log-uniform ranges, in units: faults that end before an election, and faults that span several. */
-const DURATION_UNITS = { min: 0.5, max: 6 };
+const DURATION_UNITS = { min: 0.5, max: 4 };
 const GAP_UNITS = { min: 0.3, max: 2.5 };
 const LEADER_SHAPE_PROBABILITY = 0.4;
 const FOLLOW_UP_PROBABILITY = 0.4;
@@ -71,7 +82,7 @@ export function faultTimeUnitNs(failoverNs: number | undefined): number {
 }
 
 /**
- * Draws a schedule from a random subset of the fault kinds. Kinds that are left out cannot mask the
+ * Draws a schedule from a subset of the fault kinds. Kinds that are left out cannot mask the
  * effects of the others (Groce et al. 2012, Swarm testing).
  *
  * @param round - the number of schedules drawn before
@@ -99,6 +110,13 @@ export function drawSchedule(
       if (random.float() < FOLLOW_UP_PROBABILITY) faults.push(drawFollowUp(swarm, fault, random));
       atNs += fault.durationNs + drawGap();
     }
+  }
+  const custom = { ...limits, faults: limits.faults.filter(isCustom) };
+  // The store's own operations run all the time, so that the other faults interrupt them.
+  for (let atNs = FIRST_TRIAL_FAULT_NS; custom.faults.length > 0 && atNs < limits.endNs;) {
+    const fault = drawFault(custom, atNs + random.float() * drawGap(), random);
+    faults.push(fault);
+    atNs = fault.atNs + fault.durationNs;
   }
   return fitToLimits(faults, limits);
 }
@@ -135,16 +153,24 @@ function drawKinds(
   const kindsOf = (isWanted: FaultPredicate): string[] => [
     ...new Set(faults.filter(isWanted).map(({ kind }) => kind)),
   ];
-  const all = kindsOf(() => true);
-  const others = kindsOf((one) => !isKill(one) && !isPartition(one));
   const wipes = kindsOf(({ effects }) => effects.includes('deletes-data'));
+  const others = kindsOf(
+    (one) => ![isKill, isPartition, isCustom, needsFilter].some((isKind) => isKind(one)),
+  ).filter((kind) => !wipes.includes(kind));
+  const primary = (PRIMARY_MIXES[round % PRIMARY_MIXES.length] ?? []).flatMap(kindsOf);
+  // The offset keeps a kind from always meeting the same mix.
+  const offset =
+    OTHER_KINDS * round + Math.floor(round / Math.max(PRIMARY_MIXES.length, others.length));
   const kinds = [
-    ...(PRIMARY_MIXES[round % PRIMARY_MIXES.length] ?? []).flatMap(kindsOf),
-    ...others.filter((kind) => !wipes.includes(kind) && random.float() < OTHER_KIND_PROBABILITY),
+    // A wipe is slow, so it occurs only in schedules without kills and partitions.
+    ...(primary.length > 0 ? primary : wipes),
+    ...Array.from(
+      { length: OTHER_KINDS },
+      (_, i) => others[(offset + i) % others.length] ?? [],
+    ).flat(),
+    ...kindsOf(needsFilter).filter(() => random.float() < STORAGE_KIND_PROBABILITY),
   ];
-  // A wipe is slow, so it occurs only in schedules without kills and partitions.
-  if (kinds.length === 0)
-    kinds.push(...random.shuffle(others.length > 0 ? others : all).slice(0, 2));
+  if (kinds.length === 0) kinds.push(...random.shuffle(kindsOf(() => true)).slice(0, OTHER_KINDS));
   return faults.filter(({ kind }) => kinds.includes(kind));
 }
 
@@ -159,7 +185,11 @@ export function drawFault(
   const isOnLeader = onLeader.length > 0 && random.float() < leaderProbability;
   // Only a fault on all nodes at once shows whether acknowledged data is durable.
   const onAll = shapes.filter(({ shape }) => shape === 'all');
-  const { kind, shape } = random.pick(isOnLeader ? onLeader : [...shapes, ...onAll, ...onAll]);
+  const onOne = shapes.filter(({ shape }) => SINGLE_NODE.shapes.includes(shape));
+  const isOnOne =
+    onLeader.length === 0 && onOne.length > 0 && random.float() < SINGLE_NODE.probability;
+  const others = isOnOne ? onOne : [...shapes, ...onAll, ...onAll];
+  const { kind, shape } = random.pick(isOnLeader ? onLeader : others);
   const seed = String(random.integer(0, 999_999));
   const fault = { kind, shape, atNs, durationNs: drawDuration(limits, random), seed };
   // A store that acknowledges a write too early loses it only in the next few milliseconds.
@@ -175,11 +205,12 @@ function drawFollowUp(
 ): TrialFault {
   const { atNs, durationNs } = cause;
   const { hitsLeader = false, effects = [] } = findDrawable(limits, cause) ?? {};
+  const hasLeader = limits.faults.some((one) => one.hitsLeader);
   const [on, fromNs]: [FaultTrigger, number] = effects.includes('changes-members')
     ? ['membership-change', atNs]
     : hitsLeader || effects.includes('moves-leader')
       ? ['election', atNs + 50 * MILLISECOND]
-      : [random.pick(['catch-up', 'election']), atNs + durationNs];
+      : [random.pick(['catch-up', hasLeader ? 'election' : 'write']), atNs + durationNs];
   return { ...drawFault(limits, fromNs, random, 2 * LEADER_SHAPE_PROBABILITY), on };
 }
 

@@ -28,7 +28,3 @@ export function addTestedPoints(
     return tested.size === 0 ? fault : { ...fault, testedPoints: [...tested] };
   });
 }
-
-export function withoutTestedPoints({ testedPoints: _tested, ...fault }: TrialFault): TrialFault {
-  return fault;
-}

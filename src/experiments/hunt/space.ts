@@ -1,26 +1,38 @@
 import { mkdtempDisposableSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import path from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { workloads } from '../../../workloads/index.ts';
 import { buildSampleRequest } from '../../clusters/launch-request.ts';
 import type { Workload } from '../../contracts/workload.ts';
+import { defined } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
+import type { KnownViolationEntry } from '../../results/expectations.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
 import { classifiesEffectsOfLosses } from '../../analysis/anomalies/classify-key.ts';
 import { addCustomNemeses } from '../run/custom-nemesis.ts';
 import { documentedAnomalies } from '../run/documented-anomalies.ts';
 import { loadExpectFlagFile } from '../run/expectations.ts';
+import { canShareRun, readWorkloadList } from '../run/mixed-config.ts';
 import { readsSettingsAfterStart } from '../run/system.ts';
-import { addEngineLimits, readRunConfig, type RunConfig } from '../run/options.ts';
+import {
+  addEngineLimits,
+  findNamedWorkload,
+  listWorkloadNames,
+  readRunConfig,
+  type RunConfig,
+} from '../run/options.ts';
 import type { ReplayOptions } from '../run/replay-file.ts';
 import { findDelayKind, listDrawableFaults } from './drawable-faults.ts';
-import type { DrawableFault } from './schedules.ts';
+import { type DrawableFault, isKill } from './schedules.ts';
 import { DEFAULT_RUN_FLAGS, mergeOptions } from '../../lib/options/values.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
 
 /** Small clusters start sooner, and fewer faults take their quorum. Some bugs need five nodes. */
 const NODE_COUNTS = [3, 3, 3, 5];
+/** A single node has no replica that could repair its mistakes. */
+const SINGLE_NODE = 1;
 const JOBS_MAX = 8;
 /** Containers and heavy targets need about this many cores per cluster. */
 const CORES_PER_HEAVY_JOB = 4;
@@ -39,6 +51,10 @@ export interface WorkloadChoice {
   readonly config: RunConfig;
   /** Whether the target documents violations for this choice, which are then no findings. */
   readonly hasDocumentedAnomalies: boolean;
+  /** The faults and effects that activate an excuse of the target or of `--expect`. */
+  readonly excusingFaults: readonly string[];
+  /** Whether the workload can run beside others. */
+  readonly canShare: boolean;
 }
 
 export interface ClusterChoice {
@@ -77,21 +93,30 @@ export async function resolveSearchSpace(
 ): Promise<SearchSpace> {
   const { options, defect, nemesis } = choices;
   const flags = { ...DEFAULT_RUN_FLAGS, ...options, ...(defect !== undefined && { defect }) };
-  const resolve = (change: ReplayOptions): Promise<RunConfig> =>
-    readRunConfig({ ...flags, ...change });
+  const named = listWorkloadNames(flags);
+  const resolve = async (change: ReplayOptions): Promise<RunConfig> => {
+    if (named.length < 2) return readRunConfig({ ...flags, ...change });
+    // The trials choose the number of clients.
+    const enough = { concurrency: String(4 * named.length), ...options, ...change };
+    const all = await readWorkloadList({ ...flags, ...enough, workload: named.join(',') });
+    const wanted = all.find(({ config }) => config.workload.name === change.workload) ?? all[0];
+    return defined(wanted, 'the list has no workload').config;
+  };
   const planned = await addCustomNemeses(
     await resolveBaseRun(resolve, options),
     nemesis?.split(',') ?? [],
   );
-  await loadExpectFlagFile(flags, warn);
+  const known = (await loadExpectFlagFile(flags, warn))?.entries ?? [];
   const base = choices.probesEngine === true ? await addEngineLimits(planned, warn) : planned;
   const isSizeOpen =
     options.nodes === undefined &&
     base.clusterKind.nodeCount === undefined &&
-    base.target.nodesDefault === undefined &&
-    !base.isUserTarget;
+    base.target.nodesDefault === undefined;
+  // Only a built-in target is known to run with five nodes.
+  const counts = isSizeOpen && !base.isUserTarget ? NODE_COUNTS : NODE_COUNTS.map(() => base.nodes);
+  const hasSingle = isSizeOpen && (await canRunAlone(base, nemesis, resolve));
   const spares = options.spares === undefined ? undefined : base.spares;
-  const clusters = (isSizeOpen ? NODE_COUNTS : [base.nodes]).map((nodes) => {
+  const clusters = [...counts, ...(hasSingle ? [SINGLE_NODE] : [])].map((nodes) => {
     const system = { ...base, nodes };
     const faults = PLANTED_STORES.has(defect ?? '')
       ? []
@@ -101,8 +126,9 @@ export async function resolveSearchSpace(
   const size = base.clusterKind.startsNodes ? { nodes: String(clusters[0]?.nodes) } : {};
   // A Maelstrom program implements one workload.
   const isWorkloadOpen = (options.workload ?? options.bin) === undefined;
-  const names = isWorkloadOpen ? workloads.keys() : [];
-  const found = await listWorkloadChoices(base, names, choices, (change) =>
+  const listed = named.length < 2 ? [] : named.map((name) => findNamedWorkload(name)?.name ?? name);
+  const names = isWorkloadOpen ? workloads.keys() : listed;
+  const found = await listWorkloadChoices(base, names, { ...choices, known }, (change) =>
     resolve({ ...size, ...change }),
   );
   const groups = Map.groupBy(found, ({ config }) =>
@@ -111,7 +137,28 @@ export async function resolveSearchSpace(
   return { base, nemesis, isWorkloadOpen, workloads: [...groups.values()], clusters };
 }
 
-/** Workloads with the same operations test the same code of a store, so they share their trials. */
+/** Whether one node keeps the guarantee of the cluster under the faults, which must include `kill:all`. */
+async function canRunAlone(
+  base: RunConfig,
+  nemesis: string | undefined,
+  resolve: (change: ReplayOptions) => Promise<RunConfig>,
+): Promise<boolean> {
+  try {
+    const alone = await resolve({ nodes: String(SINGLE_NODE) });
+    const promiseOf = ({ promise, target }: RunConfig) => [promise, target.survives];
+    // This throws if a named fault needs more nodes.
+    listDrawableFaults({ ...base, nodes: SINGLE_NODE }, nemesis);
+    return (
+      isDeepStrictEqual(promiseOf(alone), promiseOf(base)) &&
+      listDrawableFaults(base, nemesis).some((one) => isKill(one) && one.shape === 'all')
+    );
+  } catch (error) {
+    if (error instanceof UserError) return false;
+    throw error;
+  }
+}
+
+/** Workloads with the same operations test the same code of a store, so a trial avoids a second one. */
 function hasAllOperationsOf(one: Workload, other: Workload): boolean {
   return other.functions.every((f) => one.functions.includes(f));
 }
@@ -135,7 +182,7 @@ async function resolveBaseRun(
 async function listWorkloadChoices(
   base: RunConfig,
   names: Iterable<string>,
-  { options, defect }: HuntChoices,
+  { options, defect, known }: HuntChoices & { readonly known: readonly KnownViolationEntry[] },
   resolve: (change: ReplayOptions) => Promise<RunConfig>,
 ): Promise<readonly WorkloadChoice[]> {
   // A bug in leases is inactive in any other read mode.
@@ -158,7 +205,10 @@ async function listWorkloadChoices(
       if (isUnclassified && workload !== base.workload.name) continue;
       // Each trial learns the weaknesses of such a stack from its servers.
       const hasDocumentedAnomalies = weaknesses.length > 0 || readsSettingsAfterStart(config);
-      all.push({ config, hasDocumentedAnomalies });
+      const own = known.filter((one) => one.workload === config.workload.name);
+      const excuses = [...weaknesses, ...own.filter((one) => one.target === config.target.name)];
+      const excusingFaults = excuses.flatMap(({ faults = [] }) => faults);
+      all.push({ config, hasDocumentedAnomalies, excusingFaults, canShare: canShareRun(config) });
     }
   }
   // A user who names a weak read mode wants its violations reported, as by `gong run`.

@@ -5,12 +5,20 @@ import type { ClusterEvent, ObservedStatus } from '../../results/cluster-log.ts'
 /** A node lags if its commit index is this far behind. Smaller gaps arise between two probes. */
 const LAG_ENTRIES_MIN = 100;
 
+export interface TimeSpan {
+  readonly fromNs: number;
+  readonly toNs: number;
+}
+
 /**
  * Lists the distinct states that a cluster went through, as short hashes. A state consists of each
  * node's role, whether its term and log are current, and the kinds of fault that affect it. Node
  * names and absolute numbers are left out, so equal states of different runs have equal hashes.
  */
-export function listClusterStates(events: readonly ClusterEvent[]): readonly string[] {
+export function listClusterStates(
+  events: readonly ClusterEvent[],
+  { fromNs, toNs }: TimeSpan = { fromNs: 0, toNs: Infinity },
+): readonly string[] {
   const faults = events.flatMap((event) =>
     event.type === 'fault' && event.outcome === 'injected' ? [event] : [],
   );
@@ -24,7 +32,7 @@ export function listClusterStates(events: readonly ClusterEvent[]): readonly str
     const status = event.type === 'status' ? event : undefined;
     statuses.set(event.node, status);
     termMax = Math.max(termMax, status?.term ?? 0);
-    if (!isRunning) continue;
+    if (!isRunning || event.time < fromNs || event.time > toNs) continue;
     const active = faults.filter((one) => one.startedNs <= event.time && event.time < one.healedNs);
     const commitMax = Math.max(...statuses.values().map((one) => one?.commitIndex ?? 0));
     const nodes = Array.from(statuses, ([node, one]) =>

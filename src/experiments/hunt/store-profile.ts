@@ -2,6 +2,7 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { LoadedRunDirectory } from '../../report/index.ts';
 import type { ReplayOptions } from '../run/replay-file.ts';
 import { measureFailoverNs } from './states.ts';
+import type { TrialWorkload } from './trial.ts';
 
 /** A store may stall for this many failover times, and long enough for reconnection backoffs. */
 const PROGRESS_TIMEOUT = { failovers: 15, leastNs: 10 * SECOND };
@@ -31,9 +32,17 @@ export class StoreProfile {
     return this.failoverNs ?? this.#declaredFailoverNs;
   }
 
-  learn({ faults, load, statistics }: LoadedRunDirectory, { rate }: ReplayOptions): void {
+  learn(
+    { faults, statistics }: LoadedRunDirectory,
+    workloads: readonly TrialWorkload[],
+    { rate }: ReplayOptions,
+  ): void {
     this.failoverNs ??= measureFailoverNs(faults);
-    if (rate === undefined) this.okPerSecond ??= load?.startedPerSecond;
+    const started = workloads.reduce(
+      (sum, { record }) => sum + (record.load?.startedPerSecond ?? 0),
+      0,
+    );
+    if (rate === undefined && started > 0) this.okPerSecond ??= started;
     const medians = (statistics?.rows ?? []).flatMap(({ outcome, latency }) =>
       outcome === 'ok' ? latency.p50Ns : [],
     );

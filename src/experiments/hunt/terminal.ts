@@ -25,6 +25,7 @@ import { hasExcusedViolations } from '../outcome/outcome.ts';
 import { outcomeLines } from '../outcome/render.ts';
 import { type ExperimentControl, sendNote, sendProgress } from '../control.ts';
 import { HUNT_SCENARIOS } from './scenarios/index.ts';
+import { listRounds } from './trial-rounds.ts';
 import { findScenarioObstacle } from './trial-source.ts';
 import { describeOmittedWorkloads, listUndrawnFaults } from './untested.ts';
 import { countInjectedFaults } from './coverage.ts';
@@ -48,7 +49,7 @@ export function describeHuntPlan(
     faults.map(({ kind, shape, isRestricted }) => (isRestricted ? `${kind}:${shape}` : kind)),
   );
   const sizes = listDistinct(
-    space.clusters.map(({ nodes }) => nodes),
+    space.clusters.map(({ nodes }) => nodes).toSorted((a, b) => a - b),
     ' or ',
   );
   const scenarios = HUNT_SCENARIOS.filter((one) => !findScenarioObstacle(one, request));
@@ -97,10 +98,13 @@ export class HuntProgressView implements HuntObserver, Disposable {
       result.exit === EXIT.pass
         ? `pass${hasExcusedViolations(result) ? ' with excused violations' : ''}`
         : (result.finding ?? `${exitCodeName(result.exit)}: ${result.why ?? ''}`);
+    const rounds = listRounds(trial, result.record)
+      .filter(({ span }) => span !== undefined)
+      .map(({ scenario }) => scenario ?? 'dense');
     this.#totals = describeTrialCounts(totals);
     const time = formatSeconds(elapsedNs).padStart(6);
     this.print(
-      `${time}  trial ${number}  ${trial.scenario ?? 'search'}, ${describeTrialLoad(trial)}, ${faults}: ${outcome}`,
+      `${time}  trial ${number}  ${[listDistinct(rounds, ' + '), describeTrialLoad(trial), faults].filter(Boolean).join(', ')}: ${outcome}`,
     );
   }
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { InjectedFault } from '../../contracts/evidence.ts';
 import type { LoadedRunDirectory } from '../../report/index.ts';
-import { hasReachedScenarioGoal } from './tested.ts';
+import { judgeScenarios } from './tested.ts';
 import type { Trial } from './trial.ts';
 
 function cut(heldBytes: number, more: Partial<InjectedFault> = {}): Partial<InjectedFault> {
@@ -21,8 +21,25 @@ function cut(heldBytes: number, more: Partial<InjectedFault> = {}): Partial<Inje
   };
 }
 
+/** Judges a trial whose rounds have these scenarios and faults. */
+function judge(...rounds: readonly (readonly [string, ...Partial<InjectedFault>[]])[]) {
+  const all = rounds.flatMap(([, ...own], round) => own.map((one) => ({ ...one, round })));
+  const faults = all.map((one, fault) => ({ ...one, fault }));
+  const trial = { faults, rounds: rounds.map(([name]) => name) } as unknown as Trial;
+  return judgeScenarios(trial, { faults } as unknown as LoadedRunDirectory);
+}
+
 const hasReached = (scenario: string, ...faults: readonly Partial<InjectedFault>[]) =>
-  hasReachedScenarioGoal({ scenario } as Trial, { faults } as unknown as LoadedRunDirectory);
+  judge([scenario, ...faults])[0]?.hasReachedGoal;
+
+test('a scenario is judged by its own faults, and not at all if its round was skipped', () => {
+  const five = Array.from({ length: 5 }, () => cut(9));
+  const skipped = { outcome: 'skipped' } as unknown as InjectedFault;
+  expect(judge(['storm', cut(9)], ['storm', ...five], ['restart-all', skipped])).toEqual([
+    { name: 'storm', hasReachedGoal: false },
+    { name: 'storm', hasReachedGoal: true },
+  ]);
+});
 
 test('only faults with an effect count towards the goal of a scenario', () => {
   const four = Array.from({ length: 4 }, () => cut(9));

@@ -1,4 +1,7 @@
 import { evidence } from '../../../nemesis/index.ts';
+import type { InjectedFault } from '../../contracts/evidence.ts';
+import type { FaultRecord } from '../../contracts/fault-record.ts';
+import { isInjectedFault } from '../../harness/faults/schedule-file.ts';
 import { wasEffective } from '../../harness/gates/faults.ts';
 import { hasMissedData } from '../../harness/gates/stored-data.ts';
 import { nemeses } from '../../../nemesis/index.ts';
@@ -10,24 +13,37 @@ import {
   readRunSites,
   type RunSites,
 } from '../../results/storage-coverage.ts';
-import type { HuntResult, LoggedTrial, UntestedFault } from './result.ts';
+import type { HuntResult, LoggedTrial, ScenarioTurn, UntestedFault } from './result.ts';
 import { HUNT_SCENARIOS } from './scenarios/index.ts';
 import { findScenarioObstacle, type TrialSourceOptions } from './trial-source.ts';
-import type { Trial } from './trial.ts';
+import { listRounds } from './trial-rounds.ts';
+import type { Trial, TrialResult } from './trial.ts';
 import { listUndrawnFaults, listUsableKinds } from './untested.ts';
 
-/** Returns undefined for a trial of the search. */
-export function hasReachedScenarioGoal(
-  { scenario }: Trial,
+/** A trial passes if one fault of each kind shows its evidence, so the others may have had no effect. */
+function selectEffectiveFaults(
+  faults: readonly FaultRecord[],
   record: LoadedRunDirectory | undefined,
-): boolean | undefined {
-  // A trial passes if one fault of each kind shows its evidence, so the others may have had no effect.
-  const faults = (record?.faults ?? [])
-    .filter((one) => one.outcome === 'injected')
-    .filter((one) => one.isAudit !== true && wasEffective(one, { faults: [], evidence }))
+): readonly InjectedFault[] {
+  return faults
+    .filter(isInjectedFault)
+    .filter((one) => wasEffective(one, { faults: [], evidence }))
     .filter((one) => !hasMissedData(one, record?.gateFailures ?? []));
-  const found = HUNT_SCENARIOS.find(({ name }) => name === scenario);
-  return found?.hasReachedGoal({ faults, audit: record?.audit });
+}
+
+/** Judges each scenario that started by its own faults. */
+export function judgeScenarios(
+  trial: Trial,
+  record: LoadedRunDirectory | undefined,
+): readonly ScenarioTurn[] {
+  return listRounds(trial, record).flatMap(({ scenario: name, records }, round) => {
+    const scenario = HUNT_SCENARIOS.find((one) => one.name === name);
+    const hasStarted = round === 0 || records.some(({ outcome }) => outcome !== 'skipped');
+    if (scenario === undefined || !hasStarted) return [];
+    const faults = selectEffectiveFaults(records, record);
+    const hasReachedGoal = scenario.hasReachedGoal({ faults, audit: record?.audit });
+    return { name: scenario.name, hasReachedGoal };
+  });
 }
 
 /** Collects what the passed trials of a hunt have tested. */
@@ -35,18 +51,24 @@ export class PassedTrials {
   readonly #workloads: Record<string, number> = {};
   readonly #faults: Record<string, number> = {};
   readonly #audits = { changedLeader: 0, restarted: 0 };
+  readonly #ineffectiveKinds = new Set<string>();
   readonly #interrupted = new Set<string>();
   readonly #sites: RunSites[] = [];
   readonly #unobservedFiles = new Set<string>();
   readonly #omissions = new Map<string, AuditOmission>();
+  #effectiveFaults = 0;
 
-  record({ options }: Trial, record: LoadedRunDirectory | undefined): void {
+  record({ options }: Trial, { record, workloads }: TrialResult): void {
     const count = (counts: Record<string, number>, name = ''): void => {
       counts[name] = (counts[name] ?? 0) + 1;
     };
-    count(this.#workloads, options.workload);
-    for (const { outcome, kind, isAudit } of record?.faults ?? []) {
-      if (outcome === 'injected' && isAudit !== true) count(this.#faults, kind);
+    const names = workloads.length > 1 ? workloads.map(({ name }) => name) : [options.workload];
+    for (const name of names) count(this.#workloads, name);
+    const effective = selectEffectiveFaults(record?.faults ?? [], record);
+    this.#effectiveFaults += effective.length;
+    for (const { kind } of record?.faults.filter(isInjectedFault) ?? []) {
+      if (effective.some((one) => one.kind === kind)) count(this.#faults, kind);
+      else this.#ineffectiveKinds.add(kind);
     }
     const sites = record && readRunSites(record);
     if (sites !== undefined) this.#sites.push(sites);
@@ -63,8 +85,8 @@ export class PassedTrials {
   }
 
   /** Records a trial that the end of the search interrupted. */
-  recordInterruption({ scenario }: Trial): void {
-    if (scenario !== undefined) this.#interrupted.add(scenario);
+  recordInterruption({ rounds = [] }: Trial): void {
+    for (const scenario of rounds) if (scenario !== undefined) this.#interrupted.add(scenario);
   }
 
   summarize(
@@ -72,10 +94,21 @@ export class PassedTrials {
     options: TrialSourceOptions,
     storageObstacle: string | undefined,
   ): Required<
-    Pick<HuntResult, 'workloads' | 'faults' | 'scenarios' | 'audits' | 'untestedFaults' | 'storage'>
+    Pick<
+      HuntResult,
+      | 'workloads'
+      | 'faults'
+      | 'effectiveFaults'
+      | 'scenarios'
+      | 'audits'
+      | 'untestedFaults'
+      | 'storage'
+    >
   > {
     const scenarios = HUNT_SCENARIOS.map((scenario) => {
-      const own = trialLog.filter((trial) => trial.scenario === scenario.name);
+      const own = trialLog.flatMap(({ exit, scenarios: turns = [] }) =>
+        turns.filter(({ name }) => name === scenario.name).map((turn) => ({ ...turn, exit })),
+      );
       const reached = own.filter(
         ({ exit, hasReachedGoal }) => exit === EXIT.pass && hasReachedGoal,
       );
@@ -91,7 +124,11 @@ export class PassedTrials {
     const notReached = Array.from(drawable, (kind): UntestedFault => ({
       kind,
       isSurvived: true,
-      remedy: (needsFiles(kind) ? storageObstacle : undefined) ?? 'pass a longer --budget',
+      remedy:
+        (needsFiles(kind) ? storageObstacle : undefined) ??
+        (this.#ineffectiveKinds.has(kind)
+          ? 'injected, but without an observed effect'
+          : 'pass a longer --budget'),
     }));
     const untestedFaults = [...notReached, ...listUndrawnFaults(space)].filter(
       ({ kind }) => this.#faults[kind] === undefined,
@@ -104,6 +141,7 @@ export class PassedTrials {
     return {
       workloads: this.#workloads,
       faults: this.#faults,
+      effectiveFaults: this.#effectiveFaults,
       scenarios,
       audits,
       untestedFaults,

@@ -16,10 +16,22 @@ import type {
   TrialCounts,
   UntestedFault,
 } from './result.ts';
-import type { Trial } from './trial.ts';
+import type { Trial, TrialResult } from './trial.ts';
 
 export function describeTrialLoad({ options: { workload, readMode, sessions } }: Trial): string {
   return `${workload}/${readMode}${sessions === true ? '/sessions' : ''}`;
+}
+
+/** Returns each workload of a trial with its own result. */
+export function listTrialLoads(
+  trial: Trial,
+  result: TrialResult,
+): NonNullable<LoggedTrial['loads']> {
+  if (result.workloads.length < 2) return [{ load: describeTrialLoad(trial), exit: result.exit }];
+  return result.workloads.map(({ name: workload, exit }) => ({
+    load: describeTrialLoad({ ...trial, options: { ...trial.options, workload } }),
+    exit,
+  }));
 }
 
 export function describeHuntOutcome({ findings, exit, excused }: HuntResult): string {

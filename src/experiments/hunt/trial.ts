@@ -20,14 +20,16 @@ import type { TrialFault } from './schedules.ts';
 /** A history that needs longer is skipped, because further trials are worth more. */
 const TRIAL_CHECKER_BUDGET = '15s,2GiB';
 
+export const TRIAL_WITHOUT_FAULTS_NS: number = 5 * SECOND;
+
 /** One short run. A replay file holds all of it. */
 export interface Trial {
   readonly options: ReplayOptions;
   readonly faults: readonly TrialFault[];
   /** If false, the faults run one at a time, and each is extended until it shows its evidence. */
   readonly isExact: boolean;
-  /** The name of the scenario; undefined for a trial of the search. */
-  readonly scenario?: string | undefined;
+  /** The scenario of each round; undefined for a dense round. */
+  readonly rounds?: readonly (string | undefined)[] | undefined;
 }
 
 export interface TrialResult extends Pick<RunOutcome, 'excused'> {
@@ -58,10 +60,18 @@ export function toReplayFile({ options, faults, isExact }: Trial): object {
   return { schema: 1, options, ...serializeSchedule(schedule) };
 }
 
-/** Returns the shortest `--duration` that fits the faults and the recovery from them. */
-export function durationForFaults(faults: readonly TrialFault[], { audit }: ReplayOptions): string {
-  const recoveryNs = audit === true ? AUDITED_RECOVERY_NS : FINAL_RECOVERY_NS;
-  const endNs = Math.max(...faults.map(({ atNs, durationNs }) => atNs + durationNs));
+/**
+ * Returns the shortest `--duration` that fits the faults and the recovery from them.
+ *
+ * @param quietNs - the least time after the last fault
+ */
+export function durationForFaults(
+  faults: readonly TrialFault[],
+  { audit }: ReplayOptions,
+  quietNs = 0,
+): string {
+  const recoveryNs = Math.max(quietNs, audit === true ? AUDITED_RECOVERY_NS : FINAL_RECOVERY_NS);
+  const endNs = Math.max(0, ...faults.map(({ atNs, durationNs }) => atNs + durationNs));
   return `${Math.ceil((10 * (endNs + recoveryNs)) / SECOND) / 10}s`;
 }
 

@@ -8,7 +8,6 @@ import { findMissingFailover, type HuntScenario } from './scenario.ts';
 export const deposedLeader: HuntScenario = {
   name: 'deposed-leader',
   load: 'any',
-  weight: 2,
   findMissingMeans: findMissingFailover,
   draw(schedule) {
     const { context, random } = schedule;
@@ -26,8 +25,7 @@ export const deposedLeader: HuntScenario = {
       Array.from({ length: repeats }, () => step),
     );
     for (const { fault, onlyReads } of all) {
-      // The first trial must reach every node, however short the budget is.
-      if (schedule.hasTime() || (repeats > 1 && !context.isVariation))
+      if (schedule.hasTime())
         schedule.addUntilGoal(fault, { untilFailover: true, ...(onlyReads && { onlyReads }) });
     }
     schedule.delayAllLinks(schedule.vary(0, 0.1));

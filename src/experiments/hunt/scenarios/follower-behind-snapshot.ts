@@ -10,7 +10,7 @@ import { findMissingFailover, type HuntScenario } from './scenario.ts';
 export const followerBehindSnapshot: HuntScenario = {
   name: 'follower-behind-snapshot',
   load: 'writes',
-  weight: 2,
+  needsAudit: true,
   findMissingMeans: findMissingFailover,
   draw(schedule) {
     const onFollower = schedule.find([isKill, isPartition, isPause], 'follower', 'one');

@@ -12,7 +12,6 @@ const DELAY_SHARE = 0.15;
 export const interruptedElection: HuntScenario = {
   name: 'interrupted-election',
   load: 'open',
-  weight: 2,
   findMissingMeans: (means) =>
     findMissingLeaderCuts(means) ?? (means.delayKind === undefined ? 'slow links' : undefined),
   draw(schedule) {

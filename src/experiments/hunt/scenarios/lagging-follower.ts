@@ -13,13 +13,12 @@ export function drawMissedWrites({ context, random }: ScenarioSchedule): number 
 }
 
 /**
- * A follower misses many writes, and no further fault follows. Any election would restart its
- * replication, and so hide that it never catches up.
+ * A follower misses many writes, and must catch up before the next round. Any election would restart
+ * its replication, and so hide that it never does.
  */
 export const laggingFollower: HuntScenario = {
   name: 'lagging-follower',
   load: 'writes',
-  weight: 1,
   findMissingMeans: (means) => findMissingIsolation(means, 'follower'),
   draw(schedule) {
     const kinds = [schedule.vary(isKill, isPartition, isPause), isPartition, isKill, isPause];

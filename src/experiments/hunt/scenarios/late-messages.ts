@@ -2,8 +2,8 @@ import { SECOND } from '../../../lib/duration.ts';
 import { isPartition } from '../schedules.ts';
 import { type HuntScenario } from './scenario.ts';
 
-const LENGTH_FAILOVERS = 30;
-const LENGTH_NS_MIN = 8 * SECOND;
+const LENGTH_FAILOVERS = 20;
+const LENGTH_NS_MIN = 6 * SECOND;
 const LEADER_CUT_PROBABILITY = 0.5;
 
 /**
@@ -13,7 +13,6 @@ const LEADER_CUT_PROBABILITY = 0.5;
 export const lateMessages: HuntScenario = {
   name: 'late-messages',
   load: 'open',
-  weight: 3,
   findMissingMeans: ({ delayKind, hasFixedPrimary }) =>
     hasFixedPrimary
       ? 'a store that fails over'

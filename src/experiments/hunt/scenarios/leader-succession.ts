@@ -13,7 +13,6 @@ const DELAY_SHARES = [0, 0.1, 0.03];
 export const leaderSuccession: HuntScenario = {
   name: 'leader-succession',
   load: 'open',
-  weight: 3,
   findMissingMeans: findMissingLeaderCuts,
   draw(schedule) {
     const { failoverNs } = schedule.context;

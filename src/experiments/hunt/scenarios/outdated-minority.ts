@@ -27,7 +27,6 @@ const FULL_RESTART_PROBABILITY = 0.5;
 export const outdatedMinority: HuntScenario = {
   name: 'outdated-minority',
   load: 'any',
-  weight: 1,
   findMissingMeans(means) {
     if (!means.hasLeader) return 'a target that reports its leader';
     const needed = [

@@ -13,7 +13,6 @@ const STARTUP_NS_MAX = 20 * SECOND;
 export const restartAll: HuntScenario = {
   name: 'restart-all',
   load: 'writes',
-  weight: 1,
   findMissingMeans: (means) =>
     findFault(means, [isKill], means.nodes > 1 ? 'all' : 'one') ? undefined : 'a kill of all nodes',
   draw(schedule) {

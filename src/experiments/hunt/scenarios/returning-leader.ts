@@ -14,7 +14,6 @@ const OVERLAP_NS = 30 * MILLISECOND;
 export const returningLeader: HuntScenario = {
   name: 'returning-leader',
   load: 'open',
-  weight: 2,
   findMissingMeans: findMissingLeaderCuts,
   draw(schedule) {
     const cut = schedule.find([isPartition], 'leader-minority', 'leader');

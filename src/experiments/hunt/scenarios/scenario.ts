@@ -18,6 +18,7 @@ import {
 const GOAL_FAULT_NS = 100 * MILLISECOND;
 /** Without a leader, no failover may ever show, so a fault lasts at least this many failover times. */
 const LEADERLESS_FAULT_FAILOVERS = 1.2;
+const ASSUMED_WRITES_PER_SECOND = 300;
 /** The clients need this long to work normally again, however fast the election is. */
 const RECOVERY_NS_MIN = 500 * MILLISECOND;
 /** The delay of all links starts before the first fault, and has a lane of its own. */
@@ -46,12 +47,12 @@ export interface ScenarioContext extends ScenarioMeans {
   readonly failoverNs: number;
   /** The writes per second that the store has shown; undefined before the first trial has ended. */
   readonly writesPerSecond: number | undefined;
-  /** False for the first trial of a scenario, which has its classic form. */
+  /** False for the first turn of a scenario, which has its classic form. */
   readonly isVariation: boolean;
 }
 
 export interface FinishedScenario {
-  /** The faults that showed their evidence, without those of the audit. */
+  /** The scenario's own faults that showed their evidence. */
   readonly faults: readonly InjectedFault[];
   readonly audit: AuditRecord | undefined;
 }
@@ -61,8 +62,8 @@ export interface HuntScenario {
   readonly name: string;
   /** `writes` is a closed loop of mostly writes. An `open` loop keeps sending to every node. */
   readonly load: 'any' | 'writes' | 'open';
-  /** The relative frequency of its variations. */
-  readonly weight: number;
+  /** Whether only an audit shows the damage that the scenario may cause. */
+  readonly needsAudit?: true;
   /** Returns what the scenario lacks in this cluster, such as `partitions`. */
   findMissingMeans(means: ScenarioMeans): string | undefined;
   draw(schedule: ScenarioSchedule): readonly TrialFault[];
@@ -143,10 +144,15 @@ export class ScenarioSchedule {
     return this.#faults.toSorted((a, b) => a.atNs - b.atNs);
   }
 
+  /** The time at which the last fault and the recovery from it will probably have ended. */
+  get expectedEndNs(): number {
+    return this.atNs + this.#extensionNs;
+  }
+
   /** Whether a further fault fits. The first one always does. */
   hasTime(lengthNsMax: number = Infinity): boolean {
     const endNs = Math.min(lengthNsMax, this.context.limits.endNs);
-    return this.#faults.length === 0 || this.atNs + this.#extensionNs < endNs;
+    return this.#faults.length === 0 || this.expectedEndNs < endNs;
   }
 
   /** Draws a log-uniform time between two multiples of the failover time. */
@@ -154,7 +160,7 @@ export class ScenarioSchedule {
     return drawLogUniform({ min, max }, this.random) * this.context.failoverNs;
   }
 
-  /** Returns `classic` in the first trial of the scenario, and else a random element of the list. */
+  /** Returns `classic` in the first turn of the scenario, and else a random element of the list. */
   vary<T>(classic: T, ...others: readonly T[]): T {
     return this.context.isVariation ? this.random.pick([classic, ...others]) : classic;
   }
@@ -193,7 +199,7 @@ export class ScenarioSchedule {
   /** Adds a fault that lasts until its goal, and the time to recover from it. */
   addUntilGoal(fault: FaultChoice | undefined, details: FaultDetails): void {
     if (fault === undefined) return;
-    const { failoverNs, writesPerSecond = Infinity, hasLeader } = this.context;
+    const { failoverNs, writesPerSecond = ASSUMED_WRITES_PER_SECOND, hasLeader } = this.context;
     const { untilFailover = false, untilWrites = 0 } = details;
     const includesFailover = untilFailover && !hasLeader;
     this.add(

@@ -33,7 +33,7 @@ function requireFault(isKind: FaultPredicate, name: string): HuntScenario['findM
   return ({ faults }: ScenarioMeans) => (faults.some(isKind) ? undefined : name);
 }
 
-/** Adds up to `count` faults of a kind. The classic trial takes the shapes in order. */
+/** Adds up to `count` faults of a kind. The first turn takes the shapes in order. */
 function addFaults(
   schedule: ScenarioSchedule,
   isKind: FaultPredicate,
@@ -67,7 +67,6 @@ function addFaults(
 export const crashPoints: HuntScenario = {
   name: 'crash-points',
   load: 'writes',
-  weight: 2,
   findMissingMeans: requireFault(isCrashPoint, 'crash points'),
   draw: (schedule) =>
     addFaults(schedule, isCrashPoint, {
@@ -81,7 +80,6 @@ export const crashPoints: HuntScenario = {
 export const powerFailures: HuntScenario = {
   name: 'power-failures',
   load: 'writes',
-  weight: 1,
   findMissingMeans: requireFault(isPower, 'power failures'),
   draw: (schedule) =>
     addFaults(schedule, isPower, {
@@ -96,7 +94,6 @@ export const powerFailures: HuntScenario = {
 export const diskErrors: HuntScenario = {
   name: 'disk-errors',
   load: 'open',
-  weight: 1,
   findMissingMeans: requireFault(isSiteError, 'disk errors'),
   draw: (schedule) =>
     addFaults(schedule, isSiteError, {

@@ -2,8 +2,8 @@ import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { isKill, isPartition, isPause } from '../schedules.ts';
 import { type FaultChoice, type HuntScenario } from './scenario.ts';
 
-const LENGTH_FAILOVERS = 30;
-const LENGTH_NS_MIN = 8 * SECOND;
+const LENGTH_FAILOVERS = 20;
+const LENGTH_NS_MIN = 6 * SECOND;
 const INSTANT_RESTART_NS = 10 * MILLISECOND;
 const FAULTS_MIN = 5;
 
@@ -14,7 +14,6 @@ const FAULTS_MIN = 5;
 export const storm: HuntScenario = {
   name: 'storm',
   load: 'open',
-  weight: 3,
   findMissingMeans: ({ faults }) => (faults.some(isPartition) ? undefined : 'partitions'),
   draw(schedule) {
     const { context, random } = schedule;

@@ -1,0 +1,286 @@
+import { SECOND } from '../../lib/duration.ts';
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
+import {
+  type HuntScenario,
+  type ScenarioContext,
+  type ScenarioMeans,
+  ScenarioSchedule,
+} from './scenarios/scenario.ts';
+import { isKill, isPartition, needsFilter, type TrialFault } from './schedules.ts';
+import type { ScheduleSearch } from './search.ts';
+import type { Trial } from './trial.ts';
+
+/** Each length is a number of `ScheduleLimits.unitNs`, with a lower limit for fast stores. */
+const DENSE_LENGTH = { units: 8, leastNs: 6 * SECOND };
+const SCENARIO_LENGTH = { units: 25, leastNs: 10 * SECOND };
+/** No further round is added to a trial with less than this share of a dense round left. */
+const LAST_ROUND_SHARE_MIN = 0.4;
+/** The first fault of a round follows the previous round by this time and its own lead. */
+const ROUND_GAP_NS = SECOND / 2;
+/** A trial may take this multiple of its planned length before it skips its last rounds. */
+const OVERRUN_MAX = 1.5;
+/**
+ * The share of the time for dense rounds. Most scenarios aim at a leader, and each must have had its
+ * turn before a short hunt ends.
+ */
+const DENSE_SHARE = { firstCycle: 0.25, later: 0.4, withoutLeader: 0.65 };
+
+/** The faults of one scenario or of one dense round, timed as if they began a trial. */
+interface Round extends Pick<Trial, 'faults' | 'isExact'> {
+  readonly scenario: HuntScenario | undefined;
+  readonly isClassic: boolean;
+  /** Includes the expected waits for goals. */
+  readonly lengthNs: number;
+}
+
+export interface RoundRequest {
+  /** `limits.endNs` is the time for all rounds. */
+  readonly context: Omit<ScenarioContext, 'isVariation'>;
+  /** No round starts after this time. */
+  readonly leftNs: number;
+  /** The expected time of an audit. */
+  readonly auditNs: number;
+  /** A calibration has a single round. */
+  readonly isCalibration: boolean;
+  /** Whether the trial may have faults that need the system call filter. */
+  readonly mayUseFilter: boolean;
+  /** Whether the user has named the faults, each of which must then show its evidence. */
+  readonly areFaultsNamed: boolean;
+}
+
+export interface DrawnRounds extends Pick<Trial, 'faults' | 'isExact' | 'rounds'> {
+  readonly load: HuntScenario['load'];
+  readonly lengthNs: number;
+  readonly needsAudit: boolean;
+  /** Whether a scenario has its first turn. */
+  readonly hasClassic: boolean;
+}
+
+/**
+ * Chains scenarios and dense rounds of random faults. A cycle gives each scenario one turn, and the
+ * next cycle begins only when none is left.
+ */
+export class RoundPlanner {
+  readonly #scenarios: readonly HuntScenario[];
+  readonly #search: ScheduleSearch;
+  /** The scenarios that have had no turn in this cycle. */
+  #agenda: HuntScenario[];
+  #cycle = 0;
+  readonly #plannedNs = { dense: 0, all: 0 };
+
+  constructor(scenarios: readonly HuntScenario[], search: ScheduleSearch) {
+    this.#scenarios = scenarios;
+    this.#search = search;
+    this.#agenda = [...scenarios];
+  }
+
+  /** The number of completed cycles. */
+  get cycle(): number {
+    return this.#cycle;
+  }
+
+  /** Begins the next cycle if these means allow no scenario that is left, and returns whether it did. */
+  renewAgenda(means: ScenarioMeans, random: SeededRandomGenerator): boolean {
+    if (this.#agenda.some((one) => one.findMissingMeans(means) === undefined)) return false;
+    this.#agenda = random.shuffle(this.#scenarios);
+    this.#cycle++;
+    return true;
+  }
+
+  /** Gives a scenario its turn again, because its trial ended before its round. */
+  postpone(name: string): void {
+    const scenario = this.#scenarios.find((one) => one.name === name);
+    if (scenario !== undefined && !this.#agenda.includes(scenario)) this.#agenda.unshift(scenario);
+  }
+
+  draw(request: RoundRequest, random: SeededRandomGenerator): DrawnRounds {
+    const { context, isCalibration } = request;
+    const denseNs = scale(DENSE_LENGTH, context);
+    const usable = this.#agenda
+      .filter((one) => one.findMissingMeans(context) === undefined)
+      .filter(
+        (one) =>
+          isCalibration ||
+          measureAuditExcessNs(one, request) + denseNs <= Math.max(denseNs, context.limits.endNs),
+      );
+    const isDenseTrial = !isCalibration && this.#measureDenseDeficitNs(context) >= denseNs;
+    const first = isDenseTrial ? undefined : usable[0];
+    const load = first?.load === 'writes' ? 'writes' : (first?.load ?? 'any');
+    const isOfLoad = (one: HuntScenario): boolean =>
+      (one.load === 'writes') === (load === 'writes');
+    const rounds: Round[] = [];
+    for (let leftNs = context.limits.endNs; ;) {
+      const isDenseDue = rounds.length > 0 && this.#measureDenseDeficitNs(context) >= denseNs / 2;
+      const own = { ...request, context: limitRound(context, leftNs, rounds.length === 0) };
+      const candidates = usable.filter(
+        (one) =>
+          isOfLoad(one) &&
+          (rounds.length === 0 || measureAuditExcessNs(one, request) + denseNs <= leftNs),
+      );
+      const prefersDense = isDenseDue || (isDenseTrial && rounds.length === 0);
+      const round =
+        (prefersDense ? this.#drawDenseRound(own, rounds, random) : undefined) ??
+        this.#drawScenarioRound(own, candidates, rounds, random) ??
+        this.#drawDenseRound(own, rounds, random);
+      if (round === undefined) break;
+      rounds.push(round);
+      this.#plannedNs.all += round.lengthNs;
+      if (round.scenario === undefined) this.#plannedNs.dense += round.lengthNs;
+      leftNs -= round.lengthNs + ROUND_GAP_NS + measureAuditExcessNs(round.scenario, request);
+      if (isCalibration || leftNs < LAST_ROUND_SHARE_MIN * denseNs) break;
+    }
+    const needsOpenLoop = rounds.some(({ scenario }) => scenario?.load === 'open');
+    return { ...chainRounds(rounds, request), load: needsOpenLoop ? 'open' : load };
+  }
+
+  #measureDenseDeficitNs({ hasLeader }: ScenarioMeans): number {
+    const { firstCycle, later, withoutLeader } = DENSE_SHARE;
+    const share = hasLeader ? (this.#cycle === 0 ? firstCycle : later) : withoutLeader;
+    return share * this.#plannedNs.all - this.#plannedNs.dense;
+  }
+
+  #drawScenarioRound(
+    { context, mayUseFilter, isCalibration }: RoundRequest,
+    candidates: readonly HuntScenario[],
+    earlier: readonly Round[],
+    random: SeededRandomGenerator,
+  ): Round | undefined {
+    const isClassic = this.#cycle === 0;
+    const fullNs = scale(SCENARIO_LENGTH, context);
+    // The rest of a trial goes to a dense round, because a shortened scenario would use up its turn.
+    if (earlier.length > 0 && context.limits.endNs < fullNs / 2) return undefined;
+    // A calibration must reach every node, however short the budget is.
+    const endNs = isCalibration ? fullNs : Math.min(context.limits.endNs, fullNs);
+    const limits = { ...context.limits, endNs };
+    for (const scenario of candidates.filter((one) => this.#agenda.includes(one))) {
+      const schedule = new ScenarioSchedule(
+        { ...context, limits, isVariation: !isClassic },
+        random,
+      );
+      const { faults, isExact } = toTimedSchedule(scenario.draw(schedule), context);
+      const isFirst = earlier.length === 0;
+      const fits =
+        isFirst ||
+        (isExact === earlier[0]?.isExact && (mayUseFilter || !usesFilter(faults, context)));
+      // A scenario that needs more time than is left draws no faults.
+      if (faults.length === 0 || !fits) continue;
+      this.#agenda = this.#agenda.filter((one) => one !== scenario);
+      const lengthNs = Math.max(findEndNs(faults), schedule.expectedEndNs);
+      return { scenario, faults, isExact, isClassic, lengthNs };
+    }
+    return undefined;
+  }
+
+  #drawDenseRound(
+    { context, mayUseFilter }: RoundRequest,
+    earlier: readonly Round[],
+    random: SeededRandomGenerator,
+  ): Round | undefined {
+    // Faults with exact timing drift, so only a sequence guarantees that they never overlap.
+    const { limits, mayOverlap: isExact } = context;
+    if (earlier.some((one) => one.isExact !== isExact)) return undefined;
+    const unfiltered = limits.faults.filter((one) => !needsFilter(one));
+    const longestNs = SECOND + (limits.faultDuration?.maxNs ?? limits.unitNs);
+    if (earlier.length > 0 && limits.endNs < longestNs) return undefined;
+    const faults = this.#search.drawSchedule(
+      {
+        ...limits,
+        faults: mayUseFilter || unfiltered.length === 0 ? limits.faults : unfiltered,
+        endNs: Math.max(longestNs, Math.min(limits.endNs, scale(DENSE_LENGTH, context))),
+        endNsMax: 0,
+      },
+      random,
+    );
+    if (faults.length === 0) return undefined;
+    return { scenario: undefined, faults, isExact, isClassic: false, lengthNs: findEndNs(faults) };
+  }
+}
+
+function scale(
+  { units, leastNs }: typeof DENSE_LENGTH,
+  { limits }: RoundRequest['context'],
+): number {
+  return Math.max(leastNs, units * limits.unitNs);
+}
+
+/** Returns by how much the audit of a scenario would exceed the budget. */
+function measureAuditExcessNs(
+  scenario: HuntScenario | undefined,
+  { auditNs, leftNs, context }: RoundRequest,
+): number {
+  return scenario?.needsAudit === true ? Math.max(0, context.limits.endNs + auditNs - leftNs) : 0;
+}
+
+function findEndNs(faults: readonly TrialFault[]): number {
+  return Math.max(0, ...faults.map(({ atNs, durationNs }) => atNs + durationNs));
+}
+
+function usesFilter(faults: readonly TrialFault[], means: ScenarioMeans): boolean {
+  return means.faults.some(
+    (one) => needsFilter(one) && faults.some(({ kind }) => kind === one.kind),
+  );
+}
+
+/** Only the first round can have a fault that precedes the load. */
+function limitRound(
+  context: RoundRequest['context'],
+  endNs: number,
+  isFirst: boolean,
+): RoundRequest['context'] {
+  const faults = context.faults.filter(({ isBeforeLoad }) => isFirst || isBeforeLoad !== true);
+  return { ...context, faults, limits: { ...context.limits, faults, endNs, endNsMax: endNs } };
+}
+
+/**
+ * A target that survives only some shapes must recover from each fault before the next. Its faults
+ * therefore wait for a settled cluster, unless they only affect links.
+ */
+function toTimedSchedule(
+  faults: readonly TrialFault[],
+  { mayOverlap, faults: drawable, delayKind }: ScenarioMeans,
+): Pick<Trial, 'faults' | 'isExact'> {
+  const affectsNodes = ({ kind }: TrialFault): boolean =>
+    drawable.some((one) => one.kind === kind && one.requires !== 'links');
+  if (mayOverlap || !faults.some(affectsNodes)) return { faults, isExact: true };
+  const sequence = faults
+    .filter(({ kind }) => kind !== delayKind)
+    .map(({ lane: _lane, on: _on, waitNs: _waitNs, ...fault }) => fault);
+  return { faults: sequence, isExact: false };
+}
+
+/** A scenario that needs the audit comes last, because a later restart could repair its damage. */
+function chainRounds(drawn: readonly Round[], request: RoundRequest): Omit<DrawnRounds, 'load'> {
+  const isAudited = ({ scenario }: Round): boolean => scenario?.needsAudit === true;
+  const rounds = drawn.toSorted((a, b) => Number(isAudited(a)) - Number(isAudited(b)));
+  const { context, leftNs, areFaultsNamed } = request;
+  const isPrimary = ({ kind }: TrialFault): boolean =>
+    context.faults.some((one) => one.kind === kind && (isKill(one) || isPartition(one)));
+  const [first] = rounds;
+  // A rare kind without an effect would void the whole trial. The hunt reports such kinds instead.
+  const hasOptional =
+    !areFaultsNamed &&
+    first?.isExact === true &&
+    (first.scenario !== undefined || first.faults.some(isPrimary));
+  const lengthNs = rounds.reduce((sum, one) => sum + one.lengthNs + ROUND_GAP_NS, 0);
+  let offsetNs = 0;
+  const faults = rounds.flatMap((one, round) => {
+    const [startNs, endNs] = [offsetNs, offsetNs + findEndNs(one.faults)];
+    offsetNs = endNs + ROUND_GAP_NS;
+    const dueNs = Math.min(leftNs - one.lengthNs / 2, OVERRUN_MAX * lengthNs);
+    const latestNs = Math.ceil(Math.max(endNs, dueNs) / SECOND) * SECOND;
+    return one.faults.map((fault) => ({
+      ...fault,
+      atNs: startNs + fault.atNs,
+      ...(round > 0 && { round, latestNs }),
+      ...(hasOptional && one.scenario === undefined && !isPrimary(fault) && { isOptional: true }),
+    }));
+  });
+  return {
+    faults,
+    isExact: first?.isExact ?? context.mayOverlap,
+    rounds: rounds.map(({ scenario }) => scenario?.name),
+    lengthNs,
+    needsAudit: rounds.some(isAudited),
+    hasClassic: rounds.some(({ isClassic }) => isClassic),
+  };
+}

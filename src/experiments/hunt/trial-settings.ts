@@ -1,0 +1,82 @@
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
+import { chooseLargeShare } from '../../targets/large-values/sender.ts';
+import { splitSetting } from '../run/flag-values.ts';
+import { isWorkloadSetting } from '../run/load-flags.ts';
+import type { RunConfig } from '../run/options.ts';
+import type { ReplayOptions } from '../run/replay-file.ts';
+import type { DrawnRounds } from './rounds.ts';
+import type { WorkloadMix } from './workload-rotation.ts';
+
+type Settings = Readonly<Record<string, string>>;
+
+export const WRITING_READ_SHARE = 0.2;
+const READ_SHARES = [0.2, 0.5, 0.9];
+/** At a lower rate for each workload, the highest read share would leave too few writes. */
+const READ_HEAVY_RATE_MIN = 200;
+const OPTIONAL_SETTINGS_PROBABILITY = 0.45;
+
+/** Running nodes have their own settings. */
+export function findCommonSettings(base: RunConfig): Settings {
+  const { target, clusterKind } = base;
+  return withoutUserSettings(base, clusterKind.startsNodes ? target.huntSettings?.always : {});
+}
+
+/** The settings of a group depend on each other, so a user's value replaces the whole group. */
+function withoutUserSettings({ explicitSettings }: RunConfig, group: Settings = {}): Settings {
+  return Object.keys(group).some((name) => name in explicitSettings) ? {} : group;
+}
+
+/**
+ * Returns the values of `--set` for a trial.
+ *
+ * @param trial - undefined for the first trial, which varies no setting
+ */
+export function drawSettings(
+  mix: WorkloadMix,
+  given: ReplayOptions,
+  trial: (DrawnRounds & { readonly rate: number }) | undefined,
+  random: SeededRandomGenerator,
+): readonly string[] {
+  const { config } = mix[0];
+  const { target, clusterKind } = config;
+  const common = findCommonSettings(config);
+  const { always = {}, sometimes = [] } = target.huntSettings ?? {};
+  const isWriting = trial?.load === 'writes';
+  // One of the groups may make snapshots frequent, but Gong cannot know which.
+  const probability = isWriting && trial.hasClassic ? 1 : OPTIONAL_SETTINGS_PROBABILITY;
+  const groups = (trial === undefined || !clusterKind.startsNodes ? [] : sometimes)
+    // A variation of the common settings may not suit the user's values.
+    .filter((group) => Object.keys(group).every((name) => name in always === name in common))
+    .filter(() => random.float() < probability)
+    .map((group) => withoutUserSettings(config, group));
+  const mayReadMostly = trial?.load === 'any' && trial.rate >= READ_HEAVY_RATE_MIN * mix.length;
+  const readShare = isWriting
+    ? WRITING_READ_SHARE
+    : random.pick(mayReadMostly ? READ_SHARES : READ_SHARES.slice(0, -1));
+  const [largeShare] = mix.flatMap((one) => chooseLargeShare(one.config) ?? []);
+  const ofWorkloads = trial && {
+    'workload.readShare': String(readShare),
+    ...(largeShare !== undefined && { 'workload.largeShare': String(largeShare) }),
+  };
+  const settings = new Map([
+    ...[common, ...groups, ofWorkloads ?? {}].flatMap((group) => Object.entries(group)),
+    ...(given.set ?? []).map(splitSetting),
+  ]);
+  const all = Array.from(settings, ([name, value]) => `${name}=${value}`);
+  return selectSettings(
+    all,
+    mix.map((one) => one.config),
+  );
+}
+
+/** Removes the workload settings that none of these runs has. */
+export function selectSettings(
+  pairs: readonly string[],
+  runs: readonly Pick<RunConfig, 'workload'>[],
+): readonly string[] {
+  const known = runs.flatMap(({ workload }) => workload.settings ?? []);
+  return pairs.filter(
+    (pair) =>
+      !isWorkloadSetting(pair) || known.some(({ name }) => pair.startsWith(`workload.${name}=`)),
+  );
+}
